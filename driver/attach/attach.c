@@ -41,9 +41,9 @@ static void record_outcome(struct dc_csi_attach_state *attach_state,
                            enum dc_csi_step nothing)
 {
     if (outcome == DC_CSI_DONE)
-        attach_state->reach.step = done;
+        attach_state->progress.step = done;
     else if (outcome != DC_CSI_UNCERTAIN && !seen)
-        attach_state->reach.step = nothing;
+        attach_state->progress.step = nothing;
 }
 
 static int stage_volume(struct dc_csi_node *node, const struct dc_csi_volume *volume,
@@ -57,9 +57,9 @@ static int stage_volume(struct dc_csi_node *node, const struct dc_csi_volume *vo
         return 0;
     if (dc_csi_stage_request(node, volume, paths, &req, err) != 0 ||
         dc_paths_make(paths->staging, err) != 0 ||
-        dc_csi_attach_state_to(attach_state, DC_CSI_STAGING, err) != 0)
+        dc_csi_record_step(attach_state, DC_CSI_STAGING, err) != 0)
         return -1;
-    int rc = dc_csi_call(node, "NodeStageVolume", req, node->attach_patience_ms, &outcome, err);
+    int rc = dc_csi_call(node, "NodeStageVolume", req, node->attach_backoff_ms, &outcome, err);
     record_outcome(attach_state, outcome, dc_paths_is_mount(paths->staging), DC_CSI_STAGED,
                    DC_CSI_OPENED);
     return rc;
@@ -70,15 +70,15 @@ static int publish_volume(struct dc_csi_node *node, const struct dc_csi_volume *
                           struct dc_csi_attach_state *attach_state, struct dc_err *err)
 {
     automessage ProtobufCMessage *req = NULL;
-    enum dc_csi_step before = attach_state->reach.step;
+    enum dc_csi_step before = attach_state->progress.step;
     enum dc_csi_outcome outcome;
 
     if (dc_csi_publish_request(node, volume, paths, &req, err) != 0 ||
         dc_paths_make_parent(paths->target, err) != 0 ||
-        dc_csi_attach_state_to(attach_state, DC_CSI_PUBLISHING, err) != 0)
+        dc_csi_record_step(attach_state, DC_CSI_PUBLISHING, err) != 0)
         return -1;
     int rc =
-        dc_csi_call(node, "NodePublishVolume", req, node->attach_patience_ms, &outcome, err);
+        dc_csi_call(node, "NodePublishVolume", req, node->attach_backoff_ms, &outcome, err);
     /*
      * Retry once. TopoLVM fails when it tries to chmod a read-only mount
      * (internal/driver/node.go), and succeeds on kubelet's second call, which finds the mount
@@ -87,16 +87,16 @@ static int publish_volume(struct dc_csi_node *node, const struct dc_csi_volume *
     if (outcome == DC_CSI_FINAL && volume->read_only && !volume->block &&
         dc_paths_is_mount(paths->target)) {
         dc_err_clear(err);
-        rc = dc_csi_call(node, "NodePublishVolume", req, node->attach_patience_ms, &outcome,
-                         err);
+        rc =
+            dc_csi_call(node, "NodePublishVolume", req, node->attach_backoff_ms, &outcome, err);
     }
-    record_outcome(attach_state, outcome, dc_paths_is_there(paths->target), DC_CSI_PUBLISHED,
+    record_outcome(attach_state, outcome, dc_paths_exists(paths->target), DC_CSI_PUBLISHED,
                    before);
-    return rc == 0 ? dc_csi_attach_state_to(attach_state, DC_CSI_PUBLISHED, err) : -1;
+    return rc == 0 ? dc_csi_record_step(attach_state, DC_CSI_PUBLISHED, err) : -1;
 }
 
-static int wrong_target(const struct dc_csi_volume *volume, const char *target,
-                        const char *what, struct dc_err *err)
+static int fail_wrong_target(const struct dc_csi_volume *volume, const char *target,
+                             const char *what, struct dc_err *err)
 {
     return dc_fail(
         err, DC_DEVICE, 0,
@@ -113,7 +113,7 @@ static int hold_device(const struct dc_csi_volume *volume, const char *target, i
 
     /* Check the type first, because opening a FIFO would block. */
     if (stat(target, &st) != 0 || !S_ISBLK(st.st_mode))
-        return wrong_target(volume, target, "block device", err);
+        return fail_wrong_target(volume, target, "block device", err);
     int fd = open(target, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "open the device at %s", target);
@@ -129,10 +129,10 @@ static int check_target(const struct dc_csi_volume *volume, const char *target, 
     if (volume->block)
         return hold_device(volume, target, ret_fd, err);
     if (stat(target, &st) != 0 || !S_ISDIR(st.st_mode))
-        return wrong_target(volume, target, "directory", err);
+        return fail_wrong_target(volume, target, "directory", err);
     /* Without a mount, data written to the directory would not reach the volume. */
     if (!dc_paths_is_mount(target))
-        return wrong_target(volume, target, "mount point", err);
+        return fail_wrong_target(volume, target, "mount point", err);
     *ret_fd = -1;
     return 0;
 }
@@ -146,7 +146,7 @@ static int undo_call(struct dc_csi_node *node, const char *method, const Protobu
 {
     enum dc_csi_outcome outcome;
 
-    if (dc_csi_call(node, method, req, node->detach_patience_ms, &outcome, err) == 0)
+    if (dc_csi_call(node, method, req, node->detach_backoff_ms, &outcome, err) == 0)
         return 0;
     if (outcome != DC_CSI_ABSENT && !(optional && outcome == DC_CSI_UNKNOWN))
         return -1;
@@ -161,14 +161,14 @@ static int unpublish_volume(struct dc_csi_node *node, const char *volume_id, con
 {
     Csi__V1__NodeUnpublishVolumeRequest req = CSI__V1__NODE_UNPUBLISH_VOLUME_REQUEST__INIT;
 
-    if (attach_state->reach.step != DC_CSI_UNPUBLISHING &&
-        dc_csi_attach_state_to(attach_state, DC_CSI_UNPUBLISHING, err) != 0)
+    if (attach_state->progress.step != DC_CSI_UNPUBLISHING &&
+        dc_csi_record_step(attach_state, DC_CSI_UNPUBLISHING, err) != 0)
         return -1;
     req.volume_id = (char *)(uintptr_t)volume_id; /* protobuf-c only reads it. */
     req.target_path = (char *)(uintptr_t)target;
     if (undo_call(node, "NodeUnpublishVolume", &req.base, false, err) != 0)
         return dc_wrap(err, "still published at %s", target);
-    attach_state->reach.step = DC_CSI_UNPUBLISHED;
+    attach_state->progress.step = DC_CSI_UNPUBLISHED;
     return 0;
 }
 
@@ -177,10 +177,10 @@ static int unstage_volume(struct dc_csi_node *node, const char *volume_id, const
 {
     Csi__V1__NodeUnstageVolumeRequest req = CSI__V1__NODE_UNSTAGE_VOLUME_REQUEST__INIT;
 
-    if (attach_state->reach.staging == DC_CSI_STAGING_UNKNOWN && !node->stages)
+    if (attach_state->progress.staging == DC_CSI_STAGING_UNKNOWN && !node->stages)
         return 0;
-    if (attach_state->reach.step != DC_CSI_UNSTAGING &&
-        dc_csi_attach_state_to(attach_state, DC_CSI_UNSTAGING, err) != 0)
+    if (attach_state->progress.step != DC_CSI_UNSTAGING &&
+        dc_csi_record_step(attach_state, DC_CSI_UNSTAGING, err) != 0)
         return -1;
     req.volume_id = (char *)(uintptr_t)volume_id; /* protobuf-c only reads it. */
     req.staging_target_path = (char *)(uintptr_t)staging;
@@ -194,19 +194,19 @@ static int undo_attachment(struct dc_csi_node *node, const char *volume_id,
                            const struct dc_csi_paths *paths,
                            struct dc_csi_attach_state *attach_state, struct dc_err *err)
 {
-    if (dc_csi_maybe_published(&attach_state->reach) &&
+    if (dc_csi_maybe_published(&attach_state->progress) &&
         unpublish_volume(node, volume_id, paths->target, attach_state, err) != 0)
         return -1;
     if (dc_paths_remove(paths->target, err) != 0)
         return -1;
     if (attach_state->shared) {
-        attach_state->reach.step = DC_CSI_UNSTAGED;
+        attach_state->progress.step = DC_CSI_UNSTAGED;
         return 0;
     }
-    if (dc_csi_maybe_staged(&attach_state->reach) &&
+    if (dc_csi_maybe_staged(&attach_state->progress) &&
         unstage_volume(node, volume_id, paths->staging, attach_state, err) != 0)
         return -1;
-    attach_state->reach.step = DC_CSI_UNSTAGED;
+    attach_state->progress.step = DC_CSI_UNSTAGED;
     return dc_paths_remove(paths->staging, err);
 }
 
@@ -216,9 +216,9 @@ int dc_csi_attach(struct dc_csi_node *node, const struct dc_csi_volume *volume,
 {
     struct dc_err left = {0};
 
-    attach_state->reach = (struct dc_csi_reach){
+    attach_state->progress = (struct dc_csi_progress){
         DC_CSI_OPENED, node->stages ? DC_CSI_STAGING_YES : DC_CSI_STAGING_NO};
-    if (dc_csi_attach_state_to(attach_state, DC_CSI_OPENED, err) == 0 &&
+    if (dc_csi_record_step(attach_state, DC_CSI_OPENED, err) == 0 &&
         stage_volume(node, volume, paths, attach_state, err) == 0 &&
         publish_volume(node, volume, paths, attach_state, err) == 0 &&
         check_target(volume, paths->target, ret_fd, err) == 0)
@@ -263,29 +263,29 @@ bool dc_csi_step_parse(const char *name, enum dc_csi_step *ret)
     return false;
 }
 
-bool dc_csi_maybe_published(const struct dc_csi_reach *r)
+bool dc_csi_maybe_published(const struct dc_csi_progress *r)
 {
     return r->step >= DC_CSI_PUBLISHING && r->step <= DC_CSI_UNPUBLISHING;
 }
 
-bool dc_csi_maybe_staged(const struct dc_csi_reach *r)
+bool dc_csi_maybe_staged(const struct dc_csi_progress *r)
 {
     return r->staging != DC_CSI_STAGING_NO && r->step >= DC_CSI_STAGING &&
            r->step <= DC_CSI_UNSTAGING;
 }
 
-bool dc_csi_needs_driver(const struct dc_csi_reach *reach)
+bool dc_csi_needs_driver(const struct dc_csi_progress *reach)
 {
     return dc_csi_maybe_published(reach) || dc_csi_maybe_staged(reach);
 }
 
-int dc_csi_attach_state_to(struct dc_csi_attach_state *attach_state, enum dc_csi_step step,
-                           struct dc_err *err)
+int dc_csi_record_step(struct dc_csi_attach_state *attach_state, enum dc_csi_step step,
+                       struct dc_err *err)
 {
-    const struct dc_csi_reach next = {step, attach_state->reach.staging};
+    const struct dc_csi_progress next = {step, attach_state->progress.staging};
 
     if (attach_state->write && attach_state->write(attach_state->arg, &next, err) != 0)
         return -1;
-    attach_state->reach = next;
+    attach_state->progress = next;
     return 0;
 }

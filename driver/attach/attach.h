@@ -71,7 +71,7 @@ bool dc_csi_step_parse(const char *name, enum dc_csi_step *ret);
  */
 enum dc_csi_staging { DC_CSI_STAGING_UNKNOWN, DC_CSI_STAGING_NO, DC_CSI_STAGING_YES };
 
-struct dc_csi_reach {
+struct dc_csi_progress {
     enum dc_csi_step step;
     enum dc_csi_staging staging;
 };
@@ -82,14 +82,14 @@ struct dc_csi_reach {
  * to undo are only kept in memory.
  */
 struct dc_csi_attach_state {
-    struct dc_csi_reach reach;
-    int (*write)(void *arg, const struct dc_csi_reach *reach, struct dc_err *err);
+    struct dc_csi_progress progress;
+    int (*write)(void *arg, const struct dc_csi_progress *reach, struct dc_err *err);
     void *arg;
     bool shared; /* Another job also has the volume staged, and will unstage it. */
 };
 
 /* Returns true if detaching from this state requires a CSI call. */
-bool dc_csi_needs_driver(const struct dc_csi_reach *reach);
+bool dc_csi_needs_driver(const struct dc_csi_progress *reach);
 
 /* --- Node plugins --- */
 
@@ -105,7 +105,7 @@ void dc_csi_node_free(struct dc_csi_node *node); /* Accepts NULL. */
  * Returns true if the socket is unchanged and still connected, without making a call. Otherwise
  * reopen the driver, whose socket or capabilities may have changed.
  */
-bool dc_csi_node_same(const struct dc_csi_node *node);
+bool dc_csi_node_is_unchanged(const struct dc_csi_node *node);
 
 /* Observes each completed node service call, on the thread that made it. */
 struct dc_csi_watch {

@@ -60,7 +60,7 @@ enum dc_csi_outcome dc_csi_outcome(int status)
     return DC_CSI_FINAL;
 }
 
-enum dc_err_kind dc_csi_kind(int status)
+enum dc_err_kind dc_csi_status_to_error_kind(int status)
 {
     for (size_t i = 0; i < DC_LEN(codes); i++)
         if (codes[i].code == status)
@@ -106,7 +106,7 @@ static void pause_ms(uint32_t ms)
 }
 
 /* Uncertain outcomes are retried, except for a timeout, which has already taken two minutes. */
-static bool is_repeated(int status)
+static bool should_retry(int status)
 {
     return dc_csi_outcome(status) == DC_CSI_UNCERTAIN && status != CODE_DEADLINE_EXCEEDED;
 }
@@ -134,17 +134,17 @@ int dc_csi_call(struct dc_csi_node *node, const char *method, const ProtobufCMes
             return 0;
         }
         maybe = maybe || dc_csi_outcome(status) == DC_CSI_UNCERTAIN;
-        if (!is_repeated(status) || waited + pause > patience_ms)
+        if (!should_retry(status) || waited + pause > patience_ms)
             break;
         pause_ms(pause);
         waited += pause;
         if (status == CODE_UNAVAILABLE)
-            dc_csi_redial(node);
+            dc_csi_reconnect(node);
         pause = DC_MIN(2 * pause, LAST_PAUSE_MS);
     }
     *ret_outcome = maybe ? DC_CSI_UNCERTAIN : dc_csi_outcome(status);
-    (void)dc_fail(err, dc_csi_kind(status), 0, "%s of driver %s: %s", method, node->driver,
-                  last.msg);
+    (void)dc_fail(err, dc_csi_status_to_error_kind(status), 0, "%s of driver %s: %s", method,
+                  node->driver, last.msg);
     if (status == CODE_NOT_FOUND)
         err->sys = ENOMEDIUM; /* This errno sets FillError.volume_missing. */
     return -1;

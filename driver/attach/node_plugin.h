@@ -25,7 +25,7 @@ struct dc_csi_node {
     bool multi_writer;         /* The driver has the SINGLE_NODE_MULTI_WRITER capability. */
     uint32_t call_ms;          /* Timeout of one call. */
     /* Limits on the total backoff between retries of one call. */
-    uint32_t attach_patience_ms, detach_patience_ms;
+    uint32_t attach_backoff_ms, detach_backoff_ms;
 };
 
 /*
@@ -42,15 +42,15 @@ enum dc_csi_outcome {
 enum dc_csi_outcome dc_csi_outcome(int status);
 
 /* These return true if the volume may still be published or staged on this node. */
-bool dc_csi_maybe_published(const struct dc_csi_reach *reach);
-bool dc_csi_maybe_staged(const struct dc_csi_reach *reach);
+bool dc_csi_maybe_published(const struct dc_csi_progress *reach);
+bool dc_csi_maybe_staged(const struct dc_csi_progress *reach);
 
 /* Records `step` through write(), then updates the state in memory. */
-int dc_csi_attach_state_to(struct dc_csi_attach_state *attach_state, enum dc_csi_step step,
-                           struct dc_err *err);
+int dc_csi_record_step(struct dc_csi_attach_state *attach_state, enum dc_csi_step step,
+                       struct dc_err *err);
 
 /* Maps a driver's gRPC status to an error kind. */
-enum dc_err_kind dc_csi_kind(int status);
+enum dc_err_kind dc_csi_status_to_error_kind(int status);
 
 /*
  * Maps a PV access mode to a CSI one, like kubelet's csi_client.go. NULL and "" mean
@@ -69,7 +69,7 @@ int dc_csi_publish_request(const struct dc_csi_node *node, const struct dc_csi_v
                            struct dc_err *err);
 
 /* Creates a new connection, to reset gRPC's growing reconnect backoff. */
-void dc_csi_redial(struct dc_csi_node *node);
+void dc_csi_reconnect(struct dc_csi_node *node);
 
 /*
  * Calls the node service, and retries uncertain errors with up to `patience_ms` of total

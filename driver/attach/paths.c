@@ -85,18 +85,18 @@ int dc_csi_paths(const char *kubelet_dir, const struct dc_csi_volume *volume,
     return 0;
 }
 
-static bool is_below_ours(const char *path)
+static bool is_in_our_directory(const char *path)
 {
     return path[0] == '/' && strstr(path, "/" DC_CSI_PREFIX);
 }
 
 bool dc_csi_paths_ok(const struct dc_csi_paths *paths)
 {
-    return is_below_ours(paths->staging) && is_below_ours(paths->target);
+    return is_in_our_directory(paths->staging) && is_in_our_directory(paths->target);
 }
 
 /* Creates every directory in the first `len` bytes of `path`. */
-static int make_upto(const char *path, size_t len, struct dc_err *err)
+static int make_directories(const char *path, size_t len, struct dc_err *err)
 {
     char part[sizeof((struct dc_csi_paths *)NULL)->target];
 
@@ -115,16 +115,16 @@ static int make_upto(const char *path, size_t len, struct dc_err *err)
 
 int dc_paths_make(const char *path, struct dc_err *err)
 {
-    return make_upto(path, strlen(path), err);
+    return make_directories(path, strlen(path), err);
 }
 
 int dc_paths_make_parent(const char *path, struct dc_err *err)
 {
-    return make_upto(path, (size_t)(strrchr(path, '/') - path), err);
+    return make_directories(path, (size_t)(strrchr(path, '/') - path), err);
 }
 
 /* Returns true if the last component of `path` has our prefix. */
-static bool is_own(const char *path)
+static bool has_our_prefix(const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
 
@@ -136,7 +136,8 @@ int dc_paths_remove(const char *path, struct dc_err *err)
     char part[sizeof((struct dc_csi_paths *)NULL)->target];
     struct stat st;
 
-    if (!is_below_ours(path) || (size_t)snprintf(part, sizeof part, "%s", path) >= sizeof part)
+    if (!is_in_our_directory(path) ||
+        (size_t)snprintf(part, sizeof part, "%s", path) >= sizeof part)
         return dc_fail(err, DC_BAD_INPUT, 0, "%s is not one of our paths", path);
     if (lstat(path, &st) == 0) {
         int rc = S_ISDIR(st.st_mode) ? rmdir(path) : unlink(path);
@@ -146,7 +147,7 @@ int dc_paths_remove(const char *path, struct dc_err *err)
         return dc_fail(err, DC_DEVICE, errno, "look at %s", path);
     }
     /* Remove empty parents. One that another fill still uses is not empty, and stays. */
-    while (!is_own(part)) {
+    while (!has_our_prefix(part)) {
         *strrchr(part, '/') = '\0';
         if (rmdir(part) != 0 && errno != ENOENT)
             break;
@@ -154,7 +155,7 @@ int dc_paths_remove(const char *path, struct dc_err *err)
     return 0;
 }
 
-bool dc_paths_is_there(const char *path)
+bool dc_paths_exists(const char *path)
 {
     struct stat st;
 

@@ -19,7 +19,7 @@ int dc_paths_make_parent(const char *path, struct dc_err *err);
 int dc_paths_remove(const char *path, struct dc_err *err);
 
 /* Returns true if `path` exists. */
-bool dc_paths_is_there(const char *path);
+bool dc_paths_exists(const char *path);
 
 /* Returns true if `path` is a mount point, or if the kernel (before 5.8) cannot tell. */
 bool dc_paths_is_mount(const char *path);

@@ -8,15 +8,15 @@
 #include "decant/cleanup.h"
 #include "proto/pluginregistration.pb-c.h"
 
-#define ASK_MS  10000
-#define CALL_MS 120000 /* The same as kubelet's csiTimeout. */
+#define QUERY_TIMEOUT_MS 10000
+#define CALL_MS          120000 /* The same as kubelet's csiTimeout. */
 /* Short, so that a hung registrar does not prevent finding the driver. */
 #define REGISTRY_MS 2000
 #define SCHEME      "unix://"
 
-#define ATTACH_PATIENCE_MS 10000
+#define ATTACH_BACKOFF_MS 10000
 /* Longer than for attaching, because a failed detach leaves the volume in use. */
-#define DETACH_PATIENCE_MS 30000
+#define DETACH_BACKOFF_MS 30000
 
 #define STATUS_UNIMPLEMENTED 12 /* From google.golang.org/grpc/codes. */
 
@@ -36,7 +36,7 @@ static void message_free_at(void *msg)
 #define autoclient  DC_AUTO(client_free_at)
 #define automessage DC_AUTO(message_free_at)
 
-static int client_of(const char *path, struct dc_rpc_client **ret, struct dc_err *err)
+static int create_client(const char *path, struct dc_rpc_client **ret, struct dc_err *err)
 {
     char target[sizeof SCHEME + 512];
 
@@ -49,8 +49,8 @@ static int client_of(const char *path, struct dc_rpc_client **ret, struct dc_err
  * Extracts the driver's socket path from a registrar's response. The unix:// prefix is
  * optional.
  */
-static bool take_endpoint(const Pluginregistration__PluginInfo *info, const char *driver,
-                          char *ret, size_t size)
+static bool parse_endpoint(const Pluginregistration__PluginInfo *info, const char *driver,
+                           char *ret, size_t size)
 {
     const char *path = info->endpoint;
 
@@ -64,7 +64,7 @@ static bool take_endpoint(const Pluginregistration__PluginInfo *info, const char
  * Gets the socket path from the plugin registration socket, as kubelet does. Returns false on
  * failure.
  */
-static bool ask_registry(const char *kubelet_dir, const char *driver, char *ret, size_t size)
+static bool query_registrar(const char *kubelet_dir, const char *driver, char *ret, size_t size)
 {
     Pluginregistration__InfoRequest req = PLUGINREGISTRATION__INFO_REQUEST__INIT;
     automessage ProtobufCMessage *reply = NULL;
@@ -74,11 +74,11 @@ static bool ask_registry(const char *kubelet_dir, const char *driver, char *ret,
 
     if ((size_t)snprintf(path, sizeof path, "%s/plugins_registry/%s-reg.sock", kubelet_dir,
                          driver) >= sizeof path ||
-        access(path, F_OK) != 0 || client_of(path, &client, &ignored) != 0 ||
+        access(path, F_OK) != 0 || create_client(path, &client, &ignored) != 0 ||
         dc_rpc_call(client, &pluginregistration__registration__descriptor, "GetInfo", &req.base,
                     REGISTRY_MS, &reply, NULL, &ignored) != 0)
         return false;
-    return take_endpoint((const Pluginregistration__PluginInfo *)reply, driver, ret, size);
+    return parse_endpoint((const Pluginregistration__PluginInfo *)reply, driver, ret, size);
 }
 
 static int check_name(struct dc_csi_node *node, struct dc_err *err)
@@ -87,7 +87,7 @@ static int check_name(struct dc_csi_node *node, struct dc_err *err)
     automessage ProtobufCMessage *reply = NULL;
 
     if (dc_rpc_call(node->client, &csi__v1__identity__descriptor, "GetPluginInfo", &req.base,
-                    ASK_MS, &reply, NULL, err) != 0)
+                    QUERY_TIMEOUT_MS, &reply, NULL, err) != 0)
         return -1;
     const Csi__V1__GetPluginInfoResponse *info = (const Csi__V1__GetPluginInfoResponse *)reply;
     if (strcmp(info->name, node->driver) != 0)
@@ -101,8 +101,8 @@ static int check_ready(struct dc_csi_node *node, struct dc_err *err)
     Csi__V1__ProbeRequest req = CSI__V1__PROBE_REQUEST__INIT;
     automessage ProtobufCMessage *reply = NULL;
 
-    if (dc_rpc_call(node->client, &csi__v1__identity__descriptor, "Probe", &req.base, ASK_MS,
-                    &reply, NULL, err) != 0)
+    if (dc_rpc_call(node->client, &csi__v1__identity__descriptor, "Probe", &req.base,
+                    QUERY_TIMEOUT_MS, &reply, NULL, err) != 0)
         return -1;
     const Csi__V1__ProbeResponse *probe = (const Csi__V1__ProbeResponse *)reply;
     if (probe->ready && !probe->ready->value)
@@ -116,7 +116,7 @@ static int ask_capabilities(struct dc_csi_node *node, struct dc_err *err)
     automessage ProtobufCMessage *reply = NULL;
 
     if (dc_rpc_call(node->client, &csi__v1__node__descriptor, "NodeGetCapabilities", &req.base,
-                    ASK_MS, &reply, NULL, err) != 0)
+                    QUERY_TIMEOUT_MS, &reply, NULL, err) != 0)
         return -1;
     const Csi__V1__NodeGetCapabilitiesResponse *r =
         (const Csi__V1__NodeGetCapabilitiesResponse *)reply;
@@ -138,7 +138,7 @@ static void node_free_at(struct dc_csi_node **node)
     dc_csi_node_free(*node);
 }
 
-static bool stamp_of(const char *socket, struct dc_csi_stamp *ret)
+static bool identify_socket(const char *socket, struct dc_csi_stamp *ret)
 {
     struct stat st;
 
@@ -148,14 +148,14 @@ static bool stamp_of(const char *socket, struct dc_csi_stamp *ret)
     return true;
 }
 
-bool dc_csi_node_same(const struct dc_csi_node *node)
+bool dc_csi_node_is_unchanged(const struct dc_csi_node *node)
 {
     const struct dc_csi_stamp *then = &node->stamp;
     struct dc_csi_stamp now;
 
-    return stamp_of(node->socket, &now) && now.dev == then->dev && now.ino == then->ino &&
-           now.made.tv_sec == then->made.tv_sec && now.made.tv_nsec == then->made.tv_nsec &&
-           dc_rpc_client_connected(node->client);
+    return identify_socket(node->socket, &now) && now.dev == then->dev &&
+           now.ino == then->ino && now.made.tv_sec == then->made.tv_sec &&
+           now.made.tv_nsec == then->made.tv_nsec && dc_rpc_client_connected(node->client);
 }
 
 int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_node **ret,
@@ -171,9 +171,9 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
         return dc_fail(err, DC_NO_MEMORY, 0, "client of driver %s", driver);
     (void)snprintf(node->driver, sizeof node->driver, "%s", driver);
     node->call_ms = CALL_MS;
-    node->attach_patience_ms = ATTACH_PATIENCE_MS;
-    node->detach_patience_ms = DETACH_PATIENCE_MS;
-    if (!ask_registry(kubelet_dir, driver, node->socket, sizeof node->socket) &&
+    node->attach_backoff_ms = ATTACH_BACKOFF_MS;
+    node->detach_backoff_ms = DETACH_BACKOFF_MS;
+    if (!query_registrar(kubelet_dir, driver, node->socket, sizeof node->socket) &&
         (size_t)snprintf(node->socket, sizeof node->socket, "%s/plugins/%s/csi.sock",
                          kubelet_dir, driver) >= sizeof node->socket)
         return dc_fail(err, DC_BAD_INPUT, 0, "kubelet's directory %.200s is too long a path",
@@ -181,8 +181,8 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
     /*
      * Identify the socket before connecting. If this fails, the connection is just not reused.
      */
-    (void)stamp_of(node->socket, &node->stamp);
-    if (client_of(node->socket, &node->client, err) != 0)
+    (void)identify_socket(node->socket, &node->stamp);
+    if (create_client(node->socket, &node->client, err) != 0)
         return -1;
 
     if (check_name(node, &why) != 0 || check_ready(node, &why) != 0 ||
@@ -195,12 +195,12 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
     return 0;
 }
 
-void dc_csi_redial(struct dc_csi_node *node)
+void dc_csi_reconnect(struct dc_csi_node *node)
 {
     struct dc_err ignored = {0}; /* On failure, keep using the old connection. */
     struct dc_rpc_client *fresh;
 
-    if (client_of(node->socket, &fresh, &ignored) != 0)
+    if (create_client(node->socket, &fresh, &ignored) != 0)
         return;
     dc_rpc_client_free(node->client);
     node->client = fresh;
@@ -214,8 +214,8 @@ int dc_csi_node_info(struct dc_csi_node *node, struct dc_csi_info *ret, struct d
     struct dc_err why = {0};
     int status;
 
-    if (dc_rpc_call(node->client, &csi__v1__node__descriptor, "NodeGetInfo", &req.base, ASK_MS,
-                    &reply, &status, &why) == 0) {
+    if (dc_rpc_call(node->client, &csi__v1__node__descriptor, "NodeGetInfo", &req.base,
+                    QUERY_TIMEOUT_MS, &reply, &status, &why) == 0) {
         const Csi__V1__NodeGetInfoResponse *r = (const Csi__V1__NodeGetInfoResponse *)reply;
         if (r->node_id[0] == '\0' || strlen(r->node_id) > DC_CSI_NODE_ID_MAX)
             return dc_fail(err, DC_UNAVAILABLE, 0,

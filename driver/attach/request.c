@@ -15,8 +15,8 @@ static bool is_read_only(const char *flag)
     return strcmp(flag, "ro") == 0;
 }
 
-static int fill_flags(const struct dc_csi_volume *volume, size_t *n, char ***ret,
-                      struct dc_err *err)
+static int set_mount_flags(const struct dc_csi_volume *volume, size_t *n, char ***ret,
+                           struct dc_err *err)
 {
     dc_autofree const char **flags = calloc(volume->n_mount_flags + 1, sizeof *flags);
     unsigned kept = 0;
@@ -32,8 +32,8 @@ static int fill_flags(const struct dc_csi_volume *volume, size_t *n, char ***ret
 /*
  * Sets the file system type and mount flags, which kubelet sends only for Filesystem volumes.
  */
-static int fill_mount(const struct dc_csi_volume *volume, Csi__V1__VolumeCapability *cap,
-                      struct dc_err *err)
+static int set_mount_access(const struct dc_csi_volume *volume, Csi__V1__VolumeCapability *cap,
+                            struct dc_err *err)
 {
     cap->mount = dc_msg_new(&csi__v1__volume_capability__mount_volume__descriptor);
     if (!cap->mount)
@@ -41,10 +41,10 @@ static int fill_mount(const struct dc_csi_volume *volume, Csi__V1__VolumeCapabil
     cap->access_type_case = CSI__V1__VOLUME_CAPABILITY__ACCESS_TYPE_MOUNT;
     if (dc_msg_text(&cap->mount->fs_type, volume->fs_type, err) != 0)
         return -1;
-    return fill_flags(volume, &cap->mount->n_mount_flags, &cap->mount->mount_flags, err);
+    return set_mount_flags(volume, &cap->mount->n_mount_flags, &cap->mount->mount_flags, err);
 }
 
-static int fill_block(Csi__V1__VolumeCapability *cap, struct dc_err *err)
+static int set_block_access(Csi__V1__VolumeCapability *cap, struct dc_err *err)
 {
     cap->block = dc_msg_new(&csi__v1__volume_capability__block_volume__descriptor);
     if (!cap->block)
@@ -54,8 +54,8 @@ static int fill_block(Csi__V1__VolumeCapability *cap, struct dc_err *err)
 }
 
 /* Stores `*ret` in the request first, so that a partial result is freed with it. */
-static int fill_capability(const struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                           Csi__V1__VolumeCapability **ret, struct dc_err *err)
+static int build_capability(const struct dc_csi_node *node, const struct dc_csi_volume *volume,
+                            Csi__V1__VolumeCapability **ret, struct dc_err *err)
 {
     Csi__V1__VolumeCapability *cap = dc_msg_new(&csi__v1__volume_capability__descriptor);
 
@@ -68,16 +68,17 @@ static int fill_capability(const struct dc_csi_node *node, const struct dc_csi_v
     if (dc_csi_access_mode(volume->access_mode, node->multi_writer, &cap->access_mode->mode,
                            err) != 0)
         return -1;
-    return volume->block ? fill_block(cap, err) : fill_mount(volume, cap, err);
+    return volume->block ? set_block_access(cap, err) : set_mount_access(volume, cap, err);
 }
 
-static int fill_stage(const struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                      const struct dc_csi_paths *paths, Csi__V1__NodeStageVolumeRequest *r,
-                      struct dc_err *err)
+static int build_stage_request(const struct dc_csi_node *node,
+                               const struct dc_csi_volume *volume,
+                               const struct dc_csi_paths *paths,
+                               Csi__V1__NodeStageVolumeRequest *r, struct dc_err *err)
 {
     if (dc_msg_text(&r->volume_id, volume->volume_id, err) != 0 ||
         dc_msg_text(&r->staging_target_path, paths->staging, err) != 0 ||
-        fill_capability(node, volume, &r->volume_capability, err) != 0 ||
+        build_capability(node, volume, &r->volume_capability, err) != 0 ||
         dc_msg_map(&csi__v1__node_stage_volume_request__publish_context_entry__descriptor,
                    volume->publish_context, &r->n_publish_context, &r->publish_context,
                    err) != 0 ||
@@ -97,7 +98,7 @@ int dc_csi_stage_request(const struct dc_csi_node *node, const struct dc_csi_vol
 
     if (!r)
         return dc_fail(err, DC_NO_MEMORY, 0, "NodeStageVolume request");
-    if (fill_stage(node, volume, paths, r, err) != 0) {
+    if (build_stage_request(node, volume, paths, r, err) != 0) {
         protobuf_c_message_free_unpacked(&r->base, NULL);
         return -1;
     }
@@ -109,8 +110,8 @@ int dc_csi_stage_request(const struct dc_csi_node *node, const struct dc_csi_vol
  * Merges the pod information into the volume context. It comes last, so it wins for duplicate
  * keys.
  */
-static int fill_context(const struct dc_csi_volume *volume,
-                        Csi__V1__NodePublishVolumeRequest *r, struct dc_err *err)
+static int build_volume_context(const struct dc_csi_volume *volume,
+                                Csi__V1__NodePublishVolumeRequest *r, struct dc_err *err)
 {
     const struct dc_kvs *own = &volume->volume_context, *pod = &volume->pod_info;
     dc_autofree struct dc_kv *all = calloc((size_t)own->n + pod->n + 1, sizeof *all);
@@ -126,9 +127,10 @@ static int fill_context(const struct dc_csi_volume *volume,
                       &r->volume_context, err);
 }
 
-static int fill_publish(const struct dc_csi_node *node, const struct dc_csi_volume *volume,
-                        const struct dc_csi_paths *paths, Csi__V1__NodePublishVolumeRequest *r,
-                        struct dc_err *err)
+static int build_publish_request(const struct dc_csi_node *node,
+                                 const struct dc_csi_volume *volume,
+                                 const struct dc_csi_paths *paths,
+                                 Csi__V1__NodePublishVolumeRequest *r, struct dc_err *err)
 {
     /* Kubelet sends a block volume's staging path whether or not the driver stages. */
     const char *staging = node->stages || volume->block ? paths->staging : "";
@@ -137,14 +139,14 @@ static int fill_publish(const struct dc_csi_node *node, const struct dc_csi_volu
     if (dc_msg_text(&r->volume_id, volume->volume_id, err) != 0 ||
         dc_msg_text(&r->staging_target_path, staging, err) != 0 ||
         dc_msg_text(&r->target_path, paths->target, err) != 0 ||
-        fill_capability(node, volume, &r->volume_capability, err) != 0 ||
+        build_capability(node, volume, &r->volume_capability, err) != 0 ||
         dc_msg_map(&csi__v1__node_publish_volume_request__publish_context_entry__descriptor,
                    volume->publish_context, &r->n_publish_context, &r->publish_context,
                    err) != 0 ||
         dc_msg_map(&csi__v1__node_publish_volume_request__secrets_entry__descriptor,
                    volume->publish_secrets, &r->n_secrets, &r->secrets, err) != 0)
         return -1;
-    return fill_context(volume, r, err);
+    return build_volume_context(volume, r, err);
 }
 
 int dc_csi_publish_request(const struct dc_csi_node *node, const struct dc_csi_volume *volume,
@@ -156,7 +158,7 @@ int dc_csi_publish_request(const struct dc_csi_node *node, const struct dc_csi_v
 
     if (!r)
         return dc_fail(err, DC_NO_MEMORY, 0, "NodePublishVolume request");
-    if (fill_publish(node, volume, paths, r, err) != 0) {
+    if (build_publish_request(node, volume, paths, r, err) != 0) {
         protobuf_c_message_free_unpacked(&r->base, NULL);
         return -1;
     }

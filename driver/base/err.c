@@ -74,7 +74,7 @@ __attribute__((format(printf, 2, 0))) static void msg_format(struct dc_err *err,
     char text[2 * sizeof err->msg];
 
     (void)vsnprintf(text, sizeof text, fmt, ap);
-    (void)dc_visible_copy(text, err->msg, TEXT_SIZE);
+    (void)dc_escape_unprintable(text, err->msg, TEXT_SIZE);
 }
 
 /* Returns the extra fields, or zeros if an external program filled all of `msg` with text. */
@@ -204,7 +204,7 @@ const char *dc_remedy_code(enum dc_remedy remedy)
     return remedy_codes[remedy];
 }
 
-enum dc_remedy dc_remedy_of(const char *code)
+enum dc_remedy dc_remedy_from_code(const char *code)
 {
     for (unsigned r = 1; r < DC_LEN(remedy_codes); r++) {
         if (strcmp(remedy_codes[r], code) == 0)
@@ -218,7 +218,7 @@ const char *dc_problem_code(enum dc_problem problem)
     return problem_codes[problem];
 }
 
-enum dc_problem dc_problem_of(const char *code)
+enum dc_problem dc_problem_from_code(const char *code)
 {
     for (unsigned p = 1; code && p < DC_PROBLEM_COUNT; p++) {
         if (strcmp(problem_codes[p], code) == 0)
@@ -300,7 +300,7 @@ enum dc_remedy dc_err_remedy(const struct dc_err *err)
                                                  : get_kind_remedy(err->kind);
 }
 
-bool dc_err_is_full(const struct dc_err *err)
+bool dc_err_is_disk_full(const struct dc_err *err)
 {
     return err->kind == DC_NO_SPACE && (err->sys == ENOSPC || err->sys == EDQUOT);
 }
@@ -327,7 +327,7 @@ struct dc_err_record dc_err_to_record(const struct dc_err *err)
  * Recovers the HTTP status and checksum flag from a version 0.1 message, which had no fields
  * for them. No other code parses error messages.
  */
-static void recover_released_fields(const char *message, struct dc_err *err)
+static void parse_legacy_message(const char *message, struct dc_err *err)
 {
     static const char answers[] = " answers ";
 
@@ -343,7 +343,7 @@ static void recover_released_fields(const char *message, struct dc_err *err)
 
 void dc_err_from_record(const struct dc_err_record *record, struct dc_err *ret)
 {
-    enum dc_remedy remedy = dc_remedy_of(record->remedy);
+    enum dc_remedy remedy = dc_remedy_from_code(record->remedy);
     struct dc_err err = {0};
 
     (void)dc_fail_http(&err, dc_err_kind_of(record->reason), record->http_status, "%s",
@@ -352,7 +352,7 @@ void dc_err_from_record(const struct dc_err_record *record, struct dc_err *ret)
     if (record->checksum_differs)
         (void)dc_err_set_checksum_differs(&err);
     if (!record->remedy[0])
-        recover_released_fields(record->message, &err);
+        parse_legacy_message(record->message, &err);
     if (record->temporary)
         (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
     else if (remedy != get_kind_remedy(err.kind))

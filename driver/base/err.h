@@ -34,7 +34,7 @@ enum dc_remedy {
 
 /* Returns a static string, which is "" for DC_REMEDY_NONE. */
 const char *dc_remedy_code(enum dc_remedy remedy);
-enum dc_remedy dc_remedy_of(const char *code);
+enum dc_remedy dc_remedy_from_code(const char *code);
 
 /* Setters to call after dc_fail(). Each returns -1. dc_wrap() preserves the fields. */
 
@@ -72,7 +72,7 @@ bool dc_err_checksum_differs(const struct dc_err *err);
 enum dc_remedy dc_err_remedy(const struct dc_err *err);
 enum dc_problem dc_err_problem(const struct dc_err *err);
 /* Returns whether a write ran out of space, as opposed to a size check failing in advance. */
-bool dc_err_is_full(const struct dc_err *err);
+bool dc_err_is_disk_full(const struct dc_err *err);
 /*
  * Returns whether a retry may succeed, based on the error's kind or an explicitly set remedy.
  */

@@ -17,7 +17,7 @@ bool dc_same_namespace(const char *claim, const char *other)
     return strcspn(other, "/") == len && strncmp(claim, other, len) == 0;
 }
 
-bool dc_fair_room(unsigned own, unsigned all, unsigned max)
+bool dc_fair_share_allows(unsigned own, unsigned all, unsigned max)
 {
     return all < max && own < max - all;
 }

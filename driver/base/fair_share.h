@@ -13,4 +13,4 @@ bool dc_same_namespace(const char *claim, const char *other);
  * `max` are in use. It may while more slots are free than it holds. A single namespace thus
  * gets half and two get a third each, which leaves room for newcomers.
  */
-bool dc_fair_room(unsigned own, unsigned all, unsigned max);
+bool dc_fair_share_allows(unsigned own, unsigned all, unsigned max);

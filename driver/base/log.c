@@ -39,12 +39,12 @@ static void line_adds(struct line *l, const char *s)
     line_add(l, s, strlen(s));
 }
 
-static bool is_plain(const char *s)
+static bool needs_no_quotes(const char *s)
 {
     if (*s == '\0')
         return false;
-    for (bool seen; *s; s += dc_visible_char(s, &seen)) {
-        (void)dc_visible_char(s, &seen);
+    for (bool seen; *s; s += dc_scan_printable_char(s, &seen)) {
+        (void)dc_scan_printable_char(s, &seen);
         if (!seen || strchr(" \"=\\", *s))
             return false;
     }
@@ -55,7 +55,7 @@ static void line_add_value(struct line *l, const char *s)
 {
     if (!s)
         s = "-";
-    if (is_plain(s)) {
+    if (needs_no_quotes(s)) {
         line_adds(l, s);
         return;
     }
@@ -63,12 +63,12 @@ static void line_add_value(struct line *l, const char *s)
     while (*s) {
         char escape[DC_VISIBLE_SIZE];
         bool seen;
-        size_t len = dc_visible_char(s, &seen);
+        size_t len = dc_scan_printable_char(s, &seen);
 
         if (*s == '"' || *s == '\\')
             line_adds(l, "\\");
         if (!seen)
-            (void)dc_visible_escape(s, escape);
+            (void)dc_escape_char(s, escape);
         line_add(l, seen ? s : escape, seen ? len : strlen(escape));
         s += len;
     }

@@ -28,4 +28,4 @@ enum dc_problem {
 
 /* Returns a static string, which is "" for DC_PROBLEM_NONE. */
 const char *dc_problem_code(enum dc_problem problem);
-enum dc_problem dc_problem_of(const char *code); /* code may be NULL */
+enum dc_problem dc_problem_from_code(const char *code); /* code may be NULL */

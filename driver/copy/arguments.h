@@ -21,32 +21,32 @@ struct copy_source {
     bool has_files;         /* The source is copied as a tree of files. */
     char name[DC_URL_NAME]; /* Display name, without credentials or query. */
     /* Explains which local credentials were used, or why none were. May be "". */
-    char login_note[512];
+    char credentials_hint[512];
 };
 
 /*
  * Parses SOURCE and finds its credentials. DC_BAD_INPUT means a usage error. Free *ret with
  * copy_source_done().
  */
-int copy_source_take(const struct copy_settings *s, struct copy_source *ret,
-                     struct dc_err *err);
-/* The part of copy_source_take() that applies --user, --ca-file, --key and network options. */
-int copy_take_access(const struct copy_settings *s, struct copy_source *src,
-                     struct dc_err *err);
+int copy_source_parse(const struct copy_settings *s, struct copy_source *ret,
+                      struct dc_err *err);
+/* The part of copy_source_parse() that applies --user, --ca-file, --key and network options. */
+int copy_apply_access_options(const struct copy_settings *s, struct copy_source *src,
+                              struct dc_err *err);
 void copy_source_done(struct copy_source *src); /* Accepts a zeroed struct. */
 
 /*
  * Prints where the credentials came from, if they may have caused err. Call this after printing
  * the error.
  */
-void copy_source_explain(const struct copy_source *src, const struct dc_err *err);
+void copy_print_credentials_hint(const struct copy_source *src, const struct dc_err *err);
 
 /*
  * Looks up the credentials that container tools have stored for an image, and records their
  * origin in src.
  */
 struct dc_reference;
-void copy_registry_login(const struct dc_reference *image, struct copy_source *src);
+void copy_load_registry_credentials(const struct dc_reference *image, struct copy_source *src);
 
 /* --- SOURCE is an object in a bucket: s3://BUCKET/KEY or gs://BUCKET/OBJECT --- */
 
@@ -57,13 +57,13 @@ void copy_registry_login(const struct dc_reference *image, struct copy_source *s
  * Builds the source URL for an s3:// or gs:// argument. The key may be literal or
  * percent-encoded.
  */
-int copy_object_take(const char *word, struct copy_source *src, struct dc_err *err);
+int copy_parse_object_source(const char *word, struct copy_source *src, struct dc_err *err);
 /*
  * Loads bucket credentials from the environment, unless --user was given or the source is not a
  * bucket. Call this after setting src->spec.headers.
  */
-int copy_object_login(const struct copy_settings *s, struct copy_source *src,
-                      struct dc_err *err);
+int copy_load_bucket_credentials(const struct copy_settings *s, struct copy_source *src,
+                                 struct dc_err *err);
 
 int copy_add_session_token(const char *token, struct copy_source *src, struct dc_err *err);
 
@@ -72,12 +72,13 @@ int copy_add_session_token(const char *token, struct copy_source *src, struct dc
 /* Returns whether SOURCE is a tree of files, based on --content or the form of its URL. */
 bool copy_wants_files(const struct copy_settings *s);
 /* Parses an hf:// source, taking the endpoint and token from the environment. */
-int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err);
+int copy_parse_hub_source(const char *word, struct copy_source *src, struct dc_err *err);
 /* Applies the options for file trees. Call this after the rest of src is set. */
-int copy_files_take(const struct copy_settings *s, struct copy_source *src, struct dc_err *err);
+int copy_apply_file_options(const struct copy_settings *s, struct copy_source *src,
+                            struct dc_err *err);
 /* Applies --owner, --file-mode and --directory-mode to *spec. */
-int copy_files_meta(const struct copy_settings *s, struct dc_fill_spec *spec,
-                    struct dc_err *err);
+int copy_apply_owner_and_modes(const struct copy_settings *s, struct dc_fill_spec *spec,
+                               struct dc_err *err);
 
 /* --- The TARGET argument, and whether it may be overwritten --- */
 
@@ -90,13 +91,13 @@ struct copy_target {
  * Parses and checks TARGET. Fails with DC_BAD_INPUT for a usage error, and with DC_DEVICE if
  * the path is unsuitable. Free *ret with copy_target_done().
  */
-int copy_target_take(const struct copy_settings *s, const struct copy_source *source,
-                     struct copy_target *ret, struct dc_err *err);
+int copy_target_parse(const struct copy_settings *s, const struct copy_source *source,
+                      struct copy_target *ret, struct dc_err *err);
 /*
  * Waits up to 3 s for the target to be released. After a copy is killed, its sandboxed child
  * and io_uring hold the target a little longer.
  */
-void copy_target_await(const struct copy_target *t);
+void copy_target_wait_for_release(const struct copy_target *t);
 void copy_target_done(struct copy_target *t); /* Accepts a zeroed struct. */
 
 /* --- Options that conflict with each other, with SOURCE or with TARGET --- */

@@ -48,7 +48,7 @@ static const struct {
                      "ignore_configured_endpoint_urls"},
 };
 
-static char **place_of(struct copy_aws *aws, enum setting i)
+static char **get_setting_field(struct copy_aws *aws, enum setting i)
 {
     char **const places[SETTINGS] = {[KEY_ID] = &aws->key_id,
                                      [SECRET] = &aws->secret,
@@ -67,12 +67,13 @@ static char **place_of(struct copy_aws *aws, enum setting i)
 
 static const char *get_profile_variable(void)
 {
-    return copy_variable("AWS_PROFILE") ? "AWS_PROFILE" : "AWS_DEFAULT_PROFILE";
+    return copy_getenv("AWS_PROFILE") ? "AWS_PROFILE" : "AWS_DEFAULT_PROFILE";
 }
 
-static int set(struct copy_aws *aws, enum setting i, const char *value, struct dc_err *err)
+static int set_if_unset(struct copy_aws *aws, enum setting i, const char *value,
+                        struct dc_err *err)
 {
-    char **place = place_of(aws, i);
+    char **place = get_setting_field(aws, i);
 
     if (!value || !value[0] || *place)
         return 0;
@@ -89,7 +90,7 @@ static int set(struct copy_aws *aws, enum setting i, const char *value, struct d
  */
 static bool is_of_profile(const struct ini_entry *e)
 {
-    const char *profile = copy_variable(get_profile_variable());
+    const char *profile = copy_getenv(get_profile_variable());
 
     profile = profile ? profile : "default";
     return strcmp(e->section, profile) == 0 || ini_section_is(e, "profile", profile);
@@ -101,7 +102,7 @@ static bool is_endpoint_of_s3(const struct ini_entry *e)
            strcasecmp(e->name, names[ENDPOINT].in_file) == 0;
 }
 
-static int take_profile(struct copy_aws *aws, const struct ini_file *file, struct dc_err *err)
+static int read_profile(struct copy_aws *aws, const struct ini_file *file, struct dc_err *err)
 {
     /* Never mix credentials from two places. */
     const unsigned first = aws->key_id ? REGION : KEY_ID;
@@ -118,24 +119,25 @@ static int take_profile(struct copy_aws *aws, const struct ini_file *file, struc
         nested = is_endpoint_of_s3(e) ? e->value : nested;
         for (unsigned i = first; i < SETTINGS && !e->parent[0]; i++)
             if (strcasecmp(e->name, names[i].in_file) == 0 &&
-                set(aws, (enum setting)i, e->value, err) != 0)
+                set_if_unset(aws, (enum setting)i, e->value, err) != 0)
                 return -1;
     }
-    return set(aws, ENDPOINT, nested, err);
+    return set_if_unset(aws, ENDPOINT, nested, err);
 }
 
 static const char *get_variable(enum setting i)
 {
-    const char *first = copy_variable(names[i].variables[0]);
+    const char *first = copy_getenv(names[i].variables[0]);
 
-    return first ? first : copy_variable(names[i].variables[1]);
+    return first ? first : copy_getenv(names[i].variables[1]);
 }
 
 /*
  * Reads the endpoint from the [services] section, which overrides the profile but not the
  * environment.
  */
-static int take_services(struct copy_aws *aws, const struct ini_file *file, struct dc_err *err)
+static int read_services_section(struct copy_aws *aws, const struct ini_file *file,
+                                 struct dc_err *err)
 {
     bool exists = false;
 
@@ -154,7 +156,7 @@ static int take_services(struct copy_aws *aws, const struct ini_file *file, stru
         exists = true;
         if (is_endpoint_of_s3(e)) {
             free(dc_steal(aws->endpoint));
-            return set(aws, ENDPOINT, e->value, err);
+            return set_if_unset(aws, ENDPOINT, e->value, err);
         }
     }
     return exists ? 0
@@ -167,7 +169,7 @@ static int take_services(struct copy_aws *aws, const struct ini_file *file, stru
 static int read_file(struct copy_aws *aws, const char *variable, const char *name,
                      struct dc_err *err)
 {
-    const char *path = copy_variable(variable), *home = copy_variable("HOME");
+    const char *path = copy_getenv(variable), *home = copy_getenv("HOME");
     DC_AUTO(ini_done) struct ini_file file = {0};
     dc_autofree char *in_home = NULL;
 
@@ -181,15 +183,15 @@ static int read_file(struct copy_aws *aws, const char *variable, const char *nam
         return 0;
     if (ini_read(path, &file, err) != 0)
         return -1;
-    if (take_profile(aws, &file, err) != 0 ||
-        (strcmp(name, "config") == 0 && take_services(aws, &file, err) != 0))
+    if (read_profile(aws, &file, err) != 0 ||
+        (strcmp(name, "config") == 0 && read_services_section(aws, &file, err) != 0))
         return dc_wrap(err, "%s", path);
     return 0;
 }
 
 int copy_aws_check_profile(const struct copy_aws *aws, struct dc_err *err)
 {
-    const char *profile = copy_variable(get_profile_variable());
+    const char *profile = copy_getenv(get_profile_variable());
 
     if (!profile || aws->has_profile)
         return 0;
@@ -204,7 +206,7 @@ int copy_aws_read(struct copy_aws *ret, struct dc_err *err)
     DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
 
     for (unsigned i = 0; i < SETTINGS; i++)
-        if (set(&aws, (enum setting)i, get_variable((enum setting)i), err) != 0)
+        if (set_if_unset(&aws, (enum setting)i, get_variable((enum setting)i), err) != 0)
             return -1;
     if (read_file(&aws, "AWS_SHARED_CREDENTIALS_FILE", "credentials", err) != 0 ||
         read_file(&aws, "AWS_CONFIG_FILE", "config", err) != 0)
@@ -225,7 +227,8 @@ int copy_aws_read(struct copy_aws *ret, struct dc_err *err)
  * Runs a program and parses its credentials. See "Sourcing credentials with an external
  * process" in the AWS CLI user guide.
  */
-static int take_keys(struct copy_aws *aws, const struct dc_child *program, struct dc_err *err)
+static int read_keys_from_program(struct copy_aws *aws, const struct dc_child *program,
+                                  struct dc_err *err)
 {
     DC_AUTO(dc_child_output_done) struct dc_buf out = {0};
     dc_autojson json_t *answer = NULL;
@@ -241,26 +244,27 @@ static int take_keys(struct copy_aws *aws, const struct dc_child *program, struc
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected JSON with Version 1, AccessKeyId and SecretAccessKey");
     dc_secret_free(&aws->token);
-    if (set(aws, TOKEN, token[0] ? token : NULL, err) != 0 ||
-        set(aws, SECRET, secret, err) != 0)
+    if (set_if_unset(aws, TOKEN, token[0] ? token : NULL, err) != 0 ||
+        set_if_unset(aws, SECRET, secret, err) != 0)
         return -1;
-    return set(aws, KEY_ID, id, err);
+    return set_if_unset(aws, KEY_ID, id, err);
 }
 
-int copy_aws_ask_program(struct copy_aws *aws, struct dc_err *err)
+int copy_aws_run_credential_helper(struct copy_aws *aws, struct dc_err *err)
 {
-    const char *profile = copy_variable(get_profile_variable());
+    const char *profile = copy_getenv(get_profile_variable());
     char *const shell[] = {(char[]){"/bin/sh"}, (char[]){"-c"}, aws->process, NULL};
     char *const cli[] = {
         (char[]){"aws"},      (char[]){"configure"}, (char[]){"export-credentials"},
         (char[]){"--format"}, (char[]){"process"},   NULL};
 
     /* Give the program an empty stdin, because ours may carry the disk image. */
-    if (aws->role && take_keys(aws, &(struct dc_child){.args = cli, .input = ""}, err) != 0)
+    if (aws->role &&
+        read_keys_from_program(aws, &(struct dc_child){.args = cli, .input = ""}, err) != 0)
         return dc_wrap(err, "roles and single sign-on need \"aws configure "
                             "export-credentials\" of the AWS CLI 2");
     if (!aws->role && aws->process &&
-        take_keys(aws, &(struct dc_child){.args = shell, .input = ""}, err) != 0)
+        read_keys_from_program(aws, &(struct dc_child){.args = shell, .input = ""}, err) != 0)
         return dc_wrap(err, "credential_process of the profile");
     if (aws->key_id || !profile)
         return 0;

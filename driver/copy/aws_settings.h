@@ -30,6 +30,6 @@ int copy_aws_check_profile(const struct copy_aws *aws, struct dc_err *err);
  * Obtains missing keys from the AWS CLI or from credential_process, if the profile uses them.
  * On failure, *err explains why there are no keys.
  */
-int copy_aws_ask_program(struct copy_aws *aws, struct dc_err *err);
+int copy_aws_run_credential_helper(struct copy_aws *aws, struct dc_err *err);
 /* Wipes the keys and frees the settings. Accepts a zeroed struct. */
 void copy_aws_done(struct copy_aws *aws);

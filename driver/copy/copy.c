@@ -21,28 +21,28 @@
 
 struct copy {
     const struct copy_settings *s;
-    const struct dc_confine_options *confine;
+    const struct dc_sandbox_options *sandbox;
     struct copy_source source;
     struct copy_target target;
     struct dc_fill_spec spec;
     struct dc_loop *loop;
     struct copy_stop *stop;
-    struct dc_confined *fill; /* NULL unless the copy is running. */
+    struct dc_sandboxed *fill; /* NULL unless the copy is running. */
     struct copy_display display;
     struct copy_result result;
-    char last_words[512];
+    char interrupt_message[512];
 };
 
-static void take_progress(struct copy *c, const struct dc_fill_progress *progress)
+static void record_progress(struct copy *c, const struct dc_fill_progress *progress)
 {
     c->result.connections = DC_MAX(c->result.connections, progress->connections);
     c->result.progress = *progress;
-    copy_display_take(&c->display, progress);
+    copy_display_update(&c->display, progress);
 }
 
 static void on_progress(void *arg, const struct dc_fill_progress *progress)
 {
-    take_progress(arg, progress);
+    record_progress(arg, progress);
 }
 
 static void on_done(void *arg, const struct dc_fill_progress *progress,
@@ -51,9 +51,9 @@ static void on_done(void *arg, const struct dc_fill_progress *progress,
     struct copy *c = arg;
 
     c->fill = NULL;
-    take_progress(c, progress);
+    record_progress(c, progress);
     c->result.err = *err;
-    c->result.code = copy_exit_of(err, progress->format);
+    c->result.code = copy_exit_code_for_error(err, progress->format);
     dc_loop_stop(c->loop);
 }
 
@@ -62,7 +62,7 @@ static void on_stop(void *arg)
     struct copy *c = arg;
 
     if (c->fill)
-        dc_confined_cancel(c->fill);
+        dc_sandboxed_cancel(c->fill);
 }
 
 static struct dc_fill_spec make_fill_spec(const struct copy *c)
@@ -107,13 +107,13 @@ static int start_copy(struct copy *c, struct dc_err *err)
 {
     const struct dc_fill_events ev = {.progress = on_progress, .done = on_done, .arg = c};
 
-    copy_report_last_words(c->s->target, c->s->journal || c->source.has_files, c->last_words,
-                           sizeof c->last_words);
-    copy_target_await(&c->target);
+    copy_format_interrupt_message(c->s->target, c->s->journal || c->source.has_files,
+                                  c->interrupt_message, sizeof c->interrupt_message);
+    copy_target_wait_for_release(&c->target);
     if (dc_loop_new(&c->loop, err) != 0 ||
-        copy_stop_start(c->loop, on_stop, c, c->last_words, &c->stop, err) != 0)
+        copy_start_signal_thread(c->loop, on_stop, c, c->interrupt_message, &c->stop, err) != 0)
         return -1;
-    return dc_confined_fill_start(c->loop, c->confine, &c->spec, &ev, &c->fill, err);
+    return dc_sandboxed_fill_start(c->loop, c->sandbox, &c->spec, &ev, &c->fill, err);
 }
 
 static void run_copy(struct copy *c)
@@ -129,9 +129,9 @@ static void run_copy(struct copy *c)
     }
     if (err.kind != DC_OK) {
         c->result.err = err;
-        c->result.code = copy_exit_of(&err, "");
+        c->result.code = copy_exit_code_for_error(&err, "");
     }
-    copy_stop_end(c->stop);
+    copy_end_signal_thread(c->stop);
     dc_loop_free(c->loop);
     c->result.seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
 }
@@ -141,22 +141,23 @@ static int prepare_copy(struct copy *c, struct dc_err *err)
 {
     char checksum[DC_DIGEST_TEXT];
 
-    if (c->s->checksum && (copy_wants_files(c->s) ? dc_checksum_parse : dc_checksum_take)(
-                              c->s->checksum, checksum, err) != 0)
+    if (c->s->checksum &&
+        (copy_wants_files(c->s) ? dc_checksum_parse : dc_checksum_parse_or_algorithm)(
+            c->s->checksum, checksum, err) != 0)
         return dc_wrap(err, "--checksum");
-    if (copy_source_take(c->s, &c->source, err) != 0 ||
-        copy_target_take(c->s, &c->source, &c->target, err) != 0)
+    if (copy_source_parse(c->s, &c->source, err) != 0 ||
+        copy_target_parse(c->s, &c->source, &c->target, err) != 0)
         return -1;
     c->spec = make_fill_spec(c);
     if (copy_check_options(c->s, &c->source, &c->target, err) != 0)
         return -1;
-    return copy_files_meta(c->s, &c->spec, err);
+    return copy_apply_owner_and_modes(c->s, &c->spec, err);
 }
 
 enum copy_exit copy_run_copy(const struct copy_settings *s,
-                             const struct dc_confine_options *confine)
+                             const struct dc_sandbox_options *sandbox)
 {
-    struct copy c = {.s = s, .confine = confine};
+    struct copy c = {.s = s, .sandbox = sandbox};
     struct dc_err err = {0};
     enum copy_exit code;
 
@@ -169,10 +170,10 @@ enum copy_exit copy_run_copy(const struct copy_settings *s,
         dc_err_advise(&c.result.err, DC_FOR_LOCAL_COMMAND);
         if (!copy_report_copy(&c.result) && code == COPY_EXIT_OK)
             code = COPY_EXIT_INTERNAL;
-        copy_source_explain(&c.source, &c.result.err);
+        copy_print_credentials_hint(&c.source, &c.result.err);
     } else {
-        copy_line(stderr, "decant copy: %s", err.msg);
-        code = err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_of(&err, "");
+        copy_print_line(stderr, "decant copy: %s", err.msg);
+        code = err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_code_for_error(&err, "");
     }
     copy_source_done(&c.source);
     copy_target_done(&c.target);
@@ -189,7 +190,7 @@ struct inspect {
     struct dc_loop_timer quiet;
     struct dc_loop *loop;
     struct copy_stop *stop;
-    struct dc_confined *probe; /* NULL unless the probe is running. */
+    struct dc_sandboxed *probe; /* NULL unless the probe is running. */
     struct dc_source_info info;
     struct dc_err err;
 };
@@ -210,67 +211,67 @@ static void stop_inspecting(void *arg)
 
     if (!i->probe)
         return;
-    dc_confined_cancel(i->probe);
+    dc_sandboxed_cancel(i->probe);
     i->probe = NULL;
     (void)dc_fail(&i->err, DC_CANCELLED, 0, "interrupted");
     dc_loop_stop(i->loop);
 }
 
-static void tell_wait(struct dc_loop_timer *t)
+static void report_slow_source(struct dc_loop_timer *t)
 {
     const struct inspect *i = dc_container_of(t, struct inspect, quiet);
 
-    copy_line(stderr, "decant: waiting: %s has not sent the start of the image in %d s",
-              i->name, INSPECT_QUIET_MS / 1000);
+    copy_print_line(stderr, "decant: waiting: %s has not sent the start of the image in %d s",
+                    i->name, INSPECT_QUIET_MS / 1000);
 }
 
 static int wait_for_probe(struct inspect *i, const struct dc_source_spec *spec,
                           struct dc_err *err)
 {
-    if (dc_source_has(spec, DC_TRAIT_WEB) && !dc_source_has(spec, DC_TRAIT_TREE))
+    if (dc_source_has_trait(spec, DC_TRAIT_WEB) && !dc_source_has_trait(spec, DC_TRAIT_TREE))
         dc_loop_timer_arm(i->loop, &i->quiet, INSPECT_QUIET_MS);
     int ret = dc_loop_run(i->loop, err);
     dc_loop_timer_disarm(i->loop, &i->quiet);
     return ret;
 }
 
-static void inspect_run(struct inspect *i, const struct dc_confine_options *confine,
+static void inspect_run(struct inspect *i, const struct dc_sandbox_options *sandbox,
                         const struct dc_source_spec *spec)
 {
     const struct dc_probe_events ev = {.done = on_inspected, .arg = i};
     struct dc_err err = {0};
 
     if (dc_loop_new(&i->loop, &err) != 0 ||
-        copy_stop_start(i->loop, stop_inspecting, i, "\ndecant: interrupted\n", &i->stop,
-                        &err) != 0 ||
-        dc_confined_probe_start(i->loop, confine, spec, &ev, NULL, &i->probe, &err) != 0 ||
+        copy_start_signal_thread(i->loop, stop_inspecting, i, "\ndecant: interrupted\n",
+                                 &i->stop, &err) != 0 ||
+        dc_sandboxed_probe_start(i->loop, sandbox, spec, &ev, NULL, &i->probe, &err) != 0 ||
         wait_for_probe(i, spec, &err) != 0)
         i->err = err;
-    copy_stop_end(i->stop);
+    copy_end_signal_thread(i->stop);
     dc_loop_free(i->loop);
 }
 
 enum copy_exit copy_run_inspect(const struct copy_settings *s,
-                                const struct dc_confine_options *confine)
+                                const struct dc_sandbox_options *sandbox)
 {
     struct copy_source source = {0};
-    struct inspect i = {.name = source.name, .quiet.fire = tell_wait};
+    struct inspect i = {.name = source.name, .quiet.fire = report_slow_source};
     struct dc_err err = {0};
 
-    if (copy_source_take(s, &source, &err) != 0 ||
+    if (copy_source_parse(s, &source, &err) != 0 ||
         copy_check_options(s, &source, NULL, &err) != 0) {
-        copy_line(stderr, "decant inspect: %s", err.msg);
+        copy_print_line(stderr, "decant inspect: %s", err.msg);
         copy_source_done(&source);
-        return err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_of(&err, "");
+        return err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_code_for_error(&err, "");
     }
     source.spec.probe_bytes = DC_FILES_PROBE_BYTES;
-    inspect_run(&i, confine, &source.spec);
+    inspect_run(&i, sandbox, &source.spec);
     dc_err_advise(&i.err, DC_FOR_LOCAL_COMMAND);
-    enum copy_exit code = copy_exit_of(&i.err, i.info.format);
+    enum copy_exit code = copy_exit_code_for_error(&i.err, i.info.format);
     if (!copy_report_inspect(source.name, &i.info, &i.err, code, (enum copy_output)s->output) &&
         code == COPY_EXIT_OK)
         code = COPY_EXIT_INTERNAL;
-    copy_source_explain(&source, &i.err);
+    copy_print_credentials_hint(&source, &i.err);
     copy_source_done(&source);
     return code;
 }

@@ -2,7 +2,7 @@
 /* copy/exit_codes.c - maps errors to exit codes. */
 #include "copy/exit_codes.h"
 
-enum copy_exit copy_exit_of(const struct dc_err *err, const char *format)
+enum copy_exit copy_exit_code_for_error(const struct dc_err *err, const char *format)
 {
     switch (err->kind) {
     case DC_OK:

@@ -42,6 +42,6 @@ enum copy_exit {
  * Maps an error to an exit code. `format` is the source's format, or "" if it was not detected
  * yet.
  */
-enum copy_exit copy_exit_of(const struct dc_err *err, const char *format);
+enum copy_exit copy_exit_code_for_error(const struct dc_err *err, const char *format);
 /* Returns the static name used in JSON output, such as "ok" or "usage". */
 const char *copy_exit_name(enum copy_exit code);

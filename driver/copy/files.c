@@ -21,10 +21,11 @@ static bool is_hub(const char *word)
 
 bool copy_wants_files(const struct copy_settings *s)
 {
-    if (!s->may_list || s->content != COPY_CONTENT_IMAGE || copy_given(s, "content"))
+    if (!s->accepts_files || s->content != COPY_CONTENT_IMAGE ||
+        copy_option_was_given(s, "content"))
         return s->content == COPY_CONTENT_FILES;
     return s->lists_files || is_hub(s->source) ||
-           (dc_object_url_is(s->source) && dc_ends_with(s->source, "/"));
+           (dc_is_object_url(s->source) && dc_ends_with(s->source, "/"));
 }
 
 /*
@@ -37,24 +38,24 @@ static int read_hub_token(char **ret, struct dc_err *err)
                                             {"HF_HOME", "/token"},
                                             {"XDG_CACHE_HOME", "/huggingface/token"},
                                             {"HOME", "/.cache/huggingface/token"}};
-    const char *token = copy_variable("HF_TOKEN");
+    const char *token = copy_getenv("HF_TOKEN");
     size_t i = 0;
 
     if (token) {
         *ret = strdup(token);
         return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "token");
     }
-    while (i < DC_LEN(places) && !copy_variable(places[i][0]))
+    while (i < DC_LEN(places) && !copy_getenv(places[i][0]))
         i++;
-    if (i == DC_LEN(places) || copy_variable_is_on("HF_HUB_DISABLE_IMPLICIT_TOKEN"))
+    if (i == DC_LEN(places) || copy_env_is_true("HF_HUB_DISABLE_IMPLICIT_TOKEN"))
         return 0;
-    dc_autofree char *path = dc_asprintf("%s%s", copy_variable(places[i][0]), places[i][1]);
+    dc_autofree char *path = dc_asprintf("%s%s", copy_getenv(places[i][0]), places[i][1]);
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "token");
     return access(path, R_OK) == 0 ? copy_settings_read(path, ret, err) : 0;
 }
 
-int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err)
+int copy_parse_hub_source(const char *word, struct copy_source *src, struct dc_err *err)
 {
     if (!src->has_files || !is_hub(word))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -69,7 +70,7 @@ int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err)
         return -1;
     if (!src->password || !copy_trim(src->password)[0]) {
         (void)snprintf(
-            src->login_note, sizeof src->login_note,
+            src->credentials_hint, sizeof src->credentials_hint,
             "no token was sent: HF_TOKEN is not set, and hf auth login has not stored one");
         return 0;
     }
@@ -80,16 +81,17 @@ int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err)
                : dc_wrap(err, "HF_TOKEN, or the hub's token file");
 }
 
-int copy_files_take(const struct copy_settings *s, struct copy_source *src, struct dc_err *err)
+int copy_apply_file_options(const struct copy_settings *s, struct copy_source *src,
+                            struct dc_err *err)
 {
     struct dc_source_spec *spec = &src->spec;
-    const bool hub = dc_source_has(spec, DC_TRAIT_TREE);
+    const bool hub = dc_source_has_trait(spec, DC_TRAIT_TREE);
 
     spec->include = s->include.n > 0 ? s->include.item : NULL;
     spec->exclude = s->exclude.n > 0 ? s->exclude.item : NULL;
     if (!src->has_files)
         return 0;
-    if (!dc_source_has(spec, DC_TRAIT_WEB))
+    if (!dc_source_has_trait(spec, DC_TRAIT_WEB))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "SOURCE %s cannot list files; expected https://, s3://, gs://, hf:// or docker://",
@@ -115,8 +117,8 @@ static int parse_mode(const char *option, const char *text, uint32_t *ret, struc
                          "%s is \"%s\"; expected an octal number, such as 0750", option, text);
 }
 
-int copy_files_meta(const struct copy_settings *s, struct dc_fill_spec *spec,
-                    struct dc_err *err)
+int copy_apply_owner_and_modes(const struct copy_settings *s, struct dc_fill_spec *spec,
+                               struct dc_err *err)
 {
     spec->owner = s->owner;
     if (parse_mode("--file-mode", s->file_mode, &spec->file_mode, err) != 0 ||

@@ -118,22 +118,23 @@ static const struct {
 
 static unsigned classify_source(const struct dc_source_spec *spec)
 {
-    if (dc_source_has(spec, DC_TRAIT_LAYERS))
-        return dc_source_has(spec, DC_TRAIT_WEB) ? REGISTRY : IMAGE_FILE;
-    if (dc_source_has(spec, DC_TRAIT_NETWORK))
-        return dc_source_has(spec, DC_TRAIT_WEB) ? WEB : NBD;
-    if (dc_source_has(spec, DC_TRAIT_PIPE))
+    if (dc_source_has_trait(spec, DC_TRAIT_LAYERS))
+        return dc_source_has_trait(spec, DC_TRAIT_WEB) ? REGISTRY : IMAGE_FILE;
+    if (dc_source_has_trait(spec, DC_TRAIT_NETWORK))
+        return dc_source_has_trait(spec, DC_TRAIT_WEB) ? WEB : NBD;
+    if (dc_source_has_trait(spec, DC_TRAIT_PIPE))
         return STREAM;
-    return dc_source_has(spec, DC_TRAIT_ZEROS) ? BLANK : LOCAL;
+    return dc_source_has_trait(spec, DC_TRAIT_ZEROS) ? BLANK : LOCAL;
 }
 
-static unsigned traits_of(const struct copy_source *source, const struct copy_target *target)
+static unsigned classify_arguments(const struct copy_source *source,
+                                   const struct copy_target *target)
 {
     static const unsigned of_target[] = {[DC_TARGET_DEVICE] = DEVICE,
                                          [DC_TARGET_FILE] = REGULAR,
                                          [DC_TARGET_DIRECTORY] = ARCHIVE};
 
-    if (dc_source_has(&source->spec, DC_TRAIT_TREE))
+    if (dc_source_has_trait(&source->spec, DC_TRAIT_TREE))
         return source->spec.url && dc_files_is_single(source->spec.url) ? FILES
                                                                         : FILES | MANY_FILES;
     return classify_source(&source->spec) | (target ? of_target[target->kind] : 0) |
@@ -143,8 +144,9 @@ static unsigned traits_of(const struct copy_source *source, const struct copy_ta
 /*
  * Reports that rule i is violated. `clash` holds the properties that conflict with the option.
  */
-static int rule_broken(const struct copy_settings *s, const struct copy_source *source,
-                       size_t i, unsigned clash, struct dc_err *err)
+static int report_option_conflict(const struct copy_settings *s,
+                                  const struct copy_source *source, size_t i, unsigned clash,
+                                  struct dc_err *err)
 {
     size_t t = 0;
 
@@ -158,22 +160,23 @@ static int rule_broken(const struct copy_settings *s, const struct copy_source *
 int copy_check_options(const struct copy_settings *s, const struct copy_source *source,
                        const struct copy_target *target, struct dc_err *err)
 {
-    unsigned is = traits_of(source, target);
+    unsigned is = classify_arguments(source, target);
 
     for (size_t i = 0; i < DC_LEN(rules); i++) {
         unsigned clash = rules[i].not_with & is;
 
-        if (clash && copy_given(s, rules[i].option))
-            return rule_broken(s, source, i, clash, err);
+        if (clash && copy_option_was_given(s, rules[i].option))
+            return report_option_conflict(s, source, i, clash, err);
     }
     for (size_t i = 0; i < DC_LEN(pairs); i++) {
-        if (copy_given(s, pairs[i].option) && copy_given(s, pairs[i].with) != pairs[i].needed)
+        if (copy_option_was_given(s, pairs[i].option) &&
+            copy_option_was_given(s, pairs[i].with) != pairs[i].needed)
             return dc_fail(err, DC_BAD_INPUT, 0, "--%s %s --%s: it %s", pairs[i].option,
                            pairs[i].needed ? "needs" : "cannot be combined with", pairs[i].with,
                            pairs[i].because);
     }
     bool archive = target && target->kind == DC_TARGET_DIRECTORY;
-    if (archive && dc_source_has(&source->spec, DC_TRAIT_ZEROS | DC_TRAIT_LAYERS))
+    if (archive && dc_source_has_trait(&source->spec, DC_TRAIT_ZEROS | DC_TRAIT_LAYERS))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--content archive needs an archive, and SOURCE %s is not one",
                        source->name);

@@ -46,13 +46,13 @@ static struct dc_opt *add_opt_output(struct dc_opt *o, struct copy_settings *s)
     return o;
 }
 
-static struct dc_opt *add_opt_confinement(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_opt_sandboxing(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "confinement",
         .kind = DC_OPT_CHOICE,
-        .value = &s->confinement,
-        .arg = DC_CONFINEMENT_WORDS,
+        .value = &s->sandboxing,
+        .arg = DC_SANDBOXING_WORDS,
         .help = "Parse images and server responses in a sandboxed process that can reach only "
                 "the source and the target. auto uses what the kernel allows, and reports what "
                 "is missing; required fails instead. Default: auto."};
@@ -61,7 +61,7 @@ static struct dc_opt *add_opt_confinement(struct dc_opt *o, struct copy_settings
 
 /* --- decant push --- */
 
-static struct dc_opt *opts_file(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "format",
@@ -116,7 +116,7 @@ static struct dc_opt *opts_file(struct dc_opt *o, struct copy_settings *s)
                            .value = &s->connections,
                            .arg = "N",
                            .min = 1,
-                           .max = DC_WIDTH_MOST,
+                           .max = DC_TUNER_MAX_CONNECTIONS,
                            .help = "Maximum number of connections to a bucket, 1 to 32. More "
                                    "than 4 are used only where they are faster. Default: 32."};
     *o++ = (struct dc_opt){
@@ -138,7 +138,7 @@ static struct dc_opt *opts_file(struct dc_opt *o, struct copy_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_server(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_push_server_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "header",
@@ -177,17 +177,17 @@ static struct dc_opt *opts_server(struct dc_opt *o, struct copy_settings *s)
 
 static void init_push_table(struct copy_tables *t, struct copy_settings *s)
 {
-    struct dc_opt *o = opts_server(opts_file(t->opts[COPY_COMMAND_PUSH], s), s);
+    struct dc_opt *o = add_push_server_opts(add_push_opts(t->opts[COPY_COMMAND_PUSH], s), s);
 
-    o = add_opt_output(add_opt_confinement(add_opt_progress(o, s), s), s);
+    o = add_opt_output(add_opt_sandboxing(add_opt_progress(o, s), s), s);
     *o = (struct dc_opt){0};
     assert(o < &t->opts[COPY_COMMAND_PUSH][COPY_OPTS_MAX]);
-    t->words[COPY_COMMAND_PUSH][0] =
-        (struct dc_word){.name = "DISK",
-                         .value = &s->source,
-                         .help = "What to send: a block device, a file, or a directory. It "
-                                 "must not change meanwhile."};
-    t->words[COPY_COMMAND_PUSH][1] = (struct dc_word){
+    t->words[COPY_COMMAND_PUSH][0] = (struct dc_positional_arg){
+        .name = "DISK",
+        .value = &s->source,
+        .help = "What to send: a block device, a file, or a directory. It "
+                "must not change meanwhile."};
+    t->words[COPY_COMMAND_PUSH][1] = (struct dc_positional_arg){
         .name = "URL",
         .value = &s->target,
         .help = "Object (s3://BUCKET/KEY) or file (a path that begins with / or ./) to create "
@@ -197,7 +197,7 @@ static void init_push_table(struct copy_tables *t, struct copy_settings *s)
         .name = "decant push",
         .summary = "Store a disk in a bucket, a directory or a container registry.",
         .opts = t->opts[COPY_COMMAND_PUSH],
-        .words = t->words[COPY_COMMAND_PUSH],
+        .positional_args = t->words[COPY_COMMAND_PUSH],
         .seen = &s->seen};
 }
 
@@ -280,7 +280,7 @@ static const struct dc_manual_section sections[] = {
     {NULL, NULL},
 };
 
-static struct dc_opt *opts_login(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_credential_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ =
         (struct dc_opt){.name = "header",
@@ -330,7 +330,7 @@ static struct dc_opt *add_request_opts(struct dc_opt *o, struct copy_settings *s
     return o;
 }
 
-static struct dc_opt *opts_trust(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_trust_opts(struct dc_opt *o, struct copy_settings *s)
 {
     o = add_opt_ca_file(o, s);
     *o++ = (struct dc_opt){
@@ -354,7 +354,7 @@ static struct dc_opt *opts_trust(struct dc_opt *o, struct copy_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_registry(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_registry_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "platform",
@@ -382,7 +382,7 @@ static struct dc_opt *opts_registry(struct dc_opt *o, struct copy_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_image(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_image_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "checksum",
@@ -421,7 +421,7 @@ static struct dc_opt *opts_image(struct dc_opt *o, struct copy_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_archive(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_archive_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){.name = "device-nodes",
                            .kind = DC_OPT_FLAG,
@@ -436,7 +436,7 @@ static struct dc_opt *opts_archive(struct dc_opt *o, struct copy_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_choice_of_files(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_filter_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "include",
@@ -456,7 +456,7 @@ static struct dc_opt *opts_choice_of_files(struct dc_opt *o, struct copy_setting
     return o;
 }
 
-static struct dc_opt *opts_files(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_file_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "layout",
@@ -484,10 +484,10 @@ static struct dc_opt *opts_files(struct dc_opt *o, struct copy_settings *s)
                         .arg = "MODE",
                         .help = "Permissions of those directories, in octal. The owner must "
                                 "have all permissions. Default: as in an archive, else 0755."};
-    return opts_choice_of_files(o, s);
+    return add_filter_opts(o, s);
 }
 
-static struct dc_opt *opts_target(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_target_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ =
         (struct dc_opt){.name = "size",
@@ -525,14 +525,14 @@ static struct dc_opt *opts_target(struct dc_opt *o, struct copy_settings *s)
     return o;
 }
 
-static struct dc_opt *opts_ways(struct dc_opt *o, struct copy_settings *s)
+static struct dc_opt *add_tuning_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){.name = "connections",
                            .kind = DC_OPT_U64,
                            .value = &s->connections,
                            .arg = "N",
                            .min = 1,
-                           .max = DC_WIDTH_MOST,
+                           .max = DC_TUNER_MAX_CONNECTIONS,
                            .help = "Maximum number of connections to the source, 1 to 32. "
                                    "More are opened only while they are faster, and one is "
                                    "kept as a standby. Default: 32."};
@@ -561,9 +561,10 @@ static struct dc_opt *opts_ways(struct dc_opt *o, struct copy_settings *s)
     return add_opt_progress(o, s);
 }
 
-static void words_put(struct dc_word *w, struct copy_settings *s, bool target)
+static void init_positional_args(struct dc_positional_arg *w, struct copy_settings *s,
+                                 bool target)
 {
-    *w++ = (struct dc_word){
+    *w++ = (struct dc_positional_arg){
         .name = "SOURCE",
         .value = &s->source,
         .help = "What to read: a file or block device (PATH or file:PATH), - for standard "
@@ -574,21 +575,21 @@ static void words_put(struct dc_word *w, struct copy_settings *s, bool target)
                 "an NBD export (nbd://HOST/EXPORT, nbds://HOST/EXPORT with TLS, or "
                 "nbd+unix:///EXPORT?socket=PATH), or blank:SIZE for zeros."};
     if (target)
-        *w++ = (struct dc_word){
+        *w++ = (struct dc_positional_arg){
             .name = "TARGET",
             .value = &s->target,
             .help = "What to overwrite: a block device that is not in use, or a regular file, "
                     "which is created or replaced. For an archive or for files: a directory."};
-    *w = (struct dc_word){0};
+    *w = (struct dc_positional_arg){0};
 }
 
-static void opts_put(struct copy_tables *t, struct copy_settings *s)
+static void init_copy_and_inspect_opts(struct copy_tables *t, struct copy_settings *s)
 {
     struct dc_opt *o = t->opts[COPY_COMMAND_COPY];
 
-    o = opts_target(opts_files(opts_archive(opts_image(o, s), s), s), s);
-    o = opts_trust(opts_login(add_request_opts(opts_ways(o, s), s), s), s);
-    o = add_opt_output(add_opt_confinement(opts_registry(o, s), s), s);
+    o = add_target_opts(add_file_opts(add_archive_opts(add_image_opts(o, s), s), s), s);
+    o = add_trust_opts(add_credential_opts(add_request_opts(add_tuning_opts(o, s), s), s), s);
+    o = add_opt_output(add_opt_sandboxing(add_registry_opts(o, s), s), s);
     *o = (struct dc_opt){0};
     assert(o < &t->opts[COPY_COMMAND_COPY][COPY_OPTS_MAX]);
     o = t->opts[COPY_COMMAND_INSPECT];
@@ -598,9 +599,9 @@ static void opts_put(struct copy_tables *t, struct copy_settings *s)
         .value = &s->lists_files,
         .help = "SOURCE contains files, as with decant copy --content files. Not needed for "
                 "hf://, and for a bucket URL that ends with a slash."};
-    o = add_request_opts(opts_choice_of_files(o, s), s);
-    o = opts_registry(opts_trust(opts_login(o, s), s), s);
-    o = add_opt_output(add_opt_confinement(o, s), s);
+    o = add_request_opts(add_filter_opts(o, s), s);
+    o = add_registry_opts(add_trust_opts(add_credential_opts(o, s), s), s);
+    o = add_opt_output(add_opt_sandboxing(o, s), s);
     *o = (struct dc_opt){0};
 }
 
@@ -608,20 +609,20 @@ void copy_tables_init(struct copy_tables *t, struct copy_settings *s)
 {
     *t = (struct copy_tables){0};
     *s = (struct copy_settings){0};
-    opts_put(t, s);
-    words_put(t->words[COPY_COMMAND_COPY], s, true);
-    words_put(t->words[COPY_COMMAND_INSPECT], s, false);
+    init_copy_and_inspect_opts(t, s);
+    init_positional_args(t->words[COPY_COMMAND_COPY], s, true);
+    init_positional_args(t->words[COPY_COMMAND_INSPECT], s, false);
     t->commands[COPY_COMMAND_COPY] = (struct dc_program){
         .name = "decant copy",
         .summary = "Copy a disk image to a device or file, unpack an archive, or copy files.",
         .opts = t->opts[COPY_COMMAND_COPY],
-        .words = t->words[COPY_COMMAND_COPY],
+        .positional_args = t->words[COPY_COMMAND_COPY],
         .seen = &s->seen};
     t->commands[COPY_COMMAND_INSPECT] = (struct dc_program){
         .name = "decant inspect",
         .summary = "Show the format and size of an image, and whether it can be copied.",
         .opts = t->opts[COPY_COMMAND_INSPECT],
-        .words = t->words[COPY_COMMAND_INSPECT],
+        .positional_args = t->words[COPY_COMMAND_INSPECT],
         .seen = &s->seen};
     init_push_table(t, s);
     t->tool = (struct dc_tool){.name = "decant",
@@ -630,14 +631,14 @@ void copy_tables_init(struct copy_tables *t, struct copy_settings *s)
                                .sections = sections};
 }
 
-void copy_chosen(const struct copy_tables *t, struct copy_settings *s, size_t command)
+void copy_select_command(const struct copy_tables *t, struct copy_settings *s, size_t command)
 {
     assert(command < COPY_COMMANDS);
     s->opts = t->commands[command].opts;
-    s->may_list = command != COPY_COMMAND_PUSH;
+    s->accepts_files = command != COPY_COMMAND_PUSH;
 }
 
-bool copy_given(const struct copy_settings *s, const char *name)
+bool copy_option_was_given(const struct copy_settings *s, const char *name)
 {
     for (const struct dc_opt *o = s->opts; o && o->name; o++) {
         if (strcmp(o->name, name) == 0)

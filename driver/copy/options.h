@@ -56,12 +56,12 @@ struct copy_settings {
     uint64_t connections;              /* 0 if not given. */
     /* Values of the matching copy_* enums. */
     unsigned format, content, engine, tail, progress, output;
-    unsigned confinement; /* enum dc_confinement */
+    unsigned sandboxing; /* enum dc_sandboxing */
     const char *changes_since, *key;
     struct dc_opt_list include, exclude;
     const char *owner, *file_mode, *directory_mode;
     bool lists_files;     /* decant inspect --files */
-    bool may_list;        /* The command accepts a tree of files as SOURCE. */
+    bool accepts_files;   /* The command accepts a tree of files as SOURCE. */
     unsigned layout;      /* 1 for --layout hub-cache. */
     const char *lock_for; /* decant push --lock-for, or NULL. */
     unsigned lock_mode;   /* 1 for --lock-mode compliance. */
@@ -77,7 +77,7 @@ struct copy_settings {
 };
 
 /* Whether --name was given. */
-bool copy_given(const struct copy_settings *s, const char *name);
+bool copy_option_was_given(const struct copy_settings *s, const char *name);
 
 #define COPY_OPTS_MAX  48
 #define COPY_WORDS_MAX 3
@@ -86,20 +86,20 @@ enum { COPY_COMMAND_COPY, COPY_COMMAND_INSPECT, COPY_COMMAND_PUSH, COPY_COMMANDS
 /* The option tables. They point to each other and to the settings, so neither may move. */
 struct copy_tables {
     struct dc_opt opts[COPY_COMMANDS][COPY_OPTS_MAX];
-    struct dc_word words[COPY_COMMANDS][COPY_WORDS_MAX];
+    struct dc_positional_arg words[COPY_COMMANDS][COPY_WORDS_MAX];
     struct dc_program commands[COPY_COMMANDS + 1];
     struct dc_tool tool;
 };
 void copy_tables_init(struct copy_tables *t, struct copy_settings *s);
-/* Records which command was selected, which copy_given() needs. */
-void copy_chosen(const struct copy_tables *t, struct copy_settings *s, size_t command);
+/* Records which command was selected, which copy_option_was_given() needs. */
+void copy_select_command(const struct copy_tables *t, struct copy_settings *s, size_t command);
 
 /* --- Commands --- */
 
-struct dc_confine_options;
+struct dc_sandbox_options;
 
 enum copy_exit copy_run_copy(const struct copy_settings *s,
-                             const struct dc_confine_options *confine);
+                             const struct dc_sandbox_options *sandbox);
 enum copy_exit copy_run_inspect(const struct copy_settings *s,
-                                const struct dc_confine_options *confine);
+                                const struct dc_sandbox_options *sandbox);
 enum copy_exit copy_run_push(const struct copy_settings *s);

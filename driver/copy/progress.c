@@ -48,7 +48,7 @@ void copy_rate_add(struct copy_rate *r, uint64_t now_ns, const struct dc_fill_pr
 }
 
 /* Computes the average read rate if `source` is set, otherwise the write rate. */
-static bool rate_of(const struct copy_rate *r, bool source, double *ret)
+static bool compute_rate(const struct copy_rate *r, bool source, double *ret)
 {
     unsigned newest = (r->n + COPY_RATE_SAMPLES - 1) % COPY_RATE_SAMPLES;
     unsigned oldest = r->n <= COPY_RATE_SAMPLES ? 0 : r->n % COPY_RATE_SAMPLES;
@@ -64,7 +64,7 @@ static bool rate_of(const struct copy_rate *r, bool source, double *ret)
 
 bool copy_rate_get(const struct copy_rate *r, double *ret_bytes_per_s)
 {
-    return rate_of(r, false, ret_bytes_per_s);
+    return compute_rate(r, false, ret_bytes_per_s);
 }
 
 /* Returns the image bytes done, excluding the padding and zeros written after the image. */
@@ -81,7 +81,7 @@ struct measure {
     bool source;
 };
 
-static struct measure measure_of(const struct dc_fill_progress *p)
+static struct measure measure_progress(const struct dc_fill_progress *p)
 {
     if (p->image > 0)
         return (struct measure){.done = image_done(p), .all = p->image};
@@ -93,7 +93,7 @@ static struct measure measure_of(const struct dc_fill_progress *p)
 
 int copy_percent(const struct dc_fill_progress *p, bool ended)
 {
-    struct measure m = measure_of(p);
+    struct measure m = measure_progress(p);
 
     if (ended)
         return 100;
@@ -104,10 +104,10 @@ int copy_percent(const struct dc_fill_progress *p, bool ended)
 
 bool copy_eta(const struct dc_fill_progress *p, const struct copy_rate *r, uint64_t *ret_s)
 {
-    struct measure m = measure_of(p);
+    struct measure m = measure_progress(p);
     double rate;
 
-    if (m.all == 0 || !rate_of(r, m.source, &rate) || rate < 1)
+    if (m.all == 0 || !compute_rate(r, m.source, &rate) || rate < 1)
         return false;
     double s = (double)(m.all - m.done) / rate + 0.5;
     if (s > ETA_MAX_S)
@@ -133,10 +133,10 @@ const char *copy_time_text(uint64_t seconds, char ret[COPY_TIME_TEXT])
  * is known. Until the first write, which can take minutes with a slow source, adds the bytes
  * read to show activity.
  */
-static void of_text(const struct dc_fill_progress *p, char ret[OF_MAX])
+static void format_total(const struct dc_fill_progress *p, char ret[OF_MAX])
 {
     char done[DC_SIZE_TEXT], all[DC_SIZE_TEXT];
-    struct measure m = measure_of(p);
+    struct measure m = measure_progress(p);
 
     ret[0] = '\0';
     if (m.all > 0 && m.source)
@@ -150,8 +150,8 @@ static void of_text(const struct dc_fill_progress *p, char ret[OF_MAX])
 }
 
 /* Formats the text after the bar, such as "1.20 GiB of 3.00 GiB  512.0 MiB/s  ETA 0:03". */
-static void tail_text(const struct dc_fill_progress *p, const struct copy_rate *r, bool ended,
-                      char ret[TAIL_MAX])
+static void format_bar_suffix(const struct dc_fill_progress *p, const struct copy_rate *r,
+                              bool ended, char ret[TAIL_MAX])
 {
     char done[DC_SIZE_TEXT], per_s[DC_SIZE_TEXT];
     char time[COPY_TIME_TEXT], left[COPY_TIME_TEXT + 8] = "";
@@ -160,11 +160,11 @@ static void tail_text(const struct dc_fill_progress *p, const struct copy_rate *
     uint64_t eta_s;
     double rate;
 
-    of_text(p, of);
+    format_total(p, of);
     if (p->files > 0)
         (void)snprintf(files, sizeof files, ", %" PRIu64 " of %" PRIu64 " files", p->files_done,
                        p->files);
-    if (copy_rate_get(r, &rate) && (rate > 0 || rate_of(r, true, &rate)))
+    if (copy_rate_get(r, &rate) && (rate > 0 || compute_rate(r, true, &rate)))
         (void)snprintf(speed, sizeof speed, "  %s/s", dc_size_text((uint64_t)rate, per_s));
     if (p->retries > 0)
         (void)snprintf(retries, sizeof retries, "  %" PRIu32 " %s", p->retries,
@@ -200,7 +200,7 @@ void copy_bar_text(const struct dc_fill_progress *p, const struct copy_rate *r, 
             (void)snprintf(ret, room + 1, "waiting for the source");
         return;
     }
-    tail_text(p, r, ended, tail);
+    format_bar_suffix(p, r, ended, tail);
     size_t others = strlen("100% [] ") + strlen(tail);
     if (percent < 0 || others + BAR_MIN > room) {
         size_t at = 0;
@@ -316,7 +316,7 @@ void copy_display_open(struct copy_display *d, struct dc_loop *loop, enum copy_p
         dc_loop_timer_arm(loop, &d->tick, 0);
 }
 
-void copy_display_take(struct copy_display *d, const struct dc_fill_progress *p)
+void copy_display_update(struct copy_display *d, const struct dc_fill_progress *p)
 {
     if (p->restarted && !d->last.restarted && d->mode == COPY_PROGRESS_BAR)
         fprintf(stderr,

@@ -67,6 +67,6 @@ struct copy_display {
 
 void copy_display_open(struct copy_display *d, struct dc_loop *loop, enum copy_progress mode);
 /* Stores the progress for the next redraw. */
-void copy_display_take(struct copy_display *d, const struct dc_fill_progress *p);
+void copy_display_update(struct copy_display *d, const struct dc_fill_progress *p);
 /* Shows the final state and ends the line. `ended` means success. */
 void copy_display_close(struct copy_display *d, bool ended);

@@ -228,7 +228,7 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--format %s is for s3://; a container image has a raw or qcow2 disk",
                        export_names[format]);
-    spec->format = dc_export_format_of(export_names[format], &tree);
+    spec->format = dc_export_format_parse(export_names[format], &tree);
     spec->content = tree ? DC_PUSH_TREE : DC_PUSH_DISK;
     if (is_push_to_chain(s) && s->file_format == COPY_FILE_AUTO)
         spec->content = DC_PUSH_ANY;
@@ -240,9 +240,10 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
 
 /* --- The push --- */
 
-#define MAX_TRIES      10
-#define LAST_WORDS     "decant push: interrupted; the same command sends only what is missing\n"
-#define LAST_WORDS_KEY "decant push: interrupted; an encrypted push starts over\n"
+#define MAX_TRIES 10
+#define INTERRUPT_MESSAGE \
+    "decant push: interrupted; the same command sends only what is missing\n"
+#define INTERRUPT_MESSAGE_ENCRYPTED "decant push: interrupted; an encrypted push starts over\n"
 
 struct command {
     const struct copy_settings *s;
@@ -258,8 +259,8 @@ struct command {
 
 /* --- Arguments --- */
 
-static int take_lock(const struct copy_settings *s, struct dc_object_lock *ret,
-                     struct dc_err *err)
+static int parse_lock_options(const struct copy_settings *s, struct dc_object_lock *ret,
+                              struct dc_err *err)
 {
     static const char units[] = "smhd";
     static const int64_t seconds[] = {1, 60, 3600, 86400};
@@ -287,7 +288,7 @@ static int take_lock(const struct copy_settings *s, struct dc_object_lock *ret,
 /* Returns whether a push to `target` may write the object `name` in the same directory. */
 static bool writes_object(const char *target, const char *name)
 {
-    const size_t len = (size_t)dc_blocks_volume_len(name);
+    const size_t len = (size_t)dc_volume_name_length(name);
 
     return strcmp(target, name) == 0 || (len > 0 && strncmp(target, name, len) == 0 &&
                                          strcmp(target + len, DC_CHAIN_ENDING) == 0);
@@ -333,9 +334,10 @@ static int check_overlap(const struct dc_push_spec *spec, struct dc_err *err)
     return 0;
 }
 
-static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_err *err)
+static int parse_push_arguments(struct command *c, struct dc_push_spec *spec,
+                                struct dc_err *err)
 {
-    if (!is_push_to_registry(c->s) && !dc_directory_is_named(c->s->target) &&
+    if (!is_push_to_registry(c->s) && !dc_is_explicit_path(c->s->target) &&
         strncmp(c->s->target, COPY_S3_SCHEME, strlen(COPY_S3_SCHEME)) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "URL \"%.200s\": expected s3://BUCKET/KEY or docker://HOST/NAME:TAG, or "
@@ -343,8 +345,8 @@ static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_er
                        c->s->target);
     c->as_source = *c->s;
     c->as_source.source = c->s->target;
-    if (take_lock(c->s, &spec->lock, err) != 0 ||
-        copy_source_take(&c->as_source, &c->to, err) != 0 ||
+    if (parse_lock_options(c->s, &spec->lock, err) != 0 ||
+        copy_source_parse(&c->as_source, &c->to, err) != 0 ||
         choose_push_format(c->s, spec, &c->lookalike, err) != 0)
         return -1;
     if (c->s->verify && is_push_to_registry(c->s))
@@ -360,7 +362,7 @@ static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_er
     if (access(c->s->source, R_OK) != 0)
         return dc_fail(err, DC_DEVICE, errno, "DISK %s", c->s->source);
     spec->to = c->to.spec;
-    return dc_directory_is_named(c->s->target) ? check_overlap(spec, err) : 0;
+    return dc_is_explicit_path(c->s->target) ? check_overlap(spec, err) : 0;
 }
 
 /* --- Running the push --- */
@@ -391,8 +393,8 @@ static void on_progress(void *arg, const struct dc_push_progress *p)
         c->shown.verified =
             (uint64_t)((double)p->disk_size * ((double)p->checked / (double)p->sent));
     }
-    (void)snprintf(c->shown.waits, sizeof c->shown.waits, "%s", p->waits);
-    copy_display_take(&c->display, &c->shown);
+    (void)snprintf(c->shown.waits, sizeof c->shown.waits, "%s", p->wait_reason);
+    copy_display_update(&c->display, &c->shown);
 }
 
 static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push_result *ret,
@@ -402,16 +404,16 @@ static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push
     int rc = -1;
 
     if (dc_loop_new(&c->loop, err) == 0 &&
-        copy_stop_start(c->loop, on_stop, c, c->s->key ? LAST_WORDS_KEY : LAST_WORDS, &stop,
-                        err) == 0) {
+        copy_start_signal_thread(c->loop, on_stop, c,
+                                 c->s->key ? INTERRUPT_MESSAGE_ENCRYPTED : INTERRUPT_MESSAGE,
+                                 &stop, err) == 0) {
         spec->loop = c->loop;
         copy_display_open(&c->display, c->loop, (enum copy_progress)c->s->progress);
-        rc = dc_push(
-            &(struct dc_confine_options){.mode = (enum dc_confinement)c->s->confinement}, spec,
-            ret, err);
+        rc = dc_push(&(struct dc_sandbox_options){.mode = (enum dc_sandboxing)c->s->sandboxing},
+                     spec, ret, err);
         copy_display_close(&c->display, rc == 0);
     }
-    copy_stop_end(stop);
+    copy_end_signal_thread(stop);
     dc_loop_free(c->loop);
     return rc;
 }
@@ -422,9 +424,9 @@ static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push
  * Maps an error to an exit code. Unlike in a copy, the server is the target and the device is
  * the source.
  */
-static enum copy_exit exit_of(const struct dc_err *err)
+static enum copy_exit get_push_exit_code(const struct dc_err *err)
 {
-    enum copy_exit code = copy_exit_of(err, "raw");
+    enum copy_exit code = copy_exit_code_for_error(err, "raw");
 
     if (err->kind == DC_DEVICE || err->kind == DC_CHANGED)
         return COPY_EXIT_SOURCE;
@@ -438,27 +440,28 @@ static void print_text(const struct copy_settings *s, const struct dc_push_spec 
 {
     char size[DC_SIZE_TEXT], until[DC_RFC3339_SIZE];
 
-    copy_line(stdout, "%s is complete, and %s", s->target,
-              s->verify                          ? "reads back as it was sent"
-              : dc_directory_is_named(s->target) ? "flushed"
-                                                 : "verified by the server");
-    copy_line(stdout, "  file      %s%s, %s", dc_export_format_name(spec->format),
-              s->key ? ", encrypted" : "", dc_size_text(r->progress.sent, size));
+    copy_print_line(stdout, "%s is complete, and %s", s->target,
+                    s->verify                        ? "reads back as it was sent"
+                    : dc_is_explicit_path(s->target) ? "flushed"
+                                                     : "verified by the server");
+    copy_print_line(stdout, "  file      %s%s, %s", dc_export_format_name(spec->format),
+                    s->key ? ", encrypted" : "", dc_size_text(r->progress.sent, size));
     if (r->progress.resumed > 0)
-        copy_line(stdout, "  resumed   %s were there from an earlier run",
-                  dc_size_text(r->progress.resumed, size));
+        copy_print_line(stdout, "  resumed   %s were there from an earlier run",
+                        dc_size_text(r->progress.resumed, size));
     if (r->content.left_out[0])
-        copy_line(stdout, "  left out  %s", r->content.left_out);
+        copy_print_line(stdout, "  left out  %s", r->content.left_out);
     if (r->unchanged > 0)
-        copy_line(stdout, "  unchanged %s more are in earlier objects of the chain",
-                  dc_size_text(r->unchanged, size));
-    copy_line(stdout, "  %s  %s", is_push_to_registry(s) ? "image   " : "checksum", r->digest);
+        copy_print_line(stdout, "  unchanged %s more are in earlier objects of the chain",
+                        dc_size_text(r->unchanged, size));
+    copy_print_line(stdout, "  %s  %s", is_push_to_registry(s) ? "image   " : "checksum",
+                    r->digest);
     if (r->version[0])
-        copy_line(stdout, "  version   %s", r->version);
+        copy_print_line(stdout, "  version   %s", r->version);
     dc_clock_rfc3339(spec->lock.until_s * 1000, false, until);
     if (spec->lock.until_s > 0)
-        copy_line(stdout, "  locked    until %s, in the mode %s", until,
-                  spec->lock.compliance ? "compliance" : "governance");
+        copy_print_line(stdout, "  locked    until %s, in the mode %s", until,
+                        spec->lock.compliance ? "compliance" : "governance");
 }
 
 static json_t *result_json(const struct copy_settings *s, const struct dc_push_spec *spec,
@@ -499,27 +502,28 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
     uint64_t begin = dc_clock_ns();
     enum copy_exit code = COPY_EXIT_USAGE;
 
-    if (take_words(&c, &spec, &err) == 0) {
+    if (parse_push_arguments(&c, &spec, &err) == 0) {
         (void)run_push(&c, &spec, &result, &err);
-        code = exit_of(&err);
+        code = get_push_exit_code(&err);
     } else if (err.kind != DC_BAD_INPUT) {
-        code = exit_of(&err);
+        code = get_push_exit_code(&err);
     }
     double seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
-    if (result.new_chain[0] && err.kind != DC_EXISTS)
-        copy_line(
+    if (result.full_backup_reason[0] && err.kind != DC_EXISTS)
+        copy_print_line(
             stderr,
             "decant push: all blocks are stored, as the chain in %s cannot be continued: %s",
-            s->changes_since, result.new_chain);
+            s->changes_since, result.full_backup_reason);
     if (c.lookalike && code == COPY_EXIT_OK)
-        copy_line(stderr,
-                  "decant push: the disk looks like something else; read it back with: decant "
-                  "copy --compression %s",
-                  spec.format == DC_EXPORT_RAW ? "none" : dc_export_format_name(spec.format));
+        copy_print_line(
+            stderr,
+            "decant push: the disk looks like something else; read it back with: decant "
+            "copy --compression %s",
+            spec.format == DC_EXPORT_RAW ? "none" : dc_export_format_name(spec.format));
     dc_err_advise(&err, DC_FOR_LOCAL_COMMAND);
     if (err.kind != DC_OK)
-        copy_line(stderr, "decant push: %s", err.msg);
-    copy_source_explain(&c.to, &err);
+        copy_print_line(stderr, "decant push: %s", err.msg);
+    copy_print_credentials_hint(&c.to, &err);
     if (s->output == COPY_OUTPUT_JSON && code != COPY_EXIT_USAGE) {
         if (!copy_print_json(result_json(s, &spec, &result, seconds, &err, code)) &&
             code == COPY_EXIT_OK)

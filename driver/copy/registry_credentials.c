@@ -22,7 +22,8 @@
 #include "decant/cleanup.h"
 #include "registry/docker_config.h"
 
-static int take_answer(const struct dc_buf *out, struct copy_source *src, struct dc_err *err)
+static int parse_helper_output(const struct dc_buf *out, struct copy_source *src,
+                               struct dc_err *err)
 {
     dc_autojson json_t *answer = NULL;
     struct dc_err ignored = {0}; /* The parser's message might quote a secret. */
@@ -41,8 +42,8 @@ static int take_answer(const struct dc_buf *out, struct copy_source *src, struct
     return src->user && src->password ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "login");
 }
 
-static int ask_helper(const char *helper, const char *server, struct copy_source *src,
-                      struct dc_err *err)
+static int run_credential_helper(const char *helper, const char *server,
+                                 struct copy_source *src, struct dc_err *err)
 {
     dc_autofree char *name = dc_asprintf("docker-credential-%s", helper);
     DC_AUTO(dc_child_output_done) struct dc_buf out = {0};
@@ -53,7 +54,7 @@ static int ask_helper(const char *helper, const char *server, struct copy_source
     if (strchr(helper, '/'))
         return dc_fail(err, DC_BAD_INPUT, 0, "the name of its credential helper has a '/'");
     if (dc_child_run(&(struct dc_child){.args = args, .input = server}, &out, err) != 0 ||
-        take_answer(&out, src, err) != 0)
+        parse_helper_output(&out, src, err) != 0)
         return dc_wrap(err, "%.80s", name);
     return 0;
 }
@@ -62,8 +63,8 @@ static int ask_helper(const char *helper, const char *server, struct copy_source
  * Looks up an image's credentials in one configuration. credsStore is only queried for
  * registries listed in the file, because it may prompt for a passphrase.
  */
-static int take_login(const json_t *config, const struct dc_reference *image,
-                      struct copy_source *src, struct dc_err *err)
+static int find_credentials(const json_t *config, const struct dc_reference *image,
+                            struct copy_source *src, struct dc_err *err)
 {
     json_t *auths = json_object_get(config, "auths");
     json_t *helpers = json_object_get(config, "credHelpers");
@@ -72,7 +73,7 @@ static int take_login(const json_t *config, const struct dc_reference *image,
     const char *store = dc_json_text_or_empty(config, "credsStore");
 
     if (helper && helper[0])
-        return ask_helper(helper, key, src, err);
+        return run_credential_helper(helper, key, src, err);
     key = dc_docker_config_find(auths, image);
     if (!key)
         return 0;
@@ -80,16 +81,16 @@ static int take_login(const json_t *config, const struct dc_reference *image,
     if (dc_json_text_or_empty(entry, "identitytoken")[0])
         return dc_fail(err, DC_UNSUPPORTED, 0, "it has an identity token, and no password");
     if (store[0] && !dc_json_text_or_empty(entry, "auth")[0])
-        return ask_helper(store, key, src, err);
-    return dc_docker_config_pair(entry, &src->user, &src->password, err);
+        return run_credential_helper(store, key, src, err);
+    return dc_docker_config_get_credentials(entry, &src->user, &src->password, err);
 }
 
 /*
  * Reads credentials from one file. Leaves src unchanged if the file is missing or has none for
  * the image.
  */
-static int read_login(const char *path, const struct dc_reference *image,
-                      struct copy_source *src, struct dc_err *err)
+static int read_credentials(const char *path, const struct dc_reference *image,
+                            struct copy_source *src, struct dc_err *err)
 {
     dc_autofree char *real = realpath(path, NULL); /* Files in mounted Secrets are symlinks. */
     DC_AUTO(dc_secret_free) char *text = NULL;
@@ -102,7 +103,7 @@ static int read_login(const char *path, const struct dc_reference *image,
     if (dc_file_read(AT_FDCWD, real, DC_MIB, &text, err) != 0)
         return -1;
     if (!text || dc_json_parse(text, strlen(text), &config, err) == 0)
-        return take_login(config, image, src, err);
+        return find_credentials(config, image, src, err);
     dc_err_clear(err); /* The parser's message might quote a secret. */
     return dc_fail(err, DC_BAD_INPUT, 0, "it is not JSON");
 }
@@ -122,7 +123,7 @@ static char *choose_path(char *wanted, char *usual)
     return wanted ? wanted : usual;
 }
 
-void copy_registry_login(const struct dc_reference *image, struct copy_source *src)
+void copy_load_registry_credentials(const struct dc_reference *image, struct copy_source *src)
 {
     char *paths[] = {
         choose_path(make_path("REGISTRY_AUTH_FILE", ""),
@@ -136,16 +137,16 @@ void copy_registry_login(const struct dc_reference *image, struct copy_source *s
     for (size_t i = 0; i < DC_LEN(paths) && !src->spec.user; i++) {
         struct dc_err why = {0};
 
-        if (paths[i] && read_login(paths[i], image, src, &why) != 0) {
+        if (paths[i] && read_credentials(paths[i], image, src, &why) != 0) {
             dc_secret_free(&src->user);
             dc_secret_free(&src->password);
-            (void)snprintf(src->login_note, sizeof src->login_note,
+            (void)snprintf(src->credentials_hint, sizeof src->credentials_hint,
                            "no credentials were read from %.200s: %.240s; use --user", paths[i],
                            why.msg);
         } else if (src->user) {
             src->spec.user = src->user;
             src->spec.password = src->password;
-            (void)snprintf(src->login_note, sizeof src->login_note,
+            (void)snprintf(src->credentials_hint, sizeof src->credentials_hint,
                            "the credentials are from %.200s", paths[i]);
         }
     }

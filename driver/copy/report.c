@@ -23,7 +23,7 @@ static bool is_control(const unsigned char *c)
     return c[0] < 0x20 || c[0] == 0x7f || (c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0);
 }
 
-void copy_line(FILE *out, const char *fmt, ...)
+void copy_print_line(FILE *out, const char *fmt, ...)
 {
     dc_autofree char *text = NULL;
     va_list args;
@@ -50,7 +50,7 @@ void copy_line(FILE *out, const char *fmt, ...)
 
 /* --- Results --- */
 
-struct copy_bytes copy_bytes_of(const struct dc_fill_progress *p, enum dc_target_kind kind)
+struct copy_bytes copy_count_bytes(const struct dc_fill_progress *p, enum dc_target_kind kind)
 {
     bool padded = kind == DC_TARGET_FILE && p->image > 0;
     struct copy_bytes b = {.durable = padded ? DC_MIN(p->durable, p->image) : p->durable};
@@ -65,8 +65,8 @@ bool copy_flush_stdout(void)
     errno = 0;
     if (fflush(stdout) == 0 && !ferror(stdout))
         return true;
-    copy_line(stderr, "decant: standard output cannot be written: %s",
-              errno ? strerror(errno) : "something is missing in it");
+    copy_print_line(stderr, "decant: standard output cannot be written: %s",
+                    errno ? strerror(errno) : "something is missing in it");
     return false;
 }
 
@@ -85,7 +85,7 @@ bool copy_print_json(json_t *made)
     if (text)
         (void)printf("%s%s", text, json_formatter ? "" : "\n");
     else
-        copy_line(stderr, "decant: out of memory for the result");
+        copy_print_line(stderr, "decant: out of memory for the result");
     return copy_flush_stdout() && text;
 }
 
@@ -124,7 +124,7 @@ static const char *engine_of(const struct copy_settings *s)
 json_t *copy_result_json(const struct copy_result *r)
 {
     const struct dc_fill_progress *p = &r->progress;
-    struct copy_bytes b = copy_bytes_of(p, r->kind);
+    struct copy_bytes b = copy_count_bytes(p, r->kind);
     bool ok = r->code == COPY_EXIT_OK;
     json_t *j =
         json_pack("{s:s, s:s, s:s, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:f}", "result",
@@ -153,17 +153,18 @@ static void print_copy_text(const struct copy_result *r)
 {
     char pulled[DC_SIZE_TEXT], data[DC_SIZE_TEXT], zero[DC_SIZE_TEXT], rate[DC_SIZE_TEXT];
     const struct dc_fill_progress *p = &r->progress;
-    struct copy_bytes b = copy_bytes_of(p, r->kind);
+    struct copy_bytes b = copy_count_bytes(p, r->kind);
     uint64_t now = b.durable - DC_MIN(p->resumed, b.durable);
     double per_s = (double)now / (r->seconds > 0.001 ? r->seconds : 0.001);
 
-    copy_line(stdout, "%s is complete and flushed%s", r->s->target,
-              r->s->verify ? ", and reads back as it was written" : "");
-    copy_line(stdout, "  source  %s (%s), %s read, %" PRIu32 " %s", r->source,
-              p->format[0] ? p->format : "format not known", dc_size_text(p->pulled, pulled),
-              p->retries, p->retries == 1 ? "retry" : "retries");
+    copy_print_line(stdout, "%s is complete and flushed%s", r->s->target,
+                    r->s->verify ? ", and reads back as it was written" : "");
+    copy_print_line(stdout, "  source  %s (%s), %s read, %" PRIu32 " %s", r->source,
+                    p->format[0] ? p->format : "format not known",
+                    dc_size_text(p->pulled, pulled), p->retries,
+                    p->retries == 1 ? "retry" : "retries");
     if (p->files > 0)
-        copy_line(stdout, "  files   %" PRIu64 ", of version %s", p->files, p->validator);
+        copy_print_line(stdout, "  files   %" PRIu64 ", of version %s", p->files, p->validator);
     if (p->digest[0])
         printf("  digest  %s\n", p->digest);
     if (p->restarted)
@@ -171,42 +172,43 @@ static void print_copy_text(const struct copy_result *r)
     else if (p->resumed > 0)
         printf("  journal %s were there from an earlier run\n", dc_size_text(p->resumed, data));
     if (p->note[0])
-        copy_line(stdout, "  note    %s", p->note);
+        copy_print_line(stdout, "  note    %s", p->note);
     printf("  target  %s data, %s zeros\n"
            "  time    %.2f s, %s/s\n",
            dc_size_text(b.data, data), dc_size_text(b.zero, zero), r->seconds,
            dc_size_text((uint64_t)per_s, rate));
 }
 
-#define GO_ON      "the target %.400s is incomplete; run the same command again to resume"
-#define INCOMPLETE "the target %.400s is incomplete; do not use it"
+#define RESUME_HINT "the target %.400s is incomplete; run the same command again to resume"
+#define INCOMPLETE  "the target %.400s is incomplete; do not use it"
 
-void copy_report_last_words(const char *target, bool journal, char *ret, size_t len)
+void copy_format_interrupt_message(const char *target, bool journal, char *ret, size_t len)
 {
     (void)snprintf(ret, len,
-                   journal ? "\ndecant: interrupted\ndecant: " GO_ON "\n"
+                   journal ? "\ndecant: interrupted\ndecant: " RESUME_HINT "\n"
                            : "\ndecant: interrupted\ndecant: " INCOMPLETE "\n",
                    target);
 }
 
-static void print_complaint(const struct copy_result *r)
+static void print_failure(const struct copy_result *r)
 {
     const struct dc_fill_progress *p = &r->progress;
 
-    copy_line(stderr, "decant: %s", r->err.kind == DC_CANCELLED ? "interrupted" : r->err.msg);
+    copy_print_line(stderr, "decant: %s",
+                    r->err.kind == DC_CANCELLED ? "interrupted" : r->err.msg);
     /* Another copy's journal cannot be resumed. */
     if (p->resumable && r->code != COPY_EXIT_USAGE)
-        copy_line(stderr, "decant: " GO_ON, r->s->target);
+        copy_print_line(stderr, "decant: " RESUME_HINT, r->s->target);
     else if (p->touched)
-        copy_line(stderr, "decant: " INCOMPLETE, r->s->target);
+        copy_print_line(stderr, "decant: " INCOMPLETE, r->s->target);
     else
-        copy_line(stderr, "decant: the target %s was not changed", r->s->target);
+        copy_print_line(stderr, "decant: the target %s was not changed", r->s->target);
 }
 
 bool copy_report_copy(const struct copy_result *r)
 {
     if (r->code != COPY_EXIT_OK)
-        print_complaint(r);
+        print_failure(r);
     if (r->s->output == COPY_OUTPUT_JSON)
         return copy_print_json(copy_result_json(r));
     if (r->code == COPY_EXIT_OK)
@@ -258,10 +260,10 @@ json_t *copy_inspect_json(const char *source, const struct dc_source_info *info,
 
 static void print_row(const char *name, const char *text)
 {
-    copy_line(stdout, "%-14s%s", name, text);
+    copy_print_line(stdout, "%-14s%s", name, text);
 }
 
-static void size_row(const char *name, uint64_t bytes)
+static void print_size_row(const char *name, uint64_t bytes)
 {
     char text[DC_SIZE_TEXT], line[DC_SIZE_TEXT + 32] = "not known";
 
@@ -273,7 +275,7 @@ static void size_row(const char *name, uint64_t bytes)
 /*
  * Prints the image header's details. Unless `all` is set (for qcow2), empty rows are omitted.
  */
-static void image_rows(const struct dc_image_info *i, bool all)
+static void print_image_rows(const struct dc_image_info *i, bool all)
 {
     char number[32];
 
@@ -284,7 +286,7 @@ static void image_rows(const struct dc_image_info *i, bool all)
     if (i->variant[0])
         print_row("variant", i->variant);
     if (all || i->cluster_bytes > 0)
-        size_row("cluster size", i->cluster_bytes);
+        print_size_row("cluster size", i->cluster_bytes);
     (void)snprintf(number, sizeof number, "%" PRIu32, i->snapshots);
     if (all)
         print_row("snapshots", number);
@@ -298,25 +300,25 @@ static void image_rows(const struct dc_image_info *i, bool all)
         print_row("encrypted", "yes");
 }
 
-static void inspect_text(const char *source, const struct dc_source_info *info,
-                         const struct dc_err *err)
+static void print_inspect_text(const char *source, const struct dc_source_info *info,
+                               const struct dc_err *err)
 {
     char size[DC_SIZE_TEXT];
 
     print_row("source", source);
     print_row("format", info->format);
     if (info->files > 0) {
-        copy_line(stdout, "%-14s%" PRIu64, "files", info->files);
-        copy_line(stdout, "%-14s%" PRIu64 " (%s)", "size", info->virtual_bytes,
-                  dc_size_text(info->virtual_bytes, size));
+        copy_print_line(stdout, "%-14s%" PRIu64, "files", info->files);
+        copy_print_line(stdout, "%-14s%" PRIu64 " (%s)", "size", info->virtual_bytes,
+                        dc_size_text(info->virtual_bytes, size));
         if (info->room_bytes > 0)
-            size_row("room to fill", info->room_bytes);
+            print_size_row("room to fill", info->room_bytes);
         print_row("validator", info->validator);
         return;
     }
     if (strcmp(info->format, "files") == 0) {
         print_row("files", "not known before the layers are unpacked");
-        size_row("served size", info->served_bytes);
+        print_size_row("served size", info->served_bytes);
         print_row("validator", info->validator);
         return;
     }
@@ -324,9 +326,10 @@ static void inspect_text(const char *source, const struct dc_source_info *info,
         print_row("disk", info->disk);
     if (info->inner[0])
         print_row("unpacked", info->inner);
-    size_row("served size", info->served_bytes);
-    size_row("virtual size", info->virtual_bytes);
-    image_rows(&info->image, strcmp(info->inner[0] ? info->inner : info->format, "qcow2") == 0);
+    print_size_row("served size", info->served_bytes);
+    print_size_row("virtual size", info->virtual_bytes);
+    print_image_rows(&info->image,
+                     strcmp(info->inner[0] ? info->inner : info->format, "qcow2") == 0);
     print_row("seekable", info->seekable ? "yes" : "no");
     print_row("validator", info->validator[0] ? info->validator : "none");
     if (info->digest[0])
@@ -340,10 +343,11 @@ bool copy_report_inspect(const char *source, const struct dc_source_info *info,
     bool told = info->format[0] && (err->kind == DC_OK || code == COPY_EXIT_IMAGE);
 
     if (err->kind != DC_OK && !told)
-        copy_line(stderr, "decant: %s", err->kind == DC_CANCELLED ? "interrupted" : err->msg);
+        copy_print_line(stderr, "decant: %s",
+                        err->kind == DC_CANCELLED ? "interrupted" : err->msg);
     if (output == COPY_OUTPUT_JSON)
         return copy_print_json(copy_inspect_json(source, info, err, code));
     if (info->format[0])
-        inspect_text(source, info, err);
+        print_inspect_text(source, info, err);
     return copy_flush_stdout();
 }

@@ -14,7 +14,7 @@
  * Prints a line and a newline. Control characters, including line breaks, are escaped as in
  * \x1b, so that a file name cannot move the cursor or fake another message.
  */
-void copy_line(FILE *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void copy_print_line(FILE *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* --- Results on stdout, errors on stderr --- */
 
@@ -33,10 +33,10 @@ struct copy_result {
 struct copy_bytes {
     uint64_t data, zero, durable;
 };
-struct copy_bytes copy_bytes_of(const struct dc_fill_progress *p, enum dc_target_kind kind);
+struct copy_bytes copy_count_bytes(const struct dc_fill_progress *p, enum dc_target_kind kind);
 
 /* Formats the message to print if the process exits without waiting for the copy to stop. */
-void copy_report_last_words(const char *target, bool journal, char *ret, size_t len);
+void copy_format_interrupt_message(const char *target, bool journal, char *ret, size_t len);
 /* Prints the result of a copy. Returns false if stdout cannot be written. */
 bool copy_report_copy(const struct copy_result *r);
 /*

@@ -16,17 +16,17 @@
 #define FILE_MAX (4 * DC_MIB) /* Enough for about 20,000 profiles. */
 #define BLANKS   " \t\r\n"
 
-const char *copy_variable(const char *name)
+const char *copy_getenv(const char *name)
 {
     const char *value = name ? getenv(name) : NULL;
 
     return value && value[0] ? value : NULL;
 }
 
-bool copy_variable_is_on(const char *name)
+bool copy_env_is_true(const char *name)
 {
     static const char *const words[] = {"1", "on", "yes", "true"};
-    const char *value = copy_variable(name);
+    const char *value = copy_getenv(name);
 
     for (size_t i = 0; value && i < DC_LEN(words); i++)
         if (strcasecmp(value, words[i]) == 0)
@@ -67,7 +67,7 @@ int copy_settings_read(const char *path, char **ret, struct dc_err *err)
     (void)fclose(file);
     *ret = len <= FILE_MAX && failure == 0 ? malloc(DC_PLAIN_TEXT_ROOM(len)) : NULL;
     if (*ret)
-        (void)dc_plain_text(bytes, len, *ret);
+        (void)dc_normalize_text(bytes, len, *ret);
     explicit_bzero(bytes, len);
     if (len > FILE_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -84,7 +84,7 @@ struct ini_place {
     size_t indent;      /* Indentation of `parent`, or SIZE_MAX if nothing can be nested. */
 };
 
-static struct ini_entry cut_line(struct ini_place *at, char *line, size_t indent)
+static struct ini_entry parse_ini_line(struct ini_place *at, char *line, size_t indent)
 {
     struct ini_entry e = {.section = at->section, .parent = "", .name = ""};
     char *sign = strpbrk(line, line[0] == '[' ? "]" : "=:");
@@ -130,7 +130,7 @@ int ini_read(const char *path, struct ini_file *ret, struct dc_err *err)
 
         if (!line[indent] || line[indent] == '#' || line[indent] == ';')
             continue;
-        ret->entries[ret->n] = cut_line(&at, line + indent, indent);
+        ret->entries[ret->n] = parse_ini_line(&at, line + indent, indent);
         ret->entries[ret->n++].line = number;
     }
     return 0;

@@ -7,16 +7,16 @@
 #include "decant/err.h"
 
 /* Returns an environment variable, or NULL if it is unset or empty, or name is NULL. */
-const char *copy_variable(const char *name);
+const char *copy_getenv(const char *name);
 /* Returns whether an environment variable is 1, on, yes or true. */
-bool copy_variable_is_on(const char *name);
+bool copy_env_is_true(const char *name);
 
 /* Trims whitespace from both ends, in place. Returns text. */
 char *copy_trim(char *text);
 
 /*
- * Reads a file or pipe, normalised by dc_plain_text(). Sets *ret to NULL if it does not exist.
- * Free *ret with dc_secret_free().
+ * Reads a file or pipe, normalised by dc_normalize_text(). Sets *ret to NULL if it does not
+ * exist. Free *ret with dc_secret_free().
  */
 int copy_settings_read(const char *path, char **ret, struct dc_err *err);
 

@@ -13,28 +13,28 @@
 #include "base/time/clock.h"
 #include "copy/exit_codes.h"
 
-/* copy_stop_end() sends this signal to the signal thread to make it exit. */
+/* copy_end_signal_thread() sends this signal to the signal thread to make it exit. */
 #define END_SIGNAL SIGUSR1
 
 struct copy_stop {
     struct dc_loop_work work; /* Posted to the loop on the first signal. */
     struct dc_loop *loop;
-    void (*asked)(void *arg);
+    void (*on_stop)(void *arg);
     void *arg;
-    const char *last_words;
+    const char *interrupt_message;
     pthread_t thread;
     sigset_t signals;
 };
 
-static void stop_asked(struct dc_loop_work *w)
+static void on_stop_requested(struct dc_loop_work *w)
 {
     struct copy_stop *s = dc_container_of(w, struct copy_stop, work);
 
-    s->asked(s->arg);
+    s->on_stop(s->arg);
 }
 
 /* Waits for a signal and returns it. Returns -1 at `until_ns`, unless that is 0. */
-static int stop_wait(const struct copy_stop *s, uint64_t until_ns)
+static int wait_for_signal(const struct copy_stop *s, uint64_t until_ns)
 {
     siginfo_t info;
 
@@ -53,28 +53,28 @@ static int stop_wait(const struct copy_stop *s, uint64_t until_ns)
     }
 }
 
-static void *stop_run(void *arg)
+static void *run_signal_thread(void *arg)
 {
     struct copy_stop *s = arg;
 
-    if (stop_wait(s, 0) == END_SIGNAL)
+    if (wait_for_signal(s, 0) == END_SIGNAL)
         return NULL;
     dc_loop_post(s->loop, &s->work);
     const uint64_t until_ns = dc_clock_ns() + COPY_GRACE_MS * DC_NS_PER_MS;
     for (;;) {
-        int got = stop_wait(s, until_ns);
+        int got = wait_for_signal(s, until_ns);
 
         if (got == END_SIGNAL)
             return NULL;
         if (got < 0)
             break; /* The grace period has expired. */
     }
-    ssize_t ignored = write(STDERR_FILENO, s->last_words, strlen(s->last_words));
+    ssize_t ignored = write(STDERR_FILENO, s->interrupt_message, strlen(s->interrupt_message));
     (void)ignored;
     _exit(COPY_EXIT_INTERRUPTED);
 }
 
-static void signals_of(sigset_t *ret)
+static void get_handled_signals(sigset_t *ret)
 {
     sigemptyset(ret);
     sigaddset(ret, SIGINT);
@@ -82,28 +82,28 @@ static void signals_of(sigset_t *ret)
     sigaddset(ret, END_SIGNAL);
 }
 
-void copy_stop_block(void)
+void copy_block_signals(void)
 {
     sigset_t signals;
 
-    signals_of(&signals);
+    get_handled_signals(&signals);
     (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
 }
 
-int copy_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
-                    const char *last_words, struct copy_stop **ret, struct dc_err *err)
+int copy_start_signal_thread(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
+                             const char *last_words, struct copy_stop **ret, struct dc_err *err)
 {
     struct copy_stop *s = calloc(1, sizeof *s);
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "signals");
-    *s = (struct copy_stop){.work.run = stop_asked,
+    *s = (struct copy_stop){.work.run = on_stop_requested,
                             .loop = loop,
-                            .asked = asked,
+                            .on_stop = asked,
                             .arg = arg,
-                            .last_words = last_words};
-    signals_of(&s->signals);
-    int rc = pthread_create(&s->thread, NULL, stop_run, s);
+                            .interrupt_message = last_words};
+    get_handled_signals(&s->signals);
+    int rc = pthread_create(&s->thread, NULL, run_signal_thread, s);
     if (rc != 0) {
         free(s);
         return dc_fail(err, DC_INTERNAL, rc, "start a thread for signals");
@@ -112,7 +112,7 @@ int copy_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
     return 0;
 }
 
-void copy_stop_end(struct copy_stop *s)
+void copy_end_signal_thread(struct copy_stop *s)
 {
     if (!s)
         return;

@@ -15,14 +15,18 @@
 
 struct copy_stop;
 
-/* Blocks the signals, which stay pending until copy_stop_start(). Call this first in main(). */
-void copy_stop_block(void);
+/*
+ * Blocks the signals, which stay pending until copy_start_signal_thread(). Call this first in
+ * main().
+ */
+void copy_block_signals(void);
 /*
  * Starts the signal thread. Call this before starting other threads. On a signal, `asked` runs
  * once on the loop's thread. If the grace period expires, last_words (borrowed) is printed to
  * stderr and the process exits with COPY_EXIT_INTERRUPTED.
  */
-int copy_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
-                    const char *last_words, struct copy_stop **ret, struct dc_err *err);
+int copy_start_signal_thread(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
+                             const char *last_words, struct copy_stop **ret,
+                             struct dc_err *err);
 /* Stops the signal thread. Call this before freeing the loop. Accepts NULL. */
-void copy_stop_end(struct copy_stop *s);
+void copy_end_signal_thread(struct copy_stop *s);

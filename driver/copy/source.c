@@ -109,7 +109,7 @@ static int make_url(const char *word, char **ret, struct dc_err *err)
     return *ret ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "the URL is too long");
 }
 
-int copy_object_take(const char *word, struct copy_source *src, struct dc_err *err)
+int copy_parse_object_source(const char *word, struct copy_source *src, struct dc_err *err)
 {
     DC_AUTO(dc_object_url_done) struct dc_object_url url = {0};
 
@@ -118,7 +118,7 @@ int copy_object_take(const char *word, struct copy_source *src, struct dc_err *e
                        "\"%s\" does not specify an object; expected %sBUCKET/OBJECT", word,
                        is_google(word) ? COPY_GOOGLE_SCHEME : COPY_S3_SCHEME);
     if (make_url(word, &src->path, err) != 0 ||
-        (src->has_files ? dc_folder_url_parse : dc_object_url_parse)(src->path, &url, err) != 0)
+        (src->has_files ? dc_prefix_url_parse : dc_object_url_parse)(src->path, &url, err) != 0)
         return -1;
     src->spec.kind = DC_SOURCE_HTTP;
     src->spec.url = src->path;
@@ -148,7 +148,7 @@ int copy_add_session_token(const char *token, struct copy_source *src, struct dc
  * Suggests gcloud's stored credentials instead of using them automatically, because expired
  * ones would block access even to public objects.
  */
-static void note_gcloud_login(struct copy_source *src)
+static void suggest_gcloud_credentials(struct copy_source *src)
 {
     const char *home = getenv("HOME");
     dc_autofree char *path =
@@ -156,7 +156,7 @@ static void note_gcloud_login(struct copy_source *src)
              : NULL;
 
     if (path && access(path, F_OK) == 0)
-        (void)snprintf(src->login_note, sizeof src->login_note,
+        (void)snprintf(src->credentials_hint, sizeof src->credentials_hint,
                        "to use gcloud's credentials, set GOOGLE_APPLICATION_CREDENTIALS=%.400s",
                        path);
 }
@@ -168,7 +168,7 @@ static int read_google_key(struct copy_source *src, struct dc_err *err)
     dc_autoclose int fd = -1;
 
     if (!path || !path[0]) {
-        note_gcloud_login(src);
+        suggest_gcloud_credentials(src);
         return 0;
     }
     fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -188,14 +188,14 @@ static int read_google_key(struct copy_source *src, struct dc_err *err)
  * Obtains temporary keys with a web identity. The initial keys are stored like static ones, but
  * requests use the latest renewal.
  */
-static int take_web_identity(struct copy_aws *aws, struct copy_source *src, struct dc_err *err)
+static int use_web_identity(struct copy_aws *aws, struct copy_source *src, struct dc_err *err)
 {
-    DC_AUTO(dc_login_done) struct dc_login first = {0};
+    DC_AUTO(dc_session_credentials_done) struct dc_session_credentials first = {0};
 
     if (copy_web_identity_open(aws->region, src->spec.ca_pem, &src->identity, err) != 0)
         return -1;
-    src->spec.login = copy_web_identity_login(src->identity);
-    if (dc_temporary_login_get(src->spec.login, &first, err) != 0)
+    src->spec.login = copy_web_identity_credentials(src->identity);
+    if (dc_temporary_credentials_get(src->spec.login, &first, err) != 0)
         return -1;
     dc_secret_free(&aws->token);
     aws->key_id = strdup(first.user);
@@ -208,24 +208,25 @@ static int take_web_identity(struct copy_aws *aws, struct copy_source *src, stru
  * Obtains keys from a web identity or a helper program. If the token exchange fails, tries the
  * AWS CLI, which supports more settings.
  */
-static int ask_for_keys(struct copy_aws *aws, struct copy_source *src, struct dc_err *err)
+static int obtain_aws_keys(struct copy_aws *aws, struct copy_source *src, struct dc_err *err)
 {
     struct dc_err ignored = {0};
 
     if (!copy_has_web_identity())
-        return copy_aws_ask_program(aws, err);
-    if (take_web_identity(aws, src, err) == 0)
+        return copy_aws_run_credential_helper(aws, err);
+    if (use_web_identity(aws, src, err) == 0)
         return 0;
-    return !src->identity && copy_aws_ask_program(aws, &ignored) == 0 ? 0 : -1;
+    return !src->identity && copy_aws_run_credential_helper(aws, &ignored) == 0 ? 0 : -1;
 }
 
-int copy_object_login(const struct copy_settings *s, struct copy_source *src,
-                      struct dc_err *err)
+int copy_load_bucket_credentials(const struct copy_settings *s, struct copy_source *src,
+                                 struct dc_err *err)
 {
     DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
     struct dc_err why = {0}; /* Not fatal, since public objects need no keys. */
 
-    if (s->user || !dc_source_has(&src->spec, DC_TRAIT_WEB) || !dc_object_url_is(src->spec.url))
+    if (s->user || !dc_source_has_trait(&src->spec, DC_TRAIT_WEB) ||
+        !dc_is_object_url(src->spec.url))
         return 0;
     if (strncmp(src->spec.url, "gs", 2) == 0)
         return read_google_key(src, err);
@@ -236,11 +237,11 @@ int copy_object_login(const struct copy_settings *s, struct copy_source *src,
      * the wrong store.
      */
     if (copy_aws_check_profile(&aws, &why) != 0)
-        copy_line(stderr, "decant: %s", why.msg);
+        copy_print_line(stderr, "decant: %s", why.msg);
     dc_err_clear(&why);
-    if (!aws.key_id && ask_for_keys(&aws, src, &why) != 0)
-        (void)snprintf(src->login_note, sizeof src->login_note, "no keys were sent: %.480s",
-                       why.msg);
+    if (!aws.key_id && obtain_aws_keys(&aws, src, &why) != 0)
+        (void)snprintf(src->credentials_hint, sizeof src->credentials_hint,
+                       "no keys were sent: %.480s", why.msg);
     if (aws.token && copy_add_session_token(aws.token, src, err) != 0)
         return -1;
     src->spec.user = src->user = dc_steal(aws.key_id);
@@ -259,7 +260,7 @@ static bool has_prefix(const char *text, const char *with)
 }
 
 /* Parses a URL argument. src->spec.kind must already match its scheme. */
-static int url_take(const char *word, struct copy_source *src, struct dc_err *err)
+static int parse_url_source(const char *word, struct copy_source *src, struct dc_err *err)
 {
     DC_AUTO(dc_location_done) struct dc_location location = {0};
 
@@ -271,7 +272,7 @@ static int url_take(const char *word, struct copy_source *src, struct dc_err *er
     return 0;
 }
 
-static int file_take(const char *word, struct copy_source *src, struct dc_err *err)
+static int parse_file_source(const char *word, struct copy_source *src, struct dc_err *err)
 {
     const char *path = word;
 
@@ -304,7 +305,7 @@ static int file_take(const char *word, struct copy_source *src, struct dc_err *e
     return 0;
 }
 
-static int stream_take(const char *word, struct copy_source *src, struct dc_err *err)
+static int parse_stdin_source(const char *word, struct copy_source *src, struct dc_err *err)
 {
     (void)word;
     if (isatty(STDIN_FILENO))
@@ -317,7 +318,7 @@ static int stream_take(const char *word, struct copy_source *src, struct dc_err 
     return 0;
 }
 
-static int blank_take(const char *word, struct copy_source *src, struct dc_err *err)
+static int parse_blank_source(const char *word, struct copy_source *src, struct dc_err *err)
 {
     uint64_t bytes = 0;
 
@@ -333,11 +334,11 @@ static int blank_take(const char *word, struct copy_source *src, struct dc_err *
     return 0;
 }
 
-static int user_take(const char *user, struct copy_source *src, struct dc_err *err)
+static int parse_user_option(const char *user, struct copy_source *src, struct dc_err *err)
 {
     const char *colon = strchr(user, ':'), *password = getenv("DECANT_PASSWORD");
 
-    if (dc_source_has(&src->spec, DC_TRAIT_TREE))
+    if (dc_source_has_trait(&src->spec, DC_TRAIT_TREE))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--user is not for " DC_HUB_SCHEME "; put the token into HF_TOKEN");
     if (colon)
@@ -359,7 +360,7 @@ static int user_take(const char *user, struct copy_source *src, struct dc_err *e
     return 0;
 }
 
-static int ca_take(const char *path, struct copy_source *src, struct dc_err *err)
+static int load_ca_file(const char *path, struct copy_source *src, struct dc_err *err)
 {
     dc_autobuf struct dc_buf pem = DC_BUF(CA_MAX);
     dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -396,8 +397,8 @@ static int headers_check(const struct dc_opt_list *headers, struct dc_err *err)
     return 0;
 }
 
-static int blocks_check(const char *option, const struct dc_opt_list *blocks,
-                        struct dc_err *err)
+static int check_cidr_option(const char *option, const struct dc_opt_list *blocks,
+                             struct dc_err *err)
 {
     struct dc_addresses *parsed = NULL;
 
@@ -407,14 +408,14 @@ static int blocks_check(const char *option, const struct dc_opt_list *blocks,
     return 0;
 }
 
-static int web_options_take(const struct copy_settings *s, struct copy_source *src,
-                            struct dc_err *err)
+static int apply_web_options(const struct copy_settings *s, struct copy_source *src,
+                             struct dc_err *err)
 {
     if (headers_check(&s->headers, err) != 0 ||
-        blocks_check("--allow-address", &s->allow, err) != 0 ||
-        blocks_check("--deny-address", &s->deny, err) != 0 ||
-        (s->user && user_take(s->user, src, err) != 0) ||
-        (s->ca_file && ca_take(s->ca_file, src, err) != 0))
+        check_cidr_option("--allow-address", &s->allow, err) != 0 ||
+        check_cidr_option("--deny-address", &s->deny, err) != 0 ||
+        (s->user && parse_user_option(s->user, src, err) != 0) ||
+        (s->ca_file && load_ca_file(s->ca_file, src, err) != 0))
         return -1;
     if (s->headers.n > 0)
         src->spec.headers = s->headers.item;
@@ -433,21 +434,21 @@ static int web_options_take(const struct copy_settings *s, struct copy_source *s
  * For container images, finds stored credentials and encodes --platform, --disk and
  * --plain-http in the URL.
  */
-static int registry_options_take(const struct copy_settings *s, struct copy_source *src,
-                                 struct dc_err *err)
+static int apply_registry_options(const struct copy_settings *s, struct copy_source *src,
+                                  struct dc_err *err)
 {
     const struct dc_image_choice choice = {.platform = s->platform, .disk = s->disk};
     size_t cap = strlen(src->spec.url) + DC_REGISTRY_URL;
     struct dc_reference image;
 
-    if (!dc_source_has(&src->spec, DC_TRAIT_LAYERS)) {
+    if (!dc_source_has_trait(&src->spec, DC_TRAIT_LAYERS)) {
         src->spec.disk = s->disk;
         return 0;
     }
-    if (dc_source_has(&src->spec, DC_TRAIT_WEB) && !s->user) {
+    if (dc_source_has_trait(&src->spec, DC_TRAIT_WEB) && !s->user) {
         if (dc_reference_parse(src->spec.url, &image, err) != 0)
             return -1;
-        copy_registry_login(&image, src);
+        copy_load_registry_credentials(&image, src);
     }
     src->path = malloc(cap);
     if (!src->path)
@@ -459,7 +460,7 @@ static int registry_options_take(const struct copy_settings *s, struct copy_sour
     return 0;
 }
 
-static int key_take(const char *path, struct copy_source *src, struct dc_err *err)
+static int load_key_file(const char *path, struct copy_source *src, struct dc_err *err)
 {
     if (path && dc_age_keys_read(path, &src->key, err) != 0)
         return dc_wrap(err, "--key");
@@ -467,9 +468,10 @@ static int key_take(const char *path, struct copy_source *src, struct dc_err *er
     return 0;
 }
 
-int copy_take_access(const struct copy_settings *s, struct copy_source *src, struct dc_err *err)
+int copy_apply_access_options(const struct copy_settings *s, struct copy_source *src,
+                              struct dc_err *err)
 {
-    return web_options_take(s, src, err) == 0 ? key_take(s->key, src, err) : -1;
+    return apply_web_options(s, src, err) == 0 ? load_key_file(s->key, src, err) : -1;
 }
 
 /* SOURCE forms that exist only on the command line. The first match wins. */
@@ -478,15 +480,16 @@ static const struct {
     bool whole; /* The argument must equal the prefix exactly. */
     int (*take)(const char *word, struct copy_source *src, struct dc_err *err);
 } kinds[] = {
-    {"-", true, stream_take},
-    {"blank:", false, blank_take},
-    {COPY_S3_SCHEME, false, copy_object_take},
-    {COPY_GOOGLE_SCHEME, false, copy_object_take},
-    {DC_HUB_SCHEME, false, copy_hub_take},
-    {"", false, file_take},
+    {"-", true, parse_stdin_source},
+    {"blank:", false, parse_blank_source},
+    {COPY_S3_SCHEME, false, copy_parse_object_source},
+    {COPY_GOOGLE_SCHEME, false, copy_parse_object_source},
+    {DC_HUB_SCHEME, false, copy_parse_hub_source},
+    {"", false, parse_file_source},
 };
 
-int copy_source_take(const struct copy_settings *s, struct copy_source *ret, struct dc_err *err)
+int copy_source_parse(const struct copy_settings *s, struct copy_source *ret,
+                      struct dc_err *err)
 {
     /* Ignore whitespace and quotes around a URL, as dc_url_parse() does. */
     const char *inside = s->source + strspn(s->source, " \t\r\n\"'");
@@ -501,19 +504,20 @@ int copy_source_take(const struct copy_settings *s, struct copy_source *ret, str
     while (!is_url && (kinds[i].whole ? strcmp(word, kinds[i].prefix) != 0
                                       : !has_prefix(word, kinds[i].prefix)))
         i++; /* The last row matches everything. */
-    if ((is_url ? url_take : kinds[i].take)(word, src, err) == 0 &&
-        copy_take_access(s, src, err) == 0 && copy_object_login(s, src, err) == 0 &&
-        registry_options_take(s, src, err) == 0 && copy_files_take(s, src, err) == 0)
+    if ((is_url ? parse_url_source : kinds[i].take)(word, src, err) == 0 &&
+        copy_apply_access_options(s, src, err) == 0 &&
+        copy_load_bucket_credentials(s, src, err) == 0 &&
+        apply_registry_options(s, src, err) == 0 && copy_apply_file_options(s, src, err) == 0)
         return 0;
     copy_source_done(src);
     return -1;
 }
 
-void copy_source_explain(const struct copy_source *src, const struct dc_err *err)
+void copy_print_credentials_hint(const struct copy_source *src, const struct dc_err *err)
 {
-    if (src->login_note[0] && dc_err_http_status(err) != DC_HTTP_PROXY_DENIED &&
+    if (src->credentials_hint[0] && dc_err_http_status(err) != DC_HTTP_PROXY_DENIED &&
         (err->kind == DC_DENIED || err->kind == DC_NOT_FOUND))
-        copy_line(stderr, "decant: %s", src->login_note);
+        copy_print_line(stderr, "decant: %s", src->credentials_hint);
 }
 
 void copy_source_done(struct copy_source *src)

@@ -16,7 +16,7 @@
 
 enum { RELEASE_MS = 3000, RELEASE_STEP_MS = 10 };
 
-static bool same_thing(const struct stat *a, const struct stat *b)
+static bool is_same_file_or_device(const struct stat *a, const struct stat *b)
 {
     if (S_ISBLK(a->st_mode) && S_ISBLK(b->st_mode))
         return a->st_rdev == b->st_rdev;
@@ -30,11 +30,11 @@ static bool is_source(const struct copy_source *source, const char *path)
     struct stat from, to;
     int rc = -1;
 
-    if (dc_source_has(spec, DC_TRAIT_PATH))
+    if (dc_source_has_trait(spec, DC_TRAIT_PATH))
         rc = stat(source->archive ? source->archive : spec->url, &from);
-    else if (dc_source_has(spec, DC_TRAIT_PIPE))
+    else if (dc_source_has_trait(spec, DC_TRAIT_PIPE))
         rc = fstat(spec->fd, &from);
-    return rc == 0 && stat(path, &to) == 0 && same_thing(&from, &to);
+    return rc == 0 && stat(path, &to) == 0 && is_same_file_or_device(&from, &to);
 }
 
 /* Returns the resolved, malloc'ed parent directory of path, or NULL if it does not exist. */
@@ -50,7 +50,7 @@ static char *parent_of(const char *path)
  * Returns whether path is on the /dev file system. Mounts below it, such as /dev/shm, do not
  * count.
  */
-static bool is_among_devices(const char *path)
+static bool is_in_dev_directory(const char *path)
 {
     dc_autofree char *dir = parent_of(path);
     struct stat dev, st;
@@ -62,7 +62,7 @@ static bool is_among_devices(const char *path)
 /*
  * Checks whether a missing TARGET may be created as a file. Creation errors are reported later.
  */
-static int missing_check(const struct copy_settings *s, struct dc_err *err)
+static int check_missing_target(const struct copy_settings *s, struct dc_err *err)
 {
     struct stat st;
 
@@ -71,7 +71,7 @@ static int missing_check(const struct copy_settings *s, struct dc_err *err)
             err, DC_DEVICE, 0,
             "TARGET %s does not exist; --content archive needs an existing directory",
             s->target);
-    if (is_among_devices(s->target))
+    if (is_in_dev_directory(s->target))
         return dc_fail(err, DC_DEVICE, 0,
                        "TARGET %s: there is no such device, and no file is created in the "
                        "directory of devices",
@@ -81,8 +81,8 @@ static int missing_check(const struct copy_settings *s, struct dc_err *err)
     return 0;
 }
 
-static int present_check(const struct copy_settings *s, const struct stat *st,
-                         enum dc_target_kind *ret, struct dc_err *err)
+static int check_existing_target(const struct copy_settings *s, const struct stat *st,
+                                 enum dc_target_kind *ret, struct dc_err *err)
 {
     if (S_ISDIR(st->st_mode)) {
         if (s->content != COPY_CONTENT_ARCHIVE)
@@ -97,7 +97,7 @@ static int present_check(const struct copy_settings *s, const struct stat *st,
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--content archive needs a directory, and TARGET %s is not one",
                        s->target);
-    if (S_ISREG(st->st_mode) && is_among_devices(s->target))
+    if (S_ISREG(st->st_mode) && is_in_dev_directory(s->target))
         return dc_fail(err, DC_DEVICE, 0,
                        "TARGET %s is a regular file in the directory of devices, left there by "
                        "mistake; remove it, and specify the device",
@@ -123,15 +123,16 @@ static int check_directory(const char *path, enum dc_target_kind *ret, struct dc
     return 0;
 }
 
-static int kind_of(const struct copy_settings *s, enum dc_target_kind *ret, struct dc_err *err)
+static int detect_target_kind(const struct copy_settings *s, enum dc_target_kind *ret,
+                              struct dc_err *err)
 {
     struct stat st;
 
     *ret = DC_TARGET_FILE;
     if (stat(s->target, &st) == 0)
-        return present_check(s, &st, ret, err);
+        return check_existing_target(s, &st, ret, err);
     if (errno == ENOENT)
-        return missing_check(s, err);
+        return check_missing_target(s, err);
     return dc_fail(err, DC_DEVICE, errno, "TARGET %s", s->target);
 }
 
@@ -145,9 +146,9 @@ static int journal_check(const struct copy_settings *s, const struct copy_source
         return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is SOURCE itself", s->journal);
     if (strcmp(s->journal, s->target) == 0 ||
         (stat(s->journal, &journal) == 0 && stat(s->target, &target) == 0 &&
-         same_thing(&journal, &target)))
+         is_same_file_or_device(&journal, &target)))
         return dc_fail(err, DC_BAD_INPUT, 0, "--journal %s is TARGET itself", s->journal);
-    if (is_among_devices(s->journal))
+    if (is_in_dev_directory(s->journal))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--journal %s is in the directory of devices; expected the name of a "
                        "file",
@@ -155,8 +156,8 @@ static int journal_check(const struct copy_settings *s, const struct copy_source
     return 0;
 }
 
-int copy_target_take(const struct copy_settings *s, const struct copy_source *source,
-                     struct copy_target *ret, struct dc_err *err)
+int copy_target_parse(const struct copy_settings *s, const struct copy_source *source,
+                      struct copy_target *ret, struct dc_err *err)
 {
     struct copy_target t = {0};
 
@@ -166,8 +167,8 @@ int copy_target_take(const struct copy_settings *s, const struct copy_source *so
                        "or a file; a file of this name is ./-");
     if (is_source(source, s->target))
         return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE and TARGET are the same");
-    int rc =
-        source->has_files ? check_directory(s->target, &t.kind, err) : kind_of(s, &t.kind, err);
+    int rc = source->has_files ? check_directory(s->target, &t.kind, err)
+                               : detect_target_kind(s, &t.kind, err);
     if (rc != 0 || (s->journal && journal_check(s, source, err) != 0))
         return -1;
     t.path = realpath(s->target, NULL);
@@ -202,7 +203,7 @@ static bool is_disk_held(const struct copy_target *t)
     return fd >= 0 && fcntl(fd, F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
 }
 
-void copy_target_await(const struct copy_target *t)
+void copy_target_wait_for_release(const struct copy_target *t)
 {
     bool (*is_held)(const struct copy_target *) =
         t->kind == DC_TARGET_DIRECTORY ? is_directory_held : is_disk_held;

@@ -28,14 +28,14 @@
 enum {
     TOKEN_MAX = 20000, /* The longest token that STS accepts. */
     FIRST_TRIES = 3,
-    LOOK_MS = 100, /* How often a running exchange checks for shutdown. */
+    CLOSE_POLL_MS = 100, /* How often a running exchange checks for shutdown. */
 };
 
 static const struct dc_backoff after_failure = {.base_ms = 250, .cap_ms = 30000};
 
 struct copy_web_identity {
     char *url, *ca_pem;
-    struct dc_temporary_login *login;
+    struct dc_temporary_login *credentials;
     uint64_t wait_ms; /* Delay until the next exchange. */
     struct dc_threads renewer;
     struct dc_monitor monitor; /* Signalled on close. */
@@ -59,7 +59,7 @@ bool copy_has_web_identity(void)
 struct attempt {
     struct copy_web_identity *w;
     struct dc_loop *loop;
-    struct dc_loop_timer look;
+    struct dc_loop_timer close_timer;
     struct dc_exchange *exchange;
     struct dc_err *err;
 };
@@ -83,32 +83,34 @@ static int read_token(char **ret, struct dc_err *err)
     return 0;
 }
 
-static void on_exchanged(void *arg, struct dc_login *login, const struct dc_err *err)
+static void on_exchanged(void *arg, struct dc_session_credentials *credentials,
+                         const struct dc_err *err)
 {
     struct attempt *a = arg;
 
     a->exchange = NULL;
     *a->err = *err;
-    if (err->kind == DC_OK && dc_temporary_login_set(a->w->login, login, a->err) == 0)
-        a->w->wait_ms = dc_login_renewal_ms(login, dc_clock_wall_ms() / 1000);
-    dc_login_done(login);
+    if (err->kind == DC_OK &&
+        dc_temporary_credentials_set(a->w->credentials, credentials, a->err) == 0)
+        a->w->wait_ms = dc_credentials_renewal_ms(credentials, dc_clock_wall_ms() / 1000);
+    dc_session_credentials_done(credentials);
     dc_loop_stop(a->loop);
 }
 
-static void look_again(struct dc_loop_timer *t)
+static void poll_for_close(struct dc_loop_timer *t)
 {
-    struct attempt *a = dc_container_of(t, struct attempt, look);
+    struct attempt *a = dc_container_of(t, struct attempt, close_timer);
 
     if (a->w->closed)
         dc_loop_stop(a->loop);
     else
-        dc_loop_timer_arm(a->loop, t, LOOK_MS);
+        dc_loop_timer_arm(a->loop, t, CLOSE_POLL_MS);
 }
 
 /* Runs one token exchange. `failures` counts the consecutive failures before it. */
-static int log_in(struct copy_web_identity *w, unsigned failures, struct dc_err *err)
+static int exchange_token(struct copy_web_identity *w, unsigned failures, struct dc_err *err)
 {
-    struct attempt a = {.w = w, .look.fire = look_again, .err = err};
+    struct attempt a = {.w = w, .close_timer.fire = poll_for_close, .err = err};
     DC_AUTO(dc_secret_free) char *token = NULL;
     struct dc_http *http = NULL;
 
@@ -122,12 +124,12 @@ static int log_in(struct copy_web_identity *w, unsigned failures, struct dc_err 
                                           .role = get_variable(ROLE, ""),
                                           .session =
                                               get_variable("AWS_ROLE_SESSION_NAME", "decant")};
-    dc_loop_timer_arm(a.loop, &a.look, LOOK_MS);
+    dc_loop_timer_arm(a.loop, &a.close_timer, CLOSE_POLL_MS);
     if (dc_http_new(a.loop, &http, err) == 0 &&
         dc_exchange_start(http, &spec, on_exchanged, &a, &a.exchange, err) == 0)
         (void)dc_loop_run(a.loop, err);
     dc_exchange_cancel(a.exchange);
-    dc_loop_timer_disarm(a.loop, &a.look);
+    dc_loop_timer_disarm(a.loop, &a.close_timer);
     dc_http_free(http);
     dc_loop_free(a.loop);
     return err->kind == DC_OK ? 0 : -1;
@@ -136,7 +138,7 @@ static int log_in(struct copy_web_identity *w, unsigned failures, struct dc_err 
 /* --- Renewal --- */
 
 /* Sleeps until the next exchange is due. Returns false if w was closed. */
-static bool await_turn(struct copy_web_identity *w)
+static bool wait_for_next_exchange(struct copy_web_identity *w)
 {
     const uint64_t until_ns = dc_clock_ns() + w->wait_ms * DC_NS_PER_MS;
 
@@ -152,10 +154,10 @@ static void keep_renewing(void *arg, unsigned index)
     struct copy_web_identity *w = arg;
 
     (void)index;
-    for (unsigned failures = 0; await_turn(w);) {
+    for (unsigned failures = 0; wait_for_next_exchange(w);) {
         struct dc_err err = {0};
 
-        failures = log_in(w, failures, &err) == 0 ? 0 : failures + 1;
+        failures = exchange_token(w, failures, &err) == 0 ? 0 : failures + 1;
         if (failures == 1)
             dc_log(DC_LOG_WARN, "copy", "the keys for S3 were not renewed; trying again",
                    {"error", err.msg});
@@ -186,7 +188,7 @@ static int choose_service(struct copy_web_identity *w, const char *region, const
         get_variable("AWS_ENDPOINT_URL_STS", get_variable("AWS_ENDPOINT_URL", NULL));
     struct dc_object_url checked = {0};
 
-    if (!given && region && !dc_object_url_move(&checked, region))
+    if (!given && region && !dc_object_url_set_region(&checked, region))
         return dc_fail(err, DC_BAD_INPUT, 0, "\"%.40s\" is not a region of Amazon's", region);
     w->url = given ? strdup(given)
                    : dc_asprintf("https://sts%s%s.amazonaws.com%s", region ? "." : "",
@@ -210,13 +212,14 @@ int copy_web_identity_open(const char *region, const char *ca_pem,
 
     if (w) {
         dc_monitor_init(&w->monitor);
-        w->login = dc_temporary_login_new();
+        w->credentials = dc_temporary_credentials_new();
     }
-    if (!w || !w->login)
+    if (!w || !w->credentials)
         return dc_fail(err, DC_NO_MEMORY, 0, "login");
     if (choose_service(w, region, ca_pem, err) != 0)
         return -1;
-    for (unsigned failures = 0; log_in(w, failures, err) != 0; (void)await_turn(w)) {
+    for (unsigned failures = 0; exchange_token(w, failures, err) != 0;
+         (void)wait_for_next_exchange(w)) {
         if (err->kind != DC_REMOTE || ++failures == FIRST_TRIES)
             return -1;
         dc_err_clear(err);
@@ -227,9 +230,9 @@ int copy_web_identity_open(const char *region, const char *ca_pem,
     return 0;
 }
 
-struct dc_temporary_login *copy_web_identity_login(const struct copy_web_identity *w)
+struct dc_temporary_login *copy_web_identity_credentials(const struct copy_web_identity *w)
 {
-    return w->login;
+    return w->credentials;
 }
 
 void copy_web_identity_close(struct copy_web_identity *w)
@@ -242,7 +245,7 @@ void copy_web_identity_close(struct copy_web_identity *w)
     dc_monitor_unlock(&w->monitor);
     dc_threads_join(&w->renewer);
     dc_monitor_done(&w->monitor);
-    dc_temporary_login_free(w->login);
+    dc_temporary_credentials_free(w->credentials);
     free(w->url);
     free(w->ca_pem);
     free(w);

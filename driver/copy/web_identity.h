@@ -20,5 +20,5 @@ bool copy_has_web_identity(void);
 int copy_web_identity_open(const char *region, const char *ca_pem,
                            struct copy_web_identity **ret, struct dc_err *err);
 /* Returns the renewable credentials, which w owns. */
-struct dc_temporary_login *copy_web_identity_login(const struct copy_web_identity *w);
+struct dc_temporary_login *copy_web_identity_credentials(const struct copy_web_identity *w);
 void copy_web_identity_close(struct copy_web_identity *w); /* NULL is allowed */

@@ -58,19 +58,19 @@ void dc_csi_driver_done(struct dc_csi_driver *d)
     dc_copy_jobs_done(&d->copies);
     dc_volume_locks_done(&d->locks);
     (void)pthread_mutex_destroy(&d->attach_slots);
-    free(d->private);
+    free(d->staging_dir);
 }
 
-int dc_csi_driver_private(struct dc_csi_driver *d, struct dc_err *err)
+int dc_csi_driver_init_staging_dir(struct dc_csi_driver *d, struct dc_err *err)
 {
     const char *volumes = dc_store_volumes(d->store)->path;
     size_t len = (size_t)(strrchr(volumes, '/') - volumes);
 
-    d->private = dc_asprintf("%.*s/mounts", (int)len, volumes);
-    if (!d->private)
+    d->staging_dir = dc_asprintf("%.*s/mounts", (int)len, volumes);
+    if (!d->staging_dir)
         return dc_fail(err, DC_NO_MEMORY, 0, "data directory");
-    if (d->no_stage && mkdir(d->private, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, dc_file_kind(errno), errno, "make %s", d->private);
+    if (d->no_stage && mkdir(d->staging_dir, 0700) != 0 && errno != EEXIST)
+        return dc_fail(err, dc_file_error_kind(errno), errno, "make %s", d->staging_dir);
     return 0;
 }
 
@@ -83,8 +83,8 @@ static int check_kind(const struct dc_csi_driver *d, bool block, struct dc_err *
                    "--no-block");
 }
 
-int dc_csi_cap(const struct dc_csi_driver *d, const Csi__V1__VolumeCapability *cap,
-               struct dc_cap *ret, struct dc_err *err)
+int dc_csi_parse_capability(const struct dc_csi_driver *d, const Csi__V1__VolumeCapability *cap,
+                            struct dc_cap *ret, struct dc_err *err)
 {
     struct dc_cap c;
 
@@ -95,8 +95,9 @@ int dc_csi_cap(const struct dc_csi_driver *d, const Csi__V1__VolumeCapability *c
     return 0;
 }
 
-int dc_csi_caps(const struct dc_csi_driver *d, size_t n, Csi__V1__VolumeCapability *const *caps,
-                bool *ret_wants_xfs, struct dc_err *err)
+int dc_csi_check_capabilities(const struct dc_csi_driver *d, size_t n,
+                              Csi__V1__VolumeCapability *const *caps, bool *ret_wants_xfs,
+                              struct dc_err *err)
 {
     bool xfs;
 

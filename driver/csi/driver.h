@@ -44,7 +44,8 @@ struct dc_csi_driver {
     const char *default_fs;         /* "ext4" or "xfs". Used if a request has no fs_type. */
     uint64_t max_volumes;           /* Attachment limit per node, or 0 for none. */
     struct dc_opt_list other_nodes; /* Additional nodes to which volumes may be attached. */
-    char *private; /* Directory for internal staging paths, see dc_publish_unstaged(). Owned. */
+    /* Directory for internal staging paths, see dc_publish_unstaged(). Owned. */
+    char *staging_dir;
 };
 
 /* Validates the names and initialises the driver. The strings are borrowed. */
@@ -64,14 +65,15 @@ const struct dc_csi_node *dc_csi_find_node(const struct dc_csi_driver *d, const 
  * Sets the directory for internal staging paths, and creates it if needed. The store must be
  * open.
  */
-int dc_csi_driver_private(struct dc_csi_driver *d, struct dc_err *err);
+int dc_csi_driver_init_staging_dir(struct dc_csi_driver *d, struct dc_err *err);
 
 /* Like dc_cap_parse() for the volume_capability field, but also enforces --no-block. */
-int dc_csi_cap(const struct dc_csi_driver *d, const Csi__V1__VolumeCapability *cap,
-               struct dc_cap *ret, struct dc_err *err);
+int dc_csi_parse_capability(const struct dc_csi_driver *d, const Csi__V1__VolumeCapability *cap,
+                            struct dc_cap *ret, struct dc_err *err);
 /* Like dc_caps_check(), but also applies --no-block and --default-fs. */
-int dc_csi_caps(const struct dc_csi_driver *d, size_t n, Csi__V1__VolumeCapability *const *caps,
-                bool *ret_wants_xfs, struct dc_err *err);
+int dc_csi_check_capabilities(const struct dc_csi_driver *d, size_t n,
+                              Csi__V1__VolumeCapability *const *caps, bool *ret_wants_xfs,
+                              struct dc_err *err);
 
 /*
  * Builds the topology of `zone`, or of the driver's node if `zone` is empty. NULL if out of

@@ -63,7 +63,7 @@ static int start_server(const char *endpoint, const struct dc_rpc_service *servi
         .n_services = n,
         .workers = WORKERS,
         .queue = QUEUE,
-        .apart = true, /* Keeps slow copies from delaying kubelet's calls. */
+        .pool_per_service = true, /* Keeps slow copies from delaying kubelet's calls. */
         .log_calls = true,
     };
 
@@ -120,7 +120,7 @@ static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
     if (rc == 0 && told)
         rc = start_server(told, registration, 1, &registrar, err);
     if (rc == 0) {
-        dc_rpc_settle();
+        dc_rpc_release_startup_memory();
         dc_log(DC_LOG_INFO, "csi", "ready", {"driver", d->name}, {"node", d->node_id},
                {"endpoint", endpoint}, {"registration", told}, {"version", DECANT_VERSION});
         (void)sigwait(stop, &sig);
@@ -157,12 +157,12 @@ static int run_driver(const struct settings *s, const sigset_t *stop, struct dc_
     d.locks.delay_ms = s->delay_ms;
     if (dc_store_open(s->data_dir, &d.store, err) != 0)
         return -1;
-    int rc = dc_csi_driver_private(&d, err);
+    int rc = dc_csi_driver_init_staging_dir(&d, err);
     /* Thaw first, because flushing a frozen file system can block. */
     if (rc == 0)
         rc = dc_freeze_recover(d.store, err);
     if (rc == 0)
-        rc = dc_clean_after_crash(d.store, d.private, err);
+        rc = dc_clean_after_crash(d.store, d.staging_dir, err);
     if (rc == 0)
         rc = serve_until_signal(s, &d, stop, err);
     dc_csi_driver_done(&d); /* Stop the copy threads before closing the store. */
@@ -332,7 +332,7 @@ int main(int argc, char **argv)
         .opts = opts};
 
     (void)add_test_options(add_options(opts, &s), &s);
-    enum dc_opts_answer answer = dc_opts_parse(&program, argc, argv);
+    enum dc_opts_result answer = dc_opts_parse(&program, argc, argv);
     if (answer != DC_OPTS_RUN)
         return answer == DC_OPTS_EXIT_OK ? 0 : 2;
     return run_program(&s);

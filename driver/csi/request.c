@@ -153,7 +153,7 @@ static int parse_mount(const char *field, const Csi__V1__VolumeCapability__Mount
     return dc_check_list_field("mount_flags", c->n_flags, c->flags, err);
 }
 
-static int take_digest(struct dc_cap *c, int mode, struct dc_err *err)
+static int compute_digest(struct dc_cap *c, int mode, struct dc_err *err)
 {
     dc_autobuf struct dc_buf all = DC_BUF(2 * DC_CSI_MAP_MAX + 64);
     dc_buf_addf(&all, "%d %s %d", c->block, c->fs, mode);
@@ -187,7 +187,7 @@ int dc_cap_parse(const char *field, const Csi__V1__VolumeCapability *cap, struct
                        field);
     }
     if (parse_mode(field, cap, &c, err) != 0 ||
-        take_digest(&c, (int)cap->access_mode->mode, err) != 0)
+        compute_digest(&c, (int)cap->access_mode->mode, err) != 0)
         return -1;
     *ret = c;
     return 0;
@@ -216,7 +216,7 @@ int dc_caps_check(size_t n, Csi__V1__VolumeCapability *const *caps, bool *ret_wa
 #define DEFAULT_BYTES DC_GIB
 #define SECTOR        512ull
 /* Keeps rounded sizes from overflowing loff_t. */
-#define MOST_BYTES (1ull << 62)
+#define VOLUME_BYTES_MAX (1ull << 62)
 
 static int check_range(const Csi__V1__CapacityRange *range, struct dc_err *err)
 {
@@ -262,7 +262,7 @@ int dc_capacity_choose(const Csi__V1__CapacityRange *range, uint64_t min_bytes,
     }
     if (want == 0)
         want = DC_MIN(DEFAULT_BYTES, limit);
-    if (want > MOST_BYTES)
+    if (want > VOLUME_BYTES_MAX)
         return dc_fail(err, DC_NO_SPACE, 0, "%llu bytes are more than any volume can have",
                        (unsigned long long)want);
     want = DC_MAX(want, min_bytes);
@@ -286,7 +286,7 @@ int dc_capacity_grow(const Csi__V1__CapacityRange *range, struct dc_capacity hav
         return dc_fail(err, DC_NO_SPACE, 0,
                        "limit_bytes is %llu, and the volume has %llu bytes: it cannot shrink",
                        (unsigned long long)limit, (unsigned long long)have.capacity);
-    if (want > MOST_BYTES)
+    if (want > VOLUME_BYTES_MAX)
         return dc_fail(err, DC_NO_SPACE, 0, "%llu bytes are more than any volume can have",
                        (unsigned long long)want);
     /* Report exactly the requested capacity, because callers compare it. */

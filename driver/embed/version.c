@@ -17,7 +17,7 @@ unsigned dc_version_number(void)
     return DC_VERSION_NUMBER;
 }
 
-bool dc_version_fits(unsigned built_for, unsigned at_hand)
+bool dc_version_is_compatible(unsigned built_for, unsigned at_hand)
 {
     return built_for >= FIRST && WITHOUT_PATCH(built_for) <= WITHOUT_PATCH(at_hand);
 }

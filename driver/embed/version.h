@@ -8,4 +8,4 @@
  * `at_hand`. Both are encoded by DC_VERSION_OF(). Patch levels are ignored, and later versions
  * only add to the API: see "Compatibility" in deploy/docs/tasks/embedding.md.
  */
-bool dc_version_fits(unsigned built_for, unsigned at_hand);
+bool dc_version_is_compatible(unsigned built_for, unsigned at_hand);

@@ -37,7 +37,7 @@ void dc_data_map_mark(struct dc_data_map *m, uint64_t off, const void *bytes, si
         uint64_t cluster = off / DC_EXPORT_CLUSTER;
         size_t n = DC_MIN(len, (size_t)(DC_EXPORT_CLUSTER - off % DC_EXPORT_CLUSTER));
 
-        if (!dc_data_map_has(m, cluster) && !dc_all_zero(at, n))
+        if (!dc_data_map_has_data(m, cluster) && !dc_all_zero(at, n))
             m->bits[cluster / WORD_BITS] |= 1ull << cluster % WORD_BITS;
         at += n;
         off += n;
@@ -54,12 +54,12 @@ void dc_data_map_count(struct dc_data_map *m)
     }
 }
 
-bool dc_data_map_has(const struct dc_data_map *m, uint64_t cluster)
+bool dc_data_map_has_data(const struct dc_data_map *m, uint64_t cluster)
 {
     return m->bits[cluster / WORD_BITS] >> cluster % WORD_BITS & 1;
 }
 
-uint64_t dc_data_map_before(const struct dc_data_map *m, uint64_t cluster)
+uint64_t dc_data_map_count_before(const struct dc_data_map *m, uint64_t cluster)
 {
     uint64_t word = m->bits[cluster / WORD_BITS];
     uint64_t lower = (1ull << cluster % WORD_BITS) - 1;
@@ -67,7 +67,7 @@ uint64_t dc_data_map_before(const struct dc_data_map *m, uint64_t cluster)
     return m->before[cluster / WORD_BITS] + (uint64_t)__builtin_popcountll(word & lower);
 }
 
-uint64_t dc_data_map_find(const struct dc_data_map *m, uint64_t n)
+uint64_t dc_data_map_find_nth(const struct dc_data_map *m, uint64_t n)
 {
     size_t first = 0, end = m->words;
 

@@ -31,10 +31,10 @@ void dc_data_map_mark(struct dc_data_map *m, uint64_t off, const void *bytes, si
 /* Computes the running totals, once the whole disk has been marked. */
 void dc_data_map_count(struct dc_data_map *m);
 
-bool dc_data_map_has(const struct dc_data_map *m, uint64_t cluster);
+bool dc_data_map_has_data(const struct dc_data_map *m, uint64_t cluster);
 /* Returns the number of data clusters before `cluster`, which may equal m->clusters. */
-uint64_t dc_data_map_before(const struct dc_data_map *m, uint64_t cluster);
+uint64_t dc_data_map_count_before(const struct dc_data_map *m, uint64_t cluster);
 /*
  * Returns the position of the nth data cluster, counting from 0. n must be less than m->data.
  */
-uint64_t dc_data_map_find(const struct dc_data_map *m, uint64_t n);
+uint64_t dc_data_map_find_nth(const struct dc_data_map *m, uint64_t n);

@@ -14,7 +14,7 @@
 
 struct reading {
     struct dc_exported_disk *exported;
-    const struct dc_export_watch *watch;
+    const struct dc_export_cancel_hook *watch;
     struct dc_digest *digest;
     char *buf, *zeros; /* PIECE bytes each. */
     bool maps;
@@ -30,7 +30,7 @@ static int add_zeros(const struct reading *r, uint64_t n, struct dc_err *err)
     while (n > 0) {
         size_t part = (size_t)DC_MIN(n, PIECE);
 
-        if (dc_export_watch_check(r->watch, err) != 0 ||
+        if (dc_export_check_cancelled(r->watch, err) != 0 ||
             dc_digest_add(r->digest, r->zeros, part, err) != 0)
             return -1;
         n -= part;
@@ -44,7 +44,7 @@ static int read_all(const struct reading *r, enum dc_export_format format, struc
     struct dc_export_piece p;
 
     for (uint64_t at = 0; at < size; at += p.zeros + p.len) {
-        if (dc_export_watch_check(r->watch, err) != 0 ||
+        if (dc_export_check_cancelled(r->watch, err) != 0 ||
             dc_exported_read(r->exported, format, at, size, r->buf, PIECE, &p, err) != 0 ||
             add_zeros(r, p.zeros, err) != 0 ||
             dc_digest_add(r->digest, r->buf, p.len, err) != 0)
@@ -56,10 +56,11 @@ static int read_all(const struct reading *r, enum dc_export_format format, struc
 }
 
 /* Compresses and hashes every piece, recording each compressed length. */
-static int measure(const struct reading *r, enum dc_export_format format, struct dc_err *err)
+static int measure_compressed_pieces(const struct reading *r, enum dc_export_format format,
+                                     struct dc_err *err)
 {
     struct dc_packed_disk *p = &r->exported->packed[format];
-    uint64_t pieces = dc_exported_pieces(r->exported, format);
+    uint64_t pieces = dc_exported_piece_count(r->exported, format);
     dc_autofree char *piece = malloc(DC_PACKING_MAX);
     size_t len;
 
@@ -69,7 +70,7 @@ static int measure(const struct reading *r, enum dc_export_format format, struct
     if (dc_packed_map_init(&p->map, pieces, err) != 0)
         return -1;
     for (uint64_t i = 0; i < pieces; i++) {
-        if (dc_export_watch_check(r->watch, err) != 0 ||
+        if (dc_export_check_cancelled(r->watch, err) != 0 ||
             dc_exported_read_piece(r->exported, format, i, piece, &len, err) != 0 ||
             dc_digest_add(r->digest, piece, len, err) != 0)
             return -1;
@@ -89,7 +90,7 @@ static int finish_map(struct dc_exported_disk *e, struct dc_err *err)
 }
 
 int dc_exported_digest(struct dc_exported_disk *e, enum dc_export_format format,
-                       const struct dc_export_watch *watch, char ret[DC_DIGEST_TEXT],
+                       const struct dc_export_cancel_hook *watch, char ret[DC_DIGEST_TEXT],
                        struct dc_err *err)
 {
     dc_autofree char *buf = malloc(PIECE), *zeros = calloc(1, PIECE);
@@ -105,8 +106,8 @@ int dc_exported_digest(struct dc_exported_disk *e, enum dc_export_format format,
         (r.maps && dc_data_map_init(&e->map, e->disk.size, err) != 0))
         return -1;
     r.digest = digest;
-    bool measures = dc_exported_pieces(e, format) > 0 && !dc_exported_ready(e, format);
-    if ((measures ? measure : read_all)(&r, format, err) != 0 ||
+    bool measures = dc_exported_piece_count(e, format) > 0 && !dc_exported_ready(e, format);
+    if ((measures ? measure_compressed_pieces : read_all)(&r, format, err) != 0 ||
         (r.maps && finish_map(e, err) != 0))
         return -1;
     return dc_digest_finish(digest, ret, err);

@@ -13,5 +13,5 @@
  * a time, but others may read concurrently.
  */
 int dc_exported_digest(struct dc_exported_disk *e, enum dc_export_format format,
-                       const struct dc_export_watch *watch, char ret[DC_DIGEST_TEXT],
+                       const struct dc_export_cancel_hook *watch, char ret[DC_DIGEST_TEXT],
                        struct dc_err *err);

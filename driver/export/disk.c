@@ -68,7 +68,8 @@ static int find_image(const char *directory, const struct dc_tree_opener *opener
                                                    .file = record_stat(&image),
                                                    .directory = record_stat(&top)};
         if (dc_tree_reader_open(opener, directory, reader, err) != 0 ||
-            (*reader)->ops->find_rest(*reader, found.content.left_out, &found.is_all, err) != 0)
+            (*reader)->ops->find_omitted_content(*reader, found.content.left_out, &found.is_all,
+                                                 err) != 0)
             return -1;
         found.is_all = found.is_all && !is_oversized(dir, &image);
     }
@@ -79,7 +80,7 @@ static int find_image(const char *directory, const struct dc_tree_opener *opener
 /* --- Opening and reading --- */
 
 /* Takes ownership of *reader on success. */
-static int list_tree(struct dc_tree_reader **reader, const struct dc_export_watch *watch,
+static int list_tree(struct dc_tree_reader **reader, const struct dc_export_cancel_hook *watch,
                      struct dc_export_disk *ret, struct dc_err *err)
 {
     struct dc_export_disk d = {.fd = -1, .content.known = true};
@@ -91,10 +92,10 @@ static int list_tree(struct dc_tree_reader **reader, const struct dc_export_watc
     return 0;
 }
 
-static int take_stat(struct dc_export_disk *d, const struct stat *st, struct dc_err *err)
+static int init_from_stat(struct dc_export_disk *d, const struct stat *st, struct dc_err *err)
 {
     d->regular = S_ISREG(st->st_mode);
-    d->changed = st->st_mtim;
+    d->mtime = st->st_mtim;
     d->size = (uint64_t)st->st_size;
     if (d->regular)
         return 0;
@@ -107,7 +108,7 @@ static int take_stat(struct dc_export_disk *d, const struct stat *st, struct dc_
 }
 
 static int open_volume(const char *path, const struct dc_tree_opener *opener,
-                       bool prefers_image, const struct dc_export_watch *watch,
+                       bool prefers_image, const struct dc_export_cancel_hook *watch,
                        struct dc_export_disk *ret, struct dc_err *err)
 {
     /*
@@ -135,7 +136,7 @@ static int open_volume(const char *path, const struct dc_tree_opener *opener,
             return dc_fail(err, DC_DEVICE, errno, "open " DC_IMAGE_NAME " of the volume");
     }
     struct dc_export_disk d = {.fd = fd, .content = image.content};
-    if (take_stat(&d, &st, err) != 0)
+    if (init_from_stat(&d, &st, err) != 0)
         return -1;
     (void)dc_steal_fd(&fd);
     *ret = d;
@@ -143,15 +144,15 @@ static int open_volume(const char *path, const struct dc_tree_opener *opener,
 }
 
 int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
-                        const struct dc_export_watch *watch, struct dc_export_disk *ret,
+                        const struct dc_export_cancel_hook *watch, struct dc_export_disk *ret,
                         struct dc_err *err)
 {
     return open_volume(path, opener, false, watch, ret, err);
 }
 
 int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *opener,
-                              const struct dc_export_watch *watch, struct dc_export_disk *ret,
-                              struct dc_err *err)
+                              const struct dc_export_cancel_hook *watch,
+                              struct dc_export_disk *ret, struct dc_err *err)
 {
     return open_volume(path, opener, true, watch, ret, err);
 }
@@ -176,7 +177,7 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
     return dc_fail(err, DC_DEVICE, errno, "read the volume at %" PRIu64, off + done);
 }
 
-uint64_t dc_export_disk_hole(const struct dc_export_disk *d, uint64_t off)
+uint64_t dc_export_disk_hole_length(const struct dc_export_disk *d, uint64_t off)
 {
     off_t data = d->regular ? lseek(d->fd, (off_t)off, SEEK_DATA) : (off_t)off;
 
@@ -185,7 +186,7 @@ uint64_t dc_export_disk_hole(const struct dc_export_disk *d, uint64_t off)
     return DC_MIN((uint64_t)data, d->size) - off;
 }
 
-int dc_export_disk_check(const struct dc_export_disk *d, struct dc_err *err)
+int dc_export_disk_check_unchanged(const struct dc_export_disk *d, struct dc_err *err)
 {
     struct stat st;
 
@@ -195,8 +196,8 @@ int dc_export_disk_check(const struct dc_export_disk *d, struct dc_err *err)
         return 0;
     if (fstat(d->fd, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat the disk");
-    if ((uint64_t)st.st_size == d->size && st.st_mtim.tv_sec == d->changed.tv_sec &&
-        st.st_mtim.tv_nsec == d->changed.tv_nsec)
+    if ((uint64_t)st.st_size == d->size && st.st_mtim.tv_sec == d->mtime.tv_sec &&
+        st.st_mtim.tv_nsec == d->mtime.tv_nsec)
         return 0;
     return dc_fail(err, DC_CHANGED, 0, "the disk was modified while it was exported");
 }

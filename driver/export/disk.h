@@ -19,8 +19,8 @@ struct dc_export_disk {
     int fd;                      /* -1 for a directory tree. */
     struct dc_tree_reader *tree; /* NULL unless the source is a directory tree. */
     uint64_t size;
-    bool regular;            /* The source is a regular file, so it has holes and an mtime. */
-    struct timespec changed; /* The file's mtime when it was opened. */
+    bool regular;          /* The source is a regular file, so it has holes and an mtime. */
+    struct timespec mtime; /* The file's mtime when it was opened. */
     struct dc_volume_content content;
 };
 
@@ -29,7 +29,7 @@ struct dc_export_disk {
  * that disk, and any other as a tar file.
  */
 int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
-                        const struct dc_export_watch *watch, struct dc_export_disk *ret,
+                        const struct dc_export_cancel_hook *watch, struct dc_export_disk *ret,
                         struct dc_err *err);
 
 /*
@@ -37,8 +37,8 @@ int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
  * reported as omitted.
  */
 int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *opener,
-                              const struct dc_export_watch *watch, struct dc_export_disk *ret,
-                              struct dc_err *err);
+                              const struct dc_export_cancel_hook *watch,
+                              struct dc_export_disk *ret, struct dc_err *err);
 void dc_export_disk_close(struct dc_export_disk *d);
 
 /* Reads exactly len bytes. The range must lie within the disk. */
@@ -48,9 +48,9 @@ int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, 
  * Returns the length of the hole at off, or 0 if there is data or holes cannot be detected. off
  * must be less than the size.
  */
-uint64_t dc_export_disk_hole(const struct dc_export_disk *d, uint64_t off);
+uint64_t dc_export_disk_hole_length(const struct dc_export_disk *d, uint64_t off);
 /*
  * Fails with DC_CHANGED if the file was modified since it was opened. Writes to a block device
  * are not detected. For a directory tree, fails if its reader has died.
  */
-int dc_export_disk_check(const struct dc_export_disk *d, struct dc_err *err);
+int dc_export_disk_check_unchanged(const struct dc_export_disk *d, struct dc_err *err);

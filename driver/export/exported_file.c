@@ -38,7 +38,7 @@ static const char *const tree_names[DC_EXPORT_FORMATS] = {
     [DC_EXPORT_ZSTD] = "tar.zst",
 };
 
-enum dc_export_format dc_export_format_of(const char *name, bool *ret_tree)
+enum dc_export_format dc_export_format_parse(const char *name, bool *ret_tree)
 {
     unsigned i = 0;
 
@@ -80,7 +80,7 @@ int dc_exported_init(struct dc_exported_disk *ret, struct dc_err *err)
 }
 
 int dc_exported_open(const char *path, const struct dc_tree_opener *opener,
-                     const struct dc_export_watch *watch, struct dc_exported_disk *ret,
+                     const struct dc_export_cancel_hook *watch, struct dc_exported_disk *ret,
                      struct dc_err *err)
 {
     return dc_exported_init(ret, err) == 0
@@ -123,9 +123,9 @@ static uint64_t count_zeros(const struct dc_exported_disk *e, uint64_t off, uint
     uint64_t at = off, end = off + length;
 
     while (at < end) {
-        uint64_t hole = dc_export_disk_hole(&e->disk, at);
+        uint64_t hole = dc_export_disk_hole_length(&e->disk, at);
 
-        if (hole == 0 && e->mapped && !dc_data_map_has(&e->map, at / DC_EXPORT_CLUSTER))
+        if (hole == 0 && e->mapped && !dc_data_map_has_data(&e->map, at / DC_EXPORT_CLUSTER))
             hole = DC_EXPORT_CLUSTER - at % DC_EXPORT_CLUSTER;
         if (hole == 0)
             break;
@@ -152,7 +152,7 @@ static int read_raw(const struct dc_exported_disk *e, uint64_t off, uint64_t len
 
 /* --- Compressed formats --- */
 
-uint64_t dc_exported_pieces(const struct dc_exported_disk *e, enum dc_export_format format)
+uint64_t dc_exported_piece_count(const struct dc_exported_disk *e, enum dc_export_format format)
 {
     uint64_t full = e->disk.size / DC_PACKING_PIECE;
 

@@ -32,7 +32,7 @@ const char *dc_export_format_name(enum dc_export_format format);
  * Parses a format name. Also accepts "tar", "tar.gz" and "tar.zst", which set *ret_tree.
  * Returns DC_EXPORT_FORMATS for an unknown name.
  */
-enum dc_export_format dc_export_format_of(const char *name, bool *ret_tree);
+enum dc_export_format dc_export_format_parse(const char *name, bool *ret_tree);
 /*
  * Returns the static version string of the compression library, on which the output bytes
  * depend, or "".
@@ -68,7 +68,7 @@ struct dc_exported_disk {
 
 /* Opens a disk for export. See dc_export_disk_open() for path and opener. */
 int dc_exported_open(const char *path, const struct dc_tree_opener *opener,
-                     const struct dc_export_watch *watch, struct dc_exported_disk *ret,
+                     const struct dc_export_cancel_hook *watch, struct dc_exported_disk *ret,
                      struct dc_err *err);
 /* Initialises *ret without opening ret->disk, which the caller does. */
 int dc_exported_init(struct dc_exported_disk *ret, struct dc_err *err);
@@ -95,7 +95,8 @@ int dc_exported_read(const struct dc_exported_disk *e, enum dc_export_format for
  * Returns the number of independently compressed pieces, or 0 for an uncompressed format. The
  * format need not be ready.
  */
-uint64_t dc_exported_pieces(const struct dc_exported_disk *e, enum dc_export_format format);
+uint64_t dc_exported_piece_count(const struct dc_exported_disk *e,
+                                 enum dc_export_format format);
 /*
  * Returns the disk offset at which a piece starts, or the disk size for one past the last
  * piece.

@@ -38,7 +38,8 @@ static int count_tables(struct dc_qcow2_layout *q, const struct dc_data_map *map
         return dc_fail(err, DC_NO_MEMORY, 0, "tables of a qcow2 image");
     for (uint64_t i = 0; i < q->l1_entries; i++) {
         uint64_t end = DC_MIN((i + 1) * ENTRIES, map->clusters);
-        bool used = dc_data_map_before(map, end) > dc_data_map_before(map, i * ENTRIES);
+        bool used =
+            dc_data_map_count_before(map, end) > dc_data_map_count_before(map, i * ENTRIES);
 
         q->tables[i + 1] = q->tables[i] + used;
     }
@@ -137,10 +138,10 @@ static void write_l2(const struct dc_qcow2_layout *q, const struct dc_data_map *
 {
     uint64_t first = find_l1_entry(q, n) * ENTRIES;
     uint64_t end = DC_MIN(first + ENTRIES, map->clusters);
-    uint64_t at = q->data + dc_data_map_before(map, first);
+    uint64_t at = q->data + dc_data_map_count_before(map, first);
 
     for (uint64_t i = first; i < end; i++)
-        if (dc_data_map_has(map, i))
+        if (dc_data_map_has_data(map, i))
             put_be(to + (i - first) * 8, at++ * CLUSTER | COPIED, 8);
 }
 
@@ -192,9 +193,10 @@ int dc_qcow2_layout_read(const struct dc_qcow2_layout *q, const struct dc_data_m
     for (char *at = to; len > 0;) {
         uint64_t cluster = off / CLUSTER, within = off % CLUSTER;
         size_t n = DC_MIN(len, (size_t)(CLUSTER - within));
-        int rc = cluster < q->data ? read_table(q, map, disk->size, off, at, n, err)
-                                   : read_data(disk, dc_data_map_find(map, cluster - q->data),
-                                               within, at, n, err);
+        int rc = cluster < q->data
+                     ? read_table(q, map, disk->size, off, at, n, err)
+                     : read_data(disk, dc_data_map_find_nth(map, cluster - q->data), within, at,
+                                 n, err);
 
         if (rc != 0)
             return -1;

@@ -78,7 +78,7 @@ int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
     return 0;
 }
 
-bool dc_tree_cuts_are_sound(const struct dc_tree_cuts *c, uint64_t size)
+bool dc_tree_cuts_are_valid(const struct dc_tree_cuts *c, uint64_t size)
 {
     if (c->blocks == 0 || c->block_pieces == 0 || c->block_pieces > BLOCK_PIECES_MAX ||
         c->starts[0] != 0 || c->starts[c->blocks] != size)

@@ -32,7 +32,7 @@ struct dc_tree_cuts {
 int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
                       struct dc_tree_cuts *ret, struct dc_err *err);
 /* Validates boundaries received from another process, for an archive of this size. */
-bool dc_tree_cuts_are_sound(const struct dc_tree_cuts *c, uint64_t size);
+bool dc_tree_cuts_are_valid(const struct dc_tree_cuts *c, uint64_t size);
 void dc_tree_cuts_done(struct dc_tree_cuts *c);
 /*
  * Returns a piece's offset in the archive, or the archive's size for one past the last piece.

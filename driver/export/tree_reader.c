@@ -12,21 +12,21 @@
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
-struct own_reader {
+struct local_reader {
     struct dc_tree_reader base;
     struct dc_tar_file *tar; /* NULL until list() is called. */
     char directory[];
 };
 
-static struct own_reader *own_of(struct dc_tree_reader *r)
+static struct local_reader *get_local_reader(struct dc_tree_reader *r)
 {
-    return dc_container_of(r, struct own_reader, base);
+    return dc_container_of(r, struct local_reader, base);
 }
 
 /* --- Finding what exists besides disk.img --- */
 
 /* Records every entry other than disk.img as omitted. */
-static int note_other_files(int dir, struct dc_left_out *left, struct dc_err *err)
+static int record_other_files(int dir, struct dc_left_out *left, struct dc_err *err)
 {
     dc_autoclose int own = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DC_AUTO(dc_dir_close_at) DIR *d = own < 0 ? NULL : fdopendir(own);
@@ -44,8 +44,8 @@ static int note_other_files(int dir, struct dc_left_out *left, struct dc_err *er
 }
 
 /* Sets *ret_any if the entry has extended attributes, which only a tar file would preserve. */
-static int note_attributes(int dir, const char *name, struct dc_left_out *left, bool *ret_any,
-                           struct dc_err *err)
+static int record_attributes(int dir, const char *name, struct dc_left_out *left, bool *ret_any,
+                             struct dc_err *err)
 {
     bool has;
 
@@ -57,18 +57,19 @@ static int note_attributes(int dir, const char *name, struct dc_left_out *left, 
     return 0;
 }
 
-static int find_rest(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZE],
-                     bool *ret_is_all, struct dc_err *err)
+static int find_omitted_content(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZE],
+                                bool *ret_is_all, struct dc_err *err)
 {
-    dc_autoclose int dir = open(own_of(r)->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    dc_autoclose int dir =
+        open(get_local_reader(r)->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     struct dc_left_out left = {0};
     bool has_attributes = false;
 
     if (dir < 0)
         return dc_fail(err, DC_DEVICE, errno, "open the directory of the volume");
-    if (note_other_files(dir, &left, err) != 0 ||
-        note_attributes(dir, DC_IMAGE_NAME, &left, &has_attributes, err) != 0 ||
-        note_attributes(dir, ".", &left, &has_attributes, err) != 0)
+    if (record_other_files(dir, &left, err) != 0 ||
+        record_attributes(dir, DC_IMAGE_NAME, &left, &has_attributes, err) != 0 ||
+        record_attributes(dir, ".", &left, &has_attributes, err) != 0)
         return -1;
     *ret_is_all = left.of[DC_LEFT_FILE].count == 0 && !has_attributes;
     dc_left_out_text(&left, ret_left_out);
@@ -77,11 +78,11 @@ static int find_rest(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZ
 
 /* --- All files --- */
 
-static int list_files(struct dc_tree_reader *r, const struct dc_export_watch *watch,
+static int list_files(struct dc_tree_reader *r, const struct dc_export_cancel_hook *watch,
                       uint64_t *ret_size, char ret_left_out[DC_LEFT_OUT_SIZE],
                       struct dc_err *err)
 {
-    struct own_reader *own = own_of(r);
+    struct local_reader *own = get_local_reader(r);
 
     if (dc_tar_file_open(own->directory, watch, &own->tar, err) != 0)
         return -1;
@@ -93,27 +94,27 @@ static int list_files(struct dc_tree_reader *r, const struct dc_export_watch *wa
 static int read_tar(struct dc_tree_reader *r, uint64_t off, void *to, size_t len,
                     struct dc_err *err)
 {
-    return dc_tar_file_read(own_of(r)->tar, off, to, len, err);
+    return dc_tar_file_read(get_local_reader(r)->tar, off, to, len, err);
 }
 
 static int cut_tar(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_cuts *ret,
                    struct dc_err *err)
 {
-    return dc_tree_cuts_make(own_of(r)->tar, max_blocks, ret, err);
+    return dc_tree_cuts_make(get_local_reader(r)->tar, max_blocks, ret, err);
 }
 
 static int read_file(struct dc_tree_reader *r, const char *path, uint64_t off, void *to,
                      size_t cap, struct dc_tree_file *ret, struct dc_err *err)
 {
-    return dc_tree_file_read(own_of(r)->tar, path, off, to, cap, ret, err);
+    return dc_tree_file_read(get_local_reader(r)->tar, path, off, to, cap, ret, err);
 }
 
-static int pack_files(struct dc_tree_reader *r, const struct dc_export_watch *watch,
+static int pack_files(struct dc_tree_reader *r, const struct dc_export_cancel_hook *watch,
                       const struct dc_pack_out *out, char ret_left_out[DC_LEFT_OUT_SIZE],
                       struct dc_err *err)
 {
     (void)watch; /* Every file produces output, and the output callback can cancel. */
-    return dc_pack_write(own_of(r)->directory, out, ret_left_out, err);
+    return dc_pack_write(get_local_reader(r)->directory, out, ret_left_out, err);
 }
 
 static int check_reader(struct dc_tree_reader *r, struct dc_err *err)
@@ -124,14 +125,14 @@ static int check_reader(struct dc_tree_reader *r, struct dc_err *err)
 
 static void close_reader(struct dc_tree_reader *r)
 {
-    dc_tar_file_close(own_of(r)->tar);
-    free(own_of(r));
+    dc_tar_file_close(get_local_reader(r)->tar);
+    free(get_local_reader(r));
 }
 
 int dc_tree_reader_open(const struct dc_tree_opener *opener, const char *directory,
                         struct dc_tree_reader **ret, struct dc_err *err)
 {
-    static const struct dc_tree_reader_ops ops = {.find_rest = find_rest,
+    static const struct dc_tree_reader_ops ops = {.find_omitted_content = find_omitted_content,
                                                   .list = list_files,
                                                   .read = read_tar,
                                                   .cut = cut_tar,
@@ -143,7 +144,7 @@ int dc_tree_reader_open(const struct dc_tree_opener *opener, const char *directo
 
     if (opener)
         return opener->open(opener->arg, directory, ret, err);
-    struct own_reader *own = calloc(1, sizeof *own + size);
+    struct local_reader *own = calloc(1, sizeof *own + size);
     if (!own)
         return dc_fail(err, DC_NO_MEMORY, 0, "read %s", directory);
     own->base.ops = &ops;

@@ -3,7 +3,7 @@
  * export/tree_reader.h - the interface through which exports and clones read a volume's files,
  * either in this process or in a sandbox.
  *
- *   open -> [find_rest] -> list -> read, cut, read_file ... -> close
+ *   open -> [find_omitted_content] -> list -> read, cut, read_file ... -> close
  *   open -> pack -> close
  *
  * The thread that opens a reader must outlive it. After list(), any number of threads may use
@@ -24,12 +24,12 @@ struct dc_tree_reader_ops {
      * Describes what an export of only disk.img would omit. *ret_is_all is true if a tar file
      * would preserve nothing more.
      */
-    int (*find_rest)(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZE],
-                     bool *ret_is_all, struct dc_err *err);
+    int (*find_omitted_content)(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZE],
+                                bool *ret_is_all, struct dc_err *err);
     /*
      * Scans the tree like dc_tar_file_open(), and returns the archive's size and what it omits.
      */
-    int (*list)(struct dc_tree_reader *r, const struct dc_export_watch *watch,
+    int (*list)(struct dc_tree_reader *r, const struct dc_export_cancel_hook *watch,
                 uint64_t *ret_size, char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err);
     /* These work like dc_tar_file_read(), dc_tree_cuts_make() and dc_tree_file_read(). */
     int (*read)(struct dc_tree_reader *r, uint64_t off, void *to, size_t len,
@@ -42,7 +42,7 @@ struct dc_tree_reader_ops {
      * Streams the tree like dc_pack_write(). `watch` can cancel a reader that produces no
      * output.
      */
-    int (*pack)(struct dc_tree_reader *r, const struct dc_export_watch *watch,
+    int (*pack)(struct dc_tree_reader *r, const struct dc_export_cancel_hook *watch,
                 const struct dc_pack_out *out, char ret_left_out[DC_LEFT_OUT_SIZE],
                 struct dc_err *err);
     /* Fails if the reader has died, so that no call can succeed. Does not block. */

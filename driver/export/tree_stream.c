@@ -45,7 +45,7 @@ static void run_stream(void *arg, unsigned index)
 {
     struct dc_tree_stream *s = arg;
     DC_AUTO(dc_tree_reader_close_at) struct dc_tree_reader *reader = NULL;
-    const struct dc_export_watch watch = {is_unwanted, s};
+    const struct dc_export_cancel_hook watch = {is_unwanted, s};
     const struct dc_pack_out out = {send_bytes, s};
     char left_out[DC_LEFT_OUT_SIZE];
 
@@ -78,8 +78,8 @@ int dc_tree_stream_start(const char *directory, const struct dc_tree_opener *ope
         return dc_fail(err, DC_NO_MEMORY, 0, "pack %s", directory);
     s->in = s->out = -1;
     if (stat(directory, &st) != 0)
-        return dc_fail(err, errno == ENOENT ? DC_NOT_FOUND : tree_source_kind(errno), errno,
-                       "open %s", directory);
+        return dc_fail(err, errno == ENOENT ? DC_NOT_FOUND : tree_source_error_kind(errno),
+                       errno, "open %s", directory);
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return dc_fail(err, DC_DEVICE, errno, "make a pair of sockets");
     s->in = ends[0];

@@ -87,27 +87,28 @@ static void drop_first(struct dc_gw_sender *s)
 }
 
 /* Returns true if the agent accepted the whole piece and expects more. */
-static bool is_taken(const struct dc_gw_piece *p)
+static bool is_accepted(const struct dc_gw_piece *p)
 {
     const Decant__V1alpha1__UploadState *a = p->answer;
 
     return p->err.kind == DC_OK && a && !a->done && !a->problem && a->offset >= end_of(p);
 }
 
-static bool in_trouble(struct dc_gw_sender *s)
+static bool has_unaccepted_piece(struct dc_gw_sender *s)
 {
     for (unsigned i = 0; i < s->n; i++)
-        if (get_piece(s, i)->is == DC_GW_ANSWERED && !is_taken(get_piece(s, i)))
+        if (get_piece(s, i)->phase == DC_GW_ANSWERED && !is_accepted(get_piece(s, i)))
             return true;
     return false;
 }
 
-static void pop_taken(struct dc_gw_sender *s)
+static void pop_accepted(struct dc_gw_sender *s)
 {
-    while (s->n > 0 && get_piece(s, 0)->is == DC_GW_ANSWERED && is_taken(get_piece(s, 0))) {
-        state_free(s->heard);
-        s->heard = get_piece(s, 0)->answer;
-        s->ahead = s->heard->ahead;
+    while (s->n > 0 && get_piece(s, 0)->phase == DC_GW_ANSWERED &&
+           is_accepted(get_piece(s, 0))) {
+        state_free(s->last_response);
+        s->last_response = get_piece(s, 0)->answer;
+        s->can_pipeline = s->last_response->ahead;
         get_piece(s, 0)->answer = NULL;
         drop_first(s);
     }
@@ -116,12 +117,12 @@ static void pop_taken(struct dc_gw_sender *s)
 /* Marks the next sendable piece as in flight and returns it, or returns NULL. */
 static struct dc_gw_piece *take_next_piece(struct dc_gw_sender *s)
 {
-    if (s->over || s->flying > (s->ahead ? 1 : 0) || in_trouble(s))
+    if (s->stopped || s->n_in_flight > (s->can_pipeline ? 1 : 0) || has_unaccepted_piece(s))
         return NULL;
     for (unsigned i = 0; i < s->n; i++)
-        if (get_piece(s, i)->is == DC_GW_QUEUED) {
-            get_piece(s, i)->is = DC_GW_FLYING;
-            s->flying++;
+        if (get_piece(s, i)->phase == DC_GW_QUEUED) {
+            get_piece(s, i)->phase = DC_GW_IN_FLIGHT;
+            s->n_in_flight++;
             return get_piece(s, i);
         }
     return NULL;
@@ -139,9 +140,9 @@ static struct dc_gw_piece *finish_piece(struct dc_gw_piece *p, const struct dc_e
 
     dc_monitor_lock(&s->monitor);
     p->err = *err;
-    p->is = DC_GW_ANSWERED;
-    s->flying--;
-    pop_taken(s);
+    p->phase = DC_GW_ANSWERED;
+    s->n_in_flight--;
+    pop_accepted(s);
     struct dc_gw_piece *more = take_next_piece(s);
     dc_monitor_wake_one(&s->monitor);
     dc_monitor_unlock(&s->monitor);
@@ -227,15 +228,15 @@ static int call_without_bytes(struct dc_gw_sender *s, Decant__V1alpha1__PutUploa
     struct dc_gw_piece *p = &s->call;
 
     dc_monitor_lock(&s->monitor);
-    p->is = DC_GW_FLYING;
-    s->flying++;
+    p->phase = DC_GW_IN_FLIGHT;
+    s->n_in_flight++;
     dc_monitor_unlock(&s->monitor);
     if (start_put(p, req, NULL, err) != 0) {
         (void)finish_piece(p, err);
         return -1;
     }
     dc_monitor_lock(&s->monitor);
-    while (p->is != DC_GW_ANSWERED)
+    while (p->phase != DC_GW_ANSWERED)
         dc_monitor_wait(&s->monitor);
     dc_monitor_unlock(&s->monitor);
     return take_answer(p, ret, err);
@@ -243,7 +244,7 @@ static int call_without_bytes(struct dc_gw_sender *s, Decant__V1alpha1__PutUploa
 
 /* --- Called on the request's thread --- */
 
-static void go_on(struct dc_gw_sender *s)
+static void send_next_piece(struct dc_gw_sender *s)
 {
     dc_monitor_lock(&s->monitor);
     struct dc_gw_piece *p = take_next_piece(s);
@@ -258,13 +259,13 @@ static void pieces_add(struct dc_gw_sender *s)
     struct dc_gw_piece *p = &s->piece[s->filling];
 
     p->from = 0;
-    p->off = s->at - p->len;
-    p->is = DC_GW_QUEUED;
+    p->off = s->client_offset - p->len;
+    p->phase = DC_GW_QUEUED;
     s->filling = (s->filling + 1) % DC_GW_PIECES;
     dc_monitor_lock(&s->monitor);
     s->n++;
     dc_monitor_unlock(&s->monitor);
-    go_on(s);
+    send_next_piece(s);
 }
 
 /*
@@ -279,26 +280,26 @@ static bool pieces_await(struct dc_gw_sender *s, unsigned left,
 
     dc_monitor_lock(&s->monitor);
     for (;;) {
-        trouble = in_trouble(s);
-        if (trouble ? s->flying == 0 : s->n <= left)
+        trouble = has_unaccepted_piece(s);
+        if (trouble ? s->n_in_flight == 0 : s->n <= left)
             break;
         dc_monitor_wait(&s->monitor);
     }
-    *ret_heard = s->heard;
-    s->heard = NULL;
+    *ret_heard = s->last_response;
+    s->last_response = NULL;
     dc_monitor_unlock(&s->monitor);
     return trouble;
 }
 
 /* Takes the response to the oldest pending piece. The caller frees it. */
-static int pieces_take(struct dc_gw_sender *s, Decant__V1alpha1__UploadState **ret,
-                       struct dc_err *err)
+static int take_first_response(struct dc_gw_sender *s, Decant__V1alpha1__UploadState **ret,
+                               struct dc_err *err)
 {
     return take_answer(get_piece(s, 0), ret, err);
 }
 
 /* Resends everything from offset `wanted`, which must not precede the oldest pending piece. */
-static void pieces_again(struct dc_gw_sender *s, uint64_t wanted)
+static void resend_pieces(struct dc_gw_sender *s, uint64_t wanted)
 {
     dc_monitor_lock(&s->monitor);
     while (s->n > 0 && wanted >= end_of(get_piece(s, 0)))
@@ -308,49 +309,49 @@ static void pieces_again(struct dc_gw_sender *s, uint64_t wanted)
 
         state_free(p->answer);
         p->answer = NULL;
-        p->is = DC_GW_QUEUED;
+        p->phase = DC_GW_QUEUED;
         if (wanted > p->off) {
             p->from += (size_t)(wanted - p->off);
             p->off = wanted;
         }
     }
-    s->ahead = false; /* No pipelining until the agent allows it again. */
+    s->can_pipeline = false; /* No pipelining until the agent allows it again. */
     dc_monitor_unlock(&s->monitor);
-    go_on(s);
+    send_next_piece(s);
 }
 
 /* Waits for the calls in flight, then discards all pending pieces. */
 static void pieces_drop(struct dc_gw_sender *s)
 {
     dc_monitor_lock(&s->monitor);
-    s->over = true;
-    while (s->flying > 0)
+    s->stopped = true;
+    while (s->n_in_flight > 0)
         dc_monitor_wait(&s->monitor);
     while (s->n > 0)
         drop_first(s);
-    s->over = false;
+    s->stopped = false;
     dc_monitor_unlock(&s->monitor);
 }
 
 static void pieces_free(struct dc_gw_sender *s)
 {
-    state_free(s->heard);
+    state_free(s->last_response);
     for (size_t i = 0; i < DC_LEN(s->piece); i++)
         chunk_unref(s->piece[i].chunk);
 }
 
 /* --- The upload --- */
 
-#define RETRY_NS   (200 * DC_NS_PER_MS)
-#define PATIENT_NS (30 * DC_NS_PER_S) /* Long enough for an agent to restart. */
-#define FIND_NS    (8 * DC_NS_PER_S)
+#define RETRY_NS         (200 * DC_NS_PER_MS)
+#define AGENT_RESTART_NS (30 * DC_NS_PER_S) /* Long enough for an agent to restart. */
+#define FIND_NS          (8 * DC_NS_PER_S)
 /* Longer than an agent reserves an upload for a disconnected client. */
 #define BUSY_NS (7 * DC_NS_PER_S)
 
 #define VOLUME_NS (300 * DC_NS_PER_S)
 
-bool dc_gw_lacks_volume(const Decant__V1alpha1__UploadState *state, uint64_t now_ns,
-                        uint64_t *since_ns)
+bool dc_gw_has_volume_timed_out(const Decant__V1alpha1__UploadState *state, uint64_t now_ns,
+                                uint64_t *since_ns)
 {
     if (state->volume != DECANT__V1ALPHA1__VOLUME_USE__WANTED)
         *since_ns = 0;
@@ -371,13 +372,13 @@ static void state_set(struct dc_gw_sender *s, Decant__V1alpha1__UploadState *sta
     if (s->state)
         decant__v1alpha1__upload_state__free_unpacked(s->state, NULL);
     s->state = state;
-    s->wanted = state->offset;
+    s->agent_offset = state->offset;
     s->done = state->done;
 }
 
 /* --- Finding the agent --- */
 
-static bool may_pass(const struct dc_err *err)
+static bool is_transient_error(const struct dc_err *err)
 {
     return err->kind == DC_NOT_FOUND || err->kind == DC_UNAVAILABLE ||
            err->kind == DC_TIMEOUT || err->kind == DC_CANCELLED || err->kind == DC_REMOTE;
@@ -390,7 +391,7 @@ static int find_agent(struct dc_gw_sender *s, uint64_t patience_ns, struct dc_er
     struct dc_gw_agent *agent;
 
     while (dc_gw_locate(&s->locator, &agent, &state, err) != 0) {
-        if (!may_pass(err) || dc_clock_ns() >= until)
+        if (!is_transient_error(err) || dc_clock_ns() >= until)
             return -1;
         dc_err_clear(err);
         sleep_before_retry();
@@ -401,7 +402,7 @@ static int find_agent(struct dc_gw_sender *s, uint64_t patience_ns, struct dc_er
     return 0;
 }
 
-int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_wanted *wanted,
+int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_upload_ref *wanted,
                       struct dc_err *err)
 {
     unsigned char id[16];
@@ -434,7 +435,7 @@ static int call_agent(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest
 
 static int fail_with_problem(struct dc_gw_sender *s, struct dc_err *err)
 {
-    s->useless = true;
+    s->content_rejected = true;
     dc_fill_error_read(s->state->problem, err);
     return -1;
 }
@@ -442,14 +443,14 @@ static int fail_with_problem(struct dc_gw_sender *s, struct dc_err *err)
 /* Fails if the agent expects data before `sent_from`, which the gateway cannot resend. */
 static int check_offset(struct dc_gw_sender *s, uint64_t sent_from, struct dc_err *err)
 {
-    if (s->done || s->wanted >= sent_from)
+    if (s->done || s->agent_offset >= sent_from)
         return 0;
     if (s->state->problem)
         return fail_with_problem(s, err);
     return dc_fail(err, DC_PRECONDITION, 0,
                    "the upload was interrupted: byte %" PRIu64
                    " is wanted next; send the rest from there",
-                   s->wanted);
+                   s->agent_offset);
 }
 
 /*
@@ -458,13 +459,13 @@ static int check_offset(struct dc_gw_sender *s, uint64_t sent_from, struct dc_er
  */
 static int recover_agent(struct dc_gw_sender *s, uint64_t sent_from, struct dc_err *err)
 {
-    if (!may_pass(err))
+    if (!is_transient_error(err))
         return -1;
     dc_err_clear(err);
     sleep_before_retry();
-    if (find_agent(s, PATIENT_NS, err) != 0)
+    if (find_agent(s, AGENT_RESTART_NS, err) != 0)
         return -1;
-    if (dc_gw_lacks_volume(s->state, dc_clock_ns(), &s->lacks_ns))
+    if (dc_gw_has_volume_timed_out(s->state, dc_clock_ns(), &s->volume_wait_since_ns))
         return dc_fail(err, DC_UNAVAILABLE, 0,
                        "PVC %s has no volume for the upload yet; check its events, and send "
                        "again when it has one",
@@ -475,12 +476,12 @@ static int recover_agent(struct dc_gw_sender *s, uint64_t sent_from, struct dc_e
 /* --- Sending data --- */
 
 /* Handles a piece that was not accepted: resends from the agent's offset, finishes or fails. */
-static int sort_out(struct dc_gw_sender *s, struct dc_err *err)
+static int handle_unaccepted_piece(struct dc_gw_sender *s, struct dc_err *err)
 {
     uint64_t off = s->piece[s->first].off;
     Decant__V1alpha1__UploadState *state;
 
-    if (pieces_take(s, &state, err) == 0) {
+    if (take_first_response(s, &state, err) == 0) {
         state_set(s, state);
         /* Check this separately, because at offset 0 check_offset() would miss a rejection. */
         if (!s->done && state->problem)
@@ -493,7 +494,7 @@ static int sort_out(struct dc_gw_sender *s, struct dc_err *err)
     if (s->done)
         pieces_drop(s);
     else
-        pieces_again(s, s->wanted);
+        resend_pieces(s, s->agent_offset);
     return 0;
 }
 
@@ -508,7 +509,7 @@ static int await_pieces(struct dc_gw_sender *s, unsigned left, struct dc_err *er
         trouble = pieces_await(s, left, &heard);
         if (heard)
             state_set(s, heard);
-        if (trouble && sort_out(s, err) != 0) {
+        if (trouble && handle_unaccepted_piece(s, err) != 0) {
             pieces_drop(s);
             return -1;
         }
@@ -524,7 +525,7 @@ static int send_filled(struct dc_gw_sender *s, unsigned left, struct dc_err *err
     return rc;
 }
 
-char *dc_gw_sender_room(struct dc_gw_sender *s, size_t *ret)
+char *dc_gw_sender_get_buffer(struct dc_gw_sender *s, size_t *ret)
 {
     struct dc_gw_piece *p = &s->piece[s->filling];
 
@@ -532,12 +533,13 @@ char *dc_gw_sender_room(struct dc_gw_sender *s, size_t *ret)
     return p->len > 0 || piece_renew(p) ? piece_data(p) + p->len : NULL;
 }
 
-int dc_gw_sender_filled(struct dc_gw_sender *s, size_t len, bool soon, struct dc_err *err)
+int dc_gw_sender_commit_buffer(struct dc_gw_sender *s, size_t len, bool soon,
+                               struct dc_err *err)
 {
     struct dc_gw_piece *p = &s->piece[s->filling];
 
     p->len += len;
-    s->at += len;
+    s->client_offset += len;
     return p->len < DC_GW_CHUNK && !soon ? 0 : send_filled(s, DC_GW_PIECES - 1, err);
 }
 
@@ -552,19 +554,19 @@ int dc_gw_sender_flush(struct dc_gw_sender *s, struct dc_err *err)
  * Retries while the upload is busy. `begin` and `discard` are also retried if the agent is
  * lost, as happens when a worker pod ends its fill to start over.
  */
-static int call_patiently(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest *req,
-                          struct dc_err *err)
+static int call_with_retries(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest *req,
+                             struct dc_err *err)
 {
-    uint64_t now = dc_clock_ns(), busy = now + BUSY_NS, gone = now + PATIENT_NS;
+    uint64_t now = dc_clock_ns(), busy = now + BUSY_NS, gone = now + AGENT_RESTART_NS;
     bool again = req->begin || req->discard;
 
     while (call_agent(s, req, err) != 0) {
-        bool lost = again && may_pass(err);
+        bool lost = again && is_transient_error(err);
 
         if ((!lost && err->kind != DC_BUSY) || dc_clock_ns() >= (lost ? gone : busy))
             return -1;
         dc_err_clear(err);
-        if (lost && find_agent(s, PATIENT_NS, err) != 0)
+        if (lost && find_agent(s, AGENT_RESTART_NS, err) != 0)
             return -1;
         sleep_before_retry();
     }
@@ -579,18 +581,18 @@ int dc_gw_sender_begin(struct dc_gw_sender *s, bool over, uint64_t at, uint64_t 
     s->total = total;
     req.begin = over;
     req.offset = over ? 0 : at;
-    if (call_patiently(s, &req, err) != 0)
+    if (call_with_retries(s, &req, err) != 0)
         return -1;
-    s->at = at;
+    s->client_offset = at;
     if (s->done)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "another upload has populated PVC %s in the meantime; a PVC accepts "
                        "only one upload",
                        s->state->claim);
-    if (s->wanted != at)
+    if (s->agent_offset != at)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "byte %" PRIu64 " was sent, and byte %" PRIu64 " is wanted", at,
-                       s->wanted);
+                       s->agent_offset);
     return 0;
 }
 
@@ -602,9 +604,10 @@ int dc_gw_sender_end(struct dc_gw_sender *s, bool wait, struct dc_err *err)
         return -1;
     req.last = true;
     do {
-        req.offset = s->at;
+        req.offset = s->client_offset;
         int rc = call_agent(s, &req, err);
-        if (rc != 0 ? recover_agent(s, s->at, err) != 0 : check_offset(s, s->at, err) != 0)
+        if (rc != 0 ? recover_agent(s, s->client_offset, err) != 0
+                    : check_offset(s, s->client_offset, err) != 0)
             return -1;
         if (!s->done && s->state->problem)
             return fail_with_problem(s, err);
@@ -617,7 +620,7 @@ int dc_gw_sender_discard(struct dc_gw_sender *s, struct dc_err *err)
     Decant__V1alpha1__PutUploadRequest req = DECANT__V1ALPHA1__PUT_UPLOAD_REQUEST__INIT;
 
     req.discard = true;
-    return call_patiently(s, &req, err);
+    return call_with_retries(s, &req, err);
 }
 
 static void leave_upload(struct dc_gw_sender *s)

@@ -31,7 +31,7 @@ struct dc_gw_sender;
 /* One PutUpload call, with or without data. */
 struct dc_gw_piece {
     struct dc_gw_sender *sender;
-    enum dc_gw_piece_is { DC_GW_QUEUED, DC_GW_FLYING, DC_GW_ANSWERED } is;
+    enum dc_gw_piece_state { DC_GW_QUEUED, DC_GW_IN_FLIGHT, DC_GW_ANSWERED } phase;
     struct dc_gw_chunk *chunk;
     size_t from, len;
     uint64_t off; /* Upload offset of the byte at index `from`. */
@@ -43,38 +43,40 @@ struct dc_gw_piece {
  * Returns true if the agent has waited too long for its volume. Provisioning can take minutes,
  * or never finish. `*since_ns` keeps the start time between calls, and must initially be 0.
  */
-bool dc_gw_lacks_volume(const Decant__V1alpha1__UploadState *state, uint64_t now_ns,
-                        uint64_t *since_ns);
+bool dc_gw_has_volume_timed_out(const Decant__V1alpha1__UploadState *state, uint64_t now_ns,
+                                uint64_t *since_ns);
 
 struct dc_gw_sender {
     struct dc_gw_locator locator;
     struct dc_gw_agent *agent;
     Decant__V1alpha1__UploadState *state; /* The latest state reported by the agent. */
     char id[33];
-    uint64_t at;       /* Offset of the next byte from the client. */
-    uint64_t wanted;   /* Offset that the agent expects next. */
-    uint64_t total;    /* Upload size, or 0 if unknown. */
-    uint64_t lacks_ns; /* Since when the agent has been waiting for its volume, or 0. */
-    bool done;         /* The fill has succeeded. */
-    bool useless;      /* The error is about the uploaded content, not the transport. */
-    unsigned filling;  /* Index of the piece that receives the client's data. */
+    uint64_t client_offset; /* Offset of the next byte from the client. */
+    uint64_t agent_offset;  /* Offset that the agent expects next. */
+    uint64_t total;         /* Upload size, or 0 if unknown. */
+    /* Since when the agent has been waiting for its volume, or 0. */
+    uint64_t volume_wait_since_ns;
+    bool done;             /* The fill has succeeded. */
+    bool content_rejected; /* The error is about the uploaded content, not the transport. */
+    unsigned filling;      /* Index of the piece that receives the client's data. */
 
     /* Protects the fields below, which the request's thread shares with gRPC's. */
     struct dc_monitor monitor;
     struct dc_gw_piece call; /* For calls without data, made while nothing else is in flight. */
     /* Ring buffer: `n` pending pieces starting at `first`, then the one being filled. */
     struct dc_gw_piece piece[DC_GW_PIECES];
-    unsigned first, n, flying;
-    bool ahead;                           /* The agent accepts two pieces in flight. */
-    bool over;                            /* Stop sending queued pieces. */
-    Decant__V1alpha1__UploadState *heard; /* Response to the last accepted piece, or NULL. */
+    unsigned first, n, n_in_flight;
+    bool can_pipeline; /* The agent accepts two pieces in flight. */
+    bool stopped;      /* Stop sending queued pieces. */
+    /* Response to the last accepted piece, or NULL. */
+    Decant__V1alpha1__UploadState *last_response;
 };
 
 /*
  * Finds the upload's agent, retrying for a few seconds. Close `s` even on failure. The pointers
  * in `wanted` are borrowed.
  */
-int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_wanted *wanted,
+int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_upload_ref *wanted,
                       struct dc_err *err);
 /* Releases the upload for other clients. Unflushed data is lost. */
 void dc_gw_sender_close(struct dc_gw_sender *s);
@@ -82,7 +84,7 @@ void dc_gw_sender_close(struct dc_gw_sender *s);
 /*
  * Claims the upload, to send from offset `at`. If `over` is set, discards earlier data. Fails
  * with DC_BUSY if another client is sending, or DC_PRECONDITION if the agent expects a
- * different offset, which is in `s->wanted`.
+ * different offset, which is in `s->agent_offset`.
  */
 int dc_gw_sender_begin(struct dc_gw_sender *s, bool over, uint64_t at, uint64_t total,
                        struct dc_err *err);
@@ -90,14 +92,15 @@ int dc_gw_sender_begin(struct dc_gw_sender *s, bool over, uint64_t at, uint64_t 
  * Returns the buffer for the client's next data, with its size in `*ret`. NULL if out of
  * memory.
  */
-char *dc_gw_sender_room(struct dc_gw_sender *s, size_t *ret);
+char *dc_gw_sender_get_buffer(struct dc_gw_sender *s, size_t *ret);
 /* Commits `len` bytes written to the buffer. Sends it if it is full or `soon` is set. */
-int dc_gw_sender_filled(struct dc_gw_sender *s, size_t len, bool soon, struct dc_err *err);
+int dc_gw_sender_commit_buffer(struct dc_gw_sender *s, size_t len, bool soon,
+                               struct dc_err *err);
 /* Sends all buffered data and waits until the agent has accepted it. */
 int dc_gw_sender_flush(struct dc_gw_sender *s, struct dc_err *err);
 /*
  * Signals the end of the upload. With `wait`, blocks until the fill succeeds (`s->done`) or the
- * content is rejected (`s->useless`).
+ * content is rejected (`s->content_rejected`).
  */
 int dc_gw_sender_end(struct dc_gw_sender *s, bool wait, struct dc_err *err);
 /* Tells the agent to discard the data received so far. */

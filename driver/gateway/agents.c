@@ -45,15 +45,15 @@ struct dc_gw_agents {
 };
 
 /* A FindUpload query sent to several agents. Reference counted. */
-struct question {
+struct upload_query {
     struct dc_monitor monitor;
-    unsigned pending, refs, unheard;
+    unsigned pending, refs, n_failed;
     struct dc_gw_agent *found;
     Decant__V1alpha1__UploadState *state;
 };
 
 struct asked {
-    struct question *q;
+    struct upload_query *q;
     struct dc_gw_agent *agent;
     struct dc_rpc_async *call;
 };
@@ -109,7 +109,7 @@ void dc_gw_agent_unref(struct dc_gw_agents *all, struct dc_gw_agent *agent)
 
 /* --- Resolving agents' names --- */
 
-static void name_it(struct dc_gw_agent *a, bool named)
+static void mark_resolved(struct dc_gw_agent *a, bool named)
 {
     a->named = a->named || named;
     a->until_ns = dc_clock_ns() + KEEP_NS;
@@ -128,7 +128,7 @@ static int add_agent(struct dc_gw_agents *all, const char *target, const char *h
 
     for (a = all->first; a; a = a->next)
         if (strcmp(a->target, target) == 0 && strcmp(a->host, host) == 0) {
-            name_it(a, named);
+            mark_resolved(a, named);
             return 0;
         }
     if (all->n == AGENTS_MAX)
@@ -144,7 +144,7 @@ static int add_agent(struct dc_gw_agents *all, const char *target, const char *h
         return -1;
     }
     (void)snprintf(a->host, sizeof a->host, "%s", host);
-    name_it(a, named);
+    mark_resolved(a, named);
     a->next = all->first;
     all->first = a;
     all->n++;
@@ -174,8 +174,8 @@ static struct dc_gw_agent *remove_unused(struct dc_gw_agents *all)
     return gone;
 }
 
-static int know_address(struct dc_gw_agents *all, const struct addrinfo *ai, const char *port,
-                        const char *worker, struct dc_err *err)
+static int add_address(struct dc_gw_agents *all, const struct addrinfo *ai, const char *port,
+                       const char *worker, struct dc_err *err)
 {
     char host[64], target[TARGET_SIZE];
     bool v6 = ai->ai_family == AF_INET6;
@@ -188,11 +188,11 @@ static int know_address(struct dc_gw_agents *all, const struct addrinfo *ai, con
     return add_agent(all, target, worker, !worker[0], err);
 }
 
-static int know_addresses(struct dc_gw_agents *all, const struct dc_gw_addresses *p,
-                          const char *host, struct dc_err *err)
+static int add_addresses(struct dc_gw_agents *all, const struct dc_gw_addresses *p,
+                         const char *host, struct dc_err *err)
 {
     for (const struct addrinfo *ai = p->list; ai; ai = ai->ai_next)
-        if (know_address(all, ai, p->port, host, err) != 0)
+        if (add_address(all, ai, p->port, host, err) != 0)
             return -1;
     return 0;
 }
@@ -201,8 +201,8 @@ static int know_addresses(struct dc_gw_agents *all, const struct dc_gw_addresses
  * Returns true if `a` should be queried. A NULL `location` selects all node agents and the
  * worker pod `host`.
  */
-static bool is_asked(const struct dc_gw_agent *a, const struct dc_gw_location *location,
-                     const char *host)
+static bool should_query(const struct dc_gw_agent *a, const struct dc_gw_location *location,
+                         const char *host)
 {
     if (a->host[0])
         return (!location || !location->agent[0]) && strcmp(a->host, host) == 0 &&
@@ -253,11 +253,11 @@ static int resolve_all_agents(struct dc_gw_agents *all, const char *host, struct
     pthread_mutex_lock(&all->lock);
     forget_names(all, host);
     for (size_t i = 0; i < all->names->n && rc == 0; i++)
-        rc = know_addresses(all, &agents[i], "", err);
+        rc = add_addresses(all, &agents[i], "", err);
     if (rc == 0)
-        rc = know_addresses(all, &worker, host, err);
+        rc = add_addresses(all, &worker, host, err);
     for (const struct dc_gw_agent *a = all->first; a; a = a->next)
-        any = any || is_asked(a, NULL, host);
+        any = any || should_query(a, NULL, host);
     pthread_mutex_unlock(&all->lock);
     for (size_t i = 0; i < all->names->n; i++)
         dc_gw_addresses_done(&agents[i]);
@@ -281,13 +281,14 @@ static int resolve_one_agent(struct dc_gw_agents *all, const struct dc_gw_locati
         return -1;
     pthread_mutex_lock(&all->lock);
     int rc = location->agent[0] ? add_agent(all, location->agent, "", false, err)
-                                : know_addresses(all, &worker, host, err);
+                                : add_addresses(all, &worker, host, err);
     pthread_mutex_unlock(&all->lock);
     return rc;
 }
 
-int dc_gw_agents_at(struct dc_gw_agents *all, const char *target, const char *worker,
-                    struct dc_gw_agent **ret, struct dc_err *err)
+int dc_gw_agents_get_by_address(struct dc_gw_agents *all, const char *target,
+                                const char *worker, struct dc_gw_agent **ret,
+                                struct dc_err *err)
 {
     struct dc_gw_agent *a = NULL;
 
@@ -307,7 +308,7 @@ int dc_gw_agents_at(struct dc_gw_agents *all, const char *target, const char *wo
 
 /* --- Querying agents --- */
 
-static void question_unref(struct question *q)
+static void query_unref(struct upload_query *q)
 {
     dc_monitor_lock(&q->monitor);
     bool last = --q->refs == 0;
@@ -320,9 +321,9 @@ static void question_unref(struct question *q)
     free(q);
 }
 
-static struct question *question_new(void)
+static struct upload_query *query_new(void)
 {
-    struct question *q = calloc(1, sizeof *q);
+    struct upload_query *q = calloc(1, sizeof *q);
 
     if (!q)
         return NULL;
@@ -353,18 +354,18 @@ static void on_state(void *arg, ProtobufCMessage *msg)
 static void on_done(void *arg, const struct dc_err *err)
 {
     struct asked *a = arg;
-    struct question *q = a->q;
+    struct upload_query *q = a->q;
 
     dc_monitor_lock(&q->monitor);
     q->pending--;
-    q->unheard += err->kind != DC_OK && err->kind != DC_NOT_FOUND;
+    q->n_failed += err->kind != DC_OK && err->kind != DC_NOT_FOUND;
     dc_monitor_wake_one(&q->monitor);
     dc_monitor_unlock(&q->monitor);
     free(a);
-    question_unref(q);
+    query_unref(q);
 }
 
-static void ask_agent(struct question *q, struct dc_gw_agent *agent,
+static void ask_agent(struct upload_query *q, struct dc_gw_agent *agent,
                       const Decant__V1alpha1__FindUploadRequest *req)
 {
     struct asked *a = calloc(1, sizeof *a);
@@ -376,7 +377,7 @@ static void ask_agent(struct question *q, struct dc_gw_agent *agent,
     dc_monitor_lock(&q->monitor);
     q->pending += a != NULL;
     q->refs += a != NULL;
-    q->unheard += a == NULL;
+    q->n_failed += a == NULL;
     dc_monitor_unlock(&q->monitor);
     if (!a)
         return;
@@ -392,7 +393,7 @@ static void ask_agent(struct question *q, struct dc_gw_agent *agent,
 /*
  * Waits until an unfinished upload is found, all agents have responded, or the timeout expires.
  */
-static void await_answers(struct question *q)
+static void await_answers(struct upload_query *q)
 {
     uint64_t until = dc_clock_ns() + 2 * FIND_MS * DC_NS_PER_MS;
 
@@ -403,22 +404,22 @@ static void await_answers(struct question *q)
     dc_monitor_unlock(&q->monitor);
 }
 
-static int take_answer(struct question *q, const char *upload, struct dc_gw_agent **ret,
+static int take_answer(struct upload_query *q, const char *upload, struct dc_gw_agent **ret,
                        Decant__V1alpha1__UploadState **ret_state, struct dc_err *err)
 {
     int rc = 0;
 
     dc_monitor_lock(&q->monitor);
-    dc_gw_note_call(DC_GW_AGENTS, q->state || q->unheard + q->pending == 0);
+    dc_gw_record_call(DC_GW_AGENTS, q->state || q->n_failed + q->pending == 0);
     if (q->state) {
         *ret = q->found;
         *ret_state = q->state;
         q->state = NULL;
-    } else if (q->unheard + q->pending > 0) {
+    } else if (q->n_failed + q->pending > 0) {
         rc = dc_fail(
             err, DC_UNAVAILABLE, 0,
             "%u agents do not answer, and one of them may be waiting for Upload %s; try again",
-            q->unheard + q->pending, upload);
+            q->n_failed + q->pending, upload);
     } else {
         rc = dc_fail(err, DC_NOT_FOUND, 0,
                      "no PVC is waiting for Upload %s: it is already populated, or not ready "
@@ -433,16 +434,16 @@ static int take_answer(struct question *q, const char *upload, struct dc_gw_agen
  * Sends FindUpload to the selected agents. Returns their number, and a reference to each in
  * `*ret`.
  */
-static size_t ask_all(struct dc_gw_agents *all, const struct dc_gw_location *location,
-                      const char *host, const Decant__V1alpha1__FindUploadRequest *req,
-                      struct question *q, struct dc_gw_agent ***ret)
+static size_t query_agents(struct dc_gw_agents *all, const struct dc_gw_location *location,
+                           const char *host, const Decant__V1alpha1__FindUploadRequest *req,
+                           struct upload_query *q, struct dc_gw_agent ***ret)
 {
     size_t n = 0;
 
     pthread_mutex_lock(&all->lock);
     struct dc_gw_agent **asked = calloc(all->n + 1, sizeof(struct dc_gw_agent *));
     for (struct dc_gw_agent *a = all->first; a && asked; a = a->next)
-        if (is_asked(a, location, host)) {
+        if (should_query(a, location, host)) {
             a->refs++;
             asked[n++] = a;
             ask_agent(q, a, req);
@@ -468,10 +469,10 @@ int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *loc
         (location ? resolve_one_agent(all, location, host, err)
                   : resolve_all_agents(all, host, err)) != 0)
         return -1;
-    struct question *q = question_new();
+    struct upload_query *q = query_new();
     if (!q)
         return dc_fail(err, DC_NO_MEMORY, 0, "question");
-    size_t n = ask_all(all, location, host, &req, q, &asked);
+    size_t n = query_agents(all, location, host, &req, q, &asked);
     await_answers(q);
     int rc = asked ? take_answer(q, upload, ret, ret_state, err)
                    : dc_fail(err, DC_NO_MEMORY, 0, "agents to ask");
@@ -479,6 +480,6 @@ int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *loc
     while (n-- > 0)
         asked[n]->refs -= rc != 0 || asked[n] != *ret;
     pthread_mutex_unlock(&all->lock);
-    question_unref(q);
+    query_unref(q);
     return rc;
 }

@@ -49,7 +49,8 @@ int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *loc
  * Returns a reference to the agent at "ADDRESS:PORT". `worker` is a worker pod's certificate
  * name, or "" for a node agent. Thread-safe.
  */
-int dc_gw_agents_at(struct dc_gw_agents *all, const char *target, const char *worker,
-                    struct dc_gw_agent **ret, struct dc_err *err);
+int dc_gw_agents_get_by_address(struct dc_gw_agents *all, const char *target,
+                                const char *worker, struct dc_gw_agent **ret,
+                                struct dc_err *err);
 struct dc_rpc_client *dc_gw_agent_client(struct dc_gw_agent *agent);
 void dc_gw_agent_unref(struct dc_gw_agents *all, struct dc_gw_agent *agent); /* Accepts NULL. */

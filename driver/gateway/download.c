@@ -92,7 +92,7 @@ static bool send_head(struct dc_gw_request *r, const struct download *d, int sta
                 "\"%s\"\r\nCache-Control: no-store\r\nX-Content-Type-Options: "
                 "nosniff\r\nConnection: close\r\n",
                 status == 206 ? "206 Partial Content" : "200 OK",
-                d->reader.page ? "text/html; charset=utf-8" : "application/octet-stream",
+                d->reader.is_listing ? "text/html; charset=utf-8" : "application/octet-stream",
                 length, d->reader.etag);
     add_digest(&b, d->reader.digest);
     dc_buf_adds(&b, "\r\n");
@@ -127,7 +127,8 @@ static bool send_zeros(struct dc_gw_request *r, uint64_t n)
     return true;
 }
 
-static void log_cut(const struct download *d, uint64_t at, const struct dc_err *err)
+static void log_interrupted_download(const struct download *d, uint64_t at,
+                                     const struct dc_err *err)
 {
     char byte[24];
 
@@ -146,7 +147,7 @@ static void send_file(struct dc_gw_request *r, struct download *d, uint64_t firs
         const Decant__V1alpha1__ReadExportResponse *piece;
 
         if (dc_gw_export_read(&d->reader, &piece, &err) != 0) {
-            log_cut(d, at, &err);
+            log_interrupted_download(d, at, &err);
             return;
         }
         if (!send_zeros(r, piece->zeros) ||
@@ -170,7 +171,7 @@ static void send_pieces(struct dc_gw_request *r, struct download *d, bool chunke
         const Decant__V1alpha1__ReadExportResponse *piece;
 
         if (dc_gw_export_read(&d->reader, &piece, &err) != 0) {
-            log_cut(d, r->sent, &err);
+            log_interrupted_download(d, r->sent, &err);
             return; /* Omit the final chunk, so that the client detects the truncation. */
         }
         size_t len = piece->data.len;
@@ -216,7 +217,7 @@ static void answer_file(struct dc_gw_request *r, struct download *d)
         return;
     }
     enum dc_gw_part part = dc_gw_range_parse(range, d->reader.total, &first, &end);
-    if (part == DC_GW_BEYOND) {
+    if (part == DC_GW_RANGE_UNSATISFIABLE) {
         (void)snprintf(headers, sizeof headers, "Content-Range: bytes */%" PRIu64 "\r\n",
                        d->reader.total);
         dc_gw_reply(r, 416, "BadInput", headers, "the file has %" PRIu64 " bytes",
@@ -227,7 +228,7 @@ static void answer_file(struct dc_gw_request *r, struct download *d)
         send_file(r, d, first, end);
 }
 
-static bool is_slashed(const char *path)
+static bool has_trailing_slash(const char *path)
 {
     return !path[0] || path[strlen(path) - 1] == '/';
 }
@@ -252,7 +253,7 @@ static void answer_download(struct dc_gw_request *r, struct download *d)
 
     if (dc_gw_export_open(&d->reader, r->gw, &d->file, d->token, &status, &err) != 0)
         dc_gw_export_refuse(r, status, &err);
-    else if (d->reader.page && !is_slashed(d->file.path))
+    else if (d->reader.is_listing && !has_trailing_slash(d->file.path))
         redirect_to_directory(r, &d->file);
     else if (d->file.checksum)
         reply_checksum(r, d);
@@ -262,7 +263,7 @@ static void answer_download(struct dc_gw_request *r, struct download *d)
     dc_gw_export_close(&d->reader);
 }
 
-bool dc_gw_download(struct dc_gw_request *r)
+bool dc_gw_handle_download(struct dc_gw_request *r)
 {
     struct download d = {.r = r};
 

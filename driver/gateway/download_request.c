@@ -23,7 +23,7 @@ static const struct {
 };
 
 /* Parses an object name followed by a slash, and advances `*at` past the slash. */
-static bool take_name(const char **at, size_t *ret_len)
+static bool parse_name(const char **at, size_t *ret_len)
 {
     size_t len = strcspn(*at, "/");
 
@@ -34,7 +34,7 @@ static bool take_name(const char **at, size_t *ret_len)
     return true;
 }
 
-static bool take_file(const char *name, struct dc_gw_file *ret)
+static bool parse_file_name(const char *name, struct dc_gw_file *ret)
 {
     for (size_t i = 0; i < DC_LEN(files); i++) {
         size_t len = strlen(files[i].name);
@@ -55,18 +55,18 @@ bool dc_gw_file_parse(const char *path, struct dc_gw_file *ret)
     const char *at = path + strlen(PREFIX), *export = at, *volume;
     size_t ns, name, len;
 
-    if (strncmp(path, PREFIX, strlen(PREFIX)) != 0 || !take_name(&at, &ns) ||
-        !take_name(&at, &name) || strncmp(at, VOLUMES, strlen(VOLUMES)) != 0)
+    if (strncmp(path, PREFIX, strlen(PREFIX)) != 0 || !parse_name(&at, &ns) ||
+        !parse_name(&at, &name) || strncmp(at, VOLUMES, strlen(VOLUMES)) != 0)
         return false;
     at += strlen(VOLUMES);
     volume = at;
-    if (!take_name(&at, &len))
+    if (!parse_name(&at, &len))
         return false;
     *ret = (struct dc_gw_file){0};
     (void)snprintf(ret->export, sizeof ret->export, "%.*s", (int)(ns + 1 + name), export);
     (void)snprintf(ret->volume, sizeof ret->volume, "%.*s", (int)len, volume);
     if (strncmp(at, DIR, strlen(DIR)) != 0)
-        return take_file(at, ret);
+        return parse_file_name(at, ret);
     ret->path = at + strlen(DIR);
     ret->name = ret->format = "";
     return true;
@@ -86,8 +86,8 @@ bool dc_gw_manifest_parse(const char *path, struct dc_gw_manifest_path *ret)
     const char *at = path + strlen(PREFIX), *export = at;
     size_t ns, name, len;
 
-    if (strncmp(path, PREFIX, strlen(PREFIX)) != 0 || !take_name(&at, &ns) ||
-        !take_name(&at, &name))
+    if (strncmp(path, PREFIX, strlen(PREFIX)) != 0 || !parse_name(&at, &ns) ||
+        !parse_name(&at, &name))
         return false;
     for (size_t i = 0; i < DC_LEN(places); i++) {
         len = strlen(places[i]);
@@ -104,7 +104,7 @@ bool dc_gw_manifest_parse(const char *path, struct dc_gw_manifest_path *ret)
 }
 
 /* Parses `len` decimal digits. Returns false if they are missing, invalid or overflow. */
-static bool take_number(const char *at, size_t len, uint64_t *ret)
+static bool parse_number(const char *at, size_t len, uint64_t *ret)
 {
     char text[24];
 
@@ -128,18 +128,18 @@ enum dc_gw_part dc_gw_range_parse(const char *range, uint64_t total, uint64_t *r
     if (!dash || strchr(at, ','))
         return DC_GW_WHOLE;
     bool has_first = dash > at, has_last = dash[1];
-    if ((has_first && !take_number(at, (size_t)(dash - at), &first)) ||
-        (has_last && !take_number(dash + 1, strlen(dash + 1), &last)) ||
+    if ((has_first && !parse_number(at, (size_t)(dash - at), &first)) ||
+        (has_last && !parse_number(dash + 1, strlen(dash + 1), &last)) ||
         (!has_first && !has_last) || (has_first && last < first))
         return DC_GW_WHOLE;
     if (!has_first) { /* A suffix range: the final `last` bytes. */
         if (last == 0 || total == 0)
-            return DC_GW_BEYOND;
+            return DC_GW_RANGE_UNSATISFIABLE;
         *ret_first = total - DC_MIN(last, total);
         return DC_GW_PART;
     }
     if (first >= total)
-        return DC_GW_BEYOND;
+        return DC_GW_RANGE_UNSATISFIABLE;
     *ret_first = first;
     *ret_end = last >= total ? total : last + 1;
     return DC_GW_PART;

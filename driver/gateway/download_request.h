@@ -35,7 +35,7 @@ bool dc_gw_manifest_parse(const char *path, struct dc_gw_manifest_path *ret);
 enum dc_gw_part {
     DC_GW_WHOLE,
     DC_GW_PART,
-    DC_GW_BEYOND, /* The range is outside the file (HTTP 416). */
+    DC_GW_RANGE_UNSATISFIABLE, /* The range is outside the file (HTTP 416). */
 };
 /*
  * Parses an optional Range header for a file of `total` bytes. Invalid and multiple ranges are

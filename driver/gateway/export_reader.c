@@ -21,8 +21,8 @@
 #define DATA_FIELD  6u /* Field number of ReadExportResponse.data. */
 #define DESCRIBE_MS 60000u
 /* How long a download waits for an unreachable agent. */
-#define PATIENCE_NS (60 * DC_NS_PER_S)
-#define AGAIN_MS    1000
+#define RECONNECT_TIMEOUT_NS (60 * DC_NS_PER_S)
+#define RETRY_MS             1000
 
 enum { UNAUTHORIZED = 401, NOT_FOUND = 404, GONE = 410, FAILED = 500, UNAVAILABLE = 503 };
 
@@ -41,8 +41,8 @@ int dc_gw_export_fail_unready(const json_t *object, const char *export, int *ret
                    export, over ? "over" : "not ready", dc_json_text_or_empty(ready, "reason"));
 }
 
-static int take_server(struct dc_gw_export_reader *r, const json_t *object, int *ret_status,
-                       struct dc_err *err)
+static int connect_to_server(struct dc_gw_export_reader *r, const json_t *object,
+                             int *ret_status, struct dc_err *err)
 {
     const json_t *all = dc_json_at(object, "status.servers");
     const json_t *server = dc_json_find(all, "volume", r->file->volume);
@@ -58,8 +58,8 @@ static int take_server(struct dc_gw_export_reader *r, const json_t *object, int 
     *ret_status = FAILED;
     (void)snprintf(r->id, sizeof r->id, "%s", dc_json_text_or_empty(server, "id"));
     (void)snprintf(r->node, sizeof r->node, "%s", dc_json_text_or_empty(server, "node"));
-    return dc_gw_agents_at(r->gw->agents, agent, dc_json_text_or_empty(server, "worker"),
-                           &r->agent, err);
+    return dc_gw_agents_get_by_address(r->gw->agents, agent,
+                                       dc_json_text_or_empty(server, "worker"), &r->agent, err);
 }
 
 int dc_gw_export_get(struct dc_gw *gw, const char *export, json_t **ret, int *ret_status,
@@ -85,7 +85,7 @@ static int locate_server(struct dc_gw_export_reader *r, int *ret_status, struct 
     dc_autojson json_t *object = NULL;
 
     return dc_gw_export_get(r->gw, r->file->export, &object, ret_status, err) == 0
-               ? take_server(r, object, ret_status, err)
+               ? connect_to_server(r, object, ret_status, err)
                : -1;
 }
 
@@ -120,18 +120,18 @@ static int describe_file(struct dc_gw_export_reader *r, int *ret_status, struct 
     fill_request(r, &req);
     if (dc_rpc_call(dc_gw_agent_client(r->agent), &decant__v1alpha1__exports__descriptor,
                     "ReadExport", &req.base, DESCRIBE_MS, &reply, NULL, err) != 0) {
-        dc_gw_note_call(DC_GW_AGENTS, err->kind != DC_UNAVAILABLE && err->kind != DC_REMOTE &&
-                                          err->kind != DC_TIMEOUT);
+        dc_gw_record_call(DC_GW_AGENTS, err->kind != DC_UNAVAILABLE && err->kind != DC_REMOTE &&
+                                            err->kind != DC_TIMEOUT);
         *ret_status = status_of(err);
         return -1;
     }
-    dc_gw_note_call(DC_GW_AGENTS, true);
+    dc_gw_record_call(DC_GW_AGENTS, true);
     const Decant__V1alpha1__ReadExportResponse *got =
         (const Decant__V1alpha1__ReadExportResponse *)reply;
     r->ready = got->ready;
     r->total = got->total;
     r->pieces = got->pieces;
-    r->page = got->page;
+    r->is_listing = got->page;
     (void)snprintf(r->etag, sizeof r->etag, "%s", got->etag);
     (void)snprintf(r->digest, sizeof r->digest, "%s", got->digest);
     protobuf_c_message_free_unpacked(reply, NULL);
@@ -175,7 +175,7 @@ static void on_done(void *arg, const struct dc_err *err)
     dc_monitor_unlock(&r->monitor);
 }
 
-static void ask_for(struct dc_gw_export_reader *r, struct dc_gw_export_piece *p)
+static void request_piece(struct dc_gw_export_reader *r, struct dc_gw_export_piece *p)
 {
     const struct dc_rpc_events events = {
         .message = on_message, .done = on_done, .arg = p, .large = DATA_FIELD, .unary = true};
@@ -219,30 +219,30 @@ static void drop_piece(struct dc_gw_export_piece *p)
     *p = (struct dc_gw_export_piece){0};
 }
 
-static void begin_at(struct dc_gw_export_reader *r, uint64_t first, uint64_t end)
+static void start_prefetch(struct dc_gw_export_reader *r, uint64_t first, uint64_t end)
 {
     for (unsigned i = 0; i < DC_GW_AHEAD; i++)
         drop_piece(&r->piece[i]);
-    r->turn = 0;
+    r->next_piece = 0;
     r->next = first;
     r->end = end;
     for (unsigned i = 0; i < DC_GW_AHEAD && r->next < r->end; i++)
-        ask_for(r, &r->piece[i]);
+        request_piece(r, &r->piece[i]);
 }
 
 void dc_gw_export_seek(struct dc_gw_export_reader *r, uint64_t first, uint64_t end)
 {
     r->by_piece = false;
-    begin_at(r, first, end);
+    start_prefetch(r, first, end);
 }
 
 void dc_gw_export_stream(struct dc_gw_export_reader *r)
 {
     r->by_piece = true;
-    begin_at(r, 0, r->pieces);
+    start_prefetch(r, 0, r->pieces);
 }
 
-static bool is_what_was_asked(const struct dc_gw_export_piece *p)
+static bool matches_request(const struct dc_gw_export_piece *p)
 {
     if (p->reader->by_piece)
         return p->got->zeros == 0 && p->got->data.len > 0;
@@ -262,7 +262,7 @@ static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
         return -1;
     if (!p->got || (!p->got->ready && !r->by_piece))
         return dc_fail(err, DC_UNAVAILABLE, 0, "the agent is not ready yet");
-    if (!is_what_was_asked(p))
+    if (!matches_request(p))
         return dc_fail(err, DC_INTERNAL, 0, "the agent answered with another range");
     return strcmp(p->got->etag, r->etag) == 0
                ? 0
@@ -272,7 +272,7 @@ static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
 /* Waits until an agent serves the same file again, and resumes at `from`. */
 static int reopen(struct dc_gw_export_reader *r, uint64_t from, struct dc_err *err)
 {
-    uint64_t until = dc_clock_ns() + PATIENCE_NS, end = r->end;
+    uint64_t until = dc_clock_ns() + RECONNECT_TIMEOUT_NS, end = r->end;
     char etag[sizeof r->etag];
     int status;
 
@@ -286,12 +286,12 @@ static int reopen(struct dc_gw_export_reader *r, uint64_t from, struct dc_err *e
             if (strcmp(etag, r->etag) != 0)
                 return dc_fail(err, DC_CHANGED, 0,
                                "the volume was modified during the download");
-            begin_at(r, from, end);
+            start_prefetch(r, from, end);
             return 0;
         }
         if (status != UNAVAILABLE)
             return -1;
-        (void)poll(NULL, 0, AGAIN_MS);
+        (void)poll(NULL, 0, RETRY_MS);
     }
     return -1;
 }
@@ -299,14 +299,14 @@ static int reopen(struct dc_gw_export_reader *r, uint64_t from, struct dc_err *e
 int dc_gw_export_read(struct dc_gw_export_reader *r,
                       const Decant__V1alpha1__ReadExportResponse **ret, struct dc_err *err)
 {
-    struct dc_gw_export_piece *p = &r->piece[r->turn];
+    struct dc_gw_export_piece *p = &r->piece[r->next_piece];
     uint64_t from = p->offset;
 
     while (await_piece(p, err) != 0) {
         if (err->kind == DC_CHANGED || err->kind == DC_DENIED || err->kind == DC_INTERNAL ||
             reopen(r, from, err) != 0)
             return -1;
-        p = &r->piece[r->turn];
+        p = &r->piece[r->next_piece];
     }
     *ret = p->got;
     return 0;
@@ -314,12 +314,12 @@ int dc_gw_export_read(struct dc_gw_export_reader *r,
 
 void dc_gw_export_next(struct dc_gw_export_reader *r)
 {
-    struct dc_gw_export_piece *p = &r->piece[r->turn];
+    struct dc_gw_export_piece *p = &r->piece[r->next_piece];
 
     drop_piece(p);
     if (r->next < r->end)
-        ask_for(r, p);
-    r->turn = (r->turn + 1) % DC_GW_AHEAD;
+        request_piece(r, p);
+    r->next_piece = (r->next_piece + 1) % DC_GW_AHEAD;
 }
 
 void dc_gw_export_close(struct dc_gw_export_reader *r)

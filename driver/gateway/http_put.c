@@ -56,7 +56,7 @@ static bool range_parse(const char *text, struct range *ret)
     return true;
 }
 
-static int range_take(struct dc_gw_request *r, struct range *ret, struct dc_err *err)
+static int read_content_range(struct dc_gw_request *r, struct range *ret, struct dc_err *err)
 {
     const char *text = dc_gw_header(r, "Content-Range");
     long long length = r->info->content_length;
@@ -89,13 +89,13 @@ static int put_all(struct dc_gw_request *r, struct dc_gw_sender *s, const struct
 
     if (dc_gw_sender_begin(s, over, range->first, range->total, err) != 0)
         return -1;
-    if (dc_gw_pass_on(r, s, range->len, err) != 0)
+    if (dc_gw_forward_body(r, s, range->len, err) != 0)
         return -1;
     if (range->given && r->body_read < range->len)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the body has %" PRIu64 " bytes and Content-Range announced %" PRIu64,
                        r->body_read, range->len);
-    if (range->given && s->at < range->total)
+    if (range->given && s->client_offset < range->total)
         return 0;
     return dc_gw_sender_end(s, true, err);
 }
@@ -106,24 +106,24 @@ static void put_range(struct dc_gw_request *r, struct dc_gw_sender *s)
     struct dc_err err = {0};
     char headers[80];
 
-    if (range_take(r, &range, &err) != 0 || put_all(r, s, &range, &err) != 0) {
+    if (read_content_range(r, &range, &err) != 0 || put_all(r, s, &range, &err) != 0) {
         if (err.kind != DC_CANCELLED)
-            dc_gw_refuse(r, s, &err);
+            dc_gw_reply_error(r, s, &err);
         return;
     }
     if (s->done) {
         reply_filled(r, s);
         return;
     }
-    (void)snprintf(headers, sizeof headers, "Upload-Offset: %" PRIu64 "\r\n", s->wanted);
+    (void)snprintf(headers, sizeof headers, "Upload-Offset: %" PRIu64 "\r\n", s->agent_offset);
     dc_gw_reply(r, 202, "PartTaken", headers,
-                "taken; byte %" PRIu64 " of %" PRIu64 " is wanted next", s->wanted,
+                "taken; byte %" PRIu64 " of %" PRIu64 " is wanted next", s->agent_offset,
                 range.total);
 }
 
 static const char *format_offsets(const struct dc_gw_sender *s, char ret[OFFSETS])
 {
-    int n = snprintf(ret, OFFSETS, "Upload-Offset: %" PRIu64 "\r\n", s->wanted);
+    int n = snprintf(ret, OFFSETS, "Upload-Offset: %" PRIu64 "\r\n", s->agent_offset);
 
     if (s->state->total > 0)
         (void)snprintf(ret + n, OFFSETS - (size_t)n, "Upload-Length: %" PRIu64 "\r\n",
@@ -138,7 +138,7 @@ static void reply_state(struct dc_gw_request *r, const struct dc_gw_sender *s)
     char headers[OFFSETS];
     dc_autojson json_t *j = json_pack(
         "{ss ss sI so sb sb sb ss* ss*}", "upload", r->upload, "claim", u->claim, "offset",
-        (json_int_t)s->wanted, "length",
+        (json_int_t)s->agent_offset, "length",
         u->total > 0 ? json_integer((json_int_t)u->total) : json_null(), "ready", u->ready,
         "busy", u->busy, "filled", s->done, "checksum", u->checksum[0] ? u->checksum : NULL,
         "digest", u->digest[0] ? u->digest : NULL);
@@ -153,19 +153,19 @@ static void discard_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
     struct dc_err err = {0};
 
     if (dc_gw_sender_discard(s, &err) != 0)
-        dc_gw_refuse(r, s, &err);
+        dc_gw_reply_error(r, s, &err);
     else
         dc_gw_reply_empty(r, 204, NULL);
 }
 
-void dc_gw_plain(struct dc_gw_request *r)
+void dc_gw_handle_plain_upload(struct dc_gw_request *r)
 {
     struct dc_gw_sender s;
     struct dc_err err = {0};
     char headers[OFFSETS];
 
-    if (dc_gw_open(r, &s, &err) != 0)
-        dc_gw_refuse(r, &s, &err);
+    if (dc_gw_open_upload(r, &s, &err) != 0)
+        dc_gw_reply_error(r, &s, &err);
     else if (strcmp(r->method, "GET") == 0)
         reply_state(r, &s);
     else if (s.done)

@@ -21,8 +21,8 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-#define UNREAD_MS 120000 /* Disconnect a client that reads nothing for this long. */
-#define REST_MS   100    /* Backoff after failing to accept a connection. */
+#define UNREAD_MS         120000 /* Disconnect a client that reads nothing for this long. */
+#define ACCEPT_BACKOFF_MS 100    /* Backoff after failing to accept a connection. */
 
 enum side { CLIENT, SERVER };
 /* State of one direction of a connection. */
@@ -37,7 +37,7 @@ struct dc_gw_relay {
     int listener, stop;
     uint16_t port;
     pthread_t thread;
-    size_t n, most;
+    size_t n, max_pairs;
     struct pair *pairs;
     struct pollfd *polled; /* Two entries per pair, then `listener` and `stop`. */
     char bytes[256 * DC_KIB];
@@ -87,7 +87,7 @@ static bool accept_pair(struct dc_gw_relay *r)
 }
 
 /* Returns the poll entry for the direction that starts at `from`. */
-static struct pollfd get_wait(const struct pair *p, enum side from)
+static struct pollfd make_pollfd(const struct pair *p, enum side from)
 {
     if (p->flows[from] == FLOW_READS)
         return (struct pollfd){.fd = p->fds[from], .events = POLLIN};
@@ -101,8 +101,8 @@ static bool relay_once(struct dc_gw_relay *r)
     struct pollfd *listener = &r->polled[2 * r->n], *stop = listener + 1;
 
     for (size_t i = 0; i < 2 * r->n; i++)
-        r->polled[i] = get_wait(&r->pairs[i / 2], i % 2 ? SERVER : CLIENT);
-    *listener = (struct pollfd){.fd = r->n < r->most ? r->listener : -1, .events = POLLIN};
+        r->polled[i] = make_pollfd(&r->pairs[i / 2], i % 2 ? SERVER : CLIENT);
+    *listener = (struct pollfd){.fd = r->n < r->max_pairs ? r->listener : -1, .events = POLLIN};
     *stop = (struct pollfd){.fd = r->stop, .events = POLLIN};
     (void)poll(r->polled, 2 * r->n + 2, -1); /* On failure, all `revents` stay 0. */
     for (size_t i = r->n; i-- > 0;) {
@@ -114,7 +114,7 @@ static bool relay_once(struct dc_gw_relay *r)
             close_pair(r, &r->pairs[i]);
     }
     if (listener->revents && !accept_pair(r))
-        (void)poll(stop, 1, REST_MS);
+        (void)poll(stop, 1, ACCEPT_BACKOFF_MS);
     return !stop->revents;
 }
 
@@ -166,7 +166,7 @@ int dc_gw_relay_start(uint16_t port, size_t most, struct dc_gw_relay **ret, stru
     r->listener = dc_steal_fd(&listener);
     r->stop = dc_steal_fd(&stop);
     r->port = port;
-    r->most = most;
+    r->max_pairs = most;
     r->pairs = calloc(most, sizeof *r->pairs);
     r->polled = calloc(2 * most + 2, sizeof *r->polled);
     if (!r->pairs || !r->polled || pthread_create(&r->thread, NULL, relay_main, r) != 0) {

@@ -12,14 +12,14 @@
 #include "base/time/clock.h"
 
 /* Minimum interval between reads of the Upload while a client waits for its agent. */
-#define LOOK_EVERY_NS DC_NS_PER_S
+#define STATUS_INTERVAL_NS DC_NS_PER_S
 
-void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_wanted *wanted)
+void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_upload_ref *wanted)
 {
     bool named = wanted->location.node[0];
 
     *l = (struct dc_gw_locator){.wanted = *wanted,
-                                .where = named ? DC_GW_THERE : DC_GW_EVERYWHERE,
+                                .where = named ? DC_GW_QUERY_ONE_AGENT : DC_GW_QUERY_ALL_AGENTS,
                                 .location = wanted->location,
                                 .outdated = !named};
 }
@@ -41,17 +41,18 @@ static int fail_moved(struct dc_gw_locator *l, const json_t *upload, struct dc_e
  * Handles older controllers, which set no status.node. All agents are queried if the Upload is
  * Ready or the token specifies a fill.
  */
-static enum dc_gw_where locate_unnamed(const struct dc_gw_locator *l, const json_t *upload)
+static enum dc_gw_where locate_without_node(const struct dc_gw_locator *l, const json_t *upload)
 {
-    return l->wanted.fill_id[0] || dc_json_has_condition(upload, "Ready") ? DC_GW_EVERYWHERE
-                                                                          : DC_GW_NOWHERE;
+    return l->wanted.fill_id[0] || dc_json_has_condition(upload, "Ready")
+               ? DC_GW_QUERY_ALL_AGENTS
+               : DC_GW_QUERY_NO_AGENT;
 }
 
 /*
  * Updates the location from the Upload's status. A token that specifies a node is valid only
  * there.
  */
-static int take_location(struct dc_gw_locator *l, const json_t *upload, struct dc_err *err)
+static int update_location(struct dc_gw_locator *l, const json_t *upload, struct dc_err *err)
 {
     const char *node = dc_json_str(upload, "status.node");
     int64_t capacity = dc_json_int(upload, "status.capacity");
@@ -62,10 +63,10 @@ static int take_location(struct dc_gw_locator *l, const json_t *upload, struct d
                    ? fail_moved(l, upload, err)
                    : 0;
     if (!node) {
-        l->where = locate_unnamed(l, upload);
+        l->where = locate_without_node(l, upload);
         return 0;
     }
-    l->where = node[0] ? DC_GW_THERE : DC_GW_NOWHERE;
+    l->where = node[0] ? DC_GW_QUERY_ONE_AGENT : DC_GW_QUERY_NO_AGENT;
     l->location.capacity = capacity > 0 ? (uint64_t)capacity : 0;
     (void)snprintf(l->location.node, sizeof l->location.node, "%s", node);
     (void)snprintf(l->location.agent, sizeof l->location.agent, "%s",
@@ -80,28 +81,30 @@ static int read_upload(struct dc_gw_locator *l, struct dc_err *err)
     const struct dc_gw_objects *objects = l->wanted.objects;
     struct dc_err why = {0};
 
-    l->looked_ns = dc_clock_ns();
+    l->status_read_ns = dc_clock_ns();
     l->outdated = false;
     if (objects->get(objects->arg, DC_GW_KIND_UPLOAD, l->wanted.upload, &upload, &why) == 0)
-        return take_location(l, upload, err);
+        return update_location(l, upload, err);
     if (why.kind == DC_NOT_FOUND && !l->wanted.fill_id[0])
-        l->where = DC_GW_NOWHERE;
+        l->where = DC_GW_QUERY_NO_AGENT;
     return 0;
 }
 
 int dc_gw_locate(struct dc_gw_locator *l, struct dc_gw_agent **ret,
                  Decant__V1alpha1__UploadState **ret_state, struct dc_err *err)
 {
-    const struct dc_gw_wanted *w = &l->wanted;
-    bool due = l->looked_ns == 0 || dc_clock_ns() - l->looked_ns >= LOOK_EVERY_NS;
+    const struct dc_gw_upload_ref *w = &l->wanted;
+    bool due =
+        l->status_read_ns == 0 || dc_clock_ns() - l->status_read_ns >= STATUS_INTERVAL_NS;
 
     if (l->outdated && due && w->objects && read_upload(l, err) != 0)
         return -1;
-    int rc = l->where == DC_GW_NOWHERE
+    int rc = l->where == DC_GW_QUERY_NO_AGENT
                  ? dc_fail(err, DC_NOT_FOUND, 0,
                            "no PVC is waiting for Upload %s; check the status of the Upload",
                            w->upload)
-                 : dc_gw_agents_find(w->agents, l->where == DC_GW_THERE ? &l->location : NULL,
+                 : dc_gw_agents_find(w->agents,
+                                     l->where == DC_GW_QUERY_ONE_AGENT ? &l->location : NULL,
                                      w->upload, w->fill_id, ret, ret_state, err);
     l->outdated = rc != 0;
     return rc;

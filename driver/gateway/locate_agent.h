@@ -33,7 +33,7 @@ struct dc_gw_objects {
 };
 
 /* Identifies the upload to locate. All pointers are borrowed. */
-struct dc_gw_wanted {
+struct dc_gw_upload_ref {
     struct dc_gw_agents *agents;
     const struct dc_gw_objects *objects; /* NULL without an API server. */
     /* An empty `fill_id`, as with a Kubernetes token, matches any fill. */
@@ -43,15 +43,19 @@ struct dc_gw_wanted {
 };
 
 struct dc_gw_locator {
-    struct dc_gw_wanted wanted;
-    enum dc_gw_where { DC_GW_EVERYWHERE, DC_GW_THERE, DC_GW_NOWHERE } where;
-    struct dc_gw_location location; /* Valid if `where` is DC_GW_THERE. */
+    struct dc_gw_upload_ref wanted;
+    enum dc_gw_where {
+        DC_GW_QUERY_ALL_AGENTS,
+        DC_GW_QUERY_ONE_AGENT,
+        DC_GW_QUERY_NO_AGENT
+    } where;
+    struct dc_gw_location location; /* Valid if `where` is DC_GW_QUERY_ONE_AGENT. */
     bool outdated;                  /* The Upload's status must be read again. */
     bool moved;                     /* The fill has moved away from the token's node. */
-    uint64_t looked_ns;
+    uint64_t status_read_ns;
 };
 
-void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_wanted *wanted);
+void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_upload_ref *wanted);
 /*
  * Makes one attempt to find the agent, like dc_gw_agents_find(). If the fill has moved to
  * another node, sets `l->moved` and fails with DC_DENIED: the client needs a new token.

@@ -22,7 +22,7 @@ static bool is_recent(const struct failures *f)
     return f->last_ms > 0 && dc_clock_ms() - f->last_ms < FORGET_MS;
 }
 
-void dc_gw_note_call(enum dc_gw_peer peer, bool responded)
+void dc_gw_record_call(enum dc_gw_peer peer, bool responded)
 {
     struct failures *f = &failures[peer];
 

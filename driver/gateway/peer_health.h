@@ -12,7 +12,7 @@
 
 enum dc_gw_peer { DC_GW_API_SERVER, DC_GW_AGENTS };
 
-void dc_gw_note_call(enum dc_gw_peer peer, bool responded);
+void dc_gw_record_call(enum dc_gw_peer peer, bool responded);
 /*
  * Returns the seconds between the first and last failure since the last success, or 0 if there
  * is no recent failure.

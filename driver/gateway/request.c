@@ -17,9 +17,9 @@
 #include "gateway/metrics.h"
 
 /* Data from a slow client is forwarded after this time, even if the buffer is not full. */
-#define SOON_NS   DC_NS_PER_S
-#define REPLY_MAX (16u * 1024)
-#define JSON_TYPE "application/json"
+#define FLUSH_INTERVAL_NS DC_NS_PER_S
+#define REPLY_MAX         (16u * 1024)
+#define JSON_TYPE         "application/json"
 /* Limits for draining an unwanted body, which lets the client read the response. */
 #define DRAIN_BYTES (64u << 20)
 #define DRAIN_NS    (2 * DC_NS_PER_S)
@@ -34,8 +34,8 @@ const char *dc_gw_header(const struct dc_gw_request *r, const char *name)
     return mg_get_header(r->conn, name);
 }
 
-bool dc_gw_number(const struct dc_gw_request *r, const char *name, uint64_t *ret,
-                  bool *ret_wrong)
+bool dc_gw_parse_number_header(const struct dc_gw_request *r, const char *name, uint64_t *ret,
+                               bool *ret_wrong)
 {
     const char *text = dc_gw_header(r, name);
 
@@ -45,25 +45,25 @@ bool dc_gw_number(const struct dc_gw_request *r, const char *name, uint64_t *ret
 
 /* --- Bodies --- */
 
-static bool waits_to_be_asked(const struct dc_gw_request *r)
+static bool expects_continue(const struct dc_gw_request *r)
 {
     const char *expect = dc_gw_header(r, "Expect");
 
     return expect && strcasecmp(expect, "100-continue") == 0 && !r->continued;
 }
 
-void dc_gw_want_body(struct dc_gw_request *r)
+void dc_gw_send_continue(struct dc_gw_request *r)
 {
-    if (waits_to_be_asked(r))
+    if (expects_continue(r))
         (void)mg_printf(r->conn, "HTTP/1.1 100 Continue\r\n\r\n");
     r->continued = true;
 }
 
-int dc_gw_body(struct dc_gw_request *r, void *to, size_t cap)
+int dc_gw_read_body(struct dc_gw_request *r, void *to, size_t cap)
 {
     if (r->body_over)
         return 0;
-    dc_gw_want_body(r);
+    dc_gw_send_continue(r);
     int n = mg_read(r->conn, to, cap);
     if (n > 0) {
         r->body_read += (uint64_t)n;
@@ -76,13 +76,13 @@ int dc_gw_body(struct dc_gw_request *r, void *to, size_t cap)
     return whole ? 0 : -1;
 }
 
-int dc_gw_open(const struct dc_gw_request *r, struct dc_gw_sender *s, struct dc_err *err)
+int dc_gw_open_upload(const struct dc_gw_request *r, struct dc_gw_sender *s, struct dc_err *err)
 {
-    const struct dc_gw_wanted wanted = {.agents = r->gw->agents,
-                                        .objects = r->gw->objects,
-                                        .upload = r->upload,
-                                        .fill_id = r->fill_id,
-                                        .location = r->location};
+    const struct dc_gw_upload_ref wanted = {.agents = r->gw->agents,
+                                            .objects = r->gw->objects,
+                                            .upload = r->upload,
+                                            .fill_id = r->fill_id,
+                                            .location = r->location};
 
     return dc_gw_sender_open(s, &wanted, err);
 }
@@ -92,19 +92,19 @@ static int fail_client_gone(struct dc_err *err)
     return dc_fail(err, DC_CANCELLED, 0, "the client went away");
 }
 
-int dc_gw_pass_on(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
-                  struct dc_err *err)
+int dc_gw_forward_body(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
+                       struct dc_err *err)
 {
     uint64_t sent_ns = dc_clock_ns(), left = max;
     struct dc_err ignored = {0};
 
     for (;;) {
         size_t cap;
-        char *to = dc_gw_sender_room(s, &cap);
+        char *to = dc_gw_sender_get_buffer(s, &cap);
 
         if (!to)
             return dc_fail(err, DC_NO_MEMORY, 0, "buffer for an upload");
-        int n = dc_gw_body(r, to, DC_MIN(cap, 64u * 1024));
+        int n = dc_gw_read_body(r, to, DC_MIN(cap, 64u * 1024));
         if (n > 0 && (uint64_t)n > left)
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "the body is longer than what its headers announce");
@@ -117,10 +117,10 @@ int dc_gw_pass_on(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
         }
         left -= (uint64_t)n;
         dc_gw_metrics_bytes(r->gw->metrics, (uint64_t)n);
-        bool soon = dc_clock_ns() - sent_ns >= SOON_NS;
+        bool soon = dc_clock_ns() - sent_ns >= FLUSH_INTERVAL_NS;
         if (soon)
             sent_ns = dc_clock_ns();
-        if (dc_gw_sender_filled(s, (size_t)n, soon, err) != 0)
+        if (dc_gw_sender_commit_buffer(s, (size_t)n, soon, err) != 0)
             return -1;
         if (s->done)
             return 0;
@@ -183,7 +183,7 @@ static void drain_body(struct dc_gw_request *r)
     size_t left = DRAIN_BYTES;
 
     while (left > 0 && dc_clock_ns() < until) {
-        int n = dc_gw_body(r, waste, DC_MIN(sizeof waste, left));
+        int n = dc_gw_read_body(r, waste, DC_MIN(sizeof waste, left));
 
         if (n <= 0)
             return;
@@ -197,7 +197,7 @@ static void send_all(struct dc_gw_request *r, const struct dc_buf *b, int status
     r->status = status;
     if (!b->failed)
         (void)mg_write(r->conn, b->data, b->len);
-    if ((status >= 400 || r->protocol == DC_GW_TUS) && !r->body_over && !waits_to_be_asked(r))
+    if ((status >= 400 || r->protocol == DC_GW_TUS) && !r->body_over && !expects_continue(r))
         drain_body(r);
     mg_disable_connection_keep_alive(r->conn);
 }
@@ -298,17 +298,18 @@ static int status_of(const struct dc_err *err, bool useless)
     }
 }
 
-void dc_gw_refuse(struct dc_gw_request *r, const struct dc_gw_sender *s,
-                  const struct dc_err *err)
+void dc_gw_reply_error(struct dc_gw_request *r, const struct dc_gw_sender *s,
+                       const struct dc_err *err)
 {
-    bool useless = s && s->useless;
+    bool useless = s && s->content_rejected;
     bool moved = s && s->locator.moved;
     int status = moved ? 401 : status_of(err, useless);
     char headers[200] = "";
     int n = 0;
 
     if (s && s->state)
-        n = snprintf(headers, sizeof headers, "Upload-Offset: %" PRIu64 "\r\n", s->wanted);
+        n = snprintf(headers, sizeof headers, "Upload-Offset: %" PRIu64 "\r\n",
+                     s->agent_offset);
     if (moved) /* Tell the client to retry with a new token. See RFC 6750 section 3.1. */
         (void)snprintf(
             headers + n, sizeof headers - (size_t)n,

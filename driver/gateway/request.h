@@ -51,24 +51,25 @@ const char *dc_gw_header(const struct dc_gw_request *r, const char *name);
  * Parses a numeric header. Returns false if it is missing or invalid, and sets `*ret_wrong` if
  * it is invalid.
  */
-bool dc_gw_number(const struct dc_gw_request *r, const char *name, uint64_t *ret,
-                  bool *ret_wrong);
+bool dc_gw_parse_number_header(const struct dc_gw_request *r, const char *name, uint64_t *ret,
+                               bool *ret_wrong);
 
 /* Sends "100 Continue" if the client expects it. Safe to call repeatedly. */
-void dc_gw_want_body(struct dc_gw_request *r);
+void dc_gw_send_continue(struct dc_gw_request *r);
 /*
  * Reads from the request body. Returns the byte count, 0 at the end, or -1 if the body is
  * truncated or malformed.
  */
-int dc_gw_body(struct dc_gw_request *r, void *to, size_t cap);
+int dc_gw_read_body(struct dc_gw_request *r, void *to, size_t cap);
 /* Opens a sender to the request's agent. Close `s` even on failure. */
-int dc_gw_open(const struct dc_gw_request *r, struct dc_gw_sender *s, struct dc_err *err);
+int dc_gw_open_upload(const struct dc_gw_request *r, struct dc_gw_sender *s,
+                      struct dc_err *err);
 /*
  * Forwards the request body to the agent. Fails with DC_BAD_INPUT if it exceeds `max` bytes, or
  * DC_CANCELLED if the client disconnects.
  */
-int dc_gw_pass_on(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
-                  struct dc_err *err);
+int dc_gw_forward_body(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
+                       struct dc_err *err);
 
 /*
  * Responds with a message, as JSON if the Accept header lists that. `headers` is NULL or
@@ -80,8 +81,8 @@ void dc_gw_reply(struct dc_gw_request *r, int status, const char *reason, const 
  * Responds with an error, choosing the status by its kind. Adds Upload-Offset from `s`, which
  * may be NULL.
  */
-void dc_gw_refuse(struct dc_gw_request *r, const struct dc_gw_sender *s,
-                  const struct dc_err *err);
+void dc_gw_reply_error(struct dc_gw_request *r, const struct dc_gw_sender *s,
+                       const struct dc_err *err);
 /* Responds with a JSON body. */
 void dc_gw_reply_json(struct dc_gw_request *r, int status, const char *headers,
                       const json_t *j);
@@ -94,12 +95,12 @@ void dc_gw_reply_empty(struct dc_gw_request *r, int status, const char *headers)
  * Handles a plain HTTP upload. This and the other upload handlers require an authorized
  * request.
  */
-void dc_gw_plain(struct dc_gw_request *r);
+void dc_gw_handle_plain_upload(struct dc_gw_request *r);
 /*
  * Handles a download, including its token check. Returns false if the path is not an exported
  * file.
  */
-bool dc_gw_download(struct dc_gw_request *r);
-void dc_gw_tus(struct dc_gw_request *r);
+bool dc_gw_handle_download(struct dc_gw_request *r);
+void dc_gw_handle_tus(struct dc_gw_request *r);
 void dc_gw_tus_options(struct dc_gw_request *r); /* Needs no authorization. */
-void dc_gw_virtctl(struct dc_gw_request *r, bool async, bool form);
+void dc_gw_handle_virtctl(struct dc_gw_request *r, bool async, bool form);

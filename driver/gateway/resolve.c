@@ -15,7 +15,7 @@
 #include "decant/cleanup.h"
 
 /* Matches the period of the readiness probe. */
-#define LOOK_EVERY_NS (5 * DC_NS_PER_S)
+#define LOOKUP_INTERVAL_NS (5 * DC_NS_PER_S)
 
 void dc_gw_addresses_done(struct dc_gw_addresses *a)
 {
@@ -113,7 +113,7 @@ static void *resolver_main(void *arg)
         l->resolving = true;
         dc_monitor_unlock(&l->monitor);
         resolve_names(l, &found);
-        const uint64_t next_ns = dc_clock_ns() + LOOK_EVERY_NS;
+        const uint64_t next_ns = dc_clock_ns() + LOOKUP_INTERVAL_NS;
         dc_monitor_lock(&l->monitor);
         l->resolving = false;
         update_readiness(l, &found);

@@ -85,7 +85,7 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
     uint64_t total;
     bool wrong;
 
-    if (!dc_gw_number(r, "Upload-Length", &total, &wrong)) {
+    if (!dc_gw_parse_number_header(r, "Upload-Length", &total, &wrong)) {
         dc_gw_reply(r, 400, "InvalidUpload", NULL,
                     "Upload-Length: expected the bytes of the whole image; a deferred length "
                     "is not supported");
@@ -101,7 +101,7 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
                     " bytes: create a larger PVC",
                     total, s->state->claim, s->locator.location.capacity);
     else if (dc_gw_sender_begin(s, true, 0, total, &err) != 0)
-        dc_gw_refuse(r, s, &err);
+        dc_gw_reply_error(r, s, &err);
     else
         reply_created(r);
 }
@@ -109,7 +109,7 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
 /* --- Chunks --- */
 
 /* Compares an Upload-Checksum value ("sha1 BASE64") with a computed digest ("sha1:HEX"). */
-static bool is_right(const char *wanted, const char *is)
+static bool checksum_matches(const char *wanted, const char *is)
 {
     char hex[DC_DIGEST_TEXT];
     unsigned char raw[128];
@@ -133,7 +133,7 @@ static int read_chunk(struct dc_gw_request *r, char *to, size_t len, struct dc_e
     size_t have = 0;
 
     while (have < len) {
-        int n = dc_gw_body(r, to + have, len - have);
+        int n = dc_gw_read_body(r, to + have, len - have);
 
         if (n <= 0)
             return dc_fail(err, DC_CANCELLED, 0, "the client went away");
@@ -142,17 +142,18 @@ static int read_chunk(struct dc_gw_request *r, char *to, size_t len, struct dc_e
     return 0;
 }
 
-static int hand_over(struct dc_gw_sender *s, const char *data, size_t len, struct dc_err *err)
+static int forward_chunk(struct dc_gw_sender *s, const char *data, size_t len,
+                         struct dc_err *err)
 {
     for (size_t done = 0; done < len;) {
         size_t cap;
-        char *to = dc_gw_sender_room(s, &cap);
+        char *to = dc_gw_sender_get_buffer(s, &cap);
         size_t n = DC_MIN(cap, len - done);
 
         if (!to)
             return dc_fail(err, DC_NO_MEMORY, 0, "buffer for an upload");
         memcpy(to, data + done, n);
-        if (dc_gw_sender_filled(s, n, false, err) != 0)
+        if (dc_gw_sender_commit_buffer(s, n, false, err) != 0)
             return -1;
         done += n;
     }
@@ -166,8 +167,8 @@ static void digest_free_at(struct dc_digest **d)
 
 enum checked { CHECKED_OK, CHECKED_WRONG, CHECKED_FAILED };
 
-static enum checked pass_checked(struct dc_gw_request *r, struct dc_gw_sender *s,
-                                 const char *wanted, struct dc_err *err)
+static enum checked verify_and_forward_chunk(struct dc_gw_request *r, struct dc_gw_sender *s,
+                                             const char *wanted, struct dc_err *err)
 {
     DC_AUTO(digest_free_at) struct dc_digest *d = NULL;
     char algorithm[16], is[DC_DIGEST_TEXT];
@@ -188,29 +189,30 @@ static enum checked pass_checked(struct dc_gw_request *r, struct dc_gw_sender *s
         read_chunk(r, data, (size_t)length, err) != 0 ||
         dc_digest_add(d, data, (size_t)length, err) != 0 || dc_digest_finish(d, is, err) != 0)
         return CHECKED_FAILED;
-    if (!is_right(wanted, is))
+    if (!checksum_matches(wanted, is))
         return CHECKED_WRONG;
-    return hand_over(s, data, (size_t)length, err) == 0 ? CHECKED_OK : CHECKED_FAILED;
+    return forward_chunk(s, data, (size_t)length, err) == 0 ? CHECKED_OK : CHECKED_FAILED;
 }
 
-static void chunk_taken(struct dc_gw_request *r, const struct dc_gw_sender *s)
+static void reply_chunk_accepted(struct dc_gw_request *r, const struct dc_gw_sender *s)
 {
     char headers[64];
 
     (void)snprintf(headers, sizeof headers, "Upload-Offset: %" PRIu64 "\r\n",
-                   s->done ? s->at : s->wanted);
+                   s->done ? s->client_offset : s->agent_offset);
     dc_gw_reply_empty(r, 204, headers);
 }
 
-static void take_chunk(struct dc_gw_request *r, struct dc_gw_sender *s)
+static void receive_chunk(struct dc_gw_request *r, struct dc_gw_sender *s)
 {
     const char *checksum = dc_gw_header(r, "Upload-Checksum");
     enum checked got = CHECKED_OK;
     struct dc_err err = {0};
 
     if (checksum)
-        got = pass_checked(r, s, checksum, &err);
-    else if (dc_gw_pass_on(r, s, s->total > 0 ? s->total - s->at : UINT64_MAX, &err) != 0)
+        got = verify_and_forward_chunk(r, s, checksum, &err);
+    else if (dc_gw_forward_body(r, s, s->total > 0 ? s->total - s->client_offset : UINT64_MAX,
+                                &err) != 0)
         got = CHECKED_FAILED;
     if (got == CHECKED_WRONG) {
         dc_gw_reply(
@@ -218,23 +220,23 @@ static void take_chunk(struct dc_gw_request *r, struct dc_gw_sender *s)
             "the chunk does not match Upload-Checksum and was discarded; send it again");
         return;
     }
-    if (got == CHECKED_OK && (s->total == 0 || s->at < s->total || s->done)) {
-        chunk_taken(r, s);
+    if (got == CHECKED_OK && (s->total == 0 || s->client_offset < s->total || s->done)) {
+        reply_chunk_accepted(r, s);
         return;
     }
     if (got == CHECKED_OK && dc_gw_sender_end(s, true, &err) == 0)
-        chunk_taken(r, s);
+        reply_chunk_accepted(r, s);
     else if (err.kind != DC_CANCELLED)
-        dc_gw_refuse(r, s, &err);
+        dc_gw_reply_error(r, s, &err);
 }
 
 /* Returns true if the client is resending the final chunk after losing its response. */
-static bool is_repeated(const struct dc_gw_request *r, const struct dc_gw_sender *s,
-                        uint64_t offset)
+static bool is_repeated_last_chunk(const struct dc_gw_request *r, const struct dc_gw_sender *s,
+                                   uint64_t offset)
 {
     uint64_t total = s->state->total, length = (uint64_t)DC_MAX(r->info->content_length, 0);
 
-    return total > 0 && s->wanted == total && offset < total && length == total - offset;
+    return total > 0 && s->agent_offset == total && offset < total && length == total - offset;
 }
 
 static void patch_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
@@ -248,15 +250,15 @@ static void patch_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
         dc_gw_reply(r, 415, "InvalidUpload", NULL, "Content-Type: expected " CHUNK_TYPE);
         return;
     }
-    if (!dc_gw_number(r, "Upload-Offset", &offset, &wrong)) {
+    if (!dc_gw_parse_number_header(r, "Upload-Offset", &offset, &wrong)) {
         dc_gw_reply(r, 400, "InvalidUpload", NULL, "Upload-Offset: expected a number of bytes");
         return;
     }
-    if (is_repeated(r, s, offset))
-        offset = s->wanted;
-    if (s->done && offset == s->wanted) {
-        s->at = s->wanted;
-        chunk_taken(r, s);
+    if (is_repeated_last_chunk(r, s, offset))
+        offset = s->agent_offset;
+    if (s->done && offset == s->agent_offset) {
+        s->client_offset = s->agent_offset;
+        reply_chunk_accepted(r, s);
         return;
     }
     if (s->state->total == 0 && !s->done) {
@@ -268,17 +270,17 @@ static void patch_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
     if (s->done || dc_gw_sender_begin(s, false, offset, s->state->total, &err) != 0) {
         if (s->done)
             dc_fail(&err, DC_PRECONDITION, 0, "the PVC is already populated");
-        dc_gw_refuse(r, s, &err);
+        dc_gw_reply_error(r, s, &err);
         return;
     }
     if (offset < s->state->total) {
-        take_chunk(r, s);
+        receive_chunk(r, s);
         return;
     }
     if (dc_gw_sender_end(s, true, &err) == 0)
-        chunk_taken(r, s);
+        reply_chunk_accepted(r, s);
     else
-        dc_gw_refuse(r, s, &err);
+        dc_gw_reply_error(r, s, &err);
 }
 
 /* --- HEAD, DELETE and dispatch --- */
@@ -287,7 +289,7 @@ static void patch_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
  * Gets the metadata that reply_created() put in the URL. Yields "" unless it is printable
  * ASCII, to prevent header injection.
  */
-static void take_metadata(const struct dc_gw_request *r, char *ret, size_t size)
+static void read_metadata(const struct dc_gw_request *r, char *ret, size_t size)
 {
     const char *query = r->info->query_string;
 
@@ -306,11 +308,11 @@ static void reply_offset(struct dc_gw_request *r, const struct dc_gw_sender *s)
         dc_gw_reply(r, 404, "NotCreated", NULL, "no upload has been created here");
         return;
     }
-    take_metadata(r, metadata, sizeof metadata);
+    read_metadata(r, metadata, sizeof metadata);
     (void)snprintf(headers, sizeof headers,
                    "Upload-Offset: %" PRIu64 "\r\nUpload-Length: %" PRIu64 "\r\n%s%s%s",
-                   s->wanted, s->state->total, metadata[0] ? "Upload-Metadata: " : "", metadata,
-                   metadata[0] ? "\r\n" : "");
+                   s->agent_offset, s->state->total, metadata[0] ? "Upload-Metadata: " : "",
+                   metadata, metadata[0] ? "\r\n" : "");
     dc_gw_reply_empty(r, 200, headers);
 }
 
@@ -321,12 +323,12 @@ static void terminate_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
     if (s->done)
         dc_gw_reply(r, 409, "Filled", NULL, "PVC %s is already populated", s->state->claim);
     else if (dc_gw_sender_discard(s, &err) != 0)
-        dc_gw_refuse(r, s, &err);
+        dc_gw_reply_error(r, s, &err);
     else
         dc_gw_reply_empty(r, 204, NULL);
 }
 
-void dc_gw_tus(struct dc_gw_request *r)
+void dc_gw_handle_tus(struct dc_gw_request *r)
 {
     const char *version = dc_gw_header(r, "Tus-Resumable"), *method = method_of(r);
     struct dc_gw_sender s;
@@ -337,8 +339,8 @@ void dc_gw_tus(struct dc_gw_request *r)
                     "Tus-Resumable: expected " VERSION);
         return;
     }
-    if (dc_gw_open(r, &s, &err) != 0)
-        dc_gw_refuse(r, &s, &err);
+    if (dc_gw_open_upload(r, &s, &err) != 0)
+        dc_gw_reply_error(r, &s, &err);
     else if (strcmp(method, "POST") == 0)
         create_upload(r, &s);
     else if (strcmp(method, "PATCH") == 0)

@@ -42,7 +42,7 @@ static int on_value(const char *key, const char *value, size_t len, void *arg)
     dc_gw_metrics_bytes(f->r->gw->metrics, len);
     for (size_t done = 0; done < len;) {
         size_t cap;
-        char *to = dc_gw_sender_room(f->s, &cap);
+        char *to = dc_gw_sender_get_buffer(f->s, &cap);
         size_t n = DC_MIN(cap, len - done);
 
         if (!to)
@@ -50,7 +50,7 @@ static int on_value(const char *key, const char *value, size_t len, void *arg)
         if (!to)
             return MG_FORM_FIELD_HANDLE_ABORT;
         memcpy(to, value + done, n);
-        if (dc_gw_sender_filled(f->s, n, false, &f->err) != 0)
+        if (dc_gw_sender_commit_buffer(f->s, n, false, &f->err) != 0)
             return MG_FORM_FIELD_HANDLE_ABORT;
         done += n;
     }
@@ -61,13 +61,14 @@ static int on_value(const char *key, const char *value, size_t len, void *arg)
  * Forwards the form's "file" part. Fails with DC_BAD_INPUT if the form is invalid or lacks that
  * part.
  */
-static int pass_form_on(struct dc_gw_request *r, struct dc_gw_sender *s, struct dc_err *err)
+static int forward_form_file(struct dc_gw_request *r, struct dc_gw_sender *s,
+                             struct dc_err *err)
 {
     struct form f = {.r = r, .s = s};
     struct mg_form_data_handler handler = {
         .field_found = on_field, .field_get = on_value, .user_data = &f};
 
-    dc_gw_want_body(r);
+    dc_gw_send_continue(r);
     int n = mg_handle_form_request(r->conn, &handler);
 
     r->body_over = true;
@@ -90,11 +91,11 @@ static void refuse_upload(struct dc_gw_request *r, const struct dc_gw_sender *s,
         return;
     if (err->kind == DC_BUSY || err->kind == DC_NOT_FOUND || err->kind == DC_NO_MEMORY)
         dc_gw_reply(r, 503, dc_err_reason(err->kind), "Retry-After: 2\r\n", "%s", err->msg);
-    else if (s && s->useless)
+    else if (s && s->content_rejected)
         dc_gw_reply(r, 400, dc_err_reason(err->kind), NULL, "Saving stream failed: %s",
                     err->msg);
     else
-        dc_gw_refuse(r, s, err);
+        dc_gw_reply_error(r, s, err);
 }
 
 static int receive_image(struct dc_gw_request *r, struct dc_gw_sender *s, bool async, bool form,
@@ -105,7 +106,7 @@ static int receive_image(struct dc_gw_request *r, struct dc_gw_sender *s, bool a
 
     if (dc_gw_sender_begin(s, true, 0, total, err) != 0)
         return -1;
-    if ((form ? pass_form_on(r, s, err) : dc_gw_pass_on(r, s, UINT64_MAX, err)) != 0)
+    if ((form ? forward_form_file(r, s, err) : dc_gw_forward_body(r, s, UINT64_MAX, err)) != 0)
         return -1;
     return dc_gw_sender_end(s, !async, err);
 }
@@ -115,7 +116,7 @@ static void handle_upload(struct dc_gw_request *r, bool async, bool form)
     struct dc_gw_sender s;
     struct dc_err err = {0};
 
-    if (dc_gw_open(r, &s, &err) != 0)
+    if (dc_gw_open_upload(r, &s, &err) != 0)
         refuse_upload(r, &s, &err);
     else if (s.done)
         dc_gw_reply(r, 409, "Filled", NULL, "PVC %s is already populated", s.state->claim);
@@ -127,7 +128,7 @@ static void handle_upload(struct dc_gw_request *r, bool async, bool form)
     dc_gw_sender_close(&s);
 }
 
-void dc_gw_virtctl(struct dc_gw_request *r, bool async, bool form)
+void dc_gw_handle_virtctl(struct dc_gw_request *r, bool async, bool form)
 {
     if (strcmp(r->method, "HEAD") == 0)
         dc_gw_reply_empty(r, 200, NULL);

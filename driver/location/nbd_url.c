@@ -16,12 +16,12 @@
 #define EXPECTED \
     "expected nbd://HOST/EXPORT, nbds://HOST/EXPORT or nbd+unix:///EXPORT?socket=PATH"
 
-static int wrong(const char *text, struct dc_err *err)
+static int fail_invalid_url(const char *text, struct dc_err *err)
 {
     return dc_fail(err, DC_BAD_INPUT, 0, "\"%.200s\" names no NBD server; " EXPECTED, text);
 }
 
-static bool take_scheme(const char **at, bool *ret_tls, bool *ret_unix)
+static bool parse_scheme(const char **at, bool *ret_tls, bool *ret_unix)
 {
     static const struct {
         const char *prefix;
@@ -41,7 +41,7 @@ static bool take_scheme(const char **at, bool *ret_tls, bool *ret_unix)
 }
 
 /* Parses "HOST", "HOST:PORT" or "[ADDRESS]:PORT". */
-static bool take_host(const char *at, size_t len, struct dc_nbd_url *u)
+static bool parse_host(const char *at, size_t len, struct dc_nbd_url *u)
 {
     const char *end = at + len, *host = at, *port = NULL;
     uint64_t number = 0;
@@ -65,7 +65,7 @@ static bool take_host(const char *at, size_t len, struct dc_nbd_url *u)
     return u->host && u->port && dc_parse_u64(u->port, &number) && number > 0 && number < 65536;
 }
 
-static bool take_socket(const char *query, struct dc_nbd_url *u)
+static bool parse_socket(const char *query, struct dc_nbd_url *u)
 {
     static const char key[] = "socket=";
 
@@ -84,13 +84,13 @@ int dc_nbd_url_parse(const char *pasted, struct dc_nbd_url *ret, struct dc_err *
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
-    if (!take_scheme(&at, &u.tls, &is_unix))
-        return wrong(text, err);
+    if (!parse_scheme(&at, &u.tls, &is_unix))
+        return fail_invalid_url(text, err);
     size_t host = strcspn(at, "/?"), path = strcspn(at + host, "?");
     const char *query = at + host + path;
     char *escaped = strndup(at + host + (path > 0), path - (path > 0));
-    bool right = is_unix ? host == 0 && *query == '?' && take_socket(query + 1, &u)
-                         : *query == '\0' && take_host(at, host, &u);
+    bool right = is_unix ? host == 0 && *query == '?' && parse_socket(query + 1, &u)
+                         : *query == '\0' && parse_host(at, host, &u);
 
     u.export = escaped ? dc_url_unescape(escaped) : NULL;
     free(escaped);
@@ -106,7 +106,7 @@ int dc_nbd_url_parse(const char *pasted, struct dc_nbd_url *ret, struct dc_err *
         return 0;
     }
     dc_nbd_url_done(&u);
-    return wrong(text, err);
+    return fail_invalid_url(text, err);
 }
 
 void dc_nbd_url_done(struct dc_nbd_url *url)

@@ -96,14 +96,14 @@ static const struct kind {
     [DC_SOURCE_FILES] = {.traits = DC_TRAIT_NETWORK | DC_TRAIT_WEB | DC_TRAIT_TREE},
 };
 
-bool dc_kind_has(enum dc_source_kind kind, unsigned traits)
+bool dc_kind_has_trait(enum dc_source_kind kind, unsigned traits)
 {
     return (size_t)kind < DC_LEN(kinds) && (kinds[kind].traits & traits);
 }
 
 int dc_kind_check(enum dc_source_kind kind, struct dc_err *err)
 {
-    if (dc_kind_has(kind, ~0u))
+    if (dc_kind_has_trait(kind, ~0u))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0, "sources of kind %d are not known here", (int)kind);
 }

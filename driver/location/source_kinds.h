@@ -36,11 +36,11 @@ enum dc_trait {
 };
 
 /* Returns whether the kind has at least one of the traits. */
-bool dc_kind_has(enum dc_source_kind kind, unsigned traits);
+bool dc_kind_has_trait(enum dc_source_kind kind, unsigned traits);
 
-static inline bool dc_source_has(const struct dc_source_spec *source, unsigned traits)
+static inline bool dc_source_has_trait(const struct dc_source_spec *source, unsigned traits)
 {
-    return dc_kind_has(source->kind, traits);
+    return dc_kind_has_trait(source->kind, traits);
 }
 
 /* Fails with DC_UNSUPPORTED if the kind is unknown. */

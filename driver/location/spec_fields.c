@@ -115,7 +115,7 @@ int dc_source_copy_make(const struct dc_source_spec *from, struct dc_source_copy
 {
     struct dc_source_copy copy = {.spec = *from};
 
-    if (dc_fields_own(dc_source_fields, &copy.spec, &copy.packed, err) != 0)
+    if (dc_fields_deep_copy(dc_source_fields, &copy.spec, &copy.packed, err) != 0)
         return -1;
     *ret = copy;
     return 0;

@@ -116,8 +116,8 @@ int dc_fields_unpack(const struct dc_spec_field *table, struct dc_packed *p, siz
     return 0;
 }
 
-int dc_fields_own(const struct dc_spec_field *table, void *of, struct dc_packed *ret,
-                  struct dc_err *err)
+int dc_fields_deep_copy(const struct dc_spec_field *table, void *of, struct dc_packed *ret,
+                        struct dc_err *err)
 {
     struct dc_buf b = DC_BUF(DC_PACKED_MAX);
 

@@ -55,8 +55,8 @@ int dc_fields_unpack(const struct dc_spec_field *table, struct dc_packed *p, siz
                      void *to, struct dc_err *err);
 
 /* Copies the struct's strings and lists into *ret, and points the struct at the copies. */
-int dc_fields_own(const struct dc_spec_field *table, void *of, struct dc_packed *ret,
-                  struct dc_err *err);
+int dc_fields_deep_copy(const struct dc_spec_field *table, void *of, struct dc_packed *ret,
+                        struct dc_err *err);
 
 bool dc_fields_same(const struct dc_spec_field *table, unsigned roles, const void *a,
                     const void *b);

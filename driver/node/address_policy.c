@@ -19,7 +19,7 @@
  * Ranges that are denied by default. Taken from the IANA IPv4 and IPv6 Special-Purpose Address
  * Registries and the cloud vendors' documentation.
  */
-static const char *const own[] = {
+static const char *const denied_by_default[] = {
     "0.0.0.0/8",          /* This host. */
     "127.0.0.0/8",        /* Loopback. */
     "169.254.0.0/16",     /* Link-local, including most clouds' metadata service. */
@@ -69,7 +69,7 @@ static bool is_in_pod(const char *const *node)
     for (size_t i = 0; i < n; i++) {
         int family = strchr(node[i], ':') ? AF_INET6 : AF_INET;
 
-        if (inet_pton(family, node[i], address) == 1 && dc_machine_has(family, address))
+        if (inet_pton(family, node[i], address) == 1 && dc_is_host_address(family, address))
             return false;
     }
     return n > 0;
@@ -94,15 +94,15 @@ int dc_address_policy_init(struct dc_address_policy *p, const char *const *allow
 
     if (check_addresses("allow", allow, err) != 0 || check_addresses("deny", deny, err) != 0)
         return -1;
-    if (n + DC_LEN(own) > DC_ADDRESSES_MAX)
+    if (n + DC_LEN(denied_by_default) > DC_ADDRESSES_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "%zu addresses to deny: at most %zu are supported",
-                       n, (size_t)DC_ADDRESSES_MAX - DC_LEN(own));
-    const char **all = calloc(n + DC_LEN(own) + 1, sizeof *all);
+                       n, (size_t)DC_ADDRESSES_MAX - DC_LEN(denied_by_default));
+    const char **all = calloc(n + DC_LEN(denied_by_default) + 1, sizeof *all);
     if (!all)
         return dc_fail(err, DC_NO_MEMORY, 0, "addresses to deny");
-    memcpy(all, own, sizeof own);
+    memcpy(all, denied_by_default, sizeof denied_by_default);
     if (n > 0)
-        memcpy(all + DC_LEN(own), deny, n * sizeof *all);
+        memcpy(all + DC_LEN(denied_by_default), deny, n * sizeof *all);
     *p = (struct dc_address_policy){.allow = allow, .deny = all};
     return 0;
 }

@@ -97,7 +97,7 @@ static int start_server(struct dc_agent *agent, const struct dc_agent_config *co
         .n_services = DC_LEN(agent->services),
         .workers = WORKERS,
         .queue = QUEUE,
-        .apart = true,
+        .pool_per_service = true,
         .log_calls = true,
         .health = true,
     };
@@ -105,12 +105,12 @@ static int start_server(struct dc_agent *agent, const struct dc_agent_config *co
 }
 
 /* Validates a worker pod's volume paths, and detects which of them are block devices. */
-static int take_local(struct dc_agent *agent, const struct dc_agent_config *config,
-                      struct dc_err *err)
+static int configure_local_volumes(struct dc_agent *agent, const struct dc_agent_config *config,
+                                   struct dc_err *err)
 {
     const char *volume = config->local_volume, *source = config->local_source;
 
-    agent->local = volume;
+    agent->local_volume = volume;
     agent->local_source = source;
     agent->local_fill = config->local_fill;
     agent->local_serves = config->local_lends;
@@ -139,8 +139,8 @@ static int take_local(struct dc_agent *agent, const struct dc_agent_config *conf
     return source ? dc_volume_inspect(source, &agent->local_source_block, err) : 0;
 }
 
-static int take_config(struct dc_agent *agent, const struct dc_agent_config *config,
-                       struct dc_err *err)
+static int apply_config(struct dc_agent *agent, const struct dc_agent_config *config,
+                        struct dc_err *err)
 {
     dc_bandwidth_init(&agent->bandwidth, config->bytes_per_s, (unsigned)config->connections);
     agent->fill_memory = config->fill_memory;
@@ -156,7 +156,7 @@ static int take_config(struct dc_agent *agent, const struct dc_agent_config *con
     if (config->fills_max > DC_TABLE_RUNNING_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "%u fills at once: expected 1 to %d",
                        config->fills_max, DC_TABLE_RUNNING_MAX);
-    if (take_local(agent, config, err) != 0)
+    if (configure_local_volumes(agent, config, err) != 0)
         return -1;
     return dc_address_policy_init(&agent->policy, config->allow, config->deny, err);
 }
@@ -167,8 +167,8 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
     if (dc_table_new(&agent->table, err) != 0 || dc_node_metrics_new(&agent->metrics, err) != 0)
         return -1;
     agent->table->metrics = agent->metrics;
-    agent->table->memory.bytes = dc_budget_of_limit(dc_memory_find_limit(""));
-    agent->table->single = agent->local && !agent->local_many;
+    agent->table->memory.bytes = dc_budget_from_cgroup_limit(dc_memory_find_limit(""));
+    agent->table->single_fill = agent->local_volume && !agent->local_many;
     if (config->fills_max > 0)
         agent->table->running_max = config->fills_max;
     else if (agent->local_many)
@@ -179,13 +179,14 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
 /*
  * Checks the sandbox at startup, so that missing features are reported before the first fill.
  */
-static int check_confinement(struct dc_agent *agent, struct dc_err *err)
+static int check_sandboxing(struct dc_agent *agent, struct dc_err *err)
 {
-    if (dc_confine_check(&agent->confinement, &agent->missing_parts, err) != 0)
+    if (dc_sandbox_check(&agent->sandboxing, &agent->missing_sandbox_features, err) != 0)
         return -1;
-    dc_node_metrics_confinement(agent->metrics, agent->missing_parts);
-    if (!agent->local) /* If allocating the pre-started child fails, each job starts its own. */
-        agent->confinement.spare = dc_confined_spare_new(agent->confinement.program);
+    dc_node_metrics_sandboxing(agent->metrics, agent->missing_sandbox_features);
+    /* If allocating the pre-started child fails, each job starts its own. */
+    if (!agent->local_volume)
+        agent->sandboxing.spare = dc_sandboxed_spare_new(agent->sandboxing.program);
     return 0;
 }
 
@@ -199,8 +200,8 @@ static int serve_http(struct dc_agent *agent, const struct dc_agent_config *conf
     if (!config->http_endpoint)
         return 0;
     return dc_node_http_start(config->http_endpoint, agent->table, agent->writers,
-                              agent->metrics, agent->confinement.mode, agent->missing_parts,
-                              &agent->http, err);
+                              agent->metrics, agent->sandboxing.mode,
+                              agent->missing_sandbox_features, &agent->http, err);
 }
 
 static void agent_stop_at(struct dc_agent **agent)
@@ -208,9 +209,9 @@ static void agent_stop_at(struct dc_agent **agent)
     (void)dc_agent_stop(*agent); /* If a job hangs, the agent is never freed. */
 }
 
-int dc_agent_start_confined(const struct dc_agent_config *config,
-                            enum dc_confinement confinement, struct dc_agent **ret,
-                            struct dc_err *err)
+int dc_agent_start_sandboxed(const struct dc_agent_config *config,
+                             enum dc_sandboxing sandboxing, struct dc_agent **ret,
+                             struct dc_err *err)
 {
     DC_AUTO(agent_stop_at) struct dc_agent *agent = calloc(1, sizeof *agent);
 
@@ -218,12 +219,12 @@ int dc_agent_start_confined(const struct dc_agent_config *config,
         return dc_fail(err, DC_NO_MEMORY, 0, "agent");
     agent->lock_fd = -1;
     agent->run_job = dc_job_run;
-    agent->confinement.mode = confinement;
-    agent->confinement.program = config->confined_program;
-    agent->trees = dc_confined_trees(&agent->confinement);
-    if (take_config(agent, config, err) != 0 ||
+    agent->sandboxing.mode = sandboxing;
+    agent->sandboxing.program = config->confined_program;
+    agent->tree_opener = dc_sandbox_get_tree_opener(&agent->sandboxing);
+    if (apply_config(agent, config, err) != 0 ||
         dc_journal_open(config->state_dir, &agent->lock_fd, err) != 0 ||
-        make_table(agent, config, err) != 0 || check_confinement(agent, err) != 0 ||
+        make_table(agent, config, err) != 0 || check_sandboxing(agent, err) != 0 ||
         dc_loop_threads_new(config->writers ? config->writers : WRITERS, &agent->writers,
                             err) != 0 ||
         serve_http(agent, config, err) != 0 || dc_progress_sweep(config->state_dir, err) != 0 ||
@@ -245,12 +246,12 @@ int dc_agent_start_sized(const struct dc_agent_config *config, size_t config_siz
     if (dc_widen_struct("dc_agent_config", config, config_size, sizeof whole, &whole, err) != 0)
         return -1;
     if (whole.confined_program)
-        return dc_agent_start_confined(
-            &whole, whole.confinement_required ? DC_CONFINEMENT_REQUIRED : DC_CONFINEMENT_AUTO,
+        return dc_agent_start_sandboxed(
+            &whole, whole.confinement_required ? DC_SANDBOXING_REQUIRED : DC_SANDBOXING_AUTO,
             ret, err);
     if (whole.confinement_required)
         return dc_fail(err, DC_BAD_INPUT, 0, "confinement_required needs confined_program");
-    return dc_agent_start_confined(&whole, DC_CONFINEMENT_OFF, ret, err);
+    return dc_agent_start_sandboxed(&whole, DC_SANDBOXING_OFF, ret, err);
 }
 
 int dc_agent_port(const struct dc_agent *agent)
@@ -265,7 +266,7 @@ int dc_agent_http_port(const struct dc_agent *agent)
 
 bool dc_agent_over(const struct dc_agent *agent)
 {
-    return dc_table_over(agent->table);
+    return dc_table_is_finished(agent->table);
 }
 
 bool dc_agent_stop(struct dc_agent *agent)
@@ -274,14 +275,14 @@ bool dc_agent_stop(struct dc_agent *agent)
         return true;
     if (agent->table) {
         dc_table_stop(agent->table);
-        dc_jobs_turn(agent); /* Queued jobs have no thread to end them. */
+        dc_jobs_schedule(agent); /* Queued jobs have no thread to end them. */
     }
     dc_rpc_server_stop(dc_steal(agent->server), GRACE_MS);
     if (agent->table && !dc_table_wait_idle(agent->table, agent->stop_ms))
         return false;
     dc_node_http_stop(agent->http);
     dc_loop_threads_free(agent->writers);
-    dc_confined_spare_free(agent->confinement.spare);
+    dc_sandboxed_spare_free(agent->sandboxing.spare);
     dc_table_free(agent->table);
     dc_node_metrics_free(agent->metrics);
     dc_fill_log_free(agent->fill_log);

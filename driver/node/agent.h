@@ -37,7 +37,7 @@ struct dc_agent {
      * Path of a worker pod's volume, which kubelet has attached. NULL if the agent attaches
      * volumes through CSI drivers.
      */
-    const char *local;
+    const char *local_volume;
     const char *local_source; /* Path of the volume that a worker pod clones, or NULL. */
     /* Directory or socket that provides the files of the source container image, or NULL. */
     const char *local_image;
@@ -46,7 +46,7 @@ struct dc_agent {
     bool local_block, local_source_block;
     /* The worker pod's volume is only read, for a clone on another node or an export. */
     bool local_serves;
-    bool local_many; /* `local` is a directory with one volume per fill. */
+    bool local_many; /* `local_volume` is a directory with one volume per fill. */
     char *spill_dir; /* Temporary files under `state_dir`. Emptied at startup. */
     struct dc_address_policy policy;
     struct dc_bandwidth bandwidth;
@@ -57,10 +57,10 @@ struct dc_agent {
     struct dc_clone_sources clone_sources;
     struct dc_served_exports served_exports;
     /* Sandbox options for all jobs, with `group` unset. */
-    struct dc_confine_options confinement;
-    struct dc_tree_opener trees; /* Opens directory trees for reading in the sandbox. */
-    /* Bit mask of unavailable sandbox features, from dc_confine_check(). */
-    unsigned missing_parts;
+    struct dc_sandbox_options sandboxing;
+    struct dc_tree_opener tree_opener; /* Opens directory trees for reading in the sandbox. */
+    /* Bit mask of unavailable sandbox features, from dc_sandbox_check(). */
+    unsigned missing_sandbox_features;
     uint32_t stop_ms;
     uint64_t fill_memory; /* Buffer limit per fill in bytes, or 0 for the default. */
     int lock_fd;          /* Holds the lock on `state_dir`. */
@@ -79,12 +79,12 @@ struct dc_agent {
 };
 
 /*
- * Like dc_agent_start(), with a sandbox mode, for programs that call dc_confined_main(). Fails
+ * Like dc_agent_start(), with a sandbox mode, for programs that call dc_sandboxed_main(). Fails
  * with DC_INTERNAL if a required sandbox feature is unavailable.
  */
-int dc_agent_start_confined(const struct dc_agent_config *config,
-                            enum dc_confinement confinement, struct dc_agent **ret,
-                            struct dc_err *err);
+int dc_agent_start_sandboxed(const struct dc_agent_config *config,
+                             enum dc_sandboxing sandboxing, struct dc_agent **ret,
+                             struct dc_err *err);
 
 /* --- job_threads.c --- */
 
@@ -99,15 +99,16 @@ void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request 
  */
 int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err);
 /* Ends queued jobs that were cancelled, and starts queued jobs for which a run slot is free. */
-void dc_jobs_turn(struct dc_agent *agent);
+void dc_jobs_schedule(struct dc_agent *agent);
 
 /* Shrinks a memory reservation to at most `keeps` bytes, and starts any fills that then fit. */
-void dc_jobs_give_back(struct dc_agent *agent, struct dc_hold *hold, uint64_t keeps);
+void dc_jobs_release_memory(struct dc_agent *agent, struct dc_job_reservation *hold,
+                            uint64_t keeps);
 /*
  * Blocks a probe or push until its memory reservation is granted. Returns false if the agent
  * stops or is_stopped() returns true first. is_stopped() runs with the job table locked.
  */
-bool dc_jobs_await_memory(struct dc_agent *agent, struct dc_hold *hold,
+bool dc_jobs_await_memory(struct dc_agent *agent, struct dc_job_reservation *hold,
                           bool (*is_stopped)(void *arg), void *arg);
 
 /*

@@ -85,7 +85,7 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
      * Skip a fully allocated file on a network file system, where posix_fallocate() would
      * revisit every block.
      */
-    if (!dc_fs_has(fd, DC_FS_LOCAL) && st.st_blocks * STAT_BLOCK >= st.st_size)
+    if (!dc_fs_has_trait(fd, DC_FS_LOCAL) && st.st_blocks * STAT_BLOCK >= st.st_size)
         return 0;
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, st.st_mtim};
     int sys = allocate_file(fd, (uint64_t)st.st_size, is_cancelled, arg);
@@ -101,8 +101,8 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
     return ceph_fuse_flush_file(dir, DC_IMAGE_NAME, err);
 }
 
-int dc_image_give(const char *path, const Decant__V1alpha1__FileStat *s, bool *lacks_owner,
-                  struct dc_err *err)
+int dc_image_set_ownership(const char *path, const Decant__V1alpha1__FileStat *s,
+                           bool *lacks_owner, struct dc_err *err)
 {
     const struct timespec times[2] = {
         {.tv_nsec = UTIME_OMIT},
@@ -177,7 +177,8 @@ struct dc_image_size dc_image_size_of(uint64_t available, uint64_t capacity)
     return s;
 }
 
-uint64_t dc_image_claim_needed(uint64_t image, bool block, uint64_t capacity, uint64_t max)
+uint64_t dc_image_get_required_pvc_size(uint64_t image, bool block, uint64_t capacity,
+                                        uint64_t max)
 {
     uint64_t expected = dc_claim_needed_bytes(image, block);
 

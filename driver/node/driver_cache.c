@@ -44,7 +44,8 @@ int dc_driver_cache_take(struct dc_agent *agent, const char *fill_id, const char
         .fill = fill_id, .called = dc_node_metrics_csi, .arg = agent->metrics};
     struct dc_csi_node *node;
 
-    while ((node = take_idle(&agent->drivers, driver)) != NULL && !dc_csi_node_same(node))
+    while ((node = take_idle(&agent->drivers, driver)) != NULL &&
+           !dc_csi_node_is_unchanged(node))
         dc_csi_node_free(node);
     *ret_new = !node;
     if (!node && dc_csi_node_open(agent->kubelet_dir, driver, &node, err) != 0)

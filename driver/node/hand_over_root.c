@@ -66,7 +66,7 @@ static size_t make_message(char ret[MESSAGE_SIZE])
 }
 
 /* Sends `fd` with SCM_RIGHTS, see unix(7). */
-static void pass(int to, int fd)
+static void send_fd(int to, int fd)
 {
     union {
         struct cmsghdr head;
@@ -113,7 +113,7 @@ static int serve(const char *path, const char *root)
             return fail(path);
         if (peer < 0)
             continue;
-        pass(peer, dir);
+        send_fd(peer, dir);
         (void)close(peer);
     }
 }

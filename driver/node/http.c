@@ -23,11 +23,11 @@ struct dc_node_http {
     struct dc_loop_threads *writers;
     struct dc_node_metrics *metrics;
     struct dc_web *web;
-    enum dc_confinement confinement;
+    enum dc_sandboxing sandboxing;
     unsigned missing_parts;
     _Atomic bool ready;
     /* Since when every check has found the job table locked, or 0 if it was last free. */
-    _Atomic uint64_t taken_ns;
+    _Atomic uint64_t locked_since_ns;
     struct dc_web_route routes[5];
 };
 
@@ -42,16 +42,16 @@ static int answer_health(struct dc_buf *ret)
 /*
  * Returns true if every check for HANG_MS found the table locked. Brief contention is normal.
  */
-static bool table_hangs(struct dc_node_http *h)
+static bool is_table_stuck(struct dc_node_http *h)
 {
     uint64_t now = dc_clock_ns(), since = 0;
 
     if (pthread_mutex_trylock(&h->table->monitor.mutex) == 0) {
         dc_monitor_unlock(&h->table->monitor);
-        h->taken_ns = 0;
+        h->locked_since_ns = 0;
         return false;
     }
-    if (atomic_compare_exchange_strong(&h->taken_ns, &since, now))
+    if (atomic_compare_exchange_strong(&h->locked_since_ns, &since, now))
         return false;
     return now > since && now - since >= HANG_MS * DC_NS_PER_MS;
 }
@@ -69,10 +69,10 @@ static int answer_healthz(void *arg, struct dc_buf *ret, struct dc_err *err)
     struct dc_loop_threads_hang hang = dc_loop_threads_find_hang(h->writers, HANG_MS);
 
     (void)err;
-    if (hang.silent > 0)
-        dc_buf_addf(ret, "%u of %u writers have not answered, one for %llu s\n", hang.silent,
+    if (hang.n_blocked > 0)
+        dc_buf_addf(ret, "%u of %u writers have not answered, one for %llu s\n", hang.n_blocked,
                     hang.n, (unsigned long long)(hang.longest_ms / 1000));
-    if (table_hangs(h))
+    if (is_table_stuck(h))
         dc_buf_adds(ret, "the table of fills has not answered\n");
     return answer_health(ret);
 }
@@ -86,29 +86,29 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
         dc_buf_adds(ret, "the agent is stopping\n");
     else if (!h->ready)
         dc_buf_adds(ret, "the agent is starting\n");
-    else if (table_hangs(h))
+    else if (is_table_stuck(h))
         dc_buf_adds(ret, "the table of fills has not answered\n");
     return answer_health(ret);
 }
 
 /* Reports the sandbox mode and missing features to `decant doctor`. */
-static int answer_confinement(void *arg, struct dc_buf *ret, struct dc_err *err)
+static int answer_sandboxing(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
-    static const char *const modes[] = {[DC_CONFINEMENT_AUTO] = "auto",
-                                        [DC_CONFINEMENT_REQUIRED] = "required",
-                                        [DC_CONFINEMENT_OFF] = "off"};
+    static const char *const modes[] = {[DC_SANDBOXING_AUTO] = "auto",
+                                        [DC_SANDBOXING_REQUIRED] = "required",
+                                        [DC_SANDBOXING_OFF] = "off"};
     const struct dc_node_http *h = arg;
-    char parts[DC_CONFINE_PARTS_TEXT];
+    char parts[DC_SANDBOX_PARTS_TEXT];
 
     (void)err;
-    dc_buf_addf(ret, "{\"mode\": \"%s\", \"missing\": \"%s\"}\n", modes[h->confinement],
-                dc_confine_name_parts(h->missing_parts, parts));
+    dc_buf_addf(ret, "{\"mode\": \"%s\", \"missing\": \"%s\"}\n", modes[h->sandboxing],
+                dc_sandbox_format_features(h->missing_parts, parts));
     return OK;
 }
 
 int dc_node_http_start(const char *endpoint, struct dc_table *table,
                        struct dc_loop_threads *writers, struct dc_node_metrics *m,
-                       enum dc_confinement confinement, unsigned missing_parts,
+                       enum dc_sandboxing sandboxing, unsigned missing_parts,
                        struct dc_node_http **ret, struct dc_err *err)
 {
     dc_autofree struct dc_node_http *h = calloc(1, sizeof *h);
@@ -119,15 +119,15 @@ int dc_node_http_start(const char *endpoint, struct dc_table *table,
         .table = table,
         .writers = writers,
         .metrics = m,
-        .confinement = confinement,
+        .sandboxing = sandboxing,
         .missing_parts = missing_parts,
         .routes = {{"/metrics", "numbers for Prometheus", DC_METRICS_TYPE, answer_metrics, h,
-                    .waits = true},
+                    .may_block = true},
                    {"/healthz", "200 unless a restart would help", NULL, answer_healthz, h,
                     false},
                    {"/readyz", "200 while fills are taken", NULL, answer_readyz, h, false},
                    {"/confinement", "the parts of the confinement that are missing",
-                    "application/json", answer_confinement, h, false},
+                    "application/json", answer_sandboxing, h, false},
                    {0}},
     };
     if (dc_web_start(endpoint, h->routes, &h->web, err) != 0)

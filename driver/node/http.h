@@ -21,7 +21,7 @@ struct dc_node_http;
  */
 int dc_node_http_start(const char *endpoint, struct dc_table *table,
                        struct dc_loop_threads *writers, struct dc_node_metrics *metrics,
-                       enum dc_confinement confinement, unsigned missing_parts,
+                       enum dc_sandboxing sandboxing, unsigned missing_parts,
                        struct dc_node_http **ret, struct dc_err *err);
 /* Makes /readyz succeed until the agent stops. Accepts NULL. */
 void dc_node_http_ready(struct dc_node_http *h);

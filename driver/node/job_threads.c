@@ -64,7 +64,8 @@ static int task_start(struct dc_agent *agent, struct dc_job *job, struct dc_requ
 }
 
 /* Ends a job that was cancelled or failed before it got a thread. */
-static void task_end(struct dc_agent *agent, struct dc_job *job, const struct dc_err *err)
+static void end_unstarted_job(struct dc_agent *agent, struct dc_job *job,
+                              const struct dc_err *err)
 {
     const struct dc_field fields[] = {
         {"fill", job->record.fill_id}, {"claim", job->record.claim}, {NULL, NULL}};
@@ -80,24 +81,24 @@ static void task_end(struct dc_agent *agent, struct dc_job *job, const struct dc
     dc_job_end(agent->table, job, err);
 }
 
-void dc_jobs_turn(struct dc_agent *agent)
+void dc_jobs_schedule(struct dc_agent *agent)
 {
     struct dc_job *job = NULL;
-    enum dc_turn_kind turn;
+    enum dc_queue_action turn;
 
-    while ((turn = dc_table_turn(agent->table, &job)) != DC_TURN_NONE) {
+    while ((turn = dc_table_dequeue_job(agent->table, &job)) != DC_QUEUE_ACTION_NONE) {
         struct dc_request *req = job->req;
         struct dc_err err = {0};
 
-        if (turn == DC_TURN_END) {
+        if (turn == DC_QUEUE_ACTION_END) {
             dc_fail(&err, DC_CANCELLED, 0, "the fill was cancelled while queued");
-            task_end(agent, job, &err);
+            end_unstarted_job(agent, job, &err);
             continue;
         }
         job->req = NULL;
         if (task_start(agent, job, req, &err) != 0) {
             job->req = req;
-            task_end(agent, job, &err);
+            end_unstarted_job(agent, job, &err);
         }
     }
 }
@@ -117,12 +118,12 @@ void dc_jobs_turn(struct dc_agent *agent)
 #define BUFFER_BYTES        (18 * DC_MIB)
 #define UPLOAD_BUFFER_BYTES (6 * DC_MIB)
 /* Poll interval, because a cancelled RPC does not wake the monitor. */
-#define LOOK_NS (200 * DC_NS_PER_MS)
+#define POLL_NS (200 * DC_NS_PER_MS)
 
 static void estimate_memory(struct dc_agent *agent, struct dc_job *job,
                             const struct dc_request *req)
 {
-    const bool copies = dc_source_has(&req->source, DC_TRAIT_VOLUME);
+    const bool copies = dc_source_has_trait(&req->source, DC_TRAIT_VOLUME);
     const bool unpacks =
         dc_request_is_archive(req->msg->content_type) || (copies && !req->volume.block);
     const uint64_t usual = job->upload ? UPLOAD_BUFFER_BYTES : BUFFER_BYTES;
@@ -131,37 +132,38 @@ static void estimate_memory(struct dc_agent *agent, struct dc_job *job,
 
     dc_monitor_lock(&t->monitor);
     if (req->msg->source->files && !unpacks)
-        dc_hold_init(&job->memory, &t->memory, FILL_BYTES + FILES_BYTES, 0);
+        dc_job_reservation_init(&job->memory, &t->memory, FILL_BYTES + FILES_BYTES, 0);
     else
-        dc_hold_init(&job->memory, &t->memory, FILL_BYTES + (unpacks ? ARCHIVE_BYTES : 0),
-                     buffers);
+        dc_job_reservation_init(&job->memory, &t->memory,
+                                FILL_BYTES + (unpacks ? ARCHIVE_BYTES : 0), buffers);
     if (req->source.single_request)
-        dc_hold_reserve(&job->memory,
-                        agent->fill_memory > 0 ? agent->fill_memory : ENGINE_MAX_BYTES);
+        dc_job_reservation_raise_estimate(
+            &job->memory, agent->fill_memory > 0 ? agent->fill_memory : ENGINE_MAX_BYTES);
     job->memory.claim = job->record.claim;
     job->memory.is_upload = job->upload;
     dc_monitor_unlock(&t->monitor);
 }
 
-void dc_jobs_give_back(struct dc_agent *agent, struct dc_hold *hold, uint64_t keeps)
+void dc_jobs_release_memory(struct dc_agent *agent, struct dc_job_reservation *hold,
+                            uint64_t keeps)
 {
     dc_monitor_lock(&agent->table->monitor);
-    dc_hold_set(hold, DC_MIN(keeps, hold->held));
+    dc_job_reservation_set(hold, DC_MIN(keeps, hold->held));
     dc_monitor_unlock(&agent->table->monitor);
-    dc_jobs_turn(agent);
+    dc_jobs_schedule(agent);
 }
 
-bool dc_jobs_await_memory(struct dc_agent *agent, struct dc_hold *hold,
+bool dc_jobs_await_memory(struct dc_agent *agent, struct dc_job_reservation *hold,
                           bool (*is_stopped)(void *arg), void *arg)
 {
     struct dc_table *t = agent->table;
 
     dc_monitor_lock(&t->monitor);
-    while (!dc_hold_fits(hold) && !is_stopped(arg) && !t->stopping)
-        (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + LOOK_NS);
-    const bool fits = dc_hold_fits(hold);
+    while (!dc_job_reservation_fits(hold) && !is_stopped(arg) && !t->stopping)
+        (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + POLL_NS);
+    const bool fits = dc_job_reservation_fits(hold);
     if (fits)
-        dc_hold_set(hold, hold->wanted);
+        dc_job_reservation_set(hold, hold->wanted);
     dc_monitor_unlock(&t->monitor);
     return fits;
 }
@@ -172,11 +174,11 @@ static void start_on_thread(struct dc_agent *agent, struct dc_job *job, struct d
 {
     struct dc_err err = {0};
 
-    dc_table_begin(agent->table, job);
+    dc_table_start_without_slot(agent->table, job);
     if (task_start(agent, job, req, &err) == 0)
         return;
     job->req = req;
-    task_end(agent, job, &err);
+    end_unstarted_job(agent, job, &err);
 }
 
 void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)
@@ -188,7 +190,7 @@ void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request 
     estimate_memory(agent, job, req);
     if (!job->upload || !dc_upload_await(agent, job, req))
         dc_table_queue(agent->table, job, req);
-    dc_jobs_turn(agent); /* Also ends this job if it has already been cancelled. */
+    dc_jobs_schedule(agent); /* Also ends this job if it has already been cancelled. */
 }
 
 int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err)

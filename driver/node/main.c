@@ -35,26 +35,26 @@
 #define STOP_MS 20000
 
 /* Interval for checking whether the certificates exist or a worker's fill was released. */
-#define LOOK_NS 100000000L
+#define POLL_NS 100000000L
 
 /* Delay between startup attempts with --sidecar. */
 #define RETRY_S 5
 
 enum { OPTIONS = 24 };
-enum { EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_CUT = 3 };
+enum { EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_INTERRUPTED = 3 };
 
 struct settings {
     struct dc_agent_config agent;
     uint64_t writers, fills;
     struct dc_opt_list allow, deny, node;
     const char *denied[2 * DC_OPT_LIST_MAX + 2]; /* `deny` plus the node's addresses. */
-    unsigned confinement;                        /* An enum dc_confinement. */
+    unsigned sandboxing;                         /* An enum dc_sandboxing. */
     bool worker, sidecar;
     const char *volumes;
     const char *log_level;
 };
 
-static struct dc_opt *opts_place(struct dc_opt *o, struct settings *s)
+static struct dc_opt *add_node_options(struct dc_opt *o, struct settings *s)
 {
     *o++ = (struct dc_opt){.name = "node-name",
                            .kind = DC_OPT_STRING,
@@ -107,7 +107,7 @@ static struct dc_opt *opts_place(struct dc_opt *o, struct settings *s)
     return o;
 }
 
-static struct dc_opt *opts_limits(struct dc_opt *o, struct settings *s)
+static struct dc_opt *add_limit_options(struct dc_opt *o, struct settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "writers",
@@ -176,7 +176,7 @@ static struct dc_opt *opts_limits(struct dc_opt *o, struct settings *s)
     return o;
 }
 
-static struct dc_opt *opts_rest(struct dc_opt *o, struct settings *s)
+static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
 {
     *o++ =
         (struct dc_opt){.name = "worker",
@@ -228,8 +228,8 @@ static struct dc_opt *opts_rest(struct dc_opt *o, struct settings *s)
     *o++ = (struct dc_opt){
         .name = "confinement",
         .kind = DC_OPT_CHOICE,
-        .value = &s->confinement,
-        .arg = DC_CONFINEMENT_WORDS,
+        .value = &s->sandboxing,
+        .arg = DC_SANDBOXING_WORDS,
         .help =
             "Read and parse each image, archive and tree of files in a child process that "
             "can reach only its source and its volume. auto uses what the kernel allows; "
@@ -255,14 +255,15 @@ static const struct dc_manual_row environment[] = {
 
 static const struct dc_manual_section sections[] = {{"ENVIRONMENT", environment}, {NULL, NULL}};
 
-static enum dc_opts_answer parse_options(struct settings *s, int argc, char **argv)
+static enum dc_opts_result parse_options(struct settings *s, int argc, char **argv)
 {
     struct dc_opt opts[OPTIONS + 1] = {0};
     const struct dc_program program = {.name = "decant-node",
                                        .summary = "fills volumes on a node",
                                        .opts = opts,
                                        .sections = sections};
-    const struct dc_opt *end = opts_rest(opts_limits(opts_place(opts, s), s), s);
+    const struct dc_opt *end =
+        add_other_options(add_limit_options(add_node_options(opts, s), s), s);
 
     assert(end == opts + OPTIONS);
     (void)end;
@@ -332,7 +333,7 @@ static bool has_certificates(const char *dir)
  */
 static int await_certificates(const char *dir, const sigset_t *signals)
 {
-    const struct timespec look = {.tv_nsec = LOOK_NS};
+    const struct timespec look = {.tv_nsec = POLL_NS};
     bool told = false;
     int got = -1;
 
@@ -349,9 +350,9 @@ static int await_certificates(const char *dir, const sigset_t *signals)
 }
 
 /* Waits for a stop signal and returns it. Returns -1 when a worker's fill has been released. */
-static int wait_end(const struct dc_agent *agent, const sigset_t *signals, bool worker)
+static int wait_for_shutdown(const struct dc_agent *agent, const sigset_t *signals, bool worker)
 {
-    const struct timespec look = {.tv_nsec = LOOK_NS};
+    const struct timespec look = {.tv_nsec = POLL_NS};
     int got;
 
     do
@@ -374,7 +375,7 @@ static int check_proxies(struct dc_err *err)
         return -1;
     if (p.http.url || p.https.url)
         dc_log(DC_LOG_INFO, "node", "sources are read through a proxy", {"http", p.http.url},
-               {"https", p.https.url}, {"no_proxy", p.except});
+               {"https", p.https.url}, {"no_proxy", p.no_proxy});
     return 0;
 }
 
@@ -387,7 +388,7 @@ static const char *find_child_program(void)
 {
     static char held[48];
     dc_autofree char *own = realpath("/proc/self/exe", NULL);
-    const struct dc_confine_options options = {.mode = DC_CONFINEMENT_AUTO, .program = held};
+    const struct dc_sandbox_options options = {.mode = DC_SANDBOXING_AUTO, .program = held};
     struct dc_err err = {0};
     char path[PATH_MAX];
     unsigned missing;
@@ -399,7 +400,7 @@ static const char *find_child_program(void)
     if (fd < 0)
         return NULL;
     (void)snprintf(held, sizeof held, "/proc/%d/fd/%d", (int)getpid(), fd);
-    if (dc_confine_check(&options, &missing, &err) != 0 || missing & 1u << DC_CONFINE_PROCESS) {
+    if (dc_sandbox_check(&options, &missing, &err) != 0 || missing & 1u << DC_SANDBOX_PROCESS) {
         dc_log(DC_LOG_WARN, "node", "this does not run, so decant-node is its own child",
                {"path", path});
         return NULL;
@@ -416,7 +417,7 @@ static int start_agent(const struct settings *s, const sigset_t *signals, struct
         return -1;
     if (await_certificates(s->agent.tls_dir, signals) != 0)
         return 0;
-    return dc_agent_start_confined(&s->agent, (enum dc_confinement)s->confinement, ret, err);
+    return dc_agent_start_sandboxed(&s->agent, (enum dc_sandboxing)s->sandboxing, ret, err);
 }
 
 static int run_agent(const struct settings *s, const sigset_t *signals)
@@ -435,14 +436,14 @@ static int run_agent(const struct settings *s, const sigset_t *signals)
             break;
     }
     if (!agent)
-        return s->worker ? EXIT_CUT : 0;
-    dc_rpc_settle();
+        return s->worker ? EXIT_INTERRUPTED : 0;
+    dc_rpc_release_startup_memory();
     (void)snprintf(port, sizeof port, "%d", dc_agent_port(agent));
     dc_log(DC_LOG_INFO, "node", "serving", {"node", s->agent.node_name}, {"port", port},
            {"http", s->agent.http_endpoint}, {"version", DECANT_VERSION});
 
-    int got = wait_end(agent, signals, s->worker);
-    int code = s->worker && got >= 0 ? EXIT_CUT : 0;
+    int got = wait_for_shutdown(agent, signals, s->worker);
+    int code = s->worker && got >= 0 ? EXIT_INTERRUPTED : 0;
     if (!dc_agent_stop(agent)) {
         dc_log(DC_LOG_WARN, "node",
                "a CSI driver does not answer: the next start detaches what is still attached");
@@ -460,12 +461,12 @@ int main(int argc, char **argv)
                   .state_dir = "/var/lib/decant",
                   .stop_ms = STOP_MS},
         .writers = 2,
-        .confinement = DC_CONFINEMENT_AUTO,
+        .sandboxing = DC_SANDBOXING_AUTO,
         .log_level = "info",
     };
     sigset_t signals;
 
-    dc_confined_main(argc, argv, dc_agent_tasks);
+    dc_sandboxed_main(argc, argv, dc_agent_tasks);
     switch (parse_options(&s, argc, argv)) {
     case DC_OPTS_EXIT_OK:
         return 0;
@@ -484,7 +485,7 @@ int main(int argc, char **argv)
     s.agent.deny = s.denied;
 
     dc_block_stop_signals(&signals);
-    if (s.confinement != DC_CONFINEMENT_OFF)
+    if (s.sandboxing != DC_SANDBOXING_OFF)
         s.agent.confined_program = find_child_program();
 
     dc_rpc_keep_memory();

@@ -37,7 +37,7 @@ enum family {
     MEMORY_BUDGET,
     CSI_SECONDS,
     ENGINE,
-    CONFINEMENT,
+    SANDBOXING,
     N_FAMILIES,
 };
 
@@ -91,11 +91,11 @@ static const struct dc_metric families[N_FAMILIES] = {
                 .help = "1 for what the latest fill wrote with, 0 for what it did not.",
                 .kind = DC_METRIC_GAUGE,
                 .labels = {"engine"}},
-    [CONFINEMENT] = {.name = "decant_node_confinement",
-                     .help =
-                         "1 for each part of the confinement that is in use, 0 for the others.",
-                     .kind = DC_METRIC_GAUGE,
-                     .labels = {"part"}},
+    [SANDBOXING] = {.name = "decant_node_confinement",
+                    .help =
+                        "1 for each part of the confinement that is in use, 0 for the others.",
+                    .kind = DC_METRIC_GAUGE,
+                    .labels = {"part"}},
 };
 
 enum phase {
@@ -142,7 +142,7 @@ struct dc_node_metrics {
     struct dc_series *phase[N_PHASES];
     struct dc_series *bytes[N_BYTES];
     struct dc_series *engine[DC_LEN(engines)];
-    struct dc_series *part[DC_CONFINE_PARTS_N];
+    struct dc_series *part[DC_SANDBOX_PARTS_N];
     struct dc_series *fill_seconds, *retries, *shared, *waiting, *fills_max;
 };
 
@@ -164,8 +164,8 @@ static void make_series(struct dc_node_metrics *m)
         m->bytes[i] = dc_series_of(m->family[BYTES], bytes_names[i]);
     for (size_t i = 0; i < DC_LEN(engines); i++)
         m->engine[i] = dc_series_of(m->family[ENGINE], engines[i].name);
-#define X(name, word) m->part[DC_CONFINE_##name] = dc_series_of(m->family[CONFINEMENT], word);
-    DC_CONFINE_PARTS(X)
+#define X(name, word) m->part[DC_SANDBOX_##name] = dc_series_of(m->family[SANDBOXING], word);
+    DC_SANDBOX_PARTS(X)
 #undef X
     m->fill_seconds = dc_series_of(m->family[FILL_SECONDS]);
     m->retries = dc_series_of(m->family[RETRIES]);
@@ -188,7 +188,7 @@ int dc_node_metrics_new(struct dc_node_metrics **ret, struct dc_err *err)
     if (dc_program_metrics_new(families, N_FAMILIES, m->family, &m->process, &m->all, err) != 0)
         return -1;
     make_series(m);
-    if (dc_metrics_cut(m->all))
+    if (dc_metrics_has_overflowed(m->all))
         return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     *ret = dc_steal(m);
     return 0;
@@ -211,7 +211,7 @@ static uint64_t count_increase(uint64_t before, uint64_t now)
 }
 
 /* Returns the bytes made durable by this run, excluding those of earlier attempts. */
-static uint64_t own_durable(const struct dc_fill_progress *p)
+static uint64_t get_new_durable_bytes(const struct dc_fill_progress *p)
 {
     return p->durable > p->resumed ? p->durable - p->resumed : 0;
 }
@@ -222,7 +222,8 @@ void dc_node_metrics_progress(struct dc_node_metrics *m, const struct dc_fill_pr
     if (!m)
         return;
     dc_series_add(m->bytes[B_PULLED], count_increase(before->pulled, now->pulled));
-    dc_series_add(m->bytes[B_DURABLE], count_increase(own_durable(before), own_durable(now)));
+    dc_series_add(m->bytes[B_DURABLE],
+                  count_increase(get_new_durable_bytes(before), get_new_durable_bytes(now)));
     dc_series_add(m->bytes[B_ZERO], count_increase(before->zero, now->zero));
     dc_series_add(m->bytes[B_RESUMED], count_increase(before->resumed, now->resumed));
     dc_series_add(m->retries, count_increase(before->retries, now->retries));
@@ -232,7 +233,7 @@ void dc_node_metrics_progress(struct dc_node_metrics *m, const struct dc_fill_pr
         dc_series_set(m->engine[i], strcmp(engines[i].sink, now->engine) == 0);
 }
 
-static uint64_t own_stored(const struct dc_export_progress *p)
+static uint64_t get_new_stored_bytes(const struct dc_export_progress *p)
 {
     return p->stored > p->resumed ? p->stored - p->resumed : 0;
 }
@@ -241,7 +242,8 @@ void dc_node_metrics_pushed(struct dc_node_metrics *m, const struct dc_export_pr
                             const struct dc_export_progress *now)
 {
     if (m)
-        dc_series_add(m->bytes[B_PUSHED], count_increase(own_stored(before), own_stored(now)));
+        dc_series_add(m->bytes[B_PUSHED],
+                      count_increase(get_new_stored_bytes(before), get_new_stored_bytes(now)));
 }
 
 void dc_node_metrics_ended(struct dc_node_metrics *m, enum dc_err_kind how, uint64_t elapsed_ms)
@@ -255,7 +257,7 @@ void dc_node_metrics_ended(struct dc_node_metrics *m, enum dc_err_kind how, uint
         dc_series_observe(m->fill_seconds, elapsed_ms * DC_NS_PER_MS);
 }
 
-void dc_node_metrics_confinement(struct dc_node_metrics *m, unsigned missing)
+void dc_node_metrics_sandboxing(struct dc_node_metrics *m, unsigned missing)
 {
     for (unsigned i = 0; m && i < DC_LEN(m->part); i++)
         dc_series_set(m->part[i], !(missing & 1u << i));
@@ -312,7 +314,7 @@ static enum phase phase_of(const struct dc_job *job)
         [DECANT__V1ALPHA1__FILL_PHASE__FAILED] = P_FAILED,
     };
 
-    if (job->status.waiting || job->wants_turn)
+    if (job->status.waiting || job->wants_run_slot)
         return P_WAITING;
     if (job->recovering && !dc_phase_ended(job->status.phase))
         return P_RECOVERING;
@@ -320,7 +322,7 @@ static enum phase phase_of(const struct dc_job *job)
 }
 
 /* Gives up after a second, so that a stuck table does not hang the metrics request. */
-static bool lock_table_soon(struct dc_table *t)
+static bool lock_table_with_timeout(struct dc_table *t)
 {
     struct timespec until;
 
@@ -334,7 +336,7 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
 {
     uint64_t n[N_PHASES] = {0}, connections = 0, pulling = 0;
 
-    if (!lock_table_soon(t))
+    if (!lock_table_with_timeout(t))
         return dc_fail(err, DC_TIMEOUT, 0, "the table of fills does not answer");
     for (const struct dc_job *job = t->jobs; job; job = job->next) {
         n[phase_of(job)]++;

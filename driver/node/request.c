@@ -93,7 +93,7 @@ static int server_source(const Decant__V1alpha1__HttpSource *from, enum dc_sourc
     if (dc_location_parse(ret, &location, err) != 0)
         return dc_wrap(err, "source.http.url");
     /* An Import must not give access to files or sockets on the node. */
-    if (location.socket || !dc_source_has(ret, DC_TRAIT_NETWORK))
+    if (location.socket || !dc_source_has_trait(ret, DC_TRAIT_NETWORK))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "source.http.url refers to a file or socket on the node; expected a "
                        "host, as in nbd://HOST/EXPORT");
@@ -162,7 +162,8 @@ static int http_source(const Decant__V1alpha1__HttpSource *http, struct dc_sourc
     return 0;
 }
 
-static void take_connection(const Decant__V1alpha1__Connection *from, struct dc_source_spec *to)
+static void convert_connection(const Decant__V1alpha1__Connection *from,
+                               struct dc_source_spec *to)
 {
     to->insecure = from->insecure_skip_verify;
     to->http_proxy = or_null(from->http_proxy);
@@ -172,9 +173,9 @@ static void take_connection(const Decant__V1alpha1__Connection *from, struct dc_
     to->proxy_ca_pem = or_null(from->proxy_ca_bundle);
 }
 
-static int take_source(const Decant__V1alpha1__Source *msg, bool archive,
-                       struct dc_source_spec *ret, const char ***ret_headers,
-                       struct dc_err *err)
+static int convert_source(const Decant__V1alpha1__Source *msg, bool archive,
+                          struct dc_source_spec *ret, const char ***ret_headers,
+                          struct dc_err *err)
 {
     *ret_headers = NULL;
     if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_BLANK)
@@ -192,7 +193,7 @@ static int take_source(const Decant__V1alpha1__Source *msg, bool archive,
             err, DC_BAD_INPUT, 0,
             "source: expected http with a url, registry, blank, upload, volume, or remote");
     enum dc_source_kind kind;
-    if (dc_kind_of_url(msg->http->url, &kind) && !dc_kind_has(kind, DC_TRAIT_WEB) &&
+    if (dc_kind_of_url(msg->http->url, &kind) && !dc_kind_has_trait(kind, DC_TRAIT_WEB) &&
         !has_key(msg->http))
         return server_source(msg->http, kind, ret, err);
     return http_source(msg->http, ret, ret_headers, err);
@@ -229,7 +230,7 @@ static int check_exact(const Decant__V1alpha1__Source *msg, bool archive, struct
  * Copies `items` into the zeroed array at `*next`, and advances `*next` past the terminating
  * NULL. Returns the copy, or NULL if `n` is 0.
  */
-static const char *const *take_list(const char *const *items, size_t n, const char ***next)
+static const char *const *copy_list(const char *const *items, size_t n, const char ***next)
 {
     const char **list = *next;
 
@@ -244,14 +245,15 @@ static const char *const *take_list(const char *const *items, size_t n, const ch
  * Applies the file import options. Replaces `*lists` with one allocation that holds the headers
  * and the include and exclude patterns.
  */
-static int take_files(const Decant__V1alpha1__Source *msg, bool archive,
-                      struct dc_source_spec *spec, const char ***lists, struct dc_err *err)
+static int convert_file_options(const Decant__V1alpha1__Source *msg, bool archive,
+                                struct dc_source_spec *spec, const char ***lists,
+                                struct dc_err *err)
 {
     const Decant__V1alpha1__Files *files = msg->files;
     const size_t n_headers = spec->headers ? msg->http->n_headers : 0;
     dc_autofree const char **headers = dc_steal(*lists);
 
-    if (!archive && !dc_source_has(spec, DC_TRAIT_WEB))
+    if (!archive && !dc_source_has_trait(spec, DC_TRAIT_WEB))
         return dc_fail(err, DC_BAD_INPUT, 0, "source.files: expected http or registry with it");
     const char **next =
         calloc(n_headers + files->n_include + files->n_exclude + 3, sizeof *next);
@@ -260,9 +262,9 @@ static int take_files(const Decant__V1alpha1__Source *msg, bool archive,
     *lists = next;
     if (!archive)
         spec->kind = DC_SOURCE_FILES;
-    spec->headers = take_list(headers, n_headers, &next);
-    spec->include = take_list((const char *const *)files->include, files->n_include, &next);
-    spec->exclude = take_list((const char *const *)files->exclude, files->n_exclude, &next);
+    spec->headers = copy_list(headers, n_headers, &next);
+    spec->include = copy_list((const char *const *)files->include, files->n_include, &next);
+    spec->exclude = copy_list((const char *const *)files->exclude, files->n_exclude, &next);
     spec->endpoint = or_null(files->endpoint);
     spec->layout = or_null(files->layout);
     return 0;
@@ -272,20 +274,20 @@ static int take_files(const Decant__V1alpha1__Source *msg, bool archive,
  * Validates the list of directories. Their sources are converted later: see
  * node/fill/multiple_sources.h.
  */
-static int folders_source(const Decant__V1alpha1__Source *msg, struct dc_source_spec *ret,
-                          const char ***ret_headers, struct dc_err *err)
+static int directories_source(const Decant__V1alpha1__Source *msg, struct dc_source_spec *ret,
+                              const char ***ret_headers, struct dc_err *err)
 {
     const Decant__V1alpha1__Files *files = msg->files;
 
     if (msg->kind_case != DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET || files->n_include > 0 ||
-        files->n_exclude > 0 || files->n_folders > DC_FOLDERS_MAX)
+        files->n_exclude > 0 || files->n_folders > DC_DIRECTORIES_MAX)
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "source.files.folders: expected %d at most, and no source or patterns beside them",
-            DC_FOLDERS_MAX);
+            DC_DIRECTORIES_MAX);
     for (size_t i = 0; i < files->n_folders; i++) {
         const Decant__V1alpha1__Folder *f = files->folders[i];
-        bool is_good = dc_is_folder_name(f->name) && f->source && f->source->files &&
+        bool is_good = dc_is_directory_name(f->name) && f->source && f->source->files &&
                        f->source->files->n_folders == 0;
 
         for (size_t k = 0; k < i; k++)
@@ -326,15 +328,16 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
             err, DC_BAD_INPUT, 0,
             "source.files: required with FILES, optional with ARCHIVE, and invalid otherwise");
     if (is_files && msg->files->n_folders > 0)
-        return folders_source(msg, ret, ret_headers, err);
+        return directories_source(msg, ret, ret_headers, err);
     if ((exact && check_exact(msg, archive, err) != 0) ||
-        take_source(msg, archive, ret, ret_headers, err) != 0)
+        convert_source(msg, archive, ret, ret_headers, err) != 0)
         return -1;
     if (msg && msg->connection)
-        take_connection(msg->connection, ret);
+        convert_connection(msg->connection, ret);
     if (exact && strcmp(exact->format, "raw") == 0)
         ret->compression = exact->compression;
-    return is_files || has_overrides ? take_files(msg, archive, ret, ret_headers, err) : 0;
+    return is_files || has_overrides ? convert_file_options(msg, archive, ret, ret_headers, err)
+                                     : 0;
 }
 
 /* --- Validating a fill request --- */
@@ -467,8 +470,8 @@ static int check_content(const Decant__V1alpha1__StartFillRequest *req, struct d
  * Validates an `attach_later` request. The volume is validated when a later request supplies
  * it.
  */
-static int check_later(const Decant__V1alpha1__StartFillRequest *req, bool local,
-                       struct dc_err *err)
+static int check_attach_later(const Decant__V1alpha1__StartFillRequest *req, bool local,
+                              struct dc_err *err)
 {
     bool upload =
         req->source && req->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
@@ -502,7 +505,7 @@ static int check_fill(const Decant__V1alpha1__StartFillRequest *req, bool local,
     if (req->lend)
         return check_clone_source(req, local, err);
     if (req->attach_later)
-        return check_later(req, local, err);
+        return check_attach_later(req, local, err);
     if (check_volume("volume", req->volume, local, err) != 0 ||
         check_source_volume(req, local, err) != 0 || check_remote(req, err) != 0)
         return -1;
@@ -586,8 +589,8 @@ static void *copy_message(const ProtobufCMessage *msg)
     } while (0)
 
 /* Converts a Volume message. `*ret_pairs` holds the map entries, and the caller frees it. */
-static int take_volume(const Decant__V1alpha1__Volume *v, struct dc_csi_volume *ret,
-                       struct dc_kv **ret_pairs, struct dc_err *err)
+static int convert_volume(const Decant__V1alpha1__Volume *v, struct dc_csi_volume *ret,
+                          struct dc_kv **ret_pairs, struct dc_err *err)
 {
     size_t n = v->n_volume_context + v->n_publish_context + v->n_pod_info + v->n_stage_secrets +
                v->n_publish_secrets;
@@ -614,36 +617,38 @@ static int take_volume(const Decant__V1alpha1__Volume *v, struct dc_csi_volume *
     return 0;
 }
 
-static int take_source_volume(struct dc_request *r, const Decant__V1alpha1__Volume *v,
-                              struct dc_err *err)
+static int convert_source_volume(struct dc_request *r, const Decant__V1alpha1__Volume *v,
+                                 struct dc_err *err)
 {
-    if (take_volume(v, &r->source_volume, &r->source_pairs, err) != 0)
+    if (convert_volume(v, &r->source_volume, &r->source_pairs, err) != 0)
         return -1;
     r->source_volume.read_only = r->source_volume.block || !v->temporary;
     return 0;
 }
 
-static void take_login(struct dc_login *to, const Decant__V1alpha1__HttpSource *http)
+static void take_credentials(struct dc_session_credentials *to,
+                             const Decant__V1alpha1__HttpSource *http)
 {
     if (http->login_expires > 0 && http->n_headers == 1)
-        *to = (struct dc_login){or_null(http->user), or_null(http->password), http->headers[0],
-                                http->login_expires};
+        *to = (struct dc_session_credentials){or_null(http->user), or_null(http->password),
+                                              http->headers[0], http->login_expires};
 }
 
 /* `source` must have passed dc_request_source(). */
-static void take_source_logins(struct dc_request *r, const Decant__V1alpha1__Source *source)
+static void take_source_credentials(struct dc_request *r,
+                                    const Decant__V1alpha1__Source *source)
 {
-    const size_t n_folders = source->files ? source->files->n_folders : 0;
+    const size_t n_directories = source->files ? source->files->n_folders : 0;
 
-    for (size_t i = 0; i <= n_folders; i++) {
+    for (size_t i = 0; i <= n_directories; i++) {
         const Decant__V1alpha1__Source *s = i ? source->files->folders[i - 1]->source : source;
 
         if (s->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
-            take_login(&r->login[i], s->http);
+            take_credentials(&r->credentials[i], s->http);
     }
 }
 
-static int take_fill(struct dc_request *r, struct dc_err *err)
+static int convert_fill(struct dc_request *r, struct dc_err *err)
 {
     const Decant__V1alpha1__StartFillRequest *msg = r->msg;
     const Decant__V1alpha1__VolumeSource *from = source_volume_of(msg);
@@ -652,16 +657,16 @@ static int take_fill(struct dc_request *r, struct dc_err *err)
     r->id = msg->fill_id;
     r->generation = msg->generation;
     r->claim = msg->claim;
-    if ((msg->volume && take_volume(msg->volume, &r->volume, &r->pairs, err) != 0) ||
-        (from && take_source_volume(r, from->volume, err) != 0))
+    if ((msg->volume && convert_volume(msg->volume, &r->volume, &r->pairs, err) != 0) ||
+        (from && convert_source_volume(r, from->volume, err) != 0))
         return -1;
     if (dc_request_source(msg->source, msg->content_type, &r->source, &r->headers, err) != 0)
         return -1;
-    take_source_logins(r, msg->source);
+    take_source_credentials(r, msg->source);
     return 0;
 }
 
-static int take_export(struct dc_request *r, struct dc_err *err)
+static int convert_export(struct dc_request *r, struct dc_err *err)
 {
     const Decant__V1alpha1__Destination *to = get_destination(r->export);
 
@@ -669,12 +674,12 @@ static int take_export(struct dc_request *r, struct dc_err *err)
     r->id = r->export->export_id;
     r->generation = r->export->generation;
     r->claim = r->export->claim;
-    if (take_source_volume(r, r->export->volume, err) != 0)
+    if (convert_source_volume(r, r->export->volume, err) != 0)
         return -1;
     if (!to)
         return 0;
     if (to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET)
-        take_login(&r->login[0], to->bucket);
+        take_credentials(&r->credentials[0], to->bucket);
     int rc = to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET
                  ? http_source(to->bucket, &r->destination, &r->headers, err)
                  : registry_source(false, to->registry, &r->destination, err);
@@ -698,7 +703,7 @@ int dc_request_new(const Decant__V1alpha1__StartFillRequest *req, bool local,
         r->msg = copy_message(&req->base);
     if (!r || !r->msg)
         return dc_fail(err, DC_NO_MEMORY, 0, "request");
-    if (take_fill(r, err) != 0)
+    if (convert_fill(r, err) != 0)
         return -1;
     *ret = dc_steal(r);
     return 0;
@@ -714,7 +719,7 @@ int dc_request_new_export(const Decant__V1alpha1__StartExportRequest *req, bool 
         r->export = copy_message(&req->base);
     if (!r || !r->export)
         return dc_fail(err, DC_NO_MEMORY, 0, "request");
-    if (take_export(r, err) != 0)
+    if (convert_export(r, err) != 0)
         return -1;
     *ret = dc_steal(r);
     return 0;

@@ -28,7 +28,7 @@ struct dc_request {
     struct dc_source_spec destination; /* The bucket or registry that an export is pushed to. */
     struct dc_source_spec source;
     /* Temporary credentials. Unused entries have a NULL `header`. */
-    struct dc_login login[DC_LOGINS_MAX];
+    struct dc_session_credentials credentials[DC_CREDENTIALS_MAX];
     struct dc_kv *pairs, *source_pairs; /* Storage for the map entries of both volumes. */
     const char **headers;               /* NULL-terminated. */
 };

@@ -97,7 +97,7 @@ static int check_cancelled(const struct job_run *r, struct dc_err *err)
     return dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
 }
 
-static int write_first(struct job_run *r, struct dc_err *err)
+static int save_first_record(struct job_run *r, struct dc_err *err)
 {
     const struct dc_journal_record *rec = &r->job->record;
     struct dc_err ignored = {0}; /* Nothing is attached, so a leftover record is harmless. */
@@ -110,13 +110,14 @@ static int write_first(struct job_run *r, struct dc_err *err)
     return 0;
 }
 
-static int write_down(void *arg, const struct dc_csi_reach *reach, struct dc_err *err)
+static int record_attach_step(void *arg, const struct dc_csi_progress *reach,
+                              struct dc_err *err)
 {
     struct job_run *r = arg;
 
-    r->job->record.reach = *reach;
+    r->job->record.attach_progress = *reach;
     if (reach->step < DC_CSI_UNPUBLISHING && !r->journalled)
-        return write_first(r, err);
+        return save_first_record(r, err);
     return dc_journal_step(r->agent->state_dir, &r->job->record, reach->step, err);
 }
 
@@ -152,7 +153,7 @@ static int write_volume(struct job_run *r, struct dc_err *err)
     if (check_cancelled(r, err) != 0)
         return -1;
     if (dc_run_fill(r->agent, r->job, r->req, err) != 0) {
-        dc_temporary_login_explain(r->job->login[0], err);
+        dc_temporary_credentials_explain(r->job->credentials[0], err);
         return -1;
     }
     return dc_source_volume_check(&r->source_volume, err);
@@ -173,7 +174,7 @@ static int do_work(struct job_run *r, struct dc_err *err)
 /* Attaches the volume of a job that only reads. */
 static int attach_source(struct job_run *r, struct dc_err *err)
 {
-    if (write_first(r, err) != 0)
+    if (save_first_record(r, err) != 0)
         return -1;
     return dc_source_volume_attach(&r->source_volume, &r->req->source_volume, err);
 }
@@ -203,7 +204,7 @@ static int attach_volumes(struct job_run *r, struct dc_err *err)
 {
     const struct dc_csi_volume *source = &r->req->source_volume;
 
-    if (r->agent->local)
+    if (r->agent->local_volume)
         return source->driver
                    ? dc_source_volume_open_local(&r->source_volume, r->job, source, err)
                    : 0;
@@ -220,7 +221,8 @@ static int attach_and_work(struct job_run *r, struct dc_err *err)
 {
     if (check_cancelled(r, err) != 0)
         return -1;
-    if (r->job->later) /* A job without a volume gets here only if it could not be parked. */
+    /* A job without a volume gets here only if it could not be parked. */
+    if (r->job->attach_later)
         return dc_fail(err, DC_NO_MEMORY, 0, "no memory to wait for an upload");
     return attach_volumes(r, err) == 0 ? do_work(r, err) : -1;
 }
@@ -236,7 +238,7 @@ static int detach_once(struct job_run *r, struct dc_err *err)
 
     if (dc_source_volume_detach(&r->source_volume, err) != 0)
         return -1;
-    if (!r->node && dc_csi_needs_driver(&r->attach_state.reach) &&
+    if (!r->node && dc_csi_needs_driver(&r->attach_state.progress) &&
         driver_open(r, &ignored, err) != 0)
         return -1;
     if (dc_csi_detach(r->node, rec->volume_id, &rec->paths, &r->attach_state, err) != 0) {
@@ -276,7 +278,7 @@ static bool detach_volumes(struct job_run *r)
         if (detach_once(r, &err) == 0)
             return true;
         (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
-        dc_job_trouble(t, r->job, &err);
+        dc_job_report_error(t, r->job, &err);
         dc_log_err(DC_LOG_WARN, "node", "cannot detach, trying again", &err, fields);
         if (dc_table_stopping(t))
             return false;
@@ -301,7 +303,7 @@ static bool is_final(const struct dc_err *err)
  * Records the outcome, so that it can be reported after a restart. Skips jobs interrupted by a
  * shutdown, which will resume.
  */
-static void write_end(const struct job_run *r, const struct dc_err *err)
+static void record_outcome(const struct job_run *r, const struct dc_err *err)
 {
     bool cut = err->kind == DC_CANCELLED || err->kind == DC_UNAVAILABLE;
     struct dc_err own = {0};
@@ -332,18 +334,18 @@ static void begin_detach(struct job_run *r)
  */
 static bool park_job(struct job_run *r, struct dc_job **ret, struct dc_err *err)
 {
-    if (!r->job->parks)
+    if (!r->job->should_park)
         return false;
     if (r->req->msg->upload_begun) {
-        dc_upload_stay(r->agent, r->job);
+        dc_upload_keep_for_next_job(r->agent, r->job);
         (void)dc_err_set_remedy(err, DC_REMEDY_RETRY);
         return false;
     }
-    r->job->parks = false;
-    r->job->record.reach = (struct dc_csi_reach){0};
+    r->job->should_park = false;
+    r->job->record.attach_progress = (struct dc_csi_progress){0};
     /* The next upload has to erase what this one wrote. */
     r->req->msg->volume->reads_as_zeros = r->req->msg->volume->tail_is_exempt = false;
-    return dc_table_park_next(r->agent->table, r->job, r->req, ret);
+    return dc_table_park_and_get_next(r->agent->table, r->job, r->req, ret);
 }
 
 static struct dc_job *job_run(struct job_run *r)
@@ -352,31 +354,31 @@ static struct dc_job *job_run(struct job_run *r)
     struct dc_err err = {0};
 
     r->attach_state = (struct dc_csi_attach_state){
-        .reach = r->job->record.reach, .write = write_down, .arg = r};
+        .progress = r->job->record.attach_progress, .write = record_attach_step, .arg = r};
     log_begin(r);
     if (r->req) {
         if (dc_source_volume_begin(&r->source_volume, r->agent, r->job, &err) == 0)
             (void)attach_and_work(r, &err); /* The result is in `err`. */
-        dc_jobs_give_back(r->agent, &r->job->memory, 0);
+        dc_jobs_release_memory(r->agent, &r->job->memory, 0);
         /*
          * The backing storage is full, regardless of the volume's size. Retry, because space
          * may be freed.
          */
-        if (dc_err_is_full(&err))
+        if (dc_err_is_disk_full(&err))
             (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
         if (is_final(&err))
             dc_progress_forget(r->agent->state_dir, r->job->record.fill_id);
-        if (!r->job->parks)
+        if (!r->job->should_park)
             dc_request_free(dc_steal(r->req));
     } else {
         r->journalled = true;
         begin_detach(r);
         dc_fail(&err, DC_RESTARTED, 0, DC_RESTARTED_TEXT);
     }
-    dc_job_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__RELEASING);
+    dc_job_set_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__RELEASING);
     dc_close_at(&r->device);
     if (r->journalled && !detach_volumes(r)) {
-        r->job->parks = false;
+        r->job->should_park = false;
         dc_err_clear(&err);
         dc_fail(&err, DC_UNAVAILABLE, 0, "the agent stopped before it could detach the volume");
     }
@@ -388,8 +390,8 @@ static struct dc_job *job_run(struct job_run *r)
     if (r->job->upload)
         dc_upload_forget(r->agent, r->job);
     log_end(r, &err);
-    write_end(r, &err);
-    return dc_job_end_next(r->agent->table, r->job, &err);
+    record_outcome(r, &err);
+    return dc_job_end_and_get_next(r->agent->table, r->job, &err);
 }
 
 struct dc_job *dc_job_run(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)

@@ -27,10 +27,10 @@
 
 struct dc_source_volume_use {
     char driver[DC_NODE_STR_MAX], volume_id[DC_NODE_STR_MAX];
-    unsigned jobs; /* Number of jobs that use the volume. */
-    unsigned up;   /* Number of jobs that may have it staged. */
-    bool replayed; /* One of the jobs has replayed the file system's journal. */
-    bool busy;     /* A CSI call for the volume is in progress. */
+    unsigned jobs;     /* Number of jobs that use the volume. */
+    unsigned n_staged; /* Number of jobs that may have it staged. */
+    bool replayed;     /* One of the jobs has replayed the file system's journal. */
+    bool busy;         /* A CSI call for the volume is in progress. */
     struct dc_source_volume_use *next;
 };
 
@@ -51,8 +51,8 @@ void dc_source_volumes_done(struct dc_source_volumes *o)
  * Finds or creates the volume's entry. Returns NULL if out of memory. The caller holds the
  * monitor.
  */
-static struct dc_source_volume_use *use_of(struct dc_source_volumes *all,
-                                           const struct dc_journal_source *rec)
+static struct dc_source_volume_use *get_shared_volume(struct dc_source_volumes *all,
+                                                      const struct dc_journal_source *rec)
 {
     struct dc_source_volume_use *u;
 
@@ -69,7 +69,7 @@ static struct dc_source_volume_use *use_of(struct dc_source_volumes *all,
     return u;
 }
 
-static void use_lock(struct dc_source_volume *o)
+static void lock_shared_volume(struct dc_source_volume *o)
 {
     struct dc_source_volumes *all = &o->agent->source_volumes;
 
@@ -77,7 +77,7 @@ static void use_lock(struct dc_source_volume *o)
     while (o->use->busy)
         dc_monitor_wait(&all->monitor);
     o->use->busy = true;
-    o->attach_state.shared = o->use->up > (o->up ? 1u : 0u);
+    o->attach_state.shared = o->use->n_staged > (o->may_be_staged ? 1u : 0u);
     dc_monitor_unlock(&all->monitor);
 }
 
@@ -85,14 +85,14 @@ static void use_lock(struct dc_source_volume *o)
  * Lets other jobs make CSI calls again. `up` tells whether the volume may be staged for this
  * job.
  */
-static void use_unlock(struct dc_source_volume *o, bool up)
+static void unlock_shared_volume(struct dc_source_volume *o, bool up)
 {
     struct dc_source_volumes *all = &o->agent->source_volumes;
 
     dc_monitor_lock(&all->monitor);
-    o->use->up += up ? 1u : 0u;
-    o->use->up -= o->up ? 1u : 0u;
-    o->up = up;
+    o->use->n_staged += up ? 1u : 0u;
+    o->use->n_staged -= o->may_be_staged ? 1u : 0u;
+    o->may_be_staged = up;
     o->use->busy = false;
     dc_monitor_wake_all(&all->monitor);
     dc_monitor_unlock(&all->monitor);
@@ -107,18 +107,18 @@ int dc_source_volume_begin(struct dc_source_volume *o, struct dc_agent *agent,
     if (!rec->driver[0])
         return 0;
     dc_monitor_lock(&all->monitor);
-    struct dc_source_volume_use *use = use_of(all, rec);
+    struct dc_source_volume_use *use = get_shared_volume(all, rec);
     if (use)
         use->jobs++;
     dc_monitor_unlock(&all->monitor);
     if (!use)
         return dc_fail(err, DC_NO_MEMORY, 0, "the volume that is copied");
     *o = (struct dc_source_volume){
-        .agent = agent, .job = job, .use = use, .device = -1, .written = UINT64_MAX};
-    o->attach_state.reach = rec->reach;
-    use_lock(o);
+        .agent = agent, .job = job, .use = use, .device = -1, .sectors_written = UINT64_MAX};
+    o->attach_state.progress = rec->attach_progress;
+    lock_shared_volume(o);
     /* A recovered job may have the volume staged from before a crash. */
-    use_unlock(o, dc_csi_needs_driver(&rec->reach));
+    unlock_shared_volume(o, dc_csi_needs_driver(&rec->attach_progress));
     return 0;
 }
 
@@ -130,8 +130,8 @@ void dc_source_volume_end(struct dc_source_volume *o)
     if (!all)
         return;
     dc_monitor_lock(&all->monitor);
-    if (o->up) /* The agent is stopping with the volume still attached. */
-        o->use->up--;
+    if (o->may_be_staged) /* The agent is stopping with the volume still attached. */
+        o->use->n_staged--;
     if (--o->use->jobs == 0) {
         struct dc_source_volume_use **at = &all->first;
 
@@ -147,11 +147,12 @@ void dc_source_volume_end(struct dc_source_volume *o)
 
 /* --- Attaching and detaching --- */
 
-static int write_down(void *arg, const struct dc_csi_reach *reach, struct dc_err *err)
+static int record_attach_step(void *arg, const struct dc_csi_progress *reach,
+                              struct dc_err *err)
 {
     struct dc_source_volume *o = arg;
 
-    o->job->record.source_volume.reach = *reach;
+    o->job->record.source_volume.attach_progress = *reach;
     return dc_journal_step(o->agent->state_dir, &o->job->record, reach->step, err);
 }
 
@@ -207,19 +208,19 @@ int dc_source_volume_attach(struct dc_source_volume *o, const struct dc_csi_volu
 {
     const struct dc_journal_source *rec = &o->job->record.source_volume;
 
-    o->attach_state.write = write_down;
+    o->attach_state.write = record_attach_step;
     o->attach_state.arg = o;
     if (driver_open(o, err) != 0)
         return dc_wrap(err, "reach the CSI driver %s of the volume that is copied",
                        rec->driver);
-    use_lock(o);
+    lock_shared_volume(o);
     o->use->replayed = o->use->replayed && o->attach_state.shared;
     int rc = dc_csi_attach_source(o->node, volume, &rec->paths, &o->attach_state,
                                   &o->use->replayed, &o->device, err);
-    use_unlock(o, dc_csi_needs_driver(&o->attach_state.reach));
+    unlock_shared_volume(o, dc_csi_needs_driver(&o->attach_state.progress));
     if (rc != 0)
         return dc_wrap(err, "attach volume %s, which is to be copied", rec->volume_id);
-    o->written = sectors_written(o->device);
+    o->sectors_written = sectors_written(o->device);
     return 0;
 }
 
@@ -229,19 +230,20 @@ int dc_source_volume_open_local(struct dc_source_volume *o, struct dc_job *job,
     const char *path = job->record.source_volume.paths.target;
 
     o->job = job;
-    o->written = UINT64_MAX;
+    o->sectors_written = UINT64_MAX;
     if (!volume->block)
         return dc_csi_check_journal(volume, path, err);
     o->device = open(path, O_RDONLY | O_CLOEXEC);
     if (o->device < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s, which is to be copied", path);
-    o->written = sectors_written(o->device);
+    o->sectors_written = sectors_written(o->device);
     return 0;
 }
 
 int dc_source_volume_check(const struct dc_source_volume *o, struct dc_err *err)
 {
-    if (!o->job || o->written == UINT64_MAX || o->written == sectors_written(o->device))
+    if (!o->job || o->sectors_written == UINT64_MAX ||
+        o->sectors_written == sectors_written(o->device))
         return 0;
     if (o->job->kind == DC_JOB_EXPORT)
         return dc_fail(err, DC_CHANGED, 0, "volume %s was modified while it was exported",
@@ -258,13 +260,13 @@ int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err)
     if (!rec)
         return 0;
     dc_close_at(&o->device);
-    o->attach_state.write = write_down;
+    o->attach_state.write = record_attach_step;
     o->attach_state.arg = o;
-    if (!o->node && dc_csi_needs_driver(&o->attach_state.reach) && driver_open(o, err) != 0)
+    if (!o->node && dc_csi_needs_driver(&o->attach_state.progress) && driver_open(o, err) != 0)
         return -1;
-    use_lock(o);
+    lock_shared_volume(o);
     int rc = dc_csi_detach(o->node, rec->volume_id, &rec->paths, &o->attach_state, err);
-    use_unlock(o, rc != 0 && o->up);
+    unlock_shared_volume(o, rc != 0 && o->may_be_staged);
     if (rc == 0)
         return 0;
     dc_csi_node_free(o->node); /* Discover the driver again, in case it restarted. */
@@ -274,7 +276,7 @@ int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err)
 
 /* --- Finding disk.img --- */
 
-static int no_disk(const char *what, const char *name, struct dc_err *err)
+static int fail_not_a_disk(const char *what, const char *name, struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the source file system %s%.64s: it can be copied to a Block volume only if "
@@ -289,9 +291,9 @@ static int check_name(int dir, const char *name, bool *found, struct dc_err *err
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0)
         return 0;
     if (strcmp(name, DC_IMAGE_NAME) != 0)
-        return no_disk("also has ", name, err);
+        return fail_not_a_disk("also has ", name, err);
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode))
-        return no_disk("has no regular file ", name, err);
+        return fail_not_a_disk("has no regular file ", name, err);
     *found = true;
     return 0;
 }
@@ -307,7 +309,7 @@ int dc_source_volume_find_disk(const char *dir, char **ret, struct dc_err *err)
         if (check_name(dirfd(d), e->d_name, &found, err) != 0)
             return -1;
     if (!found)
-        return no_disk("has no ", DC_IMAGE_NAME, err);
+        return fail_not_a_disk("has no ", DC_IMAGE_NAME, err);
     *ret = dc_asprintf("%s/%s", dir, DC_IMAGE_NAME);
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "path of %s", DC_IMAGE_NAME);
 }

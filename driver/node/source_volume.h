@@ -29,10 +29,10 @@ struct dc_source_volume {
     struct dc_source_volume_use *use;
     struct dc_csi_node *node;
     struct dc_csi_attach_state attach_state;
-    int device; /* The open block device, or -1. */
-    bool up;    /* The volume may be staged for this job. */
+    int device;         /* The open block device, or -1. */
+    bool may_be_staged; /* The volume may be staged for this job. */
     /* The device's count of written sectors when it was attached, or UINT64_MAX if unknown. */
-    uint64_t written;
+    uint64_t sectors_written;
 };
 
 /*

@@ -62,11 +62,11 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err)
  * The size comparison is loose: drivers round up to whole GiB, and a ZFS dataset shrinks to its
  * used space when its pool is full.
  */
-void dc_volume_blame_size(int lock, uint64_t capacity, struct dc_err *err)
+void dc_volume_classify_no_space(int lock, uint64_t capacity, struct dc_err *err)
 {
     struct statvfs fs;
 
-    if (!dc_err_is_full(err) || dc_err_is_temporary(err) || fstatvfs(lock, &fs) != 0)
+    if (!dc_err_is_disk_full(err) || dc_err_is_temporary(err) || fstatvfs(lock, &fs) != 0)
         return;
     const uint64_t size = (uint64_t)fs.f_blocks * fs.f_frsize;
     if (size >= capacity / 2 && size <= capacity + DC_GIB)

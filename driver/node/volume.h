@@ -25,9 +25,9 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err);
 /*
  * Makes an out-of-space error permanent if the file system belongs to this volume alone,
  * judging by the PVC's `capacity`. On a shared file system, space may be freed later. Call
- * after tree_blame_storage().
+ * after tree_detect_full_backend().
  */
-void dc_volume_blame_size(int lock, uint64_t capacity, struct dc_err *err);
+void dc_volume_classify_no_space(int lock, uint64_t capacity, struct dc_err *err);
 
 /* --- disk_image.c: sizes of disk.img and its PVC --- */
 
@@ -47,7 +47,8 @@ struct dc_image_size dc_image_size_of(uint64_t available, uint64_t capacity);
  * Returns the PVC size needed for an image, a multiple of 1 MiB. For Filesystem volumes this
  * includes the usual overhead, or more if `capacity` yielded only `max` usable bytes.
  */
-uint64_t dc_image_claim_needed(uint64_t image, bool block, uint64_t capacity, uint64_t max);
+uint64_t dc_image_get_required_pvc_size(uint64_t image, bool block, uint64_t capacity,
+                                        uint64_t max);
 
 /* --- disk_image.c: allocation and ownership --- */
 
@@ -73,8 +74,8 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
  * Durably sets the owner, mode and mtime of disk.img or its directory from `s`, or applies
  * KubeVirt's defaults if `s` is NULL. Sets `*lacks_owner` if the owner cannot be changed.
  */
-int dc_image_give(const char *path, const Decant__V1alpha1__FileStat *s, bool *lacks_owner,
-                  struct dc_err *err);
+int dc_image_set_ownership(const char *path, const Decant__V1alpha1__FileStat *s,
+                           bool *lacks_owner, struct dc_err *err);
 /*
  * Makes disk.img in `dir` accessible to all users if the volume's root directory is, and the
  * file has the default owner and mode. Provisioners of hostPath volumes create such directories

@@ -22,10 +22,10 @@
 #include "decant/cleanup.h"
 
 #define MESSAGE_PATH "/dev/termination-log"
-#define FOLDER       "decant-proof"
-#define DATA         FOLDER "/data"
-#define HARD_LINK    FOLDER "/hard-link"
-#define SOFT_LINK    FOLDER "/soft-link"
+#define DIRECTORY    "decant-proof"
+#define DATA         DIRECTORY "/data"
+#define HARD_LINK    DIRECTORY "/hard-link"
+#define SOFT_LINK    DIRECTORY "/soft-link"
 #define ATTRIBUTE    "user.decant"
 #define ACL          "system.posix_acl_access"
 
@@ -74,7 +74,7 @@ static int write_disk(struct witness *w)
 static int refuse_name(void *arg, const char *name, struct dc_err *err)
 {
     (void)arg;
-    return dc_fs_is_own_name(name)
+    return dc_fs_is_system_entry(name)
                ? 0
                : dc_fail(err, DC_CORRUPT, 0, "a new volume already holds %s", name);
 }
@@ -113,7 +113,7 @@ static int check_tree(struct witness *w)
     expect_kept(w, (file.st_mode & ALLPERMS) == MODE, "modes");
     expect_kept(w, file.st_mtime == MODIFIED_S, "times");
     expect_kept(w, has_attribute(fd, ACL, acl, sizeof acl), "ACLs");
-    expect_kept(w, has_attribute(fd, ATTRIBUTE, FOLDER, strlen(FOLDER)), "attributes");
+    expect_kept(w, has_attribute(fd, ATTRIBUTE, DIRECTORY, strlen(DIRECTORY)), "attributes");
     expect_kept(w, fstatat(w->fd, HARD_LINK, &link, 0) == 0 && link.st_ino == file.st_ino,
                 "hard links");
     expect_kept(w,
@@ -133,7 +133,7 @@ static void add_metadata(int dir, int fd)
     (void)!linkat(dir, DATA, dir, HARD_LINK, 0);
     (void)!symlinkat("data", dir, SOFT_LINK);
     (void)fchmod(fd, MODE);
-    (void)fsetxattr(fd, ATTRIBUTE, FOLDER, strlen(FOLDER), 0);
+    (void)fsetxattr(fd, ATTRIBUTE, DIRECTORY, strlen(DIRECTORY), 0);
     (void)fsetxattr(fd, ACL, acl, sizeof acl, 0);
     (void)futimens(fd, times);
     (void)!fchown(fd, OWNER, OWNER);
@@ -143,8 +143,8 @@ static int write_tree(struct witness *w)
 {
     if (check_empty(w) != 0)
         return -1;
-    if (mkdirat(w->fd, FOLDER, 0755) != 0)
-        return dc_fail(&w->err, DC_DEVICE, errno, "create " FOLDER);
+    if (mkdirat(w->fd, DIRECTORY, 0755) != 0)
+        return dc_fail(&w->err, DC_DEVICE, errno, "create " DIRECTORY);
     dc_autoclose int fd = openat(w->fd, DATA, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, MODE);
 
     if (fd < 0)
@@ -159,7 +159,7 @@ static int write_tree(struct witness *w)
 
 static int remove_tree(struct witness *w)
 {
-    return dc_dir_erase(w->fd, FOLDER, &w->err);
+    return dc_dir_erase(w->fd, DIRECTORY, &w->err);
 }
 
 static int run_task(struct witness *w, const char *name, const char *path)

@@ -91,7 +91,7 @@ static void async_done(struct dc_rpc_async *a)
     async_unref(a);
 }
 
-static void async_home(struct dc_rpc_async *a)
+static void complete_batch(struct dc_rpc_async *a)
 {
     if (--a->pending == 0)
         async_done(a);
@@ -105,23 +105,23 @@ static void on_started(struct dc_rpc_tag *tag, bool ok)
     /* Release the request before done(), so that the caller can reuse its buffer. */
     grpc_byte_buffer_destroy(a->out);
     a->out = NULL;
-    async_home(a);
+    complete_batch(a);
 }
 
 static void on_ended(struct dc_rpc_tag *tag, bool ok)
 {
     (void)ok;
-    async_home(dc_container_of(tag, struct dc_rpc_async, ended));
+    complete_batch(dc_container_of(tag, struct dc_rpc_async, ended));
 }
 
 static void async_receive(struct dc_rpc_async *a)
 {
     const grpc_op op = {.op = GRPC_OP_RECV_MESSAGE, .data.recv_message.recv_message = &a->in};
 
-    dc_rpc_batch(a->call, &op, 1, &a->got);
+    dc_rpc_start_batch(a->call, &op, 1, &a->got);
 }
 
-static void async_take(struct dc_rpc_async *a)
+static void deliver_message(struct dc_rpc_async *a)
 {
     ProtobufCMessage *msg;
 
@@ -137,29 +137,29 @@ static void async_take(struct dc_rpc_async *a)
     dc_rpc_async_cancel(a);
 }
 
-static void on_got(struct dc_rpc_tag *tag, bool ok)
+static void on_message_received(struct dc_rpc_tag *tag, bool ok)
 {
     struct dc_rpc_async *a = dc_container_of(tag, struct dc_rpc_async, got);
 
     if (!ok || !a->in) { /* End of the stream. */
-        async_home(a);
+        complete_batch(a);
         return;
     }
-    async_take(a);
-    dc_rpc_forget(a->in);
+    deliver_message(a);
+    dc_rpc_wipe_and_free(a->in);
     a->in = NULL;
     async_receive(a);
 }
 
-static void on_answered(struct dc_rpc_tag *tag, bool ok)
+static void on_unary_done(struct dc_rpc_tag *tag, bool ok)
 {
     struct dc_rpc_async *a = dc_container_of(tag, struct dc_rpc_async, ended);
 
     (void)ok;
     grpc_byte_buffer_destroy(dc_steal(a->out));
     if (a->in)
-        async_take(a);
-    dc_rpc_forget(dc_steal(a->in));
+        deliver_message(a);
+    dc_rpc_wipe_and_free(dc_steal(a->in));
     async_done(a);
 }
 
@@ -180,13 +180,13 @@ static void async_run(struct dc_rpc_async *a)
     };
 
     if (a->events.unary) {
-        a->ended.fn = on_answered;
-        dc_rpc_batch(a->call, ops, DC_LEN(ops), &a->ended);
+        a->ended.fn = on_unary_done;
+        dc_rpc_start_batch(a->call, ops, DC_LEN(ops), &a->ended);
         return;
     }
     a->pending = 3; /* Set first, because a batch may complete before the next is started. */
-    dc_rpc_batch(a->call, ops, STATUS, &a->started);
-    dc_rpc_batch(a->call, &ops[STATUS], 1, &a->ended);
+    dc_rpc_start_batch(a->call, ops, STATUS, &a->started);
+    dc_rpc_start_batch(a->call, &ops[STATUS], 1, &a->ended);
     async_receive(a);
 }
 
@@ -213,8 +213,8 @@ static int thread_start(struct dc_rpc_client *client, struct dc_err *err)
     return 0;
 }
 
-static int async_enlist(struct dc_rpc_async *a, const ProtobufCServiceDescriptor *service,
-                        uint32_t timeout_ms, struct dc_err *err)
+static int register_call(struct dc_rpc_async *a, const ProtobufCServiceDescriptor *service,
+                         uint32_t timeout_ms, struct dc_err *err)
 {
     struct dc_rpc_client *client = a->client;
 
@@ -258,7 +258,7 @@ int dc_rpc_async_start(struct dc_rpc_client *client, const ProtobufCServiceDescr
     *made = (struct dc_rpc_async){.client = client,
                                   .events = *events,
                                   .started.fn = on_started,
-                                  .got.fn = on_got,
+                                  .got.fn = on_message_received,
                                   .ended.fn = on_ended,
                                   .end.text = grpc_empty_slice(),
                                   .out = out,
@@ -269,7 +269,7 @@ int dc_rpc_async_start(struct dc_rpc_client *client, const ProtobufCServiceDescr
     if (dc_rpc_method_find(service, method, &a->method, err) != 0 ||
         dc_rpc_channel_get(client, &a->channel, err) != 0)
         return -1;
-    if (async_enlist(a, service, timeout_ms, err) != 0) {
+    if (register_call(a, service, timeout_ms, err) != 0) {
         dc_rpc_channel_put(client, a->channel);
         return -1;
     }

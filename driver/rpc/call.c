@@ -33,7 +33,7 @@ static void call_unref(struct dc_rpc_call *c)
         return;
     if (c->owes_slot && !dc_rpc_call_expect(c->server))
         dc_debug("proto", "one slot less for incoming calls");
-    dc_rpc_forget(c->payload);
+    dc_rpc_wipe_and_free(c->payload);
     if (c->out)
         grpc_byte_buffer_destroy(c->out);
     grpc_slice_unref(c->status_text);
@@ -47,16 +47,16 @@ static void call_unref(struct dc_rpc_call *c)
     dc_monitor_done(&c->monitor);
     free(c);
     if (counted)
-        dc_rpc_server_count(server, -1);
-    dc_rpc_server_hold(server, -1);
+        dc_rpc_server_count_active_call(server, -1);
+    dc_rpc_server_count_allocated_call(server, -1);
 }
 
 bool dc_rpc_cancelled(const struct dc_rpc_call *call)
 {
-    return atomic_load(&call->cancelled) || atomic_load(&call->server->cut);
+    return atomic_load(&call->cancelled) || atomic_load(&call->server->grace_expired);
 }
 
-size_t dc_rpc_bulk_len(const struct dc_rpc_call *call)
+size_t dc_rpc_get_bulk_len(const struct dc_rpc_call *call)
 {
     return call->bulk.len;
 }
@@ -138,7 +138,7 @@ void dc_rpc_call_finish(struct dc_rpc_call *c, const struct dc_err *err)
         ops[n++].data.send_message.send_message = c->out;
     }
     status_op(c, err, &ops[n++]);
-    dc_rpc_batch(c->call, ops, n, &c->finished);
+    dc_rpc_start_batch(c->call, ops, n, &c->finished);
 }
 
 void dc_rpc_call_refuse(struct dc_rpc_call *c, enum dc_err_kind kind, const char *text)
@@ -171,8 +171,8 @@ static int call_handle(struct dc_rpc_call *c, struct dc_err *err)
 
     if (dc_rpc_cancelled(c))
         return dc_fail(err, DC_CANCELLED, 0, "the call ended before its turn came");
-    int rc = c->method->bulk ? dc_rpc_unpack_but(c->desc->input, c->method->bulk, c->payload,
-                                                 &c->bulk, &req, err)
+    int rc = c->method->bulk ? dc_rpc_unpack_except_field(c->desc->input, c->method->bulk,
+                                                          c->payload, &c->bulk, &req, err)
                              : dc_rpc_unpack(c->desc->input, c->payload, &req, err);
     if (rc != 0)
         return dc_wrap(err, "request");
@@ -276,7 +276,7 @@ static void call_receive(struct dc_rpc_call *c)
 {
     grpc_op op = {.op = GRPC_OP_RECV_MESSAGE, .data.recv_message.recv_message = &c->payload};
 
-    dc_rpc_batch(c->call, &op, 1, &c->received);
+    dc_rpc_start_batch(c->call, &op, 1, &c->received);
 }
 
 /* Authorises the client. `peer_name` may call every service, and each guest only its own. */
@@ -291,7 +291,7 @@ static int call_check_peer(struct dc_rpc_call *c, bool found, struct dc_err *err
         struct dc_err other = {0};
 
         if (c->service->desc != g->service ||
-            dc_rpc_peer_check(c->call, g->name, g->begins, &other) != 0)
+            dc_rpc_peer_check(c->call, g->name, g->is_prefix, &other) != 0)
             continue;
         dc_err_clear(err);
         return 0;
@@ -333,12 +333,12 @@ static void on_requested(struct dc_rpc_tag *tag, bool ok)
         return;
     }
     c->counted = true;
-    dc_rpc_server_count(c->server, +1);
+    dc_rpc_server_count_active_call(c->server, +1);
     c->owes_slot = !dc_rpc_call_expect(c->server);
     c->since_ns = dc_clock_ns();
     grpc_op op = {.op = GRPC_OP_RECV_CLOSE_ON_SERVER,
                   .data.recv_close_on_server.cancelled = &c->was_cancelled};
-    dc_rpc_batch(c->call, &op, 1, &c->closed);
+    dc_rpc_start_batch(c->call, &op, 1, &c->closed);
 
     call_admit(c);
 }
@@ -369,7 +369,7 @@ static bool call_send(struct dc_rpc_call *c, grpc_byte_buffer *bytes)
     ops[n++].data.send_message.send_message = bytes;
 
     c->send = DC_RPC_SEND_RUNNING; /* No lock is needed, because no send is in flight. */
-    dc_rpc_batch(c->call, ops, n, &c->sent);
+    dc_rpc_start_batch(c->call, ops, n, &c->sent);
     dc_monitor_lock(&c->monitor);
     while (c->send == DC_RPC_SEND_RUNNING)
         dc_monitor_wait(&c->monitor);
@@ -410,11 +410,11 @@ bool dc_rpc_call_expect(struct dc_rpc_server *server)
         .trailing.value = grpc_empty_slice(),
         .refs = 2, /* One each for the `closed` and `finished` batches. */
     };
-    dc_rpc_server_hold(server, +1);
+    dc_rpc_server_count_allocated_call(server, +1);
     dc_monitor_init(&c->monitor);
     grpc_call_details_init(&c->details);
     grpc_metadata_array_init(&c->metadata);
-    dc_rpc_tag_hand(&c->requested);
+    dc_rpc_tag_publish(&c->requested);
     if (grpc_server_request_call(server->grpc, &c->call, &c->details, &c->metadata, server->cq,
                                  server->cq, &c->requested) == GRPC_CALL_OK)
         return true;

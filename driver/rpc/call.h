@@ -22,8 +22,8 @@ struct dc_rpc_server {
     struct dc_rpc_health *health; /* NULL if the health service is disabled. */
     bool log_calls;
     int port;
-    _Atomic bool closing; /* New calls are rejected. */
-    _Atomic bool cut;     /* The shutdown grace period has expired. */
+    _Atomic bool closing;       /* New calls are rejected. */
+    _Atomic bool grace_expired; /* The shutdown grace period has expired. */
     struct dc_rpc_tag down_tag;
     struct dc_monitor monitor; /* Protects the fields below. */
     bool down;                 /* gRPC has closed all connections. */
@@ -33,9 +33,9 @@ struct dc_rpc_server {
 };
 
 /* Adjusts the number of active calls: +1 when one arrives, -1 when it is freed. */
-void dc_rpc_server_count(struct dc_rpc_server *server, int change);
+void dc_rpc_server_count_active_call(struct dc_rpc_server *server, int change);
 /* Adjusts the number of allocated call structs by +1 or -1. */
-void dc_rpc_server_hold(struct dc_rpc_server *server, int change);
+void dc_rpc_server_count_allocated_call(struct dc_rpc_server *server, int change);
 
 /* Asks gRPC for one more incoming call. Returns false if out of memory or shutting down. */
 bool dc_rpc_call_expect(struct dc_rpc_server *server);
@@ -46,8 +46,8 @@ enum dc_rpc_send { DC_RPC_SEND_IDLE, DC_RPC_SEND_RUNNING, DC_RPC_SEND_OK, DC_RPC
 struct dc_rpc_watch {
     /* Links in the list of watches. `prev` is NULL while unlinked. */
     struct dc_rpc_call *next, **prev;
-    unsigned which; /* Index of the watched service. */
-    int told;       /* The last status sent. */
+    unsigned service_index; /* Index of the watched service. */
+    int sent_status;        /* The last status sent. */
     bool sending, over;
 };
 
@@ -101,7 +101,7 @@ void dc_rpc_health_closed(struct dc_rpc_health *health, struct dc_rpc_call *call
 /* Handles the completion of a watch's send operation. */
 void dc_rpc_health_sent(struct dc_rpc_health *health, struct dc_rpc_call *call, bool ok);
 /* Implements dc_rpc_health_set(). */
-void dc_rpc_health_note(struct dc_rpc_health *health, const char *service, bool serving);
+void dc_rpc_health_update(struct dc_rpc_health *health, const char *service, bool serving);
 /* Reports all services as NOT_SERVING permanently. Accepts NULL. */
 void dc_rpc_health_stopping(struct dc_rpc_health *health);
 /* Ends all watches and rejects new ones. Returns false if there were none. Accepts NULL. */

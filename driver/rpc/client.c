@@ -17,10 +17,10 @@
 #define IDLE_MS 10000
 
 /* How often certificates are checked for changes while calls are running. */
-#define LOOK_NS (100 * DC_NS_PER_MS)
+#define CERT_CHECK_NS (100 * DC_NS_PER_MS)
 
 /* Minimum interval between diagnostic handshakes with a failing server. */
-#define WHY_NS (2 * DC_NS_PER_S)
+#define DIAGNOSIS_INTERVAL_NS (2 * DC_NS_PER_S)
 
 static int channel_new(const struct dc_rpc_client *client, struct dc_rpc_channel **ret,
                        struct dc_err *err)
@@ -67,14 +67,14 @@ static void channel_unref(struct dc_rpc_channel *ch)
 }
 
 /* Checks whether the certificates have changed. Rate-limited while other calls are running. */
-static bool may_have_changed(struct dc_rpc_client *client)
+static bool have_certs_changed(struct dc_rpc_client *client)
 {
     uint64_t now = dc_clock_ns();
 
     if (!dc_rpc_tls_on(&client->tls) ||
-        (client->channel->refs > 1 && now - client->looked_ns < LOOK_NS))
+        (client->channel->refs > 1 && now - client->certs_checked_ns < CERT_CHECK_NS))
         return false;
-    client->looked_ns = now;
+    client->certs_checked_ns = now;
     return dc_rpc_tls_stamp(&client->tls) != client->channel->stamp;
 }
 
@@ -87,7 +87,7 @@ static void channel_refresh(struct dc_rpc_client *client)
     struct dc_err ignored = {0};
     struct dc_rpc_channel *fresh;
 
-    if (!may_have_changed(client))
+    if (!have_certs_changed(client))
         return;
     if (channel_new(client, &fresh, &ignored) != 0)
         return;
@@ -146,7 +146,7 @@ int dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
     if (!client)
         return dc_fail(err, DC_NO_MEMORY, 0, "client");
     dc_monitor_init(&client->monitor);
-    pthread_mutex_init(&client->why_lock, NULL);
+    pthread_mutex_init(&client->diagnosis_lock, NULL);
     if (copy_text(target, &client->target, err) != 0 ||
         copy_text(tls ? tls->dir : NULL, &client->tls_dir, err) != 0 ||
         copy_text(tls ? tls->peer_name : NULL, &client->peer_name, err) != 0)
@@ -165,7 +165,7 @@ void dc_rpc_client_free(struct dc_rpc_client *client)
         return;
     dc_rpc_async_stop(client);
     channel_unref(client->channel);
-    pthread_mutex_destroy(&client->why_lock);
+    pthread_mutex_destroy(&client->diagnosis_lock);
     dc_monitor_done(&client->monitor);
     free(client->target);
     free(client->tls_dir);
@@ -186,20 +186,20 @@ int dc_rpc_client_explain(struct dc_rpc_client *client, const struct dc_rpc_stat
                           struct dc_err *err)
 {
     uint64_t now = dc_clock_ns();
-    char why[DC_RPC_WHY_MAX];
+    char why[DC_RPC_DIAGNOSIS_MAX];
 
     /* If the server sent a reason, the handshake worked. */
     if (!dc_rpc_tls_on(&client->tls) || status->code != GRPC_STATUS_UNAVAILABLE ||
         status->reason[0])
         return -1;
-    pthread_mutex_lock(&client->why_lock);
-    if (client->why_ns == 0 || now - client->why_ns > WHY_NS) {
-        if (!dc_rpc_tls_why(&client->tls, client->target, client->why))
-            client->why[0] = '\0';
-        client->why_ns = dc_clock_ns();
+    pthread_mutex_lock(&client->diagnosis_lock);
+    if (client->diagnosis_ns == 0 || now - client->diagnosis_ns > DIAGNOSIS_INTERVAL_NS) {
+        if (!dc_rpc_diagnose_handshake(&client->tls, client->target, client->diagnosis))
+            client->diagnosis[0] = '\0';
+        client->diagnosis_ns = dc_clock_ns();
     }
-    memcpy(why, client->why, sizeof why);
-    pthread_mutex_unlock(&client->why_lock);
+    memcpy(why, client->diagnosis, sizeof why);
+    pthread_mutex_unlock(&client->diagnosis_lock);
     return why[0] ? dc_wrap(err, "%s", why) : -1;
 }
 
@@ -238,7 +238,7 @@ static void exchange_done(struct exchange *x)
 {
     if (x->out)
         grpc_byte_buffer_destroy(x->out);
-    dc_rpc_forget(x->in);
+    dc_rpc_wipe_and_free(x->in);
     grpc_metadata_array_destroy(&x->initial);
     dc_rpc_end_done(&x->end);
     if (x->call)
@@ -261,13 +261,13 @@ static void exchange_run(struct exchange *x, grpc_completion_queue *cq)
                                         .status_details = &x->end.text}},
     };
 
-    dc_rpc_batch(x->call, ops, DC_LEN(ops), &tag);
+    dc_rpc_start_batch(x->call, ops, DC_LEN(ops), &tag);
     (void)grpc_completion_queue_pluck(cq, &tag, gpr_inf_future(GPR_CLOCK_REALTIME), NULL);
 }
 
-static int call_on(struct dc_rpc_channel *ch, const ProtobufCServiceDescriptor *service,
-                   const char *method, uint32_t timeout_ms, struct exchange *x,
-                   struct dc_err *err)
+static int call_on_channel(struct dc_rpc_channel *ch, const ProtobufCServiceDescriptor *service,
+                           const char *method, uint32_t timeout_ms, struct exchange *x,
+                           struct dc_err *err)
 {
     grpc_completion_queue *cq = grpc_completion_queue_create_for_pluck(NULL);
 
@@ -294,7 +294,7 @@ static int exchange_messages(struct dc_rpc_client *client,
     if (dc_rpc_method_find(service, name, &method, err) != 0 ||
         dc_rpc_pack(req, &x->out, err) != 0 || dc_rpc_channel_get(client, &ch, err) != 0)
         return -1;
-    int rc = call_on(ch, service, method->name, timeout_ms, x, err);
+    int rc = call_on_channel(ch, service, method->name, timeout_ms, x, err);
     dc_rpc_channel_put(client, ch);
     if (rc != 0)
         return -1;

@@ -21,16 +21,17 @@ struct dc_rpc_client {
     /* Protects the fields down to `running`, and each channel's `refs`. */
     struct dc_monitor monitor;
     struct dc_rpc_channel *channel;
-    uint64_t looked_ns; /* When the certificates were last checked for changes. */
+    uint64_t certs_checked_ns; /* When the certificates were last checked for changes. */
 
     grpc_completion_queue *cq; /* For asynchronous calls. Created on first use. */
     pthread_t thread;
     struct dc_rpc_async *running; /* Doubly linked list of calls in progress. */
 
     /* Protects the fields below. Never held together with `monitor`. */
-    pthread_mutex_t why_lock;
-    uint64_t why_ns;          /* Time of the last TLS diagnosis, or 0. */
-    char why[DC_RPC_WHY_MAX]; /* Result of the last TLS diagnosis. Empty if it found nothing. */
+    pthread_mutex_t diagnosis_lock;
+    uint64_t diagnosis_ns; /* Time of the last TLS diagnosis, or 0. */
+    /* Result of the last TLS diagnosis. Empty if it found nothing. */
+    char diagnosis[DC_RPC_DIAGNOSIS_MAX];
 };
 
 /*

@@ -36,7 +36,7 @@ static void file_close(FILE **f)
  * Returns an FNV-1a hash of the three files' inodes, sizes and mtimes. Updating a Secret swaps
  * a symbolic link, which changes the inodes.
  */
-static uint64_t stamp_of(const char *dir)
+static uint64_t hash_cert_file_stats(const char *dir)
 {
     uint64_t stamp = 14695981039346656037ull;
 
@@ -57,7 +57,8 @@ static uint64_t stamp_of(const char *dir)
 
 uint64_t dc_rpc_tls_stamp(const struct dc_rpc_tls *tls)
 {
-    return tls->identity ? dc_rpc_identity_stamp(tls->identity) : stamp_of(tls->dir);
+    return tls->identity ? dc_rpc_identity_stamp(tls->identity)
+                         : hash_cert_file_stats(tls->dir);
 }
 
 static int read_pem(const char *dir, const char *name, char **ret, struct dc_err *err)
@@ -86,11 +87,11 @@ static int read_pem(const char *dir, const char *name, char **ret, struct dc_err
  * Warns if the server's certificate is unusable. It is still served: the next rotation may fix
  * it, and clients report why they reject it.
  */
-static void warn_own(const char *dir, const struct dc_rpc_pems *p)
+static void warn_if_cert_unusable(const char *dir, const struct dc_rpc_pems *p)
 {
-    char why[DC_RPC_WHY_MAX];
+    char why[DC_RPC_DIAGNOSIS_MAX];
 
-    if (dc_rpc_own_fault(p, true, why))
+    if (dc_rpc_diagnose_own_cert(p, true, why))
         dc_log(DC_LOG_WARN, "proto", "clients refuse this server's certificate", {"dir", dir},
                {"why", why});
 }
@@ -114,7 +115,7 @@ int dc_rpc_pems_check(const char *where, const struct dc_rpc_pems *p, struct dc_
 
 static int load_files(const char *dir, struct dc_rpc_pems *ret, struct dc_err *err)
 {
-    DC_AUTO(dc_rpc_pems_done) struct dc_rpc_pems p = {.stamp = stamp_of(dir)};
+    DC_AUTO(dc_rpc_pems_done) struct dc_rpc_pems p = {.stamp = hash_cert_file_stats(dir)};
 
     for (size_t i = 0; i < DC_LEN(file_names); i++)
         if (read_pem(dir, file_names[i], &p.text[i], err) != 0)
@@ -180,7 +181,7 @@ static grpc_ssl_certificate_config_reload_status reload_certificates(
     struct dc_rpc_server_tls *tls = arg;
     DC_AUTO(dc_rpc_pems_done) struct dc_rpc_pems p = {0};
     struct dc_err err = {0};
-    uint64_t stamp = stamp_of(tls->dir);
+    uint64_t stamp = hash_cert_file_stats(tls->dir);
 
     if (stamp == tls->stamp)
         return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
@@ -193,7 +194,7 @@ static grpc_ssl_certificate_config_reload_status reload_certificates(
     grpc_ssl_pem_key_cert_pair pair = {p.text[2], p.text[1]};
     *ret = grpc_ssl_server_certificate_config_create(p.text[0], &pair, 1);
     tls->stamp = p.stamp;
-    warn_own(tls->dir, &p);
+    warn_if_cert_unusable(tls->dir, &p);
     return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
 }
 

@@ -32,7 +32,7 @@ void dc_fill_error_read(const Decant__V1alpha1__FillError *error, struct dc_err 
     const struct dc_err_record record = {.reason = error->reason,
                                          .message = error->message,
                                          .remedy = error->remedy,
-                                         .problem = dc_problem_of(error->problem),
+                                         .problem = dc_problem_from_code(error->problem),
                                          .http_status =
                                              (int)DC_MIN(error->http_status, (uint32_t)INT_MAX),
                                          .checksum_differs = error->checksum_differs,

@@ -114,11 +114,11 @@ static void watch_send(struct dc_rpc_health *h, struct dc_rpc_call *call)
 {
     struct dc_rpc_watch *w = &call->watch;
     struct dc_err err = {0};
-    int status = status_of(h, w->which);
+    int status = status_of(h, w->service_index);
     grpc_op ops[2] = {0};
     size_t n = 0;
 
-    if (w->sending || status == w->told)
+    if (w->sending || status == w->sent_status)
         return;
     if (pack_status(status, &call->out, &err) != 0)
         return; /* The next change triggers another attempt. */
@@ -128,8 +128,8 @@ static void watch_send(struct dc_rpc_health *h, struct dc_rpc_call *call)
     ops[n].op = GRPC_OP_SEND_MESSAGE;
     ops[n++].data.send_message.send_message = call->out;
     w->sending = true;
-    w->told = status;
-    dc_rpc_batch(call->call, ops, n, &call->sent);
+    w->sent_status = status;
+    dc_rpc_start_batch(call->call, ops, n, &call->sent);
 }
 
 void dc_rpc_health_sent(struct dc_rpc_health *h, struct dc_rpc_call *call, bool ok)
@@ -175,7 +175,7 @@ static void watch_begin(struct dc_rpc_health *h, struct dc_rpc_call *call)
     h->n_watches++;
     /* Shutdown waits for active calls, so exclude watches, which never finish. */
     call->counted = false;
-    dc_rpc_server_count(call->server, -1);
+    dc_rpc_server_count_active_call(call->server, -1);
     watch_send(h, call);
 }
 
@@ -203,12 +203,12 @@ void dc_rpc_health_answer(struct dc_rpc_health *h, struct dc_rpc_call *call)
     }
     const char *service = ((Grpc__Health__V1__HealthCheckRequest *)msg)->service;
     pthread_mutex_lock(&h->lock);
-    call->watch.which = service_index(h, service);
-    call->watch.told = -1;
+    call->watch.service_index = service_index(h, service);
+    call->watch.sent_status = -1;
     if (call->health == DC_RPC_HEALTH_WATCH)
         watch_begin(h, call);
     else
-        check_service(h, call, service, call->watch.which);
+        check_service(h, call, service, call->watch.service_index);
     pthread_mutex_unlock(&h->lock);
     protobuf_c_message_free_unpacked(msg, NULL);
 }
@@ -219,7 +219,7 @@ static void send_to_watchers(struct dc_rpc_health *h)
         watch_send(h, c);
 }
 
-void dc_rpc_health_note(struct dc_rpc_health *h, const char *service, bool serving)
+void dc_rpc_health_update(struct dc_rpc_health *h, const char *service, bool serving)
 {
     pthread_mutex_lock(&h->lock);
     unsigned which = service ? service_index(h, service) : 0;

@@ -64,8 +64,8 @@ static int take_action(const Decant__V1alpha1__Export *from, struct dc_export_re
     return 0;
 }
 
-int dc_export_request_from_released(const Decant__V1alpha1__StartFillRequest *from,
-                                    struct dc_export_request_view *ret, struct dc_err *err)
+int dc_export_request_from_legacy(const Decant__V1alpha1__StartFillRequest *from,
+                                  struct dc_export_request_view *ret, struct dc_err *err)
 {
     if (from->volume || !from->source || from->source->kind_case != SOURCE(VOLUME))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -85,7 +85,7 @@ int dc_export_request_from_released(const Decant__V1alpha1__StartFillRequest *fr
 }
 
 static Decant__V1alpha1__Push *put_push(const Decant__V1alpha1__Destination *to, char *format,
-                                        struct dc_released_request_view *ret)
+                                        struct dc_legacy_request_view *ret)
 {
     if (to->kind_case == DECANT__V1ALPHA1__DESTINATION__KIND_REGISTRY) {
         ret->to.kind_case = SOURCE(REGISTRY);
@@ -99,16 +99,16 @@ static Decant__V1alpha1__Push *put_push(const Decant__V1alpha1__Destination *to,
     return &ret->push;
 }
 
-void dc_export_request_to_released(const Decant__V1alpha1__StartExportRequest *from,
-                                   struct dc_released_request_view *ret)
+void dc_export_request_to_legacy(const Decant__V1alpha1__StartExportRequest *from,
+                                 struct dc_legacy_request_view *ret)
 {
-    *ret = (struct dc_released_request_view){DECANT__V1ALPHA1__START_FILL_REQUEST__INIT,
-                                             DECANT__V1ALPHA1__SOURCE__INIT,
-                                             DECANT__V1ALPHA1__SOURCE__INIT,
-                                             DECANT__V1ALPHA1__VOLUME_SOURCE__INIT,
-                                             DECANT__V1ALPHA1__LEND__INIT,
-                                             DECANT__V1ALPHA1__EXPORT__INIT,
-                                             DECANT__V1ALPHA1__PUSH__INIT};
+    *ret = (struct dc_legacy_request_view){DECANT__V1ALPHA1__START_FILL_REQUEST__INIT,
+                                           DECANT__V1ALPHA1__SOURCE__INIT,
+                                           DECANT__V1ALPHA1__SOURCE__INIT,
+                                           DECANT__V1ALPHA1__VOLUME_SOURCE__INIT,
+                                           DECANT__V1ALPHA1__LEND__INIT,
+                                           DECANT__V1ALPHA1__EXPORT__INIT,
+                                           DECANT__V1ALPHA1__PUSH__INIT};
     ret->request.fill_id = from->export_id;
     ret->request.generation = from->generation;
     ret->request.claim = from->claim;
@@ -140,13 +140,13 @@ static const Decant__V1alpha1__FillPhase fill_phases[] = {
     [EXPORT(FAILED)] = FILL(FAILED),
 };
 
-void dc_export_status_to_released(const Decant__V1alpha1__ExportStatus *from,
-                                  struct dc_released_status_view *ret)
+void dc_export_status_to_legacy(const Decant__V1alpha1__ExportStatus *from,
+                                struct dc_legacy_status_view *ret)
 {
     Decant__V1alpha1__FillStatus *to = &ret->status;
 
-    *ret = (struct dc_released_status_view){DECANT__V1ALPHA1__FILL_STATUS__INIT,
-                                            DECANT__V1ALPHA1__EXPORT_STATE__INIT};
+    *ret = (struct dc_legacy_status_view){DECANT__V1ALPHA1__FILL_STATUS__INIT,
+                                          DECANT__V1ALPHA1__EXPORT_STATE__INIT};
     to->fill_id = from->export_id;
     to->generation = from->generation;
     to->phase = fill_phases[from->phase];
@@ -184,8 +184,8 @@ static Decant__V1alpha1__ExportPhase get_export_phase(const Decant__V1alpha1__Fi
     return EXPORT(ATTACHING);
 }
 
-void dc_export_status_from_released(const Decant__V1alpha1__FillStatus *from, bool serves,
-                                    Decant__V1alpha1__ExportStatus *ret)
+void dc_export_status_from_legacy(const Decant__V1alpha1__FillStatus *from, bool serves,
+                                  Decant__V1alpha1__ExportStatus *ret)
 {
     decant__v1alpha1__export_status__init(ret);
     ret->export_id = from->fill_id;

@@ -26,20 +26,20 @@ struct dc_export_request_view {
  * Converts a request that has `lend.export` set. Fails with DC_BAD_INPUT if it has no
  * StartExport equivalent.
  */
-int dc_export_request_from_released(const Decant__V1alpha1__StartFillRequest *from,
-                                    struct dc_export_request_view *ret, struct dc_err *err);
+int dc_export_request_from_legacy(const Decant__V1alpha1__StartFillRequest *from,
+                                  struct dc_export_request_view *ret, struct dc_err *err);
 
-struct dc_released_status_view {
+struct dc_legacy_status_view {
     Decant__V1alpha1__FillStatus status;
     Decant__V1alpha1__ExportState state;
 };
 
-void dc_export_status_to_released(const Decant__V1alpha1__ExportStatus *from,
-                                  struct dc_released_status_view *ret);
+void dc_export_status_to_legacy(const Decant__V1alpha1__ExportStatus *from,
+                                struct dc_legacy_status_view *ret);
 
 /* --- For controllers --- */
 
-struct dc_released_request_view {
+struct dc_legacy_request_view {
     Decant__V1alpha1__StartFillRequest request;
     Decant__V1alpha1__Source source, to;
     Decant__V1alpha1__VolumeSource volume;
@@ -49,12 +49,12 @@ struct dc_released_request_view {
 };
 
 /* `from` must have a volume, an action and, for a push or chain, a destination. */
-void dc_export_request_to_released(const Decant__V1alpha1__StartExportRequest *from,
-                                   struct dc_released_request_view *ret);
+void dc_export_request_to_legacy(const Decant__V1alpha1__StartExportRequest *from,
+                                 struct dc_legacy_request_view *ret);
 
 /*
  * Converts a FillStatus, including those from CancelFill and ListFills. Set `serves` if the
  * export's action was `serve`.
  */
-void dc_export_status_from_released(const Decant__V1alpha1__FillStatus *from, bool serves,
-                                    Decant__V1alpha1__ExportStatus *ret);
+void dc_export_status_from_legacy(const Decant__V1alpha1__FillStatus *from, bool serves,
+                                  Decant__V1alpha1__ExportStatus *ret);

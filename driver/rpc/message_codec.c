@@ -88,7 +88,7 @@ int dc_rpc_pack_bulk(const ProtobufCMessage *msg, const struct dc_rpc_bulk *bulk
     return rc;
 }
 
-void dc_rpc_forget(grpc_byte_buffer *received)
+void dc_rpc_wipe_and_free(grpc_byte_buffer *received)
 {
     if (!received)
         return;
@@ -191,7 +191,7 @@ static bool find_field(const uint8_t *head, size_t n, uint32_t field, size_t *re
 
     do {
         *ret_begin = (size_t)(w.at - head);
-        if (dc_wire_begins(&w, field, &ret->len)) {
+        if (dc_wire_enter_bytes_field(&w, field, &ret->len)) {
             ret->off = (size_t)(w.at - head);
             return true;
         }
@@ -199,9 +199,9 @@ static bool find_field(const uint8_t *head, size_t n, uint32_t field, size_t *re
     return false;
 }
 
-int dc_rpc_unpack_but(const ProtobufCMessageDescriptor *desc, uint32_t field,
-                      grpc_byte_buffer *bytes, struct dc_rpc_range *ret_range,
-                      ProtobufCMessage **ret, struct dc_err *err)
+int dc_rpc_unpack_except_field(const ProtobufCMessageDescriptor *desc, uint32_t field,
+                               grpc_byte_buffer *bytes, struct dc_rpc_range *ret_range,
+                               ProtobufCMessage **ret, struct dc_err *err)
 {
     uint8_t rest[HEAD_MAX + TAIL_MAX];
     size_t begin, total = grpc_byte_buffer_length(bytes), n = DC_MIN(total, HEAD_MAX);
@@ -230,7 +230,7 @@ int dc_rpc_unpack_large(const ProtobufCMessageDescriptor *desc, uint32_t field,
     struct dc_rpc_range range;
     ProtobufCMessage *msg;
 
-    if (dc_rpc_unpack_but(desc, field, bytes, &range, &msg, err) != 0)
+    if (dc_rpc_unpack_except_field(desc, field, bytes, &range, &msg, err) != 0)
         return -1;
     ProtobufCBinaryData *to = (void *)((char *)msg + f->offset);
     if (range.len > 0 && to->len == 0) { /* If the field occurs twice, the later value wins. */

@@ -32,7 +32,7 @@ void dc_rpc_exit(void);
  * Releases library pages that were needed only during startup. Call from main() once everything
  * runs. Takes milliseconds.
  */
-void dc_rpc_settle(void);
+void dc_rpc_release_startup_memory(void);
 /*
  * Makes malloc() keep a few MiB of freed memory for reuse. Call from main() in programs that
  * transfer images.
@@ -95,7 +95,7 @@ int dc_rpc_check_caller(const struct dc_rpc_call *call, const char *common_name,
  * If the field occurs twice or follows other large fields, it is unpacked into the request
  * instead.
  */
-size_t dc_rpc_bulk_len(const struct dc_rpc_call *call);
+size_t dc_rpc_get_bulk_len(const struct dc_rpc_call *call);
 void dc_rpc_bulk(const struct dc_rpc_call *call, size_t at, struct iovec *to, size_t cap,
                  size_t *ret_n);
 
@@ -109,8 +109,8 @@ struct dc_rpc_server;
 
 /* A client other than `tls.peer_name` that may call one service only. */
 struct dc_rpc_guest {
-    const char *name; /* The certificate's common name, or its prefix if `begins` is set. */
-    bool begins;
+    const char *name; /* The certificate's common name, or its prefix if `is_prefix` is set. */
+    bool is_prefix;
     const ProtobufCServiceDescriptor *service;
 };
 
@@ -123,7 +123,7 @@ struct dc_rpc_server_config {
     unsigned workers; /* Maximum concurrent handlers, 1 to 256. */
     /* Calls that may wait for a worker, preferably not 0. Others get UNAVAILABLE. */
     unsigned queue;
-    bool apart;                        /* Give each service its own workers and queue. */
+    bool pool_per_service;             /* Give each service its own workers and queue. */
     const struct dc_rpc_guest *guests; /* TLS only. Must outlive the server. */
     unsigned n_guests;
     bool log_calls;       /* Log each call at debug level, without secrets. */

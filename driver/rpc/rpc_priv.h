@@ -23,7 +23,7 @@ struct dc_rpc_tag {
     _Atomic unsigned handed;
 };
 
-static inline void dc_rpc_tag_hand(struct dc_rpc_tag *tag)
+static inline void dc_rpc_tag_publish(struct dc_rpc_tag *tag)
 {
     atomic_fetch_add_explicit(&tag->handed, 1, memory_order_release);
 }
@@ -34,7 +34,7 @@ void dc_rpc_loop(grpc_completion_queue *cq);
  * Wipes the stack below the caller's frame. The dynamic linker saves vector registers there
  * during lazy binding, and they may contain recently copied secrets.
  */
-void dc_rpc_forget_stack(void);
+void dc_rpc_wipe_stack(void);
 
 /*
  * Disables Abseil's deadlock detection (see deadlock_detection.c). Returns false if this build
@@ -42,7 +42,7 @@ void dc_rpc_forget_stack(void);
  */
 bool dc_rpc_stop_lock_checks(void);
 /* Starts a batch and asserts success, since it fails only if the gRPC API is misused. */
-void dc_rpc_batch(grpc_call *call, const grpc_op *ops, size_t n, struct dc_rpc_tag *tag);
+void dc_rpc_start_batch(grpc_call *call, const grpc_op *ops, size_t n, struct dc_rpc_tag *tag);
 /*
  * Writes up to DC_RPC_COMMON_ARGS channel arguments common to servers and clients, and returns
  * their count. Set `remote` if the peer may be on another host.
@@ -75,9 +75,9 @@ struct dc_rpc_range {
  * Unpacks everything except `field`, and returns that field's position. Its length is 0 if the
  * field is absent or had to be unpacked normally.
  */
-int dc_rpc_unpack_but(const ProtobufCMessageDescriptor *desc, uint32_t field,
-                      grpc_byte_buffer *bytes, struct dc_rpc_range *ret_range,
-                      ProtobufCMessage **ret, struct dc_err *err);
+int dc_rpc_unpack_except_field(const ProtobufCMessageDescriptor *desc, uint32_t field,
+                               grpc_byte_buffer *bytes, struct dc_rpc_range *ret_range,
+                               ProtobufCMessage **ret, struct dc_err *err);
 /* Like dc_rpc_unpack(), but copies the large `field` once instead of twice. */
 int dc_rpc_unpack_large(const ProtobufCMessageDescriptor *desc, uint32_t field,
                         grpc_byte_buffer *bytes, ProtobufCMessage **ret, struct dc_err *err);
@@ -87,7 +87,7 @@ int dc_rpc_flatten(grpc_byte_buffer *bytes, grpc_slice *ret, struct dc_err *err)
  * Frees a received buffer, which may be NULL. Buffers of at most DC_WIPE_MAX bytes are wiped
  * first, because secrets would otherwise linger in the connection's memory.
  */
-void dc_rpc_forget(grpc_byte_buffer *received);
+void dc_rpc_wipe_and_free(grpc_byte_buffer *received);
 
 /* --- status.c: mapping between error kinds and gRPC status codes --- */
 

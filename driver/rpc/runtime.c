@@ -26,11 +26,11 @@ static void log_line(gpr_log_func_args *args)
 
 void dc_rpc_init(void)
 {
-    dc_keep_openssl();
+    dc_disable_openssl_atexit();
     gpr_set_log_function(log_line);
     (void)dc_rpc_stop_lock_checks();
     grpc_init();
-    dc_rpc_settle();
+    dc_rpc_release_startup_memory();
 }
 
 void dc_rpc_exit(void)
@@ -38,7 +38,7 @@ void dc_rpc_exit(void)
     grpc_shutdown_blocking(); /* Block, so that no gRPC thread outlives main(). */
 }
 
-__attribute__((noinline)) void dc_rpc_forget_stack(void)
+__attribute__((noinline)) void dc_rpc_wipe_stack(void)
 {
     uint8_t left[16 << 10];
 
@@ -56,13 +56,13 @@ void dc_rpc_loop(grpc_completion_queue *cq)
         struct dc_rpc_tag *tag = ev.tag;
         (void)atomic_load_explicit(&tag->handed, memory_order_acquire);
         tag->fn(tag, ev.success != 0);
-        dc_rpc_forget_stack();
+        dc_rpc_wipe_stack();
     }
 }
 
-void dc_rpc_batch(grpc_call *call, const grpc_op *ops, size_t n, struct dc_rpc_tag *tag)
+void dc_rpc_start_batch(grpc_call *call, const grpc_op *ops, size_t n, struct dc_rpc_tag *tag)
 {
-    dc_rpc_tag_hand(tag);
+    dc_rpc_tag_publish(tag);
 
     grpc_call_error rc = grpc_call_start_batch(call, ops, n, tag, NULL);
 

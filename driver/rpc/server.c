@@ -72,7 +72,7 @@ static int check_config(const struct dc_rpc_server_config *config, struct dc_err
 static int make_workers(struct dc_rpc_server *s, const struct dc_rpc_server_config *config,
                         struct dc_err *err)
 {
-    unsigned n = config->apart ? config->n_services : 1;
+    unsigned n = config->pool_per_service ? config->n_services : 1;
 
     s->workers = calloc(n, sizeof(struct dc_rpc_workers *));
     if (!s->workers)
@@ -170,7 +170,7 @@ static int server_run(struct dc_rpc_server *s, struct dc_err *err)
     return s->listener ? dc_rpc_unix_serve(s->listener, on_accepted, s, err) : 0;
 }
 
-void dc_rpc_server_count(struct dc_rpc_server *s, int change)
+void dc_rpc_server_count_active_call(struct dc_rpc_server *s, int change)
 {
     dc_monitor_lock(&s->monitor);
     s->live += (unsigned)change;
@@ -179,7 +179,7 @@ void dc_rpc_server_count(struct dc_rpc_server *s, int change)
     dc_monitor_unlock(&s->monitor);
 }
 
-void dc_rpc_server_hold(struct dc_rpc_server *s, int change)
+void dc_rpc_server_count_allocated_call(struct dc_rpc_server *s, int change)
 {
     dc_monitor_lock(&s->monitor);
     s->calls += (unsigned)change;
@@ -197,7 +197,7 @@ static bool is_down(const struct dc_rpc_server *s)
     return s->down && s->calls == 0;
 }
 
-static bool is_quiet(const struct dc_rpc_server *s)
+static bool has_no_active_calls(const struct dc_rpc_server *s)
 {
     return s->live == 0;
 }
@@ -221,15 +221,15 @@ static bool wait_until(struct dc_rpc_server *s, bool (*what)(const struct dc_rpc
  * connection right after its last response, and a client that is writing at that moment would
  * fail without reading it.
  */
-static void let_finish(struct dc_rpc_server *s, uint32_t grace_ms)
+static void drain_calls(struct dc_rpc_server *s, uint32_t grace_ms)
 {
     atomic_store(&s->closing, true);
     dc_rpc_health_stopping(s->health);
-    bool idle = wait_until(s, is_quiet, 0);
-    if (!idle && !wait_until(s, is_quiet, grace_ms))
-        atomic_store(&s->cut, true);
+    bool idle = wait_until(s, has_no_active_calls, 0);
+    if (!idle && !wait_until(s, has_no_active_calls, grace_ms))
+        atomic_store(&s->grace_expired, true);
     bool told = dc_rpc_health_end(s->health);
-    if (!atomic_load(&s->cut) && (!idle || told))
+    if (!atomic_load(&s->grace_expired) && (!idle || told))
         nanosleep(&(struct timespec){.tv_nsec = LINGER_NS}, NULL);
 }
 
@@ -244,8 +244,8 @@ void dc_rpc_server_stop(struct dc_rpc_server *s, uint32_t grace_ms)
         return;
     dc_rpc_unix_stop(s->listener);
     if (s->thread_runs) /* False if startup failed. */
-        let_finish(s, grace_ms);
-    dc_rpc_tag_hand(&s->down_tag);
+        drain_calls(s, grace_ms);
+    dc_rpc_tag_publish(&s->down_tag);
     grpc_server_shutdown_and_notify(s->grpc, s->cq, &s->down_tag);
     grpc_server_cancel_all_calls(s->grpc);
     for (unsigned i = 0; i < s->n_workers; i++)
@@ -294,7 +294,7 @@ int dc_rpc_server_start(const struct dc_rpc_server_config *config, struct dc_rpc
 void dc_rpc_health_set(struct dc_rpc_server *server, const char *service, bool serving)
 {
     if (server->health)
-        dc_rpc_health_note(server->health, service, serving);
+        dc_rpc_health_update(server->health, service, serving);
 }
 
 int dc_rpc_server_port(const struct dc_rpc_server *server)

@@ -24,7 +24,7 @@
  * Returns the length of `text` without a truncated final UTF-8 character, or 0 if it is not
  * UTF-8.
  */
-static size_t whole_text(const char *text)
+static size_t get_valid_utf8_length(const char *text)
 {
     size_t len = strlen(text);
 
@@ -67,7 +67,8 @@ grpc_slice dc_rpc_details_pack(const struct dc_err *err, const char *reason)
     Google__Rpc__ErrorInfo__MetadataEntry entries[3], *metadata[3];
     char type[64], message[sizeof err->msg], http_status[12];
 
-    (void)snprintf(message, sizeof message, "%.*s", (int)whole_text(err->msg), err->msg);
+    (void)snprintf(message, sizeof message, "%.*s", (int)get_valid_utf8_length(err->msg),
+                   err->msg);
     (void)snprintf(http_status, sizeof http_status, "%d", dc_err_http_status(err));
     info.metadata = metadata;
     add_metadata(&info, entries, KEY_REMEDY, dc_remedy_code(dc_err_remedy(err)));
@@ -122,7 +123,7 @@ static bool read_info(const Google__Protobuf__Any *any, struct dc_rpc_details *r
     if (strlen(info->reason) < sizeof ret->reason)
         (void)snprintf(ret->reason, sizeof ret->reason, "%s", info->reason);
     if (ret->ours) {
-        ret->remedy = dc_remedy_of(get_metadata(info, KEY_REMEDY));
+        ret->remedy = dc_remedy_from_code(get_metadata(info, KEY_REMEDY));
         ret->http_status = (int)strtol(get_metadata(info, KEY_HTTP_STATUS), NULL, 10);
         ret->checksum_differs = strcmp(get_metadata(info, KEY_CHECKSUM_DIFFERS), "true") == 0;
     }
@@ -182,7 +183,7 @@ DC_ERR_KINDS(X)
 #undef X
 
 /* Maps a status code to the first matching kind in DC_ERR_KINDS, or to DC_INTERNAL. */
-static enum dc_err_kind number_kind(int status)
+static enum dc_err_kind kind_from_status(int status)
 {
     /*
      * The first match would be DC_REMOTE, which refers to a data source rather than an RPC
@@ -202,11 +203,11 @@ static enum dc_err_kind number_kind(int status)
 }
 
 /* Several kinds share a status code, so use the reason sent by a Decant server to pick one. */
-static enum dc_err_kind exact_kind(int status, const char *reason)
+static enum dc_err_kind kind_from_reason(int status, const char *reason)
 {
     enum dc_err_kind kind = dc_err_kind_of(reason);
 
-    return dc_err_grpc(kind) == status ? kind : number_kind(status);
+    return dc_err_grpc(kind) == status ? kind : kind_from_status(status);
 }
 
 /*
@@ -243,7 +244,8 @@ int dc_rpc_end_read(const struct dc_rpc_end *end, const char *method,
         return 0;
     const struct dc_rpc_details details = find_details(end);
     const int code = (int)end->status;
-    enum dc_err_kind kind = details.ours ? exact_kind(code, details.reason) : number_kind(code);
+    enum dc_err_kind kind =
+        details.ours ? kind_from_reason(code, details.reason) : kind_from_status(code);
 
     memcpy(ret_status->reason, details.reason, sizeof details.reason);
     if (len == 0)

@@ -50,17 +50,17 @@ int dc_rpc_peer_check(grpc_call *call, const char *common_name, bool begins,
 
 /* --- tls_diagnosis.c: explains handshake failures, which gRPC does not --- */
 
-#define DC_RPC_WHY_MAX 256
+#define DC_RPC_DIAGNOSIS_MAX 256
 
 /*
  * Returns true, with a reason, if tls.crt is currently unusable for a server or, if `server` is
  * false, a client.
  */
-bool dc_rpc_own_fault(const struct dc_rpc_pems *pems, bool server,
-                      char ret_why[static DC_RPC_WHY_MAX]);
+bool dc_rpc_diagnose_own_cert(const struct dc_rpc_pems *pems, bool server,
+                              char ret_why[static DC_RPC_DIAGNOSIS_MAX]);
 /*
  * Tries a handshake with `target` ("IP:PORT") for up to a second. Returns true, with a reason,
  * if it finds a certificate problem. Returns false if it finds none or cannot connect.
  */
-bool dc_rpc_tls_why(const struct dc_rpc_tls *tls, const char *target,
-                    char ret_why[static DC_RPC_WHY_MAX]);
+bool dc_rpc_diagnose_handshake(const struct dc_rpc_tls *tls, const char *target,
+                               char ret_why[static DC_RPC_DIAGNOSIS_MAX]);

@@ -23,9 +23,9 @@
 #include "decant/cleanup.h"
 #include "rpc/tls.h"
 
-#define LOOK_NS DC_NS_PER_S
+#define HANDSHAKE_TIMEOUT_NS DC_NS_PER_S
 
-struct look {
+struct handshake {
     int fd;
     SSL_CTX *ctx;
     SSL *ssl;
@@ -33,7 +33,7 @@ struct look {
     uint64_t until_ns;
 };
 
-static void handshake_done(struct look *l)
+static void handshake_done(struct handshake *l)
 {
     SSL_free(l->ssl);
     SSL_CTX_free(l->ctx);
@@ -65,7 +65,7 @@ static const char *format_date(const ASN1_TIME *time, char ret[static 32])
  * Describes a problem with the certificate's validity period or key usage. Empty if there is
  * none.
  */
-static void cert_fault(X509 *x, bool server, char ret[static 96])
+static void describe_cert_problem(X509 *x, bool server, char ret[static 96])
 {
     char when[32];
 
@@ -82,18 +82,18 @@ static void cert_fault(X509 *x, bool server, char ret[static 96])
                        server ? "serverAuth" : "clientAuth");
 }
 
-bool dc_rpc_own_fault(const struct dc_rpc_pems *pems, bool server,
-                      char ret_why[static DC_RPC_WHY_MAX])
+bool dc_rpc_diagnose_own_cert(const struct dc_rpc_pems *pems, bool server,
+                              char ret_why[static DC_RPC_DIAGNOSIS_MAX])
 {
     DC_AUTO(dc_x509_free_at) X509 *x = dc_pem_read_cert(pems->text[1]);
     char fault[96], cn[64];
 
     if (!x)
         return false; /* Loading has already reported this. */
-    cert_fault(x, server, fault);
+    describe_cert_problem(x, server, fault);
     if (!fault[0])
         return false;
-    (void)snprintf(ret_why, DC_RPC_WHY_MAX, "tls.crt is for '%s': %s",
+    (void)snprintf(ret_why, DC_RPC_DIAGNOSIS_MAX, "tls.crt is for '%s': %s",
                    common_name(X509_get_subject_name(x), cn), fault);
     return true;
 }
@@ -134,7 +134,7 @@ static int dial_server(const char *target, uint64_t until_ns)
  * Sends OpenSSL's buffered output. If OpenSSL wrote to a closed socket itself, it would raise
  * SIGPIPE.
  */
-static void handshake_send(struct look *l)
+static void handshake_send(struct handshake *l)
 {
     char bytes[4096];
 
@@ -143,7 +143,7 @@ static void handshake_send(struct look *l)
         (void)send(l->fd, bytes, (size_t)n, MSG_NOSIGNAL);
 }
 
-static bool handshake_receive(struct look *l)
+static bool handshake_receive(struct handshake *l)
 {
     struct pollfd p = {.fd = l->fd, .events = POLLIN};
     uint64_t now = dc_clock_ns();
@@ -162,7 +162,7 @@ static int read_byte(SSL *ssl)
     return SSL_read(ssl, &byte, 1);
 }
 
-static bool handshake_do(struct look *l, int (*step)(SSL *ssl))
+static bool handshake_do(struct handshake *l, int (*step)(SSL *ssl))
 {
     for (;;) {
         int rc = step(l->ssl);
@@ -188,7 +188,7 @@ static bool add_trusted_certs(SSL_CTX *ctx, const char *pem)
     return b != NULL;
 }
 
-static bool show_own(SSL_CTX *ctx, const struct dc_rpc_pems *pems)
+static bool use_client_cert(SSL_CTX *ctx, const struct dc_rpc_pems *pems)
 {
     DC_AUTO(dc_x509_free_at) X509 *x = dc_pem_read_cert(pems->text[1]);
     DC_AUTO(dc_pkey_free_at) EVP_PKEY *key = dc_pem_read_key(pems->text[2]);
@@ -197,17 +197,17 @@ static bool show_own(SSL_CTX *ctx, const struct dc_rpc_pems *pems)
            SSL_CTX_use_PrivateKey(ctx, key) == 1;
 }
 
-static bool handshake_begin(struct look *l, const struct dc_rpc_pems *pems, const char *target,
-                            const char *peer_name)
+static bool handshake_begin(struct handshake *l, const struct dc_rpc_pems *pems,
+                            const char *target, const char *peer_name)
 {
     static const unsigned char h2[] = "\x02h2";
 
-    l->until_ns = dc_clock_ns() + LOOK_NS;
+    l->until_ns = dc_clock_ns() + HANDSHAKE_TIMEOUT_NS;
     l->fd = dial_server(target, l->until_ns);
     if (l->fd < 0)
         return false;
     l->ctx = SSL_CTX_new(TLS_client_method());
-    if (!l->ctx || !add_trusted_certs(l->ctx, pems->text[0]) || !show_own(l->ctx, pems))
+    if (!l->ctx || !add_trusted_certs(l->ctx, pems->text[0]) || !use_client_cert(l->ctx, pems))
         return false;
     /* Continue even if verification fails, to see whether the server rejects us too. */
     SSL_CTX_set_verify(l->ctx, SSL_VERIFY_NONE, NULL);
@@ -227,8 +227,8 @@ static bool handshake_begin(struct look *l, const struct dc_rpc_pems *pems, cons
     return true;
 }
 
-static bool server_fault(const struct look *l, const char *peer_name,
-                         char ret[static DC_RPC_WHY_MAX])
+static bool diagnose_server_cert(const struct handshake *l, const char *peer_name,
+                                 char ret[static DC_RPC_DIAGNOSIS_MAX])
 {
     DC_AUTO(dc_x509_free_at) X509 *x = SSL_get1_peer_certificate(l->ssl);
     long verified = SSL_get_verify_result(l->ssl);
@@ -238,17 +238,17 @@ static bool server_fault(const struct look *l, const char *peer_name,
         return false;
     (void)common_name(X509_get_subject_name(x), cn);
     (void)common_name(X509_get_issuer_name(x), issuer);
-    cert_fault(x, true, fault);
+    describe_cert_problem(x, true, fault);
     if (fault[0])
-        (void)snprintf(ret, DC_RPC_WHY_MAX, "the server's certificate, for '%s': %s", cn,
+        (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX, "the server's certificate, for '%s': %s", cn,
                        fault);
     else if (verified != X509_V_OK)
-        (void)snprintf(ret, DC_RPC_WHY_MAX,
+        (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX,
                        "the server's certificate, for '%s' by '%s', is not to be trusted: %s; "
                        "expected an issuer in ca.crt",
                        cn, issuer, X509_verify_cert_error_string(verified));
     else if (peer_name && X509_check_host(x, peer_name, 0, 0, NULL) != 1)
-        (void)snprintf(ret, DC_RPC_WHY_MAX,
+        (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX,
                        "the server's certificate is for '%s', expected one with the name '%s'",
                        cn, peer_name);
     else
@@ -257,40 +257,43 @@ static bool server_fault(const struct look *l, const char *peer_name,
 }
 
 /* Explains why the server may have closed the connection after seeing our certificate. */
-static void explain_refusal(const struct dc_rpc_pems *pems, char ret[static DC_RPC_WHY_MAX])
+static void explain_refusal(const struct dc_rpc_pems *pems,
+                            char ret[static DC_RPC_DIAGNOSIS_MAX])
 {
     DC_AUTO(dc_x509_free_at) X509 *x = dc_pem_read_cert(pems->text[1]);
-    char cn[64] = "", issuer[64] = "", own[DC_RPC_WHY_MAX];
+    char cn[64] = "", issuer[64] = "", own[DC_RPC_DIAGNOSIS_MAX];
 
-    if (dc_rpc_own_fault(pems, false, own)) {
-        (void)snprintf(ret, DC_RPC_WHY_MAX, "the server refuses this client: %.200s", own);
+    if (dc_rpc_diagnose_own_cert(pems, false, own)) {
+        (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX, "the server refuses this client: %.200s",
+                       own);
         return;
     }
     if (x) {
         (void)common_name(X509_get_subject_name(x), cn);
         (void)common_name(X509_get_issuer_name(x), issuer);
     }
-    (void)snprintf(ret, DC_RPC_WHY_MAX,
+    (void)snprintf(ret, DC_RPC_DIAGNOSIS_MAX,
                    "the server refuses this client: tls.crt is for '%s' by '%s'; expected an "
                    "issuer in the server's ca.crt",
                    cn, issuer);
 }
 
-bool dc_rpc_tls_why(const struct dc_rpc_tls *tls, const char *target,
-                    char ret_why[static DC_RPC_WHY_MAX])
+bool dc_rpc_diagnose_handshake(const struct dc_rpc_tls *tls, const char *target,
+                               char ret_why[static DC_RPC_DIAGNOSIS_MAX])
 {
     DC_AUTO(dc_rpc_pems_done) struct dc_rpc_pems pems = {0};
-    DC_AUTO(handshake_done) struct look l = {.fd = -1};
+    DC_AUTO(handshake_done) struct handshake l = {.fd = -1};
     struct dc_err err = {0};
 
     if (dc_rpc_pems_load(tls, &pems, &err) != 0) {
-        (void)snprintf(ret_why, DC_RPC_WHY_MAX, "%.*s", DC_RPC_WHY_MAX - 1, err.msg);
+        (void)snprintf(ret_why, DC_RPC_DIAGNOSIS_MAX, "%.*s", DC_RPC_DIAGNOSIS_MAX - 1,
+                       err.msg);
         return true;
     }
     if (!handshake_begin(&l, &pems, target, tls->peer_name))
         return false;
     bool shook = handshake_do(&l, SSL_connect);
-    if (server_fault(&l, tls->peer_name, ret_why))
+    if (diagnose_server_cert(&l, tls->peer_name, ret_why))
         return true;
     if (shook && handshake_do(&l, read_byte))
         return false; /* The server accepted us. */

@@ -51,7 +51,7 @@ static bool is_mapping(const char *line, struct mapping *ret)
 }
 
 /* Skips mappings with anonymous pages, such as those that a debugger or uprobe has modified. */
-void dc_rpc_settle(void)
+void dc_rpc_release_startup_memory(void)
 {
     DC_AUTO(file_close) FILE *f = fopen("/proc/self/smaps", "re");
     struct mapping m = {0};

@@ -78,7 +78,7 @@ enum dc_wire_next dc_wire_next(struct dc_wire *w, struct dc_wire_field *ret)
     return DC_WIRE_FIELD;
 }
 
-bool dc_wire_begins(struct dc_wire *w, uint32_t number, size_t *ret_len)
+bool dc_wire_enter_bytes_field(struct dc_wire *w, uint32_t number, size_t *ret_len)
 {
     struct dc_wire try = *w;
     uint64_t key, len;

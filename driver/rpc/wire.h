@@ -43,7 +43,7 @@ enum dc_wire_next dc_wire_next(struct dc_wire *w, struct dc_wire_field *ret);
  * `*ret_len` is its declared length, which may exceed the input. Otherwise leaves `w`
  * unchanged.
  */
-bool dc_wire_begins(struct dc_wire *w, uint32_t number, size_t *ret_len);
+bool dc_wire_enter_bytes_field(struct dc_wire *w, uint32_t number, size_t *ret_len);
 
 /* Returns true for valid UTF-8 (Unicode 15, table 3-7) without NUL. */
 bool dc_wire_is_text(const uint8_t *data, size_t len);

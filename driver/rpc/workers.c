@@ -63,7 +63,7 @@ static void *worker_main(void *arg)
         w->n_running++;
         dc_monitor_unlock(&w->monitor);
         job->run(job);
-        dc_rpc_forget_stack();
+        dc_rpc_wipe_stack();
         dc_monitor_lock(&w->monitor);
         w->n_running--;
     }
@@ -75,7 +75,7 @@ static void *worker_main(void *arg)
  * Returns true if the pool can accept another job. Starts a thread if one is needed and
  * allowed.
  */
-static bool workers_room(struct dc_rpc_workers *w)
+static bool ensure_capacity(struct dc_rpc_workers *w)
 {
     unsigned have = w->n_queued + w->n_running;
 
@@ -91,7 +91,7 @@ static bool workers_room(struct dc_rpc_workers *w)
  * Returns true if another thread must be woken, and counts it. Waking costs as much as a small
  * call, so threads that are already waking are used first.
  */
-static bool take_waking(struct dc_rpc_workers *w)
+static bool claim_wakeup(struct dc_rpc_workers *w)
 {
     bool wakes = w->n_queued > w->n_woken && w->n_idle > w->n_woken;
 
@@ -104,13 +104,13 @@ bool dc_rpc_workers_submit(struct dc_rpc_workers *w, struct dc_rpc_job *job)
     bool wakes = false;
 
     dc_monitor_lock(&w->monitor);
-    bool room = workers_room(w);
+    bool room = ensure_capacity(w);
     if (room) {
         job->next = NULL;
         *w->last = job;
         w->last = &job->next;
         w->n_queued++;
-        wakes = take_waking(w);
+        wakes = claim_wakeup(w);
     }
     dc_monitor_unlock(&w->monitor);
     if (wakes) /* Signal after unlocking, or the woken thread would block on the lock. */

@@ -17,12 +17,12 @@
 #include "base/text/buf.h"
 #include "net/ca_bundle.h"
 
-#define PEM_MOST (16 * DC_MIB) /* Mozilla's CA bundle is about 200 KiB. */
+#define PEM_MAX (16 * DC_MIB) /* Mozilla's CA bundle is about 200 KiB. */
 
 /* Matches the file names that openssl-rehash(1) creates. */
 #define HASHED_NAME "[0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f].[0-9]*"
 
-struct gathering {
+struct ca_collector {
     struct dc_buf pem;
     int dir;
 };
@@ -34,7 +34,7 @@ struct gathering {
 static void add_file(struct dc_buf *pem, int dir, const char *name)
 {
     dc_autoclose int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    dc_autobuf struct dc_buf text = DC_BUF(PEM_MOST);
+    dc_autobuf struct dc_buf text = DC_BUF(PEM_MAX);
     char part[16384];
 
     for (ssize_t n = 1; fd >= 0 && n > 0 && !text.failed;) {
@@ -48,7 +48,7 @@ static void add_file(struct dc_buf *pem, int dir, const char *name)
 
 static int add_if_hashed(void *arg, const char *name, struct dc_err *err)
 {
-    struct gathering *g = arg;
+    struct ca_collector *g = arg;
 
     (void)err;
     if (fnmatch(HASHED_NAME, name, 0) == 0)
@@ -60,7 +60,7 @@ static int add_if_hashed(void *arg, const char *name, struct dc_err *err)
  * Adds the certificates from a colon-separated list of directories. Like OpenSSL, skips
  * unreadable ones.
  */
-static void add_directories(struct gathering *g, const char *paths)
+static void add_directories(struct ca_collector *g, const char *paths)
 {
     dc_autofree char *copy = strdup(paths);
 
@@ -81,11 +81,11 @@ static const char *get_path(const char *variable, const char *usual)
     return path ? path : usual;
 }
 
-int confine_authorities_open(bool of_curl)
+int sandbox_open_ca_bundle(bool of_curl)
 {
     const curl_version_info_data *curl = curl_version_info(CURLVERSION_NOW);
     const char *bundle = curl->cainfo, *directories = curl->capath;
-    struct gathering g = {.pem = DC_BUF(PEM_MOST)};
+    struct ca_collector g = {.pem = DC_BUF(PEM_MAX)};
 
     if (!of_curl || (!bundle && !directories)) {
         bundle = get_path(X509_get_default_cert_file_env(), X509_get_default_cert_file());
@@ -96,7 +96,7 @@ int confine_authorities_open(bool of_curl)
     if (directories)
         add_directories(&g, directories);
     errno = ENOENT;
-    int fd = g.pem.len > 0 ? confine_memory_file(g.pem.data, g.pem.len) : -1;
+    int fd = g.pem.len > 0 ? sandbox_create_memfd(g.pem.data, g.pem.len) : -1;
     dc_buf_free(&g.pem);
     return fd;
 }

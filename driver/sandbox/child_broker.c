@@ -26,22 +26,22 @@
 
 /* --- Messages. The child exits if its parent is gone. --- */
 
-void confine_tell_parent(const struct confine_message *m)
+void sandbox_notify_parent(const struct sandbox_message *m)
 {
-    while (send(CONFINE_FD_REQUESTS, m, sizeof *m, MSG_NOSIGNAL) < 0) {
+    while (send(SANDBOX_FD_REQUESTS, m, sizeof *m, MSG_NOSIGNAL) < 0) {
         if (errno != EINTR)
             _exit(EXIT_FAILURE);
     }
 }
 
-int confine_ask_parent(const struct confine_message *m, struct confine_answer *ret)
+int sandbox_ask_parent(const struct sandbox_message *m, struct sandbox_response *ret)
 {
     static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER;
     int fd;
 
     pthread_mutex_lock(&one_at_a_time);
-    confine_tell_parent(m);
-    const ssize_t got = confine_receive(CONFINE_FD_REQUESTS, ret, sizeof *ret, &fd);
+    sandbox_notify_parent(m);
+    const ssize_t got = sandbox_receive(SANDBOX_FD_REQUESTS, ret, sizeof *ret, &fd);
     pthread_mutex_unlock(&one_at_a_time);
     if (got != (ssize_t)sizeof *ret)
         _exit(EXIT_FAILURE);
@@ -49,26 +49,26 @@ int confine_ask_parent(const struct confine_message *m, struct confine_answer *r
     return fd;
 }
 
-static int ask_for_descriptor(const struct confine_message *m)
+static int ask_for_descriptor(const struct sandbox_message *m)
 {
-    struct confine_answer answer;
+    struct sandbox_response answer;
 
-    return confine_ask_parent(m, &answer);
+    return sandbox_ask_parent(m, &answer);
 }
 
-static int take_error(const struct confine_answer *answer, struct dc_err *err)
+static int take_error(const struct sandbox_response *answer, struct dc_err *err)
 {
     if (answer->error.kind == DC_OK)
         return 0;
-    confine_error_unpack(&answer->error, err);
+    sandbox_error_unpack(&answer->error, err);
     return -1;
 }
 
-static int ask_to_do(const struct confine_message *m, struct dc_err *err)
+static int send_request(const struct sandbox_message *m, struct dc_err *err)
 {
-    struct confine_answer answer;
+    struct sandbox_response answer;
 
-    (void)confine_ask_parent(m, &answer);
+    (void)sandbox_ask_parent(m, &answer);
     return take_error(&answer, err);
 }
 
@@ -77,7 +77,7 @@ static bool put_text(char *to, size_t size, const char *text)
     return (size_t)snprintf(to, size, "%s", text) < size;
 }
 
-char *confine_read_memory_file(int fd, size_t *ret_len)
+char *sandbox_read_memory_file(int fd, size_t *ret_len)
 {
     struct stat st;
 
@@ -92,9 +92,9 @@ char *confine_read_memory_file(int fd, size_t *ret_len)
 /* --- Matching requests to fills --- */
 
 static pthread_mutex_t specs_lock = PTHREAD_MUTEX_INITIALIZER;
-static const struct dc_fill_spec *specs[CONFINE_JOBS_MOST + 1];
+static const struct dc_fill_spec *specs[SANDBOX_JOBS_MAX + 1];
 
-void confine_broker_set_fill(unsigned job, const struct dc_fill_spec *spec)
+void sandbox_broker_set_fill(unsigned job, const struct dc_fill_spec *spec)
 {
     pthread_mutex_lock(&specs_lock);
     specs[job] = spec;
@@ -102,9 +102,9 @@ void confine_broker_set_fill(unsigned job, const struct dc_fill_spec *spec)
 }
 
 /* Creates a message for the fill whose target or journal is `path`. */
-static struct confine_message begin_message(enum confine_type type, const char *path)
+static struct sandbox_message begin_message(enum sandbox_type type, const char *path)
 {
-    struct confine_message m = {.type = type};
+    struct sandbox_message m = {.type = type};
 
     pthread_mutex_lock(&specs_lock);
     for (unsigned i = 1; i < DC_LEN(specs) && m.job == 0; i++) {
@@ -120,7 +120,7 @@ static struct confine_message begin_message(enum confine_type type, const char *
 
 static int open_source(const char *path)
 {
-    struct confine_message m = {.type = CONFINE_OPEN_SOURCE};
+    struct sandbox_message m = {.type = SANDBOX_OPEN_SOURCE};
 
     if (put_text(m.text, sizeof m.text, path))
         return ask_for_descriptor(&m);
@@ -130,30 +130,30 @@ static int open_source(const char *path)
 
 static int check_sibling(const char *name, struct dc_err *err)
 {
-    struct confine_message m = {.type = CONFINE_CHECK_SIBLING};
+    struct sandbox_message m = {.type = SANDBOX_CHECK_SIBLING};
 
     /* A truncated name is still too long to match any file. */
     (void)put_text(m.text, sizeof m.text, name);
-    return ask_to_do(&m, err);
+    return send_request(&m, err);
 }
 
 static int open_spill(void)
 {
-    return ask_for_descriptor(&(struct confine_message){.type = CONFINE_OPEN_SPILL});
+    return ask_for_descriptor(&(struct sandbox_message){.type = SANDBOX_OPEN_SPILL});
 }
 
 static int open_ring(struct io_uring_params *ret)
 {
-    struct confine_answer answer;
+    struct sandbox_response answer;
 
-    (void)confine_ask_parent(&(struct confine_message){.type = CONFINE_OPEN_RING}, &answer);
+    (void)sandbox_ask_parent(&(struct sandbox_message){.type = SANDBOX_OPEN_RING}, &answer);
     *ret = answer.ring;
-    return answer.sys == 0 ? fcntl(CONFINE_FD_RING, F_DUPFD_CLOEXEC, 0) : -1;
+    return answer.sys == 0 ? fcntl(SANDBOX_FD_RING, F_DUPFD_CLOEXEC, 0) : -1;
 }
 
 static int open_connection(const struct sockaddr *to, socklen_t len)
 {
-    struct confine_message m = {.type = CONFINE_CONNECT};
+    struct sandbox_message m = {.type = SANDBOX_CONNECT};
 
     memcpy(&m.address, to, DC_MIN(len, sizeof m.address));
     return ask_for_descriptor(&m);
@@ -161,11 +161,11 @@ static int open_connection(const struct sockaddr *to, socklen_t len)
 
 static int open_target(const char *path, bool keep, struct dc_target *ret, struct dc_err *err)
 {
-    struct confine_message m = begin_message(CONFINE_OPEN_TARGET, path);
-    struct confine_answer answer;
+    struct sandbox_message m = begin_message(SANDBOX_OPEN_TARGET, path);
+    struct sandbox_response answer;
 
     m.number = keep;
-    int fd = confine_ask_parent(&m, &answer);
+    int fd = sandbox_ask_parent(&m, &answer);
     if (take_error(&answer, err) != 0)
         return -1;
     *ret = answer.target;
@@ -175,68 +175,68 @@ static int open_target(const char *path, bool keep, struct dc_target *ret, struc
 
 static int sync_target_name(const char *path, struct dc_err *err)
 {
-    const struct confine_message m = begin_message(CONFINE_SYNC_NAME, path);
+    const struct sandbox_message m = begin_message(SANDBOX_SYNC_NAME, path);
 
-    return ask_to_do(&m, err);
+    return send_request(&m, err);
 }
 
 /* Requests a string, which the caller frees. `*ret` is NULL if the parent returns none. */
-static int ask_for_text(const struct confine_message *m, char **ret, struct dc_err *err)
+static int ask_for_text(const struct sandbox_message *m, char **ret, struct dc_err *err)
 {
-    struct confine_answer answer;
-    dc_autoclose int fd = confine_ask_parent(m, &answer);
+    struct sandbox_response answer;
+    dc_autoclose int fd = sandbox_ask_parent(m, &answer);
     size_t len;
 
     if (take_error(&answer, err) != 0)
         return -1;
-    *ret = fd >= 0 ? confine_read_memory_file(fd, &len) : NULL;
+    *ret = fd >= 0 ? sandbox_read_memory_file(fd, &len) : NULL;
     return fd < 0 || *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "an answer of the parent");
 }
 
 static int read_journal(const char *path, char **ret, struct dc_err *err)
 {
-    const struct confine_message m = begin_message(CONFINE_READ_JOURNAL, path);
+    const struct sandbox_message m = begin_message(SANDBOX_READ_JOURNAL, path);
 
     return ask_for_text(&m, ret, err);
 }
 
 static int find_disk(char **ret, struct dc_err *err)
 {
-    return ask_for_text(&(struct confine_message){.type = CONFINE_FIND_DISK}, ret, err);
+    return ask_for_text(&(struct sandbox_message){.type = SANDBOX_FIND_DISK}, ret, err);
 }
 
 static int write_journal(const char *path, const char *text, struct dc_err *err)
 {
-    struct confine_message m = begin_message(CONFINE_JOURNAL_PART, path);
+    struct sandbox_message m = begin_message(SANDBOX_JOURNAL_PART, path);
 
     for (size_t len; *text; text += len) {
         len = strnlen(text, sizeof m.text - 1);
         memcpy(m.text, text, len);
         m.text[len] = '\0';
-        confine_tell_parent(&m);
+        sandbox_notify_parent(&m);
     }
-    m.type = CONFINE_WRITE_JOURNAL;
-    return ask_to_do(&m, err);
+    m.type = SANDBOX_WRITE_JOURNAL;
+    return send_request(&m, err);
 }
 
 static int remove_journal(const char *path, struct dc_err *err)
 {
-    const struct confine_message m = begin_message(CONFINE_REMOVE_JOURNAL, path);
+    const struct sandbox_message m = begin_message(SANDBOX_REMOVE_JOURNAL, path);
 
-    return ask_to_do(&m, err);
+    return send_request(&m, err);
 }
 
-static bool is_machine(bool gateway, int family, const uint8_t *address)
+static bool is_host_address(bool gateway, int family, const uint8_t *address)
 {
-    struct confine_message m = {.type = CONFINE_IS_MACHINE, .number = gateway};
-    struct confine_answer answer;
+    struct sandbox_message m = {.type = SANDBOX_IS_HOST_ADDRESS, .number = gateway};
+    struct sandbox_response answer;
 
     m.address.ip.any.sa_family = (sa_family_t)family;
     if (family == AF_INET)
         memcpy(&m.address.ip.v4.sin_addr, address, sizeof m.address.ip.v4.sin_addr);
     else
         memcpy(&m.address.ip.v6.sin6_addr, address, sizeof m.address.ip.v6.sin6_addr);
-    (void)confine_ask_parent(&m, &answer);
+    (void)sandbox_ask_parent(&m, &answer);
     return answer.yes;
 }
 
@@ -245,42 +245,44 @@ static const char *get_authorities(bool of_curl)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
     static const char *pem;
-    const struct confine_message m = {.type = CONFINE_AUTHORITIES, .number = of_curl};
+    const struct sandbox_message m = {.type = SANDBOX_OPEN_CA_BUNDLE, .number = of_curl};
     size_t len;
 
     pthread_mutex_lock(&lock);
     dc_autoclose int fd = pem ? -1 : ask_for_descriptor(&m);
     if (fd >= 0)
-        pem = confine_read_memory_file(fd, &len);
+        pem = sandbox_read_memory_file(fd, &len);
     const char *known = pem;
     pthread_mutex_unlock(&lock);
     return known;
 }
 
-struct confine_window *confine_get_window(void)
+struct sandbox_shared_buffer *sandbox_get_shared_buffer(void)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    static struct confine_window *window;
+    static struct sandbox_shared_buffer *window;
     static bool asked;
 
     pthread_mutex_lock(&lock);
     dc_autoclose int fd =
-        asked ? -1 : ask_for_descriptor(&(struct confine_message){.type = CONFINE_OPEN_WINDOW});
+        asked
+            ? -1
+            : ask_for_descriptor(&(struct sandbox_message){.type = SANDBOX_OPEN_SHARED_BUFFER});
     void *at = fd < 0 ? MAP_FAILED
                       : mmap(NULL, sizeof *window, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (at != MAP_FAILED)
         window = at;
     asked = true;
-    struct confine_window *known = window;
+    struct sandbox_shared_buffer *known = window;
     pthread_mutex_unlock(&lock);
     return known;
 }
 
 static int set_attribute(const char *entry, const char *name, const void *value, size_t size)
 {
-    struct confine_message m = {.type = CONFINE_SET_ATTRIBUTE, .number = (uint32_t)size};
-    struct confine_window *window = confine_get_window();
-    struct confine_answer answer;
+    struct sandbox_message m = {.type = SANDBOX_SET_ATTRIBUTE, .number = (uint32_t)size};
+    struct sandbox_shared_buffer *window = sandbox_get_shared_buffer();
+    struct sandbox_response answer;
 
     if (!window)
         return ENOMEM;
@@ -291,15 +293,15 @@ static int set_attribute(const char *entry, const char *name, const void *value,
         return ERANGE;
     if (size > 0)
         memcpy(window->value, value, size);
-    (void)confine_ask_parent(&m, &answer);
+    (void)sandbox_ask_parent(&m, &answer);
     return answer.sys;
 }
 
 static ssize_t fetch_attribute(const char *entry, const char *name, char ret[XATTR_SIZE_MAX])
 {
-    struct confine_message m = {.type = CONFINE_GET_ATTRIBUTE};
-    struct confine_window *window = confine_get_window();
-    struct confine_answer answer;
+    struct sandbox_message m = {.type = SANDBOX_GET_ATTRIBUTE};
+    struct sandbox_shared_buffer *window = sandbox_get_shared_buffer();
+    struct sandbox_response answer;
 
     if (!window) {
         errno = ENOMEM;
@@ -310,7 +312,7 @@ static ssize_t fetch_attribute(const char *entry, const char *name, char ret[XAT
         errno = ERANGE;
         return -1;
     }
-    (void)confine_ask_parent(&m, &answer);
+    (void)sandbox_ask_parent(&m, &answer);
     memcpy(ret, window->value, answer.pulled.len);
     return answer.sys == 0 ? (ssize_t)answer.pulled.len : -1;
 }
@@ -330,22 +332,22 @@ static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR
 
 static struct {
     struct dc_source src;
-    const struct confine_window *window;
+    const struct sandbox_shared_buffer *window;
     struct dc_waker waker; /* `waker.wake` is NULL while the source is closed. */
 } inlet;
 
 static enum dc_pull pull_inlet(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
-    const struct confine_message m = {.type = CONFINE_PULL, .range.len = span->cap};
-    struct confine_answer answer;
-    const struct confine_pulled *p = &answer.pulled;
+    const struct sandbox_message m = {.type = SANDBOX_PULL, .range.len = span->cap};
+    struct sandbox_response answer;
+    const struct sandbox_pulled *p = &answer.pulled;
 
     (void)st;
-    (void)confine_ask_parent(&m, &answer);
+    (void)sandbox_ask_parent(&m, &answer);
     if (take_error(&answer, err) != 0)
         return DC_PULL_FAIL;
     if (p->known) { /* The pipeline fills in the other fields of `info`. */
-        inlet.src.known = true;
+        inlet.src.has_info = true;
         inlet.src.info.served_bytes = p->info.served_bytes;
         inlet.src.info.seekable = p->info.seekable;
         memcpy(inlet.src.info.validator, p->info.validator, sizeof p->info.validator);
@@ -366,7 +368,8 @@ static int seek_inlet(struct dc_stage *st, uint64_t off, uint64_t len, struct dc
     (void)st;
     if (off > INT64_MAX)
         return dc_fail(err, DC_BAD_INPUT, 0, "seek past the end of the source");
-    return ask_to_do(&(struct confine_message){.type = CONFINE_SEEK, .range = {off, len}}, err);
+    return send_request(&(struct sandbox_message){.type = SANDBOX_SEEK, .range = {off, len}},
+                        err);
 }
 
 static void close_inlet(struct dc_stage *st)
@@ -381,7 +384,7 @@ static int open_inlet(const char *name, const struct dc_waker *waker, struct dc_
     static struct dc_stage_ops ops = {
         .pull = pull_inlet, .seek = seek_inlet, .close = close_inlet};
 
-    inlet.window = confine_get_window();
+    inlet.window = sandbox_get_shared_buffer();
     if (!inlet.window)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffer of an upload");
     ops.name = name;
@@ -391,13 +394,13 @@ static int open_inlet(const char *name, const struct dc_waker *waker, struct dc_
     return 0;
 }
 
-void confine_broker_wake_inlet(void)
+void sandbox_broker_wake_push_source(void)
 {
     if (inlet.waker.wake)
         inlet.waker.wake(inlet.waker.arg);
 }
 
-const struct dc_broker confine_broker = {
+const struct dc_broker sandbox_broker = {
     .open_inlet = open_inlet,
     .find_disk = find_disk,
     .set_attribute = set_attribute,
@@ -412,8 +415,8 @@ const struct dc_broker confine_broker = {
     .read_journal = read_journal,
     .write_journal = write_journal,
     .remove_journal = remove_journal,
-    .is_machine = is_machine,
-    .get_authorities = get_authorities,
+    .is_host_address = is_host_address,
+    .get_default_cas = get_authorities,
 };
 
 /* --- Overrides of C library functions --- */
@@ -422,18 +425,18 @@ const struct dc_broker confine_broker = {
  * Exports an override to shared libraries. The overrides' parameter names match glibc's
  * headers.
  */
-#define OURS __attribute__((visibility("default")))
+#define EXPORTED __attribute__((visibility("default")))
 
 /*
  * Builds a list that glibc's freeaddrinfo() can free: each entry and its address are one
  * allocation.
  */
-static int list_addresses(const struct confine_resolved *found, struct addrinfo **ret)
+static int list_addresses(const struct sandbox_resolved *found, struct addrinfo **ret)
 {
     struct addrinfo *list = NULL;
 
     for (uint32_t i = found->n; i-- > 0;) {
-        const union confine_ip *ip = &found->address[i];
+        const union sandbox_ip *ip = &found->address[i];
         struct addrinfo *entry = malloc(sizeof *entry + sizeof *ip);
 
         if (!entry) {
@@ -460,8 +463,8 @@ static int list_addresses(const struct confine_resolved *found, struct addrinfo 
 static int resolve_by_parent(const char *host, const char *port, int flags,
                              struct addrinfo **ret)
 {
-    struct confine_message m = {.type = CONFINE_RESOLVE, .number = flags & AI_ADDRCONFIG};
-    struct confine_resolved found;
+    struct sandbox_message m = {.type = SANDBOX_RESOLVE, .number = flags & AI_ADDRCONFIG};
+    struct sandbox_resolved found;
     ssize_t got;
 
     if (!host || !put_text(m.name.host, sizeof m.name.host, host) ||
@@ -479,8 +482,8 @@ static int resolve_by_parent(const char *host, const char *port, int flags,
     return found.rc != 0 ? found.rc : list_addresses(&found, ret);
 }
 
-OURS int getaddrinfo(const char *__name, const char *__service, const struct addrinfo *__req,
-                     struct addrinfo **__pai)
+EXPORTED int getaddrinfo(const char *__name, const char *__service,
+                         const struct addrinfo *__req, struct addrinfo **__pai)
 {
     if (dc_broker())
         return resolve_by_parent(__name, __service, __req ? __req->ai_flags : 0, __pai);
@@ -491,7 +494,7 @@ OURS int getaddrinfo(const char *__name, const char *__service, const struct add
 /*
  * In the sandbox, every socket comes from the parent, which has already started to connect it.
  */
-OURS int connect(int __fd, __CONST_SOCKADDR_ARG __addr, socklen_t __len)
+EXPORTED int connect(int __fd, __CONST_SOCKADDR_ARG __addr, socklen_t __len)
 {
     if (dc_broker()) {
         errno = EINPROGRESS;

@@ -17,32 +17,32 @@
 
 static bool ask_caller(void *arg, const void *question, size_t len)
 {
-    struct confine_message m = {.type = CONFINE_QUESTION, .number = (uint32_t)len};
-    struct confine_answer answer;
+    struct sandbox_message m = {.type = SANDBOX_QUESTION, .number = (uint32_t)len};
+    struct sandbox_response answer;
 
     (void)arg;
     assert(len <= sizeof m.text);
     memcpy(m.text, question, len);
-    (void)confine_ask_parent(&m, &answer);
+    (void)sandbox_ask_parent(&m, &answer);
     return answer.yes;
 }
 
 static void send_output(const struct dc_buf *output)
 {
-    struct confine_message m = {.type = CONFINE_TASK_OUTPUT};
+    struct sandbox_message m = {.type = SANDBOX_TASK_OUTPUT};
 
     for (size_t done = 0; done < output->len; done += m.number) {
         m.number = (uint32_t)DC_MIN(output->len - done, sizeof m.text);
         memcpy(m.text, output->data + done, m.number);
-        confine_tell_parent(&m);
+        sandbox_notify_parent(&m);
     }
 }
 
-int confine_run_task(const struct dc_task *const *tasks, const struct confine_job *job,
+int sandbox_run_task(const struct dc_task *const *tasks, const struct sandbox_job *job,
                      struct dc_task_call call, struct dc_err *err)
 {
     dc_autobuf struct dc_buf output = DC_BUF(DC_TASK_OUTPUT_MAX);
-    struct confine_answer answer;
+    struct sandbox_response answer;
 
     while (tasks && *tasks && strcmp((*tasks)->name, job->spec.id) != 0)
         tasks++;
@@ -50,8 +50,8 @@ int confine_run_task(const struct dc_task *const *tasks, const struct confine_jo
         return dc_fail(err, DC_INTERNAL, 0, "the confined program does not know the task %s",
                        job->spec.id);
     dc_autoclose int fd =
-        confine_ask_parent(&(struct confine_message){.type = CONFINE_OPEN_INPUT}, &answer);
-    dc_autofree char *input = confine_read_memory_file(fd, &call.input_len);
+        sandbox_ask_parent(&(struct sandbox_message){.type = SANDBOX_OPEN_INPUT}, &answer);
+    dc_autofree char *input = sandbox_read_memory_file(fd, &call.input_len);
     if (!input)
         return dc_fail(err, DC_NO_MEMORY, 0, "input of %s", job->spec.id);
     call.input = input;

@@ -9,5 +9,5 @@
  * Runs the task that `job` specifies. `tasks` is NULL or a NULL-terminated list. The caller
  * sets `loop`, `stopped` and `arg` in `call`.
  */
-int confine_run_task(const struct dc_task *const *tasks, const struct confine_job *job,
+int sandbox_run_task(const struct dc_task *const *tasks, const struct sandbox_job *job,
                      struct dc_task_call call, struct dc_err *err);

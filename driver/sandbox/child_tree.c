@@ -15,18 +15,18 @@
 
 struct tree_server {
     struct dc_tree_reader *reader;
-    struct confine_window *window;
+    struct sandbox_shared_buffer *window;
     size_t held; /* Bytes of pending output in the shared buffer. */
 };
 
 /* Hands the buffered output to the parent, which kills the child if it wants no more. */
 static void flush_output(struct tree_server *s)
 {
-    const struct confine_message m = {.type = CONFINE_OUTPUT, .number = (uint32_t)s->held};
-    struct confine_answer answer;
+    const struct sandbox_message m = {.type = SANDBOX_OUTPUT, .number = (uint32_t)s->held};
+    struct sandbox_response answer;
 
     s->held = 0;
-    (void)confine_ask_parent(&m, &answer);
+    (void)sandbox_ask_parent(&m, &answer);
 }
 
 static bool put_output(void *arg, const void *data, size_t len)
@@ -50,8 +50,8 @@ static bool is_stopped(void *arg, struct dc_err *err)
     return false;
 }
 
-static int send_cuts(struct tree_server *s, size_t max_blocks, struct confine_result *ret,
-                     struct dc_err *err)
+static int send_block_offsets(struct tree_server *s, size_t max_blocks,
+                              struct sandbox_result *ret, struct dc_err *err)
 {
     struct dc_tree_cuts cuts;
 
@@ -65,32 +65,32 @@ static int send_cuts(struct tree_server *s, size_t max_blocks, struct confine_re
 }
 
 /* Runs one call and stores any error in `err`. */
-static void run_call(struct tree_server *s, const struct confine_call *call,
-                     struct confine_result *ret, struct dc_err *err)
+static void run_call(struct tree_server *s, const struct sandbox_call *call,
+                     struct sandbox_result *ret, struct dc_err *err)
 {
-    const struct dc_export_watch watch = {is_stopped, NULL};
+    const struct dc_export_cancel_hook watch = {is_stopped, NULL};
     struct dc_tree_reader *r = s->reader;
     bool is_all = false;
 
     switch (call->type) {
-    case CONFINE_FIND_REST:
-        (void)r->ops->find_rest(r, ret->left_out, &is_all, err);
+    case SANDBOX_FIND_REST:
+        (void)r->ops->find_omitted_content(r, ret->left_out, &is_all, err);
         ret->number = is_all;
         break;
-    case CONFINE_LIST:
+    case SANDBOX_LIST:
         (void)r->ops->list(r, &watch, &ret->number, ret->left_out, err);
         break;
-    case CONFINE_READ:
+    case SANDBOX_READ:
         (void)r->ops->read(r, call->off, s->window->pulled, call->len, err);
         break;
-    case CONFINE_CUT:
-        (void)send_cuts(s, call->len, ret, err);
+    case SANDBOX_CUT:
+        (void)send_block_offsets(s, call->len, ret, err);
         break;
-    case CONFINE_READ_FILE:
+    case SANDBOX_READ_FILE:
         (void)r->ops->read_file(r, call->path, call->off, s->window->pulled, call->len,
                                 &ret->file, err);
         break;
-    case CONFINE_PACK:
+    case SANDBOX_PACK:
         (void)r->ops->pack(r, &watch, &(struct dc_pack_out){put_output, s}, ret->left_out, err);
         break;
     }
@@ -98,26 +98,26 @@ static void run_call(struct tree_server *s, const struct confine_call *call,
         flush_output(s);
 }
 
-void confine_serve_tree(const struct dc_err *failed)
+void sandbox_serve_tree(const struct dc_err *failed)
 {
     struct dc_err lasting = *failed;
     struct tree_server s = {0};
-    struct confine_call call;
+    struct sandbox_call call;
     int fd;
 
     if (lasting.kind == DC_OK)
         (void)dc_tree_reader_open(NULL, ".", &s.reader, &lasting);
-    while (confine_receive(CONFINE_FD_ORDERS, &call, sizeof call, &fd) == sizeof call) {
-        struct confine_message m = {.type = CONFINE_RESULT};
+    while (sandbox_receive(SANDBOX_FD_COMMANDS, &call, sizeof call, &fd) == sizeof call) {
+        struct sandbox_message m = {.type = SANDBOX_RESULT};
         struct dc_err err = lasting;
 
-        s.window = confine_get_window();
+        s.window = sandbox_get_shared_buffer();
         if (!s.window)
             (void)dc_fail(&err, DC_NO_MEMORY, 0, "memory for the files that are read");
         else if (s.reader)
             run_call(&s, &call, &m.result, &err);
-        confine_error_pack(&err, &m.result.error);
-        confine_tell_parent(&m);
+        sandbox_error_pack(&err, &m.result.error);
+        sandbox_notify_parent(&m);
     }
     _exit(EXIT_SUCCESS);
 }

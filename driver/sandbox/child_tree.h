@@ -4,4 +4,4 @@
 #include "decant/err.h"
 
 /* Serves calls until the parent exits. If `failed` holds an error, every call fails with it. */
-_Noreturn void confine_serve_tree(const struct dc_err *failed);
+_Noreturn void sandbox_serve_tree(const struct dc_err *failed);

@@ -17,7 +17,7 @@
 
 #include "decant/cleanup.h"
 
-uint64_t confine_get_capabilities(void)
+uint64_t sandbox_get_capabilities(void)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
@@ -35,7 +35,7 @@ static bool change_root(bool needs_owners)
 {
     if (chroot(".") == 0)
         return true;
-    return !needs_owners && geteuid() != 0 && confine_get_capabilities() == 0 &&
+    return !needs_owners && geteuid() != 0 && sandbox_get_capabilities() == 0 &&
            unshare(CLONE_NEWUSER) == 0 && chroot(".") == 0;
 }
 
@@ -62,16 +62,16 @@ static bool forbid_devices(bool only_reads)
     return true;
 }
 
-bool confine_root_directory(const struct confine_job *job)
+bool sandbox_enter_chroot(const struct sandbox_job *job)
 {
-    if (job->kind == CONFINE_CHECK)
+    if (job->kind == SANDBOX_CHECK)
         return chdir("/") == 0 && change_root(false);
 
-    const bool only_reads = confine_job_reads_files(job);
+    const bool only_reads = sandbox_job_reads_files(job);
     /* A source volume may already contain device nodes, which root could open. */
     const bool has_devices =
         only_reads ? geteuid() == 0
-                   : job->spec.device_nodes && (confine_get_capabilities() & 1u << CAP_MKNOD);
+                   : job->spec.device_nodes && (sandbox_get_capabilities() & 1u << CAP_MKNOD);
     const bool opens_devices = !forbid_devices(only_reads);
     return change_root(only_reads || job->spec.owner) && !(has_devices && opens_devices);
 }

@@ -23,10 +23,10 @@
 
 /* --- Limits --- */
 
-#define BUFFERS_USUAL (200 * DC_MIB) /* 64 MiB, plus 136 MiB for xz -9. See decant/fill.h. */
-#define BUFFERS_MOST  (1024 * DC_GIB)
+#define BUFFERS_DEFAULT (200 * DC_MIB) /* 64 MiB, plus 136 MiB for xz -9. See decant/fill.h. */
+#define BUFFERS_MAX     (1024 * DC_GIB)
 /* Address space for stacks and heaps, mostly untouched. */
-#define SPACE_BESIDE (640 * DC_MIB)
+#define SPACE_OVERHEAD (640 * DC_MIB)
 /* Extra address space per fill that shares the download. */
 #define SPACE_FOLLOWER  (16 * DC_MIB)
 #define SPACE_SANITIZER (4 * DC_GIB)
@@ -63,7 +63,7 @@ static bool lower_limit(int resource, uint64_t most)
  * Fixes the stack size and arena count. Otherwise, address space use depends on `ulimit -s` and
  * the number of CPUs.
  */
-static void bound_reservations(void)
+static void limit_stacks_and_arenas(void)
 {
     pthread_attr_t attr;
 
@@ -88,17 +88,17 @@ static void offer_to_oom_killer(void)
 }
 
 /* Limits memory with RLIMIT_AS, because RLIMIT_DATA does not count shared mappings. */
-static bool set_limits(const struct confine_job *job)
+static bool set_limits(const struct sandbox_job *job)
 {
     const struct dc_fill_spec *spec = &job->spec;
     const uint64_t used = read_address_space();
     /* Only a sanitizer's shadow memory is this large. */
     const bool sanitized = used > 1024 * DC_GIB;
-    const uint64_t buffers = DC_MIN(DC_MAX(spec->memory_bytes, BUFFERS_USUAL), BUFFERS_MOST);
-    const uint64_t more = 2 * buffers + SPACE_BESIDE + (sanitized ? SPACE_SANITIZER : 0) +
-                          (job->shares ? SPACE_FOLLOWER * CONFINE_JOBS_MOST : 0);
+    const uint64_t buffers = DC_MIN(DC_MAX(spec->memory_bytes, BUFFERS_DEFAULT), BUFFERS_MAX);
+    const uint64_t more = 2 * buffers + SPACE_OVERHEAD + (sanitized ? SPACE_SANITIZER : 0) +
+                          (job->shares_download ? SPACE_FOLLOWER * SANDBOX_JOBS_MAX : 0);
 
-    bound_reservations();
+    limit_stacks_and_arenas();
     offer_to_oom_killer();
     return lower_limit(RLIMIT_CORE, 0) && lower_limit(RLIMIT_NOFILE, DESCRIPTORS) && used > 0 &&
            lower_limit(RLIMIT_AS, used + more);
@@ -119,19 +119,19 @@ static bool set_capabilities(uint32_t kept)
  * Switches from root to nobody. Stays root without CAP_KILL, because the parent has the same
  * capabilities and could not kill another user's process.
  */
-static bool leave_root(const struct confine_job *job)
+static bool drop_root_user(const struct sandbox_job *job)
 {
     const uid_t opener = geteuid();
 
     if (getuid() != 0 && opener != 0)
         return true;
-    if (job->keeps_user || !(confine_get_capabilities() & 1u << CAP_KILL))
+    if (job->keeps_user || !(sandbox_get_capabilities() & 1u << CAP_KILL))
         return false;
-    (void)prctl(PR_SET_KEEPCAPS, (long)job->keeps_file_user, 0L, 0L, 0L);
+    (void)prctl(PR_SET_KEEPCAPS, (long)job->keeps_fsuid, 0L, 0L, 0L);
     if (setgroups(0, NULL) != 0 || setresgid(NOBODY, NOBODY, NOBODY) != 0 ||
         setresuid(NOBODY, NOBODY, NOBODY) != 0)
         return false;
-    if (job->keeps_file_user && set_capabilities(1u << CAP_SETUID))
+    if (job->keeps_fsuid && set_capabilities(1u << CAP_SETUID))
         (void)setfsuid(opener);
     return true;
 }
@@ -140,16 +140,16 @@ static bool leave_root(const struct confine_job *job)
  * Returns the capabilities to keep. Unpacking files needs those for changing owners, accessing
  * other users' files, and setting set-ID bits and file capabilities.
  */
-static uint32_t get_needed_capabilities(const struct confine_job *job)
+static uint32_t get_needed_capabilities(const struct sandbox_job *job)
 {
     const uint32_t for_files =
         1u << CAP_CHOWN | 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER | 1u << CAP_FSETID;
 
-    if (confine_job_reads_files(job)) /* Worker pods have only CAP_DAC_OVERRIDE. */
-        return 1u << (confine_get_capabilities() & 1u << CAP_DAC_READ_SEARCH
+    if (sandbox_job_reads_files(job)) /* Worker pods have only CAP_DAC_OVERRIDE. */
+        return 1u << (sandbox_get_capabilities() & 1u << CAP_DAC_READ_SEARCH
                           ? CAP_DAC_READ_SEARCH
                           : CAP_DAC_OVERRIDE);
-    if (!confine_job_has_directory(job))
+    if (!sandbox_job_has_directory(job))
         return 0;
     return for_files | 1u << CAP_SETFCAP | (job->spec.device_nodes ? 1u << CAP_MKNOD : 0);
 }
@@ -168,13 +168,14 @@ static bool drop_capabilities(uint32_t kept)
 
 /* --- Landlock --- */
 
-/* Grants `rights` below the working directory, except execution and device ioctls. */
-static bool allow_working_directory(int rules, uint64_t rights)
+/* Grants `permissions` below the working directory, except execution and device ioctls. */
+static bool allow_working_directory(int rules, uint64_t permissions)
 {
     enum { IOCTL_DEV = 1 << 15 };
     dc_autoclose int dir = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
     const struct landlock_path_beneath_attr rule = {
-        .allowed_access = rights & ~(LANDLOCK_ACCESS_FS_EXECUTE | IOCTL_DEV), .parent_fd = dir};
+        .allowed_access = permissions & ~(LANDLOCK_ACCESS_FS_EXECUTE | IOCTL_DEV),
+        .parent_fd = dir};
 
     return dir >= 0 && syscall(SYS_landlock_add_rule, (long)rules,
                                (long)LANDLOCK_RULE_PATH_BENEATH, &rule, 0L) == 0;
@@ -187,11 +188,13 @@ static bool allow_working_directory(int rules, uint64_t rights)
 static int make_rules(long version, uint64_t *ret_files)
 {
     /* Number of file access rights in each ABI version. */
-    static const unsigned file_rights[] = {0, 13, 14, 15, 15, 16};
+    static const unsigned file_permissions[] = {0, 13, 14, 15, 15, 16};
     const struct {
         uint64_t files, network, scopes;
     } handled = {
-        .files = (1ull << file_rights[DC_MIN((size_t)version, DC_LEN(file_rights) - 1)]) - 1,
+        .files =
+            (1ull << file_permissions[DC_MIN((size_t)version, DC_LEN(file_permissions) - 1)]) -
+            1,
         .network = version >= 4 ? 3 : 0, /* TCP bind and connect. */
         .scopes = version >= 6 ? 3 : 0,  /* Abstract Unix sockets and signals. */
     };
@@ -207,10 +210,10 @@ static int make_rules(long version, uint64_t *ret_files)
  * Version 1 forbids linking or moving files between directories, so there a child that creates
  * files relies on chroot alone. See Documentation/userspace-api/landlock.rst in Linux.
  */
-static bool deny_by_landlock(const struct confine_job *job, bool has_root_directory)
+static bool deny_by_landlock(const struct sandbox_job *job, bool has_root_directory)
 {
     const uint64_t for_reading = LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR;
-    const bool makes_files = confine_job_has_directory(job);
+    const bool makes_files = sandbox_job_has_directory(job);
     long version =
         syscall(SYS_landlock_create_ruleset, NULL, 0L, (long)LANDLOCK_CREATE_RULESET_VERSION);
     dc_autoclose int rules = -1;
@@ -222,39 +225,39 @@ static bool deny_by_landlock(const struct confine_job *job, bool has_root_direct
         rules = make_rules(version, &handled);
     }
     return rules >= 0 &&
-           (!confine_job_opens_files(job) ||
+           (!sandbox_job_opens_files(job) ||
             allow_working_directory(rules, makes_files ? handled : for_reading)) &&
            syscall(SYS_landlock_restrict_self, (long)rules, 0L) == 0;
 }
 
-unsigned confine_seal(const struct confine_job *job)
+unsigned sandbox_drop_privileges(const struct sandbox_job *job)
 {
-    const bool opens_files = confine_job_opens_files(job);
+    const bool opens_files = sandbox_job_opens_files(job);
     /* Compute this first, because entering a user namespace grants all capabilities. */
-    const uint32_t kept = get_needed_capabilities(job) & (uint32_t)confine_get_capabilities();
+    const uint32_t kept = get_needed_capabilities(job) & (uint32_t)sandbox_get_capabilities();
     unsigned missing = 0;
 
     if (!set_limits(job))
-        missing |= 1u << DC_CONFINE_LIMITS;
-    if ((opens_files || job->kind == CONFINE_CHECK) && !confine_root_directory(job))
-        missing |= 1u << DC_CONFINE_DIRECTORY;
+        missing |= 1u << DC_SANDBOX_LIMITS;
+    if ((opens_files || job->kind == SANDBOX_CHECK) && !sandbox_enter_chroot(job))
+        missing |= 1u << DC_SANDBOX_DIRECTORY;
     /*
      * Jobs that open files keep their user: it is the default owner of new files, and the one
      * that file servers authorise.
      */
-    if (!opens_files && !leave_root(job))
-        missing |= 1u << DC_CONFINE_USER;
+    if (!opens_files && !drop_root_user(job))
+        missing |= 1u << DC_SANDBOX_USER;
     if (!drop_capabilities(kept))
-        missing |= 1u << DC_CONFINE_CAPABILITIES;
+        missing |= 1u << DC_SANDBOX_CAPABILITIES;
     /*
      * Die with the parent, so that no writer is left behind. Set this after changing the user,
      * which clears it.
      */
     if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L) != 0 || getppid() != job->parent)
         _exit(EXIT_FAILURE);
-    if (!deny_by_landlock(job, !(missing & 1u << DC_CONFINE_DIRECTORY)))
-        missing |= 1u << DC_CONFINE_LANDLOCK;
-    if (!confine_filter_syscalls(job))
-        missing |= 1u << DC_CONFINE_SECCOMP;
+    if (!deny_by_landlock(job, !(missing & 1u << DC_SANDBOX_DIRECTORY)))
+        missing |= 1u << DC_SANDBOX_LANDLOCK;
+    if (!sandbox_filter_syscalls(job))
+        missing |= 1u << DC_SANDBOX_SECCOMP;
     return missing;
 }

@@ -5,15 +5,15 @@
 
 /*
  * Enters the sandbox. Call before starting any thread, from the directory that the job writes
- * or reads. Returns a bit mask of the unavailable enum dc_confine_part features.
+ * or reads. Returns a bit mask of the unavailable enum dc_sandbox_part features.
  */
-unsigned confine_seal(const struct confine_job *job);
+unsigned sandbox_drop_privileges(const struct sandbox_job *job);
 
 /* --- Individual steps. They return false if this host does not support them. --- */
 
 /* Makes the working directory the root, and prevents opening device nodes in it. */
-bool confine_root_directory(const struct confine_job *job);
+bool sandbox_enter_chroot(const struct sandbox_job *job);
 /* Returns the effective capabilities as a bit mask. */
-uint64_t confine_get_capabilities(void);
+uint64_t sandbox_get_capabilities(void);
 /* Installs the seccomp filter. This must be the last step. */
-bool confine_filter_syscalls(const struct confine_job *job);
+bool sandbox_filter_syscalls(const struct sandbox_job *job);

@@ -12,32 +12,32 @@
 #include "decant/decant.h"
 #include "location/spec_fields.h"
 
-bool confine_job_has_directory(const struct confine_job *job)
+bool sandbox_job_has_directory(const struct sandbox_job *job)
 {
-    return job->kind == CONFINE_FILL && job->spec.target == DC_TARGET_DIRECTORY;
+    return job->kind == SANDBOX_FILL && job->spec.target == DC_TARGET_DIRECTORY;
 }
 
-bool confine_job_has_ring(const struct confine_job *job)
+bool sandbox_job_has_ring(const struct sandbox_job *job)
 {
-    return job->kind == CONFINE_FILL && !confine_job_has_directory(job) &&
+    return job->kind == SANDBOX_FILL && !sandbox_job_has_directory(job) &&
            job->spec.engine != DC_ENGINE_THREADS;
 }
 
-bool confine_job_reads_files(const struct confine_job *job)
+bool sandbox_job_reads_files(const struct sandbox_job *job)
 {
-    return job->kind == CONFINE_READ_TREE || job->reads_directory;
+    return job->kind == SANDBOX_READ_TREE || job->reads_directory;
 }
 
-bool confine_job_opens_files(const struct confine_job *job)
+bool sandbox_job_opens_files(const struct sandbox_job *job)
 {
-    return confine_job_has_directory(job) || confine_job_reads_files(job);
+    return sandbox_job_has_directory(job) || sandbox_job_reads_files(job);
 }
 
-int confine_job_pack(const struct confine_job *job, char **ret, size_t *ret_len,
+int sandbox_job_pack(const struct sandbox_job *job, char **ret, size_t *ret_len,
                      struct dc_err *err)
 {
     dc_autobuf struct dc_buf b = DC_BUF(DC_PACKED_MAX);
-    struct confine_job bare = *job;
+    struct sandbox_job bare = *job;
 
     bare.version = DC_VERSION_NUMBER;
     bare.spec = (struct dc_fill_spec){0};
@@ -50,7 +50,7 @@ int confine_job_pack(const struct confine_job *job, char **ret, size_t *ret_len,
     return 0;
 }
 
-int confine_job_unpack(char *bytes, size_t len, struct confine_job *ret, struct dc_err *err)
+int sandbox_job_unpack(char *bytes, size_t len, struct sandbox_job *ret, struct dc_err *err)
 {
     if (len < sizeof *ret ||
         memcmp(bytes, &(uint32_t){DC_VERSION_NUMBER}, sizeof ret->version) != 0) {
@@ -64,8 +64,8 @@ int confine_job_unpack(char *bytes, size_t len, struct confine_job *ret, struct 
     return dc_fields_unpack(dc_fill_fields, &ret->packed, sizeof *ret, &ret->spec, err);
 }
 
-void confine_job_done(struct confine_job *job)
+void sandbox_job_done(struct sandbox_job *job)
 {
     dc_packed_done(&job->packed);
-    *job = (struct confine_job){0};
+    *job = (struct sandbox_job){0};
 }

@@ -20,9 +20,9 @@
 
 static const char *const engines[] = {NULL, "uring", "threads", "archive"};
 
-void confine_error_pack(const struct dc_err *err, struct confine_error *ret)
+void sandbox_error_pack(const struct dc_err *err, struct sandbox_error *ret)
 {
-    *ret = (struct confine_error){.kind = err->kind,
+    *ret = (struct sandbox_error){.kind = err->kind,
                                   .remedy = dc_err_remedy(err),
                                   .problem = dc_err_problem(err),
                                   .checksum_differs = dc_err_checksum_differs(err),
@@ -31,7 +31,7 @@ void confine_error_pack(const struct dc_err *err, struct confine_error *ret)
     (void)snprintf(ret->text, sizeof ret->text, "%s", err->msg);
 }
 
-void confine_error_unpack(const struct confine_error *error, struct dc_err *ret)
+void sandbox_error_unpack(const struct sandbox_error *error, struct dc_err *ret)
 {
     dc_err_clear(ret);
     if (error->kind == DC_OK)
@@ -46,7 +46,7 @@ void confine_error_unpack(const struct confine_error *error, struct dc_err *ret)
         (void)dc_err_set_remedy(ret, (enum dc_remedy)error->remedy);
 }
 
-uint32_t confine_engine_number(const struct dc_fill_progress *progress)
+uint32_t sandbox_engine_number(const struct dc_fill_progress *progress)
 {
     for (uint32_t i = 1; progress->engine && i < DC_LEN(engines); i++) {
         if (strcmp(progress->engine, engines[i]) == 0)
@@ -65,7 +65,7 @@ enum field_kind {
 
 #define FIELD(member, kind)                                                                    \
     {                                                                                          \
-        offsetof(struct confine_report, member), sizeof(((struct confine_report *)0)->member), \
+        offsetof(struct sandbox_report, member), sizeof(((struct sandbox_report *)0)->member), \
             kind                                                                               \
     }
 
@@ -99,21 +99,21 @@ static const struct {
     FIELD(error.text, OUR_TEXT),
 };
 
-static bool has_end(const char *text, size_t size)
+static bool is_nul_terminated(const char *text, size_t size)
 {
     return memchr(text, '\0', size) != NULL;
 }
 
 static bool check_field(char *field, size_t size, enum field_kind kind)
 {
-    char given[sizeof(struct confine_report)];
+    char given[sizeof(struct sandbox_report)];
 
     if (kind == FLAG)
         return (unsigned char)*field <= 1;
-    if (!has_end(field, size))
+    if (!is_nul_terminated(field, size))
         return false;
     if (kind == OUR_TEXT)
-        (void)dc_visible_copy(memcpy(given, field, size), field, size);
+        (void)dc_escape_unprintable(memcpy(given, field, size), field, size);
     return true;
 }
 
@@ -121,17 +121,17 @@ static bool check_field(char *field, size_t size, enum field_kind kind)
  * The other kinds describe the agent's own state. The controller acts on them, so a child must
  * not be able to forge them.
  */
-bool confine_is_engine_kind(uint32_t kind)
+bool sandbox_is_allowed_error_kind(uint32_t kind)
 {
     return (kind <= DC_TIMEOUT && kind != DC_FENCED) || kind == DC_TARGET_DENIED;
 }
 
-static bool is_engine_error(const struct confine_error *e)
+static bool is_engine_error(const struct sandbox_error *e)
 {
-    return confine_is_engine_kind(e->kind) && e->remedy <= DC_REMEDY_STORAGE;
+    return sandbox_is_allowed_error_kind(e->kind) && e->remedy <= DC_REMEDY_STORAGE;
 }
 
-static bool check_report(struct confine_report *r, uint32_t engine)
+static bool check_report(struct sandbox_report *r, uint32_t engine)
 {
     uint32_t state, wait;
 
@@ -150,7 +150,7 @@ static bool check_report(struct confine_report *r, uint32_t engine)
 }
 
 /* Restricts `version` to hex digits and dots, because it becomes part of an ETag. */
-static bool check_result(struct confine_result *r)
+static bool check_result(struct sandbox_result *r)
 {
     char *version = r->file.version;
 
@@ -158,44 +158,44 @@ static bool check_result(struct confine_result *r)
            check_field(r->error.text, sizeof r->error.text, OUR_TEXT) &&
            check_field(r->left_out, sizeof r->left_out, OUR_TEXT) &&
            check_field((char *)&r->file.is_page, 1, FLAG) &&
-           has_end(version, sizeof r->file.version) &&
+           is_nul_terminated(version, sizeof r->file.version) &&
            !version[strspn(version, "0123456789abcdef.")] && r->number <= INT64_MAX &&
            r->file.size <= INT64_MAX;
 }
 
-bool confine_message_check(struct confine_message *m)
+bool sandbox_message_check(struct sandbox_message *m)
 {
-    if (m->job > CONFINE_JOBS_MOST)
+    if (m->job > SANDBOX_JOBS_MAX)
         return false;
     switch (m->type) {
-    case CONFINE_PROGRESS:
-    case CONFINE_DONE:
+    case SANDBOX_PROGRESS:
+    case SANDBOX_DONE:
         return check_report(&m->report, m->number);
-    case CONFINE_RESULT:
+    case SANDBOX_RESULT:
         return check_result(&m->result);
-    case CONFINE_OUTPUT:
-        return m->number <= sizeof(((struct confine_window *)0)->pulled);
-    case CONFINE_QUESTION:
-    case CONFINE_TASK_OUTPUT:
+    case SANDBOX_OUTPUT:
+        return m->number <= sizeof(((struct sandbox_shared_buffer *)0)->pulled);
+    case SANDBOX_QUESTION:
+    case SANDBOX_TASK_OUTPUT:
         return m->number <= sizeof m->text;
-    case CONFINE_GET_ATTRIBUTE:
-    case CONFINE_JOURNAL_PART:
-    case CONFINE_OPEN_SOURCE:
-    case CONFINE_CHECK_SIBLING:
-        return has_end(m->text, sizeof m->text);
-    case CONFINE_SET_ATTRIBUTE:
-        return has_end(m->text, sizeof m->text) && m->number <= XATTR_SIZE_MAX;
-    case CONFINE_PULL:
-    case CONFINE_SEEK:
+    case SANDBOX_GET_ATTRIBUTE:
+    case SANDBOX_JOURNAL_PART:
+    case SANDBOX_OPEN_SOURCE:
+    case SANDBOX_CHECK_SIBLING:
+        return is_nul_terminated(m->text, sizeof m->text);
+    case SANDBOX_SET_ATTRIBUTE:
+        return is_nul_terminated(m->text, sizeof m->text) && m->number <= XATTR_SIZE_MAX;
+    case SANDBOX_PULL:
+    case SANDBOX_SEEK:
         return m->range.off <= INT64_MAX && m->range.len > 0;
-    case CONFINE_RESOLVE:
-        return has_end(m->name.host, sizeof m->name.host) &&
-               has_end(m->name.port, sizeof m->name.port);
-    case CONFINE_CONNECT:
+    case SANDBOX_RESOLVE:
+        return is_nul_terminated(m->name.host, sizeof m->name.host) &&
+               is_nul_terminated(m->name.port, sizeof m->name.port);
+    case SANDBOX_CONNECT:
         return m->address.ip.any.sa_family != AF_UNIX ||
-               has_end(m->address.path.sun_path, sizeof m->address.path.sun_path);
+               is_nul_terminated(m->address.path.sun_path, sizeof m->address.path.sun_path);
     default:
-        return m->type < CONFINE_TYPES;
+        return m->type < SANDBOX_TYPES;
     }
 }
 
@@ -206,7 +206,7 @@ union control {
     char bytes[CMSG_SPACE(sizeof(int))];
 };
 
-bool confine_send(int socket, const void *data, size_t len, int fd)
+bool sandbox_send(int socket, const void *data, size_t len, int fd)
 {
     union control control = {.bytes = {0}};
     struct iovec part = {.iov_base = (void *)(uintptr_t)data, .iov_len = len};
@@ -222,7 +222,7 @@ bool confine_send(int socket, const void *data, size_t len, int fd)
     return sendmsg(socket, &packet, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)len;
 }
 
-ssize_t confine_receive(int socket, void *data, size_t len, int *ret_fd)
+ssize_t sandbox_receive(int socket, void *data, size_t len, int *ret_fd)
 {
     union control control;
     struct iovec part = {.iov_base = data, .iov_len = len};
@@ -245,7 +245,7 @@ ssize_t confine_receive(int socket, void *data, size_t len, int *ret_fd)
 }
 
 /* The file is sealed, because growing it would bypass the child's memory limits. */
-int confine_memory_file(const void *data, size_t len)
+int sandbox_create_memfd(const void *data, size_t len)
 {
     dc_autoclose int fd = memfd_create("decant", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 
@@ -256,7 +256,7 @@ int confine_memory_file(const void *data, size_t len)
 }
 
 /* The size is sealed: if the child shrank the file, the parent would die of SIGBUS. */
-int confine_window_open(struct confine_window **ret)
+int sandbox_shared_buffer_open(struct sandbox_shared_buffer **ret)
 {
     dc_autoclose int fd = memfd_create("decant", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 

@@ -27,7 +27,7 @@
 
 enum {
     /* Concurrent lookups, one thread each. A fill has up to 32 connections. */
-    LOOKUPS_MOST = 64,
+    LOOKUPS_MAX = 64,
     PROXY_PORT = 1080, /* libcurl's default, see CURLOPT_PROXY. */
     PROXY_TLS_PORT = 443,
 };
@@ -35,11 +35,11 @@ enum {
 struct proxy {
     char host[256]; /* Empty if no proxy is configured. */
     uint16_t port;
-    struct confine_resolved found;
+    struct sandbox_resolved found;
 };
 
 /* Reference counted, because resolver threads may outlive the owner. */
-struct confine_network {
+struct sandbox_network {
     struct dc_addresses *policy;
     struct dc_location server; /* If this is a Unix socket, nothing else may be reached. */
 
@@ -48,7 +48,7 @@ struct confine_network {
     unsigned users;
 };
 
-void confine_network_free(struct confine_network *n)
+void sandbox_network_free(struct sandbox_network *n)
 {
     if (!n)
         return;
@@ -65,9 +65,9 @@ void confine_network_free(struct confine_network *n)
 
 /* --- Proxies --- */
 
-static void add_literal(struct confine_resolved *found, const char *text)
+static void add_literal(struct sandbox_resolved *found, const char *text)
 {
-    union confine_ip *ip = &found->address[found->n];
+    union sandbox_ip *ip = &found->address[found->n];
 
     if (inet_pton(AF_INET, text, &ip->v4.sin_addr) == 1)
         ip->any.sa_family = AF_INET;
@@ -82,7 +82,7 @@ static void add_literal(struct confine_resolved *found, const char *text)
  * Parses "SCHEME://HOST[:PORT]". Adds the addresses of IP literals and localhost directly,
  * because libcurl does not look those up (RFC 6761 section 6.3).
  */
-static void take_proxy(const char *url, struct proxy *ret)
+static void parse_proxy(const char *url, struct proxy *ret)
 {
     const char *host = strstr(url, "://") + strlen("://");
     const bool bracket = host[0] == '[';
@@ -102,20 +102,20 @@ static void take_proxy(const char *url, struct proxy *ret)
 }
 
 /* Ignores invalid proxy settings, which the child detects and reports. */
-static void take_proxies(struct confine_network *n, const struct dc_source_spec *source)
+static void load_proxies(struct sandbox_network *n, const struct dc_source_spec *source)
 {
     DC_AUTO(dc_proxies_done) struct dc_proxies proxies = {0};
     struct dc_err ignored = {0};
 
-    if (dc_proxies_take(source, &proxies, &ignored) != 0)
+    if (dc_proxies_from_spec(source, &proxies, &ignored) != 0)
         return;
     if (proxies.http.url)
-        take_proxy(proxies.http.url, &n->proxy[0]);
+        parse_proxy(proxies.http.url, &n->proxy[0]);
     if (proxies.https.url)
-        take_proxy(proxies.https.url, &n->proxy[1]);
+        parse_proxy(proxies.https.url, &n->proxy[1]);
 }
 
-static bool is_same_host(const union confine_ip *a, const union confine_ip *b)
+static bool is_same_host(const union sandbox_ip *a, const union sandbox_ip *b)
 {
     if (a->any.sa_family != b->any.sa_family)
         return false;
@@ -125,7 +125,7 @@ static bool is_same_host(const union confine_ip *a, const union confine_ip *b)
            0;
 }
 
-static bool is_proxy(struct confine_network *n, const union confine_ip *to)
+static bool is_proxy(struct sandbox_network *n, const union sandbox_ip *to)
 {
     const uint16_t port =
         ntohs(to->any.sa_family == AF_INET ? to->v4.sin_port : to->v6.sin6_port);
@@ -140,31 +140,31 @@ static bool is_proxy(struct confine_network *n, const union confine_ip *to)
     return is;
 }
 
-struct confine_network *confine_network_new(const struct dc_source_spec *source)
+struct sandbox_network *sandbox_network_new(const struct dc_source_spec *source)
 {
-    const bool is_web = dc_source_has(source, DC_TRAIT_WEB);
+    const bool is_web = dc_source_has_trait(source, DC_TRAIT_WEB);
     struct dc_err ignored = {0};
 
-    if (!source->url || !dc_source_has(source, DC_TRAIT_NETWORK))
+    if (!source->url || !dc_source_has_trait(source, DC_TRAIT_NETWORK))
         return NULL;
-    struct confine_network *n = calloc(1, sizeof *n);
+    struct sandbox_network *n = calloc(1, sizeof *n);
     if (!n)
         return NULL;
     pthread_mutex_init(&n->lock, NULL);
     n->users = 1;
     if (is_web)
-        take_proxies(n, source);
+        load_proxies(n, source);
     if (dc_addresses_new(source->allow, source->deny, &n->policy, &ignored) == 0 &&
         (is_web || dc_location_parse(source, &n->server, &ignored) == 0))
         return n;
-    confine_network_free(n);
+    sandbox_network_free(n);
     return NULL;
 }
 
 /* --- Connections --- */
 
 /* Returns the length of the socket address if the child may connect to it, otherwise 0. */
-static socklen_t admit_address(struct confine_network *n, const union confine_address *to)
+static socklen_t admit_address(struct sandbox_network *n, const union sandbox_address *to)
 {
     const sa_family_t family = to->ip.any.sa_family;
     const char *rule;
@@ -182,7 +182,7 @@ static socklen_t admit_address(struct confine_network *n, const union confine_ad
     return family == AF_INET ? sizeof to->ip.v4 : sizeof to->ip.v6;
 }
 
-int confine_network_connect(struct confine_network *n, const union confine_address *to)
+int sandbox_network_connect(struct sandbox_network *n, const union sandbox_address *to)
 {
     const socklen_t len = admit_address(n, to);
 
@@ -199,13 +199,13 @@ int confine_network_connect(struct confine_network *n, const union confine_addre
 /* --- DNS lookups --- */
 
 struct lookup {
-    struct confine_network *network;
-    struct confine_name name;
+    struct sandbox_network *network;
+    struct sandbox_name name;
     int flags;
     int fd; /* Socket to send the result to. */
 };
 
-static void find_addresses(const struct lookup *l, struct confine_resolved *ret)
+static void find_addresses(const struct lookup *l, struct sandbox_resolved *ret)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = l->flags};
     struct addrinfo *list = NULL;
@@ -224,8 +224,8 @@ static void find_addresses(const struct lookup *l, struct confine_resolved *ret)
 static void *run_lookup(void *arg)
 {
     dc_autofree struct lookup *l = arg;
-    struct confine_network *n = l->network;
-    struct confine_resolved found;
+    struct sandbox_network *n = l->network;
+    struct sandbox_resolved found;
 
     find_addresses(l, &found);
     pthread_mutex_lock(&n->lock);
@@ -234,8 +234,8 @@ static void *run_lookup(void *arg)
             p->found = found;
     }
     pthread_mutex_unlock(&n->lock);
-    confine_network_free(n);
-    (void)confine_send(l->fd, &found, sizeof found, -1); /* The child may have exited. */
+    sandbox_network_free(n);
+    (void)sandbox_send(l->fd, &found, sizeof found, -1); /* The child may have exited. */
     (void)close(l->fd);
     return NULL;
 }
@@ -243,23 +243,23 @@ static void *run_lookup(void *arg)
 /* Takes ownership of `l`. Returns 0 or an errno value. */
 static int start_lookup(struct lookup *l)
 {
-    struct confine_network *n = l->network;
+    struct sandbox_network *n = l->network;
     pthread_t thread;
 
     pthread_mutex_lock(&n->lock);
-    int rc = n->users++ > LOOKUPS_MOST ? EAGAIN : 0;
+    int rc = n->users++ > LOOKUPS_MAX ? EAGAIN : 0;
     pthread_mutex_unlock(&n->lock);
     if (rc == 0)
         rc = pthread_create(&thread, NULL, run_lookup, l);
     if (rc == 0)
         return pthread_detach(thread); /* Never joined, because a lookup can take a minute. */
-    confine_network_free(n);
+    sandbox_network_free(n);
     (void)close(l->fd);
     free(l);
     return rc;
 }
 
-int confine_network_resolve(struct confine_network *n, const struct confine_name *name,
+int sandbox_network_resolve(struct sandbox_network *n, const struct sandbox_name *name,
                             int flags)
 {
     int pair[2];

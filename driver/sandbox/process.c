@@ -21,11 +21,11 @@
 
 #define NAME "decant-confined"
 
-enum { VARIABLES_MOST = 64, STACK_ERASED = 64 * 1024 };
+enum { VARIABLES_MAX = 64, STACK_ERASED = 64 * 1024 };
 
 /* --- Spawning --- */
 
-static bool is_about_proxies(const char *variable)
+static bool is_proxy_variable(const char *variable)
 {
     static const char *const patterns[] = {"http_proxy=*", "https_proxy=*", "all_proxy=*",
                                            "no_proxy=*", "REQUEST_METHOD=*"};
@@ -36,10 +36,10 @@ static bool is_about_proxies(const char *variable)
     return is;
 }
 
-void confine_forget_proxies(void)
+void sandbox_forget_proxies(void)
 {
     for (char **v = environ; *v; v++) {
-        if (is_about_proxies(*v))
+        if (is_proxy_variable(*v))
             explicit_bzero(*v, strlen(*v));
     }
 }
@@ -47,13 +47,13 @@ void confine_forget_proxies(void)
 /*
  * Returns true if the child may inherit this variable. Others may hold unrelated credentials.
  */
-static bool is_passed_on(const char *variable, bool has_proxies)
+static bool is_inherited_variable(const char *variable, bool has_proxies)
 {
     static const char *const for_libraries[] = {"LD_LIBRARY_PATH=*", "OPENSSL_*",
                                                 "ASAN_OPTIONS=*",    "TSAN_OPTIONS=*",
                                                 "UBSAN_OPTIONS=*",   "GLIBC_TUNABLES=*"};
-    bool passed = (has_proxies && is_about_proxies(variable)) ||
-                  fnmatch(CONFINE_STRICT_VARIABLE "=*", variable, 0) == 0;
+    bool passed = (has_proxies && is_proxy_variable(variable)) ||
+                  fnmatch(SANDBOX_STRICT_VARIABLE "=*", variable, 0) == 0;
 
     for (size_t i = 0; i < DC_LEN(for_libraries); i++)
         passed = passed || fnmatch(for_libraries[i], variable, 0) == 0;
@@ -75,34 +75,34 @@ static sigset_t get_blocked_signals(void)
 }
 
 /*
- * `fds[i]` becomes the child's descriptor i, and must be at least CONFINE_FDS. Returns 0 or an
+ * `fds[i]` becomes the child's descriptor i, and must be at least SANDBOX_FDS. Returns 0 or an
  * errno value.
  */
-static int spawn_child(const char *program, const struct confine_job *job,
-                       const int fds[CONFINE_FDS], pid_t *ret)
+static int spawn_child(const char *program, const struct sandbox_job *job,
+                       const int fds[SANDBOX_FDS], pid_t *ret)
 {
-    static char name[] = NAME, argument[] = CONFINE_ARGUMENT,
-                of_spare[] = CONFINE_ARGUMENT_SPARE;
-    char *args[] = {name, job ? argument : of_spare, NULL},
-         *variables[VARIABLES_MOST + 1] = {0};
+    static char name[] = NAME, argument[] = SANDBOX_ARGUMENT,
+                of_spare[] = SANDBOX_ARGUMENT_SPARE;
+    char *args[] = {name, job ? argument : of_spare, NULL}, *variables[VARIABLES_MAX + 1] = {0};
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attr;
     const sigset_t stops = get_blocked_signals();
     size_t n = 0;
     int rc = 0;
 
-    for (char **v = environ; *v && n < VARIABLES_MOST; v++) {
-        if (is_passed_on(*v, !job || dc_source_has(&job->spec.source, DC_TRAIT_WEB)))
+    for (char **v = environ; *v && n < VARIABLES_MAX; v++) {
+        if (is_inherited_variable(*v,
+                                  !job || dc_source_has_trait(&job->spec.source, DC_TRAIT_WEB)))
             variables[n++] = *v;
     }
     (void)posix_spawnattr_init(&attr);
     (void)posix_spawnattr_setsigmask(&attr, &stops);
     (void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
     (void)posix_spawn_file_actions_init(&files);
-    for (int i = 0; rc == 0 && i < CONFINE_FDS; i++)
+    for (int i = 0; rc == 0 && i < SANDBOX_FDS; i++)
         rc = posix_spawn_file_actions_adddup2(&files, fds[i], i);
     if (rc == 0)
-        rc = posix_spawn_file_actions_addclosefrom_np(&files, CONFINE_FDS);
+        rc = posix_spawn_file_actions_addclosefrom_np(&files, SANDBOX_FDS);
     if (rc == 0)
         rc = posix_spawn(ret, program, &files, &attr, args, variables);
     (void)posix_spawn_file_actions_destroy(&files);
@@ -111,9 +111,9 @@ static int spawn_child(const char *program, const struct confine_job *job,
 }
 
 /* Duplicates `fd` above the range of the child's fixed descriptors. */
-static int copy_aside(int fd)
+static int dup_above_fixed_fds(int fd)
 {
-    return fcntl(fd, F_DUPFD_CLOEXEC, CONFINE_FDS);
+    return fcntl(fd, F_DUPFD_CLOEXEC, SANDBOX_FDS);
 }
 
 static bool open_channel(int *ret_parents, int *ret_childs)
@@ -124,7 +124,7 @@ static bool open_channel(int *ret_parents, int *ret_childs)
         return false;
     dc_autoclose int childs = pair[1];
     *ret_parents = pair[0];
-    *ret_childs = copy_aside(childs);
+    *ret_childs = dup_above_fixed_fds(childs);
     return *ret_childs >= 0;
 }
 
@@ -132,7 +132,7 @@ static bool open_channel(int *ret_parents, int *ret_childs)
  * Connects stdout and stderr to a pipe, so that the child cannot access the parent's terminal
  * or log file. stdin is the source stream, or else the same pipe.
  */
-static bool open_standard_streams(struct confine_process *p, int fds[CONFINE_FDS])
+static bool open_standard_streams(struct sandbox_process *p, int fds[SANDBOX_FDS])
 {
     int ends[2];
 
@@ -140,62 +140,62 @@ static bool open_standard_streams(struct confine_process *p, int fds[CONFINE_FDS
         return false;
     dc_autoclose int childs = ends[1];
     p->output = ends[0];
-    fds[STDIN_FILENO] = copy_aside(p->stream >= 0 ? p->stream : childs);
-    fds[STDOUT_FILENO] = copy_aside(childs);
-    fds[STDERR_FILENO] = copy_aside(childs);
+    fds[STDIN_FILENO] = dup_above_fixed_fds(p->stream >= 0 ? p->stream : childs);
+    fds[STDOUT_FILENO] = dup_above_fixed_fds(childs);
+    fds[STDERR_FILENO] = dup_above_fixed_fds(childs);
     return fds[STDIN_FILENO] >= 0 && fds[STDOUT_FILENO] >= 0 && fds[STDERR_FILENO] >= 0 &&
            fcntl(p->output, F_SETFL, O_NONBLOCK) == 0;
 }
 
 /* Without an io_uring, the output pipe serves as a placeholder. */
-static bool pass_ring(int ring, int fds[CONFINE_FDS])
+static bool pass_ring(int ring, int fds[SANDBOX_FDS])
 {
-    fds[CONFINE_FD_RING] = copy_aside(ring >= 0 ? ring : fds[STDERR_FILENO]);
-    return fds[CONFINE_FD_RING] >= 0;
+    fds[SANDBOX_FD_RING] = dup_above_fixed_fds(ring >= 0 ? ring : fds[STDERR_FILENO]);
+    return fds[SANDBOX_FD_RING] >= 0;
 }
 
-static bool open_job(const struct confine_job *job, int *ret)
+static bool open_job(const struct sandbox_job *job, int *ret)
 {
-    dc_autoclose int fd = job ? confine_memory_file(job->packed.bytes, job->packed.len)
-                              : confine_memory_file("", 0);
-    *ret = fd >= 0 ? copy_aside(fd) : -1;
+    dc_autoclose int fd = job ? sandbox_create_memfd(job->packed.bytes, job->packed.len)
+                              : sandbox_create_memfd("", 0);
+    *ret = fd >= 0 ? dup_above_fixed_fds(fd) : -1;
     return *ret >= 0;
 }
 
 /* Returns false and sets errno on failure. */
-static bool open_descriptors(struct confine_process *p, const struct confine_job *job, int ring,
-                             int ret[CONFINE_FDS])
+static bool open_descriptors(struct sandbox_process *p, const struct sandbox_job *job, int ring,
+                             int ret[SANDBOX_FDS])
 {
-    for (int i = 0; i < CONFINE_FDS; i++)
+    for (int i = 0; i < SANDBOX_FDS; i++)
         ret[i] = -1;
     return open_standard_streams(p, ret) && pass_ring(ring, ret) &&
-           open_channel(&p->requests, &ret[CONFINE_FD_REQUESTS]) &&
-           open_channel(&p->orders, &ret[CONFINE_FD_ORDERS]) &&
-           open_job(job, &ret[CONFINE_FD_JOB]);
+           open_channel(&p->requests, &ret[SANDBOX_FD_REQUESTS]) &&
+           open_channel(&p->commands, &ret[SANDBOX_FD_COMMANDS]) &&
+           open_job(job, &ret[SANDBOX_FD_JOB]);
 }
 
-static void close_descriptors(int fds[CONFINE_FDS])
+static void close_descriptors(int fds[SANDBOX_FDS])
 {
-    for (int i = 0; i < CONFINE_FDS; i++)
+    for (int i = 0; i < SANDBOX_FDS; i++)
         dc_close_at(&fds[i]);
 }
 
-void confine_process_note_stream(struct confine_process *p, const struct confine_job *job)
+void sandbox_process_save_stream(struct sandbox_process *p, const struct sandbox_job *job)
 {
-    if (!job || !dc_source_has(&job->spec.source, DC_TRAIT_PIPE))
+    if (!job || !dc_source_has_trait(&job->spec.source, DC_TRAIT_PIPE))
         return;
     p->stream_flags = fcntl(job->spec.source.fd, F_GETFL);
     p->stream = p->stream_flags >= 0 ? job->spec.source.fd : -1;
 }
 
-int confine_process_start(struct confine_process *p, const char *program,
-                          const struct confine_job *job, int ring, struct dc_err *err)
+int sandbox_process_start(struct sandbox_process *p, const char *program,
+                          const struct sandbox_job *job, int ring, struct dc_err *err)
 {
-    int fds[CONFINE_FDS];
+    int fds[SANDBOX_FDS];
     pid_t pid = 0;
 
-    program = program ? program : dc_own_program();
-    confine_process_note_stream(p, job);
+    program = program ? program : dc_get_executable_path();
+    sandbox_process_save_stream(p, job);
     const int rc =
         open_descriptors(p, job, ring, fds) ? spawn_child(program, job, fds, &pid) : errno;
     close_descriptors(fds);
@@ -241,27 +241,27 @@ static void replace_arguments(char **argv)
  * Gives a forked child the same signal mask, descriptors and environment as spawn_child()
  * would.
  */
-static void become_child(const int fds[CONFINE_FDS], char **argv)
+static void become_child(const int fds[SANDBOX_FDS], char **argv)
 {
     const sigset_t stops = get_blocked_signals();
 
     (void)pthread_sigmask(SIG_SETMASK, &stops, NULL);
-    for (int i = 0; i < CONFINE_FDS; i++) {
+    for (int i = 0; i < SANDBOX_FDS; i++) {
         if (dup2(fds[i], i) < 0)
             _exit(EXIT_FAILURE);
     }
-    closefrom(CONFINE_FDS);
+    closefrom(SANDBOX_FDS);
     for (char **v = environ; *v; v++) {
-        if (!is_passed_on(*v, true))
+        if (!is_inherited_variable(*v, true))
             explicit_bzero(*v, strlen(*v));
     }
     replace_arguments(argv);
     erase_stack();
 }
 
-bool confine_process_fork(struct confine_process *p, int ring, char **argv, void (*run)(void))
+bool sandbox_process_fork(struct sandbox_process *p, int ring, char **argv, void (*run)(void))
 {
-    int fds[CONFINE_FDS];
+    int fds[SANDBOX_FDS];
 
     /* A preloaded library might make system calls that the sandbox denies. */
     if (getenv("LD_PRELOAD"))
@@ -279,13 +279,13 @@ bool confine_process_fork(struct confine_process *p, int ring, char **argv, void
 /* --- Logging the child's output --- */
 
 /* Logs the line as a quoted value, so that the child cannot forge log entries. */
-static void log_line(struct confine_process *p, const char *id)
+static void log_line(struct sandbox_process *p, const char *id)
 {
     p->line[p->line_len] = '\0';
     if (dc_log_threshold() == DC_LOG_DEBUG && strncmp(p->line, "time=", 5) == 0) {
         dc_log(DC_LOG_DEBUG, "confine", "the confined process logs", {"fill", id},
                {"text", p->line});
-    } else if (p->line_len > 0 && p->logged < CONFINE_LOGGED_MOST) {
+    } else if (p->line_len > 0 && p->logged < SANDBOX_LOGGED_MAX) {
         p->logged += DC_MAX(p->line_len, 128u);
         dc_log(DC_LOG_WARN, "confine", "the confined process writes", {"fill", id},
                {"text", p->line});
@@ -293,7 +293,7 @@ static void log_line(struct confine_process *p, const char *id)
     p->line_len = 0;
 }
 
-ssize_t confine_process_log(struct confine_process *p, const char *id)
+ssize_t sandbox_process_log(struct sandbox_process *p, const char *id)
 {
     char part[4096];
     const ssize_t got = read(p->output, part, sizeof part);
@@ -315,7 +315,7 @@ ssize_t confine_process_log(struct confine_process *p, const char *id)
  * In /proc/PID/stat, the state follows the name, which is in parentheses and at most 15 bytes
  * long. See proc(5).
  */
-bool confine_process_is_held(const struct confine_process *p)
+bool sandbox_process_is_blocked(const struct sandbox_process *p)
 {
     char text[64];
 
@@ -330,7 +330,7 @@ bool confine_process_is_held(const struct confine_process *p)
  * Calls waitpid() before kill(): if SIGCHLD is ignored, the kernel reaps the child and may
  * reuse its PID.
  */
-bool confine_process_reap(struct confine_process *p, bool waits)
+bool sandbox_process_reap(struct sandbox_process *p, bool waits)
 {
     pid_t got = p->pid > 0 ? waitpid(p->pid, &p->status, WNOHANG) : -1;
 
@@ -345,8 +345,8 @@ bool confine_process_reap(struct confine_process *p, bool waits)
     return got != 0;
 }
 
-void confine_process_explain(const struct confine_process *p, const char *input,
-                             struct dc_err *err)
+void sandbox_process_explain_exit(const struct sandbox_process *p, const char *input,
+                                  struct dc_err *err)
 {
     if (!WIFSIGNALED(p->status))
         (void)dc_fail(
@@ -364,13 +364,13 @@ void confine_process_explain(const struct confine_process *p, const char *input,
             strsignal(WTERMSIG(p->status)), input);
 }
 
-void confine_process_done(struct confine_process *p)
+void sandbox_process_done(struct sandbox_process *p)
 {
-    (void)confine_process_reap(p, true);
+    (void)sandbox_process_reap(p, true);
     if (p->stream >= 0) /* A killed child may have left the stream non-blocking. */
         (void)fcntl(p->stream, F_SETFL, p->stream_flags);
     dc_close_at(&p->requests);
-    dc_close_at(&p->orders);
+    dc_close_at(&p->commands);
     dc_close_at(&p->output);
-    *p = CONFINE_NO_PROCESS;
+    *p = SANDBOX_NO_PROCESS;
 }

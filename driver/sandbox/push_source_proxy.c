@@ -15,14 +15,14 @@
  */
 static void wake_child(void *arg)
 {
-    const struct confine_inlet *in = arg;
-    const struct confine_order order = {.type = CONFINE_WAKE};
+    const struct sandbox_push_source *in = arg;
+    const struct sandbox_command order = {.type = SANDBOX_WAKE};
 
-    (void)confine_send(in->orders, &order, sizeof order, -1);
+    (void)sandbox_send(in->orders, &order, sizeof order, -1);
 }
 
-int confine_inlet_open(struct confine_inlet *in, struct dc_loop *loop,
-                       const struct dc_source_spec *spec, int orders, struct dc_err *err)
+int sandbox_push_source_open(struct sandbox_push_source *in, struct dc_loop *loop,
+                             const struct dc_source_spec *spec, int orders, struct dc_err *err)
 {
     struct dc_source_options options;
 
@@ -32,20 +32,21 @@ int confine_inlet_open(struct confine_inlet *in, struct dc_loop *loop,
                                &in->source, err);
 }
 
-void confine_inlet_close(struct confine_inlet *in)
+void sandbox_push_source_close(struct sandbox_push_source *in)
 {
     if (in->source)
         dc_stage_close(&in->source->st);
     in->source = NULL;
 }
 
-bool confine_inlet_is_usable(const struct confine_inlet *in)
+bool sandbox_push_source_is_usable(const struct sandbox_push_source *in)
 {
     return in->source && in->source->st.last != DC_PULL_FAIL;
 }
 
-void confine_inlet_pull(struct confine_inlet *in, uint64_t most, struct confine_window *window,
-                        struct confine_pulled *ret, struct dc_err *err)
+void sandbox_push_source_read(struct sandbox_push_source *in, uint64_t most,
+                              struct sandbox_shared_buffer *window, struct sandbox_pulled *ret,
+                              struct dc_err *err)
 {
     struct dc_span span = {.buf = window->pulled, .cap = DC_MIN(most, sizeof window->pulled)};
 
@@ -53,7 +54,7 @@ void confine_inlet_pull(struct confine_inlet *in, uint64_t most, struct confine_
     ret->kind = span.kind;
     ret->off = span.off;
     ret->len = span.len;
-    ret->known = in->source->known;
+    ret->known = in->source->has_info;
     ret->info = in->source->info;
     if (ret->got != DC_PULL_FAIL)
         return;
@@ -62,6 +63,6 @@ void confine_inlet_pull(struct confine_inlet *in, uint64_t most, struct confine_
      * child.
      */
     *err = in->failed;
-    if (!confine_is_engine_kind(err->kind) || err->kind == DC_CANCELLED)
+    if (!sandbox_is_allowed_error_kind(err->kind) || err->kind == DC_CANCELLED)
         err->kind = DC_REMOTE;
 }

@@ -11,24 +11,24 @@
 #include "sandbox/task.h"
 
 /* The caller's arguments and output buffer for a task job. */
-struct confine_task {
+struct sandbox_task {
     const struct dc_task_call *call;
     struct dc_buf *output;
 };
 
-struct confine_requests {
-    const struct confine_job *job;
-    struct confine_network *network; /* Borrowed. NULL denies all network access. */
-    /* Borrowed and optional. Set after confine_requests_init(). */
+struct sandbox_requests {
+    const struct sandbox_job *job;
+    struct sandbox_network *network; /* Borrowed. NULL denies all network access. */
+    /* Borrowed and optional. Set after sandbox_requests_init(). */
     struct dc_memory_account *memory;
-    char *source_path;         /* NULL unless the source is a file. */
-    int source, source_folder; /* Opened only once, on the first request. Otherwise -1. */
-    struct confine_task task;  /* Set after confine_requests_init(). */
+    char *source_path;            /* NULL unless the source is a file. */
+    int source, source_directory; /* Opened only once, on the first request. Otherwise -1. */
+    struct sandbox_task task;     /* Set after sandbox_requests_init(). */
     struct tree volume; /* The directory that a task reads. `root` is -1 until it is opened. */
-    struct confine_inlet inlet;    /* Opened by the supervisor. */
-    struct confine_window *window; /* NULL until the child requests it. */
-    struct dc_target target;       /* Kept open until the job ends. `fd` is -1 while closed. */
-    struct dc_buf journal;         /* Journal text received so far. */
+    struct sandbox_push_source inlet;     /* Opened by the supervisor. */
+    struct sandbox_shared_buffer *window; /* NULL until the child requests it. */
+    struct dc_target target; /* Kept open until the job ends. `fd` is -1 while closed. */
+    struct dc_buf journal;   /* Journal text received so far. */
     int ring; /* The io_uring shared with the child, or a negative errno value. */
     struct io_uring_params ring_params;
     unsigned spills;  /* Number of spill files requested. */
@@ -37,24 +37,25 @@ struct confine_requests {
 };
 
 /* `job` must outlive `r`. */
-void confine_requests_init(struct confine_requests *r, const struct confine_job *job,
-                           struct confine_network *network);
-void confine_requests_done(struct confine_requests *r);
+void sandbox_requests_init(struct sandbox_requests *r, const struct sandbox_job *job,
+                           struct sandbox_network *network);
+void sandbox_requests_done(struct sandbox_requests *r);
 /* Returns the path of the file that the job reads, or NULL. The caller frees it. */
-char *confine_find_source_path(const struct confine_job *job);
+char *sandbox_find_source_path(const struct sandbox_job *job);
 
-/* Serves CONFINE_GET_ATTRIBUTE for `entry` below `directory`. Returns 0 or an errno value. */
-int confine_pass_attribute(struct tree *directory, const char *entry,
-                           struct confine_window *window, struct confine_answer *answer);
+/* Serves SANDBOX_GET_ATTRIBUTE for `entry` below `directory`. Returns 0 or an errno value. */
+int sandbox_pass_attribute(struct tree *directory, const char *entry,
+                           struct sandbox_shared_buffer *window,
+                           struct sandbox_response *answer);
 
 /*
  * Closes the target of a finished job, and verifies that its still running child has closed it
  * too. Fails with DC_BUSY if not. Any other error means that the target is broken.
  */
-int confine_requests_take_back_target(struct confine_requests *r, struct dc_err *err);
+int sandbox_requests_take_back_target(struct sandbox_requests *r, struct dc_err *err);
 
 /*
  * Serves a validated request and responds on `socket`. Returns false on a protocol violation.
  */
-bool confine_requests_serve(struct confine_requests *r, const struct confine_message *m,
+bool sandbox_requests_serve(struct sandbox_requests *r, const struct sandbox_message *m,
                             int socket);

@@ -16,45 +16,47 @@
 
 /* --- Running without a sandbox --- */
 
-static void on_own_progress(void *arg, const struct dc_fill_progress *progress)
+static void on_in_process_progress(void *arg, const struct dc_fill_progress *progress)
 {
-    const struct dc_confined *c = arg;
+    const struct dc_sandboxed *c = arg;
 
     if (c->fill_events.progress)
         c->fill_events.progress(c->fill_events.arg, progress);
 }
 
-static void on_own_fill(void *arg, const struct dc_fill_progress *progress,
-                        const struct dc_err *err)
+static void on_in_process_fill_done(void *arg, const struct dc_fill_progress *progress,
+                                    const struct dc_err *err)
 {
-    const struct dc_fill_events events = ((struct dc_confined *)arg)->fill_events;
+    const struct dc_fill_events events = ((struct dc_sandboxed *)arg)->fill_events;
 
     free(arg);
     events.done(events.arg, progress, err);
 }
 
-static void on_own_probe(void *arg, const struct dc_source_info *info, const struct dc_err *err)
+static void on_in_process_probe_done(void *arg, const struct dc_source_info *info,
+                                     const struct dc_err *err)
 {
-    const struct dc_probe_events events = ((struct dc_confined *)arg)->probe_events;
+    const struct dc_probe_events events = ((struct dc_sandboxed *)arg)->probe_events;
 
     free(arg);
     events.done(events.arg, info, err);
 }
 
-static int start_here(struct dc_confined *c, const struct confine_job *job, struct dc_err *err)
+static int start_in_process(struct dc_sandboxed *c, const struct sandbox_job *job,
+                            struct dc_err *err)
 {
-    const struct dc_fill_events filling = {on_own_progress, on_own_fill, c};
-    const struct dc_probe_events probing = {on_own_probe, c};
+    const struct dc_fill_events filling = {on_in_process_progress, on_in_process_fill_done, c};
+    const struct dc_probe_events probing = {on_in_process_probe_done, c};
 
     /* The caller handles these kinds itself. */
-    if (job->kind == CONFINE_CHECK || job->kind == CONFINE_TASK)
+    if (job->kind == SANDBOX_CHECK || job->kind == SANDBOX_TASK)
         return 0;
-    if (job->kind == CONFINE_FILL)
+    if (job->kind == SANDBOX_FILL)
         return dc_fill_start(c->loop, &job->spec, &filling, &c->own_fill, err);
     if (dc_probe_start(c->loop, &job->spec.source, &probing, &c->own_probe, err) != 0)
         return -1;
     if (c->version)
-        dc_probe_ask_version(c->own_probe, c->version);
+        dc_probe_request_version(c->own_probe, c->version);
     return 0;
 }
 
@@ -79,64 +81,65 @@ static unsigned find_traits(const char *path)
  * FUSE denies fstat(2) and ftruncate(2) to other users, and NFS checks the caller of
  * fallocate(2).
  */
-static void choose_user(struct confine_job *job)
+static void choose_user(struct sandbox_job *job)
 {
     const struct dc_fill_spec *spec = &job->spec;
-    dc_autofree char *source_path = confine_find_source_path(job);
+    dc_autofree char *source_path = sandbox_find_source_path(job);
     const unsigned of_target =
         find_traits(spec->target == DC_TARGET_FILE ? spec->target_path : NULL);
     const unsigned of_source = find_traits(source_path),
                    of_spill = find_traits(spec->spill_dir);
 
     job->keeps_user = ((of_target | of_source | of_spill) & DC_FS_ONE_USER) ||
-                      (dc_source_has(&spec->source, DC_TRAIT_PIPE) &&
-                       dc_fs_has(spec->source.fd, DC_FS_ONE_USER));
-    job->keeps_file_user = !(of_target & of_source & of_spill & DC_FS_LOCAL);
+                      (dc_source_has_trait(&spec->source, DC_TRAIT_PIPE) &&
+                       dc_fs_has_trait(spec->source.fd, DC_FS_ONE_USER));
+    job->keeps_fsuid = !(of_target & of_source & of_spill & DC_FS_LOCAL);
 }
 
 /*
  * Returns true if the fill parses untrusted data. Blank disks and byte-for-byte clones do not.
  */
-static bool has_parser(const struct dc_fill_spec *spec)
+static bool parses_untrusted_data(const struct dc_fill_spec *spec)
 {
     return spec->target == DC_TARGET_DIRECTORY ||
-           !dc_source_has(&spec->source, DC_TRAIT_ZEROS | DC_TRAIT_VOLUME);
+           !dc_source_has_trait(&spec->source, DC_TRAIT_ZEROS | DC_TRAIT_VOLUME);
 }
 
-static bool can_share(const struct confine_job *job)
+static bool can_share(const struct sandbox_job *job)
 {
-    return job->kind == CONFINE_FILL && dc_source_has(&job->spec.source, DC_TRAIT_WEB) &&
-           !confine_job_has_directory(job) && !job->has_login &&
+    return job->kind == SANDBOX_FILL && dc_source_has_trait(&job->spec.source, DC_TRAIT_WEB) &&
+           !sandbox_job_has_directory(job) && !job->has_credentials &&
            job->spec.engine != DC_ENGINE_URING;
 }
 
-static int choose_and_start(struct dc_confined *c, const struct dc_confine_options *options,
-                            struct confine_job *job, struct dc_err *err)
+static int choose_and_start(struct dc_sandboxed *c, const struct dc_sandbox_options *options,
+                            struct sandbox_job *job, struct dc_err *err)
 {
-    job->required = options->mode == DC_CONFINEMENT_REQUIRED;
+    job->required = options->mode == DC_SANDBOXING_REQUIRED;
     job->debug = dc_log_threshold() == DC_LOG_DEBUG;
     job->parent = getpid();
     job->asks_for_memory = job->spec.source.memory != NULL;
-    job->has_login =
-        job->kind != CONFINE_PROBE && dc_temporary_login_version(job->spec.source.login) > 0;
-    job->shares = options->group && can_share(job);
-    c->login = job->has_login ? job->spec.source.login : NULL;
-    if (options->mode == DC_CONFINEMENT_OFF || !has_parser(&job->spec))
-        return start_here(c, job, err);
+    job->has_credentials = job->kind != SANDBOX_PROBE &&
+                           dc_temporary_credentials_version(job->spec.source.login) > 0;
+    job->shares_download = options->group && can_share(job);
+    c->credentials = job->has_credentials ? job->spec.source.login : NULL;
+    if (options->mode == DC_SANDBOXING_OFF || !parses_untrusted_data(&job->spec))
+        return start_in_process(c, job, err);
     if (dc_kind_check(job->spec.source.kind, err) != 0)
         return -1;
     choose_user(job);
-    if (confine_supervise(c, job, options, err) == 0)
+    if (sandbox_supervise(c, job, options, err) == 0)
         return 0;
-    if (confine_do_without_child(job, err) != 0)
+    if (sandbox_check_in_process_fallback(job, err) != 0)
         return -1;
-    return start_here(c, job, err);
+    return start_in_process(c, job, err);
 }
 
-int confine_start_job(const struct dc_confined *begun, const struct dc_confine_options *options,
-                      struct confine_job *job, struct dc_confined **ret, struct dc_err *err)
+int sandbox_start_job(const struct dc_sandboxed *begun,
+                      const struct dc_sandbox_options *options, struct sandbox_job *job,
+                      struct dc_sandboxed **ret, struct dc_err *err)
 {
-    dc_autofree struct dc_confined *c = malloc(sizeof *c);
+    dc_autofree struct dc_sandboxed *c = malloc(sizeof *c);
 
     if (!c)
         return dc_fail(err, DC_NO_MEMORY, 0, "fill");
@@ -147,42 +150,43 @@ int confine_start_job(const struct dc_confined *begun, const struct dc_confine_o
     return 0;
 }
 
-int dc_confined_fill_start(struct dc_loop *loop, const struct dc_confine_options *options,
-                           const struct dc_fill_spec *spec, const struct dc_fill_events *events,
-                           struct dc_confined **ret, struct dc_err *err)
+int dc_sandboxed_fill_start(struct dc_loop *loop, const struct dc_sandbox_options *options,
+                            const struct dc_fill_spec *spec,
+                            const struct dc_fill_events *events, struct dc_sandboxed **ret,
+                            struct dc_err *err)
 {
-    const struct dc_confined begun = {.loop = loop, .fill_events = *events};
-    struct confine_job job = {.kind = CONFINE_FILL, .spec = *spec};
+    const struct dc_sandboxed begun = {.loop = loop, .fill_events = *events};
+    struct sandbox_job job = {.kind = SANDBOX_FILL, .spec = *spec};
 
-    return confine_start_job(&begun, options, &job, ret, err);
+    return sandbox_start_job(&begun, options, &job, ret, err);
 }
 
-int dc_confined_probe_start(struct dc_loop *loop, const struct dc_confine_options *options,
-                            const struct dc_source_spec *spec,
-                            const struct dc_probe_events *events, char *ret_version,
-                            struct dc_confined **ret, struct dc_err *err)
+int dc_sandboxed_probe_start(struct dc_loop *loop, const struct dc_sandbox_options *options,
+                             const struct dc_source_spec *spec,
+                             const struct dc_probe_events *events, char *ret_version,
+                             struct dc_sandboxed **ret, struct dc_err *err)
 {
-    const struct dc_confined begun = {
+    const struct dc_sandboxed begun = {
         .loop = loop, .probe_events = *events, .version = ret_version};
-    struct confine_job job = {
-        .kind = CONFINE_PROBE, .spec.source = *spec, .asks_version = ret_version != NULL};
+    struct sandbox_job job = {
+        .kind = SANDBOX_PROBE, .spec.source = *spec, .asks_version = ret_version != NULL};
 
-    return confine_start_job(&begun, options, &job, ret, err);
+    return sandbox_start_job(&begun, options, &job, ret, err);
 }
 
 /* --- Controlling a running job --- */
 
-void dc_confined_limit(struct dc_confined *c, uint64_t bytes_per_s, unsigned connections)
+void dc_sandboxed_set_limits(struct dc_sandboxed *c, uint64_t bytes_per_s, unsigned connections)
 {
     if (!c->own_fill) {
-        confine_order_limit(c, bytes_per_s, connections);
+        sandbox_send_limits(c, bytes_per_s, connections);
         return;
     }
     dc_fill_limit(c->own_fill, bytes_per_s);
     dc_fill_allow_connections(c->own_fill, connections);
 }
 
-void dc_confined_cancel(struct dc_confined *c)
+void dc_sandboxed_cancel(struct dc_sandboxed *c)
 {
     if (c->own_fill) {
         dc_fill_cancel(c->own_fill);
@@ -190,9 +194,9 @@ void dc_confined_cancel(struct dc_confined *c)
         dc_probe_cancel(c->own_probe);
         free(c);
     } else if (c->fill_events.done) {
-        confine_order_cancel(c);
+        sandbox_send_cancel(c);
     } else {
-        confine_abandon(c);
+        sandbox_abandon(c);
     }
 }
 
@@ -212,25 +216,25 @@ static void on_checked(void *arg, const struct dc_source_info *info, const struc
     dc_loop_stop(check->loop);
 }
 
-int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_missing,
+int dc_sandbox_check(const struct dc_sandbox_options *options, unsigned *ret_missing,
                      struct dc_err *err)
 {
-    struct confine_job job = {.kind = CONFINE_CHECK, .spec.source.kind = DC_SOURCE_FILE};
+    struct sandbox_job job = {.kind = SANDBOX_CHECK, .spec.source.kind = DC_SOURCE_FILE};
     struct check check = {.err = err};
-    struct dc_confined *c = NULL;
+    struct dc_sandboxed *c = NULL;
 
-    *ret_missing = CONFINE_ALL_PARTS;
-    if (options->mode == DC_CONFINEMENT_OFF)
+    *ret_missing = SANDBOX_ALL_PARTS;
+    if (options->mode == DC_SANDBOXING_OFF)
         return 0;
     if (dc_loop_new(&check.loop, err) != 0)
         return -1;
-    const struct dc_confined begun = {
+    const struct dc_sandboxed begun = {
         .loop = check.loop, .probe_events = {on_checked, &check}, .missing = ret_missing};
-    if (confine_start_job(&begun, options, &job, &c, err) == 0) {
+    if (sandbox_start_job(&begun, options, &job, &c, err) == 0) {
         if (!c->child) /* This host cannot start a child. */
             free(c);
         else if (dc_loop_run(check.loop, err) != 0)
-            confine_abandon(c);
+            sandbox_abandon(c);
     }
     dc_loop_free(check.loop);
     return err->kind == DC_OK ? 0 : -1;

@@ -26,19 +26,19 @@
 #include "export/tree_reader.h"
 #include "fill/probe.h"
 
-enum dc_confinement {
-    DC_CONFINEMENT_AUTO, /* Use the sandbox features that this host supports. */
+enum dc_sandboxing {
+    DC_SANDBOXING_AUTO, /* Use the sandbox features that this host supports. */
     /* Use all features, or fail with DC_INTERNAL before reading any input. */
-    DC_CONFINEMENT_REQUIRED,
-    DC_CONFINEMENT_OFF, /* Run in this process. */
+    DC_SANDBOXING_REQUIRED,
+    DC_SANDBOXING_OFF, /* Run in this process. */
 };
-#define DC_CONFINEMENT_WORDS "auto|required|off"
+#define DC_SANDBOXING_WORDS "auto|required|off"
 
 /*
  * Sandbox features, any of which a kernel or container runtime may lack. DIRECTORY is a chroot
  * into the target directory.
  */
-#define DC_CONFINE_PARTS(X)                                             \
+#define DC_SANDBOX_PARTS(X)                                             \
     X(PROCESS, "process")           /* A separate process. */           \
     X(USER, "user")                 /* A non-root user. */              \
     X(CAPABILITIES, "capabilities") /* Only those needed for files. */  \
@@ -47,27 +47,27 @@ enum dc_confinement {
     X(SECCOMP, "seccomp")                                               \
     X(DIRECTORY, "directory")
 
-enum dc_confine_part {
-#define DC_CONFINE_PART_(name, word) DC_CONFINE_##name,
-    DC_CONFINE_PARTS(DC_CONFINE_PART_)
-#undef DC_CONFINE_PART_
-        DC_CONFINE_PARTS_N
+enum dc_sandbox_part {
+#define DC_SANDBOX_PART_(name, word) DC_SANDBOX_##name,
+    DC_SANDBOX_PARTS(DC_SANDBOX_PART_)
+#undef DC_SANDBOX_PART_
+        DC_SANDBOX_PARTS_N
 };
 
 /*
  * Writes the comma-separated names of the features in bit mask `parts` to `ret`, and returns
  * `ret`.
  */
-#define DC_CONFINE_PARTS_TEXT 80
-const char *dc_confine_name_parts(unsigned parts, char ret[DC_CONFINE_PARTS_TEXT]);
+#define DC_SANDBOX_PARTS_TEXT 80
+const char *dc_sandbox_format_features(unsigned parts, char ret[DC_SANDBOX_PARTS_TEXT]);
 
 /*
  * Fills with the same source and group share a child process and its download. The child can
  * access all their targets, so use one group per tenant. A group starts zeroed, belongs to one
  * loop and must outlive its fills.
  */
-struct dc_confined_group {
-    struct confine_supervisor *child; /* The child that new fills join, or NULL. */
+struct dc_sandboxed_group {
+    struct sandbox_supervisor *child; /* The child that new fills join, or NULL. */
 };
 
 /*
@@ -75,59 +75,63 @@ struct dc_confined_group {
  * latency. Several loops may share it. It must outlive them, and none of their threads may exit
  * while another has a job.
  *
- * `program` is borrowed, and is as in struct dc_confine_options. Returns NULL if out of memory.
+ * `program` is borrowed, and is as in struct dc_sandbox_options. Returns NULL if out of memory.
  */
-struct dc_confined_spare *dc_confined_spare_new(const char *program);
-void dc_confined_spare_free(struct dc_confined_spare *spare);
+struct dc_sandboxed_spare *dc_sandboxed_spare_new(const char *program);
+void dc_sandboxed_spare_free(struct dc_sandboxed_spare *spare);
 
-struct dc_confine_options {
-    enum dc_confinement mode;
+struct dc_sandbox_options {
+    enum dc_sandboxing mode;
     /*
      * Executable for the child, or NULL for this program. It must have the same version and
-     * call dc_confined_main().
+     * call dc_sandboxed_main().
      */
     const char *program;
-    struct dc_confined_group *group; /* May be NULL. */
-    struct dc_confined_spare *spare; /* May be NULL. */
+    struct dc_sandboxed_group *group; /* May be NULL. */
+    struct dc_sandboxed_spare *spare; /* May be NULL. */
 };
 
 /*
  * A running fill or probe. It belongs to its loop's thread, which must outlive it, because the
  * child is killed when that thread exits.
  */
-struct dc_confined;
+struct dc_sandboxed;
 
 /*
  * Like dc_fill_start(), but an invalid spec may also be reported through done(). done() is
  * called only after the child has lost access to the target. A crash, hang or protocol
  * violation yields DC_INTERNAL. `options` is used only during this call.
  */
-int dc_confined_fill_start(struct dc_loop *loop, const struct dc_confine_options *options,
-                           const struct dc_fill_spec *spec, const struct dc_fill_events *events,
-                           struct dc_confined **ret, struct dc_err *err);
-/* Like dc_probe_start(). `ret_version` is NULL, or a buffer as for dc_probe_ask_version(). */
-int dc_confined_probe_start(struct dc_loop *loop, const struct dc_confine_options *options,
-                            const struct dc_source_spec *spec,
-                            const struct dc_probe_events *events, char *ret_version,
-                            struct dc_confined **ret, struct dc_err *err);
+int dc_sandboxed_fill_start(struct dc_loop *loop, const struct dc_sandbox_options *options,
+                            const struct dc_fill_spec *spec,
+                            const struct dc_fill_events *events, struct dc_sandboxed **ret,
+                            struct dc_err *err);
+/*
+ * Like dc_probe_start(). `ret_version` is NULL, or a buffer as for dc_probe_request_version().
+ */
+int dc_sandboxed_probe_start(struct dc_loop *loop, const struct dc_sandbox_options *options,
+                             const struct dc_source_spec *spec,
+                             const struct dc_probe_events *events, char *ret_version,
+                             struct dc_sandboxed **ret, struct dc_err *err);
 /* Changes the bandwidth and connection limits of a running fill. See dc_fill_limit(). */
-void dc_confined_limit(struct dc_confined *c, uint64_t bytes_per_s, unsigned connections);
+void dc_sandboxed_set_limits(struct dc_sandboxed *c, uint64_t bytes_per_s,
+                             unsigned connections);
 /* Cancels the job, with the semantics of dc_fill_cancel() or dc_probe_cancel(). */
-void dc_confined_cancel(struct dc_confined *c);
+void dc_sandboxed_cancel(struct dc_sandboxed *c);
 
 /*
  * Returns an opener that runs each tree reader in a child that can read only its directory.
  * After a crash, hang or protocol violation, the reader always fails with DC_INTERNAL.
  * `options` must outlive the opener.
  */
-struct dc_tree_opener dc_confined_trees(const struct dc_confine_options *options);
+struct dc_tree_opener dc_sandbox_get_tree_opener(const struct dc_sandbox_options *options);
 
 /*
  * Starts a test child and sets `*ret_missing` to the bit mask of unavailable features. Fails
  * with DC_INTERNAL if the mode requires one of them. A missing DIRECTORY feature fails only the
  * fills that need it.
  */
-int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_missing,
+int dc_sandbox_check(const struct dc_sandbox_options *options, unsigned *ret_missing,
                      struct dc_err *err);
 
 struct dc_task;
@@ -136,11 +140,11 @@ struct dc_task;
  * Call this first in main(). In a child process, it runs the job and never returns. `tasks` is
  * NULL or a NULL-terminated list (see sandbox/task.h). The program must link child.c.
  */
-void dc_confined_main(int argc, char **argv, const struct dc_task *const *tasks);
+void dc_sandboxed_main(int argc, char **argv, const struct dc_task *const *tasks);
 /*
  * Forks a child in advance for a command's only job, which avoids loading the libraries again.
  * The child erases main()'s `argv` and most of the environment, but inherits all other memory.
  * Call this before reading secrets or starting threads. Returns NULL if out of memory. The
  * program must link child.c.
  */
-struct dc_confined_spare *dc_confined_spare_fork(char **argv);
+struct dc_sandboxed_spare *dc_sandboxed_spare_fork(char **argv);

@@ -6,7 +6,7 @@
  * Other calls fail with EPERM instead of killing the process, because a newer library may try
  * optional ones.
  *
- * An ignored EPERM can hide a bug. If CONFINE_STRICT_VARIABLE is set, any denied call that is
+ * An ignored EPERM can hide a bug. If SANDBOX_STRICT_VARIABLE is set, any denied call that is
  * not in `harmless` therefore terminates the process.
  */
 #include "sandbox/drop_privileges.h"
@@ -56,7 +56,7 @@
 
 /* --- Calls allowed with any arguments, most frequent first --- */
 
-static const unsigned of_all[] = {
+static const unsigned common_syscalls[] = {
     /* I/O on descriptors that are already open. */
     SYS_read, SYS_write, SYS_pread64, SYS_recvmsg, SYS_lseek, SYS_close, SYS_fstat,
     /* Memory, locks and time. Without mremap(2), realloc() copies. */
@@ -66,30 +66,30 @@ static const unsigned of_all[] = {
     SYS_restart_syscall};
 
 /* Needed by the engine's event loop and threads. */
-static const unsigned of_engine[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
-                                     SYS_epoll_ctl,
-                                     SYS_eventfd2,
-                                     SYS_fadvise64,
-                                     SYS_sched_getaffinity,
-                                     SYS_rseq,
-                                     SYS_exit,
-                                     SYS_getrandom,
-                                     SYS_geteuid,
-                                     SYS_uname};
+static const unsigned engine_syscalls[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
+                                           SYS_epoll_ctl,
+                                           SYS_eventfd2,
+                                           SYS_fadvise64,
+                                           SYS_sched_getaffinity,
+                                           SYS_rseq,
+                                           SYS_exit,
+                                           SYS_getrandom,
+                                           SYS_geteuid,
+                                           SYS_uname};
 
 /* Needed to write the target and spill files. Probes have neither. */
-static const unsigned of_fills[] = {SYS_pwrite64,  SYS_fsync,     SYS_fdatasync,
-                                    SYS_ftruncate, SYS_fallocate, SYS_fstatfs};
+static const unsigned fill_syscalls[] = {SYS_pwrite64,  SYS_fsync,     SYS_fdatasync,
+                                         SYS_ftruncate, SYS_fallocate, SYS_fstatfs};
 
 /* Needed by libcurl and libnbd to use the sockets that the parent has connected. */
-static const unsigned of_network[] = {SYS_recvfrom,    OLD_OR(SYS_poll, SYS_ppoll),
-                                      SYS_shutdown,    SYS_getsockname,
-                                      SYS_getpeername, SYS_pipe2,
-                                      SYS_gettimeofday};
+static const unsigned network_syscalls[] = {SYS_recvfrom,    OLD_OR(SYS_poll, SYS_ppoll),
+                                            SYS_shutdown,    SYS_getsockname,
+                                            SYS_getpeername, SYS_pipe2,
+                                            SYS_gettimeofday};
 
 /* Needed to read a directory. chroot and Landlock restrict the paths. */
-static const unsigned of_reading[] = {SYS_newfstatat, SYS_statx, SYS_getdents64, SYS_readlinkat,
-                                      SYS_fstatfs};
+static const unsigned directory_read_syscalls[] = {SYS_newfstatat, SYS_statx, SYS_getdents64,
+                                                   SYS_readlinkat, SYS_fstatfs};
 
 /*
  * fchmodat2(2) must be allowed, because C libraries that try it fall back only on ENOSYS. Its
@@ -97,18 +97,19 @@ static const unsigned of_reading[] = {SYS_newfstatat, SYS_statx, SYS_getdents64,
  */
 #define CALL_FCHMODAT2 452
 
-static const unsigned of_making[] = {SYS_openat,         SYS_openat2,
-                                     SYS_fchdir,         SYS_mkdirat,
-                                     SYS_mknodat,        SYS_symlinkat,
-                                     SYS_linkat,         SYS_unlinkat,
-                                     SYS_renameat,       SYS_renameat2,
-                                     SYS_fchown,         SYS_fchownat,
-                                     SYS_fchmod,         SYS_fchmodat AND_OLD(SYS_chmod),
-                                     CALL_FCHMODAT2,     SYS_utimensat,
-                                     SYS_fsetxattr,      SYS_lsetxattr,
-                                     SYS_flock,          SYS_syncfs,
-                                     SYS_fgetxattr,      SYS_lremovexattr,
-                                     SYS_sync_file_range};
+static const unsigned directory_write_syscalls[] = {
+    SYS_openat,         SYS_openat2,
+    SYS_fchdir,         SYS_mkdirat,
+    SYS_mknodat,        SYS_symlinkat,
+    SYS_linkat,         SYS_unlinkat,
+    SYS_renameat,       SYS_renameat2,
+    SYS_fchown,         SYS_fchownat,
+    SYS_fchmod,         SYS_fchmodat AND_OLD(SYS_chmod),
+    CALL_FCHMODAT2,     SYS_utimensat,
+    SYS_fsetxattr,      SYS_lsetxattr,
+    SYS_flock,          SYS_syncfs,
+    SYS_fgetxattr,      SYS_lremovexattr,
+    SYS_sync_file_range};
 
 /* Sanitizer runtimes need additional system calls. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
@@ -116,7 +117,7 @@ static const unsigned of_making[] = {SYS_openat,         SYS_openat2,
 #else
 #define IS_SANITIZED false
 #endif
-static const unsigned of_sanitizers[] = {
+static const unsigned sanitizer_syscalls[] = {
     SYS_sigaltstack,  SYS_sched_yield,  SYS_nanosleep,       SYS_clock_nanosleep,
     SYS_rt_sigaction, SYS_rt_sigreturn, SYS_set_robust_list, SYS_pipe2,
     SYS_gettimeofday, SYS_getrandom,    SYS_madvise};
@@ -293,7 +294,7 @@ static void report_refusal(int signal, siginfo_t *info, void *context)
 static void add_refusals(struct filter *f)
 {
     const struct sigaction reports = {.sa_sigaction = report_refusal, .sa_flags = SA_SIGINFO};
-    const char *strict = getenv(CONFINE_STRICT_VARIABLE);
+    const char *strict = getenv(SANDBOX_STRICT_VARIABLE);
 
     if (!strict || !strict[0] || sigaction(SIGSYS, &reports, NULL) != 0) {
         add_result(f, SECCOMP_RET_ERRNO | EPERM);
@@ -307,11 +308,11 @@ static void add_refusals(struct filter *f)
     add_result(f, SECCOMP_RET_TRAP);
 }
 
-bool confine_filter_syscalls(const struct confine_job *job)
+bool sandbox_filter_syscalls(const struct sandbox_job *job)
 {
-    const bool reads_tree = job->kind == CONFINE_READ_TREE;
-    const bool fills = job->kind == CONFINE_FILL;
-    const bool has_network = dc_source_has(&job->spec.source, DC_TRAIT_NETWORK);
+    const bool reads_tree = job->kind == SANDBOX_READ_TREE;
+    const bool fills = job->kind == SANDBOX_FILL;
+    const bool has_network = dc_source_has_trait(&job->spec.source, DC_TRAIT_NETWORK);
     const struct rule own_abort = {SYS_tgkill, {IS(0, (unsigned)getpid()), IS(2, SIGABRT)}};
     struct filter f = {0};
 
@@ -319,25 +320,27 @@ bool confine_filter_syscalls(const struct confine_job *job)
     f.step[f.n++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCHITECTURE, 1, 0);
     add_result(&f, SECCOMP_RET_KILL_PROCESS);
     add_load(&f, offsetof(struct seccomp_data, nr));
-    add_calls(&f, of_network, has_network ? DC_LEN(of_network) : 0);
-    add_calls(&f, of_all, DC_LEN(of_all));
-    add_calls(&f, of_sanitizers, IS_SANITIZED ? DC_LEN(of_sanitizers) : 0);
-    add_calls(&f, of_engine, reads_tree ? 0 : DC_LEN(of_engine));
-    add_calls(&f, of_fills, fills ? DC_LEN(of_fills) : 0);
-    add_calls(&f, of_reading, confine_job_opens_files(job) ? DC_LEN(of_reading) : 0);
-    add_calls(&f, of_making, confine_job_has_directory(job) ? DC_LEN(of_making) : 0);
+    add_calls(&f, network_syscalls, has_network ? DC_LEN(network_syscalls) : 0);
+    add_calls(&f, common_syscalls, DC_LEN(common_syscalls));
+    add_calls(&f, sanitizer_syscalls, IS_SANITIZED ? DC_LEN(sanitizer_syscalls) : 0);
+    add_calls(&f, engine_syscalls, reads_tree ? 0 : DC_LEN(engine_syscalls));
+    add_calls(&f, fill_syscalls, fills ? DC_LEN(fill_syscalls) : 0);
+    add_calls(&f, directory_read_syscalls,
+              sandbox_job_opens_files(job) ? DC_LEN(directory_read_syscalls) : 0);
+    add_calls(&f, directory_write_syscalls,
+              sandbox_job_has_directory(job) ? DC_LEN(directory_write_syscalls) : 0);
     /*
      * seccomp cannot inspect the flags of clone3(2). ENOSYS makes glibc fall back to clone(2).
      */
     add_test(&f, SYS_clone3, 1);
     add_result(&f, SECCOMP_RET_ERRNO | ENOSYS);
-    add_rules(&f, rules_of_ring, confine_job_has_ring(job) ? DC_LEN(rules_of_ring) : 0);
+    add_rules(&f, rules_of_ring, sandbox_job_has_ring(job) ? DC_LEN(rules_of_ring) : 0);
     add_rules(&f, rules_of_all, DC_LEN(rules_of_all));
     add_rules(&f, rules_of_engine, reads_tree ? 0 : DC_LEN(rules_of_engine));
     add_rules(&f, rules_of_fills, fills ? DC_LEN(rules_of_fills) : 0);
     add_rules(&f, rules_of_network, has_network ? DC_LEN(rules_of_network) : 0);
     add_rules(&f, rules_of_reading,
-              confine_job_reads_files(job) ? DC_LEN(rules_of_reading) : 0);
+              sandbox_job_reads_files(job) ? DC_LEN(rules_of_reading) : 0);
     add_rules(&f, rules_of_sanitizers, IS_SANITIZED ? DC_LEN(rules_of_sanitizers) : 0);
     add_rule(&f, &own_abort);
     add_refusals(&f);
@@ -349,7 +352,7 @@ bool confine_filter_syscalls(const struct confine_job *job)
 
 #else
 
-bool confine_filter_syscalls(const struct confine_job *job)
+bool sandbox_filter_syscalls(const struct sandbox_job *job)
 {
     (void)job;
     return false;

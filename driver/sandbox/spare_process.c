@@ -12,34 +12,34 @@
 #include "sandbox/messages.h"
 #include "sink/sinks.h"
 
-struct dc_confined_spare {
+struct dc_sandboxed_spare {
     const char *program;
     bool is_last;
     struct dc_monitor monitor; /* Protects the fields below. */
-    struct confine_process process;
+    struct sandbox_process process;
     int ring; /* The child's io_uring, or negative. */
     struct io_uring_params ring_params;
 };
 
-struct dc_confined_spare *dc_confined_spare_new(const char *program)
+struct dc_sandboxed_spare *dc_sandboxed_spare_new(const char *program)
 {
-    struct dc_confined_spare *spare = malloc(sizeof *spare);
+    struct dc_sandboxed_spare *spare = malloc(sizeof *spare);
 
     if (!spare)
         return NULL;
-    *spare = (struct dc_confined_spare){
-        .program = program, .process = CONFINE_NO_PROCESS, .ring = -1};
+    *spare = (struct dc_sandboxed_spare){
+        .program = program, .process = SANDBOX_NO_PROCESS, .ring = -1};
     dc_monitor_init(&spare->monitor);
     return spare;
 }
 
-static void end_process(struct dc_confined_spare *spare)
+static void end_process(struct dc_sandboxed_spare *spare)
 {
-    confine_process_done(&spare->process);
+    sandbox_process_done(&spare->process);
     dc_close_at(&spare->ring);
 }
 
-void dc_confined_spare_free(struct dc_confined_spare *spare)
+void dc_sandboxed_spare_free(struct dc_sandboxed_spare *spare)
 {
     if (!spare)
         return;
@@ -48,20 +48,20 @@ void dc_confined_spare_free(struct dc_confined_spare *spare)
     free(spare);
 }
 
-struct dc_confined_spare *confine_spare_fork(char **argv, void (*run)(void))
+struct dc_sandboxed_spare *sandbox_spare_fork(char **argv, void (*run)(void))
 {
-    struct dc_confined_spare *spare = dc_confined_spare_new(NULL);
+    struct dc_sandboxed_spare *spare = dc_sandboxed_spare_new(NULL);
 
     if (!spare)
         return NULL;
     spare->is_last = true;
-    spare->ring = dc_sink_restricted_ring(&spare->ring_params);
-    if (!confine_process_fork(&spare->process, spare->ring, argv, run))
+    spare->ring = dc_sink_create_restricted_ring(&spare->ring_params);
+    if (!sandbox_process_fork(&spare->process, spare->ring, argv, run))
         end_process(spare);
     return spare;
 }
 
-void confine_spare_renew(struct dc_confined_spare *spare)
+void sandbox_spare_renew(struct dc_sandboxed_spare *spare)
 {
     struct dc_err ignored = {0};
 
@@ -69,8 +69,8 @@ void confine_spare_renew(struct dc_confined_spare *spare)
         return;
     dc_monitor_lock(&spare->monitor);
     if (spare->process.pid == 0) {
-        spare->ring = dc_sink_restricted_ring(&spare->ring_params);
-        if (confine_process_start(&spare->process, spare->program, NULL, spare->ring,
+        spare->ring = dc_sink_create_restricted_ring(&spare->ring_params);
+        if (sandbox_process_start(&spare->process, spare->program, NULL, spare->ring,
                                   &ignored) != 0)
             end_process(spare);
     }
@@ -78,18 +78,18 @@ void confine_spare_renew(struct dc_confined_spare *spare)
 }
 
 /* Sends the job to the waiting child. Returns false on failure, for example if it has died. */
-static bool hand_over(struct dc_confined_spare *spare, struct confine_requests *r,
-                      struct confine_process *ret)
+static bool hand_over(struct dc_sandboxed_spare *spare, struct sandbox_requests *r,
+                      struct sandbox_process *ret)
 {
-    const struct confine_order order = {.type = CONFINE_ADD, .job = 1};
-    dc_autoclose int job = confine_memory_file(r->job->packed.bytes, r->job->packed.len);
+    const struct sandbox_command order = {.type = SANDBOX_ADD, .job = 1};
+    dc_autoclose int job = sandbox_create_memfd(r->job->packed.bytes, r->job->packed.len);
 
     if (job < 0 || (r->ring >= 0 && spare->ring < 0) ||
-        !confine_send(spare->process.orders, &order, sizeof order, job))
+        !sandbox_send(spare->process.commands, &order, sizeof order, job))
         return false;
-    confine_process_note_stream(&spare->process, r->job);
-    if (dc_source_has(&r->job->spec.source, DC_TRAIT_PIPE) &&
-        !confine_send(spare->process.orders, &order, sizeof order, spare->process.stream))
+    sandbox_process_save_stream(&spare->process, r->job);
+    if (dc_source_has_trait(&r->job->spec.source, DC_TRAIT_PIPE) &&
+        !sandbox_send(spare->process.commands, &order, sizeof order, spare->process.stream))
         return false;
     if (r->ring >= 0) {
         dc_close_at(&r->ring);
@@ -97,12 +97,12 @@ static bool hand_over(struct dc_confined_spare *spare, struct confine_requests *
         r->ring_params = spare->ring_params;
     }
     *ret = spare->process;
-    spare->process = CONFINE_NO_PROCESS;
+    spare->process = SANDBOX_NO_PROCESS;
     return true;
 }
 
-bool confine_spare_take(struct dc_confined_spare *spare, struct confine_requests *r,
-                        struct confine_process *ret)
+bool sandbox_spare_take(struct dc_sandboxed_spare *spare, struct sandbox_requests *r,
+                        struct sandbox_process *ret)
 {
     if (!spare)
         return false;

@@ -8,16 +8,16 @@
 #include "sandbox/requests.h"
 #include "sandbox/sandbox.h"
 
-/* Like dc_confined_spare_fork(), with run() as the child's main function. */
-struct dc_confined_spare *confine_spare_fork(char **argv, void (*run)(void));
+/* Like dc_sandboxed_spare_fork(), with run() as the child's main function. */
+struct dc_sandboxed_spare *sandbox_spare_fork(char **argv, void (*run)(void));
 /*
  * Hands the job of `r` to the waiting child, whose io_uring replaces that of `r`. Returns false
  * and leaves `r` unchanged if `spare` is NULL or has no usable child.
  */
-bool confine_spare_take(struct dc_confined_spare *spare, struct confine_requests *r,
-                        struct confine_process *ret);
+bool sandbox_spare_take(struct dc_sandboxed_spare *spare, struct sandbox_requests *r,
+                        struct sandbox_process *ret);
 /*
  * Starts a waiting child, unless there is one or `spare` is NULL. Ignores errors: the next job
  * starts its own child and reports them.
  */
-void confine_spare_renew(struct dc_confined_spare *spare);
+void sandbox_spare_renew(struct dc_sandboxed_spare *spare);

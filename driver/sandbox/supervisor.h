@@ -5,17 +5,17 @@
 #include "sandbox/requests.h"
 #include "sandbox/sandbox.h"
 
-#define CONFINE_ALL_PARTS ((1u << DC_CONFINE_PARTS_N) - 1)
+#define SANDBOX_ALL_PARTS ((1u << DC_SANDBOX_PARTS_N) - 1)
 
-struct dc_confined {
+struct dc_sandboxed {
     struct dc_loop *loop;
     struct dc_fill_events fill_events;
     struct dc_probe_events probe_events;
     char *version;     /* The caller's buffer for the source version, or NULL. */
-    unsigned *missing; /* Where dc_confine_check() receives the missing features. */
-    struct dc_temporary_login *login; /* Borrowed. May be NULL. */
+    unsigned *missing; /* Where dc_sandbox_check() receives the missing features. */
+    struct dc_temporary_login *credentials; /* Borrowed. May be NULL. */
 
-    struct confine_task task;
+    struct sandbox_task task;
 
     /*
      * If the job runs in this process, one of these two is set and the fields below are unused.
@@ -23,18 +23,18 @@ struct dc_confined {
     struct dc_fill *own_fill;
     struct dc_probe *own_probe;
 
-    struct confine_supervisor *child;
+    struct sandbox_supervisor *child;
     unsigned number; /* The job's number within its child. */
-    struct confine_job job;
-    struct confine_requests requests;
+    struct sandbox_job job;
+    struct sandbox_requests requests;
     bool cancelled;
-    bool reported; /* CONFINE_DONE was received. */
+    bool reported; /* SANDBOX_DONE was received. */
     unsigned cancel_ticks, release_tries;
     struct dc_loop_timer release; /* Polls whether the child has closed the target. */
     uint64_t bytes_per_s;
     unsigned connections;
-    unsigned login_version;       /* Version of the credentials last sent to the child. */
-    struct confine_report report; /* The latest report from the child. */
+    unsigned credentials_version; /* Version of the credentials last sent to the child. */
+    struct sandbox_report report; /* The latest report from the child. */
 };
 
 /*
@@ -42,29 +42,31 @@ struct dc_confined {
  * child. `c` must come from malloc(), and is freed before done() is called. Fails with
  * DC_UNSUPPORTED if this host cannot start a child.
  */
-int confine_supervise(struct dc_confined *c, const struct confine_job *job,
-                      const struct dc_confine_options *options, struct dc_err *err);
+int sandbox_supervise(struct dc_sandboxed *c, const struct sandbox_job *job,
+                      const struct dc_sandbox_options *options, struct dc_err *err);
 /*
  * Starts `job` in a child if the options and the host allow, otherwise in this process. `begun`
  * supplies the loop and callbacks. Without a child, the caller must run checks and tasks
  * itself.
  */
-int confine_start_job(const struct dc_confined *begun, const struct dc_confine_options *options,
-                      struct confine_job *job, struct dc_confined **ret, struct dc_err *err);
+int sandbox_start_job(const struct dc_sandboxed *begun,
+                      const struct dc_sandbox_options *options, struct sandbox_job *job,
+                      struct dc_sandboxed **ret, struct dc_err *err);
 
 /* Commands for a running fill. A child that ignores a cancellation is eventually killed. */
-void confine_order_limit(struct dc_confined *c, uint64_t bytes_per_s, unsigned connections);
-void confine_order_cancel(struct dc_confined *c);
+void sandbox_send_limits(struct dc_sandboxed *c, uint64_t bytes_per_s, unsigned connections);
+void sandbox_send_cancel(struct dc_sandboxed *c);
 /* Kills the child of a probe, check or task, and frees `c` without calling done(). */
-void confine_abandon(struct dc_confined *c);
+void sandbox_abandon(struct dc_sandboxed *c);
 
 /*
  * Logs missing sandbox features, once per process. Fails with DC_INTERNAL if the job requires
  * them.
  */
-int confine_accept_missing(const struct confine_job *job, unsigned missing, struct dc_err *err);
+int sandbox_check_missing_features(const struct sandbox_job *job, unsigned missing,
+                                   struct dc_err *err);
 /*
  * Call after starting a child has failed with `*err`. Clears the error and returns 0 if
  * children are unsupported here and the job may run in this process.
  */
-int confine_do_without_child(const struct confine_job *job, struct dc_err *err);
+int sandbox_check_in_process_fallback(const struct sandbox_job *job, struct dc_err *err);

@@ -16,18 +16,18 @@
 #include "sandbox/supervisor.h"
 
 /* How often stopped() is polled while the loop is idle. */
-#define LOOK_MS 200u
+#define POLL_MS 200u
 
 struct waiting {
     struct dc_loop *loop;
-    struct dc_loop_timer look;
+    struct dc_loop_timer poll_timer;
     bool is_over;
     struct dc_err *err;
 };
 
-static void look_again(struct dc_loop_timer *t)
+static void rearm_poll_timer(struct dc_loop_timer *t)
 {
-    dc_loop_timer_arm(dc_container_of(t, struct waiting, look)->loop, t, LOOK_MS);
+    dc_loop_timer_arm(dc_container_of(t, struct waiting, poll_timer)->loop, t, POLL_MS);
 }
 
 static void on_done(void *arg, const struct dc_source_info *info, const struct dc_err *err)
@@ -39,47 +39,47 @@ static void on_done(void *arg, const struct dc_source_info *info, const struct d
     w->is_over = true;
 }
 
-static int await_child(struct dc_confined *c, const struct dc_task_call *call,
+static int await_child(struct dc_sandboxed *c, const struct dc_task_call *call,
                        struct waiting *w)
 {
     struct dc_err broken = {0};
 
     while (!w->is_over && broken.kind == DC_OK) {
         if (!c->cancelled && call->stopped(call->arg))
-            confine_order_cancel(c);
+            sandbox_send_cancel(c);
         (void)dc_loop_step(call->loop, -1, &broken);
     }
     if (!w->is_over) {
-        confine_abandon(c);
+        sandbox_abandon(c);
         *w->err = broken;
     }
     return w->err->kind == DC_OK ? 0 : -1;
 }
 
-static int run_anywhere(const struct dc_confine_options *options, const struct dc_task *task,
-                        const struct dc_task_call *call, struct dc_buf *output,
-                        struct waiting *w)
+static int dispatch_task(const struct dc_sandbox_options *options, const struct dc_task *task,
+                         const struct dc_task_call *call, struct dc_buf *output,
+                         struct waiting *w)
 {
     /*
      * Do not use a spare child: children die with the thread that started them, and this thread
      * may exit.
      */
-    const struct dc_confine_options alone = {.mode = options->mode,
+    const struct dc_sandbox_options alone = {.mode = options->mode,
                                              .program = options->program};
-    const struct dc_confined begun = {
+    const struct dc_sandboxed begun = {
         .loop = call->loop, .probe_events = {on_done, w}, .task = {call, output}};
-    struct confine_job job = {.kind = CONFINE_TASK,
+    struct sandbox_job job = {.kind = SANDBOX_TASK,
                               .spec = {.id = task->name,
                                        .source = call->server,
                                        .target_path = call->volume,
                                        .memory_bytes = call->memory_bytes}};
-    struct dc_confined *c;
+    struct dc_sandboxed *c;
     struct stat st;
 
-    if (!dc_source_has(&call->server, DC_TRAIT_NETWORK) && !call->parses_volume)
+    if (!dc_source_has_trait(&call->server, DC_TRAIT_NETWORK) && !call->parses_volume)
         return task->run(call, output, w->err);
     job.reads_directory = call->volume && stat(call->volume, &st) == 0 && S_ISDIR(st.st_mode);
-    if (confine_start_job(&begun, &alone, &job, &c, w->err) != 0)
+    if (sandbox_start_job(&begun, &alone, &job, &c, w->err) != 0)
         return -1;
     if (c->child)
         return await_child(c, call, w);
@@ -87,15 +87,15 @@ static int run_anywhere(const struct dc_confine_options *options, const struct d
     return task->run(call, output, w->err);
 }
 
-int dc_task_run(const struct dc_confine_options *options, const struct dc_task *task,
+int dc_task_run(const struct dc_sandbox_options *options, const struct dc_task *task,
                 const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err)
 {
-    struct waiting w = {.loop = call->loop, .look.fire = look_again, .err = err};
+    struct waiting w = {.loop = call->loop, .poll_timer.fire = rearm_poll_timer, .err = err};
 
     *output = DC_BUF(DC_TASK_OUTPUT_MAX);
-    look_again(&w.look);
-    const int rc = run_anywhere(options, task, call, output, &w);
-    dc_loop_timer_disarm(w.loop, &w.look);
+    rearm_poll_timer(&w.poll_timer);
+    const int rc = dispatch_task(options, task, call, output, &w);
+    dc_loop_timer_disarm(w.loop, &w.poll_timer);
     return rc == 0 && output->failed ? dc_fail(err, DC_NO_MEMORY, 0, "result of %s", task->name)
                                      : rc;
 }
@@ -105,7 +105,7 @@ bool dc_task_check_text(char *text, size_t size)
     dc_autofree char *given = memchr(text, '\0', size) ? strdup(text) : NULL;
 
     if (given)
-        (void)dc_visible_copy(given, text, size);
+        (void)dc_escape_unprintable(given, text, size);
     return given != NULL;
 }
 

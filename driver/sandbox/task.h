@@ -37,7 +37,7 @@ struct dc_task_call {
     void *arg;
 };
 
-/* A program registers its tasks with dc_confined_main(). */
+/* A program registers its tasks with dc_sandboxed_main(). */
 struct dc_task {
     const char *name;
     int (*run)(const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err);
@@ -47,7 +47,7 @@ struct dc_task {
  * Runs a task and waits for it. The caller frees `*output`, which may hold data even after a
  * failure. A task that uses no network and does not parse its volume runs in this process.
  */
-int dc_task_run(const struct dc_confine_options *options, const struct dc_task *task,
+int dc_task_run(const struct dc_sandbox_options *options, const struct dc_task *task,
                 const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err);
 
 /*

@@ -27,31 +27,31 @@
  * Request limit per read call. One MiB of archive holds up to 2,048 entries, or about 10,000
  * attributes.
  */
-#define REQUESTS_MOST 100000
-#define INPUT         "the volume"
+#define REQUESTS_MAX 100000
+#define INPUT        "the volume"
 
-struct confined_tree {
+struct sandboxed_tree {
     struct dc_tree_reader base;
     atomic_bool has_ended;
     struct dc_err why; /* Written once, before `has_ended` is set. */
 
     struct dc_monitor monitor; /* Protects the fields below. Held for a whole call. */
-    struct confine_process process;
-    struct confine_window *window; /* NULL until the child requests it. */
+    struct sandbox_process process;
+    struct sandbox_shared_buffer *window; /* NULL until the child requests it. */
     struct tree directory;
     uint64_t size;              /* Size of the tar archive. */
-    struct confine_message got; /* The last message received, already validated. */
+    struct sandbox_message got; /* The last message received, already validated. */
 };
 
 /* Optional callbacks for a call. */
 struct call_context {
-    const struct dc_export_watch *watch; /* May be NULL. */
-    const struct dc_pack_out *out;       /* NULL if the call streams no output. */
+    const struct dc_export_cancel_hook *watch; /* May be NULL. */
+    const struct dc_pack_out *out;             /* NULL if the call streams no output. */
 };
 
-static struct confined_tree *tree_of(struct dc_tree_reader *r)
+static struct sandboxed_tree *tree_of(struct dc_tree_reader *r)
 {
-    return dc_container_of(r, struct confined_tree, base);
+    return dc_container_of(r, struct sandboxed_tree, base);
 }
 
 /* --- Termination --- */
@@ -60,19 +60,19 @@ static struct confined_tree *tree_of(struct dc_tree_reader *r)
  * Kills and reaps the child, and returns -1. If `*err` is unset, derives it from the exit
  * status.
  */
-static int end_child(struct confined_tree *t, struct dc_err *err)
+static int end_child(struct sandboxed_tree *t, struct dc_err *err)
 {
-    (void)confine_process_reap(&t->process, true);
-    while (confine_process_log(&t->process, NULL) > 0)
+    (void)sandbox_process_reap(&t->process, true);
+    while (sandbox_process_log(&t->process, NULL) > 0)
         continue;
     if (err->kind == DC_OK)
-        confine_process_explain(&t->process, INPUT, err);
+        sandbox_process_explain_exit(&t->process, INPUT, err);
     t->why = *err;
     t->has_ended = true;
     return -1;
 }
 
-static int end_for_lie(struct confined_tree *t, struct dc_err *err)
+static int kill_for_protocol_error(struct sandboxed_tree *t, struct dc_err *err)
 {
     (void)dc_fail(err, DC_INTERNAL, 0,
                   "the process that parses " INPUT
@@ -91,9 +91,9 @@ static int check_reader(struct dc_tree_reader *r, struct dc_err *err)
 
 static void close_reader(struct dc_tree_reader *r)
 {
-    struct confined_tree *t = tree_of(r);
+    struct sandboxed_tree *t = tree_of(r);
 
-    confine_process_done(&t->process);
+    sandbox_process_done(&t->process);
     if (t->window)
         (void)munmap(t->window, sizeof *t->window);
     tree_close(&t->directory);
@@ -107,95 +107,95 @@ static void close_reader(struct dc_tree_reader *r)
  * Receives a message into `t->got`. The timeout counts ticks, so that suspending the parent
  * does not trigger it.
  */
-static int await_message(struct confined_tree *t, const struct dc_export_watch *watch,
+static int await_message(struct sandboxed_tree *t, const struct dc_export_cancel_hook *watch,
                          struct dc_err *err)
 {
     struct pollfd fds[] = {{t->process.requests, POLLIN, 0}, {t->process.output, POLLIN, 0}};
 
     for (unsigned ticks = 0; !fds[0].revents;) {
-        if (watch && dc_export_watch_check(watch, err) != 0)
+        if (watch && dc_export_check_cancelled(watch, err) != 0)
             return end_child(t, err);
-        if (ticks > CONFINE_SILENT_S) {
+        if (ticks > SANDBOX_SILENT_S) {
             (void)dc_fail(err, DC_INTERNAL, 0,
                           "the process that parses " INPUT
                           " has not answered for %d s, and was "
                           "killed; " INPUT " may be damaged or hostile",
-                          CONFINE_SILENT_S);
+                          SANDBOX_SILENT_S);
             return end_child(t, err);
         }
         if (poll(fds, DC_LEN(fds), TICK_MS) == 0)
-            ticks += !confine_process_is_held(&t->process);
-        else if (fds[1].revents && confine_process_log(&t->process, NULL) == 0)
+            ticks += !sandbox_process_is_blocked(&t->process);
+        else if (fds[1].revents && sandbox_process_log(&t->process, NULL) == 0)
             fds[1].fd = -1;
         /* Stop reading, so that endless output cannot defeat the timeout. */
-        if (t->process.logged >= CONFINE_LOGGED_MOST)
+        if (t->process.logged >= SANDBOX_LOGGED_MAX)
             fds[1].fd = -1;
     }
     const ssize_t got = recv(fds[0].fd, &t->got, sizeof t->got, MSG_DONTWAIT | MSG_TRUNC);
     if (got <= 0)
         return end_child(t, err);
-    return got == (ssize_t)sizeof t->got && confine_message_check(&t->got)
+    return got == (ssize_t)sizeof t->got && sandbox_message_check(&t->got)
                ? 0
-               : end_for_lie(t, err);
+               : kill_for_protocol_error(t, err);
 }
 
-static int serve_request(struct confined_tree *t, const struct dc_pack_out *out,
+static int serve_request(struct sandboxed_tree *t, const struct dc_pack_out *out,
                          struct dc_err *err)
 {
-    struct confine_answer answer;
+    struct sandbox_response answer;
     dc_autoclose int fd = -1;
 
     memset(&answer, 0, sizeof answer); /* Do not leak stack contents to the child. */
-    if (t->got.type == CONFINE_OPEN_WINDOW && !t->window) {
-        fd = confine_window_open(&t->window);
-    } else if (t->got.type == CONFINE_GET_ATTRIBUTE && t->window) {
-        answer.sys = confine_pass_attribute(&t->directory, t->got.text, t->window, &answer);
-    } else if (t->got.type != CONFINE_OUTPUT || !t->window || !out) {
-        return end_for_lie(t, err);
+    if (t->got.type == SANDBOX_OPEN_SHARED_BUFFER && !t->window) {
+        fd = sandbox_shared_buffer_open(&t->window);
+    } else if (t->got.type == SANDBOX_GET_ATTRIBUTE && t->window) {
+        answer.sys = sandbox_pass_attribute(&t->directory, t->got.text, t->window, &answer);
+    } else if (t->got.type != SANDBOX_OUTPUT || !t->window || !out) {
+        return kill_for_protocol_error(t, err);
     } else if (!out->put(out->arg, t->window->pulled, t->got.number)) {
         (void)dc_fail(err, DC_CANCELLED, 0, "the rest of " INPUT " is not wanted");
         return end_child(t, err);
     }
-    return confine_send(t->process.requests, &answer, sizeof answer, fd) ? 0
+    return sandbox_send(t->process.requests, &answer, sizeof answer, fd) ? 0
                                                                          : end_child(t, err);
 }
 
 /*
  * Runs one call in the child and leaves its result in `t->got`. The caller holds the monitor.
  */
-static int run_call(struct confined_tree *t, const struct confine_call *call,
+static int run_call(struct sandboxed_tree *t, const struct sandbox_call *call,
                     struct call_context context, struct dc_err *err)
 {
     if (check_reader(&t->base, err) != 0)
         return -1;
-    if (!confine_send(t->process.orders, call, sizeof *call, -1))
+    if (!sandbox_send(t->process.commands, call, sizeof *call, -1))
         return end_child(t, err);
     for (uint64_t requests = 0; await_message(t, context.watch, err) == 0; requests++) {
-        if (t->got.type == CONFINE_RESULT)
+        if (t->got.type == SANDBOX_RESULT)
             break;
         /* A call without a watch cannot be cancelled, so limit its requests. */
-        if (!context.watch && requests == REQUESTS_MOST)
-            return end_for_lie(t, err);
+        if (!context.watch && requests == REQUESTS_MAX)
+            return kill_for_protocol_error(t, err);
         if (serve_request(t, context.out, err) != 0)
             return -1;
     }
     if (t->has_ended)
         return -1;
-    const struct confine_error *error = &t->got.result.error;
+    const struct sandbox_error *error = &t->got.result.error;
     if (error->kind == DC_CANCELLED || (error->kind == DC_OK && !t->window))
-        return end_for_lie(t, err);
-    confine_error_unpack(error, err);
+        return kill_for_protocol_error(t, err);
+    sandbox_error_unpack(error, err);
     return err->kind == DC_OK ? 0 : -1;
 }
 
 /* --- Tree reader operations --- */
 
 /* Runs a call whose result leaves no data in the shared buffer. */
-static int call_for_result(struct dc_tree_reader *r, const struct confine_call *call,
-                           struct call_context context, struct confine_result *ret,
+static int call_for_result(struct dc_tree_reader *r, const struct sandbox_call *call,
+                           struct call_context context, struct sandbox_result *ret,
                            struct dc_err *err)
 {
-    struct confined_tree *t = tree_of(r);
+    struct sandboxed_tree *t = tree_of(r);
 
     dc_monitor_lock(&t->monitor);
     const int rc = run_call(t, call, context, err);
@@ -207,8 +207,8 @@ static int call_for_result(struct dc_tree_reader *r, const struct confine_call *
 static int find_rest(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZE],
                      bool *ret_is_all, struct dc_err *err)
 {
-    const struct confine_call call = {.type = CONFINE_FIND_REST};
-    struct confine_result result;
+    const struct sandbox_call call = {.type = SANDBOX_FIND_REST};
+    struct sandbox_result result;
 
     if (call_for_result(r, &call, (struct call_context){0}, &result, err) != 0)
         return -1;
@@ -217,29 +217,29 @@ static int find_rest(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZ
     return 0;
 }
 
-static int list_files(struct dc_tree_reader *r, const struct dc_export_watch *watch,
+static int list_files(struct dc_tree_reader *r, const struct dc_export_cancel_hook *watch,
                       uint64_t *ret_size, char ret_left_out[DC_LEFT_OUT_SIZE],
                       struct dc_err *err)
 {
-    const struct confine_call call = {.type = CONFINE_LIST};
-    struct confine_result result;
+    const struct sandbox_call call = {.type = SANDBOX_LIST};
+    struct sandbox_result result;
 
     if (call_for_result(r, &call, (struct call_context){.watch = watch}, &result, err) != 0)
         return -1;
     /* No lock is needed, because other threads do not use the reader yet. */
     if (result.number == 0)
-        return end_for_lie(tree_of(r), err);
+        return kill_for_protocol_error(tree_of(r), err);
     memcpy(ret_left_out, result.left_out, sizeof result.left_out);
     *ret_size = tree_of(r)->size = result.number;
     return 0;
 }
 
-static int pack_files(struct dc_tree_reader *r, const struct dc_export_watch *watch,
+static int pack_files(struct dc_tree_reader *r, const struct dc_export_cancel_hook *watch,
                       const struct dc_pack_out *out, char ret_left_out[DC_LEFT_OUT_SIZE],
                       struct dc_err *err)
 {
-    const struct confine_call call = {.type = CONFINE_PACK};
-    struct confine_result result;
+    const struct sandbox_call call = {.type = SANDBOX_PACK};
+    struct sandbox_result result;
 
     if (call_for_result(r, &call, (struct call_context){watch, out}, &result, err) != 0)
         return -1;
@@ -250,8 +250,8 @@ static int pack_files(struct dc_tree_reader *r, const struct dc_export_watch *wa
 static int read_tar(struct dc_tree_reader *r, uint64_t off, void *to, size_t len,
                     struct dc_err *err)
 {
-    struct confined_tree *t = tree_of(r);
-    struct confine_call call = {.type = CONFINE_READ};
+    struct sandboxed_tree *t = tree_of(r);
+    struct sandbox_call call = {.type = SANDBOX_READ};
     int rc = 0;
 
     dc_monitor_lock(&t->monitor);
@@ -269,17 +269,17 @@ static int read_tar(struct dc_tree_reader *r, uint64_t off, void *to, size_t len
 static int read_file(struct dc_tree_reader *r, const char *path, uint64_t off, void *to,
                      size_t cap, struct dc_tree_file *ret, struct dc_err *err)
 {
-    struct confined_tree *t = tree_of(r);
+    struct sandboxed_tree *t = tree_of(r);
     const struct dc_tree_file *f = &t->got.result.file;
-    struct confine_call call = {
-        .type = CONFINE_READ_FILE, .off = off, .len = DC_MIN(cap, sizeof t->window->pulled)};
+    struct sandbox_call call = {
+        .type = SANDBOX_READ_FILE, .off = off, .len = DC_MIN(cap, sizeof t->window->pulled)};
 
     if ((size_t)snprintf(call.path, sizeof call.path, "%s", path) >= sizeof call.path)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the volume has no file with so long a path");
     dc_monitor_lock(&t->monitor);
     int rc = run_call(t, &call, (struct call_context){0}, err);
     if (rc == 0 && f->len != DC_MIN(call.len, f->size - DC_MIN(off, f->size)))
-        rc = end_for_lie(t, err);
+        rc = kill_for_protocol_error(t, err);
     if (rc == 0)
         *ret = *f;
     if (rc == 0 && f->len > 0)
@@ -293,11 +293,11 @@ static bool put_into_buffer(void *arg, const void *data, size_t len)
     return dc_buf_add(arg, data, len);
 }
 
-static int cut_tar(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_cuts *ret,
-                   struct dc_err *err)
+static int split_tar(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_cuts *ret,
+                     struct dc_err *err)
 {
-    struct confined_tree *t = tree_of(r);
-    const struct confine_call call = {.type = CONFINE_CUT, .len = max_blocks};
+    struct sandboxed_tree *t = tree_of(r);
+    const struct sandbox_call call = {.type = SANDBOX_CUT, .len = max_blocks};
     dc_autobuf struct dc_buf starts = DC_BUF((max_blocks + 1) * sizeof *ret->starts);
     const struct dc_pack_out out = {put_into_buffer, &starts};
     struct dc_tree_cuts cuts = {0};
@@ -308,7 +308,7 @@ static int cut_tar(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_c
         cuts.blocks = starts.len / sizeof *cuts.starts - 1;
         cuts.starts = (void *)starts.data;
         cuts.block_pieces = t->got.result.number;
-        rc = dc_tree_cuts_are_sound(&cuts, t->size) ? 0 : end_for_lie(t, err);
+        rc = dc_tree_cuts_are_valid(&cuts, t->size) ? 0 : kill_for_protocol_error(t, err);
     }
     dc_monitor_unlock(&t->monitor);
     if (starts.failed) {
@@ -328,64 +328,65 @@ static int cut_tar(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_c
  * The READY message can be trusted, because the child does not read the volume before the first
  * call.
  */
-static int start_child(struct confined_tree *t, const struct confine_job *job,
+static int start_child(struct sandboxed_tree *t, const struct sandbox_job *job,
                        const char *program, struct dc_err *err)
 {
-    DC_AUTO(confine_job_done) struct confine_job packed = {0};
+    DC_AUTO(sandbox_job_done) struct sandbox_job packed = {0};
     char *bytes;
     size_t len;
 
-    if (confine_job_pack(job, &bytes, &len, err) != 0 ||
-        confine_job_unpack(bytes, len, &packed, err) != 0 ||
-        confine_process_start(&t->process, program, &packed, -1, err) != 0 ||
+    if (sandbox_job_pack(job, &bytes, &len, err) != 0 ||
+        sandbox_job_unpack(bytes, len, &packed, err) != 0 ||
+        sandbox_process_start(&t->process, program, &packed, -1, err) != 0 ||
         await_message(t, NULL, err) != 0)
         return -1;
-    if (t->got.type != CONFINE_READY)
-        return end_for_lie(t, err);
-    return confine_accept_missing(job, t->got.number & CONFINE_ALL_PARTS, err);
+    if (t->got.type != SANDBOX_READY)
+        return kill_for_protocol_error(t, err);
+    return sandbox_check_missing_features(job, t->got.number & SANDBOX_ALL_PARTS, err);
 }
 
 static int open_reader(const void *arg, const char *directory, struct dc_tree_reader **ret,
                        struct dc_err *err)
 {
-    static const struct dc_tree_reader_ops ops = {.find_rest = find_rest,
+    static const struct dc_tree_reader_ops ops = {.find_omitted_content = find_rest,
                                                   .list = list_files,
                                                   .read = read_tar,
-                                                  .cut = cut_tar,
+                                                  .cut = split_tar,
                                                   .read_file = read_file,
                                                   .pack = pack_files,
                                                   .check = check_reader,
                                                   .close = close_reader};
-    const struct dc_confine_options *options = arg;
-    const struct confine_job job = {
-        .kind = CONFINE_READ_TREE,
+    const struct dc_sandbox_options *options = arg;
+    const struct sandbox_job job = {
+        .kind = SANDBOX_READ_TREE,
         .spec = {.source.kind = DC_SOURCE_FILE, .target_path = directory},
-        .required = options->mode == DC_CONFINEMENT_REQUIRED,
+        .required = options->mode == DC_SANDBOXING_REQUIRED,
         .debug = dc_log_threshold() == DC_LOG_DEBUG,
         .parent = getpid()};
 
-    if (options->mode == DC_CONFINEMENT_OFF)
+    if (options->mode == DC_SANDBOXING_OFF)
         return dc_tree_reader_open(NULL, directory, ret, err);
-    struct confined_tree *t = malloc(sizeof *t);
+    struct sandboxed_tree *t = malloc(sizeof *t);
     if (!t)
         return dc_fail(err, DC_NO_MEMORY, 0, "read %s", directory);
-    *t = (struct confined_tree){
-        .base.ops = &ops, .process = CONFINE_NO_PROCESS, .directory = {.root = -1, .held = -1}};
+    *t = (struct sandboxed_tree){.base.ops = &ops,
+                                 .process = SANDBOX_NO_PROCESS,
+                                 .directory = {.root = -1, .cached_dir = -1}};
     dc_monitor_init(&t->monitor);
     if (tree_open(directory, &t->directory, err) == 0 &&
         start_child(t, &job, options->program, err) == 0) {
-        t->directory.crosses = true;
+        t->directory.crosses_mounts = true;
         *ret = &t->base;
         return 0;
     }
-    (void)tree_blame_source(err);
+    (void)tree_convert_to_source_error(err);
     close_reader(&t->base);
-    return confine_do_without_child(&job, err) == 0
+    return sandbox_check_in_process_fallback(&job, err) == 0
                ? dc_tree_reader_open(NULL, directory, ret, err)
                : -1;
 }
 
-struct dc_tree_opener dc_confined_trees(const struct dc_confine_options *options)
+struct dc_tree_opener dc_sandbox_get_tree_opener(const struct dc_sandbox_options *options)
 {
     return (struct dc_tree_opener){open_reader, options};
 }

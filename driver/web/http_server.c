@@ -190,7 +190,7 @@ static const struct dc_web_route *find_route(const struct dc_web_route *routes,
     return NULL;
 }
 
-static void say_paths(const struct dc_web_route *routes, struct dc_buf *body)
+static void list_paths(const struct dc_web_route *routes, struct dc_buf *body)
 {
     dc_buf_adds(body, "There is nothing at this path. There is:\n");
     for (; routes->path; routes++)
@@ -222,7 +222,7 @@ static void reply_to_request(const struct dc_web_route *routes, const char *path
 
     if (!route) {
         r->status = MHD_HTTP_NOT_FOUND;
-        say_paths(routes, &r->body);
+        list_paths(routes, &r->body);
     } else if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
         r->status = MHD_HTTP_METHOD_NOT_ALLOWED;
         r->allow = "GET, HEAD";
@@ -248,8 +248,8 @@ static bool add_headers(struct MHD_Response *response, const struct reply *r)
  * Builds the response, which the caller destroys. Returns NULL if out of memory. Runs on either
  * thread.
  */
-static struct MHD_Response *web_answer(const struct dc_web_route *routes, const char *path,
-                                       const char *method, unsigned *ret_status)
+static struct MHD_Response *build_response(const struct dc_web_route *routes, const char *path,
+                                           const char *method, unsigned *ret_status)
 {
     struct reply r = {.type = PLAIN, .body = DC_BUF(DC_WEB_BODY_MAX)};
 
@@ -271,19 +271,19 @@ static struct MHD_Response *web_answer(const struct dc_web_route *routes, const 
 }
 
 /* Returns true if the handler for `path` may block. */
-static bool web_waits(const struct dc_web_route *routes, const char *path)
+static bool route_may_block(const struct dc_web_route *routes, const char *path)
 {
     const struct dc_web_route *route = find_route(routes, path);
 
-    return route && route->waits;
+    return route && route->may_block;
 }
 
 /* --- The server --- */
 
-#define VISITORS_MAX    32u
-#define VISITORS_PER_IP 8u
-#define HEADERS_BYTES   (16u << 10)
-#define DEADLINE_NS     (10 * DC_NS_PER_S)
+#define CONNECTIONS_MAX    32u
+#define CONNECTIONS_PER_IP 8u
+#define HEADERS_BYTES      (16u << 10)
+#define DEADLINE_NS        (10 * DC_NS_PER_S)
 
 /* How long to stop accepting after running out of file descriptors or memory. */
 #define PAUSE_NS (DC_NS_PER_S / 10)
@@ -291,7 +291,7 @@ static bool web_waits(const struct dc_web_route *routes, const char *path)
 /* Handlers need little stack, but sanitizers triple the usage. */
 #define STACK_BYTES (1u << 20)
 
-struct visitor {
+struct connection {
     int fd; /* Owned by libmicrohttpd. -1 if the slot is free. */
     uint64_t deadline_ns;
 };
@@ -299,7 +299,7 @@ struct visitor {
 struct dc_web {
     const struct dc_web_route *routes;
     int listen_fd, port;
-    int bell;    /* eventfd that stops the server thread. */
+    int stop_fd; /* eventfd that stops the server thread. */
     int done_fd; /* eventfd that signals a finished background response. */
     struct MHD_Daemon *daemon;
     struct dc_threads background;
@@ -308,8 +308,8 @@ struct dc_web {
     bool runs;
 
     /* Used only by the server thread. */
-    struct visitor visitors[VISITORS_MAX];
-    unsigned n_visitors;
+    struct connection connections[CONNECTIONS_MAX];
+    unsigned n_connections;
     uint64_t pause_until_ns; /* Accept no connections before this time. */
 };
 
@@ -337,7 +337,8 @@ static void answer_tasks(void *arg, unsigned index)
         struct task *task = dc_container_of(link, struct task, link);
 
         if (dc_channel_get_state(&web->tasks) == DC_CHANNEL_OPEN)
-            task->response = web_answer(web->routes, task->path, task->method, &task->status);
+            task->response =
+                build_response(web->routes, task->path, task->method, &task->status);
         MHD_resume_connection(task->conn);
         (void)eventfd_write(web->done_fd, 1); /* The counter cannot overflow. */
     }
@@ -345,33 +346,33 @@ static void answer_tasks(void *arg, unsigned index)
 
 /* --- Connections --- */
 
-static void visitor_put(struct dc_web *web, int fd)
+static void track_connection(struct dc_web *web, int fd)
 {
-    for (unsigned i = 0; i < VISITORS_MAX; i++)
-        if (web->visitors[i].fd < 0) {
-            web->visitors[i] = (struct visitor){fd, dc_clock_ns() + DEADLINE_NS};
-            web->n_visitors++;
+    for (unsigned i = 0; i < CONNECTIONS_MAX; i++)
+        if (web->connections[i].fd < 0) {
+            web->connections[i] = (struct connection){fd, dc_clock_ns() + DEADLINE_NS};
+            web->n_connections++;
             return;
         }
     assert(0 && "a place for each connection that is let in");
 }
 
-static void visitor_drop(struct dc_web *web, int fd)
+static void untrack_connection(struct dc_web *web, int fd)
 {
-    for (unsigned i = 0; i < VISITORS_MAX; i++)
-        if (web->visitors[i].fd == fd) {
-            web->visitors[i].fd = -1;
-            web->n_visitors--;
+    for (unsigned i = 0; i < CONNECTIONS_MAX; i++)
+        if (web->connections[i].fd == fd) {
+            web->connections[i].fd = -1;
+            web->n_connections--;
         }
 }
 
 /* Shuts down connections past their deadline. libmicrohttpd then sees EOF and closes them. */
-static void visitors_expire(struct dc_web *web)
+static void expire_connections(struct dc_web *web)
 {
     uint64_t now = dc_clock_ns();
 
-    for (unsigned i = 0; i < VISITORS_MAX; i++) {
-        struct visitor *v = &web->visitors[i];
+    for (unsigned i = 0; i < CONNECTIONS_MAX; i++) {
+        struct connection *v = &web->connections[i];
 
         if (v->fd < 0 || v->deadline_ns > now)
             continue;
@@ -380,17 +381,17 @@ static void visitors_expire(struct dc_web *web)
     }
 }
 
-static void on_visitor(void *arg, struct MHD_Connection *conn, void **ignored,
-                       enum MHD_ConnectionNotificationCode what)
+static void on_connection_event(void *arg, struct MHD_Connection *conn, void **ignored,
+                                enum MHD_ConnectionNotificationCode what)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CONNECTION_FD);
 
     (void)ignored;
     if (what == MHD_CONNECTION_NOTIFY_STARTED)
-        visitor_put(arg, info->connect_fd);
+        track_connection(arg, info->connect_fd);
     else
-        visitor_drop(arg, info->connect_fd);
+        untrack_connection(arg, info->connect_fd);
 }
 
 /* Queues the response, or closes the connection if `response` is NULL. */
@@ -426,9 +427,9 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const 
     (void)version, (void)upload, (void)upload_len;
     if (task)
         return queue_answer(conn, task->status, task->response);
-    if (web_waits(web->routes, path))
+    if (route_may_block(web->routes, path))
         return answer_later(web, conn, path, method, state);
-    struct MHD_Response *response = web_answer(web->routes, path, method, &status);
+    struct MHD_Response *response = build_response(web->routes, path, method, &status);
     enum MHD_Result queued = queue_answer(conn, status, response);
     if (response)
         MHD_destroy_response(response);
@@ -447,7 +448,7 @@ static void on_completed(void *arg, struct MHD_Connection *conn, void **state,
     *state = NULL;
 }
 
-static void let_in(struct dc_web *web)
+static void accept_connection(struct dc_web *web)
 {
     struct sockaddr_storage from = {0};
     socklen_t len = sizeof from;
@@ -463,9 +464,9 @@ static void let_in(struct dc_web *web)
 
 /* --- The server thread --- */
 
-static bool is_open(const struct dc_web *web, uint64_t now)
+static bool is_accepting(const struct dc_web *web, uint64_t now)
 {
-    return web->n_visitors < VISITORS_MAX && now >= web->pause_until_ns;
+    return web->n_connections < CONNECTIONS_MAX && now >= web->pause_until_ns;
 }
 
 /* Returns the poll(2) timeout until the next deadline, or -1 if there is none. */
@@ -474,9 +475,9 @@ static int wait_ms(const struct dc_web *web, uint64_t now)
     uint64_t next = now < web->pause_until_ns ? web->pause_until_ns : UINT64_MAX;
     MHD_UNSIGNED_LONG_LONG own;
 
-    for (unsigned i = 0; i < VISITORS_MAX; i++)
-        if (web->visitors[i].fd >= 0)
-            next = DC_MIN(next, web->visitors[i].deadline_ns);
+    for (unsigned i = 0; i < CONNECTIONS_MAX; i++)
+        if (web->connections[i].fd >= 0)
+            next = DC_MIN(next, web->connections[i].deadline_ns);
     if (MHD_get_timeout(web->daemon, &own) == MHD_YES && own < DEADLINE_NS / DC_NS_PER_MS)
         next = DC_MIN(next, now + own * DC_NS_PER_MS);
     if (next == UINT64_MAX)
@@ -490,7 +491,7 @@ static void *web_main(void *arg)
     const union MHD_DaemonInfo *info =
         MHD_get_daemon_info(web->daemon, MHD_DAEMON_INFO_EPOLL_FD);
     enum { BELL, DONE, LIBRARY, LISTEN, N };
-    struct pollfd fds[N] = {{.fd = web->bell, .events = POLLIN},
+    struct pollfd fds[N] = {{.fd = web->stop_fd, .events = POLLIN},
                             {.fd = web->done_fd, .events = POLLIN},
                             {.fd = info->epoll_fd, .events = POLLIN},
                             {.events = POLLIN}};
@@ -499,14 +500,14 @@ static void *web_main(void *arg)
     while (!(fds[BELL].revents & POLLIN)) {
         uint64_t now = dc_clock_ns();
 
-        fds[LISTEN].fd = is_open(web, now) ? web->listen_fd : -1; /* poll() ignores -1. */
+        fds[LISTEN].fd = is_accepting(web, now) ? web->listen_fd : -1; /* poll() ignores -1. */
         if (poll(fds, N, wait_ms(web, now)) < 0)
             continue; /* Interrupted, so `revents` is stale. */
         if (fds[DONE].revents)
             (void)eventfd_read(web->done_fd, &answers);
         if (fds[LISTEN].revents)
-            let_in(web);
-        visitors_expire(web);
+            accept_connection(web);
+        expire_connections(web);
         (void)MHD_run(web->daemon); /* It closes any connection that fails. */
     }
     return NULL;
@@ -541,21 +542,22 @@ int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct
     web->routes = routes;
     dc_channel_init(&web->tasks);
     web->listen_fd = -1;
-    for (unsigned i = 0; i < VISITORS_MAX; i++)
-        web->visitors[i].fd = -1;
-    web->bell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    for (unsigned i = 0; i < CONNECTIONS_MAX; i++)
+        web->connections[i].fd = -1;
+    web->stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     web->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (web->bell < 0 || web->done_fd < 0)
+    if (web->stop_fd < 0 || web->done_fd < 0)
         return dc_fail(err, DC_UNAVAILABLE, errno, "eventfd of the HTTP endpoint");
     if (web_listen(endpoint, &web->listen_fd, &web->port, err) != 0)
         return -1;
     web->daemon = MHD_start_daemon(
         MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
-        on_request, web, MHD_OPTION_CONNECTION_LIMIT, VISITORS_MAX,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, VISITORS_PER_IP, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-        (size_t)HEADERS_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)(DEADLINE_NS / DC_NS_PER_S), MHD_OPTION_NOTIFY_CONNECTION, on_visitor, web,
-        MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL, MHD_OPTION_END);
+        on_request, web, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, CONNECTIONS_PER_IP,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HEADERS_BYTES,
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(DEADLINE_NS / DC_NS_PER_S),
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection_event, web, MHD_OPTION_NOTIFY_COMPLETED,
+        on_completed, NULL, MHD_OPTION_END);
     if (!web->daemon)
         return dc_fail(err, DC_NO_MEMORY, 0, "HTTP server at %s", endpoint);
     web->background = (struct dc_threads){.run = answer_tasks, .arg = web};
@@ -578,7 +580,7 @@ void dc_web_stop(struct dc_web *web)
     if (!web)
         return;
     if (web->runs) {
-        (void)eventfd_write(web->bell, 1); /* The counter cannot overflow. */
+        (void)eventfd_write(web->stop_fd, 1); /* The counter cannot overflow. */
         pthread_join(web->thread, NULL);
     }
     /* Resume all suspended connections, which libmicrohttpd requires before it stops. */
@@ -588,7 +590,7 @@ void dc_web_stop(struct dc_web *web)
     if (web->daemon)
         MHD_stop_daemon(web->daemon);
     dc_close_at(&web->listen_fd);
-    dc_close_at(&web->bell);
+    dc_close_at(&web->stop_fd);
     dc_close_at(&web->done_fd);
     free(web);
 }

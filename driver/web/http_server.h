@@ -26,7 +26,8 @@ struct dc_web_route {
      */
     int (*answer)(void *arg, struct dc_buf *ret, struct dc_err *err);
     void *arg;
-    bool waits; /* The handler may block for a second or two. Otherwise it must not block. */
+    /* The handler may block for a second or two. Otherwise it must not block. */
+    bool may_block;
 };
 
 struct dc_web;

@@ -30,8 +30,8 @@ const uint64_t dc_short_bounds[DC_SHORT_BOUNDS] = {
 
 struct dc_series {
     struct dc_series *next;
-    const struct dc_metric *what;
-    /* Label values, sanitised by dc_text_value(). */
+    const struct dc_metric *metric;
+    /* Label values, sanitised by dc_text_sanitize_label_value(). */
     char values[DC_METRIC_LABELS_MAX][DC_TEXT_VALUE_MAX + 1];
     _Atomic uint64_t n;        /* The value or, for a histogram, the sum of observations. */
     _Atomic uint64_t counts[]; /* A histogram's bucket counts, not cumulative. */
@@ -40,7 +40,7 @@ struct dc_series {
 struct dc_family {
     struct dc_family *next;
     struct dc_metrics *owner;
-    const struct dc_metric *what;
+    const struct dc_metric *metric;
     unsigned n_labels;
 
     /* Protected by `owner->lock`. */
@@ -171,7 +171,7 @@ static struct dc_series *series_new(const struct dc_metric *what)
     struct dc_series *s = calloc(1, sizeof *s + (what->n_bounds + 1) * sizeof s->counts[0]);
 
     if (s)
-        s->what = what;
+        s->metric = what;
     return s;
 }
 
@@ -181,7 +181,7 @@ static bool insert_family(struct dc_metrics *m, struct dc_family *fresh)
     struct dc_family **at = &m->families;
 
     for (; *at; at = &(*at)->next)
-        if (strcmp((*at)->what->name, fresh->what->name) == 0)
+        if (strcmp((*at)->metric->name, fresh->metric->name) == 0)
             return false;
     *at = fresh;
     return true;
@@ -198,12 +198,12 @@ int dc_metrics_add(struct dc_metrics *m, const struct dc_metric *what, struct dc
     DC_AUTO(family_free_at) struct dc_family *f = calloc(1, sizeof *f);
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "metric %s", what->name);
-    *f = (struct dc_family){.owner = m, .what = what, .n_labels = n_labels};
+    *f = (struct dc_family){.owner = m, .metric = what, .n_labels = n_labels};
     f->other = series_new(what);
     if (!f->other)
         return dc_fail(err, DC_NO_MEMORY, 0, "metric %s", what->name);
     for (unsigned i = 0; i < n_labels; i++)
-        dc_text_value("other", f->other->values[i]);
+        dc_text_sanitize_label_value("other", f->other->values[i]);
     /* A family without labels uses `other` as its only series. */
     f->overflowed = n_labels == 0;
     f->series = f->overflowed ? f->other : NULL;
@@ -251,12 +251,12 @@ static struct dc_series *series_other(struct dc_family *f)
  */
 static struct dc_series *series_find(struct dc_family *f, const struct dc_series *wanted)
 {
-    unsigned max = f->what->series_max ? f->what->series_max : SERIES_MAX;
+    unsigned max = f->metric->series_max ? f->metric->series_max : SERIES_MAX;
 
     for (struct dc_series *s = f->series; s; s = s->next)
         if (memcmp(s->values, wanted->values, sizeof s->values) == 0)
             return s;
-    struct dc_series *fresh = f->n_series < max ? series_new(f->what) : NULL;
+    struct dc_series *fresh = f->n_series < max ? series_new(f->metric) : NULL;
     if (!fresh)
         return series_other(f);
     memcpy(fresh->values, wanted->values, sizeof fresh->values);
@@ -269,7 +269,7 @@ struct dc_series *dc_series_get(struct dc_family *f, const char *const *values)
     struct dc_series wanted = {0};
 
     for (unsigned i = 0; i < f->n_labels; i++)
-        dc_text_value(values[i], wanted.values[i]);
+        dc_text_sanitize_label_value(values[i], wanted.values[i]);
     pthread_mutex_lock(&f->owner->lock);
     struct dc_series *s = series_find(f, &wanted);
     pthread_mutex_unlock(&f->owner->lock);
@@ -278,7 +278,7 @@ struct dc_series *dc_series_get(struct dc_family *f, const char *const *values)
 
 void dc_family_clear(struct dc_family *f)
 {
-    assert(f->n_labels > 0 && f->what->kind == DC_METRIC_GAUGE);
+    assert(f->n_labels > 0 && f->metric->kind == DC_METRIC_GAUGE);
     pthread_mutex_lock(&f->owner->lock);
     free_series(f);
     f->n_series = 0;
@@ -286,7 +286,7 @@ void dc_family_clear(struct dc_family *f)
     pthread_mutex_unlock(&f->owner->lock);
 }
 
-bool dc_metrics_cut(struct dc_metrics *m)
+bool dc_metrics_has_overflowed(struct dc_metrics *m)
 {
     bool cut = false;
 
@@ -299,13 +299,13 @@ bool dc_metrics_cut(struct dc_metrics *m)
 
 void dc_series_add(struct dc_series *s, uint64_t n)
 {
-    assert(s->what->kind == DC_METRIC_COUNTER);
+    assert(s->metric->kind == DC_METRIC_COUNTER);
     atomic_fetch_add_explicit(&s->n, n, memory_order_relaxed);
 }
 
 void dc_series_set(struct dc_series *s, uint64_t n)
 {
-    assert(s->what->kind == DC_METRIC_GAUGE);
+    assert(s->metric->kind == DC_METRIC_GAUGE);
     atomic_store_explicit(&s->n, n, memory_order_relaxed);
 }
 
@@ -313,8 +313,8 @@ void dc_series_observe(struct dc_series *s, uint64_t n)
 {
     unsigned i = 0;
 
-    assert(s->what->kind == DC_METRIC_HISTOGRAM);
-    while (i < s->what->n_bounds && n > s->what->bounds[i])
+    assert(s->metric->kind == DC_METRIC_HISTOGRAM);
+    while (i < s->metric->n_bounds && n > s->metric->bounds[i])
         i++;
     atomic_fetch_add_explicit(&s->counts[i], 1, memory_order_relaxed);
     atomic_fetch_add_explicit(&s->n, n, memory_order_relaxed);
@@ -336,7 +336,7 @@ static uint64_t value_of(const _Atomic uint64_t *n)
 static void write_name(struct dc_buf *out, const struct dc_series *s, const char *suffix,
                        unsigned bound)
 {
-    const struct dc_metric *what = s->what;
+    const struct dc_metric *what = s->metric;
     const char *between = "{";
 
     dc_buf_addf(out, "%s%s", what->name, suffix);
@@ -368,7 +368,7 @@ static void write_number(struct dc_buf *out, uint64_t n, unsigned decimals)
  */
 static void write_histogram(struct dc_buf *out, const struct dc_series *s)
 {
-    const struct dc_metric *what = s->what;
+    const struct dc_metric *what = s->metric;
     uint64_t count = 0;
 
     for (unsigned i = 0; i <= what->n_bounds; i++) {
@@ -388,16 +388,16 @@ static void write_family(struct dc_buf *out, const struct dc_family *f)
 
     if (!f->series)
         return;
-    dc_buf_addf(out, "# HELP %s ", f->what->name);
-    dc_text_escape(out, f->what->help, false);
-    dc_buf_addf(out, "\n# TYPE %s %s\n", f->what->name, types[f->what->kind]);
+    dc_buf_addf(out, "# HELP %s ", f->metric->name);
+    dc_text_escape(out, f->metric->help, false);
+    dc_buf_addf(out, "\n# TYPE %s %s\n", f->metric->name, types[f->metric->kind]);
     for (const struct dc_series *s = f->series; s; s = s->next) {
-        if (f->what->kind == DC_METRIC_HISTOGRAM) {
+        if (f->metric->kind == DC_METRIC_HISTOGRAM) {
             write_histogram(out, s);
             continue;
         }
         write_name(out, s, "", NO_BOUND);
-        write_number(out, value_of(&s->n), f->what->decimals);
+        write_number(out, value_of(&s->n), f->metric->decimals);
     }
 }
 

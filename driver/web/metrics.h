@@ -78,8 +78,8 @@ int dc_metrics_add_all(struct dc_metrics *m, const struct dc_metric *what, size_
 
 /*
  * Finds or creates the series with these label values, given in label order. The values may be
- * untrusted: see dc_text_value(). Never returns NULL: beyond `series_max` or without memory, it
- * returns the "other" series.
+ * untrusted: see dc_text_sanitize_label_value(). Never returns NULL: beyond `series_max` or
+ * without memory, it returns the "other" series.
  */
 #define dc_series_of(family, ...) \
     dc_series_get((family), (const char *const[]){__VA_ARGS__ __VA_OPT__(, ) NULL})
@@ -90,7 +90,7 @@ struct dc_series *dc_series_get(struct dc_family *family, const char *const *val
  */
 void dc_family_clear(struct dc_family *family);
 /* Returns true if any family has overflowed into its "other" series. */
-bool dc_metrics_cut(struct dc_metrics *m);
+bool dc_metrics_has_overflowed(struct dc_metrics *m);
 
 void dc_series_add(struct dc_series *s, uint64_t n);     /* For counters. */
 void dc_series_set(struct dc_series *s, uint64_t n);     /* For gauges. */

@@ -66,7 +66,7 @@ static bool read_file(const char *path, char *ret, size_t size)
 }
 
 /* Skips `n` space-separated fields and parses the next as a number. */
-static bool number_behind(const char *s, unsigned n, uint64_t *ret)
+static bool parse_nth_field(const char *s, unsigned n, uint64_t *ret)
 {
     for (; n > 0; n--) {
         s += strspn(s, " ");
@@ -84,8 +84,8 @@ static void update_memory(const struct dc_process_metrics *p)
     uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE), size, resident;
     char text[256];
 
-    if (!read_file("/proc/self/statm", text, sizeof text) || !number_behind(text, 0, &size) ||
-        !number_behind(text, 1, &resident))
+    if (!read_file("/proc/self/statm", text, sizeof text) || !parse_nth_field(text, 0, &size) ||
+        !parse_nth_field(text, 1, &resident))
         return;
     dc_series_set(dc_series_of(p->virtual_memory), size * page);
     dc_series_set(dc_series_of(p->memory), resident * page);
@@ -119,8 +119,8 @@ static bool read_stat(uint64_t *ret_threads, uint64_t *ret_start)
     if (!read_file("/proc/self/stat", text, sizeof text))
         return false;
     const char *rest = strrchr(text, ')');
-    return rest && number_behind(rest + 1, 20 - 3, ret_threads) &&
-           number_behind(rest + 1, 22 - 3, ret_start);
+    return rest && parse_nth_field(rest + 1, 20 - 3, ret_threads) &&
+           parse_nth_field(rest + 1, 22 - 3, ret_start);
 }
 
 static void update_threads(const struct dc_process_metrics *p)
@@ -151,8 +151,8 @@ static void update_cpu(struct dc_process_metrics *p)
     if (clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used) != 0)
         return;
     uint64_t ns = (uint64_t)used.tv_sec * DC_NS_PER_S + (uint64_t)used.tv_nsec;
-    dc_series_add(dc_series_of(p->cpu), ns - p->cpu_told);
-    p->cpu_told = ns;
+    dc_series_add(dc_series_of(p->cpu), ns - p->cpu_reported_ns);
+    p->cpu_reported_ns = ns;
 }
 
 /* --- Public functions --- */

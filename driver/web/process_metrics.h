@@ -9,7 +9,7 @@
 
 struct dc_process_metrics {
     struct dc_family *cpu, *memory, *virtual_memory, *fds, *max_fds, *threads, *start;
-    uint64_t cpu_told; /* CPU nanoseconds already added to the counter. */
+    uint64_t cpu_reported_ns; /* CPU nanoseconds already added to the counter. */
 };
 
 /*

@@ -71,7 +71,7 @@ static bool is_control(const char *s, size_t len)
     return len == 1 && ((c < ' ' && c != '\n') || c == 0x7f);
 }
 
-void dc_text_value(const char *value, char ret[DC_TEXT_VALUE_MAX + 1])
+void dc_text_sanitize_label_value(const char *value, char ret[DC_TEXT_VALUE_MAX + 1])
 {
     static const char unknown[] = "\xef\xbf\xbd";
     size_t at = 0;

@@ -24,7 +24,7 @@ bool dc_text_label_ok(const char *name);
  * Sanitises an untrusted label value. Invalid UTF-8 and control characters other than newline
  * become U+FFFD. The result is truncated at a character boundary. NULL yields "".
  */
-void dc_text_value(const char *value, char ret[DC_TEXT_VALUE_MAX + 1]);
+void dc_text_sanitize_label_value(const char *value, char ret[DC_TEXT_VALUE_MAX + 1]);
 
 /* Appends `s`, escaping backslashes, newlines and, if `quotes` is set, double quotes. */
 void dc_text_escape(struct dc_buf *out, const char *s, bool quotes);

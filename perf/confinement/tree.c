@@ -27,7 +27,7 @@ static bool drop_bytes(void *arg, const void *data, size_t len)
 static int read_all(struct dc_tree_reader *r, bool packs, struct dc_err *err)
 {
     static char piece[DC_MIB];
-    const struct dc_export_watch watch = {is_stopped, NULL};
+    const struct dc_export_cancel_hook watch = {is_stopped, NULL};
     char left_out[DC_LEFT_OUT_SIZE];
     uint64_t size;
 
@@ -44,14 +44,14 @@ static int read_all(struct dc_tree_reader *r, bool packs, struct dc_err *err)
 
 int main(int argc, char **argv)
 {
-    dc_confined_main(argc, argv, NULL);
+    dc_sandboxed_main(argc, argv, NULL);
     if (argc != 4) {
         (void)fputs("usage: tree_bench auto|off pack|read DIRECTORY\n", stderr);
         return 2;
     }
-    const struct dc_confine_options options = {
-        .mode = strcmp(argv[1], "off") == 0 ? DC_CONFINEMENT_OFF : DC_CONFINEMENT_AUTO};
-    const struct dc_tree_opener opener = dc_confined_trees(&options);
+    const struct dc_sandbox_options options = {
+        .mode = strcmp(argv[1], "off") == 0 ? DC_SANDBOXING_OFF : DC_SANDBOXING_AUTO};
+    const struct dc_tree_opener opener = dc_sandbox_get_tree_opener(&options);
     const uint64_t begun = dc_clock_ns();
     DC_AUTO(dc_tree_reader_close_at) struct dc_tree_reader *reader = NULL;
     struct dc_err err = {0};

@@ -119,7 +119,7 @@ static void set_gauges(const struct cache *c, const struct dc_cache_world *w)
 
     for (size_t i = 0; i < w->n; i++)
         filled[w->items[i].spare] +=
-            w->items[i].filled && !w->items[i].going && !w->items[i].given_up;
+            w->items[i].filled && !w->items[i].deleting && !w->items[i].given_up;
     dc_series_set(dc_series_of(c->family[BYTES]), dc_cache_usage(w));
     dc_series_set(dc_series_of(c->family[VOLUMES], "volume"), filled[false]);
     dc_series_set(dc_series_of(c->family[VOLUMES], "spare"), filled[true]);
@@ -139,9 +139,9 @@ static void count_hit(void *context, const json_t *old, const json_t *now)
     const char *ns = view.config->volumes_ns;
     const json_t *claim =
         dc_view_by_uid(&view, DC_KUBE_PVC, dc_json_label(old, DC_LABEL_CLAIM_UID));
-    const char *spare = dc_json_annotation(old, DC_NOTE_SPARE_VOLUME);
+    const char *spare = dc_json_annotation(old, DC_ANNOTATION_SPARE_VOLUME);
 
-    if (dc_is_hidden_claim(old, ns) && dc_cache_role_of(claim, ns) == DC_CACHE_USER &&
+    if (dc_is_temporary_pvc(old, ns) && dc_cache_role_of(claim, ns) == DC_CACHE_USER &&
         dc_json_text_is(claim, "spec.volumeName",
                         spare ? spare : dc_json_text_or_empty(old, "spec.volumeName")))
         dc_series_add(dc_series_of(c->family[HITS], spare ? "spare" : "volume"), 1);
@@ -153,8 +153,8 @@ static void count_hit(void *context, const json_t *old, const json_t *now)
 #define SPARE_POLL_MS   1000
 
 struct store {
-    const char *deletes; /* Static reason for the last deletion, for the metric. */
-    char spare_of[256];  /* The cached PVC for which a spare was last requested. */
+    const char *deletion_reason; /* Static reason for the last deletion, for the metric. */
+    char spare_of[256];          /* The cached PVC for which a spare was last requested. */
 };
 
 static void refuse_claim(const struct dc_view *view, const json_t *claim,
@@ -163,15 +163,15 @@ static void refuse_claim(const struct dc_view *view, const json_t *claim,
     const struct dc_cache_limits *limits = dc_cache_limits_of(view);
     char message[256], needs[DC_SIZE_TEXT], limit[DC_SIZE_TEXT];
 
-    (void)snprintf(
-        message, sizeof message,
-        "no room can be made for %s within the limit of %s for the %s (%s)",
-        dc_size_text(plan->item->bytes, needs),
-        dc_size_text(plan->of_namespace ? limits->namespace_bytes : limits->cluster_bytes,
-                     limit),
-        plan->of_namespace ? "namespace" : "cluster",
-        plan->of_namespace ? "--cache-namespace-limit" : "--cache-limit");
-    dc_cache_give_up(view, claim, "CacheFull", message, out);
+    (void)snprintf(message, sizeof message,
+                   "no room can be made for %s within the limit of %s for the %s (%s)",
+                   dc_size_text(plan->item->bytes, needs),
+                   dc_size_text(plan->namespace_limit_reached ? limits->namespace_bytes
+                                                              : limits->cluster_bytes,
+                                limit),
+                   plan->namespace_limit_reached ? "namespace" : "cluster",
+                   plan->namespace_limit_reached ? "--cache-namespace-limit" : "--cache-limit");
+    dc_cache_mark_unusable(view, claim, "CacheFull", message, out);
 }
 
 /* Pause the creation of spares for one cached volume. Others are not affected. */
@@ -205,24 +205,24 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
     if (!plan->item)
         return;
     switch (plan->step) {
-    case DC_CACHE_REST:
+    case DC_CACHE_IDLE:
         break;
     case DC_CACHE_DELETE:
         dc_log(DC_LOG_INFO, "control", "deleting a claim of the cache",
                {"claim", dc_name(claim)}, {"ns", plan->item->ns}, {"reason", plan->why});
         if (plan->item->spare && plan->item->displaced)
             pause_spares(view, dc_cache_parent_of(claim),
-                         dc_json_annotation(claim, DC_NOTE_CACHE_MESSAGE));
+                         dc_json_annotation(claim, DC_ANNOTATION_CACHE_MESSAGE));
         delete_cache_claim(view, claim, plan->item->maybe_used, out);
         break;
     case DC_CACHE_ADMIT:
-        dc_cache_note_time(view, claim, DC_NOTE_CACHE_ADMITTED, out);
+        dc_cache_annotate_time(view, claim, DC_ANNOTATION_CACHE_ADMITTED, out);
         break;
     case DC_CACHE_REFUSE:
         refuse_claim(view, claim, plan, out);
         break;
-    case DC_CACHE_NOTE_USE:
-        dc_cache_note_time(view, claim, DC_NOTE_CACHE_USED, out);
+    case DC_CACHE_RECORD_USE:
+        dc_cache_annotate_time(view, claim, DC_ANNOTATION_CACHE_USED, out);
         break;
     case DC_CACHE_ADD_SPARE:
         dc_spare_create(view, claim, dc_cache_find_source(view, claim), plan->number, out);
@@ -230,7 +230,7 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
     }
 }
 
-static void note_spare(struct dc_view *view, const struct store *store)
+static void record_spare_response(struct dc_view *view, const struct store *store)
 {
     const struct cache *c = view->context;
     const struct dc_answer *a = view->answers;
@@ -246,7 +246,7 @@ static void note_spare(struct dc_view *view, const struct store *store)
  * Expire old records of rejected spares. A cached volume that still needs one has retried by
  * then, which renews its record.
  */
-static void forget_refusals(struct dc_view *view, struct dc_outcome *out)
+static void expire_spare_rejections(struct dc_view *view, struct dc_outcome *out)
 {
     const struct cache *c = view->context;
     const char *name;
@@ -269,8 +269,8 @@ static void forget_refusals(struct dc_view *view, struct dc_outcome *out)
  * Flag the spares that the agents have not confirmed as unused, so that they are not deleted.
  * The populator queries the agents; see claims/history/used_spares.h.
  */
-static void find_doubtful_spares(struct dc_view *view, struct dc_cache_observation *s,
-                                 struct dc_outcome *out)
+static void flag_possibly_used_spares(struct dc_view *view, struct dc_cache_observation *s,
+                                      struct dc_outcome *out)
 {
     const struct cache *c = view->context;
     const json_t *unused = dc_work_runtime(c->work)->unused_spares;
@@ -286,7 +286,7 @@ static void find_doubtful_spares(struct dc_view *view, struct dc_cache_observati
     }
 }
 
-static void reconcile_store(struct dc_view *view, const json_t *object, void *state,
+static void reconcile_cache(struct dc_view *view, const json_t *object, void *state,
                             struct dc_outcome *out)
 {
     DC_AUTO(dc_cache_observation_done) struct dc_cache_observation s = {0};
@@ -296,14 +296,14 @@ static void reconcile_store(struct dc_view *view, const json_t *object, void *st
 
     (void)object;
     if (view->step == DC_CACHE_DELETE && view->answers[0].answer == DC_KUBE_DONE)
-        dc_series_add(dc_series_of(c->family[DELETIONS], store->deletes), 1);
+        dc_series_add(dc_series_of(c->family[DELETIONS], store->deletion_reason), 1);
     if (view->step == DC_CACHE_ADD_SPARE && view->n_answers > 0)
-        note_spare(view, store);
-    forget_refusals(view, out);
+        record_spare_response(view, store);
+    expire_spare_rejections(view, out);
     bool seen = dc_cache_observe(view, NULL, &s);
     const struct dc_cache_world world = {s.items, s.n, c->shared.limits, view->wall_ms};
 
-    find_doubtful_spares(view, &s, out);
+    flag_possibly_used_spares(view, &s, out);
     if (!seen || !dc_cache_plan_next(&world, &plan)) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "claims of the cache");
         return;
@@ -313,14 +313,14 @@ static void reconcile_store(struct dc_view *view, const json_t *object, void *st
         plan.item ? json_array_get(s.claims, (size_t)(plan.item - s.items)) : NULL;
     apply_plan(view, claim, &plan, out);
     (void)snprintf(store->spare_of, sizeof store->spare_of, "%s", dc_name(claim));
-    store->deletes = plan.why;
+    store->deletion_reason = plan.why;
     out->step = (int)plan.step;
 }
 
 static const struct dc_reconciler store_reconciler = {
     .single = true,
     .state_size = sizeof(struct store),
-    .reconcile = reconcile_store,
+    .reconcile = reconcile_cache,
 };
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT};
@@ -330,11 +330,11 @@ static const struct dc_watch watches[] = {{DC_KUBE_PVC, .changed = count_hit},
                                           {.kind = DC_KUBE_PV},
                                           {.kind = DC_KUBE_STORAGECLASS},
                                           {.kind = DC_KUBE_POD},
-                                          {DC_KUBE_NODE, .matters = dc_node_matters},
+                                          {DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
                                           {.kind = DC_KUBE_SNAPSHOT},
                                           {.kind = DC_KUBE_CLONE},
-                                          {DC_KUBE_NAMESPACE, .incidental = true},
-                                          {DC_KUBE_EVENT, .incidental = true}};
+                                          {DC_KUBE_NAMESPACE, .sync_optional = true},
+                                          {DC_KUBE_EVENT, .sync_optional = true}};
 
 const struct dc_controller dc_cache_controller = {
     .name = "cache",

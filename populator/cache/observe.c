@@ -42,7 +42,7 @@ static void add_source_keys(const json_t *source, struct dc_keys *ret)
         dc_keys_add(ret, NULL, hash);
 }
 
-static bool is_of_clone(const json_t *claim)
+static bool has_clone_source(const json_t *claim)
 {
     return dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone");
 }
@@ -69,7 +69,7 @@ static int64_t count_spares(const json_t *source, const json_t *claim)
  * Prefer the source that requests more spares. If both request some, prefer the one whose
  * credentials work.
  */
-static bool is_better(const json_t *source, const json_t *best, const json_t *claim)
+static bool is_preferred_source(const json_t *source, const json_t *best, const json_t *claim)
 {
     const int64_t its = count_spares(source, claim), most = count_spares(best, claim);
     const bool works = dc_json_bool(source, "status.cacheable");
@@ -86,7 +86,7 @@ static void add_sources(struct dc_view *view, const json_t *claim, bool shared,
                                  clones = {DC_KUBE_CLONE, add_source_keys};
     const char *ns = get_label(claim, DC_LABEL_CLAIM_NS);
     const json_t *found =
-                     dc_view_find(view, is_of_clone(claim) ? &clones : &imports,
+                     dc_view_find(view, has_clone_source(claim) ? &clones : &imports,
                                   shared ? NULL : ns, get_label(claim, DC_LABEL_CACHE_SOURCE)),
                  *source;
     size_t i;
@@ -95,7 +95,7 @@ static void add_sources(struct dc_view *view, const json_t *claim, bool shared,
         if (dc_cache_is_shared(source, &dc_cache_limits_of(view)->shared) != shared ||
             (!shared && dc_cache_owner_of(view, claim, source) == DC_OWNER_EARLIER))
             continue;
-        if (!ret->best || is_better(source, ret->best, claim))
+        if (!ret->best || is_preferred_source(source, ret->best, claim))
             ret->best = source;
         if (strcmp(dc_namespace(source), ns) == 0 &&
             dc_json_text_is(claim, "spec.dataSourceRef.name", dc_name(source)))
@@ -121,7 +121,8 @@ const json_t *dc_cache_find_source(struct dc_view *view, const json_t *claim)
 static void add_origin_key(const json_t *snapshot, struct dc_keys *ret)
 {
     if (!dc_json_is_deleting(snapshot))
-        dc_keys_add(ret, dc_namespace(snapshot), dc_json_annotation(snapshot, DC_NOTE_ORIGIN));
+        dc_keys_add(ret, dc_namespace(snapshot),
+                    dc_json_annotation(snapshot, DC_ANNOTATION_ORIGIN));
 }
 
 static bool is_being_cloned(struct dc_view *view, const json_t *claim)
@@ -148,7 +149,7 @@ static bool is_being_cloned(struct dc_view *view, const json_t *claim)
  */
 static uint64_t count_bytes(const json_t *claim)
 {
-    uint64_t bytes = DC_MIN(dc_cache_request(claim), UINT64_MAX - DC_GIB);
+    uint64_t bytes = DC_MIN(dc_cache_requested_bytes(claim), UINT64_MAX - DC_GIB);
 
     return (bytes + DC_GIB - 1) / DC_GIB * DC_GIB;
 }
@@ -169,8 +170,8 @@ static bool is_replaced(struct dc_view *view, const json_t *claim, const json_t 
 {
     char version[DC_CACHE_HASH_SIZE];
 
-    return clone && is_of_clone(claim) &&
-           !(dc_cache_hash_origin(view, clone, version) &&
+    return clone && has_clone_source(claim) &&
+           !(dc_cache_hash_clone_source(view, clone, version) &&
              dc_cache_label_is(claim, DC_LABEL_CACHE_VERSION, version));
 }
 
@@ -192,20 +193,20 @@ static struct dc_cache_item observe_item(struct dc_view *view, const json_t *cla
         .source = get_label(claim, DC_LABEL_CACHE_SOURCE),
         .version = get_label(claim, DC_LABEL_CACHE_VERSION),
         .bytes = count_bytes(claim),
-        .made_ms = made_ms,
-        .seen_ms = dc_cache_time(claim, DC_NOTE_CACHE_SEEN),
-        .used_ms = dc_cache_time(claim, DC_NOTE_CACHE_USED),
+        .created_ms = made_ms,
+        .seen_ms = dc_cache_read_timestamp(claim, DC_ANNOTATION_CACHE_SEEN),
+        .used_ms = dc_cache_read_timestamp(claim, DC_ANNOTATION_CACHE_USED),
         .number = (unsigned)number,
         .spare_refused_ms = dc_json_int(dc_cache_refusal_of(view, claim), "at"),
         .spare = spare,
         .copy = copy,
-        .admitted = dc_json_annotation(claim, DC_NOTE_CACHE_ADMITTED) != NULL,
+        .admitted = dc_json_annotation(claim, DC_ANNOTATION_CACHE_ADMITTED) != NULL,
         .filled = content == DC_CONTENT_FILLED,
-        .going = dc_json_is_deleting(claim),
+        .deleting = dc_json_is_deleting(claim),
         .lost = content == DC_CONTENT_GONE,
-        .given_up = dc_json_annotation(claim, DC_NOTE_CACHE_REASON) != NULL,
+        .given_up = dc_json_annotation(claim, DC_ANNOTATION_CACHE_REASON) != NULL,
         .changed = dc_cache_is_outdated(claim),
-        .displaced = dc_cache_is_displaced(claim),
+        .displaced = dc_cache_is_evicted(claim),
     };
 }
 
@@ -215,7 +216,7 @@ static void observe_users(struct dc_view *view, const json_t *claim, struct dc_c
 
     item->spares = item->spare || item->copy ? 0 : (unsigned)count_spares(sources.best, claim);
     item->spares_ns = dc_namespace(sources.best);
-    item->busy = !view->config->release && (item->spare ? dc_spare_is_promised(view, claim)
+    item->busy = !view->config->release && (item->spare ? dc_spare_is_reserved(view, claim)
                                                         : is_being_cloned(view, claim));
     /* Replace a spare that failed with one namespace's credentials if another's can be used. */
     item->unwanted =
@@ -245,7 +246,7 @@ static const struct dc_cache_item *find_item(const struct dc_cache_observation *
 bool dc_cache_observe(struct dc_view *view, const char *source,
                       struct dc_cache_observation *ret)
 {
-    const json_t *labelled = dc_cache_claims(view, source);
+    const json_t *labelled = dc_cache_list_pvcs(view, source);
     json_t *claims = json_array(), *claim;
     size_t i;
 
@@ -264,7 +265,7 @@ bool dc_cache_observe(struct dc_view *view, const char *source,
         ret->items[i] = observe_item(view, claim);
         if (!source)
             observe_users(view, claim, &ret->items[i]);
-        ret->items[i].of = find_item(ret, dc_cache_parent_of(claim));
+        ret->items[i].parent = find_item(ret, dc_cache_parent_of(claim));
     }
     return true;
 }

@@ -34,7 +34,7 @@ struct dc_cache_context {
      */
     json_t *refusals;
 };
-/* The dc_view_follow() topic for changes to the records of rejected spares. */
+/* The dc_view_subscribe() topic for changes to the records of rejected spares. */
 #define DC_CACHE_REFUSALS "refused spares"
 
 static inline const struct dc_cache_limits *dc_cache_limits_of(const struct dc_view *view)

@@ -35,8 +35,8 @@
 #define each_item(i, w) \
     for (const struct dc_cache_item *i = (w)->items; i < (w)->items + (w)->n; i++)
 
-static bool decide(struct dc_cache_plan *p, enum dc_cache_step step,
-                   const struct dc_cache_item *item, const char *why)
+static bool set_plan(struct dc_cache_plan *p, enum dc_cache_step step,
+                     const struct dc_cache_item *item, const char *why)
 {
     *p = (struct dc_cache_plan){.step = step, .item = item, .why = why};
     return true;
@@ -55,31 +55,32 @@ static bool has_passed(const struct dc_cache_world *w, int64_t since_ms, int64_t
 
 /* --- Precomputing usage and outdated versions --- */
 
-struct room {
+struct cache_usage {
     const char *ns; /* NULL for the whole cluster. */
     uint64_t limit;
     uint64_t used;
-    uint64_t staying; /* Bytes of PVCs that are not being deleted. */
-    uint64_t held;    /* Bytes of PVCs that are neither being deleted nor evictable. */
+    uint64_t staying;     /* Bytes of PVCs that are not being deleted. */
+    uint64_t unevictable; /* Bytes of PVCs that are neither being deleted nor evictable. */
     const struct dc_cache_item *victim; /* The first candidate for eviction, or NULL. */
 };
 
-struct standing {
+struct item_state {
     bool outdated;
     unsigned __int128 spares; /* Bit n is set if spare n exists. */
 };
 
 struct survey {
     const struct dc_cache_world *w;
-    struct standing *standings; /* Indexed like w->items. */
-    struct room *rooms;         /* Usage of each namespace, sorted by name. */
-    size_t n_rooms;
-    struct room all;
+    struct item_state *item_states; /* Indexed like w->items. */
+    struct cache_usage *namespaces; /* Usage of each namespace, sorted by name. */
+    size_t n_namespaces;
+    struct cache_usage all;
 };
 
-static struct standing *get_standing(const struct survey *s, const struct dc_cache_item *item)
+static struct item_state *get_item_state(const struct survey *s,
+                                         const struct dc_cache_item *item)
 {
-    return &s->standings[item - s->w->items];
+    return &s->item_states[item - s->w->items];
 }
 
 /* Element type of the sorted lists. */
@@ -112,10 +113,10 @@ static void find_outdated(const struct survey *s, const item_ref *items, size_t 
     int64_t rival_ms = INT64_MIN;
 
     for (size_t i = 0; i < n; i++)
-        if (!items[i]->going && (!newest || items[i]->seen_ms > newest->seen_ms))
+        if (!items[i]->deleting && (!newest || items[i]->seen_ms > newest->seen_ms))
             newest = items[i];
     for (size_t i = 0; newest && i < n; i++)
-        if (!items[i]->going && strcmp(items[i]->version, newest->version) != 0)
+        if (!items[i]->deleting && strcmp(items[i]->version, newest->version) != 0)
             rival_ms = DC_MAX(rival_ms, items[i]->seen_ms);
     for (size_t first = 0, end = 0; newest && first < n; first = end) {
         const char *version = items[first]->version;
@@ -123,9 +124,9 @@ static void find_outdated(const struct survey *s, const item_ref *items, size_t 
         bool changed = false;
 
         for (; end < n && strcmp(items[end]->version, version) == 0; end++)
-            changed = changed || (items[end]->changed && !items[end]->going);
+            changed = changed || (items[end]->changed && !items[end]->deleting);
         for (size_t i = first; i < end; i++)
-            get_standing(s, items[i])->outdated = changed || other_ms > items[i]->seen_ms;
+            get_item_state(s, items[i])->outdated = changed || other_ms > items[i]->seen_ms;
     }
 }
 
@@ -135,16 +136,16 @@ static void find_outdated(const struct survey *s, const item_ref *items, size_t 
  */
 static bool is_evictable(const struct dc_cache_item *item)
 {
-    return !item->going && !item->busy && !item->maybe_used &&
+    return !item->deleting && !item->busy && !item->maybe_used &&
            (item->spare || item->filled || item->given_up);
 }
 
 static int64_t get_last_use(const struct dc_cache_item *item)
 {
-    return (item->spare && item->of ? item->of : item)->used_ms;
+    return (item->spare && item->parent ? item->parent : item)->used_ms;
 }
 
-static bool is_worth_less(const struct dc_cache_item *a, const struct dc_cache_item *b)
+static bool is_evicted_before(const struct dc_cache_item *a, const struct dc_cache_item *b)
 {
     if (a->given_up != b->given_up)
         return a->given_up;
@@ -160,21 +161,21 @@ static uint64_t add_bytes(uint64_t a, uint64_t b)
     return a > UINT64_MAX - b ? UINT64_MAX : a + b;
 }
 
-static void count_item(struct room *r, const struct dc_cache_item *item)
+static void count_item(struct cache_usage *r, const struct dc_cache_item *item)
 {
     if (!item->admitted)
         return;
     r->used = add_bytes(r->used, item->bytes);
-    r->staying = add_bytes(r->staying, item->going ? 0 : item->bytes);
+    r->staying = add_bytes(r->staying, item->deleting ? 0 : item->bytes);
     if (!is_evictable(item))
-        r->held = add_bytes(r->held, item->going ? 0 : item->bytes);
-    else if (!r->victim || is_worth_less(item, r->victim))
+        r->unevictable = add_bytes(r->unevictable, item->deleting ? 0 : item->bytes);
+    else if (!r->victim || is_evicted_before(item, r->victim))
         r->victim = item;
 }
 
-static struct room measure_cluster(const struct dc_cache_world *w)
+static struct cache_usage measure_cluster(const struct dc_cache_world *w)
 {
-    struct room r = {.limit = w->limits->cluster_bytes};
+    struct cache_usage r = {.limit = w->limits->cluster_bytes};
 
     each_item (item, w)
         count_item(&r, item);
@@ -186,16 +187,18 @@ uint64_t dc_cache_usage(const struct dc_cache_world *w)
     return measure_cluster(w).used;
 }
 
-static int compare_room(const void *ns, const void *room)
+static int compare_usage_namespace(const void *ns, const void *room)
 {
-    return strcmp(ns, ((const struct room *)room)->ns);
+    return strcmp(ns, ((const struct cache_usage *)room)->ns);
 }
 
-static struct room find_room(const struct survey *s, const char *ns)
+static struct cache_usage find_namespace_usage(const struct survey *s, const char *ns)
 {
-    const struct room *found = bsearch(ns, s->rooms, s->n_rooms, sizeof *found, compare_room);
+    const struct cache_usage *found =
+        bsearch(ns, s->namespaces, s->n_namespaces, sizeof *found, compare_usage_namespace);
 
-    return found ? *found : (struct room){.ns = ns, .limit = s->w->limits->namespace_bytes};
+    return found ? *found
+                 : (struct cache_usage){.ns = ns, .limit = s->w->limits->namespace_bytes};
 }
 
 /*
@@ -208,8 +211,8 @@ static void survey_items(struct survey *s, item_ref *items)
 
     each_item (item, w) {
         items[item - w->items] = item;
-        if (item->spare && item->of && item->number < SPARES_MAX)
-            get_standing(s, item->of)->spares |= (unsigned __int128)1 << item->number;
+        if (item->spare && item->parent && item->number < SPARES_MAX)
+            get_item_state(s, item->parent)->spares |= (unsigned __int128)1 << item->number;
     }
     qsort(items, w->n, sizeof(item_ref), compare_versions);
     for (size_t first = 0, end = 0; first < w->n; first = end) {
@@ -220,9 +223,9 @@ static void survey_items(struct survey *s, item_ref *items)
     qsort(items, w->n, sizeof(item_ref), compare_namespaces);
     for (size_t i = 0; i < w->n; i++) {
         if (i == 0 || strcmp(items[i]->ns, items[i - 1]->ns) != 0)
-            s->rooms[s->n_rooms++] =
-                (struct room){.ns = items[i]->ns, .limit = w->limits->namespace_bytes};
-        count_item(&s->rooms[s->n_rooms - 1], items[i]);
+            s->namespaces[s->n_namespaces++] =
+                (struct cache_usage){.ns = items[i]->ns, .limit = w->limits->namespace_bytes};
+        count_item(&s->namespaces[s->n_namespaces - 1], items[i]);
     }
     s->all = measure_cluster(w);
 }
@@ -237,7 +240,7 @@ static bool is_expired(const struct dc_cache_world *w, const struct dc_cache_ite
                        struct dc_cache_plan *p)
 {
     return w->limits->max_days > 0 && item->filled && !item->spare && !item->copy &&
-           has_passed(w, item->made_ms, (int64_t)w->limits->max_days * DAY_MS, p);
+           has_passed(w, item->created_ms, (int64_t)w->limits->max_days * DAY_MS, p);
 }
 
 /*
@@ -245,10 +248,10 @@ static bool is_expired(const struct dc_cache_world *w, const struct dc_cache_ite
  * source changed stays until its cached volume is deleted, because it is what marks that as
  * outdated.
  */
-static const char *why_useless(const struct survey *s, const struct dc_cache_item *item,
-                               struct dc_cache_plan *p)
+static const char *get_deletion_reason(const struct survey *s, const struct dc_cache_item *item,
+                                       struct dc_cache_plan *p)
 {
-    const struct dc_cache_item *of = item->of;
+    const struct dc_cache_item *of = item->parent;
     bool depends = item->spare || item->copy;
 
     if (item->lost)
@@ -263,11 +266,11 @@ static const char *why_useless(const struct survey *s, const struct dc_cache_ite
         return NULL;
     if (item->displaced)
         return "evicted";
-    if (item->unwanted || (depends && (!of || of->going || of->given_up)))
+    if (item->unwanted || (depends && (!of || of->deleting || of->given_up)))
         return "unwanted";
     if (item->spare && item->number >= of->spares)
         return "unwanted";
-    if (!(depends && item->changed) && get_standing(s, item)->outdated)
+    if (!(depends && item->changed) && get_item_state(s, item)->outdated)
         return "outdated";
     if (item->given_up &&
         has_passed(s->w, item->used_ms, item->admitted ? GIVEN_UP_MS : REFUSED_MS, p))
@@ -278,29 +281,30 @@ static const char *why_useless(const struct survey *s, const struct dc_cache_ite
 static bool delete_useless(const struct survey *s, struct dc_cache_plan *p)
 {
     each_item (item, s->w) {
-        const char *why = item->going || item->maybe_used ? NULL : why_useless(s, item, p);
+        const char *why =
+            item->deleting || item->maybe_used ? NULL : get_deletion_reason(s, item, p);
 
         if (why)
-            return decide(p, DC_CACHE_DELETE, item, why);
+            return set_plan(p, DC_CACHE_DELETE, item, why);
     }
     return false;
 }
 
-static bool note_use(const struct dc_cache_world *w, struct dc_cache_plan *p)
+static bool record_use(const struct dc_cache_world *w, struct dc_cache_plan *p)
 {
     each_item (item, w) {
         bool is_due =
             item->used_ms == 0 || (item->busy && w->now_ms - item->used_ms >= RECENT_MS);
 
-        if (is_due && item->filled && !item->spare && !item->going && !item->given_up)
-            return decide(p, DC_CACHE_NOTE_USE, item, NULL);
+        if (is_due && item->filled && !item->spare && !item->deleting && !item->given_up)
+            return set_plan(p, DC_CACHE_RECORD_USE, item, NULL);
     }
     return false;
 }
 
 /* --- Eviction and admission --- */
 
-static bool fits(const struct room *r, uint64_t beside, uint64_t bytes)
+static bool fits(const struct cache_usage *r, uint64_t beside, uint64_t bytes)
 {
     return add_bytes(beside, bytes) <= r->limit;
 }
@@ -309,8 +313,8 @@ static bool fits(const struct room *r, uint64_t beside, uint64_t bytes)
  * Evict one item to make room for `bytes`. Returns false if pending deletions free enough, or
  * nothing can be evicted yet.
  */
-static bool evict_for(const struct dc_cache_world *w, const struct room *r, uint64_t bytes,
-                      struct dc_cache_plan *p)
+static bool evict_to_fit(const struct dc_cache_world *w, const struct cache_usage *r,
+                         uint64_t bytes, struct dc_cache_plan *p)
 {
     const struct dc_cache_item *victim = r->victim;
 
@@ -318,16 +322,16 @@ static bool evict_for(const struct dc_cache_world *w, const struct room *r, uint
         return false;
     if (!victim->spare && !victim->given_up && !has_passed(w, victim->used_ms, RECENT_MS, p))
         return false;
-    return decide(p, DC_CACHE_DELETE, victim, "evicted");
+    return set_plan(p, DC_CACHE_DELETE, victim, "evicted");
 }
 
 /* Evict an item if usage exceeds a limit, as after the limit was lowered. */
-static bool keep_limits(const struct survey *s, struct dc_cache_plan *p)
+static bool enforce_limits(const struct survey *s, struct dc_cache_plan *p)
 {
-    for (size_t i = 0; i < s->n_rooms; i++)
-        if (evict_for(s->w, &s->rooms[i], 0, p))
+    for (size_t i = 0; i < s->n_namespaces; i++)
+        if (evict_to_fit(s->w, &s->namespaces[i], 0, p))
             return true;
-    return evict_for(s->w, &s->all, 0, p);
+    return evict_to_fit(s->w, &s->all, 0, p);
 }
 
 static const struct dc_cache_item *find_waiting(const struct dc_cache_world *w)
@@ -335,7 +339,7 @@ static const struct dc_cache_item *find_waiting(const struct dc_cache_world *w)
     const struct dc_cache_item *first = NULL;
 
     each_item (item, w)
-        if (!item->admitted && !item->given_up && !item->going &&
+        if (!item->admitted && !item->given_up && !item->deleting &&
             (!first || item->seen_ms < first->seen_ms))
             first = item;
     return first;
@@ -352,19 +356,20 @@ static bool admit_waiting(const struct survey *s, struct dc_cache_plan *p)
 
     if (!item)
         return false;
-    const struct room own = find_room(s, item->ns), all = s->all;
+    const struct cache_usage own = find_namespace_usage(s, item->ns), all = s->all;
     bool fits_own = fits(&own, own.used, item->bytes);
 
     if (fits_own && fits(&all, all.used, item->bytes))
-        return decide(p, DC_CACHE_ADMIT, item, NULL);
-    bool may_own = fits(&own, own.held, item->bytes),
-         may_all = fits(&all, all.held, item->bytes);
+        return set_plan(p, DC_CACHE_ADMIT, item, NULL);
+    bool may_own = fits(&own, own.unevictable, item->bytes),
+         may_all = fits(&all, all.unevictable, item->bytes);
     if (item->copy || !may_own || !may_all || has_passed(w, item->seen_ms, REFUSED_MS / 2, p)) {
-        (void)decide(p, DC_CACHE_REFUSE, item, NULL);
-        p->of_namespace = !may_own || (may_all && !fits_own);
+        (void)set_plan(p, DC_CACHE_REFUSE, item, NULL);
+        p->namespace_limit_reached = !may_own || (may_all && !fits_own);
     } else {
         /* Evict from the namespace first, which may also satisfy the cluster's limit. */
-        (void)evict_for(w, fits(&own, own.staying, item->bytes) ? &all : &own, item->bytes, p);
+        (void)evict_to_fit(w, fits(&own, own.staying, item->bytes) ? &all : &own, item->bytes,
+                           p);
     }
     return true;
 }
@@ -374,10 +379,10 @@ static bool admit_waiting(const struct survey *s, struct dc_cache_plan *p)
 static bool add_spare(const struct survey *s, struct dc_cache_plan *p)
 {
     each_item (item, s->w) {
-        const struct standing *standing = get_standing(s, item);
+        const struct item_state *standing = get_item_state(s, item);
         unsigned number = 0, wanted = DC_MIN(item->spares, SPARES_MAX);
 
-        if (!item->filled || item->going || item->given_up || item->unwanted)
+        if (!item->filled || item->deleting || item->given_up || item->unwanted)
             continue;
         while (number < wanted && (standing->spares >> number & 1))
             number++;
@@ -385,10 +390,10 @@ static bool add_spare(const struct survey *s, struct dc_cache_plan *p)
             (item->spare_refused_ms > 0 &&
              !has_passed(s->w, item->spare_refused_ms, REFUSED_MS, p)))
             continue;
-        const struct room own = find_room(s, item->spares_ns);
+        const struct cache_usage own = find_namespace_usage(s, item->spares_ns);
         if (!fits(&own, own.used, item->bytes) || !fits(&s->all, s->all.used, item->bytes))
             continue;
-        (void)decide(p, DC_CACHE_ADD_SPARE, item, NULL);
+        (void)set_plan(p, DC_CACHE_ADD_SPARE, item, NULL);
         p->number = number;
         return true;
     }
@@ -397,16 +402,16 @@ static bool add_spare(const struct survey *s, struct dc_cache_plan *p)
 
 bool dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *ret)
 {
-    dc_autofree struct standing *standings = calloc(w->n + 1, sizeof *standings);
-    dc_autofree struct room *rooms = calloc(w->n + 1, sizeof *rooms);
+    dc_autofree struct item_state *standings = calloc(w->n + 1, sizeof *standings);
+    dc_autofree struct cache_usage *rooms = calloc(w->n + 1, sizeof *rooms);
     dc_autofree item_ref *items = calloc(w->n + 1, sizeof(item_ref));
-    struct survey s = {.w = w, .standings = standings, .rooms = rooms};
+    struct survey s = {.w = w, .item_states = standings, .namespaces = rooms};
 
     if (!standings || !rooms || !items)
         return false;
     survey_items(&s, items);
-    *ret = (struct dc_cache_plan){.step = DC_CACHE_REST};
-    (void)(delete_useless(&s, ret) || note_use(w, ret) || keep_limits(&s, ret) ||
+    *ret = (struct dc_cache_plan){.step = DC_CACHE_IDLE};
+    (void)(delete_useless(&s, ret) || record_use(w, ret) || enforce_limits(&s, ret) ||
            admit_waiting(&s, ret) || add_spare(&s, ret));
     return true;
 }

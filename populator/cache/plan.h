@@ -21,17 +21,17 @@ struct dc_cache_limits {
 struct dc_cache_item {
     const char *ns, *source, *version;
     /* For a spare or copy: the original cached volume, or NULL if that is gone. */
-    const struct dc_cache_item *of;
+    const struct dc_cache_item *parent;
     uint64_t bytes; /* The size that counts against the limits. */
     /* When the PVC was created, its source version seen, and it was last used (0 for never). */
-    int64_t made_ms, seen_ms, used_ms;
+    int64_t created_ms, seen_ms, used_ms;
     unsigned number;          /* For a spare: its index. */
     unsigned spares;          /* For a cached volume: the desired number of spares. */
     const char *spares_ns;    /* The namespace whose limit the spares count against. */
     int64_t spare_refused_ms; /* When a spare was last rejected or evicted for space, or 0. */
     bool spare;
     bool copy; /* A copy for nodes that cannot reach the original. */
-    bool admitted, filled, going;
+    bool admitted, filled, deleting;
     bool busy;     /* A PVC is being populated from this one. */
     bool unwanted; /* No Import or Clone has this source, or Decant is being uninstalled. */
     bool lost;     /* The volume is lost, damaged, modified, or bound to another PVC. */
@@ -45,11 +45,11 @@ struct dc_cache_item {
 };
 
 enum dc_cache_step {
-    DC_CACHE_REST,
+    DC_CACHE_IDLE,
     DC_CACHE_DELETE,
     DC_CACHE_ADMIT,
     DC_CACHE_REFUSE,
-    DC_CACHE_NOTE_USE,
+    DC_CACHE_RECORD_USE,
     DC_CACHE_ADD_SPARE,
 };
 
@@ -59,9 +59,9 @@ struct dc_cache_plan {
     const struct dc_cache_item *item;
     const char *why; /* For DC_CACHE_DELETE: a one-word reason for the log and metrics. */
     /* For DC_CACHE_REFUSE: the namespace's limit was reached, not the cluster's. */
-    bool of_namespace;
+    bool namespace_limit_reached;
     unsigned number;  /* For DC_CACHE_ADD_SPARE: the new spare's index. */
-    uint64_t wait_ms; /* For DC_CACHE_REST: when to plan again, or 0 to wait for a change. */
+    uint64_t wait_ms; /* For DC_CACHE_IDLE: when to plan again, or 0 to wait for a change. */
 };
 
 struct dc_cache_world {

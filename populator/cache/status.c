@@ -21,7 +21,8 @@ struct summary {
     const char *spare_failure; /* Why a spare could not be created, or NULL. */
 };
 
-static struct summary sum_up(const struct dc_view *view, const struct dc_cache_observation *s)
+static struct summary summarize_cache(const struct dc_view *view,
+                                      const struct dc_cache_observation *s)
 {
     struct summary sum = {0};
 
@@ -29,7 +30,7 @@ static struct summary sum_up(const struct dc_view *view, const struct dc_cache_o
         const struct dc_cache_item *item = &s->items[i];
         const json_t *claim = json_array_get(s->claims, i);
 
-        if (item->going || item->lost || item->changed)
+        if (item->deleting || item->lost || item->changed)
             continue;
         sum.bytes += item->admitted ? item->bytes : 0;
         if (item->copy) /* Local copies are optional, and do not affect the state. */
@@ -37,7 +38,7 @@ static struct summary sum_up(const struct dc_view *view, const struct dc_cache_o
         if (item->spare_refused_ms > 0)
             sum.spare_failure = dc_json_str(dc_cache_refusal_of(view, claim), "message");
         if (item->given_up && item->spare) {
-            sum.spare_failure = dc_json_annotation(claim, DC_NOTE_CACHE_MESSAGE);
+            sum.spare_failure = dc_json_annotation(claim, DC_ANNOTATION_CACHE_MESSAGE);
         } else if (item->given_up) {
             sum.given_up = claim;
         } else if (item->spare) {
@@ -68,7 +69,7 @@ static json_t *make_state(const char *state, const char *message)
     return json_pack("{ss ss}", "state", state, "message", message);
 }
 
-static json_t *describe(const json_t *import, const struct summary *sum)
+static json_t *describe_cache_state(const json_t *import, const struct summary *sum)
 {
     if (dc_json_at(import, "spec.blank"))
         return make_state("NotCached", "a blank volume has nothing to cache");
@@ -77,9 +78,9 @@ static json_t *describe(const json_t *import, const struct summary *sum)
     if (lacks_version(import))
         return make_state("NotCached", DC_PLAN_NO_VERSION);
     if (sum->given_up)
-        return make_state(dc_json_annotation(sum->given_up, DC_NOTE_CACHE_ADMITTED) ? "Failed"
-                                                                                    : "Full",
-                          dc_json_annotation(sum->given_up, DC_NOTE_CACHE_MESSAGE));
+        return make_state(
+            dc_json_annotation(sum->given_up, DC_ANNOTATION_CACHE_ADMITTED) ? "Failed" : "Full",
+            dc_json_annotation(sum->given_up, DC_ANNOTATION_CACHE_MESSAGE));
     if (sum->fills)
         return make_state("Filling",
                           "a cached volume is being populated, and PVCs are waiting for it");
@@ -98,7 +99,7 @@ static json_t *describe(const json_t *import, const struct summary *sum)
 
 static json_t *make_cache(const json_t *import, const struct summary *sum)
 {
-    dc_autojson json_t *cache = describe(import, sum);
+    dc_autojson json_t *cache = describe_cache_state(import, sum);
     char used[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(sum->used_ms, false, used);
@@ -136,9 +137,9 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
     bool shared = dc_cache_is_shared(import, &dc_cache_limits_of(view)->shared);
     bool seen =
         dc_cache_hash_source(import, shared, source) && dc_cache_observe(view, source, &s);
-    const struct summary sum = sum_up(view, &s);
+    const struct summary sum = summarize_cache(view, &s);
 
-    dc_view_follow(view, DC_CACHE_REFUSALS);
+    dc_view_subscribe(view, DC_CACHE_REFUSALS);
     if (!seen || !dc_json_put(status, "cache", make_cache(import, &sum))) {
         dc_set_status(out, NULL);
         return;

@@ -29,7 +29,7 @@ struct dc_probes {
 };
 
 /* The state of the handover queries to the agents. See claims/history/handover_queries.h. */
-struct dc_witnesses {
+struct dc_handover_queries {
     /*
      * Maps each handover key to {"number", "asked", "handover"}, or to true if no query is
      * needed.
@@ -50,18 +50,18 @@ struct dc_claims {
     const struct dc_claims_settings *settings;
     struct dc_claims_metrics *metrics;
     struct dc_agents *agents;
-    struct dc_logins logins;
+    struct dc_token_exchanges credentials;
     struct dc_observer observer;
-    struct dc_witnesses witnesses;
-    bool placed; /* dc_placements_load() has counted the volumes on each node. */
+    struct dc_handover_queries handover_queries;
+    bool placements_loaded; /* dc_placements_load() has counted the volumes on each node. */
 
     struct dc_fill_stream *fill_streams; /* One stream for each agent that is running fills. */
     /* The probes for PVCs, and those for the status of Imports. */
     struct dc_probes probes, import_probes;
-    char probed_from[256];      /* The node that last probed an Import. */
+    char last_probe_node[256];  /* The node that last probed an Import. */
     struct dc_key_list sharers; /* The PVCs that may share a worker pod. */
 
-    struct dc_burst beginnings, deletions;
+    struct dc_burst creations, deletions;
     struct dc_backlog backlog;
     struct dc_loop_timer backlog_timer, release_timer;
 

@@ -91,19 +91,19 @@ static int check_options(const void *settings, struct dc_err *err)
 
 /* --- Watches --- */
 
-static void note_claim(void *context, const json_t *old, const json_t *now)
+static void on_claim_changed(void *context, const json_t *old, const json_t *now)
 {
     struct dc_claims *c = context;
 
     if (!now)
-        dc_forget_key(c, dc_uid(old));
-    if (!c->placed)
+        dc_forget_handover_key(c, dc_uid(old));
+    if (!c->placements_loaded)
         return;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
-    dc_placements_note(&c->observer, &view, now ? now : old, !now);
+    dc_placements_update(&c->observer, &view, now ? now : old, !now);
 }
 
-static void note_pod(void *context, const json_t *old, const json_t *now)
+static void on_pod_changed(void *context, const json_t *old, const json_t *now)
 {
     const struct dc_claims *c = context;
     const struct dc_runtime_config *config = dc_work_runtime(c->work)->config;
@@ -112,7 +112,7 @@ static void note_pod(void *context, const json_t *old, const json_t *now)
     if (!dc_may_be_agent(config, old) && !dc_is_worker(config, old))
         return;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
-    dc_agents_sweep(c->agents, &view);
+    dc_agents_close_stale_clients(c->agents, &view);
 }
 
 /* A corrected URL must not wait for the probe of a server that does not answer. */
@@ -133,30 +133,30 @@ static void cancel_outdated_probes(void *context, const json_t *old, const json_
 }
 
 static const struct dc_watch watches[] = {
-    {DC_KUBE_PVC, .changed = note_claim},
-    {DC_KUBE_POD, .changed = note_pod},
+    {DC_KUBE_PVC, .changed = on_claim_changed},
+    {DC_KUBE_POD, .changed = on_pod_changed},
     {DC_KUBE_IMPORT, .changed = cancel_outdated_probes},
-    {DC_KUBE_NODE, .matters = dc_node_matters},
+    {DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
     {.kind = DC_KUBE_CSINODE},
     {.kind = DC_KUBE_CSIDRIVER},
     {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_PODTEMPLATE},
-    {DC_KUBE_EVENT, .incidental = true},
+    {DC_KUBE_EVENT, .sync_optional = true},
     {.kind = DC_KUBE_CDICONFIG},
-    {DC_KUBE_NAMESPACE, .incidental = true},
-    {DC_KUBE_RESOURCEQUOTA, .incidental = true},
-    {DC_KUBE_LIMITRANGE, .incidental = true},
+    {DC_KUBE_NAMESPACE, .sync_optional = true},
+    {DC_KUBE_RESOURCEQUOTA, .sync_optional = true},
+    {DC_KUBE_LIMITRANGE, .sync_optional = true},
     /* The remaining kinds are needed for Clones. */
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_SNAPSHOTCLASS},
     /* The RBAC roles of version 0.1.0 do not allow listing StorageProfiles. */
-    {DC_KUBE_STORAGEPROFILE, .incidental = true},
+    {DC_KUBE_STORAGEPROFILE, .sync_optional = true},
     {.kind = DC_KUBE_REFERENCEGRANT},
     {.kind = DC_KUBE_DATAVOLUME},
-    {.kind = DC_KUBE_VOLUMEEXPORT, .incidental = true},
+    {.kind = DC_KUBE_VOLUMEEXPORT, .sync_optional = true},
     {.kind = DC_KUBE_ADMISSIONPOLICY},
     {.kind = DC_KUBE_ADMISSIONBINDING},
-    {.kind = DC_KUBE_CRD, .incidental = true},
+    {.kind = DC_KUBE_CRD, .sync_optional = true},
 };
 
 /* --- The context --- */
@@ -176,18 +176,18 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         (struct dc_copied_keys){&rt->config->copy_labels, &rt->config->copy_annotations};
     c->observer.shared_caches = c->settings->shared_caches;
     c->backlog_timer.fire = dc_continue_backlog;
-    c->release_timer.fire = dc_release_give_up;
-    dc_logins_init(&c->logins, rt, &c->settings->agents.token_services);
+    c->release_timer.fire = dc_on_release_timeout;
+    dc_token_exchanges_init(&c->credentials, rt, &c->settings->agents.token_services);
     dc_probes_init(&c->probes, DC_PROBES_MAX);
     dc_probes_init(&c->import_probes, DC_IMPORT_PROBES_MAX);
     TAILQ_INIT(&c->populations.waiting);
     if (rt->config->release)
         dc_loop_timer_arm(rt->loop, &c->release_timer, DC_RELEASE_MS);
     c->observer.proxy_errors = json_object();
-    c->witnesses.keys = json_object();
-    c->witnesses.batch_timer.fire = dc_wake_witnesses;
+    c->handover_queries.keys = json_object();
+    c->handover_queries.batch_timer.fire = dc_send_handover_queries;
     c->observer.unused_spares = rt->unused_spares = json_object();
-    if (!c->observer.proxy_errors || !c->witnesses.keys || !rt->unused_spares)
+    if (!c->observer.proxy_errors || !c->handover_queries.keys || !rt->unused_spares)
         return dc_fail(err, DC_NO_MEMORY, 0, "volume populator");
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0 ||
         dc_agents_new(rt->loop, &tls, &c->agents, err) != 0)
@@ -203,12 +203,12 @@ static void close_context(void *context)
 
     dc_loop_timer_disarm(loop, &c->backlog_timer);
     dc_loop_timer_disarm(loop, &c->release_timer);
-    dc_loop_timer_disarm(loop, &c->witnesses.batch_timer);
-    json_decref(c->witnesses.keys);
+    dc_loop_timer_disarm(loop, &c->handover_queries.batch_timer);
+    json_decref(c->handover_queries.keys);
     json_decref(dc_steal(dc_work_runtime(c->work)->unused_spares));
     dc_fill_streams_free(c);
     dc_agents_free(c->agents);
-    dc_logins_done(&c->logins);
+    dc_token_exchanges_done(&c->credentials);
     dc_observer_done(&c->observer);
     dc_claims_metrics_free(c->metrics);
 }
@@ -221,7 +221,7 @@ static bool has_certificates(void *context)
     return !certs || dc_certs_settled(certs);
 }
 
-static void measure_claims(void *context)
+static void update_claim_gauges(void *context)
 {
     const struct dc_claims *c = context;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
@@ -246,7 +246,7 @@ static void measure_claims(void *context)
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE_UPLOAD};
 static const struct dc_reconciler *const reconcilers[] = {
-    &dc_witness_reconciler,         &dc_used_spare_reconciler,
+    &dc_handover_query_reconciler,  &dc_used_spare_reconciler,
     &dc_claim_reconciler,           &dc_proxy_reconciler,
     &dc_upload_reconciler,          &dc_population_reconciler,
     &dc_import_reconciler,          &dc_agent_check_reconciler,
@@ -271,5 +271,5 @@ const struct dc_controller dc_claims_controller = {
     .open = open_context,
     .close = close_context,
     .is_ready = has_certificates,
-    .measure = measure_claims,
+    .measure = update_claim_gauges,
 };

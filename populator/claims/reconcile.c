@@ -39,8 +39,8 @@
 /* How long a populated PVC keeps our finalizer while its Population is being written. */
 #define SETTLE_MS 2000
 /* The longest delays in a burst: for adding our finalizer, and for deleting a temporary PVC. */
-#define MARK_MS    400
-#define REMAINS_MS 60000
+#define FINALIZER_DELAY_MS 400
+#define CLEANUP_DELAY_MS   60000
 
 /* --- Reports --- */
 
@@ -49,11 +49,11 @@
  */
 static void observe_cache_refusal(const struct dc_action_run *run, struct dc_observation *s)
 {
-    if (s->observed.cache.state != DC_CACHED_COMING || !s->cache.claim)
+    if (s->observed.cache.state != DC_CACHED_PENDING || !s->cache.claim)
         return;
     const struct dc_entry *cached = dc_find_claim(run->claims, dc_uid(s->cache.claim));
 
-    dc_view_follow(run->view, dc_uid(s->cache.claim));
+    dc_view_subscribe(run->view, dc_uid(s->cache.claim));
     s->observed.cache.refusal = cached ? cached->last.refusal : NULL;
 }
 
@@ -65,14 +65,16 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
                           const struct dc_report *planned)
 {
     const struct dc_observation *s = run->s;
-    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
+    const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
     const struct dc_entry *e = run->entry;
     const struct dc_status_facts facts = {
         .node = dc_get_writer_node(&s->observed),
-        .digest = p->populated[0] ? p->populated
-                                  : dc_text(dc_json_annotation(s->volume, DC_NOTE_POPULATED)),
-        .is_digest_inherited = dc_hidden_claim_inherits_digest(s->hidden) ||
-                               (!s->hidden && dc_json_annotation(s->volume, DC_NOTE_INHERITED)),
+        .digest = p->populated[0]
+                      ? p->populated
+                      : dc_text(dc_json_annotation(s->volume, DC_ANNOTATION_POPULATED)),
+        .is_digest_inherited =
+            dc_temporary_pvc_inherits_digest(s->temporary_pvc) ||
+            (!s->temporary_pvc && dc_json_annotation(s->volume, DC_ANNOTATION_INHERITED)),
         .strategy = p->exists ? p->strategy : action->strategy,
         .why = p->exists ? p->why : action->why,
         .attempt = p->exists ? p->attempt - 1 + DC_MAX(p->generation, 1) : 0,
@@ -91,7 +93,7 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
     dc_upload_report(run->claims, run->view, run->entry, s, planned);
     if (action->kind == DC_ACT_RECORD_DONE && s->observed.fill.state == DC_FILL_SUCCEEDED &&
         !s->cache.clone)
-        dc_import_note_fill(run->claims, e, s);
+        dc_import_record_fill(run->claims, e, s);
 }
 
 static void log_action(const struct dc_entry *e, const struct dc_action *action)
@@ -109,8 +111,8 @@ static void log_action(const struct dc_entry *e, const struct dc_action *action)
  * Whether to keep the finalizer until success has been reported, for at most SETTLE_MS. A PVC
  * without the finalizer is not reconciled after a crash, so its status would stay outdated.
  */
-static bool must_settle(const struct dc_claims *c, struct dc_entry *e, uint64_t now_ms,
-                        const struct dc_action *action)
+static bool must_await_status_write(const struct dc_claims *c, struct dc_entry *e,
+                                    uint64_t now_ms, const struct dc_action *action)
 {
     if (action->kind != DC_ACT_DROP_FINALIZER || action->report.phase != DC_PHASE_Succeeded ||
         dc_population_is_written(c, e->uid))
@@ -121,34 +123,35 @@ static bool must_settle(const struct dc_claims *c, struct dc_entry *e, uint64_t 
 }
 
 /* Whether the action should wait for a burst of PVCs to end. See observe/backlog.h. */
-static bool must_yield(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
-                       const struct dc_action *action)
+static bool must_await_burst_end(struct dc_claims *c, struct dc_entry *e,
+                                 const struct dc_observed *o, const struct dc_action *action)
 {
     bool removes =
-        action->kind == DC_ACT_DELETE_HIDDEN_CLAIM || action->kind == DC_ACT_RECLAIM_DELETE;
+        action->kind == DC_ACT_DELETE_TEMPORARY_PVC || action->kind == DC_ACT_RECLAIM_DELETE;
     uint64_t now_ms = o->now_ms;
 
     if (action->kind == DC_ACT_ADD_FINALIZER) {
         if (e->yield_ms == 0)
-            dc_burst_note(&c->beginnings, now_ms);
-        if (dc_burst_must_wait(&c->beginnings, now_ms, MARK_MS, &e->yield_ms))
+            dc_burst_add_arrival(&c->creations, now_ms);
+        if (dc_burst_must_wait(&c->creations, now_ms, FINALIZER_DELAY_MS, &e->yield_ms))
             return true;
         e->yield_ms = 0;
     }
     if (action->kind == DC_ACT_DROP_FINALIZER && o->claim.deleting)
-        dc_burst_note(&c->deletions, now_ms);
+        dc_burst_add_arrival(&c->deletions, now_ms);
     return removes && !o->claim.exists &&
-           dc_burst_must_wait(&c->deletions, now_ms, REMAINS_MS, &e->yield_ms);
+           dc_burst_must_wait(&c->deletions, now_ms, CLEANUP_DELAY_MS, &e->yield_ms);
 }
 
 /*
  * Returns the longest time to postpone a cleanup during a backlog, or 0. See observe/backlog.h.
  */
-static uint64_t defer_ms(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
-                         const struct dc_action *action)
+static uint64_t get_cleanup_delay_ms(struct dc_claims *c, struct dc_entry *e,
+                                     const struct dc_observed *o,
+                                     const struct dc_action *action)
 {
-    bool tidies = action->kind == DC_ACT_RELEASE_HIDDEN_CLAIM ||
-                  action->kind == DC_ACT_DELETE_HIDDEN_CLAIM;
+    bool tidies = action->kind == DC_ACT_RELEASE_TEMPORARY_PVC ||
+                  action->kind == DC_ACT_DELETE_TEMPORARY_PVC;
 
     if (!tidies || action->report.phase != DC_PHASE_Succeeded)
         return 0;
@@ -162,12 +165,13 @@ static uint64_t defer_ms(struct dc_claims *c, struct dc_entry *e, const struct d
 }
 
 /* Returns how long to delay the action, or 0. */
-static uint64_t hold_ms(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
-                        const struct dc_action *action)
+static uint64_t get_action_delay_ms(struct dc_claims *c, struct dc_entry *e,
+                                    const struct dc_observed *o, const struct dc_action *action)
 {
-    if (must_settle(c, e, o->now_ms, action))
+    if (must_await_status_write(c, e, o->now_ms, action))
         return SETTLE_MS;
-    return must_yield(c, e, o, action) ? MARK_MS : defer_ms(c, e, o, action);
+    return must_await_burst_end(c, e, o, action) ? FINALIZER_DELAY_MS
+                                                 : get_cleanup_delay_ms(c, e, o, action);
 }
 
 static void arm_backlog(struct dc_claims *c, uint64_t now_ms)
@@ -206,7 +210,7 @@ static const char *find_storage_rejection(const struct dc_last_action *last,
                                           enum dc_action_kind kind)
 {
     const bool requests_storage =
-        kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_COPY_SOURCE ||
+        kind == DC_ACT_CREATE_TEMPORARY_PVC || kind == DC_ACT_CREATE_COPY_SOURCE ||
         kind == DC_ACT_CREATE_SECOND_VOLUME || kind == DC_ACT_EXPAND_VOLUME;
 
     return requests_storage && last->refused == kind ? last->refusal : NULL;
@@ -244,12 +248,12 @@ static void plan_claim(struct dc_action_run *run, const struct dc_observation *s
     const struct dc_decision decision = dc_plan_claim(&s->observed, &memory);
     const struct dc_action *action = &decision.action;
 
-    dc_backlog_note(&c->backlog, &e->backlog, &decision.progress, run->view->now_ms);
-    dc_guards_note_plan(e, &s->observed, action);
+    dc_backlog_update(&c->backlog, &e->backlog, &decision.progress, run->view->now_ms);
+    dc_guards_record_plan(e, &s->observed, action);
     report_status(run, action, &decision.progress);
     dc_report_slow_zeroing(run);
 
-    uint64_t wait_ms = hold_ms(c, e, &s->observed, action);
+    uint64_t wait_ms = get_action_delay_ms(c, e, &s->observed, action);
     if (wait_ms > 0) {
         dc_wake_in(run->out, wait_ms);
         return;
@@ -277,11 +281,11 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
     (void)claim;
     (void)snprintf(e->uid, sizeof e->uid, "%s", view->key);
     dc_claims_metrics_reconciled(c->metrics, view->queued_ms);
-    if (!c->placed)
+    if (!c->placements_loaded)
         dc_placements_load(&c->observer, view);
-    c->placed = true;
-    if (dc_take_answers(&run))
-        dc_import_note_probe(c, e);
+    c->placements_loaded = true;
+    if (dc_handle_action_responses(&run))
+        dc_import_record_probe(c, e);
     /* No periodic resync is needed, because the plan sets its own timers. */
     out->finished = true;
     if (dc_observe_claim(&c->observer, view, e, &s, &out->failure) == 0) {
@@ -293,12 +297,12 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
     dc_end_reconcile(&run);
 }
 
-static void follow_reconcile(void *context, const json_t *claim, void *state)
+static void run_after_reconcile(void *context, const json_t *claim, void *state)
 {
     (void)claim;
     dc_fill_stream_open(state);
     dc_release_fill(context, state);
-    dc_guards_note_claim(context, state);
+    dc_guards_wake_if_needed(context, state);
     arm_backlog(context, dc_clock_ms());
 }
 
@@ -310,7 +314,7 @@ static void clear_claim(void *context, void *state)
     dc_backlog_forget(&c->backlog, &e->backlog);
     dc_listing_unfollow(e);
     dc_listing_end(c, e, false);
-    dc_probes_leave(&c->probes, e);
+    dc_probes_release_slot(&c->probes, e);
     dc_fill_stream_leave(e);
     dc_tally_remove(&c->observer.fills, e->uid);
     dc_tally_remove(&c->observer.slots, e->uid);
@@ -324,7 +328,7 @@ static bool select_claim(const struct dc_runtime_config *config, const json_t *c
     bool finished = (dc_json_str(claim, "spec.volumeName") || dc_json_is_deleting(claim)) &&
                     !dc_kube_has_finalizer(claim, DC_CLAIM_FINALIZER);
 
-    return !finished && !dc_is_hidden_claim(claim, config->volumes_ns) &&
+    return !finished && !dc_is_temporary_pvc(claim, config->volumes_ns) &&
            (dc_is_our_claim(claim) || dc_dropped_source(claim) != DC_DROPPED_NOTHING);
 }
 
@@ -342,7 +346,7 @@ static void add_claim_owner(const struct dc_runtime_config *config, const json_t
 
     if (dc_copy_source_is_ours(claim, config->volumes_ns, &uid))
         add_owner(ret, uid);
-    else if (dc_is_hidden_claim(claim, config->volumes_ns))
+    else if (dc_is_temporary_pvc(claim, config->volumes_ns))
         add_owner(ret, dc_json_label(claim, DC_LABEL_CLAIM_UID));
 }
 
@@ -404,5 +408,5 @@ const struct dc_reconciler dc_claim_reconciler = {
     .state_size = sizeof(struct dc_entry),
     .clear = clear_claim,
     .reconcile = reconcile_claim,
-    .act = follow_reconcile,
+    .act = run_after_reconcile,
 };

@@ -45,7 +45,7 @@ enum copy_exit cli_complete(const struct dc_tool *tool, const struct cli_setting
  * Return a new array of the DataSources that no DataImportCron manages, or NULL if out of
  * memory.
  */
-json_t *cli_images_by_hand(const json_t *crons, const json_t *datasources);
+json_t *cli_find_unmanaged_datasources(const json_t *crons, const json_t *datasources);
 
 /*
  * Format an array of DataImportCrons and DataSources as a table, with the reason below each
@@ -91,7 +91,7 @@ struct cli_restore {
     const char *name;          /* NULL to use the snapshot's name plus a timestamp. */
     const char *snapshot;      /* Name of the WorkloadSnapshot. */
     const char *storage_class; /* NULL to keep the snapshot's StorageClass. */
-    bool stops;                /* Stop the target workload if it is running. */
+    bool stop_target;          /* Stop the target workload if it is running. */
     enum cli_undo undo;
     uint64_t undo_timeout_s; /* 0 for the default. */
 };

@@ -33,11 +33,11 @@ int main(int argc, char **argv)
 
     if (!realpath(called, own))
         return fail(called);
-    const int folder_len = (int)(strrchr(own, '/') - own);
-    (void)snprintf(linker, sizeof linker, "%.*s/lib/ld.so", folder_len, own);
-    (void)snprintf(program, sizeof program, "%.*s/lib/decant", folder_len, own);
+    const int directory_len = (int)(strrchr(own, '/') - own);
+    (void)snprintf(linker, sizeof linker, "%.*s/lib/ld.so", directory_len, own);
+    (void)snprintf(program, sizeof program, "%.*s/lib/decant", directory_len, own);
 
-    /* --argv0 lets decant start itself again through this program: see dc_own_program(). */
+    /* --argv0 lets decant re-execute itself via this program: see dc_get_executable_path(). */
     char *const first[] = {
         linker, "--inhibit-cache", "--library-path", "$ORIGIN", "--argv0", own, program};
     const size_t n_first = sizeof first / sizeof *first;

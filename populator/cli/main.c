@@ -28,7 +28,7 @@
  * 1 or 2 and receives messages. It is opened in the wrong direction, so using the stream still
  * fails.
  */
-static void standard_streams_hold(void)
+static void reserve_standard_streams(void)
 {
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
         if (fcntl(fd, F_GETFD) < 0)
@@ -75,8 +75,8 @@ static const struct dc_manual_section overview[] = {
 
 /* The settings and option tables of all commands. The members point to each other. */
 struct program {
-    struct copy_settings cli;
-    struct cli_settings ctl;
+    struct copy_settings copy;
+    struct cli_settings cluster;
     struct copy_tables copy_tables;
     struct cli_tables cli_tables;
     struct backups_settings backups;
@@ -86,10 +86,10 @@ struct program {
     struct dc_tool tool;
 };
 
-static void sections_put(struct program *p)
+static void collect_manual_sections(struct program *p)
 {
-    const struct dc_manual_section *const all[] = {p->copy_tables.tool.sections, cli_sections(),
-                                                   backups_sections()};
+    const struct dc_manual_section *const all[] = {
+        p->copy_tables.tool.sections, cli_get_manual_sections(), backups_sections()};
     size_t n = 0;
 
     for (size_t i = 0; i < DC_LEN(all); i++)
@@ -102,8 +102,8 @@ static void sections_put(struct program *p)
 static void program_init(struct program *p)
 {
     *p = (struct program){0};
-    copy_tables_init(&p->copy_tables, &p->cli);
-    cli_tables_init(&p->cli_tables, &p->ctl);
+    copy_tables_init(&p->copy_tables, &p->copy);
+    cli_tables_init(&p->cli_tables, &p->cluster);
     for (size_t i = 0; i < COPY_COMMANDS; i++)
         p->commands[i] = p->copy_tables.commands[i];
     for (size_t i = 0; i < CLI_COMMANDS; i++)
@@ -111,7 +111,7 @@ static void program_init(struct program *p)
     backups_tables_init(&p->backups_tables, &p->backups);
     for (size_t i = 0; i < BACKUPS_COMMANDS; i++)
         p->commands[FIRST_OF_BACKUPS + i] = p->backups_tables.commands[i];
-    sections_put(p);
+    collect_manual_sections(p);
     p->tool = (struct dc_tool){
         .name = "decant",
         .summary = "imports, copies and backs up Kubernetes volumes and disk images",
@@ -120,27 +120,27 @@ static void program_init(struct program *p)
         .sections = p->sections};
 }
 
-static int run_confined(const struct copy_settings *s, char **argv,
-                        enum copy_exit (*run)(const struct copy_settings *s,
-                                              const struct dc_confine_options *confine))
+static int run_sandboxed(const struct copy_settings *s, char **argv,
+                         enum copy_exit (*run)(const struct copy_settings *s,
+                                               const struct dc_sandbox_options *sandbox))
 {
-    struct dc_confine_options options = {.mode = (enum dc_confinement)s->confinement};
+    struct dc_sandbox_options options = {.mode = (enum dc_sandboxing)s->sandboxing};
 
-    if (options.mode != DC_CONFINEMENT_OFF)
-        options.spare = dc_confined_spare_fork(argv);
+    if (options.mode != DC_SANDBOXING_OFF)
+        options.spare = dc_sandboxed_spare_fork(argv);
     const enum copy_exit code = run(s, &options);
-    dc_confined_spare_free(options.spare);
+    dc_sandboxed_spare_free(options.spare);
     return (int)code;
 }
 
 /* Handle -o yaml: commands produce JSON, which is converted when it is printed. */
 static void select_yaml(struct program *p)
 {
-    if (p->cli.output != COPY_OUTPUT_YAML && p->ctl.output != CLI_OUTPUT_YAML &&
+    if (p->copy.output != COPY_OUTPUT_YAML && p->cluster.output != CLI_OUTPUT_YAML &&
         p->backups.output != CLI_OUTPUT_YAML)
         return;
-    p->cli.output = COPY_OUTPUT_JSON;
-    p->ctl.output = p->backups.output = CLI_OUTPUT_JSON;
+    p->copy.output = COPY_OUTPUT_JSON;
+    p->cluster.output = p->backups.output = CLI_OUTPUT_JSON;
     cli_use_yaml();
     copy_set_json_formatter(cli_format_json);
 }
@@ -148,14 +148,14 @@ static void select_yaml(struct program *p)
 static int run_command(struct program *p, size_t command, char **argv)
 {
     if (command < COPY_COMMANDS)
-        copy_chosen(&p->copy_tables, &p->cli, command);
+        copy_select_command(&p->copy_tables, &p->copy, command);
     switch (command) {
     case COPY_COMMAND_COPY:
-        return run_confined(&p->cli, argv, copy_run_copy);
+        return run_sandboxed(&p->copy, argv, copy_run_copy);
     case COPY_COMMAND_INSPECT:
-        return run_confined(&p->cli, argv, copy_run_inspect);
+        return run_sandboxed(&p->copy, argv, copy_run_inspect);
     case COPY_COMMAND_PUSH:
-        return (int)copy_run_push(&p->cli);
+        return (int)copy_run_push(&p->copy);
     case FIRST_OF_BACKUPS + BACKUPS_LIST:
         return (int)backups_list(&p->backups);
     case FIRST_OF_BACKUPS + BACKUPS_VERIFY:
@@ -169,7 +169,7 @@ static int run_command(struct program *p, size_t command, char **argv)
     case FIRST_OF_BACKUPS + BACKUPS_RECOVER:
         return (int)backups_recover(&p->backups);
     default:
-        return (int)cli_run_command(command - COPY_COMMANDS, &p->ctl);
+        return (int)cli_run_command(command - COPY_COMMANDS, &p->cluster);
     }
 }
 
@@ -178,14 +178,14 @@ int main(int argc, char **argv)
     const struct dc_program *command = NULL;
     struct program p;
 
-    dc_confined_main(argc, argv,
-                     (const struct dc_task *const[]){&dc_push_task, &cli_survey_task, NULL});
-    standard_streams_hold();
-    dc_keep_openssl();
+    dc_sandboxed_main(argc, argv,
+                      (const struct dc_task *const[]){&dc_push_task, &cli_survey_task, NULL});
+    reserve_standard_streams();
+    dc_disable_openssl_atexit();
     program_init(&p);
     if (argc > 1 && strcmp(argv[1], "__complete") == 0) {
-        copy_stop_block();
-        return (int)cli_complete(&p.tool, &p.ctl, argc - 1, argv + 1);
+        copy_block_signals();
+        return (int)cli_complete(&p.tool, &p.cluster, argc - 1, argv + 1);
     }
     const int word = dc_tool_find_command(&p.tool, argc, argv).first;
     if (word < argc && strcmp(argv[word], "uninstall") == 0) {
@@ -202,7 +202,7 @@ int main(int argc, char **argv)
     case DC_OPTS_RUN:
         break;
     }
-    copy_stop_block();
+    copy_block_signals();
     (void)signal(SIGPIPE, SIG_IGN);
     select_yaml(&p);
     return run_command(&p, (size_t)(command - p.commands), argv);

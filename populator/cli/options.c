@@ -41,7 +41,7 @@ static const struct dc_manual_row examples[] = {
     {NULL, NULL},
 };
 
-const struct dc_manual_section *cli_sections(void)
+const struct dc_manual_section *cli_get_manual_sections(void)
 {
     static const struct dc_manual_section sections[] = {
         {"TO REACH A CLUSTER", environment}, {"WITH A CLUSTER", examples}, {NULL, NULL}};
@@ -70,7 +70,7 @@ OPTION(output, output, CHOICE, "output", "text|json|yaml", .letter = 'o',
        .help = "Format of standard output. Default: text.");
 OPTION(ns, ns, STRING, "namespace", "NAMESPACE", .letter = 'n',
        .help = "Namespace to use. Default: the namespace of the context.");
-OPTION(all_namespaces, everywhere, FLAG, "all-namespaces", NULL, .letter = 'A',
+OPTION(all_namespaces, all_namespaces, FLAG, "all-namespaces", NULL, .letter = 'A',
        .help = "Show objects in all namespaces.");
 OPTION(follow, watch, FLAG, "watch", NULL, .letter = 'w',
        .help = "Keep showing changes. JSON covers only PVCs, with one object per line. If you "
@@ -130,7 +130,7 @@ OPTION(system_ns, ns, STRING, "namespace", "NAMESPACE", .letter = 'n',
 OPTION(
     volumes_ns, volumes_ns, STRING, "volumes-namespace", "NAMESPACE",
     .help = "Namespace of Decant's temporary PVCs. Default: as configured in the controller.");
-OPTION(doctor_patience, patience_s, U64, "patience", "SECONDS", .max = YEAR_S,
+OPTION(doctor_patience, stall_timeout_s, U64, "patience", "SECONDS", .max = YEAR_S,
        .help = "Report PVCs that have been waiting for longer than this. With --storage-class, "
                "the timeout of each step. Default: 300.");
 OPTION(tested_class, storage_class, STRING, "storage-class", "CLASS",
@@ -139,7 +139,7 @@ OPTION(tested_class, storage_class, STRING, "storage-class", "CLASS",
                "administrator's permissions.");
 OPTION(tested_size, size, SIZE, "size", "SIZE", .min = 32 * DC_MIB, .max = 1024 * DC_GIB,
        .help = "With --storage-class: size of the volumes. Default: 1Gi.");
-OPTION(test_ns, proof_ns, STRING, "proof-namespace", "NAMESPACE",
+OPTION(test_ns, test_ns, STRING, "proof-namespace", "NAMESPACE",
        .help = "With --storage-class: an existing namespace for the PVCs and pods, such as one "
                "with the Secrets that the StorageClass needs. Default: a new one.");
 OPTION(support_bundle, file, STRING, "support-bundle", "FILE", .alias = "bundle",
@@ -208,7 +208,7 @@ OPTION(ca_file, ca_file, STRING, "ca-file", "FILE",
 OPTION(insecure, insecure, FLAG, "insecure", NULL,
        .help = "Do not verify the gateway's certificate. Others on the network can then read "
                "and change the data and the token.");
-OPTION(patience, patience_s, U64, "patience", "SECONDS", .min = 1, .max = YEAR_S,
+OPTION(patience, stall_timeout_s, U64, "patience", "SECONDS", .min = 1, .max = YEAR_S,
        .help = "Give up if there is no progress for this time, while waiting for the PVC or "
                "after a broken connection. Default: 300.");
 OPTION(progress, progress, CHOICE, "progress", "auto|bar|json|none",
@@ -244,7 +244,7 @@ static const struct command {
     const char *name, *summary;
     enum copy_exit (*run)(const struct cli_settings *s);
     size_t offset; /* Offset of the positional argument in struct cli_settings. */
-    struct dc_word word;
+    struct dc_positional_arg word;
     const struct option *options[CLI_OPTS_MAX - 1];
 } commands[] = {
     {"decant import", "Populate a new PVC from a URL.", cli_import,
@@ -330,7 +330,7 @@ struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_setting
 void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
 {
     *t = (struct cli_tables){0};
-    *s = (struct cli_settings){.patience_s = 300};
+    *s = (struct cli_settings){.stall_timeout_s = 300};
     for (size_t i = 0; i < CLI_COMMANDS; i++) {
         const struct command *c = &commands[i];
 
@@ -338,8 +338,10 @@ void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
             t->opts[i][k] = bind_option(c->options[k], s);
         t->words[i][0] = c->word;
         t->words[i][0].value = (void *)((char *)s + c->offset);
-        t->commands[i] = (struct dc_program){
-            .name = c->name, .summary = c->summary, .opts = t->opts[i], .words = t->words[i]};
+        t->commands[i] = (struct dc_program){.name = c->name,
+                                             .summary = c->summary,
+                                             .opts = t->opts[i],
+                                             .positional_args = t->words[i]};
     }
 }
 

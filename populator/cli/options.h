@@ -17,16 +17,16 @@ enum cli_output { CLI_OUTPUT_TEXT, CLI_OUTPUT_JSON, CLI_OUTPUT_YAML };
 struct cli_settings {
     const char *command;                   /* Prefix for messages, such as "decant status". */
     const char *kubeconfig, *context, *ns; /* NULL if not given. */
-    const char *volumes_ns, *proof_ns;     /* Options of decant doctor. */
-    const char *claim;      /* Name of the PVC. For decant status, NULL means all PVCs. */
-    bool everywhere, watch; /* --all-namespaces and --watch. */
-    uint64_t patience_s;    /* --patience: how long to wait without progress. */
-    uint64_t timeout_s;     /* 0 for no limit. */
-    unsigned output;        /* An enum cli_output. */
-    const char *object;     /* The command's argument, such as a workload or a snapshot. */
-    const char *name;       /* Name of the object to create, or NULL to generate one. */
-    const char *target;     /* Workload to restore, or NULL for the snapshot's source. */
-    bool stop;              /* Stop a running workload in order to restore it. */
+    const char *volumes_ns, *test_ns;      /* Options of decant doctor. */
+    const char *claim;          /* Name of the PVC. For decant status, NULL means all PVCs. */
+    bool all_namespaces, watch; /* --all-namespaces and --watch. */
+    uint64_t stall_timeout_s;   /* --patience: how long to wait without progress. */
+    uint64_t timeout_s;         /* 0 for no limit. */
+    unsigned output;            /* An enum cli_output. */
+    const char *object;         /* The command's argument, such as a workload or a snapshot. */
+    const char *name;           /* Name of the object to create, or NULL to generate one. */
+    const char *target;         /* Workload to restore, or NULL for the snapshot's source. */
+    bool stop;                  /* Stop a running workload in order to restore it. */
     uint64_t undo_timeout_s;
     unsigned undo; /* An enum cli_undo, for decant restore. */
     bool release;  /* Option of decant hold. */
@@ -92,7 +92,7 @@ struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_setting
  */
 struct cli_tables {
     struct dc_opt opts[CLI_COMMANDS][CLI_OPTS_MAX];
-    struct dc_word words[CLI_COMMANDS][2];
+    struct dc_positional_arg words[CLI_COMMANDS][2];
     struct dc_program commands[CLI_COMMANDS];
 };
 void cli_tables_init(struct cli_tables *t, struct cli_settings *s);
@@ -100,4 +100,4 @@ void cli_tables_init(struct cli_tables *t, struct cli_settings *s);
 enum copy_exit cli_run_command(size_t index, struct cli_settings *s);
 
 /* Return the extra manual sections for these commands, as a static, NULL-terminated array. */
-const struct dc_manual_section *cli_sections(void);
+const struct dc_manual_section *cli_get_manual_sections(void);

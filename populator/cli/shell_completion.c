@@ -40,7 +40,7 @@ static void offer_objects(const struct cli_settings *settings, enum dc_kube_kind
     cli_session_close(&s);
     json_array_foreach (objects, i, object)
         if (dc_starts_with(dc_name(object), name))
-            copy_line(stdout, "%.*s%s", (int)(name - typed), typed, dc_name(object));
+            copy_print_line(stdout, "%.*s%s", (int)(name - typed), typed, dc_name(object));
 }
 
 static enum directive offer_values(const struct cli_settings *s, const char *placeholder,

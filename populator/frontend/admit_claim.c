@@ -18,16 +18,16 @@
 #include "spec/spec.h"
 
 /* These must match runtime/cdi_names.h. */
-#define NOTE          "cdi.kubevirt.io/storage."
-#define NOTE_TARGET   NOTE "upload.target"
-#define NOTE_SOURCE   NOTE "import.source"
-#define NOTE_ENDPOINT NOTE "import.endpoint"
-#define NOTE_CLONE    "k8s.io/CloneRequest"
-#define NOTE_CLONED   "k8s.io/CloneOf"
+#define ANNOTATION_PREFIX   "cdi.kubevirt.io/storage."
+#define ANNOTATION_TARGET   ANNOTATION_PREFIX "upload.target"
+#define ANNOTATION_SOURCE   ANNOTATION_PREFIX "import.source"
+#define ANNOTATION_ENDPOINT ANNOTATION_PREFIX "import.endpoint"
+#define ANNOTATION_CLONE    "k8s.io/CloneRequest"
+#define ANNOTATION_CLONED   "k8s.io/CloneOf"
 
 #define LABEL_PROFILE "cdi.kubevirt.io/applyStorageProfile"
 /* This annotation takes precedence over spec.storageClassName. */
-#define NOTE_CLASS "volume.beta.kubernetes.io/storage-class"
+#define ANNOTATION_CLASS "volume.beta.kubernetes.io/storage-class"
 
 /* --- Responses --- */
 
@@ -65,13 +65,13 @@ json_t *dc_gw_admit_unchanged(const json_t *review)
 /* --- Adding the data source --- */
 
 enum target {
-    OTHER,   /* Leave the PVC unchanged. */
-    UPLOAD,  /* A new PVC that needs an Upload as its source. */
-    IMPORT,  /* A new PVC that needs an Import as its source. */
-    CLONE,   /* A new PVC that needs a Clone as its source. */
-    KNOWN,   /* The PVC's source is already an Upload. */
-    REFUSED, /* An existing PVC that cannot accept an upload. */
-    USELESS, /* The import annotations are incomplete or unsupported. */
+    OTHER,          /* Leave the PVC unchanged. */
+    UPLOAD,         /* A new PVC that needs an Upload as its source. */
+    IMPORT,         /* A new PVC that needs an Import as its source. */
+    CLONE,          /* A new PVC that needs a Clone as its source. */
+    HAS_UPLOAD,     /* The PVC's source is already an Upload. */
+    REFUSED,        /* An existing PVC that cannot accept an upload. */
+    INVALID_IMPORT, /* The import annotations are incomplete or unsupported. */
 };
 
 static const struct {
@@ -80,10 +80,10 @@ static const struct {
     [UPLOAD] = {"Upload", DC_KUBE_GROUP "/upload-target"},
     [IMPORT] = {"Import", DC_KUBE_GROUP "/annotated-source"},
     [CLONE] = {"Clone", DC_KUBE_GROUP "/annotated-source"},
-    [KNOWN] = {"Upload", DC_KUBE_GROUP "/upload-target"},
+    [HAS_UPLOAD] = {"Upload", DC_KUBE_GROUP "/upload-target"},
 };
 
-static const char *note(const json_t *claim, const char *key)
+static const char *get_annotation(const json_t *claim, const char *key)
 {
     const char *value = dc_json_annotation(claim, key);
 
@@ -94,15 +94,15 @@ static const char *note(const json_t *claim, const char *key)
  * Returns false for a PVC that already has data or another source, such as one restored from a
  * backup. A restored DataVolume PVC keeps CDI's annotations, but may have lost its source.
  */
-static bool is_to_be_filled(const json_t *claim)
+static bool needs_data_source(const json_t *claim)
 {
     const json_t *spec = json_object_get(claim, "spec");
 
     return !json_object_get(spec, "dataSourceRef") && !json_object_get(spec, "dataSource") &&
            !dc_json_str(spec, "volumeName") &&
-           strcmp(note(claim, NOTE "pod.phase"), "Succeeded") != 0 &&
-           !dc_json_annotation(claim, NOTE "populatedFor") &&
-           !dc_json_annotation(claim, DC_DV_NOTE_CREATED_FOR);
+           strcmp(get_annotation(claim, ANNOTATION_PREFIX "pod.phase"), "Succeeded") != 0 &&
+           !dc_json_annotation(claim, ANNOTATION_PREFIX "populatedFor") &&
+           !dc_json_annotation(claim, DC_DV_ANNOTATION_CREATED_FOR);
 }
 
 static bool is_source_known(const char *source)
@@ -115,33 +115,35 @@ static bool is_source_known(const char *source)
  */
 static bool is_clone(const json_t *claim)
 {
-    return strchr(note(claim, NOTE_CLONE), '/') && !dc_json_annotation(claim, NOTE_CLONED);
+    return strchr(get_annotation(claim, ANNOTATION_CLONE), '/') &&
+           !dc_json_annotation(claim, ANNOTATION_CLONED);
 }
 
 static enum target classify_annotated(const json_t *claim)
 {
-    const char *source = note(claim, NOTE_SOURCE);
+    const char *source = get_annotation(claim, ANNOTATION_SOURCE);
 
-    if (!is_to_be_filled(claim))
+    if (!needs_data_source(claim))
         return OTHER;
-    if (!dc_json_annotation(claim, NOTE_SOURCE) && !dc_json_annotation(claim, NOTE_ENDPOINT))
+    if (!dc_json_annotation(claim, ANNOTATION_SOURCE) &&
+        !dc_json_annotation(claim, ANNOTATION_ENDPOINT))
         return is_clone(claim) ? CLONE : OTHER;
-    return is_source_known(source) &&
-                   (strcmp(source, "none") == 0 || note(claim, NOTE_ENDPOINT)[0])
+    return is_source_known(source) && (strcmp(source, "none") == 0 ||
+                                       get_annotation(claim, ANNOTATION_ENDPOINT)[0])
                ? IMPORT
-               : USELESS;
+               : INVALID_IMPORT;
 }
 
 static enum target classify_claim(const json_t *claim, bool create)
 {
-    if (!dc_json_annotation(claim, NOTE_TARGET))
+    if (!dc_json_annotation(claim, ANNOTATION_TARGET))
         return create ? classify_annotated(claim) : OTHER;
     if (dc_takes_upload(claim))
-        return KNOWN;
+        return HAS_UPLOAD;
     if (!create)
         return REFUSED;
     /* The Upload is named after the PVC, so generateName is not supported. */
-    return is_to_be_filled(claim) && dc_json_str(claim, "metadata.name") ? UPLOAD : OTHER;
+    return needs_data_source(claim) && dc_json_str(claim, "metadata.name") ? UPLOAD : OTHER;
 }
 
 /* Builds the dataSourceRef. `uid` is the review's UID, because the PVC has none yet. */
@@ -158,7 +160,7 @@ static bool add_source(json_t *response, const json_t *claim, enum target target
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
-    if (target != KNOWN)
+    if (target != HAS_UPLOAD)
         dc_kube_patch_add(&p, make_ref(claim, target, uid), "spec", "dataSourceRef");
     if (!dc_json_at(claim, "metadata.labels"))
         dc_kube_patch_add(&p, json_object(), "metadata", "labels");
@@ -168,18 +170,19 @@ static bool add_source(json_t *response, const json_t *claim, enum target target
 
 static json_t *describe_refusal(const json_t *claim, enum target target)
 {
-    const char *source = note(claim, NOTE_SOURCE);
+    const char *source = get_annotation(claim, ANNOTATION_SOURCE);
 
     if (target == REFUSED)
         return json_sprintf("PVC %s does not accept uploads, because it was not created for "
                             "one. Delete it, and let virtctl create it",
                             dc_json_text_or_empty(claim, "metadata.name"));
     if (!is_source_known(source))
-        return json_sprintf("annotation " NOTE_SOURCE
+        return json_sprintf("annotation " ANNOTATION_SOURCE
                             ": %s is not supported; expected http, s3, "
                             "gcs, registry or none",
                             source);
-    return json_string("annotation " NOTE_ENDPOINT " is missing or empty; expected the URL of "
+    return json_string("annotation " ANNOTATION_ENDPOINT
+                       " is missing or empty; expected the URL of "
                        "the image to import");
 }
 
@@ -196,7 +199,7 @@ json_t *dc_gw_admit_claim(const json_t *review)
     const json_t *claim = dc_json_at(review, "request.object");
     enum target target =
         classify_claim(claim, dc_json_text_is(review, "request.operation", "CREATE"));
-    bool refused = target == REFUSED || target == USELESS;
+    bool refused = target == REFUSED || target == INVALID_IMPORT;
     dc_autojson json_t *response = make_response(review, !refused);
 
     if (!response)
@@ -243,7 +246,8 @@ static bool wants_profile(const json_t *review, const json_t *claim)
     const char *label = dc_json_label(claim, LABEL_PROFILE);
 
     return dc_json_text_is(review, "request.operation", "CREATE") && label &&
-           strcmp(label, "true") == 0 && !dc_json_annotation(claim, DC_DV_NOTE_CREATED_FOR);
+           strcmp(label, "true") == 0 &&
+           !dc_json_annotation(claim, DC_DV_ANNOTATION_CREATED_FOR);
 }
 
 /*
@@ -264,12 +268,12 @@ static bool keeps_size(const json_t *spec)
 static json_t *make_datavolume(const json_t *claim)
 {
     json_t *storage = json_deep_copy(json_object_get(claim, "spec"));
-    const char *class_name = dc_json_annotation(claim, NOTE_CLASS);
+    const char *class_name = dc_json_annotation(claim, ANNOTATION_CLASS);
 
     if (class_name)
         (void)dc_json_put(storage, "storageClassName", json_string(class_name));
     return json_pack("{s{so ss}}", "spec", "storage", storage, "contentType",
-                     note(claim, NOTE "contentType"));
+                     get_annotation(claim, ANNOTATION_PREFIX "contentType"));
 }
 
 static bool add_storage(json_t *response, const json_t *claim, const json_t *wanted)

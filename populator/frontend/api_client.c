@@ -17,7 +17,7 @@
 #include "gateway/request.h"
 #include "kube/client.h"
 
-#define ASK_MS 10000u
+#define CALL_TIMEOUT_MS 10000u
 /* Only StorageClasses are listed, and they must fit in one page. */
 #define LIST_MAX 10000u
 
@@ -32,7 +32,7 @@ struct dc_gw_api_client {
 };
 
 /* One API call. It lives on the stack of the waiting thread. */
-struct ask {
+struct api_call {
     struct dc_gw_api_client *r;
     struct dc_loop_work work;
     struct dc_kube_request request;
@@ -94,7 +94,7 @@ void dc_gw_api_client_free(struct dc_gw_api_client *r)
     free(r);
 }
 
-static void finish_ask(struct ask *a)
+static void finish_call(struct api_call *a)
 {
     struct dc_gw_api_client *r = a->r;
 
@@ -106,28 +106,28 @@ static void finish_ask(struct ask *a)
 
 static void on_reply(void *arg, const struct dc_kube_reply *reply)
 {
-    struct ask *a = arg;
+    struct api_call *a = arg;
 
     /*
      * Make a deep copy, because this thread still uses the original when the caller wakes up.
      */
     a->body = reply->answer == DC_KUBE_DONE ? json_deep_copy(reply->body) : NULL;
     a->answer = reply->answer;
-    dc_gw_note_call(DC_GW_API_SERVER, reply->answer != DC_KUBE_UNKNOWN);
+    dc_gw_record_call(DC_GW_API_SERVER, reply->answer != DC_KUBE_UNKNOWN);
     a->err = reply->err;
-    finish_ask(a);
+    finish_call(a);
 }
 
-static void do_ask(struct dc_loop_work *w)
+static void start_call(struct dc_loop_work *w)
 {
-    struct ask *a = dc_container_of(w, struct ask, work);
+    struct api_call *a = dc_container_of(w, struct api_call, work);
 
     if (dc_kube_start(a->r->kube, &a->request, on_reply, a, NULL, &a->err) != 0)
-        finish_ask(a);
+        finish_call(a);
 }
 
 /* Posts the call to the client's thread and waits for it to finish. */
-static void await_answer(struct ask *a)
+static void await_answer(struct api_call *a)
 {
     struct dc_gw_api_client *r = a->r;
 
@@ -138,25 +138,25 @@ static void await_answer(struct ask *a)
     dc_monitor_unlock(&r->monitor);
 }
 
-struct watch_ask {
-    struct ask ask;
+struct watch_call {
+    struct api_call ask;
     const struct dc_kube_watch_spec *spec;
     const struct dc_kube_watch_events *events;
 };
 
 static void start_watch(struct dc_loop_work *w)
 {
-    struct watch_ask *a = dc_container_of(w, struct watch_ask, ask.work);
+    struct watch_call *a = dc_container_of(w, struct watch_call, ask.work);
 
     (void)dc_kube_watch_start(a->ask.r->kube, a->spec, a->events, &a->ask.r->watch,
                               &a->ask.err);
-    finish_ask(&a->ask);
+    finish_call(&a->ask);
 }
 
 int dc_gw_api_client_watch(struct dc_gw_api_client *r, const struct dc_kube_watch_spec *spec,
                            const struct dc_kube_watch_events *events, struct dc_err *err)
 {
-    struct watch_ask a = {{.r = r, .work.run = start_watch}, spec, events};
+    struct watch_call a = {{.r = r, .work.run = start_watch}, spec, events};
 
     await_answer(&a.ask);
     if (r->watch)
@@ -173,11 +173,12 @@ static json_t *post_review(struct dc_gw_api_client *r, enum dc_kube_kind kind, j
                            struct dc_err *err)
 {
     dc_autojson json_t *question = body;
-    struct ask a = {
-        .r = r,
-        .work.run = do_ask,
-        .request = {
-            .verb = DC_KUBE_CREATE, .ref.kind = kind, .body = question, .timeout_ms = ASK_MS}};
+    struct api_call a = {.r = r,
+                         .work.run = start_call,
+                         .request = {.verb = DC_KUBE_CREATE,
+                                     .ref.kind = kind,
+                                     .body = question,
+                                     .timeout_ms = CALL_TIMEOUT_MS}};
 
     if (!question) {
         (void)dc_fail(err, DC_NO_MEMORY, 0, "review");
@@ -202,7 +203,7 @@ static json_t *token_review(const char *token)
  * Builds a SubjectAccessReview. It includes the user's groups and extra attributes, which
  * authorizers may need.
  */
-static json_t *access_review(const json_t *user, const struct dc_gw_right *right)
+static json_t *access_review(const json_t *user, const struct dc_gw_permission *right)
 {
     dc_autojson json_t *spec =
         json_pack("{s{ss ss ss ss* ss ss*}}", "resourceAttributes", "namespace", right->ns,
@@ -223,8 +224,9 @@ static json_t *access_review(const json_t *user, const struct dc_gw_right *right
                      "SubjectAccessReview", "spec", spec);
 }
 
-enum dc_gw_review dc_gw_review_right(struct dc_gw_api_client *r, const json_t *user,
-                                     const struct dc_gw_right *right, struct dc_err *err)
+enum dc_gw_review dc_gw_check_permission(struct dc_gw_api_client *r, const json_t *user,
+                                         const struct dc_gw_permission *right,
+                                         struct dc_err *err)
 {
     dc_autojson json_t *may =
         post_review(r, DC_KUBE_SUBJECTACCESSREVIEW, access_review(user, right), err);
@@ -252,12 +254,12 @@ enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
         return DC_GW_REVIEW_UNKNOWN;
     }
     const json_t *user = dc_json_at(who, "status.user");
-    const struct dc_gw_right right = {.verb = "update",
-                                      .group = DC_KUBE_GROUP,
-                                      .resource = "uploads",
-                                      .ns = ns,
-                                      .name = slash + 1};
-    enum dc_gw_review answer = dc_gw_review_right(r, user, &right, err);
+    const struct dc_gw_permission right = {.verb = "update",
+                                           .group = DC_KUBE_GROUP,
+                                           .resource = "uploads",
+                                           .ns = ns,
+                                           .name = slash + 1};
+    enum dc_gw_review answer = dc_gw_check_permission(r, user, &right, err);
     if (answer == DC_GW_REVIEW_NO)
         (void)dc_fail(err, DC_DENIED, 0,
                       "%s may not update Upload %s; ask for the role edit in namespace %s",
@@ -270,12 +272,12 @@ enum dc_kube_answer dc_gw_object_get(struct dc_gw_api_client *r, enum dc_kube_ki
 {
     const char *slash = strchr(object, '/');
     dc_autofree char *ns = slash ? strndup(object, (size_t)(slash - object)) : NULL;
-    struct ask a = {.r = r,
-                    .work.run = do_ask,
-                    .answer = DC_KUBE_UNKNOWN,
-                    .request = {.verb = DC_KUBE_GET,
-                                .ref = {kind, ns, slash ? slash + 1 : NULL, NULL},
-                                .timeout_ms = ASK_MS}};
+    struct api_call a = {.r = r,
+                         .work.run = start_call,
+                         .answer = DC_KUBE_UNKNOWN,
+                         .request = {.verb = DC_KUBE_GET,
+                                     .ref = {kind, ns, slash ? slash + 1 : NULL, NULL},
+                                     .timeout_ms = CALL_TIMEOUT_MS}};
 
     if (!ns) {
         (void)dc_fail(err, DC_BAD_INPUT, 0, "%s: expected namespace/name", object);
@@ -290,13 +292,13 @@ enum dc_kube_answer dc_gw_object_get(struct dc_gw_api_client *r, enum dc_kube_ki
 int dc_gw_read_cluster_object(void *client, enum dc_kube_kind kind, const char *name,
                               json_t **ret, struct dc_err *err)
 {
-    struct ask a = {.r = client,
-                    .work.run = do_ask,
-                    .answer = DC_KUBE_UNKNOWN,
-                    .request = {.verb = name ? DC_KUBE_GET : DC_KUBE_LIST,
-                                .ref = {kind, NULL, name, NULL},
-                                .limit = name ? 0 : LIST_MAX,
-                                .timeout_ms = ASK_MS}};
+    struct api_call a = {.r = client,
+                         .work.run = start_call,
+                         .answer = DC_KUBE_UNKNOWN,
+                         .request = {.verb = name ? DC_KUBE_GET : DC_KUBE_LIST,
+                                     .ref = {kind, NULL, name, NULL},
+                                     .limit = name ? 0 : LIST_MAX,
+                                     .timeout_ms = CALL_TIMEOUT_MS}};
 
     if (!client)
         return dc_fail(err, DC_UNSUPPORTED, 0, "decant-gateway runs with --no-reviews");
@@ -313,8 +315,8 @@ int dc_gw_read_cluster_object(void *client, enum dc_kube_kind kind, const char *
     return 0;
 }
 
-int dc_gw_get_located(void *client, enum dc_gw_kind kind, const char *name, json_t **ret,
-                      struct dc_err *err)
+int dc_gw_get_upload_or_export(void *client, enum dc_gw_kind kind, const char *name,
+                               json_t **ret, struct dc_err *err)
 {
     enum dc_kube_answer got = dc_gw_object_get(
         client, kind == DC_GW_KIND_UPLOAD ? DC_KUBE_UPLOAD : DC_KUBE_VOLUMEEXPORT, name, ret,

@@ -42,15 +42,16 @@ enum dc_gw_review dc_gw_review(struct dc_gw_api_client *r, const char *token,
                                const char *upload, struct dc_err *err);
 
 /* The resource attributes of an access review. `version` and `name` may be NULL. */
-struct dc_gw_right {
+struct dc_gw_permission {
     const char *verb, *group, *version, *resource, *ns, *name;
 };
 /*
  * Runs a SubjectAccessReview. `user` has the form of a TokenReview's status.user. Blocks. Sets
  * `err` only for DC_GW_REVIEW_FAILED.
  */
-enum dc_gw_review dc_gw_review_right(struct dc_gw_api_client *r, const json_t *user,
-                                     const struct dc_gw_right *right, struct dc_err *err);
+enum dc_gw_review dc_gw_check_permission(struct dc_gw_api_client *r, const json_t *user,
+                                         const struct dc_gw_permission *right,
+                                         struct dc_err *err);
 
 /*
  * Fetches the object "namespace/name". `*ret` is a new reference, or NULL with `err` set.
@@ -62,5 +63,5 @@ enum dc_kube_answer dc_gw_object_get(struct dc_gw_api_client *r, enum dc_kube_ki
 int dc_gw_read_cluster_object(void *client, enum dc_kube_kind kind, const char *name,
                               json_t **ret, struct dc_err *err);
 /* Implements get() of struct dc_gw_objects. */
-int dc_gw_get_located(void *client, enum dc_gw_kind kind, const char *name, json_t **ret,
-                      struct dc_err *err);
+int dc_gw_get_upload_or_export(void *client, enum dc_gw_kind kind, const char *name,
+                               json_t **ret, struct dc_err *err);

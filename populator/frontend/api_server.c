@@ -36,7 +36,7 @@
  * deploy/cdi/virtctl/webhook.yaml.
  */
 #define RELEASE_MS      4000
-#define RELEASE_LOOK_MS 50
+#define RELEASE_POLL_MS 50
 
 /* --- Responses --- */
 
@@ -70,7 +70,8 @@ static json_t *read_object(struct dc_gw_request *r)
     char part[16 * 1024];
     int n;
 
-    while ((n = dc_gw_body(r, part, sizeof part)) > 0 && dc_buf_add(&body, part, (size_t)n))
+    while ((n = dc_gw_read_body(r, part, sizeof part)) > 0 &&
+           dc_buf_add(&body, part, (size_t)n))
         ;
     if (n == 0 && body.data && dc_json_parse(body.data, body.len, &object, &err) == 0 &&
         json_is_object(object))
@@ -115,7 +116,7 @@ static json_t *find_user(struct dc_gw_request *r)
  */
 static bool may_create(struct dc_gw_request *r, const json_t *user, const char *ns)
 {
-    const struct dc_gw_right right = {
+    const struct dc_gw_permission right = {
         .verb = "create", .group = GROUP, .version = VERSION, .resource = RESOURCE, .ns = ns};
     dc_autofree char *message =
         dc_asprintf("%s may not create " RESOURCE "." GROUP " in namespace %s; ask for the "
@@ -123,7 +124,7 @@ static bool may_create(struct dc_gw_request *r, const json_t *user, const char *
                     dc_json_text_or_empty(user, "username"), ns);
     struct dc_err err = {0};
 
-    switch (dc_gw_review_right(dc_gw_server_of(r)->api_client, user, &right, &err)) {
+    switch (dc_gw_check_permission(dc_gw_server_of(r)->api_client, user, &right, &err)) {
     case DC_GW_REVIEW_YES:
         return true;
     case DC_GW_REVIEW_NO:
@@ -177,7 +178,7 @@ static void create_token(struct dc_gw_request *r, const char *ns)
 /* --- Routing --- */
 
 /* Extracts NS from "GROUP_PATH/namespaces/NS/uploadtokenrequests". */
-static bool take_namespace(const char *path, char *ret, size_t size)
+static bool parse_namespace(const char *path, char *ret, size_t size)
 {
     static const char prefix[] = GROUP_PATH "/namespaces/", suffix[] = "/" RESOURCE;
     const char *ns = path + strlen(prefix);
@@ -203,9 +204,9 @@ static bool is_being_released(struct dc_gw_api_client *client, const char *name)
  * (cdi/datavolumes/pvc_protection.c). CDI clients recreate a DataVolume right after deleting
  * it, and the API server checks for conflicts only after admission.
  */
-static void await_namesake(struct dc_gw_api_client *client, const json_t *review)
+static void await_deleted_datavolume(struct dc_gw_api_client *client, const json_t *review)
 {
-    const struct timespec pause = {.tv_nsec = RELEASE_LOOK_MS * DC_NS_PER_MS};
+    const struct timespec pause = {.tv_nsec = RELEASE_POLL_MS * DC_NS_PER_MS};
     const uint64_t end_ns = dc_clock_ns() + RELEASE_MS * DC_NS_PER_MS;
     dc_autofree char *name =
         dc_asprintf("%s/%s", dc_json_text_or_empty(review, "request.namespace"),
@@ -223,7 +224,7 @@ static json_t *answer_review(struct dc_gw_request *r, const json_t *review)
         return dc_gw_admit_claim(review);
     if (strcmp(r->info->local_uri, DC_GW_STORAGE_PROFILES) == 0)
         return dc_gw_apply_profile(review, dc_gw_read_cluster_object, client);
-    await_namesake(client, review);
+    await_deleted_datavolume(client, review);
     return dc_gw_admit_unchanged(review);
 }
 
@@ -251,7 +252,7 @@ static int on_api_request(struct mg_connection *conn)
 
     if (strcmp(info->local_uri, GROUP_PATH) == 0 && strcmp(r.method, "GET") == 0)
         reply_resources(&r);
-    else if (posts && take_namespace(info->local_uri, ns, sizeof ns))
+    else if (posts && parse_namespace(info->local_uri, ns, sizeof ns))
         create_token(&r, ns);
     else if (posts && (strcmp(info->local_uri, DC_GW_UPLOAD_TARGETS) == 0 ||
                        strcmp(info->local_uri, DC_GW_STORAGE_PROFILES) == 0 ||

@@ -49,7 +49,7 @@ int dc_gw_claim_token_make(const char *tls_dir, const char *claim, char **ret,
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "token");
-    return dc_pass_make_from(tls_dir, text, ret, err);
+    return dc_signed_token_create_from_dir(tls_dir, text, ret, err);
 }
 
 /*
@@ -62,7 +62,7 @@ static bool is_claim_token(const char *tls_dir, const char *token, json_t **ret_
     dc_autojson json_t *claims = NULL;
     struct dc_err ignored = {0}; /* The caller goes on to try the other kinds of token. */
 
-    if (dc_pass_check(tls_dir, GATEWAY, token, &text, &ignored) != 0 ||
+    if (dc_signed_token_verify(tls_dir, GATEWAY, token, &text, &ignored) != 0 ||
         dc_json_parse(text, strlen(text), &claims, &ignored) != 0 ||
         !dc_json_text_is(claims, "use", "claim"))
         return false;
@@ -70,8 +70,8 @@ static bool is_claim_token(const char *tls_dir, const char *token, json_t **ret_
     return true;
 }
 
-static int take_upload(struct dc_gw_request *r, const json_t *pvc, const char *claim,
-                       struct dc_err *err)
+static int set_upload_from_pvc(struct dc_gw_request *r, const json_t *pvc, const char *claim,
+                               struct dc_err *err)
 {
     if (!dc_takes_upload(pvc))
         return dc_fail(
@@ -106,7 +106,7 @@ static void write_html(const char *text, size_t max, struct dc_buf *b)
  */
 static int check_content(const json_t *pvc, const char *claim, struct dc_err *err)
 {
-    const char *content = dc_json_annotation(pvc, DC_NOTE_CDI_CONTENT);
+    const char *content = dc_json_annotation(pvc, DC_ANNOTATION_CDI_CONTENT);
     dc_autobuf struct dc_buf shown = DC_BUF(CONTENT_MAX * 8);
 
     if (!content || !content[0] || strcmp(content, "kubevirt") == 0 ||
@@ -114,7 +114,7 @@ static int check_content(const json_t *pvc, const char *claim, struct dc_err *er
         return 0;
     write_html(content, CONTENT_MAX, &shown);
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "PVC %s does not accept uploads: its annotation " DC_NOTE_CDI_CONTENT
+                   "PVC %s does not accept uploads: its annotation " DC_ANNOTATION_CDI_CONTENT
                    " is %.*s; expected kubevirt or archive",
                    claim, (int)shown.len, shown.data ? shown.data : "");
 }
@@ -138,7 +138,7 @@ static int use_claim_token(struct dc_gw_request *r, const json_t *claims, struct
     if (dc_gw_object_get(dc_gw_server_of(r)->api_client, DC_KUBE_PVC, claim, &pvc, err) !=
         DC_KUBE_DONE)
         return -1;
-    if (take_upload(r, pvc, claim, err) != 0)
+    if (set_upload_from_pvc(r, pvc, claim, err) != 0)
         return -1;
     if (dc_json_text_is(pvc, "status.phase", "Bound"))
         return dc_fail(err, DC_PRECONDITION, 0,
@@ -160,7 +160,7 @@ static bool copy_member(char *to, size_t size, const json_t *claims, const char 
 }
 
 /* Copies the fill's location from the token. Tokens from older controllers have none. */
-static bool take_location(struct dc_gw_request *r, const json_t *claims)
+static bool read_token_location(struct dc_gw_request *r, const json_t *claims)
 {
     struct dc_gw_location *p = &r->location;
     int64_t capacity = dc_json_int(claims, "capacity");
@@ -173,19 +173,20 @@ static bool take_location(struct dc_gw_request *r, const json_t *claims)
 }
 
 /* Verifies a controller token: its signature, its expiry and the Upload that it is for. */
-static int check_pass(struct dc_gw_request *r, const char *pass, struct dc_err *err)
+static int check_controller_token(struct dc_gw_request *r, const char *pass, struct dc_err *err)
 {
     dc_autofree char *text = NULL;
     dc_autojson json_t *claims = NULL;
     char upload[DC_GW_NAME_MAX];
 
-    if (dc_pass_check(dc_gw_server_of(r)->config->tls_dir, CONTROLLER, pass, &text, err) != 0)
+    if (dc_signed_token_verify(dc_gw_server_of(r)->config->tls_dir, CONTROLLER, pass, &text,
+                               err) != 0)
         return -1;
     if (dc_json_parse(text, strlen(text), &claims, err) != 0 ||
         !dc_json_text_is(claims, "use", "upload") ||
         !copy_member(upload, sizeof upload, claims, "upload") ||
         !copy_member(r->fill_id, sizeof r->fill_id, claims, "fill") ||
-        !take_location(r, claims)) {
+        !read_token_location(r, claims)) {
         dc_err_clear(err);
         return dc_fail(err, DC_DENIED, 0, "the token is not for uploads");
     }
@@ -201,8 +202,8 @@ static int check_pass(struct dc_gw_request *r, const char *pass, struct dc_err *
     return 0;
 }
 
-static int check_person(struct dc_gw_request *r, const char *token, struct dc_err *err,
-                        int *ret_status)
+static int check_kubernetes_token(struct dc_gw_request *r, const char *token,
+                                  struct dc_err *err, int *ret_status)
 {
     if (!dc_gw_server_of(r)->api_client) {
         *ret_status = 401;
@@ -257,6 +258,6 @@ int dc_gw_authorize(struct dc_gw_request *r, struct dc_err *err, int *ret_status
     if (r->protocol == DC_GW_VIRTCTL &&
         is_claim_token(dc_gw_server_of(r)->config->tls_dir, token, &claims))
         return use_claim_token(r, claims, err, ret_status);
-    return dc_pass_is(token) ? check_pass(r, token, err)
-                             : check_person(r, token, err, ret_status);
+    return dc_is_signed_token(token) ? check_controller_token(r, token, err)
+                                     : check_kubernetes_token(r, token, err, ret_status);
 }

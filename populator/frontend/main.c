@@ -14,7 +14,7 @@
 #include "rpc/rpc.h"
 
 /* Interval for checking whether the certificates were renewed. */
-#define LOOK_S 10
+#define CERT_CHECK_S 10
 
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2 };
 
@@ -25,7 +25,7 @@ struct settings {
 
 #define OPTIONS 16
 
-static struct dc_opt *add_connections(struct dc_opt *o, struct settings *s)
+static struct dc_opt *add_connection_options(struct dc_opt *o, struct settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "listen",
@@ -78,7 +78,7 @@ static struct dc_opt *add_connections(struct dc_opt *o, struct settings *s)
     return o;
 }
 
-static struct dc_opt *add_service(struct dc_opt *o, struct settings *s)
+static struct dc_opt *add_service_options(struct dc_opt *o, struct settings *s)
 {
     *o++ = (struct dc_opt){.name = "http",
                            .kind = DC_OPT_STRING,
@@ -124,19 +124,19 @@ static struct dc_opt *add_service(struct dc_opt *o, struct settings *s)
     return o;
 }
 
-static enum dc_opts_answer parse_options(struct settings *s, int argc, char **argv)
+static enum dc_opts_result parse_options(struct settings *s, int argc, char **argv)
 {
     struct dc_opt opts[OPTIONS] = {0}; /* A zeroed entry ends the table. */
     const struct dc_program program = {
         .name = "decant-gateway", .summary = "passes uploads to the agents", .opts = opts};
 
-    (void)add_service(add_connections(opts, s), s);
+    (void)add_service_options(add_connection_options(opts, s), s);
     return dc_opts_parse(&program, argc, argv);
 }
 
-static void wait_end(struct dc_gw_server *server, const sigset_t *signals)
+static void wait_for_shutdown(struct dc_gw_server *server, const sigset_t *signals)
 {
-    const struct timespec look = {.tv_sec = LOOK_S};
+    const struct timespec look = {.tv_sec = CERT_CHECK_S};
     struct dc_err err = {0};
 
     while (sigtimedwait(signals, NULL, &look) < 0) {
@@ -161,7 +161,7 @@ static int run_gateway(const struct settings *s, const sigset_t *signals)
     (void)snprintf(port, sizeof port, "%d", dc_gw_port(server));
     dc_log(DC_LOG_INFO, "gateway", "serving", {"port", port}, {"http", s->gw.http},
            {"version", DECANT_VERSION});
-    wait_end(server, signals);
+    wait_for_shutdown(server, signals);
     dc_log(DC_LOG_INFO, "gateway", "stopping");
     dc_gw_stop(server);
     return 0;

@@ -28,9 +28,9 @@
 /*
  * How long a request waits for digests. Proxies and `decant download` time out after a minute.
  */
-#define HOLD_MS      45000
-#define PAUSE_MIN_MS 50
-#define PAUSE_MAX_MS 1000
+#define DIGEST_WAIT_MS 45000
+#define PAUSE_MIN_MS   50
+#define PAUSE_MAX_MS   1000
 
 struct manifests {
     struct dc_gw_request *r;
@@ -79,7 +79,7 @@ static int open_file(struct manifests *m, struct dc_gw_export_reader *ret, const
  * Builds an Import's spec.exact from the export's status. Returns NULL if nothing was recorded,
  * and the format is then detected.
  */
-static json_t *make_exact(const struct manifests *m, const char *volume, bool tree)
+static json_t *make_exact_spec(const struct manifests *m, const char *volume, bool tree)
 {
     const json_t *content =
         dc_json_find(dc_json_at(m->export, "status.contents"), "name", volume);
@@ -106,7 +106,7 @@ static bool add_import(const struct manifests *m, const json_t *link, const char
                      "secretExtraHeaders", name_object("header-secret-", m), "certConfigMap",
                      has_ca ? name_object("export-ca-cm-", m) : NULL, "checksum", digest,
                      "contentType", tree ? "archive" : "kubevirt", "deviceNodes",
-                     tree ? "create" : NULL, "exact", make_exact(m, volume, tree)));
+                     tree ? "create" : NULL, "exact", make_exact_spec(m, volume, tree)));
 }
 
 /* Adds the Import for one volume: qcow2 for a disk, which omits zeros, or tar for files. */
@@ -167,11 +167,11 @@ static int add_volumes(struct manifests *m, const json_t *link, int *ret_status,
 static int await_volumes(struct manifests *m, const json_t *link, int *ret_status,
                          struct dc_err *err)
 {
-    const uint64_t until = dc_clock_ns() + HOLD_MS * DC_NS_PER_MS;
+    const uint64_t until = dc_clock_ns() + DIGEST_WAIT_MS * DC_NS_PER_MS;
     int pause_ms = PAUSE_MIN_MS;
 
     while (add_volumes(m, link, ret_status, err) != 0) {
-        if (*ret_status != 503 || dc_clock_ns() >= until || dc_gw_server_of(m->r)->stops)
+        if (*ret_status != 503 || dc_clock_ns() >= until || dc_gw_server_of(m->r)->stopping)
             return -1;
         (void)json_array_clear(m->items);
         (void)poll(NULL, 0, pause_ms);
@@ -301,7 +301,7 @@ static void answer_manifests(struct manifests *m)
         dc_gw_reply(m->r, 500, "Internal", NULL, "out of memory");
 }
 
-bool dc_gw_manifests(struct dc_gw_request *r)
+bool dc_gw_handle_manifests(struct dc_gw_request *r)
 {
     struct manifests m = {.r = r};
 

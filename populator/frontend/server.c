@@ -32,7 +32,7 @@ static const struct virtctl_path virtctl_paths[] = {
 };
 
 /* Matches exactly "/v1/upload/NAMESPACE/NAME", and sets `r->upload`. */
-static bool plain_path(struct dc_gw_request *r, const char *path)
+static bool parse_upload_path(struct dc_gw_request *r, const char *path)
 {
     static const char prefix[] = "/v1/upload/";
     const char *name = path + strlen(prefix), *slash;
@@ -60,7 +60,7 @@ static const struct virtctl_path *virtctl_path(const char *path)
 }
 
 /* Sets `r->upload` from "?upload=NAMESPACE/NAME", for tokens that do not specify an Upload. */
-static void take_query(struct dc_gw_request *r)
+static void parse_upload_query(struct dc_gw_request *r)
 {
     const char *query = r->info->query_string;
     const char *slash;
@@ -105,18 +105,18 @@ static void route_request(struct dc_gw_request *r)
     const char *path = r->info->local_uri;
     const struct virtctl_path *v = virtctl_path(path);
 
-    if (dc_gw_download(r) || dc_gw_manifests(r))
+    if (dc_gw_handle_download(r) || dc_gw_handle_manifests(r))
         return;
     if (v) {
         r->protocol = DC_GW_VIRTCTL;
-        take_query(r);
+        parse_upload_query(r);
         if (strcmp(r->method, "OPTIONS") == 0)
             dc_gw_tus_options(r);
         else if (is_authorized(r))
-            dc_gw_virtctl(r, v->async, v->form);
+            dc_gw_handle_virtctl(r, v->async, v->form);
         return;
     }
-    if (!plain_path(r, path)) {
+    if (!parse_upload_path(r, path)) {
         reply_unknown_path(r);
         return;
     }
@@ -129,9 +129,9 @@ static void route_request(struct dc_gw_request *r)
     if (!is_authorized(r))
         return;
     if (r->protocol == DC_GW_TUS)
-        dc_gw_tus(r);
+        dc_gw_handle_tus(r);
     else
-        dc_gw_plain(r);
+        dc_gw_handle_plain_upload(r);
 }
 
 static void log_request(const struct dc_gw_request *r, const char *protocol)
@@ -189,7 +189,7 @@ int dc_gw_refresh_certs(struct dc_gw_server *server, struct dc_err *err)
     if (server->api.server &&
         dc_gw_listener_refresh(&server->api, certs->item[certs->n - 1], err) != 0)
         return -1;
-    return dc_gw_listener_refresh(&server->people, cert_dir(server->config), err);
+    return dc_gw_listener_refresh(&server->public_listener, cert_dir(server->config), err);
 }
 
 static void report_tls_profile(void *arg, const struct dc_err *err)
@@ -246,7 +246,7 @@ int dc_gw_watch_tls_profile(struct dc_gw_server *server, struct dc_err *err)
                                                        "metadata.name=" DC_CDI_CONFIG_NAME,
                                                    .optional = true};
     const struct dc_kube_watch_events events = {
-        .changed = on_config, .trouble = report_tls_profile, .arg = server};
+        .changed = on_config, .on_error = report_tls_profile, .arg = server};
 
     return obeys_tls_profile(server)
                ? dc_gw_api_client_watch(server->api_client, &spec, &events, err)
@@ -260,7 +260,7 @@ static int init_tls(void *ssl_ctx, void *user_data)
     return 0;
 }
 
-static int listen_to_people(struct dc_gw_server *server, struct dc_err *err)
+static int start_public_listener(struct dc_gw_server *server, struct dc_err *err)
 {
     static const struct mg_callbacks callbacks = {
         .begin_request = on_request, .log_message = dc_gw_log_message, .init_ssl = init_tls};
@@ -270,7 +270,7 @@ static int listen_to_people(struct dc_gw_server *server, struct dc_err *err)
                                              .callbacks = &callbacks,
                                              .user_data = &server->gw};
 
-    return dc_gw_listen(&server->people, &spec, err);
+    return dc_gw_listen(&server->public_listener, &spec, err);
 }
 
 static int start_api_client(struct dc_gw_server *server, struct dc_err *err)
@@ -280,7 +280,7 @@ static int start_api_client(struct dc_gw_server *server, struct dc_err *err)
     if (dc_gw_api_client_new(server->config->kubeconfig, &server->api_client, err) != 0)
         return -1;
     server->objects =
-        (struct dc_gw_objects){.get = dc_gw_get_located, .arg = server->api_client};
+        (struct dc_gw_objects){.get = dc_gw_get_upload_or_export, .arg = server->api_client};
     server->gw.objects = &server->objects;
     dc_gw_read_tls_profile(server); /* Apply the profile before any client connects. */
     return 0;
@@ -300,7 +300,7 @@ int dc_gw_start(const struct dc_gw_config *config, struct dc_gw_server **ret,
         dc_gw_resolver_new(&config->agents, config->workers, &server->resolver, err) != 0 ||
         dc_gw_metrics_new(config->http, server->resolver, &server->gw.metrics, err) != 0 ||
         dc_gw_tls_profile_new(&server->tls_profile, err) != 0 ||
-        start_api_client(server, err) != 0 || listen_to_people(server, err) != 0 ||
+        start_api_client(server, err) != 0 || start_public_listener(server, err) != 0 ||
         (config->api_listen && dc_gw_api_start(server, err) != 0)) {
         dc_gw_stop(server);
         return -1;
@@ -322,7 +322,7 @@ static void stop_listeners(struct dc_gw_server *server)
     bool beside =
         server->api.server && pthread_create(&thread, NULL, stop_api, &server->api) == 0;
 
-    dc_gw_listener_stop(&server->people);
+    dc_gw_listener_stop(&server->public_listener);
     if (beside)
         pthread_join(thread, NULL);
     else
@@ -333,7 +333,7 @@ void dc_gw_stop(struct dc_gw_server *server)
 {
     if (!server)
         return;
-    server->stops = true;
+    server->stopping = true;
     stop_listeners(server);
     dc_gw_metrics_free(server->gw.metrics);
     dc_gw_resolver_free(server->resolver);
@@ -346,5 +346,5 @@ void dc_gw_stop(struct dc_gw_server *server)
 
 int dc_gw_port(const struct dc_gw_server *server)
 {
-    return dc_gw_listener_port(&server->people);
+    return dc_gw_listener_port(&server->public_listener);
 }

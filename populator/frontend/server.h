@@ -51,10 +51,10 @@ struct dc_gw_server {
     struct dc_gw_resolver *resolver;
     struct dc_gw_api_client *api_client; /* NULL without an API server. */
     struct dc_gw_objects objects;        /* Reads objects through `api_client`. */
-    struct dc_gw_listener people, api;
+    struct dc_gw_listener public_listener, api;
     struct dc_gw_tls_profile *tls_profile; /* Applies to both listeners. */
     bool tls_profile_fails;                /* The last attempt to load the profile failed. */
-    atomic_bool stops; /* Tells waiting requests that the server is stopping. */
+    atomic_bool stopping; /* Tells waiting requests that the server is stopping. */
 };
 
 static inline struct dc_gw_server *dc_gw_server_of(const struct dc_gw_request *r)
@@ -95,7 +95,7 @@ int dc_gw_claim_token_make(const char *tls_dir, const char *claim, char **ret,
  * Handles a request for an export's manifests, including its token check. Returns false for
  * other paths.
  */
-bool dc_gw_manifests(struct dc_gw_request *r);
+bool dc_gw_handle_manifests(struct dc_gw_request *r);
 
 /*
  * The API server calls these endpoints on a separate address:

@@ -25,11 +25,12 @@ struct dc_kube_cache {
     struct dc_kube_store store;
     struct queue listed; /* New and changed objects from the list being loaded. */
     /* Sequence number of the current list, copied to each item that the list contains. */
-    uint64_t list;
-    json_t *buried; /* UIDs of deleted objects whose DELETED event has not arrived yet. */
+    uint64_t list_number;
+    json_t *tombstones; /* UIDs of deleted objects whose DELETED event has not arrived yet. */
     /* UIDs that had a watch event during the current list. The value is true for a deletion. */
-    json_t *overtaken;
-    bool distrusted; /* Report every listed object as changed; see dc_kube_cache_distrust(). */
+    json_t *changed_during_list;
+    /* Report every listed object as changed; see dc_kube_cache_invalidate_versions(). */
+    bool versions_invalid;
 };
 
 int dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
@@ -99,26 +100,26 @@ void dc_kube_cache_free(struct dc_kube_cache *cache)
         return;
     queue_drop(&cache->listed);
     dc_kube_store_done(&cache->store);
-    json_decref(cache->buried);
-    json_decref(cache->overtaken);
+    json_decref(cache->tombstones);
+    json_decref(cache->changed_during_list);
     free(cache);
 }
 
 /* --- Reading --- */
 
-static json_t *tree_of(struct dc_kube_item *item)
+static json_t *get_tree(struct dc_kube_item *item)
 {
     return item ? dc_kube_item_tree(item) : NULL;
 }
 
 json_t *dc_kube_cache_get(const struct dc_kube_cache *cache, const char *ns, const char *name)
 {
-    return tree_of(dc_kube_store_find(&cache->store, ns, name));
+    return get_tree(dc_kube_store_find(&cache->store, ns, name));
 }
 
 json_t *dc_kube_cache_by_uid(const struct dc_kube_cache *cache, const char *uid)
 {
-    return tree_of(dc_kube_store_find_uid(&cache->store, uid));
+    return get_tree(dc_kube_store_find_uid(&cache->store, uid));
 }
 
 const char *dc_kube_cache_version(const struct dc_kube_cache *cache, const char *uid)
@@ -128,8 +129,8 @@ const char *dc_kube_cache_version(const struct dc_kube_cache *cache, const char 
     return item ? dc_kube_item_version(item) : NULL;
 }
 
-const char *dc_kube_cache_version_of(const struct dc_kube_cache *cache, const char *ns,
-                                     const char *name)
+const char *dc_kube_cache_version_by_name(const struct dc_kube_cache *cache, const char *ns,
+                                          const char *name)
 {
     const struct dc_kube_item *item = dc_kube_store_find(&cache->store, ns, name);
 
@@ -156,7 +157,7 @@ void *dc_kube_cache_next(const struct dc_kube_cache *cache, void *it)
 
 json_t *dc_kube_cache_object(void *it)
 {
-    return dc_kube_item_show(it);
+    return dc_kube_item_peek_tree(it);
 }
 
 void *dc_kube_cache_pause(void *it)
@@ -167,13 +168,13 @@ void *dc_kube_cache_pause(void *it)
 
 void *dc_kube_cache_resume(const struct dc_kube_cache *cache, void *paused)
 {
-    const bool is_there = dc_kube_store_find_same(&cache->store, paused) == paused;
+    const bool is_there = dc_kube_store_find_same_name(&cache->store, paused) == paused;
 
     dc_kube_item_drop(paused);
     return is_there ? paused : cache->store.first;
 }
 
-bool dc_kube_cache_is_in(const void *it, const char *ns)
+bool dc_kube_cache_is_in_namespace(const void *it, const char *ns)
 {
     const struct dc_kube_item *item = it;
 
@@ -189,7 +190,7 @@ const char *dc_kube_cache_uid(const void *it)
 
 /* --- Writing --- */
 
-bool dc_kube_is_older(const char *version, const char *than)
+bool dc_kube_is_older_version(const char *version, const char *than)
 {
     uint64_t a, b;
 
@@ -215,13 +216,13 @@ static bool same_version(const struct dc_kube_item *item, const json_t *object)
  */
 static bool is_newer(const struct dc_kube_item *item, const json_t *object)
 {
-    return dc_kube_is_older(dc_json_str(object, "metadata.resourceVersion"),
-                            dc_kube_item_version(item));
+    return dc_kube_is_older_version(dc_json_str(object, "metadata.resourceVersion"),
+                                    dc_kube_item_version(item));
 }
 
-static bool is_buried(const struct dc_kube_cache *cache, const json_t *object)
+static bool has_tombstone(const struct dc_kube_cache *cache, const json_t *object)
 {
-    return json_object_get(cache->buried, dc_json_text_or_empty(object, "metadata.uid"));
+    return json_object_get(cache->tombstones, dc_json_text_or_empty(object, "metadata.uid"));
 }
 
 /* Set *ret to the cached item with the object's namespace and name, or to NULL. */
@@ -251,7 +252,7 @@ static int make_item(struct dc_kube_cache *cache, json_t *object, struct dc_kube
 }
 
 /* Remove an item from the store, and return a reference to it. */
-static struct dc_kube_item *take_down(struct dc_kube_cache *cache, struct dc_kube_item *item)
+static struct dc_kube_item *detach_item(struct dc_kube_cache *cache, struct dc_kube_item *item)
 {
     item->refs++;
     dc_kube_store_remove(&cache->store, item);
@@ -264,7 +265,7 @@ static void notify_change(struct dc_kube_cache *cache, enum dc_kube_change chang
     if (!cache->events.changed)
         return;
     /* Hold references, since lookups in the callback may evict these parsed objects. */
-    dc_autojson json_t *was = json_incref(tree_of(old)), *is = json_incref(tree_of(now));
+    dc_autojson json_t *was = json_incref(get_tree(old)), *is = json_incref(get_tree(now));
     cache->events.changed(cache->events.arg, change, was, is);
 }
 
@@ -275,20 +276,20 @@ int dc_kube_cache_put(struct dc_kube_cache *cache, json_t *object, struct dc_err
 
     if (find_existing(cache, object, &there, err) != 0)
         return -1;
-    if (is_buried(cache, object) ||
+    if (has_tombstone(cache, object) ||
         (there && (same_version(there, object) || is_newer(there, object))))
         return 0;
     if (make_item(cache, object, &item, err) != 0)
         return -1;
     if (there)
-        old = take_down(cache, there);
+        old = detach_item(cache, there);
     if (old && !same_uid(old, object)) {
         notify_change(cache, DC_KUBE_DELETED, old, NULL);
         dc_kube_item_drop(old);
         old = NULL;
     }
     dc_kube_store_add(&cache->store, item);
-    dc_kube_item_warm(item, object);
+    dc_kube_item_cache_tree(item, object);
     notify_change(cache, old ? DC_KUBE_MODIFIED : DC_KUBE_ADDED, old, item);
     return 0;
 }
@@ -300,54 +301,55 @@ int dc_kube_cache_drop(struct dc_kube_cache *cache, json_t *object, struct dc_er
 
     if (find_existing(cache, object, &there, err) != 0)
         return -1;
-    (void)json_object_del(cache->buried, dc_json_text_or_empty(object, "metadata.uid"));
+    (void)json_object_del(cache->tombstones, dc_json_text_or_empty(object, "metadata.uid"));
     if (!there || !same_uid(there, object))
         return 0; /* The object was never cached, or has already been replaced. */
-    old = take_down(cache, there);
+    old = detach_item(cache, there);
     notify_change(cache, DC_KUBE_DELETED, old, NULL);
     return 0;
 }
 
-bool dc_kube_cache_bury(struct dc_kube_cache *cache, const char *uid)
+bool dc_kube_cache_mark_deleted(struct dc_kube_cache *cache, const char *uid)
 {
     DC_AUTO(dc_kube_item_drop_at) struct dc_kube_item *old = NULL;
     struct dc_kube_item *there = dc_kube_store_find_uid(&cache->store, uid);
 
-    if (!cache->buried)
-        cache->buried = json_object();
-    if (!there || json_object_set_new(cache->buried, uid, json_true()) != 0)
+    if (!cache->tombstones)
+        cache->tombstones = json_object();
+    if (!there || json_object_set_new(cache->tombstones, uid, json_true()) != 0)
         return false;
-    old = take_down(cache, there);
+    old = detach_item(cache, there);
     notify_change(cache, DC_KUBE_DELETED, old, NULL);
     return true;
 }
 
 void dc_kube_cache_list_begin(struct dc_kube_cache *cache)
 {
-    (void)json_object_clear(cache->buried); /* The list will reflect all earlier deletions. */
-    json_decref(dc_steal(cache->overtaken));
+    /* The list will reflect all earlier deletions. */
+    (void)json_object_clear(cache->tombstones);
+    json_decref(dc_steal(cache->changed_during_list));
     queue_drop(&cache->listed);
-    cache->list++;
+    cache->list_number++;
 }
 
-void dc_kube_cache_distrust(struct dc_kube_cache *cache)
+void dc_kube_cache_invalidate_versions(struct dc_kube_cache *cache)
 {
-    cache->distrusted = true;
+    cache->versions_invalid = true;
 }
 
-static int take_item(struct dc_kube_cache *cache, json_t *object, struct dc_err *err)
+static int stage_listed_object(struct dc_kube_cache *cache, json_t *object, struct dc_err *err)
 {
     struct dc_kube_item *there, *item;
 
     if (find_existing(cache, object, &there, err) != 0)
         return -1;
     if (there && same_uid(there, object))
-        there->listed = cache->list;
-    if (there && same_version(there, object) && !cache->distrusted)
+        there->listed = cache->list_number;
+    if (there && same_version(there, object) && !cache->versions_invalid)
         return 0;
     if (make_item(cache, object, &item, err) != 0)
         return -1;
-    item->listed = cache->list;
+    item->listed = cache->list_number;
     queue_add(&cache->listed, item);
     return 0;
 }
@@ -358,8 +360,9 @@ int dc_kube_cache_list_page(struct dc_kube_cache *cache, json_t *items, struct d
     size_t i;
 
     json_array_foreach (items, i, item) {
-        if (!json_object_get(cache->overtaken, dc_json_text_or_empty(item, "metadata.uid")) &&
-            take_item(cache, item, err) != 0)
+        if (!json_object_get(cache->changed_during_list,
+                             dc_json_text_or_empty(item, "metadata.uid")) &&
+            stage_listed_object(cache, item, err) != 0)
             return dc_wrap(err, "item %zu of a list", i);
     }
     return 0;
@@ -372,23 +375,23 @@ int dc_kube_cache_list_change(struct dc_kube_cache *cache, json_t *object, bool 
 
     if (find_existing(cache, object, &there, err) != 0)
         return -1;
-    if (!cache->overtaken)
-        cache->overtaken = json_object();
-    if (!dc_json_put(cache->overtaken, dc_json_text_or_empty(object, "metadata.uid"),
+    if (!cache->changed_during_list)
+        cache->changed_during_list = json_object();
+    if (!dc_json_put(cache->changed_during_list, dc_json_text_or_empty(object, "metadata.uid"),
                      json_boolean(deleted)))
         return dc_fail(err, DC_NO_MEMORY, 0, "cache");
     if (there && same_uid(there, object))
-        there->listed = deleted ? 0 : cache->list;
-    if (deleted || (there && is_newer(there, object) && !cache->distrusted))
+        there->listed = deleted ? 0 : cache->list_number;
+    if (deleted || (there && is_newer(there, object) && !cache->versions_invalid))
         return 0;
-    return take_item(cache, object, err);
+    return stage_listed_object(cache, object, err);
 }
 
 /*
  * Report a listed item as added or modified. `old` is the previous item with its name, or NULL.
  */
-static void notify_successor(struct dc_kube_cache *cache, struct dc_kube_item *old,
-                             struct dc_kube_item *now)
+static void notify_listed_item(struct dc_kube_cache *cache, struct dc_kube_item *old,
+                               struct dc_kube_item *now)
 {
     const bool is_same = old && strcmp(dc_kube_item_uid(old), dc_kube_item_uid(now)) == 0;
 
@@ -401,19 +404,19 @@ static void notify_successor(struct dc_kube_cache *cache, struct dc_kube_item *o
  * Move the listed items into the store, and report the changes. `gone` holds the deleted items,
  * which have already been removed.
  */
-static void show_listed(struct dc_kube_cache *cache, struct queue gone)
+static void publish_listed_items(struct dc_kube_cache *cache, struct queue gone)
 {
     struct queue shown = {0};
     struct dc_kube_item *item;
 
     while ((item = queue_take(&cache->listed)) != NULL) {
-        struct dc_kube_item *old = dc_kube_store_find_same(&cache->store, item);
+        struct dc_kube_item *old = dc_kube_store_find_same_name(&cache->store, item);
 
-        if (json_is_true(json_object_get(cache->overtaken, dc_kube_item_uid(item)))) {
+        if (json_is_true(json_object_get(cache->changed_during_list, dc_kube_item_uid(item)))) {
             dc_kube_item_drop(item);
             continue;
         }
-        item->was = old ? take_down(cache, old) : NULL;
+        item->replaced = old ? detach_item(cache, old) : NULL;
         dc_kube_store_add(&cache->store, item);
         queue_add(&shown, item);
     }
@@ -422,27 +425,27 @@ static void show_listed(struct dc_kube_cache *cache, struct queue gone)
         dc_kube_item_drop(item);
     }
     while ((item = queue_take(&shown)) != NULL) {
-        notify_successor(cache, item->was, item);
-        dc_kube_item_drop(dc_steal(item->was));
+        notify_listed_item(cache, item->replaced, item);
+        dc_kube_item_drop(dc_steal(item->replaced));
         dc_kube_item_drop(item);
     }
 }
 
-void dc_kube_cache_list_show(struct dc_kube_cache *cache)
+void dc_kube_cache_list_publish(struct dc_kube_cache *cache)
 {
-    show_listed(cache, (struct queue){0});
+    publish_listed_items(cache, (struct queue){0});
 }
 
 void dc_kube_cache_list_commit(struct dc_kube_cache *cache)
 {
     struct queue gone = {0};
 
-    cache->distrusted = false;
+    cache->versions_invalid = false;
     for (struct dc_kube_item *item = cache->store.first, *next; item; item = next) {
         next = item->next;
-        if (item->listed != cache->list)
-            queue_add(&gone, take_down(cache, item));
+        if (item->listed != cache->list_number)
+            queue_add(&gone, detach_item(cache, item));
     }
-    show_listed(cache, gone);
-    json_decref(dc_steal(cache->overtaken));
+    publish_listed_items(cache, gone);
+    json_decref(dc_steal(cache->changed_during_list));
 }

@@ -33,8 +33,8 @@ json_t *dc_kube_cache_by_uid(const struct dc_kube_cache *cache, const char *uid)
  */
 const char *dc_kube_cache_version(const struct dc_kube_cache *cache, const char *uid);
 /* Like dc_kube_cache_version(), but look the object up by name. */
-const char *dc_kube_cache_version_of(const struct dc_kube_cache *cache, const char *ns,
-                                     const char *name);
+const char *dc_kube_cache_version_by_name(const struct dc_kube_cache *cache, const char *ns,
+                                          const char *name);
 size_t dc_kube_cache_count(const struct dc_kube_cache *cache);
 
 /*
@@ -57,7 +57,7 @@ json_t *dc_kube_cache_object(void *it);
 void *dc_kube_cache_pause(void *it);
 void *dc_kube_cache_resume(const struct dc_kube_cache *cache, void *paused);
 /* Test the namespace, or get the UID, of the iterator's object without parsing it. */
-bool dc_kube_cache_is_in(const void *it, const char *ns);
+bool dc_kube_cache_is_in_namespace(const void *it, const char *ns);
 const char *dc_kube_cache_uid(const void *it);
 
 /* --- Functions that only the watch calls --- */
@@ -106,7 +106,7 @@ int dc_kube_cache_drop(struct dc_kube_cache *cache, json_t *object, struct dc_er
  * Remove an object whose deletion the watch has not reported yet, and ignore its remaining
  * events. Returns false if it is not cached.
  */
-bool dc_kube_cache_bury(struct dc_kube_cache *cache, const char *uid);
+bool dc_kube_cache_mark_deleted(struct dc_kube_cache *cache, const char *uid);
 
 /*
  * Load a paginated list: call _list_begin(), _list_page() for each page, and _list_commit().
@@ -126,16 +126,16 @@ int dc_kube_cache_list_change(struct dc_kube_cache *cache, json_t *object, bool 
  * Publish and report the pages loaded so far. Use this only if readers do not need the old
  * state.
  */
-void dc_kube_cache_list_show(struct dc_kube_cache *cache);
+void dc_kube_cache_list_publish(struct dc_kube_cache *cache);
 void dc_kube_cache_list_commit(struct dc_kube_cache *cache);
 /*
  * Make the current or next list report every object as changed, even if its resourceVersion is
  * the same. Needed after an etcd restore, when versions may be reused.
  */
-void dc_kube_cache_distrust(struct dc_kube_cache *cache);
+void dc_kube_cache_invalidate_versions(struct dc_kube_cache *cache);
 
 /*
  * Whether resourceVersion `version` is older than `than`. Versions of the same kind may be
  * compared as numbers (KEP-5504). Returns false if either is NULL or not a number.
  */
-bool dc_kube_is_older(const char *version, const char *than);
+bool dc_kube_is_older_version(const char *version, const char *than);

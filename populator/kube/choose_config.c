@@ -17,7 +17,7 @@
  * Whether the file has content. Users specify an empty file or /dev/null to mean "no
  * kubeconfig". A pipe has no size, so it always counts.
  */
-static bool has_text(const char *path)
+static bool has_content(const char *path)
 {
     struct stat st;
 
@@ -26,8 +26,8 @@ static bool has_text(const char *path)
 }
 
 /* Load the non-empty files in $KUBECONFIG. Sets *ret_found to false if there are none. */
-static int from_list(const char *list, const char *context, struct dc_kube_config *ret,
-                     bool *ret_found, struct dc_err *err)
+static int load_from_path_list(const char *list, const char *context,
+                               struct dc_kube_config *ret, bool *ret_found, struct dc_err *err)
 {
     dc_autofree char *copy = strdup(list);
     const char *found[FILES_MAX];
@@ -37,7 +37,7 @@ static int from_list(const char *list, const char *context, struct dc_kube_confi
     if (!copy)
         return dc_fail(err, DC_NO_MEMORY, 0, "KUBECONFIG");
     for (char *path = strsep(&rest, ":"); path; path = strsep(&rest, ":")) {
-        if (!*path || !has_text(path))
+        if (!*path || !has_content(path))
             continue;
         if (n == FILES_MAX)
             return dc_fail(err, DC_BAD_INPUT, 0, "KUBECONFIG names more than %d files",
@@ -48,13 +48,13 @@ static int from_list(const char *list, const char *context, struct dc_kube_confi
     return n > 0 ? dc_kube_config_files(found, n, context, ret, err) : 0;
 }
 
-static int from_home(const char *context, struct dc_kube_config *ret, bool *ret_found,
-                     struct dc_err *err)
+static int load_from_home(const char *context, struct dc_kube_config *ret, bool *ret_found,
+                          struct dc_err *err)
 {
     const char *home = getenv("HOME");
     dc_autofree char *file = dc_asprintf("%s/.kube/config", home ? home : "");
 
-    *ret_found = file && home && has_text(file);
+    *ret_found = file && home && has_content(file);
     return *ret_found ? dc_kube_config_file(file, context, ret, err) : 0;
 }
 
@@ -66,8 +66,8 @@ int dc_kube_config_load(const char *path, const char *context, struct dc_kube_co
 
     if (path)
         return dc_kube_config_file(path, context, ret, err);
-    int rc = list && *list ? from_list(list, context, ret, &found, err)
-                           : from_home(context, ret, &found, err);
+    int rc = list && *list ? load_from_path_list(list, context, ret, &found, err)
+                           : load_from_home(context, ret, &found, err);
     if (rc != 0 || found)
         return rc;
     if (host && *host && !context)

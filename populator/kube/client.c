@@ -26,7 +26,7 @@
  * Maximum number of requests in flight. Each takes about 50 KiB in libcurl, and callers may
  * start thousands at once, which the server would not handle any faster.
  */
-#define AT_ONCE 40
+#define MAX_IN_FLIGHT 40
 /* Enough for a page of 500 objects of 128 KiB. One object is at most 1.5 MiB. */
 #define REPLY_MAX (64 * DC_MIB)
 
@@ -36,7 +36,7 @@ struct dc_kube {
     struct dc_kube_call *calls;
     /* FIFO queue of requests that exceed the concurrency limit. */
     struct dc_kube_call *waiting, *waiting_last;
-    unsigned on_wire;
+    unsigned in_flight;
     bool closing;
     struct dc_kube_stats stats;
     /* Optional listener for metrics. */
@@ -47,9 +47,10 @@ struct dc_kube {
 struct dc_kube_call {
     struct dc_kube *kube;
     struct dc_kube_call *next, *prev;
-    struct dc_kube_call *waits_next;
-    bool waits, on_wire;
-    struct dc_kube_asked asked; /* Its strings point to `ns`, `name` and `subresource` below. */
+    struct dc_kube_call *queue_next;
+    bool queued, in_flight;
+    /* Its strings point to `ns`, `name` and `subresource` below. */
+    struct dc_kube_request_summary summary;
     char *ns, *name, *subresource;
     struct dc_kube_wire wire;
     dc_kube_done_fn *done;
@@ -64,8 +65,8 @@ struct dc_kube_call {
     uint64_t started_ns, deadline_ns;
     uint64_t sent_ns; /* When the current attempt was sent. */
     unsigned tries;
-    bool distrusted;   /* The request has already been retried after a 401. */
-    struct dc_err err; /* Why the request could not be sent. */
+    bool retried_after_401; /* The request has already been retried after a 401. */
+    struct dc_err err;      /* Why the request could not be sent. */
 };
 
 struct dc_kube_transport *dc_kube_transport_of(struct dc_kube *kube)
@@ -75,7 +76,7 @@ struct dc_kube_transport *dc_kube_transport_of(struct dc_kube *kube)
 
 bool dc_kube_has_audience(const struct dc_kube *kube, const char *audience)
 {
-    return dc_kube_token_is_for(&kube->transport.token, audience);
+    return dc_kube_token_has_audience(&kube->transport.token, audience);
 }
 
 int dc_kube_new(struct dc_loop *loop, const struct dc_kube_config *config, const char *name,
@@ -144,45 +145,45 @@ static void call_send(struct dc_kube_call *call);
 /* Lease requests bypass the queue, so that other work cannot delay leader election. */
 static bool call_must_wait(const struct dc_kube_call *call)
 {
-    return call->kube->on_wire >= AT_ONCE && call->asked.ref.kind != DC_KUBE_LEASE;
+    return call->kube->in_flight >= MAX_IN_FLIGHT && call->summary.ref.kind != DC_KUBE_LEASE;
 }
 
-static void call_wait(struct dc_kube_call *call)
+static void enqueue_call(struct dc_kube_call *call)
 {
     struct dc_kube *kube = call->kube;
 
-    call->waits = true;
-    call->waits_next = NULL;
-    *(kube->waiting_last ? &kube->waiting_last->waits_next : &kube->waiting) = call;
+    call->queued = true;
+    call->queue_next = NULL;
+    *(kube->waiting_last ? &kube->waiting_last->queue_next : &kube->waiting) = call;
     kube->waiting_last = call;
 }
 
-static void call_wait_no_more(struct dc_kube_call *call)
+static void dequeue_call(struct dc_kube_call *call)
 {
     struct dc_kube *kube = call->kube;
     struct dc_kube_call *before = NULL, *at = kube->waiting;
 
-    for (; at != call; at = at->waits_next)
+    for (; at != call; at = at->queue_next)
         before = at;
-    *(before ? &before->waits_next : &kube->waiting) = call->waits_next;
+    *(before ? &before->queue_next : &kube->waiting) = call->queue_next;
     if (kube->waiting_last == call)
         kube->waiting_last = before;
-    call->waits = false;
+    call->queued = false;
 }
 
 /* Release the request's concurrency slot, and send queued requests. */
-static void call_off_wire(struct dc_kube_call *call)
+static void release_call_slot(struct dc_kube_call *call)
 {
     struct dc_kube *kube = call->kube;
 
-    if (!call->on_wire)
+    if (!call->in_flight)
         return;
-    call->on_wire = false;
-    kube->on_wire--;
-    while (kube->waiting && kube->on_wire < AT_ONCE && !kube->closing) {
+    call->in_flight = false;
+    kube->in_flight--;
+    while (kube->waiting && kube->in_flight < MAX_IN_FLIGHT && !kube->closing) {
         struct dc_kube_call *next = kube->waiting;
 
-        call_wait_no_more(next);
+        dequeue_call(next);
         call_send(next);
     }
 }
@@ -193,9 +194,9 @@ void dc_kube_cancel(struct dc_kube_call *call)
         return;
     if (call->req)
         dc_http_cancel(call->req);
-    if (call->waits)
-        call_wait_no_more(call);
-    call_off_wire(call);
+    if (call->queued)
+        dequeue_call(call);
+    release_call_slot(call);
     dc_loop_timer_disarm(call->kube->transport.loop, &call->timer);
     call_unlink(call);
     call_free(call);
@@ -250,7 +251,8 @@ static void call_finish_unknown(struct dc_kube_call *call, int status, const str
     bool on_exchange = why->kind == DC_TIMEOUT || why->kind == DC_NO_MEMORY;
 
     (void)dc_fail(&reply.err, on_exchange ? why->kind : DC_UNAVAILABLE, 0, "%s %s: %s",
-                  call->asked.verb, dc_kube_resource(call->asked.ref.kind)->plural, why->msg);
+                  call->summary.verb, dc_kube_resource(call->summary.ref.kind)->plural,
+                  why->msg);
     call_finish(call, &reply);
 }
 
@@ -273,17 +275,17 @@ static void call_finish_status(struct dc_kube_call *call, int status)
         call_finish_unknown(call, status, &why);
         return;
     }
-    reply.answer = dc_kube_status_answer(&call->asked, status, body);
+    reply.answer = dc_kube_classify_response(&call->summary, status, body);
     reply.body = body;
     if (!body)
         body = dc_kube_status_of_text(call->reply.data, call->reply.len);
     if (reply.answer != DC_KUBE_DONE)
-        (void)dc_kube_status_fail(&call->asked, status, body, &reply.err);
+        (void)dc_kube_status_fail(&call->summary, status, body, &reply.err);
     call_finish(call, &reply);
 }
 
 /* Schedule a retry. Returns false if that would be past the deadline. */
-static bool call_again(struct dc_kube_call *call, uint64_t wait_ms)
+static bool schedule_retry(struct dc_kube_call *call, uint64_t wait_ms)
 {
     if (dc_clock_ns() + wait_ms * DC_NS_PER_MS >= call->deadline_ns)
         return false;
@@ -296,10 +298,10 @@ static bool call_again(struct dc_kube_call *call, uint64_t wait_ms)
 static void report_exchange(const struct dc_kube_call *call, int status)
 {
     const struct dc_kube_exchange exchange = {
-        .verb = call->asked.verb,
-        .ref = &call->asked.ref,
+        .verb = call->summary.verb,
+        .ref = &call->summary.ref,
         .status = status,
-        .ns = dc_clock_ns() - call->sent_ns,
+        .duration_ns = dc_clock_ns() - call->sent_ns,
     };
 
     if (call->kube->on_exchange)
@@ -312,7 +314,7 @@ static void http_done(void *arg, int status, const struct dc_err *err)
     struct dc_err large = {0};
 
     call->req = NULL;
-    call_off_wire(call);
+    release_call_slot(call);
     report_exchange(call, err->kind == DC_OK ? status : 0);
     if (err->kind != DC_OK || call->items.err.kind != DC_OK) {
         call_finish_unknown(call, status, err->kind != DC_OK ? err : &call->items.err);
@@ -324,18 +326,18 @@ static void http_done(void *arg, int status, const struct dc_err *err)
         call_finish_unknown(call, status, &large);
         return;
     }
-    if (dc_kube_status_again(status, call->retry_after_s)) {
-        uint64_t wait_ms = dc_kube_wait_ms(call->tries) + call->retry_after_s * 1000ull;
+    if (dc_kube_status_is_retryable(status, call->retry_after_s)) {
+        uint64_t wait_ms = dc_kube_backoff_ms(call->tries) + call->retry_after_s * 1000ull;
 
-        if (call_again(call, wait_ms))
+        if (schedule_retry(call, wait_ms))
             return;
     }
     struct dc_kube_transport *t = &call->kube->transport;
-    if (status == 401 && (t->token.path || t->config->plugin) && !call->distrusted) {
-        call->distrusted = true;
-        dc_kube_token_distrust(&t->token);
-        dc_kube_plugin_distrust(t->config, call->sent_ns);
-        if (call_again(call, 0))
+    if (status == 401 && (t->token.path || t->config->plugin) && !call->retried_after_401) {
+        call->retried_after_401 = true;
+        dc_kube_token_invalidate(&t->token);
+        dc_kube_plugin_invalidate(t->config, call->sent_ns);
+        if (schedule_retry(call, 0))
             return;
     }
     call_finish_status(call, status);
@@ -377,7 +379,7 @@ static void call_send(struct dc_kube_call *call)
     uint64_t left_ms = now < call->deadline_ns ? (call->deadline_ns - now) / DC_NS_PER_MS : 0;
 
     if (call_must_wait(call)) {
-        call_wait(call);
+        enqueue_call(call);
         return;
     }
     call->sent_ns = now;
@@ -390,8 +392,8 @@ static void call_send(struct dc_kube_call *call)
         dc_loop_timer_arm(call->kube->transport.loop, &call->timer, 0);
         return;
     }
-    call->on_wire = true;
-    call->kube->on_wire++;
+    call->in_flight = true;
+    call->kube->in_flight++;
 }
 
 static void timer_fired(struct dc_loop_timer *t)
@@ -422,7 +424,7 @@ static int build_call(struct dc_kube_call *call, const struct dc_kube_request *r
         copy_text(r->ref.name, &call->name, err) != 0 ||
         copy_text(r->ref.subresource, &call->subresource, err) != 0)
         return -1;
-    call->asked = (struct dc_kube_asked){
+    call->summary = (struct dc_kube_request_summary){
         .verb = dc_kube_verb_name(r->verb),
         .ref = {r->ref.kind, call->ns, call->name, call->subresource},
         .json_patch = r->verb == DC_KUBE_JSON_PATCH,

@@ -56,7 +56,7 @@ struct dc_kube_request {
     const json_t *body;         /* NULL for GET, LIST and DELETE. */
     const char *label_selector; /* Optional, for LIST. */
     const char *field_selector; /* Optional, for LIST. */
-    const char *page;           /* For LIST: the previous page's metadata.continue, or NULL. */
+    const char *continue_token; /* For LIST: the previous page's metadata.continue, or NULL. */
     uint32_t limit;             /* For LIST: the page size, or 0 for 500. */
     bool metadata_only;         /* For GET and LIST: return only the objects' metadata. */
     const char *uid;            /* Optional precondition for DELETE. */
@@ -156,8 +156,8 @@ void dc_kube_stats(const struct dc_kube *kube, struct dc_kube_stats *ret);
 struct dc_kube_exchange {
     const char *verb; /* A static string, such as "get", "list" or "patch". */
     const struct dc_kube_ref *ref;
-    int status;  /* HTTP status, or 0 if there was no response. */
-    uint64_t ns; /* Nanoseconds from sending the request to the end of the response. */
+    int status;           /* HTTP status, or 0 if there was no response. */
+    uint64_t duration_ns; /* Nanoseconds from sending the request to the end of the response. */
 };
 /*
  * Set the single listener for round trips, or remove it with NULL. It runs on the event loop's

@@ -32,7 +32,7 @@ void dc_kube_config_done(struct dc_kube_config *config)
     *config = (struct dc_kube_config){0};
 }
 
-static int pod_namespace(const char *dir, char **ret, struct dc_err *err)
+static int read_pod_namespace(const char *dir, char **ret, struct dc_err *err)
 {
     dc_autofree char *path = dc_asprintf("%s/namespace", dir);
     size_t len = 0;
@@ -69,7 +69,7 @@ int dc_kube_config_in_cluster(const char *host, const char *port, const char *di
     if (!c.server || !c.ca_file || !c.token_file)
         return dc_fail(err, DC_NO_MEMORY, 0, "service account");
     if (check_readable(c.token_file, err) != 0 || check_readable(c.ca_file, err) != 0 ||
-        pod_namespace(dir, &c.ns, err) != 0)
+        read_pod_namespace(dir, &c.ns, err) != 0)
         return -1;
     *ret = c;
     c = (struct dc_kube_config){0};

@@ -35,7 +35,7 @@ static int words_new(size_t max, struct words *ret, struct dc_err *err)
     return ret->word ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "exec");
 }
 
-static int words_take(struct words *w, char *word, struct dc_err *err)
+static int words_append(struct words *w, char *word, struct dc_err *err)
 {
     if (!word)
         return dc_fail(err, DC_NO_MEMORY, 0, "exec");
@@ -58,7 +58,7 @@ static int make_args(const char *dir, const json_t *exec, struct words *ret, str
         return dc_fail(err, DC_BAD_INPUT, 0, "exec: a command and at most %d args are expected",
                        WORDS_MAX);
     if (words_new(WORDS_MAX + 1, ret, err) != 0 ||
-        words_take(ret, beside ? dc_asprintf("%s/%s", dir, command) : strdup(command), err) !=
+        words_append(ret, beside ? dc_asprintf("%s/%s", dir, command) : strdup(command), err) !=
             0)
         return -1;
     json_array_foreach (args, i, item) {
@@ -66,7 +66,7 @@ static int make_args(const char *dir, const json_t *exec, struct words *ret, str
 
         if (!text)
             return dc_fail(err, DC_BAD_INPUT, 0, "exec: args must be texts (in quotes)");
-        if (words_take(ret, strdup(text), err) != 0)
+        if (words_append(ret, strdup(text), err) != 0)
             return -1;
     }
     return 0;
@@ -76,7 +76,7 @@ static int make_args(const char *dir, const json_t *exec, struct words *ret, str
  * Set *ret to whether the plugin may prompt the user. interactiveMode defaults to IfAvailable,
  * as in v1beta1.
  */
-static int check_mode(const json_t *exec, bool *ret, struct dc_err *err)
+static int check_interactive_mode(const json_t *exec, bool *ret, struct dc_err *err)
 {
     const char *mode = dc_json_text_or_empty(exec, "interactiveMode");
     bool terminal = isatty(STDIN_FILENO);
@@ -110,7 +110,7 @@ static json_t *find_config(const json_t *cluster)
 }
 
 /* Build the plugin's environment entry KUBERNETES_EXEC_INFO. */
-static char *make_info(const json_t *exec, const json_t *cluster, bool interactive)
+static char *make_exec_info(const json_t *exec, const json_t *cluster, bool interactive)
 {
     static const char *const keys[] = {"server", "tls-server-name", "insecure-skip-tls-verify",
                                        "certificate-authority-data"};
@@ -134,7 +134,7 @@ static char *make_info(const json_t *exec, const json_t *cluster, bool interacti
  * Whether the environment `w` already sets the NAME of `variable`, which has the form
  * NAME=value.
  */
-static bool names_variable(const struct words *w, const char *variable)
+static bool has_variable(const struct words *w, const char *variable)
 {
     size_t len = strcspn(variable, "=") + 1;
 
@@ -156,16 +156,16 @@ static int make_env(const json_t *exec, const json_t *cluster, bool interactive,
         return dc_fail(err, DC_BAD_INPUT, 0, "exec: at most %d env are expected", WORDS_MAX);
     if (words_new(own + WORDS_MAX + 1, ret, err) != 0)
         return -1;
-    if (words_take(ret, make_info(exec, cluster, interactive), err) != 0)
+    if (words_append(ret, make_exec_info(exec, cluster, interactive), err) != 0)
         return -1;
     json_array_foreach (env, i, item)
-        if (words_take(ret,
-                       dc_asprintf("%s=%s", dc_json_text_or_empty(item, "name"),
-                                   dc_json_text_or_empty(item, "value")),
-                       err) != 0)
+        if (words_append(ret,
+                         dc_asprintf("%s=%s", dc_json_text_or_empty(item, "name"),
+                                     dc_json_text_or_empty(item, "value")),
+                         err) != 0)
             return -1;
     for (i = 0; i < own; i++)
-        if (!names_variable(ret, environ[i]) && words_take(ret, strdup(environ[i]), err) != 0)
+        if (!has_variable(ret, environ[i]) && words_append(ret, strdup(environ[i]), err) != 0)
             return -1;
     return 0;
 }
@@ -182,8 +182,8 @@ static int copy_member(const json_t *status, const char *key, char **ret, struct
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "exec");
 }
 
-static int take_credentials(const json_t *exec, const json_t *answer,
-                            struct dc_kube_config *ret, struct dc_err *err)
+static int parse_credentials(const json_t *exec, const json_t *answer,
+                             struct dc_kube_config *ret, struct dc_err *err)
 {
     const char *version = dc_json_text_or_empty(answer, "apiVersion");
     const json_t *status = json_object_get(answer, "status");
@@ -209,15 +209,16 @@ static int take_credentials(const json_t *exec, const json_t *answer,
     return 0;
 }
 
-static int ask_program(const char *dir, const json_t *exec, const json_t *cluster,
-                       struct dc_kube_config *ret, struct dc_err *err)
+static int run_plugin(const char *dir, const json_t *exec, const json_t *cluster,
+                      struct dc_kube_config *ret, struct dc_err *err)
 {
     DC_AUTO(words_done) struct words args = {0}, env = {0};
     DC_AUTO(dc_child_output_done) struct dc_buf out = {0};
     dc_autojson json_t *answer = NULL;
     bool interactive = false;
 
-    if (check_mode(exec, &interactive, err) != 0 || make_args(dir, exec, &args, err) != 0 ||
+    if (check_interactive_mode(exec, &interactive, err) != 0 ||
+        make_args(dir, exec, &args, err) != 0 ||
         make_env(exec, cluster, interactive, &env, err) != 0 ||
         dc_child_run(&(struct dc_child){.args = args.word,
                                         .env = env.word,
@@ -227,18 +228,18 @@ static int ask_program(const char *dir, const json_t *exec, const json_t *cluste
         return -1;
     if (dc_json_parse(out.data ? out.data : "", out.len, &answer, err) != 0)
         return dc_wrap(err, "its answer");
-    return take_credentials(exec, answer, ret, err);
+    return parse_credentials(exec, answer, ret, err);
 }
 
-int dc_kube_exec(const char *dir, const json_t *exec, const json_t *cluster,
-                 struct dc_kube_config *ret, struct dc_err *err)
+int dc_kube_run_credential_plugin(const char *dir, const json_t *exec, const json_t *cluster,
+                                  struct dc_kube_config *ret, struct dc_err *err)
 {
     const char *version = dc_json_text_or_empty(exec, "apiVersion");
 
     if (strcmp(version, GROUP "v1") != 0 && strcmp(version, GROUP "v1beta1") != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "exec: apiVersion is \"%s\": expected " GROUP "v1 or v1beta1", version);
-    if (ask_program(dir, exec, cluster, ret, err) != 0)
+    if (run_plugin(dir, exec, cluster, ret, err) != 0)
         return dc_wrap(err, "exec %s", dc_json_text_or_empty(exec, "command"));
     return 0;
 }

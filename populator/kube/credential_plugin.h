@@ -21,5 +21,5 @@
  *     DC_BAD_INPUT   `exec` is invalid
  *     DC_CORRUPT     the plugin's output is invalid
  */
-int dc_kube_exec(const char *dir, const json_t *exec, const json_t *cluster,
-                 struct dc_kube_config *ret, struct dc_err *err);
+int dc_kube_run_credential_plugin(const char *dir, const json_t *exec, const json_t *cluster,
+                                  struct dc_kube_config *ret, struct dc_err *err);

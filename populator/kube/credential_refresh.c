@@ -15,14 +15,14 @@
 struct dc_kube_plugin {
     char *dir;
     json_t *exec, *cluster;
-    struct dc_kube_config now; /* The credentials from the latest refresh, if any. */
-    bool again;                /* The credentials have been refreshed at least once. */
-    int64_t expires_ms;        /* Wall-clock expiry time, or 0 for never. */
+    struct dc_kube_config current; /* The credentials from the latest refresh, if any. */
+    bool refreshed;                /* The credentials have been refreshed at least once. */
+    int64_t expires_ms;            /* Wall-clock expiry time, or 0 for never. */
     uint64_t ran_ns;
-    bool distrusted;
+    bool rejected;
 };
 
-/* Free the fields that dc_kube_exec() sets. */
+/* Free the fields that dc_kube_run_credential_plugin() sets. */
 static void drop_credentials(struct dc_kube_config *c)
 {
     dc_secret_free(&c->token);
@@ -35,7 +35,7 @@ void dc_kube_plugin_free(struct dc_kube_plugin *p)
 {
     if (!p)
         return;
-    drop_credentials(&p->now);
+    drop_credentials(&p->current);
     json_decref(p->exec);
     json_decref(p->cluster);
     free(p->dir);
@@ -55,7 +55,7 @@ int dc_kube_plugin_new(const char *dir, const json_t *exec, const json_t *cluste
     p->cluster = json_deep_copy(cluster);
     if (!p->dir || !p->exec || !p->cluster)
         return dc_fail(err, DC_NO_MEMORY, 0, "exec");
-    if (dc_kube_exec(dir, exec, cluster, ret, err) != 0)
+    if (dc_kube_run_credential_plugin(dir, exec, cluster, ret, err) != 0)
         return -1;
     p->expires_ms = ret->expires_ms;
     p->ran_ns = dc_clock_ns();
@@ -67,28 +67,28 @@ int dc_kube_plugin_refresh(const struct dc_kube_config *c, struct dc_err *err)
     struct dc_kube_plugin *p = c->plugin;
     struct dc_kube_config fresh = {0};
 
-    if (!p || (!p->distrusted && (p->expires_ms == 0 || dc_clock_wall_ms() <= p->expires_ms)))
+    if (!p || (!p->rejected && (p->expires_ms == 0 || dc_clock_wall_ms() <= p->expires_ms)))
         return 0;
-    if (dc_kube_exec(p->dir, p->exec, p->cluster, &fresh, err) != 0) {
+    if (dc_kube_run_credential_plugin(p->dir, p->exec, p->cluster, &fresh, err) != 0) {
         drop_credentials(&fresh);
         return dc_wrap(err, "credentials for the API server have expired");
     }
-    drop_credentials(&p->now);
-    p->now = fresh;
-    p->again = true;
+    drop_credentials(&p->current);
+    p->current = fresh;
+    p->refreshed = true;
     p->expires_ms = fresh.expires_ms;
     p->ran_ns = dc_clock_ns();
-    p->distrusted = false;
+    p->rejected = false;
     return 0;
 }
 
 const struct dc_kube_config *dc_kube_plugin_credentials(const struct dc_kube_config *c)
 {
-    return c->plugin && c->plugin->again ? &c->plugin->now : c;
+    return c->plugin && c->plugin->refreshed ? &c->plugin->current : c;
 }
 
-void dc_kube_plugin_distrust(const struct dc_kube_config *c, uint64_t sent_ns)
+void dc_kube_plugin_invalidate(const struct dc_kube_config *c, uint64_t sent_ns)
 {
     if (c->plugin && c->plugin->ran_ns <= sent_ns)
-        c->plugin->distrusted = true;
+        c->plugin->rejected = true;
 }

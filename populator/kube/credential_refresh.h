@@ -33,4 +33,4 @@ const struct dc_kube_config *dc_kube_plugin_credentials(const struct dc_kube_con
  * Record that the server rejected the credentials of a request sent at `sent_ns`. Ignored if
  * the plugin has run since then.
  */
-void dc_kube_plugin_distrust(const struct dc_kube_config *c, uint64_t sent_ns);
+void dc_kube_plugin_invalidate(const struct dc_kube_config *c, uint64_t sent_ns);

@@ -19,9 +19,9 @@
 #include "base/time/clock.h"
 #include "kube/transport.h"
 
-#define AGAIN_MS   5000
-#define REMEMBERED 2048
-#define IN_FLIGHT  64
+#define UPDATE_INTERVAL_MS 5000
+#define REMEMBERED         2048
+#define IN_FLIGHT          64
 /*
  * Bytes of the object's name to use in an Event's name. With "." and 16 digits, it must fit in
  * 253.
@@ -33,7 +33,7 @@ struct slot {
     uint64_t hash; /* Hash of UID, type, reason and message; 0 for a free slot. */
     char *ns, *name, *message;
     struct dc_kube_call *call; /* The request in flight, or NULL. */
-    bool made;                 /* The Event has been created on the server. */
+    bool created;              /* The Event has been created on the server. */
     uint32_t count, sent;      /* Occurrences recorded, and occurrences sent to the server. */
     int64_t last_ms;           /* Wall-clock time of the last occurrence. */
     uint64_t sent_ns;
@@ -44,7 +44,7 @@ struct dc_kube_events {
     struct dc_loop *loop;
     struct dc_loop_timer timer; /* Sends the pending counts. */
     char *component, *instance;
-    uint64_t again_ns;
+    uint64_t update_interval_ns;
     void (*failed)(void *arg, const struct dc_err *err);
     void *arg;
     unsigned in_flight;
@@ -88,7 +88,9 @@ int dc_kube_events_new(struct dc_kube *kube, const struct dc_kube_events_spec *s
     e->kube = kube;
     e->loop = dc_kube_transport_of(kube)->loop;
     e->timer.fire = timer_fired;
-    e->again_ns = (spec->again_ms ? spec->again_ms : AGAIN_MS) * DC_NS_PER_MS;
+    e->update_interval_ns =
+        (spec->update_interval_ms ? spec->update_interval_ms : UPDATE_INTERVAL_MS) *
+        DC_NS_PER_MS;
     e->failed = spec->failed;
     e->arg = spec->arg;
     e->component = strdup(spec->component);
@@ -110,7 +112,7 @@ int dc_kube_events_new(struct dc_kube *kube, const struct dc_kube_events_spec *s
  * Return a copy of the message, truncated at a UTF-8 character boundary, or NULL if out of
  * memory.
  */
-static char *message_cut(const char *message)
+static char *truncate_message(const char *message)
 {
     size_t len = strnlen(message, DC_KUBE_EVENT_MESSAGE + 1);
 
@@ -137,7 +139,7 @@ static json_t *message_json(const struct slot *s)
     return json_string(s->message);
 }
 
-static void slot_done(void *arg, const struct dc_kube_reply *reply)
+static void on_event_sent(void *arg, const struct dc_kube_reply *reply)
 {
     struct slot *s = arg;
     struct dc_kube_events *e = s->events;
@@ -145,16 +147,16 @@ static void slot_done(void *arg, const struct dc_kube_reply *reply)
     s->call = NULL;
     e->in_flight--;
     if (reply->answer == DC_KUBE_DONE) {
-        s->made = true;
+        s->created = true;
         if (s->sent < s->count && !e->timer.armed)
-            dc_loop_timer_arm(e->loop, &e->timer, e->again_ns / DC_NS_PER_MS);
+            dc_loop_timer_arm(e->loop, &e->timer, e->update_interval_ns / DC_NS_PER_MS);
         return;
     }
     /*
      * A 404 on an update means that the Event has expired (after an hour, by default). The next
      * occurrence creates a new one.
      */
-    if (!(s->made && reply->answer == DC_KUBE_NOT_FOUND) && e->failed)
+    if (!(s->created && reply->answer == DC_KUBE_NOT_FOUND) && e->failed)
         e->failed(e->arg, &reply->err);
     slot_clear(s);
 }
@@ -170,7 +172,7 @@ static int slot_send(struct slot *s, enum dc_kube_verb verb, const json_t *body,
         .body = body,
     };
 
-    if (dc_kube_start(s->events->kube, &request, slot_done, s, &s->call, err) != 0)
+    if (dc_kube_start(s->events->kube, &request, on_event_sent, s, &s->call, err) != 0)
         return -1;
     s->events->in_flight++;
     s->sent = s->count;
@@ -178,7 +180,7 @@ static int slot_send(struct slot *s, enum dc_kube_verb verb, const json_t *body,
     return 0;
 }
 
-static int slot_count_up(struct slot *s, struct dc_err *err)
+static int send_event_count(struct slot *s, struct dc_err *err)
 {
     char last[DC_RFC3339_SIZE];
 
@@ -201,17 +203,17 @@ static void timer_fired(struct dc_loop_timer *t)
         struct slot *s = &e->slots[i];
         struct dc_err err = {0};
 
-        if (!s->made || s->call || s->sent == s->count)
+        if (!s->created || s->call || s->sent == s->count)
             continue;
-        if (now - s->sent_ns < e->again_ns || e->in_flight >= IN_FLIGHT) {
+        if (now - s->sent_ns < e->update_interval_ns || e->in_flight >= IN_FLIGHT) {
             more = true;
             continue;
         }
-        if (slot_count_up(s, &err) != 0 && e->failed)
+        if (send_event_count(s, &err) != 0 && e->failed)
             e->failed(e->arg, &err);
     }
     if (more)
-        dc_loop_timer_arm(e->loop, t, DC_MAX(e->again_ns / DC_NS_PER_MS / 4, 1));
+        dc_loop_timer_arm(e->loop, t, DC_MAX(e->update_interval_ns / DC_NS_PER_MS / 4, 1));
 }
 
 /* --- Building an Event --- */
@@ -286,7 +288,7 @@ static int check_event(const json_t *object, const char *reason, struct dc_err *
 /*
  * Return the slot with this hash, or else a free one, or else the least recently used idle one.
  */
-static struct slot *slot_for(struct dc_kube_events *e, uint64_t hash)
+static struct slot *find_slot(struct dc_kube_events *e, uint64_t hash)
 {
     struct slot *best = NULL;
 
@@ -317,7 +319,7 @@ static int make_event(struct slot *s, uint64_t hash, const json_t *object,
      * v1.36).
      */
     s->ns = strdup(ns ? ns : "default");
-    s->message = message_cut(message);
+    s->message = truncate_message(message);
     s->name = event_name(s->events, dc_json_str(object, "metadata.name"), s->last_ms);
     dc_autojson json_t *body =
         s->ns && s->name && s->message ? event_json(s, object, type, reason) : NULL;
@@ -331,17 +333,18 @@ static int make_event(struct slot *s, uint64_t hash, const json_t *object,
     return 0;
 }
 
-int dc_kube_event(struct dc_kube_events *e, const json_t *object, enum dc_kube_event_type type,
-                  const char *reason, const char *message, struct dc_err *err)
+int dc_kube_record_event(struct dc_kube_events *e, const json_t *object,
+                         enum dc_kube_event_type type, const char *reason, const char *message,
+                         struct dc_err *err)
 {
     if (check_event(object, reason, err) != 0)
         return -1;
     uint64_t hash = hash_event(object, type, reason, message);
-    struct slot *s = slot_for(e, hash);
+    struct slot *s = find_slot(e, hash);
     if (s && s->hash == hash) {
         s->count++;
         s->last_ms = dc_clock_wall_ms();
-        char *latest = message_cut(message);
+        char *latest = truncate_message(message);
         if (latest) {
             free(s->message);
             s->message = latest;
@@ -349,7 +352,9 @@ int dc_kube_event(struct dc_kube_events *e, const json_t *object, enum dc_kube_e
         if (!s->call && !e->timer.armed) {
             uint64_t ago = dc_clock_ns() - s->sent_ns;
             dc_loop_timer_arm(e->loop, &e->timer,
-                              ago >= e->again_ns ? 0 : (e->again_ns - ago) / DC_NS_PER_MS + 1);
+                              ago >= e->update_interval_ns
+                                  ? 0
+                                  : (e->update_interval_ns - ago) / DC_NS_PER_MS + 1);
         }
         return 0;
     }

@@ -26,7 +26,8 @@ struct dc_kube_events_spec {
     /* For source.component and reportingComponent, such as "decant-controller". */
     const char *component;
     const char *instance; /* The pod or host name, for reportingInstance. */
-    uint32_t again_ms;    /* Minimum interval between updates of one Event, or 0 for 5 s. */
+    /* Minimum interval between updates of one Event, or 0 for 5 s. */
+    uint32_t update_interval_ms;
     /*
      * Number of Events to remember for deduplication, or 0 for 2048. A repeat of an evicted one
      * creates a new Event.
@@ -51,6 +52,6 @@ void dc_kube_events_free(struct dc_kube_events *events);
  * Fails with DC_BAD_INPUT for an unusable object or reason, DC_BUSY if too many Events are in
  * flight, or DC_NO_MEMORY. Callers may ignore all three.
  */
-int dc_kube_event(struct dc_kube_events *events, const json_t *object,
-                  enum dc_kube_event_type type, const char *reason, const char *message,
-                  struct dc_err *err);
+int dc_kube_record_event(struct dc_kube_events *events, const json_t *object,
+                         enum dc_kube_event_type type, const char *reason, const char *message,
+                         struct dc_err *err);

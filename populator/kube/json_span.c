@@ -62,7 +62,7 @@ struct dc_span dc_span_first(const char *text, size_t len)
 }
 
 /* Advance *item to the next key or value inside `outer`. Returns false at the end. */
-static bool take_next(struct dc_span outer, char opening, struct dc_span *item)
+static bool next_element(struct dc_span outer, char opening, struct dc_span *item)
 {
     if (outer.len == 0 || outer.at[0] != opening)
         return false;
@@ -76,10 +76,10 @@ struct dc_span dc_span_member(struct dc_span object, const char *key)
 {
     struct dc_span item = {0};
 
-    while (take_next(object, '{', &item)) {
+    while (next_element(object, '{', &item)) {
         const bool is_wanted = dc_span_is(item, key);
 
-        if (!take_next(object, '{', &item) || is_wanted)
+        if (!next_element(object, '{', &item) || is_wanted)
             break;
     }
     return item;
@@ -87,7 +87,7 @@ struct dc_span dc_span_member(struct dc_span object, const char *key)
 
 bool dc_span_next(struct dc_span array, struct dc_span *item)
 {
-    return take_next(array, '[', item);
+    return next_element(array, '[', item);
 }
 
 bool dc_span_is(struct dc_span value, const char *text)

@@ -31,7 +31,7 @@ struct kubeconfig {
  * Key added to each entry, with the directory of its file for relative paths. The space keeps
  * it from clashing with real keys.
  */
-#define FOLDER "of folder"
+#define DIRECTORY "of folder"
 
 /*
  * Find the entry called `name` in a list such as "clusters", and return its `member`, such as
@@ -54,7 +54,8 @@ static int find_named(const struct kubeconfig *k, const char *list, const char *
     return dc_fail(err, DC_NOT_FOUND, 0, "no \"%s\" in %s", name, list);
 }
 
-static int refuse_keys(const json_t *map, const char *const *keys, struct dc_err *err)
+static int reject_unsupported_keys(const json_t *map, const char *const *keys,
+                                   struct dc_err *err)
 {
     for (; *keys; keys++) {
         const json_t *v = json_object_get(map, *keys);
@@ -70,7 +71,8 @@ static int refuse_keys(const json_t *map, const char *const *keys, struct dc_err
 }
 
 /* Get an optional string field. *ret is NULL if it is missing or empty. */
-static int text_of(const json_t *map, const char *key, const char **ret, struct dc_err *err)
+static int get_optional_string(const json_t *map, const char *key, const char **ret,
+                               struct dc_err *err)
 {
     const json_t *v = json_object_get(map, key);
 
@@ -84,7 +86,7 @@ static int copy_text(const json_t *map, const char *key, char **ret, struct dc_e
 {
     const char *s = NULL;
 
-    if (text_of(map, key, &s, err) != 0)
+    if (get_optional_string(map, key, &s, err) != 0)
         return -1;
     if (!s)
         return 0;
@@ -95,13 +97,13 @@ static int copy_text(const json_t *map, const char *key, char **ret, struct dc_e
 /* Copy a path field, resolving it against the kubeconfig's directory. */
 static int copy_path(const json_t *map, const char *key, char **ret, struct dc_err *err)
 {
-    const char *s = NULL, *folder = dc_json_text_or_empty(map, FOLDER);
+    const char *s = NULL, *directory = dc_json_text_or_empty(map, DIRECTORY);
 
-    if (text_of(map, key, &s, err) != 0)
+    if (get_optional_string(map, key, &s, err) != 0)
         return -1;
     if (!s)
         return 0;
-    *ret = s[0] == '/' || !folder[0] ? strdup(s) : dc_asprintf("%s/%s", folder, s);
+    *ret = s[0] == '/' || !directory[0] ? strdup(s) : dc_asprintf("%s/%s", directory, s);
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
 }
 
@@ -117,7 +119,7 @@ static int copy_pem(const json_t *map, const char *key, char **ret_file, char **
 
     if (!data_key)
         return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
-    if (text_of(map, data_key, &data, err) != 0)
+    if (get_optional_string(map, data_key, &data, err) != 0)
         return -1;
     if (!data)
         return copy_path(map, key, ret_file, err);
@@ -176,7 +178,7 @@ static int embed_ca(json_t *cluster, const struct dc_kube_config *c, struct dc_e
 static int read_exec(const struct kubeconfig *k, const json_t *user, const char *cluster,
                      struct dc_kube_config *c, struct dc_err *err)
 {
-    const char *folder = dc_json_text_or_empty(user, FOLDER);
+    const char *directory = dc_json_text_or_empty(user, DIRECTORY);
     const json_t *exec = json_object_get(user, "exec");
     json_t *chosen = NULL;
 
@@ -186,7 +188,7 @@ static int read_exec(const struct kubeconfig *k, const json_t *user, const char 
         return -1;
     if (dc_json_bool(exec, "provideClusterInfo") && embed_ca(chosen, c, err) != 0)
         return -1;
-    return dc_kube_plugin_new(folder[0] ? folder : ".", exec, chosen, c, err);
+    return dc_kube_plugin_new(directory[0] ? directory : ".", exec, chosen, c, err);
 }
 
 static int read_user(const struct kubeconfig *k, const char *name, const char *cluster,
@@ -199,7 +201,7 @@ static int read_user(const struct kubeconfig *k, const char *name, const char *c
 
     if (find_named(k, "users", "user", name, &user, err) != 0)
         return -1;
-    if (refuse_keys(user, unsupported, err) != 0 ||
+    if (reject_unsupported_keys(user, unsupported, err) != 0 ||
         copy_text(user, "token", &c->token, err) != 0 ||
         copy_path(user, "tokenFile", &c->token_file, err) != 0 ||
         copy_pem(user, "client-certificate", &c->cert_file, &c->cert_pem, err) != 0 ||
@@ -220,14 +222,14 @@ static int read_context(const struct kubeconfig *k, const char *name, struct dc_
     json_t *context = NULL;
     const char *cluster = NULL, *user = NULL;
 
-    if (!name && text_of(k->tree, "current-context", &name, err) != 0)
+    if (!name && get_optional_string(k->tree, "current-context", &name, err) != 0)
         return -1;
     if (!name)
         return dc_fail(err, DC_NOT_FOUND, 0, "no current-context is set");
     if (find_named(k, "contexts", "context", name, &context, err) != 0)
         return -1;
-    if (text_of(context, "cluster", &cluster, err) != 0 ||
-        text_of(context, "user", &user, err) != 0 ||
+    if (get_optional_string(context, "cluster", &cluster, err) != 0 ||
+        get_optional_string(context, "user", &user, err) != 0 ||
         copy_text(context, "namespace", &c->ns, err) != 0)
         return dc_wrap(err, "context \"%s\"", name);
     if (!c->ns)
@@ -246,7 +248,7 @@ static int read_context(const struct kubeconfig *k, const char *name, struct dc_
  * are harmless, because find_named() skips them.
  */
 static int add_entries(json_t *all, const json_t *file, const char *list, const char *member,
-                       const char *folder, struct dc_err *err)
+                       const char *directory, struct dc_err *err)
 {
     json_t *items = json_object_get(file, list), *into = json_object_get(all, list), *item;
     size_t i;
@@ -255,7 +257,7 @@ static int add_entries(json_t *all, const json_t *file, const char *list, const 
         json_t *value = json_object_get(item, member);
 
         if ((json_is_object(value) &&
-             json_object_set_new(value, FOLDER, json_string(folder)) != 0) ||
+             json_object_set_new(value, DIRECTORY, json_string(directory)) != 0) ||
             json_array_append(into, item) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
     }
@@ -265,10 +267,10 @@ static int add_entries(json_t *all, const json_t *file, const char *list, const 
 static int add_file(json_t *all, const char *path, struct dc_err *err)
 {
     const char *slash = strrchr(path, '/'), *current = NULL;
-    dc_autofree char *folder = strndup(path, slash ? (size_t)(slash - path) : 0);
+    dc_autofree char *directory = strndup(path, slash ? (size_t)(slash - path) : 0);
     dc_autojson json_t *tree = NULL;
 
-    if (!folder)
+    if (!directory)
         return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
     if (dc_yaml_file(path, &tree, err) != 0)
         return -1;
@@ -276,14 +278,14 @@ static int add_file(json_t *all, const char *path, struct dc_err *err)
         (json_object_get(tree, "kind") && !dc_json_text_is(tree, "kind", "Config")))
         return dc_fail(err, DC_BAD_INPUT, 0, "%s is not a kubeconfig: kind is not Config",
                        path);
-    if (text_of(tree, "current-context", &current, err) != 0)
+    if (get_optional_string(tree, "current-context", &current, err) != 0)
         return dc_wrap(err, "%s", path);
     if (current && !json_object_get(all, "current-context") &&
         json_object_set_new(all, "current-context", json_string(current)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
-    return add_entries(all, tree, "clusters", "cluster", folder, err) != 0 ||
-                   add_entries(all, tree, "users", "user", folder, err) != 0 ||
-                   add_entries(all, tree, "contexts", "context", folder, err) != 0
+    return add_entries(all, tree, "clusters", "cluster", directory, err) != 0 ||
+                   add_entries(all, tree, "users", "user", directory, err) != 0 ||
+                   add_entries(all, tree, "contexts", "context", directory, err) != 0
                ? -1
                : 0;
 }

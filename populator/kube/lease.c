@@ -24,69 +24,69 @@
 struct dc_kube_lease {
     struct dc_kube *kube;
     struct dc_loop *loop;
-    struct dc_loop_timer timer; /* Fires for the next poll or renewal. */
-    struct dc_loop_timer end;   /* Fires when our term expires without a renewal. */
+    struct dc_loop_timer timer;        /* Fires for the next poll or renewal. */
+    struct dc_loop_timer expiry_timer; /* Fires when our term expires without a renewal. */
     struct dc_kube_lease_spec spec;
     char *ns, *name, *holder;
     struct dc_kube_call *call;
     json_t *observed;    /* The Lease as last seen, or NULL if it is missing or not read yet. */
     uint64_t changed_ns; /* When we first saw this version of the Lease, by our clock. */
-    uint64_t asked_ns;   /* When the current request was sent. */
+    uint64_t sent_ns;    /* When the current request was sent. */
     /* Time until which nobody else can hold the Lease, or 0 if we do not hold it. */
     uint64_t until_ns;
     /* After a forced takeover, the previous holder may keep working until this time. */
     uint64_t from_ns;
-    int64_t transitions; /* The value of leaseTransitions for our term. */
-    char *reported;      /* The holder that was last reported to the callback. */
-    uint64_t trouble_ns; /* When requests began to fail, or 0 if they succeed. */
-    bool troubled;       /* The current outage has been reported. */
-    bool over;           /* The Lease has been lost or released. */
+    int64_t transitions;       /* The value of leaseTransitions for our term. */
+    char *reported;            /* The holder that was last reported to the callback. */
+    uint64_t failing_since_ns; /* When requests began to fail, or 0 if they succeed. */
+    bool outage_reported;      /* The current outage has been reported. */
+    bool finished;             /* The Lease has been lost or released. */
     void (*released)(void *arg);
     void *released_arg;
 };
 
-static const char *text_of(const json_t *lease, const char *key)
+static const char *get_spec_string(const json_t *lease, const char *key)
 {
     return dc_json_text_or_empty(json_object_get(lease, "spec"), key);
 }
 
 static bool is_ours(const struct dc_kube_lease *l)
 {
-    return strcmp(text_of(l->observed, "holderIdentity"), l->holder) == 0;
+    return strcmp(get_spec_string(l->observed, "holderIdentity"), l->holder) == 0;
 }
 
 /* --- Requests --- */
 
 static void read_lease(struct dc_kube_lease *l);
 
-static void end_trouble(struct dc_kube_lease *l)
+static void clear_outage(struct dc_kube_lease *l)
 {
-    l->trouble_ns = 0;
-    l->troubled = false;
+    l->failing_since_ns = 0;
+    l->outage_reported = false;
 }
 
 /*
  * Report an outage once. A new pod's network may take a few seconds to come up, so tolerate
  * transient errors for one lease duration.
  */
-static void report_trouble(struct dc_kube_lease *l, const struct dc_kube_reply *reply)
+static void report_outage(struct dc_kube_lease *l, const struct dc_kube_reply *reply)
 {
     uint64_t now = dc_clock_ns();
 
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND ||
         reply->answer == DC_KUBE_CONFLICT || reply->answer == DC_KUBE_EXISTS) {
-        end_trouble(l);
+        clear_outage(l);
         return;
     }
-    if (!l->trouble_ns)
-        l->trouble_ns = now;
-    if (l->troubled || !l->spec.trouble)
+    if (!l->failing_since_ns)
+        l->failing_since_ns = now;
+    if (l->outage_reported || !l->spec.on_error)
         return;
     if (reply->answer == DC_KUBE_UNKNOWN &&
-        now - l->trouble_ns < l->spec.duration_ms * DC_NS_PER_MS)
+        now - l->failing_since_ns < l->spec.duration_ms * DC_NS_PER_MS)
         return;
-    l->troubled = true;
-    l->spec.trouble(l->spec.arg, &reply->err);
+    l->outage_reported = true;
+    l->spec.on_error(l->spec.arg, &reply->err);
 }
 
 static void retry_later(struct dc_kube_lease *l)
@@ -99,11 +99,11 @@ static void lose_lease(struct dc_kube_lease *l, const char *why)
     struct dc_err err = {0};
 
     l->until_ns = 0;
-    l->over = true;
+    l->finished = true;
     dc_kube_cancel(l->call);
     l->call = NULL;
     dc_loop_timer_disarm(l->loop, &l->timer);
-    dc_loop_timer_disarm(l->loop, &l->end);
+    dc_loop_timer_disarm(l->loop, &l->expiry_timer);
     (void)dc_fail(&err, DC_UNAVAILABLE, 0, "the lease %s/%s is lost: %s", l->ns, l->name, why);
     l->spec.lost(l->spec.arg, &err);
 }
@@ -119,7 +119,7 @@ static void send_request(struct dc_kube_lease *l, struct dc_kube_request *r,
     if (r->verb != DC_KUBE_CREATE)
         r->ref.name = l->name;
     r->timeout_ms = l->spec.duration_ms / 3;
-    l->asked_ns = dc_clock_ns();
+    l->sent_ns = dc_clock_ns();
     if (dc_kube_start(l->kube, r, done, l, &l->call, &err) != 0)
         retry_later(l);
 }
@@ -132,7 +132,7 @@ static json_t *lease_body(const struct dc_kube_lease *l, const char *holder,
     char now[DC_RFC3339_SIZE];
 
     dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
-    const char *since = is_ours(l) ? text_of(l->observed, "acquireTime") : now;
+    const char *since = is_ours(l) ? get_spec_string(l->observed, "acquireTime") : now;
     return json_pack("{s:s, s:s, s:{s:s, s:s, s:s*}, s:{s:s, s:i, s:s, s:s, s:I}}",
                      "apiVersion", "coordination.k8s.io/v1", "kind", "Lease", "metadata",
                      "name", l->name, "namespace", l->ns, "resourceVersion",
@@ -142,7 +142,7 @@ static json_t *lease_body(const struct dc_kube_lease *l, const char *holder,
                      "renewTime", now, "leaseTransitions", (json_int_t)l->transitions);
 }
 
-static void keep_lease(struct dc_kube_lease *l, json_t *lease)
+static void store_observed_lease(struct dc_kube_lease *l, json_t *lease)
 {
     const char *was =
         dc_json_text_or_empty(json_object_get(l->observed, "metadata"), "resourceVersion");
@@ -155,9 +155,9 @@ static void keep_lease(struct dc_kube_lease *l, json_t *lease)
     l->observed = json_incref(lease);
 }
 
-static void on_end(struct dc_loop_timer *t)
+static void on_term_expired(struct dc_loop_timer *t)
 {
-    lose_lease(dc_container_of(t, struct dc_kube_lease, end),
+    lose_lease(dc_container_of(t, struct dc_kube_lease, expiry_timer),
                "it could not be renewed in time; another controller may have it now");
 }
 
@@ -165,11 +165,11 @@ static void on_end(struct dc_loop_timer *t)
  * Start or extend our term after a successful write. It is measured from when the request was
  * sent, so a late response cannot prolong it.
  */
-static void hold_lease(struct dc_kube_lease *l)
+static void extend_term(struct dc_kube_lease *l)
 {
     uint64_t now = dc_clock_ns(), had = l->until_ns;
 
-    l->until_ns = l->asked_ns + l->spec.duration_ms / 3 * 2 * DC_NS_PER_MS;
+    l->until_ns = l->sent_ns + l->spec.duration_ms / 3 * 2 * DC_NS_PER_MS;
     if (now >= l->until_ns) {
         if (had)
             lose_lease(l, "it was renewed too late");
@@ -177,7 +177,7 @@ static void hold_lease(struct dc_kube_lease *l)
             read_lease(l);
         return;
     }
-    dc_loop_timer_arm(l->loop, &l->end, (l->until_ns - now) / DC_NS_PER_MS + 1);
+    dc_loop_timer_arm(l->loop, &l->expiry_timer, (l->until_ns - now) / DC_NS_PER_MS + 1);
     retry_later(l);
     if (!had)
         l->spec.acquired(l->spec.arg, l->transitions);
@@ -188,10 +188,10 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
     struct dc_kube_lease *l = arg;
 
     l->call = NULL;
-    report_trouble(l, reply);
+    report_outage(l, reply);
     if (reply->answer == DC_KUBE_DONE) {
-        keep_lease(l, reply->body);
-        hold_lease(l);
+        store_observed_lease(l, reply->body);
+        extend_term(l);
         return;
     }
     if (l->until_ns &&
@@ -220,13 +220,13 @@ static void take_lease(struct dc_kube_lease *l)
 
 static void report_holder(struct dc_kube_lease *l)
 {
-    const char *holder = text_of(l->observed, "holderIdentity");
+    const char *holder = get_spec_string(l->observed, "holderIdentity");
 
-    if (!l->spec.follows || (l->reported && strcmp(l->reported, holder) == 0))
+    if (!l->spec.on_other_leader || (l->reported && strcmp(l->reported, holder) == 0))
         return;
     free(l->reported);
     l->reported = strdup(holder); /* If this fails, the holder is just reported again. */
-    l->spec.follows(l->spec.arg, holder);
+    l->spec.on_other_leader(l->spec.arg, holder);
 }
 
 /* How long the current holder keeps the Lease without renewing it. */
@@ -238,9 +238,9 @@ static uint64_t duration_ns(const struct dc_kube_lease *l)
     return (uint64_t)DC_MAX(json_integer_value(seconds), 0) * DC_NS_PER_S;
 }
 
-static bool has_ended(const struct dc_kube_lease *l)
+static bool has_expired(const struct dc_kube_lease *l)
 {
-    return text_of(l->observed, "holderIdentity")[0] == '\0' ||
+    return get_spec_string(l->observed, "holderIdentity")[0] == '\0' ||
            dc_clock_ns() - l->changed_ns >= duration_ns(l);
 }
 
@@ -250,16 +250,16 @@ static void on_read(void *arg, const struct dc_kube_reply *reply)
 
     l->call = NULL;
     if (reply->answer != DC_KUBE_DONE && reply->answer != DC_KUBE_NOT_FOUND) {
-        report_trouble(l, reply);
+        report_outage(l, reply);
         retry_later(l);
         return;
     }
-    keep_lease(l, reply->answer == DC_KUBE_DONE ? reply->body : NULL);
+    store_observed_lease(l, reply->answer == DC_KUBE_DONE ? reply->body : NULL);
     if (l->until_ns && l->observed && !is_ours(l)) {
         lose_lease(l, "another controller has taken it");
         return;
     }
-    if (!l->observed || is_ours(l) || has_ended(l)) {
+    if (!l->observed || is_ours(l) || has_expired(l)) {
         take_lease(l);
         return;
     }
@@ -268,7 +268,7 @@ static void on_read(void *arg, const struct dc_kube_reply *reply)
         take_lease(l);
         return;
     }
-    end_trouble(l); /* The read succeeded, and a follower needs no write. */
+    clear_outage(l); /* The read succeeded, and a follower needs no write. */
     report_holder(l);
     retry_later(l);
 }
@@ -280,7 +280,7 @@ static void read_lease(struct dc_kube_lease *l)
     send_request(l, &r, on_read);
 }
 
-static void on_time(struct dc_loop_timer *t)
+static void on_poll_timer(struct dc_loop_timer *t)
 {
     struct dc_kube_lease *l = dc_container_of(t, struct dc_kube_lease, timer);
 
@@ -316,7 +316,7 @@ static void on_release_read(void *arg, const struct dc_kube_reply *reply)
     struct dc_kube_lease *l = arg;
 
     l->call = NULL;
-    keep_lease(l, reply->answer == DC_KUBE_DONE ? reply->body : NULL);
+    store_observed_lease(l, reply->answer == DC_KUBE_DONE ? reply->body : NULL);
     if (is_ours(l))
         write_release(l);
     if (!l->call)
@@ -327,7 +327,7 @@ static void on_release_read(void *arg, const struct dc_kube_reply *reply)
  * Retry after a conflict, which may be with our own cancelled renewal. After any other failure,
  * let the Lease expire.
  */
-static void on_release_answer(void *arg, const struct dc_kube_reply *reply)
+static void on_release_response(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_kube_lease *l = arg;
     struct dc_kube_request r = {.verb = DC_KUBE_GET};
@@ -345,10 +345,10 @@ static void write_release(struct dc_kube_lease *l)
     struct dc_kube_request r = {.verb = DC_KUBE_REPLACE, .body = body};
 
     if (body)
-        send_request(l, &r, on_release_answer);
+        send_request(l, &r, on_release_response);
 }
 
-static void on_release_time(struct dc_loop_timer *t)
+static void on_release_timeout(struct dc_loop_timer *t)
 {
     on_released(dc_container_of(t, struct dc_kube_lease, timer));
 }
@@ -358,14 +358,14 @@ void dc_kube_lease_release(struct dc_kube_lease *l, uint32_t timeout_ms,
 {
     bool held = dc_kube_lease_held(l);
 
-    l->over = true;
+    l->finished = true;
     l->until_ns = 0;
     l->released = done;
     l->released_arg = arg;
     dc_kube_cancel(l->call);
     l->call = NULL;
-    dc_loop_timer_disarm(l->loop, &l->end);
-    l->timer.fire = on_release_time;
+    dc_loop_timer_disarm(l->loop, &l->expiry_timer);
+    l->timer.fire = on_release_timeout;
     if (held)
         write_release(l);
     dc_loop_timer_arm(l->loop, &l->timer, l->call ? timeout_ms : 0);
@@ -388,8 +388,8 @@ int dc_kube_lease_new(struct dc_kube *kube, const struct dc_kube_lease_spec *spe
     l->spec = *spec;
     l->spec.duration_ms = spec->duration_ms ? spec->duration_ms : DURATION_MS;
     l->spec.retry_ms = spec->retry_ms ? spec->retry_ms : RETRY_MS;
-    l->timer.fire = on_time;
-    l->end.fire = on_end;
+    l->timer.fire = on_poll_timer;
+    l->expiry_timer.fire = on_term_expired;
     l->ns = strdup(spec->ns);
     l->name = strdup(spec->name);
     l->holder = strdup(spec->holder);
@@ -406,7 +406,7 @@ void dc_kube_lease_free(struct dc_kube_lease *l)
         return;
     dc_kube_cancel(l->call);
     dc_loop_timer_disarm(l->loop, &l->timer);
-    dc_loop_timer_disarm(l->loop, &l->end);
+    dc_loop_timer_disarm(l->loop, &l->expiry_timer);
     json_decref(l->observed);
     free(l->ns);
     free(l->name);

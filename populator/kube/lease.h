@@ -43,12 +43,12 @@ struct dc_kube_lease_spec {
      */
     void (*lost)(void *arg, const struct dc_err *err);
     /* Optional, for logging. Called once for each other process that holds the Lease. */
-    void (*follows)(void *arg, const char *holder);
+    void (*on_other_leader)(void *arg, const char *holder);
     /*
      * Optional, for logging. Called once per outage if the Lease cannot be read or written.
      * Transient errors are reported only after they have lasted for `duration_ms`.
      */
-    void (*trouble)(void *arg, const struct dc_err *err);
+    void (*on_error)(void *arg, const struct dc_err *err);
     void *arg;
 };
 

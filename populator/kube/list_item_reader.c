@@ -21,7 +21,7 @@ int dc_kube_reader_apply(const struct dc_kube_reader *reader, const json_t *obje
     return reader->read(reader->arg, (struct dc_span){text, strlen(text)}, ret, err);
 }
 
-static void follow_byte(struct dc_kube_items *s, char c)
+static void track_nesting(struct dc_kube_items *s, char c)
 {
     if (s->in_string) {
         s->in_string = s->escaped || c != '"';
@@ -68,14 +68,14 @@ bool dc_kube_items_add(struct dc_kube_items *s, const char *data, size_t len,
         const char *from = data;
 
         if (!is_in_item(s)) {
-            follow_byte(s, *data++);
+            track_nesting(s, *data++);
             if (!is_in_item(s) && !(*from == ',' && s->in_array && s->depth == ARRAY_DEPTH))
                 dc_buf_add(rest, from, 1);
         }
         if (!is_in_item(s))
             continue;
         while (data < end && is_in_item(s))
-            follow_byte(s, *data++);
+            track_nesting(s, *data++);
         if (!dc_buf_add(&s->item, from, (size_t)(data - from)) || !is_in_item(s))
             (void)read_item(s);
     }

@@ -44,7 +44,7 @@ int dc_kube_store_pack(struct dc_kube_store *s, unsigned warm, struct dc_err *er
 }
 
 /* Evict the parsed tree in the ring's next slot. */
-static void warm_forget(struct dc_kube_store *s)
+static void evict_parsed_tree(struct dc_kube_store *s)
 {
     struct dc_kube_item *item = s->warm[s->warm_next];
 
@@ -61,10 +61,10 @@ void dc_kube_store_done(struct dc_kube_store *s)
     while (s->first)
         dc_kube_store_remove(s, s->first);
     for (s->warm_next = 0; s->warm_next < s->warm_max; s->warm_next++)
-        warm_forget(s);
+        evict_parsed_tree(s);
     free(s->warm);
     dc_kube_text_codes_done(&s->codes);
-    json_decref(s->shown);
+    json_decref(s->peeked);
     json_decref(s->api_version);
     json_decref(s->kind);
     free(s->by_name);
@@ -89,17 +89,17 @@ struct dc_kube_item *dc_kube_store_find(const struct dc_kube_store *s, const cha
     struct dc_kube_item *item = s->by_name[hash & (s->buckets - 1)];
 
     while (item && (item->name_hash != hash || !key_is(item->key, ns, name)))
-        item = item->same_name;
+        item = item->name_chain;
     return item;
 }
 
-struct dc_kube_item *dc_kube_store_find_same(const struct dc_kube_store *s,
-                                             const struct dc_kube_item *as)
+struct dc_kube_item *dc_kube_store_find_same_name(const struct dc_kube_store *s,
+                                                  const struct dc_kube_item *as)
 {
     struct dc_kube_item *item = s->by_name[as->name_hash & (s->buckets - 1)];
 
     while (item && (item->name_hash != as->name_hash || strcmp(item->key, as->key) != 0))
-        item = item->same_name;
+        item = item->name_chain;
     return item;
 }
 
@@ -109,7 +109,7 @@ struct dc_kube_item *dc_kube_store_find_uid(const struct dc_kube_store *s, const
     struct dc_kube_item *item = s->by_uid[hash & (s->buckets - 1)];
 
     while (item && (item->uid_hash != hash || strcmp(dc_kube_item_uid(item), uid) != 0))
-        item = item->same_uid;
+        item = item->uid_chain;
     return item;
 }
 
@@ -118,9 +118,9 @@ static void buckets_add(struct dc_kube_store *s, struct dc_kube_item *item)
     struct dc_kube_item **name = &s->by_name[item->name_hash & (s->buckets - 1)];
     struct dc_kube_item **uid = &s->by_uid[item->uid_hash & (s->buckets - 1)];
 
-    item->same_name = *name;
+    item->name_chain = *name;
     *name = item;
-    item->same_uid = *uid;
+    item->uid_chain = *uid;
     *uid = item;
 }
 
@@ -163,12 +163,12 @@ void dc_kube_store_remove(struct dc_kube_store *s, struct dc_kube_item *item)
     struct dc_kube_item **at = &s->by_name[item->name_hash & (s->buckets - 1)];
 
     while (*at != item)
-        at = &(*at)->same_name;
-    *at = item->same_name;
+        at = &(*at)->name_chain;
+    *at = item->name_chain;
     at = &s->by_uid[item->uid_hash & (s->buckets - 1)];
     while (*at != item)
-        at = &(*at)->same_uid;
-    *at = item->same_uid;
+        at = &(*at)->uid_chain;
+    *at = item->uid_chain;
     *(item->prev ? &item->prev->next : &s->first) = item->next;
     *(item->next ? &item->next->prev : &s->last) = item->prev;
     s->count--;
@@ -196,14 +196,14 @@ void dc_kube_item_drop(struct dc_kube_item *item)
 }
 
 /* Set apiVersion and kind, which both list items and the stored text omit. */
-static bool name_kind(const struct dc_kube_store *s, json_t *object)
+static bool set_type_fields(const struct dc_kube_store *s, json_t *object)
 {
     return json_object_set(object, "apiVersion", s->api_version) == 0 &&
            json_object_set(object, "kind", s->kind) == 0;
 }
 
-static char *text_of(struct dc_kube_store *s, json_t *object,
-                     const struct dc_kube_own_values *own)
+static char *encode_object(struct dc_kube_store *s, json_t *object,
+                           const struct dc_kube_own_values *own)
 {
     (void)json_object_del(object, "apiVersion");
     (void)json_object_del(object, "kind");
@@ -237,7 +237,7 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
         return dc_fail(err, DC_CORRUPT, 0,
                        "the API server has sent an object without a name or without a UID");
     const struct dc_kube_own_values own = {{name, uid, version}};
-    dc_autofree char *text = packs ? text_of(s, object, &own) : NULL;
+    dc_autofree char *text = packs ? encode_object(s, object, &own) : NULL;
     size_t text_len = text ? strlen(text) : 0;
     size_t len =
         strlen(ns) + strlen(name) + strlen(uid) + strlen(version) + text_len + strlen("/") + 4;
@@ -245,7 +245,7 @@ int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_ite
         return dc_fail(err, DC_CORRUPT, 0, "an object of more than %llu MiB",
                        TEXT_MAX / DC_MIB);
     struct dc_kube_item *item = calloc(1, sizeof *item + len);
-    if (!item || (packs && !text) || !name_kind(s, object)) {
+    if (!item || (packs && !text) || !set_type_fields(s, object)) {
         free(item);
         return dc_fail(err, DC_NO_MEMORY, 0, "cache");
     }
@@ -276,7 +276,7 @@ static json_t *unpack_item(const struct dc_kube_item *item)
     json_t *tree = NULL;
 
     if (!text || dc_json_parse(text, strlen(text), &tree, &err) != 0 ||
-        !name_kind(item->store, tree)) {
+        !set_type_fields(item->store, tree)) {
         dc_log_err(DC_LOG_ERROR, "kube", "ending: no memory to look at an object", &err, NULL);
         abort();
     }
@@ -284,35 +284,35 @@ static json_t *unpack_item(const struct dc_kube_item *item)
 }
 
 /* Attach `tree` to the item, taking ownership, and evict the oldest cached tree. */
-static void warm_keep(struct dc_kube_item *item, json_t *tree)
+static void cache_parsed_tree(struct dc_kube_item *item, json_t *tree)
 {
     struct dc_kube_store *s = item->store;
 
-    warm_forget(s);
+    evict_parsed_tree(s);
     item->tree = tree;
     item->refs++;
     s->warm[s->warm_next] = item;
     s->warm_next = (s->warm_next + 1) % s->warm_max;
 }
 
-void dc_kube_item_warm(struct dc_kube_item *item, json_t *tree)
+void dc_kube_item_cache_tree(struct dc_kube_item *item, json_t *tree)
 {
     if (!item->tree)
-        warm_keep(item, json_incref(tree));
+        cache_parsed_tree(item, json_incref(tree));
 }
 
 json_t *dc_kube_item_tree(struct dc_kube_item *item)
 {
     if (!item->tree)
-        warm_keep(item, unpack_item(item));
+        cache_parsed_tree(item, unpack_item(item));
     return item->tree;
 }
 
-json_t *dc_kube_item_show(struct dc_kube_item *item)
+json_t *dc_kube_item_peek_tree(struct dc_kube_item *item)
 {
     if (item->tree)
         return item->tree;
-    json_decref(item->store->shown);
-    item->store->shown = unpack_item(item);
-    return item->store->shown;
+    json_decref(item->store->peeked);
+    item->store->peeked = unpack_item(item);
+    return item->store->peeked;
 }

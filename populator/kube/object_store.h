@@ -20,12 +20,12 @@ struct dc_kube_store;
 struct dc_kube_item {
     struct dc_kube_store *store;
     struct dc_kube_item *next, *prev; /* List of the store's items, in insertion order. */
-    struct dc_kube_item *same_name, *same_uid; /* Hash chains of the name and UID tables. */
+    struct dc_kube_item *name_chain, *uid_chain; /* Hash chains of the name and UID tables. */
     /*
      * Used by the cache while it loads a list: a queue link, and the item that this one
      * replaces.
      */
-    struct dc_kube_item *listed_next, *was;
+    struct dc_kube_item *listed_next, *replaced;
     json_t *tree; /* The parsed object, or NULL if it is currently stored only as text. */
     /* `listed` is the sequence number of the last list that contained the item. */
     uint64_t name_hash, uid_hash, listed;
@@ -43,7 +43,7 @@ struct dc_kube_store {
     unsigned warm_max, warm_next;
     /* Ring of the items that were most recently parsed from text. */
     struct dc_kube_item **warm;
-    json_t *shown; /* The temporary tree that dc_kube_item_show() last returned. */
+    json_t *peeked; /* The temporary tree that dc_kube_item_peek_tree() last returned. */
     /* Optional. Selects objects that always stay parsed. */
     bool (*stays_unpacked)(const json_t *object);
     struct dc_kube_text_codes codes; /* Dictionary for compressing the objects' text. */
@@ -63,8 +63,8 @@ int dc_kube_store_pack(struct dc_kube_store *s, unsigned warm, struct dc_err *er
 struct dc_kube_item *dc_kube_store_find(const struct dc_kube_store *s, const char *ns,
                                         const char *name);
 /* Return the stored item with the same namespace and name as `as`, or NULL. */
-struct dc_kube_item *dc_kube_store_find_same(const struct dc_kube_store *s,
-                                             const struct dc_kube_item *as);
+struct dc_kube_item *dc_kube_store_find_same_name(const struct dc_kube_store *s,
+                                                  const struct dc_kube_item *as);
 struct dc_kube_item *dc_kube_store_find_uid(const struct dc_kube_store *s, const char *uid);
 
 /*
@@ -95,9 +95,9 @@ json_t *dc_kube_item_tree(struct dc_kube_item *item);
  * Like dc_kube_item_tree(), but for iteration: it evicts no cached trees, and the result is
  * valid only until the next call.
  */
-json_t *dc_kube_item_show(struct dc_kube_item *item);
+json_t *dc_kube_item_peek_tree(struct dc_kube_item *item);
 /* Cache a tree that the caller already has for this item, to avoid parsing it again soon. */
-void dc_kube_item_warm(struct dc_kube_item *item, json_t *tree);
+void dc_kube_item_cache_tree(struct dc_kube_item *item, json_t *tree);
 
 const char *dc_kube_item_uid(const struct dc_kube_item *item);
 const char *dc_kube_item_version(const struct dc_kube_item *item);

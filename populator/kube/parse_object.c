@@ -24,7 +24,7 @@ static const char *const kept[] = {"\"f:dataSource\"", "\"f:dataSourceRef\""};
  * Write those names in `kept` that occur between `inside` and `close`. Returns the number of
  * bytes written, which is less than the input.
  */
-static size_t keep_names(const char *inside, const char *close, char *ret)
+static size_t copy_kept_field_names(const char *inside, const char *close, char *ret)
 {
     size_t n = 0;
 
@@ -45,7 +45,7 @@ static size_t keep_names(const char *inside, const char *close, char *ret)
  * Copy `text` to `ret`, which must be as large, with managedFields reduced. Returns the new
  * length.
  */
-static size_t leave_out(const char *text, size_t len, char *ret)
+static size_t strip_managed_fields(const char *text, size_t len, char *ret)
 {
     const char *end = text + len, *at;
     size_t n = 0;
@@ -59,7 +59,7 @@ static size_t leave_out(const char *text, size_t len, char *ret)
         const char *close = array.at + array.len - 1;
         memcpy(ret + n, text, (size_t)(inside - text));
         n += (size_t)(inside - text);
-        n += keep_names(inside, close, ret + n);
+        n += copy_kept_field_names(inside, close, ret + n);
         text = close;
     }
     memcpy(ret + n, text, (size_t)(end - text));
@@ -72,5 +72,5 @@ int dc_kube_parse(const char *text, size_t len, json_t **ret, struct dc_err *err
 
     if (!brief)
         return dc_json_parse(text, len, ret, err);
-    return dc_json_parse(brief, leave_out(text, len, brief), ret, err);
+    return dc_json_parse(brief, strip_managed_fields(text, len, brief), ret, err);
 }

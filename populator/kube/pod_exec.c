@@ -51,7 +51,7 @@ static void free_exec(struct dc_kube_exec *x)
  *     {"status": "Failure", "reason": "NonZeroExitCode",
  *      "details": {"causes": [{"reason": "ExitCode", "message": "1"}]}}
  */
-static void take_status(struct dc_kube_exec *x, const char *text, size_t len)
+static void parse_exit_status(struct dc_kube_exec *x, const char *text, size_t len)
 {
     dc_autojson json_t *status = NULL;
     struct dc_err ignored = {0};
@@ -72,12 +72,12 @@ static void take_status(struct dc_kube_exec *x, const char *text, size_t len)
                   dc_json_text_or_empty(status, "message"));
 }
 
-static void take_message(struct dc_kube_exec *x, const char *data, size_t len)
+static void handle_message(struct dc_kube_exec *x, const char *data, size_t len)
 {
     if (len == 0)
         return;
     if (data[0] == CHANNEL_STATUS && len > 1)
-        take_status(x, data + 1, len - 1);
+        parse_exit_status(x, data + 1, len - 1);
     else if (data[0] == CHANNEL_OUT || data[0] == CHANNEL_ERR)
         (void)dc_buf_add(&x->output, data + 1,
                          DC_MIN(len - 1, x->output.max - x->output.len - 1));
@@ -110,14 +110,14 @@ static size_t measure_frame(const struct dc_buf *in, size_t *ret_head)
  * Process all complete frames; Kubernetes sends one per message. Returns false if the stream
  * has ended or failed.
  */
-static bool take_frames(struct dc_kube_exec *x)
+static bool process_frames(struct dc_kube_exec *x)
 {
     size_t head = 0, len;
 
     while ((len = measure_frame(&x->in, &head)) > 0 && len != SIZE_MAX) {
         if ((x->in.data[0] & 0x0f) == OP_CLOSE)
             return false;
-        take_message(x, x->in.data + head, len - head);
+        handle_message(x, x->in.data + head, len - head);
         if (x->ended)
             return false;
         dc_buf_drop(&x->in, len);
@@ -143,7 +143,7 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 
     if (!dc_buf_add(&x->in, data, len))
         return DC_HTTP_STOP;
-    return !x->upgraded || take_frames(x) ? DC_HTTP_TAKEN : DC_HTTP_STOP;
+    return !x->upgraded || process_frames(x) ? DC_HTTP_TAKEN : DC_HTTP_STOP;
 }
 
 /*
@@ -153,7 +153,8 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
  */
 static void explain_refusal(struct dc_kube_exec *x, int http)
 {
-    const struct dc_kube_asked asked = {.verb = "get", .ref = {DC_KUBE_POD, NULL, NULL, NULL}};
+    const struct dc_kube_request_summary asked = {.verb = "get",
+                                                  .ref = {DC_KUBE_POD, NULL, NULL, NULL}};
     dc_autojson json_t *body = NULL;
     struct dc_err ignored = {0};
 

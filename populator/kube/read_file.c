@@ -9,7 +9,7 @@
 
 #include "base/text/buf.h"
 
-static enum dc_err_kind kind_of(int sys)
+static enum dc_err_kind error_kind_for_errno(int sys)
 {
     switch (sys) {
     case ENOENT:
@@ -33,14 +33,14 @@ int dc_kube_file_read(const char *path, size_t max, char **ret, size_t *ret_len,
     char part[8192];
 
     if (fd < 0)
-        return dc_fail(err, kind_of(errno), errno, "open %s", path);
+        return dc_fail(err, error_kind_for_errno(errno), errno, "open %s", path);
     for (;;) {
         ssize_t got = read(fd, part, sizeof part);
 
         if (got < 0 && errno == EINTR)
             continue;
         if (got < 0)
-            return dc_fail(err, kind_of(errno), errno, "read %s", path);
+            return dc_fail(err, error_kind_for_errno(errno), errno, "read %s", path);
         if (got == 0)
             break;
         if (b.len + (size_t)got > max)

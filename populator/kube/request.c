@@ -69,7 +69,7 @@ static int build_path(struct dc_kube_wire *wire, const struct dc_kube_request *r
         return dc_fail(err, DC_NO_MEMORY, 0, "request");
     if (r->verb == DC_KUBE_LIST) {
         dc_buf_addf(&b, "?limit=%u", r->limit ? r->limit : LIST_LIMIT);
-        add_param(&b, "continue", r->page);
+        add_param(&b, "continue", r->continue_token);
         add_param(&b, "labelSelector", r->label_selector);
         add_param(&b, "fieldSelector", r->field_selector);
     }

@@ -48,14 +48,15 @@ const char *dc_kube_answer_name(enum dc_kube_answer answer)
  * error, but without a kind or causes in the details. See applyJSPatch in
  * apiserver/pkg/endpoints/handlers/patch.go, v1.36.
  */
-static bool is_failed_test(const struct dc_kube_asked *asked, int http, const json_t *body)
+static bool is_failed_test(const struct dc_kube_request_summary *asked, int http,
+                           const json_t *body)
 {
     return asked->json_patch && http == 422 && !dc_json_at(body, "details.causes") &&
            !dc_json_str(body, "details.kind");
 }
 
-enum dc_kube_answer dc_kube_status_answer(const struct dc_kube_asked *asked, int http,
-                                          const json_t *body)
+enum dc_kube_answer dc_kube_classify_response(const struct dc_kube_request_summary *asked,
+                                              int http, const json_t *body)
 {
     if (http >= 200 && http < 300)
         return DC_KUBE_DONE;
@@ -83,7 +84,7 @@ enum dc_kube_answer dc_kube_status_answer(const struct dc_kube_asked *asked, int
     }
 }
 
-static enum dc_err_kind kind_of(enum dc_kube_answer answer, int http)
+static enum dc_err_kind error_kind_for_response(enum dc_kube_answer answer, int http)
 {
     switch (answer) {
     case DC_KUBE_NOT_FOUND:
@@ -107,7 +108,7 @@ static enum dc_err_kind kind_of(enum dc_kube_answer answer, int http)
 
 #define TARGET_MAX 400 /* Buffer size for "plural/subresource namespace/name" in a message. */
 
-static void target_text(const struct dc_kube_ref *ref, char ret[TARGET_MAX])
+static void format_target(const struct dc_kube_ref *ref, char ret[TARGET_MAX])
 {
     const char *slash = ref->ns && ref->name ? "/" : "";
 
@@ -139,7 +140,7 @@ json_t *dc_kube_status_of_text(const char *text, size_t len)
     return n > 0 ? json_pack("{ss%}", "message", line, n) : NULL;
 }
 
-bool dc_kube_status_wants_role(const json_t *body)
+bool dc_kube_status_is_rbac_denial(const json_t *body)
 {
     /*
      * Not our text: the API server uses the reason Forbidden for both RBAC and admission, so
@@ -156,8 +157,9 @@ bool dc_kube_status_wants_role(const json_t *body)
            strstr(message, "decant-controller needs the role");
 }
 
-static int fail_denied(const struct dc_kube_asked *asked, int http, const char *target,
-                       const json_t *body, const char *message, struct dc_err *err)
+static int fail_denied(const struct dc_kube_request_summary *asked, int http,
+                       const char *target, const json_t *body, const char *message,
+                       struct dc_err *err)
 {
     const struct dc_kube_resource *r = dc_kube_resource(asked->ref.kind);
     const char *sub = asked->ref.subresource;
@@ -168,7 +170,7 @@ static int fail_denied(const struct dc_kube_asked *asked, int http, const char *
             "%s %s: the API server does not accept our credentials; check the token or "
             "client certificate (expired?)",
             asked->verb, target);
-    if (!dc_kube_status_wants_role(body))
+    if (!dc_kube_status_is_rbac_denial(body))
         return dc_fail(err, DC_DENIED, 0, "%s %s: %s", asked->verb, target, message);
     return dc_fail(
         err, DC_DENIED, 0,
@@ -178,15 +180,15 @@ static int fail_denied(const struct dc_kube_asked *asked, int http, const char *
         r->plural, sub ? "/" : "", sub ? sub : "", r->group, message);
 }
 
-int dc_kube_status_fail(const struct dc_kube_asked *asked, int http, const json_t *body,
-                        struct dc_err *err)
+int dc_kube_status_fail(const struct dc_kube_request_summary *asked, int http,
+                        const json_t *body, struct dc_err *err)
 {
-    enum dc_kube_answer answer = dc_kube_status_answer(asked, http, body);
+    enum dc_kube_answer answer = dc_kube_classify_response(asked, http, body);
     const struct dc_kube_resource *r = dc_kube_resource(asked->ref.kind);
     const char *message = dc_json_text_or_empty(body, "message");
     char target[TARGET_MAX];
 
-    target_text(&asked->ref, target);
+    format_target(&asked->ref, target);
     if (!*message)
         message = "no reason given";
     if (answer == DC_KUBE_DENIED)
@@ -201,11 +203,11 @@ int dc_kube_status_fail(const struct dc_kube_asked *asked, int http, const json_
     if (is_failed_test(asked, http, body))
         return dc_fail(err, DC_BUSY, 0, "%s %s: it has changed (a test failed)", asked->verb,
                        target);
-    return dc_fail(err, kind_of(answer, http), 0, "%s %s: %s (%d)", asked->verb, target,
-                   message, http);
+    return dc_fail(err, error_kind_for_response(answer, http), 0, "%s %s: %s (%d)", asked->verb,
+                   target, message, http);
 }
 
-bool dc_kube_status_again(int http, uint32_t retry_after_s)
+bool dc_kube_status_is_retryable(int http, uint32_t retry_after_s)
 {
     return http == 429 || (http == 503 && retry_after_s > 0);
 }

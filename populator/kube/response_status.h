@@ -12,7 +12,7 @@
 #include "kube/client.h"
 
 /* A summary of the request, for classifying its response and for error messages. */
-struct dc_kube_asked {
+struct dc_kube_request_summary {
     const char *verb; /* The RBAC verb, such as "get", "watch" or "update". */
     struct dc_kube_ref ref;
     bool json_patch;
@@ -21,8 +21,8 @@ struct dc_kube_asked {
 const char *dc_kube_verb_name(enum dc_kube_verb verb);
 
 /* Classify a response by its HTTP status and its Status object, which may be NULL. */
-enum dc_kube_answer dc_kube_status_answer(const struct dc_kube_asked *asked, int http,
-                                          const json_t *body);
+enum dc_kube_answer dc_kube_classify_response(const struct dc_kube_request_summary *asked,
+                                              int http, const json_t *body);
 
 /*
  * Wrap the start of a non-JSON response in a Status, for dc_kube_status_fail(). Returns NULL if
@@ -31,14 +31,14 @@ enum dc_kube_answer dc_kube_status_answer(const struct dc_kube_asked *asked, int
 json_t *dc_kube_status_of_text(const char *text, size_t len);
 
 /* Set `err` for an unsuccessful response. Returns -1. */
-int dc_kube_status_fail(const struct dc_kube_asked *asked, int http, const json_t *body,
-                        struct dc_err *err);
+int dc_kube_status_fail(const struct dc_kube_request_summary *asked, int http,
+                        const json_t *body, struct dc_err *err);
 
 /*
  * Whether a 403 was caused by a missing RBAC permission, and not by a quota or another
  * admission check.
  */
-bool dc_kube_status_wants_role(const json_t *body);
+bool dc_kube_status_is_rbac_denial(const json_t *body);
 
 /* Whether the server did not process the request and invites a retry. */
-bool dc_kube_status_again(int http, uint32_t retry_after_s);
+bool dc_kube_status_is_retryable(int http, uint32_t retry_after_s);

@@ -77,13 +77,13 @@ int dc_kube_token_refresh(struct dc_kube_token *t, struct dc_err *err)
     return -1;
 }
 
-void dc_kube_token_distrust(struct dc_kube_token *t)
+void dc_kube_token_invalidate(struct dc_kube_token *t)
 {
     t->file = (struct stat){0};
 }
 
 /* Return the claims of a JWT, or NULL if the token is not one. */
-static json_t *read_claims(const char *token)
+static json_t *read_jwt_claims(const char *token)
 {
     const char *dot = token ? strchr(token, '.') : NULL;
     const int len = dot ? (int)strcspn(dot + 1, ".") : 0;
@@ -100,9 +100,9 @@ static json_t *read_claims(const char *token)
     return claims;
 }
 
-bool dc_kube_token_is_for(const struct dc_kube_token *t, const char *audience)
+bool dc_kube_token_has_audience(const struct dc_kube_token *t, const char *audience)
 {
-    dc_autojson json_t *claims = read_claims(t->text);
+    dc_autojson json_t *claims = read_jwt_claims(t->text);
     const json_t *item;
     size_t i;
 

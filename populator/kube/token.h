@@ -26,10 +26,10 @@ void dc_kube_token_done(struct dc_kube_token *t);
  */
 int dc_kube_token_refresh(struct dc_kube_token *t, struct dc_err *err);
 /* Force the next refresh to read the file, because the server rejected the token. */
-void dc_kube_token_distrust(struct dc_kube_token *t);
+void dc_kube_token_invalidate(struct dc_kube_token *t);
 
 /*
  * Whether the token is a JWT with this audience (RFC 7519, section 4.1.3). The signature is not
  * verified.
  */
-bool dc_kube_token_is_for(const struct dc_kube_token *t, const char *audience);
+bool dc_kube_token_has_audience(const struct dc_kube_token *t, const char *audience);

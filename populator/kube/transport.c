@@ -24,7 +24,7 @@
  * Apply tls-server-name. As in client-go, it affects only TLS, not the address or the Host
  * header.
  */
-static int rename_server(struct dc_kube_transport *t, struct dc_err *err)
+static int apply_tls_server_name(struct dc_kube_transport *t, struct dc_err *err)
 {
     const char *name = t->config->server_name, *server = t->config->server;
     DC_AUTO(dc_url_done) struct dc_url url = {0};
@@ -64,11 +64,13 @@ static int choose_proxy(struct dc_kube_transport *t, struct dc_err *err)
         route = (struct dc_source_spec){.http_proxy = socks ? socks : proxy};
         route.https_proxy = route.http_proxy;
         t->proxied = true;
-        return dc_http_route(t->http, &route, err) == 0 ? 0 : dc_wrap(err, "proxy-url");
+        return dc_http_apply_network_settings(t->http, &route, err) == 0
+                   ? 0
+                   : dc_wrap(err, "proxy-url");
     }
     /* Match against the server's real host, since request URLs may use tls-server-name. */
     if (dc_url_parse(t->config->server, &url, err) != 0 ||
-        dc_proxies_take(&route, &proxies, err) != 0)
+        dc_proxies_from_spec(&route, &proxies, err) != 0)
         return -1;
     t->proxied = dc_proxies_find(&proxies, &url);
     return 0;
@@ -85,7 +87,7 @@ int dc_kube_transport_init(struct dc_kube_transport *t, struct dc_loop *loop,
     if (dc_kube_token_init(&t->token, config->token_file, config->token, err) != 0)
         return -1;
     if (dc_http_new(loop, &t->http, err) != 0 ||
-        (config->server_name && rename_server(t, err) != 0))
+        (config->server_name && apply_tls_server_name(t, err) != 0))
         return -1;
     return config->proxy || config->use_proxy_env ? choose_proxy(t, err) : 0;
 }
@@ -150,7 +152,7 @@ int dc_kube_transport_send(struct dc_kube_transport *t, const struct dc_kube_sen
     return dc_http_start(t->http, &spec, events, ret, err);
 }
 
-uint64_t dc_kube_wait_ms(unsigned attempt)
+uint64_t dc_kube_backoff_ms(unsigned attempt)
 {
     static const struct dc_backoff backoff = {.base_ms = 100, .cap_ms = 5000};
 

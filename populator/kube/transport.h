@@ -73,4 +73,4 @@ struct dc_kube_transport *dc_kube_transport_of(struct dc_kube *kube);
  * Return the backoff before a retry, from 100 ms up to 5 s. A restarting API server is back
  * within seconds.
  */
-uint64_t dc_kube_wait_ms(unsigned attempt);
+uint64_t dc_kube_backoff_ms(unsigned attempt);

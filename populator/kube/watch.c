@@ -5,7 +5,7 @@
  *     WATCH_LIST: load all pages, then stream
  *     WATCH_STREAM: apply events until the watch ends, then check
  *     WATCH_CHECK: stream again, or list if the resourceVersion went back
- *     WATCH_REST: back off after a failure, then list or check
+ *     WATCH_BACKOFF: back off after a failure, then list or check
  *
  * A list has no resourceVersion, so it returns the newest state even if one of several API
  * servers lags. Watch data is buffered in the HTTP callback and processed from a timer, where
@@ -65,16 +65,16 @@ static const struct {
     const char *name;
     unsigned may_go_to;
 } states[] = {
-    [WATCH_LIST] = {"list", TO(STREAM) | TO(REST)},
-    [WATCH_STREAM] = {"stream", TO(CHECK) | TO(LIST) | TO(REST)},
-    [WATCH_CHECK] = {"check", TO(STREAM) | TO(LIST) | TO(REST)},
-    [WATCH_REST] = {"rest", TO(LIST) | TO(CHECK)},
+    [WATCH_LIST] = {"list", TO(STREAM) | TO(BACKOFF)},
+    [WATCH_STREAM] = {"stream", TO(CHECK) | TO(LIST) | TO(BACKOFF)},
+    [WATCH_CHECK] = {"check", TO(STREAM) | TO(LIST) | TO(BACKOFF)},
+    [WATCH_BACKOFF] = {"rest", TO(LIST) | TO(CHECK)},
 };
 
-void dc_kube_watch_trouble(struct dc_kube_watch *w, const struct dc_err *err)
+void dc_kube_watch_report_error(struct dc_kube_watch *w, const struct dc_err *err)
 {
-    if (w->events.trouble)
-        w->events.trouble(w->events.arg, err);
+    if (w->events.on_error)
+        w->events.on_error(w->events.arg, err);
 }
 
 void dc_kube_watch_enter(struct dc_kube_watch *w, enum dc_kube_watch_state next)
@@ -97,34 +97,35 @@ void dc_kube_watch_enter(struct dc_kube_watch *w, enum dc_kube_watch_state next)
     case WATCH_CHECK:
         check_start(w);
         break;
-    case WATCH_REST:
-        wait_ms = dc_kube_wait_ms(w->failures);
-        dc_loop_timer_arm(w->transport->loop, &w->rest_timer,
+    case WATCH_BACKOFF:
+        wait_ms = dc_kube_backoff_ms(w->failures);
+        dc_loop_timer_arm(w->transport->loop, &w->backoff_timer,
                           DC_MAX(wait_ms, w->retry_after_s * 1000ull));
         w->failures++;
         break;
     }
 }
 
-void dc_kube_watch_rest(struct dc_kube_watch *w, enum dc_kube_watch_state after,
-                        const struct dc_err *why)
+void dc_kube_watch_back_off(struct dc_kube_watch *w, enum dc_kube_watch_state after,
+                            const struct dc_err *why)
 {
-    dc_kube_watch_trouble(w, why);
-    w->after_rest = after;
-    dc_kube_watch_enter(w, WATCH_REST);
+    dc_kube_watch_report_error(w, why);
+    w->after_backoff = after;
+    dc_kube_watch_enter(w, WATCH_BACKOFF);
 }
 
-static void rest_fired(struct dc_loop_timer *t)
+static void on_backoff_timer(struct dc_loop_timer *t)
 {
-    struct dc_kube_watch *w = dc_container_of(t, struct dc_kube_watch, rest_timer);
+    struct dc_kube_watch *w = dc_container_of(t, struct dc_kube_watch, backoff_timer);
 
     w->retry_after_s = 0;
-    dc_kube_watch_enter(w, w->after_rest);
+    dc_kube_watch_enter(w, w->after_backoff);
 }
 
 /* --- Listing --- */
 
-int dc_kube_watch_version(struct dc_kube_watch *w, const json_t *object, struct dc_err *err)
+int dc_kube_watch_record_version(struct dc_kube_watch *w, const json_t *object,
+                                 struct dc_err *err)
 {
     const char *version = dc_json_str(object, "metadata.resourceVersion");
 
@@ -142,29 +143,29 @@ int dc_kube_watch_version(struct dc_kube_watch *w, const json_t *object, struct 
  * Whether the list's resourceVersion is older than one already seen, which means that the
  * server has lost writes.
  */
-static bool has_gone_back(const struct dc_kube_watch *w, const json_t *list)
+static bool has_version_regressed(const struct dc_kube_watch *w, const json_t *list)
 {
-    return dc_kube_is_older(dc_json_str(list, "metadata.resourceVersion"), w->version);
+    return dc_kube_is_older_version(dc_json_str(list, "metadata.resourceVersion"), w->version);
 }
 
 /*
  * Record the first page's resourceVersion as the start of the watch. If later pages are from a
  * newer state (see list_done()), the watch supplies the changes in between.
  */
-static int take_version(struct dc_kube_watch *w, const json_t *list, struct dc_err *err)
+static int record_list_version(struct dc_kube_watch *w, const json_t *list, struct dc_err *err)
 {
     if (w->pages++ > 0)
         return 0;
-    if (has_gone_back(w, list)) {
+    if (has_version_regressed(w, list)) {
         (void)dc_fail(
-            &w->gone_back, DC_CHANGED, 0,
+            &w->etcd_restore, DC_CHANGED, 0,
             "list %s: the API server has gone back from resourceVersion %s to %s; was "
             "etcd restored from a backup?",
             dc_kube_resource(w->list.ref.kind)->plural, w->version,
             dc_json_str(list, "metadata.resourceVersion"));
-        dc_kube_cache_distrust(w->cache);
+        dc_kube_cache_invalidate_versions(w->cache);
     }
-    return dc_kube_watch_version(w, list, err);
+    return dc_kube_watch_record_version(w, list, err);
 }
 
 /*
@@ -185,7 +186,7 @@ static bool is_list(const struct dc_kube_watch *w, const json_t *body)
  * Load one page into the cache. *ret_page is the continue token, borrowed from the reply, or
  * NULL after the last page.
  */
-static int take_page(struct dc_kube_watch *w, const struct dc_kube_reply *reply,
+static int load_page(struct dc_kube_watch *w, const struct dc_kube_reply *reply,
                      const char **ret_page, struct dc_err *err)
 {
     json_t *items = dc_json_at(reply->body, "items");
@@ -197,7 +198,7 @@ static int take_page(struct dc_kube_watch *w, const struct dc_kube_reply *reply,
     if (!is_list(w, reply->body))
         return dc_fail(err, DC_CORRUPT, 0, "list %s: the answer is not a list",
                        dc_kube_resource(w->list.ref.kind)->plural);
-    if (take_version(w, reply->body, err) != 0 ||
+    if (record_list_version(w, reply->body, err) != 0 ||
         dc_kube_cache_list_page(w->cache, items, err) != 0)
         return -1;
     const char *page = dc_json_str(reply->body, "metadata.continue");
@@ -208,14 +209,14 @@ static int take_page(struct dc_kube_watch *w, const struct dc_kube_reply *reply,
 
 static void list_commit(struct dc_kube_watch *w)
 {
-    struct dc_err gone_back = w->gone_back;
+    struct dc_err gone_back = w->etcd_restore;
 
     w->stats.lists++;
-    dc_err_clear(&w->gone_back);
+    dc_err_clear(&w->etcd_restore);
     if (gone_back.kind != DC_OK) {
-        dc_kube_watch_trouble(w, &gone_back);
-        if (w->events.gone_back)
-            w->events.gone_back(w->events.arg, &gone_back);
+        dc_kube_watch_report_error(w, &gone_back);
+        if (w->events.on_etcd_restore)
+            w->events.on_etcd_restore(w->events.arg, &gone_back);
     }
     dc_kube_cache_list_commit(w->cache);
     if (!w->synced) {
@@ -230,8 +231,8 @@ static void set_absent(struct dc_kube_watch *w, bool absent)
     const bool changes = w->absent != absent;
 
     w->absent = absent;
-    if (changes && w->events.known)
-        w->events.known(w->events.arg);
+    if (changes && w->events.on_served_change)
+        w->events.on_served_change(w->events.arg);
 }
 
 static void stop_listing(struct dc_kube_watch *w)
@@ -243,14 +244,14 @@ static void stop_listing(struct dc_kube_watch *w)
 void dc_kube_watch_abandon_list(struct dc_kube_watch *w, const struct dc_err *why)
 {
     stop_listing(w);
-    dc_kube_watch_rest(w, WATCH_LIST, why);
+    dc_kube_watch_back_off(w, WATCH_LIST, why);
 }
 
 static void list_finish(struct dc_kube_watch *w)
 {
     w->list.limit = w->page;
     set_absent(w, false);
-    w->withdrawn = false;
+    w->crd_deleted = false;
     w->refused = 0;
     list_commit(w);
     dc_kube_watch_enter(w, WATCH_STREAM);
@@ -259,7 +260,7 @@ static void list_finish(struct dc_kube_watch *w)
 static void list_continue(struct dc_kube_watch *w, const char *page)
 {
     if (w->packs && w->stats.lists == 0)
-        dc_kube_cache_list_show(w->cache);
+        dc_kube_cache_list_publish(w->cache);
     list_start(w, page);
     if (w->call && !w->req && dc_clock_ns() - w->listing_ns >= LONG_LIST_MS * DC_NS_PER_MS)
         dc_kube_stream_open(w);
@@ -272,23 +273,23 @@ static void await_kind(struct dc_kube_watch *w)
     w->retry_after_s = w->events.is_announced && w->events.is_announced(w->events.arg)
                            ? ANNOUNCED_S
                            : ABSENT_S;
-    w->after_rest = WATCH_LIST;
+    w->after_backoff = WATCH_LIST;
 }
 
 /* Treat a kind that the cluster does not serve as an empty list. */
-static void list_absent(struct dc_kube_watch *w)
+static void handle_missing_kind(struct dc_kube_watch *w)
 {
     set_absent(w, true);
     await_kind(w);
     list_commit(w);
-    dc_kube_watch_enter(w, WATCH_REST);
+    dc_kube_watch_enter(w, WATCH_BACKOFF);
 }
 
 /*
  * Adjust the page size for the next attempt: larger if the list expired, and smaller if a
  * response was oversized or truncated.
  */
-static void fit_pages(struct dc_kube_watch *w, const struct dc_kube_reply *reply)
+static void adjust_page_size(struct dc_kube_watch *w, const struct dc_kube_reply *reply)
 {
     uint32_t limit = w->list.limit;
 
@@ -312,16 +313,16 @@ static void list_done(void *arg, const struct dc_kube_reply *reply)
 
     w->call = NULL;
     if (w->optional && reply->answer == DC_KUBE_NOT_FOUND) {
-        list_absent(w);
+        handle_missing_kind(w);
         return;
     }
-    if (w->withdrawn && reply->answer == DC_KUBE_DENIED) {
+    if (w->crd_deleted && reply->answer == DC_KUBE_DENIED) {
         /* Keep the cache, since denied access does not mean that objects are gone. */
         await_kind(w);
-        dc_kube_watch_enter(w, WATCH_REST);
+        dc_kube_watch_enter(w, WATCH_BACKOFF);
         return;
     }
-    if (take_page(w, reply, &page, &err) == 0) {
+    if (load_page(w, reply, &page, &err) == 0) {
         if (page)
             list_continue(w, page);
         else
@@ -336,7 +337,7 @@ static void list_done(void *arg, const struct dc_kube_reply *reply)
             return;
         }
     }
-    fit_pages(w, reply);
+    adjust_page_size(w, reply);
     dc_kube_watch_abandon_list(w, &err);
 }
 
@@ -345,7 +346,7 @@ static void list_start(struct dc_kube_watch *w, const char *page)
     struct dc_kube_request request = w->list;
     struct dc_err err = {0};
 
-    request.page = page;
+    request.continue_token = page;
     if (!page) {
         w->pages = 0;
         w->listing_ns = dc_clock_ns();
@@ -363,12 +364,12 @@ static void list_start(struct dc_kube_watch *w, const char *page)
 static void check_done(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_kube_watch *w = arg;
-    bool away = dc_clock_ns() - w->left_ns >= AWAY_MS * DC_NS_PER_MS;
+    bool away = dc_clock_ns() - w->closed_ns >= AWAY_MS * DC_NS_PER_MS;
 
     w->call = NULL;
     if (reply->answer == DC_KUBE_UNKNOWN)
-        dc_kube_watch_rest(w, WATCH_CHECK, &reply->err);
-    else if (reply->answer != DC_KUBE_DONE || away || has_gone_back(w, reply->body))
+        dc_kube_watch_back_off(w, WATCH_CHECK, &reply->err);
+    else if (reply->answer != DC_KUBE_DONE || away || has_version_regressed(w, reply->body))
         dc_kube_watch_enter(w, WATCH_LIST); /* The list reports any error. */
     else
         dc_kube_watch_enter(w, WATCH_STREAM);
@@ -382,7 +383,7 @@ static void check_start(struct dc_kube_watch *w)
     request.limit = 1;
     request.metadata_only = true;
     if (dc_kube_start(w->kube, &request, check_done, w, &w->call, &err) != 0)
-        dc_kube_watch_rest(w, WATCH_CHECK, &err);
+        dc_kube_watch_back_off(w, WATCH_CHECK, &err);
 }
 
 /* --- Public functions --- */
@@ -396,8 +397,8 @@ static int copy_text(const char *s, char **ret, const char **ret_field, struct d
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "watch");
 }
 
-static int set_up(struct dc_kube_watch *w, const struct dc_kube_watch_spec *spec,
-                  const struct dc_kube_watch_events *events, struct dc_err *err)
+static int init_watch(struct dc_kube_watch *w, const struct dc_kube_watch_spec *spec,
+                      const struct dc_kube_watch_events *events, struct dc_err *err)
 {
     const struct dc_kube_cache_events cache_events = {.changed = events->changed,
                                                       .arg = events->arg};
@@ -441,15 +442,15 @@ int dc_kube_watch_start(struct dc_kube *kube, const struct dc_kube_watch_spec *s
     w->packs = spec->packed > 0;
     w->reader = spec->reader;
     w->stall_ms = spec->stall_ms ? spec->stall_ms : STALL_MS;
-    w->rest_timer.fire = rest_fired;
-    w->state = WATCH_REST;
-    w->after_rest = WATCH_LIST;
+    w->backoff_timer.fire = on_backoff_timer;
+    w->state = WATCH_BACKOFF;
+    w->after_backoff = WATCH_LIST;
     dc_kube_stream_init(w);
-    if (set_up(w, spec, events, err) != 0) {
+    if (init_watch(w, spec, events, err) != 0) {
         dc_kube_watch_stop(w);
         return -1;
     }
-    dc_loop_timer_arm(w->transport->loop, &w->rest_timer, 0);
+    dc_loop_timer_arm(w->transport->loop, &w->backoff_timer, 0);
     *ret = w;
     return 0;
 }
@@ -460,7 +461,7 @@ void dc_kube_watch_stop(struct dc_kube_watch *w)
         return;
     stop_listing(w);
     dc_kube_lines_done(&w->lines);
-    dc_loop_timer_disarm(w->transport->loop, &w->rest_timer);
+    dc_loop_timer_disarm(w->transport->loop, &w->backoff_timer);
     dc_kube_cache_free(w->cache);
     free(w->version);
     free(w->ns);
@@ -479,30 +480,30 @@ bool dc_kube_watch_synced(const struct dc_kube_watch *w)
     return w->synced;
 }
 
-bool dc_kube_watch_known(const struct dc_kube_watch *w)
+bool dc_kube_watch_is_kind_served(const struct dc_kube_watch *w)
 {
     return !w->absent;
 }
 
-void dc_kube_watch_ask_again(struct dc_kube_watch *w, bool unsync)
+void dc_kube_watch_retry_missing_kind(struct dc_kube_watch *w, bool unsync)
 {
-    if (!w->absent && !w->withdrawn)
+    if (!w->absent && !w->crd_deleted)
         return;
     w->synced &= !(unsync && w->absent);
-    if (w->state == WATCH_REST)
-        dc_loop_timer_arm(w->transport->loop, &w->rest_timer, 0);
+    if (w->state == WATCH_BACKOFF)
+        dc_loop_timer_arm(w->transport->loop, &w->backoff_timer, 0);
 }
 
-void dc_kube_watch_withdraw(struct dc_kube_watch *w)
+void dc_kube_watch_mark_crd_deleted(struct dc_kube_watch *w)
 {
-    w->withdrawn = w->optional && w->synced;
+    w->crd_deleted = w->optional && w->synced;
 }
 
 /*
  * Whether API responses may update the cache directly. Not during a list, which may predate the
  * response and would treat the object as deleted.
  */
-static bool takes_answers(const struct dc_kube_watch *w)
+static bool accepts_responses(const struct dc_kube_watch *w)
 {
     return w->synced && !w->absent && w->state != WATCH_LIST && !w->ns && !w->label_selector &&
            !w->field_selector && !w->list.metadata_only;
@@ -512,12 +513,12 @@ static bool takes_answers(const struct dc_kube_watch *w)
  * Accept only versions that the watch has not reached yet. An older one may have been deleted
  * since.
  */
-void dc_kube_watch_learn(struct dc_kube_watch *w, json_t *object)
+void dc_kube_watch_apply_response(struct dc_kube_watch *w, json_t *object)
 {
     struct dc_err ignored = {0};
 
-    if (!takes_answers(w) ||
-        !dc_kube_is_older(w->version, dc_json_str(object, "metadata.resourceVersion")))
+    if (!accepts_responses(w) ||
+        !dc_kube_is_older_version(w->version, dc_json_str(object, "metadata.resourceVersion")))
         return;
 
     dc_autojson json_t *kept = NULL;
@@ -530,9 +531,9 @@ void dc_kube_watch_learn(struct dc_kube_watch *w, json_t *object)
         (void)dc_kube_cache_put(w->cache, kept, &ignored);
 }
 
-bool dc_kube_watch_learn_gone(struct dc_kube_watch *w, const char *uid)
+bool dc_kube_watch_apply_deletion(struct dc_kube_watch *w, const char *uid)
 {
-    return takes_answers(w) && dc_kube_cache_bury(w->cache, uid);
+    return accepts_responses(w) && dc_kube_cache_mark_deleted(w->cache, uid);
 }
 
 void dc_kube_watch_stats(const struct dc_kube_watch *w, struct dc_kube_watch_stats *ret)

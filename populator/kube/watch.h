@@ -74,18 +74,18 @@ struct dc_kube_watch_events {
      * when a watch ends normally. For DC_DENIED and DC_NOT_FOUND, the message includes a
      * remedy.
      */
-    void (*trouble)(void *arg, const struct dc_err *err);
+    void (*on_error)(void *arg, const struct dc_err *err);
     /*
      * Optional. Called when the server's resourceVersion has gone back because etcd was
      * restored from a backup. Earlier conclusions may be wrong, and versions may be reused. The
      * cache then adopts the older state, and reports every object as changed.
      */
-    void (*gone_back)(void *arg, const struct dc_err *err);
-    /* Optional. Called when the result of dc_kube_watch_known() changes. */
-    void (*known)(void *arg);
+    void (*on_etcd_restore)(void *arg, const struct dc_err *err);
+    /* Optional. Called when the result of dc_kube_watch_is_kind_served() changes. */
+    void (*on_served_change)(void *arg);
     /*
-     * Optional. Return true if dc_kube_watch_ask_again() will be called when a missing CRD is
-     * installed, so that the watch need only poll rarely.
+     * Optional. Return true if dc_kube_watch_retry_missing_kind() will be called when a missing
+     * CRD is installed, so that the watch need only poll rarely.
      */
     bool (*is_announced)(void *arg);
     void *arg;
@@ -109,27 +109,27 @@ const struct dc_kube_cache *dc_kube_watch_cache(const struct dc_kube_watch *watc
 bool dc_kube_watch_synced(const struct dc_kube_watch *watch);
 
 /* Whether the cluster serves the kind of an optional watch. True until a list returns 404. */
-bool dc_kube_watch_known(const struct dc_kube_watch *watch);
+bool dc_kube_watch_is_kind_served(const struct dc_kube_watch *watch);
 
 /*
  * If the kind was missing, list it again immediately. With `unsync`, the watch counts as not
  * synced until that list finishes.
  */
-void dc_kube_watch_ask_again(struct dc_kube_watch *watch, bool unsync);
+void dc_kube_watch_retry_missing_kind(struct dc_kube_watch *watch, bool unsync);
 /*
  * Record that the CRD of an optional kind was deleted. Denied access is then not reported until
  * a list succeeds again: our role may be gone too, and the next CRD of that name may be another
  * project's.
  */
-void dc_kube_watch_withdraw(struct dc_kube_watch *watch);
+void dc_kube_watch_mark_crd_deleted(struct dc_kube_watch *watch);
 
 /*
  * Update the cache from an API response before the watch event arrives: store an object, or
  * remove one by UID (which returns whether the cache changed). Ignored during a list, and by
  * watches that filter objects. Must not be called from the watch's callbacks.
  */
-void dc_kube_watch_learn(struct dc_kube_watch *watch, json_t *object);
-bool dc_kube_watch_learn_gone(struct dc_kube_watch *watch, const char *uid);
+void dc_kube_watch_apply_response(struct dc_kube_watch *watch, json_t *object);
+bool dc_kube_watch_apply_deletion(struct dc_kube_watch *watch, const char *uid);
 
 struct dc_kube_watch_stats {
     uint64_t lists;   /* Completed lists. */

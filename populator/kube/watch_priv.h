@@ -8,7 +8,7 @@
 #include "kube/transport.h"
 #include "kube/watch.h"
 
-enum dc_kube_watch_state { WATCH_LIST, WATCH_STREAM, WATCH_CHECK, WATCH_REST };
+enum dc_kube_watch_state { WATCH_LIST, WATCH_STREAM, WATCH_CHECK, WATCH_BACKOFF };
 
 struct dc_kube_watch {
     struct dc_kube *kube;
@@ -21,15 +21,15 @@ struct dc_kube_watch {
     uint32_t stall_ms;
 
     enum dc_kube_watch_state state;
-    enum dc_kube_watch_state after_rest;
+    enum dc_kube_watch_state after_backoff;
     bool optional, absent; /* Whether the kind's CRD may be missing, and whether it is. */
-    bool withdrawn;        /* The kind's CRD was deleted; see dc_kube_watch_withdraw(). */
+    bool crd_deleted; /* The kind's CRD was deleted; see dc_kube_watch_mark_crd_deleted(). */
     bool synced, trims, packs;
     struct dc_kube_reader reader;
     unsigned failures; /* Consecutive failures, which determine the backoff. */
     unsigned refused;  /* Consecutive watch requests that the server refused. */
     char *version;     /* The last resourceVersion seen. */
-    struct dc_loop_timer rest_timer;
+    struct dc_loop_timer backoff_timer;
 
     struct dc_kube_call *call; /* The pending request in WATCH_LIST and WATCH_CHECK. */
 
@@ -38,7 +38,7 @@ struct dc_kube_watch {
     uint64_t listing_ns; /* When the current list started. */
     bool expired;        /* The last response said that the continue token has expired. */
     /* A detected etcd restore that has yet to be reported, or DC_OK. */
-    struct dc_err gone_back;
+    struct dc_err etcd_restore;
 
     /*
      * The open watch request, in WATCH_STREAM or during a slow list. The following fields
@@ -49,7 +49,7 @@ struct dc_kube_watch {
     int status;
     bool full; /* The buffer is full, and the transfer is paused until dc_http_resume(). */
     uint32_t retry_after_s;
-    uint64_t opened_ns, heard_ns, left_ns;
+    uint64_t opened_ns, last_data_ns, closed_ns;
     struct dc_loop_timer read_timer, stall_timer;
 
     struct dc_kube_watch_stats stats;
@@ -61,13 +61,14 @@ struct dc_kube_watch {
  */
 void dc_kube_watch_enter(struct dc_kube_watch *w, enum dc_kube_watch_state next);
 /* Report the error, back off, and then enter the state `after`. */
-void dc_kube_watch_rest(struct dc_kube_watch *w, enum dc_kube_watch_state after,
-                        const struct dc_err *why);
-void dc_kube_watch_trouble(struct dc_kube_watch *w, const struct dc_err *err);
+void dc_kube_watch_back_off(struct dc_kube_watch *w, enum dc_kube_watch_state after,
+                            const struct dc_err *why);
+void dc_kube_watch_report_error(struct dc_kube_watch *w, const struct dc_err *err);
 /* Discard the list being loaded, report the error, and list again after a backoff. */
 void dc_kube_watch_abandon_list(struct dc_kube_watch *w, const struct dc_err *why);
 /* Remember the resourceVersion of an object or list, if it has one. */
-int dc_kube_watch_version(struct dc_kube_watch *w, const json_t *object, struct dc_err *err);
+int dc_kube_watch_record_version(struct dc_kube_watch *w, const json_t *object,
+                                 struct dc_err *err);
 
 /* Defined in watch_stream.c. */
 void dc_kube_stream_init(struct dc_kube_watch *w);

@@ -29,10 +29,10 @@
 enum verdict { GO_ON, WATCH_AGAIN, LIST_AGAIN };
 
 /* Handle an ERROR event, with which the server ends the watch: 410 Gone or another failure. */
-static enum verdict take_error(struct dc_kube_watch *w, const json_t *status,
-                               struct dc_err *err)
+static enum verdict handle_error_event(struct dc_kube_watch *w, const json_t *status,
+                                       struct dc_err *err)
 {
-    const struct dc_kube_asked asked = {.verb = "watch", .ref = w->list.ref};
+    const struct dc_kube_request_summary asked = {.verb = "watch", .ref = w->list.ref};
     int code = (int)dc_json_int(status, "code");
 
     if (code == 410)
@@ -42,12 +42,12 @@ static enum verdict take_error(struct dc_kube_watch *w, const json_t *status,
     return WATCH_AGAIN;
 }
 
-static int take_object(struct dc_kube_watch *w, const char *type, json_t *object,
+static int apply_event(struct dc_kube_watch *w, const char *type, json_t *object,
                        struct dc_err *err)
 {
     const bool deleted = strcmp(type, "DELETED") == 0;
 
-    if (dc_kube_watch_version(w, object, err) != 0)
+    if (dc_kube_watch_record_version(w, object, err) != 0)
         return -1;
     if (strcmp(type, "BOOKMARK") == 0)
         return 0;
@@ -83,8 +83,8 @@ static int parse_event(const struct dc_kube_watch *w, const char *line, size_t l
     return *ret ? 0 : dc_fail(err, DC_CORRUPT, 0, "it has no type or no resourceVersion");
 }
 
-static enum verdict take_line(struct dc_kube_watch *w, const char *line, size_t len,
-                              struct dc_err *err)
+static enum verdict process_line(struct dc_kube_watch *w, const char *line, size_t len,
+                                 struct dc_err *err)
 {
     const char *plural = dc_kube_resource(w->list.ref.kind)->plural;
     dc_autojson json_t *event = NULL;
@@ -98,9 +98,9 @@ static enum verdict take_line(struct dc_kube_watch *w, const char *line, size_t 
     json_t *object = dc_json_at(event, "object");
 
     if (strcmp(type, "ERROR") == 0)
-        return take_error(w, object, err);
+        return handle_error_event(w, object, err);
     w->refused = 0;
-    if (take_object(w, type, object, err) == 0) {
+    if (apply_event(w, type, object, err) == 0) {
         w->stats.events++;
         return GO_ON;
     }
@@ -108,7 +108,7 @@ static enum verdict take_line(struct dc_kube_watch *w, const char *line, size_t 
     (void)dc_wrap(err, "watch %s", plural);
     if (err->kind != DC_CORRUPT)
         return LIST_AGAIN;
-    dc_kube_watch_trouble(w, err);
+    dc_kube_watch_report_error(w, err);
     dc_err_clear(err);
     return GO_ON;
 }
@@ -127,7 +127,7 @@ static enum verdict read_lines(struct dc_kube_watch *w, struct dc_err *err)
         if (!line)
             break;
         if (len > 0)
-            verdict = take_line(w, line, len, err);
+            verdict = process_line(w, line, len, err);
     }
     return verdict;
 }
@@ -138,7 +138,7 @@ void dc_kube_stream_close(struct dc_kube_watch *w)
         dc_http_cancel(dc_steal(w->req));
     dc_loop_timer_disarm(w->transport->loop, &w->read_timer);
     dc_loop_timer_disarm(w->transport->loop, &w->stall_timer);
-    w->left_ns = dc_clock_ns();
+    w->closed_ns = dc_clock_ns();
     w->stats.connected = false;
     w->full = false;
 }
@@ -152,7 +152,8 @@ static uint64_t ms_since(uint64_t then_ns)
  * End a watch that was opened during a slow list; the next page reopens it. If events were
  * lost, discard the list too.
  */
-static void end_beside_list(struct dc_kube_watch *w, enum verdict verdict, struct dc_err *err)
+static void end_watch_during_list(struct dc_kube_watch *w, enum verdict verdict,
+                                  struct dc_err *err)
 {
     dc_kube_stream_close(w);
     if (verdict != LIST_AGAIN)
@@ -165,13 +166,13 @@ static void end_beside_list(struct dc_kube_watch *w, enum verdict verdict, struc
 }
 
 /* Choose the next state after a watch has ended. `err` is DC_OK if it ended normally. */
-static void stream_over(struct dc_kube_watch *w, enum verdict verdict, struct dc_err *err)
+static void handle_stream_end(struct dc_kube_watch *w, enum verdict verdict, struct dc_err *err)
 {
     uint64_t lived_ms = w->status == 200 ? ms_since(w->opened_ns) : 0;
     enum dc_kube_watch_state next = verdict == LIST_AGAIN ? WATCH_LIST : WATCH_CHECK;
 
     if (w->state == WATCH_LIST) {
-        end_beside_list(w, verdict, err);
+        end_watch_during_list(w, verdict, err);
         return;
     }
     dc_kube_stream_close(w);
@@ -189,13 +190,13 @@ static void stream_over(struct dc_kube_watch *w, enum verdict verdict, struct dc
         (void)dc_fail(err, DC_UNAVAILABLE, 0,
                       "watch %s: ended by the server after %" PRIu64 " ms",
                       dc_kube_resource(w->list.ref.kind)->plural, lived_ms);
-    dc_kube_watch_rest(w, next, err);
+    dc_kube_watch_back_off(w, next, err);
 }
 
 /* Handle a watch response with a status other than 200. */
 static enum verdict stream_refused(struct dc_kube_watch *w, struct dc_err *err)
 {
-    const struct dc_kube_asked asked = {.verb = "watch", .ref = w->list.ref};
+    const struct dc_kube_request_summary asked = {.verb = "watch", .ref = w->list.ref};
     dc_autojson json_t *status = NULL;
     /* A proxy may respond with HTML, in which case the status code is enough. */
     struct dc_err ignored = {0};
@@ -224,10 +225,10 @@ static void http_done(void *arg, int status, const struct dc_err *why)
     else if (verdict == GO_ON && status != 200)
         verdict = stream_refused(w, &err);
     if (status == 401) {
-        dc_kube_token_distrust(&w->transport->token);
-        dc_kube_plugin_distrust(w->transport->config, w->heard_ns);
+        dc_kube_token_invalidate(&w->transport->token);
+        dc_kube_plugin_invalidate(w->transport->config, w->last_data_ns);
     }
-    stream_over(w, verdict, &err);
+    handle_stream_end(w, verdict, &err);
 }
 
 static bool http_head(void *arg, const struct dc_http_head *head)
@@ -236,7 +237,7 @@ static bool http_head(void *arg, const struct dc_http_head *head)
 
     w->status = head->status;
     w->retry_after_s = head->retry_after_s;
-    w->opened_ns = w->heard_ns = dc_clock_ns();
+    w->opened_ns = w->last_data_ns = dc_clock_ns();
     if (head->status == 200) {
         w->stats.watches++;
         w->stats.connected = true;
@@ -248,7 +249,7 @@ static enum dc_http_take http_body(void *arg, const void *data, size_t len)
 {
     struct dc_kube_watch *w = arg;
 
-    w->heard_ns = dc_clock_ns();
+    w->last_data_ns = dc_clock_ns();
     if (w->status != 200 && w->lines.buf.len + len > REFUSAL_MAX)
         return DC_HTTP_STOP;
     dc_loop_timer_arm(w->transport->loop, &w->read_timer, 0);
@@ -264,7 +265,7 @@ static enum dc_http_take http_body(void *arg, const void *data, size_t len)
     return DC_HTTP_STOP;
 }
 
-static void read_fired(struct dc_loop_timer *t)
+static void on_read_timer(struct dc_loop_timer *t)
 {
     struct dc_kube_watch *w = dc_container_of(t, struct dc_kube_watch, read_timer);
     struct dc_err err = {0};
@@ -276,7 +277,7 @@ static void read_fired(struct dc_loop_timer *t)
         verdict = LIST_AGAIN;
     }
     if (verdict != GO_ON) {
-        stream_over(w, verdict, &err);
+        handle_stream_end(w, verdict, &err);
         return;
     }
     if (w->full) {
@@ -290,10 +291,10 @@ static void read_fired(struct dc_loop_timer *t)
  * since the server started, but the connection may also be dead, and reopening is cheap. Report
  * an error only if there was no response at all.
  */
-static void stall_fired(struct dc_loop_timer *t)
+static void on_stall_timer(struct dc_loop_timer *t)
 {
     struct dc_kube_watch *w = dc_container_of(t, struct dc_kube_watch, stall_timer);
-    uint64_t quiet_ms = ms_since(w->heard_ns);
+    uint64_t quiet_ms = ms_since(w->last_data_ns);
     struct dc_err err = {0};
 
     if (quiet_ms < w->stall_ms) {
@@ -305,7 +306,7 @@ static void stall_fired(struct dc_loop_timer *t)
     if (!answered) {
         (void)dc_fail(&err, DC_TIMEOUT, 0, "watch %s: no answer for %" PRIu64 " ms",
                       dc_kube_resource(w->list.ref.kind)->plural, quiet_ms);
-        dc_kube_watch_trouble(w, &err);
+        dc_kube_watch_report_error(w, &err);
     }
     if (w->state != WATCH_LIST)
         dc_kube_watch_enter(w, WATCH_CHECK);
@@ -323,14 +324,14 @@ void dc_kube_stream_open(struct dc_kube_watch *w)
     };
 
     w->status = 0;
-    w->heard_ns = dc_clock_ns();
+    w->last_data_ns = dc_clock_ns();
     dc_kube_lines_reset(&w->lines);
     (void)dc_kube_watch_path(&w->list, w->version,
                              WATCH_MIN_S + arc4random_uniform(WATCH_JITTER_S), &path, &err);
     send.path = path;
     if (!path || dc_kube_transport_send(w->transport, &send, &events, &w->req, &err) != 0) {
         if (w->state != WATCH_LIST)
-            dc_kube_watch_rest(w, WATCH_CHECK, &err);
+            dc_kube_watch_back_off(w, WATCH_CHECK, &err);
         return;
     }
     dc_loop_timer_arm(w->transport->loop, &w->stall_timer, w->stall_ms);
@@ -339,6 +340,6 @@ void dc_kube_stream_open(struct dc_kube_watch *w)
 void dc_kube_stream_init(struct dc_kube_watch *w)
 {
     w->lines = DC_KUBE_LINES(EVENT_MAX);
-    w->read_timer.fire = read_fired;
-    w->stall_timer.fire = stall_fired;
+    w->read_timer.fire = on_read_timer;
+    w->stall_timer.fire = on_stall_timer;
 }

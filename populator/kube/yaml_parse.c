@@ -124,7 +124,7 @@ static int parse_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err
 }
 
 /* Use a scalar as the next key of the current mapping. */
-static int take_key(struct loader *l, const yaml_event_t *ev, struct dc_err *err)
+static int handle_key(struct loader *l, const yaml_event_t *ev, struct dc_err *err)
 {
     const char *s = (const char *)ev->data.scalar.value;
     int top = l->depth - 1;
@@ -192,7 +192,7 @@ static int check_event(struct loader *l, const yaml_event_t *ev, const yaml_char
     return 0;
 }
 
-static int take_scalar(struct loader *l, const yaml_event_t *ev, struct dc_err *err)
+static int handle_scalar(struct loader *l, const yaml_event_t *ev, struct dc_err *err)
 {
     json_t *v = NULL;
 
@@ -205,7 +205,7 @@ static int take_scalar(struct loader *l, const yaml_event_t *ev, struct dc_err *
     if (!l->all && memchr(ev->data.scalar.value, 0, ev->data.scalar.length))
         return fail_at(&ev->start_mark, err, "NUL character");
     if (wants_key(l))
-        return take_key(l, ev, err);
+        return handle_key(l, ev, err);
     if (parse_scalar(ev, &v, err) != 0)
         return -1;
     return place_value(l, v, err);
@@ -221,7 +221,7 @@ static int end_document(struct loader *l, struct dc_err *err)
     return dc_fail(err, DC_NO_MEMORY, 0, "YAML");
 }
 
-static int take_event(struct loader *l, const yaml_event_t *ev, struct dc_err *err)
+static int handle_event(struct loader *l, const yaml_event_t *ev, struct dc_err *err)
 {
     switch (ev->type) {
     case YAML_NO_EVENT:
@@ -237,7 +237,7 @@ static int take_event(struct loader *l, const yaml_event_t *ev, struct dc_err *e
     case YAML_ALIAS_EVENT:
         return fail_at(&ev->start_mark, err, "aliases (*) are not supported; repeat the value");
     case YAML_SCALAR_EVENT:
-        return take_scalar(l, ev, err);
+        return handle_scalar(l, ev, err);
     case YAML_SEQUENCE_START_EVENT:
         if (check_event(l, ev, ev->data.sequence_start.anchor, ev->data.sequence_start.tag,
                         err) != 0)
@@ -266,7 +266,7 @@ static int load_events(struct loader *l, struct dc_err *err)
                            l->parser.problem_mark.line + 1,
                            l->parser.problem ? l->parser.problem : "not YAML");
         end = ev.type == YAML_STREAM_END_EVENT;
-        int rc = take_event(l, &ev, err);
+        int rc = handle_event(l, &ev, err);
         yaml_event_delete(&ev);
         if (rc != 0)
             return -1;

@@ -10,8 +10,8 @@
  * Annotations that request caching: on a DataVolume for its Import, and on a DataSource or
  * DataImportCron for Clones of its image.
  */
-#define DC_NOTE_CACHE  DC_PREFIX "cache"  /* "true" enables the cache. */
-#define DC_NOTE_SPARES DC_PREFIX "spares" /* Number of pre-populated spare volumes. */
+#define DC_ANNOTATION_CACHE  DC_PREFIX "cache"  /* "true" enables the cache. */
+#define DC_ANNOTATION_SPARES DC_PREFIX "spares" /* Number of pre-populated spare volumes. */
 
 /*
  * Labels on the cache's PVCs. These also have DC_LABEL_CLAIM_NS, with the namespace of their
@@ -33,23 +33,24 @@
 #define DC_LABEL_SPARE     DC_PREFIX "spare"
 
 /* Annotations on the cache's PVCs. Times are in milliseconds since the epoch. */
-#define DC_NOTE_CACHE_SEEN     DC_PREFIX "cache-seen" /* When the source version was seen. */
-#define DC_NOTE_CACHE_ADMITTED DC_PREFIX "cache-admitted"
+/* When the source version was seen. */
+#define DC_ANNOTATION_CACHE_SEEN     DC_PREFIX "cache-seen"
+#define DC_ANNOTATION_CACHE_ADMITTED DC_PREFIX "cache-admitted"
 /* When the PVC was last used, or was given a failure reason. */
-#define DC_NOTE_CACHE_USED    DC_PREFIX "cache-used"
-#define DC_NOTE_CACHE_REASON  DC_PREFIX "cache-reason"
-#define DC_NOTE_CACHE_MESSAGE DC_PREFIX "cache-message"
+#define DC_ANNOTATION_CACHE_USED    DC_PREFIX "cache-used"
+#define DC_ANNOTATION_CACHE_REASON  DC_PREFIX "cache-reason"
+#define DC_ANNOTATION_CACHE_MESSAGE DC_PREFIX "cache-message"
 /* Annotation on a temporary PVC that takes over a spare: the name of the spare's PV. */
-#define DC_NOTE_SPARE_VOLUME DC_PREFIX "spare-volume"
+#define DC_ANNOTATION_SPARE_VOLUME DC_PREFIX "spare-volume"
 /*
  * Annotation on a cached volume and on the temporary PVC that populates it: the checksum from
  * FillStatus.content_sum.
  */
-#define DC_NOTE_CONTENT_SUM DC_PREFIX "content-sum"
+#define DC_ANNOTATION_CONTENT_SUM DC_PREFIX "content-sum"
 /*
- * Annotation on a volume cloned from the cache: its digest in DC_NOTE_POPULATED was computed
- * for the cached volume.
+ * Annotation on a volume cloned from the cache: its digest in DC_ANNOTATION_POPULATED was
+ * computed for the cached volume.
  */
-#define DC_NOTE_INHERITED DC_PREFIX "digest-inherited"
+#define DC_ANNOTATION_INHERITED DC_PREFIX "digest-inherited"
 /* The reclaim policy that a PV had before we overrode it. */
-#define DC_NOTE_RECLAIM_POLICY DC_PREFIX "reclaim-policy"
+#define DC_ANNOTATION_RECLAIM_POLICY DC_PREFIX "reclaim-policy"

@@ -7,7 +7,7 @@
 #include "base/num.h"
 #include "runtime/names.h"
 
-static bool names_decant(const json_t *crd, const char *label)
+static bool label_is_decant(const json_t *crd, const char *label)
 {
     const char *value = dc_json_label(crd, label);
 
@@ -39,6 +39,6 @@ bool dc_is_our_crd(enum dc_kube_kind kind, const json_t *crd)
     if (strcmp(group, DC_KUBE_GROUP) == 0 || strcmp(group, DC_PROTECTION_GROUP) == 0)
         return true;
     /* CRDs from version 0.2.0 and earlier have only the part-of label. */
-    return !has_operator(crd) && (names_decant(crd, DC_LABEL_SERVED_BY) ||
-                                  names_decant(crd, "app.kubernetes.io/part-of"));
+    return !has_operator(crd) && (label_is_decant(crd, DC_LABEL_SERVED_BY) ||
+                                  label_is_decant(crd, "app.kubernetes.io/part-of"));
 }

@@ -17,7 +17,7 @@ bool dc_is_prune_mark(const char *key)
     static const char *const prefixes[] = {
         "applyset.kubernetes.io/",
         /* kubectl apply --prune -l deletes only objects with this annotation. */
-        DC_NOTE_MANIFEST,
+        DC_ANNOTATION_MANIFEST,
         "argocd.argoproj.io/instance",
         "argocd.argoproj.io/tracking-id",
         "kapp.k14s.io/",

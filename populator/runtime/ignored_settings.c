@@ -25,12 +25,12 @@ void dc_ignored_add(struct dc_ignored *all, const char *prefix, const char *name
     const size_t used = strlen(all->text), room = sizeof all->text - sizeof "; " MORE;
     const char *joint = used > 0 ? "; " : "";
 
-    if (all->full)
+    if (all->truncated)
         return;
     int n = snprintf(all->text + used, room - used, "%s%s%s has no effect: %s", joint, prefix,
                      name, why);
-    all->full = n < 0 || (size_t)n >= room - used;
-    if (all->full)
+    all->truncated = n < 0 || (size_t)n >= room - used;
+    if (all->truncated)
         (void)snprintf(all->text + used, sizeof all->text - used, "%s" MORE, joint);
 }
 

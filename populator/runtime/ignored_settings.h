@@ -17,7 +17,7 @@
 /* A list of ignored settings. A zeroed struct is empty. */
 struct dc_ignored {
     char text[2048]; /* Such as "spec.a has no effect: REASON; spec.b has no effect: REASON". */
-    bool full;       /* The list was truncated. */
+    bool truncated;  /* The list was truncated. */
 };
 
 /*

@@ -12,9 +12,9 @@
 #include "base/text/json.h"
 #include "kube/resource.h"
 
-const char *dc_hidden_claim_name(const char *uid, char ret[DC_HIDDEN_CLAIM_NAME_SIZE])
+const char *dc_temporary_pvc_name(const char *uid, char ret[DC_TEMPORARY_PVC_NAME_SIZE])
 {
-    (void)snprintf(ret, DC_HIDDEN_CLAIM_NAME_SIZE, DC_HIDDEN_CLAIM_NAME_PREFIX "%.*s",
+    (void)snprintf(ret, DC_TEMPORARY_PVC_NAME_SIZE, DC_TEMPORARY_PVC_NAME_PREFIX "%.*s",
                    DC_UID_SIZE - 1, uid);
     return ret;
 }
@@ -72,7 +72,7 @@ bool dc_references_cdi_source(const json_t *claim)
  */
 static const char *find_translated_kind(const json_t *claim)
 {
-    const char *name = dc_json_annotation(claim, DC_NOTE_TRANSLATED);
+    const char *name = dc_json_annotation(claim, DC_ANNOTATION_TRANSLATED);
     const size_t prefix = strlen(DC_CLAIM_SOURCE_PREFIX);
 
     if (!name || strncmp(name, DC_CLAIM_SOURCE_PREFIX, prefix) != 0 ||
@@ -96,18 +96,18 @@ const char *dc_claim_source_kind(const json_t *claim)
 {
     const char *translated = find_translated_kind(claim);
 
-    if (dc_json_annotation(claim, DC_NOTE_RECOVER_FROM))
+    if (dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM))
         return "Import";
     return translated ? translated : dc_json_text_or_empty(claim, "spec.dataSourceRef.kind");
 }
 
 const char *dc_claim_source_name(const json_t *claim)
 {
-    const char *import = dc_json_annotation(claim, DC_NOTE_RECOVER_FROM);
+    const char *import = dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
 
     if (import)
         return import;
-    return dc_is_translated(claim) ? dc_json_annotation(claim, DC_NOTE_TRANSLATED)
+    return dc_is_translated(claim) ? dc_json_annotation(claim, DC_ANNOTATION_TRANSLATED)
                                    : dc_json_text_or_empty(claim, "spec.dataSourceRef.name");
 }
 
@@ -140,7 +140,7 @@ static bool was_set(const json_t *claim, const char *field)
 
 enum dc_dropped dc_dropped_source(const json_t *claim)
 {
-    const char *text = dc_json_annotation(claim, DC_NOTE_MANIFEST);
+    const char *text = dc_json_annotation(claim, DC_ANNOTATION_MANIFEST);
     dc_autojson json_t *manifest = NULL;
     struct dc_err ignored = {0};
 
@@ -171,7 +171,7 @@ bool dc_is_ours(const json_t *object, const char **ret_uid)
     return true;
 }
 
-bool dc_is_hidden_claim(const json_t *claim, const char *volumes_ns)
+bool dc_is_temporary_pvc(const json_t *claim, const char *volumes_ns)
 {
     const char *by = dc_json_label(claim, DC_LABEL_MANAGED_BY);
 
@@ -180,8 +180,9 @@ bool dc_is_hidden_claim(const json_t *claim, const char *volumes_ns)
            dc_json_label(claim, DC_LABEL_CLAIM_UID);
 }
 
-const char *dc_worker_name(const char *hidden_uid, char ret[DC_WORKER_NAME_SIZE])
+const char *dc_worker_name(const char *temporary_pvc_uid, char ret[DC_WORKER_NAME_SIZE])
 {
-    (void)snprintf(ret, DC_WORKER_NAME_SIZE, "decant-worker-%.*s", DC_UID_SIZE - 1, hidden_uid);
+    (void)snprintf(ret, DC_WORKER_NAME_SIZE, "decant-worker-%.*s", DC_UID_SIZE - 1,
+                   temporary_pvc_uid);
     return ret;
 }

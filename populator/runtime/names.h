@@ -10,9 +10,9 @@
 #define DC_CONTROLLER "decant-controller"
 #define DC_PREFIX     "populator.cdi.kubevirt.io/"
 
-#define DC_CLAIM_FINALIZER        DC_PREFIX "populate-target-protection"
-#define DC_HIDDEN_CLAIM_FINALIZER DC_PREFIX "prime-protection"
-#define DC_DATAVOLUME_FINALIZER   DC_PREFIX "claim-protection"
+#define DC_CLAIM_FINALIZER         DC_PREFIX "populate-target-protection"
+#define DC_TEMPORARY_PVC_FINALIZER DC_PREFIX "prime-protection"
+#define DC_DATAVOLUME_FINALIZER    DC_PREFIX "claim-protection"
 
 /*
  * Label on the CRDs that Decant installs in other projects' API groups. Unlike
@@ -23,7 +23,7 @@
  * Annotation on a DataImportCron's image, with its own name. A copy inherits it, and is
  * recognised by the mismatch.
  */
-#define DC_NOTE_IMAGE_NAME DC_PREFIX "image-name"
+#define DC_ANNOTATION_IMAGE_NAME DC_PREFIX "image-name"
 
 /* Path, in the worker image, of the program that writes and verifies test volumes. */
 #define DC_WITNESS "/usr/lib/decant/decant-witness"
@@ -37,10 +37,10 @@
  * "NAMESPACE/NAME" of a set of agents bundled with a CSI driver. Set on the CSIDriver, and on
  * each temporary PVC that they populate.
  */
-#define DC_NOTE_BUNDLE DC_PREFIX "bundle"
+#define DC_ANNOTATION_BUNDLE DC_PREFIX "bundle"
 /* On pods with a bundled agent: the name of the bundle, and the agent's port. */
-#define DC_LABEL_BUNDLE    DC_PREFIX "bundle-name"
-#define DC_NOTE_AGENT_PORT DC_PREFIX "agent-port"
+#define DC_LABEL_BUNDLE          DC_PREFIX "bundle-name"
+#define DC_ANNOTATION_AGENT_PORT DC_PREFIX "agent-port"
 
 /* Labels on a temporary PVC. */
 #define DC_LABEL_MANAGED_BY DC_PREFIX "managed-by"
@@ -49,62 +49,64 @@
 #define DC_LABEL_CLAIM_UID  DC_PREFIX "claim-uid"
 #define DC_LABEL_NO_BACKUP  "velero.io/exclude-from-backup"
 /* Additional labels on a worker pod. */
-#define DC_LABEL_HIDDEN_CLAIM_UID DC_PREFIX "prime-uid"
+#define DC_LABEL_TEMPORARY_PVC_UID DC_PREFIX "prime-uid"
 /* The temporary PVC's fencing generation when the pod was created. */
 #define DC_LABEL_GENERATION DC_PREFIX "generation"
 
 /* Annotations on a temporary PVC. */
-#define DC_NOTE_CLAIM DC_PREFIX "claim" /* "namespace/name" of the user's PVC. */
+#define DC_ANNOTATION_CLAIM DC_PREFIX "claim" /* "namespace/name" of the user's PVC. */
 /* A record of the Import, Clone or Upload as it was used; see claims/apply/temporary_pvc.h. */
-#define DC_NOTE_SOURCE DC_PREFIX "source"
-#define DC_NOTE_NODE   DC_PREFIX "node" /* The node that populates the volume. */
+#define DC_ANNOTATION_SOURCE DC_PREFIX "source"
+#define DC_ANNOTATION_NODE   DC_PREFIX "node" /* The node that populates the volume. */
 /* The node whose agent exports the source, or waits for the upload. */
-#define DC_NOTE_FROM DC_PREFIX "from"
+#define DC_ANNOTATION_FROM DC_PREFIX "from"
 /* Fencing token of the latest attempt to write the volume. */
-#define DC_NOTE_GENERATION DC_PREFIX "generation"
+#define DC_ANNOTATION_GENERATION DC_PREFIX "generation"
 /* The fencing generation for which a client is sending upload data. */
-#define DC_NOTE_SENDS DC_PREFIX "sends"
+#define DC_ANNOTATION_SENDS DC_PREFIX "sends"
 /* Which of the temporary PVCs for the user's PVC this is, counting from 1. */
-#define DC_NOTE_ATTEMPT DC_PREFIX "attempt"
+#define DC_ANNOTATION_ATTEMPT DC_PREFIX "attempt"
 /*
  * Users change this on their PVC to request a retry. The temporary PVC records the value that
  * it started with.
  */
-#define DC_NOTE_RETRY DC_PREFIX "retry"
+#define DC_ANNOTATION_RETRY DC_PREFIX "retry"
 /* Completion marker, also set on the PV: the digest, or a note that none was requested. */
-#define DC_NOTE_POPULATED \
-    DC_PREFIX             \
+/* A permanent failure, as {"reason", "message"}. */
+#define DC_ANNOTATION_POPULATED \
+    DC_PREFIX                   \
     "populated"
-#define DC_NOTE_FAILED DC_PREFIX "failed" /* A permanent failure, as {"reason", "message"}. */
+#define DC_ANNOTATION_FAILED DC_PREFIX "failed"
 /* The worker pod's checkpoint, from which another pod can resume. */
-#define DC_NOTE_CHECKPOINT DC_PREFIX "checkpoint"
+#define DC_ANNOTATION_CHECKPOINT DC_PREFIX "checkpoint"
 /* "worker" if one worker pod populates the volume, and "workers" if two do. */
-#define DC_NOTE_MODE DC_PREFIX "mode"
+#define DC_ANNOTATION_MODE DC_PREFIX "mode"
 
 /*
  * On a temporary PVC: the namespace of the proxy PVC that provisions its volume. See
  * observe/proxy_claim.h.
  */
-#define DC_NOTE_MADE_IN DC_PREFIX "made-in"
+#define DC_ANNOTATION_MADE_IN DC_PREFIX "made-in"
 /* The temporary PVC uses a static PV: "true", or "reused" after an earlier attempt. */
-#define DC_NOTE_STATIC DC_PREFIX "static"
+#define DC_ANNOTATION_STATIC DC_PREFIX "static"
 /* Label on a static PV. With "true", an administrator allows Decant to populate it once. */
 #define DC_LABEL_FILLABLE DC_PREFIX "fillable"
 /* Label on Decant's own PVCs in users' namespaces, which belong to no workload. */
 #define DC_LABEL_TEMPORARY DC_PREFIX "temporary"
 
 /* Annotations on the user's PVC. */
-#define DC_NOTE_IMMEDIATE DC_PREFIX "immediate" /* Do not wait for a consumer. */
-/* CDI's equivalent of DC_NOTE_IMMEDIATE. */
-#define DC_NOTE_CDI_IMMEDIATE "cdi.kubevirt.io/storage.bind.immediate.requested"
-#define DC_NOTE_MANIFEST      "kubectl.kubernetes.io/last-applied-configuration"
+#define DC_ANNOTATION_IMMEDIATE DC_PREFIX "immediate" /* Do not wait for a consumer. */
+/* CDI's equivalent of DC_ANNOTATION_IMMEDIATE. */
+#define DC_ANNOTATION_CDI_IMMEDIATE "cdi.kubevirt.io/storage.bind.immediate.requested"
+#define DC_ANNOTATION_MANIFEST      "kubectl.kubernetes.io/last-applied-configuration"
 /* The name of the bound PV, to accept it although it was not populated. See claim_data.h. */
-#define DC_NOTE_ACCEPT_VOLUME DC_PREFIX "accept-volume"
-#define DC_NOTE_DISK_SIZE     DC_PREFIX "disk-size" /* The size of disk.img, as a quantity. */
+#define DC_ANNOTATION_ACCEPT_VOLUME DC_PREFIX "accept-volume"
+/* The size of disk.img, as a quantity. */
+#define DC_ANNOTATION_DISK_SIZE DC_PREFIX "disk-size"
 /* Provision the volume near that of this PVC in the same namespace. */
-#define DC_NOTE_NEAR_CLAIM DC_PREFIX "near-claim"
+#define DC_ANNOTATION_NEAR_CLAIM DC_PREFIX "near-claim"
 /* "WORKLOAD/REPLICA". The PVCs of one replica are placed on the same node. */
-#define DC_NOTE_PLACEMENT DC_PREFIX "placement"
+#define DC_ANNOTATION_PLACEMENT DC_PREFIX "placement"
 /*
  * Set to "true" on PVCs that use the CDI annotations in cdi_names.h, so that a controller can
  * select them.
@@ -112,61 +114,62 @@
 #define DC_LABEL_UPLOAD_TARGET DC_PREFIX "upload-target"
 #define DC_LABEL_ANNOTATED     DC_PREFIX "annotated-source"
 /*
- * Annotations on a temporary VolumeSnapshot and its VolumeSnapshotContent. DC_NOTE_ORIGIN is
- * also set on objects created from it for copying.
+ * Annotations on a temporary VolumeSnapshot and its VolumeSnapshotContent. DC_ANNOTATION_ORIGIN
+ * is also set on objects created from it for copying.
  */
-#define DC_NOTE_FOR    DC_PREFIX "for"    /* UIDs of the PVCs that need it, space-separated. */
-#define DC_NOTE_ORIGIN DC_PREFIX "origin" /* UID of the source PVC or snapshot. */
+/* UIDs of the PVCs that need it, space-separated. */
+#define DC_ANNOTATION_FOR    DC_PREFIX "for"
+#define DC_ANNOTATION_ORIGIN DC_PREFIX "origin" /* UID of the source PVC or snapshot. */
 
 /* Annotation on a second PV for the same storage as a source's PV: the name of the original. */
-#define DC_NOTE_SECOND_VOLUME_OF DC_PREFIX "twin-of"
+#define DC_ANNOTATION_SECOND_VOLUME_OF DC_PREFIX "twin-of"
 
 /* Annotation of a worker pod: a hash of the PodTemplate that it was made from. */
-#define DC_NOTE_TEMPLATE DC_PREFIX "template"
+#define DC_ANNOTATION_TEMPLATE DC_PREFIX "template"
 
 /*
  * Annotation in the worker PodTemplate. "false" disables mounting container images as volumes.
  */
-#define DC_NOTE_IMAGE_VOLUMES DC_PREFIX "image-volumes"
+#define DC_ANNOTATION_IMAGE_VOLUMES DC_PREFIX "image-volumes"
 /*
  * Annotation in the worker PodTemplate. "true" means that its decant-node can populate several
  * volumes, so PVCs may share a pod.
  */
-#define DC_NOTE_SHARED_PODS DC_PREFIX "shared-pods"
+#define DC_ANNOTATION_SHARED_PODS DC_PREFIX "shared-pods"
 
 /* Annotation on a DataImportCron: the checksumFile to use when polling its source. */
-#define DC_NOTE_CHECKSUM_FILE DC_PREFIX "checksum-file"
+#define DC_ANNOTATION_CHECKSUM_FILE DC_PREFIX "checksum-file"
 /*
  * Annotation on a DataVolume: the checksum for its Import, where spec.source has no such field.
  */
-#define DC_NOTE_CHECKSUM DC_PREFIX "checksum"
+#define DC_ANNOTATION_CHECKSUM DC_PREFIX "checksum"
 
 /* Annotation on a populated PV: "namespace/name" of its Import, Clone or Upload. */
-#define DC_NOTE_POPULATED_FROM DC_PREFIX "populated-from"
+#define DC_ANNOTATION_POPULATED_FROM DC_PREFIX "populated-from"
 
 /* Names defined by Kubernetes. */
-#define DC_PROTECTION_FINALIZER     "kubernetes.io/pvc-protection"
-#define DC_NOTE_PROVISIONER         "volume.kubernetes.io/storage-provisioner"
-#define DC_NOTE_SELECTED_NODE       "volume.kubernetes.io/selected-node"
-#define DC_NOTE_BIND_COMPLETED      "pv.kubernetes.io/bind-completed"
-#define DC_NOTE_PROVISIONED_BY      "pv.kubernetes.io/provisioned-by"
-#define DC_NOTE_BETA_CLASS          "volume.beta.kubernetes.io/storage-class"
-#define DC_NOTE_BETA_PROVISIONER    "volume.beta.kubernetes.io/storage-provisioner"
-#define DC_NOTE_BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"
+#define DC_PROTECTION_FINALIZER           "kubernetes.io/pvc-protection"
+#define DC_ANNOTATION_PROVISIONER         "volume.kubernetes.io/storage-provisioner"
+#define DC_ANNOTATION_SELECTED_NODE       "volume.kubernetes.io/selected-node"
+#define DC_ANNOTATION_BIND_COMPLETED      "pv.kubernetes.io/bind-completed"
+#define DC_ANNOTATION_PROVISIONED_BY      "pv.kubernetes.io/provisioned-by"
+#define DC_ANNOTATION_BETA_CLASS          "volume.beta.kubernetes.io/storage-class"
+#define DC_ANNOTATION_BETA_PROVISIONER    "volume.beta.kubernetes.io/storage-provisioner"
+#define DC_ANNOTATION_BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"
 
 /* Fits a 36-character UUID. Longer UIDs are truncated. */
-#define DC_UID_SIZE                 40
-#define DC_HIDDEN_CLAIM_NAME_SIZE   (DC_UID_SIZE + 8)
-#define DC_HIDDEN_CLAIM_NAME_PREFIX "prime-"
+#define DC_UID_SIZE                  40
+#define DC_TEMPORARY_PVC_NAME_SIZE   (DC_UID_SIZE + 8)
+#define DC_TEMPORARY_PVC_NAME_PREFIX "prime-"
 /*
  * Return the temporary PVC's name, "prime-<uid>". An overlong UID, which does not occur in
  * practice, is truncated.
  */
-const char *dc_hidden_claim_name(const char *uid, char ret[DC_HIDDEN_CLAIM_NAME_SIZE]);
+const char *dc_temporary_pvc_name(const char *uid, char ret[DC_TEMPORARY_PVC_NAME_SIZE]);
 
 /* A worker's name in its certificate: "decant-worker-" plus the temporary PVC's UID. */
 #define DC_WORKER_NAME_SIZE (DC_UID_SIZE + 16)
-const char *dc_worker_name(const char *hidden_uid, char ret[DC_WORKER_NAME_SIZE]);
+const char *dc_worker_name(const char *temporary_pvc_uid, char ret[DC_WORKER_NAME_SIZE]);
 
 #define DC_SHARED_SNAPSHOT_NAME_SIZE (DC_UID_SIZE + 8)
 
@@ -194,9 +197,9 @@ const char *dc_worker_name(const char *hidden_uid, char ret[DC_WORKER_NAME_SIZE]
 #define DC_DRILL_PREFIX   "drill-"
 #define DC_LABEL_DRILL_OF "protection.decant.dev/drill-of"
 /* Annotation on the PVCs in a partial backup's manifests: the volumes that are missing. */
-#define DC_NOTE_NOT_EXPORTED "protection.decant.dev/not-exported"
+#define DC_ANNOTATION_NOT_EXPORTED "protection.decant.dev/not-exported"
 /* Annotation on objects created by `decant backups recover`: "BACKUP/CHECKSUM". */
-#define DC_NOTE_RECOVERED_FROM "protection.decant.dev/recovered-from"
+#define DC_ANNOTATION_RECOVERED_FROM "protection.decant.dev/recovered-from"
 
 /*
  * Name prefix of a nonexistent PVC, for which a PV that is not ours is reserved while we give
@@ -222,7 +225,7 @@ const char *dc_claim_text(const char *ns, const char *name, char ret[DC_CLAIM_TE
  * Decant source, "claim-UID". Only the controller for those kinds sets it, and the UID makes it
  * invalid on a copy of the PVC.
  */
-#define DC_NOTE_TRANSLATED DC_PREFIX "translated-to"
+#define DC_ANNOTATION_TRANSLATED DC_PREFIX "translated-to"
 bool dc_is_translated(const json_t *claim);
 /*
  * Whether dataSourceRef references a VolumeImportSource, VolumeUploadSource or
@@ -240,7 +243,7 @@ bool dc_is_our_claim(const json_t *claim);
  * Annotation on a PVC: an Import that populates it instead of its dataSourceRef. This lets a
  * recovered PVC keep the immutable dataSourceRef of its original manifest.
  */
-#define DC_NOTE_RECOVER_FROM DC_PREFIX "recover-from"
+#define DC_ANNOTATION_RECOVER_FROM DC_PREFIX "recover-from"
 /*
  * Return the kind or name of the PVC's source, from the two annotations above or else from
  * dataSourceRef. "" if it has none.
@@ -271,4 +274,4 @@ enum dc_dropped dc_dropped_source(const json_t *claim);
  */
 bool dc_is_ours(const json_t *object, const char **ret_uid);
 /* Whether this is a temporary PVC: in `volumes_ns`, and with Decant's labels. */
-bool dc_is_hidden_claim(const json_t *claim, const char *volumes_ns);
+bool dc_is_temporary_pvc(const json_t *claim, const char *volumes_ns);

@@ -14,57 +14,57 @@
  */
 #define STEP_MS 1500000
 
-#define HAS(list, reason) dc_texts_have(list, DC_LEN(list), reason)
+#define HAS(list, reason) dc_strings_contain(list, DC_LEN(list), reason)
 
 const enum dc_kube_kind dc_active_kinds[DC_ACTIVE_KINDS] = {
     DC_KUBE_IMPORT,          DC_KUBE_UPLOAD,     DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADSNAPSHOT,
     DC_KUBE_WORKLOADRESTORE, DC_KUBE_DATAVOLUME, DC_KUBE_IMPORTCRON};
 
 /* Reasons of errors that Decant retries, and that are not caused by the object's spec. */
-static const char *const faults[] = {"AgentLost",
-                                     "AgentOutdated",
-                                     "AgentRestarted",
-                                     "AgentUnreachable",
-                                     "ApiRefused",
-                                     "AttachFailed",
-                                     "Busy",
-                                     "CopyStalled",
-                                     "DestinationUnreachable",
-                                     "DetachFailed",
-                                     "DeviceError",
-                                     "HiddenClaimRefused",
-                                     "InternalError",
-                                     "LoginFailed",
-                                     "NoAgent",
-                                     "NoNode",
-                                     "NotPossibleNow",
-                                     "OutOfMemory",
-                                     "ProvisioningFailed",
-                                     "ResourceExhausted",
-                                     "SourceUnreachable",
-                                     "Timeout",
-                                     "TooManyVolumes",
-                                     "Unavailable",
-                                     "VolumeLimitReached",
-                                     "WaitingForNode",
-                                     "WaitingForStorage",
-                                     "WorkerCrashed",
-                                     "WorkerDeleted",
-                                     "WorkerEvicted",
-                                     "WorkerImageNotPulled",
-                                     "WorkerNotStarted",
-                                     "WorkerRefused",
-                                     "WorkerStuck",
-                                     "WorkerTemplateMissing",
-                                     "WorkerUnreachable",
-                                     "WorkerUnschedulable"};
+static const char *const retried_errors[] = {"AgentLost",
+                                             "AgentOutdated",
+                                             "AgentRestarted",
+                                             "AgentUnreachable",
+                                             "ApiRefused",
+                                             "AttachFailed",
+                                             "Busy",
+                                             "CopyStalled",
+                                             "DestinationUnreachable",
+                                             "DetachFailed",
+                                             "DeviceError",
+                                             "HiddenClaimRefused",
+                                             "InternalError",
+                                             "LoginFailed",
+                                             "NoAgent",
+                                             "NoNode",
+                                             "NotPossibleNow",
+                                             "OutOfMemory",
+                                             "ProvisioningFailed",
+                                             "ResourceExhausted",
+                                             "SourceUnreachable",
+                                             "Timeout",
+                                             "TooManyVolumes",
+                                             "Unavailable",
+                                             "VolumeLimitReached",
+                                             "WaitingForNode",
+                                             "WaitingForStorage",
+                                             "WorkerCrashed",
+                                             "WorkerDeleted",
+                                             "WorkerEvicted",
+                                             "WorkerImageNotPulled",
+                                             "WorkerNotStarted",
+                                             "WorkerRefused",
+                                             "WorkerStuck",
+                                             "WorkerTemplateMissing",
+                                             "WorkerUnreachable",
+                                             "WorkerUnschedulable"};
 
 /*
  * Further reasons of retried errors, for schedules and CDI's kinds. They count only in the
  * Stalled condition. A DataVolume uses the same reason for typos and outages, so its PVC is
  * reported as stuck instead.
  */
-static const char *const stalled_faults[] = {"DrillFailed",     "DrillOverdue", "ImportFailed",
+static const char *const stalled_errors[] = {"DrillFailed",     "DrillOverdue", "ImportFailed",
                                              "LockNotExtended", "NoDigest",     "Outdated",
                                              "Overdue",         "PollFailed",   "Stalled"};
 
@@ -115,7 +115,7 @@ static struct dc_activity describe_condition(enum dc_state state, const json_t *
                                 dc_json_text_or_empty(condition, "message")};
 }
 
-static struct dc_activity judge_population(const json_t *object, const json_t *populated)
+static struct dc_activity classify_population(const json_t *object, const json_t *populated)
 {
     struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, populated);
 
@@ -131,7 +131,7 @@ static struct dc_activity judge_population(const json_t *object, const json_t *p
  * A retry may briefly remove Stalled, so take the time from the underlying condition with the
  * same reason.
  */
-static struct dc_activity judge_stalled(const json_t *object, const json_t *stalled)
+static struct dc_activity classify_stalled(const json_t *object, const json_t *stalled)
 {
     struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, stalled);
     /*
@@ -139,17 +139,17 @@ static struct dc_activity judge_stalled(const json_t *object, const json_t *stal
      * while nothing is wrong.
      */
     const json_t *origin =
-        HAS(faults, a.reason) ? find_condition(object, "reason", a.reason) : stalled;
+        HAS(retried_errors, a.reason) ? find_condition(object, "reason", a.reason) : stalled;
 
     if (dc_json_text_is(object, "status.phase", "Failed") ||
-        !(HAS(faults, a.reason) || HAS(stalled_faults, a.reason)))
+        !(HAS(retried_errors, a.reason) || HAS(stalled_errors, a.reason)))
         a.state = DC_STATE_WAITING;
     else
         a.failing_ms = get_time_ms(origin, "lastTransitionTime");
     return a;
 }
 
-static struct dc_activity judge_reconciling(const json_t *object, const json_t *reconciling)
+static struct dc_activity classify_reconciling(const json_t *object, const json_t *reconciling)
 {
     struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, reconciling);
     const int64_t since_ms = get_time_ms(reconciling, "lastTransitionTime");
@@ -158,7 +158,7 @@ static struct dc_activity judge_reconciling(const json_t *object, const json_t *
     if (needs_user(a.reason) ||
         dc_json_text_is(find_condition(object, "type", "Probed"), "reason", "NoAgent"))
         a.state = DC_STATE_WAITING;
-    else if (HAS(faults, a.reason))
+    else if (HAS(retried_errors, a.reason))
         a.failing_ms = since_ms;
     else if (HAS(short_steps, a.reason) && since_ms > 0)
         a.failing_ms = since_ms + STEP_MS;
@@ -166,7 +166,7 @@ static struct dc_activity judge_reconciling(const json_t *object, const json_t *
 }
 
 /* Classify a DataVolume by its phase, since it has no Reconciling condition. */
-static struct dc_activity judge_datavolume(const json_t *object)
+static struct dc_activity classify_datavolume(const json_t *object)
 {
     static const char *const waiting[] = {"PendingPopulation", "UploadReady",
                                           "WaitForFirstConsumer"};
@@ -190,13 +190,13 @@ struct dc_activity dc_activity_of(const json_t *object)
     const json_t *ready = find_condition(object, "type", "Ready");
 
     if (populated)
-        return judge_population(object, populated);
+        return classify_population(object, populated);
     if (stalled)
-        return judge_stalled(object, stalled);
+        return classify_stalled(object, stalled);
     if (reconciling)
-        return judge_reconciling(object, reconciling);
+        return classify_reconciling(object, reconciling);
     if (find_condition(object, "type", "Bound"))
-        return judge_datavolume(object);
+        return classify_datavolume(object);
     const bool awaits_upload =
         dc_json_text_is(ready, "reason", "NoClaim") ||
         (dc_json_has_condition(object, "Ready") && dc_json_at(object, "status.tokenSecret"));

@@ -11,9 +11,9 @@
 #include "runtime/names.h"
 
 /* Annotation of a DataImportCron and its images: the digest of the wanted version. */
-#define DC_NOTE_DESIRED_DIGEST DC_NOTE_CDI_IMPORT "sourceDesiredDigest"
+#define DC_ANNOTATION_DESIRED_DIGEST DC_ANNOTATION_CDI_IMPORT "sourceDesiredDigest"
 /* Annotation of an Import: the digest of the only version that it may read. */
-#define DC_NOTE_PINNED_VERSION DC_PREFIX "pinned-version"
+#define DC_ANNOTATION_PINNED_VERSION DC_PREFIX "pinned-version"
 
 /* The reason that a pinned Import reports while its source offers another version. */
 #define DC_VERSION_UNAVAILABLE "VersionUnavailable"

@@ -75,9 +75,9 @@ static int reserve_folder(const struct dc_push_object *o, bool replaces, char **
                                           .replaces = replaces ? words[1] : "",
                                           .zone = getenv("ZONE"),
                                           .since = ""};
-    struct dc_folder_owner found;
+    struct dc_directory_owner found;
 
-    if (dc_push_reserve_folder(o, &wanted, &found, err) != 0)
+    if (dc_push_reserve_directory(o, &wanted, &found, err) != 0)
         return -1;
     printf("%s/%s\n", found.owner, found.obstacle);
     return 0;
@@ -93,7 +93,7 @@ static int remove_backup(const struct dc_push_object *o, const char *owner, cons
 
     if (dc_push_remove_backup(o, &wanted, &removed, err) != 0)
         return -1;
-    printf("%u/%s", removed.count, removed.kept);
+    printf("%u/%s", removed.count, removed.keep_reason);
     if (removed.locked_until_s > 0)
         printf(" until %lld", (long long)removed.locked_until_s);
     printf("\n");
@@ -109,9 +109,9 @@ static int print_object(void *arg, const struct dc_object *o, struct dc_err *err
 
 static int list_folder(const struct dc_push_object *o, struct dc_err *err)
 {
-    const struct dc_store_folder folder = dc_folder_of(o->store);
+    const struct dc_store_directory folder = dc_store_get_directory(o->store);
 
-    return dc_folder_list(&folder, "", print_object, NULL, err);
+    return dc_directory_list(&folder, "", print_object, NULL, err);
 }
 
 static int load_text(const struct dc_push_object *o, struct dc_err *err)
@@ -208,7 +208,7 @@ static int run_command(const struct dc_push_object *o, const char *verb, char **
         return dc_push_lock_backup(o, words[0], err);
     if (n >= 1 && strcmp(verb, "remove-backup") == 0)
         return remove_backup(o, words[0], words[1], err);
-    if (strcmp(verb, "remove") != 0 || dc_push_remove_folder(o, &removed, err) != 0)
+    if (strcmp(verb, "remove") != 0 || dc_push_remove_directory(o, &removed, err) != 0)
         return -1;
     printf("%u\n", removed);
     return 0;

@@ -33,8 +33,8 @@ const json_t *report_listed(json_t *export, const Decant__V1alpha1__FillStatus *
                                   .plan.phase = serves ? DC_EX_READY : DC_EX_RUNNING};
     Decant__V1alpha1__ExportStatus status;
 
-    dc_export_status_from_released(listed, serves, &status);
-    dc_ex_note_transfer(&memory, &status, 1);
+    dc_export_status_from_legacy(listed, serves, &status);
+    dc_ex_record_transfer(&memory, &status, 1);
     volume.observed.stored_s = memory.transfer.done_s;
     if (serves)
         return report_serve(export, NULL, &volume, 1, "https://gateway.example");

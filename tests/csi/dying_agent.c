@@ -46,7 +46,7 @@ int __wrap_dc_journal_save(const char *dir, const struct dc_journal_record *r,
 {
     int rc = __real_dc_journal_save(dir, r, err);
 
-    strike("save:", dc_csi_step_name(r->reach.step));
+    strike("save:", dc_csi_step_name(r->attach_progress.step));
     return rc;
 }
 

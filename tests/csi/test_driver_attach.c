@@ -90,7 +90,8 @@ static void attach(struct driver *d, const struct dc_csi_volume *v, const char *
 static void detach(struct driver *d, const struct dc_csi_volume *v,
                    const struct dc_csi_paths *paths)
 {
-    struct dc_csi_attach_state attach_state = {.reach = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
+    struct dc_csi_attach_state attach_state = {
+        .progress = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
     struct dc_csi_node *node;
     struct dc_err err = {0};
 

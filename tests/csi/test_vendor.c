@@ -42,7 +42,7 @@ static void bench_open(struct bench *b, const char *script, const struct dc_csi_
     if (dc_csi_node_open(b->fake.kubelet, FAKE_NAME, &b->node, &b->err) != 0)
         fail_msg("%s", b->err.msg);
     b->node->call_ms = 1000;
-    b->node->attach_patience_ms = 5000;
+    b->node->attach_backoff_ms = 5000;
     assert_int_equal(dc_csi_paths(b->fake.kubelet, v, "fill-1", &b->paths, &b->err), 0);
 }
 
@@ -198,7 +198,7 @@ static void test_gone_and_back(void **state)
     bench_open(&b, "", &mounted);
     assert_int_equal(bench_attach(&b, &mounted), 0);
     fake_kill(&b.fake);
-    b.node->detach_patience_ms = 300;
+    b.node->detach_backoff_ms = 300;
     assert_int_equal(bench_detach(&b), -1);
     assert_int_equal(b.err.kind, DC_UNAVAILABLE);
     assert_calls(&b, "", "sp");

@@ -39,7 +39,7 @@ static void ask(const struct dc_addresses *a, const struct sockaddr *to, char *c
     assert(memchr(dc_address_text(to, text), '\0', sizeof text));
     if (dc_addresses_allow(a, to, &rule))
         return;
-    assert(dc_addresses_matter(a) && rule);
+    assert(dc_addresses_has_deny_rules(a) && rule);
     while (*deny && strcmp(*deny, rule) != 0)
         deny++;
     assert(*deny);

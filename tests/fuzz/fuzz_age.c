@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     dc_autobuf struct dc_buf plain = {0};
     struct dc_err err = {0};
 
-    if (dc_age_open(KEY, DC_AGE_FOREIGN, data, size, &plain, &err) != 0)
+    if (dc_age_open(KEY, DC_AGE_ANY_KIND, data, size, &plain, &err) != 0)
         assert(plain.len == 0 && (err.kind == DC_CORRUPT || err.kind == DC_DENIED));
     dc_err_clear(&err);
     if (text && dc_age_keys_check(text, &err) != 0)

@@ -57,7 +57,7 @@ static int take_entry(void *arg, struct dc_layer_entry *e, struct dc_err *err)
     (void)arg;
     (void)err;
     assert(e->path[0] != '/' && (!e->link || e->link[0] != '/'));
-    e->is_taken = strlen(e->path) % 8 != 7;
+    e->is_selected = strlen(e->path) % 8 != 7;
     return 0;
 }
 

@@ -54,8 +54,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct fuzz_store store;
 
     fuzz_store_open(&store, URL, choose_answer);
-    struct dc_store_folder top = dc_folder_of(store.objects);
-    top.sees_oldest = fuzz_choice(&data, &size) & 1;
+    struct dc_store_directory top = dc_store_get_directory(store.objects);
+    top.reads_oldest_version = fuzz_choice(&data, &size) & 1;
     for (size_t i = 0; i < ANSWERS; i++)
         answers[i] = fuzz_text(&data, &size, '\f');
     if (dc_catalogue_list(&top, NULL, &catalogue, &err) == 0 &&

@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     for (unsigned i = 0; i < x.n_objects; i++) {
         dc_autofree char *url =
-            dc_chain_locate(SERVER "a/b" DC_CHAIN_ENDING, x.objects[i].reference, &err);
+            dc_chain_object_url(SERVER "a/b" DC_CHAIN_ENDING, x.objects[i].reference, &err);
 
         assert(url && strncmp(url, SERVER, strlen(SERVER)) == 0 && !strstr(url, "/."));
     }

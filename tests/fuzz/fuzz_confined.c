@@ -12,15 +12,15 @@ static void check_shown(const char *text, size_t size)
 
     assert(memchr(text, '\0', size));
     while (*text && seen)
-        text += dc_visible_char(text, &seen);
+        text += dc_scan_printable_char(text, &seen);
     assert(seen);
 }
 
 /* Its type, then runs of a byte: two bytes of offset, a length, the byte. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct confine_message m = {.type = fuzz_choice(&data, &size)};
-    const struct confine_report *r = &m.report;
+    struct sandbox_message m = {.type = fuzz_choice(&data, &size)};
+    const struct sandbox_report *r = &m.report;
     struct dc_err err;
 
     for (; size >= 4; data += 4, size -= 4) {
@@ -28,17 +28,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         memset((char *)&m + at, data[3], DC_MIN((size_t)data[2], sizeof m - at));
     }
-    if (!confine_message_check(&m))
+    if (!sandbox_message_check(&m))
         return 0;
-    if (m.type == CONFINE_RESULT) {
+    if (m.type == SANDBOX_RESULT) {
         check_shown(m.result.error.text, sizeof m.result.error.text);
         check_shown(m.result.left_out, sizeof m.result.left_out);
         check_shown(m.result.file.version, sizeof m.result.file.version);
         assert(!strchr(m.result.file.version, '"'));
     }
-    if (m.type != CONFINE_PROGRESS && m.type != CONFINE_DONE)
+    if (m.type != SANDBOX_PROGRESS && m.type != SANDBOX_DONE)
         return 0;
-    confine_error_unpack(&r->error, &err);
+    sandbox_error_unpack(&r->error, &err);
     assert(dc_err_reason(err.kind) && dc_remedy_code(dc_err_remedy(&err)));
     assert(!r->progress.engine || strlen(r->progress.engine) > 0);
     assert(memchr(r->info.labels, '\0', sizeof r->info.labels));

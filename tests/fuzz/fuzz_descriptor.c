@@ -20,7 +20,7 @@ static void check_name(const char *name)
     assert(url && strncmp(url, FOLDER, strlen(FOLDER)) == 0);
     assert(url[strlen(FOLDER)] != '.' && !strpbrk(url + strlen(FOLDER), "/\\?#"));
     assert(!dc_extent_name_parse(name, &parsed) ||
-           (parsed.stem < strlen(name) && !dc_extent_name_may_describe(name)));
+           (parsed.stem < strlen(name) && !dc_name_may_be_vmdk_descriptor(name)));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -20,7 +20,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!key)
         return 0;
     assert(json_object_get(entries, key));
-    if (dc_docker_config_pair(json_object_get(entries, key), &user, &password, &err) == 0)
+    if (dc_docker_config_get_credentials(json_object_get(entries, key), &user, &password,
+                                         &err) == 0)
         assert(user && password);
     else
         assert(err.kind == DC_BAD_INPUT && !user && !password);

@@ -35,7 +35,7 @@ static void read_page(const char *url, const char *layout, const char *text)
 
     assert(page && listing_open(&l, &access, -1, &err) == 0);
     l.lister->link = strdup(text);
-    (void)l.lister->ops->take_page(l.lister, page, &err);
+    (void)l.lister->ops->handle_page(l.lister, page, &err);
     if (!l.list.only_counts)
         check_paths(&l.list);
     listing_close(&l);

@@ -6,7 +6,7 @@
 
 static void judge(const struct http_head *h, unsigned choice)
 {
-    const struct http_wish wish = {
+    const struct http_expectation wish = {
         .name = "host/path",
         .got = choice & 1 ? 1000 : 0,
         .from = choice & 1 ? 500 : 0,
@@ -14,24 +14,24 @@ static void judge(const struct http_head *h, unsigned choice)
         .total = choice & 4 ? 5000 : 0,
         .validator = choice & 8 ? "\"abc\"" : "",
         .ranged = choice & 16,
-        .vouched = choice & 32,
+        .conditional = choice & 32,
     };
     struct dc_source_info info = {0};
     struct dc_err err = {0};
     uint64_t skip = 0;
 
-    int rc = http_response_check(&h->say, &wish, &skip, &err);
+    int rc = http_response_check(&h->parsed, &wish, &skip, &err);
     assert((rc == 0) == (err.kind == DC_OK));
     if (rc == 0)
-        assert(skip <= wish.got || h->say.status == 416);
-    http_response_learn(&h->say, wish.validator, &info);
+        assert(skip <= wish.got || h->parsed.status == 416);
+    http_response_get_info(&h->parsed, wish.validator, &info);
     assert(memchr(info.validator, '\0', sizeof info.validator));
-    const struct dc_version version = http_response_get_version(&h->say);
+    const struct dc_version version = http_response_get_version(&h->parsed);
     char text[DC_VERSION_TEXT];
     dc_version_print(&version, text);
     const struct dc_version parsed = dc_version_parse(text, version.bytes);
     assert(dc_version_compare(&parsed, &version) == DC_VERSION_SAME);
-    (void)http_response_joins(&h->say);
+    (void)http_has_strong_validator(&h->parsed);
 }
 
 static void terminated(const struct http_head *h)
@@ -55,14 +55,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         assert(line);
         memcpy(line, data, len);
-        http_head_line(h, line, len);
+        http_head_parse_line(h, line, len);
         free(line);
         terminated(h);
         data += len;
         size -= len;
     }
-    if (h->say.has_range)
-        assert(h->say.range_first <= h->say.range_last);
+    if (h->parsed.has_range)
+        assert(h->parsed.range_first <= h->parsed.range_last);
     judge(h, choice);
     http_head_done(h);
     free(h);

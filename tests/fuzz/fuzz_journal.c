@@ -11,11 +11,12 @@ static void covers(const struct journal *j)
     struct dc_err err = {0};
     uint64_t off = 0, len = 0;
 
-    if (written_open(j->volume, j->sum[0], &c, &err) == 0 && written_read(&c, j->durable)) {
-        dc_autofree char *text = written_text(&c, 64);
+    if (written_open(j->volume, j->sum[0], &c, &err) == 0 &&
+        written_parse_ranges(&c, j->durable)) {
+        dc_autofree char *text = written_format_ranges(&c, 64);
 
-        assert(text && c.there <= c.size);
-        if (written_gap(&c, 0, &off, &len))
+        assert(text && c.complete_bytes <= c.size);
+        if (written_find_gap(&c, 0, &off, &len))
             assert(len > 0 && !written_has(&c, off, len));
     }
     written_close(&c);

@@ -7,7 +7,7 @@
 /* Without the end of line, as the list's reader hands it out. */
 static char *printed(const struct dc_fill_log_entry *entry)
 {
-    char *line = dc_fill_log_line(entry);
+    char *line = dc_fill_log_format_line(entry);
     size_t len = line ? strlen(line) : 0;
 
     assert(len > 0 && strchr(line, '\n') == line + len - 1);
@@ -22,12 +22,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct dc_err err = {0};
 
     dc_disk_file_parse(text, &(struct dc_volume_content){0});
-    if (dc_fill_log_line_read(text, &entry, &err) != 0) {
+    if (dc_fill_log_parse_line(text, &entry, &err) != 0) {
         assert(err.kind == DC_CORRUPT);
         return 0;
     }
     dc_autofree char *line = printed(&entry);
-    assert(dc_fill_log_line_read(line, &again, &err) == 0);
+    assert(dc_fill_log_parse_line(line, &again, &err) == 0);
     dc_autofree char *more = printed(&again);
     assert(strcmp(line, more) == 0);
     dc_fill_log_merge(&sum, &entry);

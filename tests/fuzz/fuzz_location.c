@@ -16,7 +16,7 @@ static void read_image(const char *text)
     struct dc_err err = {0};
     char url[DC_REGISTRY_URL], name[DC_REFERENCE_TEXT];
 
-    (void)dc_reference_take_options(text, &(struct dc_reference){0});
+    (void)dc_reference_parse_options(text, &(struct dc_reference){0});
     if (dc_reference_parse(text, &r, &err) != 0)
         return;
     assert(!r.plain_http && r.host[0] && r.name[0]);
@@ -47,7 +47,7 @@ static void read_proxy(const char *text, const char *except, const char *target)
     struct dc_url url = {0};
     struct dc_err err = {0};
 
-    if (dc_proxies_take(&spec, &proxies, &err) != 0)
+    if (dc_proxies_from_spec(&spec, &proxies, &err) != 0)
         return;
     assert(!proxies.http.url || !strchr(proxies.http.url, '@'));
     if (dc_url_parse(target, &url, &err) == 0) {

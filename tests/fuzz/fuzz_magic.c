@@ -34,9 +34,10 @@ static void read_name(const char *path)
     size_t stem = 0;
     unsigned number = 0;
 
-    assert(!dc_name_is_disk(path) || !dc_name_is_note(path));
-    if (dc_name_is_piece(path, &piece))
-        assert(piece.stem <= strlen(path) && piece.advice && dc_name_is_sibling(path, path));
+    assert(!dc_name_is_disk(path) || !dc_name_is_companion_file(path));
+    if (dc_name_is_split_piece(path, &piece))
+        assert(piece.stem <= strlen(path) && piece.advice &&
+               dc_names_share_split_file(path, path));
     if (dc_chunk_name_parse(path, &stem, &number))
         assert(path[stem] == '.');
 }

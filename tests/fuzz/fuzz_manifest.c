@@ -39,7 +39,7 @@ static void read_index(const json_t *document)
 
     if (dc_oci_choose_tag(document, "1", &blob, &by_tag) == 0)
         assert(dc_oci_digest_valid(blob.digest));
-    if (dc_oci_choose(document, "linux/amd64", &choices, &err) != 0)
+    if (dc_oci_choose_by_platform(document, "linux/amd64", &choices, &err) != 0)
         return;
     assert(choices.n > 0 && choices.n <= DC_OCI_CHOICES);
     for (size_t i = 0; i < choices.n; i++)
@@ -84,7 +84,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     read_token(document);
     read_config(document);
-    if (dc_oci_recognise(document, &kind, &err) == 0)
+    if (dc_oci_detect_document_kind(document, &kind, &err) == 0)
         (kind == DC_OCI_INDEX ? read_index : read_manifest)(document);
     return 0;
 }

@@ -20,11 +20,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     dev_t dev = 0;
 
     if (dc_mount_opts_parse((char *[]){first, second}, 2, &opts, &of_mount) == 0)
-        assert(strlen(opts.data) < sizeof opts.data && !dc_option_in(opts.data, "ro"));
+        assert(strlen(opts.data) < sizeof opts.data && !dc_has_mount_option(opts.data, "ro"));
     if (dc_parameters_parse(1, &entries, &parameters, &of_class) == 0)
         assert(strlen(parameters.pool) < sizeof parameters.pool);
     (void)dc_mount_point_of(first, second, &dev);
-    if (dc_super_options_of(first, makedev(7, 1), options, sizeof options))
+    if (dc_parse_superblock_options(first, makedev(7, 1), options, sizeof options))
         assert(strlen(options) < sizeof options);
     return 0;
 }

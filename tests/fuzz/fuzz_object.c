@@ -12,15 +12,15 @@
 
 static void read_refusal(const char *text)
 {
-    struct dc_refusal r;
+    struct dc_bucket_error r;
     struct dc_err err = {0};
 
-    dc_refusal_parse(text, &r);
+    dc_bucket_error_parse(text, &r);
     assert(strlen(r.code) < sizeof r.code && strlen(r.message) < sizeof r.message);
     for (const char *c = r.message; *c; c++)
         assert(!iscntrl((unsigned char)*c));
     (void)dc_fail(&err, DC_REMOTE, 0, "status");
-    dc_refusal_explain(&r, "name", false, &err);
+    dc_bucket_error_explain(&r, "name", false, &err);
     assert(err.kind != DC_OK && err.msg[0]);
 }
 
@@ -49,7 +49,7 @@ static void read_answers(const char *text, const char *url)
 
         fuzz_answer = text;
         dc_store_start(&c);
-        while (!c.over)
+        while (!c.finished)
             (void)dc_store_step(store.objects, true, &(struct dc_err){0});
         for (size_t k = 0; c.err.kind == DC_OK && k < c.n_entries; k++)
             assert(!strpbrk(c.entries[k].version, " &#?/\r\n"));
@@ -66,7 +66,7 @@ static void read_token(const char *text, int status)
     unsigned seconds = 0;
     struct dc_err err = {0};
 
-    if (dc_google_answer_parse(status, text, &token, &seconds, &err) == 0)
+    if (dc_google_token_response_parse(status, text, &token, &seconds, &err) == 0)
         assert(!strpbrk(token, "\r\n"));
     free(token);
 }
@@ -74,13 +74,13 @@ static void read_token(const char *text, int status)
 /* So does this. A refusal may repeat any part of the token. */
 static void read_login(const char *text, enum dc_exchange_step step, int status)
 {
-    const struct dc_exchange_answer answer = {step, status, text, text + strlen(text) / 2, 1};
-    struct dc_login login = {0};
+    const struct dc_exchange_response answer = {step, status, text, text + strlen(text) / 2, 1};
+    struct dc_session_credentials login = {0};
     struct dc_err err = {0};
 
     if (dc_exchange_parse(&answer, &login, &err) == 0)
-        assert(!strpbrk(login.header, "\r\n") && dc_login_renewal_ms(&login, 1) > 0);
-    dc_login_done(&login);
+        assert(!strpbrk(login.header, "\r\n") && dc_credentials_renewal_ms(&login, 1) > 0);
+    dc_session_credentials_done(&login);
 }
 
 /* What a server says of its region becomes a part of a host's name at Amazon's. */
@@ -89,11 +89,11 @@ static void read_url(const char *text, bool is_folder)
     struct dc_object_url u = {0};
     struct dc_err err = {0};
 
-    if ((is_folder ? dc_folder_url_parse : dc_object_url_parse)(text, &u, &err) != 0) {
+    if ((is_folder ? dc_prefix_url_parse : dc_object_url_parse)(text, &u, &err) != 0) {
         assert(err.kind == DC_BAD_INPUT);
         return;
     }
-    (void)dc_object_url_move(&u, text + strlen(text) / 2);
+    (void)dc_object_url_set_region(&u, text + strlen(text) / 2);
     char *url = dc_object_request_url(&u);
     assert(url && (strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0));
     free(url);

@@ -17,8 +17,8 @@ static void read_as_get(const struct file_entry *e, const struct dc_http_head *h
 {
     struct s3_checksum s = {0};
 
-    s3_checksum_take_head(&s, e, head);
-    assert(s.parts.n == 0 && (s.state == CHECKSUM_ANSWERED) == (s.digest[0] != '\0'));
+    s3_checksum_inspect_headers(&s, e, head);
+    assert(s.parts.n == 0 && (s.state == CHECKSUM_DONE) == (s.digest[0] != '\0'));
 }
 
 __typeof__(lister_open_file) __wrap_lister_open_file;
@@ -34,14 +34,14 @@ int __wrap_lister_open_file(struct lister *l, const struct file_entry *e,
         const uint8_t *end = memchr(s->data, '\n', s->size);
         const size_t len = end ? (size_t)(end - s->data) + 1 : s->size;
 
-        http_head_line(&h, (const char *)s->data, len);
+        http_head_parse_line(&h, (const char *)s->data, len);
         s->data += len;
         s->size -= len;
     }
     if (!h.complete)
         return dc_fail(err, DC_DENIED, 0, "no answer");
-    options->on_head(options->arg, &h.say);
-    read_as_get(e, &h.say);
+    options->on_head(options->arg, &h.parsed);
+    read_as_get(e, &h.parsed);
     return dc_source_memory_open(NULL, &(struct dc_source_memory){.data = ""}, l->access.waker,
                                  ret, err);
 }
@@ -76,7 +76,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct dc_err err = {0};
 
     do { /* a second time for the real sizes of guessed parts */
-        s.state = CHECKSUM_ASKING;
+        s.state = CHECKSUM_QUERYING;
         if (s3_checksum_step(&s, &store.l, &e, &err) != DC_PULL_END)
             break;
         if (s.digest[0])

@@ -36,7 +36,7 @@ static void read_saved(const uint8_t *data, size_t size)
     dc_autofree char *plain = malloc(DC_PLAIN_TEXT_ROOM(size));
 
     assert(plain);
-    const size_t len = dc_plain_text(data, size, plain);
+    const size_t len = dc_normalize_text(data, size, plain);
     assert(len == strlen(plain) && !strchr(plain, '\r'));
 }
 
@@ -47,9 +47,9 @@ static void read_pasted(char *text)
     char shown[64];
     bool seen = true;
 
-    (void)dc_visible_copy(text, shown, sizeof shown);
+    (void)dc_escape_unprintable(text, shown, sizeof shown);
     for (const char *at = shown; *at; assert(seen))
-        at += dc_visible_char(at, &seen);
+        at += dc_scan_printable_char(at, &seen);
     (void)dc_pasted_certificates(text, &pem, &certificates);
     assert(dc_pasted_url_len(text) <= strlen(text));
     dc_pasted_trim(text);
@@ -100,9 +100,10 @@ static void read_command_line(char *text)
          .arg = "ITEM",
          .help = ""},
         {0}};
-    const struct dc_word words[] = {{.name = "WORD", .value = &word, .help = ""}, {0}};
+    const struct dc_positional_arg words[] = {{.name = "WORD", .value = &word, .help = ""},
+                                              {0}};
     const struct dc_program program = {
-        .name = "fuzz", .summary = "", .opts = opts, .words = words};
+        .name = "fuzz", .summary = "", .opts = opts, .positional_args = words};
 
     while (text && argc < (int)DC_LEN(argv) - 1)
         argv[argc++] = strsep(&text, "\n");

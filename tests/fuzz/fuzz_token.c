@@ -10,6 +10,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char *text = NULL;
     struct dc_err err = {0};
 
-    assert(dc_pass_check("/nonexistent", "name", token, &text, &err) != 0 && !text);
+    assert(dc_signed_token_verify("/nonexistent", "name", token, &text, &err) != 0 && !text);
     return 0;
 }

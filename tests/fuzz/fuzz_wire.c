@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct dc_err err = {0};
     size_t len = 0;
 
-    (void)dc_wire_begins(&wire, 1, &len);
+    (void)dc_wire_enter_bytes_field(&wire, 1, &len);
     assert(wire.at <= wire.end);
     if (dc_wire_check(kind, data, size, &err) != 0) {
         assert(err.kind == DC_BAD_INPUT);

@@ -51,14 +51,14 @@ static struct result read_archive(const uint8_t *data, size_t size, unsigned cho
                                                .whole = choice & 4,
                                                .memory_bytes = DC_MIB};
     struct dc_source *src = NULL;
-    struct dc_wrapped *disk = NULL;
+    struct dc_archive_member *disk = NULL;
     struct dc_stage *top = NULL;
     struct dc_err err = {0};
     struct result r = {0};
 
     assert(dc_source_memory_open(NULL, &memory, (struct dc_waker){0}, &src, &err) == 0);
     assert(dc_wrapper_open(&src->st, &options, &top, &err) == 0);
-    enum dc_pull got = dc_wrapper_find(top, &disk, &err);
+    enum dc_pull got = dc_wrapper_find_disk(top, &disk, &err);
     assert(got != DC_PULL_WAIT && got != DC_PULL_END);
     if (got == DC_PULL_SPAN) {
         assert(memchr(disk->name, '\0', sizeof disk->name));

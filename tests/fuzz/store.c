@@ -20,13 +20,13 @@ const char *fuzz_answer;
 
 static void answer_call(struct dc_loop_timer *t)
 {
-    struct dc_call *http = dc_container_of(t, struct dc_call, again);
+    struct dc_call *http = dc_container_of(t, struct dc_call, retry_timer);
     const struct dc_store_call *call = dc_container_of(http, struct s3_call, http)->call;
     const struct fuzz_store *s = call->store->access.arg;
     const char *text = s && s->choose ? s->choose(call) : fuzz_answer;
 
     http->status = 200;
-    http->over = true;
+    http->finished = true;
     http->text.max = DC_MIB;
     dc_buf_reset(&http->text);
     if (http->read)
@@ -43,12 +43,12 @@ void __wrap_dc_call_start(struct dc_call *http)
     struct dc_http_spec ask = {0};
 
     dc_err_clear(&http->err);
-    http->over = http->server->address(http, &ask, &http->err) != 0;
-    if (http->over)
+    http->finished = http->server->prepare_request(http, &ask, &http->err) != 0;
+    if (http->finished)
         return;
     assert(!strpbrk(ask.url, " #\r\n"));
-    http->again.fire = answer_call;
-    dc_loop_timer_arm(http->server->loop, &http->again, 0);
+    http->retry_timer.fire = answer_call;
+    dc_loop_timer_arm(http->server->loop, &http->retry_timer, 0);
 }
 
 static bool is_never_stopped(void *arg)

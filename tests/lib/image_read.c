@@ -158,7 +158,7 @@ static int windows(struct reader *rd, uint64_t file_bytes, struct dc_err *err)
         assert_true(t.zeros + t.data > 0 || map->first);
         all += t.zeros + t.data;
         if (rd->options.durable)
-            assert_true(dc_image_map_skip(map, DC_IMAGE_SKIP_MOST, is_durable, rd));
+            assert_true(dc_image_map_skip(map, DC_IMAGE_SKIP_BEST_EFFORT, is_durable, rd));
         rd->r->maps++;
         rc = read_map(rd, map, err);
     } while (rc == 0 && !map->last);

@@ -117,7 +117,7 @@ int dc_source_memory_open(struct dc_loop *loop, const struct dc_source_memory *m
                                 .loop = loop,
                                 .waker = waker,
                                 .timer.fire = memory_wake};
-    s->src.known = true;
+    s->src.has_info = true;
     s->src.info = (struct dc_source_info){.served_bytes = m->len, .seekable = true};
     *ret = &s->src;
     return 0;

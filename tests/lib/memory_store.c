@@ -160,7 +160,7 @@ static int delete_object(struct dc_store_call *c, const char *path, struct dc_er
     struct memory_version **at = find_place(&b->versions, path, c->version);
 
     if (b->has_versions && !c->version[0])
-        add_version(b, &b->versions, path)->object.kind = DC_OBJECT_MARKER;
+        add_version(b, &b->versions, path)->object.kind = DC_OBJECT_DELETE_MARKER;
     else if (*at && (is_locked(*at) || (*at)->has_legal_hold))
         return dc_fail(err, DC_DENIED, 0, "%s is locked", path);
     else if (*at)
@@ -168,7 +168,7 @@ static int delete_object(struct dc_store_call *c, const char *path, struct dc_er
     return 0;
 }
 
-/* --- Lists. The `own` of a call is the last version that a page has passed. --- */
+/* --- Lists. The `private_data` of a call is the last version that a page has passed. --- */
 
 struct cursor {
     char path[PATH_MAX], version[DC_VERSION_SIZE];
@@ -199,8 +199,9 @@ static int list_version(struct dc_store_call *c, const struct memory_version *v,
                         struct dc_err *err)
 {
     const char *slash = c->deep ? NULL : strchr(v->object.name + folder + strlen(c->name), '/');
-    struct dc_object object = slash ? (struct dc_object){.kind = DC_OBJECT_FOLDER} : v->object;
-    struct cursor *at = c->own;
+    struct dc_object object =
+        slash ? (struct dc_object){.kind = DC_OBJECT_DIRECTORY} : v->object;
+    struct cursor *at = c->private_data;
     const int len = slash ? (int)(slash + 1 - v->object.name) : (int)strlen(v->object.name);
 
     (void)snprintf(at->path, sizeof at->path, "%.*s", len, v->object.name);
@@ -217,11 +218,11 @@ static int list_version(struct dc_store_call *c, const struct memory_version *v,
 
 static int list_page(struct dc_store_call *c, const char *prefix, struct dc_err *err)
 {
-    c->own = c->own ? c->own : calloc(1, sizeof(struct cursor));
-    assert(c->own);
+    c->private_data = c->private_data ? c->private_data : calloc(1, sizeof(struct cursor));
+    assert(c->private_data);
     for (const struct memory_version *v = bucket_of(c)->versions; v && !c->more; v = v->next) {
         if (!dc_starts_with(v->object.name, prefix) ||
-            !is_after(v, c->own, c->op == DC_STORE_LIST_VERSIONS))
+            !is_after(v, c->private_data, c->op == DC_STORE_LIST_VERSIONS))
             continue;
         c->more = c->n_entries == PAGE_ENTRIES;
         if (!c->more && list_version(c, v, strlen(prefix) - strlen(c->name), err) != 0)
@@ -349,7 +350,7 @@ static void start_call(struct dc_store_call *c)
 {
     static int (*const serve[DC_STORE_OPS])(struct dc_store_call *, const char *,
                                             struct dc_err *) = {
-        [DC_STORE_LOOK] = read_object,
+        [DC_STORE_STAT] = read_object,
         [DC_STORE_READ] = read_object,
         [DC_STORE_WRITE] = write_object,
         [DC_STORE_DELETE] = delete_object,
@@ -369,7 +370,7 @@ static void start_call(struct dc_store_call *c)
     dc_autobuf struct dc_buf path = DC_BUF(PATH_MAX - 2);
     const struct memory_bucket *b = bucket_of(c);
 
-    if (!dc_store_add_folder(c, &path) || !dc_buf_adds(&path, c->name))
+    if (!dc_store_add_directory(c, &path) || !dc_buf_adds(&path, c->name))
         (void)dc_fail(&c->err, DC_BAD_INPUT, 0, "%s is no path", dc_store_show(c));
     else if (!b->admit || b->admit(c, path.data, &c->err) == 0)
         (void)serve[c->op](c, path.data, &c->err);
@@ -378,7 +379,7 @@ static void start_call(struct dc_store_call *c)
 
 static void end_call(struct dc_store_call *c)
 {
-    free(c->own);
+    free(c->private_data);
 }
 
 static int open_store(struct dc_store *s, struct dc_err *err)

@@ -61,7 +61,7 @@ struct authority *authority_new(const char *name)
 {
     struct authority *a = calloc(1, sizeof *a);
 
-    dc_keep_openssl(); /* dc_rpc_init() comes later */
+    dc_disable_openssl_atexit(); /* dc_rpc_init() comes later */
     must(a != NULL, "get memory");
     a->key = EVP_EC_gen("P-256");
     must(a->key != NULL, "make a key");

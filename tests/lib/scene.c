@@ -149,7 +149,7 @@ void scene_add_outcome(struct scene *s)
         scene_add(s, true, "%s:%s", dc_kube_verb_name(r->verb),
                   r->ref.name ? r->ref.name : dc_kube_resource(r->ref.kind)->kind);
         scene_add(s, r->verb == DC_KUBE_DELETE && !r->resource_version, "even-if-changed");
-        scene_add(s, r->page, "continue=%s", r->page);
+        scene_add(s, r->continue_token, "continue=%s", r->continue_token);
         add_patch(s, r->body);
     }
     json_array_foreach (s->out.events, i, event)

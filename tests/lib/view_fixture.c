@@ -35,7 +35,7 @@ void view_end(struct dc_view *v)
 void view_drop(struct dc_view *v, enum dc_kube_kind kind, const char *ns, const char *name)
 {
     dc_autojson json_t *object =
-        json_incref(dc_kube_cache_get(dc_caches_of(v->caches, kind), ns, name));
+        json_incref(dc_kube_cache_get(dc_caches_get_cache(v->caches, kind), ns, name));
     struct dc_err err = {0};
 
     if (object)
@@ -75,5 +75,5 @@ void view_put_text(struct dc_view *v, enum dc_kube_kind kind, const char *fmt, .
 
 void view_lack(struct dc_view *v, enum dc_kube_kind kind)
 {
-    dc_caches_lack(v->caches, kind);
+    dc_caches_disable_kind(v->caches, kind);
 }

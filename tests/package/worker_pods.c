@@ -26,18 +26,18 @@ static int print_pod(const json_t *template, unsigned is, struct dc_err *err)
     dc_autojson json_t *others = json_pack("[O]", hidden);
     dc_autojson json_t *pod = NULL;
     struct dc_worker_spec spec = {.template = template,
-                                  .hidden = hidden,
+                                  .temporary_pvc = hidden,
                                   .block = is & BLOCK,
                                   .archive = is & ARCHIVE,
                                   .device_nodes = is & DEVICE_NODES,
-                                  .copied = is & (COPIES | EXPORTS) ? volume : NULL,
-                                  .replays = is & REPLAYS,
-                                  .exports = is & EXPORTS,
+                                  .source_pv = is & (COPIES | EXPORTS) ? volume : NULL,
+                                  .replays_journal = is & REPLAYS,
+                                  .serves_source = is & EXPORTS,
                                   .mounts_image = is & MOUNTS_IMAGE,
-                                  .others = is & SHARED ? others : NULL};
+                                  .additional_pvcs = is & SHARED ? others : NULL};
 
     (void)snprintf(spec.image, sizeof spec.image, "%s", is & PULLS ? "r.example/disk" : "");
-    if (dc_worker_make(&spec, &pod, err) != 0)
+    if (dc_worker_make_pod(&spec, &pod, err) != 0)
         return -1;
     if (json_dumpf(pod, stdout, JSON_COMPACT) != 0 || putchar('\n') == EOF)
         return dc_fail(err, DC_DEVICE, 0, "cannot write");

@@ -211,7 +211,7 @@ static void trust_is_not_lent(void **state)
 
         assert_int_equal(dc_loop_new(&loop, &err), 0);
         assert_int_equal(dc_http_new(loop, &http, &err), 0);
-        assert_int_equal(dc_http_route(http, &spec, &err), 0);
+        assert_int_equal(dc_http_apply_network_settings(http, &spec, &err), 0);
         for (unsigned i = first; i < first + 3; i++) {
             const struct dc_http_spec ask = {.url = t->url, .ca_pem = i % 2 ? t->pem : NULL};
             int end = 0;

@@ -45,7 +45,7 @@ static struct look probe(const char *url, bool cancel)
 
     assert_int_equal(dc_loop_new(&loop, &err), 0);
     assert_int_equal(dc_probe_start(loop, &spec, &ev, &p, &err), 0);
-    dc_probe_ask_version(p, l.version);
+    dc_probe_request_version(p, l.version);
     while (!l.done && dc_clock_ns() < end)
         assert_int_equal(dc_loop_step(loop, 20, &err), 0);
     if (cancel)

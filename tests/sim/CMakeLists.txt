@@ -27,7 +27,7 @@ function(decant_sim name)
     list(APPEND SIM_WRAP arc4random arc4random_buf arc4random_uniform bind clock_gettime epoll_wait getrandom
         malloc_trim dc_http_cancel dc_http_free dc_http_new dc_http_start dc_kube_exec_cancel dc_kube_exec_start
         dc_kube_lease_new dc_kube_watch_start dc_loop_post dc_loop_stop dc_pem_read_cert dc_pem_read_key
-        dc_rpc_settle)
+        dc_rpc_release_startup_memory)
     list(TRANSFORM SIM_WRAP PREPEND LINKER:--wrap=)
     target_link_options(sim_${name} PRIVATE ${SIM_WRAP})
     set_target_properties(sim_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

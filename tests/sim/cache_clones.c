@@ -133,11 +133,11 @@ void spare_golden_image(void)
 
     sim_allow_faults(false);
     sim_source(URL)->content = "v1";
-    const json_t *cron =
-        sim_create("{kind: DataImportCron, metadata: {namespace: app, name: os, annotations: "
-                   "{" DC_NOTE_SPARES ": '1'}}, spec: {schedule: '@hourly', managedDataSource: "
-                   "os, importsToKeep: 1, template: "
-                   "{spec: {source: {http: {url: '" URL "'}}, " STORAGE "}}}}");
+    const json_t *cron = sim_create(
+        "{kind: DataImportCron, metadata: {namespace: app, name: os, annotations: "
+        "{" DC_ANNOTATION_SPARES ": '1'}}, spec: {schedule: '@hourly', managedDataSource: "
+        "os, importsToKeep: 1, template: "
+        "{spec: {source: {http: {url: '" URL "'}}, " STORAGE "}}}}");
     create_disk("first", reference, "v1");
     sim_await(count_spares("v1") == 1);
     sim_settle();
@@ -155,7 +155,7 @@ void spare_golden_image(void)
     sim_settle();
     create_disk("third", reference, "v2");
     sim_await(count_spares("v2") == 1 && sim_copies("v1") == 2);
-    sim_patch(cron, "{metadata: {annotations: {" DC_NOTE_SPARES ": null}}}");
+    sim_patch(cron, "{metadata: {annotations: {" DC_ANNOTATION_SPARES ": null}}}");
     sim_await(sim_copies("v2") == 2 && sim_count(DC_KUBE_CLONE, NULL) == 0);
 }
 
@@ -165,13 +165,14 @@ void spare_snapshot_of_datasource(void)
     sim_create(
         "{kind: VolumeSnapshot, metadata: {namespace: app, name: golden}, spec: "
         "{volumeSnapshotClassName: snapshots, source: {persistentVolumeClaimName: golden}}}");
-    const json_t *datasource = sim_create(
-        "{kind: DataSource, metadata: {namespace: app, name: os, annotations: {" DC_NOTE_SPARES
-        ": many}}, spec: {source: {snapshot: {namespace: app, name: golden}}}}");
+    const json_t *datasource =
+        sim_create("{kind: DataSource, metadata: {namespace: app, name: os, annotations: "
+                   "{" DC_ANNOTATION_SPARES
+                   ": many}}, spec: {source: {snapshot: {namespace: app, name: golden}}}}");
 
     await_event(create_disk("first", "sourceRef: {kind: DataSource, name: os}", "v1"),
                 "SettingsIgnored");
-    sim_patch(datasource, "{metadata: {annotations: {" DC_NOTE_SPARES ": '2'}}}");
+    sim_patch(datasource, "{metadata: {annotations: {" DC_ANNOTATION_SPARES ": '2'}}}");
     sim_settle(); /* a DataVolume takes the annotation that the controller has seen */
     create_disk("second", "sourceRef: {kind: DataSource, name: os}", "v1");
     sim_await(count_spares("v1") == 2);

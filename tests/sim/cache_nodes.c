@@ -109,11 +109,13 @@ void place_claims_with_spares(void)
     add_node_and_class();
     const json_t *import = prepare_cache(3, LOCAL);
     for (size_t i = 0; i < DC_LEN(pair); i++) {
-        pair[i] = create_claim_with(i ? "right" : "left", import,
-                                    "annotations: {" DC_NOTE_PLACEMENT ": serve/0}", LOCAL);
+        pair[i] =
+            create_claim_with(i ? "right" : "left", import,
+                              "annotations: {" DC_ANNOTATION_PLACEMENT ": serve/0}", LOCAL);
         await_filled(pair[i], "v1");
         /* As a provisioner of that node does, although it makes no volume. */
-        sim_patch(pair[i], "{metadata: {annotations: {" DC_NOTE_SELECTED_NODE ": node-%d}}}",
+        sim_patch(pair[i],
+                  "{metadata: {annotations: {" DC_ANNOTATION_SELECTED_NODE ": node-%d}}}",
                   is_on_node(pair[i], 1) ? 2 : 1);
     }
     assert_true(sim_equal(volume_of(pair[0]), volume_of(pair[1]), "spec.nodeAffinity"));

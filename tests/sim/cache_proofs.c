@@ -66,7 +66,7 @@ void find_damage_in_copy(void)
     const json_t *larger = create_claim("larger", import, BLOCK ", " SIZE("2Gi"));
     await_filled(larger, "v1");
     sim_await(!sim_latest(spare) &&
-              dc_json_annotation(sim_latest(cached), DC_NOTE_CACHE_REASON));
+              dc_json_annotation(sim_latest(cached), DC_ANNOTATION_CACHE_REASON));
 
     const json_t *plain = create_claim("plain", create_import("plain", URL), BLOCK);
     assert_false(is_inherited(plain));

@@ -25,9 +25,9 @@ bool serve_quota(const struct sim_request *request, struct sim_reply *ret)
         *ret = sim_refusal(403, "Forbidden", "a policy refuses clones");
         return true;
     }
-    const unsigned wanted = (unsigned)(dc_cache_request(request->body) / DC_GIB);
+    const unsigned wanted = (unsigned)(dc_cache_requested_bytes(request->body) / DC_GIB);
     sim_each (claim, DC_KUBE_PVC, HIDDEN)
-        used += (unsigned)(dc_cache_request(claim) / DC_GIB);
+        used += (unsigned)(dc_cache_requested_bytes(claim) / DC_GIB);
     if (quota_gib == 0 || used + wanted <= quota_gib)
         return false;
     *ret = sim_refusal(403, "Forbidden",

@@ -155,11 +155,12 @@ void replace_marked_spare_once(void)
     const json_t *first = find_spare_volume();
 
     sim_each (claim, DC_KUBE_PVC, HIDDEN)
-        sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_ETCD_RESTORED ": 'true'}}}");
+        sim_patch(claim,
+                  "{metadata: {annotations: {" DC_ANNOTATION_ETCD_RESTORED ": 'true'}}}");
     sim_run_for(5 * SIM_MINUTE);
     sim_each (volume, DC_KUBE_PV, NULL)
-        kept += dc_json_annotation(volume, DC_NOTE_KEPT) != NULL;
+        kept += dc_json_annotation(volume, DC_ANNOTATION_KEPT) != NULL;
     assert_int_equal(kept, 1);
-    assert_null(dc_json_annotation(sim_latest(first), DC_NOTE_KEPT_FOR));
+    assert_null(dc_json_annotation(sim_latest(first), DC_ANNOTATION_KEPT_FOR));
     assert_int_equal(count_spares("v1"), 1);
 }

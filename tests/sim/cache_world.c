@@ -14,8 +14,8 @@ const json_t *create_cached(const char *ns, const char *name, const char *url, u
 const json_t *create_on_node(const char *name, const json_t *import, unsigned number)
 {
     return create_claim_with(
-        name, import, sim_text("annotations: {" DC_NOTE_SELECTED_NODE ": node-%u}", number),
-        LATE);
+        name, import,
+        sim_text("annotations: {" DC_ANNOTATION_SELECTED_NODE ": node-%u}", number), LATE);
 }
 
 const json_t *volume_of(const json_t *claim)

@@ -215,7 +215,8 @@ static void fails_on_an_unfilled_volume(void)
     sim_settle();
     assert_true(has_phase(dv, "Failed"));
     assert_true(has_condition(datasource, "Ready", "False/Failed", ""));
-    sim_patch(claim_of(dv), "{metadata: {annotations: {" DC_NOTE_ACCEPT_VOLUME ": static}}}");
+    sim_patch(claim_of(dv),
+              "{metadata: {annotations: {" DC_ANNOTATION_ACCEPT_VOLUME ": static}}}");
     sim_within(PROMPTLY, has_phase(dv, "Succeeded") &&
                              has_condition(datasource, "Ready", "True/Ready", ""));
 }
@@ -455,7 +456,7 @@ static void preallocates_by_default(void)
     assert_true(
         json_equal(allocated, sim_keep(json_pack("{sb sb sb sb}", NS "/disk", 1, NS "/copy", 1,
                                                  NS "/sent", 1, NS "/thin", 0))));
-    assert_true(has_note(claim_of(copy), DC_NOTE_CDI_PREALLOCATION, "true"));
+    assert_true(has_note(claim_of(copy), DC_ANNOTATION_CDI_PREALLOCATION, "true"));
     assert_true(has_note(claim_of(copy), CDI "storage.preallocation", "true"));
     assert_false(has_note(claim_of(thin), CDI "storage.preallocation", "true"));
 }

@@ -75,7 +75,7 @@ static void claims_of_cdi_are_left_alone(void)
     sim_start_controller(NULL);
     const json_t *copy = sim_patch(
         create_claim("copy", "VolumeImportSource", ""),
-        "{metadata: {annotations: {" DC_NOTE_TRANSLATED ": claim-%s}}}", sim_uid(filled));
+        "{metadata: {annotations: {" DC_ANNOTATION_TRANSLATED ": claim-%s}}}", sim_uid(filled));
     sim_settle();
     assert_int_equal(sim_count(DC_KUBE_IMPORT, NS) + sim_count(DC_KUBE_POPULATION, NS), 0);
     assert_false(sim_has_finalizer(sim_latest(copy), DC_CLAIM_FINALIZER));

@@ -45,7 +45,8 @@ static void clone_waits_for_a_writer(void)
         ", kind: Clone, name: plain}}}");
     sim_await(has_phase(plain, "Bound"));
     assert_true(holds_content(plain, "torn"));
-    sim_patch(claim_of(late), "{metadata: {annotations: {" DC_NOTE_SELECTED_NODE ": node-1}}}");
+    sim_patch(claim_of(late),
+              "{metadata: {annotations: {" DC_ANNOTATION_SELECTED_NODE ": node-1}}}");
     sim_await(waits_for_writer(late));
     stop_writer(pod, disk, "whole");
     expect_clone(dv, "whole");

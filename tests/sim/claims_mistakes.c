@@ -66,7 +66,7 @@ void correct_secret_during_restart(void)
     sim_await(is_filling(claim));
     sim_source(URL)->http_status = 403;
     sim_await(is_waiting_for(claim, "AccessDenied") &&
-              dc_json_annotation(hidden_claim_of(claim), DC_NOTE_FAILED));
+              dc_json_annotation(hidden_claim_of(claim), DC_ANNOTATION_FAILED));
     sim_stop_controller();
     sim_source(URL)->http_status = 0;
     sim_patch(secret, CORRECTION);

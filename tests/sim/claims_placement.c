@@ -4,7 +4,7 @@
 
 #include "sim/claims_world.h"
 
-#define IMMEDIATE "annotations: {" DC_NOTE_IMMEDIATE ": 'true'}"
+#define IMMEDIATE "annotations: {" DC_ANNOTATION_IMMEDIATE ": 'true'}"
 #define PRIORITY  "annotations: {cdi.kubevirt.io/storage.pod.priorityclassname: %s}"
 
 static void set_status(const char *status)

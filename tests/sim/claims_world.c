@@ -208,7 +208,7 @@ void check_invariants(const struct sim_change *change)
                     "I15: claim %s is deleted", sim_name(before));
     if (change->kind != DC_KUBE_PV || !after)
         return;
-    if (!dc_json_annotation(before, DC_NOTE_PROVISIONED_BY))
+    if (!dc_json_annotation(before, DC_ANNOTATION_PROVISIONED_BY))
         sim_require(sim_equal(before, after, "spec.persistentVolumeReclaimPolicy"),
                     "I3: %s has another reclaim policy", sim_name(after));
     if (dc_json_text_is(before, "spec.claimRef.namespace", HIDDEN) &&

@@ -72,7 +72,7 @@ static void note_fill(const json_t *claim)
 
     if (import && dc_json_text_is(claim, "status.phase", "Bound") &&
         dc_json_annotation(sim_get(DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName")),
-                           DC_NOTE_POPULATED))
+                           DC_ANNOTATION_POPULATED))
         assert_true(dc_json_put(world.filled, dc_json_str(import, "spec.s3.url"), json_true()));
 }
 

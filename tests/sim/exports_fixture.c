@@ -196,7 +196,7 @@ static void fill_copies(void)
             continue;
         sim_set_content_at(volume, content);
         sim_create("{kind: PersistentVolume, metadata: {name: %s, annotations: "
-                   "{" DC_NOTE_POPULATED_FROM ": Clone/%s, "
+                   "{" DC_ANNOTATION_POPULATED_FROM ": Clone/%s, "
                    "pv.kubernetes.io/provisioned-by: " SIM_DRIVER
                    "}}, spec: {csi: {driver: " SIM_DRIVER ", volumeHandle: %s}, "
                    "claimRef: {namespace: %s, name: %s, uid: %s}, storageClassName: fast, "

@@ -169,9 +169,10 @@ static int ignore_pruned(void *arg, const struct dc_backup *b, const struct dc_r
 static void prune(void)
 {
     const struct dc_source_spec spec = {.url = BUCKET "/db/any", .key = world.key};
-    const struct dc_keeping rules = {.rules = {.last = 1, .periods[DC_DAILY] = sim_random(2)}};
+    const struct dc_prune_policy rules = {
+        .rules = {.last = 1, .periods[DC_DAILY] = sim_random(2)}};
     struct dc_store *store = open_watched_store(&spec, 0);
-    const struct dc_store_folder top = dc_folder_of(store);
+    const struct dc_store_directory top = dc_store_get_directory(store);
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
     struct dc_err err = {0};
 
@@ -286,14 +287,14 @@ static void push_changes(void)
     if (!stored)
         return;
     struct dc_store *store = open_watched_store(&spec, 0);
-    const struct dc_store_folder folder = dc_folder_of(store);
+    const struct dc_store_directory folder = dc_store_get_directory(store);
     assert_true(dc_standalone_write_marker(&folder, "data.changes", base, false, &err) == 0 &&
                 dc_chain_add_object(&index, sim_text("../%s", strstr(blocks, base)),
                                     stored->object.size, &err) == 0 &&
                 dc_chain_set_block(&index, 0, &(struct dc_chain_block){.len = 1}, &err) == 0 &&
                 dc_chain_index_write(&index, &text, &err) == 0 &&
-                dc_put_text(&folder, &text, &(struct dc_written){.name = store->name}, &err) ==
-                    0);
+                dc_put_text(&folder, &text, &(struct dc_written_object){.name = store->name},
+                            &err) == 0);
     close_watched_store(store);
     world.pushed_needs = blocks;
 }
@@ -301,10 +302,10 @@ static void push_changes(void)
 static void check_choice(void)
 {
     const struct dc_source_spec spec = {.url = BUCKET "/db/any", .key = world.key};
-    const struct dc_backup_wish wish = {
+    const struct dc_backup_criteria wish = {
         .schedule = "db", .volume = "data", .up_to = "", .chosen = ""};
     struct dc_store *store = open_watched_store(&spec, 0);
-    const struct dc_store_folder top = dc_folder_of(store);
+    const struct dc_store_directory top = dc_store_get_directory(store);
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
     struct dc_backup *chosen = NULL;
     struct dc_err err = {0};
@@ -312,7 +313,7 @@ static void check_choice(void)
     unsigned ends = 0;
 
     if (dc_catalogue_list(&top, NULL, &c, &err) == 0)
-        (void)dc_catalogue_choose(&c, &wish, &chosen, &err);
+        (void)dc_catalogue_choose_backup(&c, &wish, &chosen, &err);
     close_watched_store(store);
     for (size_t i = world.n; i-- > 0;) {
         if (!find_object(name_manifests(world.names[i])))

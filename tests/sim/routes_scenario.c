@@ -180,7 +180,7 @@ static void prepare_cluster(void)
     if (c->writer == BUNDLE) {
         sim_create_bundle("vendor");
         sim_patch(sim_get(DC_KUBE_CSIDRIVER, NULL, SIM_DRIVER),
-                  "{metadata: {annotations: {" DC_NOTE_BUNDLE ": vendor/plugin}}}");
+                  "{metadata: {annotations: {" DC_ANNOTATION_BUNDLE ": vendor/plugin}}}");
     }
     sim_run_for(20 * SIM_SECOND);
 }
@@ -198,7 +198,7 @@ static const json_t *create_plain_claim(const char *name, const char *class)
         "resources: {requests: {storage: 1Gi}}}}",
         name,
         has_trait(c, NODE_LOCAL) || uses_two_nodes(c)
-            ? sim_text(DC_NOTE_SELECTED_NODE ": %s", node)
+            ? sim_text(DC_ANNOTATION_SELECTED_NODE ": %s", node)
             : "",
         class, get_mode());
 

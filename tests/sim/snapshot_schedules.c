@@ -440,7 +440,7 @@ void schedule_respects_a_declared_limit(void)
     const json_t *schedule = take_three_of_seven();
 
     (void)sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
-                    "{metadata: {annotations: {" DC_NOTE_MAX_SNAPSHOTS ": '3'}}}");
+                    "{metadata: {annotations: {" DC_ANNOTATION_MAX_SNAPSHOTS ": '3'}}}");
     sim_within(2 * SIM_HOUR, sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, "db-20260105-040000"));
     assert_int_equal(sim_count(DC_KUBE_SNAPSHOTCONTENT, NULL), 2);
     sim_require_if_calm(sim_now() < 4 * SIM_HOUR + SIM_MINUTE);

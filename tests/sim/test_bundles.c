@@ -53,7 +53,7 @@ static const json_t *name_bundle(const char *driver, const char *bundle)
         sim_create("{kind: CSIDriver, metadata: {name: %s}, spec: {}}", driver);
     const json_t *named =
         sim_patch(sim_get(DC_KUBE_CSIDRIVER, NULL, driver),
-                  "{metadata: {annotations: {" DC_NOTE_BUNDLE ": %s}}}", bundle);
+                  "{metadata: {annotations: {" DC_ANNOTATION_BUNDLE ": %s}}}", bundle);
 
     sim_run_for(10 * SIM_SECOND);
     return named;

@@ -24,9 +24,9 @@ static void check_limits(void)
         uint64_t own = 0;
 
         sim_each (claim, DC_KUBE_PVC, HIDDEN)
-            if (dc_json_annotation(claim, DC_NOTE_CACHE_ADMITTED) &&
+            if (dc_json_annotation(claim, DC_ANNOTATION_CACHE_ADMITTED) &&
                 dc_cache_label_is(claim, DC_LABEL_CLAIM_NS, sim_name(ns)))
-                own += dc_cache_request(claim);
+                own += dc_cache_requested_bytes(claim);
         sim_require(own <= limits.namespace_bytes, "%s is over its limit", sim_name(ns));
         all += own;
     }
@@ -74,8 +74,9 @@ static void check_cache(const struct sim_change *change)
     check_invariants(change);
     if (strcmp(change->by, "controller") != 0 || !after)
         return;
-    if (change->kind == DC_KUBE_PVC && dc_json_annotation(after, DC_NOTE_CACHE_ADMITTED) &&
-        !dc_json_annotation(before, DC_NOTE_CACHE_ADMITTED))
+    if (change->kind == DC_KUBE_PVC &&
+        dc_json_annotation(after, DC_ANNOTATION_CACHE_ADMITTED) &&
+        !dc_json_annotation(before, DC_ANNOTATION_CACHE_ADMITTED))
         check_limits();
     const json_t *cached =
         sim_get(DC_KUBE_PVC, HIDDEN, dc_json_label(after, DC_LABEL_CACHED_IN));
@@ -210,7 +211,7 @@ static void ask_source_again(void)
     sim_settle();
     assert_false(is_bound(denied));
     sim_source(URL)->http_status = 0;
-    sim_patch(denied, "{metadata: {annotations: {" DC_NOTE_RETRY ": now}}}");
+    sim_patch(denied, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": now}}}");
     await_filled(denied, "v1");
 
     /* What the source has said does not outlast a wait. */
@@ -259,11 +260,11 @@ static void keep_teams_apart(void)
     await_filled(create_claim("disk", create_with_login("app", "cmlnaHQ="), ""), URL);
     sim_await(count_spares(URL) == 1);
     const json_t *cached = find_cached("image");
-    const json_t *forged =
-        create_claim_with("forged", create_with_login("strangers", "d3Jvbmc="),
-                          sim_text("labels: %s, annotations: {" DC_NOTE_CACHE_ADMITTED ": '1'}",
-                                   sim_dump(dc_json_at(cached, "metadata.labels"))),
-                          "");
+    const json_t *forged = create_claim_with(
+        "forged", create_with_login("strangers", "d3Jvbmc="),
+        sim_text("labels: %s, annotations: {" DC_ANNOTATION_CACHE_ADMITTED ": '1'}",
+                 sim_dump(dc_json_at(cached, "metadata.labels"))),
+        "");
     sim_await(is_waiting_for(forged, "AccessDenied"));
 
     unsigned fills = sim_source(URL)->fills;
@@ -291,7 +292,8 @@ static void share_among_datavolumes(void)
     for (size_t i = 0; i < DC_LEN(volumes); i++) {
         volumes[i] = sim_create(
             "{kind: DataVolume, metadata: {namespace: app, name: disk-%zu, annotations: "
-            "{" DC_NOTE_CACHE ": 'true'}}, spec: {source: {http: {url: '" URL "'}}, storage: "
+            "{" DC_ANNOTATION_CACHE ": 'true'}}, spec: {source: {http: {url: '" URL
+            "'}}, storage: "
             "{accessModes: [ReadWriteOnce], " BLOCK ", " SIZE("1Gi") "}}}",
             i);
         sim_await(dc_json_text_is(sim_latest(volumes[i]), "status.phase", "Succeeded"));

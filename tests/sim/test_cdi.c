@@ -103,7 +103,7 @@ static void check_datavolume(const json_t *before, const json_t *dv)
     sim_require(succeeded == dc_json_has_condition(dv, "Ready"),
                 "phase and Ready of DataVolume %s disagree", sim_name(dv));
     if (succeeded && claim && !dc_json_text_is(before, "status.phase", "Succeeded"))
-        sim_require(has_data(claim) || dc_json_annotation(claim, DC_NOTE_ACCEPT_VOLUME),
+        sim_require(has_data(claim) || dc_json_annotation(claim, DC_ANNOTATION_ACCEPT_VOLUME),
                     "I13: DataVolume %s is Succeeded without data", sim_name(dv));
 }
 

@@ -345,9 +345,9 @@ static void keep_volume_on_unready_node(void)
     const json_t *node = sim_patch(
         sim_get(DC_KUBE_NODE, NULL, "node-2"),
         "{spec: {taints: [{key: node.kubernetes.io/not-ready, effect: NoSchedule}]}}");
-    const json_t *claim = create_claim_with("disk", create_import("image", URL),
-                                            "annotations: {" DC_NOTE_SELECTED_NODE ": node-2}",
-                                            "storageClassName: late");
+    const json_t *claim = create_claim_with(
+        "disk", create_import("image", URL),
+        "annotations: {" DC_ANNOTATION_SELECTED_NODE ": node-2}", "storageClassName: late");
 
     sim_run_for(SIM_MINUTE);
     sim_patch(node, "{spec: {taints: null}}");

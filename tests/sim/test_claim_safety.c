@@ -142,7 +142,7 @@ static void await_volume_after_etcd_restore(void)
     sim_settle();
     assert_false(is_bound(claim));
     assert_true(is_waiting_for(claim, "VolumeMayBeUsed"));
-    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": again}}}");
+    sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": again}}}");
     sim_await(is_bound(claim));
     assert_string_equal(sim_content(claim), URL "2");
 }

@@ -7,7 +7,7 @@
 #include "sim/claims_world.h"
 
 #define LATE      "storageClassName: late"
-#define IMMEDIATE "annotations: {" DC_NOTE_IMMEDIATE ": 'true'}"
+#define IMMEDIATE "annotations: {" DC_ANNOTATION_IMMEDIATE ": 'true'}"
 
 static bool has_event(const json_t *claim, const char *reason, const char *text)
 {
@@ -230,7 +230,7 @@ static const char *node_of(const json_t *claim)
 
 static bool has_selected_node(const json_t *claim)
 {
-    return dc_json_annotation(sim_latest(claim), DC_NOTE_SELECTED_NODE);
+    return dc_json_annotation(sim_latest(claim), DC_ANNOTATION_SELECTED_NODE);
 }
 
 static bool delay_first_status(const struct sim_request *request, struct sim_reply *ret)
@@ -281,13 +281,14 @@ static void fill_without_consumer(void)
     const json_t *import = create_import("image", URL);
     const json_t *asking[] = {
         create_claim_with("ours", import, IMMEDIATE, LATE),
-        create_claim_with("cdi", import, "annotations: {" DC_NOTE_CDI_IMMEDIATE ": ''}", LATE)};
+        create_claim_with("cdi", import, "annotations: {" DC_ANNOTATION_CDI_IMMEDIATE ": ''}",
+                          LATE)};
     const json_t *waits = create_claim_with(
-        "waits", import, "annotations: {" DC_NOTE_IMMEDIATE ": 'false'}", LATE);
+        "waits", import, "annotations: {" DC_ANNOTATION_IMMEDIATE ": 'false'}", LATE);
     const json_t *lost = create_claim_with(
-        "lost", import, "annotations: {" DC_NOTE_SELECTED_NODE ": no-such-node}", LATE);
+        "lost", import, "annotations: {" DC_ANNOTATION_SELECTED_NODE ": no-such-node}", LATE);
 
-    await_report(waits, "WaitForFirstConsumer", DC_NOTE_IMMEDIATE "=true", "Pending");
+    await_report(waits, "WaitForFirstConsumer", DC_ANNOTATION_IMMEDIATE "=true", "Pending");
     sim_await(!has_selected_node(lost));
     await_report(lost, "WaitForFirstConsumer", "late", "Pending");
     sim_require(!sim_is_calm() || has_event(lost, "NodeGone", "no-such-node"),
@@ -408,7 +409,7 @@ static void avoid_tainted_nodes(void)
 static const char *await_fill_node(const json_t *claim)
 {
     sim_await(is_filling(claim));
-    return dc_json_annotation(hidden_claim_of(claim), DC_NOTE_NODE);
+    return dc_json_annotation(hidden_claim_of(claim), DC_ANNOTATION_NODE);
 }
 
 /* Every node reaches the volumes of this class. */

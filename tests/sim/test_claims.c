@@ -105,7 +105,7 @@ static void lose_agent_and_source(void)
     const json_t *claim = create_claim("disk", create_import("image", URL), "");
 
     sim_await(is_filling(claim));
-    sim_restart_agent(dc_json_annotation(hidden_claim_of(claim), DC_NOTE_NODE));
+    sim_restart_agent(dc_json_annotation(hidden_claim_of(claim), DC_ANNOTATION_NODE));
     sim_await(is_filling(claim));
     sim_source(URL)->content = "newer";
     await_filled(claim, "newer");
@@ -135,7 +135,7 @@ static void delete_without_agent(void)
     const json_t *claim = create_claim("disk", create_import("image", URL), "");
 
     sim_await(is_filling(claim));
-    const char *node = dc_json_annotation(hidden_claim_of(claim), DC_NOTE_NODE);
+    const char *node = dc_json_annotation(hidden_claim_of(claim), DC_ANNOTATION_NODE);
     sim_set_agent_ready(node, false);
     sim_delete(claim);
     sim_within(125 * SIM_SECOND, !sim_latest(claim));
@@ -223,7 +223,7 @@ static void spread_replicas(void)
 
     for (int i = 0; i < 4; i++) {
         await_filled(create_claim_with(sim_text("data-db-%d", i), import,
-                                       "annotations: {" DC_NOTE_IMMEDIATE ": 'true'}",
+                                       "annotations: {" DC_ANNOTATION_IMMEDIATE ": 'true'}",
                                        "storageClassName: late"),
                      URL);
         assert_in_range(count_on_node("node-1"), (unsigned)(i + 1) / 2, (unsigned)(i + 2) / 2);
@@ -260,16 +260,16 @@ static void report_missing_source(void)
     /* The next error has its own fields, which a new controller finds on the hidden claim. */
     sim_source(URL)->http_status = 0;
     sim_source(URL)->wrong_checksum = true;
-    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": '1'}}}");
+    sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": '1'}}}");
     sim_await(is_waiting_for(claim, "SourceCorrupt") &&
-              dc_json_annotation(hidden_claim_of(claim), DC_NOTE_FAILED));
+              dc_json_annotation(hidden_claim_of(claim), DC_ANNOTATION_FAILED));
     sim_delete(population_of(claim));
     restart_controller();
     sim_await(is_waiting_for(claim, "SourceCorrupt"));
     check_error(population_of(claim), "CorrectContent", 0, true);
 
     sim_source(URL)->wrong_checksum = false;
-    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": '2'}}}");
+    sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": '2'}}}");
     await_filled(claim, URL);
     sim_require(!sim_is_calm() || !dc_json_at(population_of(claim), "status.error"),
                 "the error has stayed");
@@ -279,7 +279,7 @@ static void note_released_failure(const json_t *claim, const char *reason, const
 {
     sim_stop_controller();
     sim_patch(hidden_claim_of(claim),
-              "{metadata: {annotations: {" DC_NOTE_FAILED
+              "{metadata: {annotations: {" DC_ANNOTATION_FAILED
               ": '{\"reason\":\"%s\",\"message\":\"%s\"}'}}}",
               reason, message);
     sim_start_controller(NULL);
@@ -294,7 +294,7 @@ static void understand_released(void)
     sim_await(is_filling(claim));
     sim_source(URL)->http_status = 403;
     sim_await(is_waiting_for(claim, "AccessDenied") &&
-              dc_json_annotation(hidden_claim_of(claim), DC_NOTE_FAILED));
+              dc_json_annotation(hidden_claim_of(claim), DC_ANNOTATION_FAILED));
     check_error(population_of(claim), "CorrectAccess", 403, false);
     note_released_failure(
         claim, "SourceNotFound",
@@ -380,7 +380,7 @@ static void copy_between_nodes(void)
 {
     const json_t *data =
         sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: data, "
-                   "annotations: {" DC_NOTE_SELECTED_NODE ": node-1}}, "
+                   "annotations: {" DC_ANNOTATION_SELECTED_NODE ": node-1}}, "
                    "spec: {storageClassName: late, accessModes: [ReadWriteOnce], resources: "
                    "{requests: {storage: 1Gi}}}}");
 

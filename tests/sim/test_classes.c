@@ -26,8 +26,9 @@ static void check_and_count(const struct sim_change *change)
     asked.snapshots += change->kind == DC_KUBE_SNAPSHOT;
     if (change->kind != DC_KUBE_PVC)
         return;
-    asked.views += dc_json_texts_have(dc_json_at(object, "spec.accessModes"), "ReadOnlyMany");
-    asked.selected_nodes += dc_json_annotation(object, DC_NOTE_SELECTED_NODE) != NULL;
+    asked.views +=
+        dc_json_strings_contain(dc_json_at(object, "spec.accessModes"), "ReadOnlyMany");
+    asked.selected_nodes += dc_json_annotation(object, DC_ANNOTATION_SELECTED_NODE) != NULL;
     sim_require(dc_json_label(object, "team"), "claim %s lacks the label of --copy-label",
                 sim_name(object));
 }
@@ -152,7 +153,7 @@ static void retry_beside_undeletable_proxy(void)
 
     sim_await(is_waiting_for(claim, "SourceCorrupt"));
     sim_source(URL)->wrong_checksum = false;
-    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": again}}}");
+    sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": again}}}");
     await_made_for_tenant(claim);
     assert_int_equal(sim_count(DC_KUBE_PVC, "app"), 3);
     sim_each (proxy, DC_KUBE_PVC, "app")
@@ -206,7 +207,7 @@ static void trust_driver_with_private_volumes(void)
 
 static void clone_volume_itself(void)
 {
-    create_class(SIM_DRIVER, DC_NOTE_CLONE_STRATEGY ": csi-clone", "");
+    create_class(SIM_DRIVER, DC_ANNOTATION_CLONE_STRATEGY ": csi-clone", "");
     create_user("writer", create_data("own"), NULL);
     await_filled(create_in("own", "copy", create_clone("data", OF_DATA ", strategy: csi"), ""),
                  URL);
@@ -216,7 +217,7 @@ static void clone_volume_itself(void)
 
 static void copy_from_view(void)
 {
-    create_class(SIM_DRIVER, DC_NOTE_EXACT_RESTORES ": 'false'", "");
+    create_class(SIM_DRIVER, DC_ANNOTATION_EXACT_RESTORES ": 'false'", "");
     sim_allow_faults(false);
     create_user("writer", create_data("own"), NULL);
     sim_settle();
@@ -266,7 +267,7 @@ static void count_fills(const struct sim_call *call)
 
 static void rely_on_zeros_once(void)
 {
-    create_class(SIM_DRIVER, DC_NOTE_ZEROED ": 'true'", "");
+    create_class(SIM_DRIVER, DC_ANNOTATION_ZEROED ": 'true'", "");
     sim_watch_calls(count_fills);
     sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
     const json_t *claim =
@@ -276,7 +277,7 @@ static void rely_on_zeros_once(void)
     sim_run_for(2 * SIM_MINUTE);
     const unsigned before = asked.zeroed_fills;
     sim_require_if_calm(before == 1 && asked.other_fills == 0);
-    sim_restart_agent(dc_json_annotation(hidden_claim_of(claim), DC_NOTE_NODE));
+    sim_restart_agent(dc_json_annotation(hidden_claim_of(claim), DC_ANNOTATION_NODE));
     sim_run_for(10 * SIM_MINUTE);
     await_filled(claim, URL);
     assert_int_equal(asked.zeroed_fills, before);
@@ -339,7 +340,7 @@ static void reuse_marked_volume(void)
 
     sim_await(is_waiting_for(claim, "SourceCorrupt"));
     sim_source(URL)->wrong_checksum = false;
-    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": again}}}");
+    sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": again}}}");
     await_filled(claim, URL);
 }
 

@@ -43,7 +43,7 @@ static void create_zones(const char *annotations)
 
 static void keep_volumes_of_empty_zone(void)
 {
-    create_zones(DC_NOTE_DETACH_STOPS_WRITES ": 'true'");
+    create_zones(DC_ANNOTATION_DETACH_STOPS_WRITES ": 'true'");
     use_image("app", "cached", "first", IN_A);
     sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
     const json_t *claim = create_claim("disk", create_import("image", URL), IN_A);
@@ -113,8 +113,8 @@ static void clone_into_zone_b(const char *strategy)
 
 static void restore_across_zones(void)
 {
-    annotate_class("late", DC_NOTE_SNAPSHOTS_CROSS_ZONES ": 'true'");
-    create_zones(DC_NOTE_SNAPSHOTS_CROSS_ZONES ": 'true'");
+    annotate_class("late", DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES ": 'true'");
+    create_zones(DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES ": 'true'");
     clone_into_zone_b("csi");
 }
 
@@ -144,8 +144,9 @@ static void leave_slots_for_pods(void)
     create_zones("");
     sim_source(URL)->fill_ms = 20 * SIM_SECOND;
     for (size_t i = 0; i < DC_LEN(claims); i++)
-        claims[i] = create_claim_with(sim_text("disk-%zu", i), import,
-                                      "annotations: {" DC_NOTE_IMMEDIATE ": 'true'}", LATE);
+        claims[i] =
+            create_claim_with(sim_text("disk-%zu", i), import,
+                              "annotations: {" DC_ANNOTATION_IMMEDIATE ": 'true'}", LATE);
     for (unsigned second = 0; second < 60; second++) {
         sim_run_for(SIM_SECOND);
         most = DC_MAX(most, sim_running_fills());
@@ -204,7 +205,7 @@ static void check_read_only_mode(void)
 {
     const json_t *import = create_import("image", URL);
 
-    create_zones(DC_NOTE_ACCESS_MODES ": ReadWriteOnce");
+    create_zones(DC_ANNOTATION_ACCESS_MODES ": ReadWriteOnce");
     const json_t *refused = create_claim("known", import, IN_A ", " READ_ONLY);
 
     sim_await(is_waiting_for(refused, "AccessModeUnsupported"));
@@ -230,7 +231,7 @@ static void share_snapshot_of_cache(void)
 {
     const json_t *import = create_cached("app", "image", URL, 0);
 
-    create_zones(DC_NOTE_SNAPSHOTS_CROSS_ZONES ": 'true'");
+    create_zones(DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES ": 'true'");
     const json_t *first = create_claim("first", import, IN_A);
 
     await_filled(create_claim("second", import, IN_A), URL);
@@ -370,7 +371,7 @@ static void replace_disk_that_cannot_be_attached(void)
     sim_await(is_waiting_for(claim, "AttachFailed"));
     const json_t *first = hidden_claim_of(claim);
 
-    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": '1'}}}");
+    sim_patch(claim, "{metadata: {annotations: {" DC_ANNOTATION_RETRY ": '1'}}}");
     sim_within(SIM_MINUTE, !sim_latest(first) && hidden_claim_of(claim));
     const json_t *second = hidden_claim_of(claim);
 

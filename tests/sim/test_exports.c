@@ -224,7 +224,7 @@ static void stays_with_its_bundle(void)
     sim_create("{kind: Secret, metadata: {namespace: vendor, name: " DC_AGENT_SECRET "}}");
     const json_t *driver =
         sim_patch(sim_get(DC_KUBE_CSIDRIVER, NULL, SIM_DRIVER),
-                  "{metadata: {annotations: {" DC_NOTE_BUNDLE ": vendor/plugin}}}");
+                  "{metadata: {annotations: {" DC_ANNOTATION_BUNDLE ": vendor/plugin}}}");
     sim_run_for(SIM_MINUTE);
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
 

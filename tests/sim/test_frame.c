@@ -26,7 +26,7 @@ static void reconcile_source(struct dc_view *v, const json_t *object, void *stat
 {
     (void)state;
     world.reconciles++;
-    world.saw_trouble |= v->trouble != NULL;
+    world.saw_trouble |= v->last_error != NULL;
     out->finished = true;
     out->forget = !object;
     world.decide(v, object, out);
@@ -340,7 +340,7 @@ static void call_in_vain(struct dc_view *v, const json_t *object, struct dc_outc
 {
     if (!object)
         return;
-    if (v->trouble && v->trouble->kind == DC_TIMEOUT)
+    if (v->last_error && v->last_error->kind == DC_TIMEOUT)
         say(v, object, "TimedOut", out);
 
     struct dc_side_job *job = malloc(sizeof *job);

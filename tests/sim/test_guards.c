@@ -23,7 +23,7 @@ static void guard_long_fill(void)
     const json_t *claim = begin_guarded_fill(), *guard = get_guard();
 
     assert_string_equal(dc_json_str(guard, "spec.nodeName"),
-                        dc_json_annotation(hidden_claim_of(claim), DC_NOTE_NODE));
+                        dc_json_annotation(hidden_claim_of(claim), DC_ANNOTATION_NODE));
     assert_string_equal(dc_json_annotation(guard, "karpenter.sh/do-not-disrupt"), "true");
     assert_string_equal(
         dc_json_annotation(guard, "cluster-autoscaler.kubernetes.io/safe-to-evict"), "false");

@@ -62,7 +62,7 @@ static void follow_a_class(void)
 
 static const char *get_image_class(void)
 {
-    return dc_json_annotation(get_profile(), DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS);
+    return dc_json_annotation(get_profile(), DC_CDI_ANNOTATION_IMAGE_SNAPSHOT_CLASS);
 }
 
 static void use_disk_images_on_gke(void)
@@ -70,7 +70,7 @@ static void use_disk_images_on_gke(void)
     create_snapshot_class("b", "pd.csi.storage.gke.io", true);
     sim_create("{kind: StorageClass, metadata: {name: a}, provisioner: pd.csi.storage.gke.io}");
     sim_await(prefers("b"));
-    assert_string_equal(dc_json_annotation(get_profile(), DC_CDI_NOTE_IMAGE_ONCE), "true");
+    assert_string_equal(dc_json_annotation(get_profile(), DC_CDI_ANNOTATION_IMAGE_RWO), "true");
     assert_null(get_image_class());
 
     sim_create(
@@ -80,7 +80,7 @@ static void use_disk_images_on_gke(void)
     assert_string_equal(get_image_class(), "c");
 
     sim_patch(get_profile(),
-              "{metadata: {annotations: {" DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS ": b}}}");
+              "{metadata: {annotations: {" DC_CDI_ANNOTATION_IMAGE_SNAPSHOT_CLASS ": b}}}");
     sim_settle();
     assert_string_equal(get_image_class(), "b");
     sim_each (class, DC_KUBE_SNAPSHOTCLASS, NULL)
@@ -105,7 +105,7 @@ static void bring_another_cdi_object(void)
 
 static bool has_phase(const json_t *claim, const char *phase)
 {
-    const char *has = dc_json_annotation(sim_latest(claim), DC_NOTE_CDI_POD_PHASE);
+    const char *has = dc_json_annotation(sim_latest(claim), DC_ANNOTATION_CDI_POD_PHASE);
 
     return has && strcmp(has, phase) == 0;
 }

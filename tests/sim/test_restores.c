@@ -297,7 +297,7 @@ static void keep_copies_after_an_etcd_restore(void)
 
     const json_t *restore = create_restore("back", STOP);
     sim_await(says(restore, "InProgress", "InUse", "pod db-0"));
-    sim_patch(restore, "{metadata: {annotations: {" DC_NOTE_ETCD_RESTORED ": 'true'}}}");
+    sim_patch(restore, "{metadata: {annotations: {" DC_ANNOTATION_ETCD_RESTORED ": 'true'}}}");
     sim_delete(restore);
     sim_await(!sim_latest(restore));
     sim_set_finalizer(pod, SLOW, false);
@@ -305,7 +305,7 @@ static void keep_copies_after_an_etcd_restore(void)
 
     unsigned kept = 0;
     sim_each (volume, DC_KUBE_PV, NULL)
-        kept += dc_json_annotation(volume, DC_NOTE_KEPT) &&
+        kept += dc_json_annotation(volume, DC_ANNOTATION_KEPT) &&
                 dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain");
     assert_int_equal(kept, 1);
 }

@@ -28,9 +28,9 @@ uint64_t dc_age_file_size(uint32_t start, uint64_t plain)
 
 uint64_t dc_age_plain_size(uint32_t start, uint64_t file)
 {
-    if (file <= start || (file - start - 1) % DC_AGE_SEALED < DC_AGE_TAG)
+    if (file <= start || (file - start - 1) % DC_AGE_ENCRYPTED_CHUNK < DC_AGE_TAG)
         return 0;
-    return file - start - DC_AGE_TAG * ((file - start - 1) / DC_AGE_SEALED + 1);
+    return file - start - DC_AGE_TAG * ((file - start - 1) / DC_AGE_ENCRYPTED_CHUNK + 1);
 }
 
 static void make_nonce(uint64_t number, bool is_last, uint8_t ret[DC_AGE_NONCE])
@@ -65,7 +65,7 @@ struct dc_age_reader {
     size_t have;                   /* Bytes buffered in `sealed`. */
     size_t plain_at, plain_end;    /* The part of `plain` that has not been taken yet. */
     /* Also buffers the header, which limits the header's size. */
-    uint8_t sealed[DC_AGE_SEALED];
+    uint8_t sealed[DC_AGE_ENCRYPTED_CHUNK];
     uint8_t plain[DC_AGE_CHUNK];
 };
 
@@ -96,15 +96,15 @@ int dc_age_reader_new(const char *key, enum dc_age_kind kind, struct dc_age_read
     return 0;
 }
 
-struct dc_age_range dc_age_locate(const struct dc_age_payload *p, uint64_t file_size,
-                                  struct dc_age_range plain)
+struct dc_age_range dc_age_ciphertext_range(const struct dc_age_payload *p, uint64_t file_size,
+                                            struct dc_age_range plain)
 {
     const uint64_t first = plain.at / DC_AGE_CHUNK, last = (plain.end - 1) / DC_AGE_CHUNK;
-    const uint64_t last_at = p->start + last * DC_AGE_SEALED;
+    const uint64_t last_at = p->start + last * DC_AGE_ENCRYPTED_CHUNK;
 
     assert(plain.at < plain.end && plain.end <= dc_age_plain_size(p->start, file_size));
-    return (struct dc_age_range){p->start + first * DC_AGE_SEALED,
-                                 last_at + DC_MIN(file_size - last_at, DC_AGE_SEALED)};
+    return (struct dc_age_range){p->start + first * DC_AGE_ENCRYPTED_CHUNK,
+                                 last_at + DC_MIN(file_size - last_at, DC_AGE_ENCRYPTED_CHUNK)};
 }
 
 int dc_age_reader_new_range(const struct dc_age_payload *p, uint64_t file_size,
@@ -124,23 +124,23 @@ int dc_age_reader_new_range(const struct dc_age_payload *p, uint64_t file_size,
     return 0;
 }
 
-static uint64_t locate_chunk(const struct dc_age_reader *r)
+static uint64_t get_chunk_offset(const struct dc_age_reader *r)
 {
-    return r->payload.start + r->chunk * DC_AGE_SEALED;
+    return r->payload.start + r->chunk * DC_AGE_ENCRYPTED_CHUNK;
 }
 
-static size_t measure_chunk(const struct dc_age_reader *r)
+static size_t get_chunk_size(const struct dc_age_reader *r)
 {
     if (r->file_size == 0 || r->has_all)
-        return DC_AGE_SEALED;
-    return (size_t)DC_MIN(r->file_size - locate_chunk(r), DC_AGE_SEALED);
+        return DC_AGE_ENCRYPTED_CHUNK;
+    return (size_t)DC_MIN(r->file_size - get_chunk_offset(r), DC_AGE_ENCRYPTED_CHUNK);
 }
 
-size_t dc_age_reader_room(struct dc_age_reader *r, void **ret)
+size_t dc_age_reader_get_buffer(struct dc_age_reader *r, void **ret)
 {
     assert(r->plain_at == r->plain_end);
     *ret = r->sealed + r->have;
-    return measure_chunk(r) - r->have;
+    return get_chunk_size(r) - r->have;
 }
 
 static int decrypt_chunk(struct dc_age_reader *r, bool is_last, bool *ret_authentic,
@@ -160,7 +160,8 @@ static int decrypt_chunk(struct dc_age_reader *r, bool is_last, bool *ret_authen
 static int open_chunk(struct dc_age_reader *r, struct dc_err *err)
 {
     const uint64_t first = r->chunk * DC_AGE_CHUNK, len = r->have - DC_AGE_TAG;
-    bool is_last = r->have < DC_AGE_SEALED || locate_chunk(r) + r->have == r->file_size;
+    bool is_last =
+        r->have < DC_AGE_ENCRYPTED_CHUNK || get_chunk_offset(r) + r->have == r->file_size;
     bool is_authentic;
 
     if (decrypt_chunk(r, is_last, &is_authentic, err) != 0)
@@ -174,7 +175,7 @@ static int open_chunk(struct dc_age_reader *r, struct dc_err *err)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the encrypted chunk at byte %" PRIu64
                        " is not authentic; the file is damaged, truncated or replaced",
-                       locate_chunk(r));
+                       get_chunk_offset(r));
     r->plain_at = (size_t)(DC_MAX(r->wanted.at, first) - first);
     r->plain_end = (size_t)DC_MIN(r->wanted.end - first, len);
     r->has_all = is_last || first + len >= r->wanted.end;
@@ -206,7 +207,7 @@ int dc_age_reader_add(struct dc_age_reader *r, size_t len, struct dc_err *err)
     r->have += len;
     if (r->payload.start == 0)
         return read_header(r, err);
-    return r->have == measure_chunk(r) ? open_chunk(r, err) : 0;
+    return r->have == get_chunk_size(r) ? open_chunk(r, err) : 0;
 }
 
 int dc_age_reader_end(struct dc_age_reader *r, struct dc_err *err)
@@ -236,7 +237,7 @@ int dc_age_reader_feed(struct dc_age_reader *r, const void *data, size_t len,
     do {
         const void *plain;
         void *room;
-        const size_t fits = dc_age_reader_room(r, &room), n = DC_MIN(fits, len - done);
+        const size_t fits = dc_age_reader_get_buffer(r, &room), n = DC_MIN(fits, len - done);
 
         if (n > 0)
             memcpy(room, (const char *)data + done, n);
@@ -250,7 +251,7 @@ int dc_age_reader_feed(struct dc_age_reader *r, const void *data, size_t len,
     return 0;
 }
 
-uint32_t dc_age_reader_start(const struct dc_age_reader *r)
+uint32_t dc_age_reader_header_size(const struct dc_age_reader *r)
 {
     return r->payload.start;
 }
@@ -271,15 +272,15 @@ int dc_age_seal(const char *key, enum dc_age_kind kind, const void *data, size_t
                 struct dc_buf *ret, struct dc_err *err)
 {
     DC_AUTO(dc_age_keys_done) struct dc_age_keys keys = {0};
-    dc_autofree uint8_t *sealed = malloc(DC_AGE_SEALED);
+    dc_autofree uint8_t *sealed = malloc(DC_AGE_ENCRYPTED_CHUNK);
     struct dc_age_payload payload;
     size_t done = 0;
 
-    *ret = DC_BUF((size_t)dc_age_file_size(DC_AGE_HEADER_MADE, len));
+    *ret = DC_BUF((size_t)dc_age_file_size(DC_AGE_WRITTEN_HEADER_MAX, len));
     if (!sealed)
         return dc_fail(err, DC_NO_MEMORY, 0, "encryption");
     if (dc_age_keys_parse(key, &keys, err) != 0 ||
-        dc_age_header_make(&keys.of[0], kind, sealed, &payload, err) != 0 ||
+        dc_age_header_make(&keys.identities[0], kind, sealed, &payload, err) != 0 ||
         add_bytes(ret, sealed, payload.start, err) != 0)
         return -1;
     do {

@@ -12,8 +12,9 @@
 #include "base/text/buf.h"
 
 #define DC_AGE_ENDING ".age"
-#define DC_AGE_CHUNK  ((size_t)64 * 1024) /* Plaintext size of every chunk but the last. */
-#define DC_AGE_SEALED (DC_AGE_CHUNK + DC_AGE_TAG)
+/* Plaintext size of every chunk but the last. */
+#define DC_AGE_CHUNK           ((size_t)64 * 1024)
+#define DC_AGE_ENCRYPTED_CHUNK (DC_AGE_CHUNK + DC_AGE_TAG)
 
 /* Returns whether head starts with the age magic line. */
 bool dc_age_is_encrypted(const void *head, size_t len);
@@ -47,8 +48,8 @@ int dc_age_seal_chunk(const struct dc_age_payload *p, uint64_t number, bool is_l
  * A streaming decryptor. Ciphertext goes in sequentially, and plaintext comes out once its
  * chunk is authenticated.
  *
- * Repeatedly fill the buffer from dc_age_reader_room(), call dc_age_reader_add(), and drain
- * dc_age_reader_take(). Finally call dc_age_reader_end() and drain it again.
+ * Repeatedly fill the buffer from dc_age_reader_get_buffer(), call dc_age_reader_add(), and
+ * drain dc_age_reader_take(). Finally call dc_age_reader_end() and drain it again.
  */
 struct dc_age_reader;
 
@@ -64,11 +65,11 @@ struct dc_age_range {
  * Returns the range of the encrypted file that holds a plaintext range, which must be non-empty
  * and within the file.
  */
-struct dc_age_range dc_age_locate(const struct dc_age_payload *p, uint64_t file_size,
-                                  struct dc_age_range plain);
+struct dc_age_range dc_age_ciphertext_range(const struct dc_age_payload *p, uint64_t file_size,
+                                            struct dc_age_range plain);
 /*
- * Creates a reader that consumes the range returned by dc_age_locate() and yields the plaintext
- * range.
+ * Creates a reader that consumes the range returned by dc_age_ciphertext_range() and yields the
+ * plaintext range.
  */
 int dc_age_reader_new_range(const struct dc_age_payload *p, uint64_t file_size,
                             struct dc_age_range plain, struct dc_age_reader **ret,
@@ -79,7 +80,7 @@ void dc_age_reader_free(struct dc_age_reader *r); /* NULL is allowed */
  * Sets *ret to the input buffer and returns its free space, at least one byte. All plaintext
  * must have been taken first.
  */
-size_t dc_age_reader_room(struct dc_age_reader *r, void **ret);
+size_t dc_age_reader_get_buffer(struct dc_age_reader *r, void **ret);
 int dc_age_reader_add(struct dc_age_reader *r, size_t len, struct dc_err *err);
 /* Signals the end of the input. */
 int dc_age_reader_end(struct dc_age_reader *r, struct dc_err *err);
@@ -101,5 +102,5 @@ int dc_age_reader_feed(struct dc_age_reader *r, const void *data, size_t len,
  * For a whole-file reader, return the size of the header (0 until it has been read) and the
  * index of the identity that decrypted it.
  */
-uint32_t dc_age_reader_start(const struct dc_age_reader *r);
+uint32_t dc_age_reader_header_size(const struct dc_age_reader *r);
 unsigned dc_age_reader_identity(const struct dc_age_reader *r);

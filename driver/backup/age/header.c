@@ -78,7 +78,7 @@ static const char *encode_key(const uint8_t key[DC_AGE_KEY], char ret[KEY_DIGITS
 }
 
 int dc_age_header_make(const struct dc_age_identity *id, enum dc_age_kind kind,
-                       uint8_t ret_bytes[DC_AGE_HEADER_MADE], struct dc_age_payload *ret,
+                       uint8_t ret_bytes[DC_AGE_WRITTEN_HEADER_MAX], struct dc_age_payload *ret,
                        struct dc_err *err)
 {
     static const uint8_t zeros[DC_AGE_NONCE];
@@ -86,7 +86,7 @@ int dc_age_header_make(const struct dc_age_identity *id, enum dc_age_kind kind,
     uint8_t share[DC_AGE_KEY], wrapped[DC_AGE_KEY], proof[DC_AGE_KEY], mac[DC_AGE_KEY];
     char *text = (char *)ret_bytes, digits[3][KEY_DIGITS + 1];
 
-    assert(kind != DC_AGE_FOREIGN);
+    assert(kind != DC_AGE_ANY_KIND);
     if (dc_age_random(s.file_key, FILE_KEY, err) != 0 ||
         dc_age_random(s.ephemeral, DC_AGE_KEY, err) != 0 ||
         dc_age_x25519(s.ephemeral, NULL, share, err) != 0 ||
@@ -95,15 +95,15 @@ int dc_age_header_make(const struct dc_age_identity *id, enum dc_age_kind kind,
         dc_age_encrypt(s.derived, zeros, s.file_key, FILE_KEY, wrapped, err) != 0 ||
         make_proof(&s, id, kind, proof, err) != 0)
         return -1;
-    size_t len = (size_t)snprintf(text, DC_AGE_HEADER_MADE,
+    size_t len = (size_t)snprintf(text, DC_AGE_WRITTEN_HEADER_MAX,
                                   DC_AGE_MAGIC "-> X25519 %s\n%s\n-> " WRITER " %s %s\n%s\n---",
                                   encode_key(share, digits[0]), encode_key(wrapped, digits[1]),
                                   kinds[kind], id->name, encode_key(proof, digits[2]));
     if (make_mac(&s, text, len, mac, err) != 0)
         return -1;
-    len += (size_t)snprintf(text + len, DC_AGE_HEADER_MADE - len, " %s\n",
+    len += (size_t)snprintf(text + len, DC_AGE_WRITTEN_HEADER_MAX - len, " %s\n",
                             encode_key(mac, digits[0]));
-    assert(len + NONCE <= DC_AGE_HEADER_MADE);
+    assert(len + NONCE <= DC_AGE_WRITTEN_HEADER_MAX);
     ret->start = (uint32_t)(len + NONCE);
     if (dc_age_random(ret_bytes + len, NONCE, err) != 0)
         return -1;
@@ -178,7 +178,7 @@ static struct text cut_at(struct text *rest, char end)
     return first;
 }
 
-static bool take_arguments(struct text line, struct stanza *ret)
+static bool parse_stanza_arguments(struct text line, struct stanza *ret)
 {
     if (line.len == 0 || line.at[line.len - 1] == ' ' || !is_word(cut_at(&line, ' '), "->"))
         return false;
@@ -197,10 +197,10 @@ static bool take_arguments(struct text line, struct stanza *ret)
 }
 
 /* Parses one stanza and advances *rest, which must contain whole lines. */
-static bool take_stanza(struct text *rest, struct stanza *ret)
+static bool parse_stanza(struct text *rest, struct stanza *ret)
 {
     *ret = (struct stanza){0};
-    if (!take_arguments(cut_at(rest, '\n'), ret))
+    if (!parse_stanza_arguments(cut_at(rest, '\n'), ret))
         return false;
     while (rest->len > 0) {
         const struct text line = cut_at(rest, '\n');
@@ -244,7 +244,7 @@ static int unwrap_file_key(struct opening *o, const struct stanza *x, struct dc_
     if (x->n_words != 2 || !decode_key(x->words[1], share) || !decode_key(x->body, wrapped))
         return fail_damaged(err);
     for (unsigned i = 0; !o->identity && i < o->keys->n; i++) {
-        const struct dc_age_identity *id = &o->keys->of[i];
+        const struct dc_age_identity *id = &o->keys->identities[i];
         bool fits;
 
         if (dc_age_x25519(id->secret, share, s->shared, err) != 0 ||
@@ -261,7 +261,7 @@ static int read_stanzas(struct opening *o, struct text rest, struct dc_err *err)
     struct stanza stanza;
 
     do {
-        if (!take_stanza(&rest, &stanza))
+        if (!parse_stanza(&rest, &stanza))
             return fail_damaged(err);
         if (is_word(stanza.words[0], WRITER) && stanza.n_words == WORDS)
             o->writer = stanza;
@@ -271,12 +271,12 @@ static int read_stanzas(struct opening *o, struct text rest, struct dc_err *err)
     return 0;
 }
 
-static int fail_other_key(const struct opening *o, struct dc_err *err)
+static int fail_wrong_key(const struct opening *o, struct dc_err *err)
 {
     const struct text name = o->writer.words[2];
 
     for (unsigned i = 0; i < o->keys->n; i++)
-        if (is_word(name, o->keys->of[i].name))
+        if (is_word(name, o->keys->identities[i].name))
             return fail_damaged(err);
     if (name.len != DC_AGE_KEY_NAME - 1)
         return dc_fail(err, DC_DENIED, 0, "wrong key: the file is encrypted with another one");
@@ -323,21 +323,21 @@ int dc_age_header_open(const struct dc_age_keys *keys, enum dc_age_kind kind, co
     if (read_stanzas(&o, (struct text){text + magic, stanzas_end - magic}, err) != 0)
         return -1;
     if (!o.identity)
-        return fail_other_key(&o, err);
+        return fail_wrong_key(&o, err);
     if (make_mac(&o.secrets, text, digits - 1, wanted, err) != 0)
         return -1;
     if (!dc_age_is_equal(is, wanted, sizeof is))
         return fail_damaged(err);
-    if ((kind != DC_AGE_FOREIGN && check_writer(&o, kind, err) != 0) ||
+    if ((kind != DC_AGE_ANY_KIND && check_writer(&o, kind, err) != 0) ||
         dc_age_hkdf(o.secrets.file_key, FILE_KEY, (const uint8_t *)text + nonce, NONCE,
                     "payload", ret->key, err) != 0)
         return -1;
     ret->start = (uint32_t)(nonce + NONCE);
-    *ret_identity = (unsigned)(o.identity - keys->of);
+    *ret_identity = (unsigned)(o.identity - keys->identities);
     return 0;
 }
 
-void dc_age_header_name(const char *text, char ret[DC_AGE_KEY_NAME])
+void dc_age_header_key_name(const char *text, char ret[DC_AGE_KEY_NAME])
 {
     const char *stanza = strstr(text, "\n-> " WRITER " ");
 

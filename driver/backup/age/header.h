@@ -20,8 +20,8 @@
 #pragma once
 #include "age/keys.h"
 
-#define DC_AGE_MAGIC       "age-encryption.org/v1\n"
-#define DC_AGE_HEADER_MADE 320 /* Maximum size of a header that Decant writes. */
+#define DC_AGE_MAGIC              "age-encryption.org/v1\n"
+#define DC_AGE_WRITTEN_HEADER_MAX 320 /* Maximum size of a header that Decant writes. */
 
 /*
  * The authenticated purpose of a file. A guest controls its disk's contents, so a volume must
@@ -30,8 +30,8 @@
 enum dc_age_kind {
     DC_AGE_VOLUME,
     DC_AGE_INDEX,
-    DC_AGE_TEXT,    /* A backup's manifests and other small objects. */
-    DC_AGE_FOREIGN, /* For reading only: accept any kind and any writer. */
+    DC_AGE_TEXT,     /* A backup's manifests and other small objects. */
+    DC_AGE_ANY_KIND, /* For reading only: accept any kind and any writer. */
 };
 
 /* All that is needed to read or write any chunk of one file. */
@@ -42,7 +42,7 @@ struct dc_age_payload {
 
 /* Creates a header with a new random file key and nonce. */
 int dc_age_header_make(const struct dc_age_identity *id, enum dc_age_kind kind,
-                       uint8_t ret_bytes[DC_AGE_HEADER_MADE], struct dc_age_payload *ret,
+                       uint8_t ret_bytes[DC_AGE_WRITTEN_HEADER_MAX], struct dc_age_payload *ret,
                        struct dc_err *err);
 
 /*
@@ -59,4 +59,4 @@ int dc_age_header_open(const struct dc_age_keys *keys, enum dc_age_kind kind, co
 /*
  * Extracts the key name from a header, without authenticating it. Writes "" if there is none.
  */
-void dc_age_header_name(const char *text, char ret[DC_AGE_KEY_NAME]);
+void dc_age_header_key_name(const char *text, char ret[DC_AGE_KEY_NAME]);

@@ -18,7 +18,7 @@
 enum { KEY_DIGITS = 52, CHECK_DIGITS = 6 };
 static const char alphabet[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
 
-static uint32_t add_to_check(uint32_t check, unsigned digit)
+static uint32_t update_bech32_checksum(uint32_t check, unsigned digit)
 {
     static const uint32_t generator[] = {0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd,
                                          0x2a1462b3};
@@ -29,22 +29,22 @@ static uint32_t add_to_check(uint32_t check, unsigned digit)
     return next;
 }
 
-static uint32_t check_prefix(void)
+static uint32_t get_prefix_checksum(void)
 {
     uint32_t check = 1;
 
     for (const char *c = PREFIX; *c; c++)
-        check = add_to_check(check, (unsigned)tolower(*c) >> 5);
-    check = add_to_check(check, 0);
+        check = update_bech32_checksum(check, (unsigned)tolower(*c) >> 5);
+    check = update_bech32_checksum(check, 0);
     for (const char *c = PREFIX; *c; c++)
-        check = add_to_check(check, (unsigned)tolower(*c) & 31);
+        check = update_bech32_checksum(check, (unsigned)tolower(*c) & 31);
     return check;
 }
 
 /* Decodes and verifies the Bech32 digits that follow "AGE-SECRET-KEY-1". */
 static bool decode_secret(const char *digits, size_t len, uint8_t ret[DC_AGE_KEY])
 {
-    uint32_t check = check_prefix(), bits = 0;
+    uint32_t check = get_prefix_checksum(), bits = 0;
     unsigned have = 0, bytes = 0;
 
     if (len != KEY_DIGITS + CHECK_DIGITS)
@@ -56,7 +56,7 @@ static bool decode_secret(const char *digits, size_t len, uint8_t ret[DC_AGE_KEY
         if (!found)
             return false;
         const unsigned digit = (unsigned)(found - alphabet);
-        check = add_to_check(check, digit);
+        check = update_bech32_checksum(check, digit);
         if (i >= KEY_DIGITS)
             continue;
         bits = (bits << 5 | digit) & 0xfff;
@@ -101,7 +101,7 @@ static int add_identity(struct dc_age_keys *keys, const char *line, size_t len, 
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the key has more than %d identities; remove those that no backup needs",
                        DC_AGE_KEYS_MAX);
-    struct dc_age_identity *id = &keys->of[keys->n++];
+    struct dc_age_identity *id = &keys->identities[keys->n++];
     if (!dc_starts_with(line, PREFIX "1") ||
         !decode_secret(line + prefix, len - prefix, id->secret))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -187,8 +187,8 @@ int dc_age_sum_key_make(const struct dc_age_identity *id, struct dc_age_sum_key 
  * Poly1305 followed by HMAC is several times faster than SHA-256. Reusing the Poly1305 key is
  * safe here because its tags are never revealed.
  */
-int dc_age_sum(const struct dc_age_sum_key *key, const void *data, size_t len,
-               uint8_t ret[DC_AGE_KEY], struct dc_err *err)
+int dc_age_keyed_checksum(const struct dc_age_sum_key *key, const void *data, size_t len,
+                          uint8_t ret[DC_AGE_KEY], struct dc_err *err)
 {
     uint8_t tag[DC_AGE_TAG];
 

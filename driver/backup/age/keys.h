@@ -20,7 +20,7 @@ struct dc_age_identity {
 
 struct dc_age_keys {
     unsigned n; /* at least 1 */
-    struct dc_age_identity of[DC_AGE_KEYS_MAX];
+    struct dc_age_identity identities[DC_AGE_KEYS_MAX];
 };
 
 /*
@@ -42,5 +42,5 @@ struct dc_age_sum_key {
 int dc_age_sum_key_make(const struct dc_age_identity *id, struct dc_age_sum_key *ret,
                         struct dc_err *err);
 /* Computes the keyed checksum of data. Thread-safe. */
-int dc_age_sum(const struct dc_age_sum_key *key, const void *data, size_t len,
-               uint8_t ret[DC_AGE_KEY], struct dc_err *err);
+int dc_age_keyed_checksum(const struct dc_age_sum_key *key, const void *data, size_t len,
+                          uint8_t ret[DC_AGE_KEY], struct dc_err *err);

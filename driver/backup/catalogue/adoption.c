@@ -9,7 +9,7 @@
 
 static bool is_owned(const struct dc_adoption *w, const struct dc_backup *b)
 {
-    const bool is_listed = dc_names_have(w->listed, b->name);
+    const bool is_listed = dc_names_contain(w->listed, b->name);
 
     if (!b->owner.owner[0])
         return is_listed;
@@ -18,16 +18,16 @@ static bool is_owned(const struct dc_adoption *w, const struct dc_backup *b)
 }
 
 /* Returns whether b should be adopted. `is_ours` must already be set for all later backups. */
-static bool is_wanted(const struct dc_catalogue *c, const struct dc_adoption *w,
-                      const struct dc_backup *b)
+static bool should_adopt(const struct dc_catalogue *c, const struct dc_adoption *w,
+                         const struct dc_backup *b)
 {
     const bool unmarked = b->has_manifests && !json_object_get(b->objects, DC_BACKUP_OWNER);
 
     if (!dc_backup_is_of_schedule(b->name, w->schedule) ||
-        !dc_names_have(w->from, unmarked ? DC_OWNER_UNMARKED : b->owner.owner))
+        !dc_names_contain(w->from, unmarked ? DC_OWNER_UNMARKED : b->owner.owner))
         return false;
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (!later->is_ours && dc_backup_is_finished(later) && dc_backup_needs(later, b))
+        if (!later->is_ours && dc_backup_is_finished(later) && dc_backup_depends_on(later, b))
             return false;
     return true;
 }
@@ -46,16 +46,16 @@ int dc_catalogue_adopt(struct dc_catalogue *c, const struct dc_adoption *wanted,
                                               .replaces = b->owner.owner};
 
         b->is_ours = is_owned(wanted, b);
-        if (b->is_ours || !is_wanted(c, wanted, b))
+        if (b->is_ours || !should_adopt(c, wanted, b))
             continue;
-        const struct dc_store_folder folder = dc_catalogue_folder(c, b);
-        if (dc_owner_take_over(&folder, DC_BACKUP_OWNER, &taking, &b->is_ours, err) != 0)
+        const struct dc_store_directory directory = dc_catalogue_directory(c, b);
+        if (dc_owner_take_over(&directory, DC_BACKUP_OWNER, &taking, &b->is_ours, err) != 0)
             return dc_wrap(err, "adopt %s", b->name);
     }
     return 0;
 }
 
-bool dc_catalogue_continues(const struct dc_catalogue *c, const struct dc_backup *b)
+bool dc_catalogue_is_mid_chain(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     const json_t *name;
     size_t i;

@@ -34,4 +34,4 @@ int dc_catalogue_adopt(struct dc_catalogue *c, const struct dc_adoption *wanted,
  * Returns whether b is incremental, or whether b or a later owned backup depends on an owned
  * backup older than b.
  */
-bool dc_catalogue_continues(const struct dc_catalogue *c, const struct dc_backup *b);
+bool dc_catalogue_is_mid_chain(const struct dc_catalogue *c, const struct dc_backup *b);

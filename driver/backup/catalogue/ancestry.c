@@ -23,7 +23,7 @@ bool dc_backup_is_up_to(const struct dc_catalogue *c, const struct dc_backup *b,
     if (!limit[0] || !dc_backup_shares_schedule(b->name, limit))
         return false;
     const struct dc_backup *listed = dc_catalogue_find(c, limit);
-    return listed ? b <= listed : b->time_s <= dc_retention_time_of(limit);
+    return listed ? b <= listed : b->time_s <= dc_retention_parse_name_time(limit);
 }
 
 /* Adopting or pruning the backups of several owners together makes them one series. */
@@ -33,10 +33,10 @@ static bool shares_owner(const struct dc_backup *later, const struct dc_backup *
            strcmp(later->owner.owner, earlier->owner.owner) == 0;
 }
 
-bool dc_descent_continues(const struct dc_catalogue *c, const struct dc_backup *later,
-                          const struct dc_backup *earlier, const char *volume)
+bool dc_backup_descends_from(const struct dc_catalogue *c, const struct dc_backup *later,
+                             const struct dc_backup *earlier, const char *volume)
 {
-    if (!dc_json_texts_have(later->volumes, volume))
+    if (!dc_json_strings_contain(later->volumes, volume))
         return false;
     const struct dc_lineage is = dc_backup_lineage(later, volume),
                             was = dc_backup_lineage(earlier, volume);
@@ -52,7 +52,7 @@ bool dc_descent_continues(const struct dc_catalogue *c, const struct dc_backup *
 static bool is_candidate(const struct dc_backup *b, const struct dc_backup *last,
                          const char *volume)
 {
-    return b->has_manifests && dc_json_texts_have(b->volumes, volume) &&
+    return b->has_manifests && dc_json_strings_contain(b->volumes, volume) &&
            dc_backup_shares_schedule(b->name, last->name);
 }
 
@@ -67,7 +67,8 @@ static bool is_superseded(const struct dc_catalogue *c, const struct dc_backup *
         const struct dc_lineage l = dc_backup_lineage(later, volume);
 
         if (is_candidate(later, last, volume) &&
-            (dc_descent_continues(c, later, b, volume) || dc_backup_is_up_to(c, b, l.latest)))
+            (dc_backup_descends_from(c, later, b, volume) ||
+             dc_backup_is_up_to(c, b, l.latest)))
             return true;
     }
     return false;
@@ -87,7 +88,7 @@ static void describe_candidate(const struct dc_catalogue *c, const struct dc_bac
                                              time[DC_RFC3339_SIZE];
 
     while (first < b &&
-           !(is_candidate(first, b, volume) && dc_descent_continues(c, b, first, volume)))
+           !(is_candidate(first, b, volume) && dc_backup_descends_from(c, b, first, volume)))
         first++;
     dc_clock_rfc3339(first->time_s * 1000, false, time);
     if (l.from[0])
@@ -100,8 +101,8 @@ static void describe_candidate(const struct dc_catalogue *c, const struct dc_bac
         memcpy(text + DC_CANDIDATES_SIZE - sizeof "...", "...", sizeof "...");
 }
 
-bool dc_descent_is_split(const struct dc_catalogue *c, const struct dc_backup *b,
-                         const char *volume, char ret[DC_CANDIDATES_SIZE])
+bool dc_history_has_diverged(const struct dc_catalogue *c, const struct dc_backup *b,
+                             const char *volume, char ret[DC_CANDIDATES_SIZE])
 {
     unsigned lines = 0;
 

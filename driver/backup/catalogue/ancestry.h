@@ -21,8 +21,8 @@ bool dc_backup_is_up_to(const struct dc_catalogue *c, const struct dc_backup *b,
                         const char *limit);
 
 /* Returns whether the volume's data in `later` descends from its data in `earlier`. */
-bool dc_descent_continues(const struct dc_catalogue *c, const struct dc_backup *later,
-                          const struct dc_backup *earlier, const char *volume);
+bool dc_backup_descends_from(const struct dc_catalogue *c, const struct dc_backup *later,
+                             const struct dc_backup *earlier, const char *volume);
 
 #define DC_CANDIDATES_SIZE 300
 
@@ -30,5 +30,5 @@ bool dc_descent_continues(const struct dc_catalogue *c, const struct dc_backup *
  * Returns whether the schedule's backups up to b contain several diverging histories of the
  * volume that no restore has chosen between. If so, ret describes the last backup of each.
  */
-bool dc_descent_is_split(const struct dc_catalogue *c, const struct dc_backup *b,
-                         const char *volume, char ret[DC_CANDIDATES_SIZE]);
+bool dc_history_has_diverged(const struct dc_catalogue *c, const struct dc_backup *b,
+                             const char *volume, char ret[DC_CANDIDATES_SIZE]);

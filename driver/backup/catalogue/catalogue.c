@@ -27,12 +27,12 @@
 
 /* --- Names --- */
 
-const char *dc_backup_damage(const struct dc_backup *b)
+const char *dc_backup_describe_damage(const struct dc_backup *b)
 {
     return b->state == DC_BACKUP_DAMAGED ? b->problem : b->verdict.damage;
 }
 
-const char *dc_backup_flaw(const struct dc_catalogue *c, const struct dc_backup *b)
+const char *dc_backup_describe_problem(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     if (c->top.key && !b->encrypted)
         return "it is not encrypted, so anybody who can write to the bucket could have created "
@@ -43,7 +43,7 @@ const char *dc_backup_flaw(const struct dc_catalogue *c, const struct dc_backup 
 bool dc_backup_is_good(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     return (b->state == DC_BACKUP_COMPLETE || b->state == DC_BACKUP_PARTIAL) &&
-           !dc_backup_flaw(c, b)[0] && !b->verdict.is_suspect;
+           !dc_backup_describe_problem(c, b)[0] && !b->verdict.is_suspect;
 }
 
 const char *dc_backup_state_name(const struct dc_backup *b)
@@ -51,7 +51,7 @@ const char *dc_backup_state_name(const struct dc_backup *b)
     static const char *const names[] = {
         [DC_BACKUP_UNREAD] = "unread",         [DC_BACKUP_UNFINISHED] = "unfinished",
         [DC_BACKUP_COMPLETE] = "complete",     [DC_BACKUP_PARTIAL] = "partial",
-        [DC_BACKUP_DAMAGED] = "damaged",       [DC_BACKUP_UNOPENED] = "needs-key",
+        [DC_BACKUP_DAMAGED] = "damaged",       [DC_BACKUP_NEEDS_KEY] = "needs-key",
         [DC_BACKUP_UNREADABLE] = "unreadable", [DC_BACKUP_GONE] = "gone"};
 
     if (b->has_manifests && b->verdict.damage[0])
@@ -68,8 +68,9 @@ bool dc_backup_is_finished(const struct dc_backup *b)
 
 size_t dc_backup_schedule_len(const char *name)
 {
-    return strlen(name) > TIME_LEN && dc_retention_time_of(name) > 0 ? strlen(name) - TIME_LEN
-                                                                     : 0;
+    return strlen(name) > TIME_LEN && dc_retention_parse_name_time(name) > 0
+               ? strlen(name) - TIME_LEN
+               : 0;
 }
 
 bool dc_backup_is_of_schedule(const char *name, const char *schedule)
@@ -86,19 +87,20 @@ bool dc_backup_shares_schedule(const char *name, const char *other)
     return len == dc_backup_schedule_len(other) && strncmp(name, other, len) == 0;
 }
 
-bool dc_backup_needs(const struct dc_backup *a, const struct dc_backup *earlier)
+bool dc_backup_depends_on(const struct dc_backup *a, const struct dc_backup *earlier)
 {
-    return (a->needs_unknown && earlier < a) || dc_json_texts_have(a->needs, earlier->name);
+    return (a->needs_unknown && earlier < a) ||
+           dc_json_strings_contain(a->needs, earlier->name);
 }
 
-struct dc_store_folder dc_catalogue_folder(const struct dc_catalogue *c,
-                                           const struct dc_backup *backup)
+struct dc_store_directory dc_catalogue_directory(const struct dc_catalogue *c,
+                                                 const struct dc_backup *backup)
 {
-    struct dc_store_folder folder = c->top;
-    const size_t len = strlen(folder.path);
+    struct dc_store_directory directory = c->top;
+    const size_t len = strlen(directory.path);
 
-    (void)snprintf(folder.path + len, sizeof folder.path - len, "%s/", backup->name);
-    return folder;
+    (void)snprintf(directory.path + len, sizeof directory.path - len, "%s/", backup->name);
+    return directory;
 }
 
 /* --- Listing --- */
@@ -114,36 +116,37 @@ static bool identifies_backup(const char *name)
     return dc_backup_is_manifests(name) || dc_ends_with(name, DC_BACKUP_PUSH);
 }
 
-static void note_deeper(struct dc_catalogue *c, const char *path)
+static void record_nested_backup(struct dc_catalogue *c, const char *path)
 {
     const char *name = strrchr(path, '/');
-    const char *folder = memrchr(path, '/', (size_t)(name - path));
+    const char *directory = memrchr(path, '/', (size_t)(name - path));
 
-    if (identifies_backup(name + 1) && json_object_size(c->deeper) < DEEPER_MAX)
-        (void)json_object_setn_new(c->deeper, path, (size_t)(folder - path),
-                                   json_stringn(folder + 1, (size_t)(name - folder - 1)));
+    if (identifies_backup(name + 1) && json_object_size(c->nested_backups) < DEEPER_MAX)
+        (void)json_object_setn_new(c->nested_backups, path, (size_t)(directory - path),
+                                   json_stringn(directory + 1, (size_t)(name - directory - 1)));
 }
 
-static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
+static int record_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const char *path = o->name;
     struct listing *l = arg;
-    json_t *folders = l->catalogue->folders;
+    json_t *directories = l->catalogue->directories;
     const char *slash = strchr(path, '/'), *name = slash ? slash + 1 : path;
-    char folder[NAME_SIZE];
+    char directory[NAME_SIZE];
 
-    (void)snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - path) : 0, path);
+    (void)snprintf(directory, sizeof directory, "%.*s", slash ? (int)(slash - path) : 0, path);
     l->catalogue->is_in_backup |= !slash && identifies_backup(name);
     if (strchr(name, '/'))
-        note_deeper(l->catalogue, path);
-    if (!dc_folder_is_plain_name(name) || (slash && !dc_folder_is_listed_name(folder)))
+        record_nested_backup(l->catalogue, path);
+    if (!dc_directory_is_plain_name(name) || (slash && !dc_directory_is_listed_name(directory)))
         return 0;
     if (++l->count > OBJECTS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "%s: the backups at this URL contain more than %u objects",
-                       dc_folder_show(&l->catalogue->top, ""), OBJECTS_MAX);
-    if ((json_object_get(folders, folder) || dc_json_put(folders, folder, json_object())) &&
-        dc_json_put(json_object_get(folders, folder), name,
+                       dc_directory_object_path(&l->catalogue->top, ""), OBJECTS_MAX);
+    if ((json_object_get(directories, directory) ||
+         dc_json_put(directories, directory, json_object())) &&
+        dc_json_put(json_object_get(directories, directory), name,
                     json_pack("{so* so* sI sI}", "etag",
                               o->etag[0] ? json_string(o->etag) : NULL, "archived",
                               o->is_archived ? json_true() : NULL, "size",
@@ -157,24 +160,25 @@ static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
  * Records an object version. Versions arrive newest first, so the oldest wins. Holds and test
  * restore results are skipped, because they change over time.
  */
-static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
+static int record_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct listing *l = arg;
 
-    if (v->kind != DC_OBJECT_FOLDER)
-        return v->kind == DC_OBJECT_MARKER || dc_ends_with(v->name, DC_BACKUP_HOLD) ||
+    if (v->kind != DC_OBJECT_DIRECTORY)
+        return v->kind == DC_OBJECT_DELETE_MARKER || dc_ends_with(v->name, DC_BACKUP_HOLD) ||
                        dc_ends_with(v->name, DC_BACKUP_VERDICT)
                    ? 0
-                   : note_object(arg, v, err);
+                   : record_object(arg, v, err);
     if (l->is_below)
         return 0;
     l->is_below = true;
-    const int rc = dc_folder_list_versions(&l->catalogue->top, v->name, note_version, l, err);
+    const int rc =
+        dc_directory_list_versions(&l->catalogue->top, v->name, record_version, l, err);
     l->is_below = false;
     return rc;
 }
 
-static bool holds_volume(const char *name)
+static bool is_volume_object(const char *name)
 {
     return dc_ends_with(name, DC_CHAIN_ENDING) || dc_ends_with(name, DC_CHAIN_CHANGES) ||
            dc_ends_with(name, ".zst") || dc_ends_with(name, ".gz") ||
@@ -182,12 +186,13 @@ static bool holds_volume(const char *name)
 }
 
 /* Fills *ret from a directory's listing. Returns false if the directory is not a backup. */
-static bool describe_folder(const char *folder, json_t *objects, struct dc_backup *ret)
+static bool describe_directory(const char *directory, json_t *objects, struct dc_backup *ret)
 {
-    struct dc_backup b = {
-        .name = folder, .objects = objects, .held = json_object_get(objects, DC_BACKUP_HOLD)};
+    struct dc_backup b = {.name = directory,
+                          .objects = objects,
+                          .held = json_object_get(objects, DC_BACKUP_HOLD)};
     const bool is_owned = json_object_get(objects, DC_BACKUP_OWNER);
-    const int64_t named_s = dc_retention_time_of(folder);
+    const int64_t named_s = dc_retention_parse_name_time(directory);
     const char *name;
     json_t *object;
 
@@ -208,8 +213,8 @@ static bool describe_folder(const char *folder, json_t *objects, struct dc_backu
         b.encrypted = b.encrypted || dc_ends_with(name, DC_AGE_ENDING);
         b.is_incremental |= dc_ends_with(name, DC_CHAIN_CHANGES) ||
                             dc_ends_with(name, DC_CHAIN_CHANGES DC_AGE_ENDING);
-        b.is_archived |= holds_volume(name) && dc_json_bool(object, "archived");
-        if (holds_volume(name))
+        b.is_archived |= is_volume_object(name) && dc_json_bool(object, "archived");
+        if (is_volume_object(name))
             b.bytes += (uint64_t)dc_json_int(object, "size");
     }
     b.is_pushed &= !is_owned && !b.has_manifests;
@@ -227,32 +232,35 @@ static bool describe_folder(const char *folder, json_t *objects, struct dc_backu
      * copy, and is ignored.
      */
     if (b.is_pushed)
-        return folder[0] != '\0';
-    return dc_chain_is_name(folder) && (is_owned || b.has_index || b.has_manifests);
+        return directory[0] != '\0';
+    return dc_chain_is_name(directory) && (is_owned || b.has_index || b.has_manifests);
 }
 
-int dc_catalogue_list(const struct dc_store_folder *top, const char *only,
+int dc_catalogue_list(const struct dc_store_directory *top, const char *only,
                       struct dc_catalogue *ret, struct dc_err *err)
 {
     struct listing l = {.catalogue = ret};
-    const char *folder;
+    const char *directory;
     char prefix[NAME_SIZE] = "";
     json_t *objects;
 
     if (only)
         (void)snprintf(prefix, sizeof prefix, "%s/", only);
-    *ret = (struct dc_catalogue){
-        .top = *top, .only = only, .folders = json_object(), .deeper = json_object()};
-    if ((top->sees_oldest ? dc_folder_list_versions(top, prefix, note_version, &l, err)
-                          : dc_store_run(&DC_FOLDER_CALL(top, LIST, prefix, .deep = true,
-                                                         .levels = LEVELS_MAX),
-                                         note_object, &l, err)) != 0)
+    *ret = (struct dc_catalogue){.top = *top,
+                                 .only = only,
+                                 .directories = json_object(),
+                                 .nested_backups = json_object()};
+    if ((top->reads_oldest_version
+             ? dc_directory_list_versions(top, prefix, record_version, &l, err)
+             : dc_store_run(
+                   &DC_DIRECTORY_CALL(top, LIST, prefix, .deep = true, .levels = LEVELS_MAX),
+                   record_object, &l, err)) != 0)
         return -1;
-    ret->backups = calloc(json_object_size(ret->folders) + 1, sizeof *ret->backups);
+    ret->backups = calloc(json_object_size(ret->directories) + 1, sizeof *ret->backups);
     if (!ret->backups)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    json_object_foreach (ret->folders, folder, objects)
-        ret->n += describe_folder(folder, objects, &ret->backups[ret->n]);
+    json_object_foreach (ret->directories, directory, objects)
+        ret->n += describe_directory(directory, objects, &ret->backups[ret->n]);
     dc_catalogue_sort(ret);
     return 0;
 }
@@ -265,14 +273,14 @@ int dc_catalogue_add_gone(struct dc_catalogue *c, const char *name, struct dc_er
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     c->backups = all;
     all[c->n++] = (struct dc_backup){
-        .name = name, .time_s = dc_retention_time_of(name), .state = DC_BACKUP_GONE};
+        .name = name, .time_s = dc_retention_parse_name_time(name), .state = DC_BACKUP_GONE};
     return 0;
 }
 
 void dc_catalogue_done(struct dc_catalogue *c)
 {
     for (size_t i = 0; i < c->n; i++) {
-        json_decref(c->backups[i].texts);
+        json_decref(c->backups[i].cached_objects);
         json_decref(c->backups[i].summary);
         json_decref(c->backups[i].volumes);
         json_decref(c->backups[i].lineages);
@@ -280,8 +288,8 @@ void dc_catalogue_done(struct dc_catalogue *c)
         json_decref(c->backups[i].needs);
     }
     free(c->backups);
-    json_decref(c->folders);
-    json_decref(c->deeper);
+    json_decref(c->directories);
+    json_decref(c->nested_backups);
     *c = (struct dc_catalogue){0};
 }
 
@@ -313,7 +321,7 @@ static int compare_backups(const void *first, const void *second)
 static size_t find_last_needed(const struct dc_catalogue *c, size_t i)
 {
     for (size_t k = c->n; json_array_size(c->backups[i].needs) > 0 && --k > i;)
-        if (dc_json_texts_have(c->backups[i].needs, c->backups[k].name))
+        if (dc_json_strings_contain(c->backups[i].needs, c->backups[k].name))
             return k;
     return i;
 }

@@ -3,12 +3,12 @@
  * catalogue/catalogue.h - the backups under a URL, reconstructed from the bucket's contents
  * alone. See chain/backup_names.h for the layout.
  *
- *   catalogue.c   lists all objects and orders the backups
- *   manifests.c   loads a backup's manifests
- *   read_backup.c        derives a backup's state from its marker, manifests, verdict and indexes
+ *   catalogue.c    lists all objects and orders the backups
+ *   manifests.c    loads a backup's manifests
+ *   read_backup.c  derives a backup's state from its marker, manifests, verdict and indexes
  *
- * With `sees_oldest`, the catalogue shows the oldest version of each object, ignoring later
- * writes and deletions. An unreachable store is never reported as an empty catalogue or a
+ * With `reads_oldest_version`, the catalogue shows the oldest version of each object, ignoring
+ * later writes and deletions. An unreachable store is never reported as an empty catalogue or a
  * damaged backup.
  */
 #pragma once
@@ -26,7 +26,7 @@ enum dc_backup_state {
     DC_BACKUP_COMPLETE,
     DC_BACKUP_PARTIAL,    /* The snapshot omitted a PVC. */
     DC_BACKUP_DAMAGED,    /* A required object is missing, corrupt or of the wrong size. */
-    DC_BACKUP_UNOPENED,   /* The backup is encrypted, and no matching key was given. */
+    DC_BACKUP_NEEDS_KEY,  /* The backup is encrypted, and no matching key was given. */
     DC_BACKUP_UNREADABLE, /* The store lists one of its objects but does not return it. */
     DC_BACKUP_GONE,
 };
@@ -49,12 +49,13 @@ struct dc_backup {
     bool is_archived;
 
     /* --- Cached data (see catalogue/read_cache.h) --- */
-    json_t *texts;   /* Cached contents of the marker and other small objects, by name. */
+    /* Cached contents of the marker and other small objects, by name. */
+    json_t *cached_objects;
     json_t *summary; /* Cached result of reading the manifests and indexes, or NULL. */
 
     /* --- Set when the ownership marker is read --- */
-    struct dc_folder_owner owner;
-    struct dc_folder_record record;
+    struct dc_directory_owner owner;
+    struct dc_directory_record record;
     json_t *volumes;  /* Array of volume names. NULL until the marker has been read. */
     json_t *lineages; /* Map from volume name to lineage text (see chain/lineage.h), or NULL. */
 
@@ -67,27 +68,28 @@ struct dc_backup {
     struct dc_verdict verdict;
     /* The first problem found, if the backup is damaged or cannot be read or decrypted. */
     char problem[400];
-    enum dc_err_kind refusal; /* The error kind, if the backup cannot be read or decrypted. */
+    /* The error kind, if the backup cannot be read or decrypted. */
+    enum dc_err_kind error_kind;
 
     /* --- Retention (see catalogue/retention_decision.h) --- */
     bool is_ours;
     /* Static text giving the reason to keep the backup, or NULL if it has expired. */
-    const char *kept;
+    const char *keep_reason;
     unsigned periods; /* The periods that it represents, such as DC_KEPT_DAILY. */
 };
 
 struct dc_catalogue {
-    struct dc_store_folder top;
+    struct dc_store_directory top;
     /* Map from directory name to its objects. "" is the URL's own directory. */
-    json_t *folders;
+    json_t *directories;
     /* Map from subdirectories that contain nested backups to one example backup. */
-    json_t *deeper;
+    json_t *nested_backups;
     struct dc_backup *backups; /* the oldest first */
     size_t n;
     /* The URL points at a single backup rather than at a directory of backups. */
     bool is_in_backup;
     const char *only; /* The only backup directory that was listed, or NULL for all. */
-    /* With `sees_oldest`, the version of the manifests that the user selected. */
+    /* With `reads_oldest_version`, the version of the manifests that the user selected. */
     const char *manifests_version;
     unsigned outages; /* Reads that failed with a server or network error. */
 };
@@ -101,7 +103,7 @@ struct dc_catalogue {
  * Lists the backups in the subdirectories of `top`. If `only` (borrowed) is not NULL, lists
  * just that one. Call dc_catalogue_done() even after a failure.
  */
-int dc_catalogue_list(const struct dc_store_folder *top, const char *only,
+int dc_catalogue_list(const struct dc_store_directory *top, const char *only,
                       struct dc_catalogue *ret, struct dc_err *err);
 void dc_catalogue_done(struct dc_catalogue *c); /* Accepts a zeroed struct. */
 
@@ -114,8 +116,8 @@ int dc_catalogue_add_gone(struct dc_catalogue *c, const char *name, struct dc_er
 void dc_catalogue_sort(struct dc_catalogue *c);
 
 struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *name);
-struct dc_store_folder dc_catalogue_folder(const struct dc_catalogue *c,
-                                           const struct dc_backup *backup);
+struct dc_store_directory dc_catalogue_directory(const struct dc_catalogue *c,
+                                                 const struct dc_backup *backup);
 
 /* Returns whether the backup has manifests or, if "decant push" created it, an index. */
 bool dc_backup_is_finished(const struct dc_backup *b);
@@ -129,17 +131,17 @@ bool dc_backup_shares_schedule(const char *name, const char *other);
 /*
  * Returns whether a may use blocks stored in `earlier`. Both must belong to the same catalogue.
  */
-bool dc_backup_needs(const struct dc_backup *a, const struct dc_backup *earlier);
+bool dc_backup_depends_on(const struct dc_backup *a, const struct dc_backup *earlier);
 /*
  * Describes the damage found by reading the catalogue or by a test restore (drill). Returns ""
  * if none is known.
  */
-const char *dc_backup_damage(const struct dc_backup *b);
+const char *dc_backup_describe_damage(const struct dc_backup *b);
 /*
  * Describes any known problem of a backup that has been read, or returns "". Being partial does
  * not count.
  */
-const char *dc_backup_flaw(const struct dc_catalogue *c, const struct dc_backup *b);
+const char *dc_backup_describe_problem(const struct dc_catalogue *c, const struct dc_backup *b);
 /*
  * Returns whether the backup is finished, has no known problem and is not suspect, so that it
  * can replace another. A suspect backup can still be restored, because a restore verifies every
@@ -161,8 +163,8 @@ const char *dc_backup_manifests_name(const struct dc_backup *backup);
 int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
                                 char **ret, struct dc_err *flaw, struct dc_err *err);
 /* Like dc_catalogue_open_manifests(), but fails if the manifests are unusable. */
-int dc_catalogue_manifests(const struct dc_catalogue *c, struct dc_backup *backup, char **ret,
-                           struct dc_err *err);
+int dc_catalogue_load_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
+                                char **ret, struct dc_err *err);
 
 /* --- read_backup.c --- */
 
@@ -170,8 +172,8 @@ int dc_catalogue_manifests(const struct dc_catalogue *c, struct dc_backup *backu
  * Reads the markers of a schedule's n newest backups, and then sorts. A NULL schedule matches
  * all backups.
  */
-int dc_catalogue_read_marks(struct dc_catalogue *c, const char *schedule, size_t n,
-                            struct dc_err *err);
+int dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedule, size_t n,
+                              struct dc_err *err);
 int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *backup, struct dc_err *err);
 /*
  * Fails if every backup read so far was unreadable, which points to the credentials or the
@@ -186,5 +188,5 @@ int dc_backup_check_access(const struct dc_backup *b, struct dc_err *err);
  * Detects the compression, which version 0.1.0 did not record in the manifests. *ret is the
  * static string "zstd" or "gzip".
  */
-int dc_catalogue_compression(const struct dc_catalogue *c, const struct dc_backup *b,
-                             const char **ret, struct dc_err *err);
+int dc_catalogue_detect_compression(const struct dc_catalogue *c, const struct dc_backup *b,
+                                    const char **ret, struct dc_err *err);

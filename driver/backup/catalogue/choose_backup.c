@@ -31,7 +31,8 @@ int dc_catalogue_last_good(struct dc_catalogue *c, struct dc_backup *b,
 
 static int refuse_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
-    const char *flaw = dc_backup_flaw(c, b)[0] ? dc_backup_flaw(c, b) : "it is partial";
+    const char *flaw = dc_backup_describe_problem(c, b)[0] ? dc_backup_describe_problem(c, b)
+                                                           : "it is partial";
     const struct dc_backup *good;
     char time[DC_RFC3339_SIZE];
 
@@ -51,7 +52,8 @@ static int refuse_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_
 
 /* --- Verifying that no backup ever existed --- */
 
-static int refuse_hidden(void *schedule, const struct dc_object *v, struct dc_err *err)
+static int fail_if_backup_was_deleted(void *schedule, const struct dc_object *v,
+                                      struct dc_err *err)
 {
     char name[DC_CHAIN_NAME + 1];
 
@@ -64,9 +66,10 @@ static int refuse_hidden(void *schedule, const struct dc_object *v, struct dc_er
                    name);
 }
 
-static int prove_unused(const struct dc_catalogue *c, const char *schedule, struct dc_err *err)
+static int verify_url_never_used(const struct dc_catalogue *c, const char *schedule,
+                                 struct dc_err *err)
 {
-    const char *folder, *scheme = strstr(c->top.store->path, "://");
+    const char *directory, *scheme = strstr(c->top.store->path, "://");
     json_t *name;
 
     if (strstr(scheme ? scheme + strlen("://") : c->top.store->path, "//"))
@@ -75,12 +78,13 @@ static int prove_unused(const struct dc_catalogue *c, const char *schedule, stru
     if (c->is_in_backup)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the url points to a single backup; use the url of its schedule");
-    json_object_foreach (c->deeper, folder, name)
+    json_object_foreach (c->nested_backups, directory, name)
         if (dc_backup_is_of_schedule(json_string_value(name), schedule))
             return dc_fail(err, DC_PRECONDITION, 0,
                            "the backups of %s are below the url; add /%s to it", schedule,
-                           folder);
-    if (dc_folder_list_versions(&c->top, "", refuse_hidden, &schedule, err) == 0)
+                           directory);
+    if (dc_directory_list_versions(&c->top, "", fail_if_backup_was_deleted, &schedule, err) ==
+        0)
         return 0;
     /* DC_UNSUPPORTED only means that the store has no versioning. */
     if (err->kind != DC_UNSUPPORTED)
@@ -90,14 +94,15 @@ static int prove_unused(const struct dc_catalogue *c, const char *schedule, stru
 }
 
 /* Whether the volume may have existed when b was taken. */
-static bool may_know(const struct dc_backup *b, const char *volume)
+static bool may_include_volume(const struct dc_backup *b, const char *volume)
 {
-    return dc_json_texts_have(b->volumes, volume) || dc_json_texts_have(b->missing, volume) ||
+    return dc_json_strings_contain(b->volumes, volume) ||
+           dc_json_strings_contain(b->missing, volume) ||
            (b->has_manifests && b->problem[0] && !b->owner.owner[0]);
 }
 
-static int prove_none(struct dc_catalogue *c, const struct dc_backup_wish *w,
-                      struct dc_err *err)
+static int verify_no_backup_exists(struct dc_catalogue *c, const struct dc_backup_criteria *w,
+                                   struct dc_err *err)
 {
     const struct dc_backup *unfinished = NULL;
     bool has_finished = false;
@@ -107,7 +112,7 @@ static int prove_none(struct dc_catalogue *c, const struct dc_backup_wish *w,
             continue;
         if (dc_catalogue_read(c, b, err) != 0)
             return -1;
-        if (may_know(b, w->volume))
+        if (may_include_volume(b, w->volume))
             return dc_fail(err, DC_PRECONDITION, 0,
                            "volume %s has no backup that can be used: %s is %s", w->volume,
                            b->name,
@@ -129,7 +134,7 @@ static int prove_none(struct dc_catalogue *c, const struct dc_backup_wish *w,
                        "a VolumeExport has stored backups of %s, and this url has none; "
                        "correct the url or, to start empty, create that VolumeExport again",
                        w->schedule);
-    return has_finished ? 0 : prove_unused(c, w->schedule, err);
+    return has_finished ? 0 : verify_url_never_used(c, w->schedule, err);
 }
 
 static size_t count_up_to(const struct dc_catalogue *c, const char *name)
@@ -154,10 +159,10 @@ static struct sibling parse_sibling(const char *text)
     return s;
 }
 
-static bool has_volume(const struct dc_backup *b, const struct dc_backup_wish *w)
+static bool has_volume(const struct dc_backup *b, const struct dc_backup_criteria *w)
 {
     return b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule) &&
-           dc_json_texts_have(b->volumes, w->volume);
+           dc_json_strings_contain(b->volumes, w->volume);
 }
 
 static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
@@ -172,14 +177,15 @@ static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
  * may also be consistent with the sibling, because it was taken from that sibling, does not
  * include it, or is new and has no lineage.
  */
-static struct dc_backup *find_shared(const struct dc_catalogue *c,
-                                     const struct dc_backup_wish *w, const struct sibling *s)
+static struct dc_backup *find_sibling_backup(const struct dc_catalogue *c,
+                                             const struct dc_backup_criteria *w,
+                                             const struct sibling *s)
 {
     struct dc_backup *from = dc_catalogue_find(c, s->lineage.from);
 
     for (const struct dc_backup *b = from; b && b < c->backups + c->n; b++)
         if (has_volume(b, w) &&
-            (is_backup_of(b, s) || !dc_json_texts_have(b->volumes, s->volume) ||
+            (is_backup_of(b, s) || !dc_json_strings_contain(b->volumes, s->volume) ||
              (!b->lineages && !dc_backup_is_up_to(c, b, s->lineage.latest))))
             return NULL;
     return from && has_volume(from, w) ? from : NULL;
@@ -189,8 +195,9 @@ static struct dc_backup *find_shared(const struct dc_catalogue *c,
  * Returns whether the volume was removed from the workload after b, for example by a
  * scale-down.
  */
-static bool has_left_after(const struct dc_catalogue *c, const struct dc_backup_wish *w,
-                           const struct dc_backup *b)
+static bool volume_was_removed_after(const struct dc_catalogue *c,
+                                     const struct dc_backup_criteria *w,
+                                     const struct dc_backup *b)
 {
     while (++b < c->backups + c->n)
         if (b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule))
@@ -198,13 +205,14 @@ static bool has_left_after(const struct dc_catalogue *c, const struct dc_backup_
     return false;
 }
 
-static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_wish *w,
+static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_criteria *w,
                          const struct dc_backup *b, const struct sibling *s, struct dc_err *err)
 {
     const char *from = s->lineage.from;
 
-    if (!dc_json_texts_have(b->volumes, s->volume) || strcmp(from, b->name) == 0 ||
-        is_backup_of(b, s) || (dc_backup_is_up_to(c, b, from) && has_left_after(c, w, b)))
+    if (!dc_json_strings_contain(b->volumes, s->volume) || strcmp(from, b->name) == 0 ||
+        is_backup_of(b, s) ||
+        (dc_backup_is_up_to(c, b, from) && volume_was_removed_after(c, w, b)))
         return 0;
     return dc_fail(
         err, DC_PRECONDITION, 0,
@@ -216,22 +224,24 @@ static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_wi
 /* --- The choice --- */
 
 /* Returns the backup dictated by an already restored volume of the same workload, or NULL. */
-static struct dc_backup *follow_siblings(const struct dc_catalogue *c,
-                                         const struct dc_backup_wish *w, struct sibling *ret)
+static struct dc_backup *choose_by_siblings(const struct dc_catalogue *c,
+                                            const struct dc_backup_criteria *w,
+                                            struct sibling *ret)
 {
     for (size_t i = 0; i < w->siblings.n && w->as_of_s == 0 && !w->chosen[0]; i++) {
         *ret = parse_sibling(w->siblings.item[i]);
-        struct dc_backup *b = find_shared(c, w, ret);
+        struct dc_backup *b = find_sibling_backup(c, w, ret);
         if (b)
             return b;
     }
     return NULL;
 }
 
-const char *dc_catalogue_latest(const struct dc_catalogue *c, const struct dc_backup_wish *w)
+const char *dc_catalogue_latest(const struct dc_catalogue *c,
+                                const struct dc_backup_criteria *w)
 {
     struct sibling s;
-    const bool follows = follow_siblings(c, w, &s) != NULL;
+    const bool follows = choose_by_siblings(c, w, &s) != NULL;
 
     for (size_t i = count_up_to(c, follows ? s.lineage.latest : w->up_to); i-- > 0;)
         if (c->backups[i].has_manifests &&
@@ -244,12 +254,12 @@ static int check_usable(struct dc_catalogue *c, struct dc_backup *b, struct dc_e
 {
     if (dc_catalogue_read(c, b, err) != 0)
         return -1;
-    return b->state == DC_BACKUP_COMPLETE && !dc_backup_flaw(c, b)[0]
+    return b->state == DC_BACKUP_COMPLETE && !dc_backup_describe_problem(c, b)[0]
                ? 0
                : refuse_backup(c, b, err);
 }
 
-static int find_latest(struct dc_catalogue *c, const struct dc_backup_wish *w,
+static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *w,
                        struct dc_backup **ret, struct dc_err *err)
 {
     char candidates[DC_CANDIDATES_SIZE];
@@ -266,7 +276,8 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_wish *w,
         /*
          * Even a damaged backup's marker shows that a new replica's volume was not part of it.
          */
-        if ((!is_latest || dc_backup_damage(b)[0]) && !may_know(b, w->volume))
+        if ((!is_latest || dc_backup_describe_damage(b)[0]) &&
+            !may_include_volume(b, w->volume))
             continue;
         if (check_usable(c, b, err) != 0)
             return -1;
@@ -274,8 +285,8 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_wish *w,
         is_latest = false;
     }
     if (!*ret)
-        return prove_none(c, w, err);
-    if (!dc_descent_is_split(c, *ret, w->volume, candidates))
+        return verify_no_backup_exists(c, w, err);
+    if (!dc_history_has_diverged(c, *ret, w->volume, candidates))
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
                    "the backups of this volume have different histories. Set spec.backup.name "
@@ -283,17 +294,17 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_wish *w,
                    candidates);
 }
 
-int dc_catalogue_choose(struct dc_catalogue *c, const struct dc_backup_wish *w,
-                        struct dc_backup **ret, struct dc_err *err)
+int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_criteria *w,
+                               struct dc_backup **ret, struct dc_err *err)
 {
     struct sibling s;
 
     *ret = NULL;
-    if (dc_catalogue_read_marks(c, w->schedule, c->n, err) != 0)
+    if (dc_catalogue_read_markers(c, w->schedule, c->n, err) != 0)
         return -1;
     struct dc_backup *b =
-        w->chosen[0] ? dc_catalogue_find(c, w->chosen) : follow_siblings(c, w, &s);
-    struct dc_backup_wish rest = *w;
+        w->chosen[0] ? dc_catalogue_find(c, w->chosen) : choose_by_siblings(c, w, &s);
+    struct dc_backup_criteria rest = *w;
 
     if (w->chosen[0] &&
         (!b || !b->has_manifests || !dc_backup_is_of_schedule(b->name, w->schedule)))

@@ -12,7 +12,7 @@
 #include "catalogue/retention_decision.h"
 
 /* Criteria for choosing a backup. Strings are borrowed and never NULL. */
-struct dc_backup_wish {
+struct dc_backup_criteria {
     const char *schedule, *volume;
     const char *up_to;  /* Ignore backups newer than the one with this name, if it exists. */
     int64_t as_of_s;    /* Ignore backups newer than this time, unless it is 0. */
@@ -27,14 +27,15 @@ struct dc_backup_wish {
  * Chooses a backup. Sets *ret to NULL if the volume has never been backed up. Fails with
  * DC_PRECONDITION if the user must decide, as the message explains.
  */
-int dc_catalogue_choose(struct dc_catalogue *c, const struct dc_backup_wish *w,
-                        struct dc_backup **ret, struct dc_err *err);
+int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_criteria *w,
+                               struct dc_backup **ret, struct dc_err *err);
 
 /*
- * After dc_catalogue_choose(), returns the name of the newest finished backup that it
+ * After dc_catalogue_choose_backup(), returns the name of the newest finished backup that it
  * considered, or "".
  */
-const char *dc_catalogue_latest(const struct dc_catalogue *c, const struct dc_backup_wish *w);
+const char *dc_catalogue_latest(const struct dc_catalogue *c,
+                                const struct dc_backup_criteria *w);
 
 /*
  * Sets *ret to the newest complete, healthy backup of the same schedule before b, or to NULL.

@@ -12,7 +12,7 @@
 #include "chain/manifests_header.h"
 
 struct opening {
-    struct dc_store_folder folder;
+    struct dc_store_directory directory;
     struct dc_backup *backup;
     char *text; /* Text of the first valid version. */
     struct dc_err flaw;
@@ -26,20 +26,20 @@ const char *dc_backup_manifests_name(const struct dc_backup *backup)
 }
 
 /* Decrypts and verifies the manifests. The caller frees *ret, even after a failure. */
-static int check_text(const struct opening *o, struct dc_buf *stored, char **ret,
-                      struct dc_err *err)
+static int decrypt_and_verify(const struct opening *o, struct dc_buf *stored, char **ret,
+                              struct dc_err *err)
 {
     dc_autobuf struct dc_buf plain = {0};
     const char *documents;
 
     if (o->backup->encrypted) {
-        dc_age_header_name(stored->data, o->backup->key);
-        if (!o->folder.key) {
+        dc_age_header_key_name(stored->data, o->backup->key);
+        if (!o->directory.key) {
             (void)dc_age_fail_without_key(err);
             return -1;
         }
-        if (dc_age_open(o->folder.key, DC_AGE_TEXT, stored->data, stored->len, &plain, err) !=
-            0)
+        if (dc_age_open(o->directory.key, DC_AGE_TEXT, stored->data, stored->len, &plain,
+                        err) != 0)
             return -1;
     }
     *ret = dc_buf_steal(o->backup->encrypted ? &plain : stored);
@@ -57,10 +57,10 @@ static int open_version(struct opening *o, struct dc_object version, struct dc_e
     dc_autobuf struct dc_buf stored = DC_BUF(DC_MIB);
     DC_AUTO(dc_secret_free) char *text = NULL;
 
-    if (dc_folder_load(&o->folder, dc_backup_manifests_name(o->backup), version.version,
-                       &stored, err) != 0)
+    if (dc_directory_load(&o->directory, dc_backup_manifests_name(o->backup), version.version,
+                          &stored, err) != 0)
         return -1;
-    if (check_text(o, &stored, &text, err) != 0) {
+    if (decrypt_and_verify(o, &stored, &text, err) != 0) {
         if (err->kind != DC_DENIED && err->kind != DC_CORRUPT)
             return -1;
         o->flaw = *err;
@@ -88,19 +88,20 @@ static int open_listed(void *arg, const struct dc_object *v, struct dc_err *err)
  * When reading oldest versions, compare all versions: MinIO lets a writer backdate one, so the
  * oldest may be forged.
  */
-static int open_all(const struct dc_catalogue *c, struct opening *o, struct dc_err *err)
+static int open_candidate_versions(const struct dc_catalogue *c, struct opening *o,
+                                   struct dc_err *err)
 {
     const char *name = dc_backup_manifests_name(o->backup);
     struct dc_object chosen = {0};
 
-    if (c->top.sees_oldest && !c->manifests_version)
-        return dc_folder_list_versions(&o->folder, name, open_listed, o, err);
+    if (c->top.reads_oldest_version && !c->manifests_version)
+        return dc_directory_list_versions(&o->directory, name, open_listed, o, err);
     if (c->manifests_version)
         (void)snprintf(chosen.version, sizeof chosen.version, "%s", c->manifests_version);
     return open_version(o, chosen, err);
 }
 
-static void end_opening(struct opening *o)
+static void free_manifests_state(struct opening *o)
 {
     dc_secret_free(&o->text);
     dc_buf_free(&o->versions);
@@ -109,12 +110,13 @@ static void end_opening(struct opening *o)
 int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
                                 char **ret, struct dc_err *flaw, struct dc_err *err)
 {
-    DC_AUTO(end_opening)
-    struct opening o = {
-        .folder = dc_catalogue_folder(c, backup), .backup = backup, .versions = DC_BUF(DC_KIB)};
+    DC_AUTO(free_manifests_state)
+    struct opening o = {.directory = dc_catalogue_directory(c, backup),
+                        .backup = backup,
+                        .versions = DC_BUF(DC_KIB)};
 
     *ret = NULL;
-    if (open_all(c, &o, err) != 0)
+    if (open_candidate_versions(c, &o, err) != 0)
         return -1;
     if (o.differ)
         (void)dc_fail(flaw, DC_EXISTS, 0,
@@ -130,8 +132,8 @@ int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *
     return 0;
 }
 
-int dc_catalogue_manifests(const struct dc_catalogue *c, struct dc_backup *backup, char **ret,
-                           struct dc_err *err)
+int dc_catalogue_load_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
+                                char **ret, struct dc_err *err)
 {
     struct dc_err flaw = {0};
 

@@ -8,15 +8,15 @@
 #include "base/text/text.h"
 #include "chain/backup_names.h"
 
-int dc_prune_each(struct dc_catalogue *c, const struct dc_keeping *k, dc_prune_fn *visit,
+int dc_prune_each(struct dc_catalogue *c, const struct dc_prune_policy *k, dc_prune_fn *visit,
                   void *arg, struct dc_err *err)
 {
     for (size_t i = c->n; i-- > 0;) {
         struct dc_backup *b = &c->backups[i];
-        enum dc_prune_turn turn = DC_PRUNE_KEEP;
+        enum dc_prune_decision turn = DC_PRUNE_KEEP;
 
-        if (!b->kept)
-            turn = dc_outdated_is_needed(k, c, b) ? DC_PRUNE_NEEDED : DC_PRUNE_DELETE;
+        if (!b->keep_reason)
+            turn = dc_backup_has_dependents(k, c, b) ? DC_PRUNE_NEEDED : DC_PRUNE_DELETE;
         if (b->state != DC_BACKUP_GONE && visit(arg, b, turn, err) != 0)
             return -1;
     }
@@ -26,16 +26,16 @@ int dc_prune_each(struct dc_catalogue *c, const struct dc_keeping *k, dc_prune_f
 static int remove_backup(const struct dc_catalogue *c, const struct dc_backup *b,
                          struct dc_removed *ret, struct dc_err *err)
 {
-    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
     const struct dc_removal wanted = {.owner = b->owner.owner};
     const char *name;
     json_t *object;
 
     if (!b->is_pushed)
-        return dc_owner_remove(&folder, DC_BACKUP_OWNER, &wanted, ret, err);
+        return dc_owner_remove(&directory, DC_BACKUP_OWNER, &wanted, ret, err);
     json_object_foreach (b->objects, name, object)
-        if (dc_ends_with(name, DC_BACKUP_PUSH) && !ret->kept[0] &&
-            dc_owner_remove(&folder, name, &wanted, ret, err) != 0)
+        if (dc_ends_with(name, DC_BACKUP_PUSH) && !ret->keep_reason[0] &&
+            dc_owner_remove(&directory, name, &wanted, ret, err) != 0)
             return -1;
     return 0;
 }
@@ -47,14 +47,14 @@ struct pruning {
     void *arg;
 };
 
-static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
+static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_decision turn,
                         struct dc_err *err)
 {
     const struct pruning *p = arg;
-    struct dc_removed removed = {.kept = ""};
+    struct dc_removed removed = {.keep_reason = ""};
 
     if (turn == DC_PRUNE_NEEDED)
-        b->kept = DC_OUTDATED_NEEDED;
+        b->keep_reason = DC_OUTDATED_NEEDED;
     if (turn == DC_PRUNE_DELETE && !p->dry_run &&
         remove_backup(p->catalogue, b, &removed, err) != 0)
         return dc_wrap(err, "delete %s", b->name);
@@ -62,17 +62,17 @@ static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
      * Deleting may reveal a reason to keep the backup, such as a lock, that listings do not
      * show.
      */
-    if (removed.kept[0])
-        b->kept = removed.kept;
-    if (!b->kept)
+    if (removed.keep_reason[0])
+        b->keep_reason = removed.keep_reason;
+    if (!b->keep_reason)
         b->state = DC_BACKUP_GONE;
     return p->each(p->arg, b, &removed, err);
 }
 
-int dc_catalogue_prune(struct dc_catalogue *c, const struct dc_keeping *k, bool dry_run,
+int dc_catalogue_prune(struct dc_catalogue *c, const struct dc_prune_policy *k, bool dry_run,
                        dc_pruned_fn *each, void *arg, struct dc_err *err)
 {
-    if (dc_outdated_decide(k, c, err) != 0)
+    if (dc_catalogue_apply_retention(k, c, err) != 0)
         return -1;
     return dc_prune_each(c, k, prune_backup, &(struct pruning){c, dry_run, each, arg}, err);
 }

@@ -24,7 +24,7 @@
  * An index is read in pieces of this size until its block list starts. A piece covers one
  * encrypted chunk.
  */
-#define INDEX_PIECE ((uint64_t)DC_AGE_SEALED + DC_KIB)
+#define INDEX_PIECE ((uint64_t)DC_AGE_ENCRYPTED_CHUNK + DC_KIB)
 #define NAME_SIZE   (DC_CHAIN_NAME + 32)
 /*
  * A store may return 5xx for a single lost object. More such errors than this are treated as an
@@ -40,7 +40,7 @@ static int add_name(json_t *names, const char *text, size_t len, struct dc_err *
     char name[NAME_SIZE];
 
     (void)snprintf(name, sizeof name, "%.*s", (int)DC_MIN(len, sizeof name), text);
-    if (!dc_chain_is_name(name) || dc_json_texts_have(names, name) ||
+    if (!dc_chain_is_name(name) || dc_json_strings_contain(names, name) ||
         json_array_append_new(names, json_string(name)) == 0)
         return 0;
     return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
@@ -55,9 +55,9 @@ static const json_t *find_object(const struct dc_backup *b, const char *volume,
 }
 
 /* Records a problem and the resulting state, unless one is already recorded. */
-__attribute__((format(printf, 3, 4))) static void note_problem(struct dc_backup *b,
-                                                               enum dc_backup_state state,
-                                                               const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void record_problem(struct dc_backup *b,
+                                                                 enum dc_backup_state state,
+                                                                 const char *format, ...)
 {
     char text[sizeof b->problem];
     va_list args;
@@ -67,7 +67,7 @@ __attribute__((format(printf, 3, 4))) static void note_problem(struct dc_backup 
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    (void)dc_visible_copy(text, b->problem, sizeof b->problem);
+    (void)dc_escape_unprintable(text, b->problem, sizeof b->problem);
     b->state = state;
 }
 
@@ -75,14 +75,14 @@ __attribute__((format(printf, 3, 4))) static void note_problem(struct dc_backup 
  * Marks the backup as unreadable and clears the error, so that one denied, archived or just
  * deleted object does not hide the other backups. Returns -1 for other errors.
  */
-static int pass_refusal(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+static int tolerate_read_error(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     if (err->kind != DC_NOT_FOUND && err->kind != DC_DENIED && err->kind != DC_UNSUPPORTED &&
         (err->kind != DC_REMOTE || ++c->outages > OUTAGES_MAX))
         return -1;
     if (!b->problem[0])
-        b->refusal = err->kind == DC_UNSUPPORTED ? DC_DENIED : err->kind;
-    note_problem(b, DC_BACKUP_UNREADABLE, "%s", err->msg);
+        b->error_kind = err->kind == DC_UNSUPPORTED ? DC_DENIED : err->kind;
+    record_problem(b, DC_BACKUP_UNREADABLE, "%s", err->msg);
     dc_err_clear(err);
     return 0;
 }
@@ -94,39 +94,39 @@ static int pass_refusal(struct dc_catalogue *c, struct dc_backup *b, struct dc_e
 static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *object,
                      char **ret, struct dc_err *err)
 {
-    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
 
     if (!json_object_get(b->objects, object))
         return 0;
-    const char *known = json_string_value(json_object_get(b->texts, object));
+    const char *known = json_string_value(json_object_get(b->cached_objects, object));
     if (known)
         return (*ret = strdup(known)) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    if (dc_folder_read(&folder, object, ret, err) != 0)
-        return pass_refusal(c, b, err);
-    if (b->texts && strlen(*ret) <= KEPT_TEXT_MAX)
-        (void)dc_json_put(b->texts, object, json_string(*ret));
+    if (dc_directory_read(&directory, object, ret, err) != 0)
+        return tolerate_read_error(c, b, err);
+    if (b->cached_objects && strlen(*ret) <= KEPT_TEXT_MAX)
+        (void)dc_json_put(b->cached_objects, object, json_string(*ret));
     return 0;
 }
 
 /* --- The ownership marker --- */
 
-static void take_record(struct dc_backup *b, const char *mark)
+static void parse_marker_record(struct dc_backup *b, const char *mark)
 {
-    const int64_t named_s = dc_retention_time_of(b->name);
+    const int64_t named_s = dc_retention_parse_name_time(b->name);
 
-    dc_mark_parse_record(mark, &b->record);
+    dc_marker_parse_record(mark, &b->record);
     if (b->record.time_s > 0)
         b->time_s = named_s > 0 ? DC_MIN(named_s, b->record.time_s) : b->record.time_s;
 }
 
-static int take_lineages(struct dc_backup *b, const char *mark, struct dc_err *err)
+static int parse_lineages(struct dc_backup *b, const char *mark, struct dc_err *err)
 {
     char line[NAME_SIZE + DC_LINEAGE_SIZE];
 
-    for (const char *at = mark; (at = strstr(at, DC_MARK_LINEAGE)); at++) {
+    for (const char *at = mark; (at = strstr(at, DC_MARKER_LINEAGE)); at++) {
         char *lineage = line;
 
-        dc_mark_line(at, DC_MARK_LINEAGE, line, sizeof line);
+        dc_marker_get_value(at, DC_MARKER_LINEAGE, line, sizeof line);
         const char *volume = strsep(&lineage, " ");
         if (!b->lineages)
             b->lineages = json_object();
@@ -136,26 +136,26 @@ static int take_lineages(struct dc_backup *b, const char *mark, struct dc_err *e
     return 0;
 }
 
-static int take_mark(const struct dc_catalogue *c, struct dc_backup *b, const char *mark,
-                     struct dc_err *err)
+static int parse_marker(const struct dc_catalogue *c, struct dc_backup *b, const char *mark,
+                        struct dc_err *err)
 {
     char name[NAME_SIZE];
 
-    take_record(b, mark);
+    parse_marker_record(b, mark);
     /*
      * Anyone could have added encrypted manifests next to the plain ones that the marker lists.
      * If a key is given, though, only encrypted manifests count.
      */
     if (!c->top.key && json_object_get(b->objects, DC_BACKUP_MANIFESTS) &&
-        dc_mark_has_object(mark, DC_BACKUP_MANIFESTS))
+        dc_marker_has_object(mark, DC_BACKUP_MANIFESTS))
         b->encrypted = false;
-    for (const char *at = mark; (at = strstr(at, DC_MARK_OBJECT)); at++) {
-        dc_mark_line(at, DC_MARK_OBJECT, name, sizeof name);
+    for (const char *at = mark; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
+        dc_marker_get_value(at, DC_MARKER_OBJECT, name, sizeof name);
         if (dc_ends_with(name, DC_CHAIN_ENDING) &&
             add_name(b->volumes, name, strlen(name) - strlen(DC_CHAIN_ENDING), err) != 0)
             return -1;
     }
-    return take_lineages(b, mark, err);
+    return parse_lineages(b, mark, err);
 }
 
 /* Derives the volume names from the object names, because version 0.1.0 wrote no markers. */
@@ -183,8 +183,8 @@ static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const c
     if (read_text(c, b, marker, &text, err) != 0)
         return -1;
     if (text) {
-        dc_mark_parse_owner(text, marker, &b->owner);
-        take_record(b, text);
+        dc_marker_parse_owner(text, marker, &b->owner);
+        parse_marker_record(b, text);
     }
     (void)snprintf(index, sizeof index, "%.*s" DC_CHAIN_ENDING, (int)len, marker);
     if (json_object_get(b->objects, index))
@@ -209,11 +209,11 @@ static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct
             return -1;
     json_array_foreach (b->volumes, i, item)
         if (!find_object(b, json_string_value(item), DC_BACKUP_PUSH, marker))
-            b->owner = (struct dc_folder_owner){0};
+            b->owner = (struct dc_directory_owner){0};
     return 0;
 }
 
-static int read_mark(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+static int read_marker(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     dc_autofree char *mark = NULL;
 
@@ -223,19 +223,19 @@ static int read_mark(struct dc_catalogue *c, struct dc_backup *b, struct dc_err 
     if (read_text(c, b, DC_BACKUP_OWNER, &mark, err) != 0)
         return -1;
     if (mark)
-        dc_mark_parse_owner(mark, DC_BACKUP_OWNER, &b->owner);
-    if (mark && b->owner.owner[0] && take_mark(c, b, mark, err) != 0)
+        dc_marker_parse_owner(mark, DC_BACKUP_OWNER, &b->owner);
+    if (mark && b->owner.owner[0] && parse_marker(c, b, mark, err) != 0)
         return -1;
     return json_array_size(b->volumes) > 0 ? 0 : find_unmarked_volumes(b, err);
 }
 
-int dc_catalogue_read_marks(struct dc_catalogue *c, const char *schedule, size_t n,
-                            struct dc_err *err)
+int dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedule, size_t n,
+                              struct dc_err *err)
 {
     for (size_t i = c->n; i-- > 0 && n > 0;) {
         if (schedule && !dc_backup_is_of_schedule(c->backups[i].name, schedule))
             continue;
-        if (read_mark(c, &c->backups[i], err) != 0)
+        if (read_marker(c, &c->backups[i], err) != 0)
             return -1;
         n--;
     }
@@ -249,7 +249,7 @@ int dc_catalogue_read_marks(struct dc_catalogue *c, const char *schedule, size_t
  * Parses the list of missing volumes, such as "data, logs and 3 more", from the manifests'
  * first line.
  */
-static int take_missing(struct dc_backup *b, const char *text, struct dc_err *err)
+static int parse_missing_volumes(struct dc_backup *b, const char *text, struct dc_err *err)
 {
     if (!dc_starts_with(text, DC_MANIFESTS_PARTIAL))
         return 0;
@@ -270,13 +270,13 @@ static int read_manifests(struct dc_catalogue *c, struct dc_backup *b, struct dc
     struct dc_err flaw = {0};
 
     if (dc_catalogue_open_manifests(c, b, &text, &flaw, err) != 0)
-        return pass_refusal(c, b, err);
+        return tolerate_read_error(c, b, err);
     if (text)
-        return take_missing(b, text, err);
+        return parse_missing_volumes(b, text, err);
     if (flaw.kind == DC_DENIED)
-        b->refusal = DC_DENIED;
-    note_problem(b, flaw.kind == DC_DENIED ? DC_BACKUP_UNOPENED : DC_BACKUP_DAMAGED, "%s: %s",
-                 dc_backup_manifests_name(b), flaw.msg);
+        b->error_kind = DC_DENIED;
+    record_problem(b, flaw.kind == DC_DENIED ? DC_BACKUP_NEEDS_KEY : DC_BACKUP_DAMAGED,
+                   "%s: %s", dc_backup_manifests_name(b), flaw.msg);
     return 0;
 }
 
@@ -305,19 +305,19 @@ static int parse_head(struct dc_call_range *range, const void *data, size_t len,
     return 0;
 }
 
-static void end_head(struct index_head *h)
+static void free_index_head(struct index_head *h)
 {
     dc_chain_parser_done(&h->parser);
     dc_chain_index_done(&h->index);
 }
 
-static int load_head(const struct dc_store_folder *f, const char *name, uint64_t size,
-                     struct index_head *h, struct dc_err *err)
+static int load_index_head(const struct dc_store_directory *f, const char *name, uint64_t size,
+                           struct index_head *h, struct dc_err *err)
 {
     while (h->range.at == h->range.end && h->range.end < size && h->index.n_blocks == 0 &&
            h->damage.kind == DC_OK) {
         h->range.end = DC_MIN(size, h->range.end + INDEX_PIECE);
-        if (dc_folder_read_range(f, name, NULL, &h->range, err) != 0)
+        if (dc_directory_read_range(f, name, NULL, &h->range, err) != 0)
             return -1;
     }
     if (h->damage.kind == DC_OK && (h->range.end == size || h->index.n_blocks == 0))
@@ -334,26 +334,26 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
                         const struct dc_chain_object *o, struct dc_err *err)
 {
     const char *slash = strrchr(o->reference, '/');
-    const char *folder = slash ? strchr(o->reference, '/') + 1 : b->name;
-    const size_t len = slash ? (size_t)(slash - folder) : strlen(folder);
+    const char *directory = slash ? strchr(o->reference, '/') + 1 : b->name;
+    const size_t len = slash ? (size_t)(slash - directory) : strlen(directory);
     const char *name = slash ? slash + 1 : o->reference;
-    const json_t *objects = json_object_getn(c->folders, folder, len);
+    const json_t *objects = json_object_getn(c->directories, directory, len);
     const json_t *listed = json_object_get(objects, name);
     /*
      * When reading oldest versions, the index may refer to a newer version than the listed one.
      */
     const bool differs =
-        (uint64_t)dc_json_int(listed, "size") != o->size && !c->top.sees_oldest;
+        (uint64_t)dc_json_int(listed, "size") != o->size && !c->top.reads_oldest_version;
 
     b->is_archived |= dc_json_bool(listed, "archived");
     if (!listed && (objects || !c->only))
-        note_problem(b, DC_BACKUP_DAMAGED, "it needs %.*s/%s, which is missing", (int)len,
-                     folder, name);
+        record_problem(b, DC_BACKUP_DAMAGED, "it needs %.*s/%s, which is missing", (int)len,
+                       directory, name);
     else if (listed && differs)
-        note_problem(b, DC_BACKUP_DAMAGED,
-                     "it needs %.*s/%s with %" PRIu64 " bytes, which has %" PRId64, (int)len,
-                     folder, name, o->size, dc_json_int(listed, "size"));
-    return objects == b->objects ? 0 : add_name(b->needs, folder, len, err);
+        record_problem(b, DC_BACKUP_DAMAGED,
+                       "it needs %.*s/%s with %" PRIu64 " bytes, which has %" PRId64, (int)len,
+                       directory, name, o->size, dc_json_int(listed, "size"));
+    return objects == b->objects ? 0 : add_name(b->needs, directory, len, err);
 }
 
 /*
@@ -383,11 +383,11 @@ static int read_etags(struct dc_catalogue *c, struct dc_backup *b, const char *v
 static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *volume,
                       struct dc_err *err)
 {
-    DC_AUTO(end_head)
+    DC_AUTO(free_index_head)
     struct index_head h = {
         .range.take = parse_head,
         .parser = {.index = &h.index, .key = b->encrypted ? c->top.key : NULL}};
-    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
     char name[NAME_SIZE], whole[NAME_SIZE];
     const json_t *listed = find_object(b, volume, DC_CHAIN_ENDING, name);
 
@@ -399,20 +399,21 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
         if (!b->record.since[0] &&
             (find_object(b, volume, ".zst", whole) || find_object(b, volume, ".gz", whole)))
             return 0;
-        note_problem(b, DC_BACKUP_DAMAGED, "%s is missing", name);
-    } else if (load_head(&folder, name, (uint64_t)dc_json_int(listed, "size"), &h, err) != 0) {
+        record_problem(b, DC_BACKUP_DAMAGED, "%s is missing", name);
+    } else if (load_index_head(&directory, name, (uint64_t)dc_json_int(listed, "size"), &h,
+                               err) != 0) {
         if (err->kind == DC_UNSUPPORTED) {
             b->is_archived = true;
             dc_err_clear(err);
-        } else if (pass_refusal(c, b, err) != 0) {
+        } else if (tolerate_read_error(c, b, err) != 0) {
             return -1;
         }
     } else if (h.damage.kind == DC_DENIED && b->is_pushed) {
-        b->refusal = DC_DENIED;
-        dc_age_header_name(h.start, b->key);
-        note_problem(b, DC_BACKUP_UNOPENED, "%s: %s", name, h.damage.msg);
+        b->error_kind = DC_DENIED;
+        dc_age_header_key_name(h.start, b->key);
+        record_problem(b, DC_BACKUP_NEEDS_KEY, "%s: %s", name, h.damage.msg);
     } else if (h.damage.kind != DC_OK) {
-        note_problem(b, DC_BACKUP_DAMAGED, "%s: %s", name, h.damage.msg);
+        record_problem(b, DC_BACKUP_DAMAGED, "%s: %s", name, h.damage.msg);
     } else {
         for (unsigned i = 0; i < h.index.n_objects; i++)
             if (check_object(c, b, &h.index.objects[i], err) != 0)
@@ -424,7 +425,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
 
 /* --- Reading a whole backup --- */
 
-static int take_summary(struct dc_backup *b, struct dc_err *err)
+static int apply_cached_summary(struct dc_backup *b, struct dc_err *err)
 {
     (void)snprintf(b->key, sizeof b->key, "%s", dc_json_text_or_empty(b->summary, "key"));
     return json_array_extend(b->needs, json_object_get(b->summary, "needs")) == 0
@@ -442,19 +443,19 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
         return 0;
     b->missing = json_array();
     b->needs = json_array();
-    if (read_mark(c, b, err) != 0 || read_text(c, b, DC_BACKUP_VERDICT, &verdict, err) != 0 ||
+    if (read_marker(c, b, err) != 0 || read_text(c, b, DC_BACKUP_VERDICT, &verdict, err) != 0 ||
         (b->is_pushed && read_push_markers(c, b, err) != 0) ||
         (b->has_manifests && !b->summary && read_manifests(c, b, err) != 0))
         return -1;
     if (verdict)
         dc_verdict_parse(verdict, &b->verdict);
-    if (b->summary && take_summary(b, err) != 0)
+    if (b->summary && apply_cached_summary(b, err) != 0)
         return -1;
     json_array_foreach (b->summary ? NULL : b->volumes, i, volume)
         if (read_index(c, b, json_string_value(volume), err) != 0)
             return -1;
     if (json_array_size(b->volumes) == 0)
-        note_problem(b, DC_BACKUP_DAMAGED, "it has no index of a volume");
+        record_problem(b, DC_BACKUP_DAMAGED, "it has no index of a volume");
     if (!dc_backup_is_finished(b)) {
         b->state = DC_BACKUP_UNFINISHED;
         b->problem[0] = '\0';
@@ -467,9 +468,10 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
 
 int dc_backup_check_access(const struct dc_backup *b, struct dc_err *err)
 {
-    if (b->state == DC_BACKUP_UNOPENED)
+    if (b->state == DC_BACKUP_NEEDS_KEY)
         return dc_fail(err, DC_DENIED, 0, "%s/%s", b->name, b->problem);
-    return b->state == DC_BACKUP_UNREADABLE ? dc_fail(err, b->refusal, 0, "%s", b->problem) : 0;
+    return b->state == DC_BACKUP_UNREADABLE ? dc_fail(err, b->error_kind, 0, "%s", b->problem)
+                                            : 0;
 }
 
 int dc_catalogue_check_access(const struct dc_catalogue *c, struct dc_err *err)
@@ -499,10 +501,10 @@ int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err)
  * One sample is enough: an export compresses all volumes the same way, and every object starts
  * with a complete gzip or zstd frame.
  */
-int dc_catalogue_compression(const struct dc_catalogue *c, const struct dc_backup *b,
-                             const char **ret, struct dc_err *err)
+int dc_catalogue_detect_compression(const struct dc_catalogue *c, const struct dc_backup *b,
+                                    const char **ret, struct dc_err *err)
 {
-    const struct dc_store_folder folder = dc_catalogue_folder(c, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(c, b);
     dc_autofree char *head = NULL;
     const json_t *volume;
     char name[NAME_SIZE];
@@ -511,7 +513,7 @@ int dc_catalogue_compression(const struct dc_catalogue *c, const struct dc_backu
     *ret = "zstd";
     json_array_foreach (b->record.time_s > 0 ? NULL : b->volumes, i, volume) {
         if (!head && find_object(b, json_string_value(volume), DC_CHAIN_CHANGES, name) &&
-            dc_folder_read(&folder, name, &head, err) != 0)
+            dc_directory_read(&directory, name, &head, err) != 0)
             return -1;
         if (head ? head[0] == GZIP_MAGIC
                  : find_object(b, json_string_value(volume), ".gz", name) != NULL)

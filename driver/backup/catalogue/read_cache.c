@@ -34,7 +34,7 @@ static bool make_scope(const struct dc_catalogue *c, char ret[DC_SHA256_HEX + 1]
  * Hashes a listing. Returns NULL if an object has no ETag, since a change could then go
  * unnoticed.
  */
-static json_t *make_stamp(json_t *objects)
+static json_t *hash_listing(json_t *objects)
 {
     dc_autofree char *text = objects ? dc_json_text(objects) : NULL;
     char hex[DC_SHA256_HEX];
@@ -53,13 +53,13 @@ static json_t *make_stamp(json_t *objects)
  * Hashes the listing without the hold and the test restore result, which do not affect
  * dependent backups.
  */
-static json_t *make_data_stamp(const struct dc_backup *b)
+static json_t *hash_data_listing(const struct dc_backup *b)
 {
     dc_autojson json_t *objects = json_copy(b->objects);
 
     (void)json_object_del(objects, DC_BACKUP_HOLD);
     (void)json_object_del(objects, DC_BACKUP_VERDICT);
-    return make_stamp(objects);
+    return hash_listing(objects);
 }
 
 static json_t *unpack_summary(const void *data, size_t len)
@@ -72,7 +72,7 @@ static json_t *unpack_summary(const void *data, size_t len)
                : NULL;
 }
 
-static bool has_all_needs(const json_t *unchanged, const json_t *entry)
+static bool are_dependencies_unchanged(const json_t *unchanged, const json_t *entry)
 {
     const json_t *needs = json_object_get(entry, "needs"), *name;
     size_t i;
@@ -91,17 +91,17 @@ void dc_summary_apply(struct dc_catalogue *c, const void *data, size_t len)
 
     dc_catalogue_foreach (c, b) {
         json_t *entry = json_object_get(entries, b->name);
-        dc_autojson json_t *all = entry ? make_stamp(b->objects) : NULL;
-        dc_autojson json_t *stamp = entry ? make_data_stamp(b) : NULL;
+        dc_autojson json_t *all = entry ? hash_listing(b->objects) : NULL;
+        dc_autojson json_t *stamp = entry ? hash_data_listing(b) : NULL;
 
-        b->texts = json_equal(all, json_object_get(entry, "all"))
-                       ? json_incref(json_object_get(entry, "texts"))
-                       : json_object();
+        b->cached_objects = json_equal(all, json_object_get(entry, "all"))
+                                ? json_incref(json_object_get(entry, "texts"))
+                                : json_object();
         if (json_equal(stamp, json_object_get(entry, "data")))
             (void)json_object_set(unchanged, b->name, entry);
     }
     dc_catalogue_foreach (c, b)
-        if (has_all_needs(unchanged, json_object_get(unchanged, b->name)))
+        if (are_dependencies_unchanged(unchanged, json_object_get(unchanged, b->name)))
             b->summary = json_incref(json_object_get(unchanged, b->name));
 }
 
@@ -111,8 +111,8 @@ static json_t *make_entry(const struct dc_backup *b)
         b->state == DC_BACKUP_COMPLETE && b->has_manifests && !b->is_archived;
     const bool is_passed_on = b->state == DC_BACKUP_UNREAD && b->summary;
 
-    return json_pack("{so sO so sO* ss}", "all", make_stamp(b->objects), "texts", b->texts,
-                     "data", make_data_stamp(b), "needs",
+    return json_pack("{so sO so sO* ss}", "all", hash_listing(b->objects), "texts",
+                     b->cached_objects, "data", hash_data_listing(b), "needs",
                      is_passed_on  ? json_object_get(b->summary, "needs")
                      : is_complete ? b->needs
                                    : NULL,

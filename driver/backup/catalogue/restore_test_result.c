@@ -18,23 +18,23 @@
 void dc_verdict_parse(const char *text, struct dc_verdict *ret)
 {
     *ret = (struct dc_verdict){.is_suspect = true};
-    if (!dc_mark_is_whole(text, FIRST_LINE))
+    if (!dc_marker_is_complete(text, FIRST_LINE))
         return;
-    ret->tried_s = dc_mark_time(text, "\ntried ");
-    ret->restored_s = dc_mark_time(text, "\nrestored ");
+    ret->tried_s = dc_marker_get_time(text, "\ntried ");
+    ret->restored_s = dc_marker_get_time(text, "\nrestored ");
     ret->is_suspect = !strstr(text, "\nsuspect 0\n");
-    dc_mark_line(text, "\ndamage ", ret->damage, sizeof ret->damage);
+    dc_marker_get_value(text, "\ndamage ", ret->damage, sizeof ret->damage);
 }
 
-int dc_verdict_write(const struct dc_store_folder *f, const struct dc_verdict *v,
+int dc_verdict_write(const struct dc_store_directory *f, const struct dc_verdict *v,
                      struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_KIB);
 
     (void)dc_buf_addf(&text, FIRST_LINE "tried %" PRId64 "\nrestored %" PRId64 "\nsuspect %d",
                       v->tried_s, v->restored_s, v->is_suspect);
-    dc_mark_add_line(&text, "\ndamage ", v->damage);
-    if (dc_mark_end(&text, err) != 0)
+    dc_marker_add_line(&text, "\ndamage ", v->damage);
+    if (dc_marker_end(&text, err) != 0)
         return -1;
-    return dc_put_text(f, &text, &(struct dc_written){.name = DC_BACKUP_VERDICT}, err);
+    return dc_put_text(f, &text, &(struct dc_written_object){.name = DC_BACKUP_VERDICT}, err);
 }

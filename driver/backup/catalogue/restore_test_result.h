@@ -26,5 +26,5 @@ struct dc_verdict {
  * marks the backup as suspect.
  */
 void dc_verdict_parse(const char *text, struct dc_verdict *ret);
-int dc_verdict_write(const struct dc_store_folder *f, const struct dc_verdict *v,
+int dc_verdict_write(const struct dc_store_directory *f, const struct dc_verdict *v,
                      struct dc_err *err);

@@ -15,14 +15,14 @@
  * An unfinished backup counts as abandoned after this long without a write. Listings do not
  * show uploads in progress, so allow as long as a schedule would.
  */
-#define SILENT_S (24 * 3600)
+#define ABANDONED_AFTER_S (24 * 3600)
 
-bool dc_names_have(struct dc_names names, const char *name)
+bool dc_names_contain(struct dc_names names, const char *name)
 {
-    return name[0] && dc_texts_have(names.item, names.n, name);
+    return name[0] && dc_strings_contain(names.item, names.n, name);
 }
 
-bool dc_outdated_is_sound(const struct dc_catalogue *c, const struct dc_backup *b)
+bool dc_backup_is_owned_and_good(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     return b->is_ours && dc_backup_is_good(c, b);
 }
@@ -33,12 +33,13 @@ static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup 
                            const char *volume)
 {
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (dc_outdated_is_sound(c, later) && dc_descent_continues(c, later, b, volume))
+        if (dc_backup_is_owned_and_good(c, later) &&
+            dc_backup_descends_from(c, later, b, volume))
             return true;
     return false;
 }
 
-json_t *dc_outdated_last_copies(const struct dc_catalogue *c, const struct dc_backup *b)
+json_t *dc_backup_list_last_copies(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     dc_autojson json_t *names = json_array();
     json_t *volume;
@@ -51,14 +52,14 @@ json_t *dc_outdated_last_copies(const struct dc_catalogue *c, const struct dc_ba
     return dc_steal(names);
 }
 
-static bool is_last_copy(const struct dc_keeping *k, const struct dc_catalogue *c,
+static bool is_last_copy(const struct dc_prune_policy *k, const struct dc_catalogue *c,
                          const struct dc_backup *b)
 {
     const json_t *volume;
     size_t i;
 
     json_array_foreach (b->volumes, i, volume)
-        if (!dc_names_have(k->volumes_to_forget, json_string_value(volume)) &&
+        if (!dc_names_contain(k->volumes_to_forget, json_string_value(volume)) &&
             !has_later_copy(c, b, json_string_value(volume)))
             return true;
     return false;
@@ -68,15 +69,15 @@ static bool is_last_copy(const struct dc_keeping *k, const struct dc_catalogue *
  * Returns whether an unfinished backup was abandoned. An owner writes one backup at a time, so
  * a newer finished one is evidence of that.
  */
-static bool is_given_up(const struct dc_keeping *k, const struct dc_catalogue *c,
-                        const struct dc_backup *b)
+static bool is_abandoned(const struct dc_prune_policy *k, const struct dc_catalogue *c,
+                         const struct dc_backup *b)
 {
     if (k->is_owner)
         return dc_retention_has_rule(&k->rules);
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
         if (dc_backup_is_finished(later) && later->stored_s > b->stored_s &&
             strcmp(later->owner.owner, b->owner.owner) == 0)
-            return b->stored_s > 0 && k->now_s - b->stored_s > SILENT_S;
+            return b->stored_s > 0 && k->now_s - b->stored_s > ABANDONED_AFTER_S;
     return false;
 }
 
@@ -84,8 +85,9 @@ static bool is_given_up(const struct dc_keeping *k, const struct dc_catalogue *c
  * Returns the reason to keep b, or NULL. `rules` holds its DC_KEPT_* flags from the retention
  * policy.
  */
-static const char *find_reason(const struct dc_keeping *k, const struct dc_catalogue *c,
-                               const struct dc_backup *b, unsigned rules)
+static const char *find_keep_reason(const struct dc_prune_policy *k,
+                                    const struct dc_catalogue *c, const struct dc_backup *b,
+                                    unsigned rules)
 {
     if (b->held)
         return "held";
@@ -95,10 +97,10 @@ static const char *find_reason(const struct dc_keeping *k, const struct dc_catal
         return b->owner.owner[0] ? "another owner" : "no owner's mark";
     if (b->state == DC_BACKUP_UNREAD)
         return "not read";
-    if (dc_names_have(k->in_use, b->name))
+    if (dc_names_contain(k->in_use, b->name))
         return "in use";
     if (b->state == DC_BACKUP_UNFINISHED)
-        return is_given_up(k, c, b) ? NULL : "may be being written";
+        return is_abandoned(k, c, b) ? NULL : "may be being written";
     if (rules & DC_KEPT_LAST)
         return "last";
     for (unsigned period = 0; period < DC_PERIODS; period++)
@@ -108,8 +110,8 @@ static const char *find_reason(const struct dc_keeping *k, const struct dc_catal
      * If the key was replaced by accident, the old key may be the only one that the user has
      * saved.
      */
-    if (b->state == DC_BACKUP_UNOPENED && !dc_names_have(k->keys_to_forget, b->key) &&
-        !dc_names_have(k->keys_to_forget, b->name))
+    if (b->state == DC_BACKUP_NEEDS_KEY && !dc_names_contain(k->keys_to_forget, b->key) &&
+        !dc_names_contain(k->keys_to_forget, b->name))
         return "needs another key";
     return is_last_copy(k, c, b) ? "last copy of a volume" : NULL;
 }
@@ -120,7 +122,7 @@ static const char *find_reason(const struct dc_keeping *k, const struct dc_catal
  * Returns whether `earlier` is the finished backup that directly precedes `later` in its
  * schedule.
  */
-static bool follows(const struct dc_backup *later, const struct dc_backup *earlier)
+static bool directly_follows(const struct dc_backup *later, const struct dc_backup *earlier)
 {
     for (const struct dc_backup *b = later; b > earlier;) {
         b--;
@@ -131,31 +133,32 @@ static bool follows(const struct dc_backup *later, const struct dc_backup *earli
     return false;
 }
 
-static bool may_need(const struct dc_keeping *k, const struct dc_backup *later,
-                     const struct dc_backup *earlier)
+static bool may_depend_on(const struct dc_prune_policy *k, const struct dc_backup *later,
+                          const struct dc_backup *earlier)
 {
     if (later->state == DC_BACKUP_GONE)
         return false;
-    if (dc_backup_needs(later, earlier))
+    if (dc_backup_depends_on(later, earlier))
         return true;
     /*
      * An unfinished backup may have no index yet. If its marker is too old to record a base,
      * assume that it needs the previous backup.
      */
     if (later->state == DC_BACKUP_UNFINISHED)
-        return later->record.time_s == 0 && follows(later, earlier);
-    return k->is_owner && later->is_ours && later->is_incremental && follows(later, earlier);
+        return later->record.time_s == 0 && directly_follows(later, earlier);
+    return k->is_owner && later->is_ours && later->is_incremental &&
+           directly_follows(later, earlier);
 }
 
-bool dc_outdated_is_needed(const struct dc_keeping *k, const struct dc_catalogue *c,
-                           const struct dc_backup *b)
+bool dc_backup_has_dependents(const struct dc_prune_policy *k, const struct dc_catalogue *c,
+                              const struct dc_backup *b)
 {
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (may_need(k, later, b))
+        if (may_depend_on(k, later, b))
             return true;
     /* Two pushed backups can depend on each other, through different volumes. */
     for (const struct dc_backup *earlier = c->backups; earlier < b; earlier++)
-        if (earlier->state != DC_BACKUP_GONE && dc_backup_needs(earlier, b))
+        if (earlier->state != DC_BACKUP_GONE && dc_backup_depends_on(earlier, b))
             return true;
     return false;
 }
@@ -177,18 +180,21 @@ static size_t describe_series(const struct dc_catalogue *c, struct dc_retained *
     size_t n = 0;
 
     dc_catalogue_foreach (c, b)
-        if (dc_outdated_is_sound(c, b) && b->state == DC_BACKUP_COMPLETE && !b->is_archived)
+        if (dc_backup_is_owned_and_good(c, b) && b->state == DC_BACKUP_COMPLETE &&
+            !b->is_archived)
             last_good = b;
     dc_catalogue_foreach (c, b)
         if (is_in_series(b))
-            series[n++] = (struct dc_retained){.time_s = b->time_s,
-                                               .partial = json_array_size(b->missing) > 0,
-                                               .doubtful = !dc_outdated_is_sound(c, b) ||
-                                                           (b->is_archived && b > last_good)};
+            series[n++] =
+                (struct dc_retained){.time_s = b->time_s,
+                                     .partial = json_array_size(b->missing) > 0,
+                                     .maybe_damaged = !dc_backup_is_owned_and_good(c, b) ||
+                                                      (b->is_archived && b > last_good)};
     return n;
 }
 
-int dc_outdated_decide(const struct dc_keeping *k, struct dc_catalogue *c, struct dc_err *err)
+int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_catalogue *c,
+                                 struct dc_err *err)
 {
     dc_autofree struct dc_retained *series = calloc(c->n + 1, sizeof *series);
 
@@ -201,10 +207,10 @@ int dc_outdated_decide(const struct dc_keeping *k, struct dc_catalogue *c, struc
         const unsigned rules = is_in_series(b) ? series[--n].kept : 0;
 
         b->periods = rules & ((1u << DC_PERIODS) - 1);
-        b->kept = find_reason(k, c, b, rules);
-        for (size_t later = i + 1; !b->kept && later < c->n; later++)
-            if (c->backups[later].kept && may_need(k, &c->backups[later], b))
-                b->kept = DC_OUTDATED_NEEDED;
+        b->keep_reason = find_keep_reason(k, c, b, rules);
+        for (size_t later = i + 1; !b->keep_reason && later < c->n; later++)
+            if (c->backups[later].keep_reason && may_depend_on(k, &c->backups[later], b))
+                b->keep_reason = DC_OUTDATED_NEEDED;
     }
     return 0;
 }

@@ -17,9 +17,9 @@ struct dc_names {
 };
 
 /* Always false for an empty name. */
-bool dc_names_have(struct dc_names names, const char *name);
+bool dc_names_contain(struct dc_names names, const char *name);
 
-struct dc_keeping {
+struct dc_prune_policy {
     struct dc_retention rules;
     struct dc_names volumes_to_forget; /* Volumes whose last backup may be deleted. */
     /*
@@ -37,23 +37,27 @@ struct dc_keeping {
     int64_t now_s;
 };
 
-/* Sets `kept` and `periods` for each backup. All backups with `is_ours` must have been read. */
-int dc_outdated_decide(const struct dc_keeping *k, struct dc_catalogue *c, struct dc_err *err);
+/*
+ * Sets `keep_reason` and `periods` for each backup. All backups with `is_ours` must have been
+ * read.
+ */
+int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_catalogue *c,
+                                 struct dc_err *err);
 
 /*
  * Returns whether the backup is owned and has no known problem, so that it can replace another.
  */
-bool dc_outdated_is_sound(const struct dc_catalogue *c, const struct dc_backup *b);
+bool dc_backup_is_owned_and_good(const struct dc_catalogue *c, const struct dc_backup *b);
 /*
  * Returns a new array of b's volumes that no later healthy, owned backup continues, or NULL if
  * out of memory.
  */
-json_t *dc_outdated_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);
+json_t *dc_backup_list_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);
 
 #define DC_OUTDATED_NEEDED "needed by a later one"
 /*
  * Returns whether any remaining backup depends on b. The store may refuse a deletion, so check
  * this before each one, going from newest to oldest.
  */
-bool dc_outdated_is_needed(const struct dc_keeping *k, const struct dc_catalogue *c,
-                           const struct dc_backup *b);
+bool dc_backup_has_dependents(const struct dc_prune_policy *k, const struct dc_catalogue *c,
+                              const struct dc_backup *b);

@@ -21,7 +21,7 @@ void dc_block_set_take(struct dc_chain_index *from, struct dc_block_set *ret)
 {
     *ret = (struct dc_block_set){from->blocks, from->n_blocks};
     from->blocks = NULL;
-    from->n_blocks = from->room = 0;
+    from->n_blocks = from->capacity = 0;
     if (ret->n > 0)
         qsort(ret->blocks, ret->n, sizeof *ret->blocks, compare_blocks);
 }

@@ -55,14 +55,14 @@ int dc_chain_set_block(struct dc_chain_index *x, size_t i, const struct dc_chain
     if (i == DC_CHAIN_BLOCKS_MAX)
         return dc_fail(err, DC_CORRUPT, 0, "the chain has more than %zu blocks",
                        DC_CHAIN_BLOCKS_MAX);
-    if (i == x->room) {
-        size_t room = DC_MAX(2 * x->room, (size_t)256);
+    if (i == x->capacity) {
+        size_t room = DC_MAX(2 * x->capacity, (size_t)256);
         struct dc_chain_block *more = reallocarray(x->blocks, room, sizeof *more);
 
         if (!more)
             return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
         x->blocks = more;
-        x->room = room;
+        x->capacity = room;
     }
     x->blocks[i] = *block;
     x->n_blocks = DC_MAX(x->n_blocks, i + 1);
@@ -125,7 +125,7 @@ static int write_lines(const struct dc_chain_index *x, struct dc_buf *text,
         write_line(&w, "%u %" PRIu64 " %" PRIu32 " %s\n", number[b->object], b->off, b->len,
                    hex);
     }
-    if (w.err.kind == DC_OK && dc_sha256_take(w.digest, sha256, &w.err) == 0)
+    if (w.err.kind == DC_OK && dc_sha256_finish_and_reset(w.digest, sha256, &w.err) == 0)
         dc_sha256_to_hex(sha256, ret);
     dc_digest_free(w.digest);
     if (w.err.kind == DC_OK)
@@ -148,7 +148,7 @@ int dc_chain_index_write(const struct dc_chain_index *x, struct dc_buf *ret, str
 
 /* --- Parse --- */
 
-static int refuse_line(const struct dc_chain_parser *p, struct dc_err *err)
+static int fail_bad_line(const struct dc_chain_parser *p, struct dc_err *err)
 {
     if (p->lines == 0)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -186,7 +186,8 @@ static bool parse_key(struct dc_chain_index *x, char *const words[WORDS_MAX])
 }
 
 /* Returns the plaintext size of an object. */
-static uint64_t count_plain(const struct dc_chain_parser *p, const struct dc_chain_object *o)
+static uint64_t get_plaintext_size(const struct dc_chain_parser *p,
+                                   const struct dc_chain_object *o)
 {
     if (!p->key)
         return o->size;
@@ -202,7 +203,7 @@ static bool parse_block(const struct dc_chain_parser *p, char *const words[WORDS
     if (!dc_parse_u64(words[0], &object) || !dc_parse_u64(words[1], &ret->off) ||
         !dc_parse_u64(words[2], &len) || object >= x->n_objects || len == 0 ||
         len > UINT32_MAX || !dc_add(ret->off, len, &end) ||
-        end > count_plain(p, &x->objects[object]) || !is_sha256(words[3]))
+        end > get_plaintext_size(p, &x->objects[object]) || !is_sha256(words[3]))
         return false;
     ret->object = (uint32_t)object;
     ret->len = (uint32_t)len;
@@ -217,7 +218,7 @@ static int parse_first_line(struct dc_chain_parser *p, struct dc_err *err)
     p->index->version = !p->key && strcmp(p->line, FIRST_WORD " 1") == 0 ? 1
                         : strcmp(p->line, FIRST_WORD " 2") == 0          ? 2
                                                                          : 0;
-    return p->index->version > 0 ? 0 : refuse_line(p, err);
+    return p->index->version > 0 ? 0 : fail_bad_line(p, err);
 }
 
 static int parse_line(struct dc_chain_parser *p, struct dc_err *err)
@@ -234,7 +235,7 @@ static int parse_line(struct dc_chain_parser *p, struct dc_err *err)
         words[n++] = strsep(&rest, " ");
     if (strcmp(words[0], "end") == 0 && x->n_blocks > 0 &&
         (x->version == 1 ? n == 1 : n == 2 && is_sha256(words[1]))) {
-        (void)snprintf(p->seal, sizeof p->seal, "%s", n == 2 ? words[1] : "");
+        (void)snprintf(p->checksum, sizeof p->checksum, "%s", n == 2 ? words[1] : "");
         p->ended = true;
         return 0;
     }
@@ -248,7 +249,7 @@ static int parse_line(struct dc_chain_parser *p, struct dc_err *err)
         return 0;
     if (n == WORDS_MAX && !rest && parse_block(p, words, &block))
         return dc_chain_set_block(x, x->n_blocks, &block, err);
-    return refuse_line(p, err);
+    return fail_bad_line(p, err);
 }
 
 static int parse_text(void *arg, const void *text, size_t len, struct dc_err *err)
@@ -257,7 +258,7 @@ static int parse_text(void *arg, const void *text, size_t len, struct dc_err *er
 
     for (const char *at = text, *end = at + len; at < end; at++) {
         if (p->ended || *at == '\0' || p->len == sizeof p->line - 1)
-            return refuse_line(p, err);
+            return fail_bad_line(p, err);
         if (*at != '\n') {
             p->line[p->len++] = *at;
             continue;
@@ -289,20 +290,20 @@ void dc_chain_parser_done(struct dc_chain_parser *p)
 
 #define GET_ANOTHER "use another copy or version of the index, or another backup"
 
-static int check_seal(const struct dc_chain_parser *p, struct dc_err *err)
+static int verify_index_checksum(const struct dc_chain_parser *p, struct dc_err *err)
 {
     char seal[DC_SHA256_HEX];
 
     if (write_lines(p->index, NULL, seal, err) != 0)
         return -1;
-    if (strcmp(seal, p->seal) == 0)
+    if (strcmp(seal, p->checksum) == 0)
         return 0;
     return dc_fail(err, DC_CORRUPT, 0,
                    "the chain's index is damaged: its lines do not match the checksum in its "
                    "last line; " GET_ANOTHER);
 }
 
-static int refuse_order(const struct dc_chain_index *x, size_t block, struct dc_err *err)
+static int fail_bad_order(const struct dc_chain_index *x, size_t block, struct dc_err *err)
 {
     return dc_fail(err, DC_CORRUPT, 0,
                    "the chain's index is damaged: near line %zu, a line is missing, doubled or "
@@ -326,7 +327,7 @@ static int check_order(const struct dc_chain_index *x, struct dc_err *err)
 
         if (b->off < next[b->object] || (follows && b->off != next[b->object]) ||
             (i == 0 && b->object != own))
-            return refuse_order(x, i, err);
+            return fail_bad_order(x, i, err);
         next[b->object] = b->off + b->len;
     }
     for (unsigned i = 0; i < x->n_objects; i++) {
@@ -344,10 +345,10 @@ int dc_chain_parse_end(struct dc_chain_parser *p, struct dc_err *err)
     if (p->reader && dc_age_reader_feed(p->reader, NULL, 0, parse_text, p, err) != 0)
         return -1;
     if (p->lines == 0)
-        return refuse_line(p, err);
+        return fail_bad_line(p, err);
     if (!p->ended)
         return dc_fail(err, DC_CORRUPT, 0, "the chain's index ends too early");
-    return p->index->version == 1 ? check_order(p->index, err) : check_seal(p, err);
+    return p->index->version == 1 ? check_order(p->index, err) : verify_index_checksum(p, err);
 }
 
 int dc_chain_compare_earlier(const struct dc_chain_index *x, unsigned object,

@@ -56,7 +56,7 @@ struct dc_chain_index {
     struct dc_chain_object objects[DC_CHAIN_OBJECTS_MAX];
     unsigned n_objects;
     struct dc_chain_block *blocks;
-    size_t n_blocks, room;
+    size_t n_blocks, capacity;
     unsigned version; /* Format version of the parsed text. */
 };
 void dc_chain_index_done(struct dc_chain_index *x);
@@ -91,7 +91,7 @@ struct dc_chain_parser {
     struct dc_age_reader *reader;
     size_t lines, len;
     bool ended;
-    char seal[DC_SHA256_HEX]; /* The checksum from the "end" line. */
+    char checksum[DC_SHA256_HEX]; /* The checksum from the "end" line. */
     char line[DC_CHAIN_LINE];
 };
 /*

@@ -66,9 +66,9 @@ struct dc_lineage dc_lineage_derive(const struct dc_lineage *parent, const char 
     (void)snprintf(l.latest, sizeof l.latest, "%s", latest);
     if (!parent->line[0])
         return l;
-    const int len =
-        snprintf(l.after, sizeof l.after, "%s@%" PRId64 "%s%s", parent->line,
-                 dc_retention_time_of(backup), parent->after[0] ? "," : "", parent->after);
+    const int len = snprintf(l.after, sizeof l.after, "%s@%" PRId64 "%s%s", parent->line,
+                             dc_retention_parse_name_time(backup), parent->after[0] ? "," : "",
+                             parent->after);
     char *last = strrchr(l.after, ',');
     if (last && (size_t)len >= sizeof l.after)
         *last = '\0';
@@ -81,7 +81,8 @@ bool dc_lineage_descends(const struct dc_lineage *l, const char *line, const cha
     for (const char *at = l->after; at; at = strchr(at, ',')) {
         at += strspn(at, ",");
         if (dc_starts_with(at, line) && at[strlen(line)] == '@')
-            return dc_retention_time_of(backup) <= strtoll(at + strlen(line) + 1, NULL, 10);
+            return dc_retention_parse_name_time(backup) <=
+                   strtoll(at + strlen(line) + 1, NULL, 10);
     }
     return false;
 }

@@ -61,9 +61,9 @@ bool dc_chain_is_reference(const char *text)
 {
     if (strncmp(text, UP, strlen(UP)) != 0)
         return dc_chain_is_name(text);
-    const char *folder = text + strlen(UP);
-    size_t len = name_length(folder);
-    return len > 0 && folder[len] == '/' && dc_chain_is_name(folder + len + 1);
+    const char *directory = text + strlen(UP);
+    size_t len = name_length(directory);
+    return len > 0 && directory[len] == '/' && dc_chain_is_name(directory + len + 1);
 }
 
 bool dc_chain_is_version(const char *text)
@@ -73,7 +73,7 @@ bool dc_chain_is_version(const char *text)
     return len > 0 && len <= DC_CHAIN_VERSION && !text[len];
 }
 
-char *dc_chain_name_beside(const char *url, const char *ending, struct dc_err *err)
+char *dc_chain_replace_extension(const char *url, const char *ending, struct dc_err *err)
 {
     const size_t end = path_end(url) - strlen(DC_CHAIN_ENDING), start = part_start(url, end);
     dc_autofree char *name = dc_asprintf("%.*s%s", (int)(end - start), url + start, ending);
@@ -120,21 +120,21 @@ static char *locate_object(const char *url, const char *reference, const char *v
     dc_autobuf struct dc_buf text = DC_BUF(URL_MAX);
     const char *scheme = strstr(url, "://");
     const size_t end = path_end(url);
-    size_t folder = part_start(url, end);
+    size_t directory = part_start(url, end);
 
     /* Only file systems resolve "..", so do it here for URLs. */
     if (scheme && strncmp(reference, UP, strlen(UP)) == 0) {
-        folder = part_start(url, folder - 1);
+        directory = part_start(url, directory - 1);
         reference += strlen(UP);
     }
-    if (scheme && folder <= (size_t)(scheme - url) + strlen("://")) {
+    if (scheme && directory <= (size_t)(scheme - url) + strlen("://")) {
         (void)dc_fail(
             err, DC_BAD_INPUT, 0,
             "the chain needs %.200s from a sibling directory, but has no parent directory",
             reference);
         return NULL;
     }
-    (void)dc_buf_addf(&text, "%.*s%s", (int)folder, url, reference);
+    (void)dc_buf_addf(&text, "%.*s%s", (int)directory, url, reference);
     add_query(&text, url + end, version, reads);
     char *made = dc_buf_steal(&text);
     if (!made)
@@ -142,13 +142,13 @@ static char *locate_object(const char *url, const char *reference, const char *v
     return made;
 }
 
-char *dc_chain_locate(const char *url, const char *reference, struct dc_err *err)
+char *dc_chain_object_url(const char *url, const char *reference, struct dc_err *err)
 {
     return locate_object(url, reference, NULL, false, err);
 }
 
-char *dc_chain_locate_version(const char *url, const char *reference, const char *version,
-                              struct dc_err *err)
+char *dc_chain_object_version_url(const char *url, const char *reference, const char *version,
+                                  struct dc_err *err)
 {
     return locate_object(url, reference, version, true, err);
 }

@@ -40,16 +40,16 @@ bool dc_chain_is_version(const char *text);
  * Returns the malloc'ed file name of the index at url, with its extension replaced by `ending`.
  * Returns NULL with DC_PRECONDITION or DC_NO_MEMORY on failure.
  */
-char *dc_chain_name_beside(const char *url, const char *ending, struct dc_err *err);
+char *dc_chain_replace_extension(const char *url, const char *ending, struct dc_err *err);
 /*
  * Returns the malloc'ed URL of an object referenced by the index at url. Keeps the query,
  * except for the index's version ID. Returns NULL with DC_BAD_INPUT or DC_NO_MEMORY on failure.
  */
-char *dc_chain_locate(const char *url, const char *reference, struct dc_err *err);
+char *dc_chain_object_url(const char *url, const char *reference, struct dc_err *err);
 /*
- * Like dc_chain_locate(), for reading. If url selects a version of the index, the result
+ * Like dc_chain_object_url(), for reading. If url selects a version of the index, the result
  * selects `version`, the object's version ID from the index (may be NULL). Otherwise `version`
  * is ignored, because the objects may have been copied from another bucket.
  */
-char *dc_chain_locate_version(const char *url, const char *reference, const char *version,
-                              struct dc_err *err);
+char *dc_chain_object_version_url(const char *url, const char *reference, const char *version,
+                                  struct dc_err *err);

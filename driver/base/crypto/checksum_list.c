@@ -37,11 +37,11 @@ struct search {
     char best[DC_DIGEST_TEXT], last[DC_DIGEST_TEXT];
     size_t lines; /* Number of lines that contain a checksum. */
     /* `best` comes from a path without a directory, which takes priority over other matches. */
-    bool is_beside;
-    bool differs; /* Two matches of equal priority have different checksums. */
+    bool best_is_top_level;
+    bool has_conflict; /* Two matches of equal priority have different checksums. */
 };
 
-static void take_line(struct search *s, const char *text, size_t len)
+static void match_checksum_line(struct search *s, const char *text, size_t len)
 {
     char line[LINE_SIZE], sum[DC_DIGEST_TEXT];
     struct dc_err ignored = {0};
@@ -55,14 +55,14 @@ static void take_line(struct search *s, const char *text, size_t len)
     s->lines++;
     memcpy(s->last, sum, sizeof sum);
     const char *path = find_file_name(line), *slash = strrchr(path, '/');
-    if (strcmp(slash ? slash + 1 : path, s->name) != 0 || (slash && s->is_beside))
+    if (strcmp(slash ? slash + 1 : path, s->name) != 0 || (slash && s->best_is_top_level))
         return;
-    if (!slash && !s->is_beside) {
-        s->is_beside = true;
-        s->differs = false;
+    if (!slash && !s->best_is_top_level) {
+        s->best_is_top_level = true;
+        s->has_conflict = false;
         s->best[0] = '\0';
     }
-    s->differs |= strlen(sum) == strlen(s->best) && strcmp(sum, s->best) != 0;
+    s->has_conflict |= strlen(sum) == strlen(s->best) && strcmp(sum, s->best) != 0;
     if (strlen(sum) > strlen(s->best))
         memcpy(s->best, sum, sizeof sum);
 }
@@ -78,9 +78,9 @@ int dc_checksum_list_find(const char *text, size_t len, const char *name,
     for (size_t at = 0, n; at < len; at += n + 1) {
         for (n = 0; at + n < len && text[at + n] != '\n' && text[at + n] != '\r';)
             n++;
-        take_line(&s, text + at, n);
+        match_checksum_line(&s, text + at, n);
     }
-    if (s.differs)
+    if (s.has_conflict)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "it has two different checksums for %.200s; expected one", name);
     if (!s.best[0] && s.lines != 1)

@@ -33,7 +33,7 @@ static uint64_t multiply_words(const struct dc_crc *c, uint64_t a, uint64_t b)
     return sum;
 }
 
-uint64_t dc_crc_place(const struct dc_crc *c, uint64_t crc, uint64_t bytes_after)
+uint64_t dc_crc_shift(const struct dc_crc *c, uint64_t crc, uint64_t bytes_after)
 {
     for (uint64_t power = ONE >> 8; bytes_after > 0; bytes_after >>= 1) {
         if (bytes_after & 1)
@@ -66,8 +66,8 @@ bool dc_crc_init(struct dc_crc *c, const char *name)
      * These constants advance the two words of a vector by one block minus one bit. The CPU's
      * carry-less multiplication adds the missing one-bit shift.
      */
-    c->fold[0] = dc_crc_place(c, ONE >> 7, BLOCK + 7);
-    c->fold[1] = dc_crc_place(c, ONE >> 7, BLOCK - 1);
+    c->fold[0] = dc_crc_shift(c, ONE >> 7, BLOCK + 7);
+    c->fold[1] = dc_crc_shift(c, ONE >> 7, BLOCK - 1);
     return true;
 }
 

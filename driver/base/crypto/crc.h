@@ -25,4 +25,4 @@ uint64_t dc_crc_add(const struct dc_crc *c, uint64_t crc, const void *data, size
  * Shifts the CRC of one piece by the number of bytes that follow the piece. XORing the results
  * for all pieces gives the CRC of the whole stream.
  */
-uint64_t dc_crc_place(const struct dc_crc *c, uint64_t crc, uint64_t bytes_after);
+uint64_t dc_crc_shift(const struct dc_crc *c, uint64_t crc, uint64_t bytes_after);

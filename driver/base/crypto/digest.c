@@ -125,17 +125,17 @@ int dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_e
 
 /* --- Several MD5s at once --- */
 
-static void pass_bytes(struct dc_digest_part *p, size_t len)
+static void advance_part(struct dc_digest_part *p, size_t len)
 {
     p->digest->bytes += len;
     p->data += len;
     p->len -= len;
 }
 
-static void add_alone(struct dc_digest_part *p, size_t len)
+static void add_md5_scalar(struct dc_digest_part *p, size_t len)
 {
     (void)MD5_Update(&p->digest->c.md5, p->data, len); /* Cannot fail. */
-    pass_bytes(p, len);
+    advance_part(p, len);
 }
 
 /*
@@ -158,7 +158,7 @@ static void add_in_lanes(struct dc_digest_part *parts, unsigned n)
     }
     dc_md5_run_lanes(state, data, blocks);
     for (unsigned i = 0; i < n; i++) {
-        pass_bytes(&parts[i], blocks * DC_MD5_BLOCK);
+        advance_part(&parts[i], blocks * DC_MD5_BLOCK);
         const uint64_t bits = parts[i].digest->bytes * 8;
         parts[i].digest->c.md5 = (MD5_CTX){.A = state[i][0],
                                            .B = state[i][1],
@@ -177,8 +177,8 @@ void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n)
     for (unsigned i = 0; i < n; i++) {
         assert(parts[i].digest->algorithm->init == md5_init);
         left[i] = parts[i];
-        add_alone(&left[i],
-                  DC_MIN(left[i].len, (size_t)(-left[i].digest->bytes % DC_MD5_BLOCK)));
+        add_md5_scalar(&left[i],
+                       DC_MIN(left[i].len, (size_t)(-left[i].digest->bytes % DC_MD5_BLOCK)));
     }
     while (n > 0) {
         unsigned i = 0;
@@ -188,7 +188,7 @@ void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n)
         if (i == n) {
             add_in_lanes(left, n);
         } else {
-            add_alone(&left[i], left[i].len);
+            add_md5_scalar(&left[i], left[i].len);
             left[i] = left[--n];
         }
     }
@@ -245,7 +245,7 @@ size_t dc_digest_save(const struct dc_digest *d, uint8_t ret[DC_DIGEST_STATE])
     return sizeof s + d->algorithm->size;
 }
 
-static unsigned member_at(const union context *c, size_t at)
+static unsigned read_context_member(const union context *c, size_t at)
 {
     unsigned n = 0;
 
@@ -267,8 +267,8 @@ int dc_digest_load(struct dc_digest *d, const void *state, size_t len, struct dc
     memcpy(want.name, a->name, strlen(a->name));
     memcpy(&c, (const char *)state + sizeof s, a->size);
     if (memcmp(s.name, want.name, sizeof s.name) != 0 ||
-        member_at(&c, a->num_at) != s.bytes % a->block ||
-        (a->md_len_at > 0 && member_at(&c, a->md_len_at) != a->bytes))
+        read_context_member(&c, a->num_at) != s.bytes % a->block ||
+        (a->md_len_at > 0 && read_context_member(&c, a->md_len_at) != a->bytes))
         return dc_fail(err, DC_CORRUPT, 0, "what is saved is not the state of a %s digest",
                        a->name);
     d->bytes = s.bytes;
@@ -312,7 +312,8 @@ void dc_sha256_bytes(const char *digest, uint8_t ret[DC_SHA256_BYTES])
     }
 }
 
-int dc_sha256_take(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES], struct dc_err *err)
+int dc_sha256_finish_and_reset(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES],
+                               struct dc_err *err)
 {
     assert(d->algorithm->bytes == DC_SHA256_BYTES);
     d->bytes = 0;
@@ -340,14 +341,14 @@ static const struct algorithm *algorithm_by_digits(size_t digits)
     return NULL;
 }
 
-#define HEX    "0123456789abcdefABCDEF"
-#define AROUND " \t\r\n\"'"
+#define HEX           "0123456789abcdefABCDEF"
+#define TRIMMED_CHARS " \t\r\n\"'"
 
 /*
  * Parses and skips the algorithm name in "sha256:HEX", "sha256=HEX" or "SHA256 (FILE) = HEX"
  * (BSD, sha256sum --tag). Returns NULL if text starts with no known name.
  */
-static const struct algorithm *algorithm_take(const char **text)
+static const struct algorithm *parse_algorithm_prefix(const char **text)
 {
     size_t len = strcspn(*text, ": =(");
     /* OpenSSL 3 prints SHA2-256(NAME)= HEX. */
@@ -370,12 +371,12 @@ static int digits_check(const struct algorithm *a, const char *hex, size_t len,
 {
     const char *end = hex + len, *next = end + strcspn(end, "\r\n");
 
-    if (*end && !strchr(AROUND, *end))
+    if (*end && !strchr(TRIMMED_CHARS, *end))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "checksum \"%.160s\" has characters that are not hexadecimal digits; "
                        "the first is number %zu",
                        hex, len + 1);
-    if (next[strspn(next, AROUND)])
+    if (next[strspn(next, TRIMMED_CHARS)])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the checksum has several lines; keep that of the file");
     if (!a)
@@ -394,9 +395,9 @@ static int digits_check(const struct algorithm *a, const char *hex, size_t len,
 int dc_checksum_parse(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
     text += strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-    text += strspn(text, AROUND);
+    text += strspn(text, TRIMMED_CHARS);
     const char *colon = strchr(text, ':'), *hex = text;
-    const struct algorithm *a = algorithm_take(&hex);
+    const struct algorithm *a = parse_algorithm_prefix(&hex);
     size_t len = strspn(hex, HEX);
 
     if (!a && colon && len != (size_t)(colon - text))
@@ -415,7 +416,8 @@ int dc_checksum_parse(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err 
     return 0;
 }
 
-int dc_checksum_take(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err *err)
+int dc_checksum_parse_or_algorithm(const char *text, char ret[DC_DIGEST_TEXT],
+                                   struct dc_err *err)
 {
     const struct algorithm *a = algorithm_find(text, strlen(text));
 

@@ -64,7 +64,8 @@ void dc_sha256_bytes(const char *digest, uint8_t ret[DC_SHA256_BYTES]);
 void dc_sha256_to_hex(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_HEX]);
 void dc_sha256_to_base64(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_BASE64]);
 /* Writes the result of a SHA-256 digest and resets the digest for reuse. */
-int dc_sha256_take(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES], struct dc_err *err);
+int dc_sha256_finish_and_reset(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES],
+                               struct dc_err *err);
 
 /*
  * Normalises a user-supplied checksum to lower-case "ALG:HEX". Accepts "ALG:HEX", bare hex
@@ -73,4 +74,5 @@ int dc_sha256_take(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES], struct dc_
  */
 int dc_checksum_parse(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err *err);
 /* Like dc_checksum_parse(), but also accepts a bare algorithm name and copies it to ret. */
-int dc_checksum_take(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err *err);
+int dc_checksum_parse_or_algorithm(const char *text, char ret[DC_DIGEST_TEXT],
+                                   struct dc_err *err);

@@ -175,7 +175,7 @@ const EVP_MD *dc_signature_digest(const EVP_PKEY *key)
     return EVP_PKEY_is_a(key, "ED25519") || EVP_PKEY_is_a(key, "ED448") ? NULL : EVP_sha256();
 }
 
-char *dc_signature(EVP_PKEY *key, const char *text)
+char *dc_sign_text(EVP_PKEY *key, const char *text)
 {
     DC_AUTO(md_free_at) EVP_MD_CTX *ctx = EVP_MD_CTX_new();
     uint8_t signature[SIGN_MAX];

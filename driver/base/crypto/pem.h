@@ -70,4 +70,4 @@ const EVP_MD *dc_signature_digest(const EVP_PKEY *key);
  * Signs text with key, using SHA-256 unless the key is EdDSA. Returns the signature as a
  * malloc'ed base64url string, or NULL if out of memory or the key cannot sign.
  */
-char *dc_signature(EVP_PKEY *key, const char *text);
+char *dc_sign_text(EVP_PKEY *key, const char *text);

@@ -105,8 +105,8 @@ static int join_token(const char *text, const struct bytes *cert, const char *si
     return 0;
 }
 
-int dc_pass_make(const char *crt, const char *key_pem, const char *text, char **ret,
-                 struct dc_err *err)
+int dc_signed_token_create(const char *crt, const char *key_pem, const char *text, char **ret,
+                           struct dc_err *err)
 {
     DC_AUTO(bytes_done) struct bytes cert = {0};
     DC_AUTO(dc_x509_free_at) X509 *x = dc_pem_read_cert(crt);
@@ -119,20 +119,21 @@ int dc_pass_make(const char *crt, const char *key_pem, const char *text, char **
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "tls.crt and tls.key: expected a PEM certificate and its key");
     cert.len = (size_t)len;
-    dc_autofree char *signature = message ? dc_signature(key, message) : NULL;
+    dc_autofree char *signature = message ? dc_sign_text(key, message) : NULL;
     if (!signature)
         return dc_fail(err, DC_INTERNAL, 0, "sign with tls.key");
     return join_token(text, &cert, signature, ret, err);
 }
 
-int dc_pass_make_from(const char *dir, const char *text, char **ret, struct dc_err *err)
+int dc_signed_token_create_from_dir(const char *dir, const char *text, char **ret,
+                                    struct dc_err *err)
 {
     DC_AUTO(dc_secret_free) char *key = NULL;
     dc_autofree char *crt = NULL;
 
     if (read_pem(dir, "tls.crt", &crt, err) != 0 || read_pem(dir, "tls.key", &key, err) != 0)
         return -1;
-    int rc = dc_pass_make(crt, key, text, ret, err);
+    int rc = dc_signed_token_create(crt, key, text, ret, err);
     return rc == 0 ? 0 : dc_wrap(err, "%s", dir);
 }
 
@@ -165,9 +166,9 @@ static bool is_signed(X509 *x, const char *text, const struct bytes *signature)
 static bool split_token(const char *pass, struct bytes *text, struct bytes *cert,
                         struct bytes *signature)
 {
-    size_t len = strnlen(pass, DC_PASS_MAX);
+    size_t len = strnlen(pass, DC_SIGNED_TOKEN_MAX);
 
-    if (len == DC_PASS_MAX || !dc_pass_is(pass))
+    if (len == DC_SIGNED_TOKEN_MAX || !dc_is_signed_token(pass))
         return false;
     const char *a = pass + strlen(PREFIX), *b = strchr(a, '.');
     const char *c = b ? strchr(b + 1, '.') : NULL;
@@ -176,13 +177,13 @@ static bool split_token(const char *pass, struct bytes *text, struct bytes *cert
            decode_base64url(c + 1, strlen(c + 1), SIGN_MAX, signature);
 }
 
-bool dc_pass_is(const char *s)
+bool dc_is_signed_token(const char *s)
 {
     return strncmp(s, PREFIX, strlen(PREFIX)) == 0;
 }
 
-int dc_pass_check(const char *dir, const char *common_name, const char *pass, char **ret_text,
-                  struct dc_err *err)
+int dc_signed_token_verify(const char *dir, const char *common_name, const char *pass,
+                           char **ret_text, struct dc_err *err)
 {
     DC_AUTO(bytes_done) struct bytes text = {0}, cert = {0}, signature = {0};
     dc_autofree char *ca_pem = NULL;

@@ -20,22 +20,26 @@
 #define DC_UPLOAD_HOST_SIZE 48 /* Room for "decant-upload-", 32 hex digits and the NUL. */
 int dc_upload_host(const char *upload, char ret[DC_UPLOAD_HOST_SIZE], struct dc_err *err);
 
-#define DC_PASS_MAX 8192 /* Maximum size of a token, in bytes. */
+#define DC_SIGNED_TOKEN_MAX 8192 /* Maximum size of a token, in bytes. */
 
 /* Returns whether s starts with the token prefix. */
-bool dc_pass_is(const char *s);
+bool dc_is_signed_token(const char *s);
 /*
  * Creates a token for text from a PEM certificate and key. The caller frees *ret. Fails with
  * DC_BAD_INPUT or DC_INTERNAL.
  */
-int dc_pass_make(const char *crt, const char *key, const char *text, char **ret,
-                 struct dc_err *err);
-/* Like dc_pass_make(), but reads tls.crt and tls.key from dir. Can also fail with DC_DEVICE. */
-int dc_pass_make_from(const char *dir, const char *text, char **ret, struct dc_err *err);
+int dc_signed_token_create(const char *crt, const char *key, const char *text, char **ret,
+                           struct dc_err *err);
+/*
+ * Like dc_signed_token_create(), but reads tls.crt and tls.key from dir. Can also fail with
+ * DC_DEVICE.
+ */
+int dc_signed_token_create_from_dir(const char *dir, const char *text, char **ret,
+                                    struct dc_err *err);
 /*
  * Verifies a token and returns its text, which the caller frees. The token's certificate must
  * be issued to common_name, currently valid, and signed by a CA in dir/ca.crt. Fails with
  * DC_DENIED if the certificate or the signature is invalid.
  */
-int dc_pass_check(const char *dir, const char *common_name, const char *pass, char **ret_text,
-                  struct dc_err *err);
+int dc_signed_token_verify(const char *dir, const char *common_name, const char *pass,
+                           char **ret_text, struct dc_err *err);

@@ -68,9 +68,9 @@ static const struct dc_opt *find_joined_option(const struct dc_program *p, const
 const char *dc_tool_complete(const struct dc_tool *tool, int argc, char **argv,
                              const char *typed, FILE *out)
 {
-    const struct dc_command_place at = dc_tool_find_command(tool, argc, argv);
+    const struct dc_command_position at = dc_tool_find_command(tool, argc, argv);
     const char *first = at.first < argc ? argv[at.first] : "";
-    const struct dc_word *word;
+    const struct dc_positional_arg *word;
 
     if (!at.command) {
         if (at.is_group || !first[0] || strcmp(first, "help") == 0)

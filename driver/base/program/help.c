@@ -35,7 +35,7 @@ static void help_wrap(const char *text, size_t indent, FILE *out)
 static void help_usage(const struct dc_program *p, FILE *out)
 {
     fprintf(out, "%s [option ...]", p->name);
-    for (const struct dc_word *w = p->words; w && w->name; w++)
+    for (const struct dc_positional_arg *w = p->positional_args; w && w->name; w++)
         fprintf(out, w->optional ? " [%s]" : " %s", w->name);
     fputc('\n', out);
 }
@@ -56,7 +56,7 @@ void dc_program_help(const struct dc_program *p, FILE *out)
     fprintf(out, "%s - %s\n\nusage: ", p->name, p->summary);
     help_usage(p, out);
     fputc('\n', out);
-    for (const struct dc_word *w = p->words; w && w->name; w++) {
+    for (const struct dc_positional_arg *w = p->positional_args; w && w->name; w++) {
         fprintf(out, "  %s\n", w->name);
         help_wrap(w->help, 6, out);
     }
@@ -150,7 +150,7 @@ static void man_item(const char *term, const char *arg, char letter, const char 
 static void man_usage(const struct dc_program *p, FILE *out)
 {
     man_wrapped("\\fB", p->name, "\\fR [\\fIoption\\fR ...]", out);
-    for (const struct dc_word *w = p->words; w && w->name; w++)
+    for (const struct dc_positional_arg *w = p->positional_args; w && w->name; w++)
         man_wrapped(w->optional ? " [\\fI" : " \\fI", w->name, w->optional ? "\\fR]" : "\\fR",
                     out);
     fputs("\n.br\n", out);
@@ -161,7 +161,7 @@ static void man_program(const struct dc_program *p, FILE *out)
     man_wrapped(".SS ", p->name, "\n", out);
     man_text(p->summary, out);
     fputc('\n', out);
-    for (const struct dc_word *w = p->words; w && w->name; w++)
+    for (const struct dc_positional_arg *w = p->positional_args; w && w->name; w++)
         man_item(w->name, NULL, 0, w->help, out);
     for (const struct dc_opt *o = p->opts; o->name; o++) {
         char name[64];

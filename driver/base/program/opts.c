@@ -20,7 +20,7 @@ static const struct dc_opt *opt_find(const struct dc_program *p, const char *nam
     return NULL;
 }
 
-static const struct dc_opt *opt_lettered(const struct dc_program *p, char letter)
+static const struct dc_opt *find_short_option(const struct dc_program *p, char letter)
 {
     for (const struct dc_opt *o = p->opts; o->name; o++) {
         if (o->letter == letter)
@@ -132,14 +132,14 @@ struct parse {
     uint64_t seen;  /* One bit for each option given. */
     size_t n_words; /* Positional arguments parsed so far. */
     bool words_only, wants_help;
-    struct dc_command_place place;   /* all zero for a program without commands */
-    const struct dc_opt *unfinished; /* the last option, if its value is missing */
+    struct dc_command_position place; /* all zero for a program without commands */
+    const struct dc_opt *unfinished;  /* the last option, if its value is missing */
 };
 
-static int word_take(struct parse *w, struct dc_err *err)
+static int parse_positional_arg(struct parse *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
-    const struct dc_word *word = w->p->words;
+    const struct dc_positional_arg *word = w->p->positional_args;
 
     if (!word)
         return dc_fail(err, DC_BAD_INPUT, 0, "unexpected argument \"%s\"", arg);
@@ -155,8 +155,8 @@ static int word_take(struct parse *w, struct dc_err *err)
 }
 
 /* Sets an option. `value` is the value attached to it, as in --name=VALUE, or NULL. */
-static int opt_give(struct parse *w, const struct dc_opt *o, const char *value,
-                    struct dc_err *err)
+static int apply_option(struct parse *w, const struct dc_opt *o, const char *value,
+                        struct dc_err *err)
 {
     if (o->kind == DC_OPT_FLAG && value)
         return dc_fail(err, DC_BAD_INPUT, 0, "--%s takes no value", o->name);
@@ -171,7 +171,7 @@ static int opt_give(struct parse *w, const struct dc_opt *o, const char *value,
     return opt_set(o, value, err);
 }
 
-static int opt_take(struct parse *w, struct dc_err *err)
+static int parse_long_option(struct parse *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i], *value = NULL;
     size_t len = strcspn(arg + 2, "=");
@@ -181,22 +181,22 @@ static int opt_take(struct parse *w, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0, "unknown option --%.*s", (int)len, arg + 2);
     if (arg[2 + len] == '=')
         value = arg + 2 + len + 1;
-    return opt_give(w, o, value, err);
+    return apply_option(w, o, value, err);
 }
 
 /* Parses short options: "-n VALUE", "-nVALUE", "-n=VALUE", or combined flags as in "-Aw". */
-static int letters_take(struct parse *w, struct dc_err *err)
+static int parse_short_options(struct parse *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
 
     for (const char *at = arg + 1; *at; at++) {
-        const struct dc_opt *o = opt_lettered(w->p, *at);
+        const struct dc_opt *o = find_short_option(w->p, *at);
         const char *value =
             o && o->kind != DC_OPT_FLAG && at[1] ? at + 1 + (at[1] == '=') : NULL;
 
         if (!o)
             return dc_fail(err, DC_BAD_INPUT, 0, "unknown option \"%s\"", arg);
-        if (opt_give(w, o, value, err) != 0)
+        if (apply_option(w, o, value, err) != 0)
             return -1;
         if (o->kind != DC_OPT_FLAG)
             break;
@@ -204,22 +204,22 @@ static int letters_take(struct parse *w, struct dc_err *err)
     return 0;
 }
 
-static int arg_take(struct parse *w, struct dc_err *err)
+static int parse_argument(struct parse *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
 
     if (w->i == w->place.first || (w->place.is_group && w->i == w->place.second))
         return 0;
     if (w->words_only || arg[0] != '-' || arg[1] == '\0')
-        return word_take(w, err);
+        return parse_positional_arg(w, err);
     if (strcmp(arg, "-h") == 0) {
         w->wants_help = true;
         return 0;
     }
     if (arg[1] != '-')
-        return letters_take(w, err);
+        return parse_short_options(w, err);
     if (arg[2] != '\0')
-        return opt_take(w, err);
+        return parse_long_option(w, err);
     w->words_only = true;
     return 0;
 }
@@ -229,28 +229,30 @@ static int args_parse(struct parse *w, struct dc_err *err)
     const struct dc_program *p = w->p;
 
     for (w->i = 1; w->i < w->argc; w->i++) {
-        if (arg_take(w, err) != 0)
+        if (parse_argument(w, err) != 0)
             return -1;
     }
     for (const struct dc_opt *o = p->opts; o->name; o++) {
         if (o->required && !(w->seen & 1ull << (o - p->opts)))
             return dc_fail(err, DC_BAD_INPUT, 0, "--%s %s is required", o->name, o->arg);
     }
-    if (p->words && p->words[w->n_words].name && !p->words[w->n_words].optional)
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s is missing", p->words[w->n_words].name);
+    if (p->positional_args && p->positional_args[w->n_words].name &&
+        !p->positional_args[w->n_words].optional)
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is missing",
+                       p->positional_args[w->n_words].name);
     if (p->seen)
         *p->seen = w->seen;
     return 0;
 }
 
-static enum dc_opts_answer usage_wrong(const char *name, const struct dc_err *err)
+static enum dc_opts_result report_usage_error(const char *name, const struct dc_err *err)
 {
     fprintf(stderr, "%s: %s\nTry \"%s --help\".\n", name, err->msg, name);
     return DC_OPTS_EXIT_USAGE;
 }
 
 /* Flushes stdout and reports a write error, so that lost output does not look like success. */
-static enum dc_opts_answer finish_output(const char *name)
+static enum dc_opts_result finish_output(const char *name)
 {
     errno = 0;
     if (fflush(stdout) == 0 && !ferror(stdout))
@@ -267,7 +269,7 @@ static bool has_argument(int argc, char **argv, const char *wanted)
     return false;
 }
 
-static enum dc_opts_answer parse_program(struct parse *w)
+static enum dc_opts_result parse_program(struct parse *w)
 {
     struct dc_err err = {0};
     const int rc = args_parse(w, &err);
@@ -277,11 +279,11 @@ static enum dc_opts_answer parse_program(struct parse *w)
     else if (has_argument(w->argc, w->argv, "--version"))
         printf("%s %s\n", w->p->name, DECANT_VERSION);
     else
-        return rc == 0 ? DC_OPTS_RUN : usage_wrong(w->p->name, &err);
+        return rc == 0 ? DC_OPTS_RUN : report_usage_error(w->p->name, &err);
     return finish_output(w->p->name);
 }
 
-enum dc_opts_answer dc_opts_parse(const struct dc_program *program, int argc, char **argv)
+enum dc_opts_result dc_opts_parse(const struct dc_program *program, int argc, char **argv)
 {
     return parse_program(&(struct parse){.p = program, .argc = argc, .argv = argv});
 }
@@ -297,7 +299,7 @@ static bool takes_next_argument(const struct dc_tool *tool, const char *arg)
     for (const struct dc_program *p = tool->commands; p->name; p++) {
         const struct dc_opt *o = arg[1] == '-' ? opt_find(p, arg + 2, strlen(arg + 2))
                                  : arg[2]      ? NULL
-                                               : opt_lettered(p, arg[1]);
+                                               : find_short_option(p, arg[1]);
 
         if (o)
             return o->kind != DC_OPT_FLAG && !o->implied;
@@ -312,9 +314,10 @@ static int skip_options(const struct dc_tool *tool, int argc, char **argv, int i
     return DC_MIN(i, argc);
 }
 
-struct dc_command_place dc_tool_find_command(const struct dc_tool *tool, int argc, char **argv)
+struct dc_command_position dc_tool_find_command(const struct dc_tool *tool, int argc,
+                                                char **argv)
 {
-    struct dc_command_place at = {.first = skip_options(tool, argc, argv, 1)};
+    struct dc_command_position at = {.first = skip_options(tool, argc, argv, 1)};
 
     at.second = skip_options(tool, argc, argv, at.first + 1);
     for (const struct dc_program *p = tool->commands; p->name && at.first < argc; p++) {
@@ -330,22 +333,25 @@ struct dc_command_place dc_tool_find_command(const struct dc_tool *tool, int arg
     return at;
 }
 
-const struct dc_opt *dc_tool_parse_partial(const struct dc_command_place *place, int argc,
-                                           char **argv, const struct dc_word **ret_word)
+const struct dc_opt *dc_tool_parse_partial(const struct dc_command_position *place, int argc,
+                                           char **argv,
+                                           const struct dc_positional_arg **ret_word)
 {
     struct parse w = {.p = place->command, .argc = argc, .argv = argv, .place = *place};
 
     for (w.i = 1; w.i < argc; w.i++)
-        (void)arg_take(&w, &(struct dc_err){0});
-    *ret_word = w.p->words && w.p->words[w.n_words].name ? &w.p->words[w.n_words] : NULL;
+        (void)parse_argument(&w, &(struct dc_err){0});
+    *ret_word = w.p->positional_args && w.p->positional_args[w.n_words].name
+                    ? &w.p->positional_args[w.n_words]
+                    : NULL;
     return w.unfinished;
 }
 
 /* Print the help for whatever argv selects, or else report that it selects no command. */
-static enum dc_opts_answer explain_usage(const struct dc_tool *tool, int argc, char **argv,
+static enum dc_opts_result explain_usage(const struct dc_tool *tool, int argc, char **argv,
                                          bool wants_help)
 {
-    const struct dc_command_place at = dc_tool_find_command(tool, argc, argv);
+    const struct dc_command_position at = dc_tool_find_command(tool, argc, argv);
     const int unknown = at.is_group ? at.second : at.first;
     struct dc_err err = {0};
     char name[64];
@@ -362,10 +368,10 @@ static enum dc_opts_answer explain_usage(const struct dc_tool *tool, int argc, c
         dc_tool_group_help(tool, name, stdout);
     else
         dc_tool_overview(tool, stdout);
-    return err.kind == DC_OK ? finish_output(name) : usage_wrong(name, &err);
+    return err.kind == DC_OK ? finish_output(name) : report_usage_error(name, &err);
 }
 
-static enum dc_opts_answer print_completion(const struct dc_tool *tool, const char *shell,
+static enum dc_opts_result print_completion(const struct dc_tool *tool, const char *shell,
                                             bool wants_help)
 {
     if (dc_tool_completion(tool, shell, stdout))
@@ -375,10 +381,10 @@ static enum dc_opts_answer print_completion(const struct dc_tool *tool, const ch
     return wants_help ? finish_output(tool->name) : DC_OPTS_EXIT_USAGE;
 }
 
-enum dc_opts_answer dc_tool_parse(const struct dc_tool *tool, int argc, char **argv,
+enum dc_opts_result dc_tool_parse(const struct dc_tool *tool, int argc, char **argv,
                                   const struct dc_program **ret)
 {
-    const struct dc_command_place at = dc_tool_find_command(tool, argc, argv);
+    const struct dc_command_position at = dc_tool_find_command(tool, argc, argv);
     const char *word = at.first < argc ? argv[at.first] : "";
     const char *next = at.second < argc ? argv[at.second] : "";
     const bool wants_help =

@@ -43,7 +43,7 @@ struct dc_opt {
 };
 
 /* A positional argument. Arguments are assigned in table order. */
-struct dc_word {
+struct dc_positional_arg {
     const char *name;   /* For example "SOURCE". NULL ends the table. */
     const char **value; /* borrowed from argv */
     const char *help;   /* One paragraph of help text. */
@@ -63,8 +63,8 @@ struct dc_program {
     const char *name;    /* For example "decant-node" or "decant copy". */
     const char *summary; /* One-line description. */
     const struct dc_opt *opts;
-    const struct dc_word *words; /* Positional arguments, or NULL. */
-    uint64_t *seen;              /* If not NULL, bit i is set when opts[i] was given. */
+    const struct dc_positional_arg *positional_args; /* Positional arguments, or NULL. */
+    uint64_t *seen; /* If not NULL, bit i is set when opts[i] was given. */
     /* Extra help sections for a stand-alone program, or NULL. */
     const struct dc_manual_section *sections;
 };
@@ -80,7 +80,7 @@ struct dc_tool {
     const struct dc_manual_section *overview;
 };
 
-enum dc_opts_answer { DC_OPTS_RUN, DC_OPTS_EXIT_OK, DC_OPTS_EXIT_USAGE };
+enum dc_opts_result { DC_OPTS_RUN, DC_OPTS_EXIT_OK, DC_OPTS_EXIT_USAGE };
 
 /*
  * Parses argv: "--name value", "--name=value", "-n value" and positional arguments. "--" ends
@@ -90,29 +90,31 @@ enum dc_opts_answer { DC_OPTS_RUN, DC_OPTS_EXIT_OK, DC_OPTS_EXIT_USAGE };
  * DC_OPTS_EXIT_USAGE (exit with 2) after reporting a usage error on stderr, or if stdout cannot
  * be written.
  */
-enum dc_opts_answer dc_opts_parse(const struct dc_program *program, int argc, char **argv);
+enum dc_opts_result dc_opts_parse(const struct dc_program *program, int argc, char **argv);
 /*
  * Like dc_opts_parse(), for a program with subcommands. The first one or two non-option
  * arguments select the command, which is returned in *ret with DC_OPTS_RUN. Handles "help",
  * "version", "completion" and --man.
  */
-enum dc_opts_answer dc_tool_parse(const struct dc_tool *tool, int argc, char **argv,
+enum dc_opts_result dc_tool_parse(const struct dc_tool *tool, int argc, char **argv,
                                   const struct dc_program **ret);
 
 /* The position of the subcommand in argv. */
-struct dc_command_place {
+struct dc_command_position {
     const struct dc_program *command; /* NULL if the command is unknown or incomplete. */
     int first, second; /* indexes of the first two non-option arguments; argc if missing */
     bool is_group;     /* the first argument starts a two-word command */
 };
-struct dc_command_place dc_tool_find_command(const struct dc_tool *tool, int argc, char **argv);
+struct dc_command_position dc_tool_find_command(const struct dc_tool *tool, int argc,
+                                                char **argv);
 
 /*
  * Parse an unfinished command line, ignoring errors. Returns the option that the next argument
  * is the value of, or NULL. *ret_word is the next positional argument, or NULL.
  */
-const struct dc_opt *dc_tool_parse_partial(const struct dc_command_place *place, int argc,
-                                           char **argv, const struct dc_word **ret_word);
+const struct dc_opt *dc_tool_parse_partial(const struct dc_command_position *place, int argc,
+                                           char **argv,
+                                           const struct dc_positional_arg **ret_word);
 
 /* --- complete.c: shell completion --- */
 

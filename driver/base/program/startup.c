@@ -14,7 +14,7 @@ void dc_block_stop_signals(sigset_t *ret)
     (void)signal(SIGPIPE, SIG_IGN);
 }
 
-void dc_keep_openssl(void)
+void dc_disable_openssl_atexit(void)
 {
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 }

@@ -13,4 +13,4 @@ void dc_block_stop_signals(sigset_t *ret);
  * Disables OpenSSL's cleanup at exit, which would race with threads that still use it for gRPC
  * or for closing TLS connections. Call this before any other use of OpenSSL.
  */
-void dc_keep_openssl(void);
+void dc_disable_openssl_atexit(void);

@@ -16,8 +16,8 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
-#define ANSWER_MAX (1 * DC_MIB) /* Tokens are only a few KiB. */
-#define WAIT_MS    60000u       /* The user may have to log in interactively. */
+#define CHILD_OUTPUT_MAX (1 * DC_MIB) /* Tokens are only a few KiB. */
+#define WAIT_MS          60000u       /* The user may have to log in interactively. */
 
 /*
  * Spawns the program with an empty signal mask and default SIGPIPE, so that Ctrl-C stops it
@@ -66,7 +66,7 @@ static int read_output(int fd, struct dc_buf *ret, struct dc_err *err)
             return dc_fail(err, DC_DENIED, errno, "its answer cannot be read");
         if (n > 0 && !dc_buf_add(ret, part, (size_t)n))
             return dc_fail(err, DC_CORRUPT, 0, "its answer is larger than %llu MiB",
-                           ANSWER_MAX / DC_MIB);
+                           CHILD_OUTPUT_MAX / DC_MIB);
     }
 }
 
@@ -90,7 +90,7 @@ int dc_child_run(const struct dc_child *p, struct dc_buf *ret, struct dc_err *er
     int fds[2], status = 0;
     pid_t pid;
 
-    ret->max = ANSWER_MAX;
+    ret->max = CHILD_OUTPUT_MAX;
     if (p->input && make_input(p->input, &input, err) != 0)
         return -1;
     if (pipe2(fds, O_CLOEXEC) != 0)

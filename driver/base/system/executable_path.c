@@ -12,7 +12,7 @@
  * dynamic linker if that was run as a command, as in the packaged kubectl plugin. In that case
  * AT_BASE is 0, and argv[0] is the path of the launcher.
  */
-const char *dc_own_program(void)
+const char *dc_get_executable_path(void)
 {
     if (getauxval(AT_BASE) == 0 && program_invocation_name[0] == '/')
         return program_invocation_name;

@@ -5,4 +5,4 @@
 #pragma once
 
 /* Returns the path for re-executing this program. Do not free it. */
-const char *dc_own_program(void);
+const char *dc_get_executable_path(void);

@@ -8,7 +8,7 @@
 #include "base/num.h"
 
 #define ZFS_MAGIC 0x2fc12fc1 /* OpenZFS is not in the Linux headers. */
-#define ON_DISK   (DC_FS_LOCAL | DC_FS_SYNCS)
+#define ON_DISK   (DC_FS_LOCAL | DC_FS_RELIABLE_SYNCFS)
 
 static const struct {
     uint32_t magic;
@@ -21,10 +21,10 @@ static const struct {
     {ZFS_MAGIC, ON_DISK},
     {TMPFS_MAGIC, ON_DISK},
     {OVERLAYFS_SUPER_MAGIC, ON_DISK},
-    {NFS_SUPER_MAGIC, DC_FS_SYNCS},
-    {CEPH_SUPER_MAGIC, DC_FS_SYNCS},
-    {CIFS_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS | DC_FS_FEIGNS_SPACE},
-    {SMB2_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS | DC_FS_FEIGNS_SPACE},
+    {NFS_SUPER_MAGIC, DC_FS_RELIABLE_SYNCFS},
+    {CEPH_SUPER_MAGIC, DC_FS_RELIABLE_SYNCFS},
+    {CIFS_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS | DC_FS_UNRELIABLE_FALLOCATE},
+    {SMB2_SUPER_MAGIC, DC_FS_MANDATORY_LOCKS | DC_FS_UNRELIABLE_FALLOCATE},
     {FUSE_SUPER_MAGIC, DC_FS_ONE_USER},
 };
 
@@ -37,7 +37,7 @@ unsigned dc_fs_traits(const struct statfs *fs)
     return 0;
 }
 
-bool dc_fs_has(int fd, enum dc_fs_trait trait)
+bool dc_fs_has_trait(int fd, enum dc_fs_trait trait)
 {
     struct statfs fs;
 
@@ -51,17 +51,17 @@ bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes)
 }
 
 /* Glob patterns for entries that file systems and file servers create in an empty volume. */
-static const char *const of_storage[] = {
+static const char *const system_entry_patterns[] = {
     "lost+found", "aquota.user", "aquota.group", ".snapshot", ".snapshots", "~snapshot",
     "#snapshot", ".snap", ".zfs", ".ckpt", ".etc", ".trashcan", ".vast_trash", "#recycle",
     "@Recycle", "@Recently-Snapshot", "@eaDir", "$RECYCLE.BIN", "System Volume Information",
     /* Files that were deleted while they were open. */
     ".nfs[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*", ".fuse_hidden*"};
 
-bool dc_fs_is_own_name(const char *name)
+bool dc_fs_is_system_entry(const char *name)
 {
-    for (size_t i = 0; i < DC_LEN(of_storage); i++)
-        if (fnmatch(of_storage[i], name, 0) == 0)
+    for (size_t i = 0; i < DC_LEN(system_entry_patterns); i++)
+        if (fnmatch(system_entry_patterns[i], name, 0) == 0)
             return true;
     return false;
 }

@@ -12,7 +12,7 @@ enum dc_fs_trait {
      * syncfs(2) makes all data durable. On SMB and FUSE it returns without contacting the
      * server.
      */
-    DC_FS_SYNCS = 1 << 1,
+    DC_FS_RELIABLE_SYNCFS = 1 << 1,
     /* A file lock makes writes by other processes fail, even if they share the descriptor. */
     DC_FS_MANDATORY_LOCKS = 1 << 2,
     /*
@@ -20,12 +20,12 @@ enum dc_fs_trait {
      */
     DC_FS_ONE_USER = 1 << 3,
     /* fallocate(2) can succeed without allocating space on the server. */
-    DC_FS_FEIGNS_SPACE = 1 << 4,
+    DC_FS_UNRELIABLE_FALLOCATE = 1 << 4,
 };
 
 /* Returns DC_FS_* flags. An unknown file system has none, and so is treated most cautiously. */
 unsigned dc_fs_traits(const struct statfs *fs);
-bool dc_fs_has(int fd, enum dc_fs_trait trait);
+bool dc_fs_has_trait(int fd, enum dc_fs_trait trait);
 
 /*
  * Returns whether a network file system reports a quota of volume_bytes as its size. Its free
@@ -38,4 +38,4 @@ bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes);
  * Returns whether `name` is created by the storage itself, like lost+found. A volume with only
  * such entries in its root counts as empty.
  */
-bool dc_fs_is_own_name(const char *name);
+bool dc_fs_is_system_entry(const char *name);

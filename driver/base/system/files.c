@@ -12,7 +12,7 @@
 #include "base/system/file_system.h"
 #include "decant/cleanup.h"
 
-enum dc_err_kind dc_file_kind(int sys)
+enum dc_err_kind dc_file_error_kind(int sys)
 {
     if (sys == ENOSPC || sys == EDQUOT)
         return DC_EXHAUSTED;
@@ -67,7 +67,7 @@ int dc_file_open_regular(int dir, const char *name)
     return S_ISREG(st.st_mode) ? dc_steal_fd(&fd) : -1;
 }
 
-int dc_file_unnamed(int dir, const char *name)
+int dc_file_create_anonymous(int dir, const char *name)
 {
     int fd = openat(dir, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 
@@ -79,13 +79,13 @@ int dc_file_unnamed(int dir, const char *name)
     return fd;
 }
 
-int dc_file_spill(const char *dir, const void *owner)
+int dc_file_create_spill(const char *dir, const void *owner)
 {
     dc_autoclose int at = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char name[64];
 
     (void)snprintf(name, sizeof name, ".decant-spill-%d-%p", (int)getpid(), owner);
-    return at < 0 ? -1 : dc_file_unnamed(at, name);
+    return at < 0 ? -1 : dc_file_create_anonymous(at, name);
 }
 
 enum flush { FLUSH_NOTHING, FLUSH_FILE, FLUSH_FILE_SYSTEM };
@@ -102,7 +102,8 @@ static int replace_file(int dir, const char *name, const char *text, enum flush 
 
     if ((size_t)snprintf(tmp, sizeof tmp, "%s.tmp", name) >= sizeof tmp)
         return dc_fail(err, DC_INTERNAL, 0, "file name %s is too long", name);
-    const bool at_once = flush == FLUSH_FILE_SYSTEM && dc_fs_has(dir, DC_FS_SYNCS);
+    const bool at_once =
+        flush == FLUSH_FILE_SYSTEM && dc_fs_has_trait(dir, DC_FS_RELIABLE_SYNCFS);
     dc_autoclose int fd = openat(dir, tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0 || dc_file_write_at(fd, text, len, 0) < len ||
         (flush != FLUSH_NOTHING && (at_once ? syncfs(dir) : fsync(fd)) != 0) ||
@@ -110,7 +111,7 @@ static int replace_file(int dir, const char *name, const char *text, enum flush 
         int sys = errno;
 
         (void)unlinkat(dir, tmp, 0); /* Free the space, as the disk may be full. */
-        return dc_fail(err, dc_file_kind(sys), sys, "write %s", name);
+        return dc_fail(err, dc_file_error_kind(sys), sys, "write %s", name);
     }
     return flush == FLUSH_FILE ? dc_dir_sync(dir, err) : 0;
 }
@@ -120,12 +121,12 @@ int dc_file_write(int dir, const char *name, const char *text, struct dc_err *er
     return replace_file(dir, name, text, FLUSH_FILE, err);
 }
 
-int dc_file_put(int dir, const char *name, const char *text, struct dc_err *err)
+int dc_file_write_unsynced(int dir, const char *name, const char *text, struct dc_err *err)
 {
     return replace_file(dir, name, text, FLUSH_NOTHING, err);
 }
 
-int dc_file_write_after_all(int dir, const char *name, const char *text, struct dc_err *err)
+int dc_file_write_after_syncfs(int dir, const char *name, const char *text, struct dc_err *err)
 {
     return replace_file(dir, name, text, FLUSH_FILE_SYSTEM, err);
 }
@@ -159,7 +160,7 @@ int dc_file_read(int dir, const char *name, size_t max, char **ret, struct dc_er
 int dc_dir_sync(int dir, struct dc_err *err)
 {
     if (fsync(dir) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "flush a directory");
+        return dc_fail(err, dc_file_error_kind(errno), errno, "flush a directory");
     return 0;
 }
 
@@ -168,7 +169,7 @@ static int unlink_name(void *arg, const char *name, struct dc_err *err)
     const int *dir = arg;
 
     if (unlinkat(*dir, name, 0) != 0 && errno != ENOENT)
-        return dc_fail(err, dc_file_kind(errno), errno, "remove %s", name);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "remove %s", name);
     return 0;
 }
 
@@ -182,7 +183,7 @@ int dc_dir_erase(int dir, const char *name, struct dc_err *err)
     if (dc_dir_each(fd, unlink_name, &fd, err) != 0)
         return dc_wrap(err, "erase %s", name);
     if (unlinkat(dir, name, AT_REMOVEDIR) != 0 && errno != ENOENT)
-        return dc_fail(err, dc_file_kind(errno), errno, "remove directory %s", name);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "remove directory %s", name);
     return dc_dir_sync(dir, err);
 }
 

@@ -17,7 +17,7 @@
 #define DC_IMAGE_NAME "disk.img"
 
 /* Maps the errno of a file operation to an error kind. */
-enum dc_err_kind dc_file_kind(int sys);
+enum dc_err_kind dc_file_error_kind(int sys);
 
 /*
  * Write or read len bytes at off, continuing after short or interrupted calls. Both return the
@@ -39,13 +39,13 @@ int dc_file_write(int dir, const char *name, const char *text, struct dc_err *er
  * Like dc_file_write(), but without flushing, for data that is useless after a reboot. After a
  * power failure the file may be old, new or empty.
  */
-int dc_file_put(int dir, const char *name, const char *text, struct dc_err *err);
+int dc_file_write_unsynced(int dir, const char *name, const char *text, struct dc_err *err);
 /*
  * Replaces dir/name after making all earlier writes to its file system durable, with a single
  * flush. Until the next flush, a reboot may bring back the old contents. On file systems
- * without DC_FS_SYNCS, the caller must have flushed the other files itself.
+ * without DC_FS_RELIABLE_SYNCFS, the caller must have flushed the other files itself.
  */
-int dc_file_write_after_all(int dir, const char *name, const char *text, struct dc_err *err);
+int dc_file_write_after_syncfs(int dir, const char *name, const char *text, struct dc_err *err);
 
 /*
  * Reads all of dir/name into a malloc'ed string, or sets *ret to NULL if the file does not
@@ -58,12 +58,12 @@ int dc_file_read(int dir, const char *name, size_t max, char **ret, struct dc_er
  * Without O_TMPFILE support (NFS, overlayfs before Linux 6.1), the file is created as `name`
  * and unlinked at once.
  */
-int dc_file_unnamed(int dir, const char *name);
+int dc_file_create_anonymous(int dir, const char *name);
 /*
- * Like dc_file_unnamed(), but takes a directory path. The address `owner` makes the fallback
- * name unique.
+ * Like dc_file_create_anonymous(), but takes a directory path. The address `owner` makes the
+ * fallback name unique.
  */
-int dc_file_spill(const char *dir, const void *owner);
+int dc_file_create_spill(const char *dir, const void *owner);
 
 /* For DC_AUTO(): close *d; NULL is allowed. */
 void dc_dir_close_at(DIR **d);

@@ -34,8 +34,8 @@ static uint64_t read_limit(const char *path)
  * Returns the lowest limit from `group` up to and including the mount point, which in a
  * container may be the group itself. Modifies `group`.
  */
-static uint64_t find_lowest(const char *root, const char *hierarchy, char *group,
-                            const char *file)
+static uint64_t find_lowest_limit(const char *root, const char *hierarchy, char *group,
+                                  const char *file)
 {
     uint64_t lowest = NO_LIMIT;
     char path[PATH_MAX];
@@ -66,17 +66,17 @@ uint64_t dc_memory_find_limit(const char *root)
         uint64_t limit = NO_LIMIT;
 
         if (strncmp(line, second, strlen(second)) == 0)
-            limit = find_lowest(root, "", line + strlen(second), "memory.max");
+            limit = find_lowest_limit(root, "", line + strlen(second), "memory.max");
         else if (of_first)
-            limit =
-                find_lowest(root, "/memory", of_first + strlen(first), "memory.limit_in_bytes");
+            limit = find_lowest_limit(root, "/memory", of_first + strlen(first),
+                                      "memory.limit_in_bytes");
         lowest = DC_MIN(lowest, limit);
     }
     (void)fclose(groups);
     return lowest < NO_LIMIT ? lowest : 0;
 }
 
-int dc_memory_grow(struct dc_memory_part *part, uint64_t bytes, struct dc_err *err)
+int dc_memory_grow(struct dc_memory_charge *part, uint64_t bytes, struct dc_err *err)
 {
     struct dc_memory_account *account = part->account;
     char text[DC_SIZE_TEXT];
@@ -85,7 +85,7 @@ int dc_memory_grow(struct dc_memory_part *part, uint64_t bytes, struct dc_err *e
         return 0;
     const uint64_t more = bytes - part->bytes;
     const uint64_t all = atomic_fetch_add(&account->used, more) + more;
-    if (account->covers(account, all)) {
+    if (account->may_use(account, all)) {
         part->bytes = bytes;
         return 0;
     }
@@ -96,7 +96,7 @@ int dc_memory_grow(struct dc_memory_part *part, uint64_t bytes, struct dc_err *e
                    dc_size_text(all, text));
 }
 
-void dc_memory_release(struct dc_memory_part *part)
+void dc_memory_release(struct dc_memory_charge *part)
 {
     if (part->account)
         part->account->used -= part->bytes;

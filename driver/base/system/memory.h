@@ -23,7 +23,7 @@ struct dc_memory_account {
      * Returns whether the engine may use `bytes` in total. Called from any thread, and must not
      * block.
      */
-    bool (*covers)(struct dc_memory_account *account, uint64_t bytes);
+    bool (*may_use)(struct dc_memory_account *account, uint64_t bytes);
     _Atomic uint64_t used;
 };
 
@@ -31,11 +31,11 @@ struct dc_memory_account {
  * The memory that one component has reserved from an account. A NULL account disables
  * accounting.
  */
-struct dc_memory_part {
+struct dc_memory_charge {
     struct dc_memory_account *account;
     uint64_t bytes;
 };
 
 /* Grows the reservation to at least `bytes`. Fails with DC_NO_MEMORY, leaving it unchanged. */
-int dc_memory_grow(struct dc_memory_part *part, uint64_t bytes, struct dc_err *err);
-void dc_memory_release(struct dc_memory_part *part);
+int dc_memory_grow(struct dc_memory_charge *part, uint64_t bytes, struct dc_err *err);
+void dc_memory_release(struct dc_memory_charge *part);

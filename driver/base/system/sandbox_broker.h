@@ -59,12 +59,12 @@ struct dc_broker {
      * Returns whether the address belongs to this host or, with `gateway`, to one of its
      * gateways.
      */
-    bool (*is_machine)(bool gateway, int family, const uint8_t *address);
+    bool (*is_host_address)(bool gateway, int family, const uint8_t *address);
     /*
      * Returns the default CA bundle of libcurl (of_curl) or OpenSSL as PEM, or NULL if there is
      * none. The string is never freed.
      */
-    const char *(*get_authorities)(bool of_curl);
+    const char *(*get_default_cas)(bool of_curl);
 };
 
 /* Returns NULL if this process is not sandboxed. */

@@ -28,9 +28,9 @@ void *__libc_realloc(void *p, size_t size);
  * Export the overrides so that shared libraries use them too. Their parameter names match
  * <stdlib.h>.
  */
-#define OURS __attribute__((visibility("default")))
+#define EXPORTED __attribute__((visibility("default")))
 
-OURS void free(void *__ptr)
+EXPORTED void free(void *__ptr)
 {
     void *p = __ptr;
 
@@ -42,7 +42,7 @@ OURS void free(void *__ptr)
     __libc_free(p);
 }
 
-OURS void *realloc(void *__ptr, size_t __size)
+EXPORTED void *realloc(void *__ptr, size_t __size)
 {
     void *p = __ptr;
     size_t size = __size;

@@ -39,7 +39,7 @@ static size_t convert_utf16(const uint8_t *data, size_t len, char *ret)
     return n;
 }
 
-size_t dc_plain_text(const void *data, size_t len, char *ret)
+size_t dc_normalize_text(const void *data, size_t len, char *ret)
 {
     const char *text = data;
     size_t n = 0;

@@ -6,7 +6,7 @@
 #pragma once
 #include <stddef.h>
 
-/* Output buffer size that dc_plain_text() needs for len input bytes, including the NUL. */
+/* Output buffer size that dc_normalize_text() needs for len input bytes, including the NUL. */
 #define DC_PLAIN_TEXT_ROOM(len) ((len) + (len) / 2 + 1)
 
 /*
@@ -14,4 +14,4 @@
  * if the mark indicates UTF-16, and replaces CRLF and CR with '\n'. ret must hold
  * DC_PLAIN_TEXT_ROOM(len) bytes. Returns the length of the result.
  */
-size_t dc_plain_text(const void *data, size_t len, char *ret);
+size_t dc_normalize_text(const void *data, size_t len, char *ret);

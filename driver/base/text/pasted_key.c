@@ -26,7 +26,7 @@ static const char *find_paste_error(const char *value)
     if (strchr(" \t", value[0]) || strchr(" \t", value[strlen(value) - 1]))
         return "starts or ends with a space";
     while (*value && is_visible)
-        value += dc_visible_char(value, &is_visible);
+        value += dc_scan_printable_char(value, &is_visible);
     return is_visible ? NULL : "contains an invisible character";
 }
 

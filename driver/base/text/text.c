@@ -42,7 +42,7 @@ bool dc_csi_name_ok(const char *name)
     return true;
 }
 
-bool dc_path_in(const char *path, const char *dir, size_t len)
+bool dc_path_is_under(const char *path, const char *dir, size_t len)
 {
     while (len > 0 && dir[len - 1] == '/')
         len--;
@@ -156,7 +156,7 @@ int dc_pasted_certificates(const char *text, struct dc_buf *pem, struct dc_err *
  */
 static const struct {
     uint32_t first, last;
-} unseen[] = {
+} unprintable_ranges[] = {
     {0x0000, 0x001f},   {0x007f, 0x009f},   {0x00ad, 0x00ad},   {0x034f, 0x034f},
     {0x061c, 0x061c},   {0x115f, 0x1160},   {0x17b4, 0x17b5},   {0x180e, 0x180e},
     {0x200b, 0x200f},   {0x2028, 0x202e},   {0x2060, 0x206f},   {0x3164, 0x3164},
@@ -189,13 +189,13 @@ static size_t decode_utf8(const char *text, uint32_t *ret)
 
 static bool is_visible(uint32_t c)
 {
-    for (size_t i = 0; i < DC_LEN(unseen); i++)
-        if (c >= unseen[i].first && c <= unseen[i].last)
+    for (size_t i = 0; i < DC_LEN(unprintable_ranges); i++)
+        if (c >= unprintable_ranges[i].first && c <= unprintable_ranges[i].last)
             return false;
     return true;
 }
 
-size_t dc_visible_char(const char *text, bool *ret_seen)
+size_t dc_scan_printable_char(const char *text, bool *ret_seen)
 {
     uint32_t c = 0;
     size_t len = decode_utf8(text, &c);
@@ -204,7 +204,7 @@ size_t dc_visible_char(const char *text, bool *ret_seen)
     return len > 0 ? len : 1;
 }
 
-size_t dc_visible_escape(const char *text, char ret[DC_VISIBLE_SIZE])
+size_t dc_escape_char(const char *text, char ret[DC_VISIBLE_SIZE])
 {
     uint32_t c = 0;
     size_t len = decode_utf8(text, &c);
@@ -218,17 +218,17 @@ size_t dc_visible_escape(const char *text, char ret[DC_VISIBLE_SIZE])
     return len > 0 ? len : 1;
 }
 
-char *dc_visible_copy(const char *text, char *ret, size_t size)
+char *dc_escape_unprintable(const char *text, char *ret, size_t size)
 {
     char escape[DC_VISIBLE_SIZE];
     size_t used = 0;
     bool seen;
 
     while (*text) {
-        size_t len = dc_visible_char(text, &seen);
+        size_t len = dc_scan_printable_char(text, &seen);
 
         if (!seen)
-            (void)dc_visible_escape(text, escape);
+            (void)dc_escape_char(text, escape);
         const char *add = seen ? text : escape;
         size_t n = seen ? len : strlen(escape);
         if (n >= size - used)

@@ -38,7 +38,7 @@ bool dc_csi_name_ok(const char *name);
  * Returns whether path is dir[0..len) or lies below it. The comparison is purely textual, and
  * ignores trailing slashes in dir.
  */
-bool dc_path_in(const char *path, const char *dir, size_t len);
+bool dc_path_is_under(const char *path, const char *dir, size_t len);
 
 /*
  * The next functions handle values that users paste into Secrets, ConfigMaps, files and
@@ -69,17 +69,17 @@ int dc_pasted_certificates(const char *text, struct dc_buf *pem, struct dc_err *
  * empty. *ret_seen is false for control characters, line breaks, direction marks, zero-width
  * characters and invalid UTF-8.
  */
-size_t dc_visible_char(const char *text, bool *ret_seen);
+size_t dc_scan_printable_char(const char *text, bool *ret_seen);
 
 #define DC_VISIBLE_SIZE 12
 /*
  * Escapes the first character of text, as in "\n", "\x1b" or "\u202e". Returns the number of
  * bytes consumed.
  */
-size_t dc_visible_escape(const char *text, char ret[DC_VISIBLE_SIZE]);
+size_t dc_escape_char(const char *text, char ret[DC_VISIBLE_SIZE]);
 
 /*
  * Copies text with unprintable characters escaped, truncating at a character boundary. Returns
  * ret.
  */
-char *dc_visible_copy(const char *text, char *ret, size_t size);
+char *dc_escape_unprintable(const char *text, char *ret, size_t size);

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-bool dc_texts_have(const char *const *texts, size_t n, const char *text)
+bool dc_strings_contain(const char *const *texts, size_t n, const char *text)
 {
     for (size_t i = 0; i < n; i++)
         if (strcmp(texts[i], text) == 0)
@@ -12,7 +12,7 @@ bool dc_texts_have(const char *const *texts, size_t n, const char *text)
     return false;
 }
 
-bool dc_json_texts_have(const json_t *array, const char *text)
+bool dc_json_strings_contain(const json_t *array, const char *text)
 {
     const json_t *item;
     size_t i;

@@ -7,9 +7,9 @@
 #include "base/text/json.h"
 
 /* texts may be NULL when n is 0. */
-bool dc_texts_have(const char *const *texts, size_t n, const char *text);
+bool dc_strings_contain(const char *const *texts, size_t n, const char *text);
 /*
  * Returns whether a JSON array contains the string. Ignores other item types, and returns false
  * for a non-array.
  */
-bool dc_json_texts_have(const json_t *array, const char *text);
+bool dc_json_strings_contain(const json_t *array, const char *text);

@@ -48,8 +48,8 @@ static void keep_latest(const struct dc_retention *r, struct dc_retained *series
     for (size_t i = n; i-- > 0;) {
         if ((series[i].partial ? good : complete) < last)
             series[i].kept |= DC_KEPT_LAST;
-        good += !series[i].doubtful;
-        complete += !series[i].doubtful && !series[i].partial;
+        good += !series[i].maybe_damaged;
+        complete += !series[i].maybe_damaged && !series[i].partial;
     }
 }
 
@@ -64,7 +64,7 @@ struct firsts {
  * Keeps a period's earliest backups. Returns whether the period has an undamaged backup, and so
  * counts towards the limit.
  */
-static bool keep_firsts(struct firsts *f, enum dc_period period)
+static bool keep_first_of_period(struct firsts *f, enum dc_period period)
 {
     const bool counts = f->good != NULL;
 
@@ -92,14 +92,14 @@ static void keep_periods(const struct dc_retention *r, enum dc_period period,
             continue;
         const int64_t its = find_period(r, period, series[i].time_s);
         if (its != current)
-            left -= keep_firsts(&firsts, period);
+            left -= keep_first_of_period(&firsts, period);
         firsts.any = &series[i];
-        if (!series[i].doubtful)
+        if (!series[i].maybe_damaged)
             firsts.good = &series[i];
         current = its;
     }
     if (left > 0)
-        (void)keep_firsts(&firsts, period);
+        (void)keep_first_of_period(&firsts, period);
 }
 
 void dc_retention_apply(const struct dc_retention *r, struct dc_retained *series, size_t n)
@@ -127,8 +127,8 @@ static bool ends_busy_day(const struct dc_retention *r, const struct dc_retained
            find_period(r, DC_DAILY, series[n - 1].time_s);
 }
 
-bool dc_retention_wants_whole(const struct dc_retention *r, const struct dc_retained *series,
-                              size_t n, int64_t time_s)
+bool dc_retention_needs_full_backup(const struct dc_retention *r,
+                                    const struct dc_retained *series, size_t n, int64_t time_s)
 {
     for (enum dc_period p = 0; p < DC_PERIODS && n > 0; p++)
         if (r->periods[p] > 0 &&
@@ -147,7 +147,7 @@ const char *dc_retention_reason(unsigned reason)
     return words[reason];
 }
 
-int64_t dc_retention_time_of(const char *name)
+int64_t dc_retention_parse_name_time(const char *name)
 {
     static const char format[] = "%Y%m%d-%H%M%S";
     char again[sizeof "20260131-020000"];

@@ -50,7 +50,7 @@ struct dc_retained {
      * The backup may be damaged. It is kept as long as a good one would be, but displaces no
      * other.
      */
-    bool doubtful;
+    bool maybe_damaged;
     bool held;   /* A user has put the backup on hold. */
     bool pinned; /* The caller needs the backup, for example as the last copy of a PVC. */
     /* Distance back in the series to this backup's base, or 0 for a full backup. */
@@ -70,8 +70,8 @@ void dc_retention_apply(const struct dc_retention *r, struct dc_retained *series
  * Returns whether the next backup, taken at time_s, should be a full one because it will
  * outlive many of its predecessors.
  */
-bool dc_retention_wants_whole(const struct dc_retention *r, const struct dc_retained *series,
-                              size_t n, int64_t time_s);
+bool dc_retention_needs_full_backup(const struct dc_retention *r,
+                                    const struct dc_retained *series, size_t n, int64_t time_s);
 
 /* Returns the name of the DC_KEPT_* flag 1 << reason, such as "daily" or "held". */
 const char *dc_retention_reason(unsigned reason);
@@ -79,4 +79,4 @@ const char *dc_retention_reason(unsigned reason);
  * Parses the UTC timestamp at the end of a name such as "db-20260131-020000". Returns 0 if
  * there is none.
  */
-int64_t dc_retention_time_of(const char *name);
+int64_t dc_retention_parse_name_time(const char *name);

@@ -19,10 +19,10 @@
 
 #define HOUR_S 3600
 
-#define LETTERS     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-#define ZONE_FOLDER "/usr/share/zoneinfo"
-#define FILE_MAX    16384 /* The largest zone file is about 4 KiB. */
-#define RULE_SIZE   128
+#define LETTERS        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+#define ZONE_DIRECTORY "/usr/share/zoneinfo"
+#define FILE_MAX       16384 /* The largest zone file is about 4 KiB. */
+#define RULE_SIZE      128
 
 /* --- POSIX TZ rules, such as "CET-1CEST,M3.5.0,M10.5.0/3" --- */
 
@@ -221,16 +221,18 @@ static bool is_zone_name(const char *name)
 
 int dc_zone_load(const char *name, struct dc_zone *ret, struct dc_err *err)
 {
-    const char *other = secure_getenv("TZDIR"), *folder = other && *other ? other : ZONE_FOLDER;
+    const char *other = secure_getenv("TZDIR"),
+               *directory = other && *other ? other : ZONE_DIRECTORY;
     uint8_t data[FILE_MAX];
 
     *ret = (struct dc_zone){0};
     if (!name[0] || strcmp(name, "UTC") == 0)
         return 0;
-    DC_AUTO(dc_fd_close) int dir = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DC_AUTO(dc_fd_close) int dir = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir < 0)
         return dc_fail(err, DC_BAD_INPUT, errno,
-                       "time zone \"%.64s\" needs the package tzdata: open %s", name, folder);
+                       "time zone \"%.64s\" needs the package tzdata: open %s", name,
+                       directory);
     DC_AUTO(dc_fd_close)
     int fd = is_zone_name(name) ? openat(dir, name, O_RDONLY | O_CLOEXEC) : -1;
     const size_t len = fd < 0 ? 0 : dc_file_read_at(fd, data, sizeof data, 0);
@@ -240,8 +242,8 @@ int dc_zone_load(const char *name, struct dc_zone *ret, struct dc_err *err)
                        name);
     if (!dc_zone_parse(data, len, ret))
         return dc_fail(err, DC_CORRUPT, 0,
-                       "%s/%.64s is not the file of a time zone; install tzdata again", folder,
-                       name);
+                       "%s/%.64s is not the file of a time zone; install tzdata again",
+                       directory, name);
     return 0;
 }
 

@@ -25,8 +25,8 @@ static const struct ext4_size {
  * mkfs.xfs requires at least 300 MiB. Below LARGE_MIB its overhead is 80 to 110 MiB, mostly for
  * the log (measured with xfsprogs 6.1, from the available space in df).
  */
-#define XFS_LEAST_MIB 300u
-#define XFS_TAKES_MIB 112u
+#define XFS_MIN_MIB      300u
+#define XFS_OVERHEAD_MIB 112u
 
 /* Returns n * part / whole, rounded up, or UINT64_MAX on overflow. */
 static uint64_t scale_up(uint64_t n, uint64_t part, uint64_t whole)
@@ -36,16 +36,16 @@ static uint64_t scale_up(uint64_t n, uint64_t part, uint64_t whole)
     return r > UINT64_MAX ? UINT64_MAX : (uint64_t)r;
 }
 
-static uint64_t whole_mib(uint64_t n)
+static uint64_t round_up_to_mib(uint64_t n)
 {
     return n > UINT64_MAX - DC_MIB ? UINT64_MAX : dc_align_up(n, DC_MIB);
 }
 
-uint64_t dc_claim_least_bytes(uint64_t disk, bool block)
+uint64_t dc_claim_min_bytes(uint64_t disk, bool block)
 {
-    uint64_t bytes = whole_mib(disk);
+    uint64_t bytes = round_up_to_mib(disk);
 
-    return block ? bytes : whole_mib(scale_up(bytes, 100, 100 - OVERHEAD_PERCENT));
+    return block ? bytes : round_up_to_mib(scale_up(bytes, 100, 100 - OVERHEAD_PERCENT));
 }
 
 static uint64_t disk_in_ext4(const struct ext4_size *s, uint64_t mib)
@@ -75,21 +75,21 @@ static uint64_t find_ext4_mib(uint64_t disk_mib)
 
 uint64_t dc_claim_needed_bytes(uint64_t disk, bool block)
 {
-    uint64_t least = dc_claim_least_bytes(disk, block);
+    uint64_t least = dc_claim_min_bytes(disk, block);
 
     if (block || disk == 0 || least >= LARGE_MIB * DC_MIB)
         return least;
-    return DC_MAX(least, find_ext4_mib(whole_mib(disk) / DC_MIB) * DC_MIB);
+    return DC_MAX(least, find_ext4_mib(round_up_to_mib(disk) / DC_MIB) * DC_MIB);
 }
 
 uint64_t dc_claim_needed_in_xfs(uint64_t disk)
 {
-    uint64_t least = dc_claim_least_bytes(disk, false);
+    uint64_t least = dc_claim_min_bytes(disk, false);
 
     if (disk == 0 || least >= LARGE_MIB * DC_MIB)
         return least;
-    return DC_MAX(least,
-                  DC_MAX(XFS_LEAST_MIB, whole_mib(disk) / DC_MIB + XFS_TAKES_MIB) * DC_MIB);
+    return DC_MAX(
+        least, DC_MAX(XFS_MIN_MIB, round_up_to_mib(disk) / DC_MIB + XFS_OVERHEAD_MIB) * DC_MIB);
 }
 
 uint64_t dc_claim_disk_bytes(uint64_t capacity)

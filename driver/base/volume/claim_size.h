@@ -34,7 +34,7 @@ uint64_t dc_claim_needed_in_xfs(uint64_t disk);
  * Returns the minimum PVC size for a disk, rounded up to a MiB. Unless `block` is set, this
  * allows for CDI's default file system overhead of 6 %.
  */
-uint64_t dc_claim_least_bytes(uint64_t disk, bool block);
+uint64_t dc_claim_min_bytes(uint64_t disk, bool block);
 
 /*
  * Returns the disk size for a Filesystem PVC: its capacity minus 6 %, rounded down to a MiB.

@@ -5,7 +5,7 @@
 
 #include "decant/err.h"
 
-struct dc_export_watch {
+struct dc_export_cancel_hook {
     /*
      * Called once per MiB or per file. Returns true to stop, and may set *err to report an
      * error other than DC_CANCELLED.
@@ -15,7 +15,8 @@ struct dc_export_watch {
 };
 
 /* Returns -1 and sets *err if the export must stop, otherwise 0. */
-static inline int dc_export_watch_check(const struct dc_export_watch *watch, struct dc_err *err)
+static inline int dc_export_check_cancelled(const struct dc_export_cancel_hook *watch,
+                                            struct dc_err *err)
 {
     if (!watch->stopped(watch->arg, err))
         return 0;

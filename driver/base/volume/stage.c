@@ -8,8 +8,8 @@
 #include <assert.h>
 
 /* Asserts that the result of a stage's pull() obeys the interface contract. */
-static void answer_check(const struct dc_stage *st, const struct dc_span *span, const void *buf,
-                         size_t cap, const struct dc_err *err)
+static void assert_pull_result(const struct dc_stage *st, const struct dc_span *span,
+                               const void *buf, size_t cap, const struct dc_err *err)
 {
     bool same = span->buf == buf && span->cap == cap;
 
@@ -33,7 +33,7 @@ enum dc_pull dc_stage_pull(struct dc_stage *st, struct dc_span *span, struct dc_
 
     st->last = st->ops->pull(st, span, err);
     st->calls++;
-    answer_check(st, span, buf, cap, err);
+    assert_pull_result(st, span, buf, cap, err);
 
     if (st->last == DC_PULL_END || st->last == DC_PULL_FAIL) {
         /* Restore the buffer, which the stage may have taken before it ended or failed. */

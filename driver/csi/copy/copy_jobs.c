@@ -15,9 +15,9 @@
 /* Twice the longest retry interval of csi-provisioner and csi-snapshotter. */
 #define LINGER_NS (10ull * 60 * DC_NS_PER_S)
 /* How often a waiting call checks whether it was cancelled. */
-#define LOOK_NS (50ull * 1000 * 1000)
+#define POLL_NS (50ull * 1000 * 1000)
 /* Queued calls check for cancellation less often, because there can be many. */
-#define LOOK_QUEUED_NS (10 * LOOK_NS)
+#define POLL_QUEUED_NS (10 * POLL_NS)
 
 enum state { RUNNING, READY, FAILED };
 
@@ -28,10 +28,10 @@ struct dc_copy {
     char id[DC_VOLUME_ID];
     char *args;
     enum state state;
-    bool waited;      /* A call is waiting for the result. */
-    bool taken;       /* A call has claimed the result and owns ID.new. */
-    bool drop;        /* The copy should be discarded. */
-    uint64_t left_ns; /* When the copy finished or the last call stopped waiting. */
+    bool has_waiter;        /* A call is waiting for the result. */
+    bool taken;             /* A call has claimed the result and owns ID.new. */
+    bool drop;              /* The copy should be discarded. */
+    uint64_t idle_since_ns; /* When the copy finished or the last call stopped waiting. */
     struct dc_err err;
 };
 
@@ -62,7 +62,7 @@ static void wait_ns(struct dc_copy_jobs *c, uint64_t ns)
 static bool is_abandoned(const struct dc_copy *copy)
 {
     return copy->copies->stopping || copy->drop ||
-           (!copy->waited && dc_clock_ns() - copy->left_ns > copy->copies->linger_ns);
+           (!copy->has_waiter && dc_clock_ns() - copy->idle_since_ns > copy->copies->linger_ns);
 }
 
 static bool must_stop(void *arg)
@@ -95,10 +95,10 @@ static void unlink_copy(struct dc_copy_jobs *c, const struct dc_copy *copy)
  * Waits for a call to claim the result. Returns false if the copy is abandoned. Requires the
  * monitor.
  */
-static bool await_taker(struct dc_copy_jobs *c, const struct dc_copy *copy)
+static bool await_result_claimed(struct dc_copy_jobs *c, const struct dc_copy *copy)
 {
     while (!copy->taken && !is_abandoned(copy))
-        wait_ns(c, copy->waited ? c->linger_ns : c->linger_ns / 8 + 1);
+        wait_ns(c, copy->has_waiter ? c->linger_ns : c->linger_ns / 8 + 1);
     return copy->taken;
 }
 
@@ -116,11 +116,11 @@ static void *copy_thread(void *arg)
     dc_monitor_lock(&c->monitor);
     copy->state = rc == 0 ? READY : FAILED;
     copy->err = failed;
-    copy->left_ns = dc_clock_ns();
+    copy->idle_since_ns = dc_clock_ns();
     c->running--;
     dc_monitor_wake_all(&c->monitor);
     /* Keep a failure only for a call that is waiting. A later call starts a new copy. */
-    bool taken = rc == 0 || copy->waited ? await_taker(c, copy) : true;
+    bool taken = rc == 0 || copy->has_waiter ? await_result_claimed(c, copy) : true;
     dc_monitor_unlock(&c->monitor);
 
     if (rc == 0 && !taken) {
@@ -185,7 +185,7 @@ static int start_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
     if (!copy || !copy->args)
         return dc_fail(err, DC_NO_MEMORY, 0, "start a copy");
     copy->copies = c;
-    copy->waited = true;
+    copy->has_waiter = true;
     (void)snprintf(copy->id, sizeof copy->id, "%s", plan->id);
     if (dc_snapshot_copy_init(&copy->work, plan, err) != 0)
         return -1;
@@ -203,8 +203,8 @@ static int start_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
 }
 
 /* Waits until the copy exists or a slot is free. The caller holds `c->monitor`. */
-static int await_turn(struct dc_copy_jobs *c, const char *id,
-                      const struct dc_copy_caller *caller, struct dc_err *err)
+static int await_copy_slot(struct dc_copy_jobs *c, const char *id,
+                           const struct dc_copy_caller *caller, struct dc_err *err)
 {
     bool gone = false;
 
@@ -213,7 +213,7 @@ static int await_turn(struct dc_copy_jobs *c, const char *id,
                        c->running + c->queued);
     c->queued++;
     while (c->running >= DC_COPY_JOBS_MAX && !c->stopping && !gone && !find_copy(c, id)) {
-        wait_ns(c, LOOK_QUEUED_NS);
+        wait_ns(c, POLL_QUEUED_NS);
         gone = caller->gone(caller->arg);
     }
     c->queued--;
@@ -234,7 +234,7 @@ static int join_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
     if (strcmp(copy->args, plan->args) != 0)
         return dc_fail(err, DC_EXISTS, 0,
                        "a copy of that name, but of another source or size, is being made");
-    copy->waited = true;
+    copy->has_waiter = true;
     *ret = copy;
     return 0;
 }
@@ -244,11 +244,11 @@ static int await_end(struct dc_copy_jobs *c, struct dc_copy *copy,
                      const struct dc_copy_caller *caller, struct dc_err *err)
 {
     while (copy->state == RUNNING) {
-        wait_ns(c, LOOK_NS);
+        wait_ns(c, POLL_NS);
         if (copy->state != RUNNING || !caller->gone(caller->arg))
             continue;
-        copy->waited = false;
-        copy->left_ns = dc_clock_ns();
+        copy->has_waiter = false;
+        copy->idle_since_ns = dc_clock_ns();
         return dc_fail(err, DC_CANCELLED, 0, "the caller is gone; repeat to have the copy");
     }
     copy->taken = true;
@@ -260,13 +260,13 @@ static int await_end(struct dc_copy_jobs *c, struct dc_copy *copy,
 }
 
 int dc_copy_jobs_run(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
-                     const struct dc_copy_caller *caller, struct dc_copied *ret,
+                     const struct dc_copy_caller *caller, struct dc_copy_source_info *ret,
                      int64_t *ret_taken_ns, struct dc_err *err)
 {
     struct dc_copy *copy;
 
     dc_monitor_lock(&c->monitor);
-    int rc = await_turn(c, plan->id, caller, err);
+    int rc = await_copy_slot(c, plan->id, caller, err);
     if (rc == 0)
         rc = join_copy(c, plan, &copy, err);
     if (rc == 0)
@@ -274,7 +274,7 @@ int dc_copy_jobs_run(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
     if (rc == 0) {
         *ret_taken_ns = copy->work.taken_ns;
         for (size_t i = 0; i < plan->n; i++)
-            ret[i] = copy->work.parts[i].was;
+            ret[i] = copy->work.parts[i].source_info;
     }
     dc_monitor_unlock(&c->monitor);
     return rc;
@@ -284,7 +284,7 @@ void dc_copy_jobs_drop(struct dc_copy_jobs *c, const char *id)
 {
     dc_monitor_lock(&c->monitor);
     struct dc_copy *copy = find_copy(c, id);
-    if (copy && !copy->waited)
+    if (copy && !copy->has_waiter)
         copy->drop = true;
     dc_monitor_wake_all(&c->monitor);
     dc_monitor_unlock(&c->monitor);

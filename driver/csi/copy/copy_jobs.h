@@ -66,7 +66,7 @@ struct dc_copy_plan {
 };
 
 /* Metadata of a source at the time of the copy. */
-struct dc_copied {
+struct dc_copy_source_info {
     uint64_t size, capacity;
     char fs[8], formatting[8];
     char pool[DC_POOL_SIZE];
@@ -90,7 +90,7 @@ struct dc_copy_caller {
  *   DC_PRECONDITION  a source is in use as a block device, and reflinks are unavailable
  */
 int dc_copy_jobs_run(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
-                     const struct dc_copy_caller *caller, struct dc_copied *ret,
+                     const struct dc_copy_caller *caller, struct dc_copy_source_info *ret,
                      int64_t *ret_taken_ns, struct dc_err *err);
 
 /* Discards the copy with this ID, if there is one and no call is waiting for it. */

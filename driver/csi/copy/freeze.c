@@ -17,12 +17,12 @@
 #include "csi/system/loop_device.h"
 #include "decant/log.h"
 
-#define MARK "frozen"
+#define FROZEN_MARKER "frozen"
 
 /*
  * Returns true if the volume is published as a writable block device, which cannot be frozen.
  */
-static bool is_live(const struct dc_locations *p)
+static bool has_block_writer(const struct dc_locations *p)
 {
     for (size_t i = 0; i < p->n; i++)
         if (p->published[i].block && !p->published[i].readonly)
@@ -47,13 +47,13 @@ static int open_mount(const struct dc_locations *p, dev_t rdev, int *ret, struct
     return 0;
 }
 
-static int open_uses(struct dc_freeze *s, struct dc_err *err)
+static int open_device_and_mount(struct dc_freeze *s, struct dc_err *err)
 {
     dc_autolocations struct dc_locations p = {0};
     struct dc_loop_device lo;
     bool found;
 
-    if (dc_store_locations(s->store, s->id, &p, err) != 0 ||
+    if (dc_store_load_locations(s->store, s->id, &p, err) != 0 ||
         dc_loop_device_find(s->image, false, &lo, &found, err) != 0)
         return -1;
     if (!found)
@@ -61,7 +61,7 @@ static int open_uses(struct dc_freeze *s, struct dc_err *err)
     s->device = open(lo.path, O_RDONLY | O_CLOEXEC);
     if (s->device < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", lo.path);
-    s->live = is_live(&p);
+    s->live = has_block_writer(&p);
     return open_mount(&p, lo.rdev, &s->mount, err);
 }
 
@@ -70,7 +70,7 @@ static int flush_volume(const struct dc_freeze *s, struct dc_err *err)
 {
     if ((s->mount >= 0 && !s->frozen && syncfs(s->mount) != 0) ||
         (s->device >= 0 && fsync(s->device) != 0) || fsync(s->image) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "flush volume %s", s->id);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "flush volume %s", s->id);
     return 0;
 }
 
@@ -80,8 +80,8 @@ int dc_freeze_open(const struct dc_store *store, const char *id, struct dc_freez
     struct dc_freeze s = {.store = store, .image = -1, .device = -1, .mount = -1};
 
     (void)snprintf(s.id, sizeof s.id, "%s", id);
-    if (dc_store_image(store, id, &s.image, err) != 0 || open_uses(&s, err) != 0 ||
-        flush_volume(&s, err) != 0) {
+    if (dc_store_open_image(store, id, &s.image, err) != 0 ||
+        open_device_and_mount(&s, err) != 0 || flush_volume(&s, err) != 0) {
         dc_freeze_done(&s);
         return -1;
     }
@@ -93,38 +93,40 @@ int dc_freeze_open(const struct dc_store *store, const char *id, struct dc_freez
  * Creates the marker that tells a restarted driver to thaw. It needs no fsync, because a reboot
  * thaws anyway.
  */
-static int set_mark(const struct dc_freeze *s, struct dc_err *err)
+static int create_frozen_marker(const struct dc_freeze *s, struct dc_err *err)
 {
     dc_autoclose int dir = -1;
 
     if (dc_object_dir_find(dc_store_volumes(s->store), s->id, &dir, err) != 0)
         return -1;
-    dc_autoclose int fd = openat(dir, MARK, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    dc_autoclose int fd =
+        openat(dir, FROZEN_MARKER, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "mark volume %s as frozen", s->id);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "mark volume %s as frozen",
+                       s->id);
     return 0;
 }
 
-static int clear_mark(const struct dc_freeze *s, struct dc_err *err)
+static int remove_frozen_marker(const struct dc_freeze *s, struct dc_err *err)
 {
     dc_autoclose int dir = -1;
 
     if (dc_object_dir_find(dc_store_volumes(s->store), s->id, &dir, err) != 0)
         return -1;
-    if (unlinkat(dir, MARK, 0) != 0 && errno != ENOENT)
-        return dc_fail(err, dc_file_kind(errno), errno, "unmark volume %s", s->id);
+    if (unlinkat(dir, FROZEN_MARKER, 0) != 0 && errno != ENOENT)
+        return dc_fail(err, dc_file_error_kind(errno), errno, "unmark volume %s", s->id);
     return 0;
 }
 
-static int is_marked(const struct dc_store *store, const char *id, bool *ret,
-                     struct dc_err *err)
+static int has_frozen_marker(const struct dc_store *store, const char *id, bool *ret,
+                             struct dc_err *err)
 {
     dc_autoclose int dir = -1;
     struct stat st;
 
     if (dc_object_dir_find(dc_store_volumes(store), id, &dir, err) != 0)
         return -1;
-    *ret = fstatat(dir, MARK, &st, AT_SYMLINK_NOFOLLOW) == 0;
+    *ret = fstatat(dir, FROZEN_MARKER, &st, AT_SYMLINK_NOFOLLOW) == 0;
     return 0;
 }
 
@@ -145,14 +147,15 @@ int dc_freeze_begin(struct dc_freeze *s, struct dc_err *err)
     /* Copies share the volume lock, so this lock guards the marker until dc_freeze_done(). */
     if (flock(s->image, LOCK_EX | LOCK_NB) != 0)
         return fail_freeze(s, errno == EWOULDBLOCK ? EBUSY : errno, err);
-    if (is_marked(s->store, s->id, &was_marked, err) != 0 || set_mark(s, err) != 0)
+    if (has_frozen_marker(s->store, s->id, &was_marked, err) != 0 ||
+        create_frozen_marker(s, err) != 0)
         return -1;
     if (ioctl(s->mount, FIFREEZE, 0) != 0) {
         int sys = errno;
 
         /* Keep the marker of an earlier copy that failed to thaw the file system. */
         if (!was_marked)
-            (void)clear_mark(s, &ignored);
+            (void)remove_frozen_marker(s, &ignored);
         return fail_freeze(s, sys, err);
     }
     s->frozen = true;
@@ -168,7 +171,7 @@ static int thaw_volume(struct dc_freeze *s, struct dc_err *err)
     if (ioctl(s->mount, FITHAW, 0) != 0 && errno != EINVAL)
         return dc_fail(err, DC_DEVICE, errno, "thaw the file system of volume %s", s->id);
     s->frozen = false;
-    return clear_mark(s, err);
+    return remove_frozen_marker(s, err);
 }
 
 void dc_freeze_done(struct dc_freeze *s)
@@ -192,18 +195,18 @@ static int recover_frozen(const struct dc_store *store, const char *id, struct d
     struct dc_freeze s = {.store = store, .image = -1, .device = -1, .mount = -1};
     bool marked;
 
-    if (is_marked(store, id, &marked, err) != 0)
+    if (has_frozen_marker(store, id, &marked, err) != 0)
         return -1;
     if (!marked)
         return 0;
     (void)snprintf(s.id, sizeof s.id, "%s", id);
     /* Avoid dc_freeze_open(), whose flush could block forever on a frozen file system. */
-    int rc = dc_store_image(store, id, &s.image, err);
+    int rc = dc_store_open_image(store, id, &s.image, err);
     if (rc == 0)
-        rc = open_uses(&s, err);
+        rc = open_device_and_mount(&s, err);
     s.frozen = rc == 0 && s.mount >= 0;
     if (rc == 0)
-        rc = s.frozen ? thaw_volume(&s, err) : clear_mark(&s, err);
+        rc = s.frozen ? thaw_volume(&s, err) : remove_frozen_marker(&s, err);
     s.frozen = false;
     dc_freeze_done(&s);
     return rc;

@@ -33,12 +33,12 @@ int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err)
         *ret_done = false;
         return 0;
     default:
-        return dc_fail(err, dc_file_kind(errno), errno, "share the bytes of an image");
+        return dc_fail(err, dc_file_error_kind(errno), errno, "share the bytes of an image");
     }
 }
 
 /* Emulates copy_file_range(2) with a read and a write. */
-static ssize_t through_memory(int src, int dst, uint64_t off, size_t len)
+static ssize_t copy_through_buffer(int src, int dst, uint64_t off, size_t len)
 {
     dc_autofree char *buf = malloc(BUFFER);
 
@@ -59,7 +59,7 @@ static ssize_t copy_some(int src, int dst, uint64_t off, size_t len)
 
     if (n < 0 && (errno == EOPNOTSUPP || errno == ENOSYS || errno == EXDEV || errno == EINVAL ||
                   errno == EPERM))
-        return through_memory(src, dst, off, len);
+        return copy_through_buffer(src, dst, off, len);
     return n;
 }
 
@@ -76,7 +76,7 @@ static int copy_data(int src, int dst, uint64_t off, uint64_t end,
         if (n < 0 && errno == EINTR)
             continue;
         if (n < 0)
-            return dc_fail(err, dc_file_kind(errno), errno, "copy an image at byte %llu",
+            return dc_fail(err, dc_file_error_kind(errno), errno, "copy an image at byte %llu",
                            (unsigned long long)off);
         if (n == 0)
             return dc_fail(err, DC_CORRUPT, 0, "an image ends at byte %llu, in mid-copy",
@@ -110,7 +110,7 @@ int dc_copy_sparse(int src, int dst, uint64_t size, const struct dc_copy_watch *
     return 0;
 }
 
-int dc_copy_allocated(int fd, uint64_t *ret, struct dc_err *err)
+int dc_copy_get_allocated_bytes(int fd, uint64_t *ret, struct dc_err *err)
 {
     struct stat st;
 

@@ -14,9 +14,9 @@
 #include "csi/store/store.h"
 #include "decant/log.h"
 
-#define NO_STILL ((struct dc_freeze){.image = -1, .device = -1, .mount = -1})
+#define NO_FREEZE ((struct dc_freeze){.image = -1, .device = -1, .mount = -1})
 
-static bool of_volume(const struct dc_image_copy *p)
+static bool is_source_a_volume(const struct dc_image_copy *p)
 {
     return dc_volume_id_ok(p->item.source);
 }
@@ -32,7 +32,7 @@ static void release_sources(struct dc_snapshot_copy *t)
         else
             dc_fd_close(&p->source);
         p->source = -1;
-        dc_volume_lock_release(&p->busy);
+        dc_volume_lock_release(&p->source_lock);
     }
 }
 
@@ -47,10 +47,10 @@ int dc_snapshot_copy_init(struct dc_snapshot_copy *t, const struct dc_copy_plan 
         struct dc_image_copy *p = &t->parts[i];
 
         *p = (struct dc_image_copy){
-            .item = plan->items[i], .freeze = NO_STILL, .source = -1, .dir = -1, .image = -1};
+            .item = plan->items[i], .freeze = NO_FREEZE, .source = -1, .dir = -1, .image = -1};
         t->n++;
-        if (of_volume(p) &&
-            dc_volume_lock_share(plan->locks, p->item.source, &p->busy, err) != 0)
+        if (is_source_a_volume(p) &&
+            dc_volume_lock_share(plan->locks, p->item.source, &p->source_lock, err) != 0)
             return -1;
     }
     return 0;
@@ -89,10 +89,10 @@ static int open_volume(const struct dc_snapshot_copy *t, struct dc_image_copy *p
         dc_freeze_open(t->store, p->item.source, &p->freeze, err) != 0)
         return -1;
     p->source = p->freeze.image;
-    p->was = (struct dc_copied){.size = v.size, .capacity = v.capacity};
-    memcpy(p->was.pool, v.parameters.pool, sizeof p->was.pool);
-    memcpy(p->was.fs, v.fs, sizeof v.fs);
-    memcpy(p->was.formatting, v.formatting, sizeof v.formatting);
+    p->source_info = (struct dc_copy_source_info){.size = v.size, .capacity = v.capacity};
+    memcpy(p->source_info.pool, v.parameters.pool, sizeof p->source_info.pool);
+    memcpy(p->source_info.fs, v.fs, sizeof v.fs);
+    memcpy(p->source_info.formatting, v.formatting, sizeof v.formatting);
     return 0;
 }
 
@@ -102,33 +102,33 @@ static int open_snapshot(const struct dc_snapshot_copy *t, struct dc_image_copy 
     struct dc_snapshot s;
 
     if (dc_snapshot_load(t->store, p->item.source, &s, err) != 0 ||
-        dc_object_dir_image(dc_store_snapshots(t->store), p->item.source, O_RDONLY, &p->source,
-                            err) != 0)
+        dc_object_dir_open_image(dc_store_snapshots(t->store), p->item.source, O_RDONLY,
+                                 &p->source, err) != 0)
         return -1;
-    p->was = (struct dc_copied){.size = s.size, .capacity = s.capacity};
-    memcpy(p->was.pool, s.pool, sizeof p->was.pool);
-    memcpy(p->was.fs, s.fs, sizeof s.fs);
-    memcpy(p->was.formatting, s.formatting, sizeof s.formatting);
+    p->source_info = (struct dc_copy_source_info){.size = s.size, .capacity = s.capacity};
+    memcpy(p->source_info.pool, s.pool, sizeof p->source_info.pool);
+    memcpy(p->source_info.fs, s.fs, sizeof s.fs);
+    memcpy(p->source_info.formatting, s.formatting, sizeof s.formatting);
     return 0;
 }
 
 static int open_part(const struct dc_snapshot_copy *t, struct dc_image_copy *p,
                      struct dc_err *err)
 {
-    if ((of_volume(p) ? open_volume(t, p, err) : open_snapshot(t, p, err)) != 0)
+    if ((is_source_a_volume(p) ? open_volume(t, p, err) : open_snapshot(t, p, err)) != 0)
         return -1;
-    if (p->was.size > p->item.size)
+    if (p->source_info.size > p->item.size)
         return dc_fail(
             err, DC_BUSY, 0,
             "the source %s has grown to %llu bytes since the copy was planned; repeat the call",
-            p->item.source, (unsigned long long)p->was.size);
+            p->item.source, (unsigned long long)p->source_info.size);
     if (dc_object_dir_begin(p->item.objects, p->item.id, &p->dir, err) != 0)
         return -1;
     return dc_object_dir_make_image(p->dir, &p->image, err);
 }
 
 /* Allows at most one block device in use, because two cannot be copied at the same instant. */
-static int check_live(const struct dc_snapshot_copy *t, struct dc_err *err)
+static int check_block_writers(const struct dc_snapshot_copy *t, struct dc_err *err)
 {
     const struct dc_image_copy *live = NULL;
 
@@ -157,7 +157,7 @@ static int check_copy(const struct dc_snapshot_copy *t, struct dc_err *err)
         const struct dc_image_copy *p = &t->parts[i];
         uint64_t bytes;
 
-        if (p->shared)
+        if (p->reflinked)
             continue;
         if (p->freeze.live)
             return dc_fail(err, DC_PRECONDITION, 0,
@@ -165,7 +165,7 @@ static int check_copy(const struct dc_snapshot_copy *t, struct dc_err *err)
                            "file system has no reflinks: unpublish it first, or have the data "
                            "directory on xfs or btrfs",
                            p->item.source);
-        if (dc_copy_allocated(p->source, &bytes, err) != 0)
+        if (dc_copy_get_allocated_bytes(p->source, &bytes, err) != 0)
             return -1;
         if (!dc_add(need, bytes, &need))
             need = UINT64_MAX;
@@ -178,7 +178,7 @@ static int freeze_sources(struct dc_snapshot_copy *t, struct dc_err *err)
 {
     struct timespec now;
 
-    if (check_live(t, err) != 0)
+    if (check_block_writers(t, err) != 0)
         return -1;
     for (size_t i = 0; i < t->n; i++)
         if (t->parts[i].freeze.image >= 0 && dc_freeze_begin(&t->parts[i].freeze, err) != 0)
@@ -188,13 +188,13 @@ static int freeze_sources(struct dc_snapshot_copy *t, struct dc_err *err)
     return 0;
 }
 
-static int take_bytes(struct dc_snapshot_copy *t, const struct dc_copy_watch *watch,
-                      struct dc_err *err)
+static int copy_images(struct dc_snapshot_copy *t, const struct dc_copy_watch *watch,
+                       struct dc_err *err)
 {
     for (size_t i = 0; i < t->n; i++) {
         struct dc_image_copy *p = &t->parts[i];
 
-        if (dc_copy_reflink(p->source, p->image, &p->shared, err) != 0)
+        if (dc_copy_reflink(p->source, p->image, &p->reflinked, err) != 0)
             return -1;
     }
     if (check_copy(t, err) != 0)
@@ -202,7 +202,7 @@ static int take_bytes(struct dc_snapshot_copy *t, const struct dc_copy_watch *wa
     for (size_t i = 0; i < t->n; i++) {
         const struct dc_image_copy *p = &t->parts[i];
 
-        if (!p->shared && dc_copy_sparse(p->source, p->image, p->item.size, watch, err) != 0)
+        if (!p->reflinked && dc_copy_sparse(p->source, p->image, p->item.size, watch, err) != 0)
             return -1;
     }
     return 0;
@@ -211,7 +211,7 @@ static int take_bytes(struct dc_snapshot_copy *t, const struct dc_copy_watch *wa
 static int finish_part(const struct dc_image_copy *p, struct dc_err *err)
 {
     if (ftruncate(p->image, (off_t)p->item.size) != 0 || fsync(p->image) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "make an image of %llu bytes",
+        return dc_fail(err, dc_file_error_kind(errno), errno, "make an image of %llu bytes",
                        (unsigned long long)p->item.size);
     return dc_dir_sync(p->dir, err);
 }
@@ -224,7 +224,7 @@ static int make_parts(struct dc_snapshot_copy *t, const struct dc_copy_watch *wa
             return -1;
     int rc = freeze_sources(t, err);
     if (rc == 0)
-        rc = take_bytes(t, watch, err);
+        rc = copy_images(t, watch, err);
     release_sources(t); /* Thaw before flushing the copies, to keep the freeze short. */
     for (size_t i = 0; i < t->n && rc == 0; i++)
         rc = finish_part(&t->parts[i], err);
@@ -240,7 +240,7 @@ int dc_snapshot_copy_run(struct dc_snapshot_copy *t, const struct dc_copy_watch 
     release_sources(t);
     if (rc == 0)
         return 0;
-    if (dc_store_alive(t->store, &lost) != 0)
+    if (dc_store_check_present(t->store, &lost) != 0)
         *err = lost; /* A missing data directory is the root cause. */
     if (err->kind == DC_EXHAUSTED)
         dc_disk_space_wrap(t->store, err);

@@ -79,7 +79,7 @@ int dc_copy_sparse(int src, int dst, uint64_t size, const struct dc_copy_watch *
                    struct dc_err *err);
 
 /* Gets the number of bytes that the file occupies on disk. */
-int dc_copy_allocated(int fd, uint64_t *ret, struct dc_err *err);
+int dc_copy_get_allocated_bytes(int fd, uint64_t *ret, struct dc_err *err);
 
 /* --- snapshot_copy.c: the work of one copy job --- */
 
@@ -87,12 +87,12 @@ int dc_copy_allocated(int fd, uint64_t *ret, struct dc_err *err);
 
 struct dc_image_copy {
     struct dc_copy_item item;
-    struct dc_volume_lock busy; /* Shared lock on the source, if that is a volume. */
-    struct dc_freeze freeze;    /* Used if the source is a volume. */
-    struct dc_copied was;       /* The source's metadata at the time of the copy. */
+    struct dc_volume_lock source_lock; /* Shared lock on the source, if that is a volume. */
+    struct dc_freeze freeze;           /* Used if the source is a volume. */
+    struct dc_copy_source_info source_info; /* The source's metadata at the time of the copy. */
     int source;     /* The source image. For a volume, `freeze` owns this descriptor. */
     int dir, image; /* The ID.new directory and the image in it. */
-    bool shared;    /* The image was reflinked. */
+    bool reflinked; /* The image was reflinked. */
 };
 
 struct dc_snapshot_copy {

@@ -20,7 +20,7 @@
 
 #define TOKEN_KEY "attachment" /* Key in publish_context. */
 
-static int check_claimed(const struct dc_csi_driver *d, struct dc_err *err)
+static int check_attach_supported(const struct dc_csi_driver *d, struct dc_err *err)
 {
     if (d->attach_required)
         return 0;
@@ -54,7 +54,8 @@ static int check_node_field(const char *node, bool required, struct dc_err *err)
 /*
  * Checks that the node is below --max-volumes. Volumes with unreadable records are not counted.
  */
-static int check_room(const struct dc_csi_driver *d, const char *node, struct dc_err *err)
+static int check_attach_limit(const struct dc_csi_driver *d, const char *node,
+                              struct dc_err *err)
 {
     dc_autoids struct dc_ids ids = {0};
     struct dc_attachments a;
@@ -82,8 +83,9 @@ static int check_room(const struct dc_csi_driver *d, const char *node, struct dc
  * Rejects a second node unless both attachments use a multi-node mode. See the
  * ControllerPublishVolume errors in the CSI spec.
  */
-static int check_others(const struct dc_attachments *a, const struct dc_attachment *want,
-                        const char *id, struct dc_err *err)
+static int check_other_attachments(const struct dc_attachments *a,
+                                   const struct dc_attachment *want, const char *id,
+                                   struct dc_err *err)
 {
     for (size_t i = 0; i < a->n; i++)
         if (!a->at[i].many_nodes || !want->many_nodes)
@@ -97,7 +99,7 @@ static int take_slot(struct dc_csi_driver *d, const char *id, const struct dc_at
                      struct dc_attachments *a, struct dc_err *err)
 {
     pthread_mutex_lock(&d->attach_slots);
-    const bool is_taken = check_room(d, want->node, err) == 0 &&
+    const bool is_taken = check_attach_limit(d, want->node, err) == 0 &&
                           dc_attachments_add(a, want, err) == 0 &&
                           dc_attachments_save(d->store, id, a, err) == 0;
     pthread_mutex_unlock(&d->attach_slots);
@@ -119,7 +121,7 @@ static int attach_volume(struct dc_csi_driver *d, const struct dc_volume *v,
         return dc_fail(err, DC_EXISTS, 0,
                        "volume %s is attached to node %s with another capability or readonly",
                        id, want->node);
-    if (check_others(a, want, id, err) != 0 || take_slot(d, id, want, a, err) != 0)
+    if (check_other_attachments(a, want, id, err) != 0 || take_slot(d, id, want, a, err) != 0)
         return -1;
     dc_csi_sleep_ms(v->parameters.delay_ms[DC_DELAY_ATTACH]);
     dc_log(DC_LOG_INFO, "csi", "volume attached", {"volume", id}, {"node", want->node});
@@ -130,10 +132,10 @@ static int check_publish(const struct dc_csi_driver *d,
                          const Csi__V1__ControllerPublishVolumeRequest *req, struct dc_cap *ret,
                          struct dc_err *err)
 {
-    if (check_claimed(d, err) != 0 ||
+    if (check_attach_supported(d, err) != 0 ||
         dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
         check_node_field(req->node_id, true, err) != 0 ||
-        dc_csi_cap(d, req->volume_capability, ret, err) != 0 ||
+        dc_csi_parse_capability(d, req->volume_capability, ret, err) != 0 ||
         dc_check_map_field("volume_context", req->n_volume_context, req->volume_context, err) !=
             0)
         return -1;
@@ -233,7 +235,7 @@ int dc_csi_controller_unpublish(void *service, struct dc_rpc_call *call,
 
     (void)call;
     (void)reply;
-    if (check_claimed(d, err) != 0 ||
+    if (check_attach_supported(d, err) != 0 ||
         dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
         check_node_field(req->node_id, false, err) != 0 ||
         dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||

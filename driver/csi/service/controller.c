@@ -56,7 +56,8 @@ static int validate_capabilities(void *service, struct dc_rpc_call *call,
         return dc_fail(err, DC_BAD_INPUT, 0, "volume_capabilities is missing");
     if (dc_store_load(d->store, req->volume_id, &v, err) != 0)
         return -1;
-    if (dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, &xfs, &why) != 0 ||
+    if (dc_csi_check_capabilities(d, req->n_volume_capabilities, req->volume_capabilities, &xfs,
+                                  &why) != 0 ||
         dc_csi_check_access_modes(&v, req->n_volume_capabilities, req->volume_capabilities,
                                   &why) != 0)
         return dc_msg_text(&r->message, why.msg, err);
@@ -255,8 +256,8 @@ int dc_csi_get_volume(void *service, struct dc_rpc_call *call, const ProtobufCMe
  * Returns true if CreateVolume would accept this topology, these parameters and these
  * capabilities.
  */
-static bool could_make(const struct dc_csi_driver *d, const Csi__V1__GetCapacityRequest *req,
-                       bool *ret_xfs)
+static bool could_create_volume(const struct dc_csi_driver *d,
+                                const Csi__V1__GetCapacityRequest *req, bool *ret_xfs)
 {
     struct dc_err ignored = {0}; /* Invalid requests just get a capacity of 0. */
     struct dc_parameters parameters;
@@ -266,8 +267,8 @@ static bool could_make(const struct dc_csi_driver *d, const Csi__V1__GetCapacity
         dc_parameters_parse(req->n_parameters, req->parameters, &parameters, &ignored) != 0)
         return false;
     return req->n_volume_capabilities == 0 ||
-           dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, ret_xfs,
-                       &ignored) == 0;
+           dc_csi_check_capabilities(d, req->n_volume_capabilities, req->volume_capabilities,
+                                     ret_xfs, &ignored) == 0;
 }
 
 /* The result is only a hint: volumes are sparse, so the disk can be overcommitted. */
@@ -281,9 +282,10 @@ int dc_csi_get_capacity(void *service, struct dc_rpc_call *call, const ProtobufC
     bool xfs;
 
     (void)call;
-    if (dc_store_alive(d->store, err) != 0 || dc_store_free_bytes(d->store, &bytes, err) != 0)
+    if (dc_store_check_present(d->store, err) != 0 ||
+        dc_store_free_bytes(d->store, &bytes, err) != 0)
         return -1;
-    if (!could_make(d, req, &xfs))
+    if (!could_create_volume(d, req, &xfs))
         return 0;
     r->available_capacity =
         (int64_t)(bytes > DC_CSI_RESERVE_BYTES ? bytes - DC_CSI_RESERVE_BYTES : 0);
@@ -318,7 +320,8 @@ int dc_csi_controller_expand(void *service, struct dc_rpc_call *call,
         return -1;
     if (!req->capacity_range)
         return dc_fail(err, DC_BAD_INPUT, 0, "capacity_range is missing");
-    if ((req->volume_capability && dc_csi_cap(d, req->volume_capability, &cap, err) != 0) ||
+    if ((req->volume_capability &&
+         dc_csi_parse_capability(d, req->volume_capability, &cap, err) != 0) ||
         dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
         dc_expand_image(d->store, req->volume_id, req->capacity_range, &capacity, err) != 0)

@@ -11,7 +11,7 @@
 #include "decant/log.h"
 #include "rpc/msg.h"
 
-static int by_text(const void *a, const void *b)
+static int compare_strings(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
@@ -39,7 +39,7 @@ static int read_sources(const Csi__V1__CreateVolumeGroupSnapshotRequest *req,
                            "source_volume_ids: volume %s is not on this node", id);
         (void)snprintf(g->volumes[g->n++], DC_VOLUME_ID, "%s", id);
     }
-    qsort(g->volumes, g->n, sizeof g->volumes[0], by_text);
+    qsort(g->volumes, g->n, sizeof g->volumes[0], compare_strings);
     for (size_t i = 0; i < g->n; i++) {
         if (i > 0 && strcmp(g->volumes[i - 1], g->volumes[i]) == 0)
             return dc_fail(err, DC_BAD_INPUT, 0, "source_volume_ids has %s twice",
@@ -53,7 +53,7 @@ static int read_sources(const Csi__V1__CreateVolumeGroupSnapshotRequest *req,
 /* Scratch space for a group snapshot, too large for the stack. */
 struct work {
     struct dc_copy_item items[DC_GROUP_MAX];
-    struct dc_copied was[DC_GROUP_MAX];
+    struct dc_copy_source_info was[DC_GROUP_MAX];
     struct dc_snapshot members[DC_GROUP_MAX];
     char args[DC_GROUP_MAX * DC_VOLUME_ID];
 };
@@ -95,10 +95,10 @@ static void describe_members(const struct dc_group *g, struct work *w)
     }
 }
 
-static int take_group(struct dc_csi_driver *d, struct dc_rpc_call *call, struct dc_group *g,
-                      struct dc_err *err)
+static int take_group_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
+                               struct dc_group *g, struct dc_err *err)
 {
-    const struct dc_copy_caller caller = {dc_csi_call_gone, call};
+    const struct dc_copy_caller caller = {dc_csi_is_call_cancelled, call};
     dc_autofree struct work *w = calloc(1, sizeof *w);
 
     if (!w)
@@ -120,8 +120,8 @@ static int take_group(struct dc_csi_driver *d, struct dc_rpc_call *call, struct 
     return 0;
 }
 
-static int find_or_take(struct dc_csi_driver *d, struct dc_rpc_call *call, struct dc_group *g,
-                        struct dc_err *err)
+static int find_or_take_group_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
+                                       struct dc_group *g, struct dc_err *err)
 {
     struct dc_err absent = {0};
     struct dc_group old;
@@ -135,7 +135,7 @@ static int find_or_take(struct dc_csi_driver *d, struct dc_rpc_call *call, struc
         return 0;
     }
     if (absent.kind == DC_NOT_FOUND)
-        return take_group(d, call, g, err);
+        return take_group_snapshot(d, call, g, err);
     *err = absent;
     return -1;
 }
@@ -191,7 +191,7 @@ static int create_group(void *service, struct dc_rpc_call *call, const ProtobufC
     (void)snprintf(g.name, sizeof g.name, "%s", req->name);
     if (read_sources(req, &g, err) != 0 ||
         dc_volume_lock_take(&d->locks, id, &busy, err) != 0 ||
-        find_or_take(d, call, &g, err) != 0)
+        find_or_take_group_snapshot(d, call, &g, err) != 0)
         return -1;
     return group_message(
         d, &g, &((Csi__V1__CreateVolumeGroupSnapshotResponse *)reply)->group_snapshot, err);

@@ -75,7 +75,7 @@ static int probe_driver(void *service, struct dc_rpc_call *call, const ProtobufC
 
     (void)call;
     (void)req;
-    if (dc_store_alive(d->store, &dead) != 0)
+    if (dc_store_check_present(d->store, &dead) != 0)
         return dc_fail(err, DC_PRECONDITION, 0, "%s", dead.msg);
     r->ready = dc_msg_new(&google__protobuf__bool_value__descriptor);
     if (!r->ready)

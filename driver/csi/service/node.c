@@ -42,7 +42,8 @@ static int stage_volume(void *service, struct dc_rpc_call *call, const ProtobufC
     if (check_stages(d, err) != 0 ||
         dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
         dc_check_path_field("staging_target_path", req->staging_target_path, err) != 0 ||
-        dc_csi_cap(d, req->volume_capability, &cap, err) != 0 || CHECK_MAPS(req, err) ||
+        dc_csi_parse_capability(d, req->volume_capability, &cap, err) != 0 ||
+        CHECK_MAPS(req, err) ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
         dc_csi_check_attached(node, req->volume_id, req->n_publish_context,
                               req->publish_context, &want.readonly, err) != 0)
@@ -92,7 +93,8 @@ static int publish_volume(void *service, struct dc_rpc_call *call, const Protobu
     (void)reply;
     if (dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
         dc_check_path_field("target_path", req->target_path, err) != 0 ||
-        dc_csi_cap(d, req->volume_capability, &cap, err) != 0 || CHECK_MAPS(req, err) ||
+        dc_csi_parse_capability(d, req->volume_capability, &cap, err) != 0 ||
+        CHECK_MAPS(req, err) ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
         dc_csi_check_attached(node, req->volume_id, req->n_publish_context,
                               req->publish_context, &want.readonly, err) != 0)
@@ -101,7 +103,7 @@ static int publish_volume(void *service, struct dc_rpc_call *call, const Protobu
     want.no_recovery = d->no_recovery && req->readonly && !cap.block;
     /* Ignore the staging path, which kubelet may send without having staged. */
     if (d->no_stage)
-        return dc_publish_unstaged(d->store, d->private, req->volume_id, req->target_path,
+        return dc_publish_unstaged(d->store, d->staging_dir, req->volume_id, req->target_path,
                                    &want, req->readonly != 0, err);
     return dc_publish_volume(d->store, req->volume_id, req->staging_target_path,
                              req->target_path, &cap, req->readonly != 0, err);
@@ -123,7 +125,8 @@ static int unpublish_volume(void *service, struct dc_rpc_call *call,
         dc_check_path_field("target_path", req->target_path, err) != 0 ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0)
         return -1;
-    return dc_unpublish_unstaged(d->store, d->private, req->volume_id, req->target_path, err);
+    return dc_unpublish_unstaged(d->store, d->staging_dir, req->volume_id, req->target_path,
+                                 err);
 }
 
 static int add_usage(Csi__V1__NodeGetVolumeStatsResponse *r, Csi__V1__VolumeUsage__Unit unit,
@@ -191,7 +194,8 @@ static int expand_volume(void *service, struct dc_rpc_call *call, const Protobuf
         return -1;
     if (req->volume_path[0] == '\0')
         return dc_fail(err, DC_BAD_INPUT, 0, "volume_path is missing");
-    if ((req->volume_capability && dc_csi_cap(d, req->volume_capability, &cap, err) != 0) ||
+    if ((req->volume_capability &&
+         dc_csi_parse_capability(d, req->volume_capability, &cap, err) != 0) ||
         dc_check_map_field("secrets", req->n_secrets, req->secrets, err) != 0 ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
         dc_expand_at_path(d->store, req->volume_id, req->volume_path, req->capacity_range,

@@ -59,7 +59,7 @@ Google__Protobuf__Timestamp *dc_csi_time_message(int64_t ns);
  */
 int dc_csi_snapshot_parameters(size_t n, void *entries, struct dc_err *err);
 /* Cancellation callback for dc_copy_jobs_run(). The argument is a struct dc_rpc_call. */
-bool dc_csi_call_gone(const void *call);
+bool dc_csi_is_call_cancelled(const void *call);
 /*
  * Loads a volume and checks that it may be snapshotted. Fails with DC_UNSUPPORTED if its
  * StorageClass disables snapshots, or DC_EXHAUSTED at its limit.

@@ -14,7 +14,7 @@
 /* csi-snapshotter passes Kubernetes object names under this prefix. */
 #define SIDECAR_PREFIX "csi.storage.k8s.io/"
 
-bool dc_csi_call_gone(const void *call)
+bool dc_csi_is_call_cancelled(const void *call)
 {
     return dc_rpc_cancelled(call);
 }
@@ -100,10 +100,10 @@ int dc_csi_load_for_snapshot(const struct dc_csi_driver *d, const char *id,
 static int take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
                          struct dc_snapshot *s, struct dc_err *err)
 {
-    const struct dc_copy_caller caller = {dc_csi_call_gone, call};
+    const struct dc_copy_caller caller = {dc_csi_is_call_cancelled, call};
     struct dc_copy_item item = {.objects = dc_store_snapshots(d->store)};
     struct dc_err ignored = {0};
-    struct dc_copied was;
+    struct dc_copy_source_info was;
     struct dc_volume v;
 
     if (dc_csi_load_for_snapshot(d, s->volume, &v, err) != 0)
@@ -138,8 +138,8 @@ static int take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
     return 0;
 }
 
-static int find_or_take(struct dc_csi_driver *d, struct dc_rpc_call *call,
-                        struct dc_snapshot *s, struct dc_err *err)
+static int find_or_take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
+                                 struct dc_snapshot *s, struct dc_err *err)
 {
     struct dc_err absent = {0};
     struct dc_snapshot old;
@@ -180,7 +180,7 @@ int dc_csi_create_snapshot(void *service, struct dc_rpc_call *call, const Protob
     (void)snprintf(s.name, sizeof s.name, "%s", req->name);
     (void)snprintf(s.volume, sizeof s.volume, "%s", req->source_volume_id);
     if (dc_volume_lock_take(&d->locks, id, &busy, err) != 0 ||
-        find_or_take(d, call, &s, err) != 0)
+        find_or_take_snapshot(d, call, &s, err) != 0)
         return -1;
     r->snapshot = dc_csi_snapshot_message(&s);
     return r->snapshot ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "answer of CreateSnapshot");

@@ -80,13 +80,13 @@ static int check_source(const Csi__V1__VolumeContentSource *source, char ret[DC_
 }
 
 /* Reads the source's current metadata. The copy job reads it again later. */
-static int inspect_source(const struct dc_csi_driver *d, const char *id, struct dc_copied *ret,
-                          struct dc_err *err)
+static int inspect_source(const struct dc_csi_driver *d, const char *id,
+                          struct dc_copy_source_info *ret, struct dc_err *err)
 {
     struct dc_snapshot s;
     struct dc_volume v;
 
-    *ret = (struct dc_copied){0};
+    *ret = (struct dc_copy_source_info){0};
     if (dc_volume_id_ok(id)) {
         if (dc_store_load(d->store, id, &v, err) != 0)
             return dc_wrap(err, "volume_content_source");
@@ -106,8 +106,9 @@ static int inspect_source(const struct dc_csi_driver *d, const char *id, struct 
 }
 
 /* Chooses the requested size, or the source's size if that is larger. */
-static int choose_size(const Csi__V1__CapacityRange *asked, const struct dc_copied *source,
-                       struct dc_capacity *ret, struct dc_err *err)
+static int choose_size(const Csi__V1__CapacityRange *asked,
+                       const struct dc_copy_source_info *source, struct dc_capacity *ret,
+                       struct dc_err *err)
 {
     Csi__V1__CapacityRange range = CSI__V1__CAPACITY_RANGE__INIT;
 
@@ -125,7 +126,7 @@ static int choose_size(const Csi__V1__CapacityRange *asked, const struct dc_copi
     return dc_capacity_choose(&range, source->capacity, ret, err);
 }
 
-static void note_parent(const struct dc_csi_driver *d, struct dc_volume *v)
+static void record_parent_volume(const struct dc_csi_driver *d, struct dc_volume *v)
 {
     struct dc_err ignored = {0};
     struct dc_snapshot s;
@@ -136,14 +137,14 @@ static void note_parent(const struct dc_csi_driver *d, struct dc_volume *v)
 }
 
 /* Creates the volume from its source, or joins a copy that an earlier call started. */
-static int create_from(struct dc_csi_driver *d, struct dc_rpc_call *call, struct dc_volume *v,
-                       struct dc_err *err)
+static int create_from_source(struct dc_csi_driver *d, struct dc_rpc_call *call,
+                              struct dc_volume *v, struct dc_err *err)
 {
-    const struct dc_copy_caller caller = {dc_csi_call_gone, call};
+    const struct dc_copy_caller caller = {dc_csi_is_call_cancelled, call};
     struct dc_copy_item item = {.objects = dc_store_volumes(d->store), .size = v->size};
     char args[DC_VOLUME_ID + 24];
     struct dc_err ignored = {0};
-    struct dc_copied was;
+    struct dc_copy_source_info was;
     int64_t taken_ns;
 
     memcpy(item.id, v->id, sizeof item.id);
@@ -160,7 +161,7 @@ static int create_from(struct dc_csi_driver *d, struct dc_rpc_call *call, struct
     memcpy(v->fs, was.fs, sizeof v->fs);
     memcpy(v->formatting, was.formatting, sizeof v->formatting);
     v->grow = v->size > was.size;
-    note_parent(d, v);
+    record_parent_volume(d, v);
     if (dc_store_commit(d->store, v, err) == 0)
         return 0;
     (void)dc_object_dir_abandon(item.objects, v->id, &ignored); /* Report the original error. */
@@ -174,7 +175,7 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
                          struct dc_err *err)
 {
     struct dc_capacity capacity;
-    struct dc_copied source = {0};
+    struct dc_copy_source_info source = {0};
     Csi__V1__CapacityRange rounded;
     const Csi__V1__CapacityRange *range = NULL;
     int rc;
@@ -208,12 +209,12 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
     if (req->volume_capabilities[0]->access_mode->mode ==
         CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_READER_ONLY)
         v->parameters.lossy = false;
-    rc =
-        v->source[0] != '\0' ? create_from(d, call, v, err) : dc_store_create(d->store, v, err);
+    rc = v->source[0] != '\0' ? create_from_source(d, call, v, err)
+                              : dc_store_create(d->store, v, err);
     if (rc == 0 && v->parameters.old_data && v->size > source.size &&
         req->volume_capabilities[0]->access_type_case ==
             CSI__V1__VOLUME_CAPABILITY__ACCESS_TYPE_BLOCK)
-        rc = dc_leave_old_data(d->store, v, source.size, err);
+        rc = dc_simulate_old_data(d->store, v, source.size, err);
     if (rc != 0)
         return -1;
     dc_log(DC_LOG_INFO, "csi", "volume created", {"volume", v->id}, {"name", v->name},
@@ -298,7 +299,8 @@ int dc_csi_create_volume(void *service, struct dc_rpc_call *call, const Protobuf
     bool xfs;
 
     if (dc_check_name_field("name", req->name, err) != 0 ||
-        dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, &xfs, err) != 0 ||
+        dc_csi_check_capabilities(d, req->n_volume_capabilities, req->volume_capabilities, &xfs,
+                                  err) != 0 ||
         check_parameters(req, &v.parameters, err) != 0 ||
         check_source(req->volume_content_source, v.source, err) != 0 ||
         place_volume(d, req->accessibility_requirements, &v, err) != 0 ||

@@ -38,13 +38,13 @@ static int sweep_volume(struct dc_store *store, const char *private, const char 
     size_t len = strlen(private);
 
     if (dc_session_init(&session, store, id, err) != 0 || undo_expansion(&session, err) != 0 ||
-        dc_session_drop_stale(&session, err) != 0)
+        dc_session_drop_stale_targets(&session, err) != 0)
         return -1;
     /* Unstage an internally staged volume that has no targets. */
     if (session.locations.n == 0 && session.locations.staged.path &&
         strncmp(session.locations.staged.path, private, len) == 0 &&
         session.locations.staged.path[len] == '/')
-        return dc_session_take_down(&session, err);
+        return dc_session_unstage(&session, err);
     return 0;
 }
 

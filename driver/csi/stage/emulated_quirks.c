@@ -15,17 +15,18 @@
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
-int dc_leave_old_data(const struct dc_store *store, const struct dc_volume *v, uint64_t from,
-                      struct dc_err *err)
+int dc_simulate_old_data(const struct dc_store *store, const struct dc_volume *v, uint64_t from,
+                         struct dc_err *err)
 {
     static const char old[] = "data of a volume that was deleted";
     dc_autoclose int image = -1;
 
-    if (dc_store_image(store, v->id, &image, err) != 0)
+    if (dc_store_open_image(store, v->id, &image, err) != 0)
         return -1;
     if (dc_file_write_at(image, old, sizeof old, (from + v->size) / 2) != sizeof old ||
         dc_file_write_at(image, old, sizeof old, v->size - sizeof old) != sizeof old)
-        return dc_fail(err, dc_file_kind(errno), errno, "write old data to volume %s", v->id);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "write old data to volume %s",
+                       v->id);
     return 0;
 }
 
@@ -35,7 +36,7 @@ int dc_shared_directory(const struct dc_store *store, const struct dc_volume *v,
     (void)snprintf(ret, size, "%s/../shared-%s", dc_store_volumes(store)->path,
                    v->parameters.directory);
     if ((mkdir(ret, 0777) != 0 && errno != EEXIST) || chmod(ret, 0777) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "create %s", ret);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "create %s", ret);
     return 0;
 }
 
@@ -50,8 +51,8 @@ static int remove_attributes(const char *path, const struct stat *st, int type, 
     return 0;
 }
 
-int dc_lose_metadata(const struct dc_store *store, struct dc_volume *v, const char *path,
-                     struct dc_err *err)
+int dc_simulate_lossy_restore(const struct dc_store *store, struct dc_volume *v,
+                              const char *path, struct dc_err *err)
 {
     if (!v->parameters.lossy || !v->source[0])
         return 0;

@@ -31,7 +31,7 @@ int dc_expand_undo(int image, uint64_t size, struct dc_err *err)
     if (errno != ENXIO)
         return dc_fail(err, DC_DEVICE, errno, "look for data past the end of a volume");
     if (ftruncate(image, (off_t)size) != 0 || fsync(image) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "cut an image to %llu bytes",
+        return dc_fail(err, dc_file_error_kind(errno), errno, "cut an image to %llu bytes",
                        (unsigned long long)size);
     return 0;
 }
@@ -56,8 +56,8 @@ static int grow_image(struct dc_store *store, struct dc_volume *v, int image,
             "by another program, restore it",
             v->id, (unsigned long long)now, (unsigned long long)v->size);
     if (now < to.size && (ftruncate(image, (off_t)to.size) != 0 || fsync(image) != 0))
-        return dc_fail(err, dc_file_kind(errno), errno, "grow volume %s to %llu bytes", v->id,
-                       (unsigned long long)to.size);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "grow volume %s to %llu bytes",
+                       v->id, (unsigned long long)to.size);
     grown.size = to.size;
     grown.capacity = to.capacity;
     if (dc_store_save(store, &grown, err) != 0) {
@@ -93,8 +93,8 @@ int dc_expand_image(struct dc_store *store, const char *id, const Csi__V1__Capac
  * Finds the staging or target location at `path`, or fails with DC_NOT_FOUND. Nothing is
  * mounted at a Block volume's staging path.
  */
-static int find_place(struct dc_session *session, const char *path,
-                      const struct dc_location **ret, struct dc_err *err)
+static int find_location(struct dc_session *session, const char *path,
+                         const struct dc_location **ret, struct dc_err *err)
 {
     const struct dc_location *staged = &session->locations.staged;
     const struct dc_location *place = dc_locations_at(&session->locations, path);
@@ -106,7 +106,7 @@ static int find_place(struct dc_session *session, const char *path,
     if (place && place == staged && staged->block)
         ours = true;
     else if (place && (dc_path_inspect(path, &info, err) != 0 ||
-                       dc_session_is_ours(session, path, &info, &ours, err) != 0))
+                       dc_session_owns_mount(session, path, &info, &ours, err) != 0))
         return -1;
     if (!ours)
         return dc_fail(err, DC_NOT_FOUND, 0, "volume %s is not at %s", session->v.id, path);
@@ -122,7 +122,7 @@ int dc_expand_at_path(struct dc_store *store, const char *id, const char *path,
     const struct dc_location *place;
 
     if (dc_session_init(&session, store, id, err) != 0 ||
-        find_place(&session, path, &place, err) != 0)
+        find_location(&session, path, &place, err) != 0)
         return -1;
     if (!dc_capacity_fits(range, session.v.capacity) &&
         (uint64_t)range->required_bytes > session.v.capacity)

@@ -80,7 +80,7 @@ int dc_format_volume(struct dc_store *store, struct dc_volume *v, int image, con
 /* --- After a restore from a smaller volume --- */
 
 /* Call after growing, so that a crash at worst repeats the resize. */
-static int clear_grow_mark(struct dc_store *store, struct dc_volume *v, struct dc_err *err)
+static int clear_grow_flag(struct dc_store *store, struct dc_volume *v, struct dc_err *err)
 {
     struct dc_volume now = *v;
 
@@ -98,7 +98,7 @@ int dc_grow_restored_device(struct dc_store *store, struct dc_volume *v, int ima
         return 0;
     if (dc_enlarge_ext4(device, image, err) != 0)
         return dc_wrap(err, "volume %s", v->id);
-    return clear_grow_mark(store, v, err);
+    return clear_grow_flag(store, v, err);
 }
 
 int dc_grow_restored_mounted(struct dc_store *store, struct dc_volume *v, const char *path,
@@ -108,5 +108,5 @@ int dc_grow_restored_mounted(struct dc_store *store, struct dc_volume *v, const 
         return 0;
     if (dc_grow_fs(path, v->fs, v->size, err) != 0)
         return dc_wrap(err, "volume %s", v->id);
-    return clear_grow_mark(store, v, err);
+    return clear_grow_flag(store, v, err);
 }

@@ -170,7 +170,7 @@ static int forget_target(struct dc_session *session, const char *target, struct 
     return 0;
 }
 
-static int leave_target(struct dc_session *session, const char *target, struct dc_err *err)
+static int unpublish_target(struct dc_session *session, const char *target, struct dc_err *err)
 {
     if (dc_session_unmount(session, target, err) != 0 || remove_target(target, err) != 0)
         return -1;
@@ -199,7 +199,8 @@ int dc_publish_volume(struct dc_store *store, const char *id, const char *stagin
         check_staging(&session, staging, cap, err) != 0)
         return -1;
     want.readonly = want.readonly || session.locations.staged.readonly;
-    if (dc_session_drop_stale(&session, err) != 0 || check_targets(&session, &want, err) != 0)
+    if (dc_session_drop_stale_targets(&session, err) != 0 ||
+        check_targets(&session, &want, err) != 0)
         return -1;
     bool is_new = !dc_locations_at(&session.locations, target);
     if (want.block && dc_session_check_path(&session, target, err) != 0)
@@ -210,7 +211,7 @@ int dc_publish_volume(struct dc_store *store, const char *id, const char *stagin
 
     if (bind_target(&session, &want, err) != 0) {
         /* If cleanup fails, the record lets NodeUnpublishVolume finish it. */
-        (void)leave_target(&session, target, &ignored);
+        (void)unpublish_target(&session, target, &ignored);
         return -1;
     }
     if (is_new && want.readonly && !want.block && session.v.parameters.fails_read_only)
@@ -228,13 +229,14 @@ int dc_unpublish_volume(struct dc_store *store, const char *id, const char *targ
 
     if (dc_session_init_damaged(&session, store, id, err) != 0)
         return -1;
-    return leave_target(&session, target, err);
+    return unpublish_target(&session, target, err);
 }
 
 /* --- Publishing without NodeStageVolume, through an internal staging path --- */
 
 /* Builds the volume's internal staging path, which the caller frees. */
-static int own_path(const char *private, const char *id, char **ret, struct dc_err *err)
+static int get_internal_staging_path(const char *private, const char *id, char **ret,
+                                     struct dc_err *err)
 {
     char *path = dc_asprintf("%s/%s", private, id);
 
@@ -245,7 +247,7 @@ static int own_path(const char *private, const char *id, char **ret, struct dc_e
 }
 
 /* The state of a volume relative to its internal staging path. */
-struct look {
+struct staging_state {
     bool staged;             /* Staged at the internal path. */
     bool readonly;           /* Staged read-only. */
     char cap[DC_SHA256_HEX]; /* Digest of the capability used for staging. */
@@ -253,12 +255,12 @@ struct look {
 };
 
 static int read_staging(struct dc_store *store, const char *id, const char *path,
-                        struct look *ret, struct dc_err *err)
+                        struct staging_state *ret, struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
 
     if (dc_session_init_damaged(&session, store, id, err) != 0 ||
-        dc_session_drop_stale(&session, err) != 0)
+        dc_session_drop_stale_targets(&session, err) != 0)
         return -1;
     ret->staged =
         session.locations.staged.path && strcmp(session.locations.staged.path, path) == 0;
@@ -272,7 +274,7 @@ static int read_staging(struct dc_store *store, const char *id, const char *path
 static int unstage_unused(struct dc_store *store, const char *id, const char *path,
                           struct dc_err *err)
 {
-    struct look now;
+    struct staging_state now;
 
     if (read_staging(store, id, path, &now, err) != 0)
         return -1;
@@ -292,9 +294,10 @@ int dc_publish_unstaged(struct dc_store *store, const char *private, const char 
     dc_autofree char *path = NULL;
     struct dc_stage_request own = *want;
     struct dc_err ignored = {0};
-    struct look now;
+    struct staging_state now;
 
-    if (own_path(private, id, &path, err) != 0 || read_staging(store, id, path, &now, err) != 0)
+    if (get_internal_staging_path(private, id, &path, err) != 0 ||
+        read_staging(store, id, path, &now, err) != 0)
         return -1;
     if (now.n == 0 && now.staged && strcmp(now.cap, want->cap->digest) != 0 &&
         unstage_unused(store, id, path, err) != 0)
@@ -318,10 +321,11 @@ int dc_unpublish_unstaged(struct dc_store *store, const char *private, const cha
                           const char *target, struct dc_err *err)
 {
     dc_autofree char *path = NULL;
-    struct look now;
+    struct staging_state now;
 
     if (dc_unpublish_volume(store, id, target, err) != 0 ||
-        own_path(private, id, &path, err) != 0 || read_staging(store, id, path, &now, err) != 0)
+        get_internal_staging_path(private, id, &path, err) != 0 ||
+        read_staging(store, id, path, &now, err) != 0)
         return -1;
     return now.staged ? unstage_unused(store, id, path, err) : 0;
 }

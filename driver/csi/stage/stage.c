@@ -42,7 +42,7 @@ static int check_staged(const struct dc_session *session, const char *path,
 }
 
 /* Rejects an unformatted volume, which cannot be formatted while it is attached read-only. */
-static int check_filled(const struct dc_session *session, struct dc_err *err)
+static int check_formatted(const struct dc_session *session, struct dc_err *err)
 {
     enum dc_content content = DC_CONTENT_OTHER;
 
@@ -89,7 +89,8 @@ static int stage_mount(struct dc_session *session, const struct dc_stage_request
             dc_mount_fs(lo->path, want->path, session->v.fs, opts, err) != 0)
             return -1;
     }
-    if (writable && dc_lose_metadata(session->store, &session->v, want->path, err) != 0)
+    if (writable &&
+        dc_simulate_lossy_restore(session->store, &session->v, want->path, err) != 0)
         return -1;
     return writable ? dc_grow_restored_mounted(session->store, &session->v, want->path, err)
                     : 0;
@@ -125,7 +126,7 @@ static int check_stage(struct dc_session *session, const struct dc_stage_request
     if (check_staged(session, want->path, want->cap, err) != 0 ||
         check_image(session, err) != 0)
         return -1;
-    return want->readonly && !want->cap->block ? check_filled(session, err) : 0;
+    return want->readonly && !want->cap->block ? check_formatted(session, err) : 0;
 }
 
 int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stage_request *want,
@@ -158,7 +159,7 @@ int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stag
         rc = stage_mount(&session, want, &opts, &lo, err);
     /* If cleanup fails, the record lets NodeUnstageVolume finish it. */
     if (rc != 0 && session.locations.n == 0 && err->kind != DC_BUSY)
-        (void)dc_session_take_down(&session, &ignored);
+        (void)dc_session_unstage(&session, &ignored);
     return rc;
 }
 
@@ -171,13 +172,13 @@ int dc_unstage_volume(struct dc_store *store, const char *id, const char *path,
         return -1;
     if (session.locations.staged.path && strcmp(session.locations.staged.path, path) != 0)
         return 0; /* The volume is not staged at this path. */
-    if (dc_session_drop_stale(&session, err) != 0)
+    if (dc_session_drop_stale_targets(&session, err) != 0)
         return -1;
     if (session.locations.n > 0)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "volume %s is published at %s: unpublish it first", id,
                        session.locations.published[0].path);
-    return dc_session_take_down(&session, err);
+    return dc_session_unstage(&session, err);
 }
 
 int dc_check_unused(struct dc_store *store, const char *id, struct dc_err *err)
@@ -186,7 +187,7 @@ int dc_check_unused(struct dc_store *store, const char *id, struct dc_err *err)
     struct dc_path_info info = {0};
 
     if (dc_session_init_damaged(&session, store, id, err) != 0 ||
-        dc_session_drop_stale(&session, err) != 0)
+        dc_session_drop_stale_targets(&session, err) != 0)
         return -1;
     if (session.locations.n > 0)
         return dc_fail(err, DC_PRECONDITION, 0, "volume %s is in use: published at %s", id,

@@ -14,8 +14,8 @@
 #include "csi/stage/volume_session.h"
 #include "csi/system/loop_device.h"
 
-__attribute__((format(printf, 2, 3))) static void wrong(struct dc_condition *c, const char *fmt,
-                                                        ...)
+__attribute__((format(printf, 2, 3))) static void set_abnormal(struct dc_condition *c,
+                                                               const char *fmt, ...)
 {
     va_list ap;
 
@@ -30,15 +30,16 @@ static void check_image(const struct dc_session *session, struct dc_condition *c
     struct stat st;
 
     if (session->image < 0)
-        wrong(c, "the image of the volume is missing: restore it, or delete the volume");
+        set_abnormal(c, "the image of the volume is missing: restore it, or delete the volume");
     else if (fstat(session->image, &st) != 0)
-        wrong(c, "the image of the volume cannot be read: %s", strerror(errno));
+        set_abnormal(c, "the image of the volume cannot be read: %s", strerror(errno));
     else if ((uint64_t)st.st_size < session->v.size)
-        wrong(c,
-              "the image has %lld bytes instead of %llu, it was cut short by another program: "
-              "restore "
-              "it, or delete the volume",
-              (long long)st.st_size, (unsigned long long)session->v.size);
+        set_abnormal(
+            c,
+            "the image has %lld bytes instead of %llu, it was cut short by another program: "
+            "restore "
+            "it, or delete the volume",
+            (long long)st.st_size, (unsigned long long)session->v.size);
 }
 
 /* Reads ext4's error counter. See Documentation/ABI/testing/sysfs-fs-ext4 in Linux. */
@@ -62,17 +63,20 @@ static int check_fs(const struct dc_location *staged, dev_t dev, struct dc_condi
     char options[DC_SUPER_MAX] = "";
     struct stat st;
 
-    if (dc_super_options(dev, options, sizeof options, err) != 0)
+    if (dc_get_superblock_options(dev, options, sizeof options, err) != 0)
         return -1;
     if (stat(staged->path, &st) != 0)
-        wrong(c, "the file system does not answer (%s): unpublish the volume, then check it",
-              strerror(errno));
-    else if (dc_option_in(options, "shutdown") || dc_option_in(options, "emergency_ro") ||
-             (dc_option_in(options, "ro") && !staged->readonly))
-        wrong(c, "the file system was made read-only by an error: unpublish the volume, then "
-                 "check it");
+        set_abnormal(
+            c, "the file system does not answer (%s): unpublish the volume, then check it",
+            strerror(errno));
+    else if (dc_has_mount_option(options, "shutdown") ||
+             dc_has_mount_option(options, "emergency_ro") ||
+             (dc_has_mount_option(options, "ro") && !staged->readonly))
+        set_abnormal(
+            c, "the file system was made read-only by an error: unpublish the volume, then "
+               "check it");
     else if (has_errors(dev))
-        wrong(c, "the file system has met errors: unpublish the volume, then check it");
+        set_abnormal(c, "the file system has met errors: unpublish the volume, then check it");
     return 0;
 }
 
@@ -84,15 +88,16 @@ static int check_mount(struct dc_session *session, const struct dc_loop_device *
     struct dc_path_info info;
 
     if (dc_path_inspect(staged->path, &info, &own) != 0)
-        wrong(c, "%.*s", DC_CONDITION_TEXT - 1, own.msg);
+        set_abnormal(c, "%.*s", DC_CONDITION_TEXT - 1, own.msg);
     else if (!info.mounted || info.dev != lo->rdev)
-        wrong(c, "the volume is not mounted at %.200s any more: stage it again", staged->path);
+        set_abnormal(c, "the volume is not mounted at %.200s any more: stage it again",
+                     staged->path);
     else
         return check_fs(staged, lo->rdev, c, err);
     return 0;
 }
 
-static int check_place(struct dc_session *session, struct dc_condition *c, struct dc_err *err)
+static int check_staging(struct dc_session *session, struct dc_condition *c, struct dc_err *err)
 {
     struct dc_loop_device lo;
     bool have = false;
@@ -102,9 +107,9 @@ static int check_place(struct dc_session *session, struct dc_condition *c, struc
     if (dc_loop_device_find(session->image, false, &lo, &have, err) != 0)
         return -1;
     if (!have)
-        wrong(c,
-              "the loop device of the volume is gone: unpublish and unstage it, then stage it "
-              "again");
+        set_abnormal(
+            c, "the loop device of the volume is gone: unpublish and unstage it, then stage it "
+               "again");
     else if (!session->locations.staged.block)
         return check_mount(session, &lo, c, err);
     return 0;
@@ -116,7 +121,7 @@ static int check_health(struct dc_session *session, struct dc_condition *ret,
     struct dc_condition c = {.text = "the volume is healthy"};
 
     check_image(session, &c);
-    if (!c.abnormal && check_place(session, &c, err) != 0)
+    if (!c.abnormal && check_staging(session, &c, err) != 0)
         return -1;
     *ret = c;
     return 0;
@@ -154,16 +159,16 @@ static int usage_of_fs(const char *path, struct dc_usage *ret, struct dc_err *er
  * Gets the usage at a recorded location. If nothing is mounted there and the volume is healthy,
  * the record is stale.
  */
-static int usage_at(struct dc_session *session, const struct dc_location *place,
-                    const struct dc_condition *condition, struct dc_usage *ret,
-                    struct dc_err *err)
+static int get_usage_at(struct dc_session *session, const struct dc_location *place,
+                        const struct dc_condition *condition, struct dc_usage *ret,
+                        struct dc_err *err)
 {
     struct dc_path_info at = {0};
     struct dc_err own = {0};
     bool ours = false;
 
     if (dc_path_inspect(place->path, &at, &own) == 0 &&
-        dc_session_is_ours(session, place->path, &at, &ours, err) != 0)
+        dc_session_owns_mount(session, place->path, &at, &ours, err) != 0)
         return -1;
     /* The volume condition reports the same failure. */
     if (ours && !place->block)
@@ -197,7 +202,7 @@ int dc_volume_usage(struct dc_store *store, const char *id, const char *path,
     if (!place)
         return dc_fail(err, DC_NOT_FOUND, 0, "volume %s is not at %s", id, path);
     if (check_health(&session, &condition, err) != 0 ||
-        usage_at(&session, place, &condition, &usage, err) != 0)
+        get_usage_at(&session, place, &condition, &usage, err) != 0)
         return -1;
     *ret = usage;
     *ret_condition = condition;

@@ -19,9 +19,9 @@ int dc_session_init(struct dc_session *session, struct dc_store *store, const ch
 {
     session->store = store;
     if (dc_store_load(store, id, &session->v, err) != 0 ||
-        dc_store_image(store, id, &session->image, err) != 0)
+        dc_store_open_image(store, id, &session->image, err) != 0)
         return -1;
-    return dc_store_locations(store, id, &session->locations, err);
+    return dc_store_load_locations(store, id, &session->locations, err);
 }
 
 int dc_session_init_damaged(struct dc_session *session, struct dc_store *store, const char *id,
@@ -32,11 +32,11 @@ int dc_session_init_damaged(struct dc_session *session, struct dc_store *store, 
     session->store = store;
     if (dc_store_load(store, id, &session->v, err) != 0)
         return -1;
-    if (dc_store_image(store, id, &session->image, &lost) != 0 && lost.sys != ENOENT) {
+    if (dc_store_open_image(store, id, &session->image, &lost) != 0 && lost.sys != ENOENT) {
         *err = lost;
         return -1;
     }
-    return dc_store_locations(store, id, &session->locations, err);
+    return dc_store_load_locations(store, id, &session->locations, err);
 }
 
 /* Removes places.json. Unlike writing an empty record, this works on a full disk. */
@@ -58,8 +58,8 @@ int dc_session_save(struct dc_session *session, struct dc_err *err)
     return dc_store_save_locations(session->store, session->v.id, &session->locations, err);
 }
 
-int dc_session_is_ours(struct dc_session *session, const char *path,
-                       const struct dc_path_info *info, bool *ret, struct dc_err *err)
+int dc_session_owns_mount(struct dc_session *session, const char *path,
+                          const struct dc_path_info *info, bool *ret, struct dc_err *err)
 {
     dev_t dev = info->is_block ? info->rdev : info->dev;
     struct dc_loop_device rw, ro;
@@ -100,7 +100,7 @@ int dc_session_check_path(struct dc_session *session, const char *path, struct d
         return -1;
     if (!info.mounted)
         return 0;
-    if (dc_session_is_ours(session, path, &info, &ours, err) != 0)
+    if (dc_session_owns_mount(session, path, &info, &ours, err) != 0)
         return -1;
     if (!ours)
         return dc_fail(err, DC_PRECONDITION, 0, "%s is a mount point of something else", path);
@@ -114,7 +114,7 @@ int dc_session_unmount(struct dc_session *session, const char *path, struct dc_e
     return dc_unmount_path(path, err);
 }
 
-int dc_session_drop_stale(struct dc_session *session, struct dc_err *err)
+int dc_session_drop_stale_targets(struct dc_session *session, struct dc_err *err)
 {
     for (size_t i = session->locations.n; i-- > 0;) {
         const char *path = session->locations.published[i].path;
@@ -122,7 +122,7 @@ int dc_session_drop_stale(struct dc_session *session, struct dc_err *err)
         bool ours;
 
         if (dc_path_inspect(path, &info, err) != 0 ||
-            dc_session_is_ours(session, path, &info, &ours, err) != 0)
+            dc_session_owns_mount(session, path, &info, &ours, err) != 0)
             return -1;
         if (!ours)
             dc_locations_drop(&session->locations, path);
@@ -143,7 +143,7 @@ static int take_down_devices(struct dc_session *session, struct dc_err *err)
     return dc_loop_device_detach(session->image, false, err);
 }
 
-int dc_session_take_down(struct dc_session *session, struct dc_err *err)
+int dc_session_unstage(struct dc_session *session, struct dc_err *err)
 {
     if (session->locations.staged.path && !session->locations.staged.block &&
         dc_session_unmount(session, session->locations.staged.path, err) != 0)

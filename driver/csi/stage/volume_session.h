@@ -32,8 +32,8 @@ int dc_session_save(struct dc_session *session, struct dc_err *err);
  * Checks whether the mount at `path` is this volume's device or file system. If the image is
  * missing, any loop device at a recorded path counts.
  */
-int dc_session_is_ours(struct dc_session *session, const char *path,
-                       const struct dc_path_info *info, bool *ret, struct dc_err *err);
+int dc_session_owns_mount(struct dc_session *session, const char *path,
+                          const struct dc_path_info *info, bool *ret, struct dc_err *err);
 /* Fails if something other than this volume is mounted at path. */
 int dc_session_check_path(struct dc_session *session, const char *path, struct dc_err *err);
 /*
@@ -42,6 +42,6 @@ int dc_session_check_path(struct dc_session *session, const char *path, struct d
  */
 int dc_session_unmount(struct dc_session *session, const char *path, struct dc_err *err);
 /* Drops recorded targets where the volume is not mounted, as happens after a crash. */
-int dc_session_drop_stale(struct dc_session *session, struct dc_err *err);
+int dc_session_drop_stale_targets(struct dc_session *session, struct dc_err *err);
 /* Unstages an unused volume and detaches its loop devices. */
-int dc_session_take_down(struct dc_session *session, struct dc_err *err);
+int dc_session_unstage(struct dc_session *session, struct dc_err *err);

@@ -37,7 +37,7 @@ int dc_object_dir_open(struct dc_object_dir *objects, int top, const char *dir,
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "open %s/%s", dir, name);
     if (mkdirat(top, name, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, dc_file_kind(errno), errno, "make %s", path);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "make %s", path);
     int fd = openat(top, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", path);
@@ -55,7 +55,7 @@ void dc_object_dir_close(struct dc_object_dir *objects)
     *objects = (struct dc_object_dir){0};
 }
 
-int dc_object_dir_alive(const struct dc_object_dir *objects, struct dc_err *err)
+int dc_object_dir_check_present(const struct dc_object_dir *objects, struct dc_err *err)
 {
     struct stat now, then;
 
@@ -73,7 +73,7 @@ int dc_object_dir_find(const struct dc_object_dir *objects, const char *id, int 
 {
     int fd = -1;
 
-    if (dc_object_dir_alive(objects, err) != 0)
+    if (dc_object_dir_check_present(objects, err) != 0)
         return -1;
     if (id_ok(objects, id))
         fd = openat(objects->dir, id, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
@@ -86,8 +86,8 @@ int dc_object_dir_find(const struct dc_object_dir *objects, const char *id, int 
     return 0;
 }
 
-int dc_object_dir_meta(const struct dc_object_dir *objects, const char *id, char **ret,
-                       struct dc_err *err)
+int dc_object_dir_read_meta(const struct dc_object_dir *objects, const char *id, char **ret,
+                            struct dc_err *err)
 {
     dc_autofree char *text = NULL;
     dc_autoclose int dir = -1;
@@ -113,8 +113,8 @@ int dc_object_dir_set_meta(const struct dc_object_dir *objects, const char *id,
     return dc_file_write(dir, "meta.json", meta, err);
 }
 
-int dc_object_dir_image(const struct dc_object_dir *objects, const char *id, int flags,
-                        int *ret_fd, struct dc_err *err)
+int dc_object_dir_open_image(const struct dc_object_dir *objects, const char *id, int flags,
+                             int *ret_fd, struct dc_err *err)
 {
     dc_autoclose int dir = -1;
 
@@ -139,7 +139,8 @@ int dc_object_dir_begin(const struct dc_object_dir *objects, const char *id, int
         return -1;
     (void)snprintf(name, sizeof name, "%s" NEW, id);
     if (mkdirat(objects->dir, name, 0700) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "make %s/%s", objects->path, name);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "make %s/%s", objects->path,
+                       name);
     int dir = openat(objects->dir, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s/%s", objects->path, name);
@@ -152,7 +153,7 @@ int dc_object_dir_make_image(int dir, int *ret_fd, struct dc_err *err)
     int fd = openat(dir, "image", O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
     if (fd < 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "make the image");
+        return dc_fail(err, dc_file_error_kind(errno), errno, "make the image");
     *ret_fd = fd;
     return 0;
 }
@@ -162,7 +163,7 @@ int dc_object_dir_commit(const struct dc_object_dir *objects, const char *id, co
 {
     char name[NAME_SIZE];
 
-    if (dc_object_dir_alive(objects, err) != 0)
+    if (dc_object_dir_check_present(objects, err) != 0)
         return -1;
     (void)snprintf(name, sizeof name, "%s" NEW, id);
     dc_autoclose int dir = openat(objects->dir, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -171,7 +172,8 @@ int dc_object_dir_commit(const struct dc_object_dir *objects, const char *id, co
     if (dc_file_write(dir, "meta.json", meta, err) != 0)
         return -1;
     if (renameat(objects->dir, name, objects->dir, id) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "rename %s/%s", objects->path, name);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "rename %s/%s", objects->path,
+                       name);
     return dc_dir_sync(objects->dir, err);
 }
 
@@ -211,7 +213,7 @@ int dc_object_dir_abandon(const struct dc_object_dir *objects, const char *id,
 {
     char name[NAME_SIZE];
 
-    if (dc_object_dir_alive(objects, err) != 0)
+    if (dc_object_dir_check_present(objects, err) != 0)
         return -1;
     (void)snprintf(name, sizeof name, "%s" NEW, id);
     return dc_dir_erase(objects->dir, name, err);
@@ -222,7 +224,7 @@ int dc_object_dir_remove(const struct dc_object_dir *objects, const char *id,
 {
     char del[NAME_SIZE];
 
-    if (dc_object_dir_alive(objects, err) != 0)
+    if (dc_object_dir_check_present(objects, err) != 0)
         return -1;
     if (!id_ok(objects, id))
         return 0;
@@ -232,7 +234,8 @@ int dc_object_dir_remove(const struct dc_object_dir *objects, const char *id,
     if (renameat(objects->dir, id, objects->dir, del) != 0) {
         if (errno == ENOENT)
             return 0;
-        return dc_fail(err, dc_file_kind(errno), errno, "rename %s/%s", objects->path, id);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "rename %s/%s", objects->path,
+                       id);
     }
     if (dc_dir_sync(objects->dir, err) != 0)
         return -1;
@@ -270,7 +273,7 @@ int dc_object_dir_list(const struct dc_object_dir *objects, struct dc_ids *ret,
 {
     struct listing l = {.objects = objects};
 
-    if (dc_object_dir_alive(objects, err) != 0)
+    if (dc_object_dir_check_present(objects, err) != 0)
         return -1;
     if (dc_dir_each(objects->dir, add_id, &l, err) != 0) {
         dc_ids_free(&l.ids);

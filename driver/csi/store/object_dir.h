@@ -22,7 +22,7 @@
 struct dc_object_dir {
     const char *what;   /* Static noun for messages, such as "volume". */
     const char *prefix; /* Static ID prefix, such as "vol-". */
-    char *path;         /* Used in messages and by dc_object_dir_alive(). */
+    char *path;         /* Used in messages and by dc_object_dir_check_present(). */
     int dir;
 };
 
@@ -35,19 +35,19 @@ int dc_object_dir_open(struct dc_object_dir *objects, int top, const char *dir,
                        struct dc_err *err);
 void dc_object_dir_close(struct dc_object_dir *objects);
 /* Fails with DC_UNAVAILABLE if the directory was removed or replaced since it was opened. */
-int dc_object_dir_alive(const struct dc_object_dir *objects, struct dc_err *err);
+int dc_object_dir_check_present(const struct dc_object_dir *objects, struct dc_err *err);
 
 /* Opens an object's directory, or fails with DC_NOT_FOUND. `id` may be any untrusted string. */
 int dc_object_dir_find(const struct dc_object_dir *objects, const char *id, int *ret_dir,
                        struct dc_err *err);
 /* Reads an object's meta.json. The caller frees `*ret`. */
-int dc_object_dir_meta(const struct dc_object_dir *objects, const char *id, char **ret,
-                       struct dc_err *err);
+int dc_object_dir_read_meta(const struct dc_object_dir *objects, const char *id, char **ret,
+                            struct dc_err *err);
 int dc_object_dir_set_meta(const struct dc_object_dir *objects, const char *id,
                            const char *meta, struct dc_err *err);
 /* Opens an object's image with the given open(2) flags. */
-int dc_object_dir_image(const struct dc_object_dir *objects, const char *id, int flags,
-                        int *ret_fd, struct dc_err *err);
+int dc_object_dir_open_image(const struct dc_object_dir *objects, const char *id, int flags,
+                             int *ret_fd, struct dc_err *err);
 
 /* Creates an empty ID.new, replacing any leftover one. */
 int dc_object_dir_begin(const struct dc_object_dir *objects, const char *id, int *ret_dir,

@@ -11,7 +11,7 @@ static int load_snapshot(const struct dc_store *store, const char *id, struct dc
 {
     dc_autofree char *text = NULL;
 
-    if (dc_object_dir_meta(dc_store_snapshots(store), id, &text, err) != 0)
+    if (dc_object_dir_read_meta(dc_store_snapshots(store), id, &text, err) != 0)
         return -1;
     if (dc_snapshot_decode(text, ret, err) != 0)
         return dc_wrap(err, "snapshot %s", id);
@@ -19,8 +19,8 @@ static int load_snapshot(const struct dc_store *store, const char *id, struct dc
 }
 
 /* Sets `*ret` to false if the snapshot belongs to a group that does not exist. */
-static int is_whole(const struct dc_store *store, const struct dc_snapshot *s, bool *ret,
-                    struct dc_err *err)
+static int check_group_exists(const struct dc_store *store, const struct dc_snapshot *s,
+                              bool *ret, struct dc_err *err)
 {
     struct dc_err absent = {0};
     dc_autoclose int dir = -1;
@@ -41,7 +41,8 @@ int dc_snapshot_load(const struct dc_store *store, const char *id, struct dc_sna
     struct dc_snapshot s;
     bool whole;
 
-    if (load_snapshot(store, id, &s, err) != 0 || is_whole(store, &s, &whole, err) != 0)
+    if (load_snapshot(store, id, &s, err) != 0 ||
+        check_group_exists(store, &s, &whole, err) != 0)
         return -1;
     if (!whole)
         return dc_fail(err, DC_NOT_FOUND, 0, "snapshot %s has lost its group", id);
@@ -88,7 +89,7 @@ int dc_group_load(const struct dc_store *store, const char *id, struct dc_group 
 {
     dc_autofree char *text = NULL;
 
-    if (dc_object_dir_meta(dc_store_groups(store), id, &text, err) != 0)
+    if (dc_object_dir_read_meta(dc_store_groups(store), id, &text, err) != 0)
         return -1;
     if (dc_group_decode(text, ret, err) != 0)
         return dc_wrap(err, "group snapshot %s", id);

@@ -35,9 +35,9 @@ const struct dc_object_dir *dc_store_groups(const struct dc_store *store)
     return &store->groups;
 }
 
-int dc_store_alive(const struct dc_store *store, struct dc_err *err)
+int dc_store_check_present(const struct dc_store *store, struct dc_err *err)
 {
-    return dc_object_dir_alive(&store->volumes, err);
+    return dc_object_dir_check_present(&store->volumes, err);
 }
 
 int dc_store_free_bytes(const struct dc_store *store, uint64_t *ret, struct dc_err *err)
@@ -55,7 +55,7 @@ int dc_store_load(const struct dc_store *store, const char *id, struct dc_volume
 {
     dc_autofree char *text = NULL;
 
-    if (dc_object_dir_meta(&store->volumes, id, &text, err) != 0)
+    if (dc_object_dir_read_meta(&store->volumes, id, &text, err) != 0)
         return -1;
     if (dc_volume_decode(text, ret, err) != 0)
         return dc_wrap(err, "volume %s", id);
@@ -71,10 +71,10 @@ int dc_store_save(const struct dc_store *store, const struct dc_volume *v, struc
     return dc_object_dir_set_meta(&store->volumes, v->id, text, err);
 }
 
-int dc_store_image(const struct dc_store *store, const char *id, int *ret_fd,
-                   struct dc_err *err)
+int dc_store_open_image(const struct dc_store *store, const char *id, int *ret_fd,
+                        struct dc_err *err)
 {
-    return dc_object_dir_image(&store->volumes, id, O_RDWR, ret_fd, err);
+    return dc_object_dir_open_image(&store->volumes, id, O_RDWR, ret_fd, err);
 }
 
 /* --- Creating and removing --- */
@@ -86,7 +86,7 @@ static int make_image(int dir, uint64_t size, struct dc_err *err)
     if (dc_object_dir_make_image(dir, &fd, err) != 0)
         return -1;
     if (ftruncate(fd, (off_t)size) != 0 || fsync(fd) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "make an image of %llu bytes",
+        return dc_fail(err, dc_file_error_kind(errno), errno, "make an image of %llu bytes",
                        (unsigned long long)size);
     return 0;
 }
@@ -120,8 +120,8 @@ int dc_store_remove(const struct dc_store *store, const char *id, struct dc_err 
 
 /* --- Staging and target paths --- */
 
-int dc_store_locations(const struct dc_store *store, const char *id, struct dc_locations *ret,
-                       struct dc_err *err)
+int dc_store_load_locations(const struct dc_store *store, const char *id,
+                            struct dc_locations *ret, struct dc_err *err)
 {
     dc_autofree char *text = NULL;
     dc_autoclose int dir = -1;
@@ -154,7 +154,7 @@ int dc_store_save_locations(const struct dc_store *store, const char *id,
     if (dc_object_dir_find(&store->volumes, id, &dir, err) != 0)
         return -1;
     /* No fsync, because a reboot invalidates this record. */
-    return dc_file_put(dir, "places.json", text, err);
+    return dc_file_write_unsynced(dir, "places.json", text, err);
 }
 
 int dc_store_list(const struct dc_store *store, struct dc_ids *ret, struct dc_err *err)
@@ -170,7 +170,7 @@ static int sweep_volume(void *arg, const char *id, struct dc_err *err)
     const struct dc_store *store = arg;
     dc_autolocations struct dc_locations p = {0};
 
-    if (dc_store_locations(store, id, &p, err) != 0)
+    if (dc_store_load_locations(store, id, &p, err) != 0)
         return -1;
     return p.staged.path || p.n > 0 ? 0 : dc_object_dir_detach(&store->volumes, id, err);
 }
@@ -184,7 +184,7 @@ static int sweep_snapshot(void *arg, const char *id, struct dc_err *err)
     struct dc_err absent = {0};
     struct dc_snapshot s;
 
-    if (dc_object_dir_meta(&store->snapshots, id, &text, err) != 0 ||
+    if (dc_object_dir_read_meta(&store->snapshots, id, &text, err) != 0 ||
         dc_snapshot_decode(text, &s, err) != 0)
         return -1;
     if (s.group[0] == '\0' || dc_object_dir_find(&store->groups, s.group, &group, &absent) == 0)
@@ -218,7 +218,7 @@ static int lock_dir(int top, const char *dir, int *ret, struct dc_err *err)
     dc_autoclose int lock = openat(top, "lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
     if (lock < 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "open %s/lock", dir);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "open %s/lock", dir);
     if (flock(lock, LOCK_EX | LOCK_NB) != 0)
         return dc_fail(err, DC_BUSY, 0,
                        "another driver works on the data directory %s: give each its own", dir);
@@ -259,7 +259,8 @@ static void close_at(struct dc_store **store)
 int dc_store_open(const char *dir, struct dc_store **ret, struct dc_err *err)
 {
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, dc_file_kind(errno), errno, "make the data directory %s", dir);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "make the data directory %s",
+                       dir);
 
     DC_AUTO(close_at) struct dc_store *store = calloc(1, sizeof *store);
     dc_autofree char *real = realpath(dir, NULL);

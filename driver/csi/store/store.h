@@ -34,7 +34,7 @@ int dc_store_open(const char *dir, struct dc_store **ret, struct dc_err *err);
 void dc_store_close(struct dc_store *store); /* Accepts NULL. */
 
 /* Fails with DC_UNAVAILABLE if the data directory was removed or replaced. */
-int dc_store_alive(const struct dc_store *store, struct dc_err *err);
+int dc_store_check_present(const struct dc_store *store, struct dc_err *err);
 /* Gets the free space of the store's file system. */
 int dc_store_free_bytes(const struct dc_store *store, uint64_t *ret, struct dc_err *err);
 
@@ -52,11 +52,11 @@ int dc_store_save(const struct dc_store *store, const struct dc_volume *v, struc
 /* Detaches a volume's loop devices and deletes it. A missing volume is not an error. */
 int dc_store_remove(const struct dc_store *store, const char *id, struct dc_err *err);
 /* Opens the volume's image for reading and writing. */
-int dc_store_image(const struct dc_store *store, const char *id, int *ret_fd,
-                   struct dc_err *err);
+int dc_store_open_image(const struct dc_store *store, const char *id, int *ret_fd,
+                        struct dc_err *err);
 
-int dc_store_locations(const struct dc_store *store, const char *id, struct dc_locations *ret,
-                       struct dc_err *err);
+int dc_store_load_locations(const struct dc_store *store, const char *id,
+                            struct dc_locations *ret, struct dc_err *err);
 int dc_store_save_locations(const struct dc_store *store, const char *id,
                             const struct dc_locations *p, struct dc_err *err);
 

@@ -261,7 +261,7 @@ int dc_group_decode(const char *text, struct dc_group *ret, struct dc_err *err)
 
 /* --- Staging and target paths --- */
 
-static void place_clear(struct dc_location *place)
+static void clear_location(struct dc_location *place)
 {
     free(place->path);
     *place = (struct dc_location){0};
@@ -269,9 +269,9 @@ static void place_clear(struct dc_location *place)
 
 void dc_locations_free(struct dc_locations *p)
 {
-    place_clear(&p->staged);
+    clear_location(&p->staged);
     for (size_t i = 0; i < p->n; i++)
-        place_clear(&p->published[i]);
+        clear_location(&p->published[i]);
     free(p->published);
     *p = (struct dc_locations){0};
 }
@@ -308,7 +308,7 @@ void dc_locations_drop(struct dc_locations *p, const char *path)
 
     if (!place)
         return;
-    place_clear(place);
+    clear_location(place);
     *place = p->published[--p->n];
 }
 
@@ -323,12 +323,12 @@ int dc_locations_stage(struct dc_locations *p, const struct dc_location *place,
         if (!copy.path)
             return dc_fail(err, DC_NO_MEMORY, 0, "record a staging path");
     }
-    place_clear(&p->staged);
+    clear_location(&p->staged);
     p->staged = copy;
     return 0;
 }
 
-static json_t *place_json(const struct dc_location *place)
+static json_t *encode_location(const struct dc_location *place)
 {
     return json_pack("{ss sb sb sb ss}", "path", place->path, "block", place->block, "readonly",
                      place->readonly, "manyTargets", place->many_targets, "capability",
@@ -342,17 +342,17 @@ char *dc_locations_encode(const struct dc_locations *p, const char *boot_id)
 
     if (!j)
         return NULL;
-    if (p->staged.path && json_object_set_new(j, "staged", place_json(&p->staged)) != 0)
+    if (p->staged.path && json_object_set_new(j, "staged", encode_location(&p->staged)) != 0)
         return NULL;
     for (size_t i = 0; i < p->n; i++)
         if (json_array_append_new(json_object_get(j, "published"),
-                                  place_json(&p->published[i])) != 0)
+                                  encode_location(&p->published[i])) != 0)
             return NULL;
     return dc_json_text(j);
 }
 
 /* Parses one location. `ret->path` points into `j`. */
-static int place_read(const json_t *j, struct dc_location *ret, struct dc_err *err)
+static int read_location(const json_t *j, struct dc_location *ret, struct dc_err *err)
 {
     struct dc_location place = {
         .path = (char *)(uintptr_t)dc_json_str(j, "path"), /* Never modified. */
@@ -367,17 +367,17 @@ static int place_read(const json_t *j, struct dc_location *ret, struct dc_err *e
     return 0;
 }
 
-static int places_read(const json_t *j, struct dc_locations *p, struct dc_err *err)
+static int read_locations(const json_t *j, struct dc_locations *p, struct dc_err *err)
 {
     const json_t *staged = json_object_get(j, "staged"), *item;
     struct dc_location place;
     size_t i;
 
     if (staged &&
-        (place_read(staged, &place, err) != 0 || dc_locations_stage(p, &place, err) != 0))
+        (read_location(staged, &place, err) != 0 || dc_locations_stage(p, &place, err) != 0))
         return -1;
     json_array_foreach (json_object_get(j, "published"), i, item)
-        if (place_read(item, &place, err) != 0 || dc_locations_add(p, &place, err) != 0)
+        if (read_location(item, &place, err) != 0 || dc_locations_add(p, &place, err) != 0)
             return -1;
     return 0;
 }
@@ -390,7 +390,7 @@ int dc_locations_decode(const char *text, const char *boot_id, struct dc_locatio
 
     if (parse_record(text, &j, err) != 0)
         return dc_wrap(err, "places.json");
-    if (dc_json_text_is(j, "boot", boot_id) && places_read(j, &p, err) != 0) {
+    if (dc_json_text_is(j, "boot", boot_id) && read_locations(j, &p, err) != 0) {
         dc_locations_free(&p);
         return -1;
     }

@@ -29,7 +29,8 @@
 /* sb_magicnum. See "Superblocks" in XFS Algorithms and Data Structures. */
 #define XFS_MAGIC "XFSB"
 
-#define WORDS_MAX 240 /* Bytes kept from the end of a program's output, where the error is. */
+/* Bytes kept from the end of a program's output, where the error is. */
+#define OUTPUT_TAIL_MAX 240
 
 int dc_content_probe(int fd, enum dc_content *ret, struct dc_err *err)
 {
@@ -54,7 +55,7 @@ int dc_content_probe(int fd, enum dc_content *ret, struct dc_err *err)
 }
 
 /* Reads `fd` to its end, and keeps the last bytes as one printable line. */
-static void read_words(int fd, char words[WORDS_MAX])
+static void read_output_tail(int fd, char words[OUTPUT_TAIL_MAX])
 {
     char part[512];
     size_t len = 0;
@@ -66,7 +67,7 @@ static void read_words(int fd, char words[WORDS_MAX])
         if (got <= 0)
             break;
         for (ssize_t i = 0; i < got; i++) {
-            if (len == WORDS_MAX - 1) {
+            if (len == OUTPUT_TAIL_MAX - 1) {
                 memmove(words, words + 1, --len);
             }
             words[len++] = part[i] >= ' ' && part[i] < 0x7f ? part[i] : ' ';
@@ -121,7 +122,7 @@ static int spawn_program(char *const argv[], int out, int device, int lock, pid_
 static int run_program(char *const argv[], int device, int lock, int worst, struct dc_err *err)
 {
     int ends[2], status;
-    char words[WORDS_MAX] = "";
+    char words[OUTPUT_TAIL_MAX] = "";
     pid_t pid;
 
     if (pipe2(ends, O_CLOEXEC) != 0)
@@ -132,7 +133,7 @@ static int run_program(char *const argv[], int device, int lock, int worst, stru
     if (rc != 0)
         return -1;
 
-    read_words(in, words);
+    read_output_tail(in, words);
     while (waitpid(pid, &status, 0) < 0)
         if (errno != EINTR)
             return dc_fail(err, DC_INTERNAL, errno, "wait for %s", argv[0]);
@@ -161,8 +162,8 @@ static int open_again(int fd)
  * Runs a program with the device held open and the image locked. Exit codes up to `worst` count
  * as success.
  */
-static int run_on(char *const argv[], const char *device, int image, int worst,
-                  struct dc_err *err)
+static int run_on_device(char *const argv[], const char *device, int image, int worst,
+                         struct dc_err *err)
 {
     dc_autoclose int held = open(device, O_RDONLY | O_CLOEXEC);
 
@@ -200,7 +201,7 @@ int dc_make_fs(const char *fs, const char *device, int image, struct dc_err *err
     char *const ext4[] = {"mkfs.ext4", "-q", "-F", "-m", "0", "-E", "nodiscard", path, NULL};
     char *const xfs[] = {"mkfs.xfs", "-q", "-f", "-K", path, NULL};
 
-    return run_on(strcmp(fs, "xfs") == 0 ? xfs : ext4, device, image, 0, err);
+    return run_on_device(strcmp(fs, "xfs") == 0 ? xfs : ext4, device, image, 0, err);
 }
 
 int dc_enlarge_ext4(const char *device, int image, struct dc_err *err)
@@ -213,9 +214,9 @@ int dc_enlarge_ext4(const char *device, int image, struct dc_err *err)
     char *const resize[] = {"resize2fs", path, NULL};
 
     /* Exit code 1 of e2fsck(8) means that errors were corrected. */
-    if (run_on(check, device, image, 1, err) != 0)
+    if (run_on_device(check, device, image, 1, err) != 0)
         return -1;
-    return run_on(resize, device, image, 0, err);
+    return run_on_device(resize, device, image, 0, err);
 }
 
 /* --- Growing a mounted file system --- */
@@ -266,7 +267,7 @@ static int grow_xfs(int fd, uint64_t bytes)
 }
 
 /* Returns true if the process has CAP_SYS_RESOURCE. Used to explain an EPERM. */
-static bool may_grow(void)
+static bool has_cap_sys_resource(void)
 {
     struct __user_cap_header_struct head = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
@@ -289,7 +290,7 @@ int dc_grow_fs(const char *path, const char *fs, uint64_t bytes, struct dc_err *
         return dc_fail(err, DC_PRECONDITION, 0,
                        "%s is mounted read-only: the file system can grow when it is writable",
                        path);
-    if (errno == EPERM && !may_grow())
+    if (errno == EPERM && !has_cap_sys_resource())
         return dc_fail(
             err, DC_DENIED, 0,
             "the kernel lets only processes with CAP_SYS_RESOURCE grow the %s at %s: "

@@ -94,7 +94,7 @@ static bool has_backing_file(int number, const struct stat *image, bool readonly
 typedef bool device_test_fn(int number, const void *arg);
 
 /* Returns the number of the first loop device for which fn() is true, or -1. */
-static int find_number(device_test_fn *fn, const void *arg)
+static int find_loop_number(device_test_fn *fn, const void *arg)
 {
     DC_AUTO(dc_dir_close_at) DIR *dir = opendir(LOOP_SYSFS);
 
@@ -151,7 +151,7 @@ static int find_device(int image_fd, bool readonly, int *ret, int *ret_fd, struc
 
     if (fstat(image_fd, &image.st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat of a volume's image");
-    *ret = find_number(backs_image, &image);
+    *ret = find_loop_number(backs_image, &image);
     if (*ret < 0 || !ret_fd)
         return 0;
     if (hold_device(*ret, backs_image, &image, ret_fd, err) != 0)
@@ -319,8 +319,8 @@ static bool backing_deleted(int number, const void *arg)
 }
 
 /*
- * Detaches the device if its image was deleted. Always returns false, so that find_number()
- * visits every device once.
+ * Detaches the device if its image was deleted. Always returns false, so that
+ * find_loop_number() visits every device once.
  */
 static bool clear_deleted(int number, const void *arg)
 {
@@ -337,5 +337,5 @@ static bool clear_deleted(int number, const void *arg)
 
 void dc_loop_device_sweep_deleted(const char *dir)
 {
-    (void)find_number(clear_deleted, dir);
+    (void)find_loop_number(clear_deleted, dir);
 }

@@ -24,7 +24,7 @@
 static const struct {
     const char *word;
     unsigned long set, clear;
-} words_known[] = {
+} flag_options[] = {
     {"defaults", 0, 0},
     {"ro", MS_RDONLY, 0},
     {"rw", 0, MS_RDONLY},
@@ -50,17 +50,19 @@ static const struct {
 
 static bool apply_flag(const char *word, size_t len, unsigned long *flags)
 {
-    for (size_t i = 0; i < DC_LEN(words_known); i++) {
-        if (strlen(words_known[i].word) != len || strncmp(words_known[i].word, word, len) != 0)
+    for (size_t i = 0; i < DC_LEN(flag_options); i++) {
+        if (strlen(flag_options[i].word) != len ||
+            strncmp(flag_options[i].word, word, len) != 0)
             continue;
-        *flags = (*flags & ~words_known[i].clear) | words_known[i].set;
+        *flags = (*flags & ~flag_options[i].clear) | flag_options[i].set;
         return true;
     }
     return false;
 }
 
 /* Adds one mount option to `o`, as a flag or as data. */
-static int add_word(const char *word, size_t len, struct dc_mount_opts *o, struct dc_err *err)
+static int add_mount_option(const char *word, size_t len, struct dc_mount_opts *o,
+                            struct dc_err *err)
 {
     size_t used = strlen(o->data), comma = used > 0 ? 1 : 0;
 
@@ -87,7 +89,7 @@ int dc_mount_opts_parse(char *const *words, size_t n, struct dc_mount_opts *ret,
         while (at) {
             size_t len = strcspn(at, ",");
 
-            if (add_word(at, len, &o, err) != 0)
+            if (add_mount_option(at, len, &o, err) != 0)
                 return -1;
             at = at[len] ? at + len + 1 : NULL;
         }
@@ -211,7 +213,7 @@ int dc_path_inspect(const char *path, struct dc_path_info *ret, struct dc_err *e
     return 0;
 }
 
-bool dc_option_in(const char *options, const char *word)
+bool dc_has_mount_option(const char *options, const char *word)
 {
     size_t len = strlen(word);
 
@@ -225,7 +227,7 @@ bool dc_option_in(const char *options, const char *word)
  * The line format, from proc_pid_mountinfo(5), is "36 35 98:0 ROOT POINT OPTIONS FIELDS... -
  * TYPE SOURCE SUPER".
  */
-bool dc_super_options_of(const char *line, dev_t dev, char *ret, size_t size)
+bool dc_parse_superblock_options(const char *line, dev_t dev, char *ret, size_t size)
 {
     const char *tail = strstr(line, " - ");
     dev_t of;
@@ -239,7 +241,7 @@ bool dc_super_options_of(const char *line, dev_t dev, char *ret, size_t size)
     return true;
 }
 
-int dc_super_options(dev_t dev, char *ret, size_t size, struct dc_err *err)
+int dc_get_superblock_options(dev_t dev, char *ret, size_t size, struct dc_err *err)
 {
     DC_AUTO(close_at) FILE *f = fopen("/proc/self/mountinfo", "re");
     dc_autofree char *line = NULL;
@@ -249,7 +251,7 @@ int dc_super_options(dev_t dev, char *ret, size_t size, struct dc_err *err)
         return dc_fail(err, DC_INTERNAL, errno, "read /proc/self/mountinfo");
     ret[0] = '\0';
     while (getline(&line, &room, f) >= 0)
-        if (dc_super_options_of(line, dev, ret, size))
+        if (dc_parse_superblock_options(line, dev, ret, size))
             break;
     return 0;
 }

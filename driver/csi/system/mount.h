@@ -41,16 +41,16 @@ int dc_path_inspect(const char *path, struct dc_path_info *ret, struct dc_err *e
 
 #define DC_SUPER_MAX 1024 /* Longer superblock options are truncated. */
 /* Gets the superblock options of the file system on `dev`, or "" if it is not mounted. */
-int dc_super_options(dev_t dev, char *ret, size_t size, struct dc_err *err);
+int dc_get_superblock_options(dev_t dev, char *ret, size_t size, struct dc_err *err);
 /*
  * Extracts the superblock options from a mountinfo line. Returns false if it is for another
  * device.
  */
-bool dc_super_options_of(const char *line, dev_t dev, char *ret, size_t size);
+bool dc_parse_superblock_options(const char *line, dev_t dev, char *ret, size_t size);
 /* Returns true, and the device, if a mountinfo line describes a mount at `path`. */
 bool dc_mount_point_of(const char *line, const char *path, dev_t *ret);
 /* Returns true if the comma-separated `options` contain `word`. */
-bool dc_option_in(const char *options, const char *word);
+bool dc_has_mount_option(const char *options, const char *word);
 
 int dc_mount_fs(const char *device, const char *path, const char *fs,
                 const struct dc_mount_opts *opts, struct dc_err *err);

@@ -50,7 +50,7 @@ static int release_file(struct tree *t, char **pending, struct dc_err *err)
 
     if (!path)
         return 0;
-    const char *name = entry_path_last(path, &parent);
+    const char *name = entry_path_basename(path, &parent);
     if (parent > 0)
         path[parent] = '\0';
     if (tree_open_dir(t, parent > 0 ? path : "", &dir, err) != 0)
@@ -60,7 +60,8 @@ static int release_file(struct tree *t, char **pending, struct dc_err *err)
      * the working directory.
      */
     if (dc_broker() && fchdir(dir) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "cannot enter a directory of the target");
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "cannot enter a directory of the target");
     (void)lremovexattr(dc_broker() ? name : attribute_path(dir, name, in_proc),
                        ABSENT_ATTRIBUTE);
     return 0;
@@ -86,7 +87,7 @@ static int flush_journal(const struct tree *t, struct dc_err *err)
     struct stat st;
 
     if (fstat(t->root, &st) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "cannot flush the target");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "cannot flush the target");
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, st.st_mtim};
     (void)futimens(t->root, times); /* This may fail if another user owns the share's root. */
     return tree_flush_entry(t, t->root, err);
@@ -108,7 +109,7 @@ int ceph_fuse_flush(struct ceph_fuse_files *f, struct dc_err *err)
 
 int ceph_fuse_flush_file(const char *directory, const char *name, struct dc_err *err)
 {
-    DC_AUTO(tree_close) struct tree t = {.root = -1, .held = -1};
+    DC_AUTO(tree_close) struct tree t = {.root = -1, .cached_dir = -1};
     DC_AUTO(ceph_fuse_done) struct ceph_fuse_files f = {0};
 
     if (tree_open(directory, &t, err) != 0)

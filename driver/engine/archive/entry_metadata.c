@@ -48,7 +48,7 @@ static int read_meta(struct archive_entry *e, bool owners, struct meta *ret, str
  * owner explicitly, so a refusal is an error.
  */
 static int set_owner(int dir, const char *name, struct meta *m,
-                     const struct dc_archive_options *options, struct meta_left *left,
+                     const struct dc_archive_options *options, struct meta_skipped *left,
                      struct dc_err *err)
 {
     if (!m->has_owner ||
@@ -67,7 +67,7 @@ static int set_owner(int dir, const char *name, struct meta *m,
  * file's attributes in one block, and returns ENOSPC when that is full even if the disk is not
  * (see setxattr(2)).
  */
-static bool attribute_only(int fd, int sys)
+static bool is_attribute_unsupported(int fd, int sys)
 {
     struct statvfs fs;
 
@@ -85,7 +85,8 @@ static bool attribute_only(int fd, int sys)
     }
 }
 
-static void attribute_leave(struct meta_left *left, const char *attribute, const char *entry)
+static void record_skipped_attribute(struct meta_skipped *left, const char *attribute,
+                                     const char *entry)
 {
     char a[ENTRY_PATH_SHOW], e[ENTRY_PATH_SHOW];
 
@@ -108,7 +109,7 @@ int meta_set_privileged(const char *directory, const char *entry, const char *na
     if (entry_path_clean(entry, path, &err) != 0 || tree_open(directory, &t, &err) != 0)
         return err.sys ? err.sys : EINVAL;
     int dir = t.root, sys = 0;
-    if (path[0] && tree_place(&t, path, &dir, &last, &err) != 0)
+    if (path[0] && tree_make_parent(&t, path, &dir, &last, &err) != 0)
         sys = err.sys ? err.sys : EINVAL;
     else if (lsetxattr(attribute_path(dir, last, at), name, value, size, 0) != 0)
         sys = errno;
@@ -142,10 +143,10 @@ static int attribute_set(int fd, struct archive_entry *e, const char *name, cons
 
     if (sys == 0)
         return 0;
-    bool alone = attribute_only(fd, sys) ||
+    bool alone = is_attribute_unsupported(fd, sys) ||
                  (sys == EPERM && attribute_kind_of(name) == ATTRIBUTE_PRIVILEGED);
-    return dc_fail(err, alone ? DC_UNSUPPORTED : tree_kind(sys), sys, "set its attribute %s%s",
-                   entry_path_show(name, show),
+    return dc_fail(err, alone ? DC_UNSUPPORTED : tree_target_error_kind(sys), sys,
+                   "set its attribute %s%s", entry_path_show(name, show),
                    alone ? ", which this file system does not take" : "");
 }
 
@@ -155,7 +156,7 @@ static bool attribute_wanted(const char *name, const struct meta *m,
     const enum attribute_kind kind = attribute_kind_of(name);
 
     return kind == ATTRIBUTE_USER || (kind == ATTRIBUTE_CAPABILITY && m->has_owner) ||
-           (kind == ATTRIBUTE_PRIVILEGED && options->of_volume);
+           (kind == ATTRIBUTE_PRIVILEGED && options->is_volume_copy);
 }
 
 struct xattr {
@@ -185,7 +186,7 @@ static bool is_copy_of(const struct xattr *copy, const struct xattr *x)
  * and then SCHILY.xattr, and reads both, but decodes only the first one's name. *ahead is a
  * one-item lookahead.
  */
-static struct xattr take_xattr(struct archive_entry *e, struct xattr *ahead)
+static struct xattr next_unique_xattr(struct archive_entry *e, struct xattr *ahead)
 {
     const struct xattr first = *ahead, second = read_xattr(e);
     const bool first_is_copy = is_copy_of(&first, &second);
@@ -199,14 +200,14 @@ static struct xattr take_xattr(struct archive_entry *e, struct xattr *ahead)
  * are counted in `left`.
  */
 static int set_xattrs(int fd, struct archive_entry *e, const struct meta *m,
-                      const struct dc_archive_options *options, struct meta_left *left,
+                      const struct dc_archive_options *options, struct meta_skipped *left,
                       struct dc_err *err)
 {
     if (!options->xattrs)
         return 0;
     (void)archive_entry_xattr_reset(e);
     for (struct xattr ahead = read_xattr(e); ahead.name;) {
-        const struct xattr x = take_xattr(e, &ahead);
+        const struct xattr x = next_unique_xattr(e, &ahead);
 
         if (!attribute_wanted(x.name, m, options) ||
             attribute_set(fd, e, x.name, x.value, x.size, err) == 0)
@@ -214,7 +215,7 @@ static int set_xattrs(int fd, struct archive_entry *e, const struct meta *m,
         if (err->kind != DC_UNSUPPORTED)
             return -1;
         dc_err_clear(err);
-        attribute_leave(left, x.name, archive_entry_pathname(e));
+        record_skipped_attribute(left, x.name, archive_entry_pathname(e));
     }
     return 0;
 }
@@ -223,22 +224,23 @@ static int set_xattrs(int fd, struct archive_entry *e, const struct meta *m,
  * Applies the entry's access ACL. *ret_set is whether it had one, which also changes the
  * permission bits.
  */
-static int access_list(int fd, struct archive_entry *e,
-                       const struct dc_archive_options *options, bool *ret_set,
-                       struct dc_err *err)
+static int set_access_acl(int fd, struct archive_entry *e,
+                          const struct dc_archive_options *options, bool *ret_set,
+                          struct dc_err *err)
 {
     dc_autobuf struct dc_buf acl = DC_BUF(ACL_BYTES);
 
     if (!options->xattrs || !options->owners)
         return 0;
-    if (acl_value(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &acl, err) != 0)
+    if (acl_to_xattr(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &acl, err) != 0)
         return -1;
     *ret_set = acl.len > 0;
     return acl.len == 0 ? 0 : attribute_set(fd, e, ACL_ACCESS, acl.data, acl.len, err);
 }
 
-int meta_file(int fd, struct archive_entry *e, const struct dc_archive_options *options,
-              struct meta_left *left, struct dc_err *err)
+int meta_apply_to_file(int fd, struct archive_entry *e,
+                       const struct dc_archive_options *options, struct meta_skipped *left,
+                       struct dc_err *err)
 {
     bool listed = false;
     struct meta m;
@@ -248,17 +250,17 @@ int meta_file(int fd, struct archive_entry *e, const struct dc_archive_options *
         set_xattrs(fd, e, &m, options, left, err) != 0)
         return -1;
     if (fchmod(fd, m.mode) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "set its permissions");
-    if (access_list(fd, e, options, &listed, err) != 0)
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its permissions");
+    if (set_access_acl(fd, e, options, &listed, err) != 0)
         return -1;
     if (futimens(fd, m.times) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "set its time");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its time");
     return 0;
 }
 
-int meta_dir(int fd, const char *path, struct archive_entry *e,
-             const struct dc_archive_options *options, struct meta_left *left,
-             struct deferred_dirs *later, struct dc_err *err)
+int meta_apply_to_dir(int fd, const char *path, struct archive_entry *e,
+                      const struct dc_archive_options *options, struct meta_skipped *left,
+                      struct deferred_dirs *later, struct dc_err *err)
 {
     dc_autobuf struct dc_buf acl = DC_BUF(ACL_BYTES);
     bool listed = false;
@@ -270,7 +272,7 @@ int meta_dir(int fd, const char *path, struct archive_entry *e,
         set_xattrs(fd, e, &m, options, left, err) != 0)
         return -1;
     if (fstat(fd, &st) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "look at the directory");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "look at the directory");
     /* Keep an existing setgid bit, which the volume's owner set up for group inheritance. */
     if (!m.has_owner)
         m.mode |= st.st_mode & S_ISGID;
@@ -281,8 +283,8 @@ int meta_dir(int fd, const char *path, struct archive_entry *e,
     if (fchmod(fd, m.mode | S_IRWXU) != 0)
         return !path[0] && errno == EPERM
                    ? 0
-                   : dc_fail(err, tree_kind(errno), errno, "set its permissions");
-    if (access_list(fd, e, options, &listed, err) != 0)
+                   : dc_fail(err, tree_target_error_kind(errno), errno, "set its permissions");
+    if (set_access_acl(fd, e, options, &listed, err) != 0)
         return -1;
     /*
      * With an ACL, the group bits are its mask, which some archives do not store in the mode.
@@ -291,21 +293,21 @@ int meta_dir(int fd, const char *path, struct archive_entry *e,
         m.mode = (m.mode & ~(mode_t)S_IRWXG) | (st.st_mode & S_IRWXG);
     /* Defer the default ACL, which new files would inherit. */
     if (options->xattrs && options->owners &&
-        acl_value(e, ARCHIVE_ENTRY_ACL_TYPE_DEFAULT, &acl, err) != 0)
+        acl_to_xattr(e, ARCHIVE_ENTRY_ACL_TYPE_DEFAULT, &acl, err) != 0)
         return -1;
     return deferred_dirs_add(later, path, m.mode, &m.times[1], acl.data, acl.len, err);
 }
 
 /* Sets the access ACL by name, because FIFOs and device nodes must not be opened. */
-static int access_list_by_name(int dir, const char *name, struct archive_entry *e,
-                               const struct dc_archive_options *options, struct dc_err *err)
+static int set_access_acl_by_name(int dir, const char *name, struct archive_entry *e,
+                                  const struct dc_archive_options *options, struct dc_err *err)
 {
     dc_autobuf struct dc_buf acl = DC_BUF(ACL_BYTES);
     char path[ATTRIBUTE_PATH];
 
     if (!options->xattrs || !options->owners || archive_entry_filetype(e) == AE_IFLNK)
         return 0;
-    if (acl_value(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &acl, err) != 0)
+    if (acl_to_xattr(e, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &acl, err) != 0)
         return -1;
     if (acl.len == 0)
         return 0;
@@ -316,7 +318,7 @@ static int access_list_by_name(int dir, const char *name, struct archive_entry *
     if ((dc_broker() && fchdir(dir) != 0) ||
         lsetxattr(dc_broker() ? name : attribute_path(dir, name, path), ACL_ACCESS, acl.data,
                   acl.len, 0) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "set its access list");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its access list");
     return 0;
 }
 
@@ -332,9 +334,9 @@ static int set_mode_by_name(int dir, const char *name, mode_t mode)
     return fchmodat(dir, name, mode, is_shut_in ? 0 : AT_SYMLINK_NOFOLLOW);
 }
 
-int meta_name(int dir, const char *name, struct archive_entry *e,
-              const struct dc_archive_options *options, struct meta_left *left,
-              struct dc_err *err)
+int meta_apply_by_name(int dir, const char *name, struct archive_entry *e,
+                       const struct dc_archive_options *options, struct meta_skipped *left,
+                       struct dc_err *err)
 {
     struct meta m;
 
@@ -342,10 +344,10 @@ int meta_name(int dir, const char *name, struct archive_entry *e,
         set_owner(dir, name, &m, options, left, err) != 0)
         return -1;
     if (archive_entry_filetype(e) != AE_IFLNK && set_mode_by_name(dir, name, m.mode) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "set its permissions");
-    if (access_list_by_name(dir, name, e, options, err) != 0)
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its permissions");
+    if (set_access_acl_by_name(dir, name, e, options, err) != 0)
         return -1;
     if (utimensat(dir, name, m.times, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "set its time");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "set its time");
     return 0;
 }

@@ -28,22 +28,22 @@
  * memory is needed for buffers. Any excess is sorted and spilled to an anonymous file in the
  * target, up to 1024 times.
  */
-#define LATER_BYTES (16u << 20)
-enum { LATER_RUNS = 1024 };
+#define DEFERRED_MEMORY_MAX (16u << 20)
+enum { DEFERRED_RUNS_MAX = 1024 };
 
-struct later_dir;
+struct deferred_dir;
 
 struct deferred_dirs {
-    int root;     /* The target directory, borrowed. */
-    size_t most;  /* Memory limit in bytes, or 0 for LATER_BYTES. */
-    size_t bytes; /* Memory in use. */
-    struct later_dir **dirs;
+    int root;         /* The target directory, borrowed. */
+    size_t max_bytes; /* Memory limit in bytes, or 0 for DEFERRED_MEMORY_MAX. */
+    size_t bytes;     /* Memory in use. */
+    struct deferred_dir **dirs;
     size_t len, cap;
-    uint64_t turns; /* Directories recorded so far. */
-    int aside;      /* The spill file, valid only if n_runs > 0. */
-    size_t n_runs;  /* Sorted runs in the spill file. */
+    uint64_t n_recorded; /* Directories recorded so far. */
+    int spill_fd;        /* The spill file, valid only if n_runs > 0. */
+    size_t n_runs;       /* Sorted runs in the spill file. */
     /* The offset of each run, followed by the end of the last. */
-    uint64_t runs[LATER_RUNS + 1];
+    uint64_t runs[DEFERRED_RUNS_MAX + 1];
 };
 
 /*
@@ -72,27 +72,28 @@ struct meta {
     struct timespec times[2]; /* For utimensat(2). The access time is left unchanged. */
 };
 
-#define META_LEFT 200
+#define META_SKIPPED_NAME_SIZE 200
 /*
  * Counts the attributes that the file system rejected. The unpacking thread writes `first`
  * before incrementing n, so other threads may read it once n > 0.
  */
-struct meta_left {
+struct meta_skipped {
     _Atomic uint64_t n;
-    char first[META_LEFT];   /* "user.colour of dir/file", for display */
-    _Atomic uint64_t owners; /* Entries whose owner the storage rejected. */
+    char first[META_SKIPPED_NAME_SIZE]; /* "user.colour of dir/file", for display */
+    _Atomic uint64_t owners;            /* Entries whose owner the storage rejected. */
 };
 
 /* Applies metadata to an open regular file. Call this after writing its contents. */
-int meta_file(int fd, struct archive_entry *e, const struct dc_archive_options *options,
-              struct meta_left *left, struct dc_err *err);
+int meta_apply_to_file(int fd, struct archive_entry *e,
+                       const struct dc_archive_options *options, struct meta_skipped *left,
+                       struct dc_err *err);
 /*
  * Applies metadata to a directory that may still receive entries, deferring part of it to
  * `later`.
  */
-int meta_dir(int fd, const char *path, struct archive_entry *e,
-             const struct dc_archive_options *options, struct meta_left *left,
-             struct deferred_dirs *later, struct dc_err *err);
+int meta_apply_to_dir(int fd, const char *path, struct archive_entry *e,
+                      const struct dc_archive_options *options, struct meta_skipped *left,
+                      struct deferred_dirs *later, struct dc_err *err);
 /*
  * Sets an ATTRIBUTE_PRIVILEGED attribute on an entry below `directory`, on behalf of a
  * sandboxed process without CAP_SYS_ADMIN. Follows no symlinks and does not open the entry.
@@ -101,6 +102,6 @@ int meta_dir(int fd, const char *path, struct archive_entry *e,
 int meta_set_privileged(const char *directory, const char *entry, const char *name,
                         const void *value, size_t size);
 /* Applies metadata to a symlink, device node or FIFO by name. */
-int meta_name(int dir, const char *name, struct archive_entry *e,
-              const struct dc_archive_options *options, struct meta_left *left,
-              struct dc_err *err);
+int meta_apply_by_name(int dir, const char *name, struct archive_entry *e,
+                       const struct dc_archive_options *options, struct meta_skipped *left,
+                       struct dc_err *err);

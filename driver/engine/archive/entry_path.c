@@ -79,7 +79,7 @@ int entry_path_clean(const char *path, char ret[PATH_MAX], struct dc_err *err)
     return 0;
 }
 
-const char *entry_path_last(const char *path, size_t *ret_parent)
+const char *entry_path_basename(const char *path, size_t *ret_parent)
 {
     const char *slash = strrchr(path, '/');
 

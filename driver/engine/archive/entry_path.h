@@ -21,4 +21,4 @@ const char *entry_path_show(const char *name, char ret[ENTRY_PATH_SHOW]);
 int entry_path_clean(const char *path, char ret[PATH_MAX], struct dc_err *err);
 
 /* Returns the last path component, and sets *ret_parent to the length of the parent path. */
-const char *entry_path_last(const char *path, size_t *ret_parent);
+const char *entry_path_basename(const char *path, size_t *ret_parent);

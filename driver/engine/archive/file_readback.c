@@ -79,7 +79,7 @@ static int compare_piece(struct file_readback *r, const struct piece *p, struct 
 int file_readback_compare(struct file_readback *r, struct dc_err *err)
 {
     if (r->n_pieces > 0 && syncfs(r->tree->root) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "flush before reading back");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "flush before reading back");
     if (r->n_pieces > 0 && tree_flush_entry(r->tree, r->files[r->n_files - 1].fd, err) != 0)
         return -1;
     /*
@@ -104,7 +104,7 @@ int file_readback_begin(struct file_readback *r, const char *path, struct dc_err
         return -1;
     while (r->n_pieces == 0 && r->n_files > 0)
         dc_close_at(&r->files[--r->n_files].fd);
-    if (tree_place(r->tree, path, &dir, &name, err) != 0)
+    if (tree_make_parent(r->tree, path, &dir, &name, err) != 0)
         return -1;
     struct open_file *file = &r->files[r->n_files];
     file->fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOATIME | O_CLOEXEC);
@@ -112,7 +112,7 @@ int file_readback_begin(struct file_readback *r, const char *path, struct dc_err
     if (file->fd < 0 && errno == EPERM)
         file->fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (file->fd < 0)
-        return dc_fail(err, tree_kind(errno), errno, "open it to read it back");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "open it to read it back");
     (void)entry_path_show(path, file->name);
     r->n_files++;
     return 0;

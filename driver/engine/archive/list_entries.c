@@ -11,7 +11,7 @@
 
 #include "base/num.h"
 
-int dc_archive_survey(int fd, dc_archive_visit_fn *visit, void *arg, struct dc_err *err)
+int dc_archive_list_entries(int fd, dc_archive_visit_fn *visit, void *arg, struct dc_err *err)
 {
     struct archive *a = archive_read_new();
     struct archive_entry *e;

@@ -13,4 +13,4 @@
 typedef bool dc_archive_visit_fn(void *arg, const char *path, uint64_t size);
 
 /* Call visit for each entry. A compressed tar is read completely. Moves the offset of fd. */
-int dc_archive_survey(int fd, dc_archive_visit_fn *visit, void *arg, struct dc_err *err);
+int dc_archive_list_entries(int fd, dc_archive_visit_fn *visit, void *arg, struct dc_err *err);

@@ -66,7 +66,8 @@ static int adjust_directory(const struct dc_archive_overrides *w, struct tree *t
     if (w->has_owner && fchown(fd, w->uid, w->gid) != 0)
         return tree_fail_owner(errno, w->uid, w->gid, err);
     if (w->directory_mode != 0 && fchmod(fd, w->directory_mode) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "set the permissions of its directory");
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "set the permissions of its directory");
     return tree_flush_entry(t, fd, err);
 }
 
@@ -80,7 +81,7 @@ int overrides_adjust_parents(struct overrides *o, struct tree *t, const char *pa
     if (!o->wanted->has_owner && o->wanted->directory_mode == 0)
         return 0;
     if ((!o->has_root && adjust_directory(o->wanted, t, "", err) != 0) ||
-        (path[0] && tree_place(t, path, &dir, &name, err) != 0))
+        (path[0] && tree_make_parent(t, path, &dir, &name, err) != 0))
         return -1;
     o->has_root = true;
     for (const char *slash = strchr(path, '/'); slash; slash = strchr(slash + 1, '/')) {

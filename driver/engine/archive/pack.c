@@ -46,7 +46,7 @@ struct dc_pack {
 
 /* --- Output --- */
 
-static la_ssize_t writer_out(struct archive *a, void *arg, const void *data, size_t len)
+static la_ssize_t on_archive_output(struct archive *a, void *arg, const void *data, size_t len)
 {
     struct dc_pack *p = arg;
 
@@ -137,7 +137,7 @@ static int content_write(struct dc_pack *p, int fd, uint64_t size, struct dc_err
     return hole_write(p, size - done, err);
 }
 
-static bool is_same(const struct stat *a, const struct stat *b)
+static bool is_unchanged(const struct stat *a, const struct stat *b)
 {
     return a->st_size == b->st_size && a->st_mtim.tv_sec == b->st_mtim.tv_sec &&
            a->st_mtim.tv_nsec == b->st_mtim.tv_nsec && a->st_ctim.tv_sec == b->st_ctim.tv_sec &&
@@ -148,10 +148,10 @@ static int file_write(struct dc_pack *p, int fd, const struct stat *st, struct d
 {
     struct stat now;
 
-    if (pack_holes(p->entry, fd, (uint64_t)st->st_size, err) != 0 ||
+    if (pack_add_sparse_map(p->entry, fd, (uint64_t)st->st_size, err) != 0 ||
         header_write(p, err) != 0 || content_write(p, fd, (uint64_t)st->st_size, err) != 0)
         return -1;
-    if (fstat(fd, &now) != 0 || !is_same(st, &now))
+    if (fstat(fd, &now) != 0 || !is_unchanged(st, &now))
         return dc_fail(err, DC_CHANGED, 0, "it changed while it was read");
     return 0;
 }
@@ -166,7 +166,7 @@ static int link_write(struct dc_pack *p, const struct stat *st, bool *ret_linked
 
     if (S_ISDIR(st->st_mode) || st->st_nlink < 2)
         return 0;
-    if (pack_link(&p->links, st, p->path, &first, err) != 0)
+    if (pack_track_hard_link(&p->links, st, p->path, &first, err) != 0)
         return -1;
     if (!first)
         return 0;
@@ -180,7 +180,7 @@ static int symlink_write(struct dc_pack *p, int dir, const char *name, struct dc
 {
     char to[PATH_MAX];
 
-    if (pack_symlink(dir, name, to, err) != 0)
+    if (pack_read_symlink(dir, name, to, err) != 0)
         return -1;
     archive_entry_set_symlink(p->entry, to);
     return header_write(p, err);
@@ -195,7 +195,7 @@ static int level_enter(struct dc_pack *p, int fd, struct dc_err *err)
         int sys = errno;
 
         dc_close_at(&own);
-        return dc_fail(err, tree_source_kind(sys), sys, "open the directory");
+        return dc_fail(err, tree_source_error_kind(sys), sys, "open the directory");
     }
     p->level[p->depth++] = (struct level){dir, strlen(p->path)};
     return 0;
@@ -244,7 +244,8 @@ static bool is_left_out(struct dc_pack *p, const char *name)
            (p->depth == 1 && dc_is_unused_lost_found(p->root, name, &p->left));
 }
 
-static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_err *err)
+static int pack_directory_entry(struct dc_pack *p, int dir, const char *name,
+                                struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
     struct stat st;
@@ -258,7 +259,7 @@ static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_er
     p->path[len] = '/';
     memcpy(p->path + len + 1, name, add + 1);
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_source_kind(errno), errno, "look at %s",
+        return dc_fail(err, tree_source_error_kind(errno), errno, "look at %s",
                        entry_path_show(p->path, show));
     if (S_ISSOCK(st.st_mode)) {
         dc_left_out_add(&p->left, DC_LEFT_SOCKET, NULL, p->path);
@@ -270,7 +271,7 @@ static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_er
 }
 
 /* Archives the next entry of the current directory, or returns to its parent. */
-static int tree_step(struct dc_pack *p, struct dc_err *err)
+static int pack_next_entry(struct dc_pack *p, struct dc_err *err)
 {
     struct level *l = &p->level[p->depth - 1];
 
@@ -279,7 +280,9 @@ static int tree_step(struct dc_pack *p, struct dc_err *err)
     if (!d && errno != 0)
         return dc_fail(err, DC_REMOTE, errno, "read a directory of the volume");
     if (d)
-        return is_left_out(p, d->d_name) ? 0 : name_write(p, dirfd(l->dir), d->d_name, err);
+        return is_left_out(p, d->d_name)
+                   ? 0
+                   : pack_directory_entry(p, dirfd(l->dir), d->d_name, err);
     (void)closedir(l->dir);
     p->depth--;
     return 0;
@@ -291,11 +294,11 @@ static int tree_write(struct dc_pack *p, struct dc_err *err)
 
     memcpy(p->path, ".", 2);
     if (fstat(p->root, &st) != 0)
-        return dc_fail(err, tree_source_kind(errno), errno, "look at the volume");
+        return dc_fail(err, tree_source_error_kind(errno), errno, "look at the volume");
     if (entry_write(p, p->root, ".", &st, err) != 0)
         return -1;
     while (p->depth > 0)
-        if (tree_step(p, err) != 0)
+        if (pack_next_entry(p, err) != 0)
             return -1;
     return archive_write_close(p->writer) == ARCHIVE_OK ? 0 : writer_fail(p, err);
 }
@@ -311,7 +314,7 @@ static int writer_open(struct dc_pack *p, struct dc_err *err)
         archive_write_set_options(p->writer, "hdrcharset=BINARY") != ARCHIVE_OK ||
         archive_write_set_bytes_per_block(p->writer, (int)(64 * DC_KIB)) != ARCHIVE_OK ||
         archive_write_set_bytes_in_last_block(p->writer, 1) != ARCHIVE_OK ||
-        archive_write_open(p->writer, p, NULL, writer_out, NULL) != ARCHIVE_OK)
+        archive_write_open(p->writer, p, NULL, on_archive_output, NULL) != ARCHIVE_OK)
         return writer_fail(p, err);
     return 0;
 }
@@ -322,7 +325,7 @@ int dc_pack_write(const char *directory, const struct dc_pack_out *out,
     dc_autoclose int root = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (root < 0)
-        return dc_fail(err, tree_source_kind(errno), errno, "open %s", directory);
+        return dc_fail(err, tree_source_error_kind(errno), errno, "open %s", directory);
     struct dc_pack p = {.out = out, .root = root};
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;

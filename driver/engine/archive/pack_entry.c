@@ -46,14 +46,14 @@ int pack_open(int dir, const char *name, struct stat *st, int *ret, struct dc_er
         return 0;
     *ret = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (*ret < 0 || fstat(*ret, &now) != 0)
-        return dc_fail(err, tree_source_kind(errno), errno, "open it");
+        return dc_fail(err, tree_source_error_kind(errno), errno, "open it");
     if (now.st_ino != st->st_ino || (now.st_mode & S_IFMT) != (st->st_mode & S_IFMT))
         return dc_fail(err, DC_CHANGED, 0, "it was replaced while it was read");
     *st = now;
     return 0;
 }
 
-int pack_symlink(int dir, const char *name, char ret[PATH_MAX], struct dc_err *err)
+int pack_read_symlink(int dir, const char *name, char ret[PATH_MAX], struct dc_err *err)
 {
     ssize_t len = readlinkat(dir, name, ret, PATH_MAX);
 
@@ -76,7 +76,7 @@ void pack_stat(struct archive_entry *e, const struct stat *st)
 
 /* --- Attributes --- */
 
-static int tag_of(uint16_t tag)
+static int to_archive_acl_tag(uint16_t tag)
 {
     switch (tag) {
     case ACL_USER_OBJ:
@@ -100,8 +100,8 @@ static int tag_of(uint16_t tag)
  * Adds an ACL from its xattr value: a header followed by 8-byte entries
  * (linux/posix_acl_xattr.h).
  */
-static int acl_take(struct archive_entry *e, int type, const char *value, size_t len,
-                    struct dc_err *err)
+static int add_acl(struct archive_entry *e, int type, const char *value, size_t len,
+                   struct dc_err *err)
 {
     struct posix_acl_xattr_entry line;
 
@@ -111,12 +111,12 @@ static int acl_take(struct archive_entry *e, int type, const char *value, size_t
         uint16_t tag = le16toh(line.e_tag);
         bool numbered = tag == ACL_USER || tag == ACL_GROUP;
 
-        if (tag_of(tag) == 0)
+        if (to_archive_acl_tag(tag) == 0)
             return dc_fail(err, DC_UNSUPPORTED, 0, "its access list has a line of kind %u",
                            tag);
-        if (archive_entry_acl_add_entry(e, type, le16toh(line.e_perm) & 7, tag_of(tag),
-                                        numbered ? (int)le32toh(line.e_id) : -1,
-                                        NULL) != ARCHIVE_OK)
+        if (archive_entry_acl_add_entry(
+                e, type, le16toh(line.e_perm) & 7, to_archive_acl_tag(tag),
+                numbered ? (int)le32toh(line.e_id) : -1, NULL) != ARCHIVE_OK)
             return dc_fail(err, DC_NO_MEMORY, 0, "its access list");
     }
     return 0;
@@ -130,8 +130,8 @@ static ssize_t attribute_get(struct archive_entry *e, int dir, const char *file,
 }
 
 /* Adds one attribute to the entry. *room is the remaining part of ATTRIBUTE_BYTES. */
-static int attribute_take(struct archive_entry *e, int dir, const char *file, const char *name,
-                          size_t *room, struct dc_left_out *left, struct dc_err *err)
+static int add_attribute(struct archive_entry *e, int dir, const char *file, const char *name,
+                         size_t *room, struct dc_left_out *left, struct dc_err *err)
 {
     const enum attribute_kind kind = attribute_kind_of(name);
     const mode_t type = archive_entry_filetype(e);
@@ -147,13 +147,13 @@ static int attribute_take(struct archive_entry *e, int dir, const char *file, co
     ssize_t len = attribute_get(e, dir, file, name, value);
     if (len < 0)
         return errno == ENODATA ? 0
-                                : dc_fail(err, tree_source_kind(errno), errno,
+                                : dc_fail(err, tree_source_error_kind(errno), errno,
                                           "read its attribute %.64s", name);
     if (kind == ATTRIBUTE_ACL)
-        return acl_take(e,
-                        strcmp(name, ACL_ACCESS) == 0 ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS
-                                                      : ARCHIVE_ENTRY_ACL_TYPE_DEFAULT,
-                        value, (size_t)len, err);
+        return add_acl(e,
+                       strcmp(name, ACL_ACCESS) == 0 ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS
+                                                     : ARCHIVE_ENTRY_ACL_TYPE_DEFAULT,
+                       value, (size_t)len, err);
     /*
      * The attribute is stored twice, once in base64, and escaping can triple the length of its
      * name.
@@ -172,8 +172,8 @@ static int attribute_take(struct archive_entry *e, int dir, const char *file, co
  * Reports the immutable and append-only flags (chattr(1)) as omitted. Restoring them would make
  * a failed import impossible to clean up.
  */
-static void note_flags(struct archive_entry *e, int dir, const char *name,
-                       struct dc_left_out *left)
+static void record_omitted_flags(struct archive_entry *e, int dir, const char *name,
+                                 struct dc_left_out *left)
 {
     struct statx x;
 
@@ -191,22 +191,22 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
     char names[XATTR_SIZE_MAX];
     size_t room = ATTRIBUTE_BYTES;
 
-    note_flags(e, dir, name, left);
+    record_omitted_flags(e, dir, name, left);
     ssize_t len = attribute_get(e, dir, name, "", names);
     if (len < 0)
         return errno == EOPNOTSUPP
                    ? 0
-                   : dc_fail(err, tree_source_kind(errno), errno, "its attributes");
+                   : dc_fail(err, tree_source_error_kind(errno), errno, "its attributes");
     for (ssize_t at = 0; at < len; at += (ssize_t)strlen(names + at) + 1)
-        if (attribute_take(e, dir, name, names + at, &room, left, err) != 0)
+        if (add_attribute(e, dir, name, names + at, &room, left, err) != 0)
             return -1;
     return 0;
 }
 
 /* --- Holes --- */
 
-static int piece_next(int fd, uint64_t from, uint64_t size, uint64_t least, uint64_t *ret_at,
-                      uint64_t *ret_end, struct dc_err *err)
+static int find_next_extent(int fd, uint64_t from, uint64_t size, uint64_t least,
+                            uint64_t *ret_at, uint64_t *ret_end, struct dc_err *err)
 {
     off_t at = lseek(fd, (off_t)from, SEEK_DATA);
     off_t end = at < 0 ? at : lseek(fd, at, SEEK_HOLE);
@@ -227,15 +227,15 @@ static int piece_next(int fd, uint64_t from, uint64_t size, uint64_t least, uint
     return 0;
 }
 
-static int pieces_list(struct archive_entry *e, int fd, uint64_t size, uint64_t least,
-                       bool *ret_fits, struct dc_err *err)
+static int build_sparse_map(struct archive_entry *e, int fd, uint64_t size, uint64_t least,
+                            bool *ret_fits, struct dc_err *err)
 {
     uint64_t at = 0, end = 0;
     unsigned n = 0;
 
     archive_entry_sparse_clear(e);
     while (end < size) {
-        if (piece_next(fd, end, size, least, &at, &end, err) != 0)
+        if (find_next_extent(fd, end, size, least, &at, &end, err) != 0)
             return -1;
         if (++n > PIECES_MAX)
             return 0;
@@ -248,12 +248,12 @@ static int pieces_list(struct archive_entry *e, int fd, uint64_t size, uint64_t 
     return 0;
 }
 
-int pack_holes(struct archive_entry *e, int fd, uint64_t size, struct dc_err *err)
+int pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size, struct dc_err *err)
 {
     bool fits = false;
 
     for (uint64_t least = HOLE_MIN; !fits; least *= 4)
-        if (pieces_list(e, fd, size, least, &fits, err) != 0)
+        if (build_sparse_map(e, fd, size, least, &fits, err) != 0)
             return -1;
     return 0;
 }
@@ -275,8 +275,8 @@ static int link_compare(const void *a, const void *b)
     return x->ino < y->ino ? -1 : x->ino > y->ino;
 }
 
-int pack_link(struct pack_links *l, const struct stat *st, const char *path, const char **ret,
-              struct dc_err *err)
+int pack_track_hard_link(struct pack_links *l, const struct stat *st, const char *path,
+                         const char **ret, struct dc_err *err)
 {
     size_t size = sizeof(struct link) + strlen(path) + 1;
     dc_autofree struct link *mine = calloc(1, size);

@@ -16,7 +16,7 @@
  */
 int pack_open(int dir, const char *name, struct stat *st, int *ret, struct dc_err *err);
 /* Reads a symlink's target. */
-int pack_symlink(int dir, const char *name, char ret[PATH_MAX], struct dc_err *err);
+int pack_read_symlink(int dir, const char *name, char ret[PATH_MAX], struct dc_err *err);
 
 /* Copies the owner, mode, mtime, size and device number into the entry. */
 void pack_stat(struct archive_entry *e, const struct stat *st);
@@ -32,7 +32,7 @@ int pack_attributes(struct archive_entry *e, int dir, const char *name,
  * Adds the file's sparse map. If the file is very fragmented, small holes are stored as data,
  * to keep the map within a reader's limits.
  */
-int pack_holes(struct archive_entry *e, int fd, uint64_t size, struct dc_err *err);
+int pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size, struct dc_err *err);
 
 /* --- Hard links --- */
 
@@ -44,6 +44,6 @@ struct pack_links {
  * Sets *ret to the path under which this inode was first archived. For a new inode, records
  * `path` and sets *ret to NULL. Fails with DC_UNSUPPORTED if there are too many.
  */
-int pack_link(struct pack_links *l, const struct stat *st, const char *path, const char **ret,
-              struct dc_err *err);
+int pack_track_hard_link(struct pack_links *l, const struct stat *st, const char *path,
+                         const char **ret, struct dc_err *err);
 void pack_links_done(struct pack_links *l);

@@ -22,7 +22,7 @@
 #include "decant/cleanup.h"
 
 /* File systems that do not track blocks or inodes report a total of 0. */
-void tree_blame_storage(int dir, struct dc_err *err)
+void tree_detect_full_backend(int dir, struct dc_err *err)
 {
     struct statvfs fs;
 
@@ -30,14 +30,14 @@ void tree_blame_storage(int dir, struct dc_err *err)
      * EDQUOT means that the volume itself is full even if it shows free space, since CephFS
      * counts holes against the quota.
      */
-    if (!dc_err_is_full(err) || err->sys == EDQUOT || fstatvfs(dir, &fs) != 0)
+    if (!dc_err_is_disk_full(err) || err->sys == EDQUOT || fstatvfs(dir, &fs) != 0)
         return;
     if ((fs.f_blocks == 0 || (uint64_t)fs.f_bavail * fs.f_frsize > DC_MIB) &&
         (fs.f_files == 0 || fs.f_favail > 0))
         (void)dc_err_set_remedy(err, DC_REMEDY_RETRY);
 }
 
-enum dc_err_kind tree_kind(int sys)
+enum dc_err_kind tree_target_error_kind(int sys)
 {
     switch (sys) {
     case ENOSPC:
@@ -62,12 +62,13 @@ enum dc_err_kind tree_kind(int sys)
     }
 }
 
-enum dc_err_kind tree_source_kind(int sys)
+enum dc_err_kind tree_source_error_kind(int sys)
 {
-    return tree_kind(sys) == DC_TARGET_DENIED ? DC_DENIED : tree_kind(sys);
+    return tree_target_error_kind(sys) == DC_TARGET_DENIED ? DC_DENIED
+                                                           : tree_target_error_kind(sys);
 }
 
-int tree_blame_source(struct dc_err *err)
+int tree_convert_to_source_error(struct dc_err *err)
 {
     if (err->kind == DC_TARGET_DENIED)
         err->kind = DC_DENIED;
@@ -82,8 +83,8 @@ bool tree_refuses_owner(int sys)
 
 int tree_fail_owner(int sys, uid_t uid, gid_t gid, struct dc_err *err)
 {
-    (void)dc_fail(err, tree_refuses_owner(sys) ? DC_TARGET_DENIED : tree_kind(sys), sys,
-                  "cannot give it to %u:%u in the target", (unsigned)uid, (unsigned)gid);
+    (void)dc_fail(err, tree_refuses_owner(sys) ? DC_TARGET_DENIED : tree_target_error_kind(sys),
+                  sys, "cannot give it to %u:%u in the target", (unsigned)uid, (unsigned)gid);
     if (tree_refuses_owner(sys))
         dc_err_append(err, "; that takes root, and a server that squashes no users; or leave "
                            "out " DC_OPTION_OR_FIELD("--owner", "owner"));
@@ -93,7 +94,7 @@ int tree_fail_owner(int sys, uid_t uid, gid_t gid, struct dc_err *err)
 int tree_flush_entry(const struct tree *t, int fd, struct dc_err *err)
 {
     if (t->flushes_each && fsync(fd) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "cannot flush the target");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "cannot flush the target");
     return 0;
 }
 
@@ -112,15 +113,16 @@ static int flush_directory(const struct tree *t, int dir)
 int tree_flush_directory(const struct tree *t, int dir, struct dc_err *err)
 {
     if (flush_directory(t, dir) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "cannot flush a directory of the target");
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "cannot flush a directory of the target");
     return 0;
 }
 
-int tree_flush_names(struct tree *t, struct dc_err *err)
+int tree_flush_cached_dir(struct tree *t, struct dc_err *err)
 {
-    if (t->held_has_changed && tree_flush_directory(t, t->held, err) != 0)
+    if (t->cached_dir_is_dirty && tree_flush_directory(t, t->cached_dir, err) != 0)
         return -1;
-    t->held_has_changed = false;
+    t->cached_dir_is_dirty = false;
     return 0;
 }
 
@@ -128,17 +130,17 @@ int tree_close_file(const struct tree *t, int *fd, struct dc_err *err)
 {
     if (tree_flush_entry(t, *fd, err) != 0)
         return -1;
-    return close(dc_steal_fd(fd)) == 0
-               ? 0
-               : dc_fail(err, tree_kind(errno), errno, "cannot close it in the target");
+    return close(dc_steal_fd(fd)) == 0 ? 0
+                                       : dc_fail(err, tree_target_error_kind(errno), errno,
+                                                 "cannot close it in the target");
 }
 
 static struct tree describe_tree(int root, const struct stat *st)
 {
     return (struct tree){.root = root,
                          .dev = st->st_dev,
-                         .held = -1,
-                         .flushes_each = !dc_fs_has(root, DC_FS_SYNCS)};
+                         .cached_dir = -1,
+                         .flushes_each = !dc_fs_has_trait(root, DC_FS_RELIABLE_SYNCFS)};
 }
 
 int tree_open(const char *directory, struct tree *ret, struct dc_err *err)
@@ -153,7 +155,7 @@ int tree_open(const char *directory, struct tree *ret, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s is not a directory; an archive is unpacked into one", directory);
     if (fd < 0 || fstat(fd, &st) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "open %s", directory);
+        return dc_fail(err, tree_target_error_kind(errno), errno, "open %s", directory);
     *ret = describe_tree(dc_steal_fd(&fd), &st);
     return 0;
 }
@@ -164,29 +166,29 @@ int tree_open_below(int dir, const char *name, struct tree *ret, struct dc_err *
     struct stat st;
 
     if (fd < 0 || fstat(fd, &st) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "open %s", name);
+        return dc_fail(err, tree_target_error_kind(errno), errno, "open %s", name);
     *ret = describe_tree(dc_steal_fd(&fd), &st);
     return 0;
 }
 
-static void held_drop(struct tree *t)
+static void drop_cached_dir(struct tree *t)
 {
-    if (t->held >= 0)
-        (void)close(t->held);
-    t->held = -1;
-    t->held_has_changed = false;
+    if (t->cached_dir >= 0)
+        (void)close(t->cached_dir);
+    t->cached_dir = -1;
+    t->cached_dir_is_dirty = false;
 }
 
 void tree_close(struct tree *t)
 {
-    held_drop(t);
+    drop_cached_dir(t);
     if (t->root >= 0)
         (void)close(t->root);
     t->root = -1;
 }
 
 /* Reports why a path could not be resolved. */
-static int way_fail(int sys, struct dc_err *err)
+static int fail_path_lookup(int sys, struct dc_err *err)
 {
     if (sys == ENOTDIR || sys == ELOOP)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -199,14 +201,14 @@ static int way_fail(int sys, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "its path leads into another file system, which is mounted below the "
                        "directory; unmount it first");
-    return dc_fail(err, tree_kind(sys), sys, "go to its directory");
+    return dc_fail(err, tree_target_error_kind(sys), sys, "go to its directory");
 }
 
 /*
  * Opens one path component, creating it if `make` is set. Returns the descriptor, or -1 with
  * errno set.
  */
-static int step_into(struct tree *t, int at, const char *name, bool make)
+static int open_component(struct tree *t, int at, const char *name, bool make)
 {
     enum { WAY = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
     struct stat st;
@@ -220,7 +222,7 @@ static int step_into(struct tree *t, int at, const char *name, bool make)
     }
     if (fd < 0)
         return -1;
-    if (fstat(fd, &st) != 0 || (st.st_dev != t->dev && !t->crosses)) {
+    if (fstat(fd, &st) != 0 || (st.st_dev != t->dev && !t->crosses_mounts)) {
         (void)close(fd);
         errno = EXDEV;
         return -1;
@@ -241,25 +243,26 @@ static int open_components(struct tree *t, const char *path, bool make, int *ret
         memcpy(name, path, n);
         name[n] = '\0';
         path += n + (path[n] == '/');
-        int next = step_into(t, at, name, make);
+        int next = open_component(t, at, name, make);
         int sys = errno;
         (void)close(at);
         at = next;
         errno = sys;
     }
     if (at < 0)
-        return way_fail(errno, err);
+        return fail_path_lookup(errno, err);
     *ret = dc_steal_fd(&at);
     return 0;
 }
 
 /* Opens the directory at path, with a single openat2(2) if possible. */
-static int dir_get(struct tree *t, const char *path, bool make, int *ret, struct dc_err *err)
+static int resolve_directory(struct tree *t, const char *path, bool make, int *ret,
+                             struct dc_err *err)
 {
     const struct open_how how = {
         .flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
         .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS |
-                   (t->crosses ? 0 : RESOLVE_NO_XDEV),
+                   (t->crosses_mounts ? 0 : RESOLVE_NO_XDEV),
     };
 
     if (!t->no_openat2) {
@@ -273,7 +276,7 @@ static int dir_get(struct tree *t, const char *path, bool make, int *ret, struct
         t->no_openat2 = errno == ENOSYS || errno == EPERM;
         /* EAGAIN means a concurrent rename, so fall back to the manual walk. */
         if (!t->no_openat2 && errno != EAGAIN && !(errno == ENOENT && make))
-            return way_fail(errno, err);
+            return fail_path_lookup(errno, err);
     }
     return open_components(t, path, make, ret, err);
 }
@@ -287,24 +290,25 @@ static int open_parent_dir(struct tree *t, const char *path, size_t len, bool ma
 {
     int fd = -1;
 
-    if (t->held >= 0 && strlen(t->held_path) == len && memcmp(t->held_path, path, len) == 0)
+    if (t->cached_dir >= 0 && strlen(t->cached_path) == len &&
+        memcmp(t->cached_path, path, len) == 0)
         return 0;
-    if (tree_flush_names(t, err) != 0)
+    if (tree_flush_cached_dir(t, err) != 0)
         return -1;
-    held_drop(t);
-    memcpy(t->held_path, path, len);
-    t->held_path[len] = '\0';
-    if (dir_get(t, t->held_path, make, &fd, err) != 0)
+    drop_cached_dir(t);
+    memcpy(t->cached_path, path, len);
+    t->cached_path[len] = '\0';
+    if (resolve_directory(t, t->cached_path, make, &fd, err) != 0)
         return -1;
-    t->held = fd;
+    t->cached_dir = fd;
     return 0;
 }
 
-int tree_place(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
-               struct dc_err *err)
+int tree_make_parent(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+                     struct dc_err *err)
 {
     size_t parent = 0;
-    const char *name = entry_path_last(path, &parent);
+    const char *name = entry_path_basename(path, &parent);
 
     if (!*name)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -312,21 +316,21 @@ int tree_place(struct tree *t, const char *path, int *ret_dir, const char **ret_
                        "\".\"");
     if (open_parent_dir(t, path, parent, true, err) != 0)
         return -1;
-    *ret_dir = t->held;
+    *ret_dir = t->cached_dir;
     *ret_name = name;
-    t->held_has_changed = true;
+    t->cached_dir_is_dirty = true;
     return 0;
 }
 
-int tree_find(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
-              struct dc_err *err)
+int tree_find_parent(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+                     struct dc_err *err)
 {
     size_t parent = 0;
-    const char *name = entry_path_last(path, &parent);
+    const char *name = entry_path_basename(path, &parent);
 
     if (open_parent_dir(t, path, parent, false, err) != 0)
         return -1;
-    *ret_dir = t->held;
+    *ret_dir = t->cached_dir;
     *ret_name = *name ? name : ".";
     return 0;
 }
@@ -340,13 +344,13 @@ static int remove_existing(int dir, const char *name, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a directory of its name is there already, which is not replaced; "
                        "unpack into an empty directory");
-    return dc_fail(err, tree_kind(errno), errno, "replace what was there");
+    return dc_fail(err, tree_target_error_kind(errno), errno, "replace what was there");
 }
 
-static int place_clear(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
-                       struct dc_err *err)
+static int prepare_new_entry(struct tree *t, const char *path, int *ret_dir,
+                             const char **ret_name, struct dc_err *err)
 {
-    if (tree_place(t, path, ret_dir, ret_name, err) != 0)
+    if (tree_make_parent(t, path, ret_dir, ret_name, err) != 0)
         return -1;
     return remove_existing(*ret_dir, *ret_name, err);
 }
@@ -356,11 +360,11 @@ int tree_make_file(struct tree *t, const char *path, int *ret_fd, struct dc_err 
     const char *name = NULL;
     int dir = -1;
 
-    if (place_clear(t, path, &dir, &name, err) != 0)
+    if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
     int fd = openat(dir, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
-        return dc_fail(err, tree_kind(errno), errno, "make the file");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make the file");
     *ret_fd = fd;
     return 0;
 }
@@ -370,10 +374,10 @@ int tree_make_symlink(struct tree *t, const char *path, const char *target, stru
     const char *name = NULL;
     int dir = -1;
 
-    if (place_clear(t, path, &dir, &name, err) != 0)
+    if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
     if (symlinkat(target, dir, name) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "make the symbolic link");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make the symbolic link");
     return 0;
 }
 
@@ -382,10 +386,11 @@ int tree_make_node(struct tree *t, const char *path, mode_t type, dev_t dev, str
     const char *name = NULL;
     int dir = -1;
 
-    if (place_clear(t, path, &dir, &name, err) != 0)
+    if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
     if (mknodat(dir, name, type | 0600, dev) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "make the device node or fifo");
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "make the device node or fifo");
     return 0;
 }
 
@@ -398,14 +403,15 @@ int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_e
     size_t parent = 0;
     int dir = -1;
 
-    const char *old = entry_path_last(to, &parent);
+    const char *old = entry_path_basename(to, &parent);
     memcpy(above, to, parent);
     above[parent] = '\0';
-    if (dir_get(t, above, false, &from, err) != 0)
+    if (resolve_directory(t, above, false, &from, err) != 0)
         return dc_wrap(err, "a hard link to %s", entry_path_show(to, show));
     int rc = fstatat(from, *old ? old : ".", &st, AT_SYMLINK_NOFOLLOW);
     if (rc != 0 && errno != ENOENT)
-        return dc_fail(err, tree_kind(errno), errno, "look at %s", entry_path_show(to, show));
+        return dc_fail(err, tree_target_error_kind(errno), errno, "look at %s",
+                       entry_path_show(to, show));
     if (rc != 0 || S_ISDIR(st.st_mode))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a hard link to %s, which is not a file that was unpacked before it; "
@@ -413,10 +419,10 @@ int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_e
                        entry_path_show(to, show));
     if (strcmp(path, to) == 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "a hard link to itself; create the archive again");
-    if (place_clear(t, path, &dir, &name, err) != 0)
+    if (prepare_new_entry(t, path, &dir, &name, err) != 0)
         return -1;
     if (linkat(from, old, dir, name, 0) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "make a hard link to %s",
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make a hard link to %s",
                        entry_path_show(to, show));
     return 0;
 }
@@ -429,22 +435,22 @@ int tree_make_dir(struct tree *t, const char *path, struct dc_err *err)
 
     if (!*path)
         return 0;
-    if (tree_place(t, path, &dir, &name, err) != 0)
+    if (tree_make_parent(t, path, &dir, &name, err) != 0)
         return -1;
     if (mkdirat(dir, name, 0700) == 0) {
         t->dirs_made++;
         return 0;
     }
     if (errno != EEXIST)
-        return dc_fail(err, tree_kind(errno), errno, "make the directory");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make the directory");
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "look at what is there");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "look at what is there");
     if (S_ISDIR(st.st_mode))
         return 0;
     if (remove_existing(dir, name, err) != 0)
         return -1;
     if (mkdirat(dir, name, 0700) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "make the directory");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make the directory");
     return 0;
 }
 
@@ -452,11 +458,11 @@ int tree_open_dir(struct tree *t, const char *path, int *ret_fd, struct dc_err *
 {
     dc_autoclose int at = -1;
 
-    if (dir_get(t, path, false, &at, err) != 0)
+    if (resolve_directory(t, path, false, &at, err) != 0)
         return -1;
     int fd = openat(at, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
-        return dc_fail(err, tree_kind(errno), errno, "open the directory");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "open the directory");
     *ret_fd = fd;
     return 0;
 }
@@ -498,7 +504,7 @@ static enum step clear_dir(DIR *d, const char *const *kept, int *ret_child, stru
             *ret_child = -1;
         if (*ret_child >= 0)
             return STEP_DOWN;
-        (void)dc_fail(err, dc_file_kind(sys), sys,
+        (void)dc_fail(err, dc_file_error_kind(sys), sys,
                       "cannot remove %s, which an earlier try has left in the target",
                       e->d_name);
         return STEP_FAIL;

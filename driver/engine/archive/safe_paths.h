@@ -25,25 +25,25 @@
 struct tree {
     int root;
     dev_t dev;
-    bool no_openat2; /* The kernel or a seccomp filter rejects openat2(2). */
-    bool crosses;    /* Allow crossing mount points. Only for read-only use. */
-    int held;        /* O_PATH descriptor of the last directory used, or -1. */
-    char held_path[PATH_MAX];
-    bool flushes_each;     /* syncfs(2) is unreliable here, so flush each file and directory. */
-    bool held_has_changed; /* The cached directory has unflushed changes. */
+    bool no_openat2;     /* The kernel or a seccomp filter rejects openat2(2). */
+    bool crosses_mounts; /* Allow crossing mount points. Only for read-only use. */
+    int cached_dir;      /* O_PATH descriptor of the last directory used, or -1. */
+    char cached_path[PATH_MAX];
+    bool flushes_each; /* syncfs(2) is unreliable here, so flush each file and directory. */
+    bool cached_dir_is_dirty; /* The cached directory has unflushed changes. */
     uint64_t dirs_made;
 };
 
 /* Map an errno to an error kind, for a target tree and for a source tree respectively. */
-enum dc_err_kind tree_kind(int sys);
-enum dc_err_kind tree_source_kind(int sys);
+enum dc_err_kind tree_target_error_kind(int sys);
+enum dc_err_kind tree_source_error_kind(int sys);
 /* Converts DC_TARGET_DENIED to DC_DENIED, for a tree that is being read. Returns -1. */
-int tree_blame_source(struct dc_err *err);
+int tree_convert_to_source_error(struct dc_err *err);
 /*
  * If a write ran out of space although dir's file system has room, the backing storage is full,
  * so this makes the error retryable. Call it before deleting anything.
  */
-void tree_blame_storage(int dir, struct dc_err *err);
+void tree_detect_full_backend(int dir, struct dc_err *err);
 
 int tree_open(const char *directory, struct tree *ret, struct dc_err *err);
 /* Opens the subdirectory `name` of dir, which must not be a symlink. */
@@ -54,12 +54,12 @@ void tree_close(struct tree *t);
  * Returns the parent directory and file name for `path`, creating missing directories. The
  * O_PATH descriptor is borrowed until the next call.
  */
-int tree_place(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
-               struct dc_err *err);
+int tree_make_parent(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+                     struct dc_err *err);
 
-/* Like tree_place(), but creates nothing. "" yields the name "." in the root. */
-int tree_find(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
-              struct dc_err *err);
+/* Like tree_make_parent(), but creates nothing. "" yields the name "." in the root. */
+int tree_find_parent(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+                     struct dc_err *err);
 
 /*
  * These replace any existing entry except a directory. New files and nodes start with mode
@@ -81,9 +81,10 @@ int tree_flush_entry(const struct tree *t, int fd, struct dc_err *err);
 /* Like tree_flush_entry(), for a directory descriptor that may be O_PATH. */
 int tree_flush_directory(const struct tree *t, int dir, struct dc_err *err);
 /*
- * Flushes the directory last returned by tree_place(), unless a later syncfs(2) will cover it.
+ * Flushes the directory last returned by tree_make_parent(), unless a later syncfs(2) will
+ * cover it.
  */
-int tree_flush_names(struct tree *t, struct dc_err *err);
+int tree_flush_cached_dir(struct tree *t, struct dc_err *err);
 /*
  * Flushes and closes a file. Checks close(2), where NFS and FUSE report delayed write errors.
  */

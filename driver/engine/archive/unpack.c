@@ -29,8 +29,8 @@ enum { BLOCK = 512 };
  * memory per extent. In the archive, an extent takes 24 bytes in the old GNU format, and two
  * possibly short lines in pax.
  */
-#define PIECES_MOST  400000
-#define HEADER_BYTES (10 * DC_MIB)
+#define SPARSE_EXTENTS_MAX 400000
+#define HEADER_BYTES       (10 * DC_MIB)
 /* Start writeback after this many bytes of a file, so that the final flush is short. */
 #define WRITE_BEHIND (8 * DC_MIB)
 
@@ -45,8 +45,8 @@ struct unpack {
     struct file_readback *readback; /* NULL unless verification is enabled. */
     uint64_t entries_made;          /* Entries extracted, not counting skipped ones. */
     uint64_t dir_bytes;             /* Space that one directory takes in the target. */
-    uint64_t given;                 /* Archive bytes read so far. */
-    uint64_t filled;                /* Offset just after the last non-zero byte read. */
+    uint64_t bytes_read;            /* Archive bytes read so far. */
+    uint64_t nonzero_end;           /* Offset just after the last non-zero byte read. */
     uint64_t header_from;           /* Archive bytes read when the current header started. */
     uint64_t header_lines;          /* Newlines read in the current header. */
     la_int64_t entry_at;            /* Offset of the last header read. */
@@ -60,7 +60,7 @@ struct unpack {
 /* --- Input --- */
 
 /* Returns the buffer's length without trailing zeros. */
-static size_t filled_len(const char *p, size_t len)
+static size_t length_without_trailing_zeros(const char *p, size_t len)
 {
     enum { PIECE = 4096 };
 
@@ -76,7 +76,7 @@ static size_t filled_len(const char *p, size_t len)
     return len;
 }
 
-static int bytes_next(struct unpack *u, const char **ret, size_t *ret_len, struct dc_err *err)
+static int read_input(struct unpack *u, const char **ret, size_t *ret_len, struct dc_err *err)
 {
     const char *p = NULL;
     size_t len = 0;
@@ -85,16 +85,16 @@ static int bytes_next(struct unpack *u, const char **ret, size_t *ret_len, struc
         return -1;
     if (len == 0)
         u->ended = true;
-    size_t filled = filled_len(p, len);
+    size_t filled = length_without_trailing_zeros(p, len);
     if (filled > 0)
-        u->filled = u->given + filled;
-    u->given += len;
+        u->nonzero_end = u->bytes_read + filled;
+    u->bytes_read += len;
     *ret = p;
     *ret_len = len;
     return 0;
 }
 
-static uint64_t lines_in(const char *p, size_t len)
+static uint64_t count_newlines(const char *p, size_t len)
 {
     const char *end = p + len;
     uint64_t n = 0;
@@ -111,11 +111,11 @@ static int refuse_header(struct dc_err *err)
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the headers of an entry take more than %llu MiB, or name a sparse file in "
                    "more than %d pieces; pack that file without --sparse",
-                   HEADER_BYTES / DC_MIB, PIECES_MOST);
+                   HEADER_BYTES / DC_MIB, SPARSE_EXTENTS_MAX);
 }
 
 /* libarchive's read callback. */
-static la_ssize_t reader_more(struct archive *a, void *arg, const void **ret)
+static la_ssize_t on_archive_read(struct archive *a, void *arg, const void **ret)
 {
     struct unpack *u = arg;
     const char *p = NULL;
@@ -124,13 +124,13 @@ static la_ssize_t reader_more(struct archive *a, void *arg, const void **ret)
 
     if (u->cause.kind != DC_OK)
         return -1;
-    if (u->in_header && (u->given - u->header_from > HEADER_BYTES ||
-                         u->header_lines > 2 * (uint64_t)PIECES_MOST))
+    if (u->in_header && (u->bytes_read - u->header_from > HEADER_BYTES ||
+                         u->header_lines > 2 * (uint64_t)SPARSE_EXTENTS_MAX))
         rc = refuse_header(&u->cause);
     if (rc == 0)
-        rc = bytes_next(u, &p, &len, &u->cause);
+        rc = read_input(u, &p, &len, &u->cause);
     if (rc == 0 && u->in_header && len > 0)
-        u->header_lines += lines_in(p, len);
+        u->header_lines += count_newlines(p, len);
     if (rc != 0) {
         archive_set_error(a, EIO, "%s", u->cause.msg);
         return -1;
@@ -161,7 +161,7 @@ static int reader_fail(struct unpack *u, struct dc_err *err)
     if (u->ended)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the archive is cut: it ends at byte %llu, within an entry",
-                       (unsigned long long)u->given);
+                       (unsigned long long)u->bytes_read);
     return dc_fail(err, DC_CORRUPT, 0, "the archive is damaged after byte %lld: %s",
                    (long long)u->entry_at, text ? text : "no reason given");
 }
@@ -191,7 +191,7 @@ static uint64_t measure_directory(const struct unpack *u)
 {
     struct stat st;
 
-    if (u->options->of_volume || u->tree->root < 0 || fstat(u->tree->root, &st) != 0)
+    if (u->options->is_volume_copy || u->tree->root < 0 || fstat(u->tree->root, &st) != 0)
         return 0;
     return DC_MIN((uint64_t)DC_MAX(st.st_blocks, 1) * BLOCK, 4 * DC_KIB);
 }
@@ -214,7 +214,7 @@ static int write_at(int fd, const char *p, size_t len, uint64_t off, struct dc_e
     size_t done = dc_file_write_at(fd, p, len, off);
 
     if (done < len)
-        return dc_fail(err, tree_kind(errno), errno, "write its bytes at %llu",
+        return dc_fail(err, tree_target_error_kind(errno), errno, "write its bytes at %llu",
                        (unsigned long long)(off + done));
     return 0;
 }
@@ -247,8 +247,8 @@ static int content_write(struct unpack *u, int fd, uint64_t size, struct dc_err 
     return rc == ARCHIVE_EOF ? 0 : reader_fail(u, err);
 }
 
-static int entry_file(struct unpack *u, const char *path, struct archive_entry *e,
-                      struct dc_err *err)
+static int extract_file(struct unpack *u, const char *path, struct archive_entry *e,
+                        struct dc_err *err)
 {
     la_int64_t size = archive_entry_size(e);
     dc_autoclose int fd = -1;
@@ -259,41 +259,41 @@ static int entry_file(struct unpack *u, const char *path, struct archive_entry *
         return -1;
     /* Set the size first, so that an oversized file fails immediately. */
     if (ftruncate(fd, size) != 0)
-        return dc_fail(err, tree_kind(errno == EINVAL ? EFBIG : errno), errno,
+        return dc_fail(err, tree_target_error_kind(errno == EINVAL ? EFBIG : errno), errno,
                        "make it %lld bytes long", (long long)size);
     if ((u->readback && file_readback_begin(u->readback, path, err) != 0) ||
         content_write(u, fd, (uint64_t)size, err) != 0 ||
-        meta_file(fd, e, u->options, &u->counts->left, err) != 0 ||
+        meta_apply_to_file(fd, e, u->options, &u->counts->left, err) != 0 ||
         tree_close_file(u->tree, &fd, err) != 0)
         return -1;
     return ceph_fuse_add_file(&u->ceph_fuse, path, err);
 }
 
-static int entry_dir(struct unpack *u, const char *path, struct archive_entry *e,
-                     struct dc_err *err)
+static int extract_directory(struct unpack *u, const char *path, struct archive_entry *e,
+                             struct dc_err *err)
 {
     dc_autoclose int fd = -1;
 
     if (tree_make_dir(u->tree, path, err) != 0 || tree_open_dir(u->tree, path, &fd, err) != 0)
         return -1;
-    return meta_dir(fd, path, e, u->options, &u->counts->left, &u->deferred, err);
+    return meta_apply_to_dir(fd, path, e, u->options, &u->counts->left, &u->deferred, err);
 }
 
 /* Applies metadata by name, for symlinks and nodes, which are never opened. */
-static int entry_named(struct unpack *u, const char *path, struct archive_entry *e,
-                       struct dc_err *err)
+static int apply_metadata_by_name(struct unpack *u, const char *path, struct archive_entry *e,
+                                  struct dc_err *err)
 {
     const char *name = NULL;
     int dir = -1;
 
-    if (tree_place(u->tree, path, &dir, &name, err) != 0)
+    if (tree_make_parent(u->tree, path, &dir, &name, err) != 0)
         return -1;
-    return meta_name(dir, name, e, u->options, &u->counts->left, err);
+    return meta_apply_by_name(dir, name, e, u->options, &u->counts->left, err);
 }
 
 /* Creates a symlink with any target. This is safe because extraction never follows symlinks. */
-static int entry_symlink(struct unpack *u, const char *path, struct archive_entry *e,
-                         struct dc_err *err)
+static int extract_symlink(struct unpack *u, const char *path, struct archive_entry *e,
+                           struct dc_err *err)
 {
     const char *target = archive_entry_symlink(e);
 
@@ -301,11 +301,11 @@ static int entry_symlink(struct unpack *u, const char *path, struct archive_entr
         return dc_fail(err, DC_CORRUPT, 0, "a symbolic link to nothing");
     if (tree_make_symlink(u->tree, path, target, err) != 0)
         return -1;
-    return entry_named(u, path, e, err);
+    return apply_metadata_by_name(u, path, e, err);
 }
 
-static int entry_link(struct unpack *u, const char *path, const char *target,
-                      struct dc_err *err)
+static int extract_hard_link(struct unpack *u, const char *path, const char *target,
+                             struct dc_err *err)
 {
     char to[PATH_MAX], show[ENTRY_PATH_SHOW];
 
@@ -314,8 +314,8 @@ static int entry_link(struct unpack *u, const char *path, const char *target,
     return tree_make_link(u->tree, path, to, err);
 }
 
-static int entry_node(struct unpack *u, const char *path, struct archive_entry *e,
-                      struct dc_err *err)
+static int extract_node(struct unpack *u, const char *path, struct archive_entry *e,
+                        struct dc_err *err)
 {
     if (!u->options->device_nodes)
         return dc_with_problem(err, DEVICE_NODES,
@@ -323,11 +323,11 @@ static int entry_node(struct unpack *u, const char *path, struct archive_entry *
     if (tree_make_node(u->tree, path, archive_entry_filetype(e), archive_entry_rdev(e), err) !=
         0)
         return -1;
-    return entry_named(u, path, e, err);
+    return apply_metadata_by_name(u, path, e, err);
 }
 
-static int entry_make(struct unpack *u, struct archive_entry *e, const char *name,
-                      const char *link, struct dc_err *err)
+static int extract_entry(struct unpack *u, struct archive_entry *e, const char *name,
+                         const char *link, struct dc_err *err)
 {
     char path[PATH_MAX];
 
@@ -339,23 +339,23 @@ static int entry_make(struct unpack *u, struct archive_entry *e, const char *nam
         return -1;
     u->entries_made++;
     /* A user's file named lost+found replaces the empty directory that mkfs created. */
-    if (u->options->of_volume && strcmp(path, "lost+found") == 0 &&
+    if (u->options->is_volume_copy && strcmp(path, "lost+found") == 0 &&
         archive_entry_filetype(e) != AE_IFDIR)
         /* If this fails, creating the entry reports the error. */
         (void)unlinkat(u->tree->root, path, AT_REMOVEDIR);
     if (link)
-        return entry_link(u, path, link, err);
+        return extract_hard_link(u, path, link, err);
     switch (archive_entry_filetype(e)) {
     case AE_IFREG:
-        return entry_file(u, path, e, err);
+        return extract_file(u, path, e, err);
     case AE_IFDIR:
-        return entry_dir(u, path, e, err);
+        return extract_directory(u, path, e, err);
     case AE_IFLNK:
-        return entry_symlink(u, path, e, err);
+        return extract_symlink(u, path, e, err);
     case AE_IFCHR:
     case AE_IFBLK:
     case AE_IFIFO:
-        return entry_node(u, path, e, err);
+        return extract_node(u, path, e, err);
     default:
         return dc_fail(err, DC_UNSUPPORTED, 0, "a kind of file that is not unpacked");
     }
@@ -369,7 +369,7 @@ static const char *skip_root(const char *name)
     return *name ? name : ".";
 }
 
-static int entry_of_layer(struct unpack *u, struct archive_entry *e, struct dc_err *err)
+static int extract_layer_entry(struct unpack *u, struct archive_entry *e, struct dc_err *err)
 {
     const char *name = skip_root(archive_entry_pathname(e));
     const char *link = skip_root(archive_entry_hardlink(e));
@@ -385,12 +385,12 @@ static int entry_of_layer(struct unpack *u, struct archive_entry *e, struct dc_e
         return dc_wrap(err, "a hard link to %s", entry_path_show(link, show));
     if (u->options->choose(u->options->arg, &chosen, err) != 0)
         return -1;
-    if (!chosen.is_taken || u->tree->root < 0)
+    if (!chosen.is_selected || u->tree->root < 0)
         return 0;
     archive_entry_set_perm(e, chosen.mode & 07777);
     archive_entry_set_uid(e, chosen.uid);
     archive_entry_set_gid(e, chosen.gid);
-    return entry_make(u, e, path, chosen.link, err);
+    return extract_entry(u, e, path, chosen.link, err);
 }
 
 /*
@@ -404,7 +404,7 @@ static int header_check(struct unpack *u, int rc, struct archive_entry *e, struc
     char show[ENTRY_PATH_SHOW];
 
     /* The read callback misses a sparse map that exceeds the limit in its last buffer. */
-    if (archive_entry_sparse_count(e) > PIECES_MOST)
+    if (archive_entry_sparse_count(e) > SPARSE_EXTENTS_MAX)
         return refuse_header(err);
     if (rc == ARCHIVE_OK || archive_errno(u->reader) == EILSEQ) /* EILSEQ is about a name. */
         return 0;
@@ -413,7 +413,7 @@ static int header_check(struct unpack *u, int rc, struct archive_entry *e, struc
                    entry_path_show(name ? name : "", show), text ? text : "no reason given");
 }
 
-static int entry_take(struct unpack *u, struct archive_entry *e, struct dc_err *err)
+static int process_entry(struct unpack *u, struct archive_entry *e, struct dc_err *err)
 {
     const char *name = archive_entry_pathname(e);
     char show[ENTRY_PATH_SHOW];
@@ -424,8 +424,8 @@ static int entry_take(struct unpack *u, struct archive_entry *e, struct dc_err *
             "the archive has more than the %llu entries that are allowed; allow more",
             (unsigned long long)u->options->max_entries);
     u->counts->entries++;
-    if ((u->options->choose ? entry_of_layer(u, e, err)
-                            : entry_make(u, e, name, archive_entry_hardlink(e), err)) == 0)
+    if ((u->options->choose ? extract_layer_entry(u, e, err)
+                            : extract_entry(u, e, name, archive_entry_hardlink(e), err)) == 0)
         return check_room(u, err);
     if (err->kind == DC_CANCELLED)
         return -1;
@@ -434,11 +434,11 @@ static int entry_take(struct unpack *u, struct archive_entry *e, struct dc_err *
 
 /* --- The whole archive --- */
 
-static int head_fail(struct unpack *u, struct dc_err *err)
+static int fail_not_tar(struct unpack *u, struct dc_err *err)
 {
     if (u->cause.kind != DC_OK || archive_errno(u->reader) == ENOMEM)
         return reader_fail(u, err);
-    if (u->given == 0)
+    if (u->bytes_read == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the source has no bytes; a tar archive was expected");
     return dc_fail(err, DC_BAD_INPUT, 0,
@@ -451,7 +451,7 @@ static int entries_read(struct unpack *u, struct dc_err *err)
     struct archive_entry *e = NULL;
 
     for (;;) {
-        u->header_from = u->given;
+        u->header_from = u->bytes_read;
         u->header_lines = 0;
         u->in_header = true;
         int rc = archive_read_next_header(u->reader, &e);
@@ -461,7 +461,7 @@ static int entries_read(struct unpack *u, struct dc_err *err)
         if ((rc != ARCHIVE_OK && rc != ARCHIVE_WARN) || u->is_padded)
             return reader_fail(u, err);
         u->entry_at = archive_read_header_position(u->reader);
-        if (header_check(u, rc, e, err) != 0 || entry_take(u, e, err) != 0)
+        if (header_check(u, rc, e, err) != 0 || process_entry(u, e, err) != 0)
             return -1;
         /* Skip any unread data of this entry. */
         if (archive_read_data_skip(u->reader) < ARCHIVE_WARN)
@@ -472,21 +472,21 @@ static int entries_read(struct unpack *u, struct dc_err *err)
 /*
  * Checks that the end marker is present, except in image layers, and that only zeros follow it.
  */
-static int tail_check(struct unpack *u, struct dc_err *err)
+static int check_end_marker(struct unpack *u, struct dc_err *err)
 {
     uint64_t end = (uint64_t)archive_read_header_position(u->reader);
     const char *p = NULL;
     size_t len = 0;
 
     while (!u->ended)
-        if (bytes_next(u, &p, &len, err) != 0)
+        if (read_input(u, &p, &len, err) != 0)
             return -1;
-    if (u->given < end + BLOCK && !u->options->choose)
+    if (u->bytes_read < end + BLOCK && !u->options->choose)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the archive has no end mark: it was cut at byte %llu, between two "
                        "entries",
-                       (unsigned long long)u->given);
-    if (u->filled > end)
+                       (unsigned long long)u->bytes_read);
+    if (u->nonzero_end > end)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the archive ends at byte %llu, and what follows is not zeros: another "
                        "archive, or damage; fill from one archive",
@@ -504,8 +504,8 @@ static int reader_open(struct unpack *u, struct dc_err *err)
 {
     if (archive_read_support_format_tar(u->reader) != ARCHIVE_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "set the tar reader up");
-    if (archive_read_open(u->reader, u, NULL, reader_more, NULL) != ARCHIVE_OK)
-        return head_fail(u, err);
+    if (archive_read_open(u->reader, u, NULL, on_archive_read, NULL) != ARCHIVE_OK)
+        return fail_not_tar(u, err);
     return 0;
 }
 
@@ -521,10 +521,10 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
     u->readback = readback;
     ceph_fuse_init(&u->ceph_fuse, u->tree);
     u->dir_bytes = measure_directory(u);
-    if (reader_open(u, err) != 0 || entries_read(u, err) != 0 || tail_check(u, err) != 0 ||
-        overrides_check_patterns(&u->overrides, err) != 0 ||
+    if (reader_open(u, err) != 0 || entries_read(u, err) != 0 ||
+        check_end_marker(u, err) != 0 || overrides_check_patterns(&u->overrides, err) != 0 ||
         (readback && file_readback_compare(readback, err) != 0) ||
-        tree_flush_names(u->tree, err) != 0)
+        tree_flush_cached_dir(u->tree, err) != 0)
         return -1;
     file_readback_free(&readback); /* Close the files that verification kept open. */
     u->readback = readback = NULL;

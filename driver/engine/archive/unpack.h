@@ -10,7 +10,7 @@
 /* Progress counters. Only the unpacking thread writes them, but any thread may read them. */
 struct unpack_counts {
     _Atomic uint64_t entries, bytes;
-    struct meta_left left;
+    struct meta_skipped left;
 };
 
 struct unpack_input {

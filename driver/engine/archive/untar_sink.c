@@ -78,7 +78,7 @@ static int read_next(void *arg, const char **ret, size_t *ret_len, struct dc_err
     return 0;
 }
 
-static int work_all(struct sink_archive *s, struct dc_err *err)
+static int unpack_and_flush(struct sink_archive *s, struct dc_err *err)
 {
     const struct unpack_input input = {.next = read_next, .arg = s};
 
@@ -86,7 +86,7 @@ static int work_all(struct sink_archive *s, struct dc_err *err)
                                                              &s->counts, err) != 0)
         return -1;
     if (s->tree.root >= 0 && syncfs(s->tree.root) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "flush what was unpacked");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "flush what was unpacked");
     return 0;
 }
 
@@ -98,7 +98,7 @@ static void run_thread(void *arg, unsigned index)
     size_t len = 0;
 
     (void)index;
-    s->work = work_all(s, &s->err) == 0 ? WORK_DONE : WORK_FAILED;
+    s->work = unpack_and_flush(s, &s->err) == 0 ? WORK_DONE : WORK_FAILED;
     wake_owner(s);
     /* Return any remaining buffers unread. */
     while (read_next(s, &p, &len, &cancelled) == 0 && len > 0)
@@ -168,7 +168,7 @@ static int archive_submit(struct dc_sink *k, struct dc_err *err)
     return 0;
 }
 
-static void take_read_slots(struct sink_archive *s)
+static void reclaim_buffers(struct sink_archive *s)
 {
     struct dc_link *link;
     eventfd_t count;
@@ -191,7 +191,7 @@ static int archive_reap(struct dc_sink *k, struct dc_err *err)
 {
     struct sink_archive *s = archive_of(k);
 
-    take_read_slots(s);
+    reclaim_buffers(s);
     if (s->reported || get_work_state(s, err) != WORK_FAILED)
         return 0;
     s->reported = true;
@@ -209,7 +209,7 @@ static enum dc_sync archive_sync(struct dc_sink *k, struct dc_err *err)
     struct sink_archive *s = archive_of(k);
 
     assert(s->ended);
-    take_read_slots(s);
+    reclaim_buffers(s);
     switch (get_work_state(s, err)) {
     case WORK_DONE:
         return DC_SYNC_DONE;
@@ -286,7 +286,7 @@ static int open_sink(int dir, const char *name, const struct dc_archive_options 
     s->k = (struct dc_sink){
         .ops = &archive_ops, .size = UINT64_MAX, .block = 1, .fd = -1, .stream = true};
     s->options = *options;
-    s->tree.root = s->tree.held = -1;
+    s->tree.root = s->tree.cached_dir = -1;
     s->thread = (struct dc_threads){.run = run_thread, .arg = s};
     dc_channel_init(&s->filled);
     dc_channel_init(&s->read);
@@ -331,8 +331,8 @@ void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret)
 
     *ret = (struct dc_archive_counts){.entries = c->entries,
                                       .bytes = c->bytes,
-                                      .attributes_left = c->left.n,
-                                      .owners_left = c->left.owners};
-    if (ret->attributes_left > 0)
-        memcpy(ret->first_left, c->left.first, sizeof ret->first_left);
+                                      .attributes_skipped = c->left.n,
+                                      .owners_skipped = c->left.owners};
+    if (ret->attributes_skipped > 0)
+        memcpy(ret->first_skipped, c->left.first, sizeof ret->first_skipped);
 }

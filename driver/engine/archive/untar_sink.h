@@ -40,7 +40,7 @@ struct dc_layer_entry {
     uint64_t size;    /* A regular file's size, including holes. */
     uint32_t mode;    /* Like st_mode. A hard link has no type bits. */
     uint32_t uid, gid;
-    bool is_taken; /* Initially false. The callback sets it to extract the entry. */
+    bool is_selected; /* Initially false. The callback sets it to extract the entry. */
 };
 
 /* The user's filters, owner and permissions for an archive. A zeroed struct changes nothing. */
@@ -75,7 +75,7 @@ struct dc_archive_options {
     bool xattrs; /* Restore user.* attributes and, with `owners`, capabilities and ACLs. */
     bool device_nodes; /* Allow device nodes and FIFOs. */
     /* The archive is a backup or clone, so restore ATTRIBUTE_PRIVILEGED attributes too. */
-    bool of_volume;
+    bool is_volume_copy;
     bool verify; /* Read files back, and fail with DC_DEVICE if they differ. */
     /*
      * If set, the archive is a container image layer: as in container runtimes, paths may start
@@ -100,10 +100,10 @@ void dc_archive_options_default(struct dc_archive_options *ret);
 struct dc_archive_counts {
     uint64_t entries, bytes;
     /* Extended attributes skipped because the file system rejected them or had no room. */
-    uint64_t attributes_left;
-    uint64_t owners_left; /* entries whose owner the storage has refused */
+    uint64_t attributes_skipped;
+    uint64_t owners_skipped; /* entries whose owner the storage has refused */
     /* The first skipped attribute, as in "user.colour of dir/file", or "". */
-    char first_left[200];
+    char first_skipped[200];
 };
 
 /*

@@ -44,7 +44,8 @@ struct tar_entry {
 
 #define BLOCK 512u
 
-static la_ssize_t add_head(struct archive *a, void *arg, const void *data, size_t len)
+static la_ssize_t append_header_bytes(struct archive *a, void *arg, const void *data,
+                                      size_t len)
 {
     struct tar_entry *e = arg;
 
@@ -93,7 +94,7 @@ static bool has_plain_names(struct archive_entry *e)
  * Generates the header. libarchive emits the sparse map on the first data write, so do an empty
  * one.
  */
-static int make_head(struct tar_entry *e, struct dc_err *err)
+static int generate_header(struct tar_entry *e, struct dc_err *err)
 {
     DC_AUTO(free_writer) struct archive *a = archive_write_new();
 
@@ -103,7 +104,7 @@ static int make_head(struct tar_entry *e, struct dc_err *err)
                 (has_plain_names(e->entry) ||
                  archive_write_set_options(a, "hdrcharset=BINARY") == ARCHIVE_OK) &&
                 archive_write_set_bytes_per_block(a, 0) == ARCHIVE_OK &&
-                archive_write_open(a, e, NULL, add_head, NULL) == ARCHIVE_OK &&
+                archive_write_open(a, e, NULL, append_header_bytes, NULL) == ARCHIVE_OK &&
                 archive_write_header(a, e->entry) >= ARCHIVE_WARN &&
                 (e->fd < 0 || archive_write_data(a, "", 0) >= 0);
     const char *text = archive_error_string(a);
@@ -117,12 +118,12 @@ static int make_head(struct tar_entry *e, struct dc_err *err)
                    "it cannot be packed: %s", text ? text : "no reason given");
 }
 
-static int take_file(struct tar_entry *e, const struct stat *st, struct dc_err *err)
+static int measure_file_data(struct tar_entry *e, const struct stat *st, struct dc_err *err)
 {
     uint64_t size = (uint64_t)st->st_size;
     la_int64_t at, len;
 
-    if (pack_holes(e->entry, e->fd, size, err) != 0)
+    if (pack_add_sparse_map(e->entry, e->fd, size, err) != 0)
         return -1;
     if (archive_entry_sparse_reset(e->entry) == 0) {
         e->data = size;
@@ -133,8 +134,8 @@ static int take_file(struct tar_entry *e, const struct stat *st, struct dc_err *
     return 0;
 }
 
-static int describe(struct tar_entry *e, int dir, const char *name, const char *link,
-                    struct dc_left_out *left, struct dc_err *err)
+static int fill_entry_metadata(struct tar_entry *e, int dir, const char *name, const char *link,
+                               struct dc_left_out *left, struct dc_err *err)
 {
     struct stat st;
     char to[PATH_MAX];
@@ -149,11 +150,11 @@ static int describe(struct tar_entry *e, int dir, const char *name, const char *
         archive_entry_set_hardlink(e->entry, link);
         archive_entry_set_size(e->entry, 0);
     } else if (S_ISLNK(st.st_mode)) {
-        if (pack_symlink(dir, name, to, err) != 0)
+        if (pack_read_symlink(dir, name, to, err) != 0)
             return -1;
         archive_entry_set_symlink(e->entry, to);
     } else if (S_ISREG(st.st_mode)) {
-        return take_file(e, &st, err);
+        return measure_file_data(e, &st, err);
     }
     return 0;
 }
@@ -172,7 +173,8 @@ static int tar_entry_open(int dir, const char *name, const char *path, const cha
     if (!ret->entry)
         return dc_fail(err, DC_NO_MEMORY, 0, "a tar header");
     archive_entry_set_pathname(ret->entry, path);
-    if (describe(ret, dir, name, link, left, err) != 0 || make_head(ret, err) != 0)
+    if (fill_entry_metadata(ret, dir, name, link, left, err) != 0 ||
+        generate_header(ret, err) != 0)
         return -1;
     ret->size = ret->head_len + (ret->data + BLOCK - 1) / BLOCK * BLOCK;
     return 0;
@@ -344,7 +346,7 @@ static int open_dir(const struct dc_tar_file *t, const char *path, int *ret, str
 
     if (entry_path_clean(path, clean, err) != 0)
         return -1;
-    return tree_open_dir(&root, clean, ret, err) == 0 ? 0 : tree_blame_source(err);
+    return tree_open_dir(&root, clean, ret, err) == 0 ? 0 : tree_convert_to_source_error(err);
 }
 
 static int open_file(const struct dc_tar_file *t, uint32_t i, struct place *p,
@@ -389,7 +391,7 @@ static int add_link(struct listing *l, const struct stat *st, struct file *f,
     if (S_ISDIR(st->st_mode) || st->st_nlink < 2)
         return 0;
     if (make_path(l->t, (uint32_t)(f - l->t->files), path, &parent, err) != 0 ||
-        pack_link(&l->links, st, path, &first, err) != 0)
+        pack_track_hard_link(&l->links, st, path, &first, err) != 0)
         return -1;
     return first ? add_name(l->t, first, &f->link, err) : 0;
 }
@@ -439,13 +441,13 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
     return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-static int list_files(struct listing *l, FTS *walk, const struct dc_export_watch *watch,
+static int list_files(struct listing *l, FTS *walk, const struct dc_export_cancel_hook *watch,
                       struct dc_err *err)
 {
     FTSENT *f;
 
     while (errno = 0, (f = fts_read(walk)) != NULL) {
-        if (dc_export_watch_check(watch, err) != 0)
+        if (dc_export_check_cancelled(watch, err) != 0)
             return -1;
         if (f->fts_info == FTS_DNR || f->fts_info == FTS_ERR || f->fts_info == FTS_NS)
             return dc_fail(err, DC_REMOTE, f->fts_errno, "read the directory %s", f->fts_path);
@@ -465,7 +467,7 @@ static void close_at(struct dc_tar_file **t)
     dc_tar_file_close(*t);
 }
 
-int dc_tar_file_open(const char *directory, const struct dc_export_watch *watch,
+int dc_tar_file_open(const char *directory, const struct dc_export_cancel_hook *watch,
                      struct dc_tar_file **ret, struct dc_err *err)
 {
     DC_AUTO(close_at) struct dc_tar_file *t = calloc(1, sizeof *t);
@@ -476,9 +478,9 @@ int dc_tar_file_open(const char *directory, const struct dc_export_watch *watch,
 
     if (!t)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
-    t->root.root = t->root.held = -1;
+    t->root.root = t->root.cached_dir = -1;
     if (tree_open(directory, &t->root, err) != 0)
-        return tree_blame_source(err);
+        return tree_convert_to_source_error(err);
     FTS *walk = fts_open(paths, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
     if (!walk)
         return dc_fail(err, DC_NO_MEMORY, errno, "list of files");
@@ -527,7 +529,7 @@ int dc_tar_file_find(const struct dc_tar_file *t, const char *path, struct stat 
 
     if (entry_path_clean(path[0] ? path : ".", clean, &ignored) == 0 &&
         !dc_is_unused_lost_found(t->root.root, clean, NULL)) {
-        const char *name = entry_path_last(clean, &parent);
+        const char *name = entry_path_basename(clean, &parent);
 
         memcpy(above, clean, parent);
         above[parent] = '\0';
@@ -602,8 +604,8 @@ static uint32_t find_file(const struct dc_tar_file *t, uint64_t off)
 }
 
 /* Reads len bytes at archive offset off, all within entry i. */
-static int read_one(const struct dc_tar_file *t, uint32_t i, struct place *p, uint64_t off,
-                    char *to, size_t len, struct dc_err *err)
+static int read_entry_range(const struct dc_tar_file *t, uint32_t i, struct place *p,
+                            uint64_t off, char *to, size_t len, struct dc_err *err)
 {
     uint64_t end = i + 1 < t->n ? t->files[i + 1].at : t->size - END_SIZE;
     struct tar_entry e = {.fd = -1};
@@ -629,7 +631,7 @@ int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t
         uint64_t end = i + 1 < t->n ? t->files[i + 1].at : files_end;
         size_t n = (size_t)DC_MIN(len, end - off);
 
-        rc = read_one(t, i, &p, off, at, n, err);
+        rc = read_entry_range(t, i, &p, off, at, n, err);
         at += n;
         off += n;
         len -= n;

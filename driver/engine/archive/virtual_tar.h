@@ -21,7 +21,7 @@ struct dc_tar_file;
  * Scans the tree, polling `watch` for each file. Fails with DC_UNSUPPORTED if there are too
  * many files.
  */
-int dc_tar_file_open(const char *directory, const struct dc_export_watch *watch,
+int dc_tar_file_open(const char *directory, const struct dc_export_cancel_hook *watch,
                      struct dc_tar_file **ret, struct dc_err *err);
 void dc_tar_file_close(struct dc_tar_file *t); /* NULL is allowed */
 

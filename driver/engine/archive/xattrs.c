@@ -23,7 +23,7 @@ struct line {
     uint32_t id;
 };
 
-static uint16_t tag_of(int tag)
+static uint16_t to_kernel_acl_tag(int tag)
 {
     switch (tag) {
     case ARCHIVE_ENTRY_ACL_USER_OBJ:
@@ -43,7 +43,7 @@ static uint16_t tag_of(int tag)
     }
 }
 
-static int line_compare(const void *a, const void *b)
+static int compare_acl_entries(const void *a, const void *b)
 {
     const struct line *x = a, *y = b;
 
@@ -61,15 +61,15 @@ static int add_acl_bytes(struct dc_buf *b, const void *data, size_t len, struct 
     return dc_fail(err, DC_NO_MEMORY, 0, "its access list");
 }
 
-static int lines_collect(struct archive_entry *e, int type, struct dc_buf *ret,
-                         struct dc_err *err)
+static int collect_acl_entries(struct archive_entry *e, int type, struct dc_buf *ret,
+                               struct dc_err *err)
 {
     int kind = 0, perm = 0, tag = 0, id = 0;
     const char *name = NULL;
     char show[ENTRY_PATH_SHOW];
 
     while (archive_entry_acl_next(e, type, &kind, &perm, &tag, &id, &name) == ARCHIVE_OK) {
-        struct line line = {.tag = tag_of(tag), .perm = (uint16_t)(perm & 7)};
+        struct line line = {.tag = to_kernel_acl_tag(tag), .perm = (uint16_t)(perm & 7)};
         bool numbered = line.tag == ACL_USER || line.tag == ACL_GROUP;
 
         if (line.tag == 0)
@@ -86,20 +86,20 @@ static int lines_collect(struct archive_entry *e, int type, struct dc_buf *ret,
     return 0;
 }
 
-int acl_value(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err)
+int acl_to_xattr(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err)
 {
     const struct posix_acl_xattr_header head = {.a_version = htole32(POSIX_ACL_XATTR_VERSION)};
     dc_autobuf struct dc_buf lines = DC_BUF(ACL_BYTES);
 
     if (archive_entry_acl_reset(e, type) == 0)
         return 0;
-    if (lines_collect(e, type, &lines, err) != 0)
+    if (collect_acl_entries(e, type, &lines, err) != 0)
         return -1;
     size_t n = lines.len / sizeof(struct line);
     if (n == 0)
         return 0;
     struct line *line = (struct line *)(void *)lines.data;
-    qsort(line, n, sizeof *line, line_compare);
+    qsort(line, n, sizeof *line, compare_acl_entries);
     if (add_acl_bytes(ret, &head, sizeof head, err) != 0)
         return -1;
     for (size_t i = 0; i < n; i++) {
@@ -188,7 +188,7 @@ ssize_t attribute_read_below(struct tree *t, const char *entry, const char *name
     int dir = -1;
 
     if ((is_kept || !name[0]) && entry_path_clean(entry, path, &err) == 0 &&
-        tree_find(t, path, &dir, &file, &err) == 0)
+        tree_find_parent(t, path, &dir, &file, &err) == 0)
         return attribute_read(dir, file, name, ret);
     errno = err.sys ? err.sys : EINVAL;
     return -1;

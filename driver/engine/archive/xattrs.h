@@ -26,7 +26,7 @@
  * Fails with DC_UNSUPPORTED if a user or group has only a name, since its numeric ID cannot be
  * known here.
  */
-int acl_value(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err);
+int acl_to_xattr(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err);
 
 /* --- Which extended attributes are preserved --- */
 

@@ -47,7 +47,7 @@ static void bzip2_free(void *opaque, void *p)
     free(p);
 }
 
-static int bzip2_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
+static int bzip2_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
 {
     struct bzip2 *b = calloc(1, sizeof *b);
 
@@ -75,7 +75,7 @@ static void stream_end(struct bzip2 *b)
     b->begun = false;
 }
 
-static enum dc_codec_at bzip2_fail(const struct bzip2 *b, int rc, struct dc_err *err)
+static enum dc_codec_status bzip2_fail(const struct bzip2 *b, int rc, struct dc_err *err)
 {
     if (b->refused > 0)
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
@@ -90,7 +90,7 @@ static enum dc_codec_at bzip2_fail(const struct bzip2 *b, int rc, struct dc_err 
     return DC_CODEC_FAIL;
 }
 
-static enum dc_codec_at bzip2_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status bzip2_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
 {
     struct bzip2 *b = codec;
     int rc = BZ_OK;
@@ -120,7 +120,7 @@ static enum dc_codec_at bzip2_step(void *codec, struct dc_codec_io *io, struct d
         return DC_CODEC_BETWEEN;
     }
     if (rc == BZ_DATA_ERROR_MAGIC && b->streams > 0) /* Trailing data, not another stream. */
-        return DC_CODEC_BEHIND;
+        return DC_CODEC_TRAILING;
     return rc == BZ_OK ? DC_CODEC_INSIDE : bzip2_fail(b, rc, err);
 }
 

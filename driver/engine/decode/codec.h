@@ -17,35 +17,35 @@ struct dc_codec_io {
     bool last; /* No more input follows. */
 };
 
-enum dc_codec_at {
-    DC_CODEC_INSIDE,  /* Inside a frame or stream, so the input must not end here. */
-    DC_CODEC_BETWEEN, /* Between frames or streams, where the input may end. */
-    DC_CODEC_BEHIND,  /* The compressed data has ended. Trailing input is skipped. */
+enum dc_codec_status {
+    DC_CODEC_INSIDE,   /* Inside a frame or stream, so the input must not end here. */
+    DC_CODEC_BETWEEN,  /* Between frames or streams, where the input may end. */
+    DC_CODEC_TRAILING, /* The compressed data has ended. Trailing input is skipped. */
     DC_CODEC_FAIL,
 };
 
 #define DC_CODEC_MORE_DATA \
     "more compressed data follows the damage; get the file again, or ask who made it"
 
-struct dc_codec_room {
-    uint64_t memory;   /* Normal memory limit in bytes. */
-    uint64_t most;     /* Higher limit, for input that cannot be decompressed with less. */
-    uint64_t parallel; /* Limit when decompressing several blocks in parallel. */
+struct dc_codec_limits {
+    uint64_t memory;     /* Normal memory limit in bytes. */
+    uint64_t max_memory; /* Higher limit, for input that cannot be decompressed with less. */
+    uint64_t parallel;   /* Limit when decompressing several blocks in parallel. */
     unsigned threads;
     /* Reservation to grow before any large allocation. Outlives the codec. */
-    struct dc_memory_part *window;
+    struct dc_memory_charge *window;
 };
 
 struct dc_codec {
     struct dc_stage_ops stage; /* `stage.name` is the format's name. */
     /* Creates the codec's state. Required. */
-    int (*open)(const struct dc_codec_room *room, void **ret, struct dc_err *err);
+    int (*open)(const struct dc_codec_limits *room, void **ret, struct dc_err *err);
     /*
      * Decompresses until the input is used up, the output is full or a frame ends, however
      * small the buffers are. Required. It is called without input only if `io->last` is set or
      * the previous output was full.
      */
-    enum dc_codec_at (*step)(void *codec, struct dc_codec_io *io, struct dc_err *err);
+    enum dc_codec_status (*step)(void *codec, struct dc_codec_io *io, struct dc_err *err);
     /* Frees the state. Required, and must accept NULL. */
     void (*close)(void *codec);
 };
@@ -68,16 +68,16 @@ enum { GZIP_MAGIC_BYTES = 2 };
 enum gzip_next {
     GZIP_NEXT_NONE,    /* The following data is not gzip. */
     GZIP_NEXT_MORE,    /* More input is needed to decide. */
-    GZIP_NEXT_IS,      /* A member follows. Its magic is consumed and `*seen` is reset. */
+    GZIP_NEXT_MEMBER,  /* A member follows. Its magic is consumed and `*seen` is reset. */
     GZIP_NEXT_DAMAGED, /* A member follows, but one byte of its magic is wrong. */
 };
 
 /* Magic bytes read so far, and how many were wrong. Initialize to zero. */
-struct gzip_seen {
+struct gzip_magic_state {
     unsigned bytes, wrong;
 };
 
 /*
  * Checks whether another member follows a complete one. Call with at least one byte of input.
  */
-enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io);
+enum gzip_next gzip_next(struct gzip_magic_state *seen, struct dc_codec_io *io);

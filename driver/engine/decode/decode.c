@@ -29,17 +29,17 @@ enum {
  * which are small or all zeros. Anything larger is probably a member with a damaged header, and
  * skipping it would lose data.
  */
-#define BEHIND_BYTES DC_MIB
+#define TRAILING_MAX_BYTES DC_MIB
 
 /*
  * Byte patterns that make trailing data an error: they indicate more compressed data after
  * damage, or a DMG.
  */
-static const struct mark {
+static const struct signature {
     const char *bytes;
     size_t len;
     enum dc_err_kind kind;
-} marks[] = {
+} signatures[] = {
     {DC_DMG_TRAILER, sizeof DC_DMG_TRAILER - 1, DC_UNSUPPORTED},
     {"1AY&SY", 6, DC_CORRUPT},           /* The first block of a bzip2 stream. */
     {"\x1f\x8b\x08\0", 4, DC_CORRUPT},   /* A gzip member. */
@@ -61,54 +61,55 @@ struct decode {
 
     /* Owned by whichever thread is running the codec. */
     void *state; /* The codec's private state. */
-    struct dc_memory_part window;
+    struct dc_memory_charge window;
     uint64_t used, made; /* Input and output byte counts, for error messages. */
-    enum dc_codec_at where;
-    uint64_t behind;    /* Trailing bytes seen, not counting leading zeros. */
-    uint8_t recent[16]; /* The most recent trailing bytes. */
-    bool full;          /* The last step filled the output, so the codec may have more. */
+    enum dc_codec_status status;
+    uint64_t trailing_bytes; /* Trailing bytes seen, not counting leading zeros. */
+    uint8_t recent[16];      /* The most recent trailing bytes. */
+    bool full;               /* The last step filled the output, so the codec may have more. */
 
     struct input_queue input; /* Its lock also protects the fields below. */
     struct out outs[KEEPS];
     /* Index of the oldest kept buffer, number kept, and number ready for delivery. */
     unsigned outs_at, n_outs, n_done;
-    bool over; /* All input has been decompressed. */
+    bool finished; /* All input has been decompressed. */
     /* Whether the caller is waiting, and whether a free input buffer should also wake it. */
     bool owner_waits, waits_for_idle;
     bool quit;
     struct dc_err err; /* Error from the decoder thread. */
 };
 
-static int said_where(const struct decode *d, const struct dc_codec_io *io, size_t in_before,
-                      struct dc_err *err)
+static int add_position_to_error(const struct decode *d, const struct dc_codec_io *io,
+                                 size_t in_before, struct dc_err *err)
 {
     return dc_wrap(err, "near byte %" PRIu64 " of the %s data, %" PRIu64 " unpacked",
                    d->used + (in_before - io->in_left), d->codec->stage.name, d->made);
 }
 
-static const struct mark *find_mark(struct decode *d, const uint8_t *in, size_t len)
+static const struct signature *find_signature(struct decode *d, const uint8_t *in, size_t len)
 {
     for (size_t at = 0; at < len; at++) {
         memmove(d->recent, d->recent + 1, sizeof d->recent - 1);
         d->recent[sizeof d->recent - 1] = in[at];
-        for (size_t i = 0; i < DC_LEN(marks); i++) {
-            if (memcmp(d->recent + sizeof d->recent - marks[i].len, marks[i].bytes,
-                       marks[i].len) == 0)
-                return &marks[i];
+        for (size_t i = 0; i < DC_LEN(signatures); i++) {
+            if (memcmp(d->recent + sizeof d->recent - signatures[i].len, signatures[i].bytes,
+                       signatures[i].len) == 0)
+                return &signatures[i];
         }
     }
     return NULL;
 }
 
 /* Skips trailing input. Fails if there is too much or if it contains a known signature. */
-static enum dc_codec_at skip_behind(struct decode *d, struct dc_codec_io *io,
-                                    struct dc_err *err)
+static enum dc_codec_status skip_trailing_data(struct decode *d, struct dc_codec_io *io,
+                                               struct dc_err *err)
 {
     size_t in_left = io->in_left;
 
-    if (d->behind > 0 || !dc_all_zero(io->in, in_left))
-        d->behind += in_left;
-    const struct mark *mark = d->behind > 0 ? find_mark(d, io->in, in_left) : NULL;
+    if (d->trailing_bytes > 0 || !dc_all_zero(io->in, in_left))
+        d->trailing_bytes += in_left;
+    const struct signature *mark =
+        d->trailing_bytes > 0 ? find_signature(d, io->in, in_left) : NULL;
     io->in += in_left;
     io->in_left = 0;
     if (mark) {
@@ -116,20 +117,21 @@ static enum dc_codec_at skip_behind(struct decode *d, struct dc_codec_io *io,
                       mark->kind == DC_CORRUPT ? DC_CODEC_MORE_DATA : DC_DMG_REFUSAL);
         return DC_CODEC_FAIL;
     }
-    if (d->behind <= BEHIND_BYTES)
-        return DC_CODEC_BEHIND;
+    if (d->trailing_bytes <= TRAILING_MAX_BYTES)
+        return DC_CODEC_TRAILING;
     (void)dc_fail(err, DC_CORRUPT, 0,
                   "the data ends, and more than %llu MiB of something else follow: damage, or "
                   "another file; get the file again, or ask who made it",
-                  BEHIND_BYTES / DC_MIB);
+                  TRAILING_MAX_BYTES / DC_MIB);
     return DC_CODEC_FAIL;
 }
 
-static enum dc_codec_at run_codec(struct decode *d, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status run_codec(struct decode *d, struct dc_codec_io *io,
+                                      struct dc_err *err)
 {
     size_t in_before = io->in_left, out_before = io->out_left;
-    enum dc_codec_at where =
-        d->where == DC_CODEC_BEHIND ? d->where : d->codec->step(d->state, io, err);
+    enum dc_codec_status where =
+        d->status == DC_CODEC_TRAILING ? d->status : d->codec->step(d->state, io, err);
 
     d->made += out_before - io->out_left;
     bool still = io->in_left == in_before && io->out_left == out_before;
@@ -138,17 +140,17 @@ static enum dc_codec_at run_codec(struct decode *d, struct dc_codec_io *io, stru
                       "the data ends too early; get the file again, or ask who made it");
         where = DC_CODEC_FAIL;
     }
-    if (where == DC_CODEC_BEHIND)
-        where = skip_behind(d, io, err);
+    if (where == DC_CODEC_TRAILING)
+        where = skip_trailing_data(d, io, err);
     if (where == DC_CODEC_FAIL)
-        (void)said_where(d, io, in_before, err);
+        (void)add_position_to_error(d, io, in_before, err);
     d->used += in_before - io->in_left;
     d->full = io->out_left == 0;
     return where;
 }
 
 /* Returns true if the codec has input, the end of input or pending output to process. */
-static bool may_step(const struct decode *d)
+static bool has_codec_work(const struct decode *d)
 {
     return d->input.len > 0 || d->input.ended || d->full;
 }
@@ -163,9 +165,9 @@ static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
     static const uint8_t nothing[1];
     const struct input_queue_piece *p = input_queue_front(&d->input);
 
-    d->over = !p && d->input.ended && !d->full &&
-              (d->where == DC_CODEC_BETWEEN || d->where == DC_CODEC_BEHIND);
-    if (d->over)
+    d->finished = !p && d->input.ended && !d->full &&
+                  (d->status == DC_CODEC_BETWEEN || d->status == DC_CODEC_TRAILING);
+    if (d->finished)
         return false;
 
     struct dc_codec_io io = {.in = p ? p->data + p->used : nothing,
@@ -175,13 +177,13 @@ static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
                              .last = input_queue_is_last(&d->input)};
     size_t before = io.in_left;
     dc_monitor_unlock(&d->input.monitor);
-    d->where = run_codec(d, &io, err);
+    d->status = run_codec(d, &io, err);
     dc_monitor_lock(&d->input.monitor);
     out->have = out->span.cap - io.out_left;
-    return input_queue_use(&d->input, before - io.in_left);
+    return input_queue_consume(&d->input, before - io.in_left);
 }
 
-static struct out *out_at(struct decode *d, unsigned i)
+static struct out *get_output_buffer(struct decode *d, unsigned i)
 {
     return &d->outs[(d->outs_at + i) % KEEPS];
 }
@@ -190,19 +192,19 @@ static struct out *out_at(struct decode *d, unsigned i)
  * Decompresses into the kept buffers until there is nothing to do. Runs in the decoder thread,
  * with the lock held.
  */
-static void unpack_ahead(struct decode *d)
+static void fill_output_buffers(struct decode *d)
 {
-    while (!d->quit && !d->over && d->err.kind == DC_OK && d->n_done < d->n_outs &&
-           may_step(d)) {
-        struct out *out = out_at(d, d->n_done);
+    while (!d->quit && !d->finished && d->err.kind == DC_OK && d->n_done < d->n_outs &&
+           has_codec_work(d)) {
+        struct out *out = get_output_buffer(d, d->n_done);
         struct dc_err err = {0};
         bool idle = unpack_step(d, out, &err);
-        bool done = out->have == out->span.cap || (d->over && out->have > 0);
+        bool done = out->have == out->span.cap || (d->finished && out->have > 0);
 
         d->err = err;
         d->n_done += done;
         if (d->owner_waits &&
-            (done || d->over || err.kind != DC_OK || (idle && d->waits_for_idle))) {
+            (done || d->finished || err.kind != DC_OK || (idle && d->waits_for_idle))) {
             d->owner_waits = false;
             dc_wakeup_signal(&d->wakeup);
         }
@@ -216,14 +218,14 @@ static void run_decoder(void *arg, unsigned index)
     (void)index;
     dc_monitor_lock(&d->input.monitor);
     while (!d->quit) {
-        unpack_ahead(d);
+        fill_output_buffers(d);
         if (!d->quit)
             dc_monitor_wait(&d->input.monitor);
     }
     dc_monitor_unlock(&d->input.monitor);
 }
 
-static void handed_down(struct decode *d, struct dc_span *span, size_t len)
+static void emit_span(struct decode *d, struct dc_span *span, size_t len)
 {
     span->kind = DC_SPAN_DATA;
     span->off = d->out;
@@ -235,11 +237,11 @@ static void handed_down(struct decode *d, struct dc_span *span, size_t len)
  * Keeps the caller's buffer for output, or returns false if the queue is full. The lock must be
  * held.
  */
-static bool out_add(struct decode *d, const struct dc_span *span)
+static bool keep_output_buffer(struct decode *d, const struct dc_span *span)
 {
     if (d->n_outs == KEEPS)
         return false;
-    *out_at(d, d->n_outs++) = (struct out){.span = *span};
+    *get_output_buffer(d, d->n_outs++) = (struct out){.span = *span};
     dc_monitor_wake_one(&d->input.monitor);
     return true;
 }
@@ -253,32 +255,32 @@ static enum dc_pull return_unpacked(struct decode *d, struct dc_span *span, bool
 {
     if (d->n_done > 0) {
         const struct dc_span borrowed = *span;
-        const struct out *oldest = out_at(d, 0);
+        const struct out *oldest = get_output_buffer(d, 0);
 
         *span = oldest->span;
-        handed_down(d, span, oldest->have);
+        emit_span(d, span, oldest->have);
         d->outs_at = (d->outs_at + 1) % KEEPS;
         d->n_outs--;
         d->n_done--;
         if (!kept)
-            (void)out_add(d, &borrowed);
+            (void)keep_output_buffer(d, &borrowed);
         return DC_PULL_SPAN;
     }
     if (d->err.kind != DC_OK) {
         *err = d->err;
         return DC_PULL_FAIL;
     }
-    if (d->over)
+    if (d->finished)
         return DC_PULL_END;
     if (kept)
         span->buf = NULL;
     return DC_PULL_WAIT;
 }
 
-static enum dc_pull pull_kept(struct decode *d, struct dc_span *span, struct dc_err *err)
+static enum dc_pull pull_async(struct decode *d, struct dc_span *span, struct dc_err *err)
 {
     dc_monitor_lock(&d->input.monitor);
-    bool kept = out_add(d, span);
+    bool kept = keep_output_buffer(d, span);
     dc_monitor_unlock(&d->input.monitor);
 
     enum dc_pull fed = input_queue_fill(&d->input, err);
@@ -297,23 +299,23 @@ static enum dc_pull pull_kept(struct decode *d, struct dc_span *span, struct dc_
 }
 
 /* Decompresses the queued input synchronously. The lock must be held. */
-static void unpack_now(struct decode *d, struct out *out, struct dc_err *err)
+static void decompress_queued_input(struct decode *d, struct out *out, struct dc_err *err)
 {
-    while (out->have < out->span.cap && !d->over && err->kind == DC_OK && may_step(d))
+    while (out->have < out->span.cap && !d->finished && err->kind == DC_OK && has_codec_work(d))
         (void)unpack_step(d, out, err);
 }
 
-static enum dc_pull pull_now(struct decode *d, struct dc_span *span, struct dc_err *err)
+static enum dc_pull pull_sync(struct decode *d, struct dc_span *span, struct dc_err *err)
 {
     struct out out = {.span = *span};
     enum dc_pull fed = DC_PULL_SPAN;
 
     assert(d->n_outs == 0); /* Without kept buffers, the thread does not touch the codec. */
-    while (fed == DC_PULL_SPAN && out.have < span->cap && err->kind == DC_OK && !d->over) {
+    while (fed == DC_PULL_SPAN && out.have < span->cap && err->kind == DC_OK && !d->finished) {
         dc_monitor_lock(&d->input.monitor);
-        unpack_now(d, &out, err);
+        decompress_queued_input(d, &out, err);
         dc_monitor_unlock(&d->input.monitor);
-        if (out.have < span->cap && err->kind == DC_OK && !d->over && !d->input.ended)
+        if (out.have < span->cap && err->kind == DC_OK && !d->finished && !d->input.ended)
             fed = input_queue_fill(&d->input, err);
         if (fed == DC_PULL_END)
             fed = DC_PULL_SPAN; /* The codec must still confirm that its data is complete. */
@@ -321,8 +323,8 @@ static enum dc_pull pull_now(struct decode *d, struct dc_span *span, struct dc_e
     if (err->kind != DC_OK)
         return DC_PULL_FAIL;
     if (out.have == 0)
-        return d->over ? DC_PULL_END : DC_PULL_WAIT;
-    handed_down(d, span, out.have);
+        return d->finished ? DC_PULL_END : DC_PULL_WAIT;
+    emit_span(d, span, out.have);
     return DC_PULL_SPAN;
 }
 
@@ -330,7 +332,7 @@ enum dc_pull dc_decode_pull(struct dc_stage *st, struct dc_span *span, struct dc
 {
     struct decode *d = (struct decode *)st;
 
-    return span->keep ? pull_kept(d, span, err) : pull_now(d, span, err);
+    return span->keep ? pull_async(d, span, err) : pull_sync(d, span, err);
 }
 
 void dc_decode_close(struct dc_stage *st)
@@ -376,7 +378,7 @@ const struct dc_codec *dc_decode_find(const char *format)
     return NULL;
 }
 
-static unsigned threads_of(const struct dc_decode_options *options)
+static unsigned choose_thread_count(const struct dc_decode_options *options)
 {
     if (options->threads > 0)
         return options->threads;
@@ -407,11 +409,11 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
         input_queue_init(&d->input, up, options->memory_bytes, &taken, err) != 0)
         return -1;
     uint64_t memory = options->memory_bytes - DC_MIN(options->memory_bytes, taken);
-    const struct dc_codec_room room = {.memory = memory,
-                                       .most = DC_MAX(memory, options->history_bytes),
-                                       .parallel = DC_MAX(memory, options->parallel_bytes),
-                                       .threads = threads_of(options),
-                                       .window = &d->window};
+    const struct dc_codec_limits room = {.memory = memory,
+                                         .max_memory = DC_MAX(memory, options->history_bytes),
+                                         .parallel = DC_MAX(memory, options->parallel_bytes),
+                                         .threads = choose_thread_count(options),
+                                         .window = &d->window};
     if (codec->open(&room, &d->state, err) != 0)
         return -1;
     d->thread = (struct dc_threads){.run = run_decoder, .arg = d};

@@ -126,7 +126,7 @@ static bool take_code(struct deflate64 *d, unsigned code_bits, unsigned extra, u
     return true;
 }
 
-static enum move go_to(struct deflate64 *d, enum at at)
+static enum move enter_state(struct deflate64 *d, enum at at)
 {
     d->at = at;
     return MOVED;
@@ -139,24 +139,24 @@ static enum move build_tables(struct deflate64 *d)
     return d->lengths[END_OF_BLOCK] > 0 &&
                    build_table(&d->literals, d->lengths, d->n_literals) &&
                    build_table(&d->distances, d->lengths + d->n_literals, d->n_distances)
-               ? go_to(d, AT_SYMBOL)
+               ? enter_state(d, AT_SYMBOL)
                : BROKEN;
 }
 
 static enum move read_block(struct deflate64 *d)
 {
     if (d->last_block)
-        return go_to(d, AT_END);
+        return enter_state(d, AT_END);
     if (d->n_bits < 3)
         return PAUSED;
     d->last_block = take_bits(d, 1);
     unsigned type = take_bits(d, 2);
     if (type == 0) {
         (void)take_bits(d, d->n_bits % 8);
-        return go_to(d, AT_STORED_LENGTH);
+        return enter_state(d, AT_STORED_LENGTH);
     }
     if (type != 1)
-        return type == 2 ? go_to(d, AT_COUNTS) : BROKEN;
+        return type == 2 ? enter_state(d, AT_COUNTS) : BROKEN;
     d->n_literals = LITERALS; /* Fixed Huffman codes (RFC 1951, section 3.2.6). */
     d->n_distances = DISTANCES;
     memset(d->lengths, 8, LITERALS);
@@ -171,7 +171,7 @@ static enum move read_stored_length(struct deflate64 *d)
     if (d->n_bits < 32)
         return PAUSED;
     d->left = take_bits(d, 16);
-    return (d->left ^ take_bits(d, 16)) == 0xffff ? go_to(d, AT_STORED) : BROKEN;
+    return (d->left ^ take_bits(d, 16)) == 0xffff ? enter_state(d, AT_STORED) : BROKEN;
 }
 
 static enum move read_counts(struct deflate64 *d)
@@ -183,7 +183,7 @@ static enum move read_counts(struct deflate64 *d)
     d->n_code_lengths = 4 + take_bits(d, 4);
     d->n_read = 0;
     memset(d->lengths, 0, CODE_LENGTHS);
-    return go_to(d, AT_CODE_LENGTHS);
+    return enter_state(d, AT_CODE_LENGTHS);
 }
 
 static enum move read_code_length(struct deflate64 *d)
@@ -193,7 +193,7 @@ static enum move read_code_length(struct deflate64 *d)
 
     if (d->n_read == d->n_code_lengths) {
         d->n_read = 0;
-        return build_table(&d->distances, d->lengths, CODE_LENGTHS) ? go_to(d, AT_LENGTHS)
+        return build_table(&d->distances, d->lengths, CODE_LENGTHS) ? enter_state(d, AT_LENGTHS)
                                                                     : BROKEN;
     }
     if (d->n_bits < 3)
@@ -238,7 +238,7 @@ static void put_byte(struct deflate64 *d, struct dc_codec_io *io, unsigned byte)
 static enum move read_stored(struct deflate64 *d, struct dc_codec_io *io)
 {
     if (d->left == 0)
-        return go_to(d, AT_BLOCK);
+        return enter_state(d, AT_BLOCK);
     if (d->n_bits < 8 || io->out_left == 0)
         return PAUSED;
     for (; d->left > 0 && d->n_bits >= 8 && io->out_left > 0; d->left--)
@@ -260,7 +260,7 @@ static enum move read_symbol(struct deflate64 *d, struct dc_codec_io *io)
     if (symbol <= END_OF_BLOCK) {
         (void)take_bits(d, bits);
         if (symbol == END_OF_BLOCK)
-            return go_to(d, AT_BLOCK);
+            return enter_state(d, AT_BLOCK);
         put_byte(d, io, symbol);
         return MOVED;
     }
@@ -268,7 +268,7 @@ static enum move read_symbol(struct deflate64 *d, struct dc_codec_io *io)
         return BROKEN;
     unsigned n = symbol - 257, extra = symbol == 285 ? 16 : n < 8 ? 0 : n / 4 - 1;
     d->left = 3 + (symbol == 285 ? 0 : n < 8 ? n : (4 + n % 4) << extra);
-    return take_code(d, bits, extra, &d->left) ? go_to(d, AT_DISTANCE) : PAUSED;
+    return take_code(d, bits, extra, &d->left) ? enter_state(d, AT_DISTANCE) : PAUSED;
 }
 
 /* Reads a match distance. There are two distance codes per number of extra bits. */
@@ -283,19 +283,19 @@ static enum move read_distance(struct deflate64 *d)
     d->distance = 1 + (symbol < 4 ? symbol : (2 + symbol % 2) << extra);
     if (!take_code(d, bits, extra, &d->distance))
         return PAUSED;
-    return d->distance <= d->made ? go_to(d, AT_COPY) : BROKEN;
+    return d->distance <= d->made ? enter_state(d, AT_COPY) : BROKEN;
 }
 
 static enum move copy_bytes(struct deflate64 *d, struct dc_codec_io *io)
 {
     for (; d->left > 0 && io->out_left > 0; d->left--)
         put_byte(d, io, d->window[(d->made - d->distance) % WINDOW]);
-    return d->left == 0 ? go_to(d, AT_SYMBOL) : PAUSED;
+    return d->left == 0 ? enter_state(d, AT_SYMBOL) : PAUSED;
 }
 
 /* --- The codec --- */
 
-static enum move move_on(struct deflate64 *d, struct dc_codec_io *io)
+static enum move decode_next(struct deflate64 *d, struct dc_codec_io *io)
 {
     for (; d->n_bits <= 56 && io->in_left > 0; io->in_left--, d->n_bits += 8)
         d->bits |= (uint64_t)*io->in++ << d->n_bits;
@@ -324,20 +324,21 @@ static enum move move_on(struct deflate64 *d, struct dc_codec_io *io)
     return PAUSED;
 }
 
-static enum dc_codec_at deflate64_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status deflate64_step(void *codec, struct dc_codec_io *io,
+                                           struct dc_err *err)
 {
     struct deflate64 *d = codec;
     enum move move = MOVED;
 
     while (move == MOVED)
-        move = move_on(d, io);
+        move = decode_next(d, io);
     if (move == PAUSED)
-        return d->at == AT_END ? DC_CODEC_BEHIND : DC_CODEC_INSIDE;
+        return d->at == AT_END ? DC_CODEC_TRAILING : DC_CODEC_INSIDE;
     (void)dc_fail(err, DC_CORRUPT, 0, "broken Deflate64 data");
     return DC_CODEC_FAIL;
 }
 
-static int deflate64_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
+static int deflate64_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
 {
     if (room->memory < sizeof(struct deflate64))
         return dc_fail(err, DC_UNSUPPORTED, 0,

@@ -20,11 +20,11 @@ struct gzip {
     struct inflate_state s;
     struct isal_gzip_header header;
     enum { GZIP_BETWEEN, GZIP_HEADER, GZIP_BODY } at;
-    uint64_t members;      /* Members completed. */
-    struct gzip_seen seen; /* Progress in matching the next member's magic. */
+    uint64_t members;             /* Members completed. */
+    struct gzip_magic_state seen; /* Progress in matching the next member's magic. */
 };
 
-static int gzip_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
+static int gzip_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
 {
     if (room->memory < sizeof(struct gzip))
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -50,17 +50,18 @@ static void member_begin(struct gzip *g)
  * Starts the next member, if any. After the first member, gzip_next() consumes the magic, so it
  * is replayed to the library.
  */
-static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status member_next(struct gzip *g, struct dc_codec_io *io,
+                                        struct dc_err *err)
 {
     static uint8_t magic[] = GZIP_MAGIC;
-    enum gzip_next next = g->members > 0 ? gzip_next(&g->seen, io) : GZIP_NEXT_IS;
+    enum gzip_next next = g->members > 0 ? gzip_next(&g->seen, io) : GZIP_NEXT_MEMBER;
 
     if (next == GZIP_NEXT_DAMAGED) {
         (void)dc_fail(err, DC_CORRUPT, 0, DC_CODEC_MORE_DATA);
         return DC_CODEC_FAIL;
     }
-    if (next != GZIP_NEXT_IS)
-        return next == GZIP_NEXT_NONE ? DC_CODEC_BEHIND : DC_CODEC_BETWEEN;
+    if (next != GZIP_NEXT_MEMBER)
+        return next == GZIP_NEXT_NONE ? DC_CODEC_TRAILING : DC_CODEC_BETWEEN;
     member_begin(g);
     if (g->members > 0) {
         g->s.next_in = magic;
@@ -71,7 +72,7 @@ static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, stru
     return DC_CODEC_INSIDE;
 }
 
-static enum dc_codec_at gzip_fail(const struct gzip *g, int rc, struct dc_err *err)
+static enum dc_codec_status gzip_fail(const struct gzip *g, int rc, struct dc_err *err)
 {
     if (rc == ISAL_INCORRECT_CHECKSUM)
         (void)dc_fail(err, DC_CORRUPT, 0, "the checksum of a gzip member is wrong");
@@ -81,14 +82,14 @@ static enum dc_codec_at gzip_fail(const struct gzip *g, int rc, struct dc_err *e
     return DC_CODEC_FAIL;
 }
 
-static enum dc_codec_at gzip_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status gzip_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
 {
     struct gzip *g = codec;
 
     if (g->at == GZIP_BETWEEN && io->in_left == 0)
         return g->members > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (g->at == GZIP_BETWEEN) {
-        enum dc_codec_at at = member_next(g, io, err);
+        enum dc_codec_status at = member_next(g, io, err);
 
         if (at != DC_CODEC_INSIDE || io->in_left == 0)
             return at;

@@ -18,7 +18,7 @@
 
 enum { METHOD_DEFLATE = 8 }; /* The third byte of a gzip header. */
 
-enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io)
+enum gzip_next gzip_next(struct gzip_magic_state *seen, struct dc_codec_io *io)
 {
     static const uint8_t magic[] = GZIP_MAGIC;
 
@@ -31,7 +31,7 @@ enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io)
     }
     if (seen->wrong == 0) {
         seen->bytes = 0;
-        return GZIP_NEXT_IS;
+        return GZIP_NEXT_MEMBER;
     }
     if (io->in_left == 0)
         return GZIP_NEXT_MORE;
@@ -41,23 +41,23 @@ enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io)
 /* --- zlib --- */
 
 /* Inflate needs 44 KiB (see "Memory usage" in zconf.h), plus our own state. */
-#define NEEDS (48 * DC_KIB)
+#define REQUIRED_MEMORY (48 * DC_KIB)
 
 struct gzip {
     z_stream z;
-    uint64_t members;      /* Members completed. */
-    bool begun;            /* A member is being decompressed. */
-    struct gzip_seen seen; /* Progress in matching the next member's magic. */
+    uint64_t members;             /* Members completed. */
+    bool begun;                   /* A member is being decompressed. */
+    struct gzip_magic_state seen; /* Progress in matching the next member's magic. */
 };
 
-static int gzip_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
+static int gzip_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
 {
     dc_autofree struct gzip *g = calloc(1, sizeof *g);
 
-    if (room->memory < NEEDS)
+    if (room->memory < REQUIRED_MEMORY)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "gzip needs %llu bytes of memory and has %llu; " DC_MORE_MEMORY, NEEDS,
-                       (unsigned long long)room->memory);
+                       "gzip needs %llu bytes of memory and has %llu; " DC_MORE_MEMORY,
+                       REQUIRED_MEMORY, (unsigned long long)room->memory);
     /* Adding 16 selects the gzip format. */
     if (!g || inflateInit2(&g->z, MAX_WBITS + 16) != Z_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "gzip decoder");
@@ -65,7 +65,7 @@ static int gzip_open(const struct dc_codec_room *room, void **ret, struct dc_err
     return 0;
 }
 
-static enum dc_codec_at gzip_fail(const struct gzip *g, int rc, struct dc_err *err)
+static enum dc_codec_status gzip_fail(const struct gzip *g, int rc, struct dc_err *err)
 {
     const char *why = g->z.msg ? g->z.msg : "broken gzip data";
 
@@ -80,18 +80,19 @@ static enum dc_codec_at gzip_fail(const struct gzip *g, int rc, struct dc_err *e
  * Starts the next member, if any. After the first member, gzip_next() consumes the magic, so it
  * is replayed to the library.
  */
-static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status member_next(struct gzip *g, struct dc_codec_io *io,
+                                        struct dc_err *err)
 {
     static const uint8_t magic[] = GZIP_MAGIC;
-    enum gzip_next next = g->members > 0 ? gzip_next(&g->seen, io) : GZIP_NEXT_IS;
+    enum gzip_next next = g->members > 0 ? gzip_next(&g->seen, io) : GZIP_NEXT_MEMBER;
     int rc = Z_OK;
 
     if (next == GZIP_NEXT_DAMAGED) {
         (void)dc_fail(err, DC_CORRUPT, 0, DC_CODEC_MORE_DATA);
         return DC_CODEC_FAIL;
     }
-    if (next != GZIP_NEXT_IS)
-        return next == GZIP_NEXT_NONE ? DC_CODEC_BEHIND : DC_CODEC_BETWEEN;
+    if (next != GZIP_NEXT_MEMBER)
+        return next == GZIP_NEXT_NONE ? DC_CODEC_TRAILING : DC_CODEC_BETWEEN;
     rc = inflateReset(&g->z);
     if (rc == Z_OK && g->members > 0) {
         g->z.next_in = (Bytef *)(uintptr_t)magic; /* zlib does not modify the input. */
@@ -104,14 +105,14 @@ static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, stru
     return rc == Z_OK ? DC_CODEC_INSIDE : gzip_fail(g, rc, err);
 }
 
-static enum dc_codec_at gzip_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status gzip_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
 {
     struct gzip *g = codec;
 
     if (!g->begun && io->in_left == 0)
         return g->members > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (!g->begun) {
-        enum dc_codec_at at = member_next(g, io, err);
+        enum dc_codec_status at = member_next(g, io, err);
 
         if (at != DC_CODEC_INSIDE || io->in_left == 0)
             return at;

@@ -10,31 +10,31 @@
 
 /* Large enough to amortize a library call, and small enough for the CPU cache. */
 #define PIECE_BYTES (128 * DC_KIB)
-#define PIECE_LEAST 512
+#define PIECE_MIN   512
 /* For smaller buffers, lending them upstream costs more than copying. */
 #define PIECE_TO_KEEP (4 * DC_KIB)
 /* Use only 1/16 of the memory, since the decompression window needs it more. */
-#define SHARE      16
-#define BYTES_MOST DC_MIB
+#define SHARE           16
+#define QUEUE_MAX_BYTES DC_MIB
 /*
  * Buffers beyond those that upstream may keep: one in use, one queued and one for the current
  * pull.
  */
-enum { MORE = 3 };
+enum { EXTRA_BUFFERS = 3 };
 
 int input_queue_init(struct input_queue *f, struct dc_stage *up, uint64_t memory,
                      uint64_t *ret_taken, struct dc_err *err)
 {
-    uint64_t most = DC_MIN(memory / SHARE, BYTES_MOST);
+    uint64_t most = DC_MIN(memory / SHARE, QUEUE_MAX_BYTES);
 
-    *f = (struct input_queue){.up = up, .n = up->keeps + MORE, .keep = up->keeps > 0};
+    *f = (struct input_queue){.up = up, .n = up->keeps + EXTRA_BUFFERS, .keep = up->keeps > 0};
     dc_monitor_init(&f->monitor);
     if (most / f->n < PIECE_TO_KEEP) {
-        f->n = MORE;
+        f->n = EXTRA_BUFFERS;
         f->keep = false;
     }
     f->size = (size_t)DC_MIN(most / f->n, PIECE_BYTES);
-    f->size = DC_MAX(f->size, (size_t)PIECE_LEAST);
+    f->size = DC_MAX(f->size, (size_t)PIECE_MIN);
 
     f->bytes = malloc(f->n * f->size);
     f->idle = calloc(f->n, sizeof *f->idle);
@@ -58,7 +58,7 @@ void input_queue_done(struct input_queue *f)
     dc_monitor_done(&f->monitor);
 }
 
-static uint8_t *idle_take(struct input_queue *f)
+static uint8_t *take_idle_buffer(struct input_queue *f)
 {
     dc_monitor_lock(&f->monitor);
     uint8_t *buf = f->n_idle > 0 && !f->ended ? f->idle[--f->n_idle] : NULL;
@@ -66,7 +66,7 @@ static uint8_t *idle_take(struct input_queue *f)
     return buf;
 }
 
-static void idle_give(struct input_queue *f, uint8_t *buf, bool ended)
+static void return_idle_buffer(struct input_queue *f, uint8_t *buf, bool ended)
 {
     dc_monitor_lock(&f->monitor);
     f->idle[f->n_idle++] = buf;
@@ -94,14 +94,14 @@ enum dc_pull input_queue_fill(struct input_queue *f, struct dc_err *err)
     uint8_t *buf;
 
     /* Bound the loop. Buffers freed in the meantime wait for the next call. */
-    for (unsigned i = 0; i < f->n && (buf = idle_take(f)); i++) {
+    for (unsigned i = 0; i < f->n && (buf = take_idle_buffer(f)); i++) {
         struct dc_span span = {.buf = buf, .cap = f->size, .keep = f->keep};
         enum dc_pull got = dc_stage_pull(f->up, &span, err);
 
         if (got == DC_PULL_SPAN)
             queue_add(f, &span);
         else if (got != DC_PULL_WAIT || span.buf)
-            idle_give(f, buf, got == DC_PULL_END);
+            return_idle_buffer(f, buf, got == DC_PULL_END);
         if (got != DC_PULL_SPAN && (got != DC_PULL_WAIT || span.buf))
             return got;
     }
@@ -113,7 +113,7 @@ const struct input_queue_piece *input_queue_front(const struct input_queue *f)
     return f->len > 0 ? &f->queue[f->at] : NULL;
 }
 
-bool input_queue_use(struct input_queue *f, size_t n)
+bool input_queue_consume(struct input_queue *f, size_t n)
 {
     struct input_queue_piece *p = &f->queue[f->at];
 

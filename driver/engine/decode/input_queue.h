@@ -49,6 +49,6 @@ enum dc_pull input_queue_fill(struct input_queue *f, struct dc_err *err);
 /* Returns the oldest queued input without consuming it, or NULL. The lock must be held. */
 const struct input_queue_piece *input_queue_front(const struct input_queue *f);
 /* Consumes `n` bytes of the oldest input. Returns true if that freed its buffer. */
-bool input_queue_use(struct input_queue *f, size_t n);
+bool input_queue_consume(struct input_queue *f, size_t n);
 /* Returns true if no input will follow the front buffer. The lock must be held. */
 bool input_queue_is_last(const struct input_queue *f);

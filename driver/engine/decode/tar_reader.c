@@ -16,7 +16,7 @@
  * Parses an octal field, or GNU's binary form if the top bit is set. Returns false if it is
  * invalid or negative.
  */
-static bool tar_number(const unsigned char *field, size_t len, uint64_t *ret)
+static bool parse_numeric_field(const unsigned char *field, size_t len, uint64_t *ret)
 {
     uint64_t n = 0;
     size_t i = 0;
@@ -55,7 +55,7 @@ enum {
     FIELD = 12,
 };
 
-static int damaged(struct dc_err *err)
+static int fail_bad_sparse_map(struct dc_err *err)
 {
     return dc_fail(err, DC_CORRUPT, 0, "the tar has a sparse file whose map is damaged");
 }
@@ -90,26 +90,27 @@ static int add_pairs(struct dc_tar_sparse *s, const unsigned char *at, size_t n,
     for (size_t i = 0; i < n && at[FIELD] != '\0'; i++, at += 2 * FIELD) {
         uint64_t off = 0, len = 0;
 
-        if (!tar_number(at, FIELD, &off) || !tar_number(at + FIELD, FIELD, &len))
-            return damaged(err);
+        if (!parse_numeric_field(at, FIELD, &off) ||
+            !parse_numeric_field(at + FIELD, FIELD, &len))
+            return fail_bad_sparse_map(err);
         if (add_extent(s, off, len, err) != 0)
             return -1;
     }
     return 0;
 }
 
-int dc_tar_sparse_header(struct dc_tar_sparse *s, const unsigned char block[512],
-                         bool *ret_more, struct dc_err *err)
+int dc_tar_sparse_parse_header(struct dc_tar_sparse *s, const unsigned char block[512],
+                               bool *ret_more, struct dc_err *err)
 {
     s->kind = DC_TAR_SPARSE;
     *ret_more = block[AT_EXTENDED] != 0;
-    if (!tar_number(block + AT_REAL_SIZE, FIELD, &s->bytes))
-        return damaged(err);
+    if (!parse_numeric_field(block + AT_REAL_SIZE, FIELD, &s->bytes))
+        return fail_bad_sparse_map(err);
     return add_pairs(s, block + AT_PAIRS, PAIRS, err);
 }
 
-int dc_tar_sparse_more(struct dc_tar_sparse *s, const unsigned char block[512], bool *ret_more,
-                       struct dc_err *err)
+int dc_tar_sparse_parse_extension(struct dc_tar_sparse *s, const unsigned char block[512],
+                                  bool *ret_more, struct dc_err *err)
 {
     *ret_more = block[AT_MORE_EXTENDED] != 0;
     return add_pairs(s, block, MORE_PAIRS, err);
@@ -118,7 +119,7 @@ int dc_tar_sparse_more(struct dc_tar_sparse *s, const unsigned char block[512], 
 /* --- The pax formats --- */
 
 /* Parses a decimal number. Returns a pointer past it, or NULL if it is missing or overflows. */
-static const char *take_number(const char *at, uint64_t *ret)
+static const char *parse_decimal(const char *at, uint64_t *ret)
 {
     uint64_t n = 0;
     const char *begin = at;
@@ -137,11 +138,11 @@ static int add_list(struct dc_tar_sparse *s, const char *at, struct dc_err *err)
     while (*at && *at != '\n') {
         uint64_t off = 0, len = 0;
 
-        at = take_number(at, &off);
+        at = parse_decimal(at, &off);
         if (at && *at == ',')
-            at = take_number(at + 1, &len);
+            at = parse_decimal(at + 1, &len);
         if (!at || (*at != ',' && *at != '\n'))
-            return damaged(err);
+            return fail_bad_sparse_map(err);
         at += *at == ',';
         if (add_extent(s, off, len, err) != 0)
             return -1;
@@ -149,8 +150,8 @@ static int add_list(struct dc_tar_sparse *s, const char *at, struct dc_err *err)
     return 0;
 }
 
-int dc_tar_sparse_record(struct dc_tar_sparse *s, const char *name, const char *value,
-                         struct dc_err *err)
+int dc_tar_sparse_parse_record(struct dc_tar_sparse *s, const char *name, const char *value,
+                               struct dc_err *err)
 {
     uint64_t n = 0;
 
@@ -160,8 +161,8 @@ int dc_tar_sparse_record(struct dc_tar_sparse *s, const char *name, const char *
         s->kind = DC_TAR_SPARSE;
     if (strncmp(name, "map=", 4) == 0)
         return add_list(s, value, err);
-    if (!take_number(value, &n))
-        return damaged(err);
+    if (!parse_decimal(value, &n))
+        return fail_bad_sparse_map(err);
     if (strncmp(name, "major=", 6) == 0 && n > 1)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
@@ -181,7 +182,7 @@ int dc_tar_sparse_record(struct dc_tar_sparse *s, const char *name, const char *
  * Handles one line of a format 1.0 map: first the extent count, then alternating offsets and
  * lengths.
  */
-static int use_number(struct dc_tar_sparse *s, struct dc_err *err)
+static int handle_map_number(struct dc_tar_sparse *s, struct dc_err *err)
 {
     uint64_t n = s->number;
 
@@ -197,20 +198,20 @@ static int use_number(struct dc_tar_sparse *s, struct dc_err *err)
     return 0;
 }
 
-int dc_tar_sparse_content(struct dc_tar_sparse *s, const unsigned char block[512],
-                          bool *ret_more, struct dc_err *err)
+int dc_tar_sparse_parse_map_block(struct dc_tar_sparse *s, const unsigned char block[512],
+                                  bool *ret_more, struct dc_err *err)
 {
     for (size_t i = 0; i < 512; i++) {
         if (block[i] >= '0' && block[i] <= '9') {
             if (!dc_mul(s->number, 10, &s->number) ||
                 !dc_add(s->number, (uint64_t)(block[i] - '0'), &s->number))
-                return damaged(err);
+                return fail_bad_sparse_map(err);
             s->digits = true;
             continue;
         }
         if (block[i] != '\n' || !s->digits)
-            return damaged(err);
-        if (use_number(s, err) != 0)
+            return fail_bad_sparse_map(err);
+        if (handle_map_number(s, err) != 0)
             return -1;
         if (s->wanted > DC_TAR_EXTENTS + 1)
             return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -237,10 +238,11 @@ int dc_tar_sparse_check(const struct dc_tar_sparse *s, uint64_t stored, struct d
          */
         if (e->off < end || !dc_add(e->off, e->len, &end) ||
             (i + 1 < s->n && e->len % 512 != 0))
-            return damaged(err);
+            return fail_bad_sparse_map(err);
         sum += e->len; /* Cannot overflow, since it never exceeds `end`. */
     }
-    return end <= s->bytes && s->bytes <= INT64_MAX && sum == stored ? 0 : damaged(err);
+    return end <= s->bytes && s->bytes <= INT64_MAX && sum == stored ? 0
+                                                                     : fail_bad_sparse_map(err);
 }
 
 void dc_tar_sparse_done(struct dc_tar_sparse *s)
@@ -274,7 +276,7 @@ enum {
  * Verifies the header checksum, counting its own field as spaces. Some old tools sum signed
  * bytes.
  */
-static bool has_right_sum(const unsigned char *block)
+static bool has_valid_checksum(const unsigned char *block)
 {
     uint64_t wanted = 0;
     int64_t plain = 0, with_sign = 0;
@@ -285,7 +287,7 @@ static bool has_right_sum(const unsigned char *block)
         plain += byte;
         with_sign += (signed char)byte;
     }
-    return tar_number(block + AT_SUM, SUM, &wanted) && wanted <= INT32_MAX &&
+    return parse_numeric_field(block + AT_SUM, SUM, &wanted) && wanted <= INT32_MAX &&
            ((int64_t)wanted == plain || (int64_t)wanted == with_sign);
 }
 
@@ -298,7 +300,7 @@ static size_t field_copy(char *to, const unsigned char *field, size_t len)
     return n;
 }
 
-static void take_path(struct dc_tar *t)
+static void parse_path(struct dc_tar *t)
 {
     size_t n = 0;
 
@@ -309,7 +311,7 @@ static void take_path(struct dc_tar *t)
     (void)field_copy(t->path + n, t->block + AT_NAME, NAME);
 }
 
-static enum dc_tar_type type_of(char flag, const char *path)
+static enum dc_tar_type get_entry_type(char flag, const char *path)
 {
     size_t len = strlen(path);
 
@@ -323,7 +325,7 @@ static enum dc_tar_type type_of(char flag, const char *path)
 /* --- Extended headers --- */
 
 /* Parses a pax header's records, each of the form "LENGTH KEY=VALUE\n". */
-static int take_records(struct dc_tar *t, struct dc_err *err)
+static int parse_pax_records(struct dc_tar *t, struct dc_err *err)
 {
     const char *at = t->text, *end = t->text + t->n_text;
 
@@ -350,20 +352,20 @@ static int take_records(struct dc_tar *t, struct dc_err *err)
             t->size = strtoull(value, NULL, 10);
             t->has_size = true;
         }
-        if (is_sparse && dc_tar_sparse_record(&t->sparse, key + 12, value, err) != 0)
+        if (is_sparse && dc_tar_sparse_parse_record(&t->sparse, key + 12, value, err) != 0)
             return -1;
         at += len;
     }
     return 0;
 }
 
-static int text_use(struct dc_tar *t, struct dc_err *err)
+static int apply_extended_header(struct dc_tar *t, struct dc_err *err)
 {
     char kind = t->kind;
 
     t->kind = 0;
     if (kind == 'x')
-        return take_records(t, err);
+        return parse_pax_records(t, err);
     if (kind == 'L') {
         if (t->n_text >= sizeof t->path)
             return dc_fail(err, DC_UNSUPPORTED, 0, "the tar has a name of %zu bytes",
@@ -373,7 +375,7 @@ static int text_use(struct dc_tar *t, struct dc_err *err)
     return 0;
 }
 
-static int text_begin(struct dc_tar *t, char kind, struct dc_err *err)
+static int begin_extended_header(struct dc_tar *t, char kind, struct dc_err *err)
 {
     if (t->left > TEXT_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the tar has a header of more than 64 KiB");
@@ -400,31 +402,31 @@ static int entry_begin(struct dc_tar *t, char flag, bool *ret_entry, struct dc_e
 
     if (flag == 'S') {
         t->type = DC_TAR_FILE;
-        if (dc_tar_sparse_header(&t->sparse, t->block, &more, err) != 0)
+        if (dc_tar_sparse_parse_header(&t->sparse, t->block, &more, err) != 0)
             return -1;
     }
-    if (t->sparse.kind != DC_TAR_DENSE && !t->takes_sparse)
+    if (t->sparse.kind != DC_TAR_DENSE && !t->accepts_sparse)
         return refuse_sparse(t, err);
-    t->mapping = more;
-    *ret_entry = t->shown = !more;
+    t->in_sparse_map = more;
+    *ret_entry = t->reported = !more;
     return more || t->sparse.kind == DC_TAR_DENSE
                ? 0
                : dc_tar_sparse_check(&t->sparse, t->left, err);
 }
 
 /* Parses one more block of the entry's sparse map. */
-static int mapping_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
+static int parse_sparse_block(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
 {
     bool more = false, content = t->sparse.kind == DC_TAR_SPARSE_CONTENT;
 
     if (content && t->left < DC_TAR_BLOCK)
         return dc_fail(err, DC_CORRUPT, 0, "the tar has a sparse file whose map is damaged");
     t->left -= content ? DC_TAR_BLOCK : 0;
-    if ((content ? dc_tar_sparse_content : dc_tar_sparse_more)(&t->sparse, t->block, &more,
-                                                               err) != 0)
+    if ((content ? dc_tar_sparse_parse_map_block
+                 : dc_tar_sparse_parse_extension)(&t->sparse, t->block, &more, err) != 0)
         return -1;
-    t->mapping = more;
-    *ret_entry = t->shown = !more;
+    t->in_sparse_map = more;
+    *ret_entry = t->reported = !more;
     return more ? 0 : dc_tar_sparse_check(&t->sparse, t->left, err);
 }
 
@@ -432,7 +434,7 @@ static int mapping_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
  * Parses a header block. Sets `*ret_entry` if it completes an entry, as opposed to an extended
  * header.
  */
-static int header_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
+static int parse_header(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
 {
     char flag = (char)t->block[AT_TYPE];
     uint64_t size = 0, mode = 0;
@@ -441,7 +443,7 @@ static int header_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
         t->ended = true; /* Everything after the end marker is ignored. */
         return 0;
     }
-    if (!has_right_sum(t->block) || !tar_number(t->block + AT_SIZE, SIZE, &size))
+    if (!has_valid_checksum(t->block) || !parse_numeric_field(t->block + AT_SIZE, SIZE, &size))
         return dc_fail(
             err, DC_CORRUPT, 0,
             "this is not a tar archive, or a damaged one; expected a layer of an image");
@@ -454,11 +456,11 @@ static int header_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
     t->padding = (DC_TAR_BLOCK - size % DC_TAR_BLOCK) % DC_TAR_BLOCK;
     t->padded = false;
     if (about_next)
-        return text_begin(t, flag, err);
+        return begin_extended_header(t, flag, err);
     if (!t->path[0])
-        take_path(t);
-    t->type = type_of(flag, t->path);
-    t->is_executable = tar_number(t->block + AT_MODE, MODE, &mode) && (mode & 0100);
+        parse_path(t);
+    t->type = get_entry_type(flag, t->path);
+    t->is_executable = parse_numeric_field(t->block + AT_MODE, MODE, &mode) && (mode & 0100);
     /* Links and directories have no content, whatever their size field says. */
     if (t->type != DC_TAR_FILE && t->type != DC_TAR_OTHER)
         t->left = t->padding = 0;
@@ -466,12 +468,12 @@ static int header_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
 }
 
 /* Clears the previous entry's path, size and sparse map. */
-static void entry_forget(struct dc_tar *t)
+static void reset_entry(struct dc_tar *t)
 {
-    if (!t->shown)
+    if (!t->reported)
         return;
     t->path[0] = '\0';
-    t->has_size = t->has_name = t->shown = false;
+    t->has_size = t->has_name = t->reported = false;
     dc_tar_sparse_done(&t->sparse);
 }
 
@@ -501,12 +503,12 @@ enum dc_tar_event dc_tar_read(struct dc_tar *t, const void *data, size_t len, si
     bool entry = false;
 
     while (used < len && !t->ended && !entry) {
-        if (!t->mapping && (t->left > 0 || t->padding > 0)) {
+        if (!t->in_sparse_map && (t->left > 0 || t->padding > 0)) {
             used += content_skip(t, at + used, len - used);
             continue;
         }
-        entry_forget(t);
-        if (t->kind && text_use(t, err) != 0)
+        reset_entry(t);
+        if (t->kind && apply_extended_header(t, err) != 0)
             return DC_TAR_FAIL;
         size_t n = DC_MIN(len - used, sizeof t->block - t->have);
         memcpy(t->block + t->have, at + used, n);
@@ -515,7 +517,7 @@ enum dc_tar_event dc_tar_read(struct dc_tar *t, const void *data, size_t len, si
         if (t->have < sizeof t->block)
             break;
         t->have = 0;
-        if ((t->mapping ? mapping_use : header_use)(t, &entry, err) != 0)
+        if ((t->in_sparse_map ? parse_sparse_block : parse_header)(t, &entry, err) != 0)
             return DC_TAR_FAIL;
     }
     *ret_used = t->ended ? len : used;
@@ -525,7 +527,7 @@ enum dc_tar_event dc_tar_read(struct dc_tar *t, const void *data, size_t len, si
 bool dc_tar_is_complete(const struct dc_tar *t)
 {
     return t->ended || (t->have == 0 && t->left == 0 && (t->padding == 0 || !t->padded) &&
-                        !t->kind && !t->mapping);
+                        !t->kind && !t->in_sparse_map);
 }
 
 void dc_tar_done(struct dc_tar *t)

@@ -48,21 +48,21 @@ struct dc_tar_sparse {
 /*
  * Parses the header of a type S entry. Sets `*ret_more` if the map continues in the next block.
  */
-int dc_tar_sparse_header(struct dc_tar_sparse *s, const unsigned char block[512],
-                         bool *ret_more, struct dc_err *err);
-int dc_tar_sparse_more(struct dc_tar_sparse *s, const unsigned char block[512], bool *ret_more,
-                       struct dc_err *err);
+int dc_tar_sparse_parse_header(struct dc_tar_sparse *s, const unsigned char block[512],
+                               bool *ret_more, struct dc_err *err);
+int dc_tar_sparse_parse_extension(struct dc_tar_sparse *s, const unsigned char block[512],
+                                  bool *ret_more, struct dc_err *err);
 /*
  * Parses the pax record "GNU.sparse.KEY=VALUE". `name` points to "KEY=" and `value` to what
  * follows.
  */
-int dc_tar_sparse_record(struct dc_tar_sparse *s, const char *name, const char *value,
-                         struct dc_err *err);
+int dc_tar_sparse_parse_record(struct dc_tar_sparse *s, const char *name, const char *value,
+                               struct dc_err *err);
 /*
  * Parses one block of a sparse map that precedes the content. Sets `*ret_more` if it continues.
  */
-int dc_tar_sparse_content(struct dc_tar_sparse *s, const unsigned char block[512],
-                          bool *ret_more, struct dc_err *err);
+int dc_tar_sparse_parse_map_block(struct dc_tar_sparse *s, const unsigned char block[512],
+                                  bool *ret_more, struct dc_err *err);
 /* Checks the complete sparse map against the number of stored bytes. */
 int dc_tar_sparse_check(const struct dc_tar_sparse *s, uint64_t stored, struct dc_err *err);
 /* Frees the map and zeroes the struct, which makes it ready for reuse. */
@@ -87,7 +87,7 @@ struct dc_tar {
     bool is_executable; /* The owner's execute bit is set. */
     /* Content bytes remaining. A caller that reads content must subtract it here. */
     uint64_t left;
-    bool takes_sparse; /* Set by callers that support sparse entries. */
+    bool accepts_sparse; /* Set by callers that support sparse entries. */
     /* The entry's sparse map. Its kind is DC_TAR_DENSE for ordinary files. */
     struct dc_tar_sparse sparse;
 
@@ -97,18 +97,18 @@ struct dc_tar {
     uint64_t padding; /* Padding left between the content and the next header. */
     uint64_t size;    /* Size of the next entry, from a pax header. */
     bool has_size, has_name, ended;
-    bool padded;   /* Some padding has been read. */
-    bool mapping;  /* The next block continues the sparse map. */
-    bool shown;    /* The current entry has been reported to the caller. */
-    char kind;     /* Type flag of the extended header being read, or 0. */
-    char *text;    /* Content of the extended header. Owned. */
-    size_t n_text; /* Length of `text`. */
+    bool padded;        /* Some padding has been read. */
+    bool in_sparse_map; /* The next block continues the sparse map. */
+    bool reported;      /* The current entry has been reported to the caller. */
+    char kind;          /* Type flag of the extended header being read, or 0. */
+    char *text;         /* Content of the extended header. Owned. */
+    size_t n_text;      /* Length of `text`. */
 };
 
 /*
  * Parses input up to the next entry, and stores the bytes consumed in `*ret_used`. Any unread
  * content of the previous entry is skipped. Fails with DC_CORRUPT for an invalid tar, and with
- * DC_UNSUPPORTED for overlong names or, unless `takes_sparse` is set, sparse entries.
+ * DC_UNSUPPORTED for overlong names or, unless `accepts_sparse` is set, sparse entries.
  */
 enum dc_tar_event dc_tar_read(struct dc_tar *t, const void *data, size_t len, size_t *ret_used,
                               struct dc_err *err);

@@ -21,14 +21,15 @@
 enum { HEAD_MAX = 12 + 1024 };
 
 /* Generous bound on the decoder's memory besides the dictionary. */
-#define BESIDE_DICTIONARY DC_MIB
-#define USUAL_DICTIONARY  (8 * DC_MIB) /* The dictionary size of xz -6. */
+#define DECODER_OVERHEAD DC_MIB
+#define USUAL_DICTIONARY (8 * DC_MIB) /* The dictionary size of xz -6. */
 
 struct xz {
     lzma_stream z;
-    uint64_t memory, most; /* Memory limits for parallel decoding and for a single block. */
-    uint64_t allowed;      /* liblzma's current hard limit, raised on demand. */
-    struct dc_memory_part *window;
+    /* Memory limits for parallel decoding and for a single block. */
+    uint64_t memory, max_memory;
+    uint64_t allowed; /* liblzma's current hard limit, raised on demand. */
+    struct dc_memory_charge *window;
     bool ended;
     unsigned threads;
     uint8_t head[HEAD_MAX]; /* The first input bytes, kept to determine the dictionary size. */
@@ -47,7 +48,7 @@ static lzma_ret stream_open(struct xz *x, unsigned threads)
     return lzma_stream_decoder(&x->z, x->allowed, LZMA_CONCATENATED);
 }
 
-static int xz_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
+static int xz_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
 {
     dc_autofree struct xz *x = calloc(1, sizeof *x);
 
@@ -56,13 +57,13 @@ static int xz_open(const struct dc_codec_room *room, void **ret, struct dc_err *
     *x = (struct xz){.z = LZMA_STREAM_INIT,
                      /* Never pass a limit of 0 to liblzma. */
                      .memory = DC_MAX(room->parallel, 1u),
-                     .most = DC_MAX(room->most, 1u),
+                     .max_memory = DC_MAX(room->max_memory, 1u),
                      .window = room->window,
                      .threads = room->threads};
     /* If memory for parallel decoding is not available, use less rather than wait. */
     if (dc_memory_grow(x->window, x->memory, &(struct dc_err){0}) != 0)
-        x->memory = DC_MIN(x->memory, USUAL_DICTIONARY + BESIDE_DICTIONARY);
-    x->allowed = DC_MIN(x->memory, x->most);
+        x->memory = DC_MIN(x->memory, USUAL_DICTIONARY + DECODER_OVERHEAD);
+    x->allowed = DC_MIN(x->memory, x->max_memory);
     if (dc_memory_grow(x->window, x->memory, err) != 0)
         return -1;
     if (stream_open(x, room->threads) != LZMA_OK) {
@@ -77,7 +78,7 @@ static int xz_open(const struct dc_codec_room *room, void **ret, struct dc_err *
  * Returns the memory that the first block needs if it exceeds the limit, otherwise 0. Uses a
  * single-threaded decoder, because the multithreaded one in liblzma 5.4 does not report this.
  */
-static uint64_t head_needs(const struct xz *x)
+static uint64_t get_required_memory(const struct xz *x)
 {
     lzma_stream one = LZMA_STREAM_INIT;
     uint64_t needs = 0;
@@ -91,19 +92,19 @@ static uint64_t head_needs(const struct xz *x)
     return needs;
 }
 
-static void dictionary_refuse(const struct xz *x, uint64_t needs, struct dc_err *err)
+static void fail_dictionary_too_large(const struct xz *x, uint64_t needs, struct dc_err *err)
 {
     char exactly[48] = "more"; /* With several threads, a later block's need is unknown. */
 
-    if (needs > x->most)
+    if (needs > x->max_memory)
         snprintf(exactly, sizeof exactly, "%llu bytes of memory", (unsigned long long)needs);
     (void)dc_fail(err, DC_UNSUPPORTED, 0,
                   "its xz dictionary needs %s and there are %llu bytes; " DC_MORE_MEMORY
                   ", or pack it again with a smaller one (xz -6)",
-                  exactly, (unsigned long long)x->most);
+                  exactly, (unsigned long long)x->max_memory);
 }
 
-static enum dc_codec_at xz_fail(lzma_ret rc, struct dc_err *err)
+static enum dc_codec_status xz_fail(lzma_ret rc, struct dc_err *err)
 {
     if (rc == LZMA_MEM_ERROR)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "xz decoder");
@@ -123,15 +124,16 @@ static enum dc_codec_at xz_fail(lzma_ret rc, struct dc_err *err)
  * Raises the memory limit to what the dictionary needs, or to the maximum if that is unknown.
  * Decoding can then continue.
  */
-static int allow_more(struct xz *x, struct dc_err *err)
+static int raise_memory_limit(struct xz *x, struct dc_err *err)
 {
-    const uint64_t needs = x->threads > 1 ? head_needs(x) : lzma_memusage(&x->z);
+    const uint64_t needs = x->threads > 1 ? get_required_memory(x) : lzma_memusage(&x->z);
 
-    if (needs > x->most || x->allowed == x->most) {
-        dictionary_refuse(x, needs, err);
+    if (needs > x->max_memory || x->allowed == x->max_memory) {
+        fail_dictionary_too_large(x, needs, err);
         return -1;
     }
-    x->allowed = needs > x->allowed ? DC_MIN(needs + BESIDE_DICTIONARY, x->most) : x->most;
+    x->allowed =
+        needs > x->allowed ? DC_MIN(needs + DECODER_OVERHEAD, x->max_memory) : x->max_memory;
     if (dc_memory_grow(x->window, x->allowed, err) != 0)
         return -1;
     /* If the limit is still too low, the next call reports it. */
@@ -139,7 +141,7 @@ static int allow_more(struct xz *x, struct dc_err *err)
     return 0;
 }
 
-static enum dc_codec_at xz_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status xz_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
 {
     struct xz *x = codec;
 
@@ -155,7 +157,7 @@ static enum dc_codec_at xz_step(void *codec, struct dc_codec_io *io, struct dc_e
     x->z.avail_out = io->out_left;
     lzma_ret rc = lzma_code(&x->z, io->last ? LZMA_FINISH : LZMA_RUN);
     while (rc == LZMA_MEMLIMIT_ERROR) {
-        if (allow_more(x, err) != 0)
+        if (raise_memory_limit(x, err) != 0)
             return DC_CODEC_FAIL;
         rc = lzma_code(&x->z, io->last ? LZMA_FINISH : LZMA_RUN);
     }

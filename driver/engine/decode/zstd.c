@@ -15,15 +15,15 @@
  * Memory besides the window: tables, and one input and output block. See "Memory" in the zstd
  * manual.
  */
-#define BESIDE_WINDOW  (512 * DC_KIB)
-#define WINDOW_LOG_MIN 10
+#define DECODER_OVERHEAD (512 * DC_KIB)
+#define WINDOW_LOG_MIN   10
 
 /* The magic plus the largest frame header (RFC 8878, section 3.1.1.1). */
 enum { HEADER_MAX = 18 };
 
 struct zstd {
     ZSTD_DStream *z;
-    struct dc_memory_part *window;
+    struct dc_memory_charge *window;
     uint64_t memory, frames; /* Memory limit, and frames completed. */
     /* Start of the current frame, kept to determine its window size. */
     uint8_t head[HEADER_MAX];
@@ -31,22 +31,24 @@ struct zstd {
     bool inside; /* A frame is being decompressed. */
 };
 
-static int zstd_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
+static int zstd_open(const struct dc_codec_limits *room, void **ret, struct dc_err *err)
 {
     int log = WINDOW_LOG_MIN;
 
-    if (room->most < BESIDE_WINDOW + (1u << WINDOW_LOG_MIN))
+    if (room->max_memory < DECODER_OVERHEAD + (1u << WINDOW_LOG_MIN))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "zstd needs %llu bytes of memory and has %llu; " DC_MORE_MEMORY,
-                       BESIDE_WINDOW + (1u << WINDOW_LOG_MIN), (unsigned long long)room->most);
+                       DECODER_OVERHEAD + (1u << WINDOW_LOG_MIN),
+                       (unsigned long long)room->max_memory);
     while (log < ZSTD_dParam_getBounds(ZSTD_d_windowLogMax).upperBound &&
-           (1ull << log) < room->most - BESIDE_WINDOW)
+           (1ull << log) < room->max_memory - DECODER_OVERHEAD)
         log++; /* Round up to a power of two. zstd_step() enforces the exact limit. */
 
     struct zstd *z = calloc(1, sizeof *z);
     if (!z)
         return dc_fail(err, DC_NO_MEMORY, 0, "zstd decoder");
-    *z = (struct zstd){.z = ZSTD_createDStream(), .window = room->window, .memory = room->most};
+    *z = (struct zstd){
+        .z = ZSTD_createDStream(), .window = room->window, .memory = room->max_memory};
     if (!z->z || ZSTD_isError(ZSTD_DCtx_setParameter(z->z, ZSTD_d_windowLogMax, log))) {
         ZSTD_freeDStream(z->z);
         free(z);
@@ -68,7 +70,7 @@ static uint64_t read_le(const uint8_t *p, size_t len)
 /*
  * Returns a frame's window size (RFC 8878, section 3.1.1.1), or 0 if the header is incomplete.
  */
-static uint64_t window_of(const uint8_t *head, size_t len)
+static uint64_t parse_window_size(const uint8_t *head, size_t len)
 {
     static const uint8_t id_bytes[] = {0, 1, 2, 4}, size_bytes[] = {1, 2, 4, 8};
 
@@ -85,13 +87,13 @@ static uint64_t window_of(const uint8_t *head, size_t len)
     return read_le(head + at, n) + (n == 2 ? 256 : 0);
 }
 
-static enum dc_codec_at window_refuse(const struct zstd *z, struct dc_err *err)
+static enum dc_codec_status fail_window_too_large(const struct zstd *z, struct dc_err *err)
 {
     (void)dc_fail(
         err, DC_UNSUPPORTED, 0,
         "its zstd window needs %llu bytes of memory and there are %llu; " DC_MORE_MEMORY
         ", or pack it again without --long and --ultra",
-        (unsigned long long)(window_of(z->head, z->head_len) + BESIDE_WINDOW),
+        (unsigned long long)(parse_window_size(z->head, z->head_len) + DECODER_OVERHEAD),
         (unsigned long long)z->memory);
     return DC_CODEC_FAIL;
 }
@@ -104,14 +106,14 @@ static uint64_t find_window(const struct zstd *z)
 
     return z->head_len < sizeof magic || memcmp(z->head, magic, sizeof magic) != 0
                ? 0
-               : window_of(z->head, z->head_len);
+               : parse_window_size(z->head, z->head_len);
 }
 
-static enum dc_codec_at zstd_fail(const struct zstd *z, size_t rc, struct dc_err *err)
+static enum dc_codec_status zstd_fail(const struct zstd *z, size_t rc, struct dc_err *err)
 {
     switch ((int)ZSTD_getErrorCode(rc)) {
     case ZSTD_error_frameParameter_windowTooLarge:
-        return window_refuse(z, err);
+        return fail_window_too_large(z, err);
     case ZSTD_error_memory_allocation:
         (void)dc_fail(err, DC_NO_MEMORY, 0, "zstd decoder");
         break;
@@ -131,7 +133,7 @@ static enum dc_codec_at zstd_fail(const struct zstd *z, size_t rc, struct dc_err
     return DC_CODEC_FAIL;
 }
 
-static enum dc_codec_at zstd_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
+static enum dc_codec_status zstd_step(void *codec, struct dc_codec_io *io, struct dc_err *err)
 {
     struct zstd *z = codec;
 
@@ -144,9 +146,9 @@ static enum dc_codec_at zstd_step(void *codec, struct dc_codec_io *io, struct dc
     memcpy(z->head + z->head_len, io->in, known);
     z->head_len += known;
     const uint64_t window = known > 0 ? find_window(z) : 0;
-    if (window > z->memory - BESIDE_WINDOW)
-        return window_refuse(z, err);
-    if (dc_memory_grow(z->window, window + BESIDE_WINDOW, err) != 0)
+    if (window > z->memory - DECODER_OVERHEAD)
+        return fail_window_too_large(z, err);
+    if (dc_memory_grow(z->window, window + DECODER_OVERHEAD, err) != 0)
         return DC_CODEC_FAIL;
 
     ZSTD_inBuffer in = {.src = io->in, .size = io->in_left};

@@ -20,13 +20,13 @@
 
 #define BUFFER_BYTES (256 * DC_KIB)
 /* Split each file into few ranges, because hubs rate-limit requests. */
-#define RANGES_A_FILE 16
-#define RANGE_LEAST   (16 * DC_MIB)
+#define RANGES_PER_FILE 16
+#define RANGE_MIN_BYTES (16 * DC_MIB)
 
 enum {
     /* Start with many connections, which small files need however fast each one is. */
     CONNECTIONS_FIRST = 16,
-    LOOK_MS = 500,
+    SAMPLE_MS = 500,
     /*
      * Few retries for the fallback GET, since range requests have already failed and the server
      * may be down.
@@ -47,7 +47,7 @@ enum request_mode {
 
 struct open_file {
     bool is_open;
-    struct begun_file begun; /* Its gaps are the ranges that no connection has claimed. */
+    struct partial_file begun; /* Its gaps are the ranges that no connection has claimed. */
     unsigned readers;
     uint64_t summed; /* Bytes hashed, as reported by the last write job. */
     bool has_jobs;   /* Writing has begun, so the expected checksum cannot change. */
@@ -76,13 +76,13 @@ struct download {
     struct open_file files[FILES_OPEN_MAX];
     unsigned n_open, turn;
     struct connection connections[FILES_CONNECTIONS_MAX];
-    unsigned n_connections; /* Connections whose buffers are allocated. */
-    struct dc_width width;  /* Decides how many connections may claim ranges. */
+    unsigned n_connections;           /* Connections whose buffers are allocated. */
+    struct dc_connection_tuner width; /* Decides how many connections may claim ranges. */
     struct {
         uint64_t ms, received;
         uint32_t retries;
         unsigned ranges; /* Ranges completed since the sample. */
-    } look;              /* Counters at the last throughput sample. */
+    } last_sample;       /* Counters at the last throughput sample. */
     enum request_mode mode;
     /* The error that ended the use of ranges. Cleared once a plain GET succeeds. */
     struct dc_err range_err;
@@ -90,7 +90,7 @@ struct download {
     struct dc_err err; /* The first error from a write job or a header check. */
 };
 
-static int name_file(const struct open_file *f, struct dc_err *err)
+static int add_file_to_error(const struct open_file *f, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
 
@@ -130,13 +130,13 @@ static struct open_file *open_file(struct download *d, const struct file_entry *
     f->out.entry.path = memcpy(f->path, e->path, strlen(e->path) + 1);
     f->out.entry.version = memcpy(f->version, e->version, strlen(e->version) + 1);
     f->out.entry.digest = memcpy(f->digest, e->digest, strlen(e->digest) + 1);
-    if (file_is_of_layout(e->kind))
+    if (file_is_generated(e->kind))
         f->out.text = e->kind == FILE_INDEX ? d->lister->index : f->version;
     f->is_open = true;
     f->readers = 0;
     f->summed = 0;
     f->has_jobs = false;
-    f->stored.state = s3_checksum_is_useful(e) ? CHECKSUM_ASKING : CHECKSUM_UNASKED;
+    f->stored.state = s3_checksum_is_useful(e) ? CHECKSUM_QUERYING : CHECKSUM_NOT_QUERIED;
     d->writer.backlog.expected = ++d->n_open;
     return f;
 }
@@ -154,7 +154,7 @@ static int open_next_file(struct download *d, struct open_file **ret, struct dc_
     }
     *ret = e.kind == FILE_DIRECTORY ? NULL : open_file(d, &e);
     if (*ret)
-        (*ret)->begun = (struct begun_file){
+        (*ret)->begun = (struct partial_file){
             .position = position, .gaps[0].to = e.size, .n_gaps = e.size > 0};
     return 0;
 }
@@ -163,7 +163,7 @@ static int reopen_files(struct download *d, const struct resume_point *point,
                         struct dc_err *err)
 {
     for (unsigned i = 0; i < point->n_begun; i++) {
-        const struct begun_file *begun = &point->begun[i];
+        const struct partial_file *begun = &point->begun[i];
         uint64_t at = begun->position, missing = 0;
         struct file_entry e;
 
@@ -184,7 +184,7 @@ static int reopen_files(struct download *d, const struct resume_point *point,
  * Returns the bytes requested but not yet hashed. Keeping this even across files lets their
  * MD5s be computed together.
  */
-static uint64_t count_ahead(const struct open_file *f)
+static uint64_t count_unhashed_bytes(const struct open_file *f)
 {
     return f->readers == 0 ? 0
                            : f->begun.gaps[0].from - DC_MIN(f->summed, f->begun.gaps[0].from);
@@ -204,7 +204,7 @@ static int choose_file(struct download *d, struct open_file **ret, struct dc_err
             ((f->begun.n_gaps == 0 || d->mode != REQUEST_RANGE) && f->readers > 0))
             continue;
         wanting++;
-        best = !best || count_ahead(f) < count_ahead(best) ? f : best;
+        best = !best || count_unhashed_bytes(f) < count_unhashed_bytes(best) ? f : best;
     }
     if ((!best || best->readers > 0) && wanting < d->writer.threads.n &&
         d->n_open < FILES_OPEN_MAX && open_next_file(d, &next, err) != 0)
@@ -224,7 +224,7 @@ static void close_source(struct connection *c)
 }
 
 /* Returns the offset of the file's first byte that has not been passed to the writer. */
-static uint64_t find_complete(const struct download *d, const struct open_file *f)
+static uint64_t find_first_missing_byte(const struct download *d, const struct open_file *f)
 {
     uint64_t first = f->begun.n_gaps > 0 ? f->begun.gaps[0].from : f->out.entry.size;
 
@@ -240,7 +240,7 @@ static uint64_t find_complete(const struct download *d, const struct open_file *
  * Selects the expected checksum. One reported by the store is preferred, since an ETag may only
  * look like an MD5.
  */
-static void settle_digest(struct open_file *f)
+static void choose_expected_digest(struct open_file *f)
 {
     if (!f->digest[0] || f->stored.digest[0])
         memcpy(f->digest, f->stored.digest, sizeof f->digest);
@@ -252,19 +252,19 @@ static void settle_digest(struct open_file *f)
 static void write_buffer(struct connection *c, size_t len)
 {
     if (!c->file->has_jobs)
-        settle_digest(c->file);
+        choose_expected_digest(c->file);
     c->job.file = &c->file->out;
     c->job.off = c->at;
     c->job.len = len;
     c->job.needs_parts = false;
     c->at += len;
-    c->job.complete = find_complete(c->d, c->file);
+    c->job.complete = find_first_missing_byte(c->d, c->file);
     c->writes = true;
     c->d->counts.pulled += len;
     file_writer_put(&c->d->writer, &c->job);
 }
 
-static void take_written(struct connection *c)
+static void handle_completed_write(struct connection *c)
 {
     struct download *d = c->d;
     struct open_file *f = c->file;
@@ -276,7 +276,7 @@ static void take_written(struct connection *c)
         return;
     c->file = NULL;
     f->readers--;
-    d->look.ranges++;
+    d->last_sample.ranges++;
     if (c->job.complete < f->out.entry.size)
         return;
     assert(f->readers == 0);
@@ -289,17 +289,17 @@ static void take_written(struct connection *c)
 
 static void on_written(struct dc_loop_work *work)
 {
-    struct connection *c = dc_container_of(work, struct connection, job.back);
+    struct connection *c = dc_container_of(work, struct connection, job.completion);
     struct download *d = c->d;
 
     c->writes = false;
     if (c->job.err.kind == DC_OK && c->job.needs_parts) {
-        c->file->stored.state = CHECKSUM_ASKING;
+        c->file->stored.state = CHECKSUM_QUERYING;
     } else if (c->job.err.kind == DC_OK) {
-        take_written(c);
+        handle_completed_write(c);
     } else if (d->err.kind == DC_OK) {
         d->err = c->job.err;
-        (void)name_file(c->file, &d->err);
+        (void)add_file_to_error(c->file, &d->err);
     }
     d->lister->access.waker.wake(d->lister->access.waker.arg);
 }
@@ -321,14 +321,14 @@ static void on_file_head(void *arg, const struct dc_http_head *head)
         return;
     if (head->etag_is_opaque)
         f->digest[0] = '\0';
-    s3_checksum_take_head(&f->stored, &f->out.entry, head);
+    s3_checksum_inspect_headers(&f->stored, &f->out.entry, head);
 }
 
-static struct file_gap take_range(struct open_file *f, uint64_t limit)
+static struct file_gap claim_range(struct open_file *f, uint64_t limit)
 {
     const uint64_t size = f->out.entry.size;
     const uint64_t most =
-        DC_MIN(DC_MAX(dc_align_up(size / RANGES_A_FILE + 1, DC_MIB), RANGE_LEAST), limit);
+        DC_MIN(DC_MAX(dc_align_up(size / RANGES_PER_FILE + 1, DC_MIB), RANGE_MIN_BYTES), limit);
     struct file_gap *gaps = f->begun.gaps, range = {size, size};
 
     if (f->begun.n_gaps == 0)
@@ -341,12 +341,12 @@ static struct file_gap take_range(struct open_file *f, uint64_t limit)
 }
 
 /* Claims the file's first gap together with all gaps adjacent to it. */
-static struct file_gap take_rest(struct open_file *f)
+static struct file_gap claim_contiguous_gaps(struct open_file *f)
 {
-    struct file_gap range = take_range(f, UINT64_MAX);
+    struct file_gap range = claim_range(f, UINT64_MAX);
 
     while (f->begun.n_gaps > 0 && f->begun.gaps[0].from == range.to)
-        range.to = take_range(f, UINT64_MAX).to;
+        range.to = claim_range(f, UINT64_MAX).to;
     return range;
 }
 
@@ -354,7 +354,7 @@ static struct file_gap take_rest(struct open_file *f)
  * Inserts a gap in order. If the array is full, which only a foreign journal can cause, merges
  * all gaps into one.
  */
-static void add_gap(struct begun_file *f, struct file_gap gap)
+static void add_gap(struct partial_file *f, struct file_gap gap)
 {
     if (f->n_gaps == FILE_GAPS_MAX) {
         gap = (struct file_gap){DC_MIN(gap.from, f->gaps[0].from),
@@ -377,7 +377,7 @@ static void give_up_ranges(struct connection *c, enum request_mode mode,
     if (mode == REQUEST_PLAIN_GET && c->d->mode != mode) {
         c->d->range_err = *why;
         c->d->lister->ops->explain_file(&c->d->range_err);
-        (void)name_file(f, &c->d->range_err);
+        (void)add_file_to_error(f, &c->d->range_err);
     }
     c->d->mode = DC_MAX(c->d->mode, mode);
     c->d->lister->access.waker.wake(c->d->lister->access.waker.arg);
@@ -386,8 +386,8 @@ static void give_up_ranges(struct connection *c, enum request_mode mode,
 static void begin_range(struct connection *c, struct open_file *f)
 {
     const struct file_gap range = c->d->mode != REQUEST_RANGE
-                                      ? take_rest(f)
-                                      : take_range(f, c->d->lister->ops->range_most);
+                                      ? claim_contiguous_gaps(f)
+                                      : claim_range(f, c->d->lister->ops->max_range_bytes);
 
     c->mode = c->d->mode;
     c->file = f;
@@ -403,8 +403,8 @@ static int request_range(struct connection *c, struct dc_err *err)
 
     options.window_at = c->at;
     options.window_bytes = c->end - c->at;
-    options.keeps = 1;
-    options.skips = c->mode != REQUEST_RANGE;
+    options.max_kept_buffers = 1;
+    options.accepts_whole_file = c->mode != REQUEST_RANGE;
     options.plain_get = c->mode == REQUEST_PLAIN_GET;
     if (options.plain_get && c->d->range_err.kind != DC_OK)
         options.max_tries = FIRST_PLAIN_TRIES;
@@ -412,7 +412,7 @@ static int request_range(struct connection *c, struct dc_err *err)
     options.arg = c;
     return lister_open_file(c->d->lister, &f->out.entry, &options, &c->source, err) == 0
                ? 0
-               : name_file(f, err);
+               : add_file_to_error(f, err);
 }
 
 /*
@@ -436,7 +436,7 @@ static int pull_range(struct connection *c, struct dc_err *err)
     }
     if (got == DC_PULL_SPAN || got == DC_PULL_WAIT)
         return 0;
-    if (c->file && c->source->whole_only && c->mode == REQUEST_RANGE)
+    if (c->file && c->source->ignores_ranges && c->mode == REQUEST_RANGE)
         give_up_ranges(c, REQUEST_RANGE_OR_FILE, &why);
     else if (c->file && c->source->failed_at_range)
         give_up_ranges(c, REQUEST_PLAIN_GET, &why);
@@ -453,7 +453,7 @@ static int pull_range(struct connection *c, struct dc_err *err)
                       "it ends at byte %" PRIu64 ", and was listed with %" PRIu64, c->at,
                       c->file->out.entry.size);
     c->d->lister->ops->explain_file(err);
-    return name_file(c->file, err);
+    return add_file_to_error(c->file, err);
 }
 
 /*
@@ -466,12 +466,12 @@ static int await_checksum(struct download *d, struct open_file *f, struct dc_err
 
     if (got == DC_PULL_END)
         d->lister->access.waker.wake(d->lister->access.waker.arg);
-    return got == DC_PULL_FAIL ? name_file(f, err) : 0;
+    return got == DC_PULL_FAIL ? add_file_to_error(f, err) : 0;
 }
 
 static int step_range(struct connection *c, struct dc_err *err)
 {
-    if (c->file->stored.state == CHECKSUM_ASKING)
+    if (c->file->stored.state == CHECKSUM_QUERYING)
         return await_checksum(c->d, c->file, err);
     if (c->at == c->end) {
         write_buffer(c, 0);
@@ -501,27 +501,28 @@ static int step_connection(struct connection *c, bool *has_work, struct dc_err *
 
 /* --- The download as a whole --- */
 
-static void judge_width(struct download *d, uint64_t until, unsigned most)
+static void adjust_connection_count(struct download *d, uint64_t until, unsigned most)
 {
     const struct dc_http *http = d->lister->access.http;
     const uint64_t now_ms = dc_clock_ms(), received = dc_http_received(http);
-    struct dc_width_look look = {.now_ms = now_ms, .parts = d->look.ranges};
+    struct dc_throughput_sample look = {.now_ms = now_ms, .parts = d->last_sample.ranges};
 
     if (d->width.connections == 0) {
         d->width.connections = DC_MIN((unsigned)CONNECTIONS_FIRST, most);
-    } else if (now_ms - d->look.ms < LOOK_MS) {
+    } else if (now_ms - d->last_sample.ms < SAMPLE_MS) {
         return;
-    } else if (d->width.is_trial && download_get_counts(d).retries > d->look.retries) {
-        dc_width_shrink(&d->width, now_ms);
+    } else if (d->width.is_trial && download_get_counts(d).retries > d->last_sample.retries) {
+        dc_connection_tuner_shrink(&d->width, now_ms);
     } else {
-        look.rate = (received - d->look.received) * 1000 / (now_ms - d->look.ms);
-        look.is_held_back = d->counts.pulled >= until || dc_http_is_limited(http, look.rate);
-        dc_width_judge(&d->width, &look, most);
+        look.rate = (received - d->last_sample.received) * 1000 / (now_ms - d->last_sample.ms);
+        look.has_local_bottleneck =
+            d->counts.pulled >= until || dc_http_is_limited(http, look.rate);
+        dc_connection_tuner_update(&d->width, &look, most);
     }
-    d->look.ms = now_ms;
-    d->look.received = received;
-    d->look.retries = download_get_counts(d).retries;
-    d->look.ranges = 0;
+    d->last_sample.ms = now_ms;
+    d->last_sample.received = received;
+    d->last_sample.retries = download_get_counts(d).retries;
+    d->last_sample.ranges = 0;
 }
 
 static int add_connections(struct download *d, struct dc_err *err)
@@ -533,8 +534,8 @@ static int add_connections(struct download *d, struct dc_err *err)
         if (!c->buffers)
             return dc_fail(err, DC_NO_MEMORY, 0, "buffers for the files");
         c->d = d;
-        c->job =
-            (struct write_job){.back.run = on_written, .buf = c->buffers, .cap = BUFFER_BYTES};
+        c->job = (struct write_job){
+            .completion.run = on_written, .buf = c->buffers, .cap = BUFFER_BYTES};
         d->n_connections++;
     }
     return 0;
@@ -546,7 +547,7 @@ enum dc_pull download_step(struct download *d, uint64_t until, unsigned connecti
     bool has_work = true;
 
     assert(connections > 0 && connections <= FILES_CONNECTIONS_MAX);
-    judge_width(d, until, connections);
+    adjust_connection_count(d, until, connections);
     *err = d->err;
     if (err->kind == DC_OK)
         (void)add_connections(d, err);
@@ -572,11 +573,11 @@ bool download_stop(struct download *d)
         rests = rests && !d->connections[i].writes;
     }
     if (rests)
-        file_writer_rest(&d->writer);
+        file_writer_close_completed(&d->writer);
     return rests;
 }
 
-void download_get_point(const struct download *d, struct resume_point *ret)
+void download_get_resume_point(const struct download *d, struct resume_point *ret)
 {
     ret->next = d->next;
     ret->unverified = d->counts.unverified;
@@ -584,7 +585,7 @@ void download_get_point(const struct download *d, struct resume_point *ret)
     for (const struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
         if (!f->is_open)
             continue;
-        struct begun_file *begun = &ret->begun[ret->n_begun++];
+        struct partial_file *begun = &ret->begun[ret->n_begun++];
         *begun = f->begun;
         for (const struct connection *c = d->connections; c < d->connections + d->n_connections;
              c++) {
@@ -604,16 +605,16 @@ struct download_counts download_get_counts(const struct download *d)
         const struct dc_source *source =
             c->file && c->file->stored.request ? c->file->stored.request : c->source;
 
-        counts.writes = counts.writes || c->writes;
+        counts.is_writing = counts.is_writing || c->writes;
         if (!source)
             continue;
         counts.connections++;
         counts.retries += source->retries;
-        counts.waits = source->waits;
-        all_wait = all_wait && source->waits[0];
+        counts.wait_reason = source->wait_reason;
+        all_wait = all_wait && source->wait_reason[0];
     }
-    if (!all_wait || !counts.waits)
-        counts.waits = "";
+    if (!all_wait || !counts.wait_reason)
+        counts.wait_reason = "";
     return counts;
 }
 

@@ -20,9 +20,9 @@ struct download_counts {
     uint64_t unverified;
     uint32_t retries;
     unsigned connections; /* Active connections. */
-    bool writes;          /* A write is in progress. */
+    bool is_writing;      /* A write is in progress. */
     /* The reason if all connections are waiting, otherwise "". Valid until the next call. */
-    const char *waits;
+    const char *wait_reason;
 };
 
 struct download_request {
@@ -47,7 +47,7 @@ enum dc_pull download_step(struct download *d, uint64_t until, unsigned connecti
  */
 bool download_stop(struct download *d);
 /* Stores the current progress in `*ret`, leaving its `fill` and layer state unchanged. */
-void download_get_point(const struct download *d, struct resume_point *ret);
+void download_get_resume_point(const struct download *d, struct resume_point *ret);
 struct download_counts download_get_counts(const struct download *d);
 /* Call after DC_PULL_END or a successful download_stop(). Accepts NULL. */
 void download_close(struct download *d);

@@ -57,21 +57,21 @@ int file_digest_init(struct file_digest *d, const struct file_entry *e,
     *d = (struct file_digest){.entry = e, .frame = frame, .parts = parts};
     (void)snprintf(d->algorithm, sizeof d->algorithm, "%.*s", (int)strcspn(name, ":"), name);
     (void)dc_crc_init(&d->crc, d->algorithm);
-    if (begin_sum(d, &d->of_bytes, err) != 0 ||
-        (parts->n > 0 && begin_sum(d, &d->of_parts, err) != 0))
+    if (begin_sum(d, &d->content_sum, err) != 0 ||
+        (parts->n > 0 && begin_sum(d, &d->composite_sum, err) != 0))
         return -1;
     if (frame)
-        return add_to_sum(d, &d->of_bytes, frame->head, frame->head_len, err);
+        return add_to_sum(d, &d->content_sum, frame->head, frame->head_len, err);
     if (!is_blob)
         return 0;
     const int len = snprintf(text, sizeof text, "blob %" PRIu64, e->size);
-    return add_to_sum(d, &d->of_bytes, text, (size_t)len + 1, err);
+    return add_to_sum(d, &d->content_sum, text, (size_t)len + 1, err);
 }
 
 void file_digest_done(struct file_digest *d)
 {
-    dc_digest_free(dc_steal(d->of_bytes.hash));
-    dc_digest_free(dc_steal(d->of_parts.hash));
+    dc_digest_free(dc_steal(d->content_sum.hash));
+    dc_digest_free(dc_steal(d->composite_sum.hash));
 }
 
 bool file_digest_takes_any_order(const struct file_digest *d)
@@ -84,16 +84,16 @@ static int end_part(struct file_digest *d, struct dc_err *err)
 {
     char text[DC_DIGEST_TEXT];
 
-    if (print_sum(d, &d->of_bytes, text, err) != 0)
+    if (print_sum(d, &d->content_sum, text, err) != 0)
         return -1;
     for (const char *hex = strchr(text, ':') + 1; *hex; hex += 2) {
         const uint8_t byte = (uint8_t)strtoul((char[]){hex[0], hex[1], '\0'}, NULL, 16);
 
-        if (add_to_sum(d, &d->of_parts, &byte, 1, err) != 0)
+        if (add_to_sum(d, &d->composite_sum, &byte, 1, err) != 0)
             return -1;
     }
     d->part++;
-    return begin_sum(d, &d->of_bytes, err);
+    return begin_sum(d, &d->content_sum, err);
 }
 
 int file_digest_add(struct file_digest *d, uint64_t off, const char *data, size_t len,
@@ -102,19 +102,19 @@ int file_digest_add(struct file_digest *d, uint64_t off, const char *data, size_
     size_t done = 0;
 
     if (file_digest_takes_any_order(d)) {
-        d->of_bytes.crc ^= dc_crc_place(&d->crc, dc_crc_add(&d->crc, 0, data, len),
-                                        d->entry->size - off - len);
+        d->content_sum.crc ^= dc_crc_shift(&d->crc, dc_crc_add(&d->crc, 0, data, len),
+                                           d->entry->size - off - len);
         return 0;
     }
     while (d->part < d->parts->n && d->parts->ends[d->part] <= off + len) {
         const size_t end = (size_t)(d->parts->ends[d->part] - off);
 
-        if (add_to_sum(d, &d->of_bytes, data + done, end - done, err) != 0 ||
+        if (add_to_sum(d, &d->content_sum, data + done, end - done, err) != 0 ||
             end_part(d, err) != 0)
             return -1;
         done = end;
     }
-    return add_to_sum(d, &d->of_bytes, data + done, len - done, err);
+    return add_to_sum(d, &d->content_sum, data + done, len - done, err);
 }
 
 int file_digest_compare(struct file_digest *d, struct dc_err *err)
@@ -123,8 +123,8 @@ int file_digest_compare(struct file_digest *d, struct dc_err *err)
     const char *expected = d->entry->digest;
     char found[DC_DIGEST_TEXT];
 
-    if ((d->frame && add_to_sum(d, &d->of_bytes, zeros, d->frame->tail_len, err) != 0) ||
-        print_sum(d, d->parts->n > 0 ? &d->of_parts : &d->of_bytes, found, err) != 0)
+    if ((d->frame && add_to_sum(d, &d->content_sum, zeros, d->frame->tail_len, err) != 0) ||
+        print_sum(d, d->parts->n > 0 ? &d->composite_sum : &d->content_sum, found, err) != 0)
         return -1;
     if (strcmp(strchr(found, ':'), strchr(expected, ':')) == 0)
         return 0;

@@ -26,7 +26,7 @@ struct file_digest {
     const struct file_parts *parts;
     char algorithm[16];
     struct dc_crc crc;
-    struct running_sum of_bytes, of_parts;
+    struct running_sum content_sum, composite_sum;
     unsigned part; /* Index of the part being hashed. */
 };
 

@@ -16,7 +16,7 @@
 #include "base/system/files.h"
 #include "base/text/text.h"
 
-#define HELD_MAX (4 * DC_MIB) /* About 30,000 files. */
+#define IN_MEMORY_MAX (4 * DC_MIB) /* About 30,000 files. */
 /* Growth step of the array. The manifest's size limit bounds its length. */
 #define ARCHIVES_STEP 64
 #define BYTES_MAX     (UINT64_C(1) << 60)
@@ -36,7 +36,7 @@ int file_list_init(struct file_list *l, const struct dc_source_spec *spec, int d
                             .dir = dir,
                             .spool = -1,
                             .largest = DC_BUF(FILE_RECORD_MAX),
-                            .held = DC_BUF(HELD_MAX)};
+                            .records = DC_BUF(IN_MEMORY_MAX)};
     if (patterns_validate(l->include, err) != 0 || patterns_validate(l->exclude, err) != 0)
         return -1;
     return dc_digest_new("sha256", &l->digest, err);
@@ -47,21 +47,21 @@ void file_list_done(struct file_list *l)
     if (l->digest)
         dc_close_at(&l->spool);
     dc_digest_free(dc_steal(l->digest));
-    dc_buf_free(&l->held);
+    dc_buf_free(&l->records);
     dc_buf_free(&l->largest);
     free(dc_steal(l->archives));
 }
 
 /* --- Include and exclude patterns --- */
 
-static bool is_taken(const struct file_list *l, uint64_t included, uint64_t excluded)
+static bool is_selected(const struct file_list *l, uint64_t included, uint64_t excluded)
 {
     return (included != 0 || !l->include || !l->include[0]) && excluded == 0;
 }
 
-bool file_list_takes(const struct file_list *l, const char *name)
+bool file_list_selects(const struct file_list *l, const char *name)
 {
-    return is_taken(l, patterns_match(l->include, name), patterns_match(l->exclude, name));
+    return is_selected(l, patterns_match(l->include, name), patterns_match(l->exclude, name));
 }
 
 static bool select_entry(struct file_list *l, const struct file_entry *e)
@@ -72,7 +72,7 @@ static bool select_entry(struct file_list *l, const struct file_entry *e)
     l->offered += e->kind == FILE_REGULAR;
     l->included |= in;
     l->excluded |= out;
-    return is_taken(l, in, out);
+    return is_selected(l, in, out);
 }
 
 int file_list_check_patterns(const struct file_list *l, struct dc_err *err)
@@ -110,15 +110,16 @@ static int spill_records(struct file_list *l, struct dc_err *err)
 {
     if (l->dir < 0) {
         l->only_counts = true;
-        dc_buf_free(&l->held);
+        dc_buf_free(&l->records);
         return 0;
     }
     if (l->spool < 0)
-        l->spool = dc_file_unnamed(l->dir, ".decant-list");
-    if (l->spool < 0 || dc_file_write_at(l->spool, l->held.data, l->held.len,
-                                         l->length - l->held.len) < l->held.len)
-        return dc_fail(err, tree_kind(errno), errno, "keep the list of files in the target");
-    dc_buf_reset(&l->held);
+        l->spool = dc_file_create_anonymous(l->dir, ".decant-list");
+    if (l->spool < 0 || dc_file_write_at(l->spool, l->records.data, l->records.len,
+                                         l->length - l->records.len) < l->records.len)
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "keep the list of files in the target");
+    dc_buf_reset(&l->records);
     return 0;
 }
 
@@ -140,9 +141,9 @@ static int keep_record(struct file_list *l, const struct file_entry *e, const ch
      * store the digest without it.
      */
     if ((e->kind != FILE_INDEX && dc_digest_add(l->digest, bytes, len, err) != 0) ||
-        (l->held.len + len > HELD_MAX && spill_records(l, err) != 0))
+        (l->records.len + len > IN_MEMORY_MAX && spill_records(l, err) != 0))
         return -1;
-    if (!l->only_counts && !dc_buf_add(&l->held, bytes, len))
+    if (!l->only_counts && !dc_buf_add(&l->records, bytes, len))
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     if (e->kind == FILE_REGULAR && e->size > l->largest_bytes) {
         l->largest_bytes = e->size;
@@ -155,28 +156,28 @@ static int keep_record(struct file_list *l, const struct file_entry *e, const ch
 }
 
 /* Counts the directories in `path` that the previous entry did not share. */
-static void count_folders(struct file_list *l, const char *path)
+static void count_directories(struct file_list *l, const char *path)
 {
     const char *last = strrchr(path, '/');
     const int len = last ? (int)(last + 1 - path) : 0;
     int at = 0;
 
-    while (at < len && path[at] == l->last_folder[at])
+    while (at < len && path[at] == l->last_directory[at])
         at++;
     for (; at < len; at++)
-        l->folders += path[at] == '/';
-    (void)snprintf(l->last_folder, sizeof l->last_folder, "%.*s", len, path);
+        l->directories += path[at] == '/';
+    (void)snprintf(l->last_directory, sizeof l->last_directory, "%.*s", len, path);
 }
 
 int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err *err)
 {
     char path[PATH_MAX];
 
-    if (!file_is_of_layout(e->kind) && !select_entry(l, e))
+    if (!file_is_generated(e->kind) && !select_entry(l, e))
         return 0;
     if (check_name(e, path, err) != 0)
         return -1;
-    if (l->entries >= FILE_LIST_MAX && !file_is_of_layout(e->kind))
+    if (l->entries >= FILE_LIST_MAX && !file_is_generated(e->kind))
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "the source has more than %u files; take a folder of it, or use patterns",
@@ -186,7 +187,7 @@ int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err
     if (strpbrk(e->version, "\r\n")) /* The version is used in headers and URLs. */
         return dc_fail(err, DC_REMOTE, 0,
                        "the source lists an ETag, version or date that has a line break");
-    count_folders(l, e->path);
+    count_directories(l, e->path);
     l->entries++;
     l->files += e->kind == FILE_REGULAR;
     l->bytes += e->size;
@@ -207,10 +208,10 @@ static int digest_patterns(struct file_list *l, const char *const *patterns, str
 
 static uint64_t match_archive(const struct file_list *l, const char *name)
 {
-    char folder[PATH_MAX];
+    char directory[PATH_MAX];
 
-    (void)snprintf(folder, sizeof folder, "%s/", name ? name : "");
-    return name ? patterns_match(l->exclude, name) | patterns_match(l->exclude, folder) : 0;
+    (void)snprintf(directory, sizeof directory, "%s/", name ? name : "");
+    return name ? patterns_match(l->exclude, name) | patterns_match(l->exclude, directory) : 0;
 }
 
 bool file_list_excludes_archive(const struct file_list *l, const char *name)
@@ -252,7 +253,7 @@ int file_list_end(struct file_list *l, char ret[DC_DIGEST_TEXT], struct dc_err *
     if (l->spool >= 0 && spill_records(l, err) != 0)
         return -1;
     if (l->spool >= 0)
-        dc_buf_free(&l->held);
+        dc_buf_free(&l->records);
     return dc_digest_finish(l->digest, ret, err);
 }
 
@@ -262,7 +263,7 @@ static const char *load_records(struct file_reader *r, uint64_t at)
     const struct file_list *l = r->list;
 
     if (l->spool < 0)
-        return l->held.data + at;
+        return l->records.data + at;
     if (at < r->from || DC_MIN(at + FILE_RECORD_MAX, l->length) > r->from + r->len) {
         const size_t want = (size_t)DC_MIN((uint64_t)sizeof r->buf, l->length - at);
 

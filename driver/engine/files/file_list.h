@@ -26,7 +26,7 @@ enum file_kind {
     FILE_INDEX,
 };
 
-static inline bool file_is_of_layout(enum file_kind kind)
+static inline bool file_is_generated(enum file_kind kind)
 {
     return kind == FILE_TEXT || kind == FILE_INDEX;
 }
@@ -54,8 +54,9 @@ struct file_list {
     uint64_t included, excluded; /* One bit for each pattern that has matched. */
     uint64_t offered;            /* Files in the source, including those filtered out. */
     uint64_t entries, files, bytes;
-    uint64_t folders; /* May overcount, if the list returns to a directory that it had left. */
-    char last_folder[PATH_MAX]; /* Directory of the last entry, with a trailing slash. */
+    /* May overcount, if the list returns to a directory that it had left. */
+    uint64_t directories;
+    char last_directory[PATH_MAX]; /* Directory of the last entry, with a trailing slash. */
     struct dc_digest *digest;
     struct dc_buf largest; /* Record of the largest file. Empty if all files are empty. */
     uint64_t largest_bytes;
@@ -71,7 +72,7 @@ struct file_list {
 
     /* Directory for the temporary file (borrowed), and that file. Either may be -1. */
     int dir, spool;
-    struct dc_buf held;
+    struct dc_buf records;
     uint64_t length;  /* Total size of all records. */
     bool only_counts; /* Entries are counted but not stored. */
 };
@@ -98,7 +99,7 @@ int file_list_add_archive(struct file_list *l, const char *name, const char *dig
 /* Returns true if an exclude pattern matches the layer's name. */
 bool file_list_excludes_archive(const struct file_list *l, const char *name);
 /* Returns true if the include and exclude patterns select `name`. */
-bool file_list_takes(const struct file_list *l, const char *name);
+bool file_list_selects(const struct file_list *l, const char *name);
 /* Fails with DC_NOT_FOUND if no file is selected or if any pattern matched nothing. */
 int file_list_check_patterns(const struct file_list *l, struct dc_err *err);
 /*

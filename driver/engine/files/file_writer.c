@@ -25,8 +25,9 @@ int file_meta_apply(const struct file_meta *m, int fd, mode_t mode, struct dc_er
 {
     if (m->uid != (uid_t)-1 && fchown(fd, m->uid, m->gid) != 0)
         return tree_fail_owner(errno, m->uid, m->gid, err);
-    return fchmod(fd, mode) == 0 ? 0
-                                 : dc_fail(err, tree_kind(errno), errno, "set its permissions");
+    return fchmod(fd, mode) == 0
+               ? 0
+               : dc_fail(err, tree_target_error_kind(errno), errno, "set its permissions");
 }
 
 void written_file_close(struct written_file *f)
@@ -112,16 +113,16 @@ static int reopen_file(struct tree *t, struct written_file *f, struct dc_err *er
     struct stat st;
     int dir = -1;
 
-    if (tree_place(t, f->entry.path, &dir, &name, err) != 0)
+    if (tree_make_parent(t, f->entry.path, &dir, &name, err) != 0)
         return -1;
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 || !S_ISREG(st.st_mode) ||
         (uint64_t)st.st_size != f->entry.size)
         return dc_fail(err, DC_CHANGED, 0, "what an earlier run has written of it is gone");
     if ((st.st_mode & 0600) != 0600 && fchmodat(dir, name, 0600, 0) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "make it writable");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make it writable");
     f->fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
     return f->fd >= 0 ? 0
-                      : dc_fail(err, tree_kind(errno), errno,
+                      : dc_fail(err, tree_target_error_kind(errno), errno,
                                 "open what an earlier run has written of it");
 }
 
@@ -136,7 +137,7 @@ static int open_file(struct tree *t, const struct write_job *job, struct dc_err 
     if (tree_make_file(t, f->entry.path, &f->fd, err) != 0)
         return -1;
     if (job->len < f->entry.size && ftruncate(f->fd, (off_t)f->entry.size) != 0)
-        return dc_fail(err, tree_kind(errno == EINVAL ? EFBIG : errno), errno,
+        return dc_fail(err, tree_target_error_kind(errno == EINVAL ? EFBIG : errno), errno,
                        "make it %" PRIu64 " bytes long", f->entry.size);
     return 0;
 }
@@ -151,7 +152,7 @@ static void join_backlog(struct file_writer *w, const struct write_job *job)
     if (!w->chunks || !dc_starts_with(f->entry.digest, "md5:") || f->parts->n > 0 ||
         job->len == f->entry.size)
         return;
-    f->md5 = (struct md5_file){.fd = f->fd, .digest = f->digest.of_bytes.hash};
+    f->md5 = (struct md5_file){.fd = f->fd, .digest = f->digest.content_sum.hash};
     md5_backlog_join(&w->backlog, &f->md5);
 }
 
@@ -172,7 +173,7 @@ static int finish_file(struct file_writer *w, struct tree *t, struct write_job *
         return -1;
     file_digest_done(&f->digest);
     page_drop_add(&w->drops[f->thread], f->fd, f->entry.size - f->dropped);
-    return tree_close_file(t, &f->fd, err) == 0 ? tree_flush_names(t, err) : -1;
+    return tree_close_file(t, &f->fd, err) == 0 ? tree_flush_cached_dir(t, err) : -1;
 }
 
 static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
@@ -187,7 +188,8 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
         join_backlog(w, job);
     }
     if (dc_file_write_at(f->fd, f->text ? f->text : job->buf, len, job->off) < len)
-        return dc_fail(err, tree_kind(errno), errno, "write its bytes at %" PRIu64, job->off);
+        return dc_fail(err, tree_target_error_kind(errno), errno, "write its bytes at %" PRIu64,
+                       job->off);
     if (sum_job(w, job, err) != 0)
         return -1;
     job->summed = f->summed;
@@ -209,7 +211,7 @@ static void run_thread(void *arg, unsigned index)
         if (job->file->err.kind == DC_OK)
             (void)run_job(w, &w->trees[index], job, &job->file->err);
         job->err = job->file->err;
-        dc_loop_post(w->loop, &job->back);
+        dc_loop_post(w->loop, &job->completion);
     }
 }
 
@@ -228,7 +230,7 @@ int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
     w->threads = (struct dc_threads){.run = run_thread, .arg = w};
     for (unsigned i = 0; i < DC_THREADS_MAX; i++) {
         dc_channel_init(&w->jobs[i]);
-        w->trees[i].root = w->trees[i].held = -1;
+        w->trees[i].root = w->trees[i].cached_dir = -1;
     }
     for (unsigned i = 0; i < DC_THREADS_MAX; i++) {
         if (tree_open_below(root, ".", &w->trees[i], err) != 0)
@@ -243,7 +245,7 @@ void file_writer_put(struct file_writer *w, struct write_job *job)
     (void)dc_channel_put(&w->jobs[job->file->thread], &job->link);
 }
 
-void file_writer_rest(struct file_writer *w)
+void file_writer_close_completed(struct file_writer *w)
 {
     for (unsigned i = 0; i < DC_THREADS_MAX; i++)
         page_drop_done(&w->drops[i]);

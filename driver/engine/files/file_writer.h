@@ -61,7 +61,7 @@ void written_file_close(struct written_file *f);
 
 struct write_job {
     struct dc_link link;
-    struct dc_loop_work back; /* Posted to the event loop on completion. */
+    struct dc_loop_work completion; /* Posted to the event loop on completion. */
     struct written_file *file;
     char *buf;       /* Also used as scratch space for reading back. */
     size_t len, cap; /* `len` may be 0. */
@@ -107,6 +107,6 @@ void file_writer_put(struct file_writer *w, struct write_job *job);
  * Closes the remaining descriptors of completed files. Call when no job is running. A network
  * share cannot move or delete a directory with open files.
  */
-void file_writer_rest(struct file_writer *w);
-/* Stops the threads. Call after file_writer_rest(). */
+void file_writer_close_completed(struct file_writer *w);
+/* Stops the threads. Call after file_writer_close_completed(). */
 void file_writer_close(struct file_writer *w);

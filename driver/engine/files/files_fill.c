@@ -56,14 +56,14 @@ enum files_state {
     FILES_UNPACK,
     FILES_MERGE,
     FILES_PUBLISH,
-    FILES_TIDY,
+    FILES_CLEANUP,
     FILES_ENDED
 };
 
 struct staging_task {
     int (*run)(struct staging *s, struct dc_err *err); /* NULL if no task is running. */
     struct dc_threads thread;
-    struct dc_loop_work back;
+    struct dc_loop_work completion;
     uint64_t covers; /* Bytes from this run that are durable once the task succeeds. */
     struct dc_err err;
 };
@@ -111,12 +111,12 @@ static void run_task(void *arg, unsigned index)
 
     (void)index;
     (void)f->task.run(&f->staging, &f->task.err);
-    dc_loop_post(f->access.loop, &f->task.back);
+    dc_loop_post(f->access.loop, &f->task.completion);
 }
 
 static void on_task_done(struct dc_loop_work *work)
 {
-    struct dc_files_fill *f = dc_container_of(work, struct dc_files_fill, task.back);
+    struct dc_files_fill *f = dc_container_of(work, struct dc_files_fill, task.completion);
 
     dc_threads_join(&f->task.thread);
     f->task.run = NULL;
@@ -138,7 +138,7 @@ static void start_task(struct dc_files_fill *f,
     assert(!f->task.run);
     f->task = (struct staging_task){.run = run,
                                     .thread = {.run = run_task, .arg = f},
-                                    .back.run = on_task_done,
+                                    .completion.run = on_task_done,
                                     .covers = f->saved.written};
     int rc = dc_threads_start(&f->task.thread, 1);
     if (rc == 0)
@@ -156,7 +156,7 @@ static int accept_layer(struct staging *s, struct dc_err *err)
 /* Returns the totals for the current run. */
 static struct download_counts get_counts(const struct dc_files_fill *f)
 {
-    struct download_counts now = {.waits = ""};
+    struct download_counts now = {.wait_reason = ""};
 
     if (f->download) {
         now = download_get_counts(f->download);
@@ -190,7 +190,7 @@ static void start_checkpoint(struct dc_files_fill *f)
 {
     struct resume_point of_copy = {0};
 
-    download_get_point(f->download, f->run.has_copy ? &of_copy : &f->staging.point);
+    download_get_resume_point(f->download, f->run.has_copy ? &of_copy : &f->staging.point);
     if (f->run.has_copy)
         f->staging.point.copy = of_copy.begun[0];
     f->saved = get_counts(f);
@@ -223,7 +223,7 @@ static bool is_checkpoint_due(const struct dc_files_fill *f)
  * Computes the journal's ID. An earlier run can be resumed only for the same files, owner and
  * modes.
  */
-static int name_fill(struct dc_files_fill *f, struct dc_err *err)
+static int compute_fill_id(struct dc_files_fill *f, struct dc_err *err)
 {
     const struct file_meta *m = &f->staging.meta;
     dc_autofree char *text =
@@ -242,7 +242,7 @@ static enum files_state list_files(struct dc_files_fill *f, struct dc_err *err)
 
     if (got != DC_PULL_END ||
         (list->n_archives == 0 && file_list_check_patterns(list, err) != 0) ||
-        name_fill(f, err) != 0)
+        compute_fill_id(f, err) != 0)
         return FILES_LIST;
     f->known.total = list->bytes + list->archive_bytes;
     f->known.image = list->n_archives == 0 ? list->bytes : 0;
@@ -264,7 +264,7 @@ static enum files_state list_files(struct dc_files_fill *f, struct dc_err *err)
  */
 static unsigned count_connections(const struct dc_fill_spec *spec)
 {
-    const unsigned wanted = dc_width_most(spec->connections);
+    const unsigned wanted = dc_connection_limit(spec->connections);
     const uint64_t affordable =
         spec->memory_bytes > 0 ? spec->memory_bytes / DC_MIB : FILES_CONNECTIONS_MAX;
 
@@ -311,7 +311,7 @@ static enum files_state download_files(struct dc_files_fill *f, struct dc_err *e
         return FILES_DOWNLOAD;
     (void)download_stop(f->download);
     if (f->listing.list.n_archives > 0) {
-        download_get_point(f->download, &f->staging.point);
+        download_get_resume_point(f->download, &f->staging.point);
         return start_next_layer(f);
     }
     if (lister_verifies_version(f->listing.lister)) {
@@ -378,7 +378,7 @@ static int open_copy(struct dc_files_fill *f, struct dc_err *err)
 }
 
 /* Returns what remains of a limit. Since 0 means unlimited, an exhausted limit gives 1. */
-static uint64_t count_rest(uint64_t most, uint64_t used)
+static uint64_t get_remaining_limit(uint64_t most, uint64_t used)
 {
     return most == 0 ? 0 : most > used ? most - used : 1;
 }
@@ -397,16 +397,16 @@ static enum files_state begin_next_layer(struct dc_files_fill *f, struct dc_err 
     if (f->run.has_copy && f->staging.point.copy.n_gaps > 0)
         return open_copy(f, err) == 0 ? FILES_COPY : FILES_NEXT_LAYER;
     const uint64_t used = l->n > 0 ? l->bytes : list->bytes;
-    const struct layer_request request = {.lister = f->listing.lister,
-                                          .blob = f->run.blob,
-                                          .has_copy = f->run.has_copy,
-                                          .entries = &f->layer,
-                                          .choose = layer_entries_choose,
-                                          .dir = f->staging.dir,
-                                          .memory_bytes = f->spec->memory_bytes,
-                                          .max_bytes = count_rest(f->spec->max_bytes, used),
-                                          .room_bytes =
-                                              count_rest(f->spec->volume_bytes, used)};
+    const struct layer_request request = {
+        .lister = f->listing.lister,
+        .blob = f->run.blob,
+        .has_copy = f->run.has_copy,
+        .entries = &f->layer,
+        .choose = layer_entries_choose,
+        .dir = f->staging.dir,
+        .memory_bytes = f->spec->memory_bytes,
+        .max_bytes = get_remaining_limit(f->spec->max_bytes, used),
+        .room_bytes = get_remaining_limit(f->spec->volume_bytes, used)};
     if (layer_entries_init(&f->layer, list, &f->staging.meta, f->staging.dir, err) != 0 ||
         layer_unpack_open(&request, &f->unpack, err) != 0)
         return FILES_NEXT_LAYER;
@@ -477,7 +477,7 @@ static const struct {
     [FILES_UNPACK] = {unpack_layer, DC_FILL_WRITING},
     [FILES_MERGE] = {await_merge, DC_FILL_WRITING},
     [FILES_PUBLISH] = {await_end, DC_FILL_FLUSHING},
-    [FILES_TIDY] = {await_end, DC_FILL_FLUSHING},
+    [FILES_CLEANUP] = {await_end, DC_FILL_FLUSHING},
     [FILES_ENDED] = {await_end, DC_FILL_ENDED},
 };
 
@@ -520,7 +520,7 @@ enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
                                       f->access.checksum));
         (void)dc_err_set_checksum_differs(err);
     }
-    tree_blame_storage(f->staging.target.root, err);
+    tree_detect_full_backend(f->staging.target.root, err);
     return got;
 }
 
@@ -528,7 +528,7 @@ enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
  * Saves or discards the staged files after a failure. Never checkpoints after a failed task,
  * since a second flush would falsely report success.
  */
-static void start_tidying(struct dc_files_fill *f, const struct dc_err *why)
+static void start_cleanup(struct dc_files_fill *f, const struct dc_err *why)
 {
     const struct download_counts now =
         f->download ? download_get_counts(f->download) : f->saved;
@@ -549,7 +549,7 @@ static void start_tidying(struct dc_files_fill *f, const struct dc_err *why)
  * Cleans up after a failure among the layers. Keeps merged layers and a downloaded archive
  * unless the source is unusable. A partly unpacked layer cannot be resumed and is removed.
  */
-static void start_tidying_layers(struct dc_files_fill *f, const struct dc_err *why)
+static void start_layer_cleanup(struct dc_files_fill *f, const struct dc_err *why)
 {
     const bool is_wrong = f->is_refused || why->kind == DC_CORRUPT || why->kind == DC_CHANGED ||
                           why->kind == DC_BAD_INPUT || why->kind == DC_UNSUPPORTED;
@@ -574,11 +574,11 @@ bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
     f->staging.stop = true;
     if ((f->download && !download_stop(f->download)) || f->task.run)
         return false;
-    if (f->state != FILES_TIDY) {
+    if (f->state != FILES_CLEANUP) {
         const bool has_layers = f->state >= FILES_NEXT_LAYER && f->state <= FILES_MERGE;
 
-        (has_layers ? start_tidying_layers : start_tidying)(f, why);
-        f->state = FILES_TIDY;
+        (has_layers ? start_layer_cleanup : start_cleanup)(f, why);
+        f->state = FILES_CLEANUP;
     }
     if (!f->task.run)
         f->state = FILES_ENDED;
@@ -587,7 +587,7 @@ bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
 
 /* --- Progress reports --- */
 
-static void note_unverified(uint64_t n, struct dc_fill_progress *p)
+static void report_unverified(uint64_t n, struct dc_fill_progress *p)
 {
     p->files_unverified = n;
     if (n > 0)
@@ -601,7 +601,8 @@ static void note_unverified(uint64_t n, struct dc_fill_progress *p)
 void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progress *p)
 {
     const struct download_counts now = get_counts(f);
-    const char *waits = listing_waits(f->state == FILES_LIST ? &f->listing : &f->again);
+    const char *waits =
+        listing_get_wait_reason(f->state == FILES_LIST ? &f->listing : &f->again);
 
     *p = f->known;
     p->state = states[f->state].shown;
@@ -613,19 +614,19 @@ void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progre
         p->files_done = DC_MIN(p->files_done, p->files);
     p->retries = now.retries;
     p->connections = now.connections;
-    (void)snprintf(p->waits, sizeof p->waits, "%s", waits[0] ? waits : now.waits);
-    note_unverified(now.unverified, p);
+    (void)snprintf(p->waits, sizeof p->waits, "%s", waits[0] ? waits : now.wait_reason);
+    report_unverified(now.unverified, p);
 }
 
 bool dc_files_fill_is_writing(const struct dc_files_fill *f)
 {
-    return f->task.run || get_counts(f).writes;
+    return f->task.run || get_counts(f).is_writing;
 }
 
 void dc_files_fill_limit(struct dc_files_fill *f, uint64_t bytes_per_s)
 {
     f->source.bytes_per_s = bytes_per_s; /* Each new request takes the limit from the spec. */
-    dc_http_limit(f->access.http, bytes_per_s);
+    dc_http_set_rate_limit(f->access.http, bytes_per_s);
 }
 
 /* --- Starting and ending --- */
@@ -650,7 +651,8 @@ static int parse_owner(const char *text, uid_t *ret_uid, gid_t *ret_gid, struct 
  * Validates the owner and modes. Directories need full owner permissions, since they get their
  * mode before they are filled and moved.
  */
-static int take_meta(const struct dc_fill_spec *spec, struct file_meta *ret, struct dc_err *err)
+static int parse_file_meta(const struct dc_fill_spec *spec, struct file_meta *ret,
+                           struct dc_err *err)
 {
     *ret = (struct file_meta){.uid = (uid_t)-1,
                               .gid = (gid_t)-1,
@@ -672,7 +674,7 @@ int dc_files_check_meta(const struct dc_fill_spec *spec, struct dc_err *err)
 {
     struct file_meta meta;
 
-    return take_meta(spec, &meta, err);
+    return parse_file_meta(spec, &meta, err);
 }
 
 int dc_files_set_overrides(const struct dc_fill_spec *spec, struct dc_archive_options *options,
@@ -680,7 +682,8 @@ int dc_files_set_overrides(const struct dc_fill_spec *spec, struct dc_archive_op
 {
     struct file_meta meta;
 
-    if (take_meta(spec, &meta, err) != 0 || patterns_validate(spec->source.include, err) != 0 ||
+    if (parse_file_meta(spec, &meta, err) != 0 ||
+        patterns_validate(spec->source.include, err) != 0 ||
         patterns_validate(spec->source.exclude, err) != 0)
         return -1;
     options->owners |= spec->owner != NULL;
@@ -694,7 +697,7 @@ int dc_files_set_overrides(const struct dc_fill_spec *spec, struct dc_archive_op
     return 0;
 }
 
-int dc_files_give_directory(const struct dc_fill_spec *spec, int dir, struct dc_err *err)
+int dc_files_set_directory_meta(const struct dc_fill_spec *spec, int dir, struct dc_err *err)
 {
     struct file_meta meta;
     struct stat st;
@@ -703,7 +706,7 @@ int dc_files_give_directory(const struct dc_fill_spec *spec, int dir, struct dc_
         return 0;
     if (fstat(dir, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "look at it");
-    if (take_meta(spec, &meta, err) != 0)
+    if (parse_file_meta(spec, &meta, err) != 0)
         return -1;
     return file_meta_apply(
         &meta, dir, spec->directory_mode ? meta.directory_mode : st.st_mode & 07777, err);
@@ -738,12 +741,12 @@ int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "fill");
     struct staging *s = &f->staging;
-    s->dir = s->target.root = s->target.held = s->tree.root = s->tree.held = -1;
+    s->dir = s->target.root = s->target.cached_dir = s->tree.root = s->tree.cached_dir = -1;
     s->list = &f->listing.list;
     s->volume_bytes = spec->volume_bytes;
     f->spec = spec;
     f->source = spec->source;
-    if (take_meta(spec, &s->meta, err) != 0 ||
+    if (parse_file_meta(spec, &s->meta, err) != 0 ||
         tree_open(spec->target_path, &s->target, err) != 0 ||
         listing_connect(loop, &f->source, waker, &f->access, err) != 0)
         return -1;

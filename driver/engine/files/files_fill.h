@@ -50,7 +50,7 @@ void dc_files_fill_close(struct dc_files_fill *f);
  */
 int dc_files_check_meta(const struct dc_fill_spec *spec, struct dc_err *err);
 /* Applies the owner and directory mode in `spec`, where set, to an open directory. */
-int dc_files_give_directory(const struct dc_fill_spec *spec, int dir, struct dc_err *err);
+int dc_files_set_directory_meta(const struct dc_fill_spec *spec, int dir, struct dc_err *err);
 
 /*
  * Applies the patterns, owner and modes in `spec` to the archive options, which then borrow

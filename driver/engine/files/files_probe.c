@@ -19,7 +19,7 @@ struct dc_files_probe {
     struct lister_access access;
     struct listing listing;
     struct dc_source_info info;
-    bool proves_access, is_listed;
+    bool checks_access, is_listed;
     /* Error from the range request, after which a plain GET is tried. */
     struct dc_err range_err;
     struct dc_source *file;     /* The request that checks read access, or NULL. */
@@ -66,9 +66,9 @@ int dc_files_probe_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     return 0;
 }
 
-void dc_files_probe_prove_access(struct dc_files_probe *p)
+void dc_files_probe_check_access(struct dc_files_probe *p)
 {
-    p->proves_access = true;
+    p->checks_access = true;
 }
 
 static enum dc_pull list_source(struct dc_files_probe *p, struct dc_err *err)
@@ -88,14 +88,14 @@ static enum dc_pull list_source(struct dc_files_probe *p, struct dc_err *err)
                                       .virtual_bytes = has_all ? list->bytes : 0,
                                       .seekable = true,
                                       .files = has_all ? list->files : 0,
-                                      .folders = has_all ? list->folders : 0};
+                                      .folders = has_all ? list->directories : 0};
     (void)snprintf(p->info.validator, sizeof p->info.validator, "%s", p->listing.validator);
     p->is_listed = true;
     return DC_PULL_END;
 }
 
 /* Checks read access with the largest file, since even a gated model has a public README. */
-static enum dc_pull prove_access(struct dc_files_probe *p, struct dc_err *err)
+static enum dc_pull check_read_access(struct dc_files_probe *p, struct dc_err *err)
 {
     struct dc_source_options options = p->listing.lister->access.options;
     char show[ENTRY_PATH_SHOW], byte;
@@ -105,7 +105,7 @@ static enum dc_pull prove_access(struct dc_files_probe *p, struct dc_err *err)
     if (!file_list_find_largest(&p->listing.list, &e))
         return DC_PULL_END;
     options.window_bytes = 1;
-    options.skips = true;
+    options.accepts_whole_file = true;
     options.plain_get = p->range_err.kind != DC_OK;
     options.max_tries = options.plain_get ? 0 : p->access.first_tries;
     if (!p->file && lister_open_file(p->listing.lister, &e, &options, &p->file, err) != 0)
@@ -121,7 +121,7 @@ static enum dc_pull prove_access(struct dc_files_probe *p, struct dc_err *err)
         p->access.waker.wake(p->access.waker.arg);
         return DC_PULL_WAIT;
     }
-    p->proves_access = false;
+    p->checks_access = false;
     if (got != DC_PULL_FAIL)
         return DC_PULL_END;
     if (options.plain_get)
@@ -148,8 +148,8 @@ enum dc_pull dc_files_probe_step(struct dc_files_probe *p, struct dc_source_info
 {
     enum dc_pull got = p->is_listed ? DC_PULL_END : list_source(p, err);
 
-    if (got == DC_PULL_END && p->proves_access)
-        got = prove_access(p, err);
+    if (got == DC_PULL_END && p->checks_access)
+        got = check_read_access(p, err);
     if (got == DC_PULL_END)
         got = read_layers(p, err);
     if (got == DC_PULL_END)

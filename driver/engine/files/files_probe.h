@@ -18,7 +18,7 @@ int dc_files_probe_open(struct dc_loop *loop, const struct dc_source_spec *spec,
  * but not reading. Archive layers need no such check, because one permission covers them and
  * the manifest. Call before the first step.
  */
-void dc_files_probe_prove_access(struct dc_files_probe *p);
+void dc_files_probe_check_access(struct dc_files_probe *p);
 /*
  * Advances the probe, and sets `*ret` on DC_PULL_END. After DC_PULL_WAIT, call again when the
  * waker runs.

@@ -58,11 +58,11 @@ static int add_whiteout(struct layer_entries *l, const char *path, const char *n
     return file_list_add(&l->deleted, &e, err);
 }
 
-static int take_file(struct layer_entries *l, struct dc_layer_entry *e, struct dc_err *err)
+static int accept_file(struct layer_entries *l, struct dc_layer_entry *e, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
 
-    if (e->link && !file_list_takes(&l->taken, e->link))
+    if (e->link && !file_list_selects(&l->taken, e->link))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a hard link to %s, which the patterns leave out; take both, or neither",
                        entry_path_show(e->link, show));
@@ -71,7 +71,7 @@ static int take_file(struct layer_entries *l, struct dc_layer_entry *e, struct d
     e->mode = file_meta_mode(l->meta, e->mode & S_IXUSR);
     e->uid = l->meta->uid;
     e->gid = l->meta->gid;
-    e->is_taken = true;
+    e->is_selected = true;
     l->files++;
     return 0;
 }
@@ -87,7 +87,7 @@ int layer_entries_choose(void *arg, struct dc_layer_entry *e, struct dc_err *err
                                      .version = "",
                                      .digest = ""};
     size_t parent = 0;
-    const char *name = entry_path_last(e->path, &parent);
+    const char *name = entry_path_basename(e->path, &parent);
 
     if (is_directory && !e->path[0])
         return 0;
@@ -100,5 +100,5 @@ int layer_entries_choose(void *arg, struct dc_layer_entry *e, struct dc_err *err
         return l->is_image ? file_list_add(&l->deleted, &entry, err) : 0;
     if (check_depth(e->path, err) != 0)
         return -1;
-    return is_directory ? 0 : take_file(l, e, err);
+    return is_directory ? 0 : accept_file(l, e, err);
 }

@@ -28,7 +28,8 @@ static int open_directory(int dir, const char *name, int *ret, struct dc_err *er
 {
     *ret = openat(dir, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     return *ret >= 0 ? 0
-                     : dc_fail(err, tree_kind(errno), errno, "open a directory of the files");
+                     : dc_fail(err, tree_target_error_kind(errno), errno,
+                               "open a directory of the files");
 }
 
 static int measure_name(void *arg, const char *name, struct dc_err *err)
@@ -44,7 +45,9 @@ int tree_size_add(int dir, const char *name, struct tree_size *sum, struct dc_er
     struct stat st;
 
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return errno == ENOENT ? 0 : dc_fail(err, tree_kind(errno), errno, "count the files");
+        return errno == ENOENT
+                   ? 0
+                   : dc_fail(err, tree_target_error_kind(errno), errno, "count the files");
     if (S_ISDIR(st.st_mode))
         return open_directory(dir, name, &fd, err) == 0
                    ? dc_dir_each(fd, measure_name, &(struct measured_dir){fd, sum}, err)
@@ -71,8 +74,8 @@ static int set_aside(void *arg, const char *name, struct dc_err *err)
         (void)snprintf(number, sizeof number, "%" PRIu64, d->merge->number++);
     while (fstatat(d->merge->aside, number, &st, AT_SYMLINK_NOFOLLOW) == 0);
     if (errno != ENOENT || renameat(d->fd, name, d->merge->aside, number) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "remove \"%s\" of a lower layer",
-                       entry_path_show(name, show));
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "remove \"%s\" of a lower layer", entry_path_show(name, show));
     return tree_flush_directory(d->merge->to, d->fd, err);
 }
 
@@ -88,13 +91,13 @@ static int remove_name(struct layer_merge *m, int dir, const char *name, const c
 
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
         return errno == ENOENT ? 0
-                               : dc_fail(err, tree_kind(errno), errno, "look for \"%s\"",
-                                         entry_path_show(path, show));
+                               : dc_fail(err, tree_target_error_kind(errno), errno,
+                                         "look for \"%s\"", entry_path_show(path, show));
     const bool is_directory = S_ISDIR(st.st_mode);
     if (is_directory && for_directory)
         return 0;
     if (!m->replaces)
-        return name_conflicts_refuse(path, is_directory || for_directory, err);
+        return name_conflicts_fail(path, is_directory || for_directory, err);
     return set_aside(&(struct lower_dir){dir, m}, name, err);
 }
 
@@ -104,7 +107,7 @@ int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct
     char parent[PATH_MAX];
     bool is_above = false;
     size_t len = 0;
-    const char *name = entry_path_last(e->path, &len);
+    const char *name = entry_path_basename(e->path, &len);
 
     /*
      * If a parent is not a directory in the tree, the layer's directory replaces the file or
@@ -115,7 +118,7 @@ int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct
         if (err->kind != DC_BAD_INPUT || len == 0)
             return -1;
         dc_err_clear(err);
-        name = entry_path_last(parent, &len);
+        name = entry_path_basename(parent, &len);
         is_above = true;
         if (len == 0)
             return remove_name(m, m->to->root, name, e->path, true, err);
@@ -129,13 +132,13 @@ int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct
     return remove_name(m, dir, name, e->path, e->kind == FILE_DIRECTORY, err);
 }
 
-int layer_merge_clear_way(struct layer_merge *m, const char *path, bool for_directory,
-                          struct dc_err *err)
+int layer_merge_remove_conflict(struct layer_merge *m, const char *path, bool for_directory,
+                                struct dc_err *err)
 {
     const char *name = NULL;
     int dir = -1;
 
-    return tree_place(m->to, path, &dir, &name, err) == 0
+    return tree_make_parent(m->to, path, &dir, &name, err) == 0
                ? remove_name(m, dir, name, path, for_directory, err)
                : -1;
 }
@@ -178,15 +181,15 @@ static int move_name(void *arg, const char *name, struct dc_err *err)
     if ((size_t)snprintf(d->path + d->len, room, "%s%s", d->len > 0 ? "/" : "", name) >= room)
         return dc_fail(err, DC_CHANGED, 0, "the unpacked files of a layer were renamed");
     if (fstatat(d->fd, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "look for \"%s\"",
+        return dc_fail(err, tree_target_error_kind(errno), errno, "look for \"%s\"",
                        entry_path_show(d->path, show));
     if (S_ISDIR(st.st_mode))
         return move_directory(d->fd, name, *d, err);
-    if (tree_place(d->to, d->path, &to, &last, err) != 0)
+    if (tree_make_parent(d->to, d->path, &to, &last, err) != 0)
         return -1;
     if (renameat(d->fd, name, to, last) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "move \"%s\" out of its layer",
-                       entry_path_show(d->path, show));
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "move \"%s\" out of its layer", entry_path_show(d->path, show));
     return 0;
 }
 

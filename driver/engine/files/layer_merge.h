@@ -39,8 +39,8 @@ int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct
  * Moves aside anything that conflicts with a new entry at `path`. The parent directory must
  * exist.
  */
-int layer_merge_clear_way(struct layer_merge *m, const char *path, bool for_directory,
-                          struct dc_err *err);
+int layer_merge_remove_conflict(struct layer_merge *m, const char *path, bool for_directory,
+                                struct dc_err *err);
 /*
  * Moves all files and links from the directory `name` in `dir` to the tree, then removes that
  * directory. Conflicts must be cleared and the destination directories created first.

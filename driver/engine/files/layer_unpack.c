@@ -87,8 +87,8 @@ struct download_counts layer_unpack_get_counts(const struct layer_unpack *u)
                                     .files = u->request.entries->files,
                                     .retries = source->retries,
                                     .connections = u->copy < 0 && !u->has_ended,
-                                    .writes = u->sink->in_flight > 0 || u->has_ended,
-                                    .waits = source->waits};
+                                    .is_writing = u->sink->in_flight > 0 || u->has_ended,
+                                    .wait_reason = source->wait_reason};
 }
 
 void layer_unpack_close(struct layer_unpack *u)
@@ -138,7 +138,7 @@ static int open_source(struct layer_unpack *u, struct dc_source_options *options
         return lister_open_file(r->lister, &blob, options, ret, err);
     u->copy = openat(r->dir, STAGING_COPY, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (u->copy < 0)
-        return dc_fail(err, tree_kind(errno), errno, "open the copy of a layer");
+        return dc_fail(err, tree_target_error_kind(errno), errno, "open the copy of a layer");
     const struct dc_source_spec spec = {
         .kind = DC_SOURCE_STREAM, .url = "the copy of a layer", .fd = u->copy};
     return dc_source_stream_open(r->lister->access.loop, &spec, options,

@@ -71,7 +71,7 @@ static const char *get_name(const json_t *layer)
     return path ? path : get_annotation(layer, "org.opencontainers.image.title");
 }
 
-static bool is_of_model_tool(const json_t *layer, const char *type)
+static bool is_model_layer(const json_t *layer, const char *type)
 {
     static const char *const tools[] = {VENDOR "cncf.model.", VENDOR "cnai.model.",
                                         VENDOR "kitops.", VENDOR "docker.ai."};
@@ -87,7 +87,7 @@ static bool is_archive(const json_t *layer)
     const char *type = dc_json_text_or_empty(layer, "mediaType"), *name = get_name(layer);
     const char *unpack = get_annotation(layer, "io.deis.oras.content.unpack");
 
-    if (!name || is_of_model_tool(layer, type))
+    if (!name || is_model_layer(layer, type))
         return strstr(type, ".tar") != NULL;
     if (unpack)
         return strcmp(unpack, "true") == 0;
@@ -127,7 +127,7 @@ static bool is_image(const json_t *manifest, const json_t *config)
 
 /* --- Tars with one file --- */
 
-static void ask_for_part(struct artifact_lister *a, uint64_t at, uint64_t bytes)
+static void request_tar_range(struct artifact_lister *a, uint64_t at, uint64_t bytes)
 {
     const struct dc_oci_blob *blob = &a->tars[a->at].blob;
 
@@ -135,11 +135,11 @@ static void ask_for_part(struct artifact_lister *a, uint64_t at, uint64_t bytes)
         {.size = blob->bytes, .version = "", .digest = blob->digest}, at, bytes};
 }
 
-static void look_at_tar(struct artifact_lister *a)
+static void inspect_next_tar(struct artifact_lister *a)
 {
     a->l.ended = a->at == a->n_tars;
     if (!a->l.ended)
-        ask_for_part(a, 0, DC_MIN(a->tars[a->at].blob.bytes, (uint64_t)SINGLE_TAIL_MAX));
+        request_tar_range(a, 0, DC_MIN(a->tars[a->at].blob.bytes, (uint64_t)SINGLE_TAIL_MAX));
 }
 
 static int list_tar(struct artifact_lister *a, bool is_single, struct dc_err *err)
@@ -152,13 +152,13 @@ static int list_tar(struct artifact_lister *a, bool is_single, struct dc_err *er
                                  .digest = blob->digest};
 
     (void)snprintf(version, sizeof version, "%zu", a->at++);
-    look_at_tar(a);
+    inspect_next_tar(a);
     return is_single ? file_list_add(a->l.list, &e, err)
                      : file_list_add_archive(a->l.list, blob->name[0] ? blob->name : NULL,
                                              blob->digest, blob->bytes, err);
 }
 
-static int take_part(struct lister *l, char *page, struct dc_err *err)
+static int handle_tar_range(struct lister *l, char *page, struct dc_err *err)
 {
     struct artifact_lister *a = artifact_of(l);
     struct plain_tar *tar = &a->tars[a->at];
@@ -178,7 +178,7 @@ static int take_part(struct lister *l, char *page, struct dc_err *err)
     const size_t tail = tar->frame.tail_len;
     if (tail == 0 || l->part.at + len == tar->blob.bytes)
         return list_tar(a, dc_all_zero(page + len - tail, tail), err);
-    ask_for_part(a, tar->blob.bytes - tail, tail);
+    request_tar_range(a, tar->blob.bytes - tail, tail);
     return 0;
 }
 
@@ -186,7 +186,7 @@ static int take_part(struct lister *l, char *page, struct dc_err *err)
  * Makes a 401 retryable. The manifest was readable, so the token has expired and a retry will
  * get a new one.
  */
-static void explain_layer(struct dc_err *err)
+static void adjust_layer_error(struct dc_err *err)
 {
     if (dc_err_http_status(err) == 401)
         err->kind = DC_REMOTE;
@@ -196,7 +196,7 @@ static void explain_layer(struct dc_err *err)
  * Handles a failure to inspect a tar. If range requests fail, lists the remaining tars as
  * ordinary archives.
  */
-static void explain_part(struct lister *l, struct dc_err *err)
+static void handle_tar_range_error(struct lister *l, struct dc_err *err)
 {
     struct artifact_lister *a = artifact_of(l);
     char show[ENTRY_PATH_SHOW];
@@ -210,7 +210,7 @@ static void explain_part(struct lister *l, struct dc_err *err)
         return;
     }
     const struct dc_oci_blob *blob = &a->tars[a->at].blob;
-    explain_layer(err);
+    adjust_layer_error(err);
     (void)dc_wrap(err, "layer %s",
                   entry_path_show(blob->name[0] ? blob->name : blob->digest, show));
 }
@@ -237,14 +237,14 @@ static int add_tar(struct artifact_lister *a, const struct file_entry *e, struct
 
 /* --- The manifest --- */
 
-static bool may_be_single(const struct artifact_lister *a, const json_t *layer)
+static bool may_hold_single_file(const struct artifact_lister *a, const json_t *layer)
 {
     return dc_ends_with(dc_json_text_or_empty(layer, "mediaType"), ".tar") &&
            dc_json_int(layer, "size") > 0 && a->n_tars < TARS_MAX &&
            !file_list_excludes_archive(a->l.list, get_name(layer));
 }
 
-static int take_layer(struct artifact_lister *a, const json_t *layer, struct dc_err *err)
+static int add_layer(struct artifact_lister *a, const json_t *layer, struct dc_err *err)
 {
     struct file_list *list = a->l.list;
     const char *type = dc_json_text_or_empty(layer, "mediaType");
@@ -262,7 +262,7 @@ static int take_layer(struct artifact_lister *a, const json_t *layer, struct dc_
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the layer \"%s\" has no digest with sha256 or sha512",
                        entry_path_show(e.path ? e.path : e.digest, show));
-    if (!list->is_image && is_archive(layer) && may_be_single(a, layer))
+    if (!list->is_image && is_archive(layer) && may_hold_single_file(a, layer))
         return add_tar(a, &e, err);
     if (list->is_image || is_archive(layer))
         return file_list_add_archive(list, e.path, e.digest, e.size, err);
@@ -275,15 +275,15 @@ static int take_layer(struct artifact_lister *a, const json_t *layer, struct dc_
     return file_list_add(list, &e, err);
 }
 
-static int take_index(struct artifact_lister *a, const json_t *index, struct dc_err *err)
+static int handle_index(struct artifact_lister *a, const json_t *index, struct dc_err *err)
 {
     struct dc_oci_choices choices;
     char platform[DC_PLATFORM];
 
     (void)snprintf(platform, sizeof platform, "%s", a->image.platform);
     if (!platform[0])
-        dc_platform_own(platform);
-    if (dc_oci_choose(index, platform, &choices, err) != 0)
+        dc_get_host_platform(platform);
+    if (dc_oci_choose_by_platform(index, platform, &choices, err) != 0)
         return -1;
     if (choices.n > 1 || a->l.pages > 1)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -291,8 +291,8 @@ static int take_index(struct artifact_lister *a, const json_t *index, struct dc_
     return dc_registry_get_manifest(a->client, choices.item[0].digest, err);
 }
 
-static int take_layers(struct artifact_lister *a, const json_t *manifest, const json_t *config,
-                       struct dc_err *err)
+static int add_layers(struct artifact_lister *a, const json_t *manifest, const json_t *config,
+                      struct dc_err *err)
 {
     const json_t *layer;
     size_t i;
@@ -302,30 +302,30 @@ static int take_layers(struct artifact_lister *a, const json_t *manifest, const 
         dc_oci_platform_check(config, a->image.platform, err) != 0)
         return -1;
     json_array_foreach (json_object_get(manifest, "layers"), i, layer)
-        if (take_layer(a, layer, err) != 0)
+        if (add_layer(a, layer, err) != 0)
             return -1;
-    look_at_tar(a);
+    inspect_next_tar(a);
     return 0;
 }
 
-static int take_manifest(struct artifact_lister *a, const json_t *document, const char *digest,
-                         struct dc_err *err)
+static int handle_manifest(struct artifact_lister *a, const json_t *document,
+                           const char *digest, struct dc_err *err)
 {
     enum dc_oci_kind kind = DC_OCI_MANIFEST;
     const char *config = dc_json_text_or_empty(document, "config.digest");
 
     if (a->l.pages++ == 0)
         (void)snprintf(a->l.version, sizeof a->l.version, "%s", digest);
-    if (dc_oci_recognise(document, &kind, err) != 0)
+    if (dc_oci_detect_document_kind(document, &kind, err) != 0)
         return -1;
     if (kind == DC_OCI_INDEX)
-        return take_index(a, document, err);
+        return handle_index(a, document, err);
     a->checks_platform = a->image.platform[0] && a->l.pages == 1;
     /* A placeholder config is empty or "{}". */
     if (!has_image_config(document) || !dc_oci_digest_valid(config) ||
         dc_json_int(document, "config.size") <= 2 ||
         (has_unnamed_layer(document) && !a->checks_platform))
-        return take_layers(a, document, NULL, err);
+        return add_layers(a, document, NULL, err);
     a->manifest = json_deep_copy(document);
     return a->manifest ? dc_registry_get_config(a->client, config, err)
                        : dc_fail(err, DC_NO_MEMORY, 0, "manifest");
@@ -340,14 +340,13 @@ static void on_manifest(void *arg, const json_t *document, const char *digest,
     if (err->kind == DC_NOT_FOUND && a->l.access.version)
         a->l.err.kind = DC_CHANGED; /* The expected digest is gone. */
     if (err->kind == DC_OK && a->manifest)
-        (void)take_layers(a, a->manifest, document, &a->l.err);
+        (void)add_layers(a, a->manifest, document, &a->l.err);
     else if (err->kind == DC_OK)
-        (void)take_manifest(a, document, digest, &a->l.err);
+        (void)handle_manifest(a, document, digest, &a->l.err);
     a->l.access.waker.wake(a->l.access.waker.arg);
 }
 
-static void address_layer(struct lister *l, const struct file_entry *e,
-                          struct file_address *ret)
+static void locate_layer(struct lister *l, const struct file_entry *e, struct file_address *ret)
 {
     ret->url = dc_registry_blob_url(&artifact_of(l)->image, e->digest);
     ret->registry = artifact_of(l)->client;
@@ -365,12 +364,12 @@ static void close_artifact(struct lister *l)
 }
 
 static const struct lister_ops artifact_ops = {
-    .range_most = DC_GIB,
-    .take_page = take_part,
-    .explain_page = explain_part,
-    .address = address_layer,
+    .max_range_bytes = DC_GIB,
+    .handle_page = handle_tar_range,
+    .handle_page_error = handle_tar_range_error,
+    .locate = locate_layer,
     .find_frame = find_frame,
-    .explain_file = explain_layer,
+    .explain_file = adjust_layer_error,
     .close = close_artifact,
 };
 

@@ -36,10 +36,10 @@
 
 struct bucket_lister {
     struct lister l;
-    struct dc_object_url folder;
+    struct dc_object_url directory;
     struct dc_store *store;
     struct dc_store_call page;
-    bool is_asked;
+    bool has_started;
     struct dc_object *waiting; /* Listed objects not yet added to the file list. */
     size_t n_waiting;
 };
@@ -51,17 +51,17 @@ static struct bucket_lister *bucket_of(struct lister *l)
 
 /* --- Files --- */
 
-static void address_object(struct lister *l, const struct file_entry *e,
-                           struct file_address *ret)
+static void locate_object(struct lister *l, const struct file_entry *e,
+                          struct file_address *ret)
 {
-    const struct dc_object_url *folder = &bucket_of(l)->folder;
+    const struct dc_object_url *directory = &bucket_of(l)->directory;
 
-    ret->url = dc_object_url_below(folder, e->path,
-                                   folder->store == DC_STORE_GOOGLE ? e->version : NULL);
+    ret->url = dc_object_url_join(directory, e->path,
+                                  directory->store == DC_STORE_GOOGLE ? e->version : NULL);
     ret->validator = e->version[0] == '"' ? e->version : NULL;
 }
 
-static void explain_object(struct dc_err *err)
+static void adjust_object_error(struct dc_err *err)
 {
     if (err->kind != DC_NOT_FOUND)
         return;
@@ -88,7 +88,7 @@ static int refuse_transcoded(const char *path, struct dc_err *err)
 static int check_object_head(struct lister *l, const struct file_entry *e,
                              const struct dc_http_head *head, struct dc_err *err)
 {
-    const bool is_google = bucket_of(l)->folder.store == DC_STORE_GOOGLE;
+    const bool is_google = bucket_of(l)->directory.store == DC_STORE_GOOGLE;
 
     return is_google && dc_is_same_text(head->content_encoding, "gzip")
                ? refuse_transcoded(e->path, err)
@@ -101,7 +101,7 @@ static int check_object_head(struct lister *l, const struct file_entry *e,
  * Builds an object's version string. Some stores list ETags without quotes, and some have none
  * for files that were not uploaded through their API.
  */
-static void name_version(const struct dc_object *o, char ret[FILE_VERSION_SIZE])
+static void format_object_version(const struct dc_object *o, char ret[FILE_VERSION_SIZE])
 {
     const char *tag = o->etag + (o->etag[0] == '"');
     const size_t len = strcspn(tag, "\"");
@@ -114,21 +114,21 @@ static void name_version(const struct dc_object *o, char ret[FILE_VERSION_SIZE])
 
 static int add_object(struct file_list *list, const struct dc_object *o, struct dc_err *err)
 {
-    const bool is_folder =
+    const bool is_directory =
         o->size <= MARKER_BYTES_MAX && (!o->name[0] || dc_ends_with(o->name, "/"));
     char version[FILE_VERSION_SIZE], digest[DC_DIGEST_TEXT] = "";
-    const struct file_entry e = {.kind = is_folder ? FILE_DIRECTORY : FILE_REGULAR,
-                                 .size = is_folder ? 0 : o->size,
+    const struct file_entry e = {.kind = is_directory ? FILE_DIRECTORY : FILE_REGULAR,
+                                 .size = is_directory ? 0 : o->size,
                                  .path = o->name,
                                  .version = version,
                                  .digest = digest};
 
-    if (is_folder && !o->name[0])
+    if (is_directory && !o->name[0])
         return 0;
-    if (o->is_transcoded && e.size > 0 && file_list_takes(list, o->name) &&
+    if (o->is_transcoded && e.size > 0 && file_list_selects(list, o->name) &&
         refuse_transcoded(o->name, err) != 0)
         return -1;
-    name_version(o, version);
+    format_object_version(o, version);
     if (e.size > 0 && o->algorithm)
         (void)file_digest_from_base64(o->algorithm, o->checksum, digest);
     else if (e.size > 0)
@@ -142,7 +142,7 @@ enum verdict { IS_FILE, IS_MARKER, IS_UNDECIDED };
  * Decides whether an empty object "a" only marks the directory "a/", as some tools create. Keys
  * such as "a.txt" sort between the two, so this needs lookahead.
  */
-static enum verdict judge_object(const struct bucket_lister *b, size_t i)
+static enum verdict classify_object(const struct bucket_lister *b, size_t i)
 {
     const char *name = b->waiting[i].name;
     const size_t len = strlen(name);
@@ -160,7 +160,7 @@ static enum verdict judge_object(const struct bucket_lister *b, size_t i)
     return b->page.more && b->n_waiting - i < WAITING_MAX ? IS_UNDECIDED : IS_FILE;
 }
 
-static int take_entries(struct bucket_lister *b, struct dc_err *err)
+static int add_page_entries(struct bucket_lister *b, struct dc_err *err)
 {
     struct dc_object *all =
         reallocarray(b->waiting, b->n_waiting + b->page.n_entries + 1, sizeof *all);
@@ -173,8 +173,8 @@ static int take_entries(struct bucket_lister *b, struct dc_err *err)
         all[b->n_waiting++] = b->page.entries[i];
         b->page.entries[i].name = NULL;
     }
-    for (enum verdict is; done < b->n_waiting && (is = judge_object(b, done)) != IS_UNDECIDED;
-         done++) {
+    for (enum verdict is;
+         done < b->n_waiting && (is = classify_object(b, done)) != IS_UNDECIDED; done++) {
         if (is == IS_FILE && add_object(b->l.list, &all[done], err) != 0)
             return -1;
         free(dc_steal(all[done].name));
@@ -188,12 +188,12 @@ static void step_list(struct lister *l)
 {
     struct bucket_lister *b = bucket_of(l);
 
-    if (!b->is_asked)
+    if (!b->has_started)
         dc_store_start(&b->page);
-    b->is_asked = true;
-    while (b->page.over && !l->ended && l->err.kind == DC_OK) {
+    b->has_started = true;
+    while (b->page.finished && !l->ended && l->err.kind == DC_OK) {
         l->err = b->page.err;
-        if (l->err.kind != DC_OK || take_entries(b, &l->err) != 0)
+        if (l->err.kind != DC_OK || add_page_entries(b, &l->err) != 0)
             return;
         b->store->access.max_tries = l->access.options.max_tries;
         l->ended = !b->page.more;
@@ -210,15 +210,15 @@ static void close_bucket(struct lister *l)
     free(b->waiting);
     dc_store_end(&b->page);
     dc_store_close(&b->store);
-    dc_object_url_done(&b->folder);
+    dc_object_url_done(&b->directory);
 }
 
 static const struct lister_ops bucket_ops = {
-    .range_most = 16 * DC_MIB,
+    .max_range_bytes = 16 * DC_MIB,
     .step = step_list,
-    .address = address_object,
+    .locate = locate_object,
     .check_head = check_object_head,
-    .explain_file = explain_object,
+    .explain_file = adjust_object_error,
     .close = close_bucket,
 };
 
@@ -229,7 +229,7 @@ int lister_open_bucket(const struct lister_access *access, struct file_list *lis
     struct lister *l = lister_new(sizeof(struct bucket_lister), &bucket_ops, access, list);
     const struct dc_store_access to_store = {.loop = access->loop,
                                              .spec = access->spec,
-                                             .is_folder = true,
+                                             .is_directory = true,
                                              .http = access->http,
                                              .max_tries = access->first_tries,
                                              .backoff = access->options.backoff,
@@ -238,7 +238,7 @@ int lister_open_bucket(const struct lister_access *access, struct file_list *lis
     if (!l)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     struct bucket_lister *b = bucket_of(l);
-    if (dc_folder_url_parse(access->spec->url, &b->folder, err) != 0 ||
+    if (dc_prefix_url_parse(access->spec->url, &b->directory, err) != 0 ||
         dc_store_open(&to_store, &b->store, err) != 0)
         return -1;
     b->page = (struct dc_store_call){.store = b->store,
@@ -246,7 +246,7 @@ int lister_open_bucket(const struct lister_access *access, struct file_list *lis
                                      .name = "",
                                      .deep = true,
                                      .waker = access->waker};
-    l->waits = b->store->waits;
+    l->wait_reason = b->store->wait_reason;
     l->access.options.any_encoding = true;
     *ret = dc_steal(l);
     return 0;

@@ -23,12 +23,13 @@
 #include "net/http.h"
 #include "net/url.h"
 
-#define USUAL_HUB      "https://huggingface.co"
-#define USUAL_REVISION "main"
-#define URL_MAX        (32 * DC_KIB)
-#define INDEX_MAX      (8 * DC_MIB) /* About 40,000 files. A larger repository gets no index. */
-#define FOLDERS_MAX    10000        /* Maximum directories queued for listing one by one. */
-#define NAME_LETTERS   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
+#define DEFAULT_HUB      "https://huggingface.co"
+#define DEFAULT_REVISION "main"
+#define URL_MAX          (32 * DC_KIB)
+/* About 40,000 files. A larger repository gets no index. */
+#define INDEX_MAX       (8 * DC_MIB)
+#define DIRECTORIES_MAX 10000 /* Maximum directories queued for listing one by one. */
+#define NAME_LETTERS    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 enum { NAME_SIZE = 97, COMMIT_DIGITS = 40 };
 
 struct hub_lister {
@@ -40,8 +41,8 @@ struct hub_lister {
     char owner[NAME_SIZE], name[NAME_SIZE];
     struct dc_buf index; /* Content of the cache's trees/COMMIT.json. */
     /* Some mirrors ignore "recursive" and list one directory at a time. */
-    json_t *folders; /* Directories left to list, or NULL if the hub lists recursively. */
-    char *folder;    /* The directory being listed, or NULL for the root. */
+    json_t *directories; /* Directories left to list, or NULL if the hub lists recursively. */
+    char *directory;     /* The directory being listed, or NULL for the root. */
 };
 
 static struct hub_lister *hub_of(struct lister *l)
@@ -64,7 +65,7 @@ static bool skip_prefix(const char **at, const char *prefix)
     return has;
 }
 
-static bool take_name(const char **at, char ret[NAME_SIZE])
+static bool parse_name(const char **at, char ret[NAME_SIZE])
 {
     const size_t len = strspn(*at, NAME_LETTERS);
 
@@ -81,9 +82,9 @@ static int parse_url(struct hub_lister *h, const char *url, struct dc_err *err)
     h->is_dataset = skip_prefix(&at, "datasets/");
     if (!h->is_dataset)
         (void)skip_prefix(&at, "models/");
-    if (take_name(&at, h->owner) && skip_prefix(&at, "/") && take_name(&at, h->name)) {
+    if (parse_name(&at, h->owner) && skip_prefix(&at, "/") && parse_name(&at, h->name)) {
         if (!*at || strcmp(at, "/") == 0)
-            h->revision = strdup(USUAL_REVISION);
+            h->revision = strdup(DEFAULT_REVISION);
         else if (at[0] == '@' && at[1] && at[1] != '.')
             h->revision = dc_url_unescape(at + 1);
     }
@@ -96,11 +97,11 @@ static int parse_url(struct hub_lister *h, const char *url, struct dc_err *err)
         entry_path_show(url, show));
 }
 
-static int take_endpoint(struct hub_lister *h, const char *text, struct dc_err *err)
+static int parse_endpoint(struct hub_lister *h, const char *text, struct dc_err *err)
 {
     DC_AUTO(dc_url_done) struct dc_url url = {0};
 
-    if (dc_url_parse(text && text[0] ? text : USUAL_HUB, &url, err) != 0)
+    if (dc_url_parse(text && text[0] ? text : DEFAULT_HUB, &url, err) != 0)
         return dc_wrap(err, "the endpoint of the hub");
     if (url.user || strchr(url.text, '?'))
         return dc_fail(
@@ -114,32 +115,32 @@ static int take_endpoint(struct hub_lister *h, const char *text, struct dc_err *
 
 /* --- Requests --- */
 
-static int ask_api(struct hub_lister *h, const char *what, const char *revision,
-                   const char *query, size_t len, struct dc_err *err)
+static int request_api_page(struct hub_lister *h, const char *what, const char *revision,
+                            const char *query, size_t len, struct dc_err *err)
 {
     dc_autobuf struct dc_buf url = DC_BUF(URL_MAX);
 
     (void)dc_buf_addf(&url, "%s/api/%s/%s/%s/%s/", h->endpoint, kind_of(h), h->owner, h->name,
                       what);
     (void)dc_buf_add_escaped(&url, revision, "");
-    if (h->folder) {
+    if (h->directory) {
         (void)dc_buf_addf(&url, "/");
-        (void)dc_buf_add_escaped(&url, h->folder, "/");
+        (void)dc_buf_add_escaped(&url, h->directory, "/");
     }
     if (len > 0)
         (void)dc_buf_addf(&url, "?%.*s", (int)len, query);
-    return lister_ask(&h->l, dc_buf_steal(&url), err);
+    return lister_request_page(&h->l, dc_buf_steal(&url), err);
 }
 
-static int ask_tree(struct hub_lister *h, const char *commit, struct dc_err *err)
+static int request_tree(struct hub_lister *h, const char *commit, struct dc_err *err)
 {
     static const char query[] = "recursive=true";
 
     (void)snprintf(h->l.version, sizeof h->l.version, "%s", commit);
-    return ask_api(h, "tree", commit, query, strlen(query), err);
+    return request_api_page(h, "tree", commit, query, strlen(query), err);
 }
 
-static void address_file(struct lister *l, const struct file_entry *e, struct file_address *ret)
+static void locate_file(struct lister *l, const struct file_entry *e, struct file_address *ret)
 {
     const struct hub_lister *h = hub_of(l);
     dc_autobuf struct dc_buf url = DC_BUF(URL_MAX);
@@ -152,18 +153,19 @@ static void address_file(struct lister *l, const struct file_entry *e, struct fi
 
 /* --- Responses --- */
 
-static int refuse_page(struct dc_err *err)
+static int fail_invalid_response(struct dc_err *err)
 {
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "the server's answer is not that of a Hugging Face hub; check the endpoint");
 }
 
 /* Builds a path in the Hugging Face cache layout. Returns NULL if out of memory. */
-static char *make_cache_path(const struct hub_lister *h, const char *folder, const char *rest)
+static char *make_cache_path(const struct hub_lister *h, const char *directory,
+                             const char *rest)
 {
     if (strcmp(h->l.access.spec->layout, DC_LAYOUT_HUB_REPOSITORY) == 0)
-        return dc_asprintf("%s/%s", folder, rest);
-    return dc_asprintf("%s--%s--%s/%s/%s", kind_of(h), h->owner, h->name, folder, rest);
+        return dc_asprintf("%s/%s", directory, rest);
+    return dc_asprintf("%s--%s--%s/%s/%s", kind_of(h), h->owner, h->name, directory, rest);
 }
 
 /*
@@ -200,7 +202,7 @@ static int end_index(struct hub_lister *h, struct dc_err *err)
                 : dc_fail(err, DC_NO_MEMORY, 0, "list of files");
 }
 
-static int take_file(struct hub_lister *h, const json_t *item, struct dc_err *err)
+static int add_hub_file(struct hub_lister *h, const json_t *item, struct dc_err *err)
 {
     const char *name = dc_json_str(item, "path"), *sha256 = dc_json_str(item, "lfs.oid");
     const char *id = sha256 ? sha256 : dc_json_text_or_empty(item, "oid");
@@ -214,7 +216,7 @@ static int take_file(struct hub_lister *h, const json_t *item, struct dc_err *er
                        "been granted access to it");
     if (!name || !json_is_integer(size) || json_integer_value(size) < 0 ||
         !lister_is_hex(id, sha256 ? 64 : COMMIT_DIGITS))
-        return refuse_page(err);
+        return fail_invalid_response(err);
     (void)snprintf(digest, sizeof digest, "%s:%s", sha256 ? "sha256" : "git", id);
     dc_autofree char *below = h->is_cache ? dc_asprintf("%s/%s", h->l.version, name) : NULL;
     dc_autofree char *path = below ? make_cache_path(h, "snapshots", below) : NULL;
@@ -225,34 +227,35 @@ static int take_file(struct hub_lister *h, const json_t *item, struct dc_err *er
                                  .name_at = path ? strlen(path) - strlen(name) : 0,
                                  .version = "",
                                  .digest = digest};
-    if (h->is_cache && file_list_takes(h->l.list, name) &&
+    if (h->is_cache && file_list_selects(h->l.list, name) &&
         add_to_index(h, item, json_integer_value(size), err) != 0)
         return -1;
     return file_list_add(h->l.list, &e, err);
 }
 
-static int refuse_folder(const struct hub_lister *h, struct dc_err *err)
+static int fail_incomplete_listing(const struct hub_lister *h, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
 
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the hub's list is incomplete: it has the folder \"%s\", but not the files "
                    "in it; use another endpoint",
-                   entry_path_show(h->folder, show));
+                   entry_path_show(h->directory, show));
 }
 
-static int take_entry(struct hub_lister *h, const json_t *item, struct dc_err *err)
+static int handle_tree_entry(struct hub_lister *h, const json_t *item, struct dc_err *err)
 {
     const char *path = dc_json_text_or_empty(item, "path");
 
-    if (h->folder && (!dc_starts_with(path, h->folder) || path[strlen(h->folder)] != '/'))
-        return refuse_folder(h, err);
-    if (!h->folder && strchr(path, '/'))
-        json_decref(dc_steal(h->folders));
+    if (h->directory &&
+        (!dc_starts_with(path, h->directory) || path[strlen(h->directory)] != '/'))
+        return fail_incomplete_listing(h, err);
+    if (!h->directory && strchr(path, '/'))
+        json_decref(dc_steal(h->directories));
     if (!dc_json_text_is(item, "type", "directory"))
-        return take_file(h, item, err);
-    if (h->folders && json_array_size(h->folders) <= FOLDERS_MAX &&
-        json_array_append_new(h->folders, json_string(path)) != 0)
+        return add_hub_file(h, item, err);
+    if (h->directories && json_array_size(h->directories) <= DIRECTORIES_MAX &&
+        json_array_append_new(h->directories, json_string(path)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
     return 0;
 }
@@ -261,17 +264,17 @@ static int take_entry(struct hub_lister *h, const json_t *item, struct dc_err *e
  * Requests a directory whose files were not listed. Git has no empty directories, so it must
  * have some.
  */
-static int ask_next_folder(struct hub_lister *h, struct dc_err *err)
+static int request_next_directory(struct hub_lister *h, struct dc_err *err)
 {
-    const size_t last = json_array_size(h->folders) - 1;
+    const size_t last = json_array_size(h->directories) - 1;
 
-    free(h->folder);
-    h->folder = strdup(json_string_value(json_array_get(h->folders, last)));
-    (void)json_array_remove(h->folders, last);
-    if (!h->folder)
+    free(h->directory);
+    h->directory = strdup(json_string_value(json_array_get(h->directories, last)));
+    (void)json_array_remove(h->directories, last);
+    if (!h->directory)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
-    return last < FOLDERS_MAX ? ask_api(h, "tree", h->l.version, "", 0, err)
-                              : refuse_folder(h, err);
+    return last < DIRECTORIES_MAX ? request_api_page(h, "tree", h->l.version, "", 0, err)
+                                  : fail_incomplete_listing(h, err);
 }
 
 static int add_reference(struct hub_lister *h, const char *name, struct dc_err *err)
@@ -293,10 +296,10 @@ static int end_tree(struct hub_lister *h, struct dc_err *err)
     h->l.ended = true;
     if (!h->is_cache)
         return 0;
-    if (strcmp(h->revision, USUAL_REVISION) != 0 &&
+    if (strcmp(h->revision, DEFAULT_REVISION) != 0 &&
         !lister_is_hex(h->revision, COMMIT_DIGITS) && add_reference(h, h->revision, err) != 0)
         return -1;
-    return add_reference(h, USUAL_REVISION, err) == 0 ? end_index(h, err) : -1;
+    return add_reference(h, DEFAULT_REVISION, err) == 0 ? end_index(h, err) : -1;
 }
 
 /*
@@ -310,13 +313,14 @@ static int follow_link(struct hub_lister *h, const char *links, struct dc_err *e
         const size_t len = strcspn(end, "<");
 
         if (query && (memmem(end, len, "rel=\"next\"", 10) || memmem(end, len, "rel=next", 8)))
-            return ask_api(h, "tree", h->l.version, query + 1, (size_t)(end - query - 1), err);
+            return request_api_page(h, "tree", h->l.version, query + 1,
+                                    (size_t)(end - query - 1), err);
     }
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the hub's link to the next page of the list cannot be read");
 }
 
-static int take_hub_page(struct lister *l, char *page, struct dc_err *err)
+static int handle_hub_page(struct lister *l, char *page, struct dc_err *err)
 {
     struct hub_lister *h = hub_of(l);
     dc_autojson json_t *answer = NULL;
@@ -328,19 +332,20 @@ static int take_hub_page(struct lister *l, char *page, struct dc_err *err)
     if (!l->version[0]) {
         const char *commit = dc_json_text_or_empty(answer, "sha");
 
-        return lister_is_hex(commit, COMMIT_DIGITS) ? ask_tree(h, commit, err)
-                                                    : refuse_page(err);
+        return lister_is_hex(commit, COMMIT_DIGITS) ? request_tree(h, commit, err)
+                                                    : fail_invalid_response(err);
     }
     if (!json_is_array(answer))
-        return refuse_page(err);
-    if (h->folder && json_array_size(answer) == 0 && !strchr(l->url, '?'))
-        return refuse_folder(h, err);
+        return fail_invalid_response(err);
+    if (h->directory && json_array_size(answer) == 0 && !strchr(l->url, '?'))
+        return fail_incomplete_listing(h, err);
     json_array_foreach (answer, i, item)
-        if (take_entry(h, item, err) != 0)
+        if (handle_tree_entry(h, item, err) != 0)
             return -1;
     if (l->link)
         return follow_link(h, l->link, err);
-    return json_array_size(h->folders) > 0 ? ask_next_folder(h, err) : end_tree(h, err);
+    return json_array_size(h->directories) > 0 ? request_next_directory(h, err)
+                                               : end_tree(h, err);
 }
 
 /* --- Failures --- */
@@ -349,7 +354,7 @@ static int take_hub_page(struct lister *l, char *page, struct dc_err *err)
  * Explains a failed listing request. Without a token, missing and private repositories get the
  * same response.
  */
-static void explain_hub_page(struct lister *l, struct dc_err *err)
+static void handle_page_error(struct lister *l, struct dc_err *err)
 {
     struct hub_lister *h = hub_of(l);
     const int status = dc_err_http_status(err);
@@ -360,14 +365,14 @@ static void explain_hub_page(struct lister *l, struct dc_err *err)
     /* Some mirrors reject the "expand" parameter, so retry without it. */
     if ((status == 400 || status == 404) && !l->version[0] && strchr(l->url, '?')) {
         dc_err_clear(err);
-        (void)ask_api(h, "revision", h->revision, "", 0, err);
+        (void)request_api_page(h, "revision", h->revision, "", 0, err);
         return;
     }
     if (status != 401 && status != 403 && status != 404)
         return;
     dc_err_clear(err);
-    if (h->folder && status == 404)
-        (void)refuse_folder(h, err);
+    if (h->directory && status == 404)
+        (void)fail_incomplete_listing(h, err);
     else if (was_there)
         (void)dc_fail_http(err, DC_CHANGED, status, "the %s %s/%s has no commit %.40s any more",
                            what, h->owner, h->name, l->access.version);
@@ -382,7 +387,7 @@ static void explain_hub_page(struct lister *l, struct dc_err *err)
                            h->token ? "the token" : "give a token");
 }
 
-static void explain_hub_file(struct dc_err *err)
+static void adjust_file_error(struct dc_err *err)
 {
     const int status = dc_err_http_status(err);
 
@@ -396,22 +401,22 @@ static void close_hub(struct lister *l)
 {
     free(hub_of(l)->endpoint);
     free(hub_of(l)->revision);
-    free(hub_of(l)->folder);
-    json_decref(hub_of(l)->folders);
+    free(hub_of(l)->directory);
+    json_decref(hub_of(l)->directories);
     dc_buf_free(&hub_of(l)->index);
     dc_secret_free(&hub_of(l)->token);
 }
 
 static const struct lister_ops hub_ops = {
-    .range_most = DC_GIB,
-    .take_page = take_hub_page,
-    .explain_page = explain_hub_page,
-    .address = address_file,
-    .explain_file = explain_hub_file,
+    .max_range_bytes = DC_GIB,
+    .handle_page = handle_hub_page,
+    .handle_page_error = handle_page_error,
+    .locate = locate_file,
+    .explain_file = adjust_file_error,
     .close = close_hub,
 };
 
-static int take_token(struct hub_lister *h, struct dc_err *err)
+static int set_token_header(struct hub_lister *h, struct dc_err *err)
 {
     const char *token = h->l.access.spec->password;
 
@@ -435,18 +440,18 @@ int lister_open_hub(const struct lister_access *access, struct file_list *list,
     struct hub_lister *h = hub_of(l);
     h->is_cache = access->spec->layout != NULL;
     h->index = DC_BUF(INDEX_MAX);
-    h->folders = json_array();
-    if (!h->folders)
+    h->directories = json_array();
+    if (!h->directories)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of folders");
     if (parse_url(h, access->spec->url, err) != 0 ||
-        take_endpoint(h, access->spec->endpoint, err) != 0 || take_token(h, err) != 0)
+        parse_endpoint(h, access->spec->endpoint, err) != 0 || set_token_header(h, err) != 0)
         return -1;
     const char *wanted = access->version && lister_is_hex(access->version, COMMIT_DIGITS)
                              ? access->version
                              : h->revision;
     if ((lister_is_hex(wanted, COMMIT_DIGITS)
-             ? ask_tree(h, wanted, err)
-             : ask_api(h, "revision", wanted, query, strlen(query), err)) != 0)
+             ? request_tree(h, wanted, err)
+             : request_api_page(h, "revision", wanted, query, strlen(query), err)) != 0)
         return -1;
     *ret = dc_steal(l);
     return 0;

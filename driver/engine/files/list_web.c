@@ -32,7 +32,7 @@ static struct web_lister *web_of(struct lister *l)
 
 static bool has_size_and_version(const struct dc_source *s)
 {
-    return s->known && s->info.served_bytes > 0 && s->version[0] && s->info.validator[0] &&
+    return s->has_info && s->info.served_bytes > 0 && s->version[0] && s->info.validator[0] &&
            strlen(s->info.validator) + sizeof VERSION_PREFIX <= FILE_VERSION_SIZE;
 }
 
@@ -92,7 +92,7 @@ static void measure_file(struct lister *l)
     }
 }
 
-static void address_file(struct lister *l, const struct file_entry *e, struct file_address *ret)
+static void locate_file(struct lister *l, const struct file_entry *e, struct file_address *ret)
 {
     ret->url = strdup(l->access.spec->url);
     ret->validator = e->version[0] ? e->version + strlen(VERSION_PREFIX) : NULL;
@@ -115,9 +115,9 @@ static void close_web(struct lister *l)
 }
 
 static const struct lister_ops web_ops = {
-    .range_most = 64 * DC_MIB,
+    .max_range_bytes = 64 * DC_MIB,
     .step = measure_file,
-    .address = address_file,
+    .locate = locate_file,
     .explain_file = explain_file,
     .close = close_web,
 };

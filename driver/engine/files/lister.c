@@ -28,7 +28,7 @@ struct lister *lister_new(size_t size, const struct lister_ops *ops,
                              .access = *access,
                              .list = list,
                              .headers = access->spec->headers,
-                             .waits = "",
+                             .wait_reason = "",
                              .text = DC_BUF(PAGE_MAX)};
     return l;
 }
@@ -61,7 +61,7 @@ bool lister_is_hex(const char *text, size_t digits)
     return strspn(text, "0123456789abcdef") == digits && !text[digits];
 }
 
-int lister_ask(struct lister *l, char *url, struct dc_err *err)
+int lister_request_page(struct lister *l, char *url, struct dc_err *err)
 {
     dc_autofree char *before = l->url;
 
@@ -150,8 +150,8 @@ enum dc_pull lister_step(struct lister *l, struct dc_err *err)
             return got;
         l->has_page = got != DC_PULL_FAIL;
         if (!l->has_page ||
-            l->ops->take_page(l, l->text.data ? l->text.data : nothing, err) != 0)
-            l->ops->explain_page(l, err);
+            l->ops->handle_page(l, l->text.data ? l->text.data : nothing, err) != 0)
+            l->ops->handle_page_error(l, err);
         if (err->kind != DC_OK)
             return DC_PULL_FAIL;
     }
@@ -173,7 +173,7 @@ int lister_open_file(struct lister *l, const struct file_entry *e,
     const struct file_frame *frame = lister_find_frame(l, e);
     struct file_address a = {.spec = make_http_spec(l)};
 
-    l->ops->address(l, e, &a);
+    l->ops->locate(l, e, &a);
     dc_autofree char *url = a.url;
     if (!url)
         return dc_fail(err, DC_NO_MEMORY, 0, "url of a file");
@@ -188,8 +188,8 @@ int lister_open_file(struct lister *l, const struct file_entry *e,
      * Redirect targets may have different ETags, which is safe if the file's checksum is
      * verified.
      */
-    (*ret)->other_tag =
-        lister_verifies_version(l) ? DC_OTHER_TAG_CHECKED : DC_OTHER_TAG_REFUSED;
+    (*ret)->on_etag_change =
+        lister_verifies_version(l) ? DC_ETAG_CHANGE_CONTINUE : DC_ETAG_CHANGE_FAIL;
     return 0;
 }
 

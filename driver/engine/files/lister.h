@@ -46,9 +46,9 @@ struct lister_ops {
      * Maximum size of a range request. Out-of-order data is read back for hashing, and short
      * ranges keep it in the page cache.
      */
-    uint64_t range_most;
+    uint64_t max_range_bytes;
     /*
-     * Optional. Does the listing itself instead of through `take_page`, and eventually sets
+     * Optional. Does the listing itself instead of through `handle_page`, and eventually sets
      * `ended` or `err`.
      */
     void (*step)(struct lister *l);
@@ -56,14 +56,14 @@ struct lister_ops {
      * Processes a complete page, which it may modify, then requests the next one or sets
      * `ended`.
      */
-    int (*take_page)(struct lister *l, char *page, struct dc_err *err);
+    int (*handle_page)(struct lister *l, char *page, struct dc_err *err);
     /*
      * Called if fetching or processing a page fails. May improve `*err`, or clear it and
      * request another page.
      */
-    void (*explain_page)(struct lister *l, struct dc_err *err);
+    void (*handle_page_error)(struct lister *l, struct dc_err *err);
     /* Sets `ret->url` and any other request details for a file. */
-    void (*address)(struct lister *l, const struct file_entry *e, struct file_address *ret);
+    void (*locate)(struct lister *l, const struct file_entry *e, struct file_address *ret);
     /*
      * Optional. Returns the tar framing around a file, valid for the lister's lifetime, or
      * NULL.
@@ -89,7 +89,7 @@ struct lister {
     char version[DC_OCI_DIGEST];
     bool lacks_digests; /* There is a version, but the files cannot be verified against it. */
     const char *const *headers; /* Sent with page and file requests. */
-    const char *waits;          /* Why `ops->step` is waiting, or "". */
+    const char *wait_reason;    /* Why `ops->step` is waiting, or "". */
     const char *index;          /* Content of the list's FILE_INDEX entry. */
 
     char *url;              /* URL of the page to fetch, or NULL. */
@@ -142,7 +142,7 @@ struct lister *lister_new(size_t size, const struct lister_ops *ops,
  * Sets the next page to fetch. Takes ownership of `url`, and treats NULL as a failed
  * allocation. Fails with DC_REMOTE if the URL repeats or there are too many pages.
  */
-int lister_ask(struct lister *l, char *url, struct dc_err *err);
+int lister_request_page(struct lister *l, char *url, struct dc_err *err);
 /* Returns true if `text` consists of exactly `digits` lower-case hexadecimal digits. */
 bool lister_is_hex(const char *text, size_t digits);
 

@@ -27,8 +27,8 @@ int listing_connect(struct dc_loop *loop, const struct dc_source_spec *spec,
     ret->options.memory = spec->memory;
     ret->options.buffer_bytes = 256 * DC_KIB;
     ret->options.denial_is_final = true;
-    dc_http_limit(ret->http, spec->bytes_per_s);
-    return dc_http_route(ret->http, spec, err);
+    dc_http_set_rate_limit(ret->http, spec->bytes_per_s);
+    return dc_http_apply_network_settings(ret->http, spec, err);
 }
 
 static int check_spec(const struct dc_source_spec *spec, bool is_hub, struct dc_err *err)
@@ -58,7 +58,7 @@ int listing_open(struct listing *l, const struct lister_access *access, int dir,
         return -1;
     if (is_hub)
         return lister_open_hub(access, &l->list, &l->lister, err);
-    if (dc_object_url_is(url))
+    if (dc_is_object_url(url))
         return lister_open_bucket(access, &l->list, &l->lister, err);
     if (dc_files_is_single(url))
         return lister_open_web(access, &l->list, &l->lister, err);
@@ -93,11 +93,11 @@ enum dc_pull listing_step(struct listing *l, struct dc_err *err)
     return got == DC_PULL_END && end_listing(l, err) != 0 ? DC_PULL_FAIL : got;
 }
 
-const char *listing_waits(const struct listing *l)
+const char *listing_get_wait_reason(const struct listing *l)
 {
     if (!l->lister)
         return "";
-    return l->lister->page ? l->lister->page->waits : l->lister->waits;
+    return l->lister->page ? l->lister->page->wait_reason : l->lister->wait_reason;
 }
 
 void listing_close(struct listing *l)

@@ -31,5 +31,5 @@ int listing_open(struct listing *l, const struct lister_access *access, int dir,
  */
 enum dc_pull listing_step(struct listing *l, struct dc_err *err);
 /* Returns why the listing is waiting, or "". */
-const char *listing_waits(const struct listing *l);
+const char *listing_get_wait_reason(const struct listing *l);
 void listing_close(struct listing *l);

@@ -14,7 +14,7 @@
  * Maximum unhashed bytes per file. With more, they might leave the page cache before other
  * files catch up.
  */
-#define BACKLOG_MOST (128 * DC_MIB)
+#define BACKLOG_MAX (128 * DC_MIB)
 /*
  * Batches hashed after each write: enough to catch up, but not enough to delay the next write.
  */
@@ -49,7 +49,7 @@ static bool is_worth_a_batch(const struct md5_backlog *b, const struct md5_file 
     for (const struct md5_file *f = b->first; f; f = f->next)
         waiting += count_waiting(f) > 0;
     return (waiting > 0 && waiting >= DC_MIN((unsigned)b->expected, (unsigned)DC_MD5_LANES)) ||
-           count_waiting(own) > BACKLOG_MOST;
+           count_waiting(own) > BACKLOG_MAX;
 }
 
 /* Returns the file with the most unhashed data, or NULL if none has any. */

@@ -24,10 +24,10 @@
 struct path_table {
     uint64_t *slots; /* 0 marks a free slot. */
     uint64_t n, seed, part, parts;
-    char folder[PATH_MAX]; /* The last directory looked up. */
+    char directory[PATH_MAX]; /* The last directory looked up. */
 };
 
-int name_conflicts_refuse(const char *path, bool is_mixed, struct dc_err *err)
+int name_conflicts_fail(const char *path, bool is_mixed, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
 
@@ -62,24 +62,25 @@ static int add_file(struct path_table *t, const struct file_entry *e, struct dc_
 {
     if (e->kind == FILE_DIRECTORY || !find_path(t, e->path, strlen(e->path), true))
         return 0;
-    return name_conflicts_refuse(e->path + e->name_at, false, err);
+    return name_conflicts_fail(e->path + e->name_at, false, err);
 }
 
-static int check_folders(struct path_table *t, const struct file_entry *e, struct dc_err *err)
+static int check_directories(struct path_table *t, const struct file_entry *e,
+                             struct dc_err *err)
 {
     size_t len = strlen(e->path);
 
     if (e->kind != FILE_DIRECTORY)
-        (void)entry_path_last(e->path, &len);
-    if (strncmp(t->folder, e->path, len) == 0 && !t->folder[len])
+        (void)entry_path_basename(e->path, &len);
+    if (strncmp(t->directory, e->path, len) == 0 && !t->directory[len])
         return 0;
-    memcpy(t->folder, e->path, len);
-    t->folder[len] = '\0';
+    memcpy(t->directory, e->path, len);
+    t->directory[len] = '\0';
     for (size_t end = 1; end <= len; end++) {
         if ((end < len && e->path[end] != '/') || !find_path(t, e->path, end, false))
             continue;
-        t->folder[end] = '\0';
-        return name_conflicts_refuse(t->folder, true, err);
+        t->directory[end] = '\0';
+        return name_conflicts_fail(t->directory, true, err);
     }
     return 0;
 }
@@ -113,9 +114,9 @@ int name_conflicts_check(const struct file_list *l, const atomic_bool *stop, str
         return dc_fail(err, DC_INTERNAL, errno, "get random bytes");
     for (; t.part < t.parts; t.part++) {
         memset(slots, 0, (size_t)n * sizeof *slots);
-        t.folder[0] = '\0';
+        t.directory[0] = '\0';
         if (visit_entries(l, &t, add_file, stop, err) != 0 ||
-            visit_entries(l, &t, check_folders, stop, err) != 0)
+            visit_entries(l, &t, check_directories, stop, err) != 0)
             return -1;
     }
     return 0;

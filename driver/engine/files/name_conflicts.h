@@ -17,4 +17,4 @@ int name_conflicts_check(const struct file_list *l, const atomic_bool *stop,
  * Sets the error for a conflict at `path` and returns -1. `is_mixed` means that one entry is a
  * directory.
  */
-int name_conflicts_refuse(const char *path, bool is_mixed, struct dc_err *err);
+int name_conflicts_fail(const char *path, bool is_mixed, struct dc_err *err);

@@ -14,9 +14,9 @@
 #include "files/layer_entries.h"
 #include "files/name_conflicts.h"
 
-#define MEMORY_MAX   (16 * DC_MIB)       /* About 150,000 names. */
-#define NODE_BESIDE  56                  /* Overhead of malloc() and tsearch() per node. */
-#define SIZE_MAX_ONE (UINT64_C(1) << 44) /* File size limit that keeps the total below 2^62. */
+#define MEMORY_MAX    (16 * DC_MIB)       /* About 150,000 names. */
+#define NODE_OVERHEAD 56                  /* Overhead of malloc() and tsearch() per node. */
+#define FILE_SIZE_MAX (UINT64_C(1) << 44) /* File size limit that keeps the total below 2^62. */
 
 struct name_node {
     void *below;
@@ -73,7 +73,7 @@ static struct name_node *add_node(struct name_tree *t, void **dir, const char *n
         (void)dc_fail(err, DC_NO_MEMORY, 0, "names of the files");
         return NULL;
     }
-    t->memory += sizeof *n + len + NODE_BESIDE;
+    t->memory += sizeof *n + len + NODE_OVERHEAD;
     t->names++;
     return dc_steal(n);
 }
@@ -109,12 +109,12 @@ int name_tree_add(struct name_tree *t, const struct file_entry *e, const char *l
         const bool is_directory = *end || e->kind == FILE_DIRECTORY;
         void **dir = n ? &n->below : &t->layer;
 
-        if (t->memory > MEMORY_MAX || e->size > SIZE_MAX_ONE || depth++ > LAYER_DEPTH_MAX)
+        if (t->memory > MEMORY_MAX || e->size > FILE_SIZE_MAX || depth++ > LAYER_DEPTH_MAX)
             return dc_fail(err, DC_EXHAUSTED, 0, "there is too much to count");
         n = find_name(dir, name);
         if (n && !(n->is_directory && is_directory)) {
             (void)snprintf(path, sizeof path, "%.*s", (int)(end - e->path), e->path);
-            return name_conflicts_refuse(path, n->is_directory || is_directory, err);
+            return name_conflicts_fail(path, n->is_directory || is_directory, err);
         }
         n = n ? n : add_node(t, dir, name, err);
         if (!n)
@@ -140,7 +140,7 @@ static void remove_node(struct name_tree *t, void **dir, struct name_node *n)
 {
     empty_directory(t, &n->below);
     (void)tdelete(n->name, dir, compare_names);
-    t->memory -= sizeof *n + strlen(n->name) + NODE_BESIDE;
+    t->memory -= sizeof *n + strlen(n->name) + NODE_OVERHEAD;
     t->names--;
     t->files -= !n->is_directory;
     t->bytes -= n->size;
@@ -200,7 +200,7 @@ static int merge_directory(struct name_merge *m, void **from, void **to, struct 
             continue;
         }
         if (old && !m->replaces)
-            return name_conflicts_refuse(m->path, old->is_directory || n->is_directory, err);
+            return name_conflicts_fail(m->path, old->is_directory || n->is_directory, err);
         if (old)
             remove_node(m->tree, to, old);
         if (!tsearch(n->name, to, compare_names))

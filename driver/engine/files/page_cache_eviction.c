@@ -18,7 +18,7 @@
  */
 #define DISTANCE_BYTES (15 * DC_MIB)
 /* Smaller files are not worth the system calls. */
-#define FILE_LEAST (256 * DC_KIB)
+#define FILE_MIN_BYTES (256 * DC_KIB)
 
 void page_drop_behind(int fd, uint64_t used, uint64_t *dropped)
 {
@@ -39,7 +39,7 @@ static void drop_oldest(struct page_drop *d)
 
 void page_drop_add(struct page_drop *d, int fd, uint64_t bytes)
 {
-    const int copy = bytes >= FILE_LEAST ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+    const int copy = bytes >= FILE_MIN_BYTES ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
 
     if (copy < 0)
         return;

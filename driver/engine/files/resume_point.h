@@ -12,7 +12,7 @@
 #include "base/crypto/digest.h"
 #include "net/connection_tuner.h"
 
-#define FILES_CONNECTIONS_MAX DC_WIDTH_MOST
+#define FILES_CONNECTIONS_MAX DC_TUNER_MAX_CONNECTIONS
 #define FILES_OPEN_MAX        (FILES_CONNECTIONS_MAX + 4)
 /* One gap per connection, plus the rest of the file. */
 #define FILE_GAPS_MAX (FILES_CONNECTIONS_MAX + 1)
@@ -21,7 +21,7 @@ struct file_gap {
     uint64_t from, to;
 };
 
-struct begun_file {
+struct partial_file {
     uint64_t position;                   /* Position in the file list. */
     struct file_gap gaps[FILE_GAPS_MAX]; /* Missing ranges, in ascending order. */
     unsigned n_gaps;
@@ -50,11 +50,12 @@ struct resume_point {
     bool complete;
     uint64_t next;       /* List position of the first file not yet started. */
     uint64_t unverified; /* Completed files that had no checksum. */
-    struct begun_file begun[FILES_OPEN_MAX];
+    struct partial_file begun[FILES_OPEN_MAX];
     unsigned n_begun;
     struct merged_layers layers;
     enum layer_step step;
-    struct begun_file copy; /* For LAYER_COPY: the copy's missing ranges. Its position is 0. */
+    /* For LAYER_COPY: the copy's missing ranges. Its position is 0. */
+    struct partial_file copy;
 };
 
 /* Returns the journal text, which the caller frees, or NULL if out of memory. */

@@ -13,7 +13,7 @@
 
 #define PARTS_MAX 10000 /* S3's limit. */
 /* Above this size, computing the listed MD5 takes longer than requesting a CRC. */
-#define MD5_BYTES_MOST (16 * DC_MIB)
+#define MD5_MAX_BYTES (16 * DC_MIB)
 
 /* Returns true for a multipart upload, whose ETag ends with a dash and the number of parts. */
 static bool has_parts(const struct file_entry *e)
@@ -23,7 +23,7 @@ static bool has_parts(const struct file_entry *e)
 
 bool s3_checksum_is_useful(const struct file_entry *e)
 {
-    return e->version[0] == '"' && e->size > (has_parts(e) ? 0 : MD5_BYTES_MOST);
+    return e->version[0] == '"' && e->size > (has_parts(e) ? 0 : MD5_MAX_BYTES);
 }
 
 void s3_checksum_stop(struct s3_checksum *s)
@@ -71,21 +71,21 @@ static bool has_all_bytes(const struct file_entry *e, const struct dc_http_head 
  * A rejected HEAD has no error body, so the cause may have been expired credentials. It is
  * retried once after a GET succeeds.
  */
-void s3_checksum_take_head(struct s3_checksum *s, const struct file_entry *e,
-                           const struct dc_http_head *head)
+void s3_checksum_inspect_headers(struct s3_checksum *s, const struct file_entry *e,
+                                 const struct dc_http_head *head)
 {
     if (s->state == CHECKSUM_REFUSED) {
-        s->state = CHECKSUM_ASKING;
+        s->state = CHECKSUM_QUERYING;
         s->is_second_try = true;
     }
-    if (s->state != CHECKSUM_UNASKED)
+    if (s->state != CHECKSUM_NOT_QUERIED)
         return;
     if (has_all_bytes(e, head) && head->checksum && !strchr(head->checksum, '-'))
         on_object_head(s, head);
     if (s->digest[0])
-        s->state = CHECKSUM_ANSWERED;
+        s->state = CHECKSUM_DONE;
     else if (head->etag_is_opaque)
-        s->state = CHECKSUM_ASKING;
+        s->state = CHECKSUM_QUERYING;
 }
 
 static void on_part_head(void *arg, const struct dc_http_head *head)
@@ -93,8 +93,8 @@ static void on_part_head(void *arg, const struct dc_http_head *head)
     ((struct s3_checksum *)arg)->part_bytes = head->content_length;
 }
 
-static enum dc_pull ask_store(struct s3_checksum *s, struct lister *l,
-                              const struct file_entry *e, struct dc_err *err)
+static enum dc_pull query_store(struct s3_checksum *s, struct lister *l,
+                                const struct file_entry *e, struct dc_err *err)
 {
     struct dc_source_options options = l->access.options;
     char unused;
@@ -118,7 +118,7 @@ static enum dc_pull ask_store(struct s3_checksum *s, struct lister *l,
  * Records a part's size and checks that it is plausible. A store that ignores the part number
  * returns the object's size.
  */
-static int take_part(struct s3_checksum *s, uint64_t size, struct dc_err *err)
+static int record_part_size(struct s3_checksum *s, uint64_t size, struct dc_err *err)
 {
     struct file_parts *p = &s->parts;
     const uint64_t from = s->sized > 0 ? p->ends[s->sized - 1] : 0,
@@ -131,22 +131,22 @@ static int take_part(struct s3_checksum *s, uint64_t size, struct dc_err *err)
     p->ends[s->sized++] = from + bytes;
     if (s->sized == p->n) {
         p->are_guessed = false;
-        s->state = CHECKSUM_ANSWERED;
+        s->state = CHECKSUM_DONE;
     } else if (s->sized == 1 && bytes > 0 && (size - 1) / bytes + 1 == p->n) {
         for (unsigned i = 1; i < p->n; i++)
             p->ends[i] = DC_MIN(p->ends[i - 1] + bytes, size);
         p->are_guessed = true;
-        s->state = CHECKSUM_ANSWERED;
+        s->state = CHECKSUM_DONE;
     }
     return 0;
 }
 
-static int take_answer(struct s3_checksum *s, uint64_t size, struct dc_err *err)
+static int handle_response(struct s3_checksum *s, uint64_t size, struct dc_err *err)
 {
     if (s->parts.ends)
-        return take_part(s, size, err);
+        return record_part_size(s, size, err);
     if (s->parts.n == 0) {
-        s->state = CHECKSUM_ANSWERED;
+        s->state = CHECKSUM_DONE;
         return 0;
     }
     s->parts.ends = calloc(s->parts.n, sizeof *s->parts.ends);
@@ -158,7 +158,7 @@ static int take_answer(struct s3_checksum *s, uint64_t size, struct dc_err *err)
  * support or allow the query. Any real problem will show in the GET. Temporary errors do not
  * qualify, nor do errors after a mismatch.
  */
-static bool can_do_without(const struct s3_checksum *s, const struct dc_err *err)
+static bool can_skip_checksum(const struct s3_checksum *s, const struct dc_err *err)
 {
     return !s->parts.are_guessed && (err->kind == DC_DENIED || err->kind == DC_BAD_INPUT ||
                                      err->kind == DC_UNSUPPORTED || err->kind == DC_NOT_FOUND);
@@ -167,19 +167,19 @@ static bool can_do_without(const struct s3_checksum *s, const struct dc_err *err
 enum dc_pull s3_checksum_step(struct s3_checksum *s, struct lister *l,
                               const struct file_entry *e, struct dc_err *err)
 {
-    while (s->state == CHECKSUM_ASKING) {
-        const enum dc_pull got = ask_store(s, l, e, err);
+    while (s->state == CHECKSUM_QUERYING) {
+        const enum dc_pull got = query_store(s, l, e, err);
 
         if (got == DC_PULL_WAIT)
             return got;
-        if (got == DC_PULL_END && take_answer(s, e->size, err) == 0)
+        if (got == DC_PULL_END && handle_response(s, e->size, err) == 0)
             continue;
-        if (!can_do_without(s, err))
+        if (!can_skip_checksum(s, err))
             return DC_PULL_FAIL;
         const bool may_pass = got == DC_PULL_FAIL && !s->is_second_try;
         dc_err_clear(err);
         s3_checksum_done(s);
-        s->state = may_pass ? CHECKSUM_REFUSED : CHECKSUM_ANSWERED;
+        s->state = may_pass ? CHECKSUM_REFUSED : CHECKSUM_DONE;
     }
     return DC_PULL_END;
 }

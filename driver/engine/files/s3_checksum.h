@@ -13,11 +13,11 @@
 #include "files/lister.h"
 
 /*
- * Initialize to zero. Set the state to CHECKSUM_ASKING before reading the object, and again to
- * replace guessed part sizes.
+ * Initialize to zero. Set the state to CHECKSUM_QUERYING before reading the object, and again
+ * to replace guessed part sizes.
  */
 struct s3_checksum {
-    enum { CHECKSUM_UNASKED, CHECKSUM_ASKING, CHECKSUM_REFUSED, CHECKSUM_ANSWERED } state;
+    enum { CHECKSUM_NOT_QUERIED, CHECKSUM_QUERYING, CHECKSUM_REFUSED, CHECKSUM_DONE } state;
     char digest[DC_DIGEST_TEXT]; /* "ALGORITHM:HEX", or "". */
     struct file_parts parts;
 
@@ -34,10 +34,10 @@ bool s3_checksum_is_useful(const struct file_entry *e);
  * Inspects the headers of a GET for `e`, before its data is used. They may contain the
  * checksum, or show that a query is worthwhile.
  */
-void s3_checksum_take_head(struct s3_checksum *s, const struct file_entry *e,
-                           const struct dc_http_head *head);
+void s3_checksum_inspect_headers(struct s3_checksum *s, const struct file_entry *e,
+                                 const struct dc_http_head *head);
 /*
- * Advances the query in CHECKSUM_ASKING. Returns DC_PULL_END when `e` can be read, with or
+ * Advances the query in CHECKSUM_QUERYING. Returns DC_PULL_END when `e` can be read, with or
  * without a checksum. After DC_PULL_WAIT, call again when the lister's waker runs.
  */
 enum dc_pull s3_checksum_step(struct s3_checksum *s, struct lister *l,

@@ -71,8 +71,8 @@ static int check_absent(const struct staging *s, const char *name, struct dc_err
                        entry_path_show(name, show));
     return errno == ENOENT
                ? 0
-               : dc_fail(err, tree_kind(errno), errno, "look for \"%s\" in the target",
-                         entry_path_show(name, show));
+               : dc_fail(err, tree_target_error_kind(errno), errno,
+                         "look for \"%s\" in the target", entry_path_show(name, show));
 }
 
 static int check_top_name(struct list_walk *w, const struct file_entry *e, struct dc_err *err)
@@ -103,9 +103,9 @@ static uint64_t count_free_bytes(const struct staging *s, uint64_t used)
                             (uint64_t)fs.f_frsize);
 }
 
-static int check_room(const struct staging *s, struct dc_err *err)
+static int check_free_space(const struct staging *s, struct dc_err *err)
 {
-    const uint64_t entries = s->list->files + s->list->folders;
+    const uint64_t entries = s->list->files + s->list->directories;
     const uint64_t room = count_free_bytes(s, entries * ENTRY_BYTES);
     char needed[DC_SIZE_TEXT], has[DC_SIZE_TEXT];
     struct statfs fs;
@@ -121,7 +121,7 @@ static int check_room(const struct staging *s, struct dc_err *err)
                        "there are %" PRIu64 " files and %" PRIu64
                        " folders, and the file system has %" PRIu64
                        " free inodes; use a larger volume",
-                       s->list->files, s->list->folders, (uint64_t)fs.f_ffree);
+                       s->list->files, s->list->directories, (uint64_t)fs.f_ffree);
     return 0;
 }
 
@@ -131,7 +131,7 @@ static int check_room(const struct staging *s, struct dc_err *err)
  * Opens and locks the staging directory, leaving `s->dir` at -1 if it does not exist. Missing
  * lock support is tolerated, assuming that only one node fills such a file system.
  */
-static int lock_folder(struct staging *s, struct dc_err *err)
+static int lock_directory(struct staging *s, struct dc_err *err)
 {
     dc_autoclose int fd = openat(s->target.root, DC_FILES_STAGING,
                                  O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -148,34 +148,35 @@ static int lock_folder(struct staging *s, struct dc_err *err)
     return 0;
 }
 
-static int make_folder(struct staging *s, struct dc_err *err)
+static int create_staging_directory(struct staging *s, struct dc_err *err)
 {
     if (s->dir >= 0)
         return 0;
     if (mkdirat(s->target.root, DC_FILES_STAGING, 0700) != 0)
         return dc_fail(err, errno == EEXIST ? DC_BUSY : DC_DEVICE, errno,
                        "make " DC_FILES_STAGING " in the target");
-    return lock_folder(s, err);
+    return lock_directory(s, err);
 }
 
-static int open_subfolder(struct staging *s, const char *name, struct tree *ret,
-                          struct dc_err *err)
+static int open_subdirectory(struct staging *s, const char *name, struct tree *ret,
+                             struct dc_err *err)
 {
     if (mkdirat(s->dir, name, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, tree_kind(errno), errno, "make a directory in the target");
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "make a directory in the target");
     return tree_open_below(s->dir, name, ret, err);
 }
 
 static int open_tree(struct staging *s, struct dc_err *err)
 {
-    return open_subfolder(s, TREE, &s->tree, err);
+    return open_subdirectory(s, TREE, &s->tree, err);
 }
 
 /*
  * Empties the staging directory. The journal is durably removed first, so that it never lists
  * deleted files.
  */
-static int empty_folder(struct staging *s, struct dc_err *err)
+static int empty_directory(struct staging *s, struct dc_err *err)
 {
     if (unlinkat(s->dir, DC_FILES_JOURNAL, 0) != 0 && errno != ENOENT)
         return dc_fail(err, DC_DEVICE, errno, "remove the journal in " DC_FILES_STAGING);
@@ -202,7 +203,7 @@ static int make_directories(struct list_walk *w, const struct file_entry *e, str
     size_t len = strlen(e->path), same = 0;
 
     if (e->kind != FILE_DIRECTORY)
-        (void)entry_path_last(e->path, &len);
+        (void)entry_path_basename(e->path, &len);
     while (same < len && w->last[same] == e->path[same])
         same++;
     const bool ended_there = w->last[same] == '\0' || w->last[same] == '/';
@@ -211,7 +212,7 @@ static int make_directories(struct list_walk *w, const struct file_entry *e, str
             continue;
         memcpy(w->last, e->path, end);
         w->last[end] = '\0';
-        if ((w->merge && layer_merge_clear_way(w->merge, w->last, true, err) != 0) ||
+        if ((w->merge && layer_merge_remove_conflict(w->merge, w->last, true, err) != 0) ||
             make_directory(w->s, w->last, err) != 0)
             return -1;
     }
@@ -224,22 +225,22 @@ static int make_directories(struct list_walk *w, const struct file_entry *e, str
  * Returns true if a completed file still exists with the right size. A user may have deleted it
  * to free space.
  */
-static bool is_there(struct staging *s, const struct file_entry *e)
+static bool is_file_present(struct staging *s, const struct file_entry *e)
 {
     struct dc_err ignored = {0};
     const char *name = NULL;
     struct stat st;
     int dir = -1;
 
-    return tree_place(&s->tree, e->path, &dir, &name, &ignored) == 0 &&
+    return tree_make_parent(&s->tree, e->path, &dir, &name, &ignored) == 0 &&
            fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode) &&
-           (file_is_of_layout(e->kind) || (uint64_t)st.st_size == e->size);
+           (file_is_generated(e->kind) || (uint64_t)st.st_size == e->size);
 }
 
 static int count_resumed(struct list_walk *w, const struct file_entry *e, struct dc_err *err)
 {
     struct staging *s = w->s;
-    const struct begun_file *begun = NULL;
+    const struct partial_file *begun = NULL;
 
     (void)err;
     w->found += w->position == s->point.next;
@@ -248,7 +249,7 @@ static int count_resumed(struct list_walk *w, const struct file_entry *e, struct
     for (unsigned i = 0; i < s->point.n_begun; i++)
         begun = s->point.begun[i].position == w->position ? &s->point.begun[i] : begun;
     if (!begun && e->kind != FILE_DIRECTORY && !s->point.complete && !w->lacks_file)
-        w->lacks_file = !is_there(s, e);
+        w->lacks_file = !is_file_present(s, e);
     s->resumed_bytes += e->size;
     s->resumed_files += !begun && e->kind == FILE_REGULAR;
     if (!begun || e->kind == FILE_DIRECTORY ||
@@ -289,7 +290,7 @@ static bool has_merged_files(struct staging *s)
  */
 static void resume_copy(struct staging *s)
 {
-    const struct begun_file *copy = &s->point.copy;
+    const struct partial_file *copy = &s->point.copy;
     const uint64_t n = s->point.layers.n;
     struct stat st;
 
@@ -345,11 +346,11 @@ static int load_journal(struct staging *s, struct dc_err *err)
     return 0;
 }
 
-static int begin_anew(struct staging *s, struct dc_err *err)
+static int reset_staging(struct staging *s, struct dc_err *err)
 {
     tree_close(&s->tree);
-    if ((s->dir >= 0 && empty_folder(s, err) != 0) || check_room(s, err) != 0 ||
-        make_folder(s, err) != 0)
+    if ((s->dir >= 0 && empty_directory(s, err) != 0) || check_free_space(s, err) != 0 ||
+        create_staging_directory(s, err) != 0)
         return -1;
     return open_tree(s, err);
 }
@@ -358,7 +359,7 @@ int staging_prepare(struct staging *s, struct dc_err *err)
 {
     struct list_walk walk = {.s = s};
 
-    if (name_conflicts_check(s->list, &s->stop, err) != 0 || lock_folder(s, err) != 0)
+    if (name_conflicts_check(s->list, &s->stop, err) != 0 || lock_directory(s, err) != 0)
         return -1;
     if ((s->dir >= 0 && load_journal(s, err) != 0) ||
         (!s->point.complete && walk_list(&walk, check_top_name, err) != 0)) {
@@ -367,7 +368,7 @@ int staging_prepare(struct staging *s, struct dc_err *err)
         return -1;
     }
     s->has_moved = s->point.complete;
-    if (!s->has_journal && begin_anew(s, err) != 0)
+    if (!s->has_journal && reset_staging(s, err) != 0)
         return -1;
     walk = (struct list_walk){.s = s};
     return s->point.complete ? 0 : walk_list(&walk, make_directories, err);
@@ -379,8 +380,8 @@ int staging_prepare(struct staging *s, struct dc_err *err)
  * Flushes a partly written file. A missing file has no data yet, and a read-only one is already
  * complete and flushed.
  */
-static int flush_begun_file(const struct staging *s, int dir, const char *name,
-                            struct dc_err *err)
+static int flush_partial_file(const struct staging *s, int dir, const char *name,
+                              struct dc_err *err)
 {
     dc_autoclose int fd = openat(dir, name, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 
@@ -388,7 +389,7 @@ static int flush_begun_file(const struct staging *s, int dir, const char *name,
         return tree_close_file(&s->tree, &fd, err);
     return errno == ENOENT || errno == EACCES
                ? 0
-               : dc_fail(err, tree_kind(errno), errno,
+               : dc_fail(err, tree_target_error_kind(errno), errno,
                          "cannot open a file of the target to flush it");
 }
 
@@ -396,7 +397,7 @@ static int flush_begun_file(const struct staging *s, int dir, const char *name,
  * Flushes the unfinished files individually, where syncfs() is not enough. Completed files were
  * flushed on close.
  */
-static int flush_begun(struct staging *s, struct dc_err *err)
+static int flush_partial_files(struct staging *s, struct dc_err *err)
 {
     struct file_reader reader = {.list = s->list};
 
@@ -407,13 +408,13 @@ static int flush_begun(struct staging *s, struct dc_err *err)
         int dir = -1;
 
         if (file_reader_next(&reader, &at, &e, err) != 0 ||
-            tree_place(&s->tree, e.path, &dir, &name, err) != 0 ||
-            flush_begun_file(s, dir, name, err) != 0)
+            tree_make_parent(&s->tree, e.path, &dir, &name, err) != 0 ||
+            flush_partial_file(s, dir, name, err) != 0)
             return -1;
     }
-    if (s->point.step == LAYER_COPY && flush_begun_file(s, s->dir, STAGING_COPY, err) != 0)
+    if (s->point.step == LAYER_COPY && flush_partial_file(s, s->dir, STAGING_COPY, err) != 0)
         return -1;
-    return tree_flush_names(&s->tree, err);
+    return tree_flush_cached_dir(&s->tree, err);
 }
 
 int staging_checkpoint(struct staging *s, struct dc_err *err)
@@ -422,10 +423,10 @@ int staging_checkpoint(struct staging *s, struct dc_err *err)
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "journal");
-    if (s->tree.flushes_each && flush_begun(s, err) != 0)
+    if (s->tree.flushes_each && flush_partial_files(s, err) != 0)
         return -1;
-    if (dc_file_write_after_all(s->dir, DC_FILES_JOURNAL, text, err) != 0) {
-        err->kind = tree_kind(err->sys);
+    if (dc_file_write_after_syncfs(s->dir, DC_FILES_JOURNAL, text, err) != 0) {
+        err->kind = tree_target_error_kind(err->sys);
         return dc_wrap(err, "flush the files");
     }
     s->has_journal = true;
@@ -439,11 +440,13 @@ int staging_save(struct staging *s, struct dc_err *err)
 
 /* --- Archives --- */
 
-static int empty_subfolder(struct staging *s, const char *name, struct dc_err *err)
+static int empty_subdirectory(struct staging *s, const char *name, struct dc_err *err)
 {
-    DC_AUTO(tree_close) struct tree folder = {.root = -1, .held = -1};
+    DC_AUTO(tree_close) struct tree directory = {.root = -1, .cached_dir = -1};
 
-    return open_subfolder(s, name, &folder, err) == 0 ? tree_clear(folder.root, NULL, err) : -1;
+    return open_subdirectory(s, name, &directory, err) == 0
+               ? tree_clear(directory.root, NULL, err)
+               : -1;
 }
 
 int staging_clear_layer(struct staging *s, struct dc_err *err)
@@ -451,7 +454,7 @@ int staging_clear_layer(struct staging *s, struct dc_err *err)
     if (s->point.step != LAYER_COPY && unlinkat(s->dir, STAGING_COPY, 0) != 0 &&
         errno != ENOENT)
         return dc_fail(err, DC_DEVICE, errno, "remove the copy of a layer");
-    return empty_subfolder(s, s->point.step == LAYER_MOVE ? REPLACED : STAGING_LAYER, err);
+    return empty_subdirectory(s, s->point.step == LAYER_MOVE ? REPLACED : STAGING_LAYER, err);
 }
 
 /*
@@ -484,7 +487,7 @@ int staging_begin_layer(struct staging *s, struct dc_err *err)
         return -1;
     if (p->step == LAYER_UNDECIDED && is_worth_copying(s, bytes)) {
         p->step = LAYER_COPY;
-        p->copy = (struct begun_file){.gaps[0].to = bytes, .n_gaps = 1};
+        p->copy = (struct partial_file){.gaps[0].to = bytes, .n_gaps = 1};
     }
     return staging_save(s, err);
 }
@@ -494,11 +497,13 @@ static int delete_entry(struct list_walk *w, const struct file_entry *e, struct 
     return layer_merge_delete(w->merge, e, err);
 }
 
-static int clear_way(struct list_walk *w, const struct file_entry *e, struct dc_err *err)
+static int remove_conflicts(struct list_walk *w, const struct file_entry *e, struct dc_err *err)
 {
     if (make_directories(w, e, err) != 0)
         return -1;
-    return e->kind == FILE_DIRECTORY ? 0 : layer_merge_clear_way(w->merge, e->path, false, err);
+    return e->kind == FILE_DIRECTORY
+               ? 0
+               : layer_merge_remove_conflict(w->merge, e->path, false, err);
 }
 
 static int save_layer(struct staging *s, const struct file_list *taken, struct dc_err *err)
@@ -533,14 +538,14 @@ static int save_layer(struct staging *s, const struct file_list *taken, struct d
 
 int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct dc_err *err)
 {
-    DC_AUTO(tree_close) struct tree replaced = {.root = -1, .held = -1};
+    DC_AUTO(tree_close) struct tree replaced = {.root = -1, .cached_dir = -1};
     struct list_walk walk = {.s = s, .list = &layer->taken};
 
     tree_close(&s->tree); /* The tree caches a directory that the layer may delete. */
     if (open_tree(s, err) != 0 || layer_entries_end(layer, err) != 0 ||
         name_conflicts_check(&layer->taken, &s->stop, err) != 0 ||
         walk_list(&walk, check_top_name, err) != 0 ||
-        open_subfolder(s, REPLACED, &replaced, err) != 0)
+        open_subdirectory(s, REPLACED, &replaced, err) != 0)
         return -1;
     struct layer_merge merge = {
         .to = &s->tree, .replaces = s->list->is_image, .aside = replaced.root};
@@ -548,12 +553,13 @@ int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct 
     if (walk_list(&walk, delete_entry, err) != 0)
         return -1;
     walk.list = &layer->taken;
-    return walk_list(&walk, clear_way, err) == 0 ? save_layer(s, &layer->taken, err) : -1;
+    return walk_list(&walk, remove_conflicts, err) == 0 ? save_layer(s, &layer->taken, err)
+                                                        : -1;
 }
 
 /* --- Publishing and discarding --- */
 
-static int move_up(void *arg, const char *name, struct dc_err *err)
+static int move_to_target(void *arg, const char *name, struct dc_err *err)
 {
     struct staging *s = arg;
     char show[ENTRY_PATH_SHOW];
@@ -561,12 +567,12 @@ static int move_up(void *arg, const char *name, struct dc_err *err)
     if (check_absent(s, name, err) != 0)
         return -1;
     if (renameat(s->tree.root, name, s->target.root, name) != 0)
-        return dc_fail(err, tree_kind(errno), errno, "move \"%s\" to its place",
+        return dc_fail(err, tree_target_error_kind(errno), errno, "move \"%s\" to its place",
                        entry_path_show(name, show));
     return 0;
 }
 
-static int remove_folder(const struct staging *s, struct dc_err *err)
+static int remove_directory(const struct staging *s, struct dc_err *err)
 {
     if (unlinkat(s->target.root, DC_FILES_STAGING, AT_REMOVEDIR) != 0)
         return dc_fail(err, DC_DEVICE, errno, "remove " DC_FILES_STAGING " from the target");
@@ -577,7 +583,7 @@ int staging_discard(struct staging *s, struct dc_err *err)
 {
     if (s->dir < 0)
         return 0;
-    return empty_folder(s, err) == 0 ? remove_folder(s, err) : -1;
+    return empty_directory(s, err) == 0 ? remove_directory(s, err) : -1;
 }
 
 int staging_publish(struct staging *s, struct dc_err *err)
@@ -588,7 +594,7 @@ int staging_publish(struct staging *s, struct dc_err *err)
     if (staging_save(s, err) != 0)
         return -1;
     s->has_moved = true;
-    if (dc_dir_each(s->tree.root, move_up, s, err) != 0 ||
+    if (dc_dir_each(s->tree.root, move_to_target, s, err) != 0 ||
         dc_dir_sync(s->target.root, err) != 0)
         return -1;
     /*
@@ -607,7 +613,7 @@ int staging_publish(struct staging *s, struct dc_err *err)
         tree_clear(s->dir, NULL, err) != 0)
         return -1;
     s->has_journal = false;
-    return remove_folder(s, err);
+    return remove_directory(s, err);
 }
 
 void staging_close(struct staging *s)

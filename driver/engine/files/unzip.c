@@ -42,7 +42,7 @@ struct unzip {
     bool is_complete;
     z_stream inflater;
 
-    uint8_t in[ZIP_HEADER_MOST], out[64 * DC_KIB];
+    uint8_t in[ZIP_HEADER_MAX], out[64 * DC_KIB];
 };
 
 static int fail_damaged(const char *cause, struct dc_err *err)
@@ -73,7 +73,8 @@ static int store_zip(struct unzip *z, const struct dc_archive_options *options,
             return dc_fail(err, DC_NO_SPACE, 0,
                            "the volume needs room for both the zip and its contents");
         if (dc_file_write_at(z->fd, data, len, z->size) != len)
-            return dc_fail(err, tree_kind(errno), errno, "write a temporary copy of the zip");
+            return dc_fail(err, tree_target_error_kind(errno), errno,
+                           "write a temporary copy of the zip");
         z->size += len;
     }
     return -1;
@@ -311,12 +312,13 @@ int dc_unzip_run(const struct unpack_input *input, struct tree *t,
                  struct dc_err *err)
 {
     dc_autofree struct unzip *z = calloc(1, sizeof *z);
-    dc_autoclose int fd = dc_file_unnamed(t->root, ".decant-zip");
+    dc_autoclose int fd = dc_file_create_anonymous(t->root, ".decant-zip");
     struct dc_archive_options rest = *options;
     int rc = -1;
 
     if (fd < 0)
-        return dc_fail(err, tree_kind(errno), errno, "create a temporary copy of the zip");
+        return dc_fail(err, tree_target_error_kind(errno), errno,
+                       "create a temporary copy of the zip");
     if (!z || inflateInit2(&z->inflater, -MAX_WBITS) != Z_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "zip reader");
     z->input = input;

@@ -34,7 +34,7 @@ void catchup_close(struct catchup_map *m)
     *m = (struct catchup_map){0};
 }
 
-void catchup_add(struct catchup_map *m, uint64_t off, uint64_t len)
+void catchup_mark_missed(struct catchup_map *m, uint64_t off, uint64_t len)
 {
     uint64_t end = off + len;
 
@@ -62,8 +62,8 @@ bool catchup_has(const struct catchup_map *m, uint64_t off, uint64_t len)
     return true;
 }
 
-void catchup_keep(struct catchup_map *m, const struct written_map *c, uint64_t end,
-                  struct written_map *own)
+void catchup_record_written(struct catchup_map *m, const struct written_map *c, uint64_t end,
+                            struct written_map *own)
 {
     for (size_t i = 0; i < m->n && (uint64_t)(i + 1) * m->granule <= end; i++) {
         if (m->state[i] != GIVEN || c->missing[i] > 0)
@@ -73,7 +73,7 @@ void catchup_keep(struct catchup_map *m, const struct written_map *c, uint64_t e
     }
 }
 
-void catchup_settle(struct catchup_map *m, const struct written_map *c, bool all)
+void catchup_mark_ready(struct catchup_map *m, const struct written_map *c, bool all)
 {
     if (m->left == 0)
         return;
@@ -100,7 +100,7 @@ bool catchup_take(struct catchup_map *m, uint64_t from, uint64_t *ret_off, uint6
     return i > first;
 }
 
-void catchup_copied(struct catchup_map *m)
+void catchup_mark_copied(struct catchup_map *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         if (m->state[i] == TAKEN) {

@@ -27,24 +27,24 @@ int catchup_open(const struct written_map *c, const struct written_map *own,
 void catchup_close(struct catchup_map *m); /* Accepts a zeroed struct. */
 
 /* Marks a range as missed. */
-void catchup_add(struct catchup_map *m, uint64_t off, uint64_t len);
+void catchup_mark_missed(struct catchup_map *m, uint64_t off, uint64_t len);
 /* Returns true if the follower's target already contains the whole range. */
 bool catchup_has(const struct catchup_map *m, uint64_t off, uint64_t len);
 /*
  * Adds to `own` the granules before image offset `end` that both fills have completely written.
  * No write may be in flight.
  */
-void catchup_keep(struct catchup_map *m, const struct written_map *c, uint64_t end,
-                  struct written_map *own);
+void catchup_record_written(struct catchup_map *m, const struct written_map *c, uint64_t end,
+                            struct written_map *own);
 /*
  * Call when the leader's writes have completed. Marks missed granules as ready to copy: the
  * complete ones, or every one if `all` is set.
  */
-void catchup_settle(struct catchup_map *m, const struct written_map *c, bool all);
+void catchup_mark_ready(struct catchup_map *m, const struct written_map *c, bool all);
 /*
  * Claims the first range at or after `from` that is ready to copy. Returns false if there is
  * none.
  */
 bool catchup_take(struct catchup_map *m, uint64_t from, uint64_t *ret_off, uint64_t *ret_len);
 /* Marks all ranges returned by catchup_take() as copied. */
-void catchup_copied(struct catchup_map *m);
+void catchup_mark_copied(struct catchup_map *m);

@@ -28,7 +28,7 @@
 #include "sink/target.h"
 
 /* With more written ranges than this, the journal stores a bitmap instead. */
-enum { RANGES_MOST = 4096 };
+enum { MAX_RANGES = 4096 };
 
 int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, struct dc_err *err)
 {
@@ -70,7 +70,7 @@ static bool same_version(const struct dc_fill *f, const struct journal *j)
     if (!j->validator[0] || f->source.has_weak_version ||
         strcmp(j->format, info->format) != 0 || j->served != info->served_bytes)
         return false;
-    if (!f->source.validators[0] || (!j->validators[0] && f->source.beside))
+    if (!f->source.validators[0] || (!j->validators[0] && f->source.extent_files))
         return strcmp(j->validator, info->validator) == 0;
     const struct dc_version known =
         dc_version_parse(j->validators[0] ? j->validators : j->validator, j->served);
@@ -95,7 +95,7 @@ int checkpoint_discard(struct dc_fill *f, struct dc_err *err)
     return 0;
 }
 
-static int target_name(struct dc_fill *f, struct dc_err *err)
+static int set_target_identity(struct dc_fill *f, struct dc_err *err)
 {
     char own[DC_TARGET_IDENTITY] = "";
 
@@ -106,7 +106,7 @@ static int target_name(struct dc_fill *f, struct dc_err *err)
     return 0;
 }
 
-static char *hex_of(const uint8_t *bytes, size_t len)
+static char *encode_hex(const uint8_t *bytes, size_t len)
 {
     char *text = malloc(2 * len + 1);
 
@@ -115,7 +115,7 @@ static char *hex_of(const uint8_t *bytes, size_t len)
     return text;
 }
 
-static size_t hex_read(const char *text, uint8_t *ret, size_t max)
+static size_t decode_hex(const char *text, uint8_t *ret, size_t max)
 {
     static const char digits[] = "0123456789abcdef";
     size_t len = strlen(text) / 2;
@@ -128,7 +128,7 @@ static size_t hex_read(const char *text, uint8_t *ret, size_t max)
     return len;
 }
 
-enum useful { USEFUL, USELESS, USE_FAILED };
+enum resume_result { RESUME_OK, RESUME_START_OVER, RESUME_FAILED };
 
 static const struct dc_fill *get_reading_fill(const struct dc_fill *f)
 {
@@ -143,7 +143,10 @@ static bool continues_digest(const struct dc_fill *f)
            reading->source.readers[0].pipe.digest;
 }
 
-/* Returns the length of the range that starts at offset 0 in written_text() output, or 0. */
+/*
+ * Returns the length of the range that starts at offset 0 in written_format_ranges() output, or
+ * 0.
+ */
 static uint64_t parse_prefix(const char *durable)
 {
     return strncmp(durable, "0+", 2) == 0 ? strtoull(durable + 2, NULL, 16) : 0;
@@ -162,30 +165,32 @@ static uint64_t count_partial_bytes(const struct written_map *written, const str
  * does. Older versions saved digests that extend past a gap, which would then be downloaded
  * without being hashed.
  */
-static enum useful digest_take(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+static enum resume_result restore_digest(struct dc_fill *f, const struct journal *j,
+                                         struct dc_err *err)
 {
     struct saved_digest *saved = &f->checkpoint.digest;
 
     if (!continues_digest(f))
-        return count_partial_bytes(&f->checkpoint.written, j) == 0 ? USEFUL : USELESS;
+        return count_partial_bytes(&f->checkpoint.written, j) == 0 ? RESUME_OK
+                                                                   : RESUME_START_OVER;
     if (!j->durable[0] && !j->bits)
-        return USEFUL;
+        return RESUME_OK;
     saved->len =
-        j->digest_state ? hex_read(j->digest_state, saved->state, sizeof saved->state) : 0;
+        j->digest_state ? decode_hex(j->digest_state, saved->state, sizeof saved->state) : 0;
     saved->at = j->digest_at;
     saved->sum = f->checkpoint.written.sum;
     if (strcmp(j->digest, f->request.algorithm) != 0 || saved->len == 0 ||
         saved->at != DC_MIN(parse_prefix(j->durable), f->image.bytes))
-        return USELESS;
+        return RESUME_START_OVER;
     if (f->sharing.leader)
-        return USEFUL;
+        return RESUME_OK;
     return dc_filter_digest_load(f->source.readers[0].pipe.digest, saved->state, saved->len,
                                  &f->ranges.cursor, err) == 0
-               ? USEFUL
-               : USE_FAILED;
+               ? RESUME_OK
+               : RESUME_FAILED;
 }
 
-void checkpoint_note_digest(struct dc_fill *f)
+void checkpoint_capture_digest(struct dc_fill *f)
 {
     const struct reader *c = &get_reading_fill(f)->source.readers[0];
     struct saved_digest now = {0};
@@ -217,7 +222,7 @@ static char *format_hashed_ranges(const struct dc_fill *f)
         return strdup("");
     if (f->image.state < IMAGE_ENDED || at < f->source.info.served_bytes)
         return dc_asprintf("0+%" PRIx64, at);
-    dc_autofree char *all = written_text(&f->checkpoint.written, RANGES_MOST);
+    dc_autofree char *all = written_format_ranges(&f->checkpoint.written, MAX_RANGES);
     if (!all)
         return NULL;
     const uint64_t prefix = parse_prefix(all);
@@ -235,7 +240,7 @@ static bool describe_durable(const struct dc_fill *f, struct journal *j)
     const struct written_map *written = &f->checkpoint.written;
     const struct dc_fill *reading = get_reading_fill(f);
     struct dc_stage *digest = reading->source.readers[0].pipe.digest;
-    const bool many = !continues_digest(f) && written_ranges(written) > RANGES_MOST;
+    const bool many = !continues_digest(f) && written_count_ranges(written) > MAX_RANGES;
     struct saved_digest saved = {.sum = written->sum};
 
     if (continues_digest(f)) {
@@ -248,15 +253,15 @@ static bool describe_durable(const struct dc_fill *f, struct journal *j)
          */
         if (digest && !reading->checkpoint.rechecks)
             saved.len = dc_filter_digest_save(digest, saved.state, &saved.at);
-        j->durable = written_text(written, many ? 0 : RANGES_MOST);
-        j->bits = many ? written_bits(written) : NULL;
+        j->durable = written_format_ranges(written, many ? 0 : MAX_RANGES);
+        j->bits = many ? written_format_bitmap(written) : NULL;
     }
     if (written->sums)
         (void)dc_sum_text(&saved.sum, j->sum);
     if (saved.len > 0) {
         memcpy(j->digest, f->request.algorithm, sizeof j->digest);
         j->digest_at = saved.at;
-        j->digest_state = hex_of(saved.state, saved.len);
+        j->digest_state = encode_hex(saved.state, saved.len);
     }
     return j->durable && (j->bits || !many) && (j->digest_state || saved.len == 0);
 }
@@ -275,61 +280,63 @@ static uint64_t find_length(const struct dc_target *t)
  * Checks that the target still contains what the journal records. Fails if the journal belongs
  * to a different target.
  */
-static enum useful compare_target(const struct dc_fill *f, const struct journal *j,
-                                  struct dc_err *err)
+static enum resume_result compare_target(const struct dc_fill *f, const struct journal *j,
+                                         struct dc_err *err)
 {
     bool same = false;
 
     if (samples_compare(&j->samples, &f->out.target, &same, err) != 0)
-        return USE_FAILED;
+        return RESUME_FAILED;
     const bool is_renumbered = same && j->sum[0] && !f->request.spec.journal_target;
     /* Zeros cannot identify a target, and are cheap to write again. */
     if (is_renumbered && j->samples.n == 0 && strcmp(j->target, f->checkpoint.target) != 0)
-        return USELESS;
+        return RESUME_START_OVER;
     if (is_renumbered || strcmp(j->target, f->checkpoint.target) == 0)
-        return same && find_length(&f->out.target) >= j->length ? USEFUL : USELESS;
+        return same && find_length(&f->out.target) >= j->length ? RESUME_OK : RESUME_START_OVER;
     (void)dc_fail(err, DC_PRECONDITION, 0,
                   "the journal %s is of another target; remove it to start over, or name "
                   "another journal",
                   f->request.spec.journal_path);
-    return USE_FAILED;
+    return RESUME_FAILED;
 }
 
 /*
  * Sanity check for journals from version 0.2.0, which have no samples or checksum. Rejects a
  * file that is too short, and a device that starts with zeros like a new volume.
  */
-static bool is_plausible(const struct dc_fill *f)
+static bool is_old_journal_plausible(const struct dc_fill *f)
 {
     const struct dc_target *t = &f->out.target;
     const size_t len = (size_t)DC_MIN((uint64_t)DC_ZERO_GRANULE_MIN, t->size);
 
     if (!t->device || f->request.spec.journal_target)
         return find_length(t) >= written_end(&f->checkpoint.written);
-    dc_autofree char *head = aligned_alloc(BLOCK_LEAST, DC_ZERO_GRANULE_MIN);
+    dc_autofree char *head = aligned_alloc(FILL_BLOCK_MIN, DC_ZERO_GRANULE_MIN);
     return head && dc_target_read(t, head, len, 0) == (ssize_t)len && !dc_all_zero(head, len);
 }
 
 /* Validates the journal and loads its durable ranges into the empty `f->checkpoint.written`. */
-static enum useful resume_from(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+static enum resume_result resume_from(struct dc_fill *f, const struct journal *j,
+                                      struct dc_err *err)
 {
     struct written_map *written = &f->checkpoint.written;
-    enum useful use = compare_target(f, j, err);
+    enum resume_result use = compare_target(f, j, err);
 
-    if (use != USEFUL)
+    if (use != RESUME_OK)
         return use;
     if (!same_version(f, j) || j->volume != written->size ||
         (written->sums && !dc_sum_parse(j->sum, &written->sum)))
-        return USELESS;
-    if (!(j->bits ? written_read_bits(written, j->bits) : written_read(written, j->durable))) {
+        return RESUME_START_OVER;
+    if (!(j->bits ? written_parse_bitmap(written, j->bits)
+                  : written_parse_ranges(written, j->durable))) {
         (void)dc_fail(err, DC_PRECONDITION, 0, "the journal %s says what cannot be; remove it",
                       f->request.spec.journal_path);
-        return USE_FAILED;
+        return RESUME_FAILED;
     }
-    if (j->samples.n == 0 && !written->sums && !is_plausible(f))
-        return USELESS;
-    use = digest_take(f, j, err);
-    if (use == USE_FAILED)
+    if (j->samples.n == 0 && !written->sums && !is_old_journal_plausible(f))
+        return RESUME_START_OVER;
+    use = restore_digest(f, j, err);
+    if (use == RESUME_FAILED)
         (void)dc_wrap(err, "journal %s", f->request.spec.journal_path);
     return use;
 }
@@ -357,23 +364,23 @@ static int open_map(struct dc_fill *f, const struct journal *j, struct dc_err *e
     written_close(&f->checkpoint.written);
     f->checkpoint.samples = j ? j->samples : (struct samples){0};
     f->checkpoint.digest = (struct saved_digest){0};
-    f->checkpoint.proves = j && may_prove;
+    f->checkpoint.needs_readback = j && may_prove;
     const bool may_recheck = checkpoint_needs_recheck(f) && !f->sharing.leader;
     f->checkpoint.rechecks = j && may_recheck;
     return written_open(size, spec->verify || spec->sums_content || may_prove || may_recheck,
                         &f->checkpoint.written, err);
 }
 
-int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *err)
+int checkpoint_resume(struct dc_fill *f, const struct journal *j, struct dc_err *err)
 {
-    if (target_name(f, err) != 0 || open_map(f, j, err) != 0)
+    if (set_target_identity(f, err) != 0 || open_map(f, j, err) != 0)
         return -1;
     if (!j)
         return 0;
-    const enum useful use = resume_from(f, j, err);
-    if (use == USE_FAILED)
+    const enum resume_result use = resume_from(f, j, err);
+    if (use == RESUME_FAILED)
         return -1;
-    if (use == USELESS) {
+    if (use == RESUME_START_OVER) {
         f->checkpoint.restarted = true;
         /*
          * Remove the journal. The source might revert to the old version, but the target is
@@ -381,10 +388,10 @@ int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *e
          */
         if (open_map(f, NULL, err) != 0 || checkpoint_discard(f, err) != 0)
             return -1;
-        return f->out.target.device ? 0 : dc_target_empty(&f->out.target, err);
+        return f->out.target.device ? 0 : dc_target_truncate(&f->out.target, err);
     }
     f->checkpoint.resumed =
-        f->checkpoint.written.there + count_partial_bytes(&f->checkpoint.written, j);
+        f->checkpoint.written.complete_bytes + count_partial_bytes(&f->checkpoint.written, j);
     f->checkpoint.earlier_sum = f->checkpoint.written.sum;
     f->checkpoint.source_sum = (struct dc_sum){0};
     f->out.touched = true;
@@ -411,7 +418,7 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
     memcpy(j.source, f->request.source_name, sizeof j.source);
     memcpy(j.target, f->checkpoint.target, sizeof j.target);
     /* After a mirror switch, omit the validator so that the next run starts over. */
-    if (!source_has_moved(get_reading_fill(f)))
+    if (!source_has_switched_mirror(get_reading_fill(f)))
         memcpy(j.validator, f->source.info.validator, sizeof j.validator);
     memcpy(j.validators, f->source.validators, sizeof j.validators);
     memcpy(j.format, f->source.info.format, sizeof j.format);

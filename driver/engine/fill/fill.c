@@ -54,24 +54,24 @@ static void limit_to_image(const struct dc_fill *f, struct dc_fill_progress *p)
     p->durable = DC_MIN(p->durable, most);
 }
 
-static void note_left_out(struct dc_sink *k, struct dc_fill_progress *p)
+static void report_skipped_metadata(struct dc_sink *k, struct dc_fill_progress *p)
 {
     struct dc_archive_counts c;
 
     dc_sink_archive_counts(k, &c);
     char owners[112] = "";
 
-    if (c.owners_left > 0)
+    if (c.owners_skipped > 0)
         (void)snprintf(owners, sizeof owners,
                        "the owners of %" PRIu64 " files were not kept, " DC_OWNERS_REFUSED "%s",
-                       c.owners_left, c.attributes_left > 0 ? "; " : "");
-    if (c.attributes_left > 0)
+                       c.owners_skipped, c.attributes_skipped > 0 ? "; " : "");
+    if (c.attributes_skipped > 0)
         (void)snprintf(p->note, sizeof p->note,
                        "%s%" PRIu64
                        " extended %s left out, which the file system does not take: %.100s%s",
-                       owners, c.attributes_left,
-                       c.attributes_left == 1 ? "attribute was" : "attributes were",
-                       c.first_left, c.attributes_left == 1 ? "" : " and others");
+                       owners, c.attributes_skipped,
+                       c.attributes_skipped == 1 ? "attribute was" : "attributes were",
+                       c.first_skipped, c.attributes_skipped == 1 ? "" : " and others");
     else
         memcpy(p->note, owners, sizeof owners);
 }
@@ -92,13 +92,13 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
         dc_files_fill_progress(f->files, p);
         return;
     }
-    if (fill_is_all_put(f) && shown == DC_FILL_WRITING)
+    if (fill_is_all_queued(f) && shown == DC_FILL_WRITING)
         p->state = DC_FILL_FLUSHING;
     p->total = f->source.info.served_bytes;
     p->image = f->image.state >= IMAGE_SIZED ? f->image.bytes : 0;
     p->touched = f->out.touched || (f->out.target.fd >= 0 && !f->out.target.device);
     /* Include the main stream, even while it is paused. */
-    p->connections = f->source.ahead.running + !readers_over(f);
+    p->connections = f->source.parallel_ranges.running + !readers_are_finished(f);
     p->resumed = f->checkpoint.resumed;
     p->verified =
         f->verify.readback ? dc_readback_bytes(f->verify.readback) : f->verify.verified;
@@ -107,10 +107,10 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
     memcpy(p->format, f->source.info.format, sizeof p->format);
     memcpy(p->validator, f->source.info.validator, sizeof p->validator);
     /* A seek discards buffered data, but the reported count must never decrease. */
-    p->pulled = DC_MAX(p->pulled, total.pulled + total.held);
+    p->pulled = DC_MAX(p->pulled, total.pulled + total.buffered);
     p->retries = total.retries;
     (void)snprintf(p->waits, sizeof p->waits, "%s",
-                   readers_wait(f->sharing.leader ? f->sharing.leader : f));
+                   readers_get_wait_reason(f->sharing.leader ? f->sharing.leader : f));
     if (f->source.disk && f->source.disk->manifest && !f->source.disk->digest[0] &&
         !f->source.disk->awaits_manifest)
         (void)snprintf(p->note, sizeof p->note,
@@ -121,7 +121,7 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
         p->zero = f->out.zeroed;
         p->engine = f->out.sink->ops->name;
         if (f->request.spec.target == DC_TARGET_DIRECTORY)
-            note_left_out(f->out.sink, p);
+            report_skipped_metadata(f->out.sink, p);
     }
     if (f->sharing.role != SHARING_READS || f->checkpoint.resumed > 0)
         limit_to_image(f, p);
@@ -138,7 +138,7 @@ static bool progress_is_same(const struct dc_fill_progress *a, const struct dc_f
 
 /* --- The state machine --- */
 
-enum { TICK_MS = 100, STILL_TICKS = DC_TARGET_STILL_S * 1000 / TICK_MS };
+enum { TICK_MS = 100, STALL_TICKS = DC_TARGET_STALL_S * 1000 / TICK_MS };
 
 /* --- State handlers. Each returns the next state, or its own state to wait. --- */
 
@@ -151,7 +151,7 @@ static enum fill_state fill_files(struct dc_fill *f)
 
 static enum fill_state fill_start(struct dc_fill *f)
 {
-    if (dc_source_has(&f->request.spec.source, DC_TRAIT_TREE)) {
+    if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_TREE)) {
         f->request.spec.checksum = f->request.checksum[0] ? f->request.checksum : NULL;
         return dc_files_fill_open(f->loop, &f->request.spec, fill_waker(f), &f->files,
                                   &f->err) == 0
@@ -183,10 +183,11 @@ static int take_stored_checksum(struct dc_fill *f, const struct dc_source *sourc
 static int check_checksum(struct dc_fill *f)
 {
     const struct pipeline *p = &f->source.readers[0].pipe;
-    const char *packed =
-        f->source.beside ? ": that of the extents, joined in their order as by cat"
-        : p->unpacks > 0 || p->wrapper ? ": that of the file as served, not of the disk in it"
-                                       : "";
+    const char *packed = f->source.extent_files
+                             ? ": that of the extents, joined in their order as by cat"
+                         : p->n_decoders > 0 || p->wrapper
+                             ? ": that of the file as served, not of the disk in it"
+                             : "";
     struct dc_stage *digest = p->digest;
     const char *wanted = f->request.checksum;
 
@@ -199,7 +200,7 @@ static int check_checksum(struct dc_fill *f)
         return -1;
     if (!wanted[0] || strcmp(f->report.digest, wanted) == 0)
         return 0;
-    if (source_has_moved(f))
+    if (source_has_switched_mirror(f))
         return dc_fail(
             &f->err, DC_CHANGED, 0,
             "the download continued at another mirror, which has a different file: the "
@@ -208,7 +209,7 @@ static int check_checksum(struct dc_fill *f)
     /*
      * A resumed digest may include data from another version of the file, so allow a restart.
      */
-    f->verify.doubts =
+    f->verify.suspects_earlier_run =
         f->checkpoint.resumed > 0 && !f->checkpoint.rechecks && f->source.validators[0];
     (void)dc_fail(&f->err, DC_CORRUPT, 0, "the checksum of the source is %s, expected %s%s",
                   f->report.digest, wanted, packed);
@@ -220,10 +221,10 @@ static int check_checksum(struct dc_fill *f)
 static int check_total(struct dc_fill *f)
 {
     uint64_t total = f->source.info.served_bytes,
-             pulled = readers_total(f).pulled - f->source.pulled_aside;
+             pulled = readers_total(f).pulled - f->source.pulled_before_pass;
 
-    if (f->ranges.order == READ_RANGES || f->tables.map || f->source.disk || f->source.learnt ||
-        total == 0 || pulled == total)
+    if (f->ranges.order == READ_RANGES || f->tables.map || f->source.disk ||
+        f->source.retry_layout || total == 0 || pulled == total)
         return 0;
     return dc_fail(&f->err, DC_CORRUPT, 0,
                    "the source brought %" PRIu64 " bytes and announced %" PRIu64, pulled,
@@ -236,7 +237,7 @@ static int check_earlier_run(struct dc_fill *f)
 
     if (!c->rechecks || dc_sum_same(&c->earlier_sum, &c->source_sum))
         return 0;
-    f->verify.doubts = true;
+    f->verify.suspects_earlier_run = true;
     return dc_fail(&f->err, DC_CHANGED, 0, "the source has changed since the interrupted copy");
 }
 
@@ -252,24 +253,24 @@ static int check_source(struct dc_fill *f)
 /*
  * Waits for writes in flight, so that followers can copy the data they missed from this target.
  */
-static enum fill_state fill_settle(struct dc_fill *f)
+static enum fill_state fill_drain_for_followers(struct dc_fill *f)
 {
     if (f->out.sink->in_flight > 0)
         return FILL_SETTLE;
-    sharing_settle(f, false);
+    sharing_allow_catchup(f, false);
     return FILL_WRITE;
 }
 
 static enum fill_state fill_drain(struct dc_fill *f)
 {
-    bool all = fill_is_all_put(f);
+    bool all = fill_is_all_queued(f);
 
     if (f->out.sink->in_flight > 0)
         return FILL_DRAIN;
     if (all && check_source(f) != 0)
         return FILL_ABORT;
-    sharing_settle(f, all);
-    checkpoint_note_digest(f);
+    sharing_allow_catchup(f, all);
+    checkpoint_capture_digest(f);
     return FILL_SYNC;
 }
 
@@ -287,12 +288,12 @@ static enum fill_state fill_sync(struct dc_fill *f)
     }
     f->out.synced_ns = dc_clock_ns();
     f->sharing.copied_durable = f->sharing.copied;
-    bool all = fill_is_all_put(f);
+    bool all = fill_is_all_queued(f);
     /*
      * Skip the journal if the fill is about to finish. Writing it would add about 10% to a
      * small fill.
      */
-    bool reads_back = f->request.spec.verify || f->checkpoint.proves;
+    bool reads_back = f->request.spec.verify || f->checkpoint.needs_readback;
     bool over = all && !reads_back && !f->sharing.followers;
     if (!over && checkpoint_save(f, &f->err) != 0)
         return FILL_ABORT;
@@ -336,7 +337,7 @@ static enum fill_state fill_abort(struct dc_fill *f)
     if (fill_prepare_start_over(f))
         return FILL_START_OVER;
     sharing_abandon(f);
-    if (!follower_rests(f))
+    if (!follower_stop_copy(f))
         return FILL_ABORT;
     if (f->verify.readback) {
         dc_readback_cancel(f->verify.readback);
@@ -351,7 +352,7 @@ static enum fill_state fill_abort(struct dc_fill *f)
     return f->sharing.followers ? FILL_ABORT : FILL_FAILED;
 }
 
-static enum fill_state fill_stay(struct dc_fill *f)
+static enum fill_state fill_keep_state(struct dc_fill *f)
 {
     return f->state;
 }
@@ -374,7 +375,8 @@ static const struct {
                           DC_FILL_OPENING},
     [FILL_WRITE] = {"write", fill_write, TO(READ_TABLES) | TO(SETTLE) | TO(DRAIN) | TO(ABORT),
                     DC_FILL_WRITING},
-    [FILL_SETTLE] = {"settle", fill_settle, TO(WRITE) | TO(ABORT), DC_FILL_WRITING},
+    [FILL_SETTLE] = {"settle", fill_drain_for_followers, TO(WRITE) | TO(ABORT),
+                     DC_FILL_WRITING},
     [FILL_JOIN] = {"join", fill_join, TO(FOLLOW) | TO(START_OVER) | TO(ABORT), DC_FILL_OPENING},
     [FILL_FOLLOW] = {"follow", fill_follow, TO(WRITE) | TO(DRAIN) | TO(START_OVER) | TO(ABORT),
                      DC_FILL_WRITING},
@@ -386,8 +388,8 @@ static const struct {
     [FILL_VERIFY] = {"verify", fill_verify, TO(FINISH) | TO(ABORT), DC_FILL_VERIFYING},
     [FILL_FINISH] = {"finish", fill_finish, TO(DONE) | TO(ABORT), DC_FILL_FLUSHING},
     [FILL_ABORT] = {"abort", fill_abort, TO(START_OVER) | TO(FAILED), DC_FILL_FLUSHING},
-    [FILL_DONE] = {"done", fill_stay, 0, DC_FILL_ENDED},
-    [FILL_FAILED] = {"failed", fill_stay, 0, DC_FILL_ENDED},
+    [FILL_DONE] = {"done", fill_keep_state, 0, DC_FILL_ENDED},
+    [FILL_FAILED] = {"failed", fill_keep_state, 0, DC_FILL_ENDED},
 };
 
 /* Performs a state transition. No other function may change `f->state`. */
@@ -409,7 +411,7 @@ static void fill_free(struct dc_fill *f)
     f->source.is_rewound = false;
     fill_source_close(f);
     image_close(f);
-    dc_vmdk_layout_unref(f->source.learnt);
+    dc_vmdk_layout_unref(f->source.retry_layout);
     assert(!f->sharing.followers);
     sharing_leave(f);
     catchup_close(&f->sharing.catchup);
@@ -496,8 +498,8 @@ static void sink_ready(struct dc_loop_fd *w, uint32_t events)
     struct dc_err err = {0};
 
     (void)events;
-    f->out.answered_ns = dc_clock_ns();
-    f->still_ticks = 0;
+    f->out.last_completion_ns = dc_clock_ns();
+    f->stalled_ticks = 0;
     if (dc_sink_reap(f->out.sink, &err) != 0 && f->err.kind == DC_OK)
         f->err = err;
     if (f->sharing.leader && f->sharing.leader->sharing.starved)
@@ -509,7 +511,7 @@ static void sink_ready(struct dc_loop_fd *w, uint32_t events)
  * Reports a stalled target. Nothing more can be done, because I/O in the kernel cannot be
  * cancelled.
  */
-static void watch_target(struct dc_fill *f, struct dc_fill_progress *now)
+static void report_stalled_target(struct dc_fill *f, struct dc_fill_progress *now)
 {
     const bool has_work = f->files
                               ? dc_files_fill_is_writing(f->files)
@@ -518,9 +520,9 @@ static void watch_target(struct dc_fill *f, struct dc_fill_progress *now)
                            now->durable != f->report.durable ||
                            now->files_done != f->report.files_done;
 
-    f->still_ticks = has_work && !has_moved && !now->waits[0] ? f->still_ticks + 1 : 0;
-    if (f->still_ticks >= STILL_TICKS)
-        dc_target_note_still(now);
+    f->stalled_ticks = has_work && !has_moved && !now->waits[0] ? f->stalled_ticks + 1 : 0;
+    if (f->stalled_ticks >= STALL_TICKS)
+        dc_target_report_stall(now);
 }
 
 static void on_tick(struct dc_loop_timer *t)
@@ -530,7 +532,7 @@ static void on_tick(struct dc_loop_timer *t)
 
     dc_loop_timer_arm(f->loop, t, TICK_MS);
     progress_read(f, states[f->state].shown, &now);
-    watch_target(f, &now);
+    report_stalled_target(f, &now);
     if (f->ev.progress && !progress_is_same(&now, &f->report)) {
         f->report = now;
         f->ev.progress(f->ev.arg, &now);
@@ -610,13 +612,13 @@ void dc_fill_limit(struct dc_fill *fill, uint64_t bytes_per_s)
     if (fill->files)
         dc_files_fill_limit(fill->files, bytes_per_s);
     if (fill->source.http)
-        dc_http_limit(fill->source.http, bytes_per_s);
+        dc_http_set_rate_limit(fill->source.http, bytes_per_s);
 }
 
 void dc_fill_allow_connections(struct dc_fill *fill, unsigned connections)
 {
     fill->request.spec.connections = connections;
-    fill->source.ahead.most = dc_width_most(connections);
+    fill->source.parallel_ranges.max_connections = dc_connection_limit(connections);
 }
 
 void dc_fill_cancel(struct dc_fill *fill)

@@ -34,7 +34,7 @@ static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0, "only block devices have a tail to be kept");
     if (spec->target == DC_TARGET_DIRECTORY && spec->journal_path)
         return dc_fail(err, DC_BAD_INPUT, 0, "an archive cannot be resumed");
-    if (spec->verify && dc_source_has(&spec->source, DC_TRAIT_TREE))
+    if (spec->verify && dc_source_has_trait(&spec->source, DC_TRAIT_TREE))
         return dc_fail(err, DC_BAD_INPUT, 0, "only disks and archives can be read back");
     return 0;
 }
@@ -51,7 +51,7 @@ static int source_check(const struct dc_fill_spec *spec, struct dc_err *err)
         ((format && strcmp(format, "raw") != 0) || spec->source.disk))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a source with a stated compression is raw; leave format and disk out");
-    if (spec->journal_path && dc_source_has(&spec->source, DC_TRAIT_PIPE))
+    if (spec->journal_path && dc_source_has_trait(&spec->source, DC_TRAIT_PIPE))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a stream cannot be read again, so a journal cannot be used; leave it "
                        "out, or give a file or a url");
@@ -66,13 +66,13 @@ static int source_check(const struct dc_fill_spec *spec, struct dc_err *err)
  * Parses the checksum option. "sha256" only computes a digest, and "sha256:HEX" also verifies
  * it.
  */
-static int checksum_take(const char *checksum, struct fill_request *a, struct dc_err *err)
+static int parse_checksum(const char *checksum, struct fill_request *a, struct dc_err *err)
 {
     char taken[DC_DIGEST_TEXT];
 
     if (!checksum)
         return 0;
-    if (dc_checksum_take(checksum, taken, err) != 0)
+    if (dc_checksum_parse_or_algorithm(checksum, taken, err) != 0)
         return -1;
     (void)snprintf(a->algorithm, sizeof a->algorithm, "%.*s", (int)strcspn(taken, ":"), taken);
     if (strchr(taken, ':'))
@@ -92,7 +92,7 @@ static int copy_request(const struct dc_fill_spec *spec, struct fill_request *a,
     (void)snprintf(a->id, sizeof a->id, "%s", spec->id ? spec->id : "-");
     /* Stored in normalized form in `a->checksum` and `a->algorithm`. */
     a->spec.checksum = NULL;
-    if (dc_fields_own(dc_fill_fields, &a->spec, &a->packed, err) != 0)
+    if (dc_fields_deep_copy(dc_fill_fields, &a->spec, &a->packed, err) != 0)
         return -1;
     dc_autofree char *name =
         dc_asprintf("%s%s%s", url, disk && disk[0] ? "\n" : "", disk ? disk : "");
@@ -104,11 +104,11 @@ static int copy_request(const struct dc_fill_spec *spec, struct fill_request *a,
 int fill_request_make(const struct dc_fill_spec *spec, struct fill_request *ret,
                       struct dc_err *err)
 {
-    struct fill_request a = {.asked_bytes_per_s = spec->source.bytes_per_s};
+    struct fill_request a = {.initial_bytes_per_s = spec->source.bytes_per_s};
 
     if (target_check(spec, err) != 0 || source_check(spec, err) != 0)
         return -1;
-    if (copy_request(spec, &a, err) != 0 || checksum_take(spec->checksum, &a, err) != 0) {
+    if (copy_request(spec, &a, err) != 0 || parse_checksum(spec->checksum, &a, err) != 0) {
         fill_request_done(&a);
         return -1;
     }
@@ -120,8 +120,8 @@ bool fill_request_matches(const struct fill_request *a, const struct fill_reques
 {
     struct dc_fill_spec one = a->spec, other = b->spec;
 
-    one.source.bytes_per_s = a->asked_bytes_per_s;
-    other.source.bytes_per_s = b->asked_bytes_per_s;
+    one.source.bytes_per_s = a->initial_bytes_per_s;
+    other.source.bytes_per_s = b->initial_bytes_per_s;
     return dc_fields_same(dc_fill_fields, DC_FIELDS_SHARED, &one, &other) &&
            strcmp(a->checksum, b->checksum) == 0 && strcmp(a->algorithm, b->algorithm) == 0;
 }

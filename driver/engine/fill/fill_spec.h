@@ -14,7 +14,7 @@ struct fill_request {
     struct dc_fill_spec spec; /* Points into `packed`. */
     struct dc_packed packed;
     /* The original rate limit. dc_fill_limit() changes the one in `spec`. */
-    uint64_t asked_bytes_per_s;
+    uint64_t initial_bytes_per_s;
     char id[65];
     char checksum[DC_DIGEST_TEXT];   /* Expected checksum in lower case, or "". */
     char algorithm[16];              /* Digest algorithm, or "" for none. */

@@ -26,14 +26,14 @@ static bool is_run_durable(void *arg, const struct dc_image_run *run, uint64_t a
 {
     const struct dc_fill *f = arg;
 
-    return written_alike(&f->checkpoint.written, run->guest + at, ret_len);
+    return written_get_status(&f->checkpoint.written, run->guest + at, ret_len);
 }
 
 /*
  * Reserves memory for the map, at worst one entry per cluster, and for the clusters held by the
  * decompression threads.
  */
-static int take_memory(struct dc_fill *f, struct dc_err *err)
+static int reserve_table_memory(struct dc_fill *f, struct dc_err *err)
 {
     const struct dc_image_head *head = &f->tables.head;
     const uint64_t clusters =
@@ -45,13 +45,13 @@ static int take_memory(struct dc_fill *f, struct dc_err *err)
     return dc_memory_grow(&f->source.tables, DC_MIN(bytes, f->source.unpack_bytes), err);
 }
 
-static int load_open(struct dc_fill *f, struct dc_err *err)
+static int open_table_loader(struct dc_fill *f, struct dc_err *err)
 {
-    struct reader *c = &f->source.readers[f->source.readers[0].aside ? 1 : 0];
+    struct reader *c = &f->source.readers[f->source.readers[0].digest_only ? 1 : 0];
     uint64_t memory = f->source.unpack_bytes / 2;
-    bool http = dc_source_has(&f->request.spec.source, DC_TRAIT_PARALLEL);
+    bool http = dc_source_has_trait(&f->request.spec.source, DC_TRAIT_PARALLEL);
 
-    if (take_memory(f, err) != 0 || (!c->pipe.top && reader_open(f, c, err) != 0))
+    if (reserve_table_memory(f, err) != 0 || (!c->pipe.top && reader_open(f, c, err) != 0))
         return -1;
     if (c->pipe.digest)
         dc_filter_digest_suspend(c->pipe.digest);
@@ -71,7 +71,7 @@ static void skip_durable(struct dc_fill *f)
     if (f->checkpoint.resumed == 0 || f->checkpoint.rechecks)
         return;
     /* If splitting the map runs out of memory, some data is merely read and written again. */
-    (void)dc_image_map_skip(f->tables.map, DC_IMAGE_SKIP_MOST, is_run_durable, f);
+    (void)dc_image_map_skip(f->tables.map, DC_IMAGE_SKIP_BEST_EFFORT, is_run_durable, f);
     dc_image_map_total(f->tables.map, &total);
     if (f->tables.map->first && f->tables.map->last)
         f->checkpoint.resumed = f->tables.head.virtual_bytes - total.zeros - total.data;
@@ -96,7 +96,7 @@ static int add_second_reader(struct dc_fill *f, struct dc_err *err)
 {
     struct fill_source *s = &f->source;
 
-    s->readers[0].aside = true;
+    s->readers[0].digest_only = true;
     s->readers[0].end = OPEN_END;
     s->readers[1] = (struct reader){0};
     s->n_readers = 2;
@@ -124,10 +124,10 @@ enum dc_pull image_load_tables(struct dc_fill *f, struct dc_err *err)
 {
     const struct reader *first = &f->source.readers[0];
 
-    if (!f->tables.load && load_open(f, err) != 0)
+    if (!f->tables.load && open_table_loader(f, err) != 0)
         return DC_PULL_FAIL;
     enum dc_pull got = dc_image_load_step(f->tables.load, &f->tables.map, err);
-    if (got != DC_PULL_FAIL && !first->aside && first->pipe.digest &&
+    if (got != DC_PULL_FAIL && !first->digest_only && first->pipe.digest &&
         !dc_filter_digest_covers_reads(first->pipe.digest))
         return reload_tables(f, err);
     if (got == DC_PULL_SPAN) {
@@ -150,10 +150,10 @@ bool image_has_more(const struct dc_fill *f)
  */
 static int read_for_digest(struct dc_fill *f, struct reader *c, struct dc_err *err)
 {
-    if (dc_source_has(&f->request.spec.source, DC_TRAIT_PARALLEL) && !f->source.beside &&
-        f->source.range_policy != DC_RANGES_TRUSTED) {
+    if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_PARALLEL) &&
+        !f->source.extent_files && f->source.range_policy != DC_RANGES_TRUSTED) {
         image_close(f);
-        f->source.pulled_aside = readers_total(f).pulled;
+        f->source.pulled_before_pass = readers_total(f).pulled;
         return image_read_stream(f, c, err);
     }
     if (add_second_reader(f, err) != 0)
@@ -186,13 +186,13 @@ int image_read_map(struct dc_fill *f, struct reader *c, struct dc_err *err)
  */
 static const char *spill_advice(const struct dc_fill *f)
 {
-    if (f->source.readers[0].pipe.unpacks > 0)
+    if (f->source.readers[0].pipe.n_decoders > 0)
         return "unpack it first, and give the image itself";
-    if (dc_source_has(&f->request.spec.source, DC_TRAIT_PIPE))
+    if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_PIPE))
         return "save it as a file, and copy that";
     if (f->request.spec.source.single_request)
         return "use a URL that allows more than a single request";
-    if (dc_source_has(&f->request.spec.source, DC_TRAIT_PARALLEL))
+    if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_PARALLEL))
         return f->source.info.seekable ? "leave the checksum out"
                                        : "use a server that supports ranges";
     return "convert it first with: qemu-img convert -O qcow2";
@@ -209,7 +209,7 @@ int image_read_stream(struct dc_fill *f, struct reader *c, struct dc_err *err)
         .spill_bytes = spec->spill_bytes > 0 ? spec->spill_bytes : SPILL_BYTES,
         .advice = spill_advice(f)};
 
-    if (take_memory(f, err) != 0)
+    if (reserve_table_memory(f, err) != 0)
         return -1;
     return pipeline_build_image_stream(&c->pipe, &options, f->out.options.slot_bytes,
                                        f->out.target.zero_granule, err);

@@ -22,7 +22,7 @@
  * With a bitmap, "volume" is stored as 0, so that older versions start over. They would
  * otherwise ignore the bitmap but keep its checksum.
  */
-static json_t *journal_json(const struct journal *j)
+static json_t *journal_to_json(const struct journal *j)
 {
     char samples[SAMPLES_TEXT];
 
@@ -40,7 +40,7 @@ static json_t *journal_json(const struct journal *j)
 
 char *journal_print(const struct journal *j, struct dc_err *err)
 {
-    dc_autojson json_t *root = journal_json(j);
+    dc_autojson json_t *root = journal_to_json(j);
     dc_autofree char *body = root ? dc_json_text(root) : NULL;
     char sum[DC_SHA256_HEX];
 
@@ -56,14 +56,14 @@ char *journal_print(const struct journal *j, struct dc_err *err)
     return text;
 }
 
-static bool take_text(const json_t *root, const char *key, char *ret, size_t size)
+static bool parse_text_field(const json_t *root, const char *key, char *ret, size_t size)
 {
     const char *text = dc_json_text_or_empty(root, key);
 
     return (size_t)snprintf(ret, size, "%s", text) < size;
 }
 
-static bool take_bytes(const json_t *root, const char *key, uint64_t *ret)
+static bool parse_size_field(const json_t *root, const char *key, uint64_t *ret)
 {
     int64_t n = dc_json_int(root, key);
 
@@ -71,7 +71,7 @@ static bool take_bytes(const json_t *root, const char *key, uint64_t *ret)
     return n >= 0;
 }
 
-static bool take_copy(const json_t *root, const char *key, char **ret)
+static bool copy_text_field(const json_t *root, const char *key, char **ret)
 {
     const char *text = dc_json_str(root, key);
 
@@ -80,25 +80,27 @@ static bool take_copy(const json_t *root, const char *key, char **ret)
 }
 
 /* Parses the durable ranges or bitmap, and the size of the area they describe. */
-static bool take_durable(const json_t *root, struct journal *j)
+static bool parse_durable_ranges(const json_t *root, struct journal *j)
 {
-    return take_copy(root, "durable", &j->durable) && take_copy(root, "bits", &j->bits) &&
-           take_bytes(root, j->bits ? "bitsVolume" : "volume", &j->volume) && j->durable;
+    return copy_text_field(root, "durable", &j->durable) &&
+           copy_text_field(root, "bits", &j->bits) &&
+           parse_size_field(root, j->bits ? "bitsVolume" : "volume", &j->volume) && j->durable;
 }
 
-static bool journal_take(const json_t *root, struct journal *j)
+static bool journal_from_json(const json_t *root, struct journal *j)
 {
-    return take_text(root, "source", j->source, sizeof j->source) &&
-           take_text(root, "target", j->target, sizeof j->target) &&
-           take_text(root, "validator", j->validator, sizeof j->validator) &&
-           take_text(root, "validators", j->validators, sizeof j->validators) &&
-           take_text(root, "format", j->format, sizeof j->format) &&
-           take_text(root, "digest", j->digest, sizeof j->digest) &&
-           take_text(root, "sum", j->sum, sizeof j->sum) &&
-           take_bytes(root, "served", &j->served) && take_bytes(root, "length", &j->length) &&
+    return parse_text_field(root, "source", j->source, sizeof j->source) &&
+           parse_text_field(root, "target", j->target, sizeof j->target) &&
+           parse_text_field(root, "validator", j->validator, sizeof j->validator) &&
+           parse_text_field(root, "validators", j->validators, sizeof j->validators) &&
+           parse_text_field(root, "format", j->format, sizeof j->format) &&
+           parse_text_field(root, "digest", j->digest, sizeof j->digest) &&
+           parse_text_field(root, "sum", j->sum, sizeof j->sum) &&
+           parse_size_field(root, "served", &j->served) &&
+           parse_size_field(root, "length", &j->length) &&
            samples_parse(dc_json_text_or_empty(root, "samples"), &j->samples) &&
-           take_bytes(root, "digestAt", &j->digest_at) && take_durable(root, j) &&
-           take_copy(root, "digestState", &j->digest_state);
+           parse_size_field(root, "digestAt", &j->digest_at) && parse_durable_ranges(root, j) &&
+           copy_text_field(root, "digestState", &j->digest_state);
 }
 
 int journal_parse(const char *text, struct journal *ret, struct dc_err *err)
@@ -120,7 +122,7 @@ int journal_parse(const char *text, struct journal *ret, struct dc_err *err)
         return dc_fail(err, DC_CORRUPT, 0, "the journal is damaged: its checksum is wrong");
     if (dc_json_parse(body, len, &root, err) != 0)
         return dc_wrap(err, "journal");
-    bool ok = journal_take(root, &j);
+    bool ok = journal_from_json(root, &j);
     json_decref(root);
     if (!ok) {
         journal_done(&j);
@@ -140,20 +142,21 @@ void journal_done(struct journal *j)
 
 /* --- File access --- */
 
-struct place {
+struct journal_location {
     char *dir_copy, *name_copy;
     const char *name;
     int dir;
 };
 
-static void place_close(struct place *p)
+static void close_journal_location(struct journal_location *p)
 {
     dc_close_at(&p->dir);
     free(p->dir_copy);
     free(p->name_copy);
 }
 
-static int place_open(const char *path, struct place *p, struct dc_err *err)
+static int open_journal_location(const char *path, struct journal_location *p,
+                                 struct dc_err *err)
 {
     p->dir_copy = strdup(path);
     p->name_copy = strdup(path);
@@ -168,22 +171,23 @@ static int place_open(const char *path, struct place *p, struct dc_err *err)
 
 int journal_read_text(const char *path, char **ret, struct dc_err *err)
 {
-    DC_AUTO(place_close) struct place p = {.dir = -1};
+    DC_AUTO(close_journal_location) struct journal_location p = {.dir = -1};
 
     if (dc_broker())
         return dc_broker()->read_journal(path, ret, err);
-    if (place_open(path, &p, err) != 0)
+    if (open_journal_location(path, &p, err) != 0)
         return -1;
-    return dc_file_read(p.dir, p.name, JOURNAL_TEXT_MOST, ret, err);
+    return dc_file_read(p.dir, p.name, JOURNAL_TEXT_MAX, ret, err);
 }
 
 int journal_write_text(const char *path, const char *text, struct dc_err *err)
 {
-    DC_AUTO(place_close) struct place p = {.dir = -1};
+    DC_AUTO(close_journal_location) struct journal_location p = {.dir = -1};
 
     if (dc_broker())
         return dc_broker()->write_journal(path, text, err);
-    return place_open(path, &p, err) == 0 ? dc_file_write(p.dir, p.name, text, err) : -1;
+    return open_journal_location(path, &p, err) == 0 ? dc_file_write(p.dir, p.name, text, err)
+                                                     : -1;
 }
 
 int journal_load(const char *path, struct journal *ret, bool *ret_found, struct dc_err *err)
@@ -207,11 +211,11 @@ int journal_save(const char *path, const struct journal *j, struct dc_err *err)
 
 int journal_remove(const char *path, struct dc_err *err)
 {
-    DC_AUTO(place_close) struct place p = {.dir = -1};
+    DC_AUTO(close_journal_location) struct journal_location p = {.dir = -1};
 
     if (dc_broker())
         return dc_broker()->remove_journal(path, err);
-    if (place_open(path, &p, err) != 0)
+    if (open_journal_location(path, &p, err) != 0)
         return -1;
     if (unlinkat(p.dir, p.name, 0) != 0 && errno != ENOENT)
         return dc_fail(err, DC_DEVICE, errno, "remove the journal %s", path);

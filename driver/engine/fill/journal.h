@@ -26,9 +26,10 @@ struct journal {
     uint64_t served;                  /* Size of the source, or 0 if unknown. */
     uint64_t volume;                  /* Size of the area that `durable` describes. */
     char sum[DC_SUM_TEXT]; /* Content checksum of the durable data, or "" if not computed. */
-    char *durable;         /* Output of written_text(). Owned. */
-    char *bits;      /* Output of written_bits(), which overrides `durable`, or NULL. Owned. */
-    char digest[16]; /* Digest algorithm, or "" for none. */
+    char *durable;         /* Output of written_format_ranges(). Owned. */
+    /* Output of written_format_bitmap(), which overrides `durable`, or NULL. Owned. */
+    char *bits;
+    char digest[16];    /* Digest algorithm, or "" for none. */
     uint64_t digest_at; /* Source bytes covered by `digest_state`. */
     char *digest_state; /* Hexadecimal, or NULL. Owned. */
     /* Hashes of some durable sectors. Empty in journals from version 0.2.0. */
@@ -51,7 +52,7 @@ void journal_done(struct journal *j); /* Accepts a zeroed struct. */
  * File access without parsing, for the parent of a sandboxed process. The caller frees `*ret`,
  * which is NULL if the file does not exist.
  */
-#define JOURNAL_TEXT_MOST (4u << 20)
+#define JOURNAL_TEXT_MAX (4u << 20)
 int journal_read_text(const char *path, char **ret, struct dc_err *err);
 int journal_write_text(const char *path, const char *text, struct dc_err *err);
 

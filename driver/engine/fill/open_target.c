@@ -22,7 +22,7 @@
  */
 #define RELEASE_NS (3 * DC_NS_PER_S)
 
-int fill_too_small(struct dc_fill *f, uint64_t need, const char *at_least)
+int fill_fail_too_small(struct dc_fill *f, uint64_t need, const char *at_least)
 {
     char need_text[DC_SIZE_TEXT], have_text[DC_SIZE_TEXT];
 
@@ -67,7 +67,7 @@ static int target_open(struct dc_fill *f, bool keep)
         f->out.limit = spec->max_bytes > 0 ? spec->max_bytes : INT64_MAX;
     }
     if (f->source.info.virtual_bytes > f->out.limit)
-        return fill_too_small(f, f->source.info.virtual_bytes, "");
+        return fill_fail_too_small(f, f->source.info.virtual_bytes, "");
     return spec->target == DC_TARGET_FILE ? open_here_or_by_parent(f, keep) : 0;
 }
 
@@ -108,7 +108,7 @@ static int sink_open(struct dc_fill *f)
          */
         if ((f->request.spec.group || f->request.spec.sums_content) &&
             !f->request.spec.keep_tail)
-            f->out.options.block_least = BLOCK_LEAST;
+            f->out.options.min_block = FILL_BLOCK_MIN;
         return dc_sink_open(&f->out.target, &f->out.options, &f->out.sink, &f->err);
     }
     dc_archive_options_default(&options);
@@ -118,7 +118,7 @@ static int sink_open(struct dc_fill *f)
     options.room_bytes = f->request.spec.volume_bytes;
     options.device_nodes = f->request.spec.device_nodes;
     options.verify = f->request.verifies_files;
-    options.of_volume = f->request.spec.source.compression != NULL;
+    options.is_volume_copy = f->request.spec.source.compression != NULL;
     if (strcmp(f->source.info.format, "zip") == 0 || strcmp(f->source.info.inner, "zip") == 0)
         options.unpack = dc_unzip_run;
     if (dc_files_set_overrides(&f->request.spec, &options, &f->err) != 0)
@@ -146,7 +146,7 @@ static int open_with_journal(struct dc_fill *f)
     bool covered = f->request.spec.journal_path || f->request.spec.verify ||
                    f->request.spec.sums_content || f->request.spec.group;
     if (target_open(f, found) == 0 &&
-        (!covered || checkpoint_take(f, found ? &j : NULL, &f->err) == 0))
+        (!covered || checkpoint_resume(f, found ? &j : NULL, &f->err) == 0))
         rc = 0;
     journal_done(&j);
     return rc;
@@ -157,7 +157,7 @@ int fill_target_open(struct dc_fill *f)
     return open_with_journal(f) == 0 ? preallocate_target(f) : -1;
 }
 
-bool fill_target_waits(struct dc_fill *f)
+bool fill_should_retry_target(struct dc_fill *f)
 {
     uint64_t now = dc_clock_ns();
 

@@ -27,14 +27,15 @@
 
 uint64_t pipeline_file_bytes(const struct pipeline *p)
 {
-    const struct dc_wrapped *disk = p->disk;
+    const struct dc_archive_member *disk = p->disk;
 
     if (!disk)
-        return p->unpacks == 0 ? DC_MAX(p->source->info.served_bytes, p->served) : 0;
-    if (p->unpacks == p->disk_unpacks)
+        return p->n_decoders == 0 ? DC_MAX(p->source->info.served_bytes, p->served) : 0;
+    if (p->n_decoders == p->archive_decoders)
         return disk->deflated || disk->codec || disk->chunked ? 0 : disk->bytes;
-    return (disk->deflated || disk->codec) && p->unpacks == p->disk_unpacks + 1 ? disk->unpacked
-                                                                                : 0;
+    return (disk->deflated || disk->codec) && p->n_decoders == p->archive_decoders + 1
+               ? disk->unpacked
+               : 0;
 }
 
 static struct dc_wrapper_options wrapper_options(const struct pipeline *p, const char *format,
@@ -43,7 +44,7 @@ static struct dc_wrapper_options wrapper_options(const struct pipeline *p, const
     return (struct dc_wrapper_options){.format = format,
                                        .disk = p->wanted,
                                        .by_range = by_range,
-                                       .any_file = p->want == PIPELINE_RAW,
+                                       .any_file = p->mode == PIPELINE_RAW,
                                        .extents = descriptor_is_wanted(p),
                                        .whole = pipeline_reads_all(p),
                                        .memory_bytes = p->unpack_bytes,
@@ -55,57 +56,57 @@ static struct dc_wrapper_options wrapper_options(const struct pipeline *p, const
  * Treats a zip that contains an OVA as mere compression, so that the disk is searched for in
  * the OVA.
  */
-static void leave_zip(struct pipeline *p, const char *format)
+static void enter_zipped_ova(struct pipeline *p, const char *format)
 {
     if (!p->disk || !p->disk->zipped || !dc_name_is_ova(p->disk->name) ||
-        strcmp(format, "tar") != 0 || p->want == PIPELINE_RAW)
+        strcmp(format, "tar") != 0 || p->mode == PIPELINE_RAW)
         return;
     const size_t len = strlen(p->disk->name);
-    if (p->wanted && dc_path_in(p->wanted, p->disk->name, len))
+    if (p->wanted && dc_path_is_under(p->wanted, p->disk->name, len))
         p->wanted += len + (p->wanted[len] == '/');
-    dc_wrapped_unref(dc_steal(p->disk));
+    dc_archive_member_unref(dc_steal(p->disk));
     p->wrapper = p->sum = NULL;
-    p->unpacks = DC_MAX(p->unpacks, 1u);
+    p->n_decoders = DC_MAX(p->n_decoders, 1u);
 }
 
 bool archive_has_disk(const struct pipeline *p, const char *format)
 {
-    bool wants = p->want == PIPELINE_IMAGE || p->want == PIPELINE_NAMED ||
-                 (p->want == PIPELINE_RAW && p->wanted && p->wanted[0]);
+    bool wants = p->mode == PIPELINE_IMAGE || p->mode == PIPELINE_NAMED ||
+                 (p->mode == PIPELINE_RAW && p->wanted && p->wanted[0]);
 
-    return wants && !p->wrapper && dc_wrapper_knows(format);
+    return wants && !p->wrapper && dc_wrapper_supports_format(format);
 }
 
 int archive_begin(struct pipeline *p, const char *format, bool xva, struct dc_err *err)
 {
     const struct dc_source_info *info = &p->source->info;
-    bool ranges = !xva && p->unpacks == 0 && !p->forward && !p->extents.layout &&
+    bool ranges = !xva && p->n_decoders == 0 && !p->forward_only && !p->extents.layout &&
                   info->seekable && dc_stage_can_seek(p->top);
     struct dc_wrapper_options options =
         wrapper_options(p, format, ranges ? info->served_bytes : 0);
 
-    if (xva && p->want == PIPELINE_NAMED)
+    if (xva && p->mode == PIPELINE_NAMED)
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "the source is an XVA, whose disks are raw; expected %s as was asked for",
-            p->named->name);
+            p->required_format->name);
     options.xva = xva;
     if (dc_wrapper_open(p->top, &options, &p->wrapper, err) != 0)
         return -1;
     p->top = p->wrapper;
     p->wrapper_seeks = ranges;
-    p->disk_unpacks = p->unpacks;
-    return p->extents.layout ? descriptor_begin_again(p, err) : 0;
+    p->archive_decoders = p->n_decoders;
+    return p->extents.layout ? descriptor_begin_second_pass(p, err) : 0;
 }
 
-bool archive_is_searched(const struct pipeline *p)
+bool archive_is_searching(const struct pipeline *p)
 {
     return p->wrapper && !p->disk;
 }
 
 const char *archive_find_codec(const struct pipeline *p)
 {
-    return p->disk && p->unpacks == p->disk_unpacks ? p->disk->codec : NULL;
+    return p->disk && p->n_decoders == p->archive_decoders ? p->disk->codec : NULL;
 }
 
 int archive_add_sum(struct pipeline *p, struct dc_err *err)
@@ -122,18 +123,19 @@ int archive_add_sum(struct pipeline *p, struct dc_err *err)
  * Returns true if the checksum can be verified while copying, which avoids a second download.
  * That works for raw images and for the stream-optimized VMDK of an OVA.
  */
-static bool can_compare_in_passing(const struct pipeline *p)
+static bool can_verify_while_copying(const struct pipeline *p)
 {
-    return !p->local && !p->sum_first && (!p->head.format || p->head.packed_loosely);
+    return !p->local && !p->sum_first && (!p->head.format || p->head.has_inexact_sizes);
 }
 
 enum dc_pull archive_compare_sum(struct pipeline *p, struct dc_err *err)
 {
     if (p->sum_state == SUM_UNDECIDED) {
         p->sum_state = SUM_SETTLED;
-        if (!p->sum || p->look || p->forward || !p->wrapper_seeks || !dc_stage_can_seek(p->top))
+        if (!p->sum || p->is_probe || p->forward_only || !p->wrapper_seeks ||
+            !dc_stage_can_seek(p->top))
             return DC_PULL_SPAN;
-        p->sum_state = can_compare_in_passing(p) ? SUM_IN_PASSING : SUM_READING;
+        p->sum_state = can_verify_while_copying(p) ? SUM_WHILE_COPYING : SUM_READING;
         if (p->sum_state == SUM_READING && dc_stage_seek(p->top, 0, UINT64_MAX, err) != 0)
             return DC_PULL_FAIL;
     }
@@ -149,16 +151,16 @@ enum dc_pull archive_compare_sum(struct pipeline *p, struct dc_err *err)
 enum dc_pull archive_find_disk(struct pipeline *p, struct dc_err *err)
 {
     struct dc_source_info *info = &p->source->info;
-    struct dc_wrapped *disk = NULL;
+    struct dc_archive_member *disk = NULL;
 
-    if (!archive_is_searched(p))
+    if (!archive_is_searching(p))
         return DC_PULL_SPAN;
-    enum dc_pull got = dc_wrapper_find(p->wrapper, &disk, err);
+    enum dc_pull got = dc_wrapper_find_disk(p->wrapper, &disk, err);
     if (got != DC_PULL_SPAN)
         return got;
-    p->disk = dc_wrapped_ref(disk);
+    p->disk = dc_archive_member_ref(disk);
     (void)snprintf(info->disk, sizeof info->disk, "%.255s", disk->name);
-    if (disk->in_blocks) { /* An XVA disk is always raw, so skip format detection. */
+    if (disk->is_xva_disk) { /* An XVA disk is always raw, so skip format detection. */
         info->virtual_bytes = disk->bytes;
         (void)snprintf(info->inner, sizeof info->inner, "raw");
         return got;
@@ -170,7 +172,7 @@ enum dc_pull archive_find_disk(struct pipeline *p, struct dc_err *err)
     return DC_PULL_SPAN;
 }
 
-int archive_enter_disk(struct pipeline *p, struct dc_wrapped *disk, uint64_t served,
+int archive_enter_disk(struct pipeline *p, struct dc_archive_member *disk, uint64_t served,
                        struct dc_err *err)
 {
     const struct dc_wrapper_options options = wrapper_options(p, "tar", served);
@@ -180,23 +182,23 @@ int archive_enter_disk(struct pipeline *p, struct dc_wrapped *disk, uint64_t ser
     if (dc_wrapper_open_known(p->top, &options, disk, &p->wrapper, err) != 0)
         return -1;
     p->top = p->wrapper;
-    p->disk = dc_wrapped_ref(disk);
+    p->disk = dc_archive_member_ref(disk);
     return 0;
 }
 
 /* --- Header data beyond the first bytes --- */
 
-bool image_head_can_go_back(const struct pipeline *p)
+bool pipeline_can_seek_back(const struct pipeline *p)
 {
-    return !p->forward && p->source->info.seekable && dc_stage_can_seek(p->top);
+    return !p->forward_only && p->source->info.seekable && dc_stage_can_seek(p->top);
 }
 
 /*
  * Reads a header range without seeking, by buffering the image up to `end` for later replay.
  * Used for ranges near the start, unless the source is local or only being probed and can seek.
  */
-static enum dc_pull read_on(struct pipeline *p, uint64_t end, const uint8_t **ret,
-                            size_t *ret_len, struct dc_err *err)
+static enum dc_pull read_header_buffered(struct pipeline *p, uint64_t end, const uint8_t **ret,
+                                         size_t *ret_len, struct dc_err *err)
 {
     const void *head = NULL;
     size_t len = 0;
@@ -218,24 +220,24 @@ static enum dc_pull read_on(struct pipeline *p, uint64_t end, const uint8_t **re
     return got;
 }
 
-static enum dc_pull read_aside(struct pipeline *p, const uint8_t **ret, size_t *ret_len,
-                               struct dc_err *err)
+static enum dc_pull read_header_by_seek(struct pipeline *p, const uint8_t **ret,
+                                        size_t *ret_len, struct dc_err *err)
 {
     size_t want = p->head.more.len;
 
-    if (!p->aside) {
-        p->aside = malloc(want);
-        p->aside_len = 0;
-        if (!p->aside) {
+    if (!p->range_buf) {
+        p->range_buf = malloc(want);
+        p->range_len = 0;
+        if (!p->range_buf) {
             (void)dc_fail(err, DC_NO_MEMORY, 0, "head of an image");
             return DC_PULL_FAIL;
         }
         if (dc_stage_seek(p->top, p->head.more.off, want, err) != 0)
             return DC_PULL_FAIL;
-        p->moved = true;
+        p->needs_rewind = true;
     }
-    while (p->aside_len < want) {
-        struct dc_span piece = {.buf = p->aside + p->aside_len, .cap = want - p->aside_len};
+    while (p->range_len < want) {
+        struct dc_span piece = {.buf = p->range_buf + p->range_len, .cap = want - p->range_len};
         enum dc_pull got = dc_stage_pull(p->top, &piece, err);
 
         if (got == DC_PULL_END)
@@ -244,22 +246,22 @@ static enum dc_pull read_aside(struct pipeline *p, const uint8_t **ret, size_t *
             return got;
         if (piece.kind == DC_SPAN_ZERO)
             memset(piece.buf, 0, (size_t)piece.len);
-        p->aside_len += (size_t)piece.len;
+        p->range_len += (size_t)piece.len;
     }
-    *ret = p->aside;
-    *ret_len = p->aside_len;
+    *ret = p->range_buf;
+    *ret_len = p->range_len;
     return DC_PULL_SPAN;
 }
 
-static enum dc_pull more_read(struct pipeline *p, const uint8_t **ret, size_t *ret_len,
-                              struct dc_err *err)
+static enum dc_pull read_header_range(struct pipeline *p, const uint8_t **ret, size_t *ret_len,
+                                      struct dc_err *err)
 {
     uint64_t end = p->head.more.off + p->head.more.len;
 
-    if (image_head_can_go_back(p) && (p->look || p->local || end > PIPELINE_HEAD_MOST))
-        return read_aside(p, ret, ret_len, err);
-    if (end <= PIPELINE_HEAD_MOST)
-        return read_on(p, end, ret, ret_len, err);
+    if (pipeline_can_seek_back(p) && (p->is_probe || p->local || end > PIPELINE_HEAD_MAX))
+        return read_header_by_seek(p, ret, ret_len, err);
+    if (end <= PIPELINE_HEAD_MAX)
+        return read_header_buffered(p, end, ret, ret_len, err);
     (void)dc_fail(
         err, DC_UNSUPPORTED, 0,
         "the %s image has its metadata at byte %" PRIu64
@@ -271,8 +273,8 @@ static enum dc_pull more_read(struct pipeline *p, const uint8_t **ret, size_t *r
 
 void image_head_drop(struct pipeline *p)
 {
-    free(p->aside);
-    p->aside = NULL;
+    free(p->range_buf);
+    p->range_buf = NULL;
 }
 
 enum dc_pull image_head_complete(struct pipeline *p, uint64_t file_bytes, struct dc_err *err)
@@ -280,7 +282,7 @@ enum dc_pull image_head_complete(struct pipeline *p, uint64_t file_bytes, struct
     while (p->head.more.len > 0) {
         const uint8_t *bytes = NULL;
         size_t len = 0;
-        enum dc_pull got = more_read(p, &bytes, &len, err);
+        enum dc_pull got = read_header_range(p, &bytes, &len, err);
 
         if (got != DC_PULL_SPAN)
             return got;
@@ -290,9 +292,9 @@ enum dc_pull image_head_complete(struct pipeline *p, uint64_t file_bytes, struct
         if (rc != 0)
             return DC_PULL_FAIL;
     }
-    if (p->moved && !p->look && dc_stage_seek(p->top, 0, UINT64_MAX, err) != 0)
+    if (p->needs_rewind && !p->is_probe && dc_stage_seek(p->top, 0, UINT64_MAX, err) != 0)
         return DC_PULL_FAIL;
-    p->moved = false;
+    p->needs_rewind = false;
     return DC_PULL_SPAN;
 }
 
@@ -301,9 +303,9 @@ enum dc_pull image_head_complete(struct pipeline *p, uint64_t file_bytes, struct
 enum { HEAD_BYTES = DC_IMAGE_HEAD_BYTES }; /* Bytes examined for format detection. */
 enum { UNPACK_MAX = 2 }; /* More layers of compression indicate a mistake or an attack. */
 
-static int take_compression(struct pipeline *p, const char *name, struct dc_err *err)
+static int set_stated_compression(struct pipeline *p, const char *name, struct dc_err *err)
 {
-    p->stated = name != NULL;
+    p->has_stated_compression = name != NULL;
     if (!name || strcmp(name, "none") == 0)
         return 0;
     if (strcmp(name, "gzip") != 0 && strcmp(name, "zstd") != 0)
@@ -313,9 +315,9 @@ static int take_compression(struct pipeline *p, const char *name, struct dc_err 
     return 0;
 }
 
-static void take_name(struct pipeline *p, const struct dc_source_spec *spec)
+static void save_source_name(struct pipeline *p, const struct dc_source_spec *spec)
 {
-    if (!dc_source_has(spec, DC_TRAIT_SIBLINGS))
+    if (!dc_source_has_trait(spec, DC_TRAIT_SIBLINGS))
         return;
     size_t len = spec->url ? strcspn(spec->url, p->local ? "" : "?#") : 0,
            n = DC_MIN(len, sizeof p->name - 1);
@@ -323,21 +325,22 @@ static void take_name(struct pipeline *p, const struct dc_source_spec *spec)
         memcpy(p->name, spec->url + len - n, n);
 }
 
-int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
-                       const struct dc_source_options *options, struct dc_waker waker,
-                       struct dc_vmdk_layout *beside, struct pipeline *ret, struct dc_err *err)
+int pipeline_open_source(struct dc_loop *loop, const struct dc_source_spec *spec,
+                         const struct dc_source_options *options, struct dc_waker waker,
+                         struct dc_vmdk_layout *beside, struct pipeline *ret,
+                         struct dc_err *err)
 {
     struct pipeline p = {.source = ret->source,
                          .loop = loop,
                          .waker = waker,
-                         .forward = dc_source_has(spec, DC_TRAIT_UPLOAD),
-                         .local = dc_source_has(spec, DC_TRAIT_PATH) &&
-                                  !dc_source_has(spec, DC_TRAIT_LAYERS),
+                         .forward_only = dc_source_has_trait(spec, DC_TRAIT_UPLOAD),
+                         .local = dc_source_has_trait(spec, DC_TRAIT_PATH) &&
+                                  !dc_source_has_trait(spec, DC_TRAIT_LAYERS),
                          .memory = spec->memory,
                          .wanted = spec->disk};
 
-    take_name(&p, spec);
-    if (take_compression(&p, spec->compression, err) != 0)
+    save_source_name(&p, spec);
+    if (set_stated_compression(&p, spec->compression, err) != 0)
         return -1;
     if (!p.source &&
         (beside ? dc_source_extents_open(loop, spec, options, waker, beside, &p.source, err)
@@ -359,7 +362,7 @@ int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     *ret = (struct pipeline){0};
     if (of_extents)
         first.validator = NULL;
-    if (pipeline_open_part(loop, spec, &first, waker, NULL, &p, err) != 0)
+    if (pipeline_open_source(loop, spec, &first, waker, NULL, &p, err) != 0)
         return -1;
     p.extents.options = first;
     p.extents.options.validator = NULL; /* The caller owns this string. */
@@ -388,17 +391,17 @@ int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
 /* Appends a decoder, and a peek stage to inspect its output. */
 static int add_decoder(struct pipeline *p, const struct dc_codec *codec, struct dc_err *err)
 {
-    const struct dc_decode_options options = pipeline_decode_options(p, p->unpacks);
+    const struct dc_decode_options options = pipeline_decode_options(p, p->n_decoders);
     struct dc_stage *made = NULL;
 
-    if (p->unpacks == UNPACK_MAX)
+    if (p->n_decoders == UNPACK_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the source is compressed more than twice; this version unpacks two "
                        "layers; unpack it once before it is served");
     if (dc_decode_open(p->top, codec, &options, &made, err) != 0)
         return -1;
     p->top = made;
-    p->unpacks++;
+    p->n_decoders++;
     if (archive_add_sum(p, err) != 0 ||
         dc_filter_peek_open(p->top, HEAD_BYTES, &made, err) != 0)
         return -1;
@@ -429,24 +432,24 @@ static int head_parse(struct pipeline *p, const struct dc_image_format *format,
 /*
  * Arranges to check the end of an apparently raw image, since some formats have only a footer.
  */
-static void look_at_end(struct pipeline *p)
+static void plan_footer_check(struct pipeline *p)
 {
     uint64_t bytes = image_file_bytes(p);
 
     p->raw_by_guess = true;
-    p->end_open = bytes == UINT64_MAX || !image_head_can_go_back(p);
+    p->may_have_footer = bytes == UINT64_MAX || !pipeline_can_seek_back(p);
     /*
      * A whole number of MiB plus one sector suggests a VHD footer, which needs no room in the
      * volume.
      */
-    if (p->end_open && bytes % DC_MIB == DC_IMAGE_TAIL_BYTES && bytes > DC_MIB)
+    if (p->may_have_footer && bytes % DC_MIB == DC_IMAGE_TAIL_BYTES && bytes > DC_MIB)
         p->source->info.virtual_bytes = bytes - DC_IMAGE_TAIL_BYTES;
-    if (p->end_open)
+    if (p->may_have_footer)
         return;
     const char *ending = strrchr(p->disk ? p->disk->name : p->name, '.');
     const bool is_vhd =
-        p->want == PIPELINE_NAMED || (ending && strcasecmp(ending, ".vhd") == 0);
-    p->head.format = dc_image_format_by_end(bytes, p->local || is_vhd);
+        p->mode == PIPELINE_NAMED || (ending && strcasecmp(ending, ".vhd") == 0);
+    p->head.format = dc_image_format_guess_by_size(bytes, p->local || is_vhd);
     if (p->head.format)
         p->head.more.off = bytes - DC_IMAGE_TAIL_BYTES;
     if (p->head.format)
@@ -460,19 +463,20 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
 
     bool raw = strcmp(layer->format, "raw") == 0 && len > 0;
 
-    if (raw && (p->want == PIPELINE_IMAGE || (p->want == PIPELINE_NAMED && p->named->may_end)))
-        look_at_end(p);
-    if (p->want == PIPELINE_NAMED && format != p->named && len > 0 && !p->head.format &&
-        !p->end_open)
+    if (raw && (p->mode == PIPELINE_IMAGE ||
+                (p->mode == PIPELINE_NAMED && p->required_format->may_have_footer)))
+        plan_footer_check(p);
+    if (p->mode == PIPELINE_NAMED && format != p->required_format && len > 0 &&
+        !p->head.format && !p->may_have_footer)
         return dc_fail(err, DC_BAD_INPUT, 0, "the source is %s, expected %s as was asked for",
-                       layer->format, p->named->name);
-    if (p->want == PIPELINE_AS_IS || (p->want == PIPELINE_RAW && len > 0))
+                       layer->format, p->required_format->name);
+    if (p->mode == PIPELINE_AS_IS || (p->mode == PIPELINE_RAW && len > 0))
         return 0;
-    if (format && p->want != PIPELINE_ARCHIVE)
+    if (format && p->mode != PIPELINE_ARCHIVE)
         return head_parse(p, format, head, len, err);
-    if (p->want == PIPELINE_ARCHIVE && dc_wrapper_knows(layer->format))
+    if (p->mode == PIPELINE_ARCHIVE && dc_wrapper_supports_format(layer->format))
         return 0;
-    if (p->disk && dc_wrapper_knows(layer->format))
+    if (p->disk && dc_wrapper_supports_format(layer->format))
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "%.200s is a %s archive itself; unpack the outer archive, and give that file",
@@ -484,14 +488,14 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
  * Checks only that the source has the stated compression. The content is treated as raw,
  * whatever it looks like.
  */
-static int stated_check(struct pipeline *p, const void *head, size_t len,
-                        const struct dc_codec **ret, struct dc_err *err)
+static int check_stated_compression(struct pipeline *p, const void *head, size_t len,
+                                    const struct dc_codec **ret, struct dc_err *err)
 {
     struct dc_source_info *info = &p->source->info;
 
     if (len == 0)
         return dc_fail(err, DC_CORRUPT, 0, "the source has no bytes; expected a backup");
-    if (p->unpacks > 0) {
+    if (p->n_decoders > 0) {
         (void)snprintf(info->inner, sizeof info->inner, "raw");
         return 0;
     }
@@ -515,11 +519,11 @@ static int stated_check(struct pipeline *p, const void *head, size_t len,
  * Identifies one layer, and sets `*ret` to its codec if it is compressed. The outermost layer
  * is reported as the source's format.
  */
-static int layer_check(struct pipeline *p, const void *head, size_t len,
-                       const struct dc_codec **ret, struct dc_err *err)
+static int identify_layer(struct pipeline *p, const void *head, size_t len,
+                          const struct dc_codec **ret, struct dc_err *err)
 {
     struct dc_source_info *info = &p->source->info, layer = *info;
-    bool outermost = p->unpacks == 0 && !p->disk;
+    bool outermost = p->n_decoders == 0 && !p->disk;
 
     layer.served_bytes = pipeline_file_bytes(p);
     dc_format_recognise(head, len, &layer);
@@ -529,10 +533,10 @@ static int layer_check(struct pipeline *p, const void *head, size_t len,
         (void)snprintf(outermost ? info->format : info->inner, sizeof info->format, "vmdk");
         return 0;
     }
-    leave_zip(p, layer.format);
+    enter_zipped_ova(p, layer.format);
     bool is_archive = archive_has_disk(p, layer.format);
-    *ret = p->want == PIPELINE_AS_IS ? NULL : dc_decode_find(layer.format);
-    if (!*ret && !is_archive && (p->want == PIPELINE_RAW || p->want == PIPELINE_AS_IS)) {
+    *ret = p->mode == PIPELINE_AS_IS ? NULL : dc_decode_find(layer.format);
+    if (!*ret && !is_archive && (p->mode == PIPELINE_RAW || p->mode == PIPELINE_AS_IS)) {
         (void)snprintf(layer.format, sizeof layer.format, "raw");
         layer.virtual_bytes = layer.served_bytes;
     }
@@ -560,14 +564,15 @@ static enum dc_pull head_complete(struct pipeline *p, struct dc_err *err)
     if (p->head.virtual_bytes > 0)
         info->virtual_bytes = p->head.virtual_bytes;
     if (got == DC_PULL_SPAN && p->head.format) /* A footer may have revealed the format. */
-        (void)snprintf(p->unpacks == 0 && !p->disk ? info->format : info->inner,
+        (void)snprintf(p->n_decoders == 0 && !p->disk ? info->format : info->inner,
                        sizeof info->format, "%s", p->head.format->name);
-    if (got == DC_PULL_SPAN && p->want == PIPELINE_NAMED && p->head.format != p->named) {
+    if (got == DC_PULL_SPAN && p->mode == PIPELINE_NAMED &&
+        p->head.format != p->required_format) {
         (void)dc_fail(err, DC_BAD_INPUT, 0, "the source is raw, expected %s as was asked for",
-                      p->named->name);
+                      p->required_format->name);
         got = DC_PULL_FAIL;
     }
-    if (got == DC_PULL_FAIL && (p->unpacks > 0 || p->disk))
+    if (got == DC_PULL_FAIL && (p->n_decoders > 0 || p->disk))
         (void)dc_wrap(err, "inside the %s data", info->format);
     return got;
 }
@@ -584,14 +589,15 @@ static enum dc_pull read_head(struct pipeline *p, struct dc_source_info *ret_inf
         if (got == DC_PULL_SPAN)
             got = dc_filter_peek_head(p->peek, &head, &len, err);
         *ret_info = p->source->info;
-        if (got != DC_PULL_SPAN || (p->disk && p->disk->in_blocks))
+        if (got != DC_PULL_SPAN || (p->disk && p->disk->is_xva_disk))
             return got;
-        int rc = (p->stated ? stated_check : layer_check)(p, head, len, &codec, err);
+        int rc = (p->has_stated_compression ? check_stated_compression
+                                            : identify_layer)(p, head, len, &codec, err);
         *ret_info = p->source->info;
         if (rc != 0)
             return DC_PULL_FAIL;
         if (p->extents.step != EXTENTS_NONE ||
-            (!codec && !archive_is_searched(p) && p->head.more.len == 0))
+            (!codec && !archive_is_searching(p) && p->head.more.len == 0))
             return DC_PULL_SPAN;
         if (codec && add_decoder(p, codec, err) != 0)
             return DC_PULL_FAIL;
@@ -601,14 +607,14 @@ static enum dc_pull read_head(struct pipeline *p, struct dc_source_info *ret_inf
     return got;
 }
 
-enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
-                           struct dc_err *err)
+enum dc_pull pipeline_detect_format(struct pipeline *p, struct dc_source_info *ret_info,
+                                    struct dc_err *err)
 {
     const bool begins = p->sum_state == SUM_UNDECIDED && p->extents.step == EXTENTS_NONE;
     enum dc_pull got = begins ? read_head(p, ret_info, err) : DC_PULL_SPAN;
 
     if (got == DC_PULL_SPAN && p->extents.step != EXTENTS_NONE) {
-        got = descriptor_follow(p, err);
+        got = descriptor_open_extents(p, err);
         *ret_info = p->source->info;
     }
     if (got != DC_PULL_SPAN)
@@ -624,7 +630,7 @@ enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
         (void)dc_fail(err, DC_UNSUPPORTED, 0, DC_JOIN_CHUNKS, p->disk->name);
         return DC_PULL_FAIL;
     }
-    if (begins && p->disk && dc_wrapper_release(p->wrapper, &p->top, err) != 0)
+    if (begins && p->disk && dc_wrapper_confirm_single_file(p->wrapper, &p->top, err) != 0)
         return DC_PULL_FAIL;
     /*
      * Only the name can reveal one piece of a split raw image. Pieces of other formats fail for
@@ -655,11 +661,11 @@ int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struc
         return -1;
     p->top = made;
     if (p->raw_by_guess) {
-        enum dc_raw_footer footer = !p->end_open                ? DC_FOOTER_NONE
-                                    : p->want == PIPELINE_NAMED ? DC_FOOTER_REQUIRED
+        enum dc_raw_footer footer = !p->may_have_footer         ? DC_FOOTER_NONE
+                                    : p->mode == PIPELINE_NAMED ? DC_FOOTER_REQUIRED
                                                                 : DC_FOOTER_POSSIBLE;
 
-        if (dc_raw_end_open(p->top, pipeline_file_bytes(p), footer, &made, err) != 0)
+        if (dc_raw_footer_check_open(p->top, pipeline_file_bytes(p), footer, &made, err) != 0)
             return -1;
         p->top = p->footer = made;
     }
@@ -712,7 +718,7 @@ void pipeline_close(struct pipeline *p)
 {
     image_head_drop(p);
     dc_stage_close(p->top);
-    dc_wrapped_unref(p->disk);
+    dc_archive_member_unref(p->disk);
     descriptor_done(p);
     *p = (struct pipeline){0};
 }

@@ -21,13 +21,13 @@
  * A streamed image must have its metadata within this many bytes, which are buffered and
  * replayed.
  */
-#define PIPELINE_HEAD_MOST (8ull << 20)
+#define PIPELINE_HEAD_MAX (8ull << 20)
 
-enum pipeline_want {
+enum pipeline_mode {
     PIPELINE_IMAGE,   /* Detect the image format. */
     PIPELINE_RAW,     /* Decompress, then treat as raw. */
     PIPELINE_AS_IS,   /* Copy without decompressing. */
-    PIPELINE_NAMED,   /* Require the format in `pipeline.named`. */
+    PIPELINE_NAMED,   /* Require the format in `pipeline.required_format`. */
     PIPELINE_ARCHIVE, /* An archive to unpack into a directory. */
 };
 
@@ -37,7 +37,7 @@ struct pipeline_extents {
         EXTENTS_NONE,
         EXTENTS_READING_TEXT, /* Reading the descriptor. */
         EXTENTS_GUESSING,     /* An extent arrived before the descriptor. */
-        EXTENTS_SURVEYING,    /* Probing the extent files. */
+        EXTENTS_PROBING,      /* Probing the extent files. */
         EXTENTS_READY,
     } step;
     struct dc_source_copy spec; /* The descriptor's source, used to locate the extent files. */
@@ -48,7 +48,7 @@ struct pipeline_extents {
     char descriptor_digest[DC_DIGEST_TEXT];
     /*
      * NULL until known. A layout from an earlier pass over an archive may be set before the
-     * first pipeline_head().
+     * first pipeline_detect_format().
      */
     struct dc_vmdk_layout *layout;
     struct dc_stage *stage; /* The stage that reads extents from an archive, or NULL. */
@@ -59,22 +59,22 @@ struct pipeline {
     struct dc_stage *digest;  /* Hashes the bytes as served. NULL if no digest is needed. */
     struct dc_stage *peek;    /* Holds the first bytes of the current layer. */
     struct dc_stage *top;     /* The last stage. Closing it closes all others. */
-    unsigned unpacks;         /* Number of decoders added so far. */
-    /* Memory limit for the decoders. Set before the first pipeline_head(). */
+    unsigned n_decoders;      /* Number of decoders added so far. */
+    /* Memory limit for the decoders. Set before the first pipeline_detect_format(). */
     uint64_t unpack_bytes;
     uint64_t history_bytes;  /* See `dc_decode_options`. Set together with `unpack_bytes`. */
     uint64_t parallel_bytes; /* See `dc_decode_options`. */
-    struct dc_memory_account *memory;    /* From the source spec. */
-    enum pipeline_want want;             /* Set before the first pipeline_head(). */
-    const struct dc_image_format *named; /* The format required by PIPELINE_NAMED. */
+    struct dc_memory_account *memory; /* From the source spec. */
+    enum pipeline_mode mode;          /* Set before the first pipeline_detect_format(). */
+    const struct dc_image_format *required_format; /* The format required by PIPELINE_NAMED. */
     /*
      * The spec states the compression (`codec`, or NULL for none), so the content is raw and
-     * `want` is ignored.
+     * `mode` is ignored.
      */
-    bool stated;
+    bool has_stated_compression;
     const struct dc_codec *codec;
     struct dc_image_head head; /* The parsed image header. Its `format` is NULL for raw data. */
-    bool forward;              /* Never seek back, even if the source can. */
+    bool forward_only;         /* Never seek back, even if the source can. */
     bool local;                /* The source is a local file, so seeks are free. */
     /*
      * Assumed to be raw because no magic number matched. A trailer may still reveal another
@@ -82,29 +82,30 @@ struct pipeline {
      */
     bool raw_by_guess;
     /* The end could not be checked in advance, so a footer may still make this a fixed VHD. */
-    bool end_open;
+    bool may_have_footer;
     struct dc_stage *footer; /* The stage that checks for a footer, or NULL. */
     /* Source size known from the first reader, for use before this one gets a response. */
     uint64_t served;
-    bool look; /* Only inspect the source. Set before the first pipeline_head(). */
+    bool is_probe; /* Only inspect the source. Set before the first pipeline_detect_format(). */
     /* State for reading header data beyond the first bytes. */
     uint64_t peeked; /* Bytes buffered by `peek`, or 0 for the default. */
-    /* Buffer for a header range reached by seeking, or NULL. `aside_len` bytes are filled. */
-    uint8_t *aside;
-    size_t aside_len;
-    bool moved; /* The source must be rewound after the header is read. */
+    /* Buffer for a header range reached by seeking, or NULL. `range_len` bytes are filled. */
+    uint8_t *range_buf;
+    size_t range_len;
+    bool needs_rewind; /* The source must be rewound after the header is read. */
     /* State for a disk inside a tar, OVA or zip. */
     const char *wanted; /* Name of the disk to extract, borrowed from `dc_source_spec`. */
     /* The stage that reads the archive, or NULL if there is no archive. */
     struct dc_stage *wrapper;
-    bool wrapper_seeks;      /* The archive is read with random access. */
-    struct dc_wrapped *disk; /* The disk in the archive, once found. */
-    unsigned disk_unpacks;   /* Number of decoders between the source and the archive. */
+    bool wrapper_seeks;             /* The archive is read with random access. */
+    struct dc_archive_member *disk; /* The disk in the archive, once found. */
+    unsigned archive_decoders;      /* Number of decoders between the source and the archive. */
     /* The stage that verifies the archive's checksum of the disk, or NULL. */
     struct dc_stage *sum;
-    enum { SUM_UNDECIDED, SUM_READING, SUM_IN_PASSING, SUM_SETTLED } sum_state;
+    enum { SUM_UNDECIDED, SUM_READING, SUM_WHILE_COPYING, SUM_SETTLED } sum_state;
     /*
-     * Verify the archive's checksum in a separate pass. Set before the first pipeline_head().
+     * Verify the archive's checksum in a separate pass. Set before the first
+     * pipeline_detect_format().
      */
     bool sum_first;
     /*
@@ -155,16 +156,17 @@ int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
  * pipeline_build() next. If `beside` is not NULL, the source is a VMDK descriptor and those
  * extents are read instead.
  */
-int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
-                       const struct dc_source_options *options, struct dc_waker waker,
-                       struct dc_vmdk_layout *beside, struct pipeline *ret, struct dc_err *err);
+int pipeline_open_source(struct dc_loop *loop, const struct dc_source_spec *spec,
+                         const struct dc_source_options *options, struct dc_waker waker,
+                         struct dc_vmdk_layout *beside, struct pipeline *ret,
+                         struct dc_err *err);
 /*
  * Detects the format from the first bytes, adding up to two decoders for compressed content.
  * `*ret_info` describes the outermost layer. It is set on success (DC_PULL_SPAN), and also on
  * failure with DC_UNSUPPORTED.
  */
-enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
-                           struct dc_err *err);
+enum dc_pull pipeline_detect_format(struct pipeline *p, struct dc_source_info *ret_info,
+                                    struct dc_err *err);
 /*
  * Appends the raw format and zero detection stages. All spans but the last consist of whole
  * blocks.
@@ -197,7 +199,7 @@ uint64_t pipeline_file_bytes(const struct pipeline *p);
 bool archive_has_disk(const struct pipeline *p, const char *format);
 /* Starts searching the archive. `p->top` becomes the stage that will deliver the disk. */
 int archive_begin(struct pipeline *p, const char *format, bool xva, struct dc_err *err);
-bool archive_is_searched(const struct pipeline *p);
+bool archive_is_searching(const struct pipeline *p);
 /*
  * Continues the search. Call again after DC_PULL_WAIT. Returns DC_PULL_SPAN once the disk is
  * found, or if no search is in progress.
@@ -223,13 +225,13 @@ enum dc_pull archive_compare_sum(struct pipeline *p, struct dc_err *err);
  * Opens a disk that another reader has already found. Does nothing if `disk` is NULL. `served`
  * is the archive's size if it is seekable, otherwise 0.
  */
-int archive_enter_disk(struct pipeline *p, struct dc_wrapped *disk, uint64_t served,
+int archive_enter_disk(struct pipeline *p, struct dc_archive_member *disk, uint64_t served,
                        struct dc_err *err);
 
 /* --- Header data beyond the first bytes, such as VHDX metadata --- */
 
 /* Returns true if the pipeline can seek backwards. */
-bool image_head_can_go_back(const struct pipeline *p);
+bool pipeline_can_seek_back(const struct pipeline *p);
 /*
  * Reads each range that the format requests in `p->head.more`. Call again after DC_PULL_WAIT.
  * On DC_PULL_SPAN, the header is complete and, except in a probe, `p->top` is back at the start

@@ -32,7 +32,7 @@ static int check_descriptor_sum(struct dc_fill *f)
 
 enum fill_state fill_read_head(struct dc_fill *f)
 {
-    switch (pipeline_head(&f->source.readers[0].pipe, &f->source.info, &f->err)) {
+    switch (pipeline_detect_format(&f->source.readers[0].pipe, &f->source.info, &f->err)) {
     case DC_PULL_WAIT:
         return FILL_READ_HEAD;
     case DC_PULL_SPAN:
@@ -53,11 +53,11 @@ static void describe_image(struct dc_fill *f)
      * first.
      */
     bool goes_back =
-        !dc_source_has(&f->request.spec.source, DC_TRAIT_UPLOAD) || !p->head.format;
+        !dc_source_has_trait(&f->request.spec.source, DC_TRAIT_UPLOAD) || !p->head.format;
     bool seeks = dc_stage_can_seek(p->top) && f->source.info.seekable && goes_back &&
-                 p->sum_state != SUM_IN_PASSING;
-    bool sized =
-        f->source.info.virtual_bytes > 0 && (p->unpacks == p->disk_unpacks || p->head.format);
+                 p->sum_state != SUM_WHILE_COPYING;
+    bool sized = f->source.info.virtual_bytes > 0 &&
+                 (p->n_decoders == p->archive_decoders || p->head.format);
 
     memcpy(f->source.validators, p->source->validators, sizeof f->source.validators);
     f->source.has_weak_version = p->source->has_weak_version;
@@ -65,12 +65,12 @@ static void describe_image(struct dc_fill *f)
     f->source.raw_by_guess = p->raw_by_guess;
     f->source.unpack_bytes = p->unpack_bytes;
     if (!f->source.disk) /* This function is repeated while the target is busy. */
-        f->source.disk = dc_wrapped_ref(p->disk);
-    if (!f->source.beside && !p->extents.stage)
-        f->source.beside = dc_vmdk_layout_ref(p->extents.step ? p->extents.layout : NULL);
+        f->source.disk = dc_archive_member_ref(p->disk);
+    if (!f->source.extent_files && !p->extents.stage)
+        f->source.extent_files = dc_vmdk_layout_ref(p->extents.step ? p->extents.layout : NULL);
     f->image.state = sized ? IMAGE_SIZED : IMAGE_UNSIZED;
     f->image.bytes = sized ? f->source.info.virtual_bytes : 0;
-    if (sized && p->end_open) /* Reduced later if a VHD footer is found. */
+    if (sized && p->may_have_footer) /* Reduced later if a VHD footer is found. */
         f->image.bytes = pipeline_file_bytes(p);
     if (p->head.format)
         f->ranges.order = seeks ? READ_IMAGE_TABLES : READ_IMAGE_STREAM;
@@ -96,7 +96,7 @@ enum fill_state fill_open_target(struct dc_fill *f)
 {
     describe_image(f);
     if (fill_target_open(f) != 0)
-        return fill_target_waits(f) ? FILL_OPEN_TARGET : FILL_ABORT;
+        return fill_should_retry_target(f) ? FILL_OPEN_TARGET : FILL_ABORT;
     if (fill_sink_open(f) != 0)
         return FILL_ABORT;
     sharing_wake(f);

@@ -26,7 +26,7 @@ struct probe_tables {
     struct dc_image_load *load;
     /* Table bytes counted so far, and offset of the last table counted. */
     uint64_t bytes, last_off;
-    uint64_t most;
+    uint64_t max_bytes;
 };
 
 /*
@@ -50,7 +50,7 @@ static int count_table(void *arg, uint64_t off, uint64_t len, struct dc_err *err
         return 0;
     t->last_off = off;
     t->bytes += len;
-    return t->bytes <= t->most ? 0 : dc_fail(err, DC_EXHAUSTED, 0, "more tables");
+    return t->bytes <= t->max_bytes ? 0 : dc_fail(err, DC_EXHAUSTED, 0, "more tables");
 }
 
 /*
@@ -65,11 +65,11 @@ static enum dc_pull probe_tables_check(struct probe_tables *t, struct pipeline *
     struct dc_image_map *map = NULL;
 
     if (!t->load) {
-        if (!p->head.format || file_bytes == 0 || !image_head_can_go_back(p))
+        if (!p->head.format || file_bytes == 0 || !pipeline_can_seek_back(p))
             return DC_PULL_SPAN;
         if (dc_image_load_open(p->top, &p->head, &options, NULL, &t->load, err) != 0)
             return DC_PULL_FAIL;
-        t->most = p->local ? LOCAL_BYTES : REMOTE_BYTES;
+        t->max_bytes = p->local ? LOCAL_BYTES : REMOTE_BYTES;
         image_load_set_guard(t->load, count_table, t);
     }
     enum dc_pull got = dc_image_load_step(t->load, &map, err);
@@ -129,11 +129,11 @@ static void probe_end(struct dc_probe *p)
 }
 
 /* Advances the probe. Returns false if it must wait for more data. */
-static bool inspect(struct dc_probe *p)
+static bool inspect_source(struct dc_probe *p)
 {
     if (p->files)
         return dc_files_probe_step(p->files, &p->info, &p->err) != DC_PULL_WAIT;
-    if (!p->has_head && pipeline_head(&p->pipe, &p->info, &p->err) == DC_PULL_WAIT)
+    if (!p->has_head && pipeline_detect_format(&p->pipe, &p->info, &p->err) == DC_PULL_WAIT)
         return false;
     p->has_head = true;
     return p->err.kind != DC_OK ||
@@ -141,19 +141,19 @@ static bool inspect(struct dc_probe *p)
                DC_PULL_WAIT;
 }
 
-void dc_probe_ask_version(struct dc_probe *p, char ret[DC_SOURCE_VERSION_SIZE])
+void dc_probe_request_version(struct dc_probe *p, char ret[DC_SOURCE_VERSION_SIZE])
 {
     ret[0] = '\0';
     p->version = ret;
     if (p->files)
-        dc_files_probe_prove_access(p->files);
+        dc_files_probe_check_access(p->files);
 }
 
 /*
  * Writes the version to the caller's buffer. Requires a validator, without which a fill could
  * not insist on that version.
  */
-static void tell_version(const struct dc_probe *p)
+static void report_version(const struct dc_probe *p)
 {
     const struct dc_source *source = p->pipe.source;
 
@@ -177,11 +177,11 @@ static int open_source(struct dc_probe *p, enum dc_range_policy ranges)
     const struct dc_waker waker = {probe_wake, p};
     struct dc_source_options options;
 
-    if (dc_source_has(spec, DC_TRAIT_TREE))
+    if (dc_source_has_trait(spec, DC_TRAIT_TREE))
         return dc_files_probe_open(p->loop, spec, waker, &p->files, &p->err);
     dc_source_options_default(&options);
     options.memory = spec->memory;
-    options.head_bytes = ranges == DC_RANGES_TESTED ? HEAD_BYTES : PIPELINE_HEAD_MOST;
+    options.head_bytes = ranges == DC_RANGES_TESTED ? HEAD_BYTES : PIPELINE_HEAD_MAX;
     options.buffer_bytes = 64 * DC_KIB;
     options.stall_timeout_s = STALL_TIMEOUT_S;
     options.ranges = p->ranges = ranges;
@@ -190,7 +190,7 @@ static int open_source(struct dc_probe *p, enum dc_range_policy ranges)
         return -1;
     p->pipe.source->head_cache_bytes = HEAD_BYTES;
     p->pipe.wanted = spec->disk;
-    p->pipe.look = true;
+    p->pipe.is_probe = true;
     p->pipe.unpack_bytes = UNPACK_BYTES;
     p->pipe.history_bytes = PIPELINE_HISTORY;
     return 0;
@@ -202,15 +202,15 @@ static int open_source(struct dc_probe *p, enum dc_range_policy ranges)
  */
 static bool retry_without_ranges(struct dc_probe *p)
 {
-    const bool is_unreachable = p->pipe.source && !p->pipe.source->known &&
+    const bool is_unreachable = p->pipe.source && !p->pipe.source->has_info &&
                                 (p->err.kind == DC_TIMEOUT || p->err.kind == DC_NOT_FOUND ||
                                  dc_err_http_status(&p->err) == 503);
     const bool needs_more =
-        p->err.kind == DC_CORRUPT && p->pipe.peeked > HEAD_BYTES && p->pipe.unpacks == 0;
+        p->err.kind == DC_CORRUPT && p->pipe.peeked > HEAD_BYTES && p->pipe.n_decoders == 0;
 
     if (p->ranges != DC_RANGES_TESTED || is_unreachable ||
         (p->range_outcome != DC_RANGES_FAILED && !needs_more) ||
-        !dc_source_has(&p->spec.spec, DC_TRAIT_NETWORK))
+        !dc_source_has_trait(&p->spec.spec, DC_TRAIT_NETWORK))
         return false;
     dc_err_clear(&p->err);
     if (p->tables.load)
@@ -226,16 +226,16 @@ static void probe_run(struct dc_loop_timer *t)
 {
     struct dc_probe *p = dc_container_of(t, struct dc_probe, kick);
 
-    if ((p->err.kind == DC_OK && !inspect(p)) || retry_without_ranges(p))
+    if ((p->err.kind == DC_OK && !inspect_source(p)) || retry_without_ranges(p))
         return;
-    bool cut = p->pipe.unpacks > 0 || (p->pipe.wrapper && !p->pipe.wrapper_seeks);
+    bool cut = p->pipe.n_decoders > 0 || (p->pipe.wrapper && !p->pipe.wrapper_seeks);
     /* The probe reads so little that it may not get one complete block. */
     if (p->err.kind == DC_CORRUPT && cut)
         dc_err_clear(&p->err);
     /* A later fill may be redirected to a mirror with a different ETag. */
-    if (p->pipe.source && p->pipe.source->mirror)
+    if (p->pipe.source && p->pipe.source->has_mirror_etag)
         p->info.validator[0] = '\0';
-    tell_version(p);
+    report_version(p);
     probe_end(p);
 }
 

@@ -13,4 +13,4 @@
  * two lines, the first is the `variant` of ProbeSourceResponse. Call right after
  * dc_probe_start().
  */
-void dc_probe_ask_version(struct dc_probe *p, char ret[DC_SOURCE_VERSION_SIZE]);
+void dc_probe_request_version(struct dc_probe *p, char ret[DC_SOURCE_VERSION_SIZE]);

@@ -27,7 +27,7 @@ static bool take_missing_range(struct dc_fill *f, uint64_t *ret_from, uint64_t *
         return false;
     if (f->checkpoint.written.n == 0) {
         len = end - off;
-    } else if (!written_gap(&f->checkpoint.written, f->ranges.cursor, &off, &len)) {
+    } else if (!written_find_gap(&f->checkpoint.written, f->ranges.cursor, &off, &len)) {
         /* Everything beyond the end of the map counts as unwritten. */
         off = DC_MAX(f->ranges.cursor, f->checkpoint.written.size);
         len = end > off ? end - off : 0;
@@ -47,9 +47,9 @@ static bool take_missing_range(struct dc_fill *f, uint64_t *ret_from, uint64_t *
  * Marks the reader as finished and closes it if possible, since an idle connection would only
  * time out.
  */
-static void reader_over(struct dc_fill *f, struct reader *c)
+static void finish_reader(struct dc_fill *f, struct reader *c)
 {
-    c->over = true;
+    c->finished = true;
     if ((f->ranges.order == READ_RANGES || f->tables.map) && !c->pipe.digest)
         reader_close(f, c);
 }
@@ -69,13 +69,13 @@ static int read_range(struct dc_fill *f, struct reader *c, uint64_t from, uint64
     return 0;
 }
 
-int reader_next(struct dc_fill *f, struct reader *c, struct dc_err *err)
+int reader_start_next_range(struct dc_fill *f, struct reader *c, struct dc_err *err)
 {
     uint64_t from = 0, end = 0;
 
     if (f->ranges.order == READ_RANGES && take_missing_range(f, &from, &end))
         return read_range(f, c, from, end, err);
-    reader_over(f, c);
+    finish_reader(f, c);
     return 0;
 }
 
@@ -84,7 +84,8 @@ int reader_next(struct dc_fill *f, struct reader *c, struct dc_err *err)
  * safe cover only this reader's data, so data from another reader or an earlier run could be
  * from a different version.
  */
-static enum dc_other_tag judge_other_tags(const struct dc_fill *f, const struct reader *c)
+static enum dc_etag_change choose_etag_change_policy(const struct dc_fill *f,
+                                                     const struct reader *c)
 {
     bool checked = f->request.checksum[0] && c->pipe.digest;
     bool resumed = f->checkpoint.resumed > 0 && !(checked && f->ranges.order == READ_RANGES);
@@ -92,29 +93,29 @@ static enum dc_other_tag judge_other_tags(const struct dc_fill *f, const struct 
     for (const struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next)
         resumed |= t->checkpoint.resumed > 0;
     if (f->tables.map || resumed)
-        return DC_OTHER_TAG_REFUSED;
+        return DC_ETAG_CHANGE_FAIL;
     /* Comparing requires hashing all data, so use it only for fills that cannot start over. */
     if (f->source.range_policy != DC_RANGES_TESTED ||
         f->request.spec.target == DC_TARGET_DIRECTORY)
-        return DC_OTHER_TAG_COMPARED;
-    return checked ? DC_OTHER_TAG_CHECKED : DC_OTHER_TAG_REFUSED;
+        return DC_ETAG_CHANGE_COMPARE;
+    return checked ? DC_ETAG_CHANGE_CONTINUE : DC_ETAG_CHANGE_FAIL;
 }
 
 int readers_begin(struct dc_fill *f, struct dc_err *err)
 {
     /* The reader that loaded the tables also reads the image data. */
-    unsigned first = f->source.readers[0].aside ? 1 : 0;
+    unsigned first = f->source.readers[0].digest_only ? 1 : 0;
     struct reader *c = &f->source.readers[first];
 
-    c->over = false;
+    c->finished = false;
     c->pos = 0;
     c->end = OPEN_END;
     f->source.n_readers = first + 1;
-    if (c->pipe.source && c->pipe.source->other_tag == DC_OTHER_TAG_UNDECIDED)
-        c->pipe.source->other_tag = judge_other_tags(f, c);
+    if (c->pipe.source && c->pipe.source->on_etag_change == DC_ETAG_CHANGE_UNDECIDED)
+        c->pipe.source->on_etag_change = choose_etag_change_policy(f, c);
     if (c->pipe.source)
         c->pipe.source->reads_forward = true;
     if (f->tables.map)
         return image_read_map(f, c, err);
-    return f->ranges.order == READ_RANGES ? reader_next(f, c, err) : 0;
+    return f->ranges.order == READ_RANGES ? reader_start_next_range(f, c, err) : 0;
 }

@@ -30,10 +30,11 @@ struct dc_waker fill_waker(struct dc_fill *f)
 
 #define MEMORY_DEFAULT (64 * DC_MIB)
 /* Larger buffers are no faster and use more CPU cache. */
-#define BLOCK_MOST      (256 * DC_KIB)
-#define PART_LEAST      (64 * DC_KIB)
-#define WINDOW_MOST     (512 * DC_MIB) /* Enough for several GB/s from another cloud region. */
-#define HEAD_CACHE_MOST (5 * DC_MIB)   /* VHDX has its tables in the first 4 MiB. */
+#define FILL_BLOCK_MAX (256 * DC_KIB)
+#define PART_MIN_BYTES (64 * DC_KIB)
+/* Enough for several GB/s from another cloud region. */
+#define WINDOW_MAX_BYTES (512 * DC_MIB)
+#define HEAD_CACHE_MAX   (5 * DC_MIB) /* VHDX has its tables in the first 4 MiB. */
 enum {
     /*
      * Maximum parallel ranges that the reorder buffer is divided into. More would mean smaller
@@ -43,7 +44,7 @@ enum {
     /*
      * Blocks buffered by the source, raw and zero detection stages, in addition to the sink's.
      */
-    CARRIED = 8,
+    PIPELINE_BLOCKS = 8,
     /* Uploads get fewer buffers, because many may be open at once. 4 MiB keeps a disk busy. */
     UPLOAD_SLOTS = 16,
     /*
@@ -52,7 +53,7 @@ enum {
     SOURCE_KEEPS = 6,
 };
 
-static bool cover_all(struct dc_memory_account *account, uint64_t bytes)
+static bool allow_any_allocation(struct dc_memory_account *account, uint64_t bytes)
 {
     (void)account;
     (void)bytes;
@@ -65,24 +66,26 @@ static bool cover_all(struct dc_memory_account *account, uint64_t bytes)
  * xz's window. The memory account tracks the total, so one is created even if there is no
  * limit.
  */
-static void allow_parts(struct dc_fill *f, uint64_t total)
+static void configure_parallel_ranges(struct dc_fill *f, uint64_t total)
 {
     struct dc_fill_spec *spec = &f->request.spec;
     const uint64_t extra = spec->memory_bytes > 0 ? 0 : PIPELINE_HISTORY;
-    const uint64_t window = DC_MIN(total / 2 + (spec->fast_unpack ? extra : 0), WINDOW_MOST);
-    const unsigned parts = DC_MIN(dc_width_most(spec->connections), (unsigned)WINDOW_PARTS);
+    const uint64_t window =
+        DC_MIN(total / 2 + (spec->fast_unpack ? extra : 0), WINDOW_MAX_BYTES);
+    const unsigned parts =
+        DC_MIN(dc_connection_limit(spec->connections), (unsigned)WINDOW_PARTS);
 
-    f->source.own_account.covers = cover_all;
+    f->source.own_account.may_use = allow_any_allocation;
     if (!spec->source.memory)
         spec->source.memory = &f->source.own_account;
-    f->source.options.ahead = &f->source.ahead;
-    f->source.ahead =
-        (struct dc_source_ahead){.most = dc_width_most(spec->connections),
-                                 .part_bytes = (size_t)DC_MAX(window / parts, PART_LEAST),
-                                 .window_bytes = window,
-                                 .account = spec->source.memory,
-                                 .account_limit = total + extra,
-                                 .width.connections = 1};
+    f->source.options.parallel_ranges = &f->source.parallel_ranges;
+    f->source.parallel_ranges = (struct dc_parallel_ranges){
+        .max_connections = dc_connection_limit(spec->connections),
+        .part_bytes = (size_t)DC_MAX(window / parts, PART_MIN_BYTES),
+        .window_bytes = window,
+        .account = spec->source.memory,
+        .account_limit = total + extra,
+        .tuner.connections = 1};
 }
 
 /* Returns the minimum memory to leave for decoders when I/O buffers take `buffer_bytes`. */
@@ -99,11 +102,12 @@ static uint64_t memory_divide(struct dc_fill *f)
 {
     uint64_t total =
         f->request.spec.memory_bytes > 0 ? f->request.spec.memory_bytes : MEMORY_DEFAULT;
-    unsigned slots =
-        dc_source_has(&f->request.spec.source, DC_TRAIT_UPLOAD) ? UPLOAD_SLOTS : FILL_SLOTS;
-    uint64_t block = BLOCK_MOST, blocks = slots + CARRIED;
+    unsigned slots = dc_source_has_trait(&f->request.spec.source, DC_TRAIT_UPLOAD)
+                         ? UPLOAD_SLOTS
+                         : FILL_SLOTS;
+    uint64_t block = FILL_BLOCK_MAX, blocks = slots + PIPELINE_BLOCKS;
 
-    while (block > BLOCK_LEAST && block * blocks + decoders_share(block * blocks) > total)
+    while (block > FILL_BLOCK_MIN && block * blocks + decoders_share(block * blocks) > total)
         block /= 2;
     dc_sink_options_default(&f->out.options);
     f->out.options.engine = f->request.spec.engine;
@@ -111,16 +115,16 @@ static uint64_t memory_divide(struct dc_fill *f)
     f->out.options.slot_bytes = (size_t)block;
     dc_source_options_default(&f->source.options);
     f->source.options.buffer_bytes = (size_t)(2 * block);
-    f->source.options.keeps = SOURCE_KEEPS;
+    f->source.options.max_kept_buffers = SOURCE_KEEPS;
     f->source.options.validator = f->request.spec.validator;
     if (f->request.spec.retry_max_ms > 0)
         f->source.options.backoff.cap_ms = f->request.spec.retry_max_ms;
     f->source.options.ranges = f->source.range_policy;
     f->source.options.outcome = &f->source.range_outcome;
-    allow_parts(f, total);
+    configure_parallel_ranges(f, total);
     const uint64_t left = total - DC_MIN(total, block * blocks);
 
-    return block == BLOCK_MOST ? left : DC_MIN(left, decoders_share(2 * block * blocks));
+    return block == FILL_BLOCK_MAX ? left : DC_MIN(left, decoders_share(2 * block * blocks));
 }
 
 int fill_source_open(struct dc_fill *f, struct dc_err *err)
@@ -132,14 +136,15 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     f->source.buffers.account = f->source.tables.account = f->source.options.memory =
         f->request.spec.source.memory;
     if (dc_memory_grow(&f->source.buffers,
-                       (f->out.options.slots + CARRIED) * f->out.options.slot_bytes, err) != 0)
+                       (f->out.options.slots + PIPELINE_BLOCKS) * f->out.options.slot_bytes,
+                       err) != 0)
         return -1;
-    if (dc_kind_has(kind, DC_TRAIT_NETWORK)) {
+    if (dc_kind_has_trait(kind, DC_TRAIT_NETWORK)) {
         if (!f->source.http && dc_http_new(f->loop, &f->source.http, err) != 0)
             return -1;
         f->source.options.http = f->source.http;
     }
-    if (dc_kind_has(kind, DC_TRAIT_LAYERS)) {
+    if (dc_kind_has_trait(kind, DC_TRAIT_LAYERS)) {
         /* Split the memory, since both the layer and the disk in it may be compressed. */
         unpack_bytes /= 2;
         f->source.options.unpack_bytes = unpack_bytes;
@@ -155,17 +160,17 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     p->unpack_bytes = unpack_bytes;
     p->history_bytes = f->request.spec.memory_bytes > 0 ? 0 : PIPELINE_HISTORY;
     p->parallel_bytes = f->request.spec.fast_unpack ? p->history_bytes : 0;
-    p->source->head_cache_bytes = (size_t)DC_MIN(unpack_bytes / 4, HEAD_CACHE_MOST);
+    p->source->head_cache_bytes = (size_t)DC_MIN(unpack_bytes / 4, HEAD_CACHE_MAX);
     p->sum_first = f->source.sum_first;
-    p->extents.layout = dc_vmdk_layout_ref(f->source.learnt);
+    p->extents.layout = dc_vmdk_layout_ref(f->source.retry_layout);
     if (f->request.spec.target == DC_TARGET_DIRECTORY)
-        p->want = PIPELINE_ARCHIVE;
-    else if (dc_source_has(&f->request.spec.source, DC_TRAIT_VOLUME))
-        p->want = PIPELINE_AS_IS;
+        p->mode = PIPELINE_ARCHIVE;
+    else if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_VOLUME))
+        p->mode = PIPELINE_AS_IS;
     else if (f->request.spec.format)
-        p->want = strcmp(f->request.spec.format, "raw") == 0 ? PIPELINE_RAW : PIPELINE_NAMED;
-    if (p->want == PIPELINE_NAMED)
-        p->named = dc_image_format_find(f->request.spec.format);
+        p->mode = strcmp(f->request.spec.format, "raw") == 0 ? PIPELINE_RAW : PIPELINE_NAMED;
+    if (p->mode == PIPELINE_NAMED)
+        p->required_format = dc_image_format_find(f->request.spec.format);
     return 0;
 }
 
@@ -197,8 +202,8 @@ int reader_open(struct dc_fill *f, struct reader *c, struct dc_err *err)
         options.validator =
             dc_version_choose_validators(f->source.validators, f->source.info.validator);
     options.total_bytes = f->source.info.served_bytes;
-    if (pipeline_open_part(f->loop, &f->request.spec.source, &options, fill_waker(f),
-                           f->source.beside, &c->pipe, err) != 0)
+    if (pipeline_open_source(f->loop, &f->request.spec.source, &options, fill_waker(f),
+                             f->source.extent_files, &c->pipe, err) != 0)
         return -1;
     c->pipe.raw_by_guess = f->source.raw_by_guess;
     c->pipe.served = f->source.info.served_bytes;
@@ -211,7 +216,7 @@ int reader_open(struct dc_fill *f, struct reader *c, struct dc_err *err)
 
 void fill_source_close(struct dc_fill *f)
 {
-    for (unsigned i = 0; i < READERS_MOST; i++) {
+    for (unsigned i = 0; i < MAX_READERS; i++) {
         struct reader *c = &f->source.readers[i];
 
         if (i == 0 && f->source.is_rewound) {
@@ -225,14 +230,14 @@ void fill_source_close(struct dc_fill *f)
     dc_chunk_hashes_free(dc_steal(f->source.chunk_hashes));
     dc_memory_release(&f->source.buffers);
     dc_memory_release(&f->source.tables);
-    dc_wrapped_unref(f->source.disk);
+    dc_archive_member_unref(f->source.disk);
     f->source.disk = NULL;
-    dc_vmdk_layout_unref(dc_steal(f->source.beside));
+    dc_vmdk_layout_unref(dc_steal(f->source.extent_files));
     if (!f->source.is_rewound)
         dc_http_free(dc_steal(f->source.http));
     f->source.is_rewound = false;
     f->source.range_outcome = DC_RANGES_UNUSED;
-    f->source.pulled_aside = readers_total(f).pulled;
+    f->source.pulled_before_pass = readers_total(f).pulled;
     f->source.info = (struct dc_source_info){0};
     f->source.n_readers = 0;
     f->ranges.cursor = f->image.bytes = 0;
@@ -245,17 +250,17 @@ uint64_t source_file_bytes(const struct dc_fill *f)
     return f->source.disk ? f->source.disk->bytes : f->source.info.served_bytes;
 }
 
-bool source_has_moved(const struct dc_fill *f)
+bool source_has_switched_mirror(const struct dc_fill *f)
 {
     const struct dc_source *source = f->source.readers[0].pipe.source;
 
-    return source && source->moved;
+    return source && source->switched_mirror;
 }
 
-bool readers_over(const struct dc_fill *f)
+bool readers_are_finished(const struct dc_fill *f)
 {
     for (unsigned i = 0; i < f->source.n_readers; i++) {
-        if (!f->source.readers[i].over)
+        if (!f->source.readers[i].finished)
             return false;
     }
     return true;
@@ -266,30 +271,30 @@ struct reader_totals readers_total(const struct dc_fill *f)
     struct reader_totals t = {.pulled = f->source.pulled_closed,
                               .retries = f->source.retries_closed};
 
-    for (unsigned i = 0; i < READERS_MOST; i++) {
+    for (unsigned i = 0; i < MAX_READERS; i++) {
         const struct dc_source *source = f->source.readers[i].pipe.source;
 
         if (!source)
             continue;
         t.pulled += source->pulled;
-        t.held += source->held;
+        t.buffered += source->buffered;
         t.retries += source->retries;
     }
     return t;
 }
 
-const char *readers_wait(const struct dc_fill *f)
+const char *readers_get_wait_reason(const struct dc_fill *f)
 {
     const char *waits = "";
 
     for (unsigned i = 0; i < f->source.n_readers || i == 0; i++) {
         const struct reader *c = &f->source.readers[i];
 
-        if (c->over || !c->pipe.source)
+        if (c->finished || !c->pipe.source)
             continue;
-        if (!c->pipe.source->waits[0])
+        if (!c->pipe.source->wait_reason[0])
             return "";
-        waits = c->pipe.source->waits;
+        waits = c->pipe.source->wait_reason;
     }
     return waits;
 }

@@ -12,19 +12,19 @@ struct dc_fill;
 
 #define FILL_SLOTS 64 /* Total buffers, for writes in flight and for stages to keep. */
 /* Minimum buffer size, and the write alignment that file targets need. */
-#define BLOCK_LEAST 4096u
-#define OPEN_END    UINT64_MAX
+#define FILL_BLOCK_MIN 4096u
+#define OPEN_END       UINT64_MAX
 
 /*
  * A reader is a pipeline and the image range that it reads. A fill normally has one. If the
  * image cannot be read in file order, the first reader only computes the digest and a second
  * one reads the data.
  */
-#define READERS_MOST 2
+#define MAX_READERS 2
 struct reader {
     struct pipeline pipe; /* `pipe.top` is NULL while closed. */
-    bool over;            /* Nothing is left to read. */
-    bool aside;           /* This reader only computes the digest. */
+    bool finished;        /* Nothing is left to read. */
+    bool digest_only;     /* This reader only computes the digest. */
     /* Image range left to read. `end` is OPEN_END to read until the source ends. */
     uint64_t pos, end;
     uint64_t data_end;           /* End offset of the last data span. */
@@ -39,23 +39,23 @@ struct reader {
 /* The source of a fill, and its readers. */
 struct fill_source {
     struct dc_http *http; /* NULL for sources that do not use the network. */
-    struct dc_source_ahead ahead;
+    struct dc_parallel_ranges parallel_ranges;
     struct dc_memory_account own_account; /* Used if the spec provides no memory account. */
     struct dc_source_options options;
     struct dc_source_info info;
     char validators[DC_VERSION_TEXT]; /* Copy of `dc_source.validators`. */
     bool has_weak_version;            /* Copy of `dc_source.has_weak_version`. */
-    struct dc_wrapped *disk;          /* The disk within an archive, or NULL. */
+    struct dc_archive_member *disk;   /* The disk within an archive, or NULL. */
     /* The extent files if the source is a VMDK descriptor, otherwise NULL. */
-    struct dc_vmdk_layout *beside;
+    struct dc_vmdk_layout *extent_files;
     /*
      * VMDK layout for a second pass over an archive whose descriptor came too late. Survives
      * fill_source_close().
      */
-    struct dc_vmdk_layout *learnt;
+    struct dc_vmdk_layout *retry_layout;
     /* Checks that both readers get the same data. NULL if there is only one. */
     struct dc_chunk_hashes *chunk_hashes;
-    struct reader readers[READERS_MOST];
+    struct reader readers[MAX_READERS];
     unsigned n_readers; /* Includes readers that have been closed. */
     bool raw_by_guess;  /* Copy of `pipeline.raw_by_guess`. */
     bool sum_first;     /* Verify the archive's checksum in a separate pass. */
@@ -64,10 +64,11 @@ struct fill_source {
     enum dc_range_outcome range_outcome;
     struct dc_err range_err; /* The error that made the fill stop using ranges. */
     bool is_rewound;         /* The first reader's source has been rewound for reuse. */
-    struct dc_memory_part buffers, tables; /* Reservations in the spec's memory account. */
-    uint64_t unpack_bytes;                 /* Memory limit for decoders and tables. */
-    uint64_t pulled_closed;                /* Bytes pulled by readers that have been closed. */
-    uint64_t pulled_aside;   /* Bytes pulled before the current pass over the source began. */
+    struct dc_memory_charge buffers, tables; /* Reservations in the spec's memory account. */
+    uint64_t unpack_bytes;                   /* Memory limit for decoders and tables. */
+    uint64_t pulled_closed; /* Bytes pulled by readers that have been closed. */
+    /* Bytes pulled before the current pass over the source began. */
+    uint64_t pulled_before_pass;
     uint32_t retries_closed; /* Retries by readers that have been closed. */
 };
 
@@ -93,8 +94,8 @@ void reader_return_buffers(struct dc_fill *f, struct reader *c);
  * Returns true if the download continued under another ETag, so that `f->source.info.validator`
  * does not cover all the data.
  */
-bool source_has_moved(const struct dc_fill *f);
-bool readers_over(const struct dc_fill *f);
+bool source_has_switched_mirror(const struct dc_fill *f);
+bool readers_are_finished(const struct dc_fill *f);
 /* Counters summed over all readers, including closed ones. */
 struct reader_totals {
     uint64_t pulled;
@@ -102,12 +103,12 @@ struct reader_totals {
      * Bytes received but not yet delivered. They count as progress, because a slow source can
      * take minutes to fill a buffer.
      */
-    uint64_t held;
+    uint64_t buffered;
     uint32_t retries;
 };
 struct reader_totals readers_total(const struct dc_fill *f);
 /* Returns the reason if all active readers are waiting, otherwise "". */
-const char *readers_wait(const struct dc_fill *f);
+const char *readers_get_wait_reason(const struct dc_fill *f);
 
 /* --- Which range of the image is read next --- */
 
@@ -126,4 +127,4 @@ struct read_ranges {
 /* Gives the reader its first range. */
 int readers_begin(struct dc_fill *f, struct dc_err *err);
 /* Gives the reader its next range, or marks it as finished. */
-int reader_next(struct dc_fill *f, struct reader *c, struct dc_err *err);
+int reader_start_next_range(struct dc_fill *f, struct reader *c, struct dc_err *err);

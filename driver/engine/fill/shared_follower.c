@@ -31,7 +31,7 @@ static int sink_open(struct dc_fill *f)
 
     f->out.options = l->out.options;
     f->out.options.engine = f->request.spec.engine;
-    f->out.options.block_least = l->out.sink->block;
+    f->out.options.min_block = l->out.sink->block;
     f->out.options.buffer_owner = l->out.sink;
     if (dc_sink_open(&f->out.target, &f->out.options, &f->out.sink, &f->err) != 0 ||
         fill_sink_watch(f) != 0)
@@ -44,13 +44,13 @@ static int sink_open(struct dc_fill *f)
  * Forbids the leader to continue under another ETag, since this fill's resumed data belongs to
  * one version. Returns false if the leader has already done so.
  */
-static bool keep_to_version(struct dc_fill *f, struct dc_fill *leader)
+static bool pin_leader_version(struct dc_fill *f, struct dc_fill *leader)
 {
     struct dc_source *source = leader->source.readers[0].pipe.source;
 
     if (source)
-        source->other_tag = DC_OTHER_TAG_REFUSED;
-    f->sharing.alone = source_has_moved(leader);
+        source->on_etag_change = DC_ETAG_CHANGE_FAIL;
+    f->sharing.alone = source_has_switched_mirror(leader);
     return !f->sharing.alone;
 }
 
@@ -66,14 +66,14 @@ static enum fill_state open_target(struct dc_fill *f)
     f->source.unpack_bytes = l->source.unpack_bytes;
     f->sharing.role = SHARING_FOLLOWS;
     if (fill_target_open(f) != 0)
-        return fill_target_waits(f) ? FILL_JOIN : FILL_ABORT;
+        return fill_should_retry_target(f) ? FILL_JOIN : FILL_ABORT;
     if (f->out.target.block > l->out.sink->block) {
         dc_debug("fill", "%s: blocks of %u bytes cannot share", f->request.id,
                  f->out.target.block);
         f->sharing.alone = true;
         return FILL_START_OVER;
     }
-    if (f->checkpoint.resumed > 0 && !keep_to_version(f, l))
+    if (f->checkpoint.resumed > 0 && !pin_leader_version(f, l))
         return FILL_START_OVER;
     if (sharing_take_over(f))
         return FILL_START_OVER;
@@ -85,8 +85,8 @@ static enum fill_state open_target(struct dc_fill *f)
         return checkpoint_discard(f, &f->err) == 0 ? FILL_START_OVER : FILL_ABORT;
     if (sink_open(f) != 0)
         return FILL_ABORT;
-    f->out.synced_ns = f->out.answered_ns = dc_clock_ns();
-    l->sharing.unsettled = l->sharing.unsettled || f->sharing.catchup.left > 0;
+    f->out.synced_ns = f->out.last_completion_ns = dc_clock_ns();
+    l->sharing.needs_drain = l->sharing.needs_drain || f->sharing.catchup.left > 0;
     fill_wake(l);
     return FILL_FOLLOW;
 }
@@ -107,7 +107,7 @@ static void on_copy_end(void *arg, const struct dc_target_copy_end *end)
     f->sharing.copy = NULL; /* The copy has freed itself. */
     fill_wake(f);
     if (end->err.kind == DC_OK) {
-        catchup_copied(&f->sharing.catchup);
+        catchup_mark_copied(&f->sharing.catchup);
         f->sharing.copied += f->sharing.copying;
         f->out.zeroed += end->zeros;
         return;
@@ -137,7 +137,7 @@ static int start_copy(struct dc_fill *f)
         n++;
     }
     if (n == 0) {
-        catchup_copied(&f->sharing.catchup);
+        catchup_mark_copied(&f->sharing.catchup);
         return 0;
     }
     f->out.touched = true;
@@ -145,7 +145,7 @@ static int start_copy(struct dc_fill *f)
                                 n, &ev, &f->sharing.copy, &f->err);
 }
 
-bool follower_rests(struct dc_fill *f)
+bool follower_stop_copy(struct dc_fill *f)
 {
     if (f->sharing.copy)
         dc_target_copy_cancel(f->sharing.copy); /* The copy's callback wakes the fill. */
@@ -156,12 +156,13 @@ bool follower_rests(struct dc_fill *f)
 
 /*
  * Returns true if the follower should flush. It accepts no writes while flushing, so it prefers
- * the leader's pauses. A slow target may never be idle then, so it also flushes after LATE_NS.
+ * the leader's pauses. A slow target may never be idle then, so it also flushes after
+ * FLUSH_OVERDUE_NS.
  */
 static bool flush_due(const struct dc_fill *f)
 {
     return f->out.sink->in_flight == 0 &&
-           (f->sharing.leader->state == FILL_WRITE ? follower_has_unflushed(f, LATE_NS)
+           (f->sharing.leader->state == FILL_WRITE ? follower_has_unflushed(f, FLUSH_OVERDUE_NS)
                                                    : follower_has_unflushed(f, FLUSH_NS));
 }
 
@@ -184,11 +185,11 @@ static int journal_write(struct dc_fill *f)
 static int flush_target(struct dc_fill *f)
 {
     if (!f->out.syncing) {
-        catchup_keep(&f->sharing.catchup, &f->sharing.leader->checkpoint.written,
-                     f->sharing.leader->image.bytes, &f->checkpoint.written);
-        checkpoint_note_digest(f);
+        catchup_record_written(&f->sharing.catchup, &f->sharing.leader->checkpoint.written,
+                               f->sharing.leader->image.bytes, &f->checkpoint.written);
+        checkpoint_capture_digest(f);
         f->sharing.copied_flushing = f->sharing.copied;
-        f->out.answered_ns = dc_clock_ns();
+        f->out.last_completion_ns = dc_clock_ns();
     }
     f->out.syncing = false;
     switch (dc_sink_sync(f->out.sink, &f->err)) {
@@ -223,7 +224,7 @@ static enum fill_state finish_following(struct dc_fill *f)
     sharing_leave(f);
     /* The last block was padded. */
     f->out.tail_at = dc_align_up(f->image.bytes, f->out.sink->block);
-    return fill_is_all_put(f) ? FILL_DRAIN : FILL_WRITE;
+    return fill_is_all_queued(f) ? FILL_DRAIN : FILL_WRITE;
 }
 
 enum fill_state fill_follow(struct dc_fill *f)
@@ -242,7 +243,7 @@ enum fill_state fill_follow(struct dc_fill *f)
 
 /* --- Restarting from the journal --- */
 
-static void undo_following(struct dc_fill *f)
+static void reset_fill(struct dc_fill *f)
 {
     dc_loop_fd_remove(f->loop, &f->out.watch);
     fill_source_close(f);
@@ -255,7 +256,7 @@ static void undo_following(struct dc_fill *f)
     written_close(&f->checkpoint.written);
     f->verify = (struct verification){0};
     f->sharing.role = SHARING_READS;
-    f->out.syncing = f->sharing.unsettled = f->sharing.yields = false;
+    f->out.syncing = f->sharing.needs_drain = f->sharing.yields = false;
     f->out.zeroed = f->sharing.copied = f->sharing.copied_durable = f->checkpoint.resumed = 0;
     f->report.shared_with[0] = '\0';
 }
@@ -264,7 +265,7 @@ enum fill_state fill_start_over(struct dc_fill *f)
 {
     struct dc_err ignored = {0};
 
-    if (!follower_rests(f) || (f->out.sink && f->out.sink->in_flight > 0))
+    if (!follower_stop_copy(f) || (f->out.sink && f->out.sink->in_flight > 0))
         return FILL_START_OVER;
     /*
      * A leader must wait until its followers have left. They restart too, and join the next
@@ -277,6 +278,6 @@ enum fill_state fill_start_over(struct dc_fill *f)
     if (f->out.syncing && dc_sink_sync(f->out.sink, &ignored) == DC_SYNC_WAIT)
         return FILL_START_OVER;
     sharing_leave(f);
-    undo_following(f);
+    reset_fill(f);
     return FILL_START;
 }

@@ -23,8 +23,8 @@
 #include "location/source_kinds.h"
 
 /* A follower must be this far ahead for a change of leader to pay off. */
-#define TAKE_OVER_LEAST (8 * DC_MIB)
-#define STALL_NS        (2 * DC_NS_PER_S) /* A flush can take this long on a busy disk. */
+#define TAKE_OVER_MIN_BYTES (8 * DC_MIB)
+#define STALL_NS            (2 * DC_NS_PER_S) /* A flush can take this long on a busy disk. */
 
 struct dc_fill_group {
     /* The most recent leader, or NULL. It may be too late to join it. */
@@ -55,14 +55,14 @@ static bool can_share(const struct dc_fill *f)
     const struct dc_fill_spec *spec = &f->request.spec;
 
     return spec->group && !f->sharing.alone && spec->target != DC_TARGET_DIRECTORY &&
-           !spec->keep_tail && !dc_source_has(&spec->source, DC_TRAIT_PIPE);
+           !spec->keep_tail && !dc_source_has_trait(&spec->source, DC_TRAIT_PIPE);
 }
 
 /*
  * Returns true if followers can still join the leader, which includes during checkpoints. They
  * cannot once the image has outgrown the written map, because missed ranges would be unknown.
  */
-static bool is_open(const struct dc_fill *l)
+static bool accepts_followers(const struct dc_fill *l)
 {
     bool reads = l->state <= FILL_SETTLE || l->state == FILL_DRAIN || l->state == FILL_SYNC;
 
@@ -77,7 +77,7 @@ void sharing_enter(struct dc_fill *f)
     if (!can_share(f))
         return;
     struct dc_fill *l = g->leader;
-    if (!l || !is_open(l)) {
+    if (!l || !accepts_followers(l)) {
         g->leader = f;
         return;
     }
@@ -101,8 +101,10 @@ bool sharing_take_over(struct dc_fill *f)
     struct dc_fill_group *g = f->request.spec.group;
     struct dc_fill *l = f->sharing.leader;
 
-    if (f->checkpoint.written.there < l->checkpoint.written.there + TAKE_OVER_LEAST ||
-        !can_skip_written(l) || g->leader != l || !is_open(l) || l->image.state >= IMAGE_ENDED)
+    if (f->checkpoint.written.complete_bytes <
+            l->checkpoint.written.complete_bytes + TAKE_OVER_MIN_BYTES ||
+        !can_skip_written(l) || g->leader != l || !accepts_followers(l) ||
+        l->image.state >= IMAGE_ENDED)
         return false;
     g->leader = NULL; /* `f` becomes the leader when it restarts. */
     l->sharing.yields = true;
@@ -144,14 +146,14 @@ static bool is_following(const struct dc_fill *t)
  * Returns how many of the leader's buffers one follower may hold, leaving some for the
  * download.
  */
-static unsigned held_most(const struct dc_fill *t)
+static unsigned get_max_held_buffers(const struct dc_fill *t)
 {
     return t->out.options.slots - t->out.options.slots / 4;
 }
 
 static bool is_stalled(const struct dc_fill *t)
 {
-    return dc_clock_ns() - t->out.answered_ns > STALL_NS;
+    return dc_clock_ns() - t->out.last_completion_ns > STALL_NS;
 }
 
 bool follower_has_unflushed(const struct dc_fill *f, uint64_t ns)
@@ -165,7 +167,7 @@ bool follower_has_unflushed(const struct dc_fill *f, uint64_t ns)
 /* Returns true if the follower is flushing, or will flush once its writes complete. */
 static bool is_flushing(const struct dc_fill *t)
 {
-    return t->out.syncing || follower_has_unflushed(t, LATE_NS);
+    return t->out.syncing || follower_has_unflushed(t, FLUSH_OVERDUE_NS);
 }
 
 bool sharing_ready(const struct dc_fill *f)
@@ -174,7 +176,8 @@ bool sharing_ready(const struct dc_fill *f)
         /* Wait for the follower to open its target, so that it misses nothing more. */
         if (t->state == FILL_JOIN)
             return false;
-        if (is_following(t) && (is_flushing(t) || t->out.sink->in_flight >= held_most(t)) &&
+        if (is_following(t) &&
+            (is_flushing(t) || t->out.sink->in_flight >= get_max_held_buffers(t)) &&
             !is_stalled(t))
             return false;
     }
@@ -185,12 +188,13 @@ bool sharing_ready(const struct dc_fill *f)
  * Records a range that follower `t` must copy after the next checkpoint. If the range is beyond
  * the written map, `t` starts its own download.
  */
-static void pass_over(const struct dc_fill *f, struct dc_fill *t, uint64_t off, uint64_t end)
+static void skip_follower(const struct dc_fill *f, struct dc_fill *t, uint64_t off,
+                          uint64_t end)
 {
     if (end > f->checkpoint.written.size)
         stop_sharing(t);
     else
-        catchup_add(&t->sharing.catchup, off, end - off);
+        catchup_mark_missed(&t->sharing.catchup, off, end - off);
 }
 
 static void follower_put(const struct dc_fill *f, struct dc_fill *t, struct dc_span span,
@@ -199,20 +203,20 @@ static void follower_put(const struct dc_fill *f, struct dc_fill *t, struct dc_s
     uint64_t end = span.off + image_bytes;
 
     if (end > t->out.limit) {
-        (void)fill_too_small(t, end, "more than ");
+        (void)fill_fail_too_small(t, end, "more than ");
         return;
     }
     if (catchup_has(&t->sharing.catchup, span.off, image_bytes))
         return;
     /* A stalled follower must not tie up more buffers. */
     bool full = t->out.sink->in_flight >= t->out.options.slots ||
-                (t->out.sink->in_flight >= held_most(t) && is_stalled(t));
+                (t->out.sink->in_flight >= get_max_held_buffers(t) && is_stalled(t));
     if (t->out.syncing || full) {
-        pass_over(f, t, span.off, end);
+        skip_follower(f, t, span.off, end);
         return;
     }
     if (t->out.sink->in_flight == 0)
-        t->out.answered_ns = dc_clock_ns();
+        t->out.last_completion_ns = dc_clock_ns();
     t->out.touched = true;
     t->out.zeroed += span.kind == DC_SPAN_ZERO ? span.len : 0;
     /* The follower handles any error when it next runs. */
@@ -246,18 +250,18 @@ void sharing_wake(const struct dc_fill *f)
         fill_wake(t);
 }
 
-void sharing_settle(struct dc_fill *f, bool all)
+void sharing_allow_catchup(struct dc_fill *f, bool all)
 {
-    f->sharing.unsettled = false;
+    f->sharing.needs_drain = false;
     for (struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
         if (t->state == FILL_FOLLOW)
-            catchup_settle(&t->sharing.catchup, &f->checkpoint.written, all);
+            catchup_mark_ready(&t->sharing.catchup, &f->checkpoint.written, all);
     }
     sharing_wake(f);
 }
 
 /* Returns true for errors that any fill of the same source would get. */
-static bool is_of_source(enum dc_err_kind kind)
+static bool is_source_error(enum dc_err_kind kind)
 {
     return kind == DC_BAD_INPUT || kind == DC_NOT_FOUND || kind == DC_DENIED ||
            kind == DC_UNSUPPORTED || kind == DC_REMOTE || kind == DC_CORRUPT ||
@@ -267,7 +271,7 @@ static bool is_of_source(enum dc_err_kind kind)
 void sharing_abandon(struct dc_fill *f)
 {
     for (struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
-        if (t->err.kind == DC_OK && is_of_source(f->err.kind) && !f->cancelled)
+        if (t->err.kind == DC_OK && is_source_error(f->err.kind) && !f->cancelled)
             t->err = f->err;
         t->sharing.role = SHARING_ORPHANED;
         fill_wake(t);

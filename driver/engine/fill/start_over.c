@@ -28,7 +28,8 @@ static bool may_be_mixed(const struct dc_fill *f)
 static bool needs_plain_get(const struct dc_fill *f)
 {
     /* The reorder buffer for parallel ranges may have taken memory that a decoder needs. */
-    const bool lacks_memory = f->err.kind == DC_NO_MEMORY && f->source.ahead.user;
+    const bool lacks_memory =
+        f->err.kind == DC_NO_MEMORY && f->source.parallel_ranges.active_source;
 
     return f->source.range_policy == DC_RANGES_TESTED &&
            (f->source.range_outcome == DC_RANGES_FAILED || may_be_mixed(f) || lacks_memory);
@@ -41,7 +42,7 @@ static bool needs_ranges(const struct dc_fill *f)
                                     !f->tables.load;
 
     return (f->source.range_policy == DC_RANGES_TO_RESUME || streams_for_digest) &&
-           f->source.readers[0].pipe.unpacks == 0 &&
+           f->source.readers[0].pipe.n_decoders == 0 &&
            (f->err.kind == DC_UNSUPPORTED || f->err.kind == DC_EXHAUSTED);
 }
 
@@ -53,7 +54,7 @@ static bool needs_sum_first(const struct dc_fill *f)
 {
     const struct pipeline *p = &f->source.readers[0].pipe;
 
-    return f->err.kind == DC_UNSUPPORTED && p->sum_state == SUM_IN_PASSING && p->head.format;
+    return f->err.kind == DC_UNSUPPORTED && p->sum_state == SUM_WHILE_COPYING && p->head.format;
 }
 
 /*
@@ -64,23 +65,23 @@ static struct dc_vmdk_layout *find_late_layout(const struct dc_fill *f)
 {
     const struct dc_stage *stage = f->source.readers[0].pipe.extents.stage;
 
-    return stage ? archive_extents_learnt(stage) : NULL;
+    return stage ? archive_extents_get_retry_layout(stage) : NULL;
 }
 
 /*
  * Selects another way to read the source, or returns false. The journal is kept only if ranges
  * failed without casting doubt on the written data.
  */
-static bool choose_other_way(struct dc_fill *f)
+static bool choose_retry_strategy(struct dc_fill *f)
 {
     struct dc_source *source = f->source.readers[0].pipe.source;
     struct dc_vmdk_layout *late = find_late_layout(f);
     bool keeps_journal = false;
 
-    if (f->verify.doubts) {
+    if (f->verify.suspects_earlier_run) {
         f->checkpoint.restarted = true;
     } else if (late) {
-        f->source.learnt = dc_vmdk_layout_ref(late);
+        f->source.retry_layout = dc_vmdk_layout_ref(late);
     } else if (needs_plain_get(f)) {
         keeps_journal = !may_be_mixed(f);
         f->source.range_policy = DC_RANGES_TO_RESUME;
@@ -104,7 +105,7 @@ static void restore_first_error(struct dc_fill *f)
 {
     const struct dc_source *source = f->source.readers[0].pipe.source;
 
-    if (f->source.range_policy == DC_RANGES_TO_RESUME && source && !source->known &&
+    if (f->source.range_policy == DC_RANGES_TO_RESUME && source && !source->has_info &&
         f->err.kind != DC_CHANGED)
         f->err = f->source.range_err;
 }
@@ -117,7 +118,7 @@ bool fill_prepare_start_over(struct dc_fill *f)
      */
     if (f->cancelled || (f->request.spec.target == DC_TARGET_DIRECTORY && f->out.touched))
         return false;
-    if (!choose_other_way(f)) {
+    if (!choose_retry_strategy(f)) {
         restore_first_error(f);
         return false;
     }

@@ -55,7 +55,7 @@ struct sharing {
 
     /* --- Leader state --- */
     /* A new follower needs the writes in flight to complete before it can copy them. */
-    bool unsettled;
+    bool needs_drain;
     bool yields;  /* Another fill is further along. Follow it after one last checkpoint. */
     bool starved; /* Waiting for a free buffer or for a follower. */
 
@@ -74,7 +74,7 @@ struct verification {
     struct dc_readback *readback; /* The read-back in progress, or NULL. */
     bool done;
     /* Data from an earlier run may have caused the mismatch, so the fill should start over. */
-    bool doubts;
+    bool suspects_earlier_run;
     uint64_t bytes;    /* Bytes to read back. */
     uint64_t verified; /* Bytes read back, set when the read-back ends. */
 };
@@ -95,7 +95,7 @@ struct checkpoint {
     struct written_map written; /* Unused if `written.n` is 0. */
     uint64_t resumed;           /* Bytes kept from an earlier run. */
     struct samples samples;     /* Hashes of some written sectors. */
-    bool proves; /* Read the image back at the end, because the fill was resumed. */
+    bool needs_readback; /* Read the image back at the end, because the fill was resumed. */
     /* An earlier run was discarded because the source or the target had changed. */
     bool restarted;
     bool saved;       /* A journal file exists. */
@@ -111,12 +111,12 @@ struct checkpoint {
 };
 
 /*
- * Load the journal before opening the target. Afterwards, checkpoint_take() resumes from it if
- * possible.
+ * Load the journal before opening the target. Afterwards, checkpoint_resume() resumes from it
+ * if possible.
  */
 int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found,
                     struct dc_err *err);
-int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *err);
+int checkpoint_resume(struct dc_fill *f, const struct journal *j, struct dc_err *err);
 /*
  * Returns true if an earlier run's data must be compared with the source, even if the
  * validators match.
@@ -126,7 +126,7 @@ bool checkpoint_needs_recheck(const struct dc_fill *f);
  * Saves the digest state if all hashed bytes have been written. Call before a flush, with no
  * write in flight.
  */
-void checkpoint_note_digest(struct dc_fill *f);
+void checkpoint_capture_digest(struct dc_fill *f);
 /*
  * Returns true if the pipeline still holds hashed bytes. They can be written without waiting
  * for the source.
@@ -155,11 +155,11 @@ struct fill_target {
     bool syncing;       /* A flush is in progress. */
     uint64_t synced_ns; /* When the last flush ended. */
     uint64_t busy_ns;   /* When the target was first found busy, or 0. */
-    uint64_t answered_ns; /* When the target last completed a request. */
+    uint64_t last_completion_ns; /* When the target last completed a request. */
 };
 
 /* Sets the "volume too small" error and returns -1. `at_least` is "" or "more than ". */
-int fill_too_small(struct dc_fill *f, uint64_t need, const char *at_least);
+int fill_fail_too_small(struct dc_fill *f, uint64_t need, const char *at_least);
 /*
  * Opens the target and resumes from the journal, if any. Also works for followers, which have
  * no open source.
@@ -169,7 +169,7 @@ int fill_target_open(struct dc_fill *f);
  * Call after fill_target_open() fails. If the target is busy and worth retrying, clears the
  * error and returns true.
  */
-bool fill_target_waits(struct dc_fill *f);
+bool fill_should_retry_target(struct dc_fill *f);
 /* Opens the sink of a fill that reads its own source. */
 int fill_sink_open(struct dc_fill *f);
 int fill_sink_watch(struct dc_fill *f);
@@ -237,7 +237,7 @@ struct dc_fill {
     struct dc_loop_timer wake, tick;
     struct dc_fill_progress report; /* The last progress report. */
     /* Consecutive ticks in which the target had pending I/O but made no progress. */
-    unsigned still_ticks;
+    unsigned stalled_ticks;
 
     struct fill_request request;
     struct fill_source source;

@@ -21,7 +21,7 @@ enum fill_state fill_read_tables(struct dc_fill *f);
 /* Moves data from the readers to the sink until it has to wait. */
 enum fill_state fill_write(struct dc_fill *f);
 /* Returns true once the whole image and the zeros after it have been queued in the sink. */
-bool fill_is_all_put(const struct dc_fill *f);
+bool fill_is_all_queued(const struct dc_fill *f);
 enum fill_state fill_verify(struct dc_fill *f);
 
 /* --- start_over.c --- */
@@ -38,12 +38,12 @@ enum fill_state fill_join(struct dc_fill *f);
 enum fill_state fill_follow(struct dc_fill *f);
 enum fill_state fill_start_over(struct dc_fill *f);
 /* Cancels any copy from the leader's target. Returns true once none is running. */
-bool follower_rests(struct dc_fill *f);
+bool follower_stop_copy(struct dc_fill *f);
 
 /* --- shared_leader.c --- */
 
 /* If a follower has not flushed for this long, the leader pauses to let it. */
-#define LATE_NS (2 * DC_NS_PER_S)
+#define FLUSH_OVERDUE_NS (2 * DC_NS_PER_S)
 
 /* These functions may also be called for a fill that shares no download. */
 
@@ -70,7 +70,7 @@ void sharing_submit(struct dc_fill *f);
  * Lets followers copy the data they missed. The leader must have no writes in flight. Set `all`
  * after its last write.
  */
-void sharing_settle(struct dc_fill *f, bool all);
+void sharing_allow_catchup(struct dc_fill *f, bool all);
 /* Drops all followers. They inherit a source error, and otherwise restart. */
 void sharing_abandon(struct dc_fill *f);
 /* Wakes all followers. */

@@ -19,9 +19,9 @@
 #include "location/source_kinds.h"
 
 enum {
-    SPANS_A_TURN = 64, /* Yield to other fills on the event loop after this many spans. */
+    SPANS_PER_BATCH = 64, /* Yield to other fills on the event loop after this many spans. */
     /* Submit after this many bytes, so that writing overlaps with reading. */
-    BYTES_A_TURN = 1 << 20,
+    BYTES_PER_BATCH = 1 << 20,
 };
 /* Longer runs of zeros are split, so that progress stays visible. */
 #define ZERO_RUN_MAX (4 * DC_GIB)
@@ -36,7 +36,7 @@ enum {
  * Size of the first request that zeroes space after the image. The total doubles with each
  * further request until the next checkpoint.
  */
-#define TAIL_PIECE_LEAST (64 * DC_MIB)
+#define TAIL_PIECE_MIN (64 * DC_MIB)
 /* Checkpoint interval, which bounds the work lost in a crash. */
 #define CHECKPOINT_NS (1 * DC_NS_PER_S)
 
@@ -53,7 +53,7 @@ enum step {
  * Pads the image's last partial block with the target's existing data, which `keep_tail` must
  * preserve.
  */
-static int read_edge(struct dc_fill *f, char *buf, uint64_t off, size_t len)
+static int pad_with_existing_data(struct dc_fill *f, char *buf, uint64_t off, size_t len)
 {
     size_t block = f->out.sink->block, from = len & (block - 1);
     void *old = NULL;
@@ -75,8 +75,8 @@ static int put_span(struct dc_fill *f, struct dc_span *span, uint64_t image_byte
     uint64_t off = span->off;
 
     if (f->checkpoint.written.sums && span->kind == DC_SPAN_DATA)
-        written_sum(&f->checkpoint.written, off, span->buf, (size_t)span->len,
-                    f->out.sink->block);
+        written_add_checksum(&f->checkpoint.written, off, span->buf, (size_t)span->len,
+                             f->out.sink->block);
     if (f->checkpoint.written.n > 0 && span->kind == DC_SPAN_DATA)
         samples_take(&f->checkpoint.samples, off, span->buf, (size_t)image_bytes);
     if (dc_sink_put(f->out.sink, span, &f->err) != 0)
@@ -97,7 +97,7 @@ static int data_put(struct dc_fill *f, struct dc_span *span)
     char *buf = span->buf;
 
     if (len > bytes && f->request.spec.keep_tail) {
-        if (read_edge(f, buf, span->off, (size_t)bytes) != 0) {
+        if (pad_with_existing_data(f, buf, span->off, (size_t)bytes) != 0) {
             dc_sink_give_back(f->out.sink, span);
             return -1;
         }
@@ -111,7 +111,7 @@ static int data_put(struct dc_fill *f, struct dc_span *span)
 /*
  * Merges adjacent zero spans, so that a terabyte hole takes few requests instead of a million.
  */
-static void zero_add(struct reader *c, uint64_t off, uint64_t len)
+static void accumulate_zeros(struct reader *c, uint64_t off, uint64_t len)
 {
     if (c->zero_len > 0 && (c->zero_closed || c->zero_off + c->zero_len != off)) {
         assert(c->later_len == 0); /* A closed run is always written before the next pull. */
@@ -141,7 +141,7 @@ static bool zeros_delay_download(const struct dc_fill *f)
 
     for (const struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next)
         is_slow = is_slow || may_zero_slowly(&t->out.target);
-    return is_slow && dc_source_has(&f->request.spec.source, DC_TRAIT_WEB);
+    return is_slow && dc_source_has_trait(&f->request.spec.source, DC_TRAIT_WEB);
 }
 
 /*
@@ -172,7 +172,7 @@ static int prepare_deferral(struct dc_fill *f, uint64_t bytes)
 }
 
 /* Writes or defers the reader's pending zeros. Consumes the borrowed buffer in `span`. */
-static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
+static int put_pending_zeros(struct dc_fill *f, struct reader *c, struct dc_span *span)
 {
     uint64_t block = f->out.sink->block, bytes = DC_MIN(c->zero_len, ZERO_RUN_MAX);
     uint64_t whole = dc_align_down(c->zero_off + bytes, block) - c->zero_off;
@@ -190,7 +190,7 @@ static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
     c->zero_len -= bytes;
     c->zero_closed = c->zero_len > 0;
     if (c->zero_len == 0 && c->later_len > 0) {
-        zero_add(c, c->later_off, c->later_len);
+        accumulate_zeros(c, c->later_off, c->later_len);
         c->later_len = 0;
     }
     if (is_deferred) {
@@ -215,20 +215,20 @@ static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
  * Returns true if an earlier run already wrote this span. A resumed stream is read from its
  * start again, and such spans are skipped.
  */
-static bool is_there(const struct dc_fill *f, const struct dc_span *span)
+static bool is_already_written(const struct dc_fill *f, const struct dc_span *span)
 {
     return f->checkpoint.resumed > 0 && f->ranges.order != READ_RANGES &&
            (!f->tables.map || f->checkpoint.rechecks) &&
            written_has(&f->checkpoint.written, span->off, span->len);
 }
 
-static enum step take_span(struct dc_fill *f, struct reader *c, struct dc_span *span)
+static enum step write_span(struct dc_fill *f, struct reader *c, struct dc_span *span)
 {
     uint64_t end = 0;
 
     if (!dc_add(span->off, span->len, &end) || end > f->out.limit) {
         dc_sink_give_back(f->out.sink, span);
-        (void)fill_too_small(f, end, "more than ");
+        (void)fill_fail_too_small(f, end, "more than ");
         return STEP_FAIL;
     }
     if (f->image.state == IMAGE_UNSIZED)
@@ -244,13 +244,13 @@ static enum step take_span(struct dc_fill *f, struct reader *c, struct dc_span *
     if (span->kind == DC_SPAN_DATA && f->checkpoint.rechecks)
         written_sum_present(&f->checkpoint.written, span->off, span->buf, (size_t)span->len,
                             f->out.sink->block, &f->checkpoint.source_sum);
-    bool there = is_there(f, span);
+    bool there = is_already_written(f, span);
     if (span->kind == DC_SPAN_DATA && !there) {
         c->zero_closed = c->zero_len > 0;
         return data_put(f, span) == 0 ? STEP_MOVED : STEP_FAIL;
     }
     if (span->kind == DC_SPAN_ZERO && !there)
-        zero_add(c, span->off, span->len);
+        accumulate_zeros(c, span->off, span->len);
     if (f->ranges.order == READ_RANGES && c->zero_len >= RAW_ZERO_RUN_MAX &&
         end % get_zeroing_unit(&f->out.target) == 0 && zeros_delay_download(f))
         c->zero_closed = true;
@@ -262,7 +262,7 @@ static enum step take_span(struct dc_fill *f, struct reader *c, struct dc_span *
  * Clips a span to the reader's range and writes it. A stream that continues from the header
  * read does not stop at the range's end by itself.
  */
-static enum step take_range(struct dc_fill *f, struct reader *c, struct dc_span *span)
+static enum step clip_and_write_span(struct dc_fill *f, struct reader *c, struct dc_span *span)
 {
     if (c->end != OPEN_END) {
         assert(span->off == c->pos);
@@ -280,7 +280,7 @@ static enum step take_range(struct dc_fill *f, struct reader *c, struct dc_span 
         span->len = DC_MIN(span->len, c->end - span->off);
     }
     c->pos = span->off + span->len;
-    return take_span(f, c, span);
+    return write_span(f, c, span);
 }
 
 static void keep_buffer(struct reader *c, void *buf)
@@ -344,13 +344,13 @@ static enum step reader_pull(struct dc_fill *f, struct reader *c, struct dc_span
     case DC_PULL_SPAN:
         if (span->buf != borrowed)
             swap_kept_buffer(c, span->buf, borrowed);
-        if (c->aside) {
+        if (c->digest_only) {
             const int rc = dc_chunk_hashes_add(f->source.chunk_hashes, span, &f->err);
 
             dc_sink_give_back(f->out.sink, span);
             return rc == 0 ? STEP_MOVED : STEP_FAIL;
         }
-        return take_range(f, c, span);
+        return clip_and_write_span(f, c, span);
     case DC_PULL_WAIT:
         if (!span->buf) {
             keep_buffer(c, borrowed);
@@ -375,12 +375,12 @@ static enum step reader_step(struct dc_fill *f, struct reader *c)
     if (!c->zero_closed && c->pos >= c->end && c->zero_len > 0)
         c->zero_closed = true;
     if (!c->zero_closed && c->pos >= c->end)
-        return reader_next(f, c, &f->err) == 0 ? STEP_MOVED : STEP_FAIL;
+        return reader_start_next_range(f, c, &f->err) == 0 ? STEP_MOVED : STEP_FAIL;
     if (!dc_sink_borrow(f->out.sink, &span))
         return STEP_FULL;
     if (!c->zero_closed)
         return reader_pull(f, c, &span);
-    return zero_put(f, c, &span) == 0 ? STEP_MOVED : STEP_FAIL;
+    return put_pending_zeros(f, c, &span) == 0 ? STEP_MOVED : STEP_FAIL;
 }
 
 /* --- The write loop --- */
@@ -392,7 +392,7 @@ static bool checkpoint_due(const struct dc_fill *f)
             dc_clock_ns() - f->out.synced_ns >= CHECKPOINT_NS);
 }
 
-bool fill_is_all_put(const struct dc_fill *f)
+bool fill_is_all_queued(const struct dc_fill *f)
 {
     return f->image.state >= IMAGE_ENDED && f->out.tail_at >= f->out.tail_end;
 }
@@ -404,10 +404,10 @@ static int put_tail_piece(struct dc_fill *f)
     struct dc_sink *sink = f->out.sink;
     const uint64_t off = f->out.tail_at;
     const uint64_t wanted =
-        dc_align_up(off + sink->submitted - sink->durable + 1, TAIL_PIECE_LEAST);
+        dc_align_up(off + sink->submitted - sink->durable + 1, TAIL_PIECE_MIN);
     uint64_t len = DC_MIN(wanted, f->out.tail_end) - off;
     const bool is_written = f->checkpoint.resumed > 0 && off + len <= written->size &&
-                            written_alike(written, off, &len);
+                            written_get_status(written, off, &len);
     struct dc_span span = {0};
 
     if (is_written) {
@@ -436,7 +436,7 @@ static enum fill_state write_tail(struct dc_fill *f)
         /* The last block was padded. */
         f->out.tail_at = dc_align_up(f->image.bytes, f->out.sink->block);
     }
-    while (!fill_is_all_put(f)) {
+    while (!fill_is_all_queued(f)) {
         const uint64_t before = f->out.tail_at;
 
         if (checkpoint_due(f))
@@ -455,14 +455,14 @@ static enum fill_state write_tail(struct dc_fill *f)
  * Queues all pending zeros, so that the checkpoint can include them. Returns false on error or
  * if no buffer is free.
  */
-static bool zeros_put(struct dc_fill *f)
+static bool put_all_pending_zeros(struct dc_fill *f)
 {
     for (unsigned i = 0; i < f->source.n_readers; i++) {
         while (f->source.readers[i].zero_len > 0) {
             struct dc_span span = {0};
 
             if (!dc_sink_borrow(f->out.sink, &span) ||
-                zero_put(f, &f->source.readers[i], &span) != 0)
+                put_pending_zeros(f, &f->source.readers[i], &span) != 0)
                 return false;
         }
     }
@@ -490,11 +490,11 @@ static enum step readers_step(struct dc_fill *f)
 
     if (!sharing_ready(f))
         return STEP_FULL;
-    if (readers_over(f))
+    if (readers_are_finished(f))
         return put_deferred_zeros(f);
     for (unsigned i = 0; i < f->source.n_readers; i++) {
         enum step got =
-            f->source.readers[i].over ? STEP_WAIT : reader_step(f, &f->source.readers[i]);
+            f->source.readers[i].finished ? STEP_WAIT : reader_step(f, &f->source.readers[i]);
 
         if (got == STEP_FAIL || got == STEP_FULL)
             return got;
@@ -506,21 +506,23 @@ static enum step readers_step(struct dc_fill *f)
 
 enum fill_state fill_write(struct dc_fill *f)
 {
-    uint64_t until = f->out.sink->submitted + BYTES_A_TURN;
+    uint64_t until = f->out.sink->submitted + BYTES_PER_BATCH;
 
     f->sharing.starved = false;
     if (f->image.state >= IMAGE_ENDED)
         return write_tail(f);
-    if (!readers_over(f))
+    if (!readers_are_finished(f))
         dc_sink_flush_ahead(f->out.sink);
-    for (int i = 0; i < SPANS_A_TURN && f->out.sink->submitted < until; i++) {
-        if (readers_over(f) && image_has_more(f))
+    for (int i = 0; i < SPANS_PER_BATCH && f->out.sink->submitted < until; i++) {
+        if (readers_are_finished(f) && image_has_more(f))
             return FILL_READ_TABLES;
-        if (readers_over(f) && deferred_zeros_is_empty(&f->out.deferred))
+        if (readers_are_finished(f) && deferred_zeros_is_empty(&f->out.deferred))
             return write_tail(f);
         if (checkpoint_due(f) && !checkpoint_must_wait(f))
-            return zeros_put(f) ? FILL_DRAIN : f->err.kind == DC_OK ? FILL_WRITE : FILL_ABORT;
-        if (f->sharing.unsettled)
+            return put_all_pending_zeros(f) ? FILL_DRAIN
+                   : f->err.kind == DC_OK   ? FILL_WRITE
+                                            : FILL_ABORT;
+        if (f->sharing.needs_drain)
             return FILL_SETTLE;
         switch (readers_step(f)) {
         case STEP_MOVED:
@@ -546,8 +548,8 @@ static void on_verified(void *arg, const struct dc_err *err)
 
     f->verify.readback = NULL; /* The read-back has freed itself. */
     f->verify.done = true;
-    f->verify.doubts = f->checkpoint.proves && !f->request.spec.verify &&
-                       err->kind == DC_DEVICE && err->sys == 0;
+    f->verify.suspects_earlier_run = f->checkpoint.needs_readback && !f->request.spec.verify &&
+                                     err->kind == DC_DEVICE && err->sys == 0;
     f->verify.verified = err->kind == DC_OK ? f->verify.bytes : f->report.verified;
     if (f->err.kind == DC_OK)
         f->err = *err;

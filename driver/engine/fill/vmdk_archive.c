@@ -40,25 +40,25 @@ struct archive_extents {
     enum {
         ORDER_GOOD,
         ORDER_UNKNOWN, /* An extent could not be placed, so only search for the descriptor. */
-        ORDER_LEARNT,  /* This pass failed, but the layout is known for a second one. */
+        ORDER_SECOND_PASS, /* This pass failed, but the layout is known for a second one. */
     } order;
-    bool placed[DC_VMDK_EXTENTS_MOST]; /* Which extents of `layout` have been seen. */
+    bool placed[DC_VMDK_EXTENTS_MAX]; /* Which extents of `layout` have been seen. */
     size_t zeros; /* Next extent to check when emitting the zero extents at the end. */
     /* Path of the descriptor in the archive. */
     char descriptor[DC_TAR_PATH + sizeof DC_VMDK_ENDING];
-    size_t folder; /* Length of the directory part of `descriptor`. */
+    size_t directory; /* Length of the directory part of `descriptor`. */
 
     /* The file that is being read. */
-    struct dc_wrapped *file;
+    struct dc_archive_member *file;
     struct dc_stage *top;         /* Last stage that reads the file, or NULL. */
     struct dc_vmdk_extent extent; /* A size of 0 means the whole file. */
     uint64_t given;               /* Bytes read so far, which matters for flat extents. */
     struct dc_buf text;
 };
 
-static const char *path_of(const struct dc_wrapped *file)
+static const char *get_member_path(const struct dc_archive_member *file)
 {
-    return choice_plain_path(file->name);
+    return skip_dot_slash(file->name);
 }
 
 /*
@@ -68,9 +68,9 @@ static void set_descriptor(struct archive_extents *a, const char *path, size_t l
                            const char *ending)
 {
     (void)snprintf(a->descriptor, sizeof a->descriptor, "%.*s%s", (int)len, path, ending);
-    a->folder = len;
-    while (a->folder > 0 && !strchr("/\\", path[a->folder - 1]))
-        a->folder--;
+    a->directory = len;
+    while (a->directory > 0 && !strchr("/\\", path[a->directory - 1]))
+        a->directory--;
 }
 
 /* --- The stages of one file --- */
@@ -90,7 +90,7 @@ void archive_extents_close_file(struct dc_stage *top, const struct dc_stage *wra
 static void close_file(struct archive_extents *a)
 {
     archive_extents_close_file(a->top, a->wrapper);
-    dc_wrapped_unref(a->file);
+    dc_archive_member_unref(a->file);
     a->top = NULL;
     a->file = NULL;
     a->step = STEP_NEXT;
@@ -130,15 +130,15 @@ static bool wants_file(void *arg, const char *path)
     if (!a->layout)
         return dc_extent_name_is_related(path, a->descriptor);
     return strcmp(path, a->descriptor) == 0 ||
-           (strncmp(path, a->descriptor, a->folder) == 0 &&
-            find_extent(a->layout, 0, path + a->folder) < a->layout->n);
+           (strncmp(path, a->descriptor, a->directory) == 0 &&
+            find_extent(a->layout, 0, path + a->directory) < a->layout->n);
 }
 
-static int refuse_double(const struct archive_extents *a, struct dc_err *err)
+static int reject_duplicate(const struct archive_extents *a, struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the archive holds %.200s more than once; " UNPACK " that you want",
-                   path_of(a->file));
+                   get_member_path(a->file));
 }
 
 /*
@@ -166,10 +166,10 @@ static int check_layout(const struct archive_extents *a, struct dc_err *err)
 
 static int place_by_layout(struct archive_extents *a, struct dc_err *err)
 {
-    const size_t i = find_extent(a->layout, 0, path_of(a->file) + a->folder);
+    const size_t i = find_extent(a->layout, 0, get_member_path(a->file) + a->directory);
 
     if (a->placed[i])
-        return refuse_double(a, err);
+        return reject_duplicate(a, err);
     a->placed[i] = true;
     a->extent = a->layout->extents[i];
     return 0;
@@ -182,11 +182,11 @@ static int place_by_name(struct archive_extents *a, struct dc_err *err)
 {
     struct dc_extent_name name = {0};
 
-    (void)dc_extent_name_parse(path_of(a->file), &name);
+    (void)dc_extent_name_parse(get_member_path(a->file), &name);
     a->extent = (struct dc_vmdk_extent){.kind = name.sparse ? DC_EXTENT_SPARSE : DC_EXTENT_FLAT,
                                         .start = a->guessed->bytes};
-    if (find_extent(a->guessed, 0, path_of(a->file) + a->folder) < a->guessed->n)
-        return refuse_double(a, err);
+    if (find_extent(a->guessed, 0, get_member_path(a->file) + a->directory) < a->guessed->n)
+        return reject_duplicate(a, err);
     if (DC_MAX(name.number, 1u) != a->guessed->n + 1 || a->extent.start % a->stream.block != 0)
         a->order = ORDER_UNKNOWN;
     if (a->order == ORDER_GOOD || a->options.repeatable)
@@ -194,12 +194,12 @@ static int place_by_name(struct archive_extents *a, struct dc_err *err)
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the extent %.150s comes before its descriptor, and not after the extents "
                    "before it; check that none is missing, and " REPACK,
-                   path_of(a->file));
+                   get_member_path(a->file));
 }
 
-static int ask_second_pass(struct archive_extents *a, struct dc_err *err)
+static int request_second_pass(struct archive_extents *a, struct dc_err *err)
 {
-    a->order = ORDER_LEARNT;
+    a->order = ORDER_SECOND_PASS;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the descriptor %.150s comes after its extents, and they are not what their "
                    "names say; " REPACK,
@@ -209,8 +209,8 @@ static int ask_second_pass(struct archive_extents *a, struct dc_err *err)
 static int confirm_guess(struct archive_extents *a, struct dc_err *err)
 {
     if (a->order != ORDER_GOOD ||
-        (a->options.promised > 0 && a->options.promised != a->layout->bytes))
-        return ask_second_pass(a, err);
+        (a->options.announced_bytes > 0 && a->options.announced_bytes != a->layout->bytes))
+        return request_second_pass(a, err);
     for (size_t i = 0; i < a->guessed->n; i++) {
         const struct dc_vmdk_extent *g = &a->guessed->extents[i];
         const size_t at = find_extent(a->layout, 0, g->name);
@@ -218,7 +218,7 @@ static int confirm_guess(struct archive_extents *a, struct dc_err *err)
 
         if (at == a->layout->n || x->kind != g->kind || x->start != g->start ||
             x->bytes != g->bytes)
-            return ask_second_pass(a, err);
+            return request_second_pass(a, err);
         a->placed[at] = true;
     }
     return 0;
@@ -243,12 +243,12 @@ static int begin_extent(struct archive_extents *a, struct dc_err *err)
 
 static int begin_file(struct archive_extents *a, struct dc_err *err)
 {
-    const char *path = path_of(a->file);
+    const char *path = get_member_path(a->file);
 
-    if (a->layout ? strcmp(path, a->descriptor) != 0 : !dc_extent_name_may_describe(path))
+    if (a->layout ? strcmp(path, a->descriptor) != 0 : !dc_name_may_be_vmdk_descriptor(path))
         return begin_extent(a, err);
-    if (a->options.described)
-        return refuse_double(a, err);
+    if (a->options.descriptor_seen)
+        return reject_duplicate(a, err);
     a->step = STEP_DESCRIPTOR;
     return open_content(a, err);
 }
@@ -256,7 +256,7 @@ static int begin_file(struct archive_extents *a, struct dc_err *err)
 static enum dc_pull take_next_file(struct archive_extents *a, struct dc_err *err)
 {
     enum dc_pull got =
-        a->file ? DC_PULL_SPAN : dc_wrapper_next(a->wrapper, wants_file, a, &a->file, err);
+        a->file ? DC_PULL_SPAN : dc_wrapper_next_file(a->wrapper, wants_file, a, &a->file, err);
 
     if (got == DC_PULL_END) {
         a->step = STEP_REST;
@@ -303,8 +303,9 @@ static int end_extent(struct archive_extents *a, struct dc_err *err)
                        "it has only %" PRIu64 " bytes, fewer than the descriptor needs; fetch "
                        "the archive again",
                        a->given);
-    if (!a->layout && dc_vmdk_layout_add(a->guessed, x->kind, path_of(a->file) + a->folder,
-                                         x->bytes > 0 ? x->bytes : a->given, 0, err) != 0)
+    if (!a->layout &&
+        dc_vmdk_layout_add(a->guessed, x->kind, get_member_path(a->file) + a->directory,
+                           x->bytes > 0 ? x->bytes : a->given, 0, err) != 0)
         return -1;
     close_file(a);
     return 0;
@@ -335,7 +336,7 @@ static enum dc_pull read_data(struct archive_extents *a, struct dc_span *span,
 int archive_extents_parse(const struct dc_buf *text, const char *path,
                           struct dc_vmdk_layout **ret, struct dc_err *err)
 {
-    dc_autofree char *copy = strdup(choice_plain_path(path));
+    dc_autofree char *copy = strdup(skip_dot_slash(path));
 
     if (!copy)
         return dc_fail(err, DC_NO_MEMORY, 0, "VMDK descriptor");
@@ -345,11 +346,11 @@ int archive_extents_parse(const struct dc_buf *text, const char *path,
     return 0;
 }
 
-static int take_descriptor(struct archive_extents *a, struct dc_err *err)
+static int handle_descriptor(struct archive_extents *a, struct dc_err *err)
 {
     char digest[DC_SHA256_HEX];
 
-    a->options.described = true;
+    a->options.descriptor_seen = true;
     if (a->layout) {
         if (dc_sha256_hex(a->text.data, a->text.len, digest, err) != 0)
             return -1;
@@ -371,12 +372,12 @@ static enum dc_pull read_descriptor(struct archive_extents *a, struct dc_err *er
     if ((got == DC_PULL_END || a->text.len >= DC_IMAGE_HEAD_BYTES) &&
         (a->text.len == 0 || !dc_vmdk_is_descriptor(a->text.data, a->text.len))) {
         dc_err_clear(err);
-        (void)dc_fail(err, DC_UNSUPPORTED, 0, DC_NOT_DESCRIBED, a->descriptor);
+        (void)dc_fail(err, DC_UNSUPPORTED, 0, DC_NOT_A_DESCRIPTOR, a->descriptor);
         return DC_PULL_FAIL;
     }
     if (got != DC_PULL_END)
         return got;
-    if (take_descriptor(a, err) != 0)
+    if (handle_descriptor(a, err) != 0)
         return DC_PULL_FAIL;
     close_file(a);
     return DC_PULL_SPAN;
@@ -391,7 +392,7 @@ static bool needs_descriptor(const struct archive_extents *a)
     const struct dc_vmdk_extent *first = a->guessed->extents;
     struct dc_extent_name name = {0};
 
-    if (a->options.named || a->order != ORDER_GOOD || a->guessed->n != 1)
+    if (a->options.requires_descriptor || a->order != ORDER_GOOD || a->guessed->n != 1)
         return true;
     (void)dc_extent_name_parse(first->name, &name);
     return name.sparse ||
@@ -411,12 +412,12 @@ static int check_complete(struct archive_extents *a, struct dc_err *err)
          * An extent with an unrelated name may have been skipped before the descriptor was
          * read.
          */
-        if (!dc_extent_name_is_related(name, a->descriptor + a->folder))
-            a->order = ORDER_LEARNT;
+        if (!dc_extent_name_is_related(name, a->descriptor + a->directory))
+            a->order = ORDER_SECOND_PASS;
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "the VMDK descriptor %.150s needs the file %.150s beside it, and the "
                        "archive has none%s; pack the descriptor, then all of its extents",
-                       a->descriptor, name, a->order == ORDER_LEARNT ? " after it" : "");
+                       a->descriptor, name, a->order == ORDER_SECOND_PASS ? " after it" : "");
     }
     return 0;
 }
@@ -431,7 +432,7 @@ static enum dc_pull read_rest(struct archive_extents *a, struct dc_err *err)
     return check_complete(a, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
 }
 
-static enum dc_pull give_zeros(struct archive_extents *a, struct dc_span *span)
+static enum dc_pull emit_zero_extent(struct archive_extents *a, struct dc_span *span)
 {
     if (!a->layout || a->zeros == a->layout->n)
         return DC_PULL_END;
@@ -459,7 +460,7 @@ static enum dc_pull take_step(struct archive_extents *a, struct dc_span *span,
     case STEP_ZEROS:
         break;
     }
-    return give_zeros(a, span);
+    return emit_zero_extent(a, span);
 }
 
 /* --- The stage --- */
@@ -474,7 +475,7 @@ static enum dc_pull extents_pull(struct dc_stage *st, struct dc_span *span, stru
     for (span->len = 0; got == DC_PULL_SPAN && span->len == 0;)
         got = take_step(a, span, err);
     if (got == DC_PULL_FAIL && (a->step == STEP_HEAD || a->step == STEP_DATA))
-        (void)dc_wrap(err, "the extent %.150s", path_of(a->file));
+        (void)dc_wrap(err, "the extent %.150s", get_member_path(a->file));
     return got;
 }
 
@@ -511,13 +512,13 @@ int archive_extents_open(struct dc_stage *wrapper,
     a->wrapper = wrapper;
     a->options = *options;
     a->layout = dc_vmdk_layout_ref(options->layout);
-    a->file = dc_wrapped_ref(options->first);
+    a->file = dc_archive_member_ref(options->first);
     a->top = options->first_top;
-    a->text = DC_BUF(DC_VMDK_DESCRIPTOR_MOST);
+    a->text = DC_BUF(DC_VMDK_DESCRIPTOR_MAX);
     if (a->layout)
         set_descriptor(a, a->layout->path, strlen(a->layout->path), "");
-    else if (dc_extent_name_parse(path_of(a->file), &name))
-        set_descriptor(a, path_of(a->file), name.stem, DC_VMDK_ENDING);
+    else if (dc_extent_name_parse(get_member_path(a->file), &name))
+        set_descriptor(a, get_member_path(a->file), name.stem, DC_VMDK_ENDING);
     *ret = &dc_steal(a)->st;
     return 0;
 }
@@ -532,9 +533,9 @@ void archive_extents_begin(struct dc_stage *st, const struct dc_image_stream_opt
     a->block_bytes = block_bytes;
 }
 
-struct dc_vmdk_layout *archive_extents_learnt(const struct dc_stage *st)
+struct dc_vmdk_layout *archive_extents_get_retry_layout(const struct dc_stage *st)
 {
     const struct archive_extents *a = (const struct archive_extents *)st;
 
-    return a->order == ORDER_LEARNT && a->options.repeatable ? a->layout : NULL;
+    return a->order == ORDER_SECOND_PASS && a->options.repeatable ? a->layout : NULL;
 }

@@ -14,15 +14,16 @@
 struct archive_extents_options {
     /* The parsed descriptor with its path, or NULL if not known yet. A reference is taken. */
     struct dc_vmdk_layout *layout;
-    bool described; /* The descriptor has already been read and will not appear again. */
+    bool descriptor_seen; /* The descriptor has already been read and will not appear again. */
     /*
      * If `layout` is NULL: the archive's current extent file, and the last stage that reads it.
      */
-    struct dc_wrapped *first;
+    struct dc_archive_member *first;
     struct dc_stage *first_top;
-    bool named;        /* The user selected the descriptor by name, so it must be present. */
-    uint64_t promised; /* Disk size already reported to the fill, or 0. */
-    bool repeatable;   /* The archive can be read a second time once the layout is known. */
+    /* The user selected the descriptor by name, so it must be present. */
+    bool requires_descriptor;
+    uint64_t announced_bytes; /* Disk size already reported to the fill, or 0. */
+    bool repeatable; /* The archive can be read a second time once the layout is known. */
     struct dc_decode_options decode; /* For decompressing zip members. */
 };
 
@@ -44,7 +45,7 @@ void archive_extents_begin(struct dc_stage *st, const struct dc_image_stream_opt
  * After a failure, returns the layout (borrowed) to use for a second pass, or NULL if a second
  * pass would not help.
  */
-struct dc_vmdk_layout *archive_extents_learnt(const struct dc_stage *st);
+struct dc_vmdk_layout *archive_extents_get_retry_layout(const struct dc_stage *st);
 
 /* Parses the VMDK descriptor `text`, found at `path` in an archive. */
 int archive_extents_parse(const struct dc_buf *text, const char *path,

@@ -15,8 +15,8 @@
 
 bool descriptor_is_wanted(const struct pipeline *p)
 {
-    return p->want == PIPELINE_IMAGE ||
-           (p->want == PIPELINE_NAMED && p->named == &dc_image_vmdk);
+    return p->mode == PIPELINE_IMAGE ||
+           (p->mode == PIPELINE_NAMED && p->required_format == &dc_image_vmdk);
 }
 
 /*
@@ -35,8 +35,8 @@ static bool is_streamed_extent(const struct pipeline *p, const char *format, con
     if (name.number > 1 || (p->wanted && p->wanted[0]))
         return true;
     if (name.sparse)
-        return dc_vmdk_parse(head, len, &h, &ignored) == 0 && !h.described &&
-               !dc_vmdk_is_packed(&h);
+        return dc_vmdk_parse(head, len, &h, &ignored) == 0 && !h.has_descriptor &&
+               !dc_vmdk_is_compressed(&h);
     return strcmp(format, "raw") == 0 || strcmp(format, "text") == 0;
 }
 
@@ -44,12 +44,12 @@ bool descriptor_begin(struct pipeline *p, const char *format, const void *head, 
 {
     const enum dc_source_kind kind = p->extents.spec.spec.kind;
     const bool reaches_extents =
-        p->disk ? p->disk->may_describe : dc_kind_has(kind, DC_TRAIT_SIBLINGS);
+        p->disk ? p->disk->may_be_descriptor : dc_kind_has_trait(kind, DC_TRAIT_SIBLINGS);
 
     if (!descriptor_is_wanted(p))
         return false;
     /* An archive member qualifies only if it has no compression besides the zip's own. */
-    if (p->disk && p->unpacks != p->disk_unpacks + (p->disk->deflated || p->disk->codec))
+    if (p->disk && p->n_decoders != p->archive_decoders + (p->disk->deflated || p->disk->codec))
         return false;
     if (is_streamed_extent(p, format, head, len)) {
         p->extents.step = EXTENTS_GUESSING;
@@ -60,7 +60,7 @@ bool descriptor_begin(struct pipeline *p, const char *format, const void *head, 
         (void)dc_image_vmdk.parse(head, len, UINT64_MAX, &p->head, &p->source->info.image,
                                   &ignored);
         p->extents.step = EXTENTS_READING_TEXT;
-        p->extents.text = DC_BUF(DC_VMDK_DESCRIPTOR_MOST);
+        p->extents.text = DC_BUF(DC_VMDK_DESCRIPTOR_MAX);
     }
     return p->extents.step != EXTENTS_NONE;
 }
@@ -72,7 +72,7 @@ static bool can_read_again(const struct pipeline *p)
 {
     const enum dc_source_kind kind = p->extents.spec.spec.kind;
 
-    return !dc_kind_has(kind, DC_TRAIT_PIPE | DC_TRAIT_PUSHED);
+    return !dc_kind_has_trait(kind, DC_TRAIT_PIPE | DC_TRAIT_PUSHED);
 }
 
 static int open_archive_stage(struct pipeline *p, struct archive_extents_options *options,
@@ -81,13 +81,13 @@ static int open_archive_stage(struct pipeline *p, struct archive_extents_options
     struct dc_source_info *info = &p->source->info;
 
     options->layout = p->extents.layout;
-    options->decode = pipeline_decode_options(p, p->disk_unpacks);
+    options->decode = pipeline_decode_options(p, p->archive_decoders);
     if (archive_extents_open(p->wrapper, options, &p->extents.stage, err) != 0)
         return -1;
     p->top = p->extents.stage;
     p->peek = p->sum = NULL;
     p->extents.step = EXTENTS_READY;
-    info->virtual_bytes = options->layout ? options->layout->bytes : options->promised;
+    info->virtual_bytes = options->layout ? options->layout->bytes : options->announced_bytes;
     p->head =
         (struct dc_image_head){.format = &dc_image_vmdk, .virtual_bytes = info->virtual_bytes};
     (void)snprintf(info->inner, sizeof info->inner, "%s", dc_image_vmdk.name);
@@ -98,23 +98,24 @@ static int open_archive_stage(struct pipeline *p, struct archive_extents_options
  * Starts reading extents before the descriptor is known. An unnumbered extent, as ESXi writes,
  * is the whole disk and so gives its size.
  */
-static int begin_guessing(struct pipeline *p, struct dc_err *err)
+static int begin_without_descriptor(struct pipeline *p, struct dc_err *err)
 {
     struct dc_extent_name name;
     struct archive_extents_options options = {.first = p->disk,
-                                              .named = p->wanted && p->wanted[0],
+                                              .requires_descriptor = p->wanted && p->wanted[0],
                                               .first_top = p->top,
                                               .repeatable = can_read_again(p)};
 
     if (dc_extent_name_parse(p->disk->name, &name) && name.number == 0)
-        options.promised = p->disk->zipped ? p->disk->unpacked : p->disk->bytes;
+        options.announced_bytes = p->disk->zipped ? p->disk->unpacked : p->disk->bytes;
     return open_archive_stage(p, &options, err);
 }
 
 static int follow_in_archive(struct pipeline *p, struct dc_err *err)
 {
-    struct archive_extents_options options = {
-        .described = !p->wrapper_seeks, .repeatable = !p->wrapper_seeks && can_read_again(p)};
+    struct archive_extents_options options = {.descriptor_seen = !p->wrapper_seeks,
+                                              .repeatable =
+                                                  !p->wrapper_seeks && can_read_again(p)};
 
     if (archive_extents_parse(&p->extents.text, p->disk->name, &p->extents.layout, err) != 0)
         return -1;
@@ -125,12 +126,12 @@ static int follow_in_archive(struct pipeline *p, struct dc_err *err)
     return open_archive_stage(p, &options, err);
 }
 
-int descriptor_begin_again(struct pipeline *p, struct dc_err *err)
+int descriptor_begin_second_pass(struct pipeline *p, struct dc_err *err)
 {
     struct dc_source_info *info = &p->source->info;
 
     (void)snprintf(info->disk, sizeof info->disk, "%.255s", p->extents.layout->path);
-    if (dc_wrapper_assume(p->wrapper, p->extents.layout->path, err) != 0)
+    if (dc_wrapper_set_disk_path(p->wrapper, p->extents.layout->path, err) != 0)
         return -1;
     return open_archive_stage(p, &(struct archive_extents_options){0}, err);
 }
@@ -160,8 +161,8 @@ static int replace_source(struct pipeline *p, struct dc_err *err)
     p->source = files;
     p->top = &files->st;
     p->peek = p->digest = NULL;
-    p->unpacks = 0;
-    x->step = EXTENTS_SURVEYING;
+    p->n_decoders = 0;
+    x->step = EXTENTS_PROBING;
     if (!x->descriptor_digest[0])
         return 0;
     (void)snprintf(algorithm, sizeof algorithm, "%.*s", (int)strcspn(x->descriptor_digest, ":"),
@@ -172,12 +173,12 @@ static int replace_source(struct pipeline *p, struct dc_err *err)
     return 0;
 }
 
-enum dc_pull descriptor_follow(struct pipeline *p, struct dc_err *err)
+enum dc_pull descriptor_open_extents(struct pipeline *p, struct dc_err *err)
 {
     struct pipeline_extents *x = &p->extents;
     enum dc_pull got = DC_PULL_SPAN;
 
-    if (x->step == EXTENTS_GUESSING && begin_guessing(p, err) != 0)
+    if (x->step == EXTENTS_GUESSING && begin_without_descriptor(p, err) != 0)
         return DC_PULL_FAIL;
     if (x->step == EXTENTS_READING_TEXT) {
         got = dc_vmdk_descriptor_read(p->top, &x->text, err);
@@ -187,13 +188,13 @@ enum dc_pull descriptor_follow(struct pipeline *p, struct dc_err *err)
             return DC_PULL_FAIL;
         dc_buf_free(&x->text);
     }
-    if (x->step != EXTENTS_SURVEYING)
+    if (x->step != EXTENTS_PROBING)
         return DC_PULL_SPAN;
-    got = dc_source_extents_survey(p->source, err);
+    got = dc_source_extents_probe(p->source, err);
     if (got == DC_PULL_SPAN) {
-        dc_vmdk_head_join(x->layout, &p->head);
+        dc_vmdk_head_from_layout(x->layout, &p->head);
         x->step = EXTENTS_READY;
-        p->forward = false;
+        p->forward_only = false;
     }
     return got;
 }

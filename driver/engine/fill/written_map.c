@@ -10,22 +10,22 @@
 #include "base/text/buf.h"
 
 enum {
-    GRANULE_LEAST = 64 * 1024, /* Matches the smallest unit of zero detection. */
-    GRANULE_MOST = 64 * 1024 * 1024,
+    GRANULE_MIN = 64 * 1024, /* Matches the smallest unit of zero detection. */
+    GRANULE_MAX = 64 * 1024 * 1024,
     /* Maximum for sizes up to WRITTEN_UNSIZED. Existing journals depend on it. */
     GRANULE_USUAL = 4 * 1024 * 1024,
-    GRANULES_MOST = 512 * 1024, /* 2 MiB of counters. */
-    RANGE_TEXT = 40,            /* Room for "0123456789abcdef+0123456789abcdef ". */
+    MAX_GRANULES = 512 * 1024, /* 2 MiB of counters. */
+    RANGE_TEXT = 40,           /* Room for "0123456789abcdef+0123456789abcdef ". */
 };
 
 int written_open(uint64_t size, bool sums, struct written_map *ret, struct dc_err *err)
 {
-    struct written_map c = {.size = size, .granule = GRANULE_LEAST};
-    uint32_t most = size > WRITTEN_UNSIZED ? GRANULE_MOST : GRANULE_USUAL;
+    struct written_map c = {.size = size, .granule = GRANULE_MIN};
+    uint32_t most = size > WRITTEN_UNSIZED ? GRANULE_MAX : GRANULE_USUAL;
 
-    while (c.granule < most && size / c.granule > GRANULES_MOST - 1)
+    while (c.granule < most && size / c.granule > MAX_GRANULES - 1)
         c.granule *= 2;
-    c.size = DC_MIN(size, (uint64_t)c.granule * GRANULES_MOST);
+    c.size = DC_MIN(size, (uint64_t)c.granule * MAX_GRANULES);
     c.n = (size_t)(c.size / c.granule + (c.size % c.granule > 0));
     c.missing = malloc(c.n * sizeof *c.missing + 1);
     if (sums)
@@ -69,7 +69,7 @@ void written_add(struct written_map *c, uint64_t off, uint64_t len)
 
         c->missing[i] -= DC_MIN(part, c->missing[i]);
         if (!was_there && c->missing[i] == 0) {
-            c->there += written_granule_bytes(c, i);
+            c->complete_bytes += written_granule_bytes(c, i);
             if (c->sums)
                 dc_sum_merge(&c->sum, &c->sums[i]);
         }
@@ -78,8 +78,8 @@ void written_add(struct written_map *c, uint64_t off, uint64_t len)
     }
 }
 
-void written_sum(struct written_map *c, uint64_t off, const void *data, size_t len,
-                 uint32_t block)
+void written_add_checksum(struct written_map *c, uint64_t off, const void *data, size_t len,
+                          uint32_t block)
 {
     const char *from = data;
 
@@ -100,7 +100,7 @@ void written_sum_present(const struct written_map *c, uint64_t off, const void *
 {
     for (uint64_t done = 0, alike; done < len; done += alike) {
         alike = len - done;
-        if (written_alike(c, off + done, &alike))
+        if (written_get_status(c, off + done, &alike))
             dc_sum_add(sum, off + done, (const char *)data + done, (size_t)alike, block);
     }
 }
@@ -128,14 +128,14 @@ bool written_has(const struct written_map *c, uint64_t off, uint64_t len)
 }
 
 /* Returns the first granule in [i, end) whose completeness equals `there`, or `end`. */
-static size_t written_next(const struct written_map *c, size_t i, size_t end, bool there)
+static size_t find_granule(const struct written_map *c, size_t i, size_t end, bool there)
 {
     while (i < end && (c->missing[i] == 0) != there)
         i++;
     return i;
 }
 
-bool written_alike(const struct written_map *c, uint64_t off, uint64_t *ret_len)
+bool written_get_status(const struct written_map *c, uint64_t off, uint64_t *ret_len)
 {
     if (off >= c->size)
         return false;
@@ -144,25 +144,25 @@ bool written_alike(const struct written_map *c, uint64_t off, uint64_t *ret_len)
     bool there = c->missing[i] == 0;
     /* Scan only the requested range, since this is called for every entry of a cluster map. */
     uint64_t left = c->size - off, last = (off + DC_MIN(*ret_len, left) - 1) / c->granule;
-    size_t next = written_next(c, i, (size_t)last + 1, !there);
+    size_t next = find_granule(c, i, (size_t)last + 1, !there);
     uint64_t end = (uint64_t)next * c->granule;
     if (next < c->n || there) /* An unwritten range continues past the end of the map. */
         *ret_len = DC_MIN(*ret_len, DC_MIN(end, c->size) - off);
     return there;
 }
 
-bool written_gap(const struct written_map *c, uint64_t from, uint64_t *ret_off,
-                 uint64_t *ret_len)
+bool written_find_gap(const struct written_map *c, uint64_t from, uint64_t *ret_off,
+                      uint64_t *ret_len)
 {
     if (from >= c->size)
         return false;
 
-    size_t first = written_next(c, (size_t)(from / c->granule), c->n, false);
+    size_t first = find_granule(c, (size_t)(from / c->granule), c->n, false);
     if (first == c->n)
         return false;
 
     uint64_t start = (uint64_t)first * c->granule;
-    uint64_t end = (uint64_t)written_next(c, first, c->n, true) * c->granule;
+    uint64_t end = (uint64_t)find_granule(c, first, c->n, true) * c->granule;
     start = DC_MAX(start, from);
     *ret_off = start;
     *ret_len = DC_MIN(end, c->size) - start;
@@ -178,27 +178,27 @@ uint64_t written_end(const struct written_map *c)
     return DC_MIN((uint64_t)n * c->granule, c->size);
 }
 
-size_t written_ranges(const struct written_map *c)
+size_t written_count_ranges(const struct written_map *c)
 {
     size_t ranges = 0;
 
-    for (size_t i = 0; (i = written_next(c, i, c->n, true)) < c->n; ranges++)
-        i = written_next(c, i, c->n, false);
+    for (size_t i = 0; (i = find_granule(c, i, c->n, true)) < c->n; ranges++)
+        i = find_granule(c, i, c->n, false);
     return ranges;
 }
 
-char *written_text(const struct written_map *c, size_t max_ranges)
+char *written_format_ranges(const struct written_map *c, size_t max_ranges)
 {
     dc_autobuf struct dc_buf b = DC_BUF(max_ranges * RANGE_TEXT + 1);
     size_t i = 0;
 
     (void)dc_buf_adds(&b, "");
     for (size_t ranges = 0; ranges < max_ranges; ranges++) {
-        size_t first = written_next(c, i, c->n, true);
+        size_t first = find_granule(c, i, c->n, true);
 
         if (first == c->n)
             break;
-        i = written_next(c, first, c->n, false);
+        i = find_granule(c, first, c->n, false);
         uint64_t start = (uint64_t)first * c->granule, end = (uint64_t)i * c->granule;
         end = DC_MIN(end, c->size);
         (void)dc_buf_addf(&b, "%s%" PRIx64 "+%" PRIx64, ranges > 0 ? " " : "", start,
@@ -220,7 +220,7 @@ static bool read_hex(const char **at, char stop, uint64_t *ret)
     return true;
 }
 
-bool written_read(struct written_map *c, const char *text)
+bool written_parse_ranges(struct written_map *c, const char *text)
 {
     uint64_t before = 0;
 
@@ -236,7 +236,7 @@ bool written_read(struct written_map *c, const char *text)
     return true;
 }
 
-char *written_bits(const struct written_map *c)
+char *written_format_bitmap(const struct written_map *c)
 {
     static const char digits[] = "0123456789abcdef";
     size_t len = (c->n + 3) / 4;
@@ -254,7 +254,7 @@ char *written_bits(const struct written_map *c)
     return text;
 }
 
-bool written_read_bits(struct written_map *c, const char *text)
+bool written_parse_bitmap(struct written_map *c, const char *text)
 {
     static const char digits[] = "0123456789abcdef";
     size_t len = strlen(text);

@@ -16,10 +16,10 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#define CHUNK_LEAST (64 * DC_KIB)
+#define CHUNK_MIN (64 * DC_KIB)
 
 struct dc_chunk_hashes {
-    struct dc_memory_part memory;
+    struct dc_memory_charge memory;
     uint64_t file_bytes, chunk_bytes;
     XXH64_state_t partial; /* Hash state of the current chunk in dc_chunk_hashes_add(). */
     uint64_t hashes[];     /* 0 for chunks that have not been read. */
@@ -29,8 +29,8 @@ int dc_chunk_hashes_new(uint64_t file_bytes, uint64_t table_bytes,
                         struct dc_memory_account *account, struct dc_chunk_hashes **ret,
                         struct dc_err *err)
 {
-    struct dc_memory_part memory = {.account = account};
-    uint64_t chunk = CHUNK_LEAST;
+    struct dc_memory_charge memory = {.account = account};
+    uint64_t chunk = CHUNK_MIN;
 
     while (file_bytes / chunk * sizeof(uint64_t) > DC_MAX(table_bytes, chunk))
         chunk *= 2;

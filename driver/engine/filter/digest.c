@@ -22,7 +22,7 @@ enum { OWN_KEEPS = 3 };
 /*
  * The headers of an image are within these first bytes, which may be read again after a seek.
  */
-#define HEAD_MOST (8 * DC_MIB)
+#define HEAD_MAX (8 * DC_MIB)
 
 struct filter_digest {
     struct dc_stage st;
@@ -54,7 +54,7 @@ static void spare_pop(struct filter_digest *f)
     memmove(f->spares, f->spares + 1, --f->n_spares * sizeof *f->spares);
 }
 
-static void up_has_ended(struct filter_digest *f)
+static void on_upstream_end(struct filter_digest *f)
 {
     f->up_ended = true;
     if (!f->to_the_end)
@@ -94,7 +94,7 @@ static enum dc_pull pass_spare_up(struct filter_digest *f, struct dc_err *err)
 }
 
 /* Sends the first spare buffer to the hash thread, unless it is empty. */
-static void fill_done(struct filter_digest *f, enum dc_span_kind kind)
+static void queue_filled_spare(struct filter_digest *f, enum dc_span_kind kind)
 {
     struct dc_span span = f->spares[0];
 
@@ -120,7 +120,7 @@ static enum dc_pull fill_spare(struct filter_digest *f, struct dc_err *err)
     enum dc_pull got = dc_stage_pull(f->st.up, &piece, err);
 
     if (got == DC_PULL_END)
-        fill_done(f, DC_SPAN_DATA);
+        queue_filled_spare(f, DC_SPAN_DATA);
     if (got != DC_PULL_SPAN)
         return got;
     /* Without `whole_holes`, a source's holes fit the buffer. */
@@ -130,7 +130,7 @@ static enum dc_pull fill_spare(struct filter_digest *f, struct dc_err *err)
         memset(piece.buf, 0, (size_t)piece.len);
     f->filled += (size_t)piece.len;
     if (f->filled == f->spares[0].cap)
-        fill_done(f, hole ? DC_SPAN_ZERO : DC_SPAN_DATA);
+        queue_filled_spare(f, hole ? DC_SPAN_ZERO : DC_SPAN_DATA);
     return DC_PULL_SPAN;
 }
 
@@ -143,14 +143,15 @@ static enum dc_pull refill_spares(struct filter_digest *f, struct dc_err *err)
     enum dc_pull got = DC_PULL_SPAN;
 
     while (got == DC_PULL_SPAN && !f->up_ended && f->n_spares > 0 &&
-           digest_thread_room(f->digest_thread) > 0)
+           digest_thread_count_free_slots(f->digest_thread) > 0)
         got = f->st.up->keeps > 0 ? pass_spare_up(f, err) : fill_spare(f, err);
     if (got == DC_PULL_END)
-        up_has_ended(f);
+        on_upstream_end(f);
     return got;
 }
 
-static enum dc_pull kept_wait(struct filter_digest *f, struct dc_span *span, struct dc_err *err)
+static enum dc_pull keep_buffer_and_wait(struct filter_digest *f, struct dc_span *span,
+                                         struct dc_err *err)
 {
     if (f->held < f->st.keeps) {
         spare_push(f, span);
@@ -169,13 +170,14 @@ static enum dc_pull kept_wait(struct filter_digest *f, struct dc_span *span, str
     return DC_PULL_WAIT;
 }
 
-static enum dc_pull kept_pull(struct filter_digest *f, struct dc_span *span, struct dc_err *err)
+static enum dc_pull pull_async(struct filter_digest *f, struct dc_span *span,
+                               struct dc_err *err)
 {
     const struct dc_span *ready = digest_thread_ready(f->digest_thread);
     struct dc_span borrowed = *span, made;
 
     if (!ready)
-        return kept_wait(f, span, err);
+        return keep_buffer_and_wait(f, span, err);
     if (digest_thread_take(f->digest_thread, &made, err) != 0)
         return DC_PULL_FAIL;
     *span = made;
@@ -190,25 +192,25 @@ static enum dc_pull kept_pull(struct filter_digest *f, struct dc_span *span, str
 }
 
 /* Serves a pull whose buffer may not be kept, by hashing it synchronously. */
-static enum dc_pull pull_borrowed(struct filter_digest *f, struct dc_span *span,
-                                  struct dc_err *err)
+static enum dc_pull pull_sync(struct filter_digest *f, struct dc_span *span, struct dc_err *err)
 {
     enum dc_pull got = dc_stage_pull(f->st.up, span, err);
 
     assert(f->held == 0);
     if (got == DC_PULL_END)
-        up_has_ended(f);
+        on_upstream_end(f);
     if (got != DC_PULL_SPAN)
         return got;
     f->next = span->off + span->len;
     if (f->is_suspended)
         return early_reads_add(&f->early, span, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
-    const bool is_head = !f->has_sought && span->off < HEAD_MOST;
+    const bool is_head = !f->has_sought && span->off < HEAD_MAX;
     if (!is_head && span->off <= dc_digest_bytes(digest_thread_state(f->digest_thread)))
         early_reads_compare(&f->early, span);
     else if (early_reads_add(&f->early, span, err) != 0)
         return DC_PULL_FAIL;
-    return digest_thread_pass(f->digest_thread, span, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
+    return digest_thread_hash_inline(f->digest_thread, span, err) == 0 ? DC_PULL_SPAN
+                                                                       : DC_PULL_FAIL;
 }
 
 static enum dc_pull digest_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
@@ -216,7 +218,7 @@ static enum dc_pull digest_pull(struct dc_stage *st, struct dc_span *span, struc
     struct filter_digest *f = (struct filter_digest *)st;
 
     span->whole_holes = false; /* Holes are hashed too, so take them one buffer at a time. */
-    return span->keep ? kept_pull(f, span, err) : pull_borrowed(f, span, err);
+    return span->keep ? pull_async(f, span, err) : pull_sync(f, span, err);
 }
 
 static int digest_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)

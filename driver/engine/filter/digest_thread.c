@@ -169,7 +169,7 @@ void digest_thread_free(struct digest_thread *h)
 }
 
 /* No lock is needed, since only the calling thread changes these two counters. */
-unsigned digest_thread_room(const struct digest_thread *h)
+unsigned digest_thread_count_free_slots(const struct digest_thread *h)
 {
     return h->slots - (unsigned)(h->added_n - h->taken_n);
 }
@@ -180,7 +180,7 @@ bool digest_thread_empty(const struct digest_thread *h)
 }
 
 /* Selects the part of the span that extends the hashed prefix. */
-static void piece_cut(struct digest_thread *h, struct piece *p)
+static void select_bytes_to_hash(struct digest_thread *h, struct piece *p)
 {
     uint64_t end = p->span.off + p->span.len; /* A stage never returns a span that overflows. */
 
@@ -196,22 +196,23 @@ void digest_thread_add(struct digest_thread *h, const struct dc_span *span)
 {
     struct piece *p = piece_at(h, h->added_n);
 
-    assert(digest_thread_room(h) > 0);
+    assert(digest_thread_count_free_slots(h) > 0);
     p->span = *span; /* The thread ignores this slot until `added_n` is incremented. */
-    piece_cut(h, p);
+    select_bytes_to_hash(h, p);
     dc_monitor_lock(&h->monitor);
     h->added_n++;
     dc_monitor_wake_one(&h->monitor);
     dc_monitor_unlock(&h->monitor);
 }
 
-int digest_thread_pass(struct digest_thread *h, const struct dc_span *span, struct dc_err *err)
+int digest_thread_hash_inline(struct digest_thread *h, const struct dc_span *span,
+                              struct dc_err *err)
 {
     struct piece *p = piece_at(h, h->added_n);
 
     assert(digest_thread_empty(h)); /* The hash thread is idle, so the digest is safe to use. */
     p->span = *span;
-    piece_cut(h, p);
+    select_bytes_to_hash(h, p);
     if (!piece_hash(h, p, err))
         return -1;
     dc_digest_copy(h->taken, p->after);

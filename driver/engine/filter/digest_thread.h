@@ -27,7 +27,7 @@ int digest_thread_new(const char *algorithm, unsigned slots, struct dc_wakeup *w
 void digest_thread_free(struct digest_thread *h);
 
 /* Returns the number of free queue slots. */
-unsigned digest_thread_room(const struct digest_thread *h);
+unsigned digest_thread_count_free_slots(const struct digest_thread *h);
 bool digest_thread_empty(const struct digest_thread *h);
 /*
  * Queues a span. Only bytes that directly extend the hashed prefix are hashed, so repeated data
@@ -35,7 +35,8 @@ bool digest_thread_empty(const struct digest_thread *h);
  */
 void digest_thread_add(struct digest_thread *h, const struct dc_span *span);
 /* Hashes a span synchronously in the calling thread. The queue must be empty. */
-int digest_thread_pass(struct digest_thread *h, const struct dc_span *span, struct dc_err *err);
+int digest_thread_hash_inline(struct digest_thread *h, const struct dc_span *span,
+                              struct dc_err *err);
 /*
  * Returns the oldest span if it has been hashed. Otherwise returns NULL, and signals the wakeup
  * when it has.

@@ -12,7 +12,7 @@
 #include <xxhash.h>
 
 /* This many records take 6 MiB, and cover the tables of a qcow2 image with 16 TiB of data. */
-enum { READS_MOST = 32768 };
+enum { MAX_READS = 32768 };
 
 struct early_read {
     uint64_t from, compared, to; /* Source offsets: start, end of the compared part, end. */
@@ -56,7 +56,7 @@ int early_reads_add(struct early_reads *reads, const struct dc_span *span, struc
 {
     const bool continues = reads->count > 0 && reads->items[reads->count - 1].to == span->off;
 
-    if (!continues && reads->count == READS_MOST) {
+    if (!continues && reads->count == MAX_READS) {
         reads->is_incomplete = true;
         return 0;
     }

@@ -24,8 +24,8 @@ struct filter_zero {
  * Returns the length of the leading run of zeros or data, and its kind in `*ret`. `off` is the
  * volume offset of `p`.
  */
-static size_t zero_run(const struct filter_zero *f, const char *p, size_t len, uint64_t off,
-                       enum dc_span_kind *ret)
+static size_t measure_run(const struct filter_zero *f, const char *p, size_t len, uint64_t off,
+                          enum dc_span_kind *ret)
 {
     size_t run = 0;
 
@@ -43,9 +43,9 @@ static size_t zero_run(const struct filter_zero *f, const char *p, size_t len, u
     return run;
 }
 
-static enum dc_pull zero_from_rest(struct filter_zero *f, struct dc_span *span)
+static enum dc_pull deliver_buffered_run(struct filter_zero *f, struct dc_span *span)
 {
-    size_t run = zero_run(f, f->rest + f->at, f->len - f->at, f->off, &span->kind);
+    size_t run = measure_run(f, f->rest + f->at, f->len - f->at, f->off, &span->kind);
 
     if (span->kind == DC_SPAN_DATA) {
         run = DC_MIN(run, span->cap);
@@ -63,14 +63,14 @@ static enum dc_pull zero_pull(struct dc_stage *st, struct dc_span *span, struct 
     struct filter_zero *f = (struct filter_zero *)st;
 
     if (f->at < f->len)
-        return zero_from_rest(f, span);
+        return deliver_buffered_run(f, span);
 
     enum dc_pull got = dc_stage_pull(st->up, span, err);
     if (got != DC_PULL_SPAN || span->kind == DC_SPAN_ZERO)
         return got;
 
     size_t len = (size_t)span->len;
-    size_t run = zero_run(f, span->buf, len, span->off, &span->kind);
+    size_t run = measure_run(f, span->buf, len, span->off, &span->kind);
     if (run < len) {
         f->at = 0;
         f->len = len - run;

@@ -47,8 +47,8 @@ enum dc_raw_footer {
  * rejects the formats that dc_trailer_check() detects. `total` is the file size, or 0 if
  * unknown.
  */
-int dc_raw_end_open(struct dc_stage *up, uint64_t total, enum dc_raw_footer footer,
-                    struct dc_stage **ret, struct dc_err *err);
+int dc_raw_footer_check_open(struct dc_stage *up, uint64_t total, enum dc_raw_footer footer,
+                             struct dc_stage **ret, struct dc_err *err);
 /*
  * Returns true if a VHD footer was found. Call after the stage has ended. `*ret_padding` is the
  * number of delivered bytes between the disk's end and the footer.

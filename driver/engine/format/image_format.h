@@ -54,7 +54,7 @@ struct dc_image_format {
      * parse_more() then receives the last DC_IMAGE_TAIL_BYTES and a header with no parsed
      * fields, and clears `h->format` if there is no footer.
      */
-    bool (*may_end)(uint64_t file_bytes, bool sure);
+    bool (*may_have_footer)(uint64_t file_bytes, bool sure);
     /* Converts the next table entries to extents. See format/image_load.h. */
     int (*walk)(struct dc_image_load *load, struct dc_err *err);
     /*
@@ -68,8 +68,10 @@ struct dc_image_format {
                   struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);
 };
 
-/* Returns the format whose footer a file of this size may have, or NULL. See `may_end`. */
-const struct dc_image_format *dc_image_format_by_end(uint64_t file_bytes, bool sure);
+/*
+ * Returns the format whose footer a file of this size may have, or NULL. See `may_have_footer`.
+ */
+const struct dc_image_format *dc_image_format_guess_by_size(uint64_t file_bytes, bool sure);
 /* Finds a format by name. Returns NULL for "raw" and for unknown names. */
 const struct dc_image_format *dc_image_format_find(const char *name);
 
@@ -97,7 +99,7 @@ bool dc_vhd_is_footer(const void *tail, uint64_t before, uint64_t *ret_padding);
  */
 int dc_trailer_check(const void *tail, uint64_t file_bytes, struct dc_err *err);
 
-/* A pseudo-format for dc_image_format_by_end() that only runs dc_trailer_check(). */
+/* A pseudo-format for dc_image_format_guess_by_size() that only runs dc_trailer_check(). */
 extern const struct dc_image_format dc_image_trailer;
 
 /*

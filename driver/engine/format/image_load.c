@@ -18,21 +18,21 @@ void image_fetch_begin(struct image_fetch *f, uint64_t off, uint64_t len, const 
     f->len = (size_t)len;
     f->what = what;
     f->have = 0;
-    f->sought = off >= f->at && off + len <= f->end;
+    f->in_open_range = off >= f->at && off + len <= f->end;
     f->range = 0;
 }
 
-static int range_ask(struct image_fetch *f, struct dc_stage *up, struct dc_err *err)
+static int request_range(struct image_fetch *f, struct dc_stage *up, struct dc_err *err)
 {
     f->at = f->off;
     f->end = DC_MAX(f->range, f->off + f->len);
-    f->sought = true;
+    f->in_open_range = true;
     return dc_stage_seek(up, f->at, f->end - f->at, err);
 }
 
 enum dc_pull image_fetch(struct image_fetch *f, struct dc_stage *up, struct dc_err *err)
 {
-    if (!f->sought && range_ask(f, up, err) != 0)
+    if (!f->in_open_range && request_range(f, up, err) != 0)
         return DC_PULL_FAIL;
     while (f->have < f->len) {
         uint64_t before = f->off + f->have - f->at; /* Bytes to skip first. */
@@ -107,8 +107,8 @@ void image_load_set_guard(struct dc_image_load *load, image_load_guard *guard, v
 
 /* --- Helpers for format implementations --- */
 
-const uint8_t *image_load_entry(const struct dc_image_load *load, unsigned which, uint64_t off,
-                                size_t len)
+const uint8_t *image_load_get_entry(const struct dc_image_load *load, unsigned which,
+                                    uint64_t off, size_t len)
 {
     const struct image_table *t = &load->tables[which];
 
@@ -117,8 +117,8 @@ const uint8_t *image_load_entry(const struct dc_image_load *load, unsigned which
     return t->buf + (off - t->off);
 }
 
-void image_load_want(struct dc_image_load *load, unsigned which, uint64_t off, uint64_t len,
-                     const char *what)
+void image_load_request_table(struct dc_image_load *load, unsigned which, uint64_t off,
+                              uint64_t len, const char *what)
 {
     struct image_table *t = &load->tables[which];
 
@@ -131,8 +131,8 @@ void image_load_want(struct dc_image_load *load, unsigned which, uint64_t off, u
     image_fetch_begin(&load->fetch, off, len, what);
 }
 
-int image_load_allowed(const struct dc_image_load *load, uint64_t off, uint64_t len,
-                       struct dc_err *err)
+int image_load_check_guard(const struct dc_image_load *load, uint64_t off, uint64_t len,
+                           struct dc_err *err)
 {
     return load->guard ? load->guard(load->guard_arg, off, len, err) : 0;
 }
@@ -145,12 +145,12 @@ int image_load_add(struct dc_image_load *load, struct image_extent *e, struct dc
 }
 
 /* Requests the remaining table entries from `n` on, as many as fit in the buffer. */
-static int flat_want(struct dc_image_load *load, const struct image_flat *flat, uint64_t at,
-                     uint64_t n, struct dc_err *err)
+static int request_flat_entries(struct dc_image_load *load, const struct image_flat_table *flat,
+                                uint64_t at, uint64_t n, struct dc_err *err)
 {
     uint64_t size = load->build.map->head.virtual_bytes;
     uint64_t left = (size - 1) / flat->block_bytes + 1 - n; /* Blocks remaining. */
-    uint64_t entries = left + (flat->skips > 0 ? left / flat->skips + 1 : 0);
+    uint64_t entries = left + (flat->chunk_entries > 0 ? left / flat->chunk_entries + 1 : 0);
     uint64_t most = load->tables[IMAGE_TABLE_INNER].room / flat->entry_bytes;
     uint64_t bytes = DC_MIN(entries, most) * flat->entry_bytes;
 
@@ -158,13 +158,13 @@ static int flat_want(struct dc_image_load *load, const struct image_flat *flat, 
         return dc_fail(err, DC_CORRUPT, 0, "%s ends before the volume does", flat->what);
     uint64_t there = load->build.map->file_bytes - at;
     bytes = DC_MIN(bytes, DC_MAX(there, (uint64_t)flat->entry_bytes));
-    if (image_load_allowed(load, at, bytes, err) != 0)
+    if (image_load_check_guard(load, at, bytes, err) != 0)
         return -1;
-    image_load_want(load, IMAGE_TABLE_INNER, at, bytes, flat->what);
+    image_load_request_table(load, IMAGE_TABLE_INNER, at, bytes, flat->what);
     return 0;
 }
 
-uint64_t image_load_stretch(const struct dc_image_load *load)
+uint64_t image_load_region_remaining(const struct dc_image_load *load)
 {
     uint64_t left = load->build.map->head.virtual_bytes - load->guest;
     uint64_t bytes = load->build.map->index->bytes;
@@ -172,22 +172,24 @@ uint64_t image_load_stretch(const struct dc_image_load *load)
     return DC_MIN(left, bytes - load->guest % bytes);
 }
 
-int image_load_flat(struct dc_image_load *load, const struct image_flat *flat,
-                    struct dc_err *err)
+int image_load_walk_flat_table(struct dc_image_load *load, const struct image_flat_table *flat,
+                               struct dc_err *err)
 {
     const struct dc_image_head *h = &load->build.map->head;
-    uint64_t end = load->guest + image_load_stretch(load);
+    uint64_t end = load->guest + image_load_region_remaining(load);
 
     while (load->guest < end) {
         uint64_t n = load->guest / flat->block_bytes, left = h->virtual_bytes - load->guest;
         uint64_t at =
-            flat->off + (n + (flat->skips > 0 ? n / flat->skips : 0)) * flat->entry_bytes;
-        const uint8_t *entry = image_load_entry(load, IMAGE_TABLE_INNER, at, flat->entry_bytes);
+            flat->off +
+            (n + (flat->chunk_entries > 0 ? n / flat->chunk_entries : 0)) * flat->entry_bytes;
+        const uint8_t *entry =
+            image_load_get_entry(load, IMAGE_TABLE_INNER, at, flat->entry_bytes);
         struct image_extent e = {.kind = DC_IMAGE_ZEROS,
                                  .len = DC_MIN(left, flat->block_bytes)};
 
         if (!entry)
-            return flat_want(load, flat, at, n, err);
+            return request_flat_entries(load, flat, at, n, err);
         if (flat->entry(load, entry, n, e.len, &e, err) != 0 ||
             image_load_add(load, &e, err) != 0)
             return -1;
@@ -213,24 +215,24 @@ static enum dc_pull table_fetch(struct dc_image_load *load, struct dc_err *err)
  * At the start of an index region, skips the regions that have nothing for this map. Extents
  * are always split at region boundaries, so that every window sees the same extents.
  */
-static int stretch_begin(struct dc_image_load *load, struct dc_err *err)
+static int begin_region(struct dc_image_load *load, struct dc_err *err)
 {
     struct image_index *x = load->build.map->index;
     uint64_t size = load->build.map->head.virtual_bytes;
 
     if (load->guest % x->bytes != 0 && load->guest != size)
         return 0;
-    if (map_builder_cut(&load->build, err) != 0)
+    if (map_builder_flush_extent(&load->build, err) != 0)
         return -1;
-    if (load->guest > load->begun)
-        x->stretch[load->begun / x->bytes].known = true;
+    if (load->guest > load->region_start)
+        x->region[load->region_start / x->bytes].known = true;
     while (load->guest < size &&
-           !map_builder_needs(&load->build, (size_t)(load->guest / x->bytes))) {
+           !map_builder_needs_region(&load->build, (size_t)(load->guest / x->bytes))) {
         uint64_t left = size - load->guest;
 
         load->guest += DC_MIN(left, x->bytes);
     }
-    load->begun = load->guest;
+    load->region_start = load->guest;
     return 0;
 }
 
@@ -246,12 +248,12 @@ enum dc_pull dc_image_load_step(struct dc_image_load *load, struct dc_image_map 
             if (got != DC_PULL_SPAN)
                 return got;
         }
-        if (stretch_begin(load, err) != 0)
+        if (begin_region(load, err) != 0)
             return DC_PULL_FAIL;
         if (load->guest < h->virtual_bytes && h->format->walk(load, err) != 0)
             return DC_PULL_FAIL;
     }
-    if (stretch_begin(load, err) != 0)
+    if (begin_region(load, err) != 0)
         return DC_PULL_FAIL;
     return map_builder_finish(&load->build, ret, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
 }

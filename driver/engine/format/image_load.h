@@ -3,15 +3,15 @@
  * format/image_load.h - builds an image's cluster map from its allocation tables.
  *
  * A format provides a `walk` function, which looks up the table entry for the disk offset
- * `load->guest`. If image_load_entry() has the entry in memory, `walk` passes its extent to
+ * `load->guest`. If image_load_get_entry() has the entry in memory, `walk` passes its extent to
  * image_load_add(), and may continue with the following entries. Otherwise it requests the
- * table with image_load_want() and returns.
+ * table with image_load_request_table() and returns.
  *
  * `walk` is called until `load->guest` reaches the end of the disk. Tables are read through
  * fixed buffers, so memory use does not depend on the image's size. If the map does not fit in
  * memory, it is built in several windows, and the same entries are walked again.
  *
- * A format with a single table of one entry per block can use image_load_flat().
+ * A format with a single table of one entry per block can use image_load_walk_flat_table().
  */
 #pragma once
 #include "decant/stage.h"
@@ -26,19 +26,19 @@
  */
 
 struct image_fetch {
-    uint64_t off;     /* File offset to read. */
-    size_t len;       /* Bytes to read, at least 1. */
-    uint8_t *buf;     /* Destination. Must stay valid until the read completes. */
-    size_t room;      /* Capacity of `buf`, at least `len`. */
-    const char *what; /* Description for error messages, such as "the L1 table". */
-    size_t have;      /* Bytes read so far. */
-    bool sought;      /* The open upstream range covers this read, so no seek is needed. */
-    uint64_t range;   /* If a seek is needed, request at least up to this offset. */
-    uint64_t at, end; /* Upstream position and end of its range. Both are 0 if unknown. */
+    uint64_t off;       /* File offset to read. */
+    size_t len;         /* Bytes to read, at least 1. */
+    uint8_t *buf;       /* Destination. Must stay valid until the read completes. */
+    size_t room;        /* Capacity of `buf`, at least `len`. */
+    const char *what;   /* Description for error messages, such as "the L1 table". */
+    size_t have;        /* Bytes read so far. */
+    bool in_open_range; /* The open upstream range covers this read, so no seek is needed. */
+    uint64_t range;     /* If a seek is needed, request at least up to this offset. */
+    uint64_t at, end;   /* Upstream position and end of its range. Both are 0 if unknown. */
 };
 
 /*
- * Starts the next read. `f` must be zeroed before first use. If `f->sought` is false
+ * Starts the next read. `f` must be zeroed before first use. If `f->in_open_range` is false
  * afterwards, the caller may set `f->range`.
  */
 void image_fetch_begin(struct image_fetch *f, uint64_t off, uint64_t len, const char *what);
@@ -79,7 +79,7 @@ struct image_table {
     uint8_t *buf;
     /* Set after each read, so that the format can validate the data once and clear it. */
     bool fresh;
-    bool note; /* A flag for the format's own use. */
+    bool has_duplicates; /* A flag for the format's own use. */
 };
 
 /*
@@ -94,10 +94,11 @@ struct dc_image_load {
     struct image_table tables[IMAGE_TABLES];
     /* `build.map` provides the header, the file size and the sink's block size. */
     struct map_builder build;
-    struct image_fetch fetch; /* A format may set `fetch.range` after image_load_want(). */
+    /* A format may set `fetch.range` after image_load_request_table(). */
+    struct image_fetch fetch;
     /* The remaining fields are private to format/image_load.c. */
     struct dc_stage *up;
-    uint64_t begun;             /* Disk offset where the current index region starts. */
+    uint64_t region_start;      /* Disk offset where the current index region starts. */
     struct image_table *wanted; /* The table being read, or NULL. */
     image_load_guard *guard;    /* NULL permits all reads. */
     void *guard_arg;
@@ -107,23 +108,23 @@ struct dc_image_load {
  * Returns `len` bytes at file offset `off` from table buffer `which`, or NULL if they are not
  * buffered.
  */
-const uint8_t *image_load_entry(const struct dc_image_load *load, unsigned which, uint64_t off,
-                                size_t len);
+const uint8_t *image_load_get_entry(const struct dc_image_load *load, unsigned which,
+                                    uint64_t off, size_t len);
 /*
  * Requests `len` bytes at `off` for table buffer `which`, to be read before the next call to
  * `walk`. `len` must be nonzero and fit the buffer. `what` describes the table in errors and is
  * not copied. An early end of file gives DC_CORRUPT.
  */
-void image_load_want(struct dc_image_load *load, unsigned which, uint64_t off, uint64_t len,
-                     const char *what);
-/* Runs the guard callback, if any. Call before image_load_want(). */
-int image_load_allowed(const struct dc_image_load *load, uint64_t off, uint64_t len,
-                       struct dc_err *err);
+void image_load_request_table(struct dc_image_load *load, unsigned which, uint64_t off,
+                              uint64_t len, const char *what);
+/* Runs the guard callback, if any. Call before image_load_request_table(). */
+int image_load_check_guard(const struct dc_image_load *load, uint64_t off, uint64_t len,
+                           struct dc_err *err);
 /*
  * Returns the distance from `load->guest` to the end of its index region, which no extent may
  * cross.
  */
-uint64_t image_load_stretch(const struct dc_image_load *load);
+uint64_t image_load_region_remaining(const struct dc_image_load *load);
 /*
  * Adds the extent that starts at `load->guest`, and sets `e->guest` accordingly. Extents that
  * are adjacent both on the disk and in the file are merged. They need not be block-aligned.
@@ -131,12 +132,13 @@ uint64_t image_load_stretch(const struct dc_image_load *load);
 int image_load_add(struct dc_image_load *load, struct image_extent *e, struct dc_err *err);
 
 /* Describes a single-level table that covers the whole disk. */
-struct image_flat {
+struct image_flat_table {
     const char *what; /* Description for error messages, such as "the block table". */
     uint64_t off;     /* File offset of the table. */
     uint32_t entry_bytes;
     uint64_t block_bytes; /* Disk bytes per entry, a power of two. */
-    uint64_t skips; /* If nonzero, one unrelated entry follows every `skips` block entries. */
+    /* If nonzero, one unrelated entry follows every `chunk_entries` block entries. */
+    uint64_t chunk_entries;
     /*
      * Decodes entry `n`, which covers `len` bytes at disk offset n * block_bytes. `*ret`
      * defaults to zeros. For an allocated block, sets `kind`, `host` and, if compressed,
@@ -146,5 +148,5 @@ struct image_flat {
                  uint64_t len, struct image_extent *ret, struct dc_err *err);
 };
 /* Implements `walk` for a single-level table. */
-int image_load_flat(struct dc_image_load *load, const struct image_flat *flat,
-                    struct dc_err *err);
+int image_load_walk_flat_table(struct dc_image_load *load, const struct image_flat_table *flat,
+                               struct dc_err *err);

@@ -16,10 +16,10 @@ void dc_image_map_free(struct dc_image_map *map)
     free(map);
 }
 
-bool dc_image_map_has_packed(const struct dc_image_map *map)
+bool dc_image_map_has_compressed(const struct dc_image_map *map)
 {
     for (size_t i = map->zeros; i < map->zeros + map->data; i++) {
-        if (map->runs[i].kind == DC_IMAGE_PACKED)
+        if (map->runs[i].kind == DC_IMAGE_COMPRESSED)
             return true;
     }
     return false;
@@ -30,14 +30,14 @@ void dc_image_map_total(const struct dc_image_map *map, struct dc_image_total *r
     struct dc_image_total t = {0};
     uint64_t mixed_to = 0; /* End of the last partial block counted. */
 
-    for (size_t i = 0; i < map->zeros + map->data + map->mixed; i++) {
+    for (size_t i = 0; i < map->zeros + map->data + map->partial; i++) {
         const struct dc_image_run *r = &map->runs[i];
 
         if (r->kind == DC_IMAGE_ZEROS) {
             t.zeros += r->bytes;
             continue;
         }
-        if (r->kind == DC_IMAGE_DATA || r->kind == DC_IMAGE_PACKED) {
+        if (r->kind == DC_IMAGE_DATA || r->kind == DC_IMAGE_COMPRESSED) {
             t.data += image_run_bytes(map, r);
         } else if (r->guest >= mixed_to) { /* A partial block is delivered entirely as data. */
             uint64_t begin = dc_align_down(r->guest, map->block);
@@ -79,7 +79,7 @@ static void keep_run(struct skip *s, const struct dc_image_run *r, uint64_t from
 }
 
 /* Keeps the unwritten parts of a run, splitting it at block boundaries. */
-static void skip_cut(struct skip *s, const struct dc_image_run *r)
+static void skip_written_blocks(struct skip *s, const struct dc_image_run *r)
 {
     /* Everything before `kept` has been processed. */
     uint64_t at = 0, kept = 0, bytes = r->bytes;
@@ -103,7 +103,7 @@ static void skip_cut(struct skip *s, const struct dc_image_run *r)
 }
 
 /* Keeps a compressed cluster unless all of it is already written. */
-static void skip_packed(struct skip *s, const struct dc_image_run *r)
+static void skip_written_cluster(struct skip *s, const struct dc_image_run *r)
 {
     uint64_t bytes = image_run_bytes(s->map, r), at = 0;
 
@@ -122,10 +122,10 @@ static void skip_packed(struct skip *s, const struct dc_image_run *r)
  * Filters all runs and counts the result by class. `spare` is the number of splits allowed.
  * Zeros get at most half, since they are cheaper to rewrite than data.
  */
-static void skip_all(struct skip *s, size_t spare, size_t ret_n[3])
+static void filter_runs(struct skip *s, size_t spare, size_t ret_n[3])
 {
     const struct dc_image_map *m = s->map;
-    size_t all = m->zeros + m->data + m->mixed, before = 0;
+    size_t all = m->zeros + m->data + m->partial, before = 0;
 
     s->n = 0;
     s->splits = spare / 2;
@@ -137,9 +137,9 @@ static void skip_all(struct skip *s, size_t spare, size_t ret_n[3])
             s->splits += spare - spare / 2;
 
         if (r->kind == DC_IMAGE_ZEROS || r->kind == DC_IMAGE_DATA)
-            skip_cut(s, r);
-        else if (r->kind == DC_IMAGE_PACKED)
-            skip_packed(s, r);
+            skip_written_blocks(s, r);
+        else if (r->kind == DC_IMAGE_COMPRESSED)
+            skip_written_cluster(s, r);
         else /* Rewriting a partial block is cheaper than checking it. */
             keep_run(s, r, 0, r->bytes);
         ret_n[i < m->zeros ? 0 : i < m->zeros + m->data ? 1 : 2] += s->n - before;
@@ -153,22 +153,22 @@ bool dc_image_map_skip(struct dc_image_map *map, enum dc_image_skip how,
     struct skip s = {.map = map, .durable = durable, .arg = arg};
     size_t n[3], spare = SIZE_MAX;
 
-    skip_all(&s, spare, n);
+    filter_runs(&s, spare, n);
     if (s.n > map->max && how == DC_IMAGE_SKIP_ALL)
         return false;
     if (s.n > map->max) {
-        spare = map->max - (map->zeros + map->data + map->mixed);
-        skip_all(&s, spare, n);
+        spare = map->max - (map->zeros + map->data + map->partial);
+        filter_runs(&s, spare, n);
     }
     s.to = malloc(DC_MAX(s.n, (size_t)1) * sizeof *s.to);
     if (!s.to)
         return false;
-    skip_all(&s, spare, n);
+    filter_runs(&s, spare, n);
     free(map->runs);
     map->runs = s.to;
     map->zeros = n[0];
     map->data = n[1];
-    map->mixed = n[2];
+    map->partial = n[2];
     return true;
 }
 
@@ -183,7 +183,7 @@ uint32_t dc_image_guest_bytes(const struct dc_image_head *h, uint64_t guest)
 
 uint64_t image_run_bytes(const struct dc_image_map *map, const struct dc_image_run *r)
 {
-    if (r->kind == DC_IMAGE_PACKED || r->kind == DC_IMAGE_MIXED_PACKED)
+    if (r->kind == DC_IMAGE_COMPRESSED || r->kind == DC_IMAGE_PARTIAL_COMPRESSED)
         return dc_image_guest_bytes(&map->head, r->guest);
     return r->bytes;
 }
@@ -192,8 +192,8 @@ enum image_class image_run_class(const struct dc_image_run *r)
 {
     if (r->kind == DC_IMAGE_ZEROS)
         return IMAGE_CLASS_ZEROS;
-    return r->kind == DC_IMAGE_DATA || r->kind == DC_IMAGE_PACKED ? IMAGE_CLASS_DATA
-                                                                  : IMAGE_CLASS_MIXED;
+    return r->kind == DC_IMAGE_DATA || r->kind == DC_IMAGE_COMPRESSED ? IMAGE_CLASS_DATA
+                                                                      : IMAGE_CLASS_PARTIAL;
 }
 
 int image_run_compare(const void *a_at, const void *b_at)

@@ -22,8 +22,8 @@ struct dc_loop;
 /* --- Header --- */
 
 /* Enough for the header of most formats, including file names quoted in errors. */
-#define DC_IMAGE_HEAD_BYTES 4096
-#define DC_IMAGE_OWN        512 /* Space for a format's private header data. */
+#define DC_IMAGE_HEAD_BYTES    4096
+#define DC_IMAGE_PRIVATE_BYTES 512 /* Space for a format's private header data. */
 
 /* A parsed image header. It may be copied by value. */
 struct dc_image_head {
@@ -36,12 +36,12 @@ struct dc_image_head {
      * compressed cluster takes at most twice this size in the file.
      */
     uint32_t cluster_bytes;
-    enum dc_block_kind packing; /* Compression method of the clusters. */
+    enum dc_block_kind compression; /* Compression method of the clusters. */
     /*
      * Compressed sizes are only upper bounds, so each cluster is cut off where the next one
      * begins.
      */
-    bool packed_loosely;
+    bool has_inexact_sizes;
     bool exclusive; /* The format forbids mapping the same file data to two disk offsets. */
     /*
      * A file range that must be parsed before the header is complete. `len` is 0 if there is
@@ -51,7 +51,8 @@ struct dc_image_head {
         uint64_t off;
         uint32_t len;
     } more;
-    _Alignas(uint64_t) unsigned char own[DC_IMAGE_OWN]; /* Private to the format. */
+    /* Private to the format. */
+    _Alignas(uint64_t) unsigned char format_data[DC_IMAGE_PRIVATE_BYTES];
 };
 
 /*
@@ -64,9 +65,9 @@ uint32_t dc_image_guest_bytes(const struct dc_image_head *h, uint64_t guest);
 enum dc_image_kind {
     DC_IMAGE_ZEROS,
     DC_IMAGE_DATA,
-    DC_IMAGE_PACKED,       /* One compressed cluster. */
-    DC_IMAGE_MIXED,        /* Data that covers only part of a sink block. */
-    DC_IMAGE_MIXED_PACKED, /* A compressed cluster smaller than a sink block. */
+    DC_IMAGE_COMPRESSED,         /* One compressed cluster. */
+    DC_IMAGE_PARTIAL,            /* Data that covers only part of a sink block. */
+    DC_IMAGE_PARTIAL_COMPRESSED, /* A compressed cluster smaller than a sink block. */
 };
 
 struct dc_image_run {
@@ -92,9 +93,9 @@ struct dc_image_map {
     struct dc_image_run next; /* First run of the next window, unless `last` is set. */
     uint64_t data_end; /* File offset where the last data run or compressed cluster ends. */
     struct dc_image_run *runs;
-    size_t zeros, data, mixed; /* Number of runs in each class. */
-    size_t max;                /* Maximum number of runs. */
-    struct image_index *index; /* Summary of the tables, passed on to the next window. */
+    size_t zeros, data, partial; /* Number of runs in each class. */
+    size_t max;                  /* Maximum number of runs. */
+    struct image_index *index;   /* Summary of the tables, passed on to the next window. */
 };
 
 /* Options for dc_image_load_open(). */
@@ -112,8 +113,8 @@ struct dc_image_total {
     uint64_t zeros, data;
 };
 void dc_image_map_total(const struct dc_image_map *map, struct dc_image_total *ret);
-/* Returns true if the map has any DC_IMAGE_PACKED run. */
-bool dc_image_map_has_packed(const struct dc_image_map *map);
+/* Returns true if the map has any DC_IMAGE_COMPRESSED run. */
+bool dc_image_map_has_compressed(const struct dc_image_map *map);
 
 /*
  * Returns true if the data at disk offset `run->guest + at` is already written. Reduces
@@ -124,7 +125,7 @@ typedef bool dc_image_durable(void *arg, const struct dc_image_run *run, uint64_
 enum dc_image_skip {
     DC_IMAGE_SKIP_ALL, /* Skip everything written, or fail if that needs too many runs. */
     /* If memory is short, written ranges in the middle of runs may be read again. */
-    DC_IMAGE_SKIP_MOST,
+    DC_IMAGE_SKIP_BEST_EFFORT,
 };
 /*
  * Removes already written blocks and clusters from the map. Call before opening a stage on it.
@@ -158,7 +159,7 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
 
 /* --- Runs of a map: their class, their size and their order --- */
 
-enum image_class { IMAGE_CLASS_ZEROS, IMAGE_CLASS_DATA, IMAGE_CLASS_MIXED };
+enum image_class { IMAGE_CLASS_ZEROS, IMAGE_CLASS_DATA, IMAGE_CLASS_PARTIAL };
 
 enum image_class image_run_class(const struct dc_image_run *r);
 /* Returns the number of disk bytes that a run covers. */

@@ -3,7 +3,7 @@
  * format/image_map_builder.c - turns an image's extents into block-aligned runs.
  *
  * Extents that are adjacent on the disk and in the file are merged. Their unaligned ends become
- * DC_IMAGE_MIXED runs, from which whole sink blocks are assembled later.
+ * DC_IMAGE_PARTIAL runs, from which whole sink blocks are assembled later.
  */
 #include "format/image_map_builder.h"
 
@@ -20,31 +20,31 @@
 /* --- The region index --- */
 
 /* Limits the index to 384 KiB. On a 10 TiB disk, each region then covers two typical tables. */
-enum { STRETCHES_MOST = 16384 };
+enum { MAX_REGIONS = 16384 };
 
 struct image_index *image_index_new(const struct dc_image_head *h, uint32_t block)
 {
     uint64_t size = h->virtual_bytes, bytes = DC_MAX(h->table_covers, (uint64_t)block);
 
-    while (size / bytes >= STRETCHES_MOST)
+    while (size / bytes >= MAX_REGIONS)
         bytes *= 2;
     size_t n = (size_t)(size / bytes) + 1;
-    struct image_index *x = calloc(1, sizeof *x + n * sizeof *x->stretch);
+    struct image_index *x = calloc(1, sizeof *x + n * sizeof *x->region);
     if (!x)
         return NULL;
     x->bytes = bytes;
     x->n = n;
     for (size_t i = 0; i < n; i++)
-        x->stretch[i].host_from = UINT64_MAX;
+        x->region[i].host_from = UINT64_MAX;
     return x;
 }
 
 void image_index_add(struct image_index *x, const struct dc_image_run *run)
 {
-    struct image_stretch *s = &x->stretch[run->guest / x->bytes];
+    struct image_region *s = &x->region[run->guest / x->bytes];
 
-    if (image_run_class(run) == IMAGE_CLASS_MIXED)
-        s->mixed = true;
+    if (image_run_class(run) == IMAGE_CLASS_PARTIAL)
+        s->has_partial = true;
     if (image_run_class(run) != IMAGE_CLASS_DATA)
         return;
     s->host_from = DC_MIN(s->host_from, run->host);
@@ -55,8 +55,9 @@ void image_index_add(struct image_index *x, const struct dc_image_run *run)
  * Returns true if region `i` overlaps [from, to) for a class of runs that is sorted by disk
  * offset.
  */
-static bool guest_needs(const struct image_index *x, size_t i, enum image_class class,
-                        const struct dc_image_run *from, const struct dc_image_run *to)
+static bool overlaps_by_disk_offset(const struct image_index *x, size_t i,
+                                    enum image_class class, const struct dc_image_run *from,
+                                    const struct dc_image_run *to)
 {
     uint64_t begin = i * x->bytes, end = begin + x->bytes;
     int after = from ? (int)class - (int)image_run_class(from) : 1;
@@ -66,8 +67,9 @@ static bool guest_needs(const struct image_index *x, size_t i, enum image_class 
            (before > 0 || (before == 0 && to->guest > begin));
 }
 
-static bool data_needs(const struct image_stretch *s, const struct dc_image_run *from,
-                       const struct dc_image_run *to)
+static bool overlaps_by_file_offset(const struct image_region *s,
+                                    const struct dc_image_run *from,
+                                    const struct dc_image_run *to)
 {
     int after = from ? IMAGE_CLASS_DATA - (int)image_run_class(from) : 1;
     int before = to ? (int)image_run_class(to) - IMAGE_CLASS_DATA : 1;
@@ -78,26 +80,28 @@ static bool data_needs(const struct image_stretch *s, const struct dc_image_run 
            (before > 0 || (before == 0 && (!s->known || to->host >= s->host_from)));
 }
 
-bool image_index_needs(const struct image_index *x, size_t i, const struct dc_image_run *from,
-                       const struct dc_image_run *to)
+bool image_index_may_contain(const struct image_index *x, size_t i,
+                             const struct dc_image_run *from, const struct dc_image_run *to)
 {
-    const struct image_stretch *s = &x->stretch[i];
+    const struct image_region *s = &x->region[i];
 
-    return guest_needs(x, i, IMAGE_CLASS_ZEROS, from, to) || data_needs(s, from, to) ||
-           ((s->mixed || !s->known) && guest_needs(x, i, IMAGE_CLASS_MIXED, from, to));
+    return overlaps_by_disk_offset(x, i, IMAGE_CLASS_ZEROS, from, to) ||
+           overlaps_by_file_offset(s, from, to) ||
+           ((s->has_partial || !s->known) &&
+            overlaps_by_disk_offset(x, i, IMAGE_CLASS_PARTIAL, from, to));
 }
 
 /* --- The builder --- */
 
-enum { ROOM_FIRST = 1024 }; /* Initial capacity in runs, enough for most images. */
-enum { BLOCKS_LEAST = 4 };  /* A map has room for at least this many fully fragmented blocks. */
-enum { PIECE_LEAST = 512 }; /* No extent is smaller than a sector. */
+enum { INITIAL_RUNS = 1024 }; /* Initial capacity in runs, enough for most images. */
+enum { MIN_BLOCKS = 4 }; /* A map has room for at least this many fully fragmented blocks. */
+enum { MIN_FRAGMENT = 512 }; /* No extent is smaller than a sector. */
 
 int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_options *options,
                      struct dc_image_map *before, struct map_builder *ret, struct dc_err *err)
 {
     struct dc_image_map *map = calloc(1, sizeof *map);
-    size_t least = BLOCKS_LEAST * DC_MAX(options->block / PIECE_LEAST, 1u);
+    size_t least = MIN_BLOCKS * DC_MAX(options->block / MIN_FRAGMENT, 1u);
 
     assert(!before || !before->last);
     if (map) {
@@ -126,7 +130,7 @@ int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_o
 /*
  * Makes room in a full map by leaving its second half, and all later runs, to the next window.
  */
-static void second_half_drop(struct map_builder *b)
+static void drop_second_half(struct map_builder *b)
 {
     struct dc_image_map *map = b->map;
     size_t keep = b->n / 2;
@@ -134,7 +138,7 @@ static void second_half_drop(struct map_builder *b)
     qsort(map->runs, b->n, sizeof *map->runs, image_run_compare);
     map->next = map->runs[keep];
     /* Keep all parts of a block in the same window. */
-    if (image_run_class(&map->next) == IMAGE_CLASS_MIXED) {
+    if (image_run_class(&map->next) == IMAGE_CLASS_PARTIAL) {
         map->next.guest = dc_align_down(map->next.guest, map->block);
         while (keep > 0 && image_run_compare(&map->runs[keep - 1], &map->next) >= 0)
             keep--;
@@ -144,15 +148,15 @@ static void second_half_drop(struct map_builder *b)
     map->last = false;
 }
 
-static bool is_for(const struct map_builder *b, const struct dc_image_run *run)
+static bool is_in_window(const struct map_builder *b, const struct dc_image_run *run)
 {
     return (b->map->first || image_run_compare(run, &b->from) >= 0) &&
            (b->map->last || image_run_compare(run, &b->map->next) < 0);
 }
 
-static int room_make(struct map_builder *b, struct dc_err *err)
+static int grow_runs(struct map_builder *b, struct dc_err *err)
 {
-    size_t room = b->room == 0 ? ROOM_FIRST : b->room * 2;
+    size_t room = b->room == 0 ? INITIAL_RUNS : b->room * 2;
 
     room = DC_MIN(room, b->map->max);
     void *grown = realloc(b->map->runs, room * sizeof *b->map->runs);
@@ -174,11 +178,11 @@ static int run_add(struct map_builder *b, enum dc_image_kind kind, uint64_t gues
     };
 
     image_index_add(b->map->index, &run);
-    if (is_for(b, &run) && b->n == b->map->max)
-        second_half_drop(b);
-    if (!is_for(b, &run))
+    if (is_in_window(b, &run) && b->n == b->map->max)
+        drop_second_half(b);
+    if (!is_in_window(b, &run))
         return 0;
-    if (b->n == b->room && room_make(b, err) != 0)
+    if (b->n == b->room && grow_runs(b, err) != 0)
         return -1;
     b->map->runs[b->n++] = run;
     return 0;
@@ -196,17 +200,18 @@ static int extent_add(struct map_builder *b, const struct image_extent *e, struc
     if (end == b->map->head.virtual_bytes)
         last = end;
     last = DC_MAX(last, first);
-    if (e->kind == DC_IMAGE_PACKED)
-        return run_add(b, last - first == e->len ? DC_IMAGE_PACKED : DC_IMAGE_MIXED_PACKED,
-                       e->guest, e->host, e->bytes, err);
+    if (e->kind == DC_IMAGE_COMPRESSED)
+        return run_add(
+            b, last - first == e->len ? DC_IMAGE_COMPRESSED : DC_IMAGE_PARTIAL_COMPRESSED,
+            e->guest, e->host, e->bytes, err);
     if (!zeros && first > e->guest &&
-        run_add(b, DC_IMAGE_MIXED, e->guest, e->host, first - e->guest, err) != 0)
+        run_add(b, DC_IMAGE_PARTIAL, e->guest, e->host, first - e->guest, err) != 0)
         return -1;
     if (last > first && run_add(b, e->kind, first, zeros ? 0 : e->host + (first - e->guest),
                                 last - first, err) != 0)
         return -1;
     if (!zeros && end > last &&
-        run_add(b, DC_IMAGE_MIXED, last, e->host + (last - e->guest), end - last, err) != 0)
+        run_add(b, DC_IMAGE_PARTIAL, last, e->host + (last - e->guest), end - last, err) != 0)
         return -1;
     return 0;
 }
@@ -215,7 +220,7 @@ int map_builder_add(struct map_builder *b, const struct image_extent *e, struct 
 {
     struct image_extent *o = &b->open;
 
-    if (o->len > 0 && o->kind == e->kind && e->kind != DC_IMAGE_PACKED &&
+    if (o->len > 0 && o->kind == e->kind && e->kind != DC_IMAGE_COMPRESSED &&
         (e->kind == DC_IMAGE_ZEROS || o->host + o->len == e->host)) {
         assert(o->guest + o->len == e->guest);
         o->len += e->len;
@@ -226,7 +231,7 @@ int map_builder_add(struct map_builder *b, const struct image_extent *e, struct 
     return done.len > 0 ? extent_add(b, &done, err) : 0;
 }
 
-int map_builder_cut(struct map_builder *b, struct dc_err *err)
+int map_builder_flush_extent(struct map_builder *b, struct dc_err *err)
 {
     struct image_extent done = b->open;
 
@@ -234,16 +239,16 @@ int map_builder_cut(struct map_builder *b, struct dc_err *err)
     return done.len > 0 ? extent_add(b, &done, err) : 0;
 }
 
-bool map_builder_needs(const struct map_builder *b, size_t i)
+bool map_builder_needs_region(const struct map_builder *b, size_t i)
 {
-    return image_index_needs(b->map->index, i, b->map->first ? NULL : &b->from,
-                             b->map->last ? NULL : &b->map->next);
+    return image_index_may_contain(b->map->index, i, b->map->first ? NULL : &b->from,
+                                   b->map->last ? NULL : &b->map->next);
 }
 
 /*
  * Ends each compressed cluster where the next one starts in the file. The runs must be sorted.
  */
-static void loose_runs_cut(struct map_builder *b)
+static void trim_compressed_runs(struct map_builder *b)
 {
     struct dc_image_map *map = b->map;
 
@@ -254,7 +259,7 @@ static void loose_runs_cut(struct map_builder *b)
         if (next == &map->next && (map->last || image_run_class(next) != IMAGE_CLASS_DATA))
             continue;
         uint64_t room = next->host - run->host;
-        if (run->kind == DC_IMAGE_PACKED && room > 0 && room < run->bytes)
+        if (run->kind == DC_IMAGE_COMPRESSED && room > 0 && room < run->bytes)
             run->bytes = room & ((1ull << 56) - 1);
     }
 }
@@ -284,7 +289,7 @@ int map_builder_finish(struct map_builder *b, struct dc_image_map **ret, struct 
 {
     struct dc_image_map *map = b->map;
 
-    if (map_builder_cut(b, err) != 0)
+    if (map_builder_flush_extent(b, err) != 0)
         return -1;
     if (b->n > 0)
         qsort(map->runs, b->n, sizeof *map->runs, image_run_compare);
@@ -293,10 +298,10 @@ int map_builder_finish(struct map_builder *b, struct dc_image_map **ret, struct 
 
         (*(class == IMAGE_CLASS_ZEROS  ? &map->zeros
            : class == IMAGE_CLASS_DATA ? &map->data
-                                       : &map->mixed))++;
+                                       : &map->partial))++;
     }
-    if (map->head.packed_loosely)
-        loose_runs_cut(b);
+    if (map->head.has_inexact_sizes)
+        trim_compressed_runs(b);
     if (data_check(b, err) != 0)
         return -1;
     *ret = dc_steal(b->map);

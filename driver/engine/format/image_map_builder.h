@@ -19,20 +19,20 @@
  * many windows there are.
  */
 
-struct image_stretch {
+struct image_region {
     /*
      * Lowest and highest file offset at which a data run starts. host_from > host_to if there
      * is none.
      */
     uint64_t host_from, host_to;
     /* Whether the region has been fully scanned, and whether it has partial blocks. */
-    bool known, mixed;
+    bool known, has_partial;
 };
 
 struct image_index {
     uint64_t bytes; /* Disk bytes per region, a power of two. */
     size_t n;
-    struct image_stretch stretch[];
+    struct image_region region[];
 };
 
 /* Returns NULL if out of memory. */
@@ -43,16 +43,16 @@ void image_index_add(struct image_index *x, const struct dc_image_run *run);
  * Returns true if region `i` may have a run in [from, to) in reading order. A NULL bound is
  * unlimited.
  */
-bool image_index_needs(const struct image_index *x, size_t i, const struct dc_image_run *from,
-                       const struct dc_image_run *to);
+bool image_index_may_contain(const struct image_index *x, size_t i,
+                             const struct dc_image_run *from, const struct dc_image_run *to);
 
 /* --- The builder --- */
 
 struct image_extent {
-    enum dc_image_kind kind; /* DC_IMAGE_ZEROS, DC_IMAGE_DATA or DC_IMAGE_PACKED. */
+    enum dc_image_kind kind; /* DC_IMAGE_ZEROS, DC_IMAGE_DATA or DC_IMAGE_COMPRESSED. */
     uint64_t guest, host;
     uint64_t len;   /* Length on the disk, at least 1. */
-    uint64_t bytes; /* Compressed size, for DC_IMAGE_PACKED. */
+    uint64_t bytes; /* Compressed size, for DC_IMAGE_COMPRESSED. */
 };
 
 struct map_builder {
@@ -73,9 +73,9 @@ int map_builder_add(struct map_builder *b, const struct image_extent *e, struct 
  * Adds the pending extent without merging it with the next, so that every pass over the tables
  * produces the same extents.
  */
-int map_builder_cut(struct map_builder *b, struct dc_err *err);
+int map_builder_flush_extent(struct map_builder *b, struct dc_err *err);
 /* Returns true if index region `i` may have runs for this map. */
-bool map_builder_needs(const struct map_builder *b, size_t i);
+bool map_builder_needs_region(const struct map_builder *b, size_t i);
 /* Sorts and validates the map. The caller owns `*ret`. */
 int map_builder_finish(struct map_builder *b, struct dc_image_map **ret, struct dc_err *err);
 void map_builder_drop(struct map_builder *b);

@@ -56,7 +56,7 @@ int partial_blocks_new(struct dc_stage *up, const struct dc_image_map *map,
     m->up = up;
     m->map = map;
     m->at = map->zeros + map->data;
-    m->last = m->at + map->mixed;
+    m->last = m->at + map->partial;
     m->slots = DC_MAX(BATCH / map->block, 1u);
     m->parts_max = m->slots * (map->block / 512); /* A fragment has at least 512 bytes. */
     m->file_max = DC_MAX((size_t)FILE_BYTES, 2 * (size_t)map->block);
@@ -102,7 +102,7 @@ static int part_compare(const void *a_at, const void *b_at)
 }
 
 /* Collects the next batch of blocks and their fragments. Returns false if none are left. */
-static bool batch_next(struct partial_blocks *m)
+static bool collect_next_batch(struct partial_blocks *m)
 {
     uint64_t size = m->map->block;
 
@@ -129,7 +129,7 @@ static bool batch_next(struct partial_blocks *m)
 }
 
 /* If `run` starts at most `gap` bytes after `*end`, moves `*end` past it and returns true. */
-static bool is_next(const struct dc_image_run *run, uint64_t gap, uint64_t *end)
+static bool extend_if_near(const struct dc_image_run *run, uint64_t gap, uint64_t *end)
 {
     if (run->host < *end || run->host - *end > gap)
         return false;
@@ -146,16 +146,16 @@ static uint64_t range_end(const struct partial_blocks *m, uint64_t end)
     uint64_t gap = DC_MAX(m->map->gap_bytes / 2, (uint64_t)GAP);
 
     for (size_t i = m->read + m->window; i < m->n_parts; i++) {
-        if (!is_next(m->parts[i].run, gap, &end))
+        if (!extend_if_near(m->parts[i].run, gap, &end))
             return end;
     }
-    for (size_t i = m->at; i < m->last && is_next(&m->map->runs[i], gap, &end);)
+    for (size_t i = m->at; i < m->last && extend_if_near(&m->map->runs[i], gap, &end);)
         i++;
     return end;
 }
 
 /* Starts one read for as many of the next fragments as lie close together in the file. */
-static void window_next(struct partial_blocks *m)
+static void start_next_read(struct partial_blocks *m)
 {
     const struct part *first = &m->parts[m->read];
     uint64_t from = first->run->host, end = from;
@@ -170,15 +170,15 @@ static void window_next(struct partial_blocks *m)
         end = DC_MAX(end, run_end);
     }
     image_fetch_begin(&m->fetch, from, end - from, "a cluster");
-    if (!m->fetch.sought)
+    if (!m->fetch.in_open_range)
         m->fetch.range = range_end(m, end);
 }
 
-static int part_place(struct partial_blocks *m, const struct part *p, struct dc_err *err)
+static int copy_fragment(struct partial_blocks *m, const struct part *p, struct dc_err *err)
 {
     const uint8_t *from = m->file + (p->run->host - m->fetch.off);
 
-    if (p->run->kind == DC_IMAGE_MIXED) {
+    if (p->run->kind == DC_IMAGE_PARTIAL) {
         memcpy(m->blocks + p->to, from, (size_t)p->run->bytes);
         return 0;
     }
@@ -192,13 +192,13 @@ static enum dc_pull batch_read(struct partial_blocks *m, struct dc_err *err)
 {
     while (m->read < m->n_parts) {
         if (m->window == 0)
-            window_next(m);
+            start_next_read(m);
         enum dc_pull got = image_fetch(&m->fetch, m->up, err);
 
         if (got != DC_PULL_SPAN)
             return got;
         for (size_t i = 0; i < m->window; i++) {
-            if (part_place(m, &m->parts[m->read + i], err) != 0)
+            if (copy_fragment(m, &m->parts[m->read + i], err) != 0)
                 return DC_PULL_FAIL;
         }
         m->read += m->window;
@@ -209,7 +209,7 @@ static enum dc_pull batch_read(struct partial_blocks *m, struct dc_err *err)
 }
 
 /* Delivers as many consecutive blocks as fit in the span. */
-static void batch_give(struct partial_blocks *m, struct dc_span *span)
+static void deliver_blocks(struct partial_blocks *m, struct dc_span *span)
 {
     uint64_t size = m->map->block, off = m->block[m->given] * size;
     uint64_t left = m->map->head.virtual_bytes - off;
@@ -228,7 +228,7 @@ static void batch_give(struct partial_blocks *m, struct dc_span *span)
 enum dc_pull partial_blocks_pull(struct partial_blocks *m, struct dc_span *span,
                                  struct dc_err *err)
 {
-    if (m->given == m->used && !batch_next(m))
+    if (m->given == m->used && !collect_next_batch(m))
         return DC_PULL_END;
     if (!m->ready) {
         enum dc_pull got = batch_read(m, err);
@@ -236,6 +236,6 @@ enum dc_pull partial_blocks_pull(struct partial_blocks *m, struct dc_span *span,
         if (got != DC_PULL_SPAN)
             return got;
     }
-    batch_give(m, span);
+    deliver_blocks(m, span);
     return DC_PULL_SPAN;
 }

@@ -41,7 +41,7 @@ struct image_request {
 };
 
 /* State of one pull. */
-struct image_turn {
+struct pull_context {
     struct dc_span *span;
     bool used; /* The stage has taken the caller's buffer. */
 };
@@ -58,19 +58,19 @@ struct image_read {
     size_t zero; /* Index of the next run of zeros. */
     struct partial_blocks *mixed;
 
-    struct read_order route;
+    struct read_order order;
     struct image_limits limits; /* Set on the first pull. */
     size_t cap;                 /* Size of the caller's buffers. */
     bool window;                /* A file range is being read from upstream. */
     bool direct;                /* Upstream keeps and fills our buffers in this range. */
-    bool breaking; /* End the current range early, and read the rest after a new seek. */
-    bool ended;    /* Upstream has returned DC_PULL_END. */
+    bool ends_early; /* End the current range early, and read the rest after a new seek. */
+    bool ended;      /* Upstream has returned DC_PULL_END. */
 
     struct image_task *filling; /* The task whose input is being read. */
     size_t filled;              /* Input bytes of `filling` read or requested so far. */
     /* The last compressed sector read, which the next batch may share. */
     uint8_t tail[IMAGE_SHARED_BYTES];
-    struct image_task *giving; /* The completed task whose output is being delivered. */
+    struct image_task *delivering; /* The completed task whose output is being delivered. */
     size_t given;
 
     /* An incomplete block, saved between pulls if the caller's buffer cannot be kept. */
@@ -79,8 +79,8 @@ struct image_read {
 
     /* Ring of outstanding requests. The oldest is at index `first`. */
     struct image_request *requests;
-    /* `real` counts the requests that expect data. */
-    unsigned first, borrowed, requests_max, real;
+    /* `data_requests` counts the requests that expect data. */
+    unsigned first, borrowed, requests_max, data_requests;
     struct image_buffer *spare; /* Idle buffers from the caller. Has `st.keeps` + 1 entries. */
     unsigned spares;
     bool up_waits; /* Upstream returned DC_PULL_WAIT during this pull, so its waker will run. */
@@ -93,22 +93,22 @@ struct image_read {
 enum { OWN_BYTES = 128 * 1024 };
 
 /* Reports an early end of file: DC_CORRUPT if the size was unknown, otherwise DC_CHANGED. */
-static enum dc_pull image_cut_off(const struct image_read *f, struct dc_err *err)
+static enum dc_pull fail_truncated(const struct image_read *f, struct dc_err *err)
 {
     if (f->map->file_bytes == UINT64_MAX)
         (void)dc_fail(err, DC_CORRUPT, 0,
                       "the %s image ends at byte %" PRIu64 " of its file, and its table names "
                       "more; fetch the image again",
-                      f->map->head.format->name, f->route.pos);
+                      f->map->head.format->name, f->order.pos);
     else
         (void)dc_fail(err, DC_CHANGED, 0,
                       "the %s image ended before byte %" PRIu64 " of its file; it had %" PRIu64,
-                      f->map->head.format->name, f->route.pos, f->map->file_bytes);
+                      f->map->head.format->name, f->order.pos, f->map->file_bytes);
     return DC_PULL_FAIL;
 }
 
 /* Returns DC_PULL_WAIT to the caller. Set `wake` if nothing else would wake it. */
-static enum dc_pull image_wait(struct image_read *f, struct image_turn *t, bool wake)
+static enum dc_pull image_wait(struct image_read *f, struct pull_context *t, bool wake)
 {
     if (t->used)
         t->span->buf = NULL;
@@ -121,7 +121,7 @@ static enum dc_pull image_wait(struct image_read *f, struct image_turn *t, bool 
  * Takes a spare buffer, or the one from this pull. Returns false if the caller must supply
  * another.
  */
-static bool image_buffer_take(struct image_read *f, struct image_turn *t,
+static bool image_buffer_take(struct image_read *f, struct pull_context *t,
                               struct image_buffer *ret)
 {
     if (f->spares > 0) {
@@ -135,7 +135,7 @@ static bool image_buffer_take(struct image_read *f, struct image_turn *t,
     return true;
 }
 
-static void image_buffer_back(struct image_read *f, struct image_turn *t, struct image_buffer b)
+static void return_buffer(struct image_read *f, struct pull_context *t, struct image_buffer b)
 {
     if (t->used && b.buf == t->span->buf) {
         t->used = false;
@@ -146,8 +146,8 @@ static void image_buffer_back(struct image_read *f, struct image_turn *t, struct
 }
 
 /* Returns a span in a previously kept buffer, and keeps this pull's buffer in exchange. */
-static enum dc_pull image_give(struct image_read *f, struct image_turn *t,
-                               const struct dc_span *s)
+static enum dc_pull deliver_kept_buffer(struct image_read *f, struct pull_context *t,
+                                        const struct dc_span *s)
 {
     struct dc_span *span = t->span;
 
@@ -169,7 +169,7 @@ static int pool_make(struct image_read *f, bool keep, struct dc_err *err)
     bool direct = keep && cluster <= f->cap;
     struct unpack_threads_spec spec = {
         .head = &f->map->head,
-        .threads = unpack_threads_threads(f->options.threads),
+        .threads = unpack_threads_choose_count(f->options.threads),
         .tasks = f->tasks,
         .in_bytes = (size_t)f->limits.in + IMAGE_SHARED_BYTES,
         .out_bytes = direct ? 0 : DC_MAX((size_t)OWN_BYTES, cluster),
@@ -184,7 +184,7 @@ static int pool_make(struct image_read *f, bool keep, struct dc_err *err)
  * Starts a decompression task for piece `p`. Returns DC_PULL_SPAN with `f->filling` set, or
  * DC_PULL_WAIT if no task or buffer is free.
  */
-static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t,
+static enum dc_pull image_batch_begin(struct image_read *f, struct pull_context *t,
                                       const struct image_piece *p, struct dc_err *err)
 {
     struct image_piece batch = *p;
@@ -193,17 +193,17 @@ static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t
         if (pool_make(f, t->span->keep, err) != 0)
             return DC_PULL_FAIL;
         /* Recompute the piece with the pool's output limit. */
-        (void)read_order_piece(&f->route, &f->limits, &batch);
+        (void)read_order_peek_piece(&f->order, &f->limits, &batch);
     }
-    if (!unpack_threads_idle(f->pool) && !unpack_threads_busy(f->pool)) {
+    if (!unpack_threads_has_idle_task(f->pool) && !unpack_threads_busy(f->pool)) {
         /*
          * Upstream holds the input buffers of all tasks, and returns them only in exchange for
          * further reads.
          */
-        f->breaking = true;
+        f->ends_early = true;
         return DC_PULL_END;
     }
-    if (!unpack_threads_idle(f->pool))
+    if (!unpack_threads_has_idle_task(f->pool))
         return image_wait(f, t, false); /* A decompression thread will wake the caller. */
     struct image_task *task = unpack_threads_take(f->pool, err);
     if (!task)
@@ -211,7 +211,7 @@ static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t
 
     struct image_buffer out = {task->own, 0};
     if (!task->own && !image_buffer_take(f, t, &out)) {
-        unpack_threads_untake(f->pool, task);
+        unpack_threads_return_unused(f->pool, task);
         return image_wait(f, t, !f->up_waits);
     }
     task->out = out.buf;
@@ -222,7 +222,7 @@ static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t
     task->out_len = (size_t)batch.guest_len;
     task->shared = batch.shared;
     task->len = (size_t)batch.len;
-    read_order_take(&f->route, &batch, batch.len);
+    read_order_advance(&f->order, &batch, batch.len);
     f->filling = task;
     f->filled = 0;
     return DC_PULL_SPAN;
@@ -256,7 +256,7 @@ static void direct_push(struct image_read *f, const struct image_request *l)
 {
     assert(f->borrowed < f->requests_max);
     f->requests[(f->first + f->borrowed++) % f->requests_max] = *l;
-    f->real += l->kind != REQUEST_IDLE && l->kind != REQUEST_MARK;
+    f->data_requests += l->kind != REQUEST_IDLE && l->kind != REQUEST_MARK;
 }
 
 static struct image_request direct_pop(struct image_read *f)
@@ -265,23 +265,23 @@ static struct image_request direct_pop(struct image_read *f)
 
     f->first = (f->first + 1) % f->requests_max;
     f->borrowed--;
-    f->real -= l.kind != REQUEST_IDLE && l.kind != REQUEST_MARK;
+    f->data_requests -= l.kind != REQUEST_IDLE && l.kind != REQUEST_MARK;
     return l;
 }
 
 /* Takes back the idle buffers lent upstream, once no more data is expected. */
-static void direct_reclaim(struct image_read *f, struct image_turn *t)
+static void direct_reclaim(struct image_read *f, struct pull_context *t)
 {
     while (f->borrowed > 0) {
         struct image_request l = direct_pop(f);
 
         assert(l.kind == REQUEST_IDLE);
-        image_buffer_back(f, t, l.whole);
+        return_buffer(f, t, l.whole);
     }
 }
 
 /* Selects one of the caller's buffers to receive up to `len` bytes. */
-static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, uint64_t len,
+static enum dc_pull choose_buffer(struct image_read *f, struct pull_context *t, uint64_t len,
                                   struct image_request *l)
 {
     if (!image_buffer_take(f, t, &l->whole))
@@ -295,10 +295,10 @@ static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, ui
  * Selects an idle buffer once the whole range is requested. Returns DC_PULL_END when all data
  * has arrived.
  */
-static enum dc_pull choose_idle(struct image_read *f, struct image_turn *t,
-                                struct image_request *l)
+static enum dc_pull choose_idle_buffer(struct image_read *f, struct pull_context *t,
+                                       struct image_request *l)
 {
-    if (f->real == 0 && (!f->options.whole || f->ended)) {
+    if (f->data_requests == 0 && (!f->options.whole || f->ended)) {
         direct_reclaim(f, t);
         f->window = false;
         return DC_PULL_END;
@@ -311,7 +311,7 @@ static enum dc_pull choose_idle(struct image_read *f, struct image_turn *t,
  * Selects the next part of the current task's input. Returns DC_PULL_END if it needs no new
  * bytes.
  */
-static enum dc_pull choose_batch(struct image_read *f, struct image_request *l)
+static enum dc_pull choose_task_buffer(struct image_read *f, struct image_request *l)
 {
     struct image_task *task = f->filling;
     size_t left = task->len - f->filled;
@@ -320,7 +320,7 @@ static enum dc_pull choose_batch(struct image_read *f, struct image_request *l)
     if (left == 0) {
         l->kind = REQUEST_MARK;
         f->filling = NULL;
-        if (f->real > 0)
+        if (f->data_requests > 0)
             direct_push(f, l);
         else
             image_batch_end(f, task);
@@ -337,14 +337,14 @@ static enum dc_pull choose_batch(struct image_read *f, struct image_request *l)
  * Selects the next buffer to lend upstream. On DC_PULL_SPAN, `*l` is set, and so is `*p` for
  * data and gaps.
  */
-static enum dc_pull choose_next(struct image_read *f, struct image_turn *t,
-                                struct image_request *l, struct image_piece *p,
-                                struct dc_err *err)
+static enum dc_pull choose_next_buffer(struct image_read *f, struct pull_context *t,
+                                       struct image_request *l, struct image_piece *p,
+                                       struct dc_err *err)
 {
     if (!f->filling) {
-        if (f->breaking || !read_order_piece(&f->route, &f->limits, p))
-            return choose_idle(f, t, l);
-        if (p->kind != IMAGE_PIECE_PACKED) {
+        if (f->ends_early || !read_order_peek_piece(&f->order, &f->limits, p))
+            return choose_idle_buffer(f, t, l);
+        if (p->kind != IMAGE_PIECE_COMPRESSED) {
             l->kind = p->kind == IMAGE_PIECE_DATA ? REQUEST_DATA : REQUEST_GAP;
             l->guest = p->guest;
             return choose_buffer(f, t, p->len, l);
@@ -353,7 +353,7 @@ static enum dc_pull choose_next(struct image_read *f, struct image_turn *t,
         if (got != DC_PULL_SPAN)
             return got;
     }
-    return choose_batch(f, l);
+    return choose_task_buffer(f, l);
 }
 
 static void direct_commit(struct image_read *f, const struct image_request *l,
@@ -365,31 +365,31 @@ static void direct_commit(struct image_read *f, const struct image_request *l,
         if (l->last)
             f->filling = NULL;
     } else if (l->kind != REQUEST_IDLE) {
-        read_order_take(&f->route, p, l->len);
+        read_order_advance(&f->order, p, l->len);
     }
 }
 
 /* Handles the oldest lent buffer when upstream returns it filled. */
-static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
+static enum dc_pull direct_complete(struct image_read *f, struct pull_context *t,
                                     struct dc_span *s, struct dc_err *err)
 {
     struct image_request l = direct_pop(f);
 
-    if (s->buf != l.at || (l.kind == REQUEST_IDLE && !f->breaking)) {
+    if (s->buf != l.at || (l.kind == REQUEST_IDLE && !f->ends_early)) {
         (void)dc_fail(err, DC_INTERNAL, 0, "%s gave back a buffer out of turn",
                       f->st.up->ops->name);
         return DC_PULL_FAIL;
     }
     if (s->len != l.len && l.kind != REQUEST_IDLE)
-        return image_cut_off(f, err);
+        return fail_truncated(f, err);
     if (l.kind == REQUEST_GAP || l.kind == REQUEST_IDLE) {
-        image_buffer_back(f, t, l.whole);
+        return_buffer(f, t, l.whole);
         return DC_PULL_END;
     }
     if (l.kind == REQUEST_DATA) {
         s->off = l.guest;
         s->cap = l.whole.cap;
-        return image_give(f, t, s);
+        return deliver_kept_buffer(f, t, s);
     }
     if (s->kind == DC_SPAN_ZERO)
         memset(l.at, 0, l.len);
@@ -401,12 +401,12 @@ static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
 }
 
 /* Performs one step of zero-copy reading. */
-static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t,
+static enum dc_pull image_direct_step(struct image_read *f, struct pull_context *t,
                                       struct dc_err *err)
 {
     struct image_request l = {0};
     struct image_piece p = {0};
-    enum dc_pull got = choose_next(f, t, &l, &p, err);
+    enum dc_pull got = choose_next_buffer(f, t, &l, &p, err);
 
     if (got != DC_PULL_SPAN)
         return got;
@@ -422,13 +422,13 @@ static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t
         return DC_PULL_END; /* Upstream kept the buffer, so try lending another. */
     }
     if (l.kind != REQUEST_PACKED)
-        image_buffer_back(f, t, l.whole);
+        return_buffer(f, t, l.whole);
     if (got == DC_PULL_WAIT)
         return image_wait(f, t, false);
     if (got == DC_PULL_FAIL)
         return got;
-    if (f->real > 0 || l.kind != REQUEST_IDLE)
-        return image_cut_off(f, err);
+    if (f->data_requests > 0 || l.kind != REQUEST_IDLE)
+        return fail_truncated(f, err);
     f->ended = true;
     return DC_PULL_END;
 }
@@ -440,9 +440,9 @@ enum { IN_BYTES = 512 * 1024 };
 /* --- Delivering decompressed clusters --- */
 
 /* Copies the next part of a task's private output to the caller's buffer. */
-static enum dc_pull give_copy(struct image_read *f, struct image_turn *t)
+static enum dc_pull copy_task_output(struct image_read *f, struct pull_context *t)
 {
-    struct image_task *task = f->giving;
+    struct image_task *task = f->delivering;
     size_t left = task->out_len - f->given, room = (size_t)f->limits.data;
 
     if (t->used)
@@ -453,19 +453,19 @@ static enum dc_pull give_copy(struct image_read *f, struct image_turn *t)
     memcpy(t->span->buf, (const char *)task->out + f->given, (size_t)t->span->len);
     f->given += (size_t)t->span->len;
     if (f->given == task->out_len) {
-        f->giving = NULL;
+        f->delivering = NULL;
         unpack_threads_release(f->pool, task);
     }
     return DC_PULL_SPAN;
 }
 
 /* Delivers decompressed data. Returns DC_PULL_END if none is ready. */
-static enum dc_pull give_unpacked(struct image_read *f, struct image_turn *t,
-                                  struct dc_err *err)
+static enum dc_pull deliver_decompressed(struct image_read *f, struct pull_context *t,
+                                         struct dc_err *err)
 {
-    if (f->giving)
-        return give_copy(f, t);
-    struct image_task *task = f->pool ? unpack_threads_done(f->pool) : NULL;
+    if (f->delivering)
+        return copy_task_output(f, t);
+    struct image_task *task = f->pool ? unpack_threads_poll_completed(f->pool) : NULL;
     if (!task)
         return DC_PULL_END;
     if (task->err.kind != DC_OK) {
@@ -473,9 +473,9 @@ static enum dc_pull give_unpacked(struct image_read *f, struct image_turn *t,
         return DC_PULL_FAIL;
     }
     if (task->own) {
-        f->giving = task;
+        f->delivering = task;
         f->given = 0;
-        return give_copy(f, t);
+        return copy_task_output(f, t);
     }
     const struct dc_span s = {.kind = DC_SPAN_DATA,
                               .off = task->guest,
@@ -483,30 +483,30 @@ static enum dc_pull give_unpacked(struct image_read *f, struct image_turn *t,
                               .buf = task->out,
                               .cap = task->cap};
     unpack_threads_release(f->pool, task);
-    return image_give(f, t, &s);
+    return deliver_kept_buffer(f, t, &s);
 }
 
 /* --- Reading without lending buffers upstream --- */
 
 /* Skips a gap, using the caller's buffer as scratch space. */
-static enum dc_pull plain_gap(struct image_read *f, struct image_turn *t,
-                              const struct image_piece *p, struct dc_err *err)
+static enum dc_pull skip_gap(struct image_read *f, struct pull_context *t,
+                             const struct image_piece *p, struct dc_err *err)
 {
     size_t want = (size_t)DC_MIN(p->len, (uint64_t)t->span->cap);
     struct dc_span s = {.buf = t->span->buf, .cap = want};
     enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
     if (got == DC_PULL_END)
-        return image_cut_off(f, err);
+        return fail_truncated(f, err);
     if (got != DC_PULL_SPAN)
         return got;
-    read_order_take(&f->route, p, s.len);
+    read_order_advance(&f->order, p, s.len);
     return DC_PULL_END;
 }
 
 /* Reads whole blocks of a run, and saves an incomplete one in `f->carry`. */
-static enum dc_pull plain_data(struct image_read *f, struct image_turn *t,
-                               const struct image_piece *p, struct dc_err *err)
+static enum dc_pull read_data_blocks(struct image_read *f, struct pull_context *t,
+                                     const struct image_piece *p, struct dc_err *err)
 {
     size_t had = f->carried, block = f->map->block;
     uint64_t room = f->limits.data - had;
@@ -515,11 +515,11 @@ static enum dc_pull plain_data(struct image_read *f, struct image_turn *t,
     enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
     if (got == DC_PULL_END)
-        return image_cut_off(f, err);
+        return fail_truncated(f, err);
     if (got != DC_PULL_SPAN)
         return got;
     assert(s.len <= s.cap); /* Without `whole_holes`, a hole fits the buffer. */
-    read_order_take(&f->route, p, s.len);
+    read_order_advance(&f->order, p, s.len);
     if (s.kind == DC_SPAN_ZERO && had == 0 && (s.len % block == 0 || s.len == p->len)) {
         t->span->kind = DC_SPAN_ZERO;
         t->span->off = p->guest;
@@ -541,7 +541,7 @@ static enum dc_pull plain_data(struct image_read *f, struct image_turn *t,
     return DC_PULL_SPAN;
 }
 
-static enum dc_pull plain_batch(struct image_read *f, struct dc_err *err)
+static enum dc_pull read_task_input(struct image_read *f, struct dc_err *err)
 {
     struct image_task *task = f->filling;
 
@@ -551,7 +551,7 @@ static enum dc_pull plain_batch(struct image_read *f, struct dc_err *err)
         enum dc_pull got = dc_stage_pull(f->st.up, &s, err);
 
         if (got == DC_PULL_END)
-            return image_cut_off(f, err);
+            return fail_truncated(f, err);
         if (got != DC_PULL_SPAN)
             return got;
         if (s.kind == DC_SPAN_ZERO)
@@ -567,7 +567,8 @@ static enum dc_pull plain_batch(struct image_read *f, struct dc_err *err)
  * Finishes the current range. With `whole`, pulls once more so that upstream stages see the end
  * of the file.
  */
-static enum dc_pull plain_end(struct image_read *f, struct image_turn *t, struct dc_err *err)
+static enum dc_pull finish_window(struct image_read *f, struct pull_context *t,
+                                  struct dc_err *err)
 {
     if (f->options.whole) {
         struct dc_span s = {.buf = t->span->buf, .cap = t->span->cap};
@@ -584,26 +585,28 @@ static enum dc_pull plain_end(struct image_read *f, struct image_turn *t, struct
     return DC_PULL_END;
 }
 
-static enum dc_pull plain_step(struct image_read *f, struct image_turn *t, struct dc_err *err)
+static enum dc_pull read_next_piece(struct image_read *f, struct pull_context *t,
+                                    struct dc_err *err)
 {
     const struct image_limits limits = {UINT64_MAX, f->limits.out, f->limits.in};
     struct image_piece p = {0};
     enum dc_pull got;
 
     if (f->filling) {
-        got = plain_batch(f, err);
+        got = read_task_input(f, err);
         return got == DC_PULL_WAIT ? image_wait(f, t, false) : got;
     }
-    bool more = read_order_piece(&f->route, &limits, &p);
-    if (more && p.kind == IMAGE_PIECE_PACKED) {
+    bool more = read_order_peek_piece(&f->order, &limits, &p);
+    if (more && p.kind == IMAGE_PIECE_COMPRESSED) {
         got = image_batch_begin(f, t, &p, err);
         return got == DC_PULL_SPAN ? DC_PULL_END : got;
     }
     if (t->used)
         return image_wait(f, t, true); /* Get a new buffer from the caller. */
     if (!more)
-        return plain_end(f, t, err);
-    return p.kind == IMAGE_PIECE_GAP ? plain_gap(f, t, &p, err) : plain_data(f, t, &p, err);
+        return finish_window(f, t, err);
+    return p.kind == IMAGE_PIECE_GAP ? skip_gap(f, t, &p, err)
+                                     : read_data_blocks(f, t, &p, err);
 }
 
 /* --- The stage --- */
@@ -611,42 +614,43 @@ static enum dc_pull plain_step(struct image_read *f, struct image_turn *t, struc
 /*
  * Returns true if zero-copy reading can start. With `whole`, it must wait until the peeked
  * header has been replayed, and is not used for compressed images, which could force a seek
- * (see `breaking`).
+ * (see `ends_early`).
  */
 static bool can_pass_buffer(const struct image_read *f, const struct dc_span *span)
 {
     return span->keep && f->st.up->keeps > 0 && f->carried == 0 && !f->filling &&
-           (!f->options.whole || (f->tasks == 0 && f->route.pos >= DC_IMAGE_HEAD_BYTES));
+           (!f->options.whole || (f->tasks == 0 && f->order.pos >= DC_IMAGE_HEAD_BYTES));
 }
 
 /* Delivers data runs and compressed clusters. Returns DC_PULL_END after the last one. */
-static enum dc_pull runs_pull(struct image_read *f, struct image_turn *t, struct dc_err *err)
+static enum dc_pull runs_pull(struct image_read *f, struct pull_context *t, struct dc_err *err)
 {
     for (;;) {
-        enum dc_pull got = give_unpacked(f, t, err);
+        enum dc_pull got = deliver_decompressed(f, t, err);
 
         if (got != DC_PULL_END)
             return got;
         if (!f->window) {
-            if (!read_order_window(&f->route))
+            if (!read_order_next_window(&f->order))
                 return f->pool && unpack_threads_busy(f->pool) ? image_wait(f, t, false)
                                                                : DC_PULL_END;
-            if (!f->options.whole && dc_stage_seek(f->st.up, f->route.pos,
-                                                   f->route.pos_end - f->route.pos, err) != 0)
+            if (!f->options.whole && dc_stage_seek(f->st.up, f->order.pos,
+                                                   f->order.pos_end - f->order.pos, err) != 0)
                 return DC_PULL_FAIL;
             f->window = true;
-            f->direct = f->breaking = false;
+            f->direct = f->ends_early = false;
         }
         f->direct = f->direct || can_pass_buffer(f, t->span);
-        got = f->direct ? image_direct_step(f, t, err) : plain_step(f, t, err);
+        got = f->direct ? image_direct_step(f, t, err) : read_next_piece(f, t, err);
         if (got != DC_PULL_END)
             return got;
     }
 }
 
-static enum dc_pull mixed_pull(struct image_read *f, struct image_turn *t, struct dc_err *err)
+static enum dc_pull pull_partial_blocks(struct image_read *f, struct pull_context *t,
+                                        struct dc_err *err)
 {
-    if (f->map->mixed == 0)
+    if (f->map->partial == 0)
         return DC_PULL_END;
     if (t->used)
         return image_wait(f, t, true);
@@ -671,7 +675,7 @@ static void limits_set(struct image_read *f, size_t cap)
 static enum dc_pull read_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct image_read *f = (struct image_read *)st;
-    struct image_turn t = {.span = span};
+    struct pull_context t = {.span = span};
 
     if (f->cap == 0)
         limits_set(f, span->cap);
@@ -695,7 +699,7 @@ static enum dc_pull read_pull(struct dc_stage *st, struct dc_span *span, struct 
             return got;
         f->phase = READ_MIXED;
     }
-    return mixed_pull(f, &t, err);
+    return pull_partial_blocks(f, &t, err);
 }
 
 static void read_close(struct dc_stage *st)
@@ -720,9 +724,9 @@ static const struct dc_stage_ops read_ops = {
     .scattered = true,
 };
 
-static int whole_check(const struct dc_image_map *map, struct dc_err *err)
+static int check_single_pass(const struct dc_image_map *map, struct dc_err *err)
 {
-    if (map->first && map->last && read_order_straight(map))
+    if (map->first && map->last && read_order_is_sequential(map))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the %s image shares clusters, or cuts blocks of the target, so that one "
@@ -736,13 +740,13 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                          struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
 {
     /* One running and one queued task per thread, plus the tasks being read. */
-    unsigned tasks = dc_image_map_has_packed(map)
-                         ? up->keeps + 1 + 2 * unpack_threads_threads(options->threads)
+    unsigned tasks = dc_image_map_has_compressed(map)
+                         ? up->keeps + 1 + 2 * unpack_threads_choose_count(options->threads)
                          : 0;
     /* One extra buffer is enough for gaps, because it is always reused first. */
     unsigned keeps = up->keeps + tasks + (up->keeps > 0);
 
-    if (options->whole && whole_check(map, err) != 0)
+    if (options->whole && check_single_pass(map, err) != 0)
         return -1;
     struct image_read *f = calloc(1, sizeof *f);
     if (!f)
@@ -752,7 +756,7 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                              .options = *options,
                              .tasks = tasks,
                              .requests_max = up->keeps + tasks + 2};
-    read_order_init(&f->route, map, options->whole);
+    read_order_init(&f->order, map, options->whole);
     f->carry = malloc(map->block);
     f->requests = calloc(f->requests_max, sizeof *f->requests);
     f->spare = calloc(f->st.keeps + 1, sizeof *f->spare);

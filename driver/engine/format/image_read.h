@@ -10,14 +10,14 @@
 /* --- Read order. The file is read in windows (one seek each), divided into pieces. --- */
 
 /* Gaps up to this size are always read through, however cheap a seek is. */
-#define IMAGE_GAP_LEAST (16 * 1024)
+#define IMAGE_GAP_MIN (16 * 1024)
 /*
  * A compressed cluster's size is rounded up to sectors, so the next cluster may start in its
  * last sector.
  */
 #define IMAGE_SHARED_BYTES 512
 
-enum image_piece_kind { IMAGE_PIECE_GAP, IMAGE_PIECE_DATA, IMAGE_PIECE_PACKED };
+enum image_piece_kind { IMAGE_PIECE_GAP, IMAGE_PIECE_DATA, IMAGE_PIECE_COMPRESSED };
 
 struct image_piece {
     enum image_piece_kind kind;
@@ -44,19 +44,19 @@ void read_order_init(struct read_order *r, const struct dc_image_map *map, bool 
  * Selects the next file range, [pos, pos_end), or returns false if none is left. With `whole`,
  * there is a single range for the entire file.
  */
-bool read_order_window(struct read_order *r);
+bool read_order_next_window(struct read_order *r);
 /* Size limits for the pieces that a file is read in. */
 struct image_limits {
     uint64_t data;    /* Maximum size of a data or gap piece. */
     uint64_t out, in; /* Maximum decompressed and compressed size of a batch of clusters. */
 };
 /* Gets the next piece without consuming it. Returns false at the end of the window. */
-bool read_order_piece(const struct read_order *r, const struct image_limits *limits,
-                      struct image_piece *ret);
+bool read_order_peek_piece(const struct read_order *r, const struct image_limits *limits,
+                           struct image_piece *ret);
 /* Consumes `len` bytes of a piece. A compressed piece must be consumed whole. */
-void read_order_take(struct read_order *r, const struct image_piece *piece, uint64_t len);
+void read_order_advance(struct read_order *r, const struct image_piece *piece, uint64_t len);
 /* Returns true if one sequential pass over the file can read the whole map. */
-bool read_order_straight(const struct dc_image_map *map);
+bool read_order_is_sequential(const struct dc_image_map *map);
 
 /* --- Assembling sink blocks from fragments --- */
 
@@ -110,18 +110,18 @@ struct unpack_threads_spec {
 };
 
 /* Returns the number of threads to use, from 1 to 4. If `asked` is 0, uses one per CPU. */
-unsigned unpack_threads_threads(unsigned asked);
+unsigned unpack_threads_choose_count(unsigned asked);
 int unpack_threads_new(const struct unpack_threads_spec *spec, struct unpack_threads **ret,
                        struct dc_err *err);
 /* Returns true if an idle task is available. */
-bool unpack_threads_idle(const struct unpack_threads *p);
+bool unpack_threads_has_idle_task(const struct unpack_threads *p);
 /* Takes an idle task. Returns NULL if out of memory. */
 struct image_task *unpack_threads_take(struct unpack_threads *p, struct dc_err *err);
 /* Returns a task that was never queued to the idle list. */
-void unpack_threads_untake(struct unpack_threads *p, struct image_task *t);
+void unpack_threads_return_unused(struct unpack_threads *p, struct image_task *t);
 void unpack_threads_put(struct unpack_threads *p, struct image_task *t);
 /* Returns a completed task, or NULL. */
-struct image_task *unpack_threads_done(struct unpack_threads *p);
+struct image_task *unpack_threads_poll_completed(struct unpack_threads *p);
 void unpack_threads_release(struct unpack_threads *p, struct image_task *t);
 /* Returns true if any queued task has not been released yet. */
 bool unpack_threads_busy(const struct unpack_threads *p);

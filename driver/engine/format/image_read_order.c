@@ -23,22 +23,22 @@ static bool is_run_next(const struct read_order *r, size_t i, uint64_t pos, uint
 
     if (host >= pos)
         return r->whole || host - pos <= spare;
-    return run->kind == DC_IMAGE_PACKED && r->map->runs[i - 1].kind == DC_IMAGE_PACKED &&
-           pos - host < IMAGE_SHARED_BYTES;
+    return run->kind == DC_IMAGE_COMPRESSED &&
+           r->map->runs[i - 1].kind == DC_IMAGE_COMPRESSED && pos - host < IMAGE_SHARED_BYTES;
 }
 
 /*
  * Returns the largest gap worth reading through instead of seeking. Apart from small gaps, the
  * wasted bytes never exceed the useful ones.
  */
-static uint64_t gap_spare(const struct dc_image_map *map, uint64_t used, uint64_t read)
+static uint64_t get_max_gap(const struct dc_image_map *map, uint64_t used, uint64_t read)
 {
     uint64_t gaps = read - DC_MIN(used, read), fair = used - DC_MIN(gaps, used);
 
-    return DC_MAX(DC_MIN(fair, map->gap_bytes), (uint64_t)IMAGE_GAP_LEAST);
+    return DC_MAX(DC_MIN(fair, map->gap_bytes), (uint64_t)IMAGE_GAP_MIN);
 }
 
-bool read_order_window(struct read_order *r)
+bool read_order_next_window(struct read_order *r)
 {
     size_t last = r->map->zeros + r->map->data;
     uint64_t used = 0;
@@ -58,7 +58,7 @@ bool read_order_window(struct read_order *r)
         const struct dc_image_run *run = &r->map->runs[r->end];
 
         if (r->end > r->at &&
-            !is_run_next(r, r->end, r->pos_end, gap_spare(r->map, used, r->pos_end - r->pos)))
+            !is_run_next(r, r->end, r->pos_end, get_max_gap(r->map, used, r->pos_end - r->pos)))
             break;
         r->pos_end = DC_MAX(r->pos_end, run->host + run->bytes);
         used += run->bytes;
@@ -71,8 +71,8 @@ bool read_order_window(struct read_order *r)
  * contiguous disk range. Their order does not matter, since multithreaded writers store
  * neighbouring clusters in any order.
  */
-static void packed_piece(const struct read_order *r, const struct image_limits *limits,
-                         struct image_piece *p)
+static void select_compressed_batch(const struct read_order *r,
+                                    const struct image_limits *limits, struct image_piece *p)
 {
     const struct dc_image_run *first = &r->map->runs[r->at];
     uint64_t cluster = r->map->head.cluster_bytes, low = first->guest, high = low;
@@ -82,7 +82,7 @@ static void packed_piece(const struct read_order *r, const struct image_limits *
     for (size_t n = 0; r->at + n < r->end; n++) {
         const struct dc_image_run *run = first + n;
 
-        if (run->kind != DC_IMAGE_PACKED || (n > 0 && run->host > end + PACKED_GAP))
+        if (run->kind != DC_IMAGE_COMPRESSED || (n > 0 && run->host > end + PACKED_GAP))
             break;
         uint64_t run_end = run->host + run->bytes;
         end = DC_MAX(end, run_end);
@@ -97,7 +97,7 @@ static void packed_piece(const struct read_order *r, const struct image_limits *
             best_high = high;
         }
     }
-    p->kind = IMAGE_PIECE_PACKED;
+    p->kind = IMAGE_PIECE_COMPRESSED;
     p->run = first;
     p->guest = best_low;
     p->guest_len = best_high - best_low + dc_image_guest_bytes(&r->map->head, best_high);
@@ -105,8 +105,8 @@ static void packed_piece(const struct read_order *r, const struct image_limits *
     p->len = best_end > r->pos ? best_end - r->pos : 0;
 }
 
-bool read_order_piece(const struct read_order *r, const struct image_limits *limits,
-                      struct image_piece *ret)
+bool read_order_peek_piece(const struct read_order *r, const struct image_limits *limits,
+                           struct image_piece *ret)
 {
     struct image_piece p = {.kind = IMAGE_PIECE_GAP, .off = r->pos};
 
@@ -124,8 +124,8 @@ bool read_order_piece(const struct read_order *r, const struct image_limits *lim
         uint64_t gap = host - r->pos;
 
         p.len = DC_MIN(gap, limits->data);
-    } else if (run->kind == DC_IMAGE_PACKED) {
-        packed_piece(r, limits, &p);
+    } else if (run->kind == DC_IMAGE_COMPRESSED) {
+        select_compressed_batch(r, limits, &p);
     } else {
         uint64_t left = run->bytes - r->in_run;
 
@@ -137,12 +137,12 @@ bool read_order_piece(const struct read_order *r, const struct image_limits *lim
     return true;
 }
 
-void read_order_take(struct read_order *r, const struct image_piece *piece, uint64_t len)
+void read_order_advance(struct read_order *r, const struct image_piece *piece, uint64_t len)
 {
     r->pos += len;
     if (piece->kind == IMAGE_PIECE_GAP)
         return;
-    if (piece->kind == IMAGE_PIECE_PACKED) {
+    if (piece->kind == IMAGE_PIECE_COMPRESSED) {
         r->at += piece->runs;
     } else {
         r->in_run += len;
@@ -153,12 +153,12 @@ void read_order_take(struct read_order *r, const struct image_piece *piece, uint
     r->in_run = 0;
 }
 
-bool read_order_straight(const struct dc_image_map *map)
+bool read_order_is_sequential(const struct dc_image_map *map)
 {
     struct read_order r = {.map = map, .whole = true};
     uint64_t pos = 0;
 
-    if (map->mixed > 0)
+    if (map->partial > 0)
         return false;
     for (size_t i = map->zeros; i < map->zeros + map->data; i++) {
         uint64_t end = map->runs[i].host + map->runs[i].bytes;

@@ -21,36 +21,36 @@
 
 struct forward_reader {
     struct dc_stage st;
-    const char *format;   /* Format name for error messages. */
-    uint64_t at, end;     /* Next offset to deliver, and end of the range to read. */
-    uint64_t came;        /* Bytes read from upstream so far. */
-    bool keeping;         /* Save the data that is read. Cleared once the tables are loaded. */
-    uint64_t first;       /* File offset of the saved data. */
-    uint8_t *kept;        /* The saved data. */
-    size_t n, room, most; /* Bytes saved, allocated and allowed. */
+    const char *format;    /* Format name for error messages. */
+    uint64_t at, end;      /* Next offset to deliver, and end of the range to read. */
+    uint64_t upstream_pos; /* Bytes read from upstream so far. */
+    bool keeping;          /* Save the data that is read. Cleared once the tables are loaded. */
+    uint64_t first;        /* File offset of the saved data. */
+    uint8_t *kept;         /* The saved data. */
+    size_t n, room, max;   /* Bytes saved, allocated and allowed. */
 };
 
-enum { ROOM_FIRST = 64 * 1024 };
+enum { INITIAL_CAPACITY = 64 * 1024 };
 
 static int keep_bytes(struct forward_reader *f, const void *bytes, size_t len,
                       struct dc_err *err)
 {
-    uint64_t skipped = f->first > f->came ? f->first - f->came : 0;
+    uint64_t skipped = f->first > f->upstream_pos ? f->first - f->upstream_pos : 0;
     char most[DC_SIZE_TEXT];
 
     if (skipped >= len)
         return 0;
     bytes = (const uint8_t *)bytes + skipped;
     len -= (size_t)skipped;
-    if (f->n + len > f->most)
+    if (f->n + len > f->max)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "the table of the %s image is larger than %s, the limit for images that are read "
             "as a stream; use a server that supports ranges, or convert the image with: "
             "qemu-img convert -O qcow2",
-            f->format, dc_size_text(f->most, most));
+            f->format, dc_size_text(f->max, most));
     if (f->n + len > f->room) {
-        size_t room = DC_MAX(f->room, (size_t)ROOM_FIRST);
+        size_t room = DC_MAX(f->room, (size_t)INITIAL_CAPACITY);
 
         while (room < f->n + len)
             room *= 2;
@@ -66,8 +66,8 @@ static int keep_bytes(struct forward_reader *f, const void *bytes, size_t len,
 }
 
 /* Reads up to `max` bytes from upstream, and saves them while the tables are loading. */
-static enum dc_pull read_on(struct forward_reader *f, struct dc_span *span, uint64_t max,
-                            struct dc_err *err)
+static enum dc_pull read_upstream(struct forward_reader *f, struct dc_span *span, uint64_t max,
+                                  struct dc_err *err)
 {
     struct dc_span piece = {.buf = span->buf, .cap = (size_t)DC_MIN(max, (uint64_t)span->cap)};
     enum dc_pull got = dc_stage_pull(f->st.up, &piece, err);
@@ -83,7 +83,7 @@ static enum dc_pull read_on(struct forward_reader *f, struct dc_span *span, uint
         return DC_PULL_FAIL;
     span->kind = piece.kind;
     span->len = piece.len;
-    f->came += piece.len;
+    f->upstream_pos += piece.len;
     return got;
 }
 
@@ -93,7 +93,7 @@ static enum dc_pull forward_pull(struct dc_stage *st, struct dc_span *span, stru
 
     if (f->at >= f->end)
         return DC_PULL_END;
-    if (f->at < f->came) { /* forward_seek() has checked that this range is saved. */
+    if (f->at < f->upstream_pos) { /* forward_seek() has checked that this range is saved. */
         uint64_t left = DC_MIN(f->first + f->n, f->end) - f->at;
 
         span->kind = DC_SPAN_DATA;
@@ -102,10 +102,10 @@ static enum dc_pull forward_pull(struct dc_stage *st, struct dc_span *span, stru
     } else {
         enum dc_pull got = DC_PULL_SPAN;
 
-        while (got == DC_PULL_SPAN && f->came < f->at)
-            got = read_on(f, span, f->at - f->came, err);
+        while (got == DC_PULL_SPAN && f->upstream_pos < f->at)
+            got = read_upstream(f, span, f->at - f->upstream_pos, err);
         if (got == DC_PULL_SPAN)
-            got = read_on(f, span, f->end - f->at, err);
+            got = read_upstream(f, span, f->end - f->at, err);
         if (got != DC_PULL_SPAN)
             return got;
     }
@@ -121,7 +121,8 @@ static int forward_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct 
 
     if (!dc_add(off, len, &end))
         end = UINT64_MAX;
-    if (off < f->came && (off < f->first || DC_MIN(end, f->came) > f->first + f->n))
+    if (off < f->upstream_pos &&
+        (off < f->first || DC_MIN(end, f->upstream_pos) > f->first + f->n))
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "the %s image needs byte %" PRIu64 " of its file once more, or before its "
@@ -157,7 +158,7 @@ static void forward_init(struct forward_reader *f, struct dc_stage *up, const ch
                                  .end = UINT64_MAX,
                                  .keeping = true,
                                  .first = first,
-                                 .most = most};
+                                 .max = most};
 }
 
 static void forward_done(struct forward_reader *f)

@@ -23,7 +23,7 @@ struct unpack_threads {
     unsigned busy; /* Tasks queued and not yet released. */
 };
 
-unsigned unpack_threads_threads(unsigned asked)
+unsigned unpack_threads_choose_count(unsigned asked)
 {
     long n = asked > 0 ? (long)asked : sysconf(_SC_NPROCESSORS_ONLN);
 
@@ -33,7 +33,7 @@ unsigned unpack_threads_threads(unsigned asked)
 int image_decoder_new(const struct dc_image_head *h, struct dc_block_decoder **ret,
                       struct dc_err *err)
 {
-    return dc_block_decoder_new(h->packing, ret, err);
+    return dc_block_decoder_new(h->compression, ret, err);
 }
 
 int image_unpack(struct dc_block_decoder *d, const struct dc_image_head *h,
@@ -134,7 +134,7 @@ void unpack_threads_free(struct unpack_threads *p)
     free(p);
 }
 
-bool unpack_threads_idle(const struct unpack_threads *p)
+bool unpack_threads_has_idle_task(const struct unpack_threads *p)
 {
     return p->idle != NULL;
 }
@@ -155,7 +155,7 @@ struct image_task *unpack_threads_take(struct unpack_threads *p, struct dc_err *
     return t;
 }
 
-void unpack_threads_untake(struct unpack_threads *p, struct image_task *t)
+void unpack_threads_return_unused(struct unpack_threads *p, struct image_task *t)
 {
     t->next = p->idle;
     p->idle = t;
@@ -167,7 +167,7 @@ void unpack_threads_put(struct unpack_threads *p, struct image_task *t)
     (void)dc_channel_put(&p->todo, &t->link);
 }
 
-struct image_task *unpack_threads_done(struct unpack_threads *p)
+struct image_task *unpack_threads_poll_completed(struct unpack_threads *p)
 {
     struct dc_link *link = dc_channel_poll(&p->done);
 
@@ -176,7 +176,7 @@ struct image_task *unpack_threads_done(struct unpack_threads *p)
 
 void unpack_threads_release(struct unpack_threads *p, struct image_task *t)
 {
-    unpack_threads_untake(p, t);
+    unpack_threads_return_unused(p, t);
     p->busy--;
 }
 

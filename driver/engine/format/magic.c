@@ -32,13 +32,13 @@ const struct dc_image_format *dc_image_format_find(const char *name)
     return NULL;
 }
 
-const struct dc_image_format *dc_image_format_by_end(uint64_t file_bytes, bool sure)
+const struct dc_image_format *dc_image_format_guess_by_size(uint64_t file_bytes, bool sure)
 {
     for (size_t i = 0; i < DC_LEN(formats); i++) {
-        if (formats[i]->may_end && formats[i]->may_end(file_bytes, sure))
+        if (formats[i]->may_have_footer && formats[i]->may_have_footer(file_bytes, sure))
             return formats[i];
     }
-    return dc_image_trailer.may_end(file_bytes, sure) ? &dc_image_trailer : NULL;
+    return dc_image_trailer.may_have_footer(file_bytes, sure) ? &dc_image_trailer : NULL;
 }
 
 const char *dc_image_format_names(const char *conjunction, char ret[DC_IMAGE_NAMES])
@@ -186,7 +186,7 @@ static const struct magic {
      "give the key of a backup with --key or spec.decryption.secretRef, or decrypt it first"},
 };
 
-/* Formats without a fixed byte sequence, detected by magic_ranged(). */
+/* Formats without a fixed byte sequence, detected by detect_by_pattern(). */
 static const struct magic bzip2 = {.name = "bzip2"};
 static const struct magic lzma = {
     .name = "lzma", .what = "compressed with lzma", .hint = UNPACK("xz -d")};
@@ -236,7 +236,7 @@ static bool is_old_tar(const uint8_t *head, size_t len)
     return strspn(digits, " 01234567") >= SUM - 2 && strtoul(digits, NULL, 8) == sum;
 }
 
-static const struct magic *magic_named(const char *name)
+static const struct magic *find_magic_by_name(const char *name)
 {
     for (size_t i = 0; i < DC_LEN(magics); i++) {
         if (strcmp(magics[i].name, name) == 0)
@@ -249,7 +249,7 @@ static const struct magic *magic_named(const char *name)
     return strcmp(name, lzma.name) == 0 ? &lzma : &bzip2;
 }
 
-static const struct magic *magic_ranged(const uint8_t *head, size_t len)
+static const struct magic *detect_by_pattern(const uint8_t *head, size_t len)
 {
     if (len >= 4 && memcmp(head, "BZh", 3) == 0 && head[3] >= '1' && head[3] <= '9')
         return &bzip2;
@@ -258,14 +258,14 @@ static const struct magic *magic_ranged(const uint8_t *head, size_t len)
         (head[2] & 0x1f) >= 9 && (head[2] & 0x1f) <= 16)
         return &compress;
     if (dc_vmdk_is_descriptor(head, len))
-        return magic_named("vmdk");
+        return find_magic_by_name("vmdk");
     if (is_lzma(head, len))
         return &lzma;
     if (dc_decode_is_zlib(head, len))
         return &zlib;
     if (len >= 4 && (head[0] & 0xf0) == 0x50 && memcmp(head + 1, "\x2a\x4d\x18", 3) == 0)
-        return magic_named("zstd");
-    return is_old_tar(head, len) ? magic_named("tar") : NULL;
+        return find_magic_by_name("zstd");
+    return is_old_tar(head, len) ? find_magic_by_name("tar") : NULL;
 }
 
 static const struct magic *magic_find(const uint8_t *head, size_t len)
@@ -276,7 +276,7 @@ static const struct magic *magic_find(const uint8_t *head, size_t len)
         if (m->off + m->len <= len && memcmp(head + m->off, m->bytes, m->len) == 0)
             return m;
     }
-    return magic_ranged(head, len);
+    return detect_by_pattern(head, len);
 }
 
 static bool is_web_page(const char *head, size_t len)
@@ -302,7 +302,7 @@ static bool is_web_page(const char *head, size_t len)
  * Returns the length of the printable or whitespace UTF-8 character at `p`, or 0 if there is
  * none.
  */
-static size_t text_char(const uint8_t *p, size_t len)
+static size_t get_text_char_length(const uint8_t *p, size_t len)
 {
     size_t more = p[0] >= 0xf0 ? 3 : p[0] >= 0xe0 ? 2 : 1;
 
@@ -321,7 +321,7 @@ static size_t text_char(const uint8_t *p, size_t len)
  * Minimum length for tolerating unrecognized characters. Shorter random data could pass as
  * text.
  */
-enum { LATIN_LEAST = 64 };
+enum { LEGACY_TEXT_MIN = 64 };
 
 /*
  * Returns true if the whole buffer is text, such as an error message, a checksum file or a
@@ -338,21 +338,21 @@ static bool is_text(const uint8_t *head, size_t len)
 
         for (at = 2; at + 1 < len && n > 0; at += 2) {
             if (head[at + 1 - low] == 0 && head[at + low] < 0x80)
-                n = text_char(head + at + low, 1);
+                n = get_text_char_length(head + at + low, 1);
             else
                 others++; /* Allow some non-ASCII characters, as in a name or comment. */
         }
-        return n > 0 && (others == 0 || (len >= LATIN_LEAST && others <= len / 4));
+        return n > 0 && (others == 0 || (len >= LEGACY_TEXT_MIN && others <= len / 4));
     }
     for (; at < len && n > 0; at += n) {
-        n = text_char(head + at, len - at);
+        n = get_text_char_length(head + at, len - at);
         /* Allow some accented letters in a legacy encoding such as Latin-1. */
         if (n == 0 && head[at] >= 0x80) {
             n = 1;
             others++;
         }
     }
-    return len > 0 && n > 0 && (others == 0 || (len >= LATIN_LEAST && others <= len / 8));
+    return len > 0 && n > 0 && (others == 0 || (len >= LEGACY_TEXT_MIN && others <= len / 8));
 }
 
 void dc_format_recognise(const void *head, size_t len, struct dc_source_info *ret)
@@ -372,7 +372,7 @@ void dc_format_recognise(const void *head, size_t len, struct dc_source_info *re
 }
 
 /* Rejects a text file and quotes its beginning, which often explains what went wrong. */
-static int text_refuse(const char *head, size_t len, struct dc_err *err)
+static int reject_text(const char *head, size_t len, struct dc_err *err)
 {
     char line[80];
     size_t n = 0;
@@ -394,7 +394,7 @@ static int text_refuse(const char *head, size_t len, struct dc_err *err)
  * Recognizes VM configuration files that accompany a disk. Returns a description with advice,
  * or NULL.
  */
-static const char *name_companion(const void *head, size_t len)
+static const char *describe_vm_config_file(const void *head, size_t len)
 {
     static const char *const companions[][2] = {
         {"<Envelope", "an OVF descriptor; give the disk file that it names in <References>"},
@@ -406,7 +406,7 @@ static const char *name_companion(const void *head, size_t len)
     };
     char text[DC_PLAIN_TEXT_ROOM(DC_IMAGE_HEAD_BYTES)];
 
-    (void)dc_plain_text(head, DC_MIN(len, DC_IMAGE_HEAD_BYTES), text);
+    (void)dc_normalize_text(head, DC_MIN(len, DC_IMAGE_HEAD_BYTES), text);
     for (size_t i = 0; i < DC_LEN(companions); i++) {
         if (strcasestr(text, companions[i][0]))
             return companions[i][1];
@@ -422,17 +422,17 @@ int dc_format_check(const struct dc_source_info *info, const void *head, size_t 
     if (strcmp(info->format, "raw") == 0)
         return 0;
     if (strcmp(info->format, TEXT) == 0) {
-        const char *what = name_companion(head, len);
+        const char *what = describe_vm_config_file(head, len);
 
         return what ? dc_fail(err, DC_BAD_INPUT, 0, "the source is text, %s", what)
-                    : text_refuse(head, len, err);
+                    : reject_text(head, len, err);
     }
     if (strcmp(info->format, WEB_PAGE) == 0)
         return dc_with_problem(
             err, URL,
             dc_fail(err, DC_BAD_INPUT, 0, "the source is a web page, not a disk image"));
 
-    const struct magic *m = magic_named(info->format);
+    const struct magic *m = find_magic_by_name(info->format);
     if (!m->what)
         return 0;
     char names[DC_IMAGE_NAMES];

@@ -19,8 +19,9 @@
  */
 
 /* Bounds on the gap between two L2 tables that is read through instead of seeking. */
-enum { GAP_LEAST = 4096, GAP_MOST = 64 * 1024 };
-enum { AHEAD = IMAGE_INNER_ROOM }; /* Read-ahead limit for L2 tables that lie close together. */
+enum { GAP_MIN = 4096, GAP_MAX = 64 * 1024 };
+/* Read-ahead limit for L2 tables that lie close together. */
+enum { READ_AHEAD = IMAGE_INNER_ROOM };
 /* Smaller clusters mean many L2 tables with little data between them. */
 enum { SMALL_CLUSTER = 4096 };
 
@@ -41,7 +42,7 @@ static int off_compare(const void *a, const void *b)
 }
 
 /*
- * Sets `l1->note` if two buffered entries point to the same L2 table. Tables are
+ * Sets `l1->has_duplicates` if two buffered entries point to the same L2 table. Tables are
  * cluster-aligned, so they cannot overlap in any other way.
  */
 static int l1_check(struct image_table *l1, struct dc_err *err)
@@ -54,21 +55,21 @@ static int l1_check(struct image_table *l1, struct dc_err *err)
     for (size_t i = 0; i < n; i++)
         off[i] = l2_offset(l1, i);
     qsort(off, n, sizeof *off, off_compare);
-    l1->note = false;
+    l1->has_duplicates = false;
     for (size_t i = 1; i < n; i++)
-        l1->note = l1->note || (off[i] != 0 && off[i] == off[i - 1]);
+        l1->has_duplicates = l1->has_duplicates || (off[i] != 0 && off[i] == off[i - 1]);
     l1->fresh = false;
     return 0;
 }
 
 /* Fails if an earlier buffered L1 entry points to the same L2 table. */
-static int l2_overlaps(const struct dc_image_load *load, uint64_t index, uint64_t off,
-                       struct dc_err *err)
+static int reject_duplicate_l2(const struct dc_image_load *load, uint64_t index, uint64_t off,
+                               struct dc_err *err)
 {
     const struct image_table *l1 = &load->tables[IMAGE_TABLE_OUTER];
     uint64_t first = (l1->off - header_of(load)->l1_off) / 8;
 
-    for (uint64_t i = 0; l1->note && i < index - first; i++) {
+    for (uint64_t i = 0; l1->has_duplicates && i < index - first; i++) {
         if (l2_offset(l1, i) == off)
             return dc_fail(err, DC_CORRUPT, 0,
                            "L2 tables %" PRIu64 " and %" PRIu64 " are both at %" PRIu64,
@@ -81,8 +82,8 @@ static int l2_overlaps(const struct dc_image_load *load, uint64_t index, uint64_
  * Extends `end` over the L2 tables after `index`, as long as each starts within `gap` bytes of
  * the previous one and ends by offset `most`. Returns the new end.
  */
-static uint64_t l2_near_end(const struct dc_image_load *load, uint64_t index, uint64_t end,
-                            uint64_t gap, uint64_t most)
+static uint64_t extend_over_nearby_tables(const struct dc_image_load *load, uint64_t index,
+                                          uint64_t end, uint64_t gap, uint64_t most)
 {
     const struct dc_qcow2_header *h = header_of(load);
     const struct image_table *l1 = &load->tables[IMAGE_TABLE_OUTER];
@@ -97,7 +98,7 @@ static uint64_t l2_near_end(const struct dc_image_load *load, uint64_t index, ui
             continue;
         if (next < end || next - end > gap || next > most || most - next < cluster ||
             (first + i) * covers >= h->virtual_bytes ||
-            !map_builder_needs(&load->build, (size_t)((first + i) * covers / stretch)))
+            !map_builder_needs_region(&load->build, (size_t)((first + i) * covers / stretch)))
             break;
         end = next + cluster;
     }
@@ -108,19 +109,20 @@ static uint64_t l2_near_end(const struct dc_image_load *load, uint64_t index, ui
  * Requests `len` bytes of an L2 table, plus nearby tables. The upstream range covers all
  * closely spaced tables, so that one expensive request serves them all.
  */
-static void l2_want(struct dc_image_load *load, uint64_t index, uint64_t off, uint64_t len)
+static void request_l2_table(struct dc_image_load *load, uint64_t index, uint64_t off,
+                             uint64_t len)
 {
-    uint64_t costs = load->build.map->gap_bytes, gap = DC_MAX(costs, (uint64_t)GAP_LEAST);
-    uint64_t far = len > AHEAD / 2 ? off + DC_MIN(len, (uint64_t)AHEAD) : 0;
+    uint64_t costs = load->build.map->gap_bytes, gap = DC_MAX(costs, (uint64_t)GAP_MIN);
+    uint64_t far = len > READ_AHEAD / 2 ? off + DC_MIN(len, (uint64_t)READ_AHEAD) : 0;
 
-    gap = DC_MIN(gap, (uint64_t)GAP_MOST);
+    gap = DC_MIN(gap, (uint64_t)GAP_MAX);
     if (far == 0)
-        far = l2_near_end(load, index, off + len, gap, off + AHEAD);
-    image_load_want(load, IMAGE_TABLE_INNER, off, far - off, "an L2 table");
+        far = extend_over_nearby_tables(load, index, off + len, gap, off + READ_AHEAD);
+    image_load_request_table(load, IMAGE_TABLE_INNER, off, far - off, "an L2 table");
     if (qcow2_cluster(header_of(load)) < SMALL_CLUSTER)
         gap = DC_MAX(gap, costs / 2);
-    if (!load->fetch.sought)
-        load->fetch.range = l2_near_end(load, index, off + len, gap, UINT64_MAX);
+    if (!load->fetch.in_open_range)
+        load->fetch.range = extend_over_nearby_tables(load, index, off + len, gap, UINT64_MAX);
 }
 
 static int add_extent(struct dc_image_load *load, const struct qcow2_cluster *c, uint64_t guest,
@@ -188,7 +190,7 @@ static int l2_walk(struct dc_image_load *load, uint64_t off, struct dc_err *err)
     end = load->guest + DC_MIN(left, rest);
     while (load->guest < end) {
         uint64_t at = off + (load->guest % covers >> h->cluster_bits) * bytes;
-        const uint8_t *entry = image_load_entry(load, IMAGE_TABLE_INNER, at, bytes);
+        const uint8_t *entry = image_load_get_entry(load, IMAGE_TABLE_INNER, at, bytes);
 
         if (!entry)
             break;
@@ -205,21 +207,22 @@ static int l2_step(struct dc_image_load *load, uint64_t index, uint64_t off, str
     uint64_t covers = qcow2_l1_covers(h), in_table = load->guest % covers;
     uint64_t skip = (in_table >> h->cluster_bits) * qcow2_entry_bytes(h);
 
-    if (l2_overlaps(load, index, off, err) != 0 ||
-        image_load_allowed(load, off, qcow2_cluster(h), err) != 0)
+    if (reject_duplicate_l2(load, index, off, err) != 0 ||
+        image_load_check_guard(load, off, qcow2_cluster(h), err) != 0)
         return -1;
-    if (image_load_entry(load, IMAGE_TABLE_INNER, off + skip, qcow2_entry_bytes(h)))
+    if (image_load_get_entry(load, IMAGE_TABLE_INNER, off + skip, qcow2_entry_bytes(h)))
         return l2_walk(load, off, err);
     uint64_t left = covers - in_table, rest = h->virtual_bytes - load->guest;
     uint64_t guest_bytes = DC_MIN(rest, left);
     uint64_t len =
         ((guest_bytes - 1) >> h->cluster_bits) * qcow2_entry_bytes(h) + qcow2_entry_bytes(h);
-    l2_want(load, index, off + skip, len);
+    request_l2_table(load, index, off + skip, len);
     return 0;
 }
 
 /* Requests as much of the L1 table as fits in the buffer. */
-static int l1_want(struct dc_image_load *load, uint64_t index, uint64_t off, struct dc_err *err)
+static int request_l1_table(struct dc_image_load *load, uint64_t index, uint64_t off,
+                            struct dc_err *err)
 {
     const struct dc_qcow2_header *h = header_of(load);
     uint64_t entries = (h->virtual_bytes - load->guest) / qcow2_l1_covers(h) + 2;
@@ -227,9 +230,9 @@ static int l1_want(struct dc_image_load *load, uint64_t index, uint64_t off, str
 
     entries = DC_MIN(entries, left);
     entries = DC_MIN(entries, (uint64_t)IMAGE_OUTER_ROOM / 8);
-    if (image_load_allowed(load, off, 8 * entries, err) != 0)
+    if (image_load_check_guard(load, off, 8 * entries, err) != 0)
         return -1;
-    image_load_want(load, IMAGE_TABLE_OUTER, off, 8 * entries, "the L1 table");
+    image_load_request_table(load, IMAGE_TABLE_OUTER, off, 8 * entries, "the L1 table");
     return 0;
 }
 
@@ -238,10 +241,11 @@ int qcow2_walk(struct dc_image_load *load, struct dc_err *err)
     const struct dc_qcow2_header *h = header_of(load);
     struct image_table *l1 = &load->tables[IMAGE_TABLE_OUTER];
     uint64_t covers = qcow2_l1_covers(h), index = load->guest / covers, off = 0;
-    const uint8_t *entry = image_load_entry(load, IMAGE_TABLE_OUTER, h->l1_off + 8 * index, 8);
+    const uint8_t *entry =
+        image_load_get_entry(load, IMAGE_TABLE_OUTER, h->l1_off + 8 * index, 8);
 
     if (!entry)
-        return l1_want(load, index, h->l1_off + 8 * index, err);
+        return request_l1_table(load, index, h->l1_off + 8 * index, err);
     if (l1->fresh && l1_check(l1, err) != 0)
         return -1;
     if (qcow2_l1_entry(h, load->build.map->file_bytes, entry, index, &off, err) != 0)
@@ -256,7 +260,8 @@ int qcow2_walk(struct dc_image_load *load, struct dc_err *err)
 
 /* --- The `dc_image_format` implementation --- */
 
-_Static_assert(sizeof(struct dc_qcow2_header) <= DC_IMAGE_OWN, "a head has room for it");
+_Static_assert(sizeof(struct dc_qcow2_header) <= DC_IMAGE_PRIVATE_BYTES,
+               "a head has room for it");
 
 static void describe_image(const struct dc_qcow2_header *h, struct dc_image_info *ret)
 {
@@ -285,8 +290,8 @@ static int qcow2_parse(const void *head, size_t len, uint64_t file_bytes,
         return -1;
     ret->table_covers = qcow2_l1_covers(&h);
     ret->cluster_bytes = qcow2_cluster(&h);
-    ret->packing = h.compression == DC_QCOW2_ZSTD ? DC_BLOCK_ZSTD : DC_BLOCK_DEFLATE;
-    memcpy(ret->own, &h, sizeof h);
+    ret->compression = h.compression == DC_QCOW2_ZSTD ? DC_BLOCK_ZSTD : DC_BLOCK_DEFLATE;
+    memcpy(ret->format_data, &h, sizeof h);
     return 0;
 }
 

@@ -55,7 +55,7 @@ int dc_qcow2_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct 
 /* Returns the qcow2 header stored in a generic image header. */
 static inline const struct dc_qcow2_header *qcow2_header(const struct dc_image_head *h)
 {
-    return (const void *)h->own;
+    return (const void *)h->format_data;
 }
 
 /* Implements `dc_image_format.walk`. */
@@ -115,9 +115,9 @@ int qcow2_l1_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const u
 
 /* A decoded L2 entry. */
 struct qcow2_cluster {
-    enum dc_image_kind kind; /* DC_IMAGE_ZEROS, DC_IMAGE_DATA or DC_IMAGE_PACKED. */
+    enum dc_image_kind kind; /* DC_IMAGE_ZEROS, DC_IMAGE_DATA or DC_IMAGE_COMPRESSED. */
     uint64_t host;           /* File offset. Unused for zeros. */
-    uint32_t bytes;          /* Compressed size, for DC_IMAGE_PACKED. */
+    uint32_t bytes;          /* Compressed size, for DC_IMAGE_COMPRESSED. */
     /*
      * For DC_IMAGE_DATA: bitmap of allocated subclusters, lowest bit first. The others read as
      * zeros.

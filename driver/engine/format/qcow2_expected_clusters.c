@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "format/qcow2.h"
 
-enum { L1_PIECE = 64 * 1024, ITEMS_LEAST = 16 };
+enum { L1_PIECE = 64 * 1024, MIN_ITEMS = 16 };
 
 struct qcow2_expect {
     struct dc_qcow2_header h;
@@ -19,7 +19,7 @@ struct qcow2_expect {
     /*
      * Items from this file offset on were dropped for lack of memory. UINT64_MAX if none were.
      */
-    uint64_t forgot;
+    uint64_t dropped_from;
     size_t n, max;
     struct qcow2_expected *heap; /* Min-heap ordered by `host`. */
     struct qcow2_expected run;   /* Pending run of adjacent clusters. Empty if `len` is 0. */
@@ -44,18 +44,18 @@ static int host_compare(const void *a_at, const void *b_at)
  * Drops the later half of the items, to be reloaded when needed. A sorted array is still a
  * valid heap.
  */
-static void second_half_forget(struct qcow2_expect *e)
+static void drop_second_half(struct qcow2_expect *e)
 {
     qsort(e->heap, e->n, sizeof *e->heap, host_compare);
     e->n /= 2;
-    e->forgot = e->heap[e->n].host;
+    e->dropped_from = e->heap[e->n].host;
 }
 
 static void push_item(struct qcow2_expect *e, const struct qcow2_expected *item)
 {
-    if (item->host >= e->from && item->host < e->forgot && e->n == e->max)
-        second_half_forget(e);
-    if (item->host < e->from || item->host >= e->forgot)
+    if (item->host >= e->from && item->host < e->dropped_from && e->n == e->max)
+        drop_second_half(e);
+    if (item->host < e->from || item->host >= e->dropped_from)
         return;
     size_t i = e->n++;
     e->heap[i] = *item;
@@ -106,8 +106,8 @@ int qcow2_expect_new(const struct dc_qcow2_header *h, uint32_t block, size_t mem
         return dc_fail(err, DC_NO_MEMORY, 0, "tables of a streamed qcow2 image");
     e->h = *h;
     e->block = block;
-    e->forgot = UINT64_MAX;
-    e->max = memory_bytes / sizeof *e->heap + ITEMS_LEAST;
+    e->dropped_from = UINT64_MAX;
+    e->max = memory_bytes / sizeof *e->heap + MIN_ITEMS;
     e->heap = malloc(e->max * sizeof *e->heap);
     if (!e->heap) {
         free(e);
@@ -130,7 +130,7 @@ uint64_t qcow2_expect_next(struct qcow2_expect *e, uint64_t pos)
 {
     while (e->n > 0 && e->heap[0].host < pos)
         pop_first(e);
-    return e->n == 0 ? e->forgot : DC_MIN(e->heap[0].host, e->forgot);
+    return e->n == 0 ? e->dropped_from : DC_MIN(e->heap[0].host, e->dropped_from);
 }
 
 bool qcow2_expect_at(struct qcow2_expect *e, uint64_t pos, struct qcow2_expected *ret,
@@ -183,7 +183,8 @@ static void run_add(struct qcow2_expect *e, uint64_t guest, uint64_t host)
  * Adds a compressed cluster, unless it is smaller than a sink block and must go through the
  * spill file.
  */
-static void packed_push(struct qcow2_expect *e, uint64_t guest, const struct qcow2_cluster *c)
+static void push_compressed_cluster(struct qcow2_expect *e, uint64_t guest,
+                                    const struct qcow2_cluster *c)
 {
     const struct qcow2_expected item = {
         .kind = QCOW2_EXPECT_PACKED, .host = c->host, .len = c->bytes, .guest = guest};
@@ -192,8 +193,8 @@ static void packed_push(struct qcow2_expect *e, uint64_t guest, const struct qco
         push_item(e, &item);
 }
 
-static void l2_learn(struct qcow2_expect *e, const struct qcow2_expected *piece,
-                     const uint8_t *bytes)
+static void predict_from_l2(struct qcow2_expect *e, const struct qcow2_expected *piece,
+                            const uint8_t *bytes)
 {
     uint64_t guest = piece->guest, behind = piece->host + piece->len;
     uint32_t entry = qcow2_entry_bytes(&e->h);
@@ -207,16 +208,16 @@ static void l2_learn(struct qcow2_expect *e, const struct qcow2_expected *piece,
             break;
         if (c.kind == DC_IMAGE_DATA && c.allocated == UINT32_MAX && c.host >= behind)
             run_add(e, guest, c.host);
-        if (c.kind == DC_IMAGE_PACKED && c.host >= behind)
-            packed_push(e, guest, &c);
+        if (c.kind == DC_IMAGE_COMPRESSED && c.host >= behind)
+            push_compressed_cluster(e, guest, &c);
         guest += qcow2_cluster(&e->h);
     }
     run_push(e);
 }
 
 /* Decodes an L1 entry into the expected L2 table. Returns false if the entry is invalid. */
-static bool l1_entry_learn(struct qcow2_expect *e, uint64_t index, const uint8_t *bytes,
-                           struct qcow2_expected *ret)
+static bool predict_from_l1_entry(struct qcow2_expect *e, uint64_t index, const uint8_t *bytes,
+                                  struct qcow2_expected *ret)
 {
     struct dc_err err = {0};
     uint64_t off = 0;
@@ -230,17 +231,17 @@ static bool l1_entry_learn(struct qcow2_expect *e, uint64_t index, const uint8_t
     return true;
 }
 
-void qcow2_expect_learn(struct qcow2_expect *e, const struct qcow2_expected *piece,
-                        const uint8_t *bytes)
+void qcow2_expect_add_table(struct qcow2_expect *e, const struct qcow2_expected *piece,
+                            const uint8_t *bytes)
 {
     struct qcow2_expected table;
 
     if (piece->kind == QCOW2_EXPECT_L2) {
-        l2_learn(e, piece, bytes);
+        predict_from_l2(e, piece, bytes);
         return;
     }
     for (uint64_t i = 0; i < piece->len / 8; i++) {
-        if (!l1_entry_learn(e, piece->guest + i, bytes + 8 * i, &table))
+        if (!predict_from_l1_entry(e, piece->guest + i, bytes + 8 * i, &table))
             return;
         if (table.host != 0)
             push_item(e, &table);
@@ -250,17 +251,17 @@ void qcow2_expect_learn(struct qcow2_expect *e, const struct qcow2_expected *pie
 
 /* --- Reloading dropped items --- */
 
-bool qcow2_expect_lacks(const struct qcow2_expect *e, uint64_t pos)
+bool qcow2_expect_needs_reload(const struct qcow2_expect *e, uint64_t pos)
 {
-    return pos >= e->forgot;
+    return pos >= e->dropped_from;
 }
 
 /*
  * Reloads `n` L1 entries and those of their L2 tables that have arrived. Returns false on an
  * invalid entry or if out of memory.
  */
-static bool l1_piece_again(struct qcow2_expect *e, uint64_t index, uint64_t n,
-                           qcow2_expect_read *read, void *arg)
+static bool reload_l1_entries(struct qcow2_expect *e, uint64_t index, uint64_t n,
+                              qcow2_expect_read *read, void *arg)
 {
     size_t cluster = qcow2_cluster(&e->h);
     uint8_t *l1 = malloc(L1_PIECE + cluster), *l2 = l1 ? l1 + L1_PIECE : NULL;
@@ -270,28 +271,28 @@ static bool l1_piece_again(struct qcow2_expect *e, uint64_t index, uint64_t n,
     if (l1)
         read(arg, e->h.l1_off + 8 * index, l1, 8 * n);
     for (uint64_t i = 0; more && i < n; i++) {
-        more = l1_entry_learn(e, index + i, l1 + 8 * i, &table);
+        more = predict_from_l1_entry(e, index + i, l1 + 8 * i, &table);
         if (!more || table.host == 0)
             continue;
         push_item(e, &table);
         if (table.host + cluster <= e->from) {
             read(arg, table.host, l2, cluster);
-            l2_learn(e, &table, l2);
+            predict_from_l2(e, &table, l2);
         }
     }
     free(l1);
     return more;
 }
 
-void qcow2_expect_again(struct qcow2_expect *e, uint64_t pos, qcow2_expect_read *read,
-                        void *arg)
+void qcow2_expect_reload(struct qcow2_expect *e, uint64_t pos, qcow2_expect_read *read,
+                         void *arg)
 {
     uint64_t covers = qcow2_l1_covers(&e->h), size = e->h.virtual_bytes;
     uint64_t entries = size / covers + (size % covers != 0);
 
     e->n = 0;
     e->from = pos;
-    e->forgot = UINT64_MAX;
+    e->dropped_from = UINT64_MAX;
     for (uint64_t index = 0; index < entries; index += L1_PIECE / 8) {
         uint64_t n = DC_MIN(entries - index, (uint64_t)L1_PIECE / 8);
 
@@ -300,9 +301,9 @@ void qcow2_expect_again(struct qcow2_expect *e, uint64_t pos, qcow2_expect_read 
             l1_push(e, index);
             break;
         }
-        if (!l1_piece_again(e, index, n, read, arg))
+        if (!reload_l1_entries(e, index, n, read, arg))
             break;
     }
     /* Ensure progress even if more entries point to `pos` than the heap can hold. */
-    e->forgot = DC_MAX(e->forgot, pos + 1);
+    e->dropped_from = DC_MAX(e->dropped_from, pos + 1);
 }

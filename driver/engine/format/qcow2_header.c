@@ -68,8 +68,9 @@ static int fail_reserved_bits(uint64_t guest, uint64_t raw, struct dc_err *err)
  * Decodes a "Compressed Clusters Descriptor" (qcow2 spec). Its size is in whole sectors, so it
  * may extend past the end of the file.
  */
-static int packed_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, uint64_t raw,
-                        uint64_t guest, struct qcow2_cluster *ret, struct dc_err *err)
+static int decode_compressed_entry(const struct dc_qcow2_header *h, uint64_t file_bytes,
+                                   uint64_t raw, uint64_t guest, struct qcow2_cluster *ret,
+                                   struct dc_err *err)
 {
     unsigned x = 62 - (h->cluster_bits - 8);
     uint64_t host = raw & ((1ull << x) - 1), sectors = ((raw & ~(COPIED | PACKED)) >> x) + 1;
@@ -80,7 +81,7 @@ static int packed_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, ui
         return fail_outside_file(guest, host, file_bytes, err);
     uint64_t bytes = sectors * 512 - host % 512, left = file_bytes - host;
     *ret = (struct qcow2_cluster){
-        .kind = DC_IMAGE_PACKED, .host = host, .bytes = (uint32_t)DC_MIN(bytes, left)};
+        .kind = DC_IMAGE_COMPRESSED, .host = host, .bytes = (uint32_t)DC_MIN(bytes, left)};
     return 0;
 }
 
@@ -135,7 +136,7 @@ int qcow2_l2_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const u
     if (raw & PACKED) {
         if (bitmap != 0)
             return fail_reserved_bits(guest, bitmap, err);
-        return packed_entry(h, file_bytes, raw, guest, ret, err);
+        return decode_compressed_entry(h, file_bytes, raw, guest, ret, err);
     }
     if (raw & STD_RESERVED || (raw & ZERO && (extended || h->version == 2)))
         return fail_reserved_bits(guest, raw, err);

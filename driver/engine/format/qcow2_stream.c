@@ -63,7 +63,8 @@ static void qcow2_packed_done(struct qcow2_packed *p)
     free(p->out);
 }
 
-static int memory_get(struct qcow2_packed *p, const struct dc_image_head *h, struct dc_err *err)
+static int allocate_cluster_buffers(struct qcow2_packed *p, const struct dc_image_head *h,
+                                    struct dc_err *err)
 {
     /* The largest size that an L2 entry can express. */
     p->in = malloc(2 * (size_t)h->cluster_bytes);
@@ -77,7 +78,7 @@ static int memory_get(struct qcow2_packed *p, const struct dc_image_head *h, str
  * Returns true if the cluster at `guest` can be appended to the output, which makes for larger
  * writes.
  */
-static bool qcow2_packed_joins(const struct qcow2_packed *p, const struct dc_image_head *h,
+static bool can_append_cluster(const struct qcow2_packed *p, const struct dc_image_head *h,
                                uint64_t guest)
 {
     return p->len == 0 || (p->given == 0 && guest == p->guest + p->len &&
@@ -85,10 +86,10 @@ static bool qcow2_packed_joins(const struct qcow2_packed *p, const struct dc_ima
 }
 
 /* Reads until `len` input bytes are buffered. Returns DC_PULL_END if the file ends first. */
-static enum dc_pull qcow2_packed_gather(struct qcow2_packed *p, const struct dc_image_head *h,
-                                        struct dc_stage *up, size_t len, struct dc_err *err)
+static enum dc_pull read_compressed_input(struct qcow2_packed *p, const struct dc_image_head *h,
+                                          struct dc_stage *up, size_t len, struct dc_err *err)
 {
-    if (!p->decoder && memory_get(p, h, err) != 0)
+    if (!p->decoder && allocate_cluster_buffers(p, h, err) != 0)
         return DC_PULL_FAIL;
     while (p->have < len) {
         struct dc_span span = {.buf = p->in + p->have, .cap = len - p->have};
@@ -108,8 +109,8 @@ static enum dc_pull qcow2_packed_gather(struct qcow2_packed *p, const struct dc_
  * Decompresses the buffered cluster and appends it to the output. Returns false if the data is
  * invalid.
  */
-static bool qcow2_packed_unpack(struct qcow2_packed *p, const struct dc_image_head *h,
-                                const struct dc_image_run *run)
+static bool decompress_cluster(struct qcow2_packed *p, const struct dc_image_head *h,
+                               const struct dc_image_run *run)
 {
     /* The error is reported when the cluster is read from the spill file. */
     struct dc_err ignored = {0};
@@ -123,14 +124,14 @@ static bool qcow2_packed_unpack(struct qcow2_packed *p, const struct dc_image_he
 }
 
 /* Discards the first `n` input bytes. */
-static void qcow2_packed_drop(struct qcow2_packed *p, size_t n)
+static void consume_compressed_input(struct qcow2_packed *p, size_t n)
 {
     p->have -= n;
     memmove(p->in, p->in + n, p->have);
 }
 
 /* Delivers decompressed data in whole blocks. Returns false if none is left. */
-static bool qcow2_packed_give(struct qcow2_packed *p, uint32_t block, struct dc_span *span)
+static bool deliver_decompressed(struct qcow2_packed *p, uint32_t block, struct dc_span *span)
 {
     size_t left = p->len - p->given, room = (size_t)dc_align_down(span->cap, block);
 
@@ -235,12 +236,12 @@ static int qcow2_spill_new(const char *dir, uint64_t max, const char *advice,
         spill_close(&s->st);
         return dc_fail(err, DC_NO_MEMORY, 0, "spill file");
     }
-    s->fd = dc_broker() ? dc_broker()->open_spill() : dc_file_spill(dir, s);
+    s->fd = dc_broker() ? dc_broker()->open_spill() : dc_file_create_spill(dir, s);
     if (s->fd < 0) {
         int sys = errno;
 
         spill_close(&s->st);
-        return dc_fail(err, dc_file_kind(sys), sys, "make a spill file in %s", dir);
+        return dc_fail(err, dc_file_error_kind(sys), sys, "make a spill file in %s", dir);
     }
     *ret = s;
     return 0;
@@ -267,11 +268,11 @@ static int qcow2_spill_add(struct qcow2_spill *s, uint64_t off, const void *data
     if (dc_file_write_at(s->fd, data, len, off) == len)
         return 0;
     if (errno == ENOSPC || errno == EDQUOT)
-        return dc_fail(err, dc_file_kind(errno), 0,
+        return dc_fail(err, dc_file_error_kind(errno), 0,
                        "%s has no more space for the spill file that the order of the qcow2 "
                        "image needs; %s",
                        s->dir, s->advice);
-    return dc_fail(err, dc_file_kind(errno), errno, "write the spill file in %s", s->dir);
+    return dc_fail(err, dc_file_error_kind(errno), errno, "write the spill file in %s", s->dir);
 }
 
 /* Reads from the spill file. Missing and unreadable ranges are returned as zeros. */
@@ -289,7 +290,8 @@ static int qcow2_spill_end(struct qcow2_spill *s, uint64_t bytes, struct dc_err 
 {
     s->bytes = bytes;
     if (ftruncate(s->fd, (off_t)bytes) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "size of the spill file in %s", s->dir);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "size of the spill file in %s",
+                       s->dir);
     return 0;
 }
 
@@ -313,7 +315,7 @@ struct qcow2_stream {
     enum { STREAM_PASS, STREAM_LOAD, STREAM_READ } phase;
     uint64_t pos; /* File bytes processed so far. */
     struct qcow2_spill *spill;
-    struct qcow2_written passed;
+    struct qcow2_written delivered;
 
     struct qcow2_expect *expect;
     struct qcow2_expected piece; /* The expected item at `pos`. `len` is 0 if there is none. */
@@ -348,7 +350,7 @@ static enum dc_pull pull_bytes(struct qcow2_stream *s, void *buf, uint64_t max, 
     if (s->packed.have > 0) {
         *ret_len = (size_t)DC_MIN(max, (uint64_t)s->packed.have);
         memcpy(buf, s->packed.in, *ret_len);
-        qcow2_packed_drop(&s->packed, *ret_len);
+        consume_compressed_input(&s->packed, *ret_len);
         s->pos += *ret_len;
         return DC_PULL_SPAN;
     }
@@ -364,8 +366,8 @@ static enum dc_pull pull_bytes(struct qcow2_stream *s, void *buf, uint64_t max, 
 }
 
 /* Spills data that no table has referenced yet, using the caller's buffer as scratch space. */
-static enum dc_pull pass_unknown(struct qcow2_stream *s, struct dc_span *span, uint64_t len,
-                                 struct dc_err *err)
+static enum dc_pull spill_unmapped_data(struct qcow2_stream *s, struct dc_span *span,
+                                        uint64_t len, struct dc_err *err)
 {
     uint64_t at = s->pos;
     size_t n = 0;
@@ -376,7 +378,7 @@ static enum dc_pull pass_unknown(struct qcow2_stream *s, struct dc_span *span, u
     return got;
 }
 
-static enum dc_pull pass_table(struct qcow2_stream *s, struct dc_err *err)
+static enum dc_pull stream_table(struct qcow2_stream *s, struct dc_err *err)
 {
     size_t n = 0;
     uint64_t at = s->pos;
@@ -389,7 +391,7 @@ static enum dc_pull pass_table(struct qcow2_stream *s, struct dc_err *err)
         return DC_PULL_FAIL;
     s->taken += n;
     if (s->taken == s->piece.len) {
-        qcow2_expect_learn(s->expect, &s->piece, s->table);
+        qcow2_expect_add_table(s->expect, &s->piece, s->table);
         s->piece.len = 0;
     }
     return DC_PULL_SPAN;
@@ -399,7 +401,8 @@ static enum dc_pull pass_table(struct qcow2_stream *s, struct dc_err *err)
  * Delivers uncompressed clusters in whole blocks. A span of length 0 means that no block is
  * complete yet.
  */
-static enum dc_pull pass_data(struct qcow2_stream *s, struct dc_span *span, struct dc_err *err)
+static enum dc_pull stream_data_clusters(struct qcow2_stream *s, struct dc_span *span,
+                                         struct dc_err *err)
 {
     uint64_t left = s->piece.len - s->taken;
     uint64_t room = dc_align_down(span->cap, s->options.block) - s->carried;
@@ -420,7 +423,7 @@ static enum dc_pull pass_data(struct qcow2_stream *s, struct dc_span *span, stru
     span->off = s->piece.guest + s->taken - have;
     span->len = out;
     if (out > 0)
-        qcow2_written_add(&s->passed, s->piece.host + s->taken - have, span->off, out);
+        qcow2_written_add(&s->delivered, s->piece.host + s->taken - have, span->off, out);
     if (s->taken == s->piece.len)
         s->piece.len = 0;
     return DC_PULL_SPAN;
@@ -430,15 +433,15 @@ static enum dc_pull pass_data(struct qcow2_stream *s, struct dc_span *span, stru
  * Reads and decompresses one cluster. Its last sector is also spilled, because it may contain
  * clusters whose table has not arrived yet, even ahead of a known cluster.
  */
-static enum dc_pull pass_packed(struct qcow2_stream *s, struct dc_err *err)
+static enum dc_pull stream_compressed_cluster(struct qcow2_stream *s, struct dc_err *err)
 {
     struct qcow2_packed *p = &s->packed;
     const struct dc_image_run run = {.guest = s->piece.guest,
                                      .host = s->pos,
                                      .bytes = s->piece.len & ((1ull << 56) - 1),
-                                     .kind = DC_IMAGE_PACKED};
+                                     .kind = DC_IMAGE_COMPRESSED};
     size_t len = (size_t)s->piece.len;
-    enum dc_pull got = qcow2_packed_gather(p, &s->head, s->st.up, len, err);
+    enum dc_pull got = read_compressed_input(p, &s->head, s->st.up, len, err);
 
     if (got != DC_PULL_SPAN)
         return got;
@@ -446,16 +449,16 @@ static enum dc_pull pass_packed(struct qcow2_stream *s, struct dc_err *err)
     uint64_t last = dc_align_down(s->pos + len - 1, SECTOR);
     size_t own = (size_t)DC_MIN(next, (uint64_t)len);
     last = DC_MAX(last, s->pos) - s->pos;
-    if (qcow2_packed_unpack(p, &s->head, &run)) {
+    if (decompress_cluster(p, &s->head, &run)) {
         uint64_t sure = DC_MAX(last, 1u);
 
         keep = DC_MIN(last, (uint64_t)own);
         sure = DC_MIN(sure, (uint64_t)own);
-        qcow2_written_add_packed(&s->passed, s->pos, s->pos + sure, run.guest);
+        qcow2_written_add_packed(&s->delivered, s->pos, s->pos + sure, run.guest);
     }
     if (own > keep && spill_add(s, s->pos + keep, p->in + keep, own - keep, err) != 0)
         return DC_PULL_FAIL;
-    qcow2_packed_drop(p, own);
+    consume_compressed_input(p, own);
     s->pos += own;
     s->piece.len = 0;
     return DC_PULL_SPAN;
@@ -465,7 +468,7 @@ static enum dc_pull pass_packed(struct qcow2_stream *s, struct dc_err *err)
  * Finishes the sequential pass. An incomplete block is dropped, and loading the map then
  * reports the truncation.
  */
-static int pass_end(struct qcow2_stream *s, struct dc_err *err)
+static int finish_first_pass(struct qcow2_stream *s, struct dc_err *err)
 {
     /* The file may end inside the last sector of a compressed cluster. */
     size_t left = s->packed.have;
@@ -478,7 +481,7 @@ static int pass_end(struct qcow2_stream *s, struct dc_err *err)
     s->packed.have = 0;
     if (qcow2_spill_end(s->spill, s->pos, err) != 0)
         return -1;
-    qcow2_written_end(&s->passed);
+    qcow2_written_end(&s->delivered);
     s->phase = STREAM_LOAD;
     return dc_qcow2_check(&s->h, s->pos, err);
 }
@@ -494,12 +497,12 @@ static void table_read(void *arg, uint64_t off, void *buf, size_t len)
 static void piece_next(struct qcow2_stream *s, uint64_t *unknown)
 {
     s->taken = 0;
-    if (s->spill && qcow2_expect_lacks(s->expect, s->pos))
-        qcow2_expect_again(s->expect, s->pos, table_read, s);
+    if (s->spill && qcow2_expect_needs_reload(s->expect, s->pos))
+        qcow2_expect_reload(s->expect, s->pos, table_read, s);
     if (!qcow2_expect_at(s->expect, s->pos, &s->piece, unknown)) {
         s->piece.len = 0;
     } else if ((s->piece.kind == QCOW2_EXPECT_DATA || s->piece.kind == QCOW2_EXPECT_PACKED) &&
-               !qcow2_written_room(&s->passed)) {
+               !qcow2_written_has_room(&s->delivered)) {
         uint64_t next = qcow2_expect_next(s->expect, s->pos) - s->pos;
 
         /* There is no room to record another delivered range, so spill the cluster instead. */
@@ -508,8 +511,8 @@ static void piece_next(struct qcow2_stream *s, uint64_t *unknown)
     }
 }
 
-static enum dc_pull pass_pieces(struct qcow2_stream *s, struct dc_span *span,
-                                struct dc_err *err)
+static enum dc_pull run_first_pass(struct qcow2_stream *s, struct dc_span *span,
+                                   struct dc_err *err)
 {
     for (;;) {
         uint64_t unknown = 0;
@@ -518,22 +521,22 @@ static enum dc_pull pass_pieces(struct qcow2_stream *s, struct dc_span *span,
         if (s->piece.len == 0)
             piece_next(s, &unknown);
         bool joins = s->piece.len > 0 && s->piece.kind == QCOW2_EXPECT_PACKED &&
-                     qcow2_packed_joins(&s->packed, &s->head, s->piece.guest);
-        if (!joins && qcow2_packed_give(&s->packed, s->options.block, span))
+                     can_append_cluster(&s->packed, &s->head, s->piece.guest);
+        if (!joins && deliver_decompressed(&s->packed, s->options.block, span))
             return DC_PULL_SPAN;
         if (s->piece.len == 0)
-            got = pass_unknown(s, span, unknown, err);
+            got = spill_unmapped_data(s, span, unknown, err);
         else if (s->piece.kind == QCOW2_EXPECT_DATA)
-            got = pass_data(s, span, err);
+            got = stream_data_clusters(s, span, err);
         else if (s->piece.kind == QCOW2_EXPECT_PACKED)
-            got = pass_packed(s, err);
+            got = stream_compressed_cluster(s, err);
         else
-            got = pass_table(s, err);
+            got = stream_table(s, err);
         if ((got == DC_PULL_WAIT || got == DC_PULL_END) &&
-            qcow2_packed_give(&s->packed, s->options.block, span))
+            deliver_decompressed(&s->packed, s->options.block, span))
             return DC_PULL_SPAN;
         if (got == DC_PULL_END)
-            return pass_end(s, err) == 0 ? DC_PULL_END : DC_PULL_FAIL;
+            return finish_first_pass(s, err) == 0 ? DC_PULL_END : DC_PULL_FAIL;
         if (got != DC_PULL_SPAN || span->len > 0)
             return got;
     }
@@ -541,31 +544,31 @@ static enum dc_pull pass_pieces(struct qcow2_stream *s, struct dc_span *span,
 
 /* --- Reading the rest from the spill file --- */
 
-static int used_twice(struct dc_err *err)
+static int fail_shared_cluster(struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the qcow2 image uses bytes of its file twice, which cannot be read as a "
                    "stream; convert it with: qemu-img convert -O qcow2");
 }
 
-static int check_not_passed(void *arg, uint64_t off, uint64_t len, struct dc_err *err)
+static int check_not_delivered(void *arg, uint64_t off, uint64_t len, struct dc_err *err)
 {
     const struct qcow2_stream *s = arg;
 
-    return qcow2_written_host(&s->passed, off, len) ? used_twice(err) : 0;
+    return qcow2_written_overlaps(&s->delivered, off, len) ? fail_shared_cluster(err) : 0;
 }
 
 static int map_check(struct qcow2_stream *s, struct dc_err *err)
 {
-    for (size_t i = s->map->zeros; i < s->map->zeros + s->map->data + s->map->mixed; i++) {
+    for (size_t i = s->map->zeros; i < s->map->zeros + s->map->data + s->map->partial; i++) {
         const struct dc_image_run *r = &s->map->runs[i];
-        bool packed = r->kind == DC_IMAGE_PACKED || r->kind == DC_IMAGE_MIXED_PACKED;
+        bool packed = r->kind == DC_IMAGE_COMPRESSED || r->kind == DC_IMAGE_PARTIAL_COMPRESSED;
         /*
          * Only the first byte of a compressed cluster's last sector is certain to belong to it.
          */
         uint64_t len = packed && r->bytes >= SECTOR ? r->bytes - (SECTOR - 1) : r->bytes;
 
-        if (check_not_passed(s, r->host, packed && r->bytes < SECTOR ? 1 : len, err) != 0)
+        if (check_not_delivered(s, r->host, packed && r->bytes < SECTOR ? 1 : len, err) != 0)
             return -1;
     }
     return 0;
@@ -586,18 +589,19 @@ static enum dc_pull window_load(struct qcow2_stream *s, struct dc_err *err)
                                                   .memory_bytes = s->options.memory_bytes / 2};
 
     if (s->map && s->map->last)
-        return qcow2_written_once(&s->passed) || used_twice(err) == 0 ? DC_PULL_END
-                                                                      : DC_PULL_FAIL;
+        return qcow2_written_matches_tables(&s->delivered) || fail_shared_cluster(err) == 0
+                   ? DC_PULL_END
+                   : DC_PULL_FAIL;
     if (dc_image_load_open(qcow2_spill_stage(s->spill), &s->head, &options, dc_steal(s->map),
                            &s->load, err) != 0)
         return DC_PULL_FAIL;
-    image_load_set_guard(s->load, check_not_passed, s);
+    image_load_set_guard(s->load, check_not_delivered, s);
     /* The spill file never returns DC_PULL_WAIT. */
     enum dc_pull got = dc_image_load_step(s->load, &s->map, err);
     dc_image_load_close(dc_steal(s->load));
     if (got != DC_PULL_SPAN)
         return got;
-    if (!qcow2_written_skip(&s->passed, s->map)) {
+    if (!qcow2_written_skip(&s->delivered, s->map)) {
         (void)dc_fail(err, DC_NO_MEMORY, 0, "rest of a streamed qcow2 image");
         return DC_PULL_FAIL;
     }
@@ -641,7 +645,7 @@ static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struc
     struct dc_span borrowed = {.buf = span->buf, .cap = span->cap};
 
     if (s->phase == STREAM_PASS) {
-        enum dc_pull got = pass_pieces(s, &borrowed, err);
+        enum dc_pull got = run_first_pass(s, &borrowed, err);
 
         if (got == DC_PULL_SPAN)
             span_copy(span, &borrowed);
@@ -663,7 +667,7 @@ static void stream_close(struct dc_stage *st)
     dc_image_map_free(s->map);
     qcow2_spill_free(s->spill);
     qcow2_expect_free(s->expect);
-    qcow2_written_done(&s->passed);
+    qcow2_written_done(&s->delivered);
     qcow2_packed_done(&s->packed);
     free(s->table);
     free(s->carry);
@@ -690,7 +694,7 @@ static int stream_alloc(struct qcow2_stream *s, const char *dir, struct dc_err *
     if (!s->dir || !s->advice || !s->table || !s->carry)
         return dc_fail(err, DC_NO_MEMORY, 0, "streamed qcow2 image");
     /* These two get a quarter of the memory each. The other half is for the maps. */
-    if (qcow2_written_init(&s->passed, &s->h, s->options.memory_bytes / 4, err) != 0)
+    if (qcow2_written_init(&s->delivered, &s->h, s->options.memory_bytes / 4, err) != 0)
         return -1;
     return qcow2_expect_new(&s->h, s->options.block, s->options.memory_bytes / 4, &s->expect,
                             err);

@@ -49,12 +49,12 @@ void qcow2_expect_free(struct qcow2_expect *e); /* Accepts NULL. */
 /* Reads back a file range that has already arrived. Unavailable bytes read as zeros. */
 typedef void qcow2_expect_read(void *arg, uint64_t off, void *buf, size_t len);
 /*
- * Returns true if the predictions for `pos` were dropped. Call qcow2_expect_again() to reload
+ * Returns true if the predictions for `pos` were dropped. Call qcow2_expect_reload() to reload
  * them from the tables.
  */
-bool qcow2_expect_lacks(const struct qcow2_expect *e, uint64_t pos);
-void qcow2_expect_again(struct qcow2_expect *e, uint64_t pos, qcow2_expect_read *read,
-                        void *arg);
+bool qcow2_expect_needs_reload(const struct qcow2_expect *e, uint64_t pos);
+void qcow2_expect_reload(struct qcow2_expect *e, uint64_t pos, qcow2_expect_read *read,
+                         void *arg);
 /*
  * If an item is expected at `pos`, removes it and returns true. Otherwise sets `*ret_unknown`
  * to the distance to the next item. Items before `pos` are discarded.
@@ -64,8 +64,8 @@ bool qcow2_expect_at(struct qcow2_expect *e, uint64_t pos, struct qcow2_expected
 /* Returns the file offset of the next expected item at or after `pos`, or UINT64_MAX. */
 uint64_t qcow2_expect_next(struct qcow2_expect *e, uint64_t pos);
 /* Adds predictions from `bytes`, the content of an L2 table or of a part of the L1 table. */
-void qcow2_expect_learn(struct qcow2_expect *e, const struct qcow2_expected *piece,
-                        const uint8_t *bytes);
+void qcow2_expect_add_table(struct qcow2_expect *e, const struct qcow2_expected *piece,
+                            const uint8_t *bytes);
 
 /*
  * Tracks which clusters of a streamed image have already been delivered.
@@ -79,17 +79,18 @@ void qcow2_expect_learn(struct qcow2_expect *e, const struct qcow2_expected *pie
 
 struct qcow2_written_mark {
     uint64_t cluster; /* End of the preceding range, in clusters. */
-    size_t at;        /* Offset of the next range in `text`. */
+    size_t at;        /* Offset of the next range in `encoded`. */
 };
 
 struct qcow2_written_list {
     unsigned bits; /* log2 of the unit: the cluster size, or 0 for bytes. */
-    uint8_t *text; /* Two varints per range: the gap since the previous one, and the length. */
-    size_t len, max;                 /* Size and capacity of `text`. */
-    struct qcow2_written_mark *mark; /* Sparse index into `text`, for binary search. */
+    /* Two varints per range: the gap since the previous one, and the length. */
+    uint8_t *encoded;
+    size_t len, max;                 /* Size and capacity of `encoded`. */
+    struct qcow2_written_mark *mark; /* Sparse index into `encoded`, for binary search. */
     size_t marks, marks_max, ranges;
-    uint64_t noted;    /* End of the last encoded range, in clusters. */
-    uint64_t from, to; /* Pending byte range that may still grow. */
+    uint64_t encoded_end; /* End of the last encoded range, in clusters. */
+    uint64_t from, to;    /* Pending byte range that may still grow. */
 };
 
 struct qcow2_written {
@@ -101,7 +102,7 @@ int qcow2_written_init(struct qcow2_written *p, const struct dc_qcow2_header *h,
                        size_t memory_bytes, struct dc_err *err);
 void qcow2_written_done(struct qcow2_written *p);
 /* Returns true if another range can be recorded. */
-bool qcow2_written_room(const struct qcow2_written *p);
+bool qcow2_written_has_room(const struct qcow2_written *p);
 /* Records delivered data. Call in file order. A cluster may be added in several parts. */
 void qcow2_written_add(struct qcow2_written *p, uint64_t host, uint64_t guest, uint64_t len);
 /*
@@ -114,9 +115,9 @@ void qcow2_written_end(struct qcow2_written *p);
 /* Removes the delivered clusters from a map. Returns false if out of memory. */
 bool qcow2_written_skip(struct qcow2_written *p, struct dc_image_map *map);
 /* Returns true if any byte of the file range has been delivered. */
-bool qcow2_written_host(const struct qcow2_written *p, uint64_t off, uint64_t len);
+bool qcow2_written_overlaps(const struct qcow2_written *p, uint64_t off, uint64_t len);
 /*
  * Returns true if each delivered cluster is mapped exactly once. Call after
  * qcow2_written_skip() has processed all maps.
  */
-bool qcow2_written_once(const struct qcow2_written *p);
+bool qcow2_written_matches_tables(const struct qcow2_written *p);

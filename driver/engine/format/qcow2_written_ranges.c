@@ -11,18 +11,18 @@
 #include "base/num.h"
 
 enum {
-    RANGE_TEXT = 20, /* Maximum encoded size of a range (two varints). */
-    MARK_EVERY = 64, /* Ranges per index entry. */
-    LEAST = 2,       /* Minimum encoded size of a range, which bounds the index. */
+    RANGE_MAX_BYTES = 20, /* Maximum encoded size of a range (two varints). */
+    MARK_EVERY = 64,      /* Ranges per index entry. */
+    RANGE_MIN_BYTES = 2,  /* Minimum encoded size of a range, which bounds the index. */
 };
 
 static bool list_init(struct qcow2_written_list *l, unsigned bits, size_t memory_bytes)
 {
     *l = (struct qcow2_written_list){.bits = bits, .max = memory_bytes / 5 * 4};
-    l->marks_max = l->max / LEAST / MARK_EVERY + 1;
-    l->text = malloc(l->max + 1);
+    l->marks_max = l->max / RANGE_MIN_BYTES / MARK_EVERY + 1;
+    l->encoded = malloc(l->max + 1);
     l->mark = calloc(l->marks_max, sizeof *l->mark);
-    return l->text && l->mark;
+    return l->encoded && l->mark;
 }
 
 int qcow2_written_init(struct qcow2_written *p, const struct dc_qcow2_header *h,
@@ -38,42 +38,42 @@ int qcow2_written_init(struct qcow2_written *p, const struct dc_qcow2_header *h,
 
 void qcow2_written_done(struct qcow2_written *p)
 {
-    free(p->data.text);
+    free(p->data.encoded);
     free(p->data.mark);
-    free(p->packed.text);
+    free(p->packed.encoded);
     free(p->packed.mark);
 }
 
 /* Returns true if there is room for the pending range and one more. */
 static bool has_room(const struct qcow2_written_list *l)
 {
-    return l->max - l->len >= 2 * (size_t)RANGE_TEXT;
+    return l->max - l->len >= 2 * (size_t)RANGE_MAX_BYTES;
 }
 
-bool qcow2_written_room(const struct qcow2_written *p)
+bool qcow2_written_has_room(const struct qcow2_written *p)
 {
     return has_room(&p->data) && has_room(&p->packed);
 }
 
 /* --- Varints, with seven bits per byte --- */
 
-static void number_put(struct qcow2_written_list *p, uint64_t n)
+static void put_varint(struct qcow2_written_list *p, uint64_t n)
 {
     for (; n > 0x7f; n >>= 7)
-        p->text[p->len++] = (uint8_t)(n | 0x80);
-    p->text[p->len++] = (uint8_t)n;
+        p->encoded[p->len++] = (uint8_t)(n | 0x80);
+    p->encoded[p->len++] = (uint8_t)n;
 }
 
-static uint64_t number_get(const struct qcow2_written_list *p, size_t *at)
+static uint64_t get_varint(const struct qcow2_written_list *p, size_t *at)
 {
     uint64_t n = 0;
     unsigned shift = 0;
 
-    while (p->text[*at] & 0x80) {
-        n |= (uint64_t)(p->text[(*at)++] & 0x7f) << shift;
+    while (p->encoded[*at] & 0x80) {
+        n |= (uint64_t)(p->encoded[(*at)++] & 0x7f) << shift;
         shift += 7;
     }
-    return n | (uint64_t)p->text[(*at)++] << shift;
+    return n | (uint64_t)p->encoded[(*at)++] << shift;
 }
 
 /* --- Recording delivered clusters --- */
@@ -82,7 +82,7 @@ static uint64_t number_get(const struct qcow2_written_list *p, size_t *at)
  * Hashes a cluster's file and disk position for an order-independent sum. Uses the MurmurHash3
  * finalizer.
  */
-static uint64_t place_sum(uint64_t host, uint64_t guest)
+static uint64_t hash_position(uint64_t host, uint64_t guest)
 {
     uint64_t n = host * 0x9e3779b97f4a7c15ull + guest;
 
@@ -92,14 +92,14 @@ static uint64_t place_sum(uint64_t host, uint64_t guest)
 }
 
 /* Sums the position hashes of the clusters that start within a range. */
-static uint64_t piece_sum(const struct qcow2_written *p, uint64_t host, uint64_t guest,
-                          uint64_t len)
+static uint64_t hash_cluster_range(const struct qcow2_written *p, uint64_t host, uint64_t guest,
+                                   uint64_t len)
 {
     unsigned bits = p->data.bits;
     uint64_t cluster = 1ull << bits, sum = 0;
 
     for (uint64_t at = dc_align_up(host, cluster) - host; at < len; at += cluster)
-        sum += place_sum((host + at) >> bits, (guest + at) >> bits);
+        sum += hash_position((host + at) >> bits, (guest + at) >> bits);
     return sum;
 }
 
@@ -109,12 +109,12 @@ static void range_close(struct qcow2_written_list *p)
 
     if (p->from == p->to)
         return;
-    assert(p->max - p->len >= RANGE_TEXT);
+    assert(p->max - p->len >= RANGE_MAX_BYTES);
     if (p->ranges % MARK_EVERY == 0 && p->marks < p->marks_max)
-        p->mark[p->marks++] = (struct qcow2_written_mark){p->noted, p->len};
-    number_put(p, first - p->noted);
-    number_put(p, behind - first);
-    p->noted = behind;
+        p->mark[p->marks++] = (struct qcow2_written_mark){p->encoded_end, p->len};
+    put_varint(p, first - p->encoded_end);
+    put_varint(p, behind - first);
+    p->encoded_end = behind;
     p->ranges++;
 }
 
@@ -129,20 +129,20 @@ static void range_add(struct qcow2_written_list *l, uint64_t host, uint64_t end)
 
 void qcow2_written_add(struct qcow2_written *p, uint64_t host, uint64_t guest, uint64_t len)
 {
-    p->sum += piece_sum(p, host, guest, len);
+    p->sum += hash_cluster_range(p, host, guest, len);
     range_add(&p->data, host, host + len);
 }
 
 /* Hashes a compressed cluster's position, distinctly from an uncompressed one's. */
-static uint64_t packed_sum(uint64_t host, uint64_t guest)
+static uint64_t hash_compressed_position(uint64_t host, uint64_t guest)
 {
-    return place_sum(~host, guest);
+    return hash_position(~host, guest);
 }
 
 void qcow2_written_add_packed(struct qcow2_written *p, uint64_t host, uint64_t end,
                               uint64_t guest)
 {
-    p->sum += packed_sum(host, guest);
+    p->sum += hash_compressed_position(host, guest);
     if (end > host) /* The range is empty if another cluster has the same offset. */
         range_add(&p->packed, host, end);
 }
@@ -172,9 +172,9 @@ static bool range_find(const struct qcow2_written_list *p, uint64_t cluster, uin
     }
     uint64_t to = p->marks > 0 ? p->mark[low].cluster : 0;
     for (size_t at = p->marks > 0 ? p->mark[low].at : 0; at < p->len;) {
-        uint64_t from = to + number_get(p, &at);
+        uint64_t from = to + get_varint(p, &at);
 
-        to = from + number_get(p, &at);
+        to = from + get_varint(p, &at);
         if (to > cluster) {
             *ret_from = from;
             *ret_to = to;
@@ -185,14 +185,14 @@ static bool range_find(const struct qcow2_written_list *p, uint64_t cluster, uin
 }
 
 /* A `dc_image_durable` callback that reports which parts of a run have been delivered. */
-static bool run_passed(void *arg, const struct dc_image_run *run, uint64_t at,
-                       uint64_t *ret_len)
+static bool is_run_delivered(void *arg, const struct dc_image_run *run, uint64_t at,
+                             uint64_t *ret_len)
 {
     const struct qcow2_written *p = arg;
     uint64_t host = run->host + at, from = 0, to = 0;
     unsigned bits = p->data.bits;
 
-    if (run->kind == DC_IMAGE_PACKED) /* Compressed clusters are delivered whole. */
+    if (run->kind == DC_IMAGE_COMPRESSED) /* Compressed clusters are delivered whole. */
         return range_find(&p->packed, run->host, &from, &to) && from <= run->host;
     if (run->kind != DC_IMAGE_DATA || !range_find(&p->data, host >> bits, &from, &to))
         return false;
@@ -210,9 +210,9 @@ static uint64_t map_sum(const struct qcow2_written *p, const struct dc_image_map
         const struct dc_image_run *run = &map->runs[i];
 
         if (run->kind == DC_IMAGE_DATA)
-            sum += piece_sum(p, run->host, run->guest, run->bytes);
-        else if (run->kind == DC_IMAGE_PACKED)
-            sum += packed_sum(run->host, run->guest);
+            sum += hash_cluster_range(p, run->host, run->guest, run->bytes);
+        else if (run->kind == DC_IMAGE_COMPRESSED)
+            sum += hash_compressed_position(run->host, run->guest);
     }
     return sum;
 }
@@ -221,25 +221,25 @@ bool qcow2_written_skip(struct qcow2_written *p, struct dc_image_map *map)
 {
     uint64_t all = map_sum(p, map);
 
-    if (!dc_image_map_skip(map, DC_IMAGE_SKIP_ALL, run_passed, p))
+    if (!dc_image_map_skip(map, DC_IMAGE_SKIP_ALL, is_run_delivered, p))
         return false;
     p->sum -= all - map_sum(p, map);
     return true;
 }
 
-bool qcow2_written_once(const struct qcow2_written *p)
+bool qcow2_written_matches_tables(const struct qcow2_written *p)
 {
     return p->sum == 0;
 }
 
-static bool has_passed(const struct qcow2_written_list *l, uint64_t off, uint64_t len)
+static bool overlaps_range(const struct qcow2_written_list *l, uint64_t off, uint64_t len)
 {
     uint64_t from = 0, to = 0;
 
     return range_find(l, off >> l->bits, &from, &to) && from << l->bits < off + len;
 }
 
-bool qcow2_written_host(const struct qcow2_written *p, uint64_t off, uint64_t len)
+bool qcow2_written_overlaps(const struct qcow2_written *p, uint64_t off, uint64_t len)
 {
-    return has_passed(&p->data, off, len) || has_passed(&p->packed, off, len);
+    return overlaps_range(&p->data, off, len) || overlaps_range(&p->packed, off, len);
 }

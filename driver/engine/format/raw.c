@@ -26,8 +26,8 @@ struct format_raw {
     char *carry;         /* An incomplete block, saved when a pull had to wait. */
     size_t carried;      /* Bytes in `carry`. */
     size_t block, grain; /* Capacity of `carry`, and required alignment of spans. */
-    bool begun;   /* The first block has been delivered, so buffers may be passed through. */
-    bool crooked; /* The last span was unaligned, so no more data may follow. */
+    bool begun; /* The first block has been delivered, so buffers may be passed through. */
+    bool ended_unaligned; /* The last span was unaligned, so no more data may follow. */
 };
 
 /*
@@ -60,8 +60,8 @@ static enum dc_pull raw_gather(struct format_raw *f, char *to, size_t want, size
 }
 
 /* Completes the block in `f->carry` and copies it out once, however many pulls that takes. */
-static enum dc_pull raw_from_carry(struct format_raw *f, char *to, size_t want, size_t *have,
-                                   struct dc_err *err)
+static enum dc_pull complete_saved_block(struct format_raw *f, char *to, size_t want,
+                                         size_t *have, struct dc_err *err)
 {
     uint64_t hole = 0; /* Stays 0, because the block already has data. */
     enum dc_pull got = raw_gather(f, f->carry, want, &f->carried, &hole, err);
@@ -75,7 +75,8 @@ static enum dc_pull raw_from_carry(struct format_raw *f, char *to, size_t want, 
 }
 
 /* Assembles one block in the caller's buffer, without keeping the buffer. */
-static enum dc_pull raw_block(struct format_raw *f, struct dc_span *span, struct dc_err *err)
+static enum dc_pull assemble_block(struct format_raw *f, struct dc_span *span,
+                                   struct dc_err *err)
 {
     size_t want = DC_MIN(span->cap, f->block), have = 0;
     uint64_t hole = 0;
@@ -83,7 +84,7 @@ static enum dc_pull raw_block(struct format_raw *f, struct dc_span *span, struct
 
     assert(f->carried <= want); /* The caller must always use the same buffer size. */
     if (f->carried > 0) {
-        got = raw_from_carry(f, span->buf, want, &have, err);
+        got = complete_saved_block(f, span->buf, want, &have, err);
     } else {
         got = raw_gather(f, span->buf, want, &have, &hole, err);
         if (got == DC_PULL_WAIT) {
@@ -110,13 +111,13 @@ static enum dc_pull raw_pass_buffer(struct format_raw *f, struct dc_span *span,
 
     if (got != DC_PULL_SPAN)
         return got;
-    if (f->crooked) {
+    if (f->ended_unaligned) {
         (void)dc_fail(err, DC_INTERNAL, 0,
                       "%s sends more after a piece that ends at byte %" PRIu64,
                       f->st.up->ops->name, f->pos);
         return DC_PULL_FAIL;
     }
-    f->crooked = span->len % f->grain != 0;
+    f->ended_unaligned = span->len % f->grain != 0;
     span->off = f->pos;
     return DC_PULL_SPAN;
 }
@@ -125,7 +126,7 @@ static enum dc_pull raw_pull(struct dc_stage *st, struct dc_span *span, struct d
 {
     struct format_raw *f = (struct format_raw *)st;
     enum dc_pull got = f->begun && span->keep && st->keeps > 0 ? raw_pass_buffer(f, span, err)
-                                                               : raw_block(f, span, err);
+                                                               : assemble_block(f, span, err);
 
     if (got == DC_PULL_SPAN) {
         f->pos += span->len;
@@ -143,7 +144,7 @@ static int raw_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_e
     f->pos = off;
     f->carried = 0;
     f->begun = true; /* The peeked header is not replayed after a seek. */
-    f->crooked = false;
+    f->ended_unaligned = false;
     return 0;
 }
 
@@ -328,8 +329,8 @@ static const struct dc_stage_ops footer_ops = {
     .close = footer_close,
 };
 
-int dc_raw_end_open(struct dc_stage *up, uint64_t total, enum dc_raw_footer footer,
-                    struct dc_stage **ret, struct dc_err *err)
+int dc_raw_footer_check_open(struct dc_stage *up, uint64_t total, enum dc_raw_footer footer,
+                             struct dc_stage **ret, struct dc_err *err)
 {
     struct raw_end *f = calloc(1, sizeof *f);
 

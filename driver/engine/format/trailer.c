@@ -96,7 +96,7 @@ int dc_trailer_check(const void *tail, uint64_t file_bytes, struct dc_err *err)
  * Checks the end in advance only if that is free and the size is not whole sectors, as is
  * typical of these formats. Otherwise the end is checked when the copy reaches it.
  */
-static bool trailer_may_end(uint64_t file_bytes, bool sure)
+static bool may_have_trailer(uint64_t file_bytes, bool sure)
 {
     return sure && file_bytes > TAIL && file_bytes % 512 != 0;
 }
@@ -113,5 +113,5 @@ static int trailer_parse_more(const void *tail, size_t len, uint64_t file_bytes,
 const struct dc_image_format dc_image_trailer = {
     .name = "trailer",
     .parse_more = trailer_parse_more,
-    .may_end = trailer_may_end,
+    .may_have_footer = may_have_trailer,
 };

@@ -44,7 +44,7 @@ enum { TYPE_DYNAMIC = 1, TYPE_STATIC, TYPE_UNDO, TYPE_DIFFERENCE };
 #define ENTRY_ZERO 0xfffffffeu
 
 /* Accepted block sizes. VirtualBox's default is 1 MiB. */
-enum { BLOCK_LEAST = 4096, BLOCK_MOST = 1 << 30 };
+enum { BLOCK_MIN = 4096, BLOCK_MAX = 1 << 30 };
 enum { TABLE_COVERS = 16384 }; /* Blocks covered by 64 KiB of the table. */
 
 struct vdi {
@@ -57,7 +57,7 @@ struct vdi {
     bool linked;
 };
 
-_Static_assert(sizeof(struct vdi) <= DC_IMAGE_OWN, "a head has room for it");
+_Static_assert(sizeof(struct vdi) <= DC_IMAGE_PRIVATE_BYTES, "a head has room for it");
 
 static void fields_read(const uint8_t *head, struct vdi *ret)
 {
@@ -102,7 +102,7 @@ static int fields_check(const struct vdi *v, uint64_t file_bytes, struct dc_err 
 {
     uint64_t table_end = v->table_off + 4ull * v->blocks;
 
-    if (v->block_bytes < BLOCK_LEAST || v->block_bytes > BLOCK_MOST ||
+    if (v->block_bytes < BLOCK_MIN || v->block_bytes > BLOCK_MAX ||
         (v->block_bytes & (v->block_bytes - 1)) != 0 || v->extra_bytes > v->block_bytes)
         return dc_fail(
             err, DC_CORRUPT, 0,
@@ -151,14 +151,14 @@ static int vdi_parse(const void *head, size_t len, uint64_t file_bytes,
     if (supported_check(&v, version, err) != 0 || fields_check(&v, file_bytes, err) != 0)
         return -1;
     ret->table_covers = (uint64_t)v.block_bytes * TABLE_COVERS;
-    memcpy(ret->own, &v, sizeof v);
+    memcpy(ret->format_data, &v, sizeof v);
     return 0;
 }
 
 static int entry_read(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
                       uint64_t len, struct image_extent *ret, struct dc_err *err)
 {
-    const struct vdi *v = (const void *)load->build.map->head.own;
+    const struct vdi *v = (const void *)load->build.map->head.format_data;
     uint64_t file_bytes = load->build.map->file_bytes;
     uint32_t place = dc_le32(entry);
 
@@ -177,14 +177,14 @@ static int entry_read(const struct dc_image_load *load, const uint8_t *entry, ui
 
 static int vdi_walk(struct dc_image_load *load, struct dc_err *err)
 {
-    const struct vdi *v = (const void *)load->build.map->head.own;
-    const struct image_flat flat = {.what = "the block table of the VDI image",
-                                    .off = v->table_off,
-                                    .entry_bytes = 4,
-                                    .block_bytes = v->block_bytes,
-                                    .entry = entry_read};
+    const struct vdi *v = (const void *)load->build.map->head.format_data;
+    const struct image_flat_table flat = {.what = "the block table of the VDI image",
+                                          .off = v->table_off,
+                                          .entry_bytes = 4,
+                                          .block_bytes = v->block_bytes,
+                                          .entry = entry_read};
 
-    return image_load_flat(load, &flat, err);
+    return image_load_walk_flat_table(load, &flat, err);
 }
 
 const struct dc_image_format dc_image_vdi = {

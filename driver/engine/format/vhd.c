@@ -34,16 +34,16 @@ enum { TYPE_FIXED = 2, TYPE_DYNAMIC, TYPE_DIFFERENCE };
 enum { TABLE_AT = 16, ENTRIES_AT = 28, BLOCK_AT = 32, HEADER_SUM_AT = 36 };
 
 /* The largest CHS geometry in sectors, which all larger disks report too. */
-#define GEOMETRY_MOST (65535ull * 16 * 255)
+#define GEOMETRY_MAX (65535ull * 16 * 255)
 /*
  * Maximum gap between a fixed disk and its footer. More suggests a raw disk that happens to end
  * with a VHD file.
  */
-#define PADDING_MOST (4 * DC_MIB)
-#define SIZE_MOST    (2040 * DC_GIB)
+#define PADDING_MAX    (4 * DC_MIB)
+#define DISK_MAX_BYTES (2040 * DC_GIB)
 
-enum { BLOCK_LEAST = 4096, BLOCK_MOST = 1 << 30 }; /* Blocks are usually 2 MiB. */
-enum { TABLE_COVERS = 16384 };                     /* Blocks covered by 64 KiB of the table. */
+enum { BLOCK_MIN = 4096, BLOCK_MAX = 1 << 30 }; /* Blocks are usually 2 MiB. */
+enum { TABLE_COVERS = 16384 };                  /* Blocks covered by 64 KiB of the table. */
 #define FIXED_COVERS (1ull << 41) /* Large enough to make a fixed image a single extent. */
 #define ENTRY_NONE   UINT32_MAX
 
@@ -55,13 +55,13 @@ struct vhd {
     uint32_t block_bytes, bitmap_bytes;
 };
 
-_Static_assert(sizeof(struct vhd) <= DC_IMAGE_OWN, "a head has room for it");
+_Static_assert(sizeof(struct vhd) <= DC_IMAGE_PRIVATE_BYTES, "a head has room for it");
 
 /*
  * Verifies a checksum that covers all bytes except its own field (VHD spec, "Hard Disk Footer
  * Format").
  */
-static bool has_right_sum(const uint8_t *bytes, size_t len, size_t sum_at)
+static bool has_valid_checksum(const uint8_t *bytes, size_t len, size_t sum_at)
 {
     uint32_t sum = 0;
 
@@ -82,7 +82,7 @@ static uint64_t volume_size(const uint8_t *footer)
     const uint8_t *creator = footer + CREATOR_AT;
     bool by_geometry = memcmp(creator, "vpc ", 4) == 0 || memcmp(creator, "qemu", 4) == 0;
 
-    return by_geometry && sectors != GEOMETRY_MOST
+    return by_geometry && sectors != GEOMETRY_MAX
                ? sectors * SECTOR
                : dc_align_down(dc_be64(footer + SIZE_AT), SECTOR);
 }
@@ -93,8 +93,8 @@ bool dc_vhd_is_footer(const void *tail, uint64_t before, uint64_t *ret_padding)
     const uint64_t size = dc_be64(t + SIZE_AT);
 
     if (memcmp(t, "conectix", 8) != 0 || dc_be32(t + TYPE_AT) != TYPE_FIXED || size > before ||
-        before - size > PADDING_MOST || volume_size(t) > before ||
-        !has_right_sum(t, FOOTER_BYTES, SUM_AT))
+        before - size > PADDING_MAX || volume_size(t) > before ||
+        !has_valid_checksum(t, FOOTER_BYTES, SUM_AT))
         return false;
     *ret_padding = size < before ? before - volume_size(t) : 0;
     return true;
@@ -112,7 +112,7 @@ static void describe_image(const struct vhd *v, struct dc_image_info *ret)
 
 static int footer_check(const uint8_t *footer, const struct vhd *v, struct dc_err *err)
 {
-    if (!has_right_sum(footer, FOOTER_BYTES, SUM_AT))
+    if (!has_valid_checksum(footer, FOOTER_BYTES, SUM_AT))
         return dc_fail(err, DC_CORRUPT, 0,
                        "the checksum of the VHD footer is wrong; fetch the image again");
     if (v->type == TYPE_DIFFERENCE)
@@ -124,7 +124,7 @@ static int footer_check(const uint8_t *footer, const struct vhd *v, struct dc_er
                        "the VHD footer at the start of the file says type %" PRIu32
                        "; expected a dynamic image (3)",
                        v->type);
-    if (v->virtual_bytes > SIZE_MOST)
+    if (v->virtual_bytes > DISK_MAX_BYTES)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the VHD image says that it has %" PRIu64 " bytes; the format ends at "
                        "2040 GiB",
@@ -135,13 +135,13 @@ static int footer_check(const uint8_t *footer, const struct vhd *v, struct dc_er
 static int header_parse(const uint8_t *header, struct vhd *v, struct dc_err *err)
 {
     if (memcmp(header, "cxsparse", 8) != 0 ||
-        !has_right_sum(header, HEADER_BYTES, HEADER_SUM_AT))
+        !has_valid_checksum(header, HEADER_BYTES, HEADER_SUM_AT))
         return dc_fail(err, DC_CORRUPT, 0,
                        "the header of the dynamic VHD image is damaged; fetch the image again");
     v->table_off = dc_be64(header + TABLE_AT);
     v->entries = dc_be32(header + ENTRIES_AT);
     v->block_bytes = dc_be32(header + BLOCK_AT);
-    if (v->block_bytes < BLOCK_LEAST || v->block_bytes > BLOCK_MOST ||
+    if (v->block_bytes < BLOCK_MIN || v->block_bytes > BLOCK_MAX ||
         (v->block_bytes & (v->block_bytes - 1)) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the VHD header says blocks of %" PRIu32
@@ -183,7 +183,7 @@ static void head_make(const struct vhd *v, struct dc_image_head *ret)
     *ret = (struct dc_image_head){.virtual_bytes = v->virtual_bytes, .exclusive = true};
     ret->table_covers =
         v->type == TYPE_FIXED ? FIXED_COVERS : (uint64_t)v->block_bytes * TABLE_COVERS;
-    memcpy(ret->own, v, sizeof *v);
+    memcpy(ret->format_data, v, sizeof *v);
 }
 
 static int vhd_parse(const void *head, size_t len, uint64_t file_bytes,
@@ -225,7 +225,7 @@ static int vhd_parse(const void *head, size_t len, uint64_t file_bytes,
  * KiB, which a 512-byte footer breaks. Disks of whole cylinders have a multiple of 17, 31 or 63
  * sectors (VHD spec, "CHS Calculation").
  */
-static bool vhd_may_end(uint64_t file_bytes, bool sure)
+static bool vhd_may_have_footer(uint64_t file_bytes, bool sure)
 {
     uint64_t sectors = file_bytes / SECTOR - 1;
 
@@ -263,7 +263,7 @@ static int vhd_parse_more(const void *tail, size_t len, uint64_t file_bytes,
 static int entry_read(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
                       uint64_t len, struct image_extent *ret, struct dc_err *err)
 {
-    const struct vhd *v = (const void *)load->build.map->head.own;
+    const struct vhd *v = (const void *)load->build.map->head.format_data;
     uint64_t file_bytes = load->build.map->file_bytes;
     uint32_t sector = dc_be32(entry);
     uint64_t begin = (uint64_t)sector * SECTOR, host = begin + v->bitmap_bytes;
@@ -288,17 +288,17 @@ static int entry_read(const struct dc_image_load *load, const uint8_t *entry, ui
 
 static int vhd_walk(struct dc_image_load *load, struct dc_err *err)
 {
-    const struct vhd *v = (const void *)load->build.map->head.own;
-    const struct image_flat flat = {.what = "the block table of the VHD image",
-                                    .off = v->table_off,
-                                    .entry_bytes = 4,
-                                    .block_bytes = v->block_bytes,
-                                    .entry = entry_read};
+    const struct vhd *v = (const void *)load->build.map->head.format_data;
+    const struct image_flat_table flat = {.what = "the block table of the VHD image",
+                                          .off = v->table_off,
+                                          .entry_bytes = 4,
+                                          .block_bytes = v->block_bytes,
+                                          .entry = entry_read};
 
     if (v->type != TYPE_FIXED)
-        return image_load_flat(load, &flat, err);
+        return image_load_walk_flat_table(load, &flat, err);
     struct image_extent all = {
-        .kind = DC_IMAGE_DATA, .host = load->guest, .len = image_load_stretch(load)};
+        .kind = DC_IMAGE_DATA, .host = load->guest, .len = image_load_region_remaining(load)};
     return image_load_add(load, &all, err);
 }
 
@@ -306,6 +306,6 @@ const struct dc_image_format dc_image_vhd = {
     .name = "vhd",
     .parse = vhd_parse,
     .parse_more = vhd_parse_more,
-    .may_end = vhd_may_end,
+    .may_have_footer = vhd_may_have_footer,
     .walk = vhd_walk,
 };

@@ -37,7 +37,7 @@ enum { ENTRY_BYTES = 32, ENTRIES_MAX = 2047, GUID = 16 };
 /* --- Checksums --- */
 
 /* Verifies a structure's CRC-32C, computed with the checksum field set to zero. */
-static bool checksum_fits(const uint8_t *p, size_t len)
+static bool has_valid_checksum(const uint8_t *p, size_t len)
 {
     static const uint8_t zeros[4];
     struct dc_crc c;
@@ -53,7 +53,7 @@ static bool checksum_fits(const uint8_t *p, size_t len)
 
 static bool header_is_valid(const uint8_t *h)
 {
-    return memcmp(h, "head", 4) == 0 && checksum_fits(h, HEADER_BYTES);
+    return memcmp(h, "head", 4) == 0 && has_valid_checksum(h, HEADER_BYTES);
 }
 
 /* Returns the valid header with the higher sequence number, or NULL (MS-VHDX, "Headers"). */
@@ -84,7 +84,8 @@ static int header_parse(const uint8_t *h, struct dc_vhdx *v, struct dc_err *err)
 
 /* --- The log --- */
 
-#define LOG_MOST (4 * DC_MIB) /* Largest log that is searched. Hyper-V and QEMU create 1 MiB. */
+/* Largest log that is searched. Hyper-V and QEMU create 1 MiB. */
+#define LOG_MAX_BYTES (4 * DC_MIB)
 
 static int refuse_log(struct dc_err *err)
 {
@@ -117,7 +118,7 @@ int dc_vhdx_check_log(const void *log, size_t len, const struct dc_vhdx *v, stru
 
 static bool table_is_valid(const uint8_t *t)
 {
-    return memcmp(t, "regi", 4) == 0 && checksum_fits(t, TABLE_BYTES) &&
+    return memcmp(t, "regi", 4) == 0 && has_valid_checksum(t, TABLE_BYTES) &&
            dc_le32(t + 8) <= ENTRIES_MAX;
 }
 
@@ -144,8 +145,8 @@ static int region_parse(const uint8_t *e, struct dc_vhdx *v, struct dc_err *err)
     return 0;
 }
 
-int dc_vhdx_parse_front(const void *front_bytes, size_t len, struct dc_vhdx *ret,
-                        struct dc_err *err)
+int dc_vhdx_parse_headers(const void *front_bytes, size_t len, struct dc_vhdx *ret,
+                          struct dc_err *err)
 {
     const uint8_t *front = front_bytes;
     struct dc_vhdx v = {0};
@@ -319,7 +320,7 @@ int dc_vhdx_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *e
             err, DC_UNSUPPORTED, 0,
             "the VHDX image is only the difference to its parent (a checkpoint); make "
             "it complete with Hyper-V: Convert-VHD, or merge the checkpoint");
-    blocks = dc_vhdx_blocks(v);
+    blocks = dc_vhdx_count_blocks(v);
     if (blocks > 0 && dc_vhdx_entry_off(v, blocks - 1) + 8 > v->bat.bytes)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the VHDX image has a block table of %" PRIu64
@@ -330,7 +331,7 @@ int dc_vhdx_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *e
 
 /* --- Blocks --- */
 
-uint64_t dc_vhdx_blocks(const struct dc_vhdx *v)
+uint64_t dc_vhdx_count_blocks(const struct dc_vhdx *v)
 {
     return v->virtual_bytes / v->block_bytes + (v->virtual_bytes % v->block_bytes != 0);
 }
@@ -345,8 +346,9 @@ uint64_t dc_vhdx_entry_off(const struct dc_vhdx *v, uint64_t i)
     return 8 * (i + i / dc_vhdx_chunk_blocks(v));
 }
 
-int dc_vhdx_block(const struct dc_vhdx *v, uint64_t file_bytes, const uint8_t entry[8],
-                  uint64_t i, uint64_t *ret_off, struct dc_err *err)
+int dc_vhdx_decode_bat_entry(const struct dc_vhdx *v, uint64_t file_bytes,
+                             const uint8_t entry[8], uint64_t i, uint64_t *ret_off,
+                             struct dc_err *err)
 {
     /*
      * See MS-VHDX, "Payload Block BAT Entry States". Drafts of the format used 5 for UNMAPPED.
@@ -382,11 +384,11 @@ int dc_vhdx_block(const struct dc_vhdx *v, uint64_t file_bytes, const uint8_t en
 
 enum { TABLE_COVERS = 8192 }; /* Blocks covered by 64 KiB of the table. */
 
-_Static_assert(sizeof(struct dc_vhdx) <= DC_IMAGE_OWN, "a head has room for it");
+_Static_assert(sizeof(struct dc_vhdx) <= DC_IMAGE_PRIVATE_BYTES, "a head has room for it");
 
 static struct dc_vhdx *vhdx_of(struct dc_image_head *h)
 {
-    return (struct dc_vhdx *)(void *)h->own;
+    return (struct dc_vhdx *)(void *)h->format_data;
 }
 
 static int vhdx_parse(const void *head, size_t len, uint64_t file_bytes,
@@ -419,14 +421,14 @@ static int metadata_parse(const void *region, size_t len, uint64_t file_bytes,
     return 0;
 }
 
-static int ask_for_log(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_image_head *h,
+static int request_log(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_image_head *h,
                        struct dc_err *err)
 {
     if (region_check(&v->log, file_bytes, "log", err) != 0)
         return -1;
     if (overlaps(&v->log, v->metadata.off, v->metadata.bytes))
         return dc_fail(err, DC_CORRUPT, 0, "the tables of the VHDX image overlap each other");
-    if (v->log.bytes > LOG_MOST)
+    if (v->log.bytes > LOG_MAX_BYTES)
         return refuse_log(err);
     h->more.off = v->log.off;
     h->more.len = (uint32_t)v->log.bytes;
@@ -442,11 +444,11 @@ static int vhdx_parse_more(const void *bytes, size_t len, uint64_t file_bytes,
 
     h->more.len = 0;
     if (h->more.off == 0) {
-        if (dc_vhdx_parse_front(bytes, len, v, err) != 0 ||
+        if (dc_vhdx_parse_headers(bytes, len, v, err) != 0 ||
             dc_vhdx_check_metadata(v, file_bytes, err) != 0)
             return -1;
         if (!dc_all_zero(v->log_guid, GUID))
-            return ask_for_log(v, file_bytes, h, err);
+            return request_log(v, file_bytes, h, err);
     } else if (h->more.off == v->metadata.off) {
         return metadata_parse(bytes, len, file_bytes, h, info, err);
     } else if (dc_vhdx_check_log(bytes, len, v, err) != 0) {
@@ -463,8 +465,8 @@ static int block_entry(const struct dc_image_load *load, const uint8_t *entry, u
     uint64_t host = 0;
 
     (void)len;
-    if (dc_vhdx_block(vhdx_of(&load->build.map->head), load->build.map->file_bytes, entry, n,
-                      &host, err) != 0)
+    if (dc_vhdx_decode_bat_entry(vhdx_of(&load->build.map->head), load->build.map->file_bytes,
+                                 entry, n, &host, err) != 0)
         return -1;
     if (host != 0) {
         ret->kind = DC_IMAGE_DATA;
@@ -476,14 +478,14 @@ static int block_entry(const struct dc_image_load *load, const uint8_t *entry, u
 static int vhdx_walk(struct dc_image_load *load, struct dc_err *err)
 {
     const struct dc_vhdx *v = vhdx_of(&load->build.map->head);
-    const struct image_flat flat = {.what = "the block table",
-                                    .off = v->bat.off,
-                                    .entry_bytes = 8,
-                                    .block_bytes = v->block_bytes,
-                                    .skips = dc_vhdx_chunk_blocks(v),
-                                    .entry = block_entry};
+    const struct image_flat_table flat = {.what = "the block table",
+                                          .off = v->bat.off,
+                                          .entry_bytes = 8,
+                                          .block_bytes = v->block_bytes,
+                                          .chunk_entries = dc_vhdx_chunk_blocks(v),
+                                          .entry = block_entry};
 
-    return image_load_flat(load, &flat, err);
+    return image_load_walk_flat_table(load, &flat, err);
 }
 
 const struct dc_image_format dc_image_vhdx = {

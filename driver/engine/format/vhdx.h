@@ -6,11 +6,11 @@
  * MiB lists the file's MiB-aligned regions. The metadata region gives the disk size, and the
  * block allocation table (BAT) gives each block's location.
  *
- *   dc_vhdx_parse_front()      locates the regions
+ *   dc_vhdx_parse_headers()      locates the regions
  *   dc_vhdx_check_log()        checks that the log, if any, is empty
  *   dc_vhdx_parse_metadata()   reads the sizes
  *   dc_vhdx_check()            checks that the image is valid and supported
- *   dc_vhdx_block()            decodes a BAT entry
+ *   dc_vhdx_decode_bat_entry()            decodes a BAT entry
  *
  * Invalid images give DC_CORRUPT, and valid but unsupported ones give DC_UNSUPPORTED.
  */
@@ -40,7 +40,8 @@ struct dc_vhdx {
     bool has_parent;
 };
 
-int dc_vhdx_parse_front(const void *front, size_t len, struct dc_vhdx *ret, struct dc_err *err);
+int dc_vhdx_parse_headers(const void *front, size_t len, struct dc_vhdx *ret,
+                          struct dc_err *err);
 /*
  * Checks the complete log of an image that was not closed cleanly. Fails with DC_UNSUPPORTED if
  * it has pending changes.
@@ -56,11 +57,12 @@ int dc_vhdx_parse_metadata(const void *region, size_t len, struct dc_vhdx *v,
 int dc_vhdx_check_metadata(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err);
 int dc_vhdx_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err);
 
-uint64_t dc_vhdx_blocks(const struct dc_vhdx *v);
+uint64_t dc_vhdx_count_blocks(const struct dc_vhdx *v);
 /* Returns the number of block entries before each sector bitmap entry in the BAT. */
 uint64_t dc_vhdx_chunk_blocks(const struct dc_vhdx *v);
 /* Returns the byte offset of block `i`'s entry in the BAT. */
 uint64_t dc_vhdx_entry_off(const struct dc_vhdx *v, uint64_t i);
 /* Decodes the BAT entry of block `i` into its file offset, or 0 if it reads as zeros. */
-int dc_vhdx_block(const struct dc_vhdx *v, uint64_t file_bytes, const uint8_t entry[8],
-                  uint64_t i, uint64_t *ret_off, struct dc_err *err);
+int dc_vhdx_decode_bat_entry(const struct dc_vhdx *v, uint64_t file_bytes,
+                             const uint8_t entry[8], uint64_t i, uint64_t *ret_off,
+                             struct dc_err *err);

@@ -11,7 +11,7 @@
 #include "format/vmdk_descriptor.h"
 
 /* Grain tables at most this far apart are read together. */
-enum { GAP_MOST = 64 * 1024 };
+enum { GAP_MAX = 64 * 1024 };
 
 #define JOINED_COVERS (32 * DC_MIB) /* Disk bytes covered by a typical grain table. */
 
@@ -21,11 +21,11 @@ struct vmdk {
     const struct dc_vmdk_layout *layout;
 };
 
-_Static_assert(sizeof(struct vmdk) <= DC_IMAGE_OWN, "a head has room for it");
+_Static_assert(sizeof(struct vmdk) <= DC_IMAGE_PRIVATE_BYTES, "a head has room for it");
 
 static const struct vmdk *vmdk_of(const struct dc_image_head *h)
 {
-    return (const void *)h->own;
+    return (const void *)h->format_data;
 }
 
 static const struct dc_vmdk_header *header_of(const struct dc_image_head *h)
@@ -41,15 +41,15 @@ void dc_vmdk_head_make(const struct dc_vmdk_header *h, struct dc_image_head *ret
                                   /* Only the redundant tables come earlier. */
                                   .tables_off = h->dir_off,
                                   .exclusive = true};
-    if (dc_vmdk_is_packed(h)) {
+    if (dc_vmdk_is_compressed(h)) {
         ret->cluster_bytes = (uint32_t)h->grain_bytes;
-        ret->packing = DC_BLOCK_ZLIB;
-        ret->packed_loosely = true;
+        ret->compression = DC_BLOCK_ZLIB;
+        ret->has_inexact_sizes = true;
     }
-    memcpy(ret->own, h, sizeof *h);
+    memcpy(ret->format_data, h, sizeof *h);
 }
 
-void dc_vmdk_head_join(const struct dc_vmdk_layout *layout, struct dc_image_head *ret)
+void dc_vmdk_head_from_layout(const struct dc_vmdk_layout *layout, struct dc_image_head *ret)
 {
     const struct vmdk own = {.layout = layout};
 
@@ -57,7 +57,7 @@ void dc_vmdk_head_join(const struct dc_vmdk_layout *layout, struct dc_image_head
                                   .virtual_bytes = layout->bytes,
                                   .table_covers = JOINED_COVERS,
                                   .exclusive = true};
-    memcpy(ret->own, &own, sizeof own);
+    memcpy(ret->format_data, &own, sizeof own);
 }
 
 static void describe_image(const struct dc_vmdk_header *h, struct dc_image_info *ret)
@@ -65,7 +65,7 @@ static void describe_image(const struct dc_vmdk_header *h, struct dc_image_info 
     *ret = (struct dc_image_info){.version = h->version, .encrypted = h->encrypted};
     if (h->grain_bytes <= UINT32_MAX)
         ret->cluster_bytes = (uint32_t)h->grain_bytes;
-    if (dc_vmdk_is_packed(h))
+    if (dc_vmdk_is_compressed(h))
         (void)snprintf(ret->compression, sizeof ret->compression, "zlib");
     (void)snprintf(ret->variant, sizeof ret->variant, "%.*s", (int)sizeof ret->variant - 1,
                    h->create_type);
@@ -107,14 +107,14 @@ static int footer_read(struct dc_image_load *load, struct dc_err *err)
             err, DC_CORRUPT, 0,
             "the VMDK image has no footer, where its grain directory is named; fetch "
             "the image again");
-    const uint8_t *end = image_load_entry(load, IMAGE_TABLE_OUTER, at, DC_VMDK_END_BYTES);
+    const uint8_t *end = image_load_get_entry(load, IMAGE_TABLE_OUTER, at, DC_VMDK_END_BYTES);
     if (!end) {
-        image_load_want(load, IMAGE_TABLE_OUTER, at, DC_VMDK_END_BYTES, "the footer");
+        image_load_request_table(load, IMAGE_TABLE_OUTER, at, DC_VMDK_END_BYTES, "the footer");
         return 0;
     }
-    if (dc_vmdk_footer(end, &h, map->file_bytes, err) != 0)
+    if (dc_vmdk_parse_footer(end, &h, map->file_bytes, err) != 0)
         return -1;
-    memcpy(map->head.own, &h, sizeof h);
+    memcpy(map->head.format_data, &h, sizeof h);
     return 0;
 }
 
@@ -131,20 +131,21 @@ struct sparse {
 static const uint8_t *find_directory_entry(const struct dc_image_load *load,
                                            const struct sparse *s, uint64_t index)
 {
-    return image_load_entry(load, IMAGE_TABLE_OUTER, s->file_off + s->h->dir_off + 4 * index,
-                            4);
+    return image_load_get_entry(load, IMAGE_TABLE_OUTER,
+                                s->file_off + s->h->dir_off + 4 * index, 4);
 }
 
 /* Requests as much of the grain directory as fits in the buffer. */
-static int directory_want(struct dc_image_load *load, const struct sparse *s, uint64_t index,
-                          struct dc_err *err)
+static int request_grain_directory(struct dc_image_load *load, const struct sparse *s,
+                                   uint64_t index, struct dc_err *err)
 {
-    uint64_t left = dc_vmdk_tables(s->h) - index, off = s->file_off + s->h->dir_off + 4 * index;
+    uint64_t left = dc_vmdk_count_tables(s->h) - index,
+             off = s->file_off + s->h->dir_off + 4 * index;
     uint64_t bytes = 4 * DC_MIN(left, (uint64_t)IMAGE_OUTER_ROOM / 4);
 
-    if (image_load_allowed(load, off, bytes, err) != 0)
+    if (image_load_check_guard(load, off, bytes, err) != 0)
         return -1;
-    image_load_want(load, IMAGE_TABLE_OUTER, off, bytes, "the grain directory");
+    image_load_request_table(load, IMAGE_TABLE_OUTER, off, bytes, "the grain directory");
     return 0;
 }
 
@@ -152,36 +153,40 @@ static int directory_want(struct dc_image_load *load, const struct sparse *s, ui
  * Extends `end` over the closely spaced grain tables after `index`, up to offset `most`.
  * Returns the new end.
  */
-static uint64_t tables_end(const struct dc_image_load *load, const struct sparse *s,
-                           uint64_t index, uint64_t end, uint64_t most)
+static uint64_t extend_over_nearby_tables(const struct dc_image_load *load,
+                                          const struct sparse *s, uint64_t index, uint64_t end,
+                                          uint64_t most)
 {
     uint64_t bytes = 4ull * s->h->table_entries;
 
     most = DC_MIN(most, s->file_bytes);
-    for (uint64_t i = index + 1; i < dc_vmdk_tables(s->h); i++) {
+    for (uint64_t i = index + 1; i < dc_vmdk_count_tables(s->h); i++) {
         const uint8_t *entry = find_directory_entry(load, s, i);
         uint64_t next = entry ? (uint64_t)dc_le32(entry) * DC_VMDK_SECTOR : 0;
 
         if (entry && next == 0)
             continue;
-        if (next < end || next - end > GAP_MOST || next + bytes > most)
+        if (next < end || next - end > GAP_MAX || next + bytes > most)
             break;
         end = next + bytes;
     }
     return end;
 }
 
-static int table_want(struct dc_image_load *load, const struct sparse *s, uint64_t index,
-                      uint64_t off, struct dc_err *err)
+static int request_grain_table(struct dc_image_load *load, const struct sparse *s,
+                               uint64_t index, uint64_t off, struct dc_err *err)
 {
     uint64_t bytes = 4ull * s->h->table_entries;
-    uint64_t end = tables_end(load, s, index, off + bytes, off + IMAGE_INNER_ROOM);
+    uint64_t end =
+        extend_over_nearby_tables(load, s, index, off + bytes, off + IMAGE_INNER_ROOM);
 
-    if (image_load_allowed(load, s->file_off + off, end - off, err) != 0)
+    if (image_load_check_guard(load, s->file_off + off, end - off, err) != 0)
         return -1;
-    image_load_want(load, IMAGE_TABLE_INNER, s->file_off + off, end - off, "a grain table");
-    if (!load->fetch.sought)
-        load->fetch.range = s->file_off + tables_end(load, s, index, off + bytes, UINT64_MAX);
+    image_load_request_table(load, IMAGE_TABLE_INNER, s->file_off + off, end - off,
+                             "a grain table");
+    if (!load->fetch.in_open_range)
+        load->fetch.range =
+            s->file_off + extend_over_nearby_tables(load, s, index, off + bytes, UINT64_MAX);
     return 0;
 }
 
@@ -196,13 +201,13 @@ static int grain_add(struct dc_image_load *load, const struct sparse *s, const u
                              .len = DC_MIN(end - load->guest, h->grain_bytes - within)};
     uint64_t host = 0;
 
-    if (dc_vmdk_grain(h, s->file_bytes, entry, at - within, &host, err) != 0)
+    if (dc_vmdk_locate_grain(h, s->file_bytes, entry, at - within, &host, err) != 0)
         return -1;
     /* Only the marker has the compressed size, so use an upper bound. */
-    if (host != 0 && dc_vmdk_is_packed(h)) {
+    if (host != 0 && dc_vmdk_is_compressed(h)) {
         uint64_t most = 2 * h->grain_bytes, there = s->file_bytes - host;
 
-        e.kind = DC_IMAGE_PACKED;
+        e.kind = DC_IMAGE_COMPRESSED;
         e.host = host + DC_VMDK_GRAIN_HEAD;
         e.bytes = DC_MIN(most, there) - DC_VMDK_GRAIN_HEAD;
     } else if (host != 0) {
@@ -222,16 +227,16 @@ static int walk_sparse(struct dc_image_load *load, const struct sparse *s, uint6
     uint64_t off = 0;
 
     if (!entry)
-        return directory_want(load, s, index, err);
-    if (dc_vmdk_table(s->h, s->file_bytes, entry, index, &off, err) != 0)
+        return request_grain_directory(load, s, index, err);
+    if (dc_vmdk_locate_table(s->h, s->file_bytes, entry, index, &off, err) != 0)
         return -1;
     if (off == 0)
         return image_load_add(load, &(struct image_extent){.kind = DC_IMAGE_ZEROS, .len = len},
                               err);
-    const uint8_t *table = image_load_entry(load, IMAGE_TABLE_INNER, s->file_off + off,
-                                            4ull * s->h->table_entries);
+    const uint8_t *table = image_load_get_entry(load, IMAGE_TABLE_INNER, s->file_off + off,
+                                                4ull * s->h->table_entries);
     if (!table)
-        return table_want(load, s, index, off, err);
+        return request_grain_table(load, s, index, off, err);
     for (uint64_t end = load->guest + len; load->guest < end;) {
         if (grain_add(load, s, table, end, err) != 0)
             return -1;
@@ -243,7 +248,7 @@ static int walk_extent(struct dc_image_load *load, const struct dc_vmdk_extent *
                        struct dc_err *err)
 {
     const struct sparse s = {&x->header, x->start, x->file_off, x->file_bytes};
-    const uint64_t at = load->guest - x->start, stretch = image_load_stretch(load);
+    const uint64_t at = load->guest - x->start, stretch = image_load_region_remaining(load);
     struct image_extent e = {.kind = DC_IMAGE_ZEROS, .len = DC_MIN(x->bytes - at, stretch)};
 
     if (x->kind == DC_EXTENT_SPARSE)
@@ -280,7 +285,7 @@ static int vmdk_stream(struct dc_stage *up, const struct dc_image_head *h,
 {
     const struct vmdk_stream_options own = {.block = options->block, .advice = options->advice};
 
-    if (!dc_vmdk_is_packed(header_of(h)))
+    if (!dc_vmdk_is_compressed(header_of(h)))
         return image_stream_open(up, h, options, loop, waker, ret, err);
     return vmdk_stream_open(up, header_of(h), &own, ret, err);
 }

@@ -9,7 +9,7 @@
  *
  *   dc_vmdk_parse()    extracts the header fields without validating them
  *   dc_vmdk_check()    checks that a header or footer is valid and supported
- *   dc_vmdk_grain()    decodes a grain table entry
+ *   dc_vmdk_locate_grain()    decodes a grain table entry
  *   dc_vmdk_marker()   decodes a marker
  *
  * Invalid images give DC_CORRUPT, and valid but unsupported ones give DC_UNSUPPORTED.
@@ -51,7 +51,7 @@ struct dc_vmdk_header {
     uint64_t data_off;      /* Offset of the grain area, and thus the minimum file size. */
     uint16_t compression;   /* 0 for none, 1 for deflate. */
     bool line_ends;         /* The newline test bytes are intact. */
-    bool described;         /* The file has a descriptor, possibly beyond the parsed bytes. */
+    bool has_descriptor;    /* The file has a descriptor, possibly beyond the parsed bytes. */
     /* Values from the descriptor, or "" if absent. */
     char create_type[DC_VMDK_NAME], parent[DC_VMDK_NAME], extent[DC_VMDK_NAME];
     bool has_parent, encrypted;
@@ -80,16 +80,16 @@ void dc_vmdk_head_make(const struct dc_vmdk_header *h, struct dc_image_head *ret
  * be streamed.
  */
 struct dc_vmdk_layout;
-void dc_vmdk_head_join(const struct dc_vmdk_layout *layout, struct dc_image_head *ret);
+void dc_vmdk_head_from_layout(const struct dc_vmdk_layout *layout, struct dc_image_head *ret);
 
 /*
  * Replaces `*h` with the footer from the file's last DC_VMDK_END_BYTES. Use if the header has
  * DC_VMDK_DIR_IN_END.
  */
-int dc_vmdk_footer(const void *end, struct dc_vmdk_header *h, uint64_t file_bytes,
-                   struct dc_err *err);
+int dc_vmdk_parse_footer(const void *end, struct dc_vmdk_header *h, uint64_t file_bytes,
+                         struct dc_err *err);
 
-static inline bool dc_vmdk_is_packed(const struct dc_vmdk_header *h)
+static inline bool dc_vmdk_is_compressed(const struct dc_vmdk_header *h)
 {
     return h->compression != 0;
 }
@@ -101,19 +101,21 @@ static inline uint64_t dc_vmdk_table_covers(const struct dc_vmdk_header *h)
 }
 
 /* Returns the number of grain tables. Each has a 4-byte directory entry. */
-uint64_t dc_vmdk_tables(const struct dc_vmdk_header *h);
+uint64_t dc_vmdk_count_tables(const struct dc_vmdk_header *h);
 
 /*
  * Decodes a directory entry into the grain table's byte offset, or 0 if its range is all zeros.
  */
-int dc_vmdk_table(const struct dc_vmdk_header *h, uint64_t file_bytes, const uint8_t entry[4],
-                  uint64_t index, uint64_t *ret_off, struct dc_err *err);
+int dc_vmdk_locate_table(const struct dc_vmdk_header *h, uint64_t file_bytes,
+                         const uint8_t entry[4], uint64_t index, uint64_t *ret_off,
+                         struct dc_err *err);
 /*
  * Decodes the table entry for disk offset `guest` into the grain's byte offset, or 0 if it
  * reads as zeros.
  */
-int dc_vmdk_grain(const struct dc_vmdk_header *h, uint64_t file_bytes, const uint8_t entry[4],
-                  uint64_t guest, uint64_t *ret_off, struct dc_err *err);
+int dc_vmdk_locate_grain(const struct dc_vmdk_header *h, uint64_t file_bytes,
+                         const uint8_t entry[4], uint64_t guest, uint64_t *ret_off,
+                         struct dc_err *err);
 
 /*
  * A marker occupies the first 16 bytes of a sector (VMDK spec, "Stream-Optimized Compressed").

@@ -21,7 +21,7 @@
 #define NO_PARENT "ffffffff"
 #define CONVERT   "qemu-img convert -O qcow2"
 
-enum { NAME_MOST = 255 }; /* Maximum length of a file name. */
+enum { EXTENT_NAME_MAX = 255 }; /* Maximum length of a file name. */
 
 /* --- Lines --- */
 
@@ -71,7 +71,7 @@ static void copy_value(struct text from, char ret[DC_VMDK_NAME])
 }
 
 /* Extracts the value if the line has the form key=value or key = "value". */
-static bool take_value(struct text line, const char *key, char ret[DC_VMDK_NAME])
+static bool parse_key_value(struct text line, const char *key, char ret[DC_VMDK_NAME])
 {
     size_t n = strlen(key);
 
@@ -130,7 +130,7 @@ static bool split_extent(struct text line, struct extent_line *ret)
 bool dc_vmdk_is_descriptor(const void *head, size_t len)
 {
     char text[DC_PLAIN_TEXT_ROOM(DC_IMAGE_HEAD_BYTES)], value[DC_VMDK_NAME];
-    struct text rest = {text, dc_plain_text(head, DC_MIN(len, DC_IMAGE_HEAD_BYTES), text)},
+    struct text rest = {text, dc_normalize_text(head, DC_MIN(len, DC_IMAGE_HEAD_BYTES), text)},
                 line;
 
     /* A hand-written descriptor may omit the signature line. */
@@ -138,12 +138,13 @@ bool dc_vmdk_is_descriptor(const void *head, size_t len)
         if (strncasecmp(line.at, SIGNATURE, strlen(SIGNATURE)) == 0)
             return true;
         if (line.len > 0 && line.at[0] != '#')
-            return take_value(line, "version", value) && strcasestr(line.at, "\ncreateType");
+            return parse_key_value(line, "version", value) &&
+                   strcasestr(line.at, "\ncreateType");
     }
     return false;
 }
 
-static void describe_text(struct text rest, struct dc_vmdk_header *h)
+static void parse_properties(struct text rest, struct dc_vmdk_header *h)
 {
     char parent_id[DC_VMDK_NAME] = NO_PARENT, version[DC_VMDK_NAME] = "", key[DC_VMDK_NAME];
     struct extent_line extent;
@@ -151,12 +152,12 @@ static void describe_text(struct text rest, struct dc_vmdk_header *h)
     uint64_t number = 0;
 
     while (next_line(&rest, &line)) {
-        h->described = true;
-        (void)take_value(line, "createType", h->create_type);
-        (void)take_value(line, "parentCID", parent_id);
-        (void)take_value(line, "version", version);
-        (void)take_value(line, "parentFileNameHint", h->parent);
-        h->encrypted |= take_value(line, "encryption.keySafe", key);
+        h->has_descriptor = true;
+        (void)parse_key_value(line, "createType", h->create_type);
+        (void)parse_key_value(line, "parentCID", parent_id);
+        (void)parse_key_value(line, "version", version);
+        (void)parse_key_value(line, "parentFileNameHint", h->parent);
+        h->encrypted |= parse_key_value(line, "encryption.keySafe", key);
         if (split_extent(line, &extent) && h->extents++ == 0)
             copy_value(extent.name, h->extent);
     }
@@ -169,8 +170,8 @@ void dc_vmdk_descriptor_parse(const void *text, size_t len, struct dc_vmdk_heade
 {
     char plain[DC_PLAIN_TEXT_ROOM(DC_IMAGE_HEAD_BYTES)];
 
-    len = dc_plain_text(text, DC_MIN(len, DC_IMAGE_HEAD_BYTES), plain);
-    describe_text((struct text){plain, len}, h);
+    len = dc_normalize_text(text, DC_MIN(len, DC_IMAGE_HEAD_BYTES), plain);
+    parse_properties((struct text){plain, len}, h);
 }
 
 static int check_complete(const struct dc_vmdk_header *h, struct dc_err *err)
@@ -208,7 +209,7 @@ int dc_vmdk_descriptor_check(const struct dc_vmdk_header *h, struct dc_err *err)
             "the file only describes a VMDK image (%s), whose data is in other files%s%s; "
             "put all into one file, a tar that begins with this one, or use: " CONVERT,
             type, h->extent[0] ? ", the first is " : "", h->extent);
-    if (h->extents > 1 || (!h->described && !dc_vmdk_is_packed(h)))
+    if (h->extents > 1 || (!h->has_descriptor && !dc_vmdk_is_compressed(h)))
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "the file is one of several that make a VMDK image; give its descriptor, "
@@ -251,10 +252,10 @@ int dc_vmdk_layout_add(struct dc_vmdk_layout *layout, enum dc_vmdk_extent_kind k
 {
     const uint64_t most = 1ull << 50; /* VMware's largest disk is 62 TiB. */
 
-    if (layout->n == DC_VMDK_EXTENTS_MOST)
+    if (layout->n == DC_VMDK_EXTENTS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the VMDK image has more than %u extents; convert it with: " CONVERT,
-                       DC_VMDK_EXTENTS_MOST);
+                       DC_VMDK_EXTENTS_MAX);
     if (bytes > most - layout->bytes || offset > most)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the extents of the VMDK image have more than 1 PiB");
@@ -302,7 +303,7 @@ static bool parse_sectors(struct text word, uint64_t *ret_bytes)
 static bool is_utf8(const char *name)
 {
     for (bool seen = true; *name;) {
-        size_t n = dc_visible_char(name, &seen);
+        size_t n = dc_scan_printable_char(name, &seen);
 
         if (n == 1 && (*name & 0x80))
             return false;
@@ -330,8 +331,8 @@ static void convert_latin(struct text word, char *ret)
 /*
  * Extracts an extent's file name. The name is untrusted and must not lead out of the directory.
  */
-static int take_name(struct text word, bool latin, char ret[2 * NAME_MOST + 1],
-                     struct dc_err *err)
+static int parse_extent_name(struct text word, bool latin, char ret[2 * EXTENT_NAME_MAX + 1],
+                             struct dc_err *err)
 {
     char shown[DC_VMDK_NAME];
     bool plain = true;
@@ -339,12 +340,12 @@ static int take_name(struct text word, bool latin, char ret[2 * NAME_MOST + 1],
     copy_value(word, shown);
     if (word.len > 2 && strncmp(word.at, "./", 2) == 0)
         word = (struct text){word.at + 2, word.len - 2};
-    (void)snprintf(ret, NAME_MOST + 1, "%.*s", (int)word.len, word.at);
-    if (latin && word.len <= NAME_MOST && !is_utf8(ret))
+    (void)snprintf(ret, EXTENT_NAME_MAX + 1, "%.*s", (int)word.len, word.at);
+    if (latin && word.len <= EXTENT_NAME_MAX && !is_utf8(ret))
         convert_latin(word, ret);
     for (const char *at = ret; *at; at++)
         plain = plain && (uint8_t)*at >= ' ' && !strchr("/\\\x7f", *at);
-    if (word.len > NAME_MOST || !is_utf8(ret))
+    if (word.len > EXTENT_NAME_MAX || !is_utf8(ret))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the VMDK descriptor names the extent \"%s\", which is too long or not "
                        "UTF-8; give the file another name, in the descriptor too",
@@ -358,8 +359,8 @@ static int take_name(struct text word, bool latin, char ret[2 * NAME_MOST + 1],
     return 0;
 }
 
-static int take_kind(const struct extent_line *e, enum dc_vmdk_extent_kind *ret,
-                     struct dc_err *err)
+static int parse_extent_kind(const struct extent_line *e, enum dc_vmdk_extent_kind *ret,
+                             struct dc_err *err)
 {
     char type[DC_VMDK_NAME];
 
@@ -398,18 +399,18 @@ static int refuse_line(struct text line, struct dc_err *err)
         err, DC_CORRUPT, 0,
         "the VMDK descriptor has the line: %s; expected KEY=VALUE, or an extent such "
         "as: RW 2048 FLAT \"disk-flat.vmdk\" 0",
-        dc_visible_copy(text, shown, sizeof shown));
+        dc_escape_unprintable(text, shown, sizeof shown));
 }
 
 /*
  * Parses one line. Malformed lines are errors, because skipping an extent would misplace all
  * later data.
  */
-static int take_line(struct text line, bool latin, struct dc_vmdk_layout *layout,
-                     struct dc_err *err)
+static int parse_line(struct text line, bool latin, struct dc_vmdk_layout *layout,
+                      struct dc_err *err)
 {
     enum dc_vmdk_extent_kind kind = DC_EXTENT_ZERO;
-    char name[2 * NAME_MOST + 1];
+    char name[2 * EXTENT_NAME_MAX + 1];
     uint64_t bytes = 0, offset = 0;
     struct extent_line e;
 
@@ -419,7 +420,7 @@ static int take_line(struct text line, bool latin, struct dc_vmdk_layout *layout
         return memchr(line.at, '=', line.len) ? 0 : refuse_line(line, err);
     if (!parse_sectors(e.sectors, &bytes) || bytes == 0 || e.type.len == 0)
         return refuse_line(line, err);
-    if (take_kind(&e, &kind, err) != 0)
+    if (parse_extent_kind(&e, &kind, err) != 0)
         return -1;
     if (kind == DC_EXTENT_ZERO)
         return dc_vmdk_layout_add(layout, kind, NULL, bytes, 0, err);
@@ -427,7 +428,7 @@ static int take_line(struct text line, bool latin, struct dc_vmdk_layout *layout
         (e.offset.len > 0 && e.offset.at[0] != '#' && !parse_sectors(e.offset, &offset)) ||
         (kind == DC_EXTENT_SPARSE && offset > 0))
         return refuse_line(line, err);
-    if (take_name(e.name, latin, name, err) != 0)
+    if (parse_extent_name(e.name, latin, name, err) != 0)
         return -1;
     return dc_vmdk_layout_add(layout, kind, name, bytes, offset, err);
 }
@@ -447,14 +448,14 @@ int dc_vmdk_layout_parse(const void *text, size_t len, struct dc_vmdk_layout **r
 
     if (!plain)
         return dc_fail(err, DC_NO_MEMORY, 0, "VMDK descriptor");
-    struct text rest = {plain, dc_plain_text(text, len, plain)}, line;
-    describe_text(rest, &h);
+    struct text rest = {plain, dc_normalize_text(text, len, plain)}, line;
+    parse_properties(rest, &h);
     if (check_complete(&h, err) != 0 || dc_vmdk_layout_new(&layout, err) != 0 ||
         dc_sha256_hex(text, len, layout->digest, err) != 0)
         return -1;
     while (next_line(&rest, &line)) {
-        (void)take_value(line, "encoding", encoding);
-        if (take_line(line, strcasecmp(encoding, "windows-1252") == 0, layout, err) != 0)
+        (void)parse_key_value(line, "encoding", encoding);
+        if (parse_line(line, strcasecmp(encoding, "windows-1252") == 0, layout, err) != 0)
             return -1;
     }
     if (layout->n == 0)

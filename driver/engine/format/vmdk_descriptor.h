@@ -14,8 +14,8 @@
  * Size limit for a descriptor file, small enough for a probe to read. A 2 TiB disk in 2 GiB
  * extents needs 60 KiB.
  */
-#define DC_VMDK_DESCRIPTOR_MOST (250 * 1024u)
-#define DC_VMDK_EXTENTS_MOST    4096u
+#define DC_VMDK_DESCRIPTOR_MAX (250 * 1024u)
+#define DC_VMDK_EXTENTS_MAX    4096u
 
 /* Returns true if `head` is the start of a VMDK descriptor. */
 bool dc_vmdk_is_descriptor(const void *head, size_t len);
@@ -39,7 +39,7 @@ struct dc_vmdk_extent {
     char *name;
     uint64_t start, bytes; /* Disk offset and length. */
     uint64_t offset;       /* File offset of a flat extent's data. */
-    /* --- Set by dc_source_extents_survey() --- */
+    /* --- Set by dc_source_extents_probe() --- */
     /* The file's offset within the concatenated extents, and its size. */
     uint64_t file_off, file_bytes;
     char validator[256];
@@ -85,7 +85,7 @@ const struct dc_vmdk_extent *dc_vmdk_layout_find(const struct dc_vmdk_layout *la
                                                  uint64_t off);
 
 /*
- * Reads a descriptor into `text`, initialized with DC_BUF(DC_VMDK_DESCRIPTOR_MOST). Returns
+ * Reads a descriptor into `text`, initialized with DC_BUF(DC_VMDK_DESCRIPTOR_MAX). Returns
  * DC_PULL_END when it is complete.
  */
 struct dc_buf;

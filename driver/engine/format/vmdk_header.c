@@ -82,7 +82,7 @@ static void embedded_parse(const uint8_t *head, size_t len, struct dc_vmdk_heade
     if (off == 0)
         return;
     if (!dc_add(off, bytes, &end) || off >= len) {
-        h->described = true; /* The descriptor is out of reach, so trust the header. */
+        h->has_descriptor = true; /* The descriptor is out of reach, so trust the header. */
         return;
     }
     h->head_end = DC_MAX(h->head_end, end);
@@ -149,7 +149,7 @@ static int compression_check(const struct dc_vmdk_header *h, struct dc_err *err)
             err, DC_UNSUPPORTED, 0,
             "the VMDK image is compressed by method %u; deflate (1) is read; " CONVERT_IT,
             h->compression);
-    if (flag != dc_vmdk_is_packed(h))
+    if (flag != dc_vmdk_is_compressed(h))
         return dc_fail(
             err, DC_CORRUPT, 0,
             "the VMDK header names compression method %u, and its flag says otherwise",
@@ -181,22 +181,23 @@ static int sizes_check(const struct dc_vmdk_header *h, struct dc_err *err)
                        "the VMDK header says grain tables of %" PRIu32 " entries; expected a "
                        "power of two, %d at most",
                        h->table_entries, TABLE_ENTRIES_MAX);
-    if (dc_vmdk_tables(h) > TABLES_MAX)
+    if (dc_vmdk_count_tables(h) > TABLES_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the VMDK image has %" PRIu64 " grain tables; at most %llu are read; "
                        "convert it with larger grains: qemu-img convert -O vmdk",
-                       dc_vmdk_tables(h), TABLES_MAX);
+                       dc_vmdk_count_tables(h), TABLES_MAX);
     return 0;
 }
 
-uint64_t dc_vmdk_tables(const struct dc_vmdk_header *h)
+uint64_t dc_vmdk_count_tables(const struct dc_vmdk_header *h)
 {
     uint64_t covers = dc_vmdk_table_covers(h);
 
     return h->virtual_bytes / covers + (h->virtual_bytes % covers != 0);
 }
 
-static int places_check(const struct dc_vmdk_header *h, uint64_t file_bytes, struct dc_err *err)
+static int check_header_offsets(const struct dc_vmdk_header *h, uint64_t file_bytes,
+                                struct dc_err *err)
 {
     uint64_t end = 0;
 
@@ -212,7 +213,7 @@ static int places_check(const struct dc_vmdk_header *h, uint64_t file_bytes, str
                        "the grain directory of the VMDK image is at %" PRIu64
                        ", inside its header",
                        h->dir_off);
-    if (!dc_add(h->dir_off, 4 * dc_vmdk_tables(h), &end) || end > file_bytes)
+    if (!dc_add(h->dir_off, 4 * dc_vmdk_count_tables(h), &end) || end > file_bytes)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the grain directory of the VMDK image is at %" PRIu64
                        ", and the file ends at %" PRIu64 "; fetch the image again",
@@ -224,7 +225,7 @@ int dc_vmdk_check(const struct dc_vmdk_header *h, uint64_t file_bytes, struct dc
 {
     if (kind_check(h, err) != 0 || compression_check(h, err) != 0 || sizes_check(h, err) != 0)
         return -1;
-    return places_check(h, file_bytes, err);
+    return check_header_offsets(h, file_bytes, err);
 }
 
 int dc_vmdk_extent_parse(const void *head, size_t len, uint64_t file_bytes, uint64_t bytes,
@@ -238,10 +239,10 @@ int dc_vmdk_extent_parse(const void *head, size_t len, uint64_t file_bytes, uint
     /* Ignore any embedded descriptor. The one that lists this extent applies. */
     if (dc_vmdk_parse(head, DC_MIN(len, (size_t)DC_VMDK_SECTOR), &h, err) != 0)
         return -1;
-    h.described = true;
+    h.has_descriptor = true;
     if (dc_vmdk_check(&h, file_bytes, err) != 0)
         return -1;
-    if (dc_vmdk_is_packed(&h))
+    if (dc_vmdk_is_compressed(&h))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "it is stream-optimised; if it is the only extent, give this file "
                        "itself, or else " CONVERT_IT);
@@ -260,8 +261,8 @@ int dc_vmdk_extent_parse(const void *head, size_t len, uint64_t file_bytes, uint
     return 0;
 }
 
-int dc_vmdk_footer(const void *end_bytes, struct dc_vmdk_header *h, uint64_t file_bytes,
-                   struct dc_err *err)
+int dc_vmdk_parse_footer(const void *end_bytes, struct dc_vmdk_header *h, uint64_t file_bytes,
+                         struct dc_err *err)
 {
     const uint8_t *end = end_bytes, *footer = end + DC_VMDK_SECTOR;
     struct dc_vmdk_marker mark = {0}, last = {0};
@@ -292,8 +293,9 @@ int dc_vmdk_footer(const void *end_bytes, struct dc_vmdk_header *h, uint64_t fil
 
 /* --- Tables --- */
 
-static int place_check(const struct dc_vmdk_header *h, uint64_t file_bytes, const char *what,
-                       uint64_t which, uint64_t off, uint64_t len, struct dc_err *err)
+static int check_file_range(const struct dc_vmdk_header *h, uint64_t file_bytes,
+                            const char *what, uint64_t which, uint64_t off, uint64_t len,
+                            struct dc_err *err)
 {
     if (off < h->head_end)
         return dc_fail(err, DC_CORRUPT, 0,
@@ -307,30 +309,33 @@ static int place_check(const struct dc_vmdk_header *h, uint64_t file_bytes, cons
     return 0;
 }
 
-int dc_vmdk_table(const struct dc_vmdk_header *h, uint64_t file_bytes, const uint8_t entry[4],
-                  uint64_t index, uint64_t *ret_off, struct dc_err *err)
+int dc_vmdk_locate_table(const struct dc_vmdk_header *h, uint64_t file_bytes,
+                         const uint8_t entry[4], uint64_t index, uint64_t *ret_off,
+                         struct dc_err *err)
 {
     uint64_t off = (uint64_t)dc_le32(entry) * DC_VMDK_SECTOR;
 
-    if (off != 0 && place_check(h, file_bytes, "grain table", index, off,
-                                4ull * h->table_entries, err) != 0)
+    if (off != 0 && check_file_range(h, file_bytes, "grain table", index, off,
+                                     4ull * h->table_entries, err) != 0)
         return -1;
     *ret_off = off;
     return 0;
 }
 
-int dc_vmdk_grain(const struct dc_vmdk_header *h, uint64_t file_bytes, const uint8_t entry[4],
-                  uint64_t guest, uint64_t *ret_off, struct dc_err *err)
+int dc_vmdk_locate_grain(const struct dc_vmdk_header *h, uint64_t file_bytes,
+                         const uint8_t entry[4], uint64_t guest, uint64_t *ret_off,
+                         struct dc_err *err)
 {
     uint64_t sector = dc_le32(entry), left = h->virtual_bytes - guest;
     /* The part of the last grain beyond the disk's end need not be stored. */
-    uint64_t len = dc_vmdk_is_packed(h) ? DC_VMDK_MARKER_BYTES : DC_MIN(left, h->grain_bytes);
+    uint64_t len =
+        dc_vmdk_is_compressed(h) ? DC_VMDK_MARKER_BYTES : DC_MIN(left, h->grain_bytes);
 
     *ret_off = 0;
     if (sector <= ZERO_GRAIN)
         return 0;
-    if (place_check(h, file_bytes, "grain", guest / h->grain_bytes, sector * DC_VMDK_SECTOR,
-                    len, err) != 0)
+    if (check_file_range(h, file_bytes, "grain", guest / h->grain_bytes,
+                         sector * DC_VMDK_SECTOR, len, err) != 0)
         return -1;
     *ret_off = sector * DC_VMDK_SECTOR;
     return 0;
@@ -339,12 +344,12 @@ int dc_vmdk_grain(const struct dc_vmdk_header *h, uint64_t file_bytes, const uin
 /* --- Markers --- */
 
 /* Returns the default payload size for a marker. Xen Orchestra omits the size. */
-static uint64_t usual_bytes(const struct dc_vmdk_header *h, uint32_t type)
+static uint64_t get_default_marker_size(const struct dc_vmdk_header *h, uint32_t type)
 {
     if (type == DC_VMDK_MARK_TABLE)
         return dc_align_up(4ull * h->table_entries, DC_VMDK_SECTOR);
     if (type == DC_VMDK_MARK_DIR)
-        return dc_align_up(4 * dc_vmdk_tables(h), DC_VMDK_SECTOR);
+        return dc_align_up(4 * dc_vmdk_count_tables(h), DC_VMDK_SECTOR);
     return type == DC_VMDK_MARK_FOOTER ? DC_VMDK_SECTOR : 0;
 }
 
@@ -364,8 +369,8 @@ int dc_vmdk_marker(const struct dc_vmdk_header *h, const uint8_t bytes[DC_VMDK_M
                            "the VMDK image has an unknown marker at %" PRIu64 " (type %" PRIu32
                            ")",
                            at, type);
-        *ret = (struct dc_vmdk_marker){.kind = type,
-                                       .bytes = value > 0 ? value : usual_bytes(h, type)};
+        *ret = (struct dc_vmdk_marker){
+            .kind = type, .bytes = value > 0 ? value : get_default_marker_size(h, type)};
         return 0;
     }
     if (value >= h->virtual_bytes || value % h->grain_bytes != 0)

@@ -48,14 +48,14 @@ struct vmdk_stream {
 
 /* --- The input buffer --- */
 
-static void bytes_take(struct vmdk_stream *s, size_t n)
+static void consume_input(struct vmdk_stream *s, size_t n)
 {
     s->used += n;
     s->have -= n;
     s->pos += n;
 }
 
-static const uint8_t *bytes_at(const struct vmdk_stream *s)
+static const uint8_t *get_input(const struct vmdk_stream *s)
 {
     return s->in + s->used;
 }
@@ -64,11 +64,11 @@ static const uint8_t *bytes_at(const struct vmdk_stream *s)
  * Reads until `len` bytes, at most `s->room`, are buffered. Returns DC_PULL_END if the file
  * ends first.
  */
-static enum dc_pull bytes_gather(struct vmdk_stream *s, size_t len, struct dc_err *err)
+static enum dc_pull fill_input(struct vmdk_stream *s, size_t len, struct dc_err *err)
 {
     if (s->have >= len)
         return DC_PULL_SPAN;
-    memmove(s->in, bytes_at(s), s->have);
+    memmove(s->in, get_input(s), s->have);
     s->used = 0;
     while (s->have < len) {
         struct dc_span piece = {.buf = s->in + s->have, .cap = s->room - s->have};
@@ -85,16 +85,16 @@ static enum dc_pull bytes_gather(struct vmdk_stream *s, size_t len, struct dc_er
 }
 
 /* Buffers at least one byte, and sets `*ret` to the number available, up to `len`. */
-static enum dc_pull bytes_some(struct vmdk_stream *s, uint64_t len, size_t *ret,
+static enum dc_pull peek_input(struct vmdk_stream *s, uint64_t len, size_t *ret,
                                struct dc_err *err)
 {
-    enum dc_pull got = bytes_gather(s, 1, err);
+    enum dc_pull got = fill_input(s, 1, err);
 
     *ret = (size_t)DC_MIN(len, (uint64_t)s->have);
     return got;
 }
 
-static enum dc_pull cut_off(const struct vmdk_stream *s, struct dc_err *err)
+static enum dc_pull fail_truncated(const struct vmdk_stream *s, struct dc_err *err)
 {
     (void)dc_fail(err, DC_CORRUPT, 0,
                   "the VMDK image ends at byte %" PRIu64
@@ -107,7 +107,7 @@ static enum dc_pull cut_off(const struct vmdk_stream *s, struct dc_err *err)
 /* --- The header and leading tables --- */
 
 /* Hashes a sector number for an order-independent sum. Uses the MurmurHash3 finalizer. */
-static uint64_t place_sum(uint64_t sector)
+static uint64_t hash_sector_number(uint64_t sector)
 {
     uint64_t n = sector * 0x9e3779b97f4a7c15ull + 1;
 
@@ -116,30 +116,30 @@ static uint64_t place_sum(uint64_t sector)
     return n ^ n >> 33;
 }
 
-static uint64_t front_end(const struct vmdk_stream *s)
+static uint64_t get_metadata_end(const struct vmdk_stream *s)
 {
     return DC_MAX(s->h.data_off, s->h.head_end);
 }
 
-static enum dc_pull front_pass(struct vmdk_stream *s, struct dc_err *err)
+static enum dc_pull read_leading_metadata(struct vmdk_stream *s, struct dc_err *err)
 {
-    while (s->pos < front_end(s)) {
+    while (s->pos < get_metadata_end(s)) {
         size_t n = 0;
         /* Skip to the tables, which are sector-aligned, then read 4-byte entries. */
         enum dc_pull got =
             s->pos < s->tables
-                ? bytes_some(s, DC_MIN(s->tables, front_end(s)) - s->pos, &n, err)
-                : bytes_gather(s, 4, err);
+                ? peek_input(s, DC_MIN(s->tables, get_metadata_end(s)) - s->pos, &n, err)
+                : fill_input(s, 4, err);
 
         if (got != DC_PULL_SPAN)
-            return got == DC_PULL_END ? cut_off(s, err) : got;
+            return got == DC_PULL_END ? fail_truncated(s, err) : got;
         if (s->pos >= s->tables) {
-            uint32_t sector = dc_le32(bytes_at(s));
+            uint32_t sector = dc_le32(get_input(s));
 
-            s->missing += sector > 1 ? place_sum(sector) : 0;
+            s->missing += sector > 1 ? hash_sector_number(sector) : 0;
             n = 4;
         }
-        bytes_take(s, n);
+        consume_input(s, n);
     }
     s->phase = STREAM_GRAINS;
     return DC_PULL_SPAN;
@@ -158,25 +158,25 @@ static int order_check(const struct vmdk_stream *s, struct dc_err *err)
 }
 
 /* Skips the tables and padding between grains. */
-static enum dc_pull skip_pass(struct vmdk_stream *s, struct dc_err *err)
+static enum dc_pull skip_input(struct vmdk_stream *s, struct dc_err *err)
 {
     while (s->skip > 0) {
         size_t n = 0;
-        enum dc_pull got = bytes_some(s, s->skip, &n, err);
+        enum dc_pull got = peek_input(s, s->skip, &n, err);
 
         if (got != DC_PULL_SPAN)
             return got;
-        bytes_take(s, n);
+        consume_input(s, n);
         s->skip -= n;
     }
     return DC_PULL_SPAN;
 }
 
 /* Handles a file that ends without an end marker, and fails unless all grains were seen. */
-static enum dc_pull end_unmarked(struct vmdk_stream *s, struct dc_err *err)
+static enum dc_pull handle_eof(struct vmdk_stream *s, struct dc_err *err)
 {
     if (s->have > 0 || s->h.dir_off == DC_VMDK_DIR_IN_END || s->missing != 0)
-        return cut_off(s, err);
+        return fail_truncated(s, err);
     s->phase = STREAM_REST;
     return DC_PULL_END;
 }
@@ -185,11 +185,11 @@ static enum dc_pull end_unmarked(struct vmdk_stream *s, struct dc_err *err)
  * Accepts an end marker only if the image is complete. The marker is just a sector of zeros,
  * which damage or an unfinished download can also produce.
  */
-static enum dc_pull end_marked(struct vmdk_stream *s, struct dc_err *err)
+static enum dc_pull handle_end_marker(struct vmdk_stream *s, struct dc_err *err)
 {
     bool tables_known = s->h.dir_off != DC_VMDK_DIR_IN_END;
-    bool complete =
-        s->h.dir_off < front_end(s) ? s->missing == 0 : tables_known && s->pos > s->h.dir_off;
+    bool complete = s->h.dir_off < get_metadata_end(s) ? s->missing == 0
+                                                       : tables_known && s->pos > s->h.dir_off;
 
     if (s->closed || complete || s->h.virtual_bytes == 0) {
         s->phase = STREAM_REST;
@@ -208,18 +208,18 @@ static enum dc_pull grain_next(struct vmdk_stream *s, struct dc_err *err)
 {
     while (s->grain.bytes == 0) {
         struct dc_vmdk_marker m = {0};
-        enum dc_pull got = skip_pass(s, err);
+        enum dc_pull got = skip_input(s, err);
 
         if (got == DC_PULL_SPAN)
-            got = bytes_gather(s, DC_VMDK_SECTOR, err);
+            got = fill_input(s, DC_VMDK_SECTOR, err);
         if (got == DC_PULL_END)
-            return end_unmarked(s, err);
+            return handle_eof(s, err);
         if (got != DC_PULL_SPAN)
             return got;
-        if (dc_vmdk_marker(&s->h, bytes_at(s), s->pos, &m, err) != 0)
+        if (dc_vmdk_marker(&s->h, get_input(s), s->pos, &m, err) != 0)
             return DC_PULL_FAIL;
         if (m.kind == DC_VMDK_MARK_END)
-            return end_marked(s, err);
+            return handle_end_marker(s, err);
         s->closed = m.kind == DC_VMDK_MARK_DIR || m.kind == DC_VMDK_MARK_FOOTER ||
                     (s->closed && m.kind != DC_VMDK_MARK_GRAIN);
         if (m.kind == DC_VMDK_MARK_GRAIN) {
@@ -239,19 +239,19 @@ static int grain_unpack(struct vmdk_stream *s, void *out, uint64_t len, struct d
 {
     uint64_t bytes = DC_VMDK_GRAIN_HEAD + s->grain.bytes;
 
-    if (dc_block_decoder_run(s->decoder, bytes_at(s) + DC_VMDK_GRAIN_HEAD,
+    if (dc_block_decoder_run(s->decoder, get_input(s) + DC_VMDK_GRAIN_HEAD,
                              (size_t)s->grain.bytes, out, (size_t)len, (size_t)s->h.grain_bytes,
                              err) != 0)
         return dc_wrap(err, "grain of the disk's byte %" PRIu64 ", at %" PRIu64, s->next,
                        s->pos);
-    s->missing -= place_sum(s->pos / DC_VMDK_SECTOR);
+    s->missing -= hash_sector_number(s->pos / DC_VMDK_SECTOR);
     s->skip = dc_align_up(bytes, DC_VMDK_SECTOR) - bytes;
-    bytes_take(s, (size_t)bytes);
+    consume_input(s, (size_t)bytes);
     s->grain.bytes = 0;
     return 0;
 }
 
-static void zeros_give(struct vmdk_stream *s, struct dc_span *span, uint64_t to)
+static void emit_zeros(struct vmdk_stream *s, struct dc_span *span, uint64_t to)
 {
     span->kind = DC_SPAN_ZERO;
     span->off = s->next;
@@ -262,7 +262,7 @@ static void zeros_give(struct vmdk_stream *s, struct dc_span *span, uint64_t to)
 /* --- Filling the caller's buffer with consecutive grains --- */
 
 /* Delivers the next part of a grain that is larger than the caller's buffer. */
-static void held_give(struct vmdk_stream *s, struct dc_span *span)
+static void deliver_buffered_grain(struct vmdk_stream *s, struct dc_span *span)
 {
     uint64_t room = dc_align_down(span->cap, s->block), len = DC_MIN(s->held, room);
 
@@ -287,9 +287,9 @@ static enum dc_pull grain_add(struct vmdk_stream *s, struct dc_span *span, uint6
         return got;
     if (s->grain.guest > s->next || (*len > 0 && span->cap - *len < s->h.grain_bytes))
         return DC_PULL_END;
-    got = bytes_gather(s, DC_VMDK_GRAIN_HEAD + (size_t)s->grain.bytes, err);
+    got = fill_input(s, DC_VMDK_GRAIN_HEAD + (size_t)s->grain.bytes, err);
     if (got != DC_PULL_SPAN)
-        return got == DC_PULL_END ? cut_off(s, err) : got;
+        return got == DC_PULL_END ? fail_truncated(s, err) : got;
     uint64_t left = s->h.virtual_bytes - s->next, n = DC_MIN(left, s->h.grain_bytes);
     bool fits = span->cap >= s->h.grain_bytes;
     if (!fits && !s->out)
@@ -323,9 +323,9 @@ static enum dc_pull grains_pull(struct vmdk_stream *s, struct dc_span *span, str
         span->off = from;
         span->len = len;
     } else if (s->held > 0) {
-        held_give(s, span);
+        deliver_buffered_grain(s, span);
     } else if (s->phase == STREAM_GRAINS) {
-        zeros_give(s, span, s->grain.guest);
+        emit_zeros(s, span, s->grain.guest);
     } else {
         return DC_PULL_END;
     }
@@ -334,13 +334,13 @@ static enum dc_pull grains_pull(struct vmdk_stream *s, struct dc_span *span, str
 
 /* --- Trailing data --- */
 
-static enum dc_pull rest_pass(struct vmdk_stream *s, struct dc_err *err)
+static enum dc_pull drain_input(struct vmdk_stream *s, struct dc_err *err)
 {
     enum dc_pull got;
 
     do {
-        bytes_take(s, s->have);
-        got = bytes_gather(s, 1, err);
+        consume_input(s, s->have);
+        got = fill_input(s, 1, err);
     } while (got == DC_PULL_SPAN);
     return got;
 }
@@ -353,7 +353,7 @@ static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struc
     enum dc_pull got = DC_PULL_END;
 
     if (s->phase == STREAM_FRONT) {
-        got = front_pass(s, err);
+        got = read_leading_metadata(s, err);
         if (got != DC_PULL_SPAN)
             return got;
     }
@@ -362,10 +362,10 @@ static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struc
         if (got != DC_PULL_END)
             return got;
     }
-    got = rest_pass(s, err);
+    got = drain_input(s, err);
     if (got != DC_PULL_END || s->next == s->h.virtual_bytes)
         return got;
-    zeros_give(s, span, s->h.virtual_bytes);
+    emit_zeros(s, span, s->h.virtual_bytes);
     return DC_PULL_SPAN;
 }
 
@@ -392,7 +392,7 @@ int vmdk_stream_open(struct dc_stage *up, const struct dc_vmdk_header *h,
 {
     uint64_t room = 2 * h->grain_bytes + DC_VMDK_SECTOR, tables = UINT64_MAX;
 
-    assert(dc_vmdk_is_packed(h));
+    assert(dc_vmdk_is_compressed(h));
     if (h->grain_bytes < options->block)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the VMDK image has grains of %" PRIu64
@@ -400,7 +400,7 @@ int vmdk_stream_open(struct dc_stage *up, const struct dc_vmdk_header *h,
                        ", so it cannot be read as a stream; %s",
                        h->grain_bytes, options->block, options->advice);
     if (h->dir_off != DC_VMDK_DIR_IN_END)
-        tables = dc_align_up(h->dir_off + 4 * dc_vmdk_tables(h), DC_VMDK_SECTOR);
+        tables = dc_align_up(h->dir_off + 4 * dc_vmdk_count_tables(h), DC_VMDK_SECTOR);
     struct vmdk_stream *s = calloc(1, sizeof *s);
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "streamed VMDK image");

@@ -19,7 +19,7 @@
 
 static const char zeros[4096]; /* Padding for a short block. */
 
-static void sum_count(struct dc_sum *sum, XXH128_hash_t h)
+static void add_hash(struct dc_sum *sum, XXH128_hash_t h)
 {
     bool carry = __builtin_add_overflow(sum->lo, h.low64, &sum->lo);
 
@@ -27,7 +27,8 @@ static void sum_count(struct dc_sum *sum, XXH128_hash_t h)
 }
 
 /* Hashes a short block as if it were padded with zeros. */
-static XXH128_hash_t short_block(const char *data, size_t len, uint32_t block, uint64_t off)
+static XXH128_hash_t hash_short_block(const char *data, size_t len, uint32_t block,
+                                      uint64_t off)
 {
     XXH3_state_t state;
 
@@ -50,15 +51,15 @@ void dc_sum_add(struct dc_sum *sum, uint64_t off, const void *data, size_t len, 
     assert(block > 0 && off % block == 0);
     for (; len >= block; at += block, off += block, len -= block) {
         if (!dc_all_zero(at, block))
-            sum_count(sum, XXH3_128bits_withSeed(at, block, off));
+            add_hash(sum, XXH3_128bits_withSeed(at, block, off));
     }
     if (len > 0 && !dc_all_zero(at, len))
-        sum_count(sum, short_block(at, len, block, off));
+        add_hash(sum, hash_short_block(at, len, block, off));
 }
 
 void dc_sum_merge(struct dc_sum *sum, const struct dc_sum *other)
 {
-    sum_count(sum, (XXH128_hash_t){.low64 = other->lo, .high64 = other->hi});
+    add_hash(sum, (XXH128_hash_t){.low64 = other->lo, .high64 = other->hi});
 }
 
 bool dc_sum_same(const struct dc_sum *a, const struct dc_sum *b)

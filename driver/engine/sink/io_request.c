@@ -24,7 +24,7 @@
 /*
  * Retry limit for EINTR and EAGAIN. Signals and brief memory pressure need only a few retries.
  */
-#define REFUSALS_MAX 100u
+#define MAX_RETRIES 100u
 
 /*
  * A region counts as dense once reads have found 1 MiB of data and data makes up over a ninth
@@ -35,22 +35,22 @@
 #define DENSE_SCORE (DATA_WEIGHT * DC_MIB)
 #define BLIND_RATIO 16u
 
-uint64_t io_request_zero_pace(uint64_t bytes, uint64_t took_ns)
+uint64_t io_request_next_zero_size(uint64_t bytes, uint64_t took_ns)
 {
     if (took_ns < ZERO_FAST_NS)
-        return DC_MIN(2 * bytes, IO_ZERO_MOST);
+        return DC_MIN(2 * bytes, IO_ZERO_MAX);
     return took_ns > ZERO_SLOW_NS ? DC_MAX(bytes / 2, IO_ZERO_FIRST) : bytes;
 }
 
 uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes)
 {
-    uint64_t most = s->how == IO_PUNCH || s->how == IO_ZERO_RANGE ? s->zero_most : buf_bytes;
+    uint64_t most = s->op == IO_PUNCH || s->op == IO_ZERO_RANGE ? s->zero_max : buf_bytes;
 
-    if (s->how == IO_PUNCH && s->punches_chunks)
+    if (s->op == IO_PUNCH && s->punches_chunks)
         most = DC_MIN(most, s->len - s->done) / s->chunk * s->chunk;
-    if (s->how == IO_READ)
+    if (s->op == IO_READ)
         most = s->buf_end - s->done;
-    if (s->how == IO_WRITE_ZEROS && s->zeros_end > s->done)
+    if (s->op == IO_WRITE_ZEROS && s->zeros_end > s->done)
         most = s->zeros_end - s->done;
     return DC_MIN(s->len - s->done, most);
 }
@@ -59,16 +59,16 @@ uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes)
  * A preallocated device gets explicit writes, because thin devices may also deallocate on
  * FALLOC_FL_ZERO_RANGE.
  */
-enum io_request_how io_request_first_way(const struct dc_target *t)
+enum io_request_op io_request_first_zero_method(const struct dc_target *t)
 {
     if (!t->keep_space)
         return IO_PUNCH;
-    return t->device || t->feigns_space ? IO_WRITE_ZEROS : IO_ZERO_RANGE;
+    return t->device || t->ignores_fallocate ? IO_WRITE_ZEROS : IO_ZERO_RANGE;
 }
 
-enum io_request_how io_request_next_way(const struct io_request *s)
+enum io_request_op io_request_next_zero_method(const struct io_request *s)
 {
-    return s->how == IO_PUNCH && s->chunk == 0 ? IO_ZERO_RANGE : IO_WRITE_ZEROS;
+    return s->op == IO_PUNCH && s->chunk == 0 ? IO_ZERO_RANGE : IO_WRITE_ZEROS;
 }
 
 /* --- Zeroing with reads and writes --- */
@@ -76,16 +76,16 @@ enum io_request_how io_request_next_way(const struct io_request *s)
 void io_request_plan_edges(struct io_request *s)
 {
     if (s->punches_chunks && s->done >= s->buf_end)
-        s->how = (s->off + s->done) % s->chunk == 0 && s->len - s->done >= s->chunk
-                     ? IO_PUNCH
-                     : IO_WRITE_ZEROS;
+        s->op = (s->off + s->done) % s->chunk == 0 && s->len - s->done >= s->chunk
+                    ? IO_PUNCH
+                    : IO_WRITE_ZEROS;
 }
 
 static void plan_write(struct io_request *s, uint64_t end)
 {
-    s->how = IO_WRITE_ZEROS;
+    s->op = IO_WRITE_ZEROS;
     s->zeros_end = end;
-    memset(io_request_from(s), 0, (size_t)(end - s->done));
+    memset(io_request_get_buffer(s), 0, (size_t)(end - s->done));
 }
 
 /*
@@ -105,9 +105,9 @@ static uint64_t find_run_end(const struct io_request *s, uint64_t at, bool zero)
     return at;
 }
 
-static void survey_read(const struct io_request *s)
+static void update_zeroing_stats(const struct io_request *s)
 {
-    struct io_survey *v = s->survey;
+    struct io_zeroing_stats *v = s->stats;
     uint64_t data = 0;
 
     for (uint64_t at = s->buf_at; at < s->buf_end;) {
@@ -127,14 +127,14 @@ static void survey_read(const struct io_request *s)
  * boundary, because a write in mid-chunk could expose old data in the part already read as
  * zeros.
  */
-static bool take_blind_piece(struct io_request *s)
+static bool try_skip_read(struct io_request *s)
 {
     const uint64_t len = s->buf_end - s->buf_at;
 
-    s->is_blind = s->survey && s->survey->blind_bytes >= len &&
+    s->is_blind = s->stats && s->stats->blind_bytes >= len &&
                   (s->is_blind || (s->off + s->done) % s->chunk == 0);
     if (s->is_blind)
-        s->survey->blind_bytes -= len;
+        s->stats->blind_bytes -= len;
     return s->is_blind;
 }
 
@@ -155,10 +155,10 @@ static void plan_piece(struct io_request *s, uint64_t buf_bytes)
     bool whole = at >= first && at < last;
     uint64_t border = whole ? last : at < first ? first : end;
 
-    s->how = IO_READ;
+    s->op = IO_READ;
     s->buf_at = s->done;
     s->buf_end = s->done + DC_MIN(border - at, buf_bytes);
-    if (!whole || take_blind_piece(s))
+    if (!whole || try_skip_read(s))
         plan_write(s, s->buf_end);
 }
 
@@ -166,7 +166,7 @@ void io_request_plan_zeros(struct io_request *s, uint64_t buf_bytes)
 {
     if (s->done >= s->buf_end)
         plan_piece(s, buf_bytes);
-    else if (s->how == IO_WRITE_ZEROS && s->done >= s->zeros_end)
+    else if (s->op == IO_WRITE_ZEROS && s->done >= s->zeros_end)
         plan_write(s, find_run_end(s, s->done, false));
 }
 
@@ -174,15 +174,15 @@ void io_request_plan_zeros(struct io_request *s, uint64_t buf_bytes)
  * Handles a read result. Unreadable ranges are overwritten, because dm-integrity fails reads of
  * sectors that were never written.
  */
-static void take_read(struct io_request *s, bool complete)
+static void handle_read_result(struct io_request *s, bool complete)
 {
     if (!complete) {
         plan_write(s, s->buf_end);
         return;
     }
-    if (s->survey)
-        survey_read(s);
-    s->how = IO_WRITE_ZEROS;
+    if (s->stats)
+        update_zeroing_stats(s);
+    s->op = IO_WRITE_ZEROS;
     s->zeros_end = s->done;
 }
 
@@ -194,7 +194,7 @@ int io_request_run(const struct io_request *s, int fd, uint64_t buf_bytes)
     uint64_t len = io_request_bytes(s, buf_bytes);
     ssize_t rc = 0;
 
-    switch (s->how) {
+    switch (s->op) {
     case IO_FLUSH:
         rc = fdatasync(fd);
         break;
@@ -204,10 +204,10 @@ int io_request_run(const struct io_request *s, int fd, uint64_t buf_bytes)
         break;
     case IO_WRITE:
     case IO_WRITE_ZEROS:
-        rc = pwrite(fd, io_request_from(s), len, off);
+        rc = pwrite(fd, io_request_get_buffer(s), len, off);
         break;
     case IO_READ:
-        rc = pread(fd, io_request_from(s), len, off);
+        rc = pread(fd, io_request_get_buffer(s), len, off);
         break;
     }
     return rc < 0 ? -errno : (int)rc;
@@ -215,7 +215,7 @@ int io_request_run(const struct io_request *s, int fd, uint64_t buf_bytes)
 
 int io_request_fallocate_mode(const struct io_request *s)
 {
-    return (s->how == IO_PUNCH ? FALLOC_FL_PUNCH_HOLE : FALLOC_FL_ZERO_RANGE) |
+    return (s->op == IO_PUNCH ? FALLOC_FL_PUNCH_HOLE : FALLOC_FL_ZERO_RANGE) |
            FALLOC_FL_KEEP_SIZE;
 }
 
@@ -237,7 +237,7 @@ static enum io_request_next slot_fail(const struct io_request *s, int res, uint6
                       s->off + s->done);
     else
         (void)dc_fail(err, DC_DEVICE, sys,
-                      "cannot %s %" PRIu64 " bytes at %" PRIu64 " of the target", doing[s->how],
+                      "cannot %s %" PRIu64 " bytes at %" PRIu64 " of the target", doing[s->op],
                       requested, s->off + s->done);
     return IO_FAILED;
 }
@@ -252,7 +252,7 @@ bool io_request_may_repeat(unsigned *refusals, int res)
 {
     const bool may = res == -EINVAL
                          ? *refusals == 0
-                         : (res == -EAGAIN || res == -EINTR) && *refusals < REFUSALS_MAX;
+                         : (res == -EAGAIN || res == -EINTR) && *refusals < MAX_RETRIES;
 
     *refusals = may ? *refusals + 1 : 0;
     return may;
@@ -261,21 +261,21 @@ bool io_request_may_repeat(unsigned *refusals, int res)
 enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t requested,
                                         struct dc_err *err)
 {
-    bool by_range = s->how == IO_PUNCH || s->how == IO_ZERO_RANGE;
+    bool by_range = s->op == IO_PUNCH || s->op == IO_ZERO_RANGE;
 
     if (by_range && io_request_is_unsupported(res)) {
         s->punches_chunks = false;
         return IO_DEGRADE;
     }
-    if (io_request_may_repeat(&s->refusals, res))
+    if (io_request_may_repeat(&s->retries, res))
         return IO_RESUBMIT;
-    if (s->how == IO_READ)
-        take_read(s, res > 0 && (uint64_t)res == requested);
+    if (s->op == IO_READ)
+        handle_read_result(s, res > 0 && (uint64_t)res == requested);
     else if (by_range ? res != 0 : res <= 0)
         return slot_fail(s, res, requested, err);
     else /* Continue after a short write, to reach the end or the real error. */
         s->done += by_range ? requested : (uint64_t)res;
-    if (s->how == IO_WRITE_ZEROS && s->done == s->zeros_end)
+    if (s->op == IO_WRITE_ZEROS && s->done == s->zeros_end)
         s->done = find_run_end(s, s->done, true);
     return s->done < s->len ? IO_RESUBMIT : IO_DONE;
 }

@@ -10,7 +10,7 @@
  * always written.
  *
  * Reading first is wasteful where most reads find data, so such regions are only sampled (see
- * `io_survey`).
+ * `io_zeroing_stats`).
  *
  * Partial chunks are also written on devices that have a zeroing command but a large discard
  * granularity, because some acknowledge the command for a partial granule and keep the old
@@ -25,7 +25,7 @@
 #include "sink/target.h"
 
 /* The operation to perform. The zeroing methods are in order of preference. */
-enum io_request_how {
+enum io_request_op {
     IO_WRITE,       /* Write data from the request's buffer. */
     IO_PUNCH,       /* Zero by deallocating, so that thin volumes stay thin. */
     IO_ZERO_RANGE,  /* Zero without transferring data. */
@@ -35,40 +35,40 @@ enum io_request_how {
 };
 
 /* Per-thread statistics that decide whether reading before zeroing is worthwhile. */
-struct io_survey {
+struct io_zeroing_stats {
     uint64_t score;       /* Rises when reads find data, and falls when they find zeros. */
     uint64_t blind_bytes; /* Bytes to zero without reading first. */
 };
 
-static inline struct io_survey io_survey_begin(const struct dc_target *t)
+static inline struct io_zeroing_stats io_zeroing_stats_init(const struct dc_target *t)
 {
-    return (struct io_survey){.blind_bytes = t->zeroes_blindly ? UINT64_MAX / 2 : 0};
+    return (struct io_zeroing_stats){.blind_bytes = t->zeroes_blindly ? UINT64_MAX / 2 : 0};
 }
 
 struct io_request {
     struct io_request *next;
     struct dc_link link; /* For the queues to and from the write threads. */
     void *buf;
-    unsigned index; /* Index of `buf` among io_uring's registered buffers. */
-    bool borrowed;  /* The buffer is lent to the fill. */
-    unsigned holds; /* References from other sinks that write from `buf`. */
-    bool resting;   /* The request is finished, and is freed when `holds` reaches 0. */
-    enum io_request_how how;
+    unsigned index;      /* Index of `buf` among io_uring's registered buffers. */
+    bool borrowed;       /* The buffer is lent to the fill. */
+    unsigned holds;      /* References from other sinks that write from `buf`. */
+    bool awaits_release; /* The request is finished, and is freed when `holds` reaches 0. */
+    enum io_request_op op;
     int res;                 /* Result from a write thread: a byte count or -errno. */
     uint64_t off, len, done; /* Target offset, length and bytes completed. */
-    uint64_t zero_most;      /* Maximum length of one fallocate() call. */
+    uint64_t zero_max;       /* Maximum length of one fallocate() call. */
     /*
      * The device's allocation unit. If 0, as for files, the target is not read before zeroing.
      */
     uint32_t chunk;
     bool punches_chunks; /* Deallocate only whole chunks, and write zeros to partial ones. */
-    unsigned refusals;   /* Consecutive retries without progress. */
+    unsigned retries;    /* Consecutive retries without progress. */
     /* When zeroing through the buffer: the range that `buf` represents, relative to `off`. */
     uint64_t buf_at, buf_end;
     uint64_t zeros_end; /* For IO_WRITE_ZEROS: end of the current write, relative to `off`. */
-    struct io_survey *survey; /* If NULL, every whole chunk is read before zeroing. */
-    bool is_blind;            /* The last piece was zeroed without being read first. */
-    uint64_t ready_ns;        /* When the request was queued. */
+    struct io_zeroing_stats *stats; /* If NULL, every whole chunk is read before zeroing. */
+    bool is_blind;                  /* The last piece was zeroed without being read first. */
+    uint64_t ready_ns;              /* When the request was queued. */
 };
 
 enum io_request_next {
@@ -78,12 +78,12 @@ enum io_request_next {
     IO_FAILED,   /* The reason is in `*err`. */
 };
 
-/* Initial and maximum size of a zeroing request. See io_request_zero_pace(). */
+/* Initial and maximum size of a zeroing request. See io_request_next_zero_size(). */
 #define IO_ZERO_FIRST (64ull << 20)
-#define IO_ZERO_MOST  (4ull << 30)
+#define IO_ZERO_MAX   (4ull << 30)
 
 /* Returns the size for the next zeroing request, given that `bytes` took `took_ns`. */
-uint64_t io_request_zero_pace(uint64_t bytes, uint64_t took_ns);
+uint64_t io_request_next_zero_size(uint64_t bytes, uint64_t took_ns);
 
 /* Returns the length of the request's next operation. */
 uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes);
@@ -101,12 +101,12 @@ enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t 
                                         struct dc_err *err);
 
 /* Returns the preferred zeroing method for the target. */
-enum io_request_how io_request_first_way(const struct dc_target *t);
+enum io_request_op io_request_first_zero_method(const struct dc_target *t);
 /*
  * Returns the zeroing method to try after IO_DEGRADE. Devices skip IO_ZERO_RANGE, because Linux
  * writes out all the zeros if it cannot punch holes (block/fops.c).
  */
-enum io_request_how io_request_next_way(const struct io_request *s);
+enum io_request_op io_request_next_zero_method(const struct io_request *s);
 
 /*
  * If `punches_chunks` is set, selects hole punching for whole chunks or a write for a partial
@@ -115,9 +115,9 @@ enum io_request_how io_request_next_way(const struct io_request *s);
 void io_request_plan_edges(struct io_request *s);
 
 /* Returns true if the current zeroing method needs the request's buffer. */
-static inline bool io_request_zeros_by_hand(const struct io_request *s)
+static inline bool io_request_zeros_need_buffer(const struct io_request *s)
 {
-    return s->how == IO_WRITE_ZEROS || s->how == IO_READ;
+    return s->op == IO_WRITE_ZEROS || s->op == IO_READ;
 }
 
 /*
@@ -127,9 +127,9 @@ static inline bool io_request_zeros_by_hand(const struct io_request *s)
 void io_request_plan_zeros(struct io_request *s, uint64_t buf_bytes);
 
 /* Returns the buffer address for the next operation. */
-static inline void *io_request_from(const struct io_request *s)
+static inline void *io_request_get_buffer(const struct io_request *s)
 {
-    return (char *)s->buf + s->done - (s->how == IO_WRITE ? 0 : s->buf_at);
+    return (char *)s->buf + s->done - (s->op == IO_WRITE ? 0 : s->buf_at);
 }
 
 /* Performs the next operation with a blocking system call. Returns a byte count or -errno. */

@@ -86,7 +86,7 @@ static void holes_skip(struct dc_readback *rb)
 }
 
 /* Claims the next range to read. Returns its length, or 0 if the thread should stop. */
-static size_t piece_take(struct dc_readback *rb, uint64_t *ret_off)
+static size_t claim_next_range(struct dc_readback *rb, uint64_t *ret_off)
 {
     size_t n = 0;
 
@@ -155,7 +155,7 @@ static void run_thread(void *arg, unsigned index)
     size_t len, got = 0;
     char *buf = rb->mem + (size_t)index * rb->buffer;
 
-    while (err.kind == DC_OK && (len = piece_take(rb, &off)) > 0) {
+    while (err.kind == DC_OK && (len = claim_next_range(rb, &off)) > 0) {
         if (piece_read(rb, buf, off, len, &got, &err) != 0)
             break;
         dc_sum_add(&sum, off, buf, got, rb->block);

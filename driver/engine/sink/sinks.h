@@ -18,7 +18,7 @@ struct dc_sink_options {
      * Minimum alignment of offsets and lengths. A write past an unaligned end of the volume is
      * shortened.
      */
-    uint32_t block_least;
+    uint32_t min_block;
     /*
      * If set, the new sink lends no buffers. It writes spans that were already queued in
      * `buffer_owner`, and holds their buffers until done. The owner must outlive those writes.
@@ -49,12 +49,12 @@ int dc_sink_uring_open(const struct dc_target *target, const struct dc_sink_opti
  * Creates an io_uring for a sandboxed process that can only read, write, zero and flush one
  * registered file. Returns its descriptor or -errno.
  */
-int dc_sink_restricted_ring(struct io_uring_params *ret);
+int dc_sink_create_restricted_ring(struct io_uring_params *ret);
 /*
  * Registers `target` as the restricted ring's file. Pass -1 to release the file immediately,
  * since closing the ring does that only after a delay. Returns 0 or -errno.
  */
-int dc_sink_aim_ring(int ring, int target);
+int dc_sink_set_ring_target(int ring, int target);
 /* Logs the fallback from io_uring to threads, once per process rather than for every fill. */
 void dc_sink_log_fallback(const char *reason);
 

@@ -118,7 +118,7 @@ static int clear_flag(int fd, int flag)
     return flags < 0 ? -1 : fcntl(fd, F_SETFL, flags & ~flag);
 }
 
-void dc_target_leave_direct(int fd)
+void dc_target_disable_direct_io(int fd)
 {
     (void)clear_flag(fd, O_DIRECT); /* If this fails, the next request reports the error. */
 }
@@ -137,7 +137,7 @@ ssize_t dc_target_read(const struct dc_target *t, void *buf, size_t len, uint64_
         else if (!io_request_may_repeat(&refusals, -errno))
             return -1;
         else if (errno == EINVAL)
-            dc_target_leave_direct(t->fd);
+            dc_target_disable_direct_io(t->fd);
     }
     return (ssize_t)got;
 }
@@ -192,13 +192,13 @@ void dc_target_close(struct dc_target *t)
     t->fd = -1;
 }
 
-void dc_target_note_still(struct dc_fill_progress *p)
+void dc_target_report_stall(struct dc_fill_progress *p)
 {
     p->waits_for = DC_WAIT_TARGET;
     (void)snprintf(p->waits, sizeof p->waits,
                    "the target has completed no write or flush for %d s or more; unless it is "
                    "that slow, its pool is full or its server is down",
-                   DC_TARGET_STILL_S);
+                   DC_TARGET_STALL_S);
 }
 
 /* --- Opening and locking a file --- */
@@ -209,7 +209,7 @@ enum {
 };
 
 /* Returns true if `file` backs the loop device `name`, according to sysfs. */
-static bool loop_has(const char *name, const struct stat *file)
+static bool is_loop_backing_file(const char *name, const struct stat *file)
 {
     char path[300], behind[PATH_MAX];
     struct stat st;
@@ -223,13 +223,14 @@ static bool loop_has(const char *name, const struct stat *file)
     return stat(behind, &st) == 0 && st.st_dev == file->st_dev && st.st_ino == file->st_ino;
 }
 
-static int loops_refuse(const char *path, const struct stat *file, struct dc_err *err)
+static int reject_loop_backing_file(const char *path, const struct stat *file,
+                                    struct dc_err *err)
 {
     DC_AUTO(dc_dir_close_at) DIR *d = opendir("/sys/block");
     struct dirent *e;
 
     while (d && (e = readdir(d))) {
-        if (strncmp(e->d_name, "loop", 4) == 0 && loop_has(e->d_name, file))
+        if (strncmp(e->d_name, "loop", 4) == 0 && is_loop_backing_file(e->d_name, file))
             return dc_fail(err, DC_BUSY, 0,
                            "%s backs /dev/%s; detach it, or fill the device instead", path,
                            e->d_name);
@@ -257,7 +258,7 @@ static int file_lock(int fd, const char *path, struct dc_err *err)
 {
     const off_t far = INT64_MAX / 2;
 
-    if (dc_fs_has(fd, DC_FS_MANDATORY_LOCKS)
+    if (dc_fs_has_trait(fd, DC_FS_MANDATORY_LOCKS)
             ? lock_range(fd, F_WRLCK, far, 1) && lock_range(fd, F_WRLCK, 0, far) &&
                   lock_range(fd, F_UNLCK, 0, far)
             : lock_range(fd, F_WRLCK, 0, 0))
@@ -272,7 +273,7 @@ static int file_claim(int fd, const char *path, struct stat *ret, struct dc_err 
         return dc_fail(err, DC_DEVICE, errno, "stat %s", path);
     if (!S_ISREG(ret->st_mode))
         return dc_fail(err, DC_DEVICE, 0, "target %s is not a regular file", path);
-    return file_lock(fd, path, err) != 0 ? -1 : loops_refuse(path, ret, err);
+    return file_lock(fd, path, err) != 0 ? -1 : reject_loop_backing_file(path, ret, err);
 }
 
 /* ETXTBSY means that the file is swap space or a running executable. */
@@ -309,7 +310,7 @@ int dc_target_reopen_file(const char *path, uint64_t max_bytes, struct dc_target
     return 0;
 }
 
-int dc_target_empty(struct dc_target *t, struct dc_err *err)
+int dc_target_truncate(struct dc_target *t, struct dc_err *err)
 {
     if (ftruncate(t->fd, 0) != 0)
         return dc_fail(err, open_err_kind(errno), errno, "empty the target");
@@ -324,7 +325,7 @@ int dc_target_empty(struct dc_target *t, struct dc_err *err)
  * Returns the file system's ID if it has one, since its device number may change after a
  * reboot.
  */
-static uint64_t file_system(const struct dc_target *t, const struct stat *st)
+static uint64_t get_file_system_id(const struct dc_target *t, const struct stat *st)
 {
     struct statfs fs;
     uint64_t id = 0;
@@ -351,7 +352,7 @@ int dc_target_identity(const struct dc_target *t, char ret[DC_TARGET_IDENTITY],
     if (statx(t->fd, "", AT_EMPTY_PATH, STATX_BTIME, &x) != 0 || !(x.stx_mask & STATX_BTIME))
         x.stx_btime = (struct statx_timestamp){0};
     (void)snprintf(ret, DC_TARGET_IDENTITY, "file:%016" PRIx64 ":%" PRIu64 ":%" PRId64 ".%09u",
-                   file_system(t, &st), (uint64_t)st.st_ino, (int64_t)x.stx_btime.tv_sec,
+                   get_file_system_id(t, &st), (uint64_t)st.st_ino, (int64_t)x.stx_btime.tv_sec,
                    x.stx_btime.tv_nsec);
     return 0;
 }
@@ -370,7 +371,7 @@ int dc_target_open_file(const char *path, uint64_t max_bytes, struct dc_target *
 
     if (dc_target_reopen_file(path, max_bytes, &t, err) != 0)
         return -1;
-    if (dc_target_empty(&t, err) != 0) {
+    if (dc_target_truncate(&t, err) != 0) {
         dc_target_close(&t);
         return dc_wrap(err, "%s", path);
     }
@@ -407,7 +408,7 @@ static int allocate_space(int fd, uint64_t bytes)
     return EINTR;
 }
 
-static int no_space(const struct dc_target *t, uint64_t bytes, struct dc_err *err)
+static int fail_no_space(const struct dc_target *t, uint64_t bytes, struct dc_err *err)
 {
     char need[DC_SIZE_TEXT], have[DC_SIZE_TEXT];
     uint64_t left = free_bytes(t->fd);
@@ -436,8 +437,8 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
         return dc_fail(err, DC_DEVICE, errno, "stat the target");
     /* Nothing can be preallocated if the image's size is unknown. */
     int rc = bytes == 0 ? EINVAL : bytes > INT64_MAX ? EFBIG : allocate_space(t->fd, bytes);
-    t->feigns_space = dc_fs_has(t->fd, DC_FS_FEIGNS_SPACE);
-    if (io_request_is_unsupported(-rc) || (rc == 0 && t->feigns_space)) {
+    t->ignores_fallocate = dc_fs_has_trait(t->fd, DC_FS_UNRELIABLE_FALLOCATE);
+    if (io_request_is_unsupported(-rc) || (rc == 0 && t->ignores_fallocate)) {
         t->keep_space = true;
         t->reads_zero = false;
         return 0;
@@ -450,7 +451,7 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
         if (ftruncate(t->fd, st.st_size) != 0)
             return dc_fail(err, DC_DEVICE, errno, "give space back");
         if (io_request_err_kind(rc) == DC_NO_SPACE)
-            return no_space(t, bytes, err);
+            return fail_no_space(t, bytes, err);
         return dc_fail(err, DC_DEVICE, rc, "take %" PRIu64 " bytes of space", bytes);
     }
     t->keep_space = true;

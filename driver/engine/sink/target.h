@@ -14,7 +14,7 @@
 #define DC_ZERO_GRANULE_MIN (64 * 1024)
 
 /* A target is reported as stalled if it completes no pending I/O for this many seconds. */
-#define DC_TARGET_STILL_S 10
+#define DC_TARGET_STALL_S 10
 
 struct dc_fill_spec;
 struct dc_fill_progress;
@@ -26,14 +26,14 @@ struct dc_target {
     uint32_t zero_granule; /* Preferred alignment for runs of zeros, a power of two. */
     uint32_t chunk; /* Allocation unit of a thin device, a multiple of 64 KiB. 0 for files. */
     bool device;
-    /* Opened with O_DIRECT, which dc_target_leave_direct() may have cleared since. */
+    /* Opened with O_DIRECT, which dc_target_disable_direct_io() may have cleared since. */
     bool direct;
     bool zeroes_chunks;  /* Send zeroing commands only for whole chunks. See io_request.h. */
     bool reads_zero;     /* Unwritten ranges read as zeros, as in a new file or volume. */
     bool keep_space;     /* Zeroing must not release preallocated space. */
     bool zeroes_blindly; /* Write zeros without reading first. */
-    /* fallocate() reserves no real space on this file system (DC_FS_FEIGNS_SPACE). */
-    bool feigns_space;
+    /* fallocate() reserves no real space on this file system (DC_FS_UNRELIABLE_FALLOCATE). */
+    bool ignores_fallocate;
 };
 
 /*
@@ -70,7 +70,7 @@ void dc_target_close(struct dc_target *t);
  * Switches the descriptor to buffered I/O. Some file systems accept O_DIRECT in open() but then
  * fail every request with EINVAL. Thread-safe.
  */
-void dc_target_leave_direct(int fd);
+void dc_target_disable_direct_io(int fd);
 /*
  * Reads whole blocks into an aligned buffer. Returns the byte count, which is short at the end
  * of the target, or -1 with errno set.
@@ -78,7 +78,7 @@ void dc_target_leave_direct(int fd);
 ssize_t dc_target_read(const struct dc_target *t, void *buf, size_t len, uint64_t off);
 
 /* Sets the progress report's wait message to say that the target is stalled. */
-void dc_target_note_still(struct dc_fill_progress *p);
+void dc_target_report_stall(struct dc_fill_progress *p);
 
 /* --- Resuming an earlier run --- */
 
@@ -95,7 +95,7 @@ int dc_target_open(const struct dc_fill_spec *spec, bool keep, struct dc_target 
  * Truncates a file target in order to start over. Call before opening a sink. Fails with
  * DC_DEVICE.
  */
-int dc_target_empty(struct dc_target *t, struct dc_err *err);
+int dc_target_truncate(struct dc_target *t, struct dc_err *err);
 
 #define DC_TARGET_IDENTITY 128
 /*

@@ -42,7 +42,7 @@ struct dc_target_copy {
  * Claims the next piece and returns its length, or 0 to stop. A destination chunk is never
  * split between threads, so that all-zero chunks can be recognized.
  */
-static uint64_t piece_take(struct dc_target_copy *r, uint64_t *ret_off)
+static uint64_t claim_next_range(struct dc_target_copy *r, uint64_t *ret_off)
 {
     const uint64_t chunk = DC_MAX(r->to.chunk, 1u);
     uint64_t len = 0;
@@ -82,7 +82,7 @@ static int run_request(struct dc_target_copy *r, struct io_request *s, struct dc
 {
     while (s->done < s->len && !atomic_load(&r->cancelled)) {
         io_request_plan_edges(s);
-        if (io_request_zeros_by_hand(s))
+        if (io_request_zeros_need_buffer(s))
             io_request_plan_zeros(s, DC_TARGET_COPY_BUFFER);
         int res = io_request_run(s, r->to.fd, DC_TARGET_COPY_BUFFER);
         enum io_request_next next =
@@ -92,9 +92,9 @@ static int run_request(struct dc_target_copy *r, struct io_request *s, struct dc
             return -1;
         if (next == IO_DEGRADE) {
             atomic_store(&r->no_range, true);
-            s->how = IO_WRITE_ZEROS;
+            s->op = IO_WRITE_ZEROS;
         } else if (res == -EINVAL) {
-            dc_target_leave_direct(r->to.fd);
+            dc_target_disable_direct_io(r->to.fd);
         }
     }
     return 0;
@@ -103,7 +103,7 @@ static int run_request(struct dc_target_copy *r, struct io_request *s, struct dc
 static int piece_write(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                        struct dc_err *err)
 {
-    struct io_request data = {.how = IO_WRITE, .buf = buf, .off = off, .len = len};
+    struct io_request data = {.op = IO_WRITE, .buf = buf, .off = off, .len = len};
 
     return run_request(r, &data, err);
 }
@@ -111,8 +111,8 @@ static int piece_write(struct dc_target_copy *r, char *buf, uint64_t off, uint64
 /* Zeroes the range accumulated in `s`, keeping the volume as thin as allowed. */
 static int put_zeros(struct dc_target_copy *r, struct io_request *s, struct dc_err *err)
 {
-    s->how = atomic_load(&r->no_range) ? IO_WRITE_ZEROS : io_request_first_way(&r->to);
-    s->punches_chunks = s->how == IO_PUNCH && r->to.zeroes_chunks;
+    s->op = atomic_load(&r->no_range) ? IO_WRITE_ZEROS : io_request_first_zero_method(&r->to);
+    s->punches_chunks = s->op == IO_PUNCH && r->to.zeroes_chunks;
     s->done = s->buf_end = s->zeros_end = 0;
     if (!r->to.reads_zero && run_request(r, s, err) != 0)
         return -1;
@@ -121,7 +121,7 @@ static int put_zeros(struct dc_target_copy *r, struct io_request *s, struct dc_e
 }
 
 /* Returns the length of the leading run of zeros or data, in steps of DC_ZERO_GRANULE_MIN. */
-static uint64_t run_of(const char *buf, uint64_t len, bool *ret_zero)
+static uint64_t measure_run(const char *buf, uint64_t len, bool *ret_zero)
 {
     uint64_t run = DC_MIN(len, DC_ZERO_GRANULE_MIN);
 
@@ -143,7 +143,7 @@ static int put_buffer(struct dc_target_copy *r, char *buf, uint64_t off, uint64_
     for (uint64_t at = 0, run; at < len; at += run) {
         bool zero = false;
 
-        run = run_of(buf + at, len - at, &zero);
+        run = measure_run(buf + at, len - at, &zero);
         if (zero) {
             zeros->off = off + at - zeros->len;
             zeros->len += run;
@@ -159,11 +159,11 @@ static int put_buffer(struct dc_target_copy *r, char *buf, uint64_t off, uint64_
 static int piece_copy(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct dc_target_copy_end *end)
 {
-    struct io_survey survey = io_survey_begin(&r->to);
+    struct io_zeroing_stats survey = io_zeroing_stats_init(&r->to);
     struct io_request zeros = {.buf = buf + DC_TARGET_COPY_BUFFER,
                                .chunk = r->to.chunk,
-                               .zero_most = IO_ZERO_FIRST,
-                               .survey = &survey};
+                               .zero_max = IO_ZERO_FIRST,
+                               .stats = &survey};
 
     for (uint64_t at = 0, n; at < len && !atomic_load(&r->cancelled); at += n) {
         n = DC_MIN(len - at, DC_TARGET_COPY_BUFFER);
@@ -199,7 +199,7 @@ static void run_thread(void *arg, unsigned index)
     uint64_t off = 0, len;
     char *buf = r->mem + (size_t)index * THREAD_BYTES;
 
-    while (end.err.kind == DC_OK && (len = piece_take(r, &off)) > 0)
+    while (end.err.kind == DC_OK && (len = claim_next_range(r, &off)) > 0)
         (void)piece_copy(r, buf, off, len, &end);
     add_result(r, &end);
 }

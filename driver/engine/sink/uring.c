@@ -17,11 +17,11 @@
 #ifdef __SANITIZE_THREAD__
 #include <sanitizer/tsan_interface.h>
 static char ring_addresses;
-#define note_ring_mapped()    __tsan_acquire(&ring_addresses)
-#define note_ring_unmapping() __tsan_release(&ring_addresses)
+#define record_ring_mapped()    __tsan_acquire(&ring_addresses)
+#define record_ring_unmapping() __tsan_release(&ring_addresses)
 #else
-#define note_ring_mapped()    ((void)0)
-#define note_ring_unmapping() ((void)0)
+#define record_ring_mapped()    ((void)0)
+#define record_ring_unmapping() ((void)0)
 #endif
 
 enum { SUBMIT_TRIES = 100 };
@@ -32,8 +32,8 @@ struct sink_uring {
     bool ring_open;
     /* The sandbox's parent created the ring, with the target as registered file 0. */
     bool restricted;
-    bool asked; /* Buffer registration has been attempted. */
-    bool fixed; /* The buffers are registered. */
+    bool tried_registration; /* Buffer registration has been attempted. */
+    bool buffers_registered; /* The buffers are registered. */
 };
 
 static struct sink_uring *uring_of(struct dc_sink *k)
@@ -47,7 +47,7 @@ static void slot_prep(struct sink_uring *u, struct io_request *s)
     uint64_t off = s->off + s->done, len = io_request_bytes(s, u->w.slot_bytes);
 
     assert(sqe); /* The ring has an entry for each slot and one for the flush. */
-    switch (s->how) {
+    switch (s->op) {
     case IO_FLUSH:
         io_uring_prep_fsync(sqe, u->w.target, IORING_FSYNC_DATASYNC);
         break;
@@ -62,14 +62,14 @@ static void slot_prep(struct sink_uring *u, struct io_request *s)
         break;
     case IO_WRITE:
     case IO_WRITE_ZEROS:
-        if (u->fixed)
-            io_uring_prep_write_fixed(sqe, u->w.target, io_request_from(s), (unsigned)len, off,
-                                      (int)s->index);
+        if (u->buffers_registered)
+            io_uring_prep_write_fixed(sqe, u->w.target, io_request_get_buffer(s), (unsigned)len,
+                                      off, (int)s->index);
         else
-            io_uring_prep_write(sqe, u->w.target, io_request_from(s), (unsigned)len, off);
+            io_uring_prep_write(sqe, u->w.target, io_request_get_buffer(s), (unsigned)len, off);
         break;
     case IO_READ:
-        io_uring_prep_read(sqe, u->w.target, io_request_from(s), (unsigned)len, off);
+        io_uring_prep_read(sqe, u->w.target, io_request_get_buffer(s), (unsigned)len, off);
         break;
     }
     if (u->restricted) {
@@ -103,14 +103,14 @@ static int submit_failed(struct sink_uring *u, int rc, struct dc_err *err)
  */
 static void buffers_register(struct sink_uring *u)
 {
-    struct iovec iov[WINDOW_SLOTS];
+    struct iovec iov[SINK_MAX_SLOTS];
 
-    if (u->asked || u->w.buffer_owner || u->w.k.written < u->w.mem_bytes)
+    if (u->tried_registration || u->w.buffer_owner || u->w.k.written < u->w.mem_bytes)
         return;
-    u->asked = true;
+    u->tried_registration = true;
     for (unsigned i = 0; i < u->w.n_slots; i++)
         iov[i] = (struct iovec){.iov_base = u->w.slot[i].buf, .iov_len = u->w.slot_bytes};
-    u->fixed = io_uring_register_buffers(&u->ring, iov, u->w.n_slots) == 0;
+    u->buffers_registered = io_uring_register_buffers(&u->ring, iov, u->w.n_slots) == 0;
 }
 
 static int uring_submit(struct dc_sink *k, struct dc_err *err)
@@ -145,7 +145,7 @@ static int uring_reap(struct dc_sink *k, struct dc_err *err)
     io_uring_for_each_cqe (&u->ring, head, cqe) {
         struct io_request *s = io_uring_cqe_get_data(cqe);
         /* After a second EAGAIN from io_uring, use a blocking system call. */
-        const bool by_hand = cqe->res == -EAGAIN && s->refusals > 0 && !u->w.failed;
+        const bool by_hand = cqe->res == -EAGAIN && s->retries > 0 && !u->w.failed;
 
         seen++;
         write_buffers_completed(
@@ -166,7 +166,7 @@ static void uring_close(struct dc_sink *k)
 
     if (u->ring_open) {
         write_buffers_stop(&u->w);
-        while (k->in_flight > 0 || u->w.sync == SYNC_ASKED) {
+        while (k->in_flight > 0 || u->w.sync == SYNC_REQUESTED) {
             struct dc_err ignored = {0};
             struct io_uring_cqe *cqe = NULL;
             int rc = io_uring_wait_cqe(&u->ring, &cqe);
@@ -176,9 +176,9 @@ static void uring_close(struct dc_sink *k)
             (void)uring_reap(k, &ignored);
         }
         /* The parent's ring is reused if the fill starts over. */
-        if (u->restricted && u->fixed)
+        if (u->restricted && u->buffers_registered)
             (void)io_uring_unregister_buffers(&u->ring);
-        note_ring_unmapping();
+        record_ring_unmapping();
         io_uring_queue_exit(&u->ring);
     }
     write_buffers_done(&u->w);
@@ -227,14 +227,14 @@ static int restrict_ring(unsigned ring)
     return rc == 0 ? io_uring_register(ring, IORING_REGISTER_ENABLE_RINGS, NULL, 0) : rc;
 }
 
-int dc_sink_restricted_ring(struct io_uring_params *ret)
+int dc_sink_create_restricted_ring(struct io_uring_params *ret)
 {
     int ring = -EINVAL;
 
     for (int plain = 0; plain < 2 && ring == -EINVAL; plain++) {
         *ret = (struct io_uring_params){.flags = IORING_SETUP_R_DISABLED |
                                                  (plain ? 0 : IORING_SETUP_COOP_TASKRUN)};
-        ring = io_uring_setup(WINDOW_SLOTS + 1, ret);
+        ring = io_uring_setup(SINK_MAX_SLOTS + 1, ret);
     }
     if (ring < 0)
         return ring == -EINVAL ? -ENOSYS : ring; /* Restrictions require Linux 5.10. */
@@ -245,7 +245,7 @@ int dc_sink_restricted_ring(struct io_uring_params *ret)
     return rc;
 }
 
-int dc_sink_aim_ring(int ring, int target)
+int dc_sink_set_ring_target(int ring, int target)
 {
     (void)io_uring_register((unsigned)ring, IORING_UNREGISTER_FILES, NULL, 0);
     return target < 0 ? 0
@@ -269,7 +269,7 @@ static int map_restricted_ring(struct sink_uring *u)
     u->ring.flags = params.flags;
     u->ring.features = params.features;
     u->restricted = true;
-    note_ring_mapped();
+    record_ring_mapped();
     /* Continue where an earlier sink left off. */
     u->ring.sq.sqe_head = u->ring.sq.sqe_tail = *u->ring.sq.ktail;
     for (unsigned i = 0; i < params.sq_entries; i++)
@@ -307,7 +307,7 @@ static int ring_open(struct sink_uring *u, struct dc_err *err)
                        "(RLIMIT_MEMLOCK), or use the engine \"threads\"");
     if (rc < 0)
         return dc_fail(err, DC_DEVICE, -rc, "set up io_uring");
-    note_ring_mapped();
+    record_ring_mapped();
     u->ring_open = true;
     /* io_uring_enter() may be blocked even though setup succeeded. */
     rc = io_uring_get_events(&u->ring);

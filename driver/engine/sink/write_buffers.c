@@ -12,7 +12,7 @@
 #include "base/time/clock.h"
 
 /* Releases the request's buffer if it belongs to another sink. */
-static void slot_return(const struct write_buffers *w, struct io_request *s)
+static void release_shared_buffer(const struct write_buffers *w, struct io_request *s)
 {
     if (w->buffer_owner && s->buf && s->buf != w->mem)
         dc_sink_release(w->buffer_owner, s->buf);
@@ -23,10 +23,10 @@ static void slot_return(const struct write_buffers *w, struct io_request *s)
 static void slot_free(struct write_buffers *w, struct io_request *s)
 {
     s->borrowed = false;
-    s->resting = s->holds > 0;
-    if (s->resting)
+    s->awaits_release = s->holds > 0;
+    if (s->awaits_release)
         return;
-    slot_return(w, s);
+    release_shared_buffer(w, s);
     s->next = w->free;
     w->free = s;
 }
@@ -48,15 +48,15 @@ static bool take_buffer(struct write_buffers *w, struct io_request *s)
     return false;
 }
 
-static void slot_ready(struct write_buffers *w, struct io_request *s)
+static void queue_request(struct write_buffers *w, struct io_request *s)
 {
     io_request_plan_edges(s);
-    if (io_request_zeros_by_hand(s) && !take_buffer(w, s))
+    if (io_request_zeros_need_buffer(s) && !take_buffer(w, s))
         return;
-    if (io_request_zeros_by_hand(s))
+    if (io_request_zeros_need_buffer(s))
         io_request_plan_zeros(s, w->slot_bytes);
     s->next = NULL;
-    s->zero_most = w->zero_most;
+    s->zero_max = w->zero_max;
     s->ready_ns = dc_clock_ns();
     *w->ready_end = s;
     w->ready_end = &s->next;
@@ -77,10 +77,10 @@ static void pass_buffer_on(struct write_buffers *w)
     if (!next)
         return;
     w->waiting = next->next;
-    slot_ready(w, next);
+    queue_request(w, next);
 }
 
-static void slot_home(struct write_buffers *w, struct io_request *s)
+static void finish_request(struct write_buffers *w, struct io_request *s)
 {
     if (w->mem_user == s)
         pass_buffer_on(w);
@@ -89,7 +89,7 @@ static void slot_home(struct write_buffers *w, struct io_request *s)
         w->load.busy_ns += dc_clock_ns() - w->load.busy_since_ns;
 }
 
-static struct io_request *slot_at(struct write_buffers *w, const void *buf)
+static struct io_request *find_slot(struct write_buffers *w, const void *buf)
 {
     size_t i = (size_t)((const char *)buf - w->mem) / w->slot_bytes;
 
@@ -98,16 +98,16 @@ static struct io_request *slot_at(struct write_buffers *w, const void *buf)
 }
 
 /* Returns the slot that a borrowed buffer belongs to. */
-static struct io_request *slot_of(struct write_buffers *w, const struct dc_span *span)
+static struct io_request *get_borrowed_slot(struct write_buffers *w, const struct dc_span *span)
 {
-    struct io_request *s = slot_at(w, span->buf);
+    struct io_request *s = find_slot(w, span->buf);
 
     assert(s->borrowed);
     return s;
 }
 
-static void target_take(struct write_buffers *w, const struct dc_target *t,
-                        uint32_t block_least)
+static void copy_target_properties(struct write_buffers *w, const struct dc_target *t,
+                                   uint32_t block_least)
 {
     w->end = t->size;
     w->k.block = DC_MAX(t->block, block_least);
@@ -117,27 +117,27 @@ static void target_take(struct write_buffers *w, const struct dc_target *t,
     w->chunk = t->chunk;
     w->zeroes_chunks = t->zeroes_chunks;
     w->reads_zero = t->reads_zero;
-    w->survey = io_survey_begin(t);
-    w->zero_how = io_request_first_way(t);
+    w->stats = io_zeroing_stats_init(t);
+    w->zero_method = io_request_first_zero_method(t);
 }
 
 int write_buffers_init(struct write_buffers *w, const struct dc_sink_ops *ops,
                        const struct dc_target *target, const struct dc_sink_options *options,
                        struct dc_err *err)
 {
-    assert(options->slots > 0 && options->slots <= WINDOW_SLOTS);
+    assert(options->slots > 0 && options->slots <= SINK_MAX_SLOTS);
     assert(options->slot_bytes > 0 && options->slot_bytes % 4096 == 0);
     *w = (struct write_buffers){.k = {.ops = ops, .fd = -1},
                                 .target = -1,
                                 .buffer_owner = options->buffer_owner,
                                 .slot_bytes = options->slot_bytes,
                                 .n_slots = options->slots,
-                                .zero_most = IO_ZERO_FIRST,
-                                .flush = {.how = IO_FLUSH}};
+                                .zero_max = IO_ZERO_FIRST,
+                                .flush = {.op = IO_FLUSH}};
     w->ready_end = &w->ready;
     load_reset(w);
     if (target)
-        target_take(w, target, options->block_least);
+        copy_target_properties(w, target, options->min_block);
     w->mem_bytes = w->buffer_owner ? w->slot_bytes : w->slot_bytes * w->n_slots;
     /* Pages are not allocated until they are used. */
     void *mem =
@@ -148,7 +148,7 @@ int write_buffers_init(struct write_buffers *w, const struct dc_sink_ops *ops,
     /* With huge pages, a request is one contiguous segment instead of 64. */
     (void)madvise(mem, w->mem_bytes, MADV_HUGEPAGE);
     for (unsigned i = w->n_slots; i-- > 0;) {
-        w->slot[i] = (struct io_request){.index = i, .chunk = w->chunk, .survey = &w->survey};
+        w->slot[i] = (struct io_request){.index = i, .chunk = w->chunk, .stats = &w->stats};
         if (!w->buffer_owner)
             w->slot[i].buf = w->mem + i * w->slot_bytes;
         slot_free(w, &w->slot[i]);
@@ -160,7 +160,7 @@ void write_buffers_done(struct write_buffers *w)
 {
     /* Requests whose submission failed still hold their buffers. */
     for (unsigned i = 0; i < w->n_slots; i++)
-        slot_return(w, &w->slot[i]);
+        release_shared_buffer(w, &w->slot[i]);
     if (w->mem)
         munmap(w->mem, w->mem_bytes);
     w->mem = NULL;
@@ -184,12 +184,12 @@ void write_buffers_give_back(struct dc_sink *k, struct dc_span *span)
 {
     struct write_buffers *w = write_buffers_of(k);
 
-    slot_free(w, slot_of(w, span));
+    slot_free(w, get_borrowed_slot(w, span));
 }
 
 void write_buffers_hold(struct dc_sink *k, void *buf)
 {
-    struct io_request *s = slot_at(write_buffers_of(k), buf);
+    struct io_request *s = find_slot(write_buffers_of(k), buf);
 
     assert(!s->borrowed);
     s->holds++;
@@ -198,10 +198,10 @@ void write_buffers_hold(struct dc_sink *k, void *buf)
 void write_buffers_release(struct dc_sink *k, void *buf)
 {
     struct write_buffers *w = write_buffers_of(k);
-    struct io_request *s = slot_at(w, buf);
+    struct io_request *s = find_slot(w, buf);
 
     assert(s->holds > 0);
-    if (--s->holds == 0 && s->resting)
+    if (--s->holds == 0 && s->awaits_release)
         slot_free(w, s);
 }
 
@@ -209,12 +209,12 @@ void write_buffers_release(struct dc_sink *k, void *buf)
  * Returns the slot for a span. With a `buffer_owner`, takes any free slot and holds the owner's
  * buffer.
  */
-static struct io_request *slot_for(struct write_buffers *w, const struct dc_span *span)
+static struct io_request *acquire_slot(struct write_buffers *w, const struct dc_span *span)
 {
     struct io_request *s = w->free;
 
     if (!w->buffer_owner)
-        return slot_of(w, span);
+        return get_borrowed_slot(w, span);
     assert(s); /* The caller limits the number of writes in flight. */
     w->free = s->next;
     s->buf = w->mem;
@@ -228,7 +228,7 @@ static struct io_request *slot_for(struct write_buffers *w, const struct dc_span
 int write_buffers_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err)
 {
     struct write_buffers *w = write_buffers_of(k);
-    struct io_request *s = slot_for(w, span);
+    struct io_request *s = acquire_slot(w, span);
 
     (void)err;
     assert(span->kind == DC_SPAN_ZERO || span->len <= w->slot_bytes);
@@ -239,13 +239,13 @@ int write_buffers_put(struct dc_sink *k, struct dc_span *span, struct dc_err *er
         return 0;
     }
     s->borrowed = false;
-    s->how = span->kind == DC_SPAN_DATA ? IO_WRITE : w->zero_how;
-    s->punches_chunks = s->how == IO_PUNCH && w->zeroes_chunks;
+    s->op = span->kind == DC_SPAN_DATA ? IO_WRITE : w->zero_method;
+    s->punches_chunks = s->op == IO_PUNCH && w->zeroes_chunks;
     s->off = span->off;
     s->len = span->len;
     s->done = s->buf_end = s->zeros_end = 0;
-    slot_ready(w, s);
-    w->load.bytes += s->how == IO_WRITE ? s->len : 0;
+    queue_request(w, s);
+    w->load.bytes += s->op == IO_WRITE ? s->len : 0;
     /* `ready_ns` is set, since a lone request never waits for a buffer. */
     if (k->in_flight++ == 0)
         w->load.busy_since_ns = s->ready_ns;
@@ -265,12 +265,12 @@ struct io_request *write_buffers_take_ready(struct write_buffers *w)
  * Retries with the next zeroing method. Later requests use it too, unless the error was EINVAL,
  * which may be specific to this range.
  */
-static void slot_degrade(struct write_buffers *w, struct io_request *s, int res)
+static void try_next_zero_method(struct write_buffers *w, struct io_request *s, int res)
 {
-    s->how = io_request_next_way(s);
-    if (s->how > w->zero_how && res != -EINVAL)
-        w->zero_how = s->how;
-    slot_ready(w, s);
+    s->op = io_request_next_zero_method(s);
+    if (s->op > w->zero_method && res != -EINVAL)
+        w->zero_method = s->op;
+    queue_request(w, s);
 }
 
 /* Returns true if the device was removed or has shrunk, which Linux also reports as ENOSPC. */
@@ -290,8 +290,8 @@ static void flush_failed(struct write_buffers *w, int res, struct dc_err *err)
 
 static void flush_completed(struct write_buffers *w, int res, struct dc_err *err)
 {
-    if (res != -EINVAL && io_request_may_repeat(&w->flush.refusals, res) && !w->failed) {
-        slot_ready(w, &w->flush);
+    if (res != -EINVAL && io_request_may_repeat(&w->flush.retries, res) && !w->failed) {
+        queue_request(w, &w->flush);
         return;
     }
     load_reset(w);
@@ -314,30 +314,30 @@ void write_buffers_completed(struct write_buffers *w, struct io_request *s, int 
         return;
     }
     if (w->failed) {
-        slot_home(w, s);
+        finish_request(w, s);
         return;
     }
     if (res == -ENOSPC && device_has_gone(w))
         res = -ENODEV;
     /* Adapt the size only from requests that used the current size. */
-    if (res == 0 && io_request_bytes(s, w->slot_bytes) == w->zero_most)
-        w->zero_most = io_request_zero_pace(w->zero_most, dc_clock_ns() - s->ready_ns);
+    if (res == 0 && io_request_bytes(s, w->slot_bytes) == w->zero_max)
+        w->zero_max = io_request_next_zero_size(w->zero_max, dc_clock_ns() - s->ready_ns);
     switch (io_request_advance(s, res, io_request_bytes(s, w->slot_bytes), err)) {
     case IO_DONE:
         w->k.written += s->len;
-        slot_home(w, s);
+        finish_request(w, s);
         return;
     case IO_RESUBMIT:
         if (res == -EINVAL)
-            dc_target_leave_direct(w->target);
-        slot_ready(w, s);
+            dc_target_disable_direct_io(w->target);
+        queue_request(w, s);
         return;
     case IO_DEGRADE:
-        slot_degrade(w, s, res);
+        try_next_zero_method(w, s, res);
         return;
     case IO_FAILED:
         w->failed = true;
-        slot_home(w, s);
+        finish_request(w, s);
         return;
     }
 }
@@ -351,14 +351,14 @@ void write_buffers_stop(struct write_buffers *w)
         struct io_request *s = w->waiting;
 
         w->waiting = s->next;
-        slot_home(w, s);
+        finish_request(w, s);
     }
     for (struct io_request *next, *s = write_buffers_take_ready(w); s; s = next) {
         next = s->next;
         if (s == &w->flush)
             flush_completed(w, -ECANCELED, &ignored);
         else
-            slot_home(w, s);
+            finish_request(w, s);
     }
 }
 
@@ -373,7 +373,7 @@ int write_buffers_reaped(struct write_buffers *w, bool failed_before, struct dc_
 
 static bool has_time_to_spare(const struct write_buffers_load *load)
 {
-    return load->busy_ns * 100 <= (dc_clock_ns() - load->since_ns) * WINDOW_AHEAD_BUSY_PERCENT;
+    return load->busy_ns * 100 <= (dc_clock_ns() - load->since_ns) * EARLY_FLUSH_BUSY_PERCENT;
 }
 
 void write_buffers_flush_ahead(struct dc_sink *k)
@@ -381,18 +381,18 @@ void write_buffers_flush_ahead(struct dc_sink *k)
     struct write_buffers *w = write_buffers_of(k);
 
     if (k->in_flight > 0 || w->sync != SYNC_IDLE || w->failed ||
-        w->load.bytes < WINDOW_AHEAD_BYTES || !has_time_to_spare(&w->load))
+        w->load.bytes < EARLY_FLUSH_BYTES || !has_time_to_spare(&w->load))
         return;
     w->sync = SYNC_AHEAD;
     k->in_flight++;
-    slot_ready(w, &w->flush);
+    queue_request(w, &w->flush);
 }
 
 enum dc_sync write_buffers_sync(struct dc_sink *k, struct dc_err *err)
 {
     struct write_buffers *w = write_buffers_of(k);
 
-    if (w->sync == SYNC_ASKED && k->ops->reap(k, err) != 0)
+    if (w->sync == SYNC_REQUESTED && k->ops->reap(k, err) != 0)
         return DC_SYNC_FAIL;
     if (w->sync == SYNC_BAD) {
         w->sync = SYNC_IDLE;
@@ -403,14 +403,14 @@ enum dc_sync write_buffers_sync(struct dc_sink *k, struct dc_err *err)
         w->sync = SYNC_IDLE;
         return DC_SYNC_DONE;
     }
-    if (w->sync == SYNC_ASKED)
+    if (w->sync == SYNC_REQUESTED)
         return DC_SYNC_WAIT;
     if (w->failed) {
         (void)dc_fail(err, DC_DEVICE, 0, "no flush after a failed write");
         return DC_SYNC_FAIL;
     }
-    w->sync = SYNC_ASKED;
-    slot_ready(w, &w->flush);
+    w->sync = SYNC_REQUESTED;
+    queue_request(w, &w->flush);
     if (k->ops->submit(k, err) == 0)
         return DC_SYNC_WAIT;
     w->sync = SYNC_IDLE;

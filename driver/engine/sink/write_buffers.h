@@ -16,14 +16,14 @@
 #include "sink/io_request.h"
 #include "sink/sinks.h"
 
-enum { WINDOW_SLOTS = 256 };
+enum { SINK_MAX_SLOTS = 256 };
 
 /*
  * Flush early after this many bytes, if the target was busy for at most this share of the time.
  * A target may block writes while it flushes, so flushes must be short enough for the buffers
  * to absorb the incoming data.
  */
-enum { WINDOW_AHEAD_BYTES = 16 << 20, WINDOW_AHEAD_BUSY_PERCENT = 66 };
+enum { EARLY_FLUSH_BYTES = 16 << 20, EARLY_FLUSH_BUSY_PERCENT = 66 };
 
 /* Target activity since the last flush ended. */
 struct write_buffers_load {
@@ -45,22 +45,22 @@ struct write_buffers {
     bool reads_zero;              /* The target already reads as zeros, so skip zeroing. */
     bool failed;                  /* An error occurred, so no more requests are submitted. */
     /* The best zeroing method that the target has not rejected. */
-    enum io_request_how zero_how;
-    uint64_t zero_most; /* Size limit for zeroing requests, adapted to their speed. */
+    enum io_request_op zero_method;
+    uint64_t zero_max; /* Size limit for zeroing requests, adapted to their speed. */
     char *mem; /* Memory for all buffers. With a `buffer_owner`, a single buffer for zeroing. */
     size_t mem_bytes, slot_bytes;
     unsigned n_slots;
-    struct io_request slot[WINDOW_SLOTS];
+    struct io_request slot[SINK_MAX_SLOTS];
     struct io_request *free;
     struct io_request *ready, **ready_end; /* Queue of requests waiting to be submitted. */
     /* With a `buffer_owner`: the request that uses `mem`, and those waiting for it. */
     struct io_request *mem_user, *waiting;
     /* Has no buffer. Counts as in flight only for an early flush (SYNC_AHEAD). */
     struct io_request flush;
-    enum { SYNC_IDLE, SYNC_AHEAD, SYNC_ASKED, SYNC_OK, SYNC_BAD } sync;
+    enum { SYNC_IDLE, SYNC_AHEAD, SYNC_REQUESTED, SYNC_OK, SYNC_BAD } sync;
     int sync_res;
     struct write_buffers_load load;
-    struct io_survey survey;
+    struct io_zeroing_stats stats;
 };
 
 static inline struct write_buffers *write_buffers_of(struct dc_sink *k)

@@ -29,13 +29,13 @@
 
 #define RUNS_MAX 8u
 /* Maximum prefetch distance. Servers close connections that are left unread. */
-#define AHEAD_BYTES (8 * DC_MIB)
-#define INDEX_PIECE (32 * DC_KIB)
+#define PREFETCH_BYTES (8 * DC_MIB)
+#define INDEX_PIECE    (32 * DC_KIB)
 /*
  * A probe stops reading the index after this many blocks and leaves the size unknown, because
  * an agent probes many sources at once.
  */
-#define LOOK_BLOCKS 4096u
+#define PROBE_MAX_BLOCKS 4096u
 
 struct source_chain {
     struct dc_source src;
@@ -44,7 +44,7 @@ struct source_chain {
     struct dc_source_copy spec;
     struct dc_source_options options; /* Options for reading the backup's objects. */
     bool owns_http;
-    bool looks;         /* Only the start of the stream is needed. */
+    bool is_probe;      /* Only the start of the stream is needed. */
     uint64_t head_left; /* Bytes left to deliver in a probe. */
 
     struct dc_source *index_source; /* NULL once the index has been read. */
@@ -61,8 +61,8 @@ struct source_chain {
         size_t end; /* One past the run's last block. */
     } runs[RUNS_MAX];
     unsigned n_runs;
-    size_t asked;         /* Number of blocks requested so far. */
-    uint64_t asked_bytes; /* Total size of the requested blocks. */
+    size_t requested;         /* Number of blocks requested so far. */
+    uint64_t requested_bytes; /* Total size of the requested blocks. */
 
     size_t block;         /* Index of the block being delivered. */
     uint64_t block_bytes; /* Bytes of the current block delivered so far. */
@@ -75,8 +75,9 @@ static int open_object(const struct source_chain *s, const char *url, struct dc_
     struct dc_source_spec spec = s->spec.spec;
 
     spec.url = url;
-    return (dc_source_has(&spec, DC_TRAIT_PATH) ? dc_source_file_open : dc_source_http_open)(
-        s->loop, &spec, &s->options, s->waker, ret, err);
+    return (dc_source_has_trait(&spec, DC_TRAIT_PATH)
+                ? dc_source_file_open
+                : dc_source_http_open)(s->loop, &spec, &s->options, s->waker, ret, err);
 }
 
 /* Pulls from an object, expanding holes into zero bytes. */
@@ -87,15 +88,15 @@ static enum dc_pull pull_bytes(struct source_chain *s, struct dc_source *from,
 
     if (got == DC_PULL_SPAN && span->kind == DC_SPAN_ZERO)
         memset(span->buf, 0, (size_t)span->len);
-    memcpy(s->src.waits, from->waits, sizeof s->src.waits);
+    memcpy(s->src.wait_reason, from->wait_reason, sizeof s->src.wait_reason);
     return got;
 }
 
 /* --- The index --- */
 
-static bool has_enough_for_look(const struct source_chain *s)
+static bool has_enough_for_probe(const struct source_chain *s)
 {
-    return s->looks && s->index.n_blocks >= LOOK_BLOCKS;
+    return s->is_probe && s->index.n_blocks >= PROBE_MAX_BLOCKS;
 }
 
 /* Feeds an index to the parser. Returns DC_PULL_END when done. */
@@ -105,7 +106,7 @@ static enum dc_pull read_text(struct source_chain *s, struct dc_source *from,
     char text[INDEX_PIECE];
     struct dc_span piece = {.buf = text, .cap = sizeof text};
 
-    while (!has_enough_for_look(s)) {
+    while (!has_enough_for_probe(s)) {
         enum dc_pull got = pull_bytes(s, from, &piece, err);
 
         if (got == DC_PULL_END && dc_chain_parse_end(&s->parser, err) == 0 &&
@@ -130,7 +131,7 @@ static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
     for (size_t i = 0; s->parser.ended && i < s->index.n_blocks; i++)
         s->src.info.served_bytes += s->index.blocks[i].len;
     dc_source_copy_version(&s->src, s->index_source);
-    s->src.known = true;
+    s->src.has_info = true;
     dc_stage_close(&dc_steal(s->index_source)->st);
     return DC_PULL_END;
 }
@@ -149,7 +150,7 @@ static int open_earlier_index(struct source_chain *s, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
     if (!dc_chain_is_reference(reference))
         return dc_fail(err, DC_NOT_FOUND, 0, "%.200s has no index", object);
-    dc_autofree char *url = dc_chain_locate_version(s->spec.spec.url, reference, NULL, err);
+    dc_autofree char *url = dc_chain_object_version_url(s->spec.spec.url, reference, NULL, err);
     s->parser = (struct dc_chain_parser){.index = &s->earlier};
     return url ? open_object(s, url, &s->earlier_source, err) : -1;
 }
@@ -167,7 +168,7 @@ static void close_earlier_index(struct source_chain *s)
  */
 static enum dc_pull compare_earlier_indexes(struct source_chain *s, struct dc_err *err)
 {
-    if (s->index.version != 1 || s->looks)
+    if (s->index.version != 1 || s->is_probe)
         return DC_PULL_END;
     for (; s->compared + 1 < s->index.n_objects; s->compared++) {
         struct dc_err ignored = {0};
@@ -202,14 +203,14 @@ static enum dc_pull fail_block(const struct source_chain *s, size_t block, struc
 
 static int open_run(struct source_chain *s, struct dc_err *err)
 {
-    const struct dc_chain_block *blocks = s->index.blocks, *first = &blocks[s->asked];
+    const struct dc_chain_block *blocks = s->index.blocks, *first = &blocks[s->requested];
     const struct dc_chain_object *object = &s->index.objects[first->object];
     dc_autofree char *url =
-        dc_chain_locate_version(s->spec.spec.url, object->reference, object->version, err);
+        dc_chain_object_version_url(s->spec.spec.url, object->reference, object->version, err);
     struct run *run = &s->runs[s->n_runs];
     uint64_t len = 0;
 
-    for (run->end = s->asked; run->end < s->index.n_blocks; run->end++) {
+    for (run->end = s->requested; run->end < s->index.n_blocks; run->end++) {
         if (blocks[run->end].object != first->object ||
             blocks[run->end].off != first->off + len)
             break;
@@ -224,17 +225,17 @@ static int open_run(struct source_chain *s, struct dc_err *err)
              ? source_decrypt_range(&object->payload, object->size, plain, &run->source, err)
              : dc_stage_seek(&run->source->st, first->off, len, err)) != 0)
         return -1;
-    s->asked = run->end;
-    s->asked_bytes += len;
+    s->requested = run->end;
+    s->requested_bytes += len;
     return 0;
 }
 
-static bool wants_run(const struct source_chain *s)
+static bool should_prefetch_run(const struct source_chain *s)
 {
-    const uint64_t ahead = s->asked_bytes - s->src.pulled;
+    const uint64_t ahead = s->requested_bytes - s->src.pulled;
 
-    return s->asked < s->index.n_blocks && s->n_runs < RUNS_MAX &&
-           ahead < DC_MIN(AHEAD_BYTES, s->head_left);
+    return s->requested < s->index.n_blocks && s->n_runs < RUNS_MAX &&
+           ahead < DC_MIN(PREFETCH_BYTES, s->head_left);
 }
 
 static void close_first_run(struct source_chain *s)
@@ -258,7 +259,7 @@ static int check_bytes(struct source_chain *s, const struct dc_span *span, struc
     if (s->block_bytes < b->len)
         return 0;
     s->block_bytes = 0;
-    if (dc_sha256_take(s->digest, sha256, err) != 0)
+    if (dc_sha256_finish_and_reset(s->digest, sha256, err) != 0)
         return -1;
     if (!s->spec.spec.key && memcmp(sha256, b->sha256, sizeof sha256) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
@@ -308,9 +309,9 @@ static enum dc_pull chain_pull(struct dc_stage *st, struct dc_span *span, struct
     if (got == DC_PULL_END)
         got = compare_earlier_indexes(s, err);
     while (got == DC_PULL_END && s->head_left > 0) {
-        while (wants_run(s))
+        while (should_prefetch_run(s))
             if (open_run(s, err) != 0)
-                return fail_block(s, s->asked, err);
+                return fail_block(s, s->requested, err);
         if (s->n_runs == 0)
             break;
         got = pull_run(s, span, err);
@@ -359,19 +360,19 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "chain source");
-    *s = (struct source_chain){.src.st.ops = &chain_ops,
-                               .loop = loop,
-                               .waker = waker,
-                               .options = *options,
-                               .owns_http = !options->http && dc_source_has(spec, DC_TRAIT_WEB),
-                               .looks = options->head_bytes > 0,
-                               .head_left =
-                                   options->head_bytes ? options->head_bytes : UINT64_MAX,
-                               .parser.index = &s->index};
+    *s = (struct source_chain){
+        .src.st.ops = &chain_ops,
+        .loop = loop,
+        .waker = waker,
+        .options = *options,
+        .owns_http = !options->http && dc_source_has_trait(spec, DC_TRAIT_WEB),
+        .is_probe = options->head_bytes > 0,
+        .head_left = options->head_bytes ? options->head_bytes : UINT64_MAX,
+        .parser.index = &s->index};
     if (options->head_bytes > 0) /* The caller of a probe does its own retries. */
         s->options.max_tries = 0;
     s->options.head_bytes = s->options.total_bytes = 0;
-    s->options.keeps = 0;
+    s->options.max_kept_buffers = 0;
     /* The blocks are scattered over many objects, so range requests are essential. */
     s->options.ranges = DC_RANGES_TRUSTED;
     s->options.outcome = NULL;

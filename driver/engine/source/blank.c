@@ -4,11 +4,11 @@
 #include "decant/cleanup.h"
 #include "source/source.h"
 
-#define HOLE_GRAIN 4096ull /* Alignment required by `dc_span.whole_holes`. */
+#define HOLE_ALIGNMENT 4096ull /* Alignment required by `dc_span.whole_holes`. */
 
-uint64_t dc_source_hole(const struct dc_span *span, uint64_t left)
+uint64_t dc_source_zero_span_length(const struct dc_span *span, uint64_t left)
 {
-    uint64_t whole = dc_align_down(left, HOLE_GRAIN);
+    uint64_t whole = dc_align_down(left, HOLE_ALIGNMENT);
 
     return span->whole_holes && whole > span->cap ? whole : DC_MIN(left, (uint64_t)span->cap);
 }
@@ -27,7 +27,7 @@ static enum dc_pull blank_pull(struct dc_stage *st, struct dc_span *span, struct
         return DC_PULL_END;
     span->kind = DC_SPAN_ZERO;
     span->off = s->pos;
-    span->len = dc_source_hole(span, s->end - s->pos);
+    span->len = dc_source_zero_span_length(span, s->end - s->pos);
     s->pos += span->len;
     s->src.pulled += span->len;
     return DC_PULL_SPAN;
@@ -70,7 +70,7 @@ int dc_source_blank_open(struct dc_loop *loop, const struct dc_source_spec *spec
     struct source_blank *s = calloc(1, sizeof *s);
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "blank source");
-    *s = (struct source_blank){.src.st.ops = &blank_ops, .src.known = true};
+    *s = (struct source_blank){.src.st.ops = &blank_ops, .src.has_info = true};
     s->src.info = (struct dc_source_info){.served_bytes = spec->blank_bytes, .seekable = true};
     s->end = spec->blank_bytes;
     if (options->head_bytes > 0)

@@ -17,7 +17,7 @@ int stored_checksum_init(struct stored_checksum *c, const char *checksum, struct
 
     if (!checksum)
         return 0;
-    if (dc_checksum_take(checksum, c->wanted, err) != 0)
+    if (dc_checksum_parse_or_algorithm(checksum, c->wanted, err) != 0)
         return -1;
     (void)snprintf(algorithm, sizeof algorithm, "%.*s", (int)strcspn(c->wanted, ":"),
                    c->wanted);
@@ -61,25 +61,25 @@ struct source_decrypt {
     bool has_ended;      /* The encrypted input has ended. */
 };
 
-static void learn_from_stored(struct source_decrypt *s)
+static void copy_input_status(struct source_decrypt *s)
 {
     const struct dc_source *stored = s->stored;
-    const uint32_t start = dc_age_reader_start(s->reader);
+    const uint32_t start = dc_age_reader_header_size(s->reader);
 
-    memcpy(s->src.waits, stored->waits, sizeof s->src.waits);
+    memcpy(s->src.wait_reason, stored->wait_reason, sizeof s->src.wait_reason);
     s->src.retries = stored->retries;
-    s->src.mirror = stored->mirror;
-    if (s->src.known || start == 0)
+    s->src.has_mirror_etag = stored->has_mirror_etag;
+    if (s->src.has_info || start == 0)
         return;
     dc_source_copy_version(&s->src, stored);
     s->src.info.served_bytes = dc_age_plain_size(start, stored->info.served_bytes);
-    s->src.known = true;
+    s->src.has_info = true;
 }
 
-static int end_stored(struct source_decrypt *s, struct dc_err *err)
+static int finish_input(struct source_decrypt *s, struct dc_err *err)
 {
     s->has_ended = true;
-    if (s->head_bytes > 0 && s->stored->pulled >= s->head_bytes && s->src.known)
+    if (s->head_bytes > 0 && s->stored->pulled >= s->head_bytes && s->src.has_info)
         return 0;
     if (dc_age_reader_end(s->reader, err) != 0)
         return -1;
@@ -90,11 +90,11 @@ static int end_stored(struct source_decrypt *s, struct dc_err *err)
  * Feeds input to the decryptor. Returns DC_PULL_SPAN on any progress, including reaching the
  * end of the input.
  */
-static enum dc_pull pull_stored(struct source_decrypt *s, struct dc_err *err)
+static enum dc_pull pull_encrypted(struct source_decrypt *s, struct dc_err *err)
 {
     struct dc_span part = {0};
 
-    part.cap = dc_age_reader_room(s->reader, &part.buf);
+    part.cap = dc_age_reader_get_buffer(s->reader, &part.buf);
     const enum dc_pull got = dc_stage_pull(&s->stored->st, &part, err);
     if (got == DC_PULL_SPAN && part.kind == DC_SPAN_ZERO)
         memset(part.buf, 0, (size_t)part.len);
@@ -102,8 +102,8 @@ static enum dc_pull pull_stored(struct source_decrypt *s, struct dc_err *err)
         stored_checksum_add(&s->checksum, part.buf, (size_t)part.len, err) == 0)
         (void)dc_age_reader_add(s->reader, (size_t)part.len, err);
     if (got == DC_PULL_END)
-        (void)end_stored(s, err);
-    learn_from_stored(s);
+        (void)finish_input(s, err);
+    copy_input_status(s);
     if (err->kind != DC_OK)
         return DC_PULL_FAIL;
     return got == DC_PULL_WAIT ? got : DC_PULL_SPAN;
@@ -122,7 +122,7 @@ static enum dc_pull decrypt_pull(struct dc_stage *st, struct dc_span *span, stru
         memcpy((char *)span->buf + len, plain, n);
         len += n;
         if (n == 0)
-            got = s->has_ended ? DC_PULL_END : pull_stored(s, err);
+            got = s->has_ended ? DC_PULL_END : pull_encrypted(s, err);
     }
     if (len == 0 || got == DC_PULL_FAIL)
         return got;
@@ -156,7 +156,7 @@ static void decrypt_close_at(struct source_decrypt **s)
         decrypt_close(&(*s)->src.st);
 }
 
-static int put_on_top(struct source_decrypt *s, struct dc_source **source)
+static int wrap_source(struct source_decrypt *s, struct dc_source **source)
 {
     s->src.st.ops = &decrypt_ops;
     s->stored = *source;
@@ -175,7 +175,7 @@ int source_decrypt_whole(const char *key, const struct dc_source_options *option
     if (dc_age_reader_new(key, DC_AGE_VOLUME, &s->reader, err) != 0 ||
         stored_checksum_init(&s->checksum, options->checksum, err) != 0)
         return -1;
-    return put_on_top(dc_steal(s), source);
+    return wrap_source(dc_steal(s), source);
 }
 
 int source_decrypt_range(const struct dc_age_payload *payload, uint64_t size,
@@ -183,12 +183,12 @@ int source_decrypt_range(const struct dc_age_payload *payload, uint64_t size,
                          struct dc_err *err)
 {
     DC_AUTO(decrypt_close_at) struct source_decrypt *s = calloc(1, sizeof *s);
-    const struct dc_age_range stored = dc_age_locate(payload, size, plain);
+    const struct dc_age_range stored = dc_age_ciphertext_range(payload, size, plain);
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "decryption");
     if (dc_age_reader_new_range(payload, size, plain, &s->reader, err) != 0 ||
         dc_stage_seek(&(*source)->st, stored.at, stored.end - stored.at, err) != 0)
         return -1;
-    return put_on_top(dc_steal(s), source);
+    return wrap_source(dc_steal(s), source);
 }

@@ -9,10 +9,11 @@
 #include "base/num.h"
 #include "base/text/text.h"
 
-#define FOLDER     "disk"
-#define REMOVED    ".wh."
-#define OPAQUE     ".wh..wh..opq"
-#define HIDDEN_MAX 4096 /* Limit on entries under /disk/, which normally contains one file. */
+#define DIRECTORY       "disk"
+#define WHITEOUT_PREFIX ".wh."
+#define OPAQUE          ".wh..wh..opq"
+/* Limit on entries under /disk/, which normally contains one file. */
+#define MASKED_MAX 4096
 
 /* Normalizes a path: "./disk//a/./b/" becomes "disk/a/b". Rejects "..". */
 static int clean_path(const char *path, char ret[DC_TAR_PATH], struct dc_err *err)
@@ -37,56 +38,57 @@ static int clean_path(const char *path, char ret[DC_TAR_PATH], struct dc_err *er
     return 0;
 }
 
-static bool is_hidden(const struct dc_disk_search *s, const char *path)
+static bool is_masked(const struct dc_disk_search *s, const char *path)
 {
     for (size_t i = 0; i < s->n; i++) {
-        const struct dc_hidden *h = &s->hidden[i];
+        const struct dc_masked_path *h = &s->masked[i];
 
-        if (strcmp(h->path, path) == 0 ? h->itself
-                                       : h->below && dc_path_in(path, h->path, strlen(h->path)))
+        if (strcmp(h->path, path) == 0
+                ? h->itself
+                : h->below && dc_path_is_under(path, h->path, strlen(h->path)))
             return true;
     }
     return false;
 }
 
-static int hide(struct dc_disk_search *s, const char *path, bool itself, bool below,
-                struct dc_err *err)
+static int mask_path(struct dc_disk_search *s, const char *path, bool itself, bool below,
+                     struct dc_err *err)
 {
-    if (s->n_all == HIDDEN_MAX)
+    if (s->n_all == MASKED_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the image has more than %d entries below /" FOLDER
+                       "the image has more than %d entries below /" DIRECTORY
                        "/; expected one file, the disk",
-                       HIDDEN_MAX);
+                       MASKED_MAX);
     if (s->n_all == s->cap) {
         size_t cap = DC_MAX(2 * s->cap, (size_t)16);
-        struct dc_hidden *more = realloc(s->hidden, cap * sizeof *more);
+        struct dc_masked_path *more = realloc(s->masked, cap * sizeof *more);
 
         if (!more)
             return dc_fail(err, DC_NO_MEMORY, 0, "entries of the image");
-        s->hidden = more;
+        s->masked = more;
         s->cap = cap;
     }
     char *copy = strdup(path);
     if (!copy)
         return dc_fail(err, DC_NO_MEMORY, 0, "entries of the image");
-    s->hidden[s->n_all++] = (struct dc_hidden){copy, itself, below};
+    s->masked[s->n_all++] = (struct dc_masked_path){copy, itself, below};
     return 0;
 }
 
 /* If `path` is a whiteout, records what it hides in lower layers and sets `*ret`. */
-static int take_mark(struct dc_disk_search *s, char *path, bool *ret, struct dc_err *err)
+static int handle_whiteout(struct dc_disk_search *s, char *path, bool *ret, struct dc_err *err)
 {
     char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
 
-    *ret = strncmp(name, REMOVED, strlen(REMOVED)) == 0;
+    *ret = strncmp(name, WHITEOUT_PREFIX, strlen(WHITEOUT_PREFIX)) == 0;
     if (!*ret)
         return 0;
     if (strcmp(name, OPAQUE) == 0) {
         *(slash ? slash : path) = '\0';
-        return hide(s, path, false, true, err);
+        return mask_path(s, path, false, true, err);
     }
-    memmove(name, name + strlen(REMOVED), strlen(name + strlen(REMOVED)) + 1);
-    return hide(s, path, true, true, err);
+    memmove(name, name + strlen(WHITEOUT_PREFIX), strlen(name + strlen(WHITEOUT_PREFIX)) + 1);
+    return mask_path(s, path, true, true, err);
 }
 
 /* Matches `path` against the requested name, which is either absolute or relative to /disk/. */
@@ -94,7 +96,7 @@ static bool is_wanted(const struct dc_disk_search *s, const char *path)
 {
     const char *wanted = s->wanted ? s->wanted : "";
 
-    return !wanted[0] || strcmp(path + strlen(FOLDER "/"), wanted) == 0 ||
+    return !wanted[0] || strcmp(path + strlen(DIRECTORY "/"), wanted) == 0 ||
            (wanted[0] == '/' && strcmp(path, wanted + 1) == 0);
 }
 
@@ -108,23 +110,26 @@ int dc_disk_search_entry(struct dc_disk_search *s, const char *path, enum dc_tar
     if (clean_path(path, clean, err) != 0)
         return -1;
     bool root = !strchr(clean, '/');
-    bool concerns = dc_path_in(clean, FOLDER, strlen(FOLDER)) ||
-                    (root && (strcmp(clean, REMOVED FOLDER) == 0 || !strcmp(clean, OPAQUE)));
+    bool concerns =
+        dc_path_is_under(clean, DIRECTORY, strlen(DIRECTORY)) ||
+        (root && (strcmp(clean, WHITEOUT_PREFIX DIRECTORY) == 0 || !strcmp(clean, OPAQUE)));
     if (!concerns)
         return 0;
-    if (take_mark(s, clean, &mark, err) != 0)
+    if (handle_whiteout(s, clean, &mark, err) != 0)
         return -1;
     if (mark)
         return 0;
-    bool seen = !is_hidden(s, clean);
-    if (hide(s, clean, true, type != DC_TAR_DIRECTORY, err) != 0)
+    bool seen = !is_masked(s, clean);
+    if (mask_path(s, clean, true, type != DC_TAR_DIRECTORY, err) != 0)
         return -1;
-    if (!seen || type == DC_TAR_DIRECTORY || strcmp(clean, FOLDER) == 0 || !is_wanted(s, clean))
+    if (!seen || type == DC_TAR_DIRECTORY || strcmp(clean, DIRECTORY) == 0 ||
+        !is_wanted(s, clean))
         return 0;
     if (s->found[0])
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "the image has more than one file below /" FOLDER
-                       "/: %.100s and %.100s; name one of them as disk, without /" FOLDER "/",
+                       "the image has more than one file below /" DIRECTORY
+                       "/: %.100s and %.100s; name one of them as disk, without /" DIRECTORY
+                       "/",
                        s->found, clean);
     if (type != DC_TAR_FILE)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -144,9 +149,9 @@ void dc_disk_search_next_layer(struct dc_disk_search *s)
 bool dc_disk_search_is_over(const struct dc_disk_search *s)
 {
     for (size_t i = 0; i < s->n; i++) {
-        const struct dc_hidden *h = &s->hidden[i];
+        const struct dc_masked_path *h = &s->masked[i];
 
-        if (h->below && (h->path[0] == '\0' || strcmp(h->path, FOLDER) == 0))
+        if (h->below && (h->path[0] == '\0' || strcmp(h->path, DIRECTORY) == 0))
             return true;
     }
     return false;
@@ -156,17 +161,18 @@ int dc_disk_search_end(const struct dc_disk_search *s, const char *image, struct
 {
     if (s->found[0])
         return 0;
-    if (s->wanted && s->wanted[0] == '/' && !dc_path_in(s->wanted + 1, FOLDER, strlen(FOLDER)))
+    if (s->wanted && s->wanted[0] == '/' &&
+        !dc_path_is_under(s->wanted + 1, DIRECTORY, strlen(DIRECTORY)))
         return dc_fail(err, DC_NOT_FOUND, 0,
-                       "%s is not looked for in the image %s: only files below /" FOLDER
+                       "%s is not looked for in the image %s: only files below /" DIRECTORY
                        "/ are read, as in a containerDisk; "
                        "build the image with the disk there",
                        s->wanted, image);
     if (s->wanted && s->wanted[0])
         return dc_fail(err, DC_NOT_FOUND, 0, "the image %s has no file %s%s", image,
-                       s->wanted[0] == '/' ? "" : "/" FOLDER "/", s->wanted);
+                       s->wanted[0] == '/' ? "" : "/" DIRECTORY "/", s->wanted);
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the image %s has no disk: expected one file below /" FOLDER "/, as in a "
+                   "the image %s has no disk: expected one file below /" DIRECTORY "/, as in a "
                    "containerDisk; name another image",
                    image);
 }
@@ -174,7 +180,7 @@ int dc_disk_search_end(const struct dc_disk_search *s, const char *image, struct
 void dc_disk_search_done(struct dc_disk_search *s)
 {
     for (size_t i = 0; i < s->n_all; i++)
-        free(s->hidden[i].path);
-    free(s->hidden);
+        free(s->masked[i].path);
+    free(s->masked);
     *s = (struct dc_disk_search){0};
 }

@@ -15,7 +15,7 @@
 #include "decant/err.h"
 #include "decode/tar_reader.h"
 
-struct dc_hidden {
+struct dc_masked_path {
     char *path; /* No leading or trailing slash. "" is the root. */
     bool itself, below;
 };
@@ -27,7 +27,7 @@ struct dc_disk_search {
      * Paths masked in lower layers. The first `n` come from upper layers, the rest from the
      * current one.
      */
-    struct dc_hidden *hidden;
+    struct dc_masked_path *masked;
     size_t n, n_all, cap;
     char found[256]; /* Path of the disk, possibly truncated, or "" until it is found. */
 };

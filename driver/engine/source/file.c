@@ -30,21 +30,22 @@
 
 struct source_extents {
     int fd;
-    uint64_t size; /* File size. */
-    bool blind;    /* Holes cannot be detected, so treat everything as data. */
-    bool hole;     /* Whether [from, to) is a hole or data. */
+    uint64_t size;          /* File size. */
+    bool cannot_find_holes; /* Holes cannot be detected, so treat everything as data. */
+    bool hole;              /* Whether [from, to) is a hole or data. */
     uint64_t from, to;
-    uint64_t unseen; /* Bytes assumed to be data after a long series of small holes. */
+    uint64_t unscanned_bytes; /* Bytes assumed to be data after a long series of small holes. */
 };
 
-enum { SMALL_HOLES_AT_ONCE = 64 }; /* Maximum small holes skipped by one data_end() call. */
+/* Maximum small holes skipped by one find_data_end() call. */
+enum { SMALL_HOLES_AT_ONCE = 64 };
 /*
  * When a scan finds only small holes, scanning further costs as much as reading, so the
  * following bytes are assumed to be data. The amount doubles with each such scan, within these
  * limits, which bounds the zeros read needlessly.
  */
-#define UNSEEN_LEAST (4 * DC_MIB)
-#define UNSEEN_MOST  (64 * DC_MIB)
+#define UNSCANNED_MIN (4 * DC_MIB)
+#define UNSCANNED_MAX (64 * DC_MIB)
 
 /*
  * Returns the offset of the next data or hole at or after `pos`, or the file size if there is
@@ -57,12 +58,12 @@ static uint64_t extent_next(struct source_extents *e, uint64_t pos, int whence)
     if (at >= 0)
         return DC_MIN((uint64_t)at, e->size);
     if (errno != ENXIO) /* ENXIO means no match before the end of the file. */
-        e->blind = true;
+        e->cannot_find_holes = true;
     return e->size;
 }
 
 /* Returns where the data at `pos` ends, ignoring holes smaller than SOURCE_HOLE_MIN. */
-static uint64_t data_end(struct source_extents *e, uint64_t pos)
+static uint64_t find_data_end(struct source_extents *e, uint64_t pos)
 {
     uint64_t end = pos;
 
@@ -71,13 +72,13 @@ static uint64_t data_end(struct source_extents *e, uint64_t pos)
         uint64_t data = end < e->size ? extent_next(e, end, SEEK_DATA) : end;
 
         if (end == e->size || data - end >= SOURCE_HOLE_MIN) {
-            e->unseen = 0;
+            e->unscanned_bytes = 0;
             return end;
         }
         end = data; /* Equals the file size if the file ends with this hole. */
     }
-    e->unseen = DC_MIN(DC_MAX(2 * e->unseen, UNSEEN_LEAST), UNSEEN_MOST);
-    return end + DC_MIN(e->unseen, e->size - end);
+    e->unscanned_bytes = DC_MIN(DC_MAX(2 * e->unscanned_bytes, UNSCANNED_MIN), UNSCANNED_MAX);
+    return end + DC_MIN(e->unscanned_bytes, e->size - end);
 }
 
 static void extents_find(struct source_extents *e, uint64_t pos)
@@ -86,21 +87,21 @@ static void extents_find(struct source_extents *e, uint64_t pos)
 
     e->from = pos;
     e->hole = data - pos >= SOURCE_HOLE_MIN;
-    e->to = e->hole ? data : data_end(e, data);
+    e->to = e->hole ? data : find_data_end(e, data);
     if (e->to <= pos) /* The file is being modified. */
-        e->blind = true;
+        e->cannot_find_holes = true;
 }
 
 /*
  * Returns true if `pos`, which must be within the file, is in a hole. Sets `*ret_end` to the
  * end of that hole or data extent, always after `pos`. Small holes count as data.
  */
-static bool source_extents_hole(struct source_extents *e, uint64_t pos, uint64_t *ret_end)
+static bool is_in_hole(struct source_extents *e, uint64_t pos, uint64_t *ret_end)
 {
-    if (!e->blind && (pos < e->from || pos >= e->to))
+    if (!e->cannot_find_holes && (pos < e->from || pos >= e->to))
         extents_find(e, pos);
-    *ret_end = e->blind ? e->size : e->to;
-    return e->hole && !e->blind;
+    *ret_end = e->cannot_find_holes ? e->size : e->to;
+    return e->hole && !e->cannot_find_holes;
 }
 
 /* --- The source --- */
@@ -120,13 +121,13 @@ struct source_file {
  * omit the device number, which changes with every attachment. Mounted images are immutable, so
  * they use `wanted`.
  */
-static void file_validator(const struct stat *st, enum dc_source_kind kind, uint64_t size,
-                           const char *wanted, char ret[256])
+static void build_file_validator(const struct stat *st, enum dc_source_kind kind, uint64_t size,
+                                 const char *wanted, char ret[256])
 {
-    bool volume = dc_kind_has(kind, DC_TRAIT_VOLUME);
+    bool volume = dc_kind_has_trait(kind, DC_TRAIT_VOLUME);
 
     ret[0] = '\0';
-    if (dc_kind_has(kind, DC_TRAIT_MOUNTED))
+    if (dc_kind_has_trait(kind, DC_TRAIT_MOUNTED))
         snprintf(ret, 256, "%s", wanted ? wanted : "");
     else if (S_ISREG(st->st_mode))
         snprintf(ret, 256, "%" PRIu64 "-%" PRIu64 "-%" PRIu64 "-%" PRId64 ".%09ld",
@@ -136,7 +137,7 @@ static void file_validator(const struct stat *st, enum dc_source_kind kind, uint
         snprintf(ret, 256, "device-%" PRIu64, size);
 }
 
-static int file_unchanged(const struct source_file *s, struct dc_err *err)
+static int check_file_unchanged(const struct source_file *s, struct dc_err *err)
 {
     struct stat st;
     char now[256];
@@ -145,7 +146,7 @@ static int file_unchanged(const struct source_file *s, struct dc_err *err)
         return 0;
     if (fstat(s->fd, &st) != 0)
         return dc_fail(err, DC_REMOTE, errno, "stat the source");
-    file_validator(&st, s->kind, s->src.info.served_bytes, s->src.info.validator, now);
+    build_file_validator(&st, s->kind, s->src.info.served_bytes, s->src.info.validator, now);
     if (strcmp(now, s->src.info.validator) != 0)
         return dc_fail(err, DC_CHANGED, 0, "the source file changed while it was read");
     return 0;
@@ -155,10 +156,10 @@ static int file_unchanged(const struct source_file *s, struct dc_err *err)
  * Completes a span. Checks for modification with the last span of each range, because callers
  * that read by range never pull until DC_PULL_END.
  */
-static enum dc_pull file_span(struct source_file *s, struct dc_span *span,
+static enum dc_pull emit_span(struct source_file *s, struct dc_span *span,
                               enum dc_span_kind kind, uint64_t len, struct dc_err *err)
 {
-    if (s->pos + len == s->end && file_unchanged(s, err) != 0)
+    if (s->pos + len == s->end && check_file_unchanged(s, err) != 0)
         return DC_PULL_FAIL;
     span->kind = kind;
     span->off = s->pos;
@@ -175,11 +176,11 @@ static enum dc_pull file_pull(struct dc_stage *st, struct dc_span *span, struct 
     uint64_t run = 0;
 
     if (want == 0)
-        return file_unchanged(s, err) == 0 ? DC_PULL_END : DC_PULL_FAIL;
+        return check_file_unchanged(s, err) == 0 ? DC_PULL_END : DC_PULL_FAIL;
 
-    if (source_extents_hole(&s->extents, s->pos, &run))
-        return file_span(s, span, DC_SPAN_ZERO,
-                         dc_source_hole(span, DC_MIN(run, s->end) - s->pos), err);
+    if (is_in_hole(&s->extents, s->pos, &run))
+        return emit_span(s, span, DC_SPAN_ZERO,
+                         dc_source_zero_span_length(span, DC_MIN(run, s->end) - s->pos), err);
     want = DC_MIN(want, run - s->pos);
     ssize_t n = pread(s->fd, span->buf, want, (off_t)s->pos);
     if (n < 0 && errno == EINTR)
@@ -194,7 +195,7 @@ static enum dc_pull file_pull(struct dc_stage *st, struct dc_span *span, struct 
                       s->pos, s->end);
         return DC_PULL_FAIL;
     }
-    return file_span(s, span, DC_SPAN_DATA, (uint64_t)n, err);
+    return emit_span(s, span, DC_SPAN_DATA, (uint64_t)n, err);
 }
 
 static int file_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
@@ -242,7 +243,7 @@ static int file_size(int fd, const struct stat *st, const char *path, uint64_t *
     return 0;
 }
 
-static enum dc_err_kind open_kind(int sys)
+static enum dc_err_kind classify_open_error(int sys)
 {
     if (sys == ENOENT || sys == ENOTDIR)
         return DC_NOT_FOUND;
@@ -255,7 +256,8 @@ static enum dc_err_kind open_kind(int sys)
  */
 static int open_path(const struct dc_source_spec *spec)
 {
-    if (dc_source_has(spec, DC_TRAIT_VOLUME) && dc_ends_with(spec->url, "/" DC_IMAGE_NAME))
+    if (dc_source_has_trait(spec, DC_TRAIT_VOLUME) &&
+        dc_ends_with(spec->url, "/" DC_IMAGE_NAME))
         return dc_file_open_regular(AT_FDCWD, spec->url);
     return dc_broker_open_source(spec->url, O_NONBLOCK);
 }
@@ -272,12 +274,13 @@ int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     (void)loop;
     (void)waker;
     if (fd < 0)
-        return dc_fail(err, open_kind(errno), errno, "open %s", spec->url);
+        return dc_fail(err, classify_open_error(errno), errno, "open %s", spec->url);
     if (fstat(fd, &st) != 0)
         return dc_fail(err, DC_REMOTE, errno, "stat %s", spec->url);
     if (file_size(fd, &st, spec->url, &info.served_bytes, err) != 0)
         return -1;
-    file_validator(&st, spec->kind, info.served_bytes, options->validator, info.validator);
+    build_file_validator(&st, spec->kind, info.served_bytes, options->validator,
+                         info.validator);
     if (options->validator && strcmp(options->validator, info.validator) != 0)
         return dc_fail(err, DC_CHANGED, 0, "%s has changed since it was first read", spec->url);
 
@@ -288,8 +291,8 @@ int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         .src.st.ops = &file_ops, .fd = dc_steal_fd(&fd), .kind = spec->kind};
     s->src.info = info;
     s->extents = (struct source_extents){
-        .fd = s->fd, .size = info.served_bytes, .blind = !S_ISREG(st.st_mode)};
-    s->src.known = true;
+        .fd = s->fd, .size = info.served_bytes, .cannot_find_holes = !S_ISREG(st.st_mode)};
+    s->src.has_info = true;
     s->end = options->head_bytes ? DC_MIN(options->head_bytes, info.served_bytes)
                                  : info.served_bytes;
     s->is_head = s->end < info.served_bytes;

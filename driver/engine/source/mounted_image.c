@@ -18,9 +18,9 @@
 #include "source/disk_search.h"
 #include "source/source.h"
 
-#define FOLDER "disk"
+#define DIRECTORY "disk"
 
-static enum dc_tar_type type_of(const FTSENT *entry)
+static enum dc_tar_type get_entry_type(const FTSENT *entry)
 {
     switch (entry->fts_info) {
     case FTS_F:
@@ -39,8 +39,8 @@ static enum dc_tar_type type_of(const FTSENT *entry)
  * Checks whether `entry` is the disk, and if so stores its allocated path in `*ret`. `root` is
  * the length of the path of the image's root directory.
  */
-static int look_at(struct dc_disk_search *search, const FTSENT *entry, size_t root, char **ret,
-                   struct dc_err *err)
+static int check_entry(struct dc_disk_search *search, const FTSENT *entry, size_t root,
+                       char **ret, struct dc_err *err)
 {
     const char *path = entry->fts_path + root;
     bool disk = false;
@@ -52,7 +52,7 @@ static int look_at(struct dc_disk_search *search, const FTSENT *entry, size_t ro
                        entry->fts_errno, "read %.200s in the image", path);
     if (strlen(path) >= DC_TAR_PATH)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the image has a path that is too long");
-    if (dc_disk_search_entry(search, path, type_of(entry), &disk, err) != 0)
+    if (dc_disk_search_entry(search, path, get_entry_type(entry), &disk, err) != 0)
         return -1;
     if (!disk)
         return 0;
@@ -70,17 +70,17 @@ static int find_disk(const struct dc_source_spec *spec, const struct dc_referenc
                      char **ret, struct dc_err *err)
 {
     struct dc_disk_search search = {.wanted = image->disk};
-    dc_autofree char *folder = dc_asprintf("/proc/self/fd/%d/" FOLDER, spec->fd);
-    char *const roots[] = {folder, NULL};
+    dc_autofree char *directory = dc_asprintf("/proc/self/fd/%d/" DIRECTORY, spec->fd);
+    char *const roots[] = {directory, NULL};
     char name[DC_REFERENCE_TEXT];
     int rc = 0;
 
     DC_AUTO(fts_close_at)
-    FTS *tree = folder ? fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL) : NULL;
+    FTS *tree = directory ? fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL) : NULL;
     if (!tree)
         return dc_fail(err, DC_NO_MEMORY, errno, "files of the image");
     for (const FTSENT *entry; rc == 0 && (entry = fts_read(tree));)
-        rc = look_at(&search, entry, strlen(folder) - strlen(FOLDER), ret, err);
+        rc = check_entry(&search, entry, strlen(directory) - strlen(DIRECTORY), ret, err);
     if (rc == 0)
         rc = dc_disk_search_end(&search, dc_reference_text(image, name), err);
     dc_disk_search_done(&search);
@@ -105,7 +105,8 @@ int dc_source_mounted_image_find(const struct dc_source_spec *spec, char **ret,
 /*
  * Rewrites a permission error to explain that QEMU's user (107) must be able to read the disk.
  */
-static int explain(const char *path, const struct dc_reference *image, struct dc_err *err)
+static int explain_permission_error(const char *path, const struct dc_reference *image,
+                                    struct dc_err *err)
 {
     char name[DC_REFERENCE_TEXT];
 
@@ -116,7 +117,7 @@ static int explain(const char *path, const struct dc_reference *image, struct dc
         err, DC_DENIED, 0,
         "%.100s in the image %s may be read by its owner alone; make the image with a "
         "disk that belongs to user 107, or that everybody may read",
-        strstr(path, "/" FOLDER "/"), dc_reference_text(image, name));
+        strstr(path, "/" DIRECTORY "/"), dc_reference_text(image, name));
 }
 
 int dc_source_mounted_image_open(struct dc_loop *loop, const struct dc_source_spec *spec,
@@ -134,11 +135,11 @@ int dc_source_mounted_image_open(struct dc_loop *loop, const struct dc_source_sp
     assert(path);
     file.url = path;
     if (dc_source_file_open(loop, &file, options, waker, &disk, err) != 0)
-        return explain(path, &image, err);
+        return explain_permission_error(path, &image, err);
     if (disk->info.served_bytes == 0) {
         dc_stage_close(&disk->st);
         return dc_fail(err, DC_UNSUPPORTED, 0, "%.100s in the image is empty; expected a disk",
-                       strstr(path, "/" FOLDER "/"));
+                       strstr(path, "/" DIRECTORY "/"));
     }
     *ret = disk;
     return 0;

@@ -43,8 +43,8 @@ static void drop_connection(struct source_nbd *s)
     for (unsigned i = 0; i < PIECES; i++)
         s->piece[i].state = PIECE_IDLE;
     s->n_queue = 0;
-    s->asks_holes = s->holes_stale = false;
-    s->ask = dc_align_down(s->pos, nbd_holes_grain(&s->holes));
+    s->querying_holes = s->holes_stale = false;
+    s->next_request = dc_align_down(s->pos, nbd_holes_get_alignment(&s->holes));
 }
 
 static void nbd_fail(struct source_nbd *s)
@@ -58,17 +58,17 @@ static void nbd_fail(struct source_nbd *s)
  * Returns true if retrying cannot help. A socket or export that existed earlier may reappear
  * when the server has restarted.
  */
-static bool is_lasting(const struct source_nbd *s, enum dc_err_kind kind)
+static bool is_permanent_error(const struct source_nbd *s, enum dc_err_kind kind)
 {
     if (kind == DC_NOT_FOUND)
-        return !s->src.known && !s->expected[0];
+        return !s->src.has_info && !s->expected[0];
     return kind != DC_REMOTE && kind != DC_TIMEOUT;
 }
 
 /* Handles the error in `s->err` by scheduling a reconnect or failing the source. */
-static void nbd_broken(struct source_nbd *s)
+static void reconnect_or_fail(struct source_nbd *s)
 {
-    if (is_lasting(s, s->err.kind) || s->tries >= s->options.max_tries ||
+    if (is_permanent_error(s, s->err.kind) || s->tries >= s->options.max_tries ||
         s->options.head_bytes > 0) {
         if (s->tries > 0)
             (void)dc_wrap(&s->err, "gave up after %u tries", s->tries + 1);
@@ -77,7 +77,7 @@ static void nbd_broken(struct source_nbd *s)
     }
     drop_connection(s);
     uint64_t ms = dc_backoff_random_ms(&s->options.backoff, s->tries++);
-    dc_retry_describe("the source", ms, &s->err, s->src.waits, sizeof s->src.waits);
+    dc_retry_describe("the source", ms, &s->err, s->src.wait_reason, sizeof s->src.wait_reason);
     s->src.retries++;
     s->state = NBD_WAITING;
     dc_loop_timer_arm(s->loop, &s->retry, ms);
@@ -85,7 +85,7 @@ static void nbd_broken(struct source_nbd *s)
 
 /* --- Events --- */
 
-static void watch_again(struct source_nbd *s)
+static void update_poll_events(struct source_nbd *s)
 {
     unsigned direction = nbd_aio_get_direction(s->nbd);
     uint32_t events = (direction & LIBNBD_AIO_DIRECTION_READ ? EPOLLIN : 0u) |
@@ -121,12 +121,12 @@ static int make_buffers(struct source_nbd *s, size_t piece_bytes, struct dc_err 
  * Adapts to the server's request size limits. The minimum must be a power of two, at most 64
  * KiB and no larger than the maximum (NBD protocol, "Size constraints").
  */
-static int heed_block_sizes(struct source_nbd *s)
+static int apply_block_sizes(struct source_nbd *s)
 {
     const int64_t told_least = nbd_get_block_size(s->nbd, LIBNBD_SIZE_MINIMUM);
     const int64_t told_most = nbd_get_block_size(s->nbd, LIBNBD_SIZE_MAXIMUM);
     const uint64_t least = told_least > 0 ? (uint64_t)told_least : 1;
-    const uint64_t most = told_most > 0 ? (uint64_t)told_most : PIECE_MOST;
+    const uint64_t most = told_most > 0 ? (uint64_t)told_most : PIECE_MAX_BYTES;
     uint64_t grain = DC_MAX(least, (uint64_t)GRAIN);
 
     if ((least & (least - 1)) != 0 || least > 64 * DC_KIB || most < least)
@@ -139,41 +139,41 @@ static int heed_block_sizes(struct source_nbd *s)
     if (grain > s->piece_bytes && make_buffers(s, (size_t)grain, &s->err) != 0)
         return -1;
     s->request_bytes = (size_t)dc_align_down(DC_MIN(most, (uint64_t)s->piece_bytes), grain);
-    if (grain != nbd_holes_grain(&s->holes)) {
-        s->ask = dc_align_down(s->pos, grain);
+    if (grain != nbd_holes_get_alignment(&s->holes)) {
+        s->next_request = dc_align_down(s->pos, grain);
         s->holes.n = 0;
-        s->holes.known = s->ask;
+        s->holes.known = s->next_request;
         s->holes.grain = grain;
     }
     return 0;
 }
 
 /* Completes the handshake, and checks that the export's size has not changed. */
-static int export_open(struct source_nbd *s)
+static int on_export_opened(struct source_nbd *s)
 {
     int64_t size = nbd_get_size(s->nbd);
     struct dc_source_info *info = &s->src.info;
     char version[64];
 
     if (size < 0) {
-        source_nbd_says(s, "size of");
+        source_nbd_set_error(s, "size of");
         return -1;
     }
     (void)snprintf(version, sizeof version, "nbd-%" PRId64, size);
-    const char *before = s->src.known ? info->validator : s->expected;
+    const char *before = s->src.has_info ? info->validator : s->expected;
     if (before[0] && strcmp(before, version) != 0)
         return dc_fail(&s->err, DC_CHANGED, 0, "%s has changed: it has %" PRId64 " bytes",
                        s->url.name, size);
-    if (!s->src.known) {
+    if (!s->src.has_info) {
         memcpy(info->validator, version, sizeof version);
         info->served_bytes = (uint64_t)size;
-        info->seekable = s->src.known = true;
+        info->seekable = s->src.has_info = true;
         s->end = DC_MIN(s->end, info->served_bytes);
     }
-    if (heed_block_sizes(s) != 0)
+    if (apply_block_sizes(s) != 0)
         return -1;
-    s->tells_holes = nbd_can_meta_context(s->nbd, "base:allocation") == 1;
-    if (!s->tells_holes)
+    s->has_block_status = nbd_can_meta_context(s->nbd, "base:allocation") == 1;
+    if (!s->has_block_status)
         s->holes.known = info->served_bytes;
     s->state = NBD_READING;
     return 0;
@@ -181,20 +181,21 @@ static int export_open(struct source_nbd *s)
 
 static void nbd_progress(struct source_nbd *s)
 {
-    if (s->state == NBD_NEGOTIATING && nbd_aio_is_ready(s->nbd) == 1 && export_open(s) != 0) {
-        nbd_broken(s);
+    if (s->state == NBD_NEGOTIATING && nbd_aio_is_ready(s->nbd) == 1 &&
+        on_export_opened(s) != 0) {
+        reconnect_or_fail(s);
         return;
     }
     if (s->err.kind == DC_OK &&
         (nbd_aio_is_dead(s->nbd) == 1 || nbd_aio_is_closed(s->nbd) == 1))
         (void)dc_fail(&s->err, DC_REMOTE, 0, "%s closed the connection", s->url.name);
     if (s->err.kind == DC_OK && s->state == NBD_READING)
-        (void)source_nbd_ask_more(s);
+        (void)source_nbd_send_requests(s);
     if (s->err.kind != DC_OK) {
-        nbd_broken(s);
+        reconnect_or_fail(s);
         return;
     }
-    watch_again(s);
+    update_poll_events(s);
     dc_loop_timer_arm(s->loop, &s->stall, s->options.stall_timeout_s * 1000ull);
     if (s->state == NBD_READING)
         nbd_wake(s);
@@ -215,7 +216,7 @@ static void on_event(struct dc_loop_fd *w, uint32_t events)
     else if (direction & LIBNBD_AIO_DIRECTION_WRITE)
         rc = nbd_aio_notify_write(s->nbd);
     if (rc != 0 && s->err.kind == DC_OK)
-        source_nbd_says(s, "read");
+        source_nbd_set_error(s, "read");
     nbd_progress(s);
 }
 
@@ -228,7 +229,7 @@ static void on_stall(struct dc_loop_timer *t)
     dc_err_clear(&s->err);
     (void)dc_fail(&s->err, DC_TIMEOUT, 0, "%s has sent nothing for %u s", s->url.name,
                   s->options.stall_timeout_s);
-    nbd_broken(s);
+    reconnect_or_fail(s);
 }
 
 static void on_kick(struct dc_loop_timer *t)
@@ -247,7 +248,7 @@ static void on_connected(void *arg)
     nbd_socket_close(s->connect);
     s->connect = NULL;
     if (fd < 0) {
-        nbd_broken(s);
+        reconnect_or_fail(s);
         return;
     }
     s->nbd = nbd_create();
@@ -256,8 +257,8 @@ static void on_connected(void *arg)
         nbd_add_meta_context(s->nbd, "base:allocation") != 0 ||
         nbd_set_pread_initialize(s->nbd, false) != 0 ||
         nbd_aio_connect_socket(s->nbd, fd) != 0) {
-        source_nbd_says(s, "open");
-        nbd_broken(s);
+        source_nbd_set_error(s, "open");
+        reconnect_or_fail(s);
         return;
     }
     s->state = NBD_NEGOTIATING;
@@ -290,13 +291,13 @@ static void on_retry(struct dc_loop_timer *t)
 
 /* --- The stage --- */
 
-static enum dc_pull hand_out(struct source_nbd *s, struct dc_span *span, uint64_t len)
+static enum dc_pull emit_span(struct source_nbd *s, struct dc_span *span, uint64_t len)
 {
     span->off = s->pos;
     span->len = len;
     s->pos += len;
     s->src.pulled += len;
-    s->src.waits[0] = '\0';
+    s->src.wait_reason[0] = '\0';
     s->tries = 0;
     return DC_PULL_SPAN;
 }
@@ -310,13 +311,14 @@ static enum dc_pull nbd_pull(struct dc_stage *st, struct dc_span *span, struct d
         *err = s->err;
         return DC_PULL_FAIL;
     }
-    if (s->src.known && s->pos >= s->end)
+    if (s->src.has_info && s->pos >= s->end)
         return DC_PULL_END;
     if (s->state != NBD_READING)
         return DC_PULL_WAIT;
     if (s->pos < s->holes.known && nbd_holes_at(&s->holes, s->pos, &end)) {
         span->kind = DC_SPAN_ZERO;
-        return hand_out(s, span, dc_source_hole(span, DC_MIN(end, s->end) - s->pos));
+        return emit_span(s, span,
+                         dc_source_zero_span_length(span, DC_MIN(end, s->end) - s->pos));
     }
     struct nbd_piece *p = s->n_queue > 0 ? s->queue[0] : NULL;
     if (!p || p->state != PIECE_READY)
@@ -328,36 +330,37 @@ static enum dc_pull nbd_pull(struct dc_stage *st, struct dc_span *span, struct d
     if (skip + len == p->len || s->pos + len == s->end) {
         p->state = PIECE_IDLE;
         memmove(s->queue, s->queue + 1, --s->n_queue * sizeof s->queue[0]);
-        if (source_nbd_ask_more(s) != 0)
+        if (source_nbd_send_requests(s) != 0)
             dc_loop_timer_arm(s->loop, &s->kick, 0);
         else
-            watch_again(s);
+            update_poll_events(s);
     }
-    return hand_out(s, span, len);
+    return emit_span(s, span, len);
 }
 
 /* Replies to earlier requests still arrive, and are dropped. */
 static int nbd_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
 {
     struct source_nbd *s = (struct source_nbd *)st;
-    uint64_t size = s->src.known ? s->src.info.served_bytes : UINT64_MAX;
+    uint64_t size = s->src.has_info ? s->src.info.served_bytes : UINT64_MAX;
 
     if (off > size)
         return dc_fail(err, DC_BAD_INPUT, 0, "seek to %" PRIu64 " past the end at %" PRIu64,
                        off, size);
     for (unsigned i = 0; i < s->n_queue; i++) {
-        s->queue[i]->stale = s->queue[i]->state == PIECE_ASKED;
+        s->queue[i]->stale = s->queue[i]->state == PIECE_REQUESTED;
         if (!s->queue[i]->stale)
             s->queue[i]->state = PIECE_IDLE;
     }
     s->n_queue = 0;
     s->pos = off;
     s->end = off + DC_MIN(len, size - off);
-    s->ask = dc_align_down(off, nbd_holes_grain(&s->holes));
-    s->holes_stale = s->asks_holes;
+    s->next_request = dc_align_down(off, nbd_holes_get_alignment(&s->holes));
+    s->holes_stale = s->querying_holes;
     s->holes.n = 0;
-    s->holes.known =
-        !s->tells_holes || s->end - off <= WINDOW_SMALL ? s->src.info.served_bytes : s->ask;
+    s->holes.known = !s->has_block_status || s->end - off <= WINDOW_SMALL
+                         ? s->src.info.served_bytes
+                         : s->next_request;
     if (s->state == NBD_READING)
         dc_loop_timer_arm(s->loop, &s->kick, 0);
     return 0;
@@ -391,8 +394,9 @@ static void nbd_close_at(struct source_nbd **s)
 
 static size_t choose_piece_bytes(const struct dc_source_options *options)
 {
-    return (size_t)DC_MAX(DC_MIN(dc_align_down(options->buffer_bytes / 2, GRAIN), PIECE_MOST),
-                          (uint64_t)GRAIN);
+    return (size_t)DC_MAX(
+        DC_MIN(dc_align_down(options->buffer_bytes / 2, GRAIN), PIECE_MAX_BYTES),
+        (uint64_t)GRAIN);
 }
 
 int dc_source_nbd_open(struct dc_loop *loop, const struct dc_source_spec *spec,
@@ -420,7 +424,7 @@ int dc_source_nbd_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         make_buffers(s, choose_piece_bytes(options), err) != 0 || connect_begin(s, err) != 0)
         return -1;
     if (options->http)
-        dc_http_limit(options->http, spec->bytes_per_s);
+        dc_http_set_rate_limit(options->http, spec->bytes_per_s);
     *ret = &dc_steal(s)->src;
     return 0;
 }

@@ -11,7 +11,7 @@
 
 /* --- Holes. Only large, aligned ones are worth the extra requests. --- */
 
-uint64_t nbd_holes_grain(const struct nbd_holes *h)
+uint64_t nbd_holes_get_alignment(const struct nbd_holes *h)
 {
     return h->grain ? h->grain : GRAIN;
 }
@@ -26,13 +26,13 @@ bool nbd_holes_add(struct nbd_holes *h, uint64_t len, bool zero, uint64_t size)
     h->known = end;
     if (!zero)
         return true;
-    end = end == size ? end : dc_align_down(end, nbd_holes_grain(h));
+    end = end == size ? end : dc_align_down(end, nbd_holes_get_alignment(h));
     /* Merge adjacent zero extents, which servers report separately if their flags differ. */
     if (last && last->end == off) {
         last->end = end;
         return true;
     }
-    off = dc_align_up(off, nbd_holes_grain(h));
+    off = dc_align_up(off, nbd_holes_get_alignment(h));
     if (end > off && end - off >= SOURCE_HOLE_MIN)
         h->hole[h->n++] = (struct nbd_hole){off, end};
     return true;
@@ -63,9 +63,9 @@ void nbd_holes_forget(struct nbd_holes *h, uint64_t pos)
 
 #define STATUS_BYTES (1 * DC_GIB) /* Bytes covered by one block status request. */
 /* How often to recheck the bandwidth limit, which may have been raised. */
-enum { LIMIT_LOOK_MS = 1000 };
+enum { LIMIT_RECHECK_MS = 1000 };
 
-void source_nbd_says(struct source_nbd *s, const char *what)
+void source_nbd_set_error(struct source_nbd *s, const char *what)
 {
     int sys = nbd_get_errno();
     /* Not our text: libnbd prefixes its message with a function name, which is skipped. */
@@ -102,8 +102,8 @@ static int on_extents_done(void *arg, int *error)
 {
     struct source_nbd *s = arg;
 
-    s->asks_holes = false;
-    if (!s->holes_stale && (*error != 0 || s->holes.known <= s->ask))
+    s->querying_holes = false;
+    if (!s->holes_stale && (*error != 0 || s->holes.known <= s->next_request))
         s->holes.known = s->src.info.served_bytes;
     s->holes_stale = false;
     return 1;
@@ -121,19 +121,19 @@ static int on_read(void *arg, int *error)
     return 1;
 }
 
-static void ask_holes(struct source_nbd *s)
+static void query_holes(struct source_nbd *s)
 {
     uint64_t left = s->src.info.served_bytes - s->holes.known;
 
-    if (s->asks_holes)
+    if (s->querying_holes)
         return;
     nbd_holes_forget(&s->holes, s->pos);
-    s->asks_holes =
+    s->querying_holes =
         nbd_aio_block_status(
             s->nbd, DC_MIN(left, STATUS_BYTES), s->holes.known,
             (nbd_extent_callback){.callback = on_extents, .user_data = s},
             (nbd_completion_callback){.callback = on_extents_done, .user_data = s}, 0) >= 0;
-    if (!s->asks_holes)
+    if (!s->querying_holes)
         s->holes.known = s->src.info.served_bytes;
 }
 
@@ -146,62 +146,62 @@ static struct nbd_piece *find_idle(struct source_nbd *s)
     return NULL;
 }
 
-static int ask_piece(struct source_nbd *s, struct nbd_piece *p, uint64_t most)
+static int send_read(struct source_nbd *s, struct nbd_piece *p, uint64_t most)
 {
     *p = (struct nbd_piece){.source = s,
                             .buf = p->buf,
-                            .off = s->ask,
+                            .off = s->next_request,
                             .len = (size_t)DC_MIN(most, (uint64_t)s->request_bytes),
-                            .state = PIECE_ASKED};
+                            .state = PIECE_REQUESTED};
     if (nbd_aio_pread(s->nbd, p->buf, p->len, p->off,
                       (nbd_completion_callback){.callback = on_read, .user_data = p}, 0) < 0) {
         p->state = PIECE_IDLE;
-        source_nbd_says(s, "read");
+        source_nbd_set_error(s, "read");
         return -1;
     }
     if (s->options.http)
-        dc_http_count(s->options.http, p->len);
+        dc_http_charge_bytes(s->options.http, p->len);
     s->queue[s->n_queue++] = p;
-    s->ask += p->len;
+    s->next_request += p->len;
     if (!s->stall.armed)
         dc_loop_timer_arm(s->loop, &s->stall, s->options.stall_timeout_s * 1000ull);
     return 0;
 }
 
 /* Returns true if the bandwidth limit forbids another request, and schedules a recheck. */
-static bool is_held(struct source_nbd *s)
+static bool is_rate_limited(struct source_nbd *s)
 {
     uint64_t wait_ms = s->options.http ? dc_http_wait_ms(s->options.http) : 0;
 
     if (wait_ms > 0)
-        dc_loop_timer_arm(s->loop, &s->kick, DC_MIN(wait_ms, (uint64_t)LIMIT_LOOK_MS));
+        dc_loop_timer_arm(s->loop, &s->kick, DC_MIN(wait_ms, (uint64_t)LIMIT_RECHECK_MS));
     return wait_ms > 0;
 }
 
-int source_nbd_ask_more(struct source_nbd *s)
+int source_nbd_send_requests(struct source_nbd *s)
 {
     uint64_t size = s->src.info.served_bytes,
-             end = DC_MIN(dc_align_up(s->end, nbd_holes_grain(&s->holes)), size);
+             end = DC_MIN(dc_align_up(s->end, nbd_holes_get_alignment(&s->holes)), size);
     struct nbd_piece *p;
 
-    while (s->ask < end) {
+    while (s->next_request < end) {
         uint64_t run = 0;
 
-        if (s->ask >= s->holes.known) {
-            ask_holes(s);
-            if (s->asks_holes)
+        if (s->next_request >= s->holes.known) {
+            query_holes(s);
+            if (s->querying_holes)
                 return 0;
         }
-        if (nbd_holes_at(&s->holes, s->ask, &run)) {
-            s->ask = run;
+        if (nbd_holes_at(&s->holes, s->next_request, &run)) {
+            s->next_request = run;
             continue;
         }
-        if (s->n_queue > 0 && s->src.pulled < WARM_BYTES)
+        if (s->n_queue > 0 && s->src.pulled < SERIAL_READ_BYTES)
             return 0;
         p = find_idle(s);
-        if (!p || is_held(s))
+        if (!p || is_rate_limited(s))
             return 0;
-        if (ask_piece(s, p, DC_MIN(run, end) - s->ask) != 0)
+        if (send_read(s, p, DC_MIN(run, end) - s->next_request) != 0)
             return -1;
     }
     return 0;

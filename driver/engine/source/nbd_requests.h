@@ -25,7 +25,7 @@ struct nbd_holes {
     uint64_t known; /* All holes before this offset have been reported. */
     uint64_t grain; /* Alignment of requests and holes, or 0 for GRAIN. */
 };
-uint64_t nbd_holes_grain(const struct nbd_holes *h);
+uint64_t nbd_holes_get_alignment(const struct nbd_holes *h);
 
 /*
  * Records the next extent of `len` bytes. `size` is the export's size. Returns false if the
@@ -75,9 +75,9 @@ void nbd_socket_close(struct nbd_socket *c);
 /* --- Requests --- */
 
 enum { PIECES = 16, GRAIN = 4096 }; /* Maximum concurrent reads, and their default alignment. */
-#define PIECE_MOST (256 * DC_KIB)
+#define PIECE_MAX_BYTES (256 * DC_KIB)
 /* Send one read at a time until this much is consumed, which is enough to identify an image. */
-#define WARM_BYTES (64 * DC_KIB)
+#define SERIAL_READ_BYTES (64 * DC_KIB)
 /* Reading a range this small is faster than querying its holes. */
 #define WINDOW_SMALL (2 * DC_MIB)
 
@@ -88,7 +88,7 @@ struct nbd_piece {
     char *buf;
     uint64_t off;
     size_t len;
-    enum { PIECE_IDLE, PIECE_ASKED, PIECE_READY } state;
+    enum { PIECE_IDLE, PIECE_REQUESTED, PIECE_READY } state;
     bool stale; /* Requested before the last seek, so discard the reply. */
 };
 
@@ -110,11 +110,11 @@ struct source_nbd {
     /* `kick` defers work until after the current pull or seek. */
     struct dc_loop_timer retry, stall, kick;
 
-    uint64_t pos, end; /* Next offset to deliver, and end of the range to read. */
-    uint64_t ask;      /* Next offset to request. */
+    uint64_t pos, end;     /* Next offset to deliver, and end of the range to read. */
+    uint64_t next_request; /* Next offset to request. */
     /* Whether a block status request is in flight, and whether it predates the last seek. */
-    bool asks_holes, holes_stale;
-    bool tells_holes; /* The server supports base:allocation. */
+    bool querying_holes, holes_stale;
+    bool has_block_status; /* The server supports base:allocation. */
     struct nbd_holes holes;
     /* `queue` lists the active reads in offset order. */
     struct nbd_piece piece[PIECES], *queue[PIECES];
@@ -125,6 +125,6 @@ struct source_nbd {
 };
 
 /* Sends read requests for idle buffers. On failure, returns -1 and sets `s->err`. */
-int source_nbd_ask_more(struct source_nbd *s);
+int source_nbd_send_requests(struct source_nbd *s);
 /* Sets `s->err` from libnbd's last error. */
-void source_nbd_says(struct source_nbd *s, const char *what);
+void source_nbd_set_error(struct source_nbd *s, const char *what);

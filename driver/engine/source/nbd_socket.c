@@ -36,7 +36,7 @@ struct nbd_socket {
     char *ca_pem;
     bool insecure;
     unsigned timeout_s;
-    int told; /* An eventfd that becomes readable when the result is ready. */
+    int result_event; /* An eventfd that becomes readable when the result is ready. */
 
     pthread_mutex_t lock; /* Protects `users`, `fd` and `err`. */
     unsigned users;
@@ -58,7 +58,7 @@ static void connect_unref(struct nbd_socket *c)
     if (!last)
         return;
     dc_close_at(&c->fd);
-    dc_close_at(&c->told);
+    dc_close_at(&c->result_event);
     dc_addresses_free(c->policy);
     dc_nbd_url_done(&c->url);
     pthread_mutex_destroy(&c->lock);
@@ -146,14 +146,14 @@ static int connect_host(const struct nbd_socket *c, struct dc_err *err)
     return fd;
 }
 
-static void give_result(struct nbd_socket *c, int fd, const struct dc_err *err)
+static void publish_result(struct nbd_socket *c, int fd, const struct dc_err *err)
 {
     const uint64_t one = 1;
 
     pthread_mutex_lock(&c->lock);
     c->fd = fd;
     c->err = *err;
-    (void)!write(c->told, &one, sizeof one);
+    (void)!write(c->result_event, &one, sizeof one);
     pthread_mutex_unlock(&c->lock);
 }
 
@@ -190,7 +190,7 @@ static int start_tls(int fd, char greeting[GREETING], struct dc_err *err)
 }
 
 /* Relays between the TLS connection and libnbd's socket until either side closes. */
-static void carry(struct dc_tls_pipe *tls, int plain, const char greeting[GREETING])
+static void relay_tls(struct dc_tls_pipe *tls, int plain, const char greeting[GREETING])
 {
     /* Discarded, because start_tls() has already sent the client flags. */
     unsigned char flags[4];
@@ -212,9 +212,9 @@ static void connect_tls(struct nbd_socket *c, int fd)
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
         (void)dc_fail(&err, DC_INTERNAL, errno, "pair of sockets");
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &ever, sizeof ever);
-    give_result(c, pair[0], &err);
+    publish_result(c, pair[0], &err);
     if (err.kind == DC_OK)
-        carry(tls, pair[1], greeting);
+        relay_tls(tls, pair[1], greeting);
     dc_close_at(&pair[1]);
     dc_tls_pipe_close(tls);
 }
@@ -228,14 +228,14 @@ static void *connect_run(void *arg)
     if (fd >= 0 && c->url.tls)
         connect_tls(c, fd);
     else
-        give_result(c, dc_steal_fd(&fd), &err);
+        publish_result(c, dc_steal_fd(&fd), &err);
     connect_unref(c);
     return NULL;
 }
 
 /* --- In the caller's thread --- */
 
-static void on_told(struct dc_loop_fd *w, uint32_t events)
+static void on_result_ready(struct dc_loop_fd *w, uint32_t events)
 {
     struct nbd_socket *c = dc_container_of(w, struct nbd_socket, watch);
 
@@ -277,14 +277,15 @@ int nbd_socket_open(struct dc_loop *loop, const struct nbd_socket_spec *spec,
         return dc_fail(err, DC_NO_MEMORY, 0, "connection");
     *c = (struct nbd_socket){.insecure = spec->insecure,
                              .timeout_s = spec->timeout_s,
-                             .told = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                             .result_event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
                              .users = 1,
                              .fd = -1,
                              .loop = loop,
                              .ready = ready,
                              .arg = arg};
     pthread_mutex_init(&c->lock, NULL);
-    c->watch = (struct dc_loop_fd){.ready = on_told, .fd = c->told, .events = EPOLLIN};
+    c->watch =
+        (struct dc_loop_fd){.ready = on_result_ready, .fd = c->result_event, .events = EPOLLIN};
     c->url.tls = spec->url->tls;
     if (spec->url->host && !strchr(spec->url->host, ':'))
         (void)dc_service_name(spec->url->host, spec->service_namespace, c->service);
@@ -292,8 +293,9 @@ int nbd_socket_open(struct dc_loop *loop, const struct nbd_socket_spec *spec,
                   dc_copy_text(spec->url->port, &c->url.port) &&
                   dc_copy_text(spec->url->socket, &c->url.socket) &&
                   dc_copy_text(spec->ca_pem, &c->ca_pem);
-    int rc = copied && c->told >= 0 ? dc_addresses_new(spec->allow, spec->deny, &c->policy, err)
-                                    : dc_fail(err, DC_NO_MEMORY, 0, "connection");
+    int rc = copied && c->result_event >= 0
+                 ? dc_addresses_new(spec->allow, spec->deny, &c->policy, err)
+                 : dc_fail(err, DC_NO_MEMORY, 0, "connection");
     if (rc == 0)
         rc = dc_loop_fd_add(loop, &c->watch, err);
     if (rc == 0)

@@ -36,7 +36,7 @@ struct oci_archive {
  * Converts "./blobs/sha256/HEX" to "sha256:HEX", and "index.json" to "". Returns false for
  * other paths.
  */
-static bool take_name(const char *path, char ret[DC_OCI_DIGEST])
+static bool path_to_digest(const char *path, char ret[DC_OCI_DIGEST])
 {
     static const char blobs[] = "blobs/";
 
@@ -67,7 +67,7 @@ static int add_blob(struct oci_archive *a, const struct dc_tar *t, uint64_t off,
 {
     char digest[DC_OCI_DIGEST];
 
-    if (t->type != DC_TAR_FILE || !take_name(t->path, digest))
+    if (t->type != DC_TAR_FILE || !path_to_digest(t->path, digest))
         return 0;
     if (a->n == BLOBS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the archive has more than %d blobs", BLOBS_MAX);
@@ -105,7 +105,7 @@ static int list_blobs(struct oci_archive *a, struct dc_err *err)
 }
 
 /* Rejects a compressed archive, because blobs are read by offset. */
-static int check_packed(const struct oci_archive *a, struct dc_err *err)
+static int reject_compressed(const struct oci_archive *a, struct dc_err *err)
 {
     struct dc_source_info is = {0};
     char head[DC_MAGIC_BYTES];
@@ -129,7 +129,7 @@ int oci_archive_open(const char *path, struct oci_archive **ret, struct dc_err *
     a->fd = dc_broker_open_source(path, 0);
     if (a->fd < 0)
         (void)dc_fail(err, errno == ENOENT ? DC_NOT_FOUND : DC_DENIED, errno, "open %s", path);
-    else if (check_packed(a, err) != 0 || list_blobs(a, err) != 0)
+    else if (reject_compressed(a, err) != 0 || list_blobs(a, err) != 0)
         (void)dc_wrap(err, "%s", path);
     if (err->kind == DC_OK) {
         *ret = a;
@@ -250,7 +250,7 @@ int oci_archive_open_blob(const struct oci_archive *a, const char *digest,
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "layer of an image");
     *s = (struct source_blob){.src.st.ops = &blob_ops,
-                              .src.known = true,
+                              .src.has_info = true,
                               .src.info.served_bytes = b->len,
                               .archive = a,
                               .off = b->off};

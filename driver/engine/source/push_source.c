@@ -99,7 +99,7 @@ static void wake_fill(struct dc_push_source *in)
     in->asleep = false;
 }
 
-static void state_take(const struct dc_push_source *in, struct dc_push_source_state *ret)
+static void copy_state(const struct dc_push_source *in, struct dc_push_source_state *ret)
 {
     *ret = (struct dc_push_source_state){.wanted = get_wanted_offset(in),
                                          .total = in->total,
@@ -108,7 +108,8 @@ static void state_take(const struct dc_push_source *in, struct dc_push_source_st
                                          .closed = in->closed};
 }
 
-static void head_take(struct dc_push_source *in, uint64_t off, const char *data, size_t len)
+static void save_head_bytes(struct dc_push_source *in, uint64_t off, const char *data,
+                            size_t len)
 {
     if (off != in->head_len || in->head_len == sizeof in->head)
         return;
@@ -124,7 +125,7 @@ static size_t put_some(struct dc_push_source *in, const char *data, size_t len)
 
     if (n == 0 || in->zeros > 0)
         return 0;
-    head_take(in, get_wanted_offset(in), data, n);
+    save_head_bytes(in, get_wanted_offset(in), data, n);
     (void)source_ring_put(&in->ring, data, n);
     in->begun = true;
     wake_fill(in);
@@ -155,7 +156,7 @@ static int check_put(const struct dc_push_source *in, uint64_t off, uint64_t len
 void dc_push_source_get_state(struct dc_push_source *in, struct dc_push_source_state *ret)
 {
     dc_monitor_lock(&in->monitor);
-    state_take(in, ret);
+    copy_state(in, ret);
     dc_monitor_unlock(&in->monitor);
 }
 
@@ -169,7 +170,7 @@ void dc_push_source_wait_ready(struct dc_push_source *in, uint32_t ms)
     dc_monitor_unlock(&in->monitor);
 }
 
-void dc_push_source_wait_wanted(struct dc_push_source *in, uint64_t off, uint32_t ms)
+void dc_push_source_wait_offset(struct dc_push_source *in, uint64_t off, uint32_t ms)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
 
@@ -180,7 +181,7 @@ void dc_push_source_wait_wanted(struct dc_push_source *in, uint64_t off, uint32_
     dc_monitor_unlock(&in->monitor);
 }
 
-int dc_push_source_total(struct dc_push_source *in, uint64_t total, struct dc_err *err)
+int dc_push_source_set_total(struct dc_push_source *in, uint64_t total, struct dc_err *err)
 {
     int rc = 0;
 
@@ -227,7 +228,7 @@ int dc_push_source_put_pieces(struct dc_push_source *in, uint64_t off,
     for (size_t i = 0; rc == 0 && i < n && put_piece(in, &pieces[i], until);)
         i++;
     if (rc == 0)
-        state_take(in, ret);
+        copy_state(in, ret);
     dc_monitor_wake_all(&in->monitor); /* Other senders may be waiting for this offset. */
     dc_monitor_unlock(&in->monitor);
     return rc;
@@ -241,8 +242,8 @@ int dc_push_source_put(struct dc_push_source *in, uint64_t off, const void *data
     return dc_push_source_put_pieces(in, off, &piece, 1, ms, ret, err);
 }
 
-int dc_push_source_zeros(struct dc_push_source *in, uint64_t off, uint64_t len,
-                         struct dc_err *err)
+int dc_push_source_put_zeros(struct dc_push_source *in, uint64_t off, uint64_t len,
+                             struct dc_err *err)
 {
     dc_monitor_lock(&in->monitor);
     int rc = check_put(in, off, len, err);
@@ -281,7 +282,7 @@ void dc_push_source_fail(struct dc_push_source *in, const struct dc_err *why)
     dc_monitor_unlock(&in->monitor);
 }
 
-size_t dc_push_source_head(struct dc_push_source *in, void *to, size_t cap)
+size_t dc_push_source_copy_head(struct dc_push_source *in, void *to, size_t cap)
 {
     dc_monitor_lock(&in->monitor);
     bool all = in->head_len == sizeof in->head;
@@ -297,7 +298,7 @@ static void set_source_info(struct source_push *s)
 {
     struct dc_push_source *in = s->in;
 
-    s->src.known = true;
+    s->src.has_info = true;
     s->src.info.served_bytes = in->total;
     s->src.info.seekable = in->total > 0;
     if (in->total > 0)
@@ -305,7 +306,7 @@ static void set_source_info(struct source_push *s)
                        in->validator);
 }
 
-static enum dc_pull pull_nothing(struct source_push *s)
+static enum dc_pull handle_empty_ring(struct source_push *s)
 {
     struct dc_push_source *in = s->in;
 
@@ -336,7 +337,7 @@ static enum dc_pull pull_locked(struct source_push *s, struct dc_span *span, str
         in->zeros -= n;
     }
     if (n == 0)
-        return pull_nothing(s);
+        return handle_empty_ring(s);
     set_source_info(s);
     span->off = in->base;
     span->len = n;
@@ -408,7 +409,7 @@ int dc_source_push_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                         struct dc_source **ret, struct dc_err *err)
 {
     const struct dc_stage_ops *ops =
-        dc_source_has(spec, DC_TRAIT_VOLUME) ? &remote_ops : &upload_ops;
+        dc_source_has_trait(spec, DC_TRAIT_VOLUME) ? &remote_ops : &upload_ops;
 
     (void)options; /* This source has its own buffer and never retries. */
     if (dc_broker())

@@ -26,7 +26,7 @@ struct dc_push_source;
 
 struct dc_push_source_start {
     size_t buffer_bytes; /* Must be larger than `head_len`. */
-    /* Total size, or 0 if it is unknown or will be set by dc_push_source_total(). */
+    /* Total size, or 0 if it is unknown or will be set by dc_push_source_set_total(). */
     uint64_t total;
     const void *head; /* Optional copy of the first bytes, which then need not be sent. */
     size_t head_len;
@@ -51,12 +51,12 @@ void dc_push_source_get_state(struct dc_push_source *in, struct dc_push_source_s
 /* Waits up to `ms` for the source to become ready or closed. */
 void dc_push_source_wait_ready(struct dc_push_source *in, uint32_t ms);
 /* Waits up to `ms` for other senders to supply all bytes before `off`. */
-void dc_push_source_wait_wanted(struct dc_push_source *in, uint64_t off, uint32_t ms);
+void dc_push_source_wait_offset(struct dc_push_source *in, uint64_t off, uint32_t ms);
 /*
  * Sets the total size. Call before sending any data. Fails with DC_PRECONDITION if the transfer
  * began with a different size.
  */
-int dc_push_source_total(struct dc_push_source *in, uint64_t total, struct dc_err *err);
+int dc_push_source_set_total(struct dc_push_source *in, uint64_t total, struct dc_err *err);
 /*
  * Writes `len` bytes at `off`, waiting up to `ms` for buffer space. The write may be partial,
  * so check `ret->wanted`. Fails with DC_PRECONDITION if `off` is not the expected offset, and
@@ -72,8 +72,8 @@ int dc_push_source_put_pieces(struct dc_push_source *in, uint64_t off,
  * Appends `len` zeros without using buffer space. Later data blocks until the zeros are
  * consumed.
  */
-int dc_push_source_zeros(struct dc_push_source *in, uint64_t off, uint64_t len,
-                         struct dc_err *err);
+int dc_push_source_put_zeros(struct dc_push_source *in, uint64_t off, uint64_t len,
+                             struct dc_err *err);
 /* Signals the end of the data. Fails with DC_BAD_INPUT if less than the total size was sent. */
 int dc_push_source_end(struct dc_push_source *in, struct dc_err *err);
 /* Makes the fill fail with the error `why`. */
@@ -82,4 +82,4 @@ void dc_push_source_fail(struct dc_push_source *in, const struct dc_err *why);
  * Copies up to `cap` bytes from the start of the data and returns the count. Returns 0 until
  * DC_PUSH_SOURCE_HEAD_BYTES have arrived.
  */
-size_t dc_push_source_head(struct dc_push_source *in, void *to, size_t cap);
+size_t dc_push_source_copy_head(struct dc_push_source *in, void *to, size_t cap);

@@ -88,39 +88,39 @@ void receive_buffer_reset(struct receive_buffer *in)
 }
 
 /* Returns the i-th oldest borrowed buffer. */
-static struct dc_span *kept_at(const struct receive_buffer *in, unsigned i)
+static struct dc_span *get_kept_buffer(const struct receive_buffer *in, unsigned i)
 {
     return &in->kept[(in->at + i) % (in->keeps + 1)];
 }
 
-static size_t kept_room(const struct receive_buffer *in)
+static size_t get_kept_space(const struct receive_buffer *in)
 {
-    const struct dc_span *span = kept_at(in, in->full);
+    const struct dc_span *span = get_kept_buffer(in, in->full);
 
     return in->full < in->n ? span->cap - (size_t)span->len : 0;
 }
 
-static void kept_grow(struct receive_buffer *in, size_t n)
+static void advance_kept_buffer(struct receive_buffer *in, size_t n)
 {
-    struct dc_span *span = kept_at(in, in->full);
+    struct dc_span *span = get_kept_buffer(in, in->full);
 
     span->len += n;
     if (span->len == span->cap)
         in->full++;
 }
 
-static size_t kept_put(struct receive_buffer *in, const char *data, size_t len)
+static size_t fill_kept_buffers(struct receive_buffer *in, const char *data, size_t len)
 {
     size_t taken = 0;
 
     while (taken < len && in->full < in->n) {
-        struct dc_span *span = kept_at(in, in->full);
-        size_t room = kept_room(in);
+        struct dc_span *span = get_kept_buffer(in, in->full);
+        size_t room = get_kept_space(in);
         size_t n = DC_MIN(len - taken, room);
 
         memcpy((char *)span->buf + span->len, data + taken, n);
         taken += n;
-        kept_grow(in, n);
+        advance_kept_buffer(in, n);
     }
     return taken;
 }
@@ -147,7 +147,7 @@ size_t receive_buffer_put(struct receive_buffer *in, const void *data, size_t le
     size_t n = DC_MIN(len, in->ring.cap - in->ring.len);
 
     if (in->keeping)
-        n = kept_put(in, data, len);
+        n = fill_kept_buffers(in, data, len);
     else
         (void)source_ring_put(&in->ring, data, n);
     count_full_time(in, n < len);
@@ -161,7 +161,7 @@ bool receive_buffer_has_room(const struct receive_buffer *in)
 
 bool receive_buffer_empty(const struct receive_buffer *in)
 {
-    return in->ring.len == 0 && (in->n == 0 || kept_at(in, 0)->len == 0);
+    return in->ring.len == 0 && (in->n == 0 || get_kept_buffer(in, 0)->len == 0);
 }
 
 bool receive_buffer_ready(const struct receive_buffer *in, size_t enough)
@@ -169,7 +169,8 @@ bool receive_buffer_ready(const struct receive_buffer *in, size_t enough)
     return in->keeping ? in->full > 0 : in->ring.len >= enough;
 }
 
-size_t receive_buffer_enough(const struct receive_buffer *in, const struct dc_span *span)
+size_t receive_buffer_min_pull_bytes(const struct receive_buffer *in,
+                                     const struct dc_span *span)
 {
     return DC_MIN(span->cap, in->ring.cap / 2);
 }
@@ -178,25 +179,27 @@ size_t receive_buffer_enough(const struct receive_buffer *in, const struct dc_sp
 static void ring_drain(struct receive_buffer *in)
 {
     while (in->ring.len > 0 && in->full < in->n) {
-        struct dc_span *span = kept_at(in, in->full);
-        size_t room = kept_room(in);
+        struct dc_span *span = get_kept_buffer(in, in->full);
+        size_t room = get_kept_space(in);
 
-        kept_grow(in, source_ring_take(&in->ring, (char *)span->buf + span->len, room));
+        advance_kept_buffer(in,
+                            source_ring_take(&in->ring, (char *)span->buf + span->len, room));
     }
 }
 
-static bool kept_pull(struct receive_buffer *in, struct dc_span *span, bool last)
+static bool pull_kept_buffer(struct receive_buffer *in, struct dc_span *span, bool last)
 {
     bool ready = in->full > 0 || (last && !receive_buffer_empty(in));
 
     in->keeping = true;
     if (!ready && in->n == in->keeps)
         return false;
-    *kept_at(in, in->n) = (struct dc_span){.buf = span->buf, .cap = span->cap, .keep = true};
+    *get_kept_buffer(in, in->n) =
+        (struct dc_span){.buf = span->buf, .cap = span->cap, .keep = true};
     in->n++;
     ring_drain(in);
 
-    struct dc_span *oldest = kept_at(in, 0);
+    struct dc_span *oldest = get_kept_buffer(in, 0);
     if (in->full == 0 && !(last && oldest->len > 0)) {
         span->buf = NULL;
         return false;
@@ -210,10 +213,10 @@ static bool kept_pull(struct receive_buffer *in, struct dc_span *span, bool last
 
 bool receive_buffer_pull(struct receive_buffer *in, struct dc_span *span, bool last)
 {
-    size_t enough = receive_buffer_enough(in, span);
+    size_t enough = receive_buffer_min_pull_bytes(in, span);
 
     if (span->keep && in->keeps > 0)
-        return kept_pull(in, span, last);
+        return pull_kept_buffer(in, span, last);
     if (in->ring.len < enough && !(last && in->ring.len > 0))
         return false;
     span->kind = DC_SPAN_DATA;

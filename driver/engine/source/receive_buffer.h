@@ -62,7 +62,8 @@ bool receive_buffer_empty(const struct receive_buffer *in);
  */
 bool receive_buffer_ready(const struct receive_buffer *in, size_t enough);
 /* Returns how many bytes the ring must hold to serve a pull into `span`. */
-size_t receive_buffer_enough(const struct receive_buffer *in, const struct dc_span *span);
+size_t receive_buffer_min_pull_bytes(const struct receive_buffer *in,
+                                     const struct dc_span *span);
 /*
  * Serves a pull. Returns true after setting the span's `buf`, `cap`, `kind` and `len`. Returns
  * false if there is too little data, with `span->buf` set to NULL if the buffer was kept. Set

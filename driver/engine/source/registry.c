@@ -31,7 +31,7 @@
 
 #define PIECE_BYTES (64 * DC_KIB) /* Read size for layer data other than the disk. */
 /* Yield to the event loop after this many steps without disk data. */
-#define TURN_PIECES 32
+#define STEPS_BEFORE_YIELD 32
 
 enum registry_state { REGISTRY_RESOLVING, REGISTRY_READING, REGISTRY_ENDED, REGISTRY_FAILED };
 enum registry_step { STEP_VERSION, STEP_CHOICES, STEP_PLATFORM, STEP_CONFIG };
@@ -49,7 +49,7 @@ struct source_registry {
     struct dc_registry_client *client; /* NULL if the image is in a local archive. */
     struct oci_archive *archive;       /* NULL if the image is in a registry. */
     bool listed;                       /* The archive's index.json has been read. */
-    struct dc_loop_timer later;        /* Resumes reading after yielding to the event loop. */
+    struct dc_loop_timer yield_timer;  /* Resumes reading after yielding to the event loop. */
 
     enum registry_state state;
     enum registry_step step;
@@ -142,7 +142,7 @@ static int begin_disk(struct source_registry *s, struct dc_err *err)
         return dc_fail(err, DC_UNSUPPORTED, 0, "%s in the image is empty; expected a disk",
                        s->search.found);
     s->in_disk = true;
-    s->src.known = true;
+    s->src.has_info = true;
     s->src.info.served_bytes = s->tar.left;
     return 0;
 }
@@ -177,8 +177,8 @@ static int read_entries(struct source_registry *s, struct dc_err *err)
 }
 
 /* Delivers disk data, first from `s->piece` and then directly into the caller's buffer. */
-static enum dc_pull hand_out(struct source_registry *s, struct dc_span *span,
-                             struct dc_err *err)
+static enum dc_pull deliver_disk_data(struct source_registry *s, struct dc_span *span,
+                                      struct dc_err *err)
 {
     uint64_t most = DC_MIN(DC_MIN(s->tar.left, (uint64_t)span->cap), s->head_left);
     struct dc_span direct = {.buf = span->buf, .cap = (size_t)most};
@@ -217,7 +217,7 @@ static enum dc_pull read_layer(struct source_registry *s, struct dc_span *span,
     if (s->in_disk && s->head_left == 0)
         return DC_PULL_END;
     if (s->in_disk && s->tar.left > 0)
-        return hand_out(s, span, err);
+        return deliver_disk_data(s, span, err);
     s->in_disk = false;
     if (s->at == s->len)
         got = read_piece(s, err);
@@ -228,16 +228,16 @@ static enum dc_pull read_layer(struct source_registry *s, struct dc_span *span,
     return read_entries(s, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
 }
 
-static void later_fire(struct dc_loop_timer *t)
+static void on_yield_timer(struct dc_loop_timer *t)
 {
-    registry_wake(dc_container_of(t, struct source_registry, later));
+    registry_wake(dc_container_of(t, struct source_registry, yield_timer));
 }
 
 static const char *wait_reason(const struct source_registry *s)
 {
     if (s->layer.source)
-        return s->layer.source->waits;
-    return s->client ? dc_registry_waits(s->client) : "";
+        return s->layer.source->wait_reason;
+    return s->client ? dc_registry_wait_reason(s->client) : "";
 }
 
 static enum dc_pull registry_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
@@ -256,11 +256,11 @@ static enum dc_pull registry_pull(struct dc_stage *st, struct dc_span *span, str
             err->kind = DC_REMOTE;
         if (got == DC_PULL_FAIL)
             registry_fail(s, err);
-        (void)snprintf(s->src.waits, sizeof s->src.waits, "%s", wait_reason(s));
+        (void)snprintf(s->src.wait_reason, sizeof s->src.wait_reason, "%s", wait_reason(s));
         if (got != DC_PULL_SPAN || span->len > 0)
             return got;
-        if (++pieces == TURN_PIECES) {
-            dc_loop_timer_arm(s->loop, &s->later, 0);
+        if (++pieces == STEPS_BEFORE_YIELD) {
+            dc_loop_timer_arm(s->loop, &s->yield_timer, 0);
             return DC_PULL_WAIT;
         }
     }
@@ -268,14 +268,14 @@ static enum dc_pull registry_pull(struct dc_stage *st, struct dc_span *span, str
         *err = s->err;
         return DC_PULL_FAIL;
     }
-    (void)snprintf(s->src.waits, sizeof s->src.waits, "%s", wait_reason(s));
+    (void)snprintf(s->src.wait_reason, sizeof s->src.wait_reason, "%s", wait_reason(s));
     return s->state == REGISTRY_ENDED ? DC_PULL_END : DC_PULL_WAIT;
 }
 
 /* --- Resolving the image reference --- */
 
-static int take_document(struct source_registry *s, const json_t *document, const char *digest,
-                         struct dc_err *err);
+static int handle_document(struct source_registry *s, const json_t *document,
+                           const char *digest, struct dc_err *err);
 
 static int get_document(struct source_registry *s, bool manifest, const char *version,
                         struct dc_err *err)
@@ -287,7 +287,7 @@ static int get_document(struct source_registry *s, bool manifest, const char *ve
         return manifest ? dc_registry_get_manifest(s->client, version, err)
                         : dc_registry_get_config(s->client, version, err);
     return oci_archive_get(s->archive, version, &document, digest, err) == 0
-               ? take_document(s, document, digest, err)
+               ? handle_document(s, document, digest, err)
                : -1;
 }
 
@@ -304,7 +304,8 @@ static int check_version(struct source_registry *s, const char *digest, struct d
 }
 
 /* Selects the tagged image from an archive's index.json. */
-static int take_list(struct source_registry *s, const json_t *index, struct dc_err *err)
+static int handle_archive_index(struct source_registry *s, const json_t *index,
+                                struct dc_err *err)
 {
     struct dc_oci_blob image;
 
@@ -314,7 +315,8 @@ static int take_list(struct source_registry *s, const json_t *index, struct dc_e
                : -1;
 }
 
-static int take_index(struct source_registry *s, const json_t *index, struct dc_err *err)
+static int handle_image_index(struct source_registry *s, const json_t *index,
+                              struct dc_err *err)
 {
     char platform[DC_PLATFORM];
 
@@ -322,21 +324,21 @@ static int take_index(struct source_registry *s, const json_t *index, struct dc_
         return dc_fail(err, DC_UNSUPPORTED, 0, "the image has an index inside an index");
     (void)snprintf(platform, sizeof platform, "%s", s->image.platform);
     if (!platform[0])
-        dc_platform_own(platform);
-    if (dc_oci_choose(index, platform, &s->choices, err) != 0)
+        dc_get_host_platform(platform);
+    if (dc_oci_choose_by_platform(index, platform, &s->choices, err) != 0)
         return -1;
     s->step = s->choices.n > 1 ? STEP_CHOICES : STEP_PLATFORM;
     return get_document(s, true, s->choices.item[0].digest, err);
 }
 
-static int take_choice(struct source_registry *s, struct dc_err *err)
+static int handle_candidate_manifest(struct source_registry *s, struct dc_err *err)
 {
     size_t next = s->described + 1;
 
     dc_oci_choice_describe(&s->choices.item[s->described++], &s->manifest, s->image.disk);
     dc_oci_manifest_done(&s->manifest);
     if (next == s->choices.n) {
-        if (dc_oci_choose_among(&s->choices, s->image.disk, &next, err) != 0)
+        if (dc_oci_choose_by_disk_name(&s->choices, s->image.disk, &next, err) != 0)
             return -1;
         s->step = STEP_PLATFORM;
     }
@@ -366,27 +368,27 @@ static int begin_layers(struct source_registry *s, struct dc_err *err)
     return open_layer(s, false, err);
 }
 
-static int take_document(struct source_registry *s, const json_t *document, const char *digest,
-                         struct dc_err *err)
+static int handle_document(struct source_registry *s, const json_t *document,
+                           const char *digest, struct dc_err *err)
 {
     enum dc_oci_kind kind = DC_OCI_MANIFEST;
 
     if (s->archive && !s->listed)
-        return take_list(s, document, err);
+        return handle_archive_index(s, document, err);
     if (s->step == STEP_CONFIG)
         dc_oci_claim_labels(document, s->src.info.labels, sizeof s->src.info.labels);
     if (s->step == STEP_CONFIG)
         return dc_oci_config_check(document, s->image.platform, err) == 0 ? begin_layers(s, err)
                                                                           : -1;
     if ((s->step == STEP_VERSION && check_version(s, digest, err) != 0) ||
-        dc_oci_recognise(document, &kind, err) != 0)
+        dc_oci_detect_document_kind(document, &kind, err) != 0)
         return -1;
     if (kind == DC_OCI_INDEX)
-        return take_index(s, document, err);
+        return handle_image_index(s, document, err);
     if (dc_oci_manifest_parse(document, &s->manifest, err) != 0)
         return -1;
     if (s->step == STEP_CHOICES)
-        return take_choice(s, err);
+        return handle_candidate_manifest(s, err);
     s->step = STEP_CONFIG;
     return s->manifest.config.digest[0] ? get_document(s, false, s->manifest.config.digest, err)
                                         : begin_artifact(s, err);
@@ -401,7 +403,7 @@ static void on_document(void *arg, const json_t *document, const char *digest,
     /* The expected digest is gone, but the tag may point to a newer image. */
     if (why.kind == DC_NOT_FOUND && s->step == STEP_VERSION && s->expected[0])
         why.kind = DC_CHANGED;
-    if (why.kind != DC_OK || take_document(s, document, digest, &why) != 0)
+    if (why.kind != DC_OK || handle_document(s, document, digest, &why) != 0)
         registry_fail(s, &why);
     if (s->state != REGISTRY_RESOLVING)
         registry_wake(s);
@@ -413,7 +415,7 @@ static void registry_close(struct dc_stage *st)
 {
     struct source_registry *s = (struct source_registry *)st;
 
-    dc_loop_timer_disarm(s->loop, &s->later);
+    dc_loop_timer_disarm(s->loop, &s->yield_timer);
     registry_layer_close(&s->layer);
     dc_registry_client_free(s->client);
     if (s->owns_http)
@@ -467,8 +469,8 @@ static int connect_registry(struct source_registry *s, struct dc_err *err)
     s->owns_http = !s->http;
     if (s->owns_http && dc_http_new(s->loop, &s->http, err) != 0)
         return -1;
-    dc_http_limit(s->http, spec->bytes_per_s);
-    if (dc_http_route(s->http, spec, err) != 0 ||
+    dc_http_set_rate_limit(s->http, spec->bytes_per_s);
+    if (dc_http_apply_network_settings(s->http, spec, err) != 0 ||
         dc_registry_client_new(s->loop, s->http, &access, &ev, &s->client, err) != 0)
         return -1;
     const char *version = s->image.digest[0] ? s->image.digest
@@ -489,7 +491,7 @@ int dc_source_registry_open(struct dc_loop *loop, const struct dc_source_spec *s
                                   .loop = loop,
                                   .waker = waker,
                                   .options = *options,
-                                  .later.fire = later_fire,
+                                  .yield_timer.fire = on_yield_timer,
                                   .head_left =
                                       options->head_bytes ? options->head_bytes : UINT64_MAX,
                                   .piece = malloc(PIECE_BYTES)};
@@ -502,8 +504,8 @@ int dc_source_registry_open(struct dc_loop *loop, const struct dc_source_spec *s
         s->options.max_tries = 0;
     s->search.wanted = s->image.disk;
     if (dc_source_copy_make(spec, &s->spec, err) != 0 ||
-        (dc_source_has(spec, DC_TRAIT_PATH) ? open_archive(s, err)
-                                            : connect_registry(s, err)) != 0)
+        (dc_source_has_trait(spec, DC_TRAIT_PATH) ? open_archive(s, err)
+                                                  : connect_registry(s, err)) != 0)
         return -1;
     *ret = &dc_steal(s)->src;
     return 0;

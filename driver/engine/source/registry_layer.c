@@ -19,7 +19,7 @@ int registry_layer_open(struct registry_layer *l, struct dc_loop *loop,
     *l = (struct registry_layer){.blob = blob,
                                  .source = source,
                                  .top = &source->st,
-                                 .unpacks = as_it_is,
+                                 .decoder_chosen = as_it_is,
                                  .loop = loop,
                                  .waker = waker,
                                  .unpack_bytes = options->unpack_bytes,
@@ -58,7 +58,7 @@ static enum dc_pull choose_decoder(struct registry_layer *l, struct dc_err *err)
     const struct dc_codec *codec = dc_decode_find(is.format);
     if (codec && dc_decode_open(l->top, codec, &options, &l->top, err) != 0)
         return DC_PULL_FAIL;
-    l->unpacks = true;
+    l->decoder_chosen = true;
     return DC_PULL_SPAN;
 }
 
@@ -79,7 +79,7 @@ static int check_digest(const struct registry_layer *l, struct dc_err *err)
 enum dc_pull registry_layer_pull(struct registry_layer *l, struct dc_span *span,
                                  struct dc_err *err)
 {
-    enum dc_pull got = l->unpacks ? DC_PULL_SPAN : choose_decoder(l, err);
+    enum dc_pull got = l->decoder_chosen ? DC_PULL_SPAN : choose_decoder(l, err);
 
     if (got == DC_PULL_SPAN)
         got = dc_stage_pull(l->top, span, err);

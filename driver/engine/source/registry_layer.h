@@ -8,7 +8,7 @@ struct registry_layer {
     const struct dc_oci_blob *blob; /* NULL if the layer is not open. */
     struct dc_source *source;
     struct dc_stage *digest, *peek, *top;
-    bool unpacks; /* Compression detection is finished or disabled. */
+    bool decoder_chosen; /* Compression detection is finished or disabled. */
     struct dc_loop *loop;
     struct dc_waker waker;
     uint64_t unpack_bytes, history_bytes;

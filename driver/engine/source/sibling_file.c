@@ -14,13 +14,13 @@
 #include "net/url.h"
 #include "store/object.h"
 
-#define URL_MOST (64 * 1024u)
+#define URL_MAX_BYTES (64 * 1024u)
 
 /*
  * Returns the length of the directory part, with its slash, within the first `end` bytes of
  * `path`.
  */
-static size_t folder_length(const char *path, size_t end)
+static size_t directory_length(const char *path, size_t end)
 {
     const char *slash = memrchr(path, '/', end);
 
@@ -29,15 +29,15 @@ static size_t folder_length(const char *path, size_t end)
 
 static char *replace_name(const char *url, const char *name, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf made = DC_BUF(URL_MOST);
-    const size_t end = strcspn(url, "?#"), folder = folder_length(url, end);
+    dc_autobuf struct dc_buf made = DC_BUF(URL_MAX_BYTES);
+    const size_t end = strcspn(url, "?#"), directory = directory_length(url, end);
 
     /* Without a path, `name` would replace the host. */
-    if (folder <= strcspn(url, "/") + strlen("//")) {
+    if (directory <= strcspn(url, "/") + strlen("//")) {
         (void)dc_fail(err, DC_BAD_INPUT, 0, "the url has no path; expected that of a file");
         return NULL;
     }
-    (void)dc_buf_add(&made, url, folder);
+    (void)dc_buf_add(&made, url, directory);
     (void)dc_buf_add_escaped(&made, name, "");
     if (dc_buf_adds(&made, url + end))
         return dc_buf_steal(&made);
@@ -64,7 +64,7 @@ static char *locate_object(const char *url, const char *name, struct dc_err *err
 static char *locate_url(const char *text, const char *name, struct dc_err *err)
 {
     DC_AUTO(dc_url_done) struct dc_url url = {0};
-    dc_autobuf struct dc_buf whole = DC_BUF(URL_MOST);
+    dc_autobuf struct dc_buf whole = DC_BUF(URL_MAX_BYTES);
 
     if (dc_url_parse(text, &url, err) != 0)
         return NULL;
@@ -86,15 +86,15 @@ static char *locate_url(const char *text, const char *name, struct dc_err *err)
  * Returns true if the canonical path `file` is directly in the directory `path` or, if `path`
  * is a file, in the same directory. Symlinks in `path` are resolved.
  */
-static bool is_beside(const char *file, const char *path, bool is_folder)
+static bool is_in_same_directory(const char *file, const char *path, bool is_directory)
 {
     dc_autofree char *real = realpath(path, NULL);
-    const size_t len = folder_length(file, strlen(file));
+    const size_t len = directory_length(file, strlen(file));
 
-    if (real && is_folder)
+    if (real && is_directory)
         return strlen(real) == (len > 1 ? len - 1 : len) &&
                strncmp(file, real, strlen(real)) == 0;
-    return real && folder_length(real, strlen(real)) == len && strncmp(file, real, len) == 0;
+    return real && directory_length(real, strlen(real)) == len && strncmp(file, real, len) == 0;
 }
 
 /*
@@ -104,18 +104,18 @@ static bool is_beside(const char *file, const char *path, bool is_folder)
  */
 static char *locate_file(const char *path, const char *name, struct dc_err *err)
 {
-    const int len = (int)folder_length(path, strlen(path));
-    dc_autofree char *folder = dc_asprintf("%.*s.", len, path);
+    const int len = (int)directory_length(path, strlen(path));
+    dc_autofree char *directory = dc_asprintf("%.*s.", len, path);
     dc_autofree char *given = dc_asprintf("%.*s%s", len, path, name);
-    dc_autofree char *real = given && folder ? realpath(given, NULL) : NULL;
+    dc_autofree char *real = given && directory ? realpath(given, NULL) : NULL;
     struct stat st;
 
-    if (!given || !folder)
+    if (!given || !directory)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "path of a file");
     else if (!real || stat(real, &st) != 0)
         (void)dc_fail(err, errno == EACCES ? DC_DENIED : DC_NOT_FOUND, errno, "open %s", given);
-    else if (!S_ISREG(st.st_mode) ||
-             !(is_beside(real, folder, true) || is_beside(real, path, false)))
+    else if (!S_ISREG(st.st_mode) || !(is_in_same_directory(real, directory, true) ||
+                                       is_in_same_directory(real, path, false)))
         (void)dc_fail(
             err, DC_UNSUPPORTED, 0,
             "%s is not a regular file, or is a link out of its folder; put the file itself "
@@ -129,11 +129,11 @@ static char *locate_file(const char *path, const char *name, struct dc_err *err)
 /*
  * In the sandbox, the parent process resolves symlinks, both here and when the file is opened.
  */
-static char *locate_confined(const char *path, const char *name, struct dc_err *err)
+static char *locate_sandboxed(const char *path, const char *name, struct dc_err *err)
 {
     if (dc_broker()->check_sibling(name, err) != 0)
         return NULL;
-    char *given = dc_asprintf("%.*s%s", (int)folder_length(path, strlen(path)), path, name);
+    char *given = dc_asprintf("%.*s%s", (int)directory_length(path, strlen(path)), path, name);
     if (!given)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "path of a file");
     return given;
@@ -143,7 +143,7 @@ char *source_sibling_locate(const struct dc_source_spec *spec, const char *name,
                             struct dc_err *err)
 {
     assert(name[0] && name[0] != '.' && !strchr(name, '/'));
-    if (dc_source_has(spec, DC_TRAIT_PATH))
-        return (dc_broker() ? locate_confined : locate_file)(spec->url, name, err);
-    return (dc_object_url_is(spec->url) ? locate_object : locate_url)(spec->url, name, err);
+    if (dc_source_has_trait(spec, DC_TRAIT_PATH))
+        return (dc_broker() ? locate_sandboxed : locate_file)(spec->url, name, err);
+    return (dc_is_object_url(spec->url) ? locate_object : locate_url)(spec->url, name, err);
 }

@@ -58,11 +58,11 @@ static int open_encrypted(struct dc_loop *loop, const struct dc_source_spec *spe
     struct dc_source_options as_stored = *options;
     struct dc_source *source;
 
-    if (!dc_source_has(spec, DC_TRAIT_KEY))
+    if (!dc_source_has_trait(spec, DC_TRAIT_KEY))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a key is for a backup in a bucket, on a web server or in a file");
     stored.key = NULL;
-    as_stored.keeps = 0;
+    as_stored.max_kept_buffers = 0;
     as_stored.total_bytes = 0;
     if (open_kind(loop, &stored, &as_stored, waker, &source, err) != 0)
         return -1;
@@ -78,9 +78,9 @@ int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                    const struct dc_source_options *options, struct dc_waker waker,
                    struct dc_source **ret, struct dc_err *err)
 {
-    if (dc_source_has(spec, DC_TRAIT_NEEDS_URL) && (!spec->url || !spec->url[0]))
+    if (dc_source_has_trait(spec, DC_TRAIT_NEEDS_URL) && (!spec->url || !spec->url[0]))
         return dc_fail(err, DC_BAD_INPUT, 0, "the source has no url");
-    if (dc_source_has(spec, DC_TRAIT_SIBLINGS) && dc_chain_is_index(spec->url))
+    if (dc_source_has_trait(spec, DC_TRAIT_SIBLINGS) && dc_chain_is_index(spec->url))
         return dc_source_chain_open(loop, spec, options, waker, ret, err);
     return (spec->key ? open_encrypted : open_kind)(loop, spec, options, waker, ret, err);
 }

@@ -21,21 +21,22 @@ struct dc_http;
 struct dc_http_head;
 struct dc_loop;
 struct dc_registry_client;
-struct dc_source_ahead;
+struct dc_parallel_ranges;
 
-#define DC_SOURCE_WAITS 256
+#define DC_WAIT_REASON_SIZE 256
 
 /*
  * What to do if a resumed HTTP download has the same size but a different ETag or date, which
  * can mean either another mirror or a new version.
  */
-enum dc_other_tag {
-    DC_OTHER_TAG_UNDECIDED, /* Treated as DC_OTHER_TAG_REFUSED until the caller decides. */
-    DC_OTHER_TAG_REFUSED,   /* Fail with DC_CHANGED. */
+enum dc_etag_change {
+    DC_ETAG_CHANGE_UNDECIDED, /* Treated as DC_ETAG_CHANGE_FAIL until the caller decides. */
+    DC_ETAG_CHANGE_FAIL,      /* Fail with DC_CHANGED. */
     /* The next two values require that this source alone reads the whole file, in order. */
-    DC_OTHER_TAG_COMPARED, /* Restart, and check that the bytes received so far are the same. */
+    /* Restart, and check that the bytes received so far are the same. */
+    DC_ETAG_CHANGE_COMPARE,
     /* Continue, because the whole file's checksum is verified at the end. */
-    DC_OTHER_TAG_CHECKED,
+    DC_ETAG_CHANGE_CONTINUE,
 };
 
 /* How an HTTP source may use range requests. */
@@ -64,28 +65,31 @@ struct dc_source {
      * `info` is valid, except for its format. Set by the first DC_PULL_SPAN or DC_PULL_END at
      * the latest.
      */
-    bool known;
+    bool has_info;
     struct dc_source_info info;
-    uint64_t pulled;             /* Bytes delivered. */
-    uint64_t held;               /* Bytes received but not yet delivered. */
-    uint32_t retries;            /* Number of reconnections. */
-    char waits[DC_SOURCE_WAITS]; /* Message that explains a wait of several seconds, or "". */
+    uint64_t pulled;   /* Bytes delivered. */
+    uint64_t buffered; /* Bytes received but not yet delivered. */
+    uint32_t retries;  /* Number of reconnections. */
+    /* Message that explains a wait of several seconds, or "". */
+    char wait_reason[DC_WAIT_REASON_SIZE];
     /*
      * The source failed because the server does not honour ranges, even if it advertised them.
      */
-    bool whole_only;
-    bool failed_at_range;        /* A range request failed, so a plain GET may succeed. */
-    enum dc_other_tag other_tag; /* Set by the caller. */
+    bool ignores_ranges;
+    bool failed_at_range; /* A range request failed, so a plain GET may succeed. */
+    enum dc_etag_change on_etag_change; /* Set by the caller. */
     size_t head_cache_bytes; /* Set by the caller: size limit for source/http/head_cache.h. */
     /* Set by the caller once it has read the image's tables and will rarely seek back. */
     bool reads_forward;
-    bool mirror; /* `info.validator` is one mirror's ETag, which other mirrors may not share. */
-    bool renamed; /* A response was rejected only because its ETag or date differed. */
+    /* `info.validator` is one mirror's ETag, which other mirrors may not share. */
+    bool has_mirror_etag;
+    /* A response was rejected only because its ETag or date differed. */
+    bool validator_differs;
     /*
      * The download continued under another validator, so `info.validator` does not cover all
      * the data.
      */
-    bool moved;
+    bool switched_mirror;
     /* All HTTP validators, in dc_version_print() format. If "", use `info.validator`. */
     char validators[DC_VERSION_TEXT];
     /*
@@ -108,27 +112,28 @@ void dc_source_copy_version(struct dc_source *src, const struct dc_source *inner
  * Returns the length of the zero span to deliver from a hole with `left` bytes remaining. It
  * exceeds the span's capacity only if `span->whole_holes` is set.
  */
-uint64_t dc_source_hole(const struct dc_span *span, uint64_t left);
+uint64_t dc_source_zero_span_length(const struct dc_span *span, uint64_t left);
 
 /* Options for reading a source. Initialize with dc_source_options_default(). */
 struct dc_source_options {
     const char *validator; /* Required version (copied), or NULL for any. */
     uint64_t total_bytes;  /* Required size, or 0 for any. */
     uint64_t head_bytes;   /* If nonzero, probe only this many bytes, without retries. */
-    bool skips; /* If the server ignores a range, extract the range from the full response. */
+    /* If the server ignores a range, extract the range from the full response. */
+    bool accepts_whole_file;
     size_t buffer_bytes; /* Maximum bytes received but not yet pulled. */
     /*
      * How many of the caller's buffers the source may keep to receive into. If 0, it copies
      * from its own buffer.
      */
-    unsigned keeps;
+    unsigned max_kept_buffers;
     /* Shared HTTP client that outlives the source, or NULL for a private one. */
     struct dc_http *http;
     /*
      * Enables parallel range requests (source/http/parallel_ranges.h). Requires `http`. May be
      * NULL.
      */
-    struct dc_source_ahead *ahead;
+    struct dc_parallel_ranges *parallel_ranges;
     unsigned max_tries;        /* Maximum consecutive retries without progress. */
     struct dc_backoff backoff; /* Delay between retries. */
     uint32_t stall_timeout_s;  /* Used unless the source spec sets a timeout. */
@@ -154,7 +159,7 @@ struct dc_source_options {
      * means the whole file.
      */
     uint64_t window_at, window_bytes;
-    bool plain_get; /* Never send a Range header. Requires `skips`. */
+    bool plain_get; /* Never send a Range header. Requires `accepts_whole_file`. */
     /* Do not retry 401 and 403 as if they meant "too many connections". */
     bool denial_is_final;
     /* For S3: send a HEAD request, so that `on_head` receives the object's checksum. */
@@ -184,7 +189,7 @@ void dc_source_options_default(struct dc_source_options *ret);
  *   DC_NOT_FOUND, DC_DENIED, DC_BAD_INPUT
  *   DC_REMOTE, DC_TIMEOUT  once the retries are exhausted
  *   DC_CHANGED             if the file changes or does not match `options->validator`
- *   DC_UNSUPPORTED         if the server ignores a range and `options->skips` is not set
+ *   DC_UNSUPPORTED         if the server ignores a range, without `accepts_whole_file`
  *
  * A source keeps retrying while others on the same HTTP client make progress, since the server
  * may just be limiting connections. Seeks fail with DC_UNSUPPORTED, DC_BAD_INPUT or

@@ -97,7 +97,7 @@ static enum dc_pull stream_read(struct source_stream *s, void *to, size_t cap, s
     return n == 0 ? DC_PULL_END : DC_PULL_SPAN;
 }
 
-static enum dc_pull stream_hand_out(struct source_stream *s, struct dc_span *span, size_t len)
+static enum dc_pull stream_emit_span(struct source_stream *s, struct dc_span *span, size_t len)
 {
     span->kind = DC_SPAN_DATA;
     span->off = s->src.pulled;
@@ -137,7 +137,7 @@ static enum dc_pull stream_pull_kept(struct source_stream *s, struct dc_span *sp
     }
     span->buf = s->kept.buf;
     span->cap = s->kept.cap;
-    (void)stream_hand_out(s, span, (size_t)s->kept.len);
+    (void)stream_emit_span(s, span, (size_t)s->kept.len);
     s->kept = (struct dc_span){.buf = borrowed.buf, .cap = borrowed.cap};
     return DC_PULL_SPAN;
 }
@@ -150,7 +150,7 @@ static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struc
     if (span->keep && st->keeps > 0)
         return stream_pull_kept(s, span, err);
     enum dc_pull got = stream_read(s, span->buf, span->cap, &n, err);
-    return got == DC_PULL_SPAN ? stream_hand_out(s, span, n) : got;
+    return got == DC_PULL_SPAN ? stream_emit_span(s, span, n) : got;
 }
 
 static void stream_close(struct dc_stage *st)
@@ -210,8 +210,8 @@ int dc_source_stream_open(struct dc_loop *loop, const struct dc_source_spec *spe
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "stream source");
     *s = (struct source_stream){
-        .src.st = {.ops = &stream_ops, .keeps = DC_MIN(options->keeps, 1u)},
-        .src.known = true,
+        .src.st = {.ops = &stream_ops, .keeps = DC_MIN(options->max_kept_buffers, 1u)},
+        .src.has_info = true,
         .src.info.served_bytes = bytes,
         .loop = loop,
         .waker = waker,

@@ -23,7 +23,7 @@
 #include "source/sibling_file.h"
 
 #define VALIDATOR "extents:"
-enum { LOOKS_MOST = 4 }; /* Files probed concurrently. A disk may have a thousand. */
+enum { MAX_PROBES = 4 }; /* Files probed concurrently. A disk may have a thousand. */
 
 struct extent_files {
     struct dc_source src;
@@ -34,9 +34,10 @@ struct extent_files {
     bool owns_http;
     struct dc_vmdk_layout *layout;
 
-    struct dc_source *looks[LOOKS_MOST]; /* The probe of extent i is at index i % LOOKS_MOST. */
-    size_t surveyed, asked;              /* Number of extent probes finished and started. */
-    uint8_t head[DC_VMDK_SECTOR];        /* First sector of the extent being probed. */
+    /* The probe of extent i is at index i % MAX_PROBES. */
+    struct dc_source *probes[MAX_PROBES];
+    size_t probed, started;       /* Number of extent probes finished and started. */
+    uint8_t head[DC_VMDK_SECTOR]; /* First sector of the extent being probed. */
     size_t have;
 
     uint64_t pos, end;             /* Next offset to deliver, and end of the range to read. */
@@ -63,8 +64,9 @@ static int open_file(struct extent_files *s, const struct dc_vmdk_extent *x,
     spec.url = url;
     options.validator = x->validators[0] ? x->validators : NULL;
     options.total_bytes = x->file_bytes;
-    return (dc_source_has(&spec, DC_TRAIT_PATH) ? dc_source_file_open : dc_source_http_open)(
-        s->loop, &spec, &options, s->waker, ret, err);
+    return (dc_source_has_trait(&spec, DC_TRAIT_PATH)
+                ? dc_source_file_open
+                : dc_source_http_open)(s->loop, &spec, &options, s->waker, ret, err);
 }
 
 static void close_file(struct extent_files *s, struct dc_source **file)
@@ -83,11 +85,12 @@ static enum dc_pull fail_extent(const struct dc_vmdk_extent *x, struct dc_err *e
 
 /* --- Probing the extent files --- */
 
-static enum dc_pull fail_survey(const struct extent_files *s, const struct dc_vmdk_extent *x,
-                                struct dc_err *err)
+static enum dc_pull fail_probe(const struct extent_files *s, const struct dc_vmdk_extent *x,
+                               struct dc_err *err)
 {
     const struct dc_err why = *err;
-    const bool signs = why.kind == DC_DENIED && dc_source_has(&s->spec.spec, DC_TRAIT_WEB) &&
+    const bool signs = why.kind == DC_DENIED &&
+                       dc_source_has_trait(&s->spec.spec, DC_TRAIT_WEB) &&
                        strchr(s->spec.spec.url, '?');
 
     if (why.kind != DC_NOT_FOUND && !signs)
@@ -113,12 +116,12 @@ static enum dc_pull read_head(struct extent_files *s, struct dc_source *file,
         memcpy(s->head + s->have, piece, len);
         s->have += len;
     }
-    memcpy(s->src.waits, file->waits, sizeof s->src.waits);
+    memcpy(s->src.wait_reason, file->wait_reason, sizeof s->src.wait_reason);
     return got;
 }
 
-static int take_head(struct extent_files *s, struct dc_vmdk_extent *x,
-                     const struct dc_source *file, struct dc_err *err)
+static int record_extent_info(struct extent_files *s, struct dc_vmdk_extent *x,
+                              const struct dc_source *file, struct dc_err *err)
 {
     const uint64_t bytes = file->info.served_bytes;
 
@@ -143,7 +146,7 @@ static int take_head(struct extent_files *s, struct dc_vmdk_extent *x,
     memcpy(x->validator, file->info.validator, sizeof x->validator);
     (void)snprintf(x->validators, sizeof x->validators, "%s", dc_source_get_validators(file));
     s->src.has_weak_version |= file->has_weak_version;
-    s->src.mirror |= file->mirror;
+    s->src.has_mirror_etag |= file->has_mirror_etag;
     return 0;
 }
 
@@ -180,34 +183,34 @@ static int join_validators(struct extent_files *s, struct dc_err *err)
     return 0;
 }
 
-static enum dc_pull ask_ahead(struct extent_files *s, struct dc_err *err)
+static enum dc_pull start_probes(struct extent_files *s, struct dc_err *err)
 {
-    for (; s->asked < DC_MIN(s->layout->n, s->surveyed + LOOKS_MOST); s->asked++) {
-        const struct dc_vmdk_extent *x = &s->layout->extents[s->asked];
-        struct dc_source **look = &s->looks[s->asked % LOOKS_MOST];
+    for (; s->started < DC_MIN(s->layout->n, s->probed + MAX_PROBES); s->started++) {
+        const struct dc_vmdk_extent *x = &s->layout->extents[s->started];
+        struct dc_source **look = &s->probes[s->started % MAX_PROBES];
 
         if (x->name && (open_file(s, x, look, err) != 0 ||
                         dc_stage_seek(&(*look)->st, 0, sizeof s->head, err) != 0))
-            return fail_survey(s, x, err);
+            return fail_probe(s, x, err);
     }
     return DC_PULL_SPAN;
 }
 
-enum dc_pull dc_source_extents_survey(struct dc_source *src, struct dc_err *err)
+enum dc_pull dc_source_extents_probe(struct dc_source *src, struct dc_err *err)
 {
     struct extent_files *s = (struct extent_files *)src;
 
-    for (; s->surveyed < s->layout->n; s->surveyed++) {
-        struct dc_vmdk_extent *x = &s->layout->extents[s->surveyed];
-        struct dc_source **look = &s->looks[s->surveyed % LOOKS_MOST];
+    for (; s->probed < s->layout->n; s->probed++) {
+        struct dc_vmdk_extent *x = &s->layout->extents[s->probed];
+        struct dc_source **look = &s->probes[s->probed % MAX_PROBES];
 
-        if (ask_ahead(s, err) == DC_PULL_FAIL)
+        if (start_probes(s, err) == DC_PULL_FAIL)
             return DC_PULL_FAIL;
         enum dc_pull got = *look ? read_head(s, *look, err) : DC_PULL_END;
         if (got == DC_PULL_WAIT)
             return got;
-        if (got == DC_PULL_FAIL || (*look && take_head(s, x, *look, err) != 0))
-            return fail_survey(s, x, err);
+        if (got == DC_PULL_FAIL || (*look && record_extent_info(s, x, *look, err) != 0))
+            return fail_probe(s, x, err);
         close_file(s, look);
         s->have = 0;
         x->file_off = src->info.served_bytes;
@@ -219,7 +222,7 @@ enum dc_pull dc_source_extents_survey(struct dc_source *src, struct dc_err *err)
                       "blank");
         return DC_PULL_FAIL;
     }
-    src->known = src->info.seekable = true;
+    src->has_info = src->info.seekable = true;
     return join_validators(s, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
 }
 
@@ -249,7 +252,7 @@ static struct dc_vmdk_extent *find_file(const struct extent_files *s)
  * Opens the file that contains `s->pos` and seeks there. An unseekable file is left at or
  * before that offset.
  */
-static int approach_position(struct extent_files *s, struct dc_err *err)
+static int seek_extent_file(struct extent_files *s, struct dc_err *err)
 {
     struct dc_vmdk_extent *x = find_file(s);
     const uint64_t at = s->pos - x->file_off, end = DC_MIN(s->end - x->file_off, x->file_bytes);
@@ -279,7 +282,7 @@ static enum dc_pull finish_file(struct extent_files *s, struct dc_err *err)
     char byte = 0;
     struct dc_span span = {.buf = &byte, .cap = 1};
 
-    if (!dc_source_has(&s->spec.spec, DC_TRAIT_PATH))
+    if (!dc_source_has_trait(&s->spec.spec, DC_TRAIT_PATH))
         return DC_PULL_SPAN;
     s->file_pos = s->file_end = s->extent->file_bytes;
     if (dc_stage_seek(&s->file->st, s->file_pos, 1, err) != 0)
@@ -299,8 +302,8 @@ static enum dc_pull pull_file(struct extent_files *s, struct dc_span *span, stru
     struct dc_span part = {.buf = span->buf, .cap = (size_t)DC_MIN(left, span->cap)};
     enum dc_pull got = dc_stage_pull(&s->file->st, &part, err);
 
-    memcpy(s->src.waits, s->file->waits, sizeof s->src.waits);
-    s->src.held = s->file->held;
+    memcpy(s->src.wait_reason, s->file->wait_reason, sizeof s->src.wait_reason);
+    s->src.buffered = s->file->buffered;
     if (got == DC_PULL_END) {
         (void)dc_fail(err, DC_CHANGED, 0, "it ends at byte %" PRIu64 ", and had %" PRIu64,
                       s->file_pos, s->extent->file_bytes);
@@ -324,8 +327,8 @@ static enum dc_pull extents_pull(struct dc_stage *st, struct dc_span *span, stru
     if (s->pos >= s->end)
         return DC_PULL_END;
     do {
-        got = approach_position(s, err) == 0 ? pull_file(s, span, err) : DC_PULL_FAIL;
-        if (got == DC_PULL_FAIL && s->file && s->file->whole_only) {
+        got = seek_extent_file(s, err) == 0 ? pull_file(s, span, err) : DC_PULL_FAIL;
+        if (got == DC_PULL_FAIL && s->file && s->file->ignores_ranges) {
             /* The server advertised ranges but does not honour them. Read sequentially. */
             dc_err_clear(err);
             close_file(s, &s->file);
@@ -359,8 +362,8 @@ static void extents_close(struct dc_stage *st)
 {
     struct extent_files *s = (struct extent_files *)st;
 
-    for (size_t i = 0; i < LOOKS_MOST; i++)
-        close_file(s, &s->looks[i]);
+    for (size_t i = 0; i < MAX_PROBES; i++)
+        close_file(s, &s->probes[i]);
     close_file(s, &s->file);
     if (s->owns_http)
         dc_http_free(s->options.http);
@@ -395,13 +398,14 @@ int dc_source_extents_open(struct dc_loop *loop, const struct dc_source_spec *sp
                                .loop = loop,
                                .waker = waker,
                                .options = *options,
-                               .owns_http = !options->http && dc_source_has(spec, DC_TRAIT_WEB),
+                               .owns_http =
+                                   !options->http && dc_source_has_trait(spec, DC_TRAIT_WEB),
                                .layout = dc_vmdk_layout_ref(layout),
                                .end = UINT64_MAX};
     if (options->head_bytes > 0) /* The caller of a probe does its own retries. */
         s->options.max_tries = 0;
     s->options.head_bytes = 0;
-    s->options.keeps = 0;
+    s->options.max_kept_buffers = 0;
     if (dc_source_copy_make(spec, &s->spec, err) != 0 ||
         (s->owns_http && dc_http_new(loop, &s->options.http, err) != 0))
         return -1;

@@ -19,7 +19,7 @@ bool dc_extents_is_validator(const char *validator);
 /*
  * Opens the extent files as one source. `spec` is the descriptor's HTTP or file source, and is
  * copied. The options `validator`, `total_bytes` and `head_bytes` do not apply to the files.
- * Takes a reference to `layout`. Pulls and seeks are allowed once dc_source_extents_survey()
+ * Takes a reference to `layout`. Pulls and seeks are allowed once dc_source_extents_probe()
  * has completed for that layout, on any source.
  */
 int dc_source_extents_open(struct dc_loop *loop, const struct dc_source_spec *spec,
@@ -31,4 +31,4 @@ int dc_source_extents_open(struct dc_loop *loop, const struct dc_source_spec *sp
  * `src->info`. Call again after DC_PULL_WAIT. Returns DC_PULL_SPAN once all files have been
  * found to match the descriptor.
  */
-enum dc_pull dc_source_extents_survey(struct dc_source *src, struct dc_err *err);
+enum dc_pull dc_source_extents_probe(struct dc_source *src, struct dc_err *err);

@@ -12,12 +12,13 @@
 /* Covers the headers of several small files, or part of a zip's central directory. */
 #define WINDOW_BYTES (64 * DC_KIB)
 /* Reading through a smaller gap is faster than a new request. */
-#define SEEK_LEAST (256 * DC_KIB)
-enum { TURN_PIECES = 64 }; /* Yield to the event loop after skipping this many buffers. */
+#define SEEK_MIN_BYTES (256 * DC_KIB)
+/* Yield to the event loop after skipping this many buffers. */
+enum { PIECES_BEFORE_YIELD = 64 };
 
-static void later_fire(struct dc_loop_timer *t)
+static void on_yield_timer(struct dc_loop_timer *t)
 {
-    struct wrapper_reader *r = dc_container_of(t, struct wrapper_reader, later);
+    struct wrapper_reader *r = dc_container_of(t, struct wrapper_reader, yield_timer);
 
     r->waker.wake(r->waker.arg);
 }
@@ -26,14 +27,14 @@ int reader_init(struct wrapper_reader *r, struct dc_err *err)
 {
     uint64_t taken = 0;
 
-    r->later.fire = later_fire;
+    r->yield_timer.fire = on_yield_timer;
     return input_queue_init(&r->input, r->up, r->memory, &taken, err);
 }
 
 void reader_done(struct wrapper_reader *r)
 {
     if (r->loop)
-        dc_loop_timer_disarm(r->loop, &r->later);
+        dc_loop_timer_disarm(r->loop, &r->yield_timer);
     input_queue_done(&r->input);
     r->input = (struct input_queue){0};
 }
@@ -55,7 +56,7 @@ int reader_seek(struct wrapper_reader *r, uint64_t off, struct dc_err *err)
     if (off >= r->total)
         return dc_fail(err, DC_CORRUPT, 0, "the archive ends too early");
     return seek_window(
-        r, off, r->reads_on ? r->total - off : DC_MIN(WINDOW_BYTES, r->total - off), err);
+        r, off, r->reads_content ? r->total - off : DC_MIN(WINDOW_BYTES, r->total - off), err);
 }
 
 int reader_restart(struct wrapper_reader *r, struct dc_err *err)
@@ -64,11 +65,11 @@ int reader_restart(struct wrapper_reader *r, struct dc_err *err)
     return seek_window(r, 0, UINT64_MAX, err);
 }
 
-void reader_use(struct wrapper_reader *r, size_t n)
+void reader_consume(struct wrapper_reader *r, size_t n)
 {
     r->at += n;
     if (n > 0)
-        (void)input_queue_use(&r->input, n);
+        (void)input_queue_consume(&r->input, n);
 }
 
 void reader_skip(struct wrapper_reader *r, uint64_t n)
@@ -76,7 +77,7 @@ void reader_skip(struct wrapper_reader *r, uint64_t n)
     r->skip += n;
 }
 
-bool reader_is_cut(const struct wrapper_reader *r)
+bool reader_is_truncated(const struct wrapper_reader *r)
 {
     return r->total > 0 ? r->at + r->skip > r->total : r->skip > 0;
 }
@@ -89,10 +90,10 @@ static enum dc_pull skip_pieces(struct wrapper_reader *r)
         size_t n = (size_t)DC_MIN(r->skip, (uint64_t)(p->len - p->used));
 
         r->skip -= n;
-        reader_use(r, n);
-        if (r->loop && ++r->pieces == TURN_PIECES) {
+        reader_consume(r, n);
+        if (r->loop && ++r->pieces == PIECES_BEFORE_YIELD) {
             r->pieces = 0;
-            dc_loop_timer_arm(r->loop, &r->later, 0);
+            dc_loop_timer_arm(r->loop, &r->yield_timer, 0);
             return DC_PULL_WAIT;
         }
     }
@@ -116,7 +117,7 @@ static enum dc_pull pull_pieces(struct wrapper_reader *r, struct dc_err *err)
 /* Reads more input, and requests the next range when the current one ends. */
 static enum dc_pull fill_input(struct wrapper_reader *r, struct dc_err *err)
 {
-    bool far = r->total > 0 && r->skip >= SEEK_LEAST;
+    bool far = r->total > 0 && r->skip >= SEEK_MIN_BYTES;
 
     if (far && r->at + r->skip < r->total && reader_seek(r, r->at + r->skip, err) != 0)
         return DC_PULL_FAIL;
@@ -126,8 +127,8 @@ static enum dc_pull fill_input(struct wrapper_reader *r, struct dc_err *err)
     return reader_seek(r, r->at + r->skip, err) == 0 ? pull_pieces(r, err) : DC_PULL_FAIL;
 }
 
-enum dc_pull reader_get(struct wrapper_reader *r, const uint8_t **ret, size_t *ret_len,
-                        struct dc_err *err)
+enum dc_pull reader_peek(struct wrapper_reader *r, const uint8_t **ret, size_t *ret_len,
+                         struct dc_err *err)
 {
     for (;;) {
         enum dc_pull got = skip_pieces(r);
@@ -153,14 +154,14 @@ enum dc_pull reader_collect(struct wrapper_reader *r, void *to, size_t want, siz
     while (*have < want) {
         const uint8_t *data = NULL;
         size_t len = 0;
-        enum dc_pull got = reader_get(r, &data, &len, err);
+        enum dc_pull got = reader_peek(r, &data, &len, err);
 
         if (got != DC_PULL_SPAN)
             return got;
         len = DC_MIN(len, want - *have);
         memcpy((char *)to + *have, data, len);
         *have += len;
-        reader_use(r, len);
+        reader_consume(r, len);
     }
     return DC_PULL_SPAN;
 }

@@ -16,14 +16,14 @@ struct wrapper_reader {
     struct dc_loop *loop; /* May be NULL in tests. Long skips then do not yield. */
     struct dc_waker waker;
     /* File content is read too, so request everything up to the archive's end. */
-    bool reads_on;
+    bool reads_content;
 
     /* --- Private --- */
     struct input_queue input;
     uint64_t at, skip; /* Current offset, and bytes still to skip from there. */
     struct dc_err err; /* Upstream error, reported once the data before it is consumed. */
     unsigned pieces;   /* Buffers skipped since the last yield. */
-    struct dc_loop_timer later; /* Resumes a long skip after yielding. */
+    struct dc_loop_timer yield_timer; /* Resumes a long skip after yielding. */
 };
 
 /*
@@ -35,12 +35,12 @@ int reader_init(struct wrapper_reader *r, struct dc_err *err);
 void reader_done(struct wrapper_reader *r);
 
 /*
- * Gets at least one byte of input, to be consumed with reader_use(). Returns DC_PULL_END at the
- * end of the archive.
+ * Gets at least one byte of input, to be consumed with reader_consume(). Returns DC_PULL_END at
+ * the end of the archive.
  */
-enum dc_pull reader_get(struct wrapper_reader *r, const uint8_t **ret, size_t *ret_len,
-                        struct dc_err *err);
-void reader_use(struct wrapper_reader *r, size_t n);
+enum dc_pull reader_peek(struct wrapper_reader *r, const uint8_t **ret, size_t *ret_len,
+                         struct dc_err *err);
+void reader_consume(struct wrapper_reader *r, size_t n);
 /*
  * Copies input to `to` until `*have` reaches `want`, then returns DC_PULL_SPAN. Returns
  * DC_PULL_END if the archive ends first.
@@ -50,7 +50,7 @@ enum dc_pull reader_collect(struct wrapper_reader *r, void *to, size_t want, siz
 /* Skips the next `n` bytes. */
 void reader_skip(struct wrapper_reader *r, uint64_t n);
 /* After DC_PULL_END, returns true if the archive ended inside a skipped range. */
-bool reader_is_cut(const struct wrapper_reader *r);
+bool reader_is_truncated(const struct wrapper_reader *r);
 /* Seeks to `off`. The archive must be seekable. */
 int reader_seek(struct wrapper_reader *r, uint64_t off, struct dc_err *err);
 /* Rewinds the archive and switches to sequential reading. */

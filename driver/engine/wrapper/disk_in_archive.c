@@ -41,10 +41,10 @@ static const char *const late_algorithms[] = {"sha1", "sha256"};
 enum wrapper_state {
     WRAPPER_SEARCHING,
     WRAPPER_LOCATING, /* The disk is known, but not the offset of its content. */
-    WRAPPER_HANDING_OUT,
+    WRAPPER_DELIVERING,
     WRAPPER_HOLDING,  /* A file has been delivered, and the caller decides how to continue. */
     WRAPPER_CHECKING, /* Checking the remaining files for other disks. */
-    WRAPPER_PASSING,  /* Reading the rest of the archive for its checksum. */
+    WRAPPER_DRAINING, /* Reading the rest of the archive for its checksum. */
     WRAPPER_ENDED,
 };
 
@@ -53,18 +53,18 @@ struct wrapper {
     enum wrapper_state state;
     const char *format; /* A static string. */
     bool by_range, whole;
-    bool alone; /* The archive is known to have no other disk. */
-    bool holds; /* Stop at the end of the current file. */
+    bool has_single_disk;  /* The archive is known to have no other disk. */
+    bool stops_after_file; /* Stop at the end of the current file. */
     char *wanted;
     struct wrapper_reader reader;
     struct wrapper_files files;
-    struct wrapper_choice choice;
-    struct dc_wrapped *disk;
+    struct disk_selection choice;
+    struct dc_archive_member *disk;
     dc_wrapper_wants *wants; /* Selects further files of a multi-file disk, or NULL. */
     void *wants_arg;
-    struct dc_wrapped *next; /* The last file selected by `wants`. */
-    unsigned chunks;         /* Chunks of a chunked disk started so far. */
-    uint64_t chunk_off;      /* Offset of the current chunk in the reassembled file. */
+    struct dc_archive_member *next; /* The last file selected by `wants`. */
+    unsigned chunks;                /* Chunks of a chunked disk started so far. */
+    uint64_t chunk_off;             /* Offset of the current chunk in the reassembled file. */
     struct wrapper_content content;
     struct ova ova;
     /* Used while `disk->awaits_manifest` is set. */
@@ -72,14 +72,14 @@ struct wrapper {
     struct xva *xva; /* NULL unless the archive is an XVA. */
 };
 
-struct dc_wrapped *dc_wrapped_ref(struct dc_wrapped *disk)
+struct dc_archive_member *dc_archive_member_ref(struct dc_archive_member *disk)
 {
     if (disk)
         disk->users++;
     return disk;
 }
 
-void dc_wrapped_unref(struct dc_wrapped *disk)
+void dc_archive_member_unref(struct dc_archive_member *disk)
 {
     if (!disk || --disk->users > 0)
         return;
@@ -98,7 +98,7 @@ static const char *known_format(const char *format)
     return NULL;
 }
 
-bool dc_wrapper_knows(const char *format)
+bool dc_wrapper_supports_format(const char *format)
 {
     return known_format(format) != NULL;
 }
@@ -110,7 +110,7 @@ int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err)
     const char *slash = strrchr(path, '/');
     struct dc_piece piece;
 
-    if (!dc_name_is_piece(path, &piece) ||
+    if (!dc_name_is_split_piece(path, &piece) ||
         (piece.may_be_whole && dc_name_is_disk(path) && bytes > 0 && bytes < extent))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -163,17 +163,17 @@ static int compare_late_sums(struct wrapper *w, struct dc_err *err)
 }
 
 /* Checks that `file` is readable, and replaces `*kept` with a copy of it. */
-static int keep_file(struct wrapper *w, struct dc_wrapped *file, struct dc_wrapped **kept,
-                     struct dc_err *err)
+static int keep_file(struct wrapper *w, struct dc_archive_member *file,
+                     struct dc_archive_member **kept, struct dc_err *err)
 {
-    if (file->refused)
+    if (file->unsupported_reason)
         return dc_fail(err, DC_UNSUPPORTED, 0, "%.200s in the %s is %s", file->name, w->format,
-                       file->refused);
+                       file->unsupported_reason);
     if (w->reader.total > 0 &&
         (file->off > w->reader.total || file->stored > w->reader.total - file->off))
         return dc_fail(err, DC_CORRUPT, 0, "the %s ends inside %.200s; fetch it again",
                        w->format, file->name);
-    dc_wrapped_unref(*kept);
+    dc_archive_member_unref(*kept);
     *kept = malloc(sizeof **kept);
     if (!*kept)
         return dc_fail(err, DC_NO_MEMORY, 0, "disk in an archive");
@@ -184,31 +184,33 @@ static int keep_file(struct wrapper *w, struct dc_wrapped *file, struct dc_wrapp
 }
 
 /* Returns the decompressed size, or 0 if a streamed zip has not given it yet. */
-static uint64_t count_unpacked(const struct dc_wrapped *file)
+static uint64_t count_unpacked(const struct dc_archive_member *file)
 {
     return file->zipped ? file->unpacked : file->bytes;
 }
 
-static int take_file(struct wrapper *w, struct dc_wrapped *file, struct dc_err *err)
+static int handle_file(struct wrapper *w, struct dc_archive_member *file, struct dc_err *err)
 {
     bool is_disk = false;
 
-    if (w->wants && w->wants(w->wants_arg, choice_plain_path(file->name))) {
-        w->state = WRAPPER_HANDING_OUT;
+    if (w->wants && w->wants(w->wants_arg, skip_dot_slash(file->name))) {
+        w->state = WRAPPER_DELIVERING;
         return keep_file(w, file, &w->next, err);
     }
-    if (w->alone)
+    if (w->has_single_disk)
         return 0;
-    w->choice.may_take_iso = w->by_range && !file->refused;
-    if (choice_add(&w->choice, file->name, count_unpacked(file), &is_disk, err) != 0)
+    w->choice.may_take_iso = w->by_range && !file->unsupported_reason;
+    if (disk_selection_add_file(&w->choice, file->name, count_unpacked(file), &is_disk, err) !=
+        0)
         return -1;
-    return is_disk ? keep_file(w, file, &w->disk, err) : ova_meet_file(&w->ova, file, err);
+    return is_disk ? keep_file(w, file, &w->disk, err)
+                   : ova_begin_metadata_file(&w->ova, file, err);
 }
 
 /* Examines the archive's next file. Returns DC_PULL_END if there is none. */
-static enum dc_pull look_at_next(struct wrapper *w, struct dc_err *err)
+static enum dc_pull examine_next_file(struct wrapper *w, struct dc_err *err)
 {
-    struct dc_wrapped file = {0};
+    struct dc_archive_member file = {0};
     enum dc_pull got = ova_read(&w->ova, &w->reader, err);
 
     /* After an early end, files_next() reports where the archive is truncated. */
@@ -220,7 +222,7 @@ static enum dc_pull look_at_next(struct wrapper *w, struct dc_err *err)
         dc_err_clear(err);
         return DC_PULL_END;
     }
-    if (got == DC_PULL_SPAN && take_file(w, &file, err) != 0)
+    if (got == DC_PULL_SPAN && handle_file(w, &file, err) != 0)
         got = DC_PULL_FAIL;
     if (w->disk)
         w->disk->manifest = w->choice.manifest;
@@ -231,22 +233,22 @@ static enum dc_pull look_at_next(struct wrapper *w, struct dc_err *err)
 /* Records whether the selected file may be part of a multi-file VMDK image. */
 static void mark_extents(struct wrapper *w)
 {
-    struct dc_wrapped *disk = w->disk;
+    struct dc_archive_member *disk = w->disk;
     struct dc_extent_name name;
-    const bool named = w->wanted && strcmp(choice_plain_path(w->wanted), w->choice.first) == 0;
+    const bool named = w->wanted && strcmp(skip_dot_slash(w->wanted), w->choice.first) == 0;
 
-    if (w->choice.reads == CHOICE_NO_EXTENTS)
+    if (w->choice.extent_mode == CHOICE_NO_EXTENTS)
         return;
-    disk->may_describe = dc_extent_name_may_describe(disk->name) &&
-                         count_unpacked(disk) <= CHOICE_DESCRIPTOR_MOST;
+    disk->may_be_descriptor = dc_name_may_be_vmdk_descriptor(disk->name) &&
+                              count_unpacked(disk) <= CHOICE_DESCRIPTOR_MAX;
     disk->may_be_extent = !w->by_range && !named && dc_extent_name_parse(disk->name, &name);
-    disk->with_extents = disk->may_describe && w->choice.extents > 0;
-    w->holds = disk->may_describe || disk->may_be_extent;
+    disk->with_extents = disk->may_be_descriptor && w->choice.extents > 0;
+    w->stops_after_file = disk->may_be_descriptor || disk->may_be_extent;
 }
 
 static int mark_chunks(struct wrapper *w, struct dc_err *err)
 {
-    const char *path = choice_plain_path(w->disk->name);
+    const char *path = skip_dot_slash(w->disk->name);
     size_t stem = 0;
     unsigned number = 0;
 
@@ -262,17 +264,17 @@ static int mark_chunks(struct wrapper *w, struct dc_err *err)
  * Searches for the disk. In a seekable archive, all files are examined before anything is
  * written.
  */
-static enum dc_pull search(struct wrapper *w, struct dc_err *err)
+static enum dc_pull search_disk(struct wrapper *w, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
 
     while (got == DC_PULL_SPAN && (!w->disk || w->by_range))
-        got = look_at_next(w, err);
+        got = examine_next_file(w, err);
     if (got == DC_PULL_WAIT || got == DC_PULL_FAIL)
         return got;
-    if (choice_check(&w->choice, w->format, err) != 0)
+    if (disk_selection_check(&w->choice, w->format, err) != 0)
         return DC_PULL_FAIL;
-    w->alone = w->by_range;
+    w->has_single_disk = w->by_range;
     ova_find_digest(&w->ova, w->disk);
     mark_extents(w);
     if (mark_chunks(w, err) != 0 || begin_late_sums(w, err) != 0)
@@ -283,12 +285,12 @@ static enum dc_pull search(struct wrapper *w, struct dc_err *err)
 
 static enum dc_pull search_xva(struct wrapper *w, struct dc_err *err)
 {
-    struct dc_wrapped disk = {0};
+    struct dc_archive_member disk = {0};
     enum dc_pull got = xva_find(w->xva, &w->files, &w->reader, w->wanted, &disk, err);
 
     if (got != DC_PULL_SPAN)
         return got;
-    w->state = WRAPPER_HANDING_OUT;
+    w->state = WRAPPER_DELIVERING;
     return keep_file(w, &disk, &w->disk, err) == 0 ? got : DC_PULL_FAIL;
 }
 
@@ -298,7 +300,7 @@ static int wrapper_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct 
 {
     struct wrapper *w = (struct wrapper *)st;
 
-    w->state = WRAPPER_HANDING_OUT;
+    w->state = WRAPPER_DELIVERING;
     return content_seek(&w->content, off, len, err);
 }
 
@@ -310,8 +312,8 @@ static void wrapper_close(struct dc_stage *st)
 
     reader_done(&w->reader);
     files_done(&w->files);
-    dc_wrapped_unref(w->disk);
-    dc_wrapped_unref(w->next);
+    dc_archive_member_unref(w->disk);
+    dc_archive_member_unref(w->next);
     xva_free(w->xva);
     for (size_t i = 0; i < DC_LEN(w->late_sums); i++)
         dc_digest_free(w->late_sums[i]);
@@ -347,15 +349,15 @@ static int begin_disk(struct wrapper *w, struct dc_err *err)
         return dc_wrapper_rewind(&w->st, err);
     }
     w->chunks = w->disk->chunked;
-    w->state = WRAPPER_HANDING_OUT;
+    w->state = WRAPPER_DELIVERING;
     w->content = (struct wrapper_content){.disk = w->disk,
                                           .unsized = &w->files.unsized,
                                           .up = w->st.up,
                                           .reader = ranges ? NULL : &w->reader};
     if (ranges) {
-        w->holds = w->whole;
+        w->stops_after_file = w->whole;
         w->st.ops = w->disk->deflated ? &stream_ops : &range_ops;
-        w->st.keeps = content_passes(&w->content) ? w->st.up->keeps : 0;
+        w->st.keeps = content_is_passthrough(&w->content) ? w->st.up->keeps : 0;
         if (content_seek(&w->content, 0, UINT64_MAX, err) != 0)
             return -1;
         reader_done(&w->reader); /* The seek has released the reader's buffers. */
@@ -367,13 +369,14 @@ static int begin_disk(struct wrapper *w, struct dc_err *err)
     return 0;
 }
 
-enum dc_pull dc_wrapper_find(struct dc_stage *st, struct dc_wrapped **ret, struct dc_err *err)
+enum dc_pull dc_wrapper_find_disk(struct dc_stage *st, struct dc_archive_member **ret,
+                                  struct dc_err *err)
 {
     struct wrapper *w = (struct wrapper *)st;
     enum dc_pull got = DC_PULL_SPAN;
 
     if (w->state == WRAPPER_SEARCHING)
-        got = w->xva ? search_xva(w, err) : search(w, err);
+        got = w->xva ? search_xva(w, err) : search_disk(w, err);
     if (got == DC_PULL_SPAN && w->state == WRAPPER_LOCATING) {
         got = files_locate(&w->files, &w->reader, w->disk, err);
         if (got == DC_PULL_SPAN && begin_disk(w, err) != 0)
@@ -388,38 +391,40 @@ enum dc_pull dc_wrapper_find(struct dc_stage *st, struct dc_wrapped **ret, struc
  * Scans the remaining files for other disks. Reading to the end also verifies a compressed
  * archive's checksum. Returns DC_PULL_SPAN on finding another file of the same disk.
  */
-static enum dc_pull check_others(struct wrapper *w, struct dc_err *err)
+static enum dc_pull scan_remaining_files(struct wrapper *w, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
 
     while (got == DC_PULL_SPAN && w->state == WRAPPER_CHECKING) {
-        got = look_at_next(w, err);
-        if (got == DC_PULL_SPAN && choice_check(&w->choice, w->format, err) != 0)
+        got = examine_next_file(w, err);
+        if (got == DC_PULL_SPAN && disk_selection_check(&w->choice, w->format, err) != 0)
             return DC_PULL_FAIL;
     }
     if (got != DC_PULL_END)
         return got;
     if (compare_late_sums(w, err) != 0)
         return DC_PULL_FAIL;
-    w->state = WRAPPER_PASSING;
+    w->state = WRAPPER_DRAINING;
     return got;
 }
 
-static enum dc_pull pass_rest(struct wrapper *w, struct dc_err *err)
+static enum dc_pull drain_archive(struct wrapper *w, struct dc_err *err)
 {
     const uint8_t *data = NULL;
     size_t len = 0;
 
     w->reader.skip = UINT64_MAX;
-    enum dc_pull got = reader_get(&w->reader, &data, &len, err);
+    enum dc_pull got = reader_peek(&w->reader, &data, &len, err);
     if (got == DC_PULL_END)
         w->state = WRAPPER_ENDED;
     return got;
 }
 
-static void disk_is_out(struct wrapper *w)
+static void finish_disk(struct wrapper *w)
 {
-    w->state = !w->alone ? WRAPPER_CHECKING : w->whole ? WRAPPER_PASSING : WRAPPER_ENDED;
+    w->state = !w->has_single_disk ? WRAPPER_CHECKING
+               : w->whole          ? WRAPPER_DRAINING
+                                   : WRAPPER_ENDED;
 }
 
 enum dc_pull dc_wrapper_finish(struct dc_stage *st, struct dc_err *err)
@@ -428,11 +433,11 @@ enum dc_pull dc_wrapper_finish(struct dc_stage *st, struct dc_err *err)
     enum dc_pull got = DC_PULL_END;
 
     if (w->state == WRAPPER_HOLDING)
-        disk_is_out(w);
+        finish_disk(w);
     if (w->state == WRAPPER_CHECKING)
-        got = check_others(w, err);
-    if (w->state == WRAPPER_PASSING)
-        got = pass_rest(w, err);
+        got = scan_remaining_files(w, err);
+    if (w->state == WRAPPER_DRAINING)
+        got = drain_archive(w, err);
     return got;
 }
 
@@ -448,15 +453,15 @@ static bool wants_chunk(void *arg, const char *path)
 
 static enum dc_pull begin_chunk(struct wrapper *w, struct dc_err *err)
 {
-    struct dc_wrapped *chunk = NULL;
+    struct dc_archive_member *chunk = NULL;
     size_t stem = 0;
     unsigned number = 0;
-    enum dc_pull got = dc_wrapper_next(&w->st, wants_chunk, w, &chunk, err);
+    enum dc_pull got = dc_wrapper_next_file(&w->st, wants_chunk, w, &chunk, err);
 
     if (got != DC_PULL_SPAN)
         return got;
     (void)dc_chunk_name_parse(chunk->name, &stem, &number);
-    dc_wrapped_unref(chunk);
+    dc_archive_member_unref(chunk);
     if (number == w->chunks++)
         return got;
     (void)dc_fail(
@@ -470,7 +475,7 @@ static enum dc_pull begin_chunk(struct wrapper *w, struct dc_err *err)
 /* Delivers the chunks as one stream. Only the image format can detect a missing last chunk. */
 static enum dc_pull pull_chunks(struct wrapper *w, struct dc_span *span, struct dc_err *err)
 {
-    while (w->state == WRAPPER_HANDING_OUT || w->state == WRAPPER_CHECKING) {
+    while (w->state == WRAPPER_DELIVERING || w->state == WRAPPER_CHECKING) {
         enum dc_pull got = w->state == WRAPPER_CHECKING ? begin_chunk(w, err) : DC_PULL_SPAN;
 
         if (got == DC_PULL_SPAN)
@@ -479,7 +484,7 @@ static enum dc_pull pull_chunks(struct wrapper *w, struct dc_span *span, struct 
             span->off += w->chunk_off;
         if (got != DC_PULL_END)
             return got;
-        if (w->state == WRAPPER_HANDING_OUT) {
+        if (w->state == WRAPPER_DELIVERING) {
             w->chunk_off += w->content.pos;
             w->state = WRAPPER_CHECKING;
         }
@@ -489,12 +494,12 @@ static enum dc_pull pull_chunks(struct wrapper *w, struct dc_span *span, struct 
 
 static enum dc_pull pull_xva(struct wrapper *w, struct dc_span *span, struct dc_err *err)
 {
-    if (w->state == WRAPPER_HANDING_OUT) {
+    if (w->state == WRAPPER_DELIVERING) {
         enum dc_pull got = xva_pull(w->xva, &w->files, &w->reader, span, err);
 
         if (got != DC_PULL_END)
             return got;
-        w->state = WRAPPER_PASSING;
+        w->state = WRAPPER_DRAINING;
     }
     return dc_wrapper_finish(&w->st, err);
 }
@@ -507,7 +512,7 @@ static enum dc_pull wrapper_pull(struct dc_stage *st, struct dc_span *span, stru
         return pull_xva(w, span, err);
     if (w->disk && w->disk->chunked)
         return pull_chunks(w, span, err);
-    if (w->state == WRAPPER_HANDING_OUT) {
+    if (w->state == WRAPPER_DELIVERING) {
         enum dc_pull got = content_pull(&w->content, span, err);
 
         if (got == DC_PULL_SPAN && add_to_late_sums(w, span, err) != 0)
@@ -516,7 +521,7 @@ static enum dc_pull wrapper_pull(struct dc_stage *st, struct dc_span *span, stru
             return got;
         w->state = WRAPPER_HOLDING;
     }
-    return w->holds ? DC_PULL_END : dc_wrapper_finish(st, err);
+    return w->stops_after_file ? DC_PULL_END : dc_wrapper_finish(st, err);
 }
 
 /* --- Multi-file disks --- */
@@ -540,15 +545,16 @@ static void rest_close(struct dc_stage *st)
     free(st);
 }
 
-int dc_wrapper_release(struct dc_stage *st, struct dc_stage **top, struct dc_err *err)
+int dc_wrapper_confirm_single_file(struct dc_stage *st, struct dc_stage **top,
+                                   struct dc_err *err)
 {
     static const struct dc_stage_ops ops = {
         .name = "rest of an archive", .pull = rest_pull, .close = rest_close};
     const struct wrapper *w = (struct wrapper *)st;
 
     if (w->disk->with_extents && (w->whole || !w->wanted))
-        return dc_fail(err, DC_UNSUPPORTED, 0, DC_NOT_DESCRIBED, w->disk->name);
-    if (!w->holds || w->disk->chunked)
+        return dc_fail(err, DC_UNSUPPORTED, 0, DC_NOT_A_DESCRIPTOR, w->disk->name);
+    if (!w->stops_after_file || w->disk->chunked)
         return 0;
     struct wrapper_rest *rest = malloc(sizeof *rest);
     if (!rest)
@@ -564,22 +570,22 @@ int dc_wrapper_rewind(struct dc_stage *st, struct dc_err *err)
 
     files_done(&w->files);
     w->files = (struct wrapper_files){.zip = w->files.zip, .at = ZIP_FILES};
-    w->reader.reads_on = true;
+    w->reader.reads_content = true;
     st->ops = &stream_ops;
     st->keeps = 0;
     return w->whole ? reader_restart(&w->reader, err) : reader_seek(&w->reader, 0, err);
 }
 
-int dc_wrapper_assume(struct dc_stage *st, const char *path, struct dc_err *err)
+int dc_wrapper_set_disk_path(struct dc_stage *st, const char *path, struct dc_err *err)
 {
     struct wrapper *w = (struct wrapper *)st;
     bool is_disk = false;
 
-    return choice_add(&w->choice, path, 0, &is_disk, err);
+    return disk_selection_add_file(&w->choice, path, 0, &is_disk, err);
 }
 
-enum dc_pull dc_wrapper_next(struct dc_stage *st, dc_wrapper_wants *wants, void *arg,
-                             struct dc_wrapped **ret, struct dc_err *err)
+enum dc_pull dc_wrapper_next_file(struct dc_stage *st, dc_wrapper_wants *wants, void *arg,
+                                  struct dc_archive_member **ret, struct dc_err *err)
 {
     struct wrapper *w = (struct wrapper *)st;
 
@@ -588,10 +594,10 @@ enum dc_pull dc_wrapper_next(struct dc_stage *st, dc_wrapper_wants *wants, void 
         w->disk->awaits_manifest = false;
     w->wants = wants;
     w->wants_arg = arg;
-    w->holds = true;
+    w->stops_after_file = true;
     w->state = WRAPPER_CHECKING;
-    enum dc_pull got = check_others(w, err);
-    if (got == DC_PULL_END && w->alone && !w->whole)
+    enum dc_pull got = scan_remaining_files(w, err);
+    if (got == DC_PULL_END && w->has_single_disk && !w->whole)
         w->state = WRAPPER_ENDED;
     if (got != DC_PULL_SPAN)
         return got;
@@ -600,7 +606,7 @@ enum dc_pull dc_wrapper_next(struct dc_stage *st, dc_wrapper_wants *wants, void 
         .disk = w->next, .unsized = &w->files.unsized, .up = st->up, .reader = &w->reader};
     content_begin(&w->content);
     st->last = DC_PULL_WAIT; /* Clear the previous file's DC_PULL_END. */
-    *ret = dc_wrapped_ref(w->next);
+    *ret = dc_archive_member_ref(w->next);
     return got;
 }
 
@@ -637,10 +643,10 @@ static int wrapper_new(struct dc_stage *up, const struct dc_wrapper_options *opt
     }
     w->choice.wanted = w->wanted;
     w->choice.ova = &w->ova;
-    w->choice.falls_back = w->files.zip && w->by_range;
+    w->choice.may_take_ova = w->files.zip && w->by_range;
     w->choice.any_file = options->any_file;
     if (options->extents)
-        w->choice.reads = w->by_range ? CHOICE_LISTED : CHOICE_STREAMED;
+        w->choice.extent_mode = w->by_range ? CHOICE_LISTED : CHOICE_STREAMED;
     *ret = dc_steal(w);
     return 0;
 }
@@ -659,15 +665,16 @@ int dc_wrapper_open(struct dc_stage *up, const struct dc_wrapper_options *option
 }
 
 int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *options,
-                          struct dc_wrapped *disk, struct dc_stage **ret, struct dc_err *err)
+                          struct dc_archive_member *disk, struct dc_stage **ret,
+                          struct dc_err *err)
 {
     DC_AUTO(wrapper_close_at) struct wrapper *w = NULL;
 
     if (wrapper_new(up, options, &w, err) != 0 ||
         (options->by_range == 0 && reader_init(&w->reader, err) != 0))
         return -1;
-    w->disk = dc_wrapped_ref(disk);
-    w->alone = true;
+    w->disk = dc_archive_member_ref(disk);
+    w->has_single_disk = true;
     if (begin_disk(w, err) != 0)
         return -1;
     *ret = &dc_steal(w)->st;

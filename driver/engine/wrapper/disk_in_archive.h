@@ -13,7 +13,7 @@
 struct dc_loop;
 
 /* A file in an archive. */
-struct dc_wrapped {
+struct dc_archive_member {
     char name[DC_TAR_PATH]; /* Path in the archive, possibly truncated. */
     uint64_t off, stored;   /* Offset and size of the content in the archive. */
     uint64_t bytes;         /* Size as delivered, including holes. */
@@ -25,14 +25,14 @@ struct dc_wrapped {
     bool unsized;
     uint32_t crc; /* CRC-32 of the decompressed content. */
     /* Static reason why the file is unreadable, such as encryption, or NULL. */
-    const char *refused;
+    const char *unsupported_reason;
     struct dc_tar_sparse sparse;
     bool manifest;               /* The archive has a manifest with checksums. */
     char digest[DC_DIGEST_TEXT]; /* Checksum from the manifest, or "" if none is known. */
     bool awaits_manifest; /* The file is hashed while streaming, in case a manifest follows. */
     /* The file's possible role in a multi-file VMDK image. */
-    bool may_describe;  /* May be the descriptor. */
-    bool may_be_extent; /* May be an extent that precedes its descriptor in a stream. */
+    bool may_be_descriptor; /* May be the descriptor. */
+    bool may_be_extent;     /* May be an extent that precedes its descriptor in a stream. */
     /* Other files are named like its extents, so it must be the descriptor. */
     bool with_extents;
     /*
@@ -40,19 +40,19 @@ struct dc_wrapped {
      * length.
      */
     bool chunked;
-    bool in_blocks; /* The raw disk of an XVA, assembled from many files. */
+    bool is_xva_disk; /* The raw disk of an XVA, assembled from many files. */
     unsigned users;
 };
 
 /* Reference counting is not thread-safe. Both functions accept NULL. */
-struct dc_wrapped *dc_wrapped_ref(struct dc_wrapped *disk);
-void dc_wrapped_unref(struct dc_wrapped *disk);
+struct dc_archive_member *dc_archive_member_ref(struct dc_archive_member *disk);
+void dc_archive_member_unref(struct dc_archive_member *disk);
 
 /*
  * Returns true if `format`, as named by dc_format_recognise(), is an archive that may hold a
  * disk.
  */
-bool dc_wrapper_knows(const char *format);
+bool dc_wrapper_supports_format(const char *format);
 /* Returns true if `head` is the start of a Xen export (wrapper/xva.h). */
 bool dc_wrapper_is_xva(const void *head, size_t len);
 
@@ -90,13 +90,15 @@ int dc_wrapper_open(struct dc_stage *up, const struct dc_wrapper_options *option
  * `*ret` is owned by the stage. Fails with DC_UNSUPPORTED or DC_NOT_FOUND, listing the
  * archive's files, or with DC_CORRUPT if it is truncated.
  */
-enum dc_pull dc_wrapper_find(struct dc_stage *st, struct dc_wrapped **ret, struct dc_err *err);
+enum dc_pull dc_wrapper_find_disk(struct dc_stage *st, struct dc_archive_member **ret,
+                                  struct dc_err *err);
 /*
  * Opens a disk that another reader has already found, either by range or by streaming from the
  * archive's start.
  */
 int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *options,
-                          struct dc_wrapped *disk, struct dc_stage **ret, struct dc_err *err);
+                          struct dc_archive_member *disk, struct dc_stage **ret,
+                          struct dc_err *err);
 
 /* --- Multi-file disks --- */
 
@@ -109,25 +111,26 @@ int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *
  * descriptor or extent, so in that case this adds a stage to `*top` that reads the rest of the
  * archive.
  */
-int dc_wrapper_release(struct dc_stage *st, struct dc_stage **top, struct dc_err *err);
+int dc_wrapper_confirm_single_file(struct dc_stage *st, struct dc_stage **top,
+                                   struct dc_err *err);
 /*
- * Restarts at the archive's first file. Call before dc_wrapper_next() if the descriptor was
- * found by seeking.
+ * Restarts at the archive's first file. Call before dc_wrapper_next_file() if the descriptor
+ * was found by seeking.
  */
 int dc_wrapper_rewind(struct dc_stage *st, struct dc_err *err);
 /*
- * Declares `path` to be the disk, instead of calling dc_wrapper_find(). Call before
- * dc_wrapper_next().
+ * Declares `path` to be the disk, instead of calling dc_wrapper_find_disk(). Call before
+ * dc_wrapper_next_file().
  */
-int dc_wrapper_assume(struct dc_stage *st, const char *path, struct dc_err *err);
+int dc_wrapper_set_disk_path(struct dc_stage *st, const char *path, struct dc_err *err);
 /*
- * dc_wrapper_next() advances to the next file that `wants` accepts. Skipped files must not be
- * other disks. On DC_PULL_SPAN, the stage delivers that file and the caller owns the reference
- * in `*ret`. Returns DC_PULL_END if there is none.
+ * dc_wrapper_next_file() advances to the next file that `wants` accepts. Skipped files must not
+ * be other disks. On DC_PULL_SPAN, the stage delivers that file and the caller owns the
+ * reference in `*ret`. Returns DC_PULL_END if there is none.
  */
 typedef bool dc_wrapper_wants(void *arg, const char *path);
-enum dc_pull dc_wrapper_next(struct dc_stage *st, dc_wrapper_wants *wants, void *arg,
-                             struct dc_wrapped **ret, struct dc_err *err);
+enum dc_pull dc_wrapper_next_file(struct dc_stage *st, dc_wrapper_wants *wants, void *arg,
+                                  struct dc_archive_member **ret, struct dc_err *err);
 /*
  * Reads the rest of the archive, if needed to verify checksums or to detect other disks.
  * Returns DC_PULL_END when done.
@@ -142,18 +145,20 @@ enum dc_pull dc_wrapper_finish(struct dc_stage *st, struct dc_err *err);
  */
 
 /* Fails with DC_CORRUPT unless `digest` equals `disk->digest`. */
-int dc_file_sum_compare(const struct dc_wrapped *disk, const char *digest, struct dc_err *err);
+int dc_file_sum_compare(const struct dc_archive_member *disk, const char *digest,
+                        struct dc_err *err);
 /*
  * Returns true if the member has a checksum for this stage to verify. The gzip decoder verifies
  * deflated zip members itself.
  */
-bool dc_file_sum_is_needed(const struct dc_wrapped *disk);
+bool dc_file_sum_is_needed(const struct dc_archive_member *disk);
 /*
  * Opens the verifying stage. `up` must deliver the content after zip decompression. `disk` is
  * borrowed, and `waker` runs on `loop`.
  */
-int dc_file_sum_open(struct dc_stage *up, const struct dc_wrapped *disk, struct dc_loop *loop,
-                     struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);
+int dc_file_sum_open(struct dc_stage *up, const struct dc_archive_member *disk,
+                     struct dc_loop *loop, struct dc_waker waker, struct dc_stage **ret,
+                     struct dc_err *err);
 /*
  * Reads the member only to verify it. Seek to its whole range first, and call again after
  * DC_PULL_WAIT. Returns DC_PULL_END if the checksum matches.

@@ -15,9 +15,9 @@
  * Give up after this many files without a disk. A disk archive has only a few, whereas a root
  * file system has thousands.
  */
-enum { FILES_MOST = 256 };
+enum { MAX_FILES = 256 };
 
-static void add_name(struct wrapper_choice *c, const char *path)
+static void add_name(struct disk_selection *c, const char *path)
 {
     size_t room = sizeof c->names - c->n_names, len = strlen(path) + 2;
 
@@ -36,7 +36,7 @@ static void add_name(struct wrapper_choice *c, const char *path)
         (size_t)snprintf(c->names + c->n_names, room, "%s%s", c->n_names ? ", " : "", path);
 }
 
-const char *choice_plain_path(const char *path)
+const char *skip_dot_slash(const char *path)
 {
     while (strncmp(path, "./", 2) == 0)
         path += 2;
@@ -47,13 +47,13 @@ const char *choice_plain_path(const char *path)
  * Rejects a piece of a split disk. A first piece that could be a whole disk is accepted, and
  * the second one then fails.
  */
-static int check_piece(const struct wrapper_choice *c, const char *path, bool named,
-                       struct dc_err *err)
+static int reject_split_disk(const struct disk_selection *c, const char *path, bool named,
+                             struct dc_err *err)
 {
     struct dc_piece piece;
 
-    if (c->any_file || !dc_name_is_piece(path, &piece) || piece.may_be_whole ||
-        !(named ? dc_name_is_sibling(path, choice_plain_path(c->wanted)) : piece.of_disk))
+    if (c->any_file || !dc_name_is_split_piece(path, &piece) || piece.may_be_whole ||
+        !(named ? dc_names_share_split_file(path, skip_dot_slash(c->wanted)) : piece.of_disk))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the archive holds a disk in pieces, such as %.150s; %s", path,
@@ -64,12 +64,13 @@ static int check_piece(const struct wrapper_choice *c, const char *path, bool na
  * Adds a disk to the names for error messages. Numbered extents appear once, under their
  * descriptor's name.
  */
-static void add_disk_name(struct wrapper_choice *c, const char *path)
+static void add_disk_name(struct disk_selection *c, const char *path)
 {
     char shown[DC_TAR_PATH + sizeof DC_VMDK_ENDING];
     struct dc_extent_name name;
 
-    if (c->reads != CHOICE_NO_EXTENTS && dc_extent_name_parse(path, &name) && name.number > 0) {
+    if (c->extent_mode != CHOICE_NO_EXTENTS && dc_extent_name_parse(path, &name) &&
+        name.number > 0) {
         (void)snprintf(shown, sizeof shown, "%.*s" DC_VMDK_ENDING, (int)name.stem, path);
         path = shown;
     }
@@ -82,15 +83,16 @@ static void add_disk_name(struct wrapper_choice *c, const char *path)
  * With CHOICE_LISTED, returns true if the file belongs to the VMDK image already found. Sets
  * `*ret` if it is the descriptor.
  */
-static bool join_first(struct wrapper_choice *c, const char *path, uint64_t bytes, bool *ret)
+static bool add_to_selected_vmdk(struct disk_selection *c, const char *path, uint64_t bytes,
+                                 bool *ret)
 {
-    const bool describes = dc_extent_name_may_describe(path);
+    const bool describes = dc_name_may_be_vmdk_descriptor(path);
 
-    if (c->reads != CHOICE_LISTED || c->disks == 0 ||
+    if (c->extent_mode != CHOICE_LISTED || c->disks == 0 ||
         !dc_extent_name_is_related(path, c->first))
         return false;
-    if (describes ? bytes > CHOICE_DESCRIPTOR_MOST || dc_extent_name_may_describe(c->first)
-                  : c->first_is_large && dc_extent_name_may_describe(c->first))
+    if (describes ? bytes > CHOICE_DESCRIPTOR_MAX || dc_name_may_be_vmdk_descriptor(c->first)
+                  : c->first_is_large && dc_name_may_be_vmdk_descriptor(c->first))
         return false;
     c->extents += !describes;
     if (describes)
@@ -101,57 +103,58 @@ static bool join_first(struct wrapper_choice *c, const char *path, uint64_t byte
     return true;
 }
 
-static bool is_wanted(struct wrapper_choice *c, const char *path, bool extent)
+static bool is_wanted(struct disk_selection *c, const char *path, bool extent)
 {
-    const char *wanted = choice_plain_path(c->wanted);
-    const bool its_extent = extent && dc_extent_name_may_describe(wanted) &&
+    const char *wanted = skip_dot_slash(c->wanted);
+    const bool its_extent = extent && dc_name_may_be_vmdk_descriptor(wanted) &&
                             dc_extent_name_is_related(path, wanted);
 
-    c->extents += its_extent && c->reads == CHOICE_LISTED;
+    c->extents += its_extent && c->extent_mode == CHOICE_LISTED;
     return strcmp(path, wanted) == 0 ||
-           (dc_name_is_ova(path) && dc_path_in(wanted, path, strlen(path))) ||
-           (its_extent && c->reads == CHOICE_STREAMED && c->disks == 0);
+           (dc_name_is_ova(path) && dc_path_is_under(wanted, path, strlen(path))) ||
+           (its_extent && c->extent_mode == CHOICE_STREAMED && c->disks == 0);
 }
 
 /* VMware's changed block tracking files (-ctk.vmdk) are not disks. */
-static bool is_disk(const struct wrapper_choice *c, const char *path)
+static bool is_disk(const struct disk_selection *c, const char *path)
 {
     return (dc_name_is_disk(path) && !dc_ends_with(path, "-ctk" DC_VMDK_ENDING)) ||
            (c->ova && ova_has_disk(c->ova, path));
 }
 
-static int add_file(struct wrapper_choice *c, const char *path, uint64_t bytes, bool *ret,
+static int add_file(struct disk_selection *c, const char *path, uint64_t bytes, bool *ret,
                     struct dc_err *err)
 {
     const bool named = c->wanted && c->wanted[0];
     struct dc_extent_name name;
 
-    const bool extent = c->reads != CHOICE_NO_EXTENTS && dc_extent_name_parse(path, &name);
-    if ((named || !extent) && check_piece(c, path, named, err) != 0)
+    const bool extent =
+        c->extent_mode != CHOICE_NO_EXTENTS && dc_extent_name_parse(path, &name);
+    if ((named || !extent) && reject_split_disk(c, path, named, err) != 0)
         return -1;
     *ret = named ? is_wanted(c, path, extent) : is_disk(c, path);
     c->image |= strcmp(path, "oci-layout") == 0;
     c->manifest |= ova_is_manifest(path);
     c->files++;
-    if (*ret && !named && join_first(c, path, bytes, ret))
+    if (*ret && !named && add_to_selected_vmdk(c, path, bytes, ret))
         return 0;
     if (*ret && c->disks++ == 0) {
         c->n_names = c->omitted = 0;
         c->names[0] = '\0';
         (void)snprintf(c->first, sizeof c->first, "%s", path);
-        c->first_is_large = bytes > CHOICE_DESCRIPTOR_MOST;
-        c->extents += extent && !named && c->reads == CHOICE_LISTED;
+        c->first_is_large = bytes > CHOICE_DESCRIPTOR_MAX;
+        c->extents += extent && !named && c->extent_mode == CHOICE_LISTED;
     }
     if (*ret)
         add_disk_name(c, path);
     else if (c->disks == 0)
         add_name(c, path);
     *ret = *ret && c->disks == 1;
-    if (c->falls_back && c->disks == 0 && dc_name_is_ova(path))
+    if (c->may_take_ova && c->disks == 0 && dc_name_is_ova(path))
         *ret = c->ovas++ == 0;
     c->is_one_iso = c->may_take_iso && !named && c->files == 1 && dc_name_is_iso(path);
     *ret |= c->is_one_iso;
-    if (named || c->disks > 0 || c->files < FILES_MOST)
+    if (named || c->disks > 0 || c->files < MAX_FILES)
         return 0;
     return dc_with_problem(
         err, ARCHIVE,
@@ -165,15 +168,15 @@ static int add_file(struct wrapper_choice *c, const char *path, uint64_t bytes, 
  * The first chunk of a chunked file represents the whole file, unless the user requested a
  * specific chunk.
  */
-int choice_add(struct wrapper_choice *c, const char *path, uint64_t bytes, bool *ret,
-               struct dc_err *err)
+int disk_selection_add_file(struct disk_selection *c, const char *path, uint64_t bytes,
+                            bool *ret, struct dc_err *err)
 {
     char whole[DC_TAR_PATH];
     size_t stem = 0;
     unsigned number = 0;
 
-    path = choice_plain_path(path);
-    if (c->reads == CHOICE_NO_EXTENTS ||
+    path = skip_dot_slash(path);
+    if (c->extent_mode == CHOICE_NO_EXTENTS ||
         (c->wanted && dc_chunk_name_parse(c->wanted, &stem, &number)) ||
         !dc_chunk_name_parse(path, &stem, &number) || (number > 0 && c->disks == 0))
         return add_file(c, path, bytes, ret, err);
@@ -182,7 +185,7 @@ int choice_add(struct wrapper_choice *c, const char *path, uint64_t bytes, bool 
     return number == 0 ? add_file(c, whole, UINT64_MAX, ret, err) : 0;
 }
 
-int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err *err)
+int disk_selection_check(const struct disk_selection *c, const char *what, struct dc_err *err)
 {
     char more[48] = "", descriptor[DC_TAR_PATH + sizeof DC_VMDK_ENDING];
     struct dc_extent_name name;
@@ -203,8 +206,9 @@ int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err
             "the %s holds %.200s more than once; unpack it, and give the version that you want",
             what, c->wanted);
     if (c->disks > 1)
-        return dc_fail(err, DC_UNSUPPORTED, 0, "the %s holds several disks: %s%s; " DC_NAME_ONE,
-                       what, c->names, more);
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the %s holds several disks: %s%s; " DC_SELECT_DISK_ADVICE, what,
+                       c->names, more);
     if (c->files == 0)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the %s holds no file; expected a disk image",
                        what);

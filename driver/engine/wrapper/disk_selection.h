@@ -12,17 +12,17 @@
 #include "decode/tar_reader.h"
 #include "wrapper/ova.h"
 
-#define DC_NAME_ONE "name the one to take with --disk (decant copy) or disk (Import)"
+#define DC_SELECT_DISK_ADVICE "name the one to take with --disk (decant copy) or disk (Import)"
 #define DC_NO_DESCRIPTOR                                                                 \
     "the archive holds extents of a VMDK image, and not its descriptor, the small file " \
     "%.200s; "                                                                           \
     "pack that with them"
-#define DC_NOT_DESCRIBED                                                                    \
+#define DC_NOT_A_DESCRIPTOR                                                                 \
     "%.150s is not a descriptor, and the archive has files that are named as its extents; " \
     "unpack the archive, and give the disk that you want"
 
 /* Larger files are never treated as VMDK descriptors. */
-#define CHOICE_DESCRIPTOR_MOST (1024 * 1024u)
+#define CHOICE_DESCRIPTOR_MAX (1024 * 1024u)
 
 enum choice_extents {
     CHOICE_NO_EXTENTS, /* Reject VMDK extents as pieces of a split disk. */
@@ -31,12 +31,12 @@ enum choice_extents {
     CHOICE_LISTED, /* All files are listed first, so select the VMDK descriptor. */
 };
 
-struct wrapper_choice {
+struct disk_selection {
     const char *wanted; /* Requested file name (borrowed). NULL or "" selects the only disk. */
     bool any_file;      /* Accept a file even if it is named like one piece of a split disk. */
-    enum choice_extents reads;
+    enum choice_extents extent_mode;
     const struct ova *ova; /* The archive's OVA metadata, or NULL. */
-    bool falls_back;       /* In a seekable zip without a disk, select its only OVA instead. */
+    bool may_take_ova;     /* In a seekable zip without a disk, select its only OVA instead. */
     size_t ovas;
     /*
      * An ISO next to a disk holds tools or settings, so it is selected only if it is the sole
@@ -56,15 +56,15 @@ struct wrapper_choice {
 };
 
 /* Returns `path` without any leading "./". */
-const char *choice_plain_path(const char *path);
+const char *skip_dot_slash(const char *path);
 /*
  * Considers the next file. Sets `*ret` if it is the disk so far, possibly replacing an earlier
  * candidate. Fails with DC_UNSUPPORTED for a split disk, or after many files without a disk.
  */
-int choice_add(struct wrapper_choice *c, const char *path, uint64_t bytes, bool *ret,
-               struct dc_err *err);
+int disk_selection_add_file(struct disk_selection *c, const char *path, uint64_t bytes,
+                            bool *ret, struct dc_err *err);
 /*
  * Fails unless there is exactly one disk. Call after the last file or after a second disk.
  * `what` is "tar" or "zip", for messages.
  */
-int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err *err);
+int disk_selection_check(const struct disk_selection *c, const char *what, struct dc_err *err);

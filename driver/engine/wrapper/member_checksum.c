@@ -13,12 +13,12 @@
 #include "decode/decode.h"
 #include "net/loop.h"
 
-/* Yield to the event loop after reading TURN_PIECES buffers. */
-enum { PIECE_BYTES = 256 * 1024, TURN_PIECES = 16 };
+/* Yield to the event loop after reading PIECES_BEFORE_YIELD buffers. */
+enum { PIECE_BYTES = 256 * 1024, PIECES_BEFORE_YIELD = 16 };
 
 struct file_sum {
     struct dc_stage st;
-    const struct dc_wrapped *disk;
+    const struct dc_archive_member *disk;
     enum { SUM_IN_ORDER, SUM_IN_RANGE, SUM_COMPARED } state;
     uint64_t bytes;
     uint32_t crc;
@@ -26,10 +26,10 @@ struct file_sum {
     char *piece;              /* Read buffer for dc_file_sum_read_all(). */
     struct dc_loop *loop;
     struct dc_waker waker;
-    struct dc_loop_timer later;
+    struct dc_loop_timer yield_timer;
 };
 
-bool dc_file_sum_is_needed(const struct dc_wrapped *disk)
+bool dc_file_sum_is_needed(const struct dc_archive_member *disk)
 {
     return disk->digest[0] || (disk->zipped && !disk->deflated);
 }
@@ -64,7 +64,8 @@ static int add_span(struct file_sum *s, const struct dc_span *span, struct dc_er
     return 0;
 }
 
-int dc_file_sum_compare(const struct dc_wrapped *disk, const char *digest, struct dc_err *err)
+int dc_file_sum_compare(const struct dc_archive_member *disk, const char *digest,
+                        struct dc_err *err)
 {
     if (strcmp(digest, disk->digest) == 0)
         return 0;
@@ -78,7 +79,7 @@ int dc_file_sum_compare(const struct dc_wrapped *disk, const char *digest, struc
 
 static int compare_sum(struct file_sum *s, struct dc_err *err)
 {
-    const struct dc_wrapped *disk = s->disk;
+    const struct dc_archive_member *disk = s->disk;
     char digest[DC_DIGEST_TEXT];
 
     s->state = SUM_COMPARED;
@@ -133,7 +134,7 @@ enum dc_pull dc_file_sum_read_all(struct dc_stage *st, struct dc_err *err)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "checksum of a file in an archive");
         return DC_PULL_FAIL;
     }
-    for (int i = 0; i < TURN_PIECES && s->state != SUM_COMPARED; i++) {
+    for (int i = 0; i < PIECES_BEFORE_YIELD && s->state != SUM_COMPARED; i++) {
         struct dc_span span = {.buf = s->piece, .cap = PIECE_BYTES};
         enum dc_pull got = dc_stage_pull(st, &span, err);
 
@@ -142,13 +143,13 @@ enum dc_pull dc_file_sum_read_all(struct dc_stage *st, struct dc_err *err)
     }
     if (s->state == SUM_COMPARED)
         return DC_PULL_END;
-    dc_loop_timer_arm(s->loop, &s->later, 0);
+    dc_loop_timer_arm(s->loop, &s->yield_timer, 0);
     return DC_PULL_WAIT;
 }
 
-static void later_fire(struct dc_loop_timer *t)
+static void on_yield_timer(struct dc_loop_timer *t)
 {
-    struct file_sum *s = dc_container_of(t, struct file_sum, later);
+    struct file_sum *s = dc_container_of(t, struct file_sum, yield_timer);
 
     s->waker.wake(s->waker.arg);
 }
@@ -157,7 +158,7 @@ static void sum_close(struct dc_stage *st)
 {
     struct file_sum *s = (struct file_sum *)st;
 
-    dc_loop_timer_disarm(s->loop, &s->later);
+    dc_loop_timer_disarm(s->loop, &s->yield_timer);
     dc_digest_free(s->digest);
     free(s->piece);
     free(s);
@@ -170,8 +171,9 @@ static const struct dc_stage_ops sum_ops = {
     .close = sum_close,
 };
 
-int dc_file_sum_open(struct dc_stage *up, const struct dc_wrapped *disk, struct dc_loop *loop,
-                     struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
+int dc_file_sum_open(struct dc_stage *up, const struct dc_archive_member *disk,
+                     struct dc_loop *loop, struct dc_waker waker, struct dc_stage **ret,
+                     struct dc_err *err)
 {
     struct file_sum *s = calloc(1, sizeof *s);
 
@@ -181,7 +183,7 @@ int dc_file_sum_open(struct dc_stage *up, const struct dc_wrapped *disk, struct 
                            .disk = disk,
                            .loop = loop,
                            .waker = waker,
-                           .later.fire = later_fire};
+                           .yield_timer.fire = on_yield_timer};
     if (begin_sum(s, err) != 0) {
         sum_close(&s->st);
         return -1;

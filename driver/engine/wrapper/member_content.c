@@ -19,13 +19,13 @@
  */
 enum { GZIP_HEAD = 10, GZIP_TAIL = 8 };
 
-bool content_passes(const struct wrapper_content *c)
+bool content_is_passthrough(const struct wrapper_content *c)
 {
     return !c->reader && !c->disk->deflated && c->disk->sparse.kind == DC_TAR_DENSE;
 }
 
 /* Converts an offset in the unpacked member to an offset in its stored data. */
-static uint64_t stored_before(const struct dc_wrapped *disk, uint64_t pos)
+static uint64_t count_stored_before(const struct dc_archive_member *disk, uint64_t pos)
 {
     uint64_t sum = 0;
 
@@ -48,7 +48,7 @@ void content_begin(struct wrapper_content *c)
 
 int content_seek(struct wrapper_content *c, uint64_t off, uint64_t len, struct dc_err *err)
 {
-    const struct dc_wrapped *disk = c->disk;
+    const struct dc_archive_member *disk = c->disk;
 
     if (off > disk->bytes)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -58,7 +58,7 @@ int content_seek(struct wrapper_content *c, uint64_t off, uint64_t len, struct d
     c->end = off + DC_MIN(len, disk->bytes - off);
     c->extent = 0;
     c->empty = c->pos == c->end;
-    uint64_t from = stored_before(disk, off), to = stored_before(disk, c->end);
+    uint64_t from = count_stored_before(disk, off), to = count_stored_before(disk, c->end);
     /*
      * Seek even if the range is only a hole, because seeking also releases the buffers that
      * upstream keeps.
@@ -66,7 +66,7 @@ int content_seek(struct wrapper_content *c, uint64_t off, uint64_t len, struct d
     return dc_stage_seek(c->up, disk->off + from, DC_MAX(to - from, 1), err);
 }
 
-static enum dc_pull cut(const struct wrapper_content *c, struct dc_err *err)
+static enum dc_pull fail_truncated(const struct wrapper_content *c, struct dc_err *err)
 {
     (void)dc_fail(err, DC_CORRUPT, 0,
                   "the archive ends inside %.200s: %" PRIu64 " bytes of that have come",
@@ -78,7 +78,8 @@ static enum dc_pull cut(const struct wrapper_content *c, struct dc_err *err)
  * Copies the synthetic gzip header or trailer at `pos`. Returns the length, or 0 if `pos` is
  * within the deflate data.
  */
-static size_t gzip_frame(const struct dc_wrapped *disk, uint64_t pos, uint8_t *to, size_t cap)
+static size_t copy_gzip_framing(const struct dc_archive_member *disk, uint64_t pos, uint8_t *to,
+                                size_t cap)
 {
     uint32_t size = (uint32_t)disk->unpacked;
     const uint8_t frame[GZIP_HEAD + GZIP_TAIL] = {0x1f,
@@ -111,24 +112,24 @@ static enum dc_pull read_stored(struct wrapper_content *c, struct dc_span *span,
     struct dc_span piece = {.buf = span->buf, .cap = (size_t)DC_MIN(most, (uint64_t)span->cap)};
     const uint8_t *data = NULL;
     size_t len = 0;
-    enum dc_pull got =
-        c->reader ? reader_get(c->reader, &data, &len, err) : dc_stage_pull(c->up, &piece, err);
+    enum dc_pull got = c->reader ? reader_peek(c->reader, &data, &len, err)
+                                 : dc_stage_pull(c->up, &piece, err);
 
     if (got == DC_PULL_SPAN && c->reader) {
         piece.kind = DC_SPAN_DATA;
         piece.len = DC_MIN(len, piece.cap);
         memcpy(piece.buf, data, (size_t)piece.len);
-        reader_use(c->reader, (size_t)piece.len);
+        reader_consume(c->reader, (size_t)piece.len);
     }
     span->kind = piece.kind;
     span->len = piece.len;
-    return got == DC_PULL_END ? cut(c, err) : got;
+    return got == DC_PULL_END ? fail_truncated(c, err) : got;
 }
 
 static enum dc_pull pull_deflated(struct wrapper_content *c, struct dc_span *span,
                                   struct dc_err *err)
 {
-    size_t n = gzip_frame(c->disk, c->pos, span->buf, span->cap);
+    size_t n = copy_gzip_framing(c->disk, c->pos, span->buf, span->cap);
 
     if (n == 0)
         return read_stored(c, span, GZIP_HEAD + c->disk->stored - c->pos, err);
@@ -148,7 +149,8 @@ static enum dc_pull pull_sparse(struct wrapper_content *c, struct dc_span *span,
     if (e && e->off <= c->pos)
         return read_stored(c, span, DC_MIN(e->off + e->len, c->end) - c->pos, err);
     span->kind = DC_SPAN_ZERO;
-    span->len = dc_source_hole(span, (e ? DC_MIN(e->off, c->end) : c->end) - c->pos);
+    span->len =
+        dc_source_zero_span_length(span, (e ? DC_MIN(e->off, c->end) : c->end) - c->pos);
     return DC_PULL_SPAN;
 }
 
@@ -159,7 +161,7 @@ static enum dc_pull pull_sparse(struct wrapper_content *c, struct dc_span *span,
 static enum dc_pull pull_unsized(struct wrapper_content *c, struct dc_span *span,
                                  struct dc_err *err)
 {
-    struct dc_wrapped *disk = c->disk;
+    struct dc_archive_member *disk = c->disk;
     size_t len = 0;
     enum dc_pull got = zip_unsized_read(c->unsized, c->reader, span->buf, span->cap, &len, err);
 
@@ -189,10 +191,10 @@ enum dc_pull content_pull(struct wrapper_content *c, struct dc_span *span, struc
         if (got != DC_PULL_END)
             return got;
     }
-    if (content_passes(c)) {
+    if (content_is_passthrough(c)) {
         got = dc_stage_pull(c->up, span, err);
         if (got == DC_PULL_END && c->pos < c->end)
-            return cut(c, err);
+            return fail_truncated(c, err);
     } else if (c->pos == c->end) {
         return DC_PULL_END;
     } else if (c->disk->deflated) {

@@ -6,7 +6,7 @@
 #include "wrapper/zip.h"
 
 struct wrapper_content {
-    struct dc_wrapped *disk;
+    struct dc_archive_member *disk;
     struct zip_unsized *unsized;   /* Finds the member's end while its size is unknown. */
     struct dc_stage *up;           /* Read directly, by range, if `reader` is NULL. */
     struct wrapper_reader *reader; /* Sequential reader, positioned at or before the content. */
@@ -19,7 +19,7 @@ struct wrapper_content {
  * Returns true if the member is delivered exactly as stored, so that upstream can fill the
  * caller's buffers directly.
  */
-bool content_passes(const struct wrapper_content *c);
+bool content_is_passthrough(const struct wrapper_content *c);
 /* Starts reading the member sequentially from its beginning. */
 void content_begin(struct wrapper_content *c);
 /* Implements `dc_stage_ops.seek` for a seekable archive. */

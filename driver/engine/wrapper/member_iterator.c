@@ -12,7 +12,7 @@
 #define GZIP_FRAME 18u /* A gzip header (10 bytes) and trailer (8 bytes). See RFC 1952. */
 
 /* Skips the rest of the current file, if its size is known. */
-static void skip_known(const struct wrapper_files *f, struct wrapper_reader *r)
+static void skip_sized_content(const struct wrapper_files *f, struct wrapper_reader *r)
 {
     if (f->next > r->at + r->skip)
         reader_skip(r, f->next - r->at - r->skip);
@@ -20,7 +20,7 @@ static void skip_known(const struct wrapper_files *f, struct wrapper_reader *r)
 
 /* --- tar --- */
 
-static void take_entry(struct dc_tar *t, uint64_t off, struct dc_wrapped *ret)
+static void describe_tar_member(struct dc_tar *t, uint64_t off, struct dc_archive_member *ret)
 {
     memcpy(ret->name, t->path, sizeof ret->name);
     ret->off = off;
@@ -33,17 +33,17 @@ static void take_entry(struct dc_tar *t, uint64_t off, struct dc_wrapped *ret)
     t->left = 0; /* The caller reads or skips the content. */
 }
 
-static enum dc_pull next_of_tar(struct wrapper_files *f, struct wrapper_reader *r,
-                                struct dc_wrapped *ret, struct dc_err *err)
+static enum dc_pull next_tar_member(struct wrapper_files *f, struct wrapper_reader *r,
+                                    struct dc_archive_member *ret, struct dc_err *err)
 {
-    skip_known(f, r);
-    f->tar.takes_sparse = true;
+    skip_sized_content(f, r);
+    f->tar.accepts_sparse = true;
     while (!f->tar.ended) {
         const uint8_t *data = NULL;
         size_t len = 0, used = 0;
-        enum dc_pull got = reader_get(r, &data, &len, err);
+        enum dc_pull got = reader_peek(r, &data, &len, err);
 
-        if (got == DC_PULL_END && (reader_is_cut(r) || !dc_tar_is_complete(&f->tar))) {
+        if (got == DC_PULL_END && (reader_is_truncated(r) || !dc_tar_is_complete(&f->tar))) {
             (void)dc_fail(err, DC_CORRUPT, 0, "the tar ends inside %.200s",
                           f->tar.path[0] ? f->tar.path : "a header");
             return DC_PULL_FAIL;
@@ -53,9 +53,9 @@ static enum dc_pull next_of_tar(struct wrapper_files *f, struct wrapper_reader *
         enum dc_tar_event is = dc_tar_read(&f->tar, data, len, &used, err);
         if (is == DC_TAR_FAIL)
             return DC_PULL_FAIL;
-        reader_use(r, used);
+        reader_consume(r, used);
         if (is == DC_TAR_ENTRY && f->tar.type == DC_TAR_FILE) {
-            take_entry(&f->tar, r->at, ret);
+            describe_tar_member(&f->tar, r->at, ret);
             f->next = ret->off + ret->stored;
             return DC_PULL_SPAN;
         }
@@ -65,7 +65,7 @@ static enum dc_pull next_of_tar(struct wrapper_files *f, struct wrapper_reader *
 
 /* --- zip --- */
 
-static enum dc_pull cut_zip(struct dc_err *err)
+static enum dc_pull fail_truncated_zip(struct dc_err *err)
 {
     (void)dc_fail(err, DC_CORRUPT, 0, "the zip ends too early");
     return DC_PULL_FAIL;
@@ -86,7 +86,7 @@ static enum dc_pull find_directory(struct wrapper_files *f, struct wrapper_reade
     if (f->at == ZIP_TAIL) {
         got = reader_collect(r, f->bytes, tail, &f->have, err);
         if (got != DC_PULL_SPAN)
-            return got == DC_PULL_END ? cut_zip(err) : got;
+            return got == DC_PULL_END ? fail_truncated_zip(err) : got;
         if (zip_tail_parse(f->bytes, tail, &f->directory, err) != 0)
             return DC_PULL_FAIL;
         f->have = 0;
@@ -97,7 +97,7 @@ static enum dc_pull find_directory(struct wrapper_files *f, struct wrapper_reade
     if (f->directory.end64 > 0) {
         got = reader_collect(r, f->bytes, ZIP_END64_BYTES, &f->have, err);
         if (got != DC_PULL_SPAN)
-            return got == DC_PULL_END ? cut_zip(err) : got;
+            return got == DC_PULL_END ? fail_truncated_zip(err) : got;
         if (zip_end64_parse(f->bytes, &f->directory, err) != 0)
             return DC_PULL_FAIL;
     }
@@ -126,7 +126,7 @@ static enum dc_pull read_header(struct wrapper_files *f, struct wrapper_reader *
         reader_collect(r, f->bytes, local ? ZIP_LOCAL_BYTES : ZIP_CENTRAL_BYTES, &f->have, err);
     if (got == DC_PULL_SPAN)
         got = reader_collect(r, f->bytes, zip_record_bytes(f->bytes), &f->have, err);
-    return got == DC_PULL_END ? cut_zip(err) : got;
+    return got == DC_PULL_END ? fail_truncated_zip(err) : got;
 }
 
 static const char *find_codec(unsigned method)
@@ -138,13 +138,14 @@ static const char *find_codec(unsigned method)
                                    : NULL;
 }
 
-static void take_record(const struct zip_file *z, uint64_t off, struct dc_wrapped *ret)
+static void describe_zip_member(const struct zip_file *z, uint64_t off,
+                                struct dc_archive_member *ret)
 {
-    *ret = (struct dc_wrapped){.off = off,
-                               .zipped = true,
-                               .deflated = z->method == ZIP_DEFLATED,
-                               .codec = find_codec(z->method),
-                               .unsized = z->unsized};
+    *ret = (struct dc_archive_member){.off = off,
+                                      .zipped = true,
+                                      .deflated = z->method == ZIP_DEFLATED,
+                                      .codec = find_codec(z->method),
+                                      .unsized = z->unsized};
     memcpy(ret->name, z->name, sizeof ret->name);
     if (!z->unsized) {
         ret->stored = ret->bytes = z->stored;
@@ -154,20 +155,21 @@ static void take_record(const struct zip_file *z, uint64_t off, struct dc_wrappe
     if (ret->deflated)
         ret->bytes += GZIP_FRAME;
     if (z->encrypted)
-        ret->refused = "encrypted; unpack it first with: 7z x";
+        ret->unsupported_reason = "encrypted; unpack it first with: 7z x";
     else if (z->method != ZIP_STORED && !ret->deflated && !ret->codec)
-        ret->refused = "compressed with an unsupported method; unpack it first with: 7z x";
+        ret->unsupported_reason =
+            "compressed with an unsupported method; unpack it first with: 7z x";
 }
 
-static int take_header(struct wrapper_files *f, const struct wrapper_reader *r, bool *ret_file,
-                       struct dc_wrapped *ret, struct dc_err *err)
+static int parse_zip_header(struct wrapper_files *f, const struct wrapper_reader *r,
+                            bool *ret_file, struct dc_archive_member *ret, struct dc_err *err)
 {
     struct zip_file z = {0};
 
     f->have = 0;
     if (zip_record_parse(f->bytes, &z, err) != 0)
         return -1;
-    take_record(&z, f->at == ZIP_FILES ? r->at : z.header, ret);
+    describe_zip_member(&z, f->at == ZIP_FILES ? r->at : z.header, ret);
     f->next = f->at == ZIP_FILES ? ret->off + ret->stored : 0;
     *ret_file = !z.name[0] || z.name[strlen(z.name) - 1] != '/';
     f->is_unsized = z.unsized;
@@ -182,7 +184,7 @@ static enum dc_pull skip_content(struct wrapper_files *f, struct wrapper_reader 
     enum dc_pull got = DC_PULL_SPAN;
     size_t len = 0;
 
-    skip_known(f, r);
+    skip_sized_content(f, r);
     if (!f->is_unsized)
         return got;
     while (got == DC_PULL_SPAN)
@@ -195,14 +197,14 @@ static enum dc_pull skip_content(struct wrapper_files *f, struct wrapper_reader 
     return DC_PULL_SPAN;
 }
 
-static enum dc_pull next_of_zip(struct wrapper_files *f, struct wrapper_reader *r,
-                                struct dc_wrapped *ret, struct dc_err *err)
+static enum dc_pull next_zip_member(struct wrapper_files *f, struct wrapper_reader *r,
+                                    struct dc_archive_member *ret, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
     bool file = false;
 
     if (!f->bytes)
-        f->bytes = malloc(ZIP_HEADER_MOST);
+        f->bytes = malloc(ZIP_HEADER_MAX);
     if (!f->bytes) {
         (void)dc_fail(err, DC_NO_MEMORY, 0, "directory of a zip");
         return DC_PULL_FAIL;
@@ -215,14 +217,14 @@ static enum dc_pull next_of_zip(struct wrapper_files *f, struct wrapper_reader *
         got = skip_content(f, r, err);
         if (got == DC_PULL_SPAN)
             got = read_header(f, r, err);
-        if (got == DC_PULL_SPAN && take_header(f, r, &file, ret, err) != 0)
+        if (got == DC_PULL_SPAN && parse_zip_header(f, r, &file, ret, err) != 0)
             got = DC_PULL_FAIL;
     }
     return got;
 }
 
 enum dc_pull files_locate(struct wrapper_files *f, struct wrapper_reader *r,
-                          struct dc_wrapped *disk, struct dc_err *err)
+                          struct dc_archive_member *disk, struct dc_err *err)
 {
     if (f->at != ZIP_DIRECTORY && f->at != ZIP_LOCATED)
         return DC_PULL_SPAN;
@@ -233,7 +235,7 @@ enum dc_pull files_locate(struct wrapper_files *f, struct wrapper_reader *r,
     f->at = ZIP_LOCATED;
     enum dc_pull got = reader_collect(r, f->bytes, ZIP_LOCAL_BYTES, &f->have, err);
     if (got != DC_PULL_SPAN)
-        return got == DC_PULL_END ? cut_zip(err) : got;
+        return got == DC_PULL_END ? fail_truncated_zip(err) : got;
     if (zip_record_of(f->bytes) != ZIP_LOCAL) {
         (void)dc_fail(err, DC_CORRUPT, 0, "the zip has no file where %.200s should be",
                       disk->name);
@@ -246,9 +248,9 @@ enum dc_pull files_locate(struct wrapper_files *f, struct wrapper_reader *r,
 /* --- Common entry points --- */
 
 enum dc_pull files_next(struct wrapper_files *f, struct wrapper_reader *r,
-                        struct dc_wrapped *ret, struct dc_err *err)
+                        struct dc_archive_member *ret, struct dc_err *err)
 {
-    return (f->zip ? next_of_zip : next_of_tar)(f, r, ret, err);
+    return (f->zip ? next_zip_member : next_tar_member)(f, r, ret, err);
 }
 
 void files_done(struct wrapper_files *f)

@@ -24,7 +24,7 @@ struct wrapper_files {
         ZIP_FILES,     /* Reading the local headers of a stream. */
     } at;
     struct zip_directory directory;
-    uint8_t *bytes; /* Buffer of ZIP_HEADER_MOST bytes for the current header. */
+    uint8_t *bytes; /* Buffer of ZIP_HEADER_MAX bytes for the current header. */
     size_t have;
     bool is_unsized; /* The current file's sizes follow its content (streams only). */
     struct zip_unsized unsized;
@@ -35,11 +35,11 @@ struct wrapper_files {
  * `ret->off` is the local header's offset until files_locate() is called.
  */
 enum dc_pull files_next(struct wrapper_files *f, struct wrapper_reader *r,
-                        struct dc_wrapped *ret, struct dc_err *err);
+                        struct dc_archive_member *ret, struct dc_err *err);
 /*
  * Advances `disk->off` past a zip's local header, whose length the central directory does not
  * give.
  */
 enum dc_pull files_locate(struct wrapper_files *f, struct wrapper_reader *r,
-                          struct dc_wrapped *disk, struct dc_err *err);
+                          struct dc_archive_member *disk, struct dc_err *err);
 void files_done(struct wrapper_files *f);

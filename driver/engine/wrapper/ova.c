@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define MANIFEST_MOST   (64 * DC_KIB) /* A manifest has only one line per file. */
-#define DESCRIPTOR_MOST (2 * DC_MIB)  /* A descriptor may contain licences in many languages. */
+#define MANIFEST_MAX   (64 * DC_KIB) /* A manifest has only one line per file. */
+#define DESCRIPTOR_MAX (2 * DC_MIB)  /* A descriptor may contain licences in many languages. */
 
 static const char *get_base_name(const char *path)
 {
@@ -31,7 +31,8 @@ bool ova_is_manifest(const char *path)
     return has_ending(path, ".mf");
 }
 
-int ova_meet_file(struct ova *o, const struct dc_wrapped *file, struct dc_err *err)
+int ova_begin_metadata_file(struct ova *o, const struct dc_archive_member *file,
+                            struct dc_err *err)
 {
     const bool describes = has_ending(file->name, ".ovf") && !o->descriptor.root;
 
@@ -39,7 +40,7 @@ int ova_meet_file(struct ova *o, const struct dc_wrapped *file, struct dc_err *e
     o->reads_manifest = ova_is_manifest(file->name) && !o->manifest;
     if (!(describes || o->reads_manifest) || file->zipped ||
         file->sparse.kind != DC_TAR_DENSE ||
-        file->stored > (describes ? DESCRIPTOR_MOST : MANIFEST_MOST))
+        file->stored > (describes ? DESCRIPTOR_MAX : MANIFEST_MAX))
         return 0;
     o->size = (size_t)file->stored;
     o->have = 0;
@@ -65,7 +66,7 @@ static void list_disks(struct ova *o)
 
     for (const struct dc_xml_element *s = envelope ? envelope->first : NULL; s; s = s->next)
         dc_xml_foreach (s, "Disk", disk)
-            if (o->n_disks < OVA_DISKS_MOST)
+            if (o->n_disks < OVA_DISKS_MAX)
                 o->disks[o->n_disks++] = find_file(envelope, dc_xml_text(disk, "@fileRef"));
 }
 
@@ -96,7 +97,7 @@ enum dc_pull ova_read(struct ova *o, struct wrapper_reader *r, struct dc_err *er
         (void)dc_fail(err, DC_NO_MEMORY, 0, "description of an archive");
         return DC_PULL_FAIL;
     }
-    (void)dc_plain_text(bytes, o->have, text);
+    (void)dc_normalize_text(bytes, o->have, text);
     if (o->reads_manifest) {
         o->manifest = dc_steal(text);
     } else {
@@ -112,7 +113,8 @@ enum dc_pull ova_read(struct ova *o, struct wrapper_reader *r, struct dc_err *er
  * Extracts the checksum from "SHA256(NAME)= HEX" if NAME matches. Writers differ in their use
  * of spaces.
  */
-static bool take_line(const char *line, size_t len, const char *name, char ret[DC_DIGEST_TEXT])
+static bool parse_manifest_line(const char *line, size_t len, const char *name,
+                                char ret[DC_DIGEST_TEXT])
 {
     const char *open = memchr(line, '(', len), *close = memrchr(line, ')', len);
     struct dc_err ignored = {0};
@@ -129,7 +131,7 @@ static bool take_line(const char *line, size_t len, const char *name, char ret[D
     return dc_checksum_parse(digits, ret, &ignored) == 0;
 }
 
-void ova_find_digest(const struct ova *o, struct dc_wrapped *file)
+void ova_find_digest(const struct ova *o, struct dc_archive_member *file)
 {
     const char *text = o->manifest;
 
@@ -137,7 +139,7 @@ void ova_find_digest(const struct ova *o, struct dc_wrapped *file)
         return;
     for (size_t len; *text; text += len + (text[len] != '\0')) {
         len = strcspn(text, "\n");
-        if (take_line(text, len, get_base_name(file->name), file->digest))
+        if (parse_manifest_line(text, len, get_base_name(file->name), file->digest))
             return;
     }
     file->digest[0] = '\0';

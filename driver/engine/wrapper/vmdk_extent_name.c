@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { MARK = sizeof "-flat" - 1, DIGITS_LEAST = 3, DIGITS_MOST = 4 };
+enum { FLAT_SUFFIX_LEN = sizeof "-flat" - 1, DIGITS_MIN = 3, DIGITS_MAX = 4 };
 
 /* Returns the length of `path` without ".vmdk", or 0 if it has another suffix. */
 static size_t find_ending(const char *path)
@@ -28,14 +28,14 @@ bool dc_extent_name_parse(const char *path, struct dc_extent_name *ret)
     if (!mark || mark == path)
         return false;
     const size_t stem = (size_t)(mark - path), digits = strspn(mark + 2, "0123456789");
-    if (end - stem == MARK && strncmp(mark, "-flat", MARK) == 0) {
+    if (end - stem == FLAT_SUFFIX_LEN && strncmp(mark, "-flat", FLAT_SUFFIX_LEN) == 0) {
         *ret = (struct dc_extent_name){.stem = stem};
         return true;
     }
     /* Numbers from 2000 on, as in "-s2019", are assumed to be years. */
-    const unsigned number = digits <= DIGITS_MOST ? (unsigned)strtoul(mark + 2, NULL, 10) : 0;
-    if ((mark[1] != 'f' && mark[1] != 's') || digits < DIGITS_LEAST ||
-        stem + 2 + digits != end || number == 0 || number >= 2000)
+    const unsigned number = digits <= DIGITS_MAX ? (unsigned)strtoul(mark + 2, NULL, 10) : 0;
+    if ((mark[1] != 'f' && mark[1] != 's') || digits < DIGITS_MIN || stem + 2 + digits != end ||
+        number == 0 || number >= 2000)
         return false;
     *ret = (struct dc_extent_name){.stem = stem, .number = number, .sparse = mark[1] == 's'};
     return true;
@@ -55,7 +55,7 @@ bool dc_extent_name_is_related(const char *path, const char *other)
     return stem > 0 && stem == find_stem(other) && strncmp(path, other, stem) == 0;
 }
 
-bool dc_extent_name_may_describe(const char *path)
+bool dc_name_may_be_vmdk_descriptor(const char *path)
 {
     return find_ending(path) > 0 && find_stem(path) == find_ending(path);
 }

@@ -26,7 +26,7 @@ bool dc_extent_name_parse(const char *path, struct dc_extent_name *ret);
 /* Returns true if both paths are named like the descriptor or extents of the same image. */
 bool dc_extent_name_is_related(const char *path, const char *other);
 /* Returns true if `path` ends in ".vmdk" and is not named like an extent. */
-bool dc_extent_name_may_describe(const char *path);
+bool dc_name_may_be_vmdk_descriptor(const char *path);
 
 /*
  * Parses the name of a file chunk in an OVA, such as "disk.vmdk.000000002" (DMTF DSP0243,

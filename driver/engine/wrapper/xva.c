@@ -23,14 +23,14 @@
 
 #define METADATA "ova.xml"
 /* Real files have about 100 KiB, including UEFI variables and TPM state. */
-#define METADATA_MOST (4 * DC_MIB)
-#define AGAIN         "; fetch or export it again"
+#define METADATA_MAX (4 * DC_MIB)
+#define AGAIN        "; fetch or export it again"
 
 enum {
-    DRIVES_MOST = 256, /* A VM has at most 255 disks. */
+    DRIVES_MAX = 256, /* A VM has at most 255 disks. */
     VALUE_SIZE = 128,
     BLOCK_DIGITS = 8,
-    SUM_MOST = 64, /* Enough for 40 digits and a newline. */
+    SUM_MAX_BYTES = 64, /* Enough for 40 digits and a newline. */
 };
 
 /* --- Parsing ova.xml: {version, objects: [{class, id, snapshot: {...}}]} --- */
@@ -41,8 +41,8 @@ struct xva_object {
 };
 
 struct xva_metadata {
-    struct xva_object images[DRIVES_MOST];
-    const char *in_cd_drive[DRIVES_MOST];
+    struct xva_object images[DRIVES_MAX];
+    const char *in_cd_drive[DRIVES_MAX];
     size_t n_images, n_cds;
 };
 
@@ -80,10 +80,10 @@ static int list_images(const struct dc_xml *xml, struct xva_metadata *m, struct 
         const struct dc_xml_element *snapshot = find_member(object, "snapshot");
         const char *class = get_text(object, "class"), *type = get_text(snapshot, "type");
 
-        if (m->n_images == DRIVES_MOST || m->n_cds == DRIVES_MOST)
+        if (m->n_images == DRIVES_MAX || m->n_cds == DRIVES_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "the XVA has more than %d disks; export one machine",
-                           DRIVES_MOST - 1);
+                           DRIVES_MAX - 1);
         if (strcmp(class, "VDI") == 0 && strcmp(type, "suspend") != 0)
             m->images[m->n_images++] =
                 (struct xva_object){get_text(object, "id"), get_text(snapshot, "name_label"),
@@ -104,8 +104,8 @@ static bool is_disk(const struct xva_metadata *m, const struct xva_object *image
     return true;
 }
 
-static int refuse_choice(const struct xva_metadata *m, const char *wanted, size_t matches,
-                         struct dc_err *err)
+static int fail_disk_selection(const struct xva_metadata *m, const char *wanted, size_t matches,
+                               struct dc_err *err)
 {
     char names[300] = "";
     size_t len = 0;
@@ -127,11 +127,11 @@ static int refuse_choice(const struct xva_metadata *m, const char *wanted, size_
     if (matches == 0)
         return dc_fail(err, DC_NOT_FOUND, 0, "the XVA has no disk %.100s; it holds: %s", wanted,
                        names);
-    return dc_fail(err, DC_UNSUPPORTED, 0, "the XVA holds several disks: %s; " DC_NAME_ONE,
-                   names);
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "the XVA holds several disks: %s; " DC_SELECT_DISK_ADVICE, names);
 }
 
-static int choose_disk(const char *text, const char *wanted, struct dc_wrapped *ret,
+static int choose_disk(const char *text, const char *wanted, struct dc_archive_member *ret,
                        struct dc_err *err)
 {
     dc_autofree struct xva_metadata *m = calloc(1, sizeof *m);
@@ -152,11 +152,11 @@ static int choose_disk(const char *text, const char *wanted, struct dc_wrapped *
         }
     }
     if (matches != 1)
-        return refuse_choice(m, wanted, matches, err);
+        return fail_disk_selection(m, wanted, matches, err);
     if (!dc_parse_u64(disk->size, &bytes) || bytes == 0 || bytes > INT64_MAX)
         return dc_fail(err, DC_CORRUPT, 0, METADATA " of the XVA has no size for %s" AGAIN,
                        disk->id);
-    *ret = (struct dc_wrapped){.bytes = bytes, .in_blocks = true};
+    *ret = (struct dc_archive_member){.bytes = bytes, .is_xva_disk = true};
     (void)snprintf(ret->name, sizeof ret->name, "%s", disk->id);
     return 0;
 }
@@ -167,7 +167,7 @@ enum xva_sum { XVA_SUM_UNKNOWN, XVA_SUM_XXH64, XVA_SUM_SHA1 };
 
 struct xva {
     enum { XVA_AT_START, XVA_IN_METADATA, XVA_IN_BLOCKS, XVA_IN_SUM } state;
-    char folder[VALUE_SIZE];
+    char directory[VALUE_SIZE];
     uint64_t bytes, pos;  /* Disk size, and bytes delivered. */
     uint64_t block_bytes; /* Size of the first block, and of every omitted one. */
     uint64_t blocks;      /* Next expected block number. */
@@ -205,7 +205,7 @@ void xva_free(struct xva *x)
 }
 
 static enum dc_pull next_file(struct wrapper_files *f, struct wrapper_reader *r,
-                              struct dc_wrapped *ret, struct dc_err *err)
+                              struct dc_archive_member *ret, struct dc_err *err)
 {
     enum dc_pull got = files_next(f, r, ret, err);
     const bool dense = ret->sparse.kind == DC_TAR_DENSE;
@@ -218,7 +218,7 @@ static enum dc_pull next_file(struct wrapper_files *f, struct wrapper_reader *r,
     return DC_PULL_FAIL;
 }
 
-static int begin_text(struct xva *x, const struct dc_wrapped *file, uint64_t most,
+static int begin_text(struct xva *x, const struct dc_archive_member *file, uint64_t most,
                       struct dc_err *err)
 {
     if (file->bytes > most)
@@ -233,19 +233,19 @@ static int begin_text(struct xva *x, const struct dc_wrapped *file, uint64_t mos
     return x->text ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "%.100s of an XVA", file->name);
 }
 
-static enum dc_pull refuse_end(const struct xva *x, struct dc_err *err)
+static enum dc_pull fail_truncated(const struct xva *x, struct dc_err *err)
 {
     if (x->bytes == 0)
         (void)dc_fail(err, DC_CORRUPT, 0, "the XVA ends inside " METADATA AGAIN);
     else if (x->blocks == 0)
         (void)dc_fail(err, DC_CORRUPT, 0,
                       "the XVA has no data for %s: it is cut, or only metadata" AGAIN,
-                      x->folder);
+                      x->directory);
     else
         (void)dc_fail(err, DC_CORRUPT, 0,
                       "the XVA ends too early, after %" PRIu64 " of %" PRIu64
                       " bytes of %s" AGAIN,
-                      x->pos, x->bytes, x->folder);
+                      x->pos, x->bytes, x->directory);
     return DC_PULL_FAIL;
 }
 
@@ -253,19 +253,19 @@ static enum dc_pull read_text(struct xva *x, struct wrapper_reader *r, struct dc
 {
     enum dc_pull got = reader_collect(r, x->text, x->text_bytes, &x->text_have, err);
 
-    return got == DC_PULL_END ? refuse_end(x, err) : got;
+    return got == DC_PULL_END ? fail_truncated(x, err) : got;
 }
 
 enum dc_pull xva_find(struct xva *x, struct wrapper_files *f, struct wrapper_reader *r,
-                      const char *wanted, struct dc_wrapped *ret, struct dc_err *err)
+                      const char *wanted, struct dc_archive_member *ret, struct dc_err *err)
 {
     if (x->state == XVA_AT_START) {
-        struct dc_wrapped file = {0};
+        struct dc_archive_member file = {0};
         enum dc_pull got = next_file(f, r, &file, err);
 
         if (got != DC_PULL_SPAN)
-            return got == DC_PULL_END ? refuse_end(x, err) : got;
-        if (begin_text(x, &file, METADATA_MOST, err) != 0)
+            return got == DC_PULL_END ? fail_truncated(x, err) : got;
+        if (begin_text(x, &file, METADATA_MAX, err) != 0)
             return DC_PULL_FAIL;
         x->state = XVA_IN_METADATA;
     }
@@ -274,7 +274,7 @@ enum dc_pull xva_find(struct xva *x, struct wrapper_files *f, struct wrapper_rea
         return got;
     if (choose_disk(x->text, wanted, ret, err) != 0)
         return DC_PULL_FAIL;
-    (void)snprintf(x->folder, sizeof x->folder, "%.*s", VALUE_SIZE - 1, ret->name);
+    (void)snprintf(x->directory, sizeof x->directory, "%.*s", VALUE_SIZE - 1, ret->name);
     x->bytes = ret->bytes;
     x->state = XVA_IN_BLOCKS;
     return got;
@@ -282,11 +282,11 @@ enum dc_pull xva_find(struct xva *x, struct wrapper_files *f, struct wrapper_rea
 
 /* --- Blocks --- */
 
-static int refuse_block(const struct xva *x, uint64_t number, const char *what,
-                        struct dc_err *err)
+static int fail_block(const struct xva *x, uint64_t number, const char *what,
+                      struct dc_err *err)
 {
     return dc_fail(err, DC_CORRUPT, 0, "the block %s/%08" PRIu64 " of the XVA %s" AGAIN,
-                   x->folder, number, what);
+                   x->directory, number, what);
 }
 
 /*
@@ -301,15 +301,15 @@ static bool lacks_sum(const struct xva *x)
 static int begin_block(struct xva *x, uint64_t number, uint64_t bytes, struct dc_err *err)
 {
     if (lacks_sum(x))
-        return refuse_block(x, x->blocks - 1, "has no checksum", err);
+        return fail_block(x, x->blocks - 1, "has no checksum", err);
     if (x->blocks == 0 && (number > 0 || bytes == 0))
-        return refuse_block(x, 0, "is missing, or not the first", err);
+        return fail_block(x, 0, "is missing, or not the first", err);
     if (number < x->blocks)
-        return refuse_block(x, number, "is out of order", err);
+        return fail_block(x, number, "is out of order", err);
     if (x->blocks == 0)
         x->block_bytes = bytes;
     if (!dc_mul(number - x->blocks, x->block_bytes, &x->zeros) || x->zeros >= x->bytes - x->pos)
-        return refuse_block(x, number, "is past the end of the disk", err);
+        return fail_block(x, number, "is past the end of the disk", err);
     x->blocks = number + 1;
     x->left = bytes;
     x->unchecked = true;
@@ -318,31 +318,31 @@ static int begin_block(struct xva *x, uint64_t number, uint64_t bytes, struct dc
     return x->sum == XVA_SUM_XXH64 ? 0 : dc_digest_new("sha1", &x->sha1, err);
 }
 
-static int take_file(struct xva *x, const struct dc_wrapped *file, struct dc_err *err)
+static int handle_file(struct xva *x, const struct dc_archive_member *file, struct dc_err *err)
 {
-    const char *name = choice_plain_path(file->name);
-    const size_t folder = strlen(x->folder);
+    const char *name = skip_dot_slash(file->name);
+    const size_t directory = strlen(x->directory);
 
-    if (strncmp(name, x->folder, folder) != 0 || name[folder] != '/' ||
-        strspn(name + folder + 1, "0123456789") != BLOCK_DIGITS)
+    if (strncmp(name, x->directory, directory) != 0 || name[directory] != '/' ||
+        strspn(name + directory + 1, "0123456789") != BLOCK_DIGITS)
         return 0;
-    const uint64_t number = strtoull(name + folder + 1, NULL, 10);
-    const char *ending = name + folder + 1 + BLOCK_DIGITS;
+    const uint64_t number = strtoull(name + directory + 1, NULL, 10);
+    const char *ending = name + directory + 1 + BLOCK_DIGITS;
     if (!ending[0])
         return begin_block(x, number, file->bytes, err);
     const enum xva_sum sum = strcmp(ending, ".xxhash") == 0     ? XVA_SUM_XXH64
                              : strcmp(ending, ".checksum") == 0 ? XVA_SUM_SHA1
                                                                 : XVA_SUM_UNKNOWN;
     if (number >= x->blocks)
-        return refuse_block(x, number, "is missing, or comes after its checksum", err);
+        return fail_block(x, number, "is missing, or comes after its checksum", err);
     /* Some tools write both kinds of checksum. Use only the first. */
     if (sum == XVA_SUM_UNKNOWN || (x->sum != XVA_SUM_UNKNOWN && sum != x->sum))
         return 0;
     if (number + 1 != x->blocks)
-        return refuse_block(x, number, "has its checksum out of order", err);
+        return fail_block(x, number, "has its checksum out of order", err);
     x->sum = sum;
     x->state = XVA_IN_SUM;
-    return begin_text(x, file, SUM_MOST, err);
+    return begin_text(x, file, SUM_MAX_BYTES, err);
 }
 
 static int compare_sum(struct xva *x, struct dc_err *err)
@@ -359,7 +359,7 @@ static int compare_sum(struct xva *x, struct dc_err *err)
     x->state = XVA_IN_BLOCKS;
     if (strcasecmp(digest + strcspn(digest, ":") + 1, x->text) == 0)
         return 0;
-    return refuse_block(x, x->blocks - 1, "does not match its checksum", err);
+    return fail_block(x, x->blocks - 1, "does not match its checksum", err);
 }
 
 /* Delivers data from the current block. The last block may be padded with zeros. */
@@ -368,15 +368,15 @@ static enum dc_pull read_block(struct xva *x, struct wrapper_reader *r, struct d
 {
     const uint8_t *data = NULL;
     size_t len = 0;
-    enum dc_pull got = reader_get(r, &data, &len, err);
+    enum dc_pull got = reader_peek(r, &data, &len, err);
 
     if (got != DC_PULL_SPAN)
-        return got == DC_PULL_END ? refuse_end(x, err) : got;
+        return got == DC_PULL_END ? fail_truncated(x, err) : got;
     len = (size_t)DC_MIN((uint64_t)len, x->left);
     len = DC_MIN(len, span->cap);
     const size_t inside = (size_t)DC_MIN((uint64_t)len, x->bytes - x->pos);
     if (inside < len && !dc_all_zero(data + inside, len - inside)) {
-        (void)refuse_block(x, x->blocks - 1, "has data past the end of the disk", err);
+        (void)fail_block(x, x->blocks - 1, "has data past the end of the disk", err);
         return DC_PULL_FAIL;
     }
     if (x->sum != XVA_SUM_SHA1)
@@ -387,7 +387,7 @@ static enum dc_pull read_block(struct xva *x, struct wrapper_reader *r, struct d
     span->kind = DC_SPAN_DATA;
     span->len = inside;
     x->left -= len;
-    reader_use(r, len);
+    reader_consume(r, len);
     return got;
 }
 
@@ -403,17 +403,17 @@ static enum dc_pull take_step(struct xva *x, struct wrapper_files *f, struct wra
     }
     if (x->zeros > 0) {
         span->kind = DC_SPAN_ZERO;
-        span->len = dc_source_hole(span, x->zeros);
+        span->len = dc_source_zero_span_length(span, x->zeros);
         x->zeros -= span->len;
         return DC_PULL_SPAN;
     }
     if (x->left > 0)
         return read_block(x, r, span, err);
-    struct dc_wrapped file = {0};
+    struct dc_archive_member file = {0};
     got = next_file(f, r, &file, err);
     if (got == DC_PULL_END && (x->pos < x->bytes || lacks_sum(x)))
-        return refuse_end(x, err);
-    return got == DC_PULL_SPAN && take_file(x, &file, err) != 0 ? DC_PULL_FAIL : got;
+        return fail_truncated(x, err);
+    return got == DC_PULL_SPAN && handle_file(x, &file, err) != 0 ? DC_PULL_FAIL : got;
 }
 
 enum dc_pull xva_pull(struct xva *x, struct wrapper_files *f, struct wrapper_reader *r,

@@ -26,7 +26,7 @@ void xva_free(struct xva *x); /* Accepts NULL. */
  * DC_NOT_FOUND, listing the available disks.
  */
 enum dc_pull xva_find(struct xva *x, struct wrapper_files *f, struct wrapper_reader *r,
-                      const char *wanted, struct dc_wrapped *ret, struct dc_err *err);
+                      const char *wanted, struct dc_archive_member *ret, struct dc_err *err);
 /* Implements `dc_stage_ops.pull`. Returns DC_PULL_END only at the end of the tar. */
 enum dc_pull xva_pull(struct xva *x, struct wrapper_files *f, struct wrapper_reader *r,
                       struct dc_span *span, struct dc_err *err);

@@ -30,7 +30,7 @@ size_t zip_record_bytes(const uint8_t *at)
 }
 
 /* Replaces a field that is all ones with the next 64-bit value from the Zip64 extra field. */
-static bool take_large(uint64_t *field, const uint8_t **at, const uint8_t *end)
+static bool read_zip64_field(uint64_t *field, const uint8_t **at, const uint8_t *end)
 {
     if (*field != UINT32_MAX)
         return true;
@@ -42,7 +42,8 @@ static bool take_large(uint64_t *field, const uint8_t **at, const uint8_t *end)
 }
 
 /* Applies the "Zip64 Extended Information Extra Field" (APPNOTE 4.5.3). */
-static int take_extra(const uint8_t *at, size_t len, struct zip_file *f, struct dc_err *err)
+static int parse_extra_fields(const uint8_t *at, size_t len, struct zip_file *f,
+                              struct dc_err *err)
 {
     const uint8_t *end = at + len;
 
@@ -53,9 +54,9 @@ static int take_extra(const uint8_t *at, size_t len, struct zip_file *f, struct 
         at += 4;
         if (next > end)
             break;
-        if (id == EXTRA_ZIP64 &&
-            (!take_large(&f->bytes, &at, next) || !take_large(&f->stored, &at, next) ||
-             !take_large(&f->header, &at, next)))
+        if (id == EXTRA_ZIP64 && (!read_zip64_field(&f->bytes, &at, next) ||
+                                  !read_zip64_field(&f->stored, &at, next) ||
+                                  !read_zip64_field(&f->header, &at, next)))
             return dc_fail(err, DC_CORRUPT, 0, "the zip has a damaged entry: %.200s", f->name);
         at = next;
     }
@@ -79,7 +80,7 @@ int zip_record_parse(const uint8_t *at, struct zip_file *ret, struct dc_err *err
     memcpy(f.name, at + fixed, kept);
     f.encrypted = (flags & 1) || f.method == AES;
     f.unsized = local && (flags & 8);
-    if (take_extra(at + fixed + name, extra, &f, err) != 0)
+    if (parse_extra_fields(at + fixed + name, extra, &f, err) != 0)
         return -1;
     if (f.stored > INT64_MAX || f.bytes > INT64_MAX || f.header > INT64_MAX)
         return dc_fail(err, DC_CORRUPT, 0, "the zip has a damaged entry: %.200s", f.name);
@@ -129,7 +130,7 @@ int zip_end64_parse(const uint8_t *at, struct zip_directory *ret, struct dc_err 
 enum { CRC_AT = 4, STORED_AT = 8, NARROW = 16, WIDE = 24, SIGNATURE_BYTES = 4 };
 
 /* Returns the number of bytes, up to `most`, before the first possible descriptor signature. */
-static size_t count_plain(const uint8_t *data, size_t len, size_t most)
+static size_t count_before_signature(const uint8_t *data, size_t len, size_t most)
 {
     for (const uint8_t *at = data; (at = memchr(at, 'P', most - (size_t)(at - data))); at++) {
         if (memcmp(at, SIGNATURE, DC_MIN(len - (size_t)(at - data), (size_t)SIGNATURE_BYTES)) ==
@@ -139,8 +140,8 @@ static size_t count_plain(const uint8_t *data, size_t len, size_t most)
     return most;
 }
 
-static enum dc_pull take_descriptor(struct zip_unsized *u, struct wrapper_reader *r,
-                                    struct dc_err *err)
+static enum dc_pull parse_data_descriptor(struct zip_unsized *u, struct wrapper_reader *r,
+                                          struct dc_err *err)
 {
     bool narrow = zip_record_of(u->held + NARROW) != ZIP_OTHER;
     enum dc_pull got =
@@ -156,8 +157,9 @@ static enum dc_pull take_descriptor(struct zip_unsized *u, struct wrapper_reader
     return DC_PULL_END;
 }
 
-static enum dc_pull read_held(struct zip_unsized *u, struct wrapper_reader *r, void *to,
-                              size_t cap, size_t *ret_len, struct dc_err *err)
+static enum dc_pull read_possible_descriptor(struct zip_unsized *u, struct wrapper_reader *r,
+                                             void *to, size_t cap, size_t *ret_len,
+                                             struct dc_err *err)
 {
     enum dc_pull got = reader_collect(r, u->held, NARROW + SIGNATURE_BYTES, &u->n_held, err);
 
@@ -165,8 +167,9 @@ static enum dc_pull read_held(struct zip_unsized *u, struct wrapper_reader *r, v
         return got;
     if (memcmp(u->held, SIGNATURE, SIGNATURE_BYTES) == 0 &&
         dc_le32(u->held + STORED_AT) == (uint32_t)u->stored)
-        return take_descriptor(u, r, err);
-    *ret_len = 1 + count_plain(u->held + 1, u->n_held - 1, DC_MIN(u->n_held, cap) - 1);
+        return parse_data_descriptor(u, r, err);
+    *ret_len =
+        1 + count_before_signature(u->held + 1, u->n_held - 1, DC_MIN(u->n_held, cap) - 1);
     if (to)
         memcpy(to, u->held, *ret_len);
     u->n_held -= *ret_len;
@@ -179,16 +182,16 @@ static enum dc_pull read_plain(struct zip_unsized *u, struct wrapper_reader *r, 
 {
     const uint8_t *data = NULL;
     size_t len = 0;
-    enum dc_pull got = reader_get(r, &data, &len, err);
+    enum dc_pull got = reader_peek(r, &data, &len, err);
 
     if (got != DC_PULL_SPAN)
         return got;
-    *ret_len = count_plain(data, len, DC_MIN(len, cap));
+    *ret_len = count_before_signature(data, len, DC_MIN(len, cap));
     if (*ret_len == 0)
-        return read_held(u, r, to, cap, ret_len, err);
+        return read_possible_descriptor(u, r, to, cap, ret_len, err);
     if (to)
         memcpy(to, data, *ret_len);
-    reader_use(r, *ret_len);
+    reader_consume(r, *ret_len);
     return DC_PULL_SPAN;
 }
 
@@ -197,7 +200,8 @@ enum dc_pull zip_unsized_read(struct zip_unsized *u, struct wrapper_reader *r, v
 {
     if (u->ended)
         return DC_PULL_END;
-    enum dc_pull got = (u->n_held > 0 ? read_held : read_plain)(u, r, to, cap, ret_len, err);
+    enum dc_pull got =
+        (u->n_held > 0 ? read_possible_descriptor : read_plain)(u, r, to, cap, ret_len, err);
 
     if (got == DC_PULL_SPAN)
         u->stored += *ret_len;

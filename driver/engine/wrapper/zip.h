@@ -25,7 +25,7 @@ enum {
 };
 
 /* Fixed sizes of the headers, and the maximum size including variable-length fields. */
-enum { ZIP_LOCAL_BYTES = 30, ZIP_CENTRAL_BYTES = 46, ZIP_HEADER_MOST = 46 + 3 * 65535 };
+enum { ZIP_LOCAL_BYTES = 30, ZIP_CENTRAL_BYTES = 46, ZIP_HEADER_MAX = 46 + 3 * 65535 };
 
 struct zip_file {
     char name[DC_TAR_PATH]; /* Possibly truncated. */

@@ -37,15 +37,15 @@ struct base_object {
 
 /* --- Fingerprints --- */
 
-static int look_at(const struct dc_store_folder *f, const char *reference,
-                   struct dc_object *ret_head, char ret_version[DC_SHA256_HEX],
-                   struct dc_err *err)
+static int get_fingerprint(const struct dc_store_directory *f, const char *reference,
+                           struct dc_object *ret_head, char ret_version[DC_SHA256_HEX],
+                           struct dc_err *err)
 {
     const char *name;
-    const struct dc_store_folder there = dc_folder_locate(f, reference, &name);
+    const struct dc_store_directory there = dc_directory_locate(f, reference, &name);
     char text[sizeof ret_head->etag + sizeof ret_head->modified];
 
-    if (dc_folder_look(&there, name, ret_head, err) != 0)
+    if (dc_directory_stat_object(&there, name, ret_head, err) != 0)
         return -1;
     ret_version[0] = '\0';
     (void)snprintf(text, sizeof text, "%s %s", ret_head->etag, ret_head->modified);
@@ -56,7 +56,7 @@ static int look_at(const struct dc_store_folder *f, const char *reference,
  * Compares version IDs, because Ceph and SeaweedFS change Last-Modified whenever a lock is
  * extended.
  */
-static bool has_same_id(const struct dc_chain_object *o, const struct dc_object *head)
+static bool has_same_version_id(const struct dc_chain_object *o, const struct dc_object *head)
 {
     return o->version && strcmp(o->version, head->version) == 0;
 }
@@ -97,7 +97,7 @@ static int end_block(struct reading *r, const struct dc_chain_block *block, stru
     const struct base_object *o = r->object;
     uint8_t sha256[DC_SHA256_BYTES];
 
-    if (dc_sha256_take(r->digest, sha256, err) != 0)
+    if (dc_sha256_finish_and_reset(r->digest, sha256, err) != 0)
         return -1;
     if (memcmp(sha256, block->sha256, sizeof sha256) != 0)
         return dc_fail(err, DC_CHANGED, 0,
@@ -108,8 +108,8 @@ static int end_block(struct reading *r, const struct dc_chain_block *block, stru
     return 0;
 }
 
-static int take_blocks(struct dc_call_range *range, const void *data, size_t len,
-                       struct dc_err *err)
+static int verify_blocks(struct dc_call_range *range, const void *data, size_t len,
+                         struct dc_err *err)
 {
     struct reading *r = dc_container_of(range, struct reading, range);
 
@@ -128,63 +128,65 @@ static int take_blocks(struct dc_call_range *range, const void *data, size_t len
     return 0;
 }
 
-static int drop_plain(void *arg, const void *plain, size_t len, struct dc_err *err)
+static int discard_plaintext(void *arg, const void *plain, size_t len, struct dc_err *err)
 {
     (void)arg, (void)plain, (void)len, (void)err;
     return 0;
 }
 
-static int take_chunks(struct dc_call_range *range, const void *data, size_t len,
-                       struct dc_err *err)
+static int verify_chunks(struct dc_call_range *range, const void *data, size_t len,
+                         struct dc_err *err)
 {
     struct reading *r = dc_container_of(range, struct reading, range);
 
-    if (len == 0 || dc_age_reader_feed(r->reader, data, len, drop_plain, NULL, err) == 0)
+    if (len == 0 || dc_age_reader_feed(r->reader, data, len, discard_plaintext, NULL, err) == 0)
         return 0;
     return dc_wrap(err, "%.200s was replaced or is damaged",
                    r->object->index->objects[r->object->i].reference);
 }
 
 /* Converts the plaintext range to the range of encrypted chunks that contains it. */
-static int turn_to_chunks(struct reading *r, struct dc_err *err)
+static int convert_to_ciphertext_range(struct reading *r, struct dc_err *err)
 {
     const struct dc_chain_object *o = &r->object->index->objects[r->object->i];
     const struct dc_age_range plain = {r->range.at, r->range.end};
-    const struct dc_age_range stored = dc_age_locate(&o->payload, o->size, plain);
+    const struct dc_age_range stored = dc_age_ciphertext_range(&o->payload, o->size, plain);
 
     r->block = find_block(r->object, r->block, plain.end);
     r->range.at = stored.at;
     r->range.end = stored.end;
-    r->range.take = take_chunks;
+    r->range.take = verify_chunks;
     dc_age_reader_free(dc_steal(r->reader));
     return dc_age_reader_new_range(&o->payload, o->size, plain, &r->reader, err);
 }
 
 /* Verifies the blocks that start within `bytes` of the next block. */
-static int read_piece(const struct dc_store_folder *f, struct reading *r, uint64_t bytes,
+static int read_piece(const struct dc_store_directory *f, struct reading *r, uint64_t bytes,
                       struct dc_err *err)
 {
     const struct dc_chain_index *x = r->object->index;
     struct dc_call_range *range = &r->range;
     const char *name;
-    const struct dc_store_folder there =
-        dc_folder_locate(f, x->objects[r->object->i].reference, &name);
+    const struct dc_store_directory there =
+        dc_directory_locate(f, x->objects[r->object->i].reference, &name);
 
     range->at = range->end = x->blocks[r->block].off;
     for (size_t i = r->block; i < x->n_blocks && x->blocks[i].off - range->at < bytes;
          i = find_block(r->object, i + 1, range->end))
         range->end = x->blocks[i].off + x->blocks[i].len;
-    if ((x->objects[r->object->i].payload.start > 0 && turn_to_chunks(r, err) != 0) ||
-        dc_folder_read_range(&there, name, NULL, range, err) != 0)
+    if ((x->objects[r->object->i].payload.start > 0 &&
+         convert_to_ciphertext_range(r, err) != 0) ||
+        dc_directory_read_range(&there, name, NULL, range, err) != 0)
         return -1;
     if (range->at < range->end)
         return dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes",
-                       dc_folder_show(&there, name), range->at);
+                       dc_directory_object_path(&there, name), range->at);
     return 0;
 }
 
 /* Verifies a random range, so that repeated backups eventually find any damage. */
-static int read_sample(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
+static int read_sample(const struct dc_store_directory *f, struct reading *r,
+                       struct dc_err *err)
 {
     const struct base_object *o = r->object;
     const uint64_t size = o->index->objects[o->i].size;
@@ -196,11 +198,11 @@ static int read_sample(const struct dc_store_folder *f, struct reading *r, struc
     return r->block < o->index->n_blocks ? read_piece(f, r, bytes, err) : 0;
 }
 
-static int read_all(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
+static int read_all(const struct dc_store_directory *f, struct reading *r, struct dc_err *err)
 {
     r->block = find_block(r->object, 0, 0);
     while (r->block < r->object->index->n_blocks) {
-        if (read_piece(f, r, DC_FOLDER_READ_BYTES, err) != 0)
+        if (read_piece(f, r, DC_DIRECTORY_READ_BYTES, err) != 0)
             return -1;
     }
     return 0;
@@ -231,25 +233,25 @@ static struct dc_chain_block *sort_blocks(const struct base_object *o, size_t *r
 }
 
 /* Verifies a base object. DC_NOT_FOUND and DC_CHANGED mean that it cannot be used. */
-static int check_object(const struct dc_store_folder *f, const struct base_object *object,
+static int check_object(const struct dc_store_directory *f, const struct base_object *object,
                         struct dc_base_versions *versions, struct dc_err *err)
 {
     const struct dc_chain_object *wanted = &object->index->objects[object->i];
-    char *version = versions->of[object->i];
+    char *version = versions->fingerprints[object->i];
     /* A shallow copy with its own block array. */
     struct dc_chain_index sorted = *object->index;
     dc_autofree struct dc_chain_block *blocks = sort_blocks(object, &sorted.n_blocks);
     struct base_object in_order = *object;
-    struct reading r = {.range.take = take_blocks, .object = &in_order};
+    struct reading r = {.range.take = verify_blocks, .object = &in_order};
     struct dc_object head;
 
     if (!blocks)
         return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
     sorted.blocks = blocks;
     in_order.index = &sorted;
-    if (look_at(f, wanted->reference, &head, version, err) != 0)
+    if (get_fingerprint(f, wanted->reference, &head, version, err) != 0)
         return -1;
-    const bool is_known = has_same_id(wanted, &head) || is_recorded(object, version);
+    const bool is_known = has_same_version_id(wanted, &head) || is_recorded(object, version);
     if (dc_chain_set_version(object->index, object->i, head.version, err) != 0)
         return -1;
     if (head.size != wanted->size)
@@ -269,18 +271,19 @@ static int check_object(const struct dc_store_folder *f, const struct base_objec
  * Checks that an object has not changed during the push, and updates `version` to its current
  * fingerprint.
  */
-static int check_again(const struct dc_store_folder *f, const struct dc_chain_object *o,
-                       char version[DC_SHA256_HEX], struct dc_err *err)
+static int check_object_unchanged(const struct dc_store_directory *f,
+                                  const struct dc_chain_object *o, char version[DC_SHA256_HEX],
+                                  struct dc_err *err)
 {
     const char *reference = o->reference;
     struct dc_object head;
     char before[DC_SHA256_HEX];
 
     memcpy(before, version, sizeof before);
-    const int rc = look_at(f, reference, &head, version, err);
+    const int rc = get_fingerprint(f, reference, &head, version, err);
     if (rc != 0 && err->kind != DC_NOT_FOUND)
         return -1;
-    if (rc == 0 && (has_same_id(o, &head) || strcmp(before, version) == 0))
+    if (rc == 0 && (has_same_version_id(o, &head) || strcmp(before, version) == 0))
         return 0;
     dc_err_clear(err);
     return dc_fail(err, DC_CHANGED, 0,
@@ -289,11 +292,11 @@ static int check_again(const struct dc_store_folder *f, const struct dc_chain_ob
                    reference);
 }
 
-int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index *index,
-                   const struct dc_base_versions *versions, const char *etag,
-                   struct dc_err *err)
+int dc_write_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,
+                       const struct dc_base_versions *versions, const char *etag,
+                       struct dc_err *err)
 {
-    dc_autofree char *name = dc_chain_name_beside(f->store->name, DC_BACKUP_ETAGS, err);
+    dc_autofree char *name = dc_chain_replace_extension(f->store->name, DC_BACKUP_ETAGS, err);
     const char *own = index->objects[index->n_objects - 1].reference;
     dc_autobuf struct dc_buf text = DC_BUF(TEXT_MAX);
     char version[DC_SHA256_HEX];
@@ -303,12 +306,12 @@ int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index 
         return -1;
     (void)dc_buf_adds(&text, FIRST_LINE);
     for (unsigned i = 0; i + 1 < index->n_objects; i++) {
-        memcpy(version, versions->of[i], sizeof version);
-        if (check_again(f, &index->objects[i], version, err) != 0)
+        memcpy(version, versions->fingerprints[i], sizeof version);
+        if (check_object_unchanged(f, &index->objects[i], version, err) != 0)
             return -1;
         (void)dc_buf_addf(&text, "%s %s\n", index->objects[i].reference, version);
     }
-    int rc = look_at(f, own, &head, version, err);
+    int rc = get_fingerprint(f, own, &head, version, err);
     if (rc != 0 && err->kind != DC_DENIED) /* Tolerate write-only credentials. */
         return -1;
     dc_err_clear(err);
@@ -316,7 +319,7 @@ int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index 
         (void)dc_buf_addf(&text, "%s %s\n", own, version);
     if (text.failed)
         return dc_fail(err, DC_NO_MEMORY, 0, "versions of a chain");
-    return dc_put_text(f, &text, &(struct dc_written){.name = name}, err);
+    return dc_put_text(f, &text, &(struct dc_written_object){.name = name}, err);
 }
 
 /* --- Reading the base index --- */
@@ -350,14 +353,14 @@ static void end_reading(struct index_reading *r)
     dc_chain_parser_done(&r->parser);
 }
 
-static int read_index(const struct dc_store_folder *f, struct dc_chain_index *ret,
+static int read_index(const struct dc_store_directory *f, struct dc_chain_index *ret,
                       struct dc_err *err)
 {
     DC_AUTO(end_reading)
     struct index_reading r = {.range = {.end = UINT64_MAX, .take = parse_index},
                               .parser = {.index = ret, .key = f->key}};
 
-    if (dc_folder_read_range(f, f->store->name, NULL, &r.range, err) != 0 ||
+    if (dc_directory_read_range(f, f->store->name, NULL, &r.range, err) != 0 ||
         dc_chain_parse_end(&r.parser, err) != 0)
         return -1;
     if (r.parser.reader && dc_age_reader_identity(r.parser.reader) > 0)
@@ -372,11 +375,11 @@ static int read_index(const struct dc_store_folder *f, struct dc_chain_index *re
  * Turns a plain object name into "../DIRECTORY/NAME", as an index in a sibling directory needs
  * it.
  */
-static int refer_from_outside(char **reference, const char *folder, struct dc_err *err)
+static int make_sibling_reference(char **reference, const char *directory, struct dc_err *err)
 {
     if (!dc_chain_is_name(*reference))
         return 0;
-    char *longer = dc_asprintf("../%s/%s", folder, *reference);
+    char *longer = dc_asprintf("../%s/%s", directory, *reference);
     if (!longer)
         return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
     free(*reference);
@@ -385,11 +388,11 @@ static int refer_from_outside(char **reference, const char *folder, struct dc_er
 }
 
 /* Rejects a base object in the target directory, because this push would overwrite it. */
-static int refuse_own(const struct dc_store_folder *f, const char *reference,
-                      struct dc_err *err)
+static int reject_base_in_target(const struct dc_store_directory *f, const char *reference,
+                                 struct dc_err *err)
 {
     const char *name;
-    const struct dc_store_folder there = dc_folder_locate(f, reference, &name);
+    const struct dc_store_directory there = dc_directory_locate(f, reference, &name);
 
     if (!dc_ends_with(f->store->path, there.path + strlen("..")) &&
         strcmp(f->store->path, there.path + strlen("../")) != 0)
@@ -399,11 +402,11 @@ static int refuse_own(const struct dc_store_folder *f, const char *reference,
 }
 
 /* Reads the fingerprint list. *ret stays NULL if it is missing or access is denied. */
-static int read_versions(const struct dc_store_folder *f, char **ret, struct dc_err *err)
+static int read_versions(const struct dc_store_directory *f, char **ret, struct dc_err *err)
 {
-    dc_autofree char *name = dc_chain_name_beside(f->store->name, DC_BACKUP_ETAGS, err);
+    dc_autofree char *name = dc_chain_replace_extension(f->store->name, DC_BACKUP_ETAGS, err);
 
-    if (!name || (dc_folder_read(f, name, ret, err) != 0 && err->kind != DC_NOT_FOUND &&
+    if (!name || (dc_directory_read(f, name, ret, err) != 0 && err->kind != DC_NOT_FOUND &&
                   err->kind != DC_DENIED))
         return -1;
     dc_err_clear(err);
@@ -414,17 +417,17 @@ static int read_versions(const struct dc_store_folder *f, char **ret, struct dc_
  * Reads the base index and verifies its objects, which a lifecycle rule or another push may
  * have deleted or replaced.
  */
-static int read_and_check(const struct dc_store_folder *f, const char *since,
+static int read_and_check(const struct dc_store_directory *f, const char *since,
                           struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                           struct dc_err *err)
 {
-    dc_autofree char *index = dc_chain_name_beside(f->store->name, DC_CHAIN_ENDING, err),
+    dc_autofree char *index = dc_chain_replace_extension(f->store->name, DC_CHAIN_ENDING, err),
                      *recorded = NULL;
 
-    if (!index || refer_from_outside(&index, since, err) != 0)
+    if (!index || make_sibling_reference(&index, since, err) != 0)
         return -1;
     const char *name;
-    const struct dc_store_folder there = dc_folder_locate(f, index, &name);
+    const struct dc_store_directory there = dc_directory_locate(f, index, &name);
     if (read_index(&there, ret, err) != 0 || read_versions(&there, &recorded, err) != 0)
         return -1;
     for (unsigned i = 0; i < ret->n_objects; i++) {
@@ -433,8 +436,8 @@ static int read_and_check(const struct dc_store_folder *f, const char *since,
 
         if (!as)
             return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
-        if (refer_from_outside(&ret->objects[i].reference, since, err) != 0 ||
-            refuse_own(f, ret->objects[i].reference, err) != 0 ||
+        if (make_sibling_reference(&ret->objects[i].reference, since, err) != 0 ||
+            reject_base_in_target(f, ret->objects[i].reference, err) != 0 ||
             check_object(f, &object, ret_versions, err) != 0)
             return -1;
     }
@@ -443,7 +446,7 @@ static int read_and_check(const struct dc_store_folder *f, const char *since,
 
 static bool is_in_unlisted_directory(const struct dc_store *store)
 {
-    const char *path = store->path + store->top; /* Empty, or it ends with a slash. */
+    const char *path = store->path + store->bucket_len; /* Empty, or it ends with a slash. */
     char name[DC_CHAIN_NAME + 2];
 
     if (!path[0])
@@ -451,12 +454,12 @@ static bool is_in_unlisted_directory(const struct dc_store *store)
     const char *slash = memrchr(path, '/', strlen(path) - 1), *start = slash ? slash + 1 : path;
 
     (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(start, "/"), start);
-    return !dc_folder_is_listed_name(name);
+    return !dc_directory_is_listed_name(name);
 }
 
-int dc_earlier_index_read(const struct dc_store_folder *f, const char *since,
-                          struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
-                          struct dc_err *why_not, struct dc_err *err)
+int dc_base_index_read(const struct dc_store_directory *f, const char *since,
+                       struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
+                       struct dc_err *why_not, struct dc_err *err)
 {
     if (!dc_chain_is_name(since))
         return dc_fail(err, DC_PRECONDITION, 0,

@@ -19,7 +19,7 @@
 
 /* The fingerprint of each object in an index, or "" if unknown. May be zero-initialised. */
 struct dc_base_versions {
-    char of[DC_CHAIN_OBJECTS_MAX][DC_SHA256_HEX];
+    char fingerprints[DC_CHAIN_OBJECTS_MAX][DC_SHA256_HEX];
 };
 
 /*
@@ -27,15 +27,15 @@ struct dc_base_versions {
  * index's last object, which was just uploaded. Fails with DC_CHANGED if a base object was
  * replaced or deleted since it was verified.
  */
-int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index *index,
-                   const struct dc_base_versions *versions, const char *etag,
-                   struct dc_err *err);
+int dc_write_etag_list(const struct dc_store_directory *f, const struct dc_chain_index *index,
+                       const struct dc_base_versions *versions, const char *etag,
+                       struct dc_err *err);
 
 /*
  * Reads the index of the same name from the sibling directory `since`, and verifies its
  * objects. The references in *ret are relative to f. If the chain cannot be continued, succeeds
  * with an empty *ret and the reason in why_not. An unreachable store is an error.
  */
-int dc_earlier_index_read(const struct dc_store_folder *f, const char *since,
-                          struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
-                          struct dc_err *why_not, struct dc_err *err);
+int dc_base_index_read(const struct dc_store_directory *f, const char *since,
+                       struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
+                       struct dc_err *why_not, struct dc_err *err);

@@ -56,7 +56,7 @@ struct dc_changed_blocks {
     uint64_t block_len; /* Compressed size of the current block so far. */
     /* Whether each block is part of this stream. Set before any of its bytes are returned. */
     bool *has_block;
-    struct dc_digest *of_block, *of_disk, *trial;
+    struct dc_digest *block_digest, *disk_digest, *trial;
     _Atomic uint64_t disk_done; /* Disk bytes read so far. Any thread may read this. */
     uint64_t unchanged;         /* Compressed bytes skipped as unchanged. */
 };
@@ -70,10 +70,11 @@ static int changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file 
 
     if (tree && tree->ops->cut(tree, DC_CHAIN_BLOCKS_MAX, cuts, err) != 0)
         return -1;
-    *c = (struct dc_changed_blocks){.file = file,
-                                    .index = index,
-                                    .pieces = dc_exported_pieces(&file->disk, file->format),
-                                    .block_pieces = cuts->blocks > 0 ? cuts->block_pieces : 1};
+    *c =
+        (struct dc_changed_blocks){.file = file,
+                                   .index = index,
+                                   .pieces = dc_exported_piece_count(&file->disk, file->format),
+                                   .block_pieces = cuts->blocks > 0 ? cuts->block_pieces : 1};
     if (cuts->blocks > 0)
         dc_block_set_take(index, &c->earlier);
     /* Use powers of two, so that block boundaries survive when a disk grows slightly. */
@@ -84,7 +85,7 @@ static int changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file 
     c->has_block = calloc(c->pieces / c->block_pieces + 1, sizeof *c->has_block);
     if (!c->has_block)
         return dc_fail(err, DC_NO_MEMORY, 0, "blocks of a chain");
-    struct dc_digest **digests[] = {&c->of_block, &c->of_disk, &c->trial};
+    struct dc_digest **digests[] = {&c->block_digest, &c->disk_digest, &c->trial};
     for (size_t i = 0; i < DC_LEN(digests); i++)
         if (dc_digest_new("sha256", digests[i], err) != 0)
             return -1;
@@ -96,34 +97,34 @@ static void changed_blocks_done(struct dc_changed_blocks *c)
 {
     free(c->has_block);
     dc_block_set_done(&c->earlier);
-    dc_digest_free(c->of_block);
-    dc_digest_free(c->of_disk);
+    dc_digest_free(c->block_digest);
+    dc_digest_free(c->disk_digest);
     dc_digest_free(c->trial);
     *c = (struct dc_changed_blocks){0};
 }
 
-static uint64_t changed_blocks_disk(const void *arg)
+static uint64_t changed_blocks_progress(const void *arg)
 {
     const struct dc_changed_blocks *c = arg;
 
     return c->disk_done;
 }
 
-static struct dc_file_place changed_blocks_place(const void *arg)
+static struct dc_file_position changed_blocks_position(const void *arg)
 {
     const struct dc_changed_blocks *c = arg;
     const struct dc_disk_file *f = c->file;
 
     if (f->piece_used < f->piece_len)
-        return (struct dc_file_place){c->next - 1, f->piece_used};
-    return (struct dc_file_place){c->next, 0};
+        return (struct dc_file_position){c->next - 1, f->piece_used};
+    return (struct dc_file_position){c->next, 0};
 }
 
 /* Returns the checksum of the whole compressed disk, once the stream has ended. */
 static int changed_blocks_digest(const struct dc_changed_blocks *c, char ret[DC_DIGEST_TEXT],
                                  struct dc_err *err)
 {
-    return dc_digest_finish(c->of_disk, ret, err);
+    return dc_digest_finish(c->disk_digest, ret, err);
 }
 
 /*
@@ -137,10 +138,10 @@ static int pack_piece(struct dc_changed_blocks *c, uint64_t piece, struct dc_dig
     struct dc_disk_file *f = c->file;
 
     if (f->sums)
-        return dc_disk_file_sum_piece(f, piece, c->of_block, whole == c->trial ? NULL : ret,
+        return dc_disk_file_sum_piece(f, piece, c->block_digest, whole == c->trial ? NULL : ret,
                                       err);
     if (dc_exported_read_piece(&f->disk, f->format, piece, f->piece, ret, err) != 0 ||
-        dc_digest_add(c->of_block, f->piece, *ret, err) != 0)
+        dc_digest_add(c->block_digest, f->piece, *ret, err) != 0)
         return -1;
     return dc_digest_add(whole, f->piece, *ret, err);
 }
@@ -151,7 +152,7 @@ static int measure_block(struct dc_changed_blocks *c, struct dc_chain_block *ret
 {
     ret->len = (uint32_t)c->block_len;
     c->block_len = 0;
-    return dc_sha256_take(c->of_block, ret->sha256, err);
+    return dc_sha256_finish_and_reset(c->block_digest, ret->sha256, err);
 }
 
 static void end_block(struct dc_changed_blocks *c)
@@ -172,15 +173,15 @@ static const struct dc_chain_block *find_unchanged(const struct dc_changed_block
     return memcmp(is->sha256, here->sha256, sizeof is->sha256) == 0 ? here : NULL;
 }
 
-static int skip_if_unchanged(struct dc_changed_blocks *c, const struct dc_export_watch *watch,
-                             struct dc_err *err)
+static int skip_if_unchanged(struct dc_changed_blocks *c,
+                             const struct dc_export_cancel_hook *watch, struct dc_err *err)
 {
     struct dc_chain_block is;
     size_t len;
 
-    dc_digest_copy(c->trial, c->of_disk);
+    dc_digest_copy(c->trial, c->disk_digest);
     for (uint64_t piece = c->next; piece < c->end; piece++) {
-        if (dc_export_watch_check(watch, err) != 0 ||
+        if (dc_export_check_cancelled(watch, err) != 0 ||
             pack_piece(c, piece, c->trial, &len, err) != 0)
             return -1;
     }
@@ -192,7 +193,7 @@ static int skip_if_unchanged(struct dc_changed_blocks *c, const struct dc_export
     is = *found;
     if (dc_chain_set_block(c->index, c->block, &is, err) != 0)
         return -1;
-    dc_digest_copy(c->of_disk, c->trial);
+    dc_digest_copy(c->disk_digest, c->trial);
     c->unchanged += is.len;
     end_block(c);
     return 0;
@@ -202,8 +203,8 @@ static int skip_if_unchanged(struct dc_changed_blocks *c, const struct dc_export
  * Skips to the next changed block. Block 0 always counts as changed, because an object cannot
  * be empty. At the end of the disk, c->next equals c->end.
  */
-static int find_changed_block(struct dc_changed_blocks *c, const struct dc_export_watch *watch,
-                              struct dc_err *err)
+static int find_changed_block(struct dc_changed_blocks *c,
+                              const struct dc_export_cancel_hook *watch, struct dc_err *err)
 {
     while (c->next == c->end && c->end < c->pieces) {
         c->end = DC_MIN(c->end + c->block_pieces, c->pieces);
@@ -222,7 +223,7 @@ static int read_changed_piece(struct dc_changed_blocks *c, struct dc_err *err)
     /* Write the flag only once, because another thread may read it afterwards. */
     if (!c->has_block[c->block])
         c->has_block[c->block] = true;
-    if (pack_piece(c, c->next++, c->of_disk, &c->file->piece_len, err) != 0)
+    if (pack_piece(c, c->next++, c->disk_digest, &c->file->piece_len, err) != 0)
         return -1;
     c->block_len += c->file->piece_len;
     if (c->next < c->end)
@@ -237,7 +238,7 @@ static int read_changed_piece(struct dc_changed_blocks *c, struct dc_err *err)
 }
 
 /* The read callback of struct dc_part_file. arg is a struct dc_changed_blocks. */
-static int changed_blocks_read(void *arg, const struct dc_export_watch *watch, void *to,
+static int changed_blocks_read(void *arg, const struct dc_export_cancel_hook *watch, void *to,
                                size_t cap, size_t *ret, struct dc_err *err)
 {
     struct dc_changed_blocks *c = arg;
@@ -255,7 +256,7 @@ static int changed_blocks_read(void *arg, const struct dc_export_watch *watch, v
     if (*ret > 0)
         return 0;
     c->index->n_blocks = c->block; /* Drop leftover blocks if the disk has shrunk. */
-    return dc_export_disk_check(&f->disk.disk, err);
+    return dc_export_disk_check_unchanged(&f->disk.disk, err);
 }
 
 /* --- The push --- */
@@ -275,14 +276,14 @@ struct lane {
     struct dc_store_call call;
     struct dc_part *part;
     struct dc_call_stream stream; /* The request body if the part is not buffered. */
-    struct dc_rereading rereading;
-    struct dc_resealing resealing; /* Zeroed without encryption. */
+    struct dc_part_rereader rereading;
+    struct dc_part_reencryptor resealing; /* Zeroed without encryption. */
 };
 
 struct push {
     const struct dc_push_spec *spec;
     struct dc_store *store;
-    struct dc_store_folder folder;
+    struct dc_store_directory directory;
     char *blocks; /* For a chain, the name of the object that stores the blocks. */
     struct dc_disk_file file;
     struct dc_chain_index index;
@@ -291,13 +292,14 @@ struct push {
     struct dc_object object; /* Set when the upload is complete. */
     /* For a chain, uploaded instead of `file`. Otherwise zeroed. */
     struct dc_changed_blocks changes;
-    struct dc_sealed_file sealed; /* Encrypts `file` or `changes`. Zeroed without encryption. */
-    struct dc_unfinished to;
+    /* Encrypts `file` or `changes`. Zeroed without encryption. */
+    struct dc_encrypted_stream sealed;
+    struct dc_resumable_upload to;
     struct dc_part_reader *reader;
     struct lane *lanes;
-    unsigned n_lanes, parts; /* `parts` counts the parts read so far. */
-    unsigned n_held;         /* Number of parts allocated at a time. */
-    struct dc_width width;   /* Tunes how many connections are used. */
+    unsigned n_lanes, parts;          /* `parts` counts the parts read so far. */
+    unsigned n_held;                  /* Number of parts allocated at a time. */
+    struct dc_connection_tuner tuner; /* Tunes how many connections are used. */
     /* A throughput measurement, which lasts for one part per connection. */
     struct round {
         uint64_t since_ms, bytes;
@@ -310,12 +312,12 @@ struct push {
     struct dc_push_result result;
 };
 
-static void report(struct push *p)
+static void report_progress(struct push *p)
 {
-    p->result.progress.waits = p->store->waits;
+    p->result.progress.wait_reason = p->store->wait_reason;
     /* Skipping unchanged blocks is progress even though no part is sent. */
     if (p->changes.file)
-        p->result.progress.disk = changed_blocks_disk(&p->changes);
+        p->result.progress.disk = changed_blocks_progress(&p->changes);
     if (p->spec->progress)
         p->spec->progress(p->spec->arg, &p->result.progress);
 }
@@ -325,8 +327,8 @@ static void count_part(struct push *p, const struct dc_part *part)
     struct dc_push_progress *progress = &p->result.progress;
 
     progress->sent += part->len;
-    progress->disk = DC_MAX(progress->disk, part->disk);
-    report(p);
+    progress->disk = DC_MAX(progress->disk, part->disk_progress);
+    report_progress(p);
 }
 
 /* --- Parts --- */
@@ -337,18 +339,18 @@ static int read_part_again(struct dc_call_stream *s, uint64_t at, void *to, size
     struct lane *l = dc_container_of(s, struct lane, stream);
 
     if (l->resealing.file)
-        return dc_resealing_read(&l->resealing, l->part, at, to, cap, ret, err);
-    return dc_rereading_read(&l->rereading, l->part, at, to, cap, ret, err);
+        return dc_part_reencryptor_read(&l->resealing, l->part, at, to, cap, ret, err);
+    return dc_part_rereader_read(&l->rereading, l->part, at, to, cap, ret, err);
 }
 
 static void start_part(struct push *p, struct lane *l, struct dc_part *part)
 {
     l->part = part;
     l->stream.read = read_part_again;
-    l->call = DC_FOLDER_CALL(&p->folder, PART, p->to.name, .upload = &p->to.upload,
-                             .part = part->number);
-    l->call.body = (struct dc_store_body){.data = part->is_kept ? part->data : NULL,
-                                          .stream = part->is_kept ? NULL : &l->stream,
+    l->call = DC_DIRECTORY_CALL(&p->directory, PART, p->to.name, .upload = &p->to.upload,
+                                .part = part->number);
+    l->call.body = (struct dc_store_body){.data = part->is_buffered ? part->data : NULL,
+                                          .stream = part->is_buffered ? NULL : &l->stream,
                                           .len = part->len,
                                           .sha256 = part->digest,
                                           .md5 = part->md5};
@@ -360,12 +362,12 @@ static void start_part(struct push *p, struct lane *l, struct dc_part *part)
  * the initial connection count, parts are buffered only if an explicit memory budget covers
  * them.
  */
-static void set_parts(struct push *p)
+static void resize_part_pool(struct push *p)
 {
     const uint64_t given = p->spec->memory_bytes, part = p->to.upload.part_bytes;
-    const uint64_t fit = (given > 0 ? given : MEMORY) / part, wanted = p->width.connections + 1;
+    const uint64_t fit = (given > 0 ? given : MEMORY) / part, wanted = p->tuner.connections + 1;
     const bool keeps =
-        p->width.connections <= CONNECTIONS_FIRST ? fit >= 2 : given / part >= wanted;
+        p->tuner.connections <= CONNECTIONS_FIRST ? fit >= 2 : given / part >= wanted;
 
     p->n_held = (unsigned)(keeps ? DC_MIN(fit, wanted) : wanted);
     dc_part_reader_set_parts(p->reader, p->n_held, keeps);
@@ -375,27 +377,28 @@ static void set_parts(struct push *p)
  * Accounts for a sent part and tunes the connection count. Parts take seconds and tend to
  * finish together, so each sample covers one part per connection.
  */
-static void count_in_round(struct push *p, const struct lane *l)
+static void sample_throughput(struct push *p, const struct lane *l)
 {
     const uint64_t now_ms = dc_clock_ms(), taken_ms = now_ms - p->round.since_ms + 1;
 
     p->round.is_refused |= l->call.tries > 0;
     p->round.bytes += l->part->len;
-    if (++p->round.parts < p->width.connections)
+    if (++p->round.parts < p->tuner.connections)
         return;
-    const struct dc_width_look look = {.now_ms = now_ms,
-                                       .rate = p->round.bytes * 1000 / taken_ms,
-                                       .parts = p->round.parts,
-                                       .is_held_back = p->round.starved_ms > taken_ms / 4};
-    if (p->round.is_refused && p->width.connections > CONNECTIONS_FIRST)
-        dc_width_shrink(&p->width, now_ms);
+    const struct dc_throughput_sample look = {.now_ms = now_ms,
+                                              .rate = p->round.bytes * 1000 / taken_ms,
+                                              .parts = p->round.parts,
+                                              .has_local_bottleneck =
+                                                  p->round.starved_ms > taken_ms / 4};
+    if (p->round.is_refused && p->tuner.connections > CONNECTIONS_FIRST)
+        dc_connection_tuner_shrink(&p->tuner, now_ms);
     else if (!p->round.is_refused)
-        dc_width_judge(&p->width, &look, p->n_lanes);
+        dc_connection_tuner_update(&p->tuner, &look, p->n_lanes);
     dc_debug("push",
              "%llu bytes a second, %llu of %llu ms without a part; %u connections from here on",
              (unsigned long long)look.rate, (unsigned long long)p->round.starved_ms,
-             (unsigned long long)taken_ms, p->width.connections);
-    set_parts(p);
+             (unsigned long long)taken_ms, p->tuner.connections);
+    resize_part_pool(p);
     p->round = (struct round){.since_ms = now_ms};
 }
 
@@ -409,7 +412,7 @@ static int end_part(struct push *p, struct lane *l, struct dc_err *err)
     /*
      * This comes first, so that a change in buffering mode applies when the part is returned.
      */
-    count_in_round(p, l);
+    sample_throughput(p, l);
     dc_store_end(&l->call);
     count_part(p, l->part);
     dc_part_reader_put_back(p->reader, dc_steal(l->part));
@@ -420,19 +423,19 @@ static int end_part(struct push *p, struct lane *l, struct dc_err *err)
  * Starts sending the next part that the store lacks. Sets *ret_ended when there are no more
  * parts.
  */
-static int feed_lane(struct push *p, struct lane *l, bool *ret_ended, struct dc_err *err)
+static int start_next_part(struct push *p, struct lane *l, bool *ret_ended, struct dc_err *err)
 {
     struct dc_part *part;
 
     while ((part = dc_part_reader_take(p->reader, ret_ended, err))) {
         p->parts = part->number;
-        p->to.is_hopeless |= part->number > DC_PARTS_MAX;
+        p->to.cannot_resume |= part->number > DC_PARTS_MAX;
         if (part->number > DC_PARTS_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0,
                            "%s: the file is larger than 48.8 TiB, the limit for an object; use "
                            "a compressed format",
-                           dc_folder_show(&p->folder, p->to.name));
-        if (!dc_unfinished_has_part(&p->to, part)) {
+                           dc_directory_object_path(&p->directory, p->to.name));
+        if (!dc_resumable_upload_has_part(&p->to, part)) {
             start_part(p, l, part);
             return 0;
         }
@@ -448,17 +451,17 @@ static int feed_lane(struct push *p, struct lane *l, bool *ret_ended, struct dc_
  * Restarts the upload with MD5 after the store rejected SHA-256, and resends the parts in
  * flight.
  */
-static int leave_sha256(struct push *p, struct dc_err *err)
+static int restart_upload_with_md5(struct push *p, struct dc_err *err)
 {
     for (unsigned i = 0; i < p->n_lanes; i++)
         dc_store_end(&p->lanes[i].call);
-    dc_unfinished_abort(&p->to);
+    dc_resumable_upload_abort(&p->to);
     if (p->result.progress.sent > 0)
         return dc_fail(
             err, DC_REMOTE, 0,
             "%s: the store refuses SHA-256 checksums, which it accepted before. Push it again",
-            dc_folder_show(&p->folder, p->to.name));
-    if (dc_unfinished_begin(&p->to, err) != 0)
+            dc_directory_object_path(&p->directory, p->to.name));
+    if (dc_resumable_upload_begin(&p->to, err) != 0)
         return -1;
     for (unsigned i = 0; i < p->n_lanes; i++)
         if (p->lanes[i].part)
@@ -476,22 +479,23 @@ static int send_parts(struct push *p, struct dc_err *err)
 
         if (p->store->wants_md5)
             dc_part_reader_add_md5(p->reader);
-        if (p->store->wants_md5 && p->to.upload.has_sha256 && leave_sha256(p, err) != 0)
+        if (p->store->wants_md5 && p->to.upload.has_sha256 &&
+            restart_upload_with_md5(p, err) != 0)
             return -1;
         for (unsigned i = 0; i < p->n_lanes; i++) {
             struct lane *l = &p->lanes[i];
 
-            if (l->part && l->call.over && end_part(p, l, err) != 0)
+            if (l->part && l->call.finished && end_part(p, l, err) != 0)
                 return -1;
-            if (!l->part && !ended && i < p->width.connections &&
-                feed_lane(p, l, &ended, err) != 0)
+            if (!l->part && !ended && i < p->tuner.connections &&
+                start_next_part(p, l, &ended, err) != 0)
                 return -1;
             busy += l->part != NULL;
-            over += l->part && l->call.over;
+            over += l->part && l->call.finished;
         }
         if (ended && busy == 0)
             return 0;
-        report(p);
+        report_progress(p);
         const uint64_t before_ms = dc_clock_ms();
         if (dc_store_step(p->store, over == 0, err) != 0)
             return -1;
@@ -501,27 +505,27 @@ static int send_parts(struct push *p, struct dc_err *err)
 
 /* --- Read back --- */
 
-static void on_checked(void *arg, uint64_t bytes)
+static void on_read_back_progress(void *arg, uint64_t bytes)
 {
     struct push *p = arg;
 
     p->result.progress.checked = bytes;
-    report(p);
+    report_progress(p);
 }
 
 static int check_object(struct push *p, struct dc_err *err)
 {
-    struct dc_written w = {.name = p->to.name,
-                           .reads_back = p->spec->read_back,
-                           .progress = on_checked,
-                           .arg = p,
-                           .bytes = p->result.progress.sent};
+    struct dc_written_object w = {.name = p->to.name,
+                                  .reads_back = p->spec->read_back,
+                                  .progress = on_read_back_progress,
+                                  .arg = p,
+                                  .bytes = p->result.progress.sent};
 
     memcpy(w.digest, p->result.digest, sizeof w.digest);
     memcpy(w.version, p->object.version, sizeof w.version);
     if (w.reads_back)
-        on_checked(p, 1); /* A non-zero value signals that verification has begun. */
-    return dc_written_check(&p->folder, &w, err);
+        on_read_back_progress(p, 1); /* A non-zero value signals that verification has begun. */
+    return dc_verify_written_object(&p->directory, &w, err);
 }
 
 /* --- Chains --- */
@@ -532,14 +536,14 @@ static int check_object(struct push *p, struct dc_err *err)
  */
 static int lock_earlier_objects(struct push *p, struct dc_err *err)
 {
-    if (dc_lock_chain(&p->folder, &p->index, err) == 0)
+    if (dc_lock_chain(&p->directory, &p->index, err) == 0)
         return 0;
     if (err->kind != DC_EXISTS || p->index.n_objects == 0)
         return -1;
     p->new_chain = *err;
     dc_err_clear(err);
     dc_chain_index_done(&p->index);
-    return dc_lock_chain(&p->folder, &p->index, err);
+    return dc_lock_chain(&p->directory, &p->index, err);
 }
 
 static int begin_chain(struct push *p, struct dc_err *err)
@@ -550,15 +554,15 @@ static int begin_chain(struct push *p, struct dc_err *err)
 
     if (!p->file.piece)
         return dc_fail(err, DC_PRECONDITION, 0, "a chain is compressed with zstd or gzip");
-    if (s->changes_since && dc_earlier_index_read(&p->folder, s->changes_since, &p->index,
-                                                  &p->versions, &p->new_chain, err) != 0)
+    if (s->changes_since && dc_base_index_read(&p->directory, s->changes_since, &p->index,
+                                               &p->versions, &p->new_chain, err) != 0)
         return -1;
     if (lock_earlier_objects(p, err) != 0)
         return -1;
     (void)snprintf(whole_ending, sizeof whole_ending, "%s%s",
                    p->index.n_blocks > 0 ? DC_CHAIN_CHANGES : ending,
                    s->to.key ? DC_AGE_ENDING : "");
-    p->to.name = p->blocks = dc_chain_name_beside(p->store->name, whole_ending, err);
+    p->to.name = p->blocks = dc_chain_replace_extension(p->store->name, whole_ending, err);
     if (!p->blocks || dc_chain_add_object(&p->index, p->blocks, 0, err) != 0)
         return -1;
     return changed_blocks_init(&p->changes, &p->file, &p->index, err);
@@ -581,19 +585,19 @@ static int write_index(struct push *p, struct dc_buf *ret, struct dc_err *err)
 static int end_chain(struct push *p, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = {0};
-    struct dc_written w = {.name = p->store->name, .reads_back = p->spec->read_back};
+    struct dc_written_object w = {.name = p->store->name, .reads_back = p->spec->read_back};
 
     /* Free the part buffers to make room for the index text. */
     dc_part_reader_free(dc_steal(p->reader));
     dc_block_set_done(&p->changes.earlier);
     if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
         write_index(p, &text, err) != 0 ||
-        dc_base_record(&p->folder, &p->index, &p->versions, p->object.etag, err) != 0 ||
-        dc_put_text(&p->folder, &text, &w, err) != 0)
+        dc_write_etag_list(&p->directory, &p->index, &p->versions, p->object.etag, err) != 0 ||
+        dc_put_text(&p->directory, &text, &w, err) != 0)
         return -1;
     p->result.progress.sent += text.len;
     p->result.unchanged = p->changes.unchanged;
-    report(p);
+    report_progress(p);
     memcpy(p->result.digest, w.digest, sizeof w.digest);
     memcpy(p->object.version, w.version, sizeof w.version);
     return p->spec->to.key ? 0 : changed_blocks_digest(&p->changes, p->result.digest, err);
@@ -605,9 +609,10 @@ static int end_chain(struct push *p, struct dc_err *err)
  * Refuses to overwrite a complete backup, whether the push comes from a user, another export,
  * or the agent of an abandoned export.
  */
-static int refuse_backup(const struct dc_store_folder *f, const char *name, struct dc_err *err)
+static int refuse_overwriting_backup(const struct dc_store_directory *f, const char *name,
+                                     struct dc_err *err)
 {
-    const int len = dc_blocks_volume_len(name);
+    const int len = dc_volume_name_length(name);
     dc_autofree char *index = dc_asprintf("%.*s" DC_CHAIN_ENDING, len, name);
     bool is_complete = false;
 
@@ -615,16 +620,17 @@ static int refuse_backup(const struct dc_store_folder *f, const char *name, stru
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
     if (len == 0)
         return 0;
-    if (dc_folder_has(f, DC_BACKUP_MANIFESTS, &is_complete, err) != 0 ||
-        (!is_complete && dc_folder_has(f, DC_BACKUP_MANIFESTS_AGE, &is_complete, err) != 0) ||
-        (is_complete && dc_folder_has(f, index, &is_complete, err) != 0))
+    if (dc_directory_has_object(f, DC_BACKUP_MANIFESTS, &is_complete, err) != 0 ||
+        (!is_complete &&
+         dc_directory_has_object(f, DC_BACKUP_MANIFESTS_AGE, &is_complete, err) != 0) ||
+        (is_complete && dc_directory_has_object(f, index, &is_complete, err) != 0))
         return -1;
     if (!is_complete)
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s: this location already contains a complete backup of this volume, which "
                    "is never overwritten; use another url",
-                   dc_folder_show(f, name));
+                   dc_directory_object_path(f, name));
 }
 
 /*
@@ -633,10 +639,10 @@ static int refuse_backup(const struct dc_store_folder *f, const char *name, stru
  */
 static int check_target(struct push *p, struct dc_err *err)
 {
-    if (refuse_backup(&p->folder, p->to.name, err) != 0)
+    if (refuse_overwriting_backup(&p->directory, p->to.name, err) != 0)
         return -1;
     return p->spec->is_standalone
-               ? dc_standalone_check_target(&p->folder, &p->replaces_chain, err)
+               ? dc_standalone_check_target(&p->directory, &p->replaces_chain, err)
                : 0;
 }
 
@@ -648,7 +654,7 @@ static int write_marker(const struct push *p, struct dc_err *err)
 {
     if (!p->spec->is_standalone || !p->blocks)
         return 0;
-    return dc_standalone_write_marker(&p->folder, p->blocks,
+    return dc_standalone_write_marker(&p->directory, p->blocks,
                                       p->index.n_objects > 1 ? p->spec->changes_since : NULL,
                                       p->result.tree, err);
 }
@@ -665,7 +671,7 @@ static bool is_stopped(void *arg, struct dc_err *err)
 
 static size_t part_size(const struct push *p)
 {
-    uint64_t least = dc_disk_file_limit(&p->file) / DC_PARTS_MAX + 1;
+    uint64_t least = dc_disk_file_max_size(&p->file) / DC_PARTS_MAX + 1;
 
     return (size_t)DC_MIN(DC_MAX(PART_MIN, dc_align_up(least, DC_MIB)), PART_MAX);
 }
@@ -673,17 +679,17 @@ static size_t part_size(const struct push *p)
 static int start_reader(struct push *p, struct dc_err *err)
 {
     const struct dc_part_file whole = {.read = dc_disk_file_read,
-                                       .disk = dc_disk_file_done,
+                                       .get_progress = dc_disk_file_progress,
                                        .arg = &p->file,
-                                       .place = dc_disk_file_place};
+                                       .get_position = dc_disk_file_position};
     const struct dc_part_file changes = {.read = changed_blocks_read,
-                                         .disk = changed_blocks_disk,
+                                         .get_progress = changed_blocks_progress,
                                          .arg = &p->changes,
-                                         .place = changed_blocks_place};
+                                         .get_position = changed_blocks_position};
     struct dc_part_file file = p->changes.file ? changes : whole;
     const size_t part = part_size(p);
     const uint64_t affordable = p->spec->memory_bytes / LANE_MEMORY;
-    unsigned most = dc_width_most(p->spec->connections);
+    unsigned most = dc_connection_limit(p->spec->connections);
 
     if (p->spec->memory_bytes > 0 && affordable < most)
         most = DC_MIN(most, DC_MAX((unsigned)affordable, (unsigned)CONNECTIONS_FIRST));
@@ -691,38 +697,39 @@ static int start_reader(struct push *p, struct dc_err *err)
     if (!p->lanes)
         return dc_fail(err, DC_NO_MEMORY, 0, "connections");
     p->n_lanes = most;
-    p->width.connections = DC_MIN(most, (unsigned)CONNECTIONS_FIRST);
+    p->tuner.connections = DC_MIN(most, (unsigned)CONNECTIONS_FIRST);
     for (unsigned i = 0; i < p->n_lanes; i++)
-        p->lanes[i].rereading = (struct dc_rereading){.file = &p->file,
-                                                      .has_block = p->changes.has_block,
-                                                      .block_pieces = p->changes.block_pieces};
+        p->lanes[i].rereading =
+            (struct dc_part_rereader){.file = &p->file,
+                                      .has_block = p->changes.has_block,
+                                      .block_pieces = p->changes.block_pieces};
     for (unsigned i = 0; p->spec->to.key && i < p->n_lanes; i++)
         p->lanes[i].resealing =
-            (struct dc_resealing){.file = &p->sealed, .plain = &p->lanes[i].rereading};
+            (struct dc_part_reencryptor){.file = &p->sealed, .plain = &p->lanes[i].rereading};
     if (p->spec->to.key)
-        file = dc_sealed_file_wrap(&p->sealed, &file, part);
+        file = dc_encrypted_stream_wrap(&p->sealed, &file, part);
     file.skips_digest = p->changes.file && !p->spec->read_back;
     file.md5 = !p->to.upload.has_sha256;
     if (dc_part_reader_new(p->spec->loop, &file, part, &p->reader, err) != 0)
         return -1;
-    set_parts(p);
+    resize_part_pool(p);
     return 0;
 }
 
-static int fill_upload(struct push *p, struct dc_err *err)
+static int upload_and_complete(struct push *p, struct dc_err *err)
 {
     int rc = start_reader(p, err) == 0 ? send_parts(p, err) : -1;
 
     for (unsigned i = 0; i < p->n_lanes; i++) {
         dc_store_end(&p->lanes[i].call);
-        dc_rereading_done(&p->lanes[i].rereading);
-        dc_resealing_done(&p->lanes[i].resealing);
+        dc_part_rereader_done(&p->lanes[i].rereading);
+        dc_part_reencryptor_done(&p->lanes[i].resealing);
     }
     free(dc_steal(p->lanes));
     if (rc != 0 || check_target(p, err) != 0 ||
         (p->spec->check && p->spec->check(p->spec->arg, err) != 0))
         return -1;
-    return dc_unfinished_complete(&p->to, p->parts, &p->object, err);
+    return dc_resumable_upload_complete(&p->to, p->parts, &p->object, err);
 }
 
 /*
@@ -731,7 +738,7 @@ static int fill_upload(struct push *p, struct dc_err *err)
  */
 static int begin_upload(struct push *p, struct dc_err *err)
 {
-    return p->to.upload.id && !p->spec->to.key ? 0 : dc_unfinished_begin(&p->to, err);
+    return p->to.upload.id && !p->spec->to.key ? 0 : dc_resumable_upload_begin(&p->to, err);
 }
 
 /*
@@ -741,13 +748,13 @@ static int begin_upload(struct push *p, struct dc_err *err)
 static int push_parts(struct push *p, struct dc_err *err)
 {
     p->to.upload.part_bytes = part_size(p);
-    if (dc_unfinished_find(&p->to, err) != 0 || check_target(p, err) != 0 ||
+    if (dc_resumable_upload_find(&p->to, err) != 0 || check_target(p, err) != 0 ||
         (!p->replaces_chain && write_marker(p, err) != 0) || begin_upload(p, err) != 0)
         return -1;
-    if (fill_upload(p, err) != 0) {
-        if (p->to.is_hopeless || p->spec->to.key || err->kind == DC_EXISTS ||
+    if (upload_and_complete(p, err) != 0) {
+        if (p->to.cannot_resume || p->spec->to.key || err->kind == DC_EXISTS ||
             (p->spec->abandoned && p->spec->abandoned(p->spec->arg)))
-            dc_unfinished_abort(&p->to);
+            dc_resumable_upload_abort(&p->to);
         return -1;
     }
     memcpy(p->result.digest, dc_part_reader_digest(p->reader), sizeof p->result.digest);
@@ -762,15 +769,15 @@ static int begin_encryption(struct push *p, struct dc_err *err)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "encrypted backups must be compressed with zstd or gzip");
     if (dc_age_keys_parse(p->spec->to.key, &keys, err) != 0 ||
-        dc_disk_file_set_key(&p->file, &keys.of[0], err) != 0)
+        dc_disk_file_set_key(&p->file, &keys.identities[0], err) != 0)
         return -1;
-    return dc_sealed_file_init(&p->sealed, &keys.of[0], err);
+    return dc_encrypted_stream_init(&p->sealed, &keys.identities[0], err);
 }
 
 static int open_push(struct push *p, struct dc_err *err)
 {
     const struct dc_push_spec *s = p->spec;
-    const struct dc_export_watch watch = {.stopped = is_stopped, .arg = p};
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = p};
     const struct dc_store_access access = {.loop = s->loop,
                                            .spec = &s->to,
                                            .max_tries = s->max_tries,
@@ -780,10 +787,10 @@ static int open_push(struct push *p, struct dc_err *err)
     if (dc_store_open(&access, &p->store, err) != 0 ||
         dc_store_check_writable(p->store, err) != 0)
         return -1;
-    p->folder = dc_folder_of(p->store);
-    p->to = (struct dc_unfinished){.folder = &p->folder, .name = p->store->name};
+    p->directory = dc_store_get_directory(p->store);
+    p->to = (struct dc_resumable_upload){.directory = &p->directory, .name = p->store->name};
     if (dc_disk_file_open(s->path, s->format, s->content, &watch, &p->file, err) != 0 ||
-        dc_lock_begin(&p->folder, &s->lock, err) != 0)
+        dc_lock_begin(&p->directory, &s->lock, err) != 0)
         return -1;
     p->result.progress.disk_size = p->file.disk.disk.size;
     p->result.tree = p->file.disk.disk.tree;
@@ -804,14 +811,15 @@ int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *re
         memcpy(p.result.version, p.object.version, sizeof p.result.version);
     dc_part_reader_free(p.reader);
     dc_multipart_done(&p.to.upload);
-    dc_sealed_file_done(&p.sealed);
+    dc_encrypted_stream_done(&p.sealed);
     changed_blocks_done(&p.changes);
     dc_chain_index_done(&p.index);
     dc_disk_file_close(&p.file);
     dc_store_close(&p.store);
     free(p.blocks);
-    p.result.progress.waits = "";
-    (void)snprintf(p.result.new_chain, sizeof p.result.new_chain, "%s", p.new_chain.msg);
+    p.result.progress.wait_reason = "";
+    (void)snprintf(p.result.full_backup_reason, sizeof p.result.full_backup_reason, "%s",
+                   p.new_chain.msg);
     *ret = p.result;
     return err->kind == DC_OK ? 0 : -1;
 }

@@ -25,17 +25,17 @@
 
 /* --- The marker --- */
 
-static int write_text(const struct dc_store_folder *f, const char *name,
+static int write_text(const struct dc_store_directory *f, const char *name,
                       const struct dc_buf *text, struct dc_err *err)
 {
-    return dc_put_text(f, text, &(struct dc_written){.name = name}, err);
+    return dc_put_text(f, text, &(struct dc_written_object){.name = name}, err);
 }
 
-static int take_names(const char *name, const char *owner, char ret_mark[DC_OWNER_TEXT],
-                      char ret_intent[NAME_SIZE], struct dc_err *err)
+static int make_marker_names(const char *name, const char *owner, char ret_mark[DC_OWNER_TEXT],
+                             char ret_intent[NAME_SIZE], struct dc_err *err)
 {
-    if (!dc_folder_is_plain_name(name) || strlen(name) >= DC_OWNER_TEXT ||
-        !dc_folder_is_plain_name(owner) || strlen(owner) >= DC_OWNER_SIZE)
+    if (!dc_directory_is_plain_name(name) || strlen(name) >= DC_OWNER_TEXT ||
+        !dc_directory_is_plain_name(owner) || strlen(owner) >= DC_OWNER_SIZE)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected an owner and a mark with letters, digits, '.', '-' and '_'");
     memcpy(ret_mark, name, strlen(name) + 1);
@@ -46,25 +46,25 @@ static int take_names(const char *name, const char *owner, char ret_mark[DC_OWNE
 /* --- Reserve --- */
 
 struct reserving {
-    const struct dc_store_folder *folder;
+    const struct dc_store_directory *directory;
     const struct dc_reservation *wanted;
-    char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
+    char marker[DC_OWNER_TEXT], intent[NAME_SIZE];
     struct dc_buf text; /* The contents of the marker to write. */
     struct survey {
         /* If false, objects were probed by name, so other writers' intents are invisible. */
         bool listed;
-        bool has_mark, is_complete;
+        bool has_marker, is_complete;
         /* A conflicting object and another writer's intent, each "" if none was found. */
         char object[DC_OWNER_TEXT], intent[DC_OWNER_TEXT];
     } seen;
 };
 
-static void note_name(struct reserving *r, const char *name)
+static void classify_name(struct reserving *r, const char *name)
 {
-    const size_t len = strlen(r->mark);
+    const size_t len = strlen(r->marker);
 
-    if (strcmp(name, r->mark) == 0)
-        r->seen.has_mark = true;
+    if (strcmp(name, r->marker) == 0)
+        r->seen.has_marker = true;
     else if (strncmp(name, r->intent, len + 1) == 0 && strcmp(name, r->intent) != 0)
         (void)snprintf(r->seen.intent, sizeof r->seen.intent, "%s", name);
     for (size_t i = 0; i < r->wanted->n_absent && !r->seen.is_complete; i++) {
@@ -75,34 +75,34 @@ static void note_name(struct reserving *r, const char *name)
     }
 }
 
-static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
+static int classify_object(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     (void)err;
-    note_name(arg, o->name);
+    classify_name(arg, o->name);
     return 0;
 }
 
-static int note_if_there(struct reserving *r, const char *name, struct dc_err *err)
+static int probe_object(struct reserving *r, const char *name, struct dc_err *err)
 {
     bool has;
 
-    if (dc_folder_has(r->folder, name, &has, err) != 0)
+    if (dc_directory_has_object(r->directory, name, &has, err) != 0)
         return -1;
     if (has)
-        note_name(r, name);
+        classify_name(r, name);
     return 0;
 }
 
-static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
+static int classify_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct reserving *r = arg;
 
     if (v->kind != DC_OBJECT_DATA)
         return 0;
-    if (strncmp(v->name, r->mark, strlen(r->mark)) != 0)
-        return note_object(arg, v, err);
-    if (strcmp(v->name, r->mark) == 0 && !r->seen.object[0])
-        memcpy(r->seen.object, r->mark, sizeof r->seen.object);
+    if (strncmp(v->name, r->marker, strlen(r->marker)) != 0)
+        return classify_object(arg, v, err);
+    if (strcmp(v->name, r->marker) == 0 && !r->seen.object[0])
+        memcpy(r->seen.object, r->marker, sizeof r->seen.object);
     return 0;
 }
 
@@ -112,28 +112,29 @@ static int note_version(void *arg, const struct dc_object *v, struct dc_err *err
  */
 static int survey_versions(struct reserving *r, struct dc_err *err)
 {
-    if (!r->wanted->is_locked || r->wanted->n_absent == 0 || r->seen.has_mark)
+    if (!r->wanted->is_locked || r->wanted->n_absent == 0 || r->seen.has_marker)
         return 0;
-    return dc_folder_list_versions(r->folder, "", note_version, r, err);
+    return dc_directory_list_versions(r->directory, "", classify_version, r, err);
 }
 
-static int survey_folder(struct reserving *r, struct dc_err *err)
+static int survey_directory(struct reserving *r, struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
 
     r->seen = (struct survey){.listed = true};
-    if (dc_folder_list(r->folder, w->n_absent > 0 ? "" : r->mark, note_object, r, err) == 0)
+    if (dc_directory_list(r->directory, w->n_absent > 0 ? "" : r->marker, classify_object, r,
+                          err) == 0)
         return survey_versions(r, err);
     if (err->kind != DC_DENIED)
         return -1;
     dc_err_clear(err);
     r->seen = (struct survey){0};
-    if (note_if_there(r, r->mark, err) != 0)
+    if (probe_object(r, r->marker, err) != 0)
         return -1;
     for (size_t i = 0; i < w->n_absent; i++) {
-        bool counts = !r->seen.has_mark || dc_backup_is_manifests(w->absent[i]);
+        bool counts = !r->seen.has_marker || dc_backup_is_manifests(w->absent[i]);
 
-        if (counts && note_if_there(r, w->absent[i], err) != 0)
+        if (counts && probe_object(r, w->absent[i], err) != 0)
             return -1;
     }
     return 0;
@@ -141,28 +142,29 @@ static int survey_folder(struct reserving *r, struct dc_err *err)
 
 static bool is_free(const struct survey *s)
 {
-    return !s->has_mark && !s->object[0] && !s->intent[0];
+    return !s->has_marker && !s->object[0] && !s->intent[0];
 }
 
-static int create_mark(struct reserving *r, struct dc_err *err)
+static int create_marker(struct reserving *r, struct dc_err *err)
 {
     enum dc_put_created created;
 
-    r->seen.has_mark = true;
-    if (dc_put_text_if_absent(r->folder, r->mark, &r->text, &created, err) != 0)
+    r->seen.has_marker = true;
+    if (dc_put_text_if_absent(r->directory, r->marker, &r->text, &created, err) != 0)
         return -1;
-    return created == DC_PUT_UNKNOWN ? write_text(r->folder, r->mark, &r->text, err) : 0;
+    return created == DC_PUT_UNSUPPORTED ? write_text(r->directory, r->marker, &r->text, err)
+                                         : 0;
 }
 
 /*
  * Tests for conditional write support by creating the intent object a second time, which must
  * be rejected.
  */
-static int check_conditions(struct reserving *r, struct dc_err *err)
+static int check_conditional_writes(struct reserving *r, struct dc_err *err)
 {
     enum dc_put_created created;
 
-    if (dc_put_text_if_absent(r->folder, r->intent, &r->text, &created, err) != 0)
+    if (dc_put_text_if_absent(r->directory, r->intent, &r->text, &created, err) != 0)
         return -1;
     if (created == DC_PUT_EXISTS)
         return 0;
@@ -170,125 +172,125 @@ static int check_conditions(struct reserving *r, struct dc_err *err)
         err, DC_DENIED, 0,
         "%s: the store has no conditional writes, and these credentials may not list the "
         "prefix, so another writer would not be detected; allow s3:ListBucket",
-        dc_folder_show(r->folder, r->mark));
+        dc_directory_object_path(r->directory, r->marker));
 }
 
-static int compete(struct reserving *r, struct dc_err *err)
+static int reserve_with_intent(struct reserving *r, struct dc_err *err)
 {
     struct dc_err ignored = {0}; /* The credentials may not allow deleting the intent. */
-    int rc = write_text(r->folder, r->intent, &r->text, err);
+    int rc = write_text(r->directory, r->intent, &r->text, err);
 
     if (rc == 0)
-        rc = survey_folder(r, err);
+        rc = survey_directory(r, err);
     if (rc == 0 && !r->seen.listed)
-        rc = check_conditions(r, err);
+        rc = check_conditional_writes(r, err);
     bool creates = rc == 0 && is_free(&r->seen);
     /* A failed write of the marker may still take effect, so leave the intent in place. */
-    if (creates && create_mark(r, err) != 0)
+    if (creates && create_marker(r, err) != 0)
         return -1;
-    (void)dc_folder_remove(r->folder, r->intent, &ignored);
+    (void)dc_directory_remove_object(r->directory, r->intent, &ignored);
     return rc;
 }
 
-static int read_owner(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
+static int read_owner(struct reserving *r, struct dc_directory_owner *ret, struct dc_err *err)
 {
     dc_autofree char *mark = NULL;
 
-    if (dc_folder_read(r->folder, r->mark, &mark, err) != 0)
+    if (dc_directory_read(r->directory, r->marker, &mark, err) != 0)
         return -1;
-    dc_mark_parse_owner(mark, r->mark, ret);
+    dc_marker_parse_owner(mark, r->marker, ret);
     if (!ret->owner[0] || strcmp(ret->owner, r->wanted->replaces) != 0 ||
-        strstr(mark, DC_MARK_OBJECT))
+        strstr(mark, DC_MARKER_OBJECT))
         return 0;
     free(dc_steal(mark));
-    if (write_text(r->folder, r->mark, &r->text, err) != 0 ||
-        dc_folder_read(r->folder, r->mark, &mark, err) != 0)
+    if (write_text(r->directory, r->marker, &r->text, err) != 0 ||
+        dc_directory_read(r->directory, r->marker, &mark, err) != 0)
         return -1;
-    dc_mark_parse_owner(mark, r->mark, ret);
+    dc_marker_parse_owner(mark, r->marker, ret);
     return 0;
 }
 
 /* Builds the marker. Call this after a request, so that the store's clock is known. */
-static int make_mark(struct reserving *r, struct dc_err *err)
+static int build_marker(struct reserving *r, struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
-    struct dc_folder_record record = {.time_s = dc_store_now(r->folder->store)};
+    struct dc_directory_record record = {.time_s = dc_store_now(r->directory->store)};
 
-    dc_mark_begin(&r->text, w->owner, w->owner_name);
+    dc_marker_begin(&r->text, w->owner, w->owner_name);
     for (size_t i = 0; i < w->n_objects; i++)
-        dc_mark_add_line(&r->text, DC_MARK_OBJECT, w->objects[i]);
+        dc_marker_add_line(&r->text, DC_MARKER_OBJECT, w->objects[i]);
     if (w->zone) {
         (void)snprintf(record.zone, sizeof record.zone, "%s", w->zone);
         (void)snprintf(record.since, sizeof record.since, "%s", w->since);
         (void)snprintf(record.indications, sizeof record.indications, "%s",
                        w->indications ? w->indications : "");
-        dc_mark_add_record(&r->text, &record);
+        dc_marker_add_record(&r->text, &record);
     }
     for (size_t i = 0; i < w->n_lineages; i++)
-        dc_mark_add_line(&r->text, DC_MARK_LINEAGE, w->lineages[i]);
-    return dc_mark_end(&r->text, err);
+        dc_marker_add_line(&r->text, DC_MARKER_LINEAGE, w->lineages[i]);
+    return dc_marker_end(&r->text, err);
 }
 
-static int reserve(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
+static int reserve(struct reserving *r, struct dc_directory_owner *ret, struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
-    struct dc_folder_owner found = {0};
+    struct dc_directory_owner found = {0};
 
-    if (survey_folder(r, err) != 0 || make_mark(r, err) != 0)
+    if (survey_directory(r, err) != 0 || build_marker(r, err) != 0)
         return -1;
-    if (!r->seen.has_mark && !r->seen.object[0] &&
-        (w->n_objects > 0 ? compete(r, err) : create_mark(r, err)) != 0)
+    if (!r->seen.has_marker && !r->seen.object[0] &&
+        (w->n_objects > 0 ? reserve_with_intent(r, err) : create_marker(r, err)) != 0)
         return -1;
-    if (r->seen.has_mark && read_owner(r, &found, err) != 0)
+    if (r->seen.has_marker && read_owner(r, &found, err) != 0)
         return -1;
-    if (!r->seen.has_mark || r->seen.is_complete)
+    if (!r->seen.has_marker || r->seen.is_complete)
         memcpy(found.obstacle, r->seen.object[0] ? r->seen.object : r->seen.intent,
                sizeof found.obstacle);
     *ret = found;
     return 0;
 }
 
-static int note_any(void *arg, const struct dc_object *o, struct dc_err *err)
+static int set_found(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     (void)o, (void)err;
     *(bool *)arg = true;
     return 0;
 }
 
-static int reserve_hold(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
+static int reserve_hold(struct reserving *r, struct dc_directory_owner *ret, struct dc_err *err)
 {
     bool is_complete = false;
 
-    if (dc_folder_list(r->folder, DC_BACKUP_MANIFESTS, note_any, &is_complete, err) != 0)
+    if (dc_directory_list(r->directory, DC_BACKUP_MANIFESTS, set_found, &is_complete, err) != 0)
         return -1;
     if (is_complete)
         return reserve(r, ret, err);
-    *ret = (struct dc_folder_owner){.obstacle = DC_BACKUP_MANIFESTS};
+    *ret = (struct dc_directory_owner){.obstacle = DC_BACKUP_MANIFESTS};
     return 0;
 }
 
 static bool are_plain_names(const char *const *names, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        if (!dc_folder_is_plain_name(names[i]) || strlen(names[i]) >= DC_OWNER_TEXT)
+        if (!dc_directory_is_plain_name(names[i]) || strlen(names[i]) >= DC_OWNER_TEXT)
             return false;
     return true;
 }
 
-int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
-                     const struct dc_reservation *wanted, struct dc_folder_owner *ret,
+int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
+                     const struct dc_reservation *wanted, struct dc_directory_owner *ret,
                      struct dc_err *err)
 {
-    struct reserving r = {.folder = f, .wanted = wanted, .text = DC_BUF(DC_MARK_MAX)};
+    struct reserving r = {.directory = f, .wanted = wanted, .text = DC_BUF(DC_MARKER_MAX)};
 
-    if (take_names(mark, wanted->owner, r.mark, r.intent, err) != 0)
+    if (make_marker_names(mark, wanted->owner, r.marker, r.intent, err) != 0)
         return -1;
     if (!are_plain_names(wanted->objects, wanted->n_objects) ||
         !are_plain_names(wanted->absent, wanted->n_absent))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected names of objects with letters, digits, '.', '-' and '_'");
-    int rc = strcmp(r.mark, DC_BACKUP_HOLD) == 0 ? reserve_hold(&r, ret, err)
-                                                 : reserve(&r, ret, err);
+    int rc = strcmp(r.marker, DC_BACKUP_HOLD) == 0 ? reserve_hold(&r, ret, err)
+                                                   : reserve(&r, ret, err);
     dc_buf_free(&r.text);
     return rc;
 }
@@ -298,8 +300,8 @@ int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
 #define ANOTHER_OWNER "it has another owner"
 
 struct removing {
-    const struct dc_store_folder *folder;
-    char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
+    const struct dc_store_directory *directory;
+    char marker[DC_OWNER_TEXT], intent[NAME_SIZE];
     char *text;      /* The marker's contents, or NULL if there is no marker. */
     char *manifests; /* Loaded only for a directory without a marker. */
     struct dc_buf made;
@@ -311,7 +313,7 @@ struct removing {
     bool may_hide;
     /* Results of the latest listing. */
     struct found {
-        bool has_mark, has_manifests, has_index, has_hold, has_verdict;
+        bool has_marker, has_manifests, has_index, has_hold, has_verdict;
         unsigned count; /* Existing objects that the marker lists. */
         uint64_t bytes; /* Total size of the volume data and indexes among them. */
     } found;
@@ -324,12 +326,12 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
     const bool is_manifests = dc_backup_is_manifests(name);
 
     (void)err;
-    r->found.has_mark |= strcmp(name, r->mark) == 0;
+    r->found.has_marker |= strcmp(name, r->marker) == 0;
     r->found.has_manifests |= is_manifests;
     r->found.has_hold |= strcmp(name, DC_BACKUP_HOLD) == 0;
     r->found.has_verdict |= strcmp(name, DC_BACKUP_VERDICT) == 0;
     r->found.has_index |= dc_ends_with(name, DC_CHAIN_ENDING);
-    if (!r->text || !dc_mark_has_object(r->text, name))
+    if (!r->text || !dc_marker_has_object(r->text, name))
         return 0;
     r->found.count++;
     if (!is_manifests && !dc_ends_with(name, DC_BACKUP_ETAGS))
@@ -340,11 +342,11 @@ static int count_object(void *arg, const struct dc_object *o, struct dc_err *err
 static int count_objects(struct removing *r, struct dc_err *err)
 {
     r->found = (struct found){0};
-    return dc_folder_list(r->folder, "", count_object, r, err);
+    return dc_directory_list(r->directory, "", count_object, r, err);
 }
 
-static bool mentions(const char *text, char before, int len, const char *stem,
-                     const char *ending)
+static bool contains_object_name(const char *text, char before, int len, const char *stem,
+                                 const char *ending)
 {
     char word[NAME_SIZE];
 
@@ -366,18 +368,18 @@ static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
     if (!dc_ends_with(name, DC_CHAIN_ENDING) || !dc_chain_is_name(name))
         return 0;
     const int len = (int)(strlen(name) - strlen(DC_CHAIN_ENDING));
-    bool is_named = mentions(r->manifests, '/', len, name, DC_CHAIN_ENDING);
+    bool is_named = contains_object_name(r->manifests, '/', len, name, DC_CHAIN_ENDING);
     for (size_t i = 0; i < DC_LEN(endings); i++)
-        is_named = is_named || mentions(r->manifests, '/', len, name, endings[i]);
+        is_named = is_named || contains_object_name(r->manifests, '/', len, name, endings[i]);
     if (!is_named)
         return 0;
-    if (dc_folder_read(r->folder, name, &index, err) != 0)
+    if (dc_directory_read(r->directory, name, &index, err) != 0)
         return -1;
-    (void)dc_buf_addf(&r->made, DC_MARK_OBJECT "%s" DC_MARK_OBJECT "%.*s" DC_BACKUP_ETAGS, name,
-                      len, name);
+    (void)dc_buf_addf(&r->made, DC_MARKER_OBJECT "%s" DC_MARKER_OBJECT "%.*s" DC_BACKUP_ETAGS,
+                      name, len, name);
     for (size_t i = 0; i < DC_LEN(endings); i++)
-        if (mentions(index, ' ', len, name, endings[i]))
-            (void)dc_buf_addf(&r->made, DC_MARK_OBJECT "%.*s%s", len, name, endings[i]);
+        if (contains_object_name(index, ' ', len, name, endings[i]))
+            (void)dc_buf_addf(&r->made, DC_MARKER_OBJECT "%.*s%s", len, name, endings[i]);
     return 0;
 }
 
@@ -385,19 +387,19 @@ static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
  * Creates a marker for a directory that has none. The manifests are deleted first, so the
  * marker must record the objects that they reference.
  */
-static int adopt_folder(struct removing *r, const struct dc_removal *w, const char **ret_kept,
-                        struct dc_err *err)
+static int adopt_directory(struct removing *r, const struct dc_removal *w,
+                           const char **ret_kept, struct dc_err *err)
 {
     if (!r->found.has_manifests) {
         if (r->found.has_index)
             *ret_kept = "it has neither an ownership marker nor " DC_BACKUP_MANIFESTS;
         return 0;
     }
-    dc_mark_begin(&r->made, w->owner, r->owner_name);
-    (void)dc_buf_adds(&r->made, DC_MARK_OBJECT DC_BACKUP_MANIFESTS);
-    if (dc_folder_read(r->folder, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
-        dc_folder_list(r->folder, "", add_volume, r, err) != 0 ||
-        dc_mark_end(&r->made, err) != 0)
+    dc_marker_begin(&r->made, w->owner, r->owner_name);
+    (void)dc_buf_adds(&r->made, DC_MARKER_OBJECT DC_BACKUP_MANIFESTS);
+    if (dc_directory_read(r->directory, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
+        dc_directory_list(r->directory, "", add_volume, r, err) != 0 ||
+        dc_marker_end(&r->made, err) != 0)
         return -1;
     r->text = strdup(r->made.data);
     if (!r->text)
@@ -405,7 +407,7 @@ static int adopt_folder(struct removing *r, const struct dc_removal *w, const ch
     if (count_objects(r, err) != 0)
         return -1;
     if (w->unmarked_bytes == 0 || w->unmarked_bytes == r->found.bytes)
-        return write_text(r->folder, r->mark, &r->made, err);
+        return write_text(r->directory, r->marker, &r->made, err);
     *ret_kept = "its objects differ in size from those that were stored";
     return 0;
 }
@@ -415,14 +417,14 @@ static int fail_to_remove(const struct removing *r, struct dc_err *err)
     return dc_fail(
         err, DC_REMOTE, 0,
         "%s: the store still lists objects under this prefix after they were deleted",
-        dc_folder_show(r->folder, r->mark));
+        dc_directory_object_path(r->directory, r->marker));
 }
 
 /*
  * Returns whether the object is written by multipart upload. Metadata objects take a single
  * request.
  */
-static bool has_parts(const char *name)
+static bool uses_multipart_upload(const char *name)
 {
     return !dc_backup_is_manifests(name) && !dc_ends_with(name, DC_CHAIN_ENDING) &&
            !dc_ends_with(name, DC_BACKUP_ETAGS);
@@ -434,15 +436,15 @@ static bool has_parts(const char *name)
  */
 static int remove_verdict(const struct removing *r, struct dc_err *err)
 {
-    const struct dc_own_versions all = {.folder = r->folder};
+    const struct dc_own_versions all = {.directory = r->directory};
     struct dc_err ignored = {0};
     bool had;
 
-    if (!r->found.has_verdict || strcmp(r->mark, DC_BACKUP_HOLD) == 0 ||
+    if (!r->found.has_verdict || strcmp(r->marker, DC_BACKUP_HOLD) == 0 ||
         (r->version[0] &&
          dc_own_versions_remove(&all, DC_BACKUP_VERDICT, "", &had, &ignored) == 0))
         return 0;
-    return dc_folder_remove(r->folder, DC_BACKUP_VERDICT, err);
+    return dc_directory_remove_object(r->directory, DC_BACKUP_VERDICT, err);
 }
 
 /*
@@ -453,13 +455,14 @@ static int remove_objects(struct removing *r, struct dc_err *err)
 {
     char name[DC_OWNER_TEXT];
 
-    for (const char *at = r->text; (at = strstr(at, DC_MARK_OBJECT)); at++) {
-        dc_mark_line(at, DC_MARK_OBJECT, name, sizeof name);
-        if (!dc_folder_is_plain_name(name))
+    for (const char *at = r->text; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
+        dc_marker_get_value(at, DC_MARKER_OBJECT, name, sizeof name);
+        if (!dc_directory_is_plain_name(name))
             continue;
         const bool is_manifests = dc_backup_is_manifests(name);
-        if (dc_folder_remove(r->folder, name, err) != 0 ||
-            (has_parts(name) && dc_unfinished_abort_all(r->folder, name, err) != 0) ||
+        if (dc_directory_remove_object(r->directory, name, err) != 0 ||
+            (uses_multipart_upload(name) &&
+             dc_resumable_upload_abort_all(r->directory, name, err) != 0) ||
             (is_manifests && count_objects(r, err) != 0))
             return -1;
         if (is_manifests && r->found.has_manifests)
@@ -469,10 +472,12 @@ static int remove_objects(struct removing *r, struct dc_err *err)
         return -1;
     if (r->found.count > 0)
         return fail_to_remove(r, err);
-    if (remove_verdict(r, err) != 0 || dc_folder_remove(r->folder, r->intent, err) != 0 ||
-        dc_folder_remove(r->folder, r->mark, err) != 0 || count_objects(r, err) != 0)
+    if (remove_verdict(r, err) != 0 ||
+        dc_directory_remove_object(r->directory, r->intent, err) != 0 ||
+        dc_directory_remove_object(r->directory, r->marker, err) != 0 ||
+        count_objects(r, err) != 0)
         return -1;
-    return r->found.has_mark ? fail_to_remove(r, err) : 0;
+    return r->found.has_marker ? fail_to_remove(r, err) : 0;
 }
 
 /* --- Removal in a versioned bucket --- */
@@ -481,10 +486,10 @@ static bool is_own_name(void *arg, const char *name)
 {
     const struct removing *r = arg;
 
-    return dc_mark_has_object(r->text, name) || strcmp(name, r->mark) == 0;
+    return dc_marker_has_object(r->text, name) || strcmp(name, r->marker) == 0;
 }
 
-struct mark_search {
+struct marker_search {
     struct removing *r;
     const char *owner;
     /* When the backup started, or when the owner's oldest marker version was written. */
@@ -492,20 +497,20 @@ struct mark_search {
     bool is_taken; /* A newer marker version shows that another owner has adopted the backup. */
 };
 
-static int read_mark_version(void *arg, const struct dc_object *v, struct dc_err *err)
+static int read_marker_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
-    struct mark_search *s = arg;
+    struct marker_search *s = arg;
     struct removing *r = s->r;
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
-    struct dc_folder_owner found;
-    struct dc_folder_record record;
+    struct dc_directory_owner found;
+    struct dc_directory_record record;
 
-    if (v->kind == DC_OBJECT_MARKER || strcmp(v->name, r->mark) != 0)
+    if (v->kind == DC_OBJECT_DELETE_MARKER || strcmp(v->name, r->marker) != 0)
         return 0;
     struct dc_object wanted = *v;
-    if (dc_folder_load(r->folder, r->mark, wanted.version, &text, err) != 0)
+    if (dc_directory_load(r->directory, r->marker, wanted.version, &text, err) != 0)
         return -1;
-    dc_mark_parse_owner(text.data ? text.data : "", r->mark, &found);
+    dc_marker_parse_owner(text.data ? text.data : "", r->marker, &found);
     if (strcmp(found.owner, s->owner) != 0) {
         s->is_taken |= found.owner[0] && !r->version[0];
         return 0;
@@ -518,17 +523,19 @@ static int read_mark_version(void *arg, const struct dc_object *v, struct dc_err
      * Adoption rewrites the marker, so also consider the recorded start time, which may be a
      * second ahead.
      */
-    dc_mark_parse_record(r->text, &record);
+    dc_marker_parse_record(r->text, &record);
     if (record.time_s > 0)
         s->since_ms = DC_MIN(s->since_ms, (record.time_s - 1) * 1000);
     return 0;
 }
 
-static int hide_object(void *arg, const struct dc_object *o, struct dc_err *err)
+static int add_delete_marker(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const struct removing *r = arg;
 
-    return dc_mark_has_object(r->text, o->name) ? dc_folder_remove(r->folder, o->name, err) : 0;
+    return dc_marker_has_object(r->text, o->name)
+               ? dc_directory_remove_object(r->directory, o->name, err)
+               : 0;
 }
 
 /*
@@ -541,13 +548,14 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
     char name[DC_OWNER_TEXT];
     bool had;
 
-    for (const char *at = r->text; (at = strstr(at, DC_MARK_OBJECT)); at++) {
-        dc_mark_line(at, DC_MARK_OBJECT, name, sizeof name);
-        if (!dc_folder_is_plain_name(name))
+    for (const char *at = r->text; (at = strstr(at, DC_MARKER_OBJECT)); at++) {
+        dc_marker_get_value(at, DC_MARKER_OBJECT, name, sizeof name);
+        if (!dc_directory_is_plain_name(name))
             continue;
         if (dc_own_versions_remove(own, name, "", &had, err) != 0 ||
-            dc_folder_list(r->folder, name, hide_object, r, err) != 0 ||
-            (has_parts(name) && dc_unfinished_abort_all(r->folder, name, err) != 0))
+            dc_directory_list(r->directory, name, add_delete_marker, r, err) != 0 ||
+            (uses_multipart_upload(name) &&
+             dc_resumable_upload_abort_all(r->directory, name, err) != 0))
             return -1;
         *ret_count += had;
         r->may_hide &= !had;
@@ -562,10 +570,10 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
      * The intent predates the marker, but its name includes the owner, so delete all its
      * versions.
      */
-    if (dc_own_versions_remove(&(struct dc_own_versions){.folder = r->folder}, r->intent, "",
-                               &had, err) != 0)
+    if (dc_own_versions_remove(&(struct dc_own_versions){.directory = r->directory}, r->intent,
+                               "", &had, err) != 0)
         return -1;
-    return dc_own_versions_remove(own, r->mark, r->version, &had, err);
+    return dc_own_versions_remove(own, r->marker, r->version, &had, err);
 }
 
 /*
@@ -575,25 +583,26 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
 static int remove_versions(struct removing *r, const struct dc_removal *w,
                            struct dc_removed *ret, bool *ret_done, struct dc_err *err)
 {
-    struct mark_search mark = {.r = r, .owner = w->owner};
+    struct marker_search mark = {.r = r, .owner = w->owner};
 
     r->version[0] = '\0';
     r->may_hide = !w->is_locked;
-    if (dc_folder_list_versions(r->folder, r->mark, read_mark_version, &mark, err) != 0)
+    if (dc_directory_list_versions(r->directory, r->marker, read_marker_version, &mark, err) !=
+        0)
         return -1;
     *ret_done = r->version[0];
     if (!*ret_done)
         return 0;
-    const struct dc_own_versions own = {r->folder, is_own_name, r,
+    const struct dc_own_versions own = {r->directory, is_own_name, r,
                                         w->is_locked ? 0 : mark.since_ms};
-    *ret = (struct dc_removed){.kept = mark.is_taken ? ANOTHER_OWNER : ""};
+    *ret = (struct dc_removed){.keep_reason = mark.is_taken ? ANOTHER_OWNER : ""};
     if (mark.is_taken)
         return 0;
     /*
      * Check the protection of all versions, because hiding one that predates the marker would
      * also break the backup.
      */
-    const struct dc_own_versions all = {r->folder, is_own_name, r, 0};
+    const struct dc_own_versions all = {r->directory, is_own_name, r, 0};
     struct dc_protection protection;
     if (dc_own_versions_protection(&all, &protection, err) != 0)
         return -1;
@@ -602,7 +611,7 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
     ret->locked_until_s = protection.is_held ? 0 : protection.until_s;
     if (!protection.is_held && protection.until_s == 0)
         return remove_own_versions(r, &own, &ret->count, err);
-    ret->kept = protection.is_held ? "it has a legal hold" : "it is locked";
+    ret->keep_reason = protection.is_held ? "it has a legal hold" : "it is locked";
     return 0;
 }
 
@@ -627,22 +636,23 @@ static int remove_marked(struct removing *r, const struct dc_removal *w, struct 
     }
     if (done)
         return 0;
-    *ret = (struct dc_removed){.kept = "", .count = r->found.count, .is_hidden = has_versions};
+    *ret = (struct dc_removed){
+        .keep_reason = "", .count = r->found.count, .is_hidden = has_versions};
     return remove_objects(r, err);
 }
 
 static int remove_backup(struct removing *r, const struct dc_removal *w, struct dc_removed *ret,
                          struct dc_err *err)
 {
-    struct dc_removed result = {.kept = ""};
-    struct dc_folder_owner found;
-    const bool is_hold = strcmp(r->mark, DC_BACKUP_HOLD) == 0;
+    struct dc_removed result = {.keep_reason = ""};
+    struct dc_directory_owner found;
+    const bool is_hold = strcmp(r->marker, DC_BACKUP_HOLD) == 0;
     bool done = false;
 
     if (count_objects(r, err) != 0)
         return -1;
     if (r->found.has_hold && !is_hold) {
-        *ret = (struct dc_removed){.kept = "it is held by its object " DC_BACKUP_HOLD,
+        *ret = (struct dc_removed){.keep_reason = "it is held by its object " DC_BACKUP_HOLD,
                                    .held = true};
         return 0;
     }
@@ -650,36 +660,38 @@ static int remove_backup(struct removing *r, const struct dc_removal *w, struct 
         return -1;
     if (done)
         return 0;
-    if (r->found.has_mark) {
+    if (r->found.has_marker) {
         dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
 
         /*
          * Ignore a hold's version: a delete marker releases the hold even if the bucket has
          * locked it.
          */
-        if (dc_folder_load(r->folder, r->mark, is_hold ? NULL : r->version, &text, err) != 0)
+        if (dc_directory_load(r->directory, r->marker, is_hold ? NULL : r->version, &text,
+                              err) != 0)
             return -1;
         r->text = dc_steal(text.data);
         if (count_objects(r, err) != 0)
             return -1;
-        dc_mark_parse_owner(r->text, r->mark, &found);
+        dc_marker_parse_owner(r->text, r->marker, &found);
         if (strcmp(found.owner, w->owner) != 0)
-            result.kept = ANOTHER_OWNER;
-    } else if (w->unmarked && adopt_folder(r, w, &result.kept, err) != 0) {
+            result.keep_reason = ANOTHER_OWNER;
+    } else if (w->unmarked && adopt_directory(r, w, &result.keep_reason, err) != 0) {
         return -1;
     }
-    if (r->text && !result.kept[0] && remove_marked(r, w, &result, err) != 0)
+    if (r->text && !result.keep_reason[0] && remove_marked(r, w, &result, err) != 0)
         return -1;
     *ret = result;
     return 0;
 }
 
-int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
+int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
                     const struct dc_removal *wanted, struct dc_removed *ret, struct dc_err *err)
 {
-    struct removing r = {
-        .folder = f, .made = DC_BUF(DC_MARK_MAX), .owner_name = "a schedule that deletes it"};
-    int rc = take_names(mark, wanted->owner, r.mark, r.intent, err) == 0
+    struct removing r = {.directory = f,
+                         .made = DC_BUF(DC_MARKER_MAX),
+                         .owner_name = "a schedule that deletes it"};
+    int rc = make_marker_names(mark, wanted->owner, r.marker, r.intent, err) == 0
                  ? remove_backup(&r, wanted, ret, err)
                  : -1;
 
@@ -691,27 +703,29 @@ int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
 
 /* --- Lock --- */
 
-static int lock_folder(struct removing *r, const char *owner, struct dc_err *err)
+static int lock_directory(struct removing *r, const char *owner, struct dc_err *err)
 {
-    const struct dc_own_versions own = {r->folder, is_own_name, r, 0};
-    struct mark_search mark = {.r = r, .owner = owner};
+    const struct dc_own_versions own = {r->directory, is_own_name, r, 0};
+    struct marker_search mark = {.r = r, .owner = owner};
 
-    if (dc_folder_list_versions(r->folder, r->mark, read_mark_version, &mark, err) != 0)
+    if (dc_directory_list_versions(r->directory, r->marker, read_marker_version, &mark, err) !=
+        0)
         return -1;
     if (!r->version[0])
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "%s: the bucket has no version of it with this owner; check with decant "
                        "backups list whether the backup still exists",
-                       dc_folder_show(r->folder, r->mark));
+                       dc_directory_object_path(r->directory, r->marker));
     return dc_own_versions_lock(&own, err);
 }
 
-int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char *owner,
+int dc_owner_lock(const struct dc_store_directory *f, const char *mark, const char *owner,
                   struct dc_err *err)
 {
-    struct removing r = {.folder = f};
-    const int rc =
-        take_names(mark, owner, r.mark, r.intent, err) == 0 ? lock_folder(&r, owner, err) : -1;
+    struct removing r = {.directory = f};
+    const int rc = make_marker_names(mark, owner, r.marker, r.intent, err) == 0
+                       ? lock_directory(&r, owner, err)
+                       : -1;
 
     free(r.text);
     return rc;
@@ -720,51 +734,52 @@ int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char 
 /* --- Take over --- */
 
 /* Changes only the owner and name lines of the marker. */
-static int rewrite_mark(struct removing *r, const struct dc_reservation *w, struct dc_err *err)
+static int rewrite_marker(struct removing *r, const struct dc_reservation *w,
+                          struct dc_err *err)
 {
-    struct dc_folder_owner found;
+    struct dc_directory_owner found;
 
-    if (dc_folder_read(r->folder, r->mark, &r->text, err) != 0)
+    if (dc_directory_read(r->directory, r->marker, &r->text, err) != 0)
         return -1;
-    dc_mark_parse_owner(r->text, r->mark, &found);
-    const char *objects = strstr(r->text, DC_MARK_OBJECT);
+    dc_marker_parse_owner(r->text, r->marker, &found);
+    const char *objects = strstr(r->text, DC_MARKER_OBJECT);
     if (!objects || !found.owner[0] || strcmp(found.owner, w->replaces) != 0)
         return 0;
-    dc_mark_begin(&r->made, w->owner, w->owner_name);
+    dc_marker_begin(&r->made, w->owner, w->owner_name);
     if (!dc_buf_adds(&r->made, objects))
         return dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
-    return write_text(r->folder, r->mark, &r->made, err);
+    return write_text(r->directory, r->marker, &r->made, err);
 }
 
-static int take_over_folder(struct removing *r, const struct dc_reservation *w, bool *ret,
-                            struct dc_err *err)
+static int take_over_directory(struct removing *r, const struct dc_reservation *w, bool *ret,
+                               struct dc_err *err)
 {
     const struct dc_removal unmarked = {.owner = w->owner, .unmarked = true};
     dc_autofree char *mark = NULL;
-    struct dc_folder_owner found;
+    struct dc_directory_owner found;
     const char *kept;
 
     *ret = false;
     if (count_objects(r, err) != 0)
         return -1;
-    if (!r->found.has_mark && (w->replaces[0] || !r->found.has_manifests))
+    if (!r->found.has_marker && (w->replaces[0] || !r->found.has_manifests))
         return 0;
-    if ((r->found.has_mark ? rewrite_mark(r, w, err)
-                           : adopt_folder(r, &unmarked, &kept, err)) != 0 ||
-        dc_folder_read(r->folder, r->mark, &mark, err) != 0)
+    if ((r->found.has_marker ? rewrite_marker(r, w, err)
+                             : adopt_directory(r, &unmarked, &kept, err)) != 0 ||
+        dc_directory_read(r->directory, r->marker, &mark, err) != 0)
         return -1;
-    dc_mark_parse_owner(mark, r->mark, &found);
+    dc_marker_parse_owner(mark, r->marker, &found);
     *ret = strcmp(found.owner, w->owner) == 0;
     return 0;
 }
 
-int dc_owner_take_over(const struct dc_store_folder *f, const char *mark,
+int dc_owner_take_over(const struct dc_store_directory *f, const char *mark,
                        const struct dc_reservation *wanted, bool *ret, struct dc_err *err)
 {
     struct removing r = {
-        .folder = f, .made = DC_BUF(DC_MARK_MAX), .owner_name = wanted->owner_name};
-    int rc = take_names(mark, wanted->owner, r.mark, r.intent, err) == 0
-                 ? take_over_folder(&r, wanted, ret, err)
+        .directory = f, .made = DC_BUF(DC_MARKER_MAX), .owner_name = wanted->owner_name};
+    int rc = make_marker_names(mark, wanted->owner, r.marker, r.intent, err) == 0
+                 ? take_over_directory(&r, wanted, ret, err)
                  : -1;
 
     free(r.text);

@@ -64,21 +64,22 @@ struct dc_removal {
 
 struct dc_removed {
     unsigned count;
-    const char *kept; /* Static text that explains why the backup was not deleted, or "". */
-    bool held;        /* The backup was kept because of DC_BACKUP_HOLD or a legal hold. */
+    /* Static text that explains why the backup was not deleted, or "". */
+    const char *keep_reason;
+    bool held; /* The backup was kept because of DC_BACKUP_HOLD or a legal hold. */
     /* Only delete markers were added, because the credentials cannot delete versions. */
     bool is_hidden;
     /* If non-zero, the backup was left intact because it is locked until this Unix time. */
     int64_t locked_until_s;
 };
 
-struct dc_store_folder;
+struct dc_store_directory;
 /*
  * Reserves a directory. `mark` is the marker's object name. This and dc_owner_remove() are safe
  * to repeat after any failure.
  */
-int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
-                     const struct dc_reservation *wanted, struct dc_folder_owner *ret,
+int dc_owner_reserve(const struct dc_store_directory *f, const char *mark,
+                     const struct dc_reservation *wanted, struct dc_directory_owner *ret,
                      struct dc_err *err);
 /*
  * Deletes the objects in the order that the marker lists them, and then the marker. Succeeds
@@ -86,7 +87,7 @@ int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
  * (see push/owned_versions.h). For an unlocked directory, that step is skipped if the
  * credentials do not allow it.
  */
-int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
+int dc_owner_remove(const struct dc_store_directory *f, const char *mark,
                     const struct dc_removal *wanted, struct dc_removed *ret,
                     struct dc_err *err);
 /*
@@ -94,12 +95,12 @@ int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
  * indexes record which versions a recovery needs, and their key may be unavailable. Fails with
  * DC_NOT_FOUND if no version of the marker names this owner.
  */
-int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char *owner,
+int dc_owner_lock(const struct dc_store_directory *f, const char *mark, const char *owner,
                   struct dc_err *err);
 /*
  * Transfers a backup from the owner wanted->replaces ("" for a backup without a marker) to
  * wanted->owner, keeping its existing objects. *ret is whether wanted->owner owns it
  * afterwards.
  */
-int dc_owner_take_over(const struct dc_store_folder *f, const char *mark,
+int dc_owner_take_over(const struct dc_store_directory *f, const char *mark,
                        const struct dc_reservation *wanted, bool *ret, struct dc_err *err);

@@ -16,7 +16,7 @@ struct dc_piece_sums {
 };
 
 int dc_disk_file_open(const char *path, enum dc_export_format format,
-                      enum dc_push_content content, const struct dc_export_watch *watch,
+                      enum dc_push_content content, const struct dc_export_cancel_hook *watch,
                       struct dc_disk_file *ret, struct dc_err *err)
 {
     struct dc_disk_file f = {.format = format};
@@ -36,7 +36,8 @@ int dc_disk_file_open(const char *path, enum dc_export_format format,
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s is a directory of files, not a disk", path);
     else if (f.disk.disk.size == 0)
         (void)dc_fail(err, DC_CORRUPT, 0, "%s is empty", path);
-    else if (dc_exported_pieces(&f.disk, format) > 0 && !(f.piece = malloc(DC_PACKING_MAX)))
+    else if (dc_exported_piece_count(&f.disk, format) > 0 &&
+             !(f.piece = malloc(DC_PACKING_MAX)))
         (void)dc_fail(err, DC_NO_MEMORY, 0, "export");
     if (err->kind != DC_OK) {
         dc_exported_close(&f.disk);
@@ -57,9 +58,9 @@ void dc_disk_file_close(struct dc_disk_file *f)
     *f = (struct dc_disk_file){0};
 }
 
-uint64_t dc_disk_file_limit(const struct dc_disk_file *f)
+uint64_t dc_disk_file_max_size(const struct dc_disk_file *f)
 {
-    uint64_t pieces = dc_exported_pieces(&f->disk, f->format), size = f->disk.disk.size;
+    uint64_t pieces = dc_exported_piece_count(&f->disk, f->format), size = f->disk.disk.size;
 
     if (f->disk.cuts.blocks > 0)
         return size + pieces * (DC_PACKING_MAX - DC_PACKING_PIECE);
@@ -69,7 +70,7 @@ uint64_t dc_disk_file_limit(const struct dc_disk_file *f)
     return f->format == DC_EXPORT_RAW ? size : size + size / 1024 + DC_MIB;
 }
 
-uint64_t dc_disk_file_done(const void *arg)
+uint64_t dc_disk_file_progress(const void *arg)
 {
     const struct dc_disk_file *f = arg;
     uint64_t size = f->disk.disk.size;
@@ -85,7 +86,7 @@ static int read_packed(struct dc_disk_file *f, void *to, size_t cap, size_t *ret
 {
     if (f->piece_used == f->piece_len) {
         f->piece_used = f->piece_len = 0;
-        if (f->at == dc_exported_pieces(&f->disk, f->format)) {
+        if (f->at == dc_exported_piece_count(&f->disk, f->format)) {
             *ret = 0;
             return 0;
         }
@@ -114,7 +115,7 @@ static int read_plain(const struct dc_disk_file *f, uint64_t *at, void *to, size
     return 0;
 }
 
-int dc_disk_file_begin(struct dc_disk_file *f, const struct dc_export_watch *watch,
+int dc_disk_file_begin(struct dc_disk_file *f, const struct dc_export_cancel_hook *watch,
                        struct dc_err *err)
 {
     char digest[DC_DIGEST_TEXT];
@@ -126,8 +127,8 @@ int dc_disk_file_begin(struct dc_disk_file *f, const struct dc_export_watch *wat
     return 0;
 }
 
-int dc_disk_file_read(void *arg, const struct dc_export_watch *watch, void *to, size_t cap,
-                      size_t *ret, struct dc_err *err)
+int dc_disk_file_read(void *arg, const struct dc_export_cancel_hook *watch, void *to,
+                      size_t cap, size_t *ret, struct dc_err *err)
 {
     struct dc_disk_file *f = arg;
 
@@ -135,16 +136,16 @@ int dc_disk_file_read(void *arg, const struct dc_export_watch *watch, void *to, 
         (f->piece ? read_packed(f, to, cap, ret, err)
                   : read_plain(f, &f->at, to, cap, ret, err)) != 0)
         return -1;
-    return *ret > 0 ? 0 : dc_export_disk_check(&f->disk.disk, err);
+    return *ret > 0 ? 0 : dc_export_disk_check_unchanged(&f->disk.disk, err);
 }
 
-struct dc_file_place dc_disk_file_place(const void *arg)
+struct dc_file_position dc_disk_file_position(const void *arg)
 {
     const struct dc_disk_file *f = arg;
 
     if (f->piece_used < f->piece_len)
-        return (struct dc_file_place){f->at - 1, f->piece_used};
-    return (struct dc_file_place){f->at, 0};
+        return (struct dc_file_position){f->at - 1, f->piece_used};
+    return (struct dc_file_position){f->at, 0};
 }
 
 /* --- Keyed checksums --- */
@@ -158,10 +159,11 @@ int dc_disk_file_set_key(struct dc_disk_file *f, const struct dc_age_identity *i
         return dc_fail(err, DC_NO_MEMORY, 0, "export");
     if (dc_age_sum_key_make(id, &s->key, err) != 0)
         return -1;
-    return dc_age_sum(&s->key, s->unpacked, sizeof s->unpacked, s->of_zeros, err);
+    return dc_age_keyed_checksum(&s->key, s->unpacked, sizeof s->unpacked, s->of_zeros, err);
 }
 
-static int pack_unpacked(struct dc_disk_file *f, size_t len, size_t *ret, struct dc_err *err)
+static int compress_buffered_piece(struct dc_disk_file *f, size_t len, size_t *ret,
+                                   struct dc_err *err)
 {
     const struct dc_packed_disk *p = &f->disk.packed[f->format];
 
@@ -186,23 +188,24 @@ int dc_disk_file_sum_piece(struct dc_disk_file *f, uint64_t piece, struct dc_dig
 
     memcpy(sum, s->of_zeros, sizeof sum);
     if (dc_exported_read_unpacked(&f->disk, piece, s->unpacked, &len, err) != 0 ||
-        (len > 0 && dc_age_sum(&s->key, s->unpacked, len, sum, err) != 0) ||
+        (len > 0 && dc_age_keyed_checksum(&s->key, s->unpacked, len, sum, err) != 0) ||
         dc_digest_add(block, sum, sizeof sum, err) != 0 ||
         dc_digest_add(block, format, strlen(format), err) != 0)
         return -1;
-    return ret_packed ? pack_unpacked(f, len, ret_packed, err) : 0;
+    return ret_packed ? compress_buffered_piece(f, len, ret_packed, err) : 0;
 }
 
 /* --- Re-reading a part --- */
 
-int dc_rereading_fail_changed(struct dc_err *err)
+int dc_fail_disk_changed(struct dc_err *err)
 {
     return dc_fail(err, DC_CHANGED, 0, "the disk was modified while it was exported");
 }
 
-int dc_rereading_begin(struct dc_rereading *r, const struct dc_part *part, struct dc_err *err)
+int dc_part_rereader_begin(struct dc_part_rereader *r, const struct dc_part *part,
+                           struct dc_err *err)
 {
-    r->next = part->place;
+    r->next = part->position;
     r->piece_len = r->piece_used = 0;
     if (r->file->piece && !r->piece)
         r->piece = malloc(DC_PACKING_MAX);
@@ -212,35 +215,35 @@ int dc_rereading_begin(struct dc_rereading *r, const struct dc_part *part, struc
     return dc_digest_new("sha256", &r->digest, err);
 }
 
-static int pack_again(struct dc_rereading *r, struct dc_err *err)
+static int recompress_next_piece(struct dc_part_rereader *r, struct dc_err *err)
 {
     const struct dc_disk_file *f = r->file;
-    const uint64_t pieces = dc_exported_pieces(&f->disk, f->format);
+    const uint64_t pieces = dc_exported_piece_count(&f->disk, f->format);
 
     while (r->next.at < pieces && r->has_block && !r->has_block[r->next.at / r->block_pieces])
         r->next.at += r->block_pieces - r->next.at % r->block_pieces;
     if (r->next.at >= pieces)
-        return dc_rereading_fail_changed(err);
+        return dc_fail_disk_changed(err);
     if (dc_exported_read_piece(&f->disk, f->format, r->next.at++, r->piece, &r->piece_len,
                                err) != 0)
         return -1;
     r->piece_used = r->next.skip;
     r->next.skip = 0;
-    return r->piece_used < r->piece_len ? 0 : dc_rereading_fail_changed(err);
+    return r->piece_used < r->piece_len ? 0 : dc_fail_disk_changed(err);
 }
 
 /*
  * Empty pieces compress to a few bytes, so read several per call, but not so many that the loop
  * thread stalls.
  */
-int dc_rereading_next(struct dc_rereading *r, void *to, size_t cap, size_t *ret,
-                      struct dc_err *err)
+int dc_part_rereader_next(struct dc_part_rereader *r, void *to, size_t cap, size_t *ret,
+                          struct dc_err *err)
 {
     enum { MAX_PIECES = 32 };
 
     *ret = 0;
     for (unsigned i = 0; i < MAX_PIECES && *ret < cap; i++) {
-        if (r->piece_used == r->piece_len && pack_again(r, err) != 0)
+        if (r->piece_used == r->piece_len && recompress_next_piece(r, err) != 0)
             return -1;
         const size_t n = DC_MIN(cap - *ret, r->piece_len - r->piece_used);
 
@@ -251,13 +254,13 @@ int dc_rereading_next(struct dc_rereading *r, void *to, size_t cap, size_t *ret,
     return 0;
 }
 
-int dc_rereading_read(struct dc_rereading *r, const struct dc_part *part, uint64_t at, void *to,
-                      size_t cap, size_t *ret, struct dc_err *err)
+int dc_part_rereader_read(struct dc_part_rereader *r, const struct dc_part *part, uint64_t at,
+                          void *to, size_t cap, size_t *ret, struct dc_err *err)
 {
     char digest[DC_DIGEST_TEXT];
 
-    if ((at == 0 && dc_rereading_begin(r, part, err) != 0) ||
-        (r->piece ? dc_rereading_next(r, to, cap, ret, err)
+    if ((at == 0 && dc_part_rereader_begin(r, part, err) != 0) ||
+        (r->piece ? dc_part_rereader_next(r, to, cap, ret, err)
                   : read_plain(r->file, &r->next.at, to, cap, ret, err)) != 0 ||
         dc_digest_add(r->digest, to, *ret, err) != 0)
         return -1;
@@ -265,12 +268,12 @@ int dc_rereading_read(struct dc_rereading *r, const struct dc_part *part, uint64
         return 0;
     if (dc_digest_finish(r->digest, digest, err) != 0)
         return -1;
-    return strcmp(digest, part->digest) == 0 ? 0 : dc_rereading_fail_changed(err);
+    return strcmp(digest, part->digest) == 0 ? 0 : dc_fail_disk_changed(err);
 }
 
-void dc_rereading_done(struct dc_rereading *r)
+void dc_part_rereader_done(struct dc_part_rereader *r)
 {
     free(r->piece);
     dc_digest_free(r->digest);
-    *r = (struct dc_rereading){0};
+    *r = (struct dc_part_rereader){0};
 }

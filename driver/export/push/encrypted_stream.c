@@ -12,10 +12,10 @@
 #include "base/num.h"
 
 /* The tags of all chunks that overlap a part. */
-struct dc_sealed_notes {
+struct dc_part_tags {
     uint64_t at; /* The part's offset in the encrypted file. */
     size_t n;
-    struct chunk_note {
+    struct chunk_tag {
         uint8_t tag[DC_AGE_TAG];
         uint32_t len; /* Plaintext length. */
         bool is_last;
@@ -23,12 +23,13 @@ struct dc_sealed_notes {
 };
 
 /* Returns the number of the chunk at a file offset, or 0 within the header. */
-static uint64_t find_chunk(const struct dc_sealed_file *s, uint64_t at)
+static uint64_t find_chunk(const struct dc_encrypted_stream *s, uint64_t at)
 {
-    return at < s->payload.start ? 0 : (at - s->payload.start) / DC_AGE_SEALED;
+    return at < s->payload.start ? 0 : (at - s->payload.start) / DC_AGE_ENCRYPTED_CHUNK;
 }
 
-static size_t copy_header(const struct dc_sealed_file *s, uint64_t at, void *to, size_t cap)
+static size_t copy_header(const struct dc_encrypted_stream *s, uint64_t at, void *to,
+                          size_t cap)
 {
     const size_t len = DC_MIN(cap, (size_t)(s->payload.start - at));
 
@@ -36,18 +37,18 @@ static size_t copy_header(const struct dc_sealed_file *s, uint64_t at, void *to,
     return len;
 }
 
-int dc_sealed_file_init(struct dc_sealed_file *s, const struct dc_age_identity *id,
-                        struct dc_err *err)
+int dc_encrypted_stream_init(struct dc_encrypted_stream *s, const struct dc_age_identity *id,
+                             struct dc_err *err)
 {
-    *s = (struct dc_sealed_file){.sealed = malloc(DC_AGE_SEALED),
-                                 .ahead = malloc(DC_AGE_CHUNK),
-                                 .spare = malloc(DC_AGE_CHUNK)};
+    *s = (struct dc_encrypted_stream){.sealed = malloc(DC_AGE_ENCRYPTED_CHUNK),
+                                      .ahead = malloc(DC_AGE_CHUNK),
+                                      .spare = malloc(DC_AGE_CHUNK)};
     if (!s->sealed || !s->ahead || !s->spare)
         return dc_fail(err, DC_NO_MEMORY, 0, "encryption");
     return dc_age_header_make(id, DC_AGE_VOLUME, s->header, &s->payload, err);
 }
 
-void dc_sealed_file_done(struct dc_sealed_file *s)
+void dc_encrypted_stream_done(struct dc_encrypted_stream *s)
 {
     free(s->sealed);
     free(s->ahead);
@@ -55,14 +56,14 @@ void dc_sealed_file_done(struct dc_sealed_file *s)
     explicit_bzero(s, sizeof *s);
 }
 
-static int read_ahead(struct dc_sealed_file *s, const struct dc_export_watch *watch,
+static int read_ahead(struct dc_encrypted_stream *s, const struct dc_export_cancel_hook *watch,
                       struct dc_err *err)
 {
     size_t got = 1;
 
-    s->ahead_place = s->plain.place(s->plain.arg);
+    s->ahead_place = s->plain.get_position(s->plain.arg);
     for (s->ahead_len = 0; s->ahead_len < DC_AGE_CHUNK && got > 0; s->ahead_len += got) {
-        if (dc_export_watch_check(watch, err) != 0 ||
+        if (dc_export_check_cancelled(watch, err) != 0 ||
             s->plain.read(s->plain.arg, watch, s->ahead + s->ahead_len,
                           DC_AGE_CHUNK - s->ahead_len, &got, err) != 0)
             return -1;
@@ -70,9 +71,9 @@ static int read_ahead(struct dc_sealed_file *s, const struct dc_export_watch *wa
     return 0;
 }
 
-static void note_chunk(struct dc_sealed_file *s)
+static void record_chunk_tag(struct dc_encrypted_stream *s)
 {
-    struct chunk_note *note = &s->notes->of[s->notes->n++];
+    struct chunk_tag *note = &s->notes->of[s->notes->n++];
 
     note->len = (uint32_t)(s->sealed_len - DC_AGE_TAG);
     note->is_last = s->ahead_len == 0;
@@ -80,8 +81,8 @@ static void note_chunk(struct dc_sealed_file *s)
 }
 
 /* Encrypts the next chunk. Does nothing after the last one. */
-static int seal_next_chunk(struct dc_sealed_file *s, const struct dc_export_watch *watch,
-                           struct dc_err *err)
+static int seal_next_chunk(struct dc_encrypted_stream *s,
+                           const struct dc_export_cancel_hook *watch, struct dc_err *err)
 {
     if (s->chunks == 0 && read_ahead(s, watch, err) != 0)
         return -1;
@@ -101,14 +102,14 @@ static int seal_next_chunk(struct dc_sealed_file *s, const struct dc_export_watc
     s->sealed_len = len + DC_AGE_TAG;
     s->sealed_used = 0;
     if (s->notes)
-        note_chunk(s);
+        record_chunk_tag(s);
     return 0;
 }
 
-static int read_sealed(void *arg, const struct dc_export_watch *watch, void *to, size_t cap,
-                       size_t *ret, struct dc_err *err)
+static int read_sealed(void *arg, const struct dc_export_cancel_hook *watch, void *to,
+                       size_t cap, size_t *ret, struct dc_err *err)
 {
-    struct dc_sealed_file *s = arg;
+    struct dc_encrypted_stream *s = arg;
 
     if (s->at < s->payload.start) {
         *ret = copy_header(s, s->at, to, cap);
@@ -123,78 +124,80 @@ static int read_sealed(void *arg, const struct dc_export_watch *watch, void *to,
     return 0;
 }
 
-static uint64_t count_disk(const void *arg)
+static uint64_t get_disk_progress(const void *arg)
 {
-    const struct dc_sealed_file *s = arg;
+    const struct dc_encrypted_stream *s = arg;
 
-    return s->plain.disk(s->plain.arg);
+    return s->plain.get_progress(s->plain.arg);
 }
 
 /* Returns the plaintext position of the start of the chunk that contains the next byte. */
-static struct dc_file_place find_place(const void *arg)
+static struct dc_file_position get_chunk_position(const void *arg)
 {
-    const struct dc_sealed_file *s = arg;
+    const struct dc_encrypted_stream *s = arg;
 
     return s->sealed_used < s->sealed_len ? s->sealed_place : s->ahead_place;
 }
 
-static void begin_notes(void *arg, void *notes)
+static void begin_part_tags(void *arg, void *notes)
 {
-    struct dc_sealed_file *s = arg;
+    struct dc_encrypted_stream *s = arg;
 
     s->notes = notes;
     if (!notes)
         return;
-    *s->notes = (struct dc_sealed_notes){.at = s->at};
+    *s->notes = (struct dc_part_tags){.at = s->at};
     if (s->sealed_used < s->sealed_len)
-        note_chunk(s);
+        record_chunk_tag(s);
 }
 
-struct dc_part_file dc_sealed_file_wrap(struct dc_sealed_file *s,
-                                        const struct dc_part_file *plain, size_t part_bytes)
+struct dc_part_file dc_encrypted_stream_wrap(struct dc_encrypted_stream *s,
+                                             const struct dc_part_file *plain,
+                                             size_t part_bytes)
 {
     s->plain = *plain;
     return (struct dc_part_file){.read = read_sealed,
-                                 .disk = count_disk,
+                                 .get_progress = get_disk_progress,
                                  .arg = s,
-                                 .place = find_place,
-                                 .begin_notes = begin_notes,
-                                 .notes_bytes = sizeof(struct dc_sealed_notes) +
-                                                (part_bytes / DC_AGE_SEALED + 2) *
-                                                    sizeof(struct chunk_note)};
+                                 .get_position = get_chunk_position,
+                                 .begin_metadata = begin_part_tags,
+                                 .metadata_bytes = sizeof(struct dc_part_tags) +
+                                                   (part_bytes / DC_AGE_ENCRYPTED_CHUNK + 2) *
+                                                       sizeof(struct chunk_tag)};
 }
 
 /* --- Re-encrypting a part --- */
 
-static int seal_again(struct dc_resealing *r, const struct chunk_note *note, struct dc_err *err)
+static int reencrypt_chunk(struct dc_part_reencryptor *r, const struct chunk_tag *note,
+                           struct dc_err *err)
 {
-    uint8_t *plain = r->buffer + DC_AGE_SEALED;
+    uint8_t *plain = r->buffer + DC_AGE_ENCRYPTED_CHUNK;
 
     for (size_t len = 0, got; len < note->len; len += got)
-        if (dc_rereading_next(r->plain, plain + len, note->len - len, &got, err) != 0)
+        if (dc_part_rereader_next(r->plain, plain + len, note->len - len, &got, err) != 0)
             return -1;
     if (dc_age_seal_chunk(&r->file->payload, r->next, note->is_last, plain, note->len,
                           r->buffer, err) != 0)
         return -1;
     if (!dc_age_is_equal(r->buffer + note->len, note->tag, DC_AGE_TAG))
-        return dc_rereading_fail_changed(err);
+        return dc_fail_disk_changed(err);
     r->next++;
     return 0;
 }
 
-int dc_resealing_read(struct dc_resealing *r, const struct dc_part *part, uint64_t at, void *to,
-                      size_t cap, size_t *ret, struct dc_err *err)
+int dc_part_reencryptor_read(struct dc_part_reencryptor *r, const struct dc_part *part,
+                             uint64_t at, void *to, size_t cap, size_t *ret, struct dc_err *err)
 {
-    const struct dc_sealed_notes *notes = (const void *)part->data;
-    const struct dc_sealed_file *s = r->file;
+    const struct dc_part_tags *notes = (const void *)part->data;
+    const struct dc_encrypted_stream *s = r->file;
     const uint64_t in_file = notes->at + at, first = find_chunk(s, notes->at);
     const uint64_t chunk = find_chunk(s, in_file);
 
     if (!r->buffer)
-        r->buffer = malloc(DC_AGE_SEALED + DC_AGE_CHUNK);
+        r->buffer = malloc(DC_AGE_ENCRYPTED_CHUNK + DC_AGE_CHUNK);
     if (!r->buffer)
         return dc_fail(err, DC_NO_MEMORY, 0, "encryption");
-    if (at == 0 && dc_rereading_begin(r->plain, part, err) != 0)
+    if (at == 0 && dc_part_rereader_begin(r->plain, part, err) != 0)
         return -1;
     if (at == 0)
         r->next = first;
@@ -203,17 +206,17 @@ int dc_resealing_read(struct dc_resealing *r, const struct dc_part *part, uint64
         return 0;
     }
     assert(chunk - first < notes->n);
-    const struct chunk_note *note = &notes->of[chunk - first];
-    const size_t used = (size_t)((in_file - s->payload.start) % DC_AGE_SEALED);
-    if (chunk == r->next && seal_again(r, note, err) != 0)
+    const struct chunk_tag *note = &notes->of[chunk - first];
+    const size_t used = (size_t)((in_file - s->payload.start) % DC_AGE_ENCRYPTED_CHUNK);
+    if (chunk == r->next && reencrypt_chunk(r, note, err) != 0)
         return -1;
     *ret = DC_MIN(cap, note->len + DC_AGE_TAG - used);
     memcpy(to, r->buffer + used, *ret);
     return 0;
 }
 
-void dc_resealing_done(struct dc_resealing *r)
+void dc_part_reencryptor_done(struct dc_part_reencryptor *r)
 {
     free(r->buffer);
-    *r = (struct dc_resealing){0};
+    *r = (struct dc_part_reencryptor){0};
 }

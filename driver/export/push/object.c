@@ -17,8 +17,8 @@
  * Copies data to *ret, encrypting it if there is a key. The caller frees *ret, even after a
  * failure.
  */
-static int seal_text(const struct dc_store_folder *f, const void *data, size_t len,
-                     struct dc_buf *ret, struct dc_err *err)
+static int encrypt_if_keyed(const struct dc_store_directory *f, const void *data, size_t len,
+                            struct dc_buf *ret, struct dc_err *err)
 {
     if (f->key)
         return dc_age_seal(f->key, DC_AGE_TEXT, data, len, ret, err);
@@ -27,7 +27,7 @@ static int seal_text(const struct dc_store_folder *f, const void *data, size_t l
 }
 
 /* Compares plaintexts, because each attempt encrypts the same text to different bytes. */
-static int compare_text(const struct dc_store_folder *f, const struct dc_buf *stored,
+static int compare_text(const struct dc_store_directory *f, const struct dc_buf *stored,
                         const void *data, size_t len, struct dc_err *err)
 {
     dc_autobuf struct dc_buf plain = {0};
@@ -43,17 +43,18 @@ static int compare_text(const struct dc_store_folder *f, const struct dc_buf *st
     return dc_fail(
         err, DC_EXISTS, 0,
         "%s already exists with different content, and is not replaced; use another url",
-        dc_folder_show(f, f->store->name));
+        dc_directory_object_path(f, f->store->name));
 }
 
 int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
                  char ret_digest[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    struct dc_store_folder f = dc_folder_of(o->store);
-    struct dc_written w = {.name = o->store->name, .reads_back = true};
+    struct dc_store_directory f = dc_store_get_directory(o->store);
+    struct dc_written_object w = {.name = o->store->name, .reads_back = true};
     dc_autobuf struct dc_buf sent = {0};
 
-    if (dc_lock_begin(&f, &o->lock, err) != 0 || seal_text(&f, data, len, &sent, err) != 0 ||
+    if (dc_lock_begin(&f, &o->lock, err) != 0 ||
+        encrypt_if_keyed(&f, data, len, &sent, err) != 0 ||
         dc_put_text(&f, &sent, &w, err) != 0)
         return -1;
     memcpy(ret_digest, w.digest, sizeof w.digest);
@@ -64,8 +65,8 @@ int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
  * Writes the object unless it exists. A conditional write closes the race after the existence
  * check, if the store supports it.
  */
-static int put_new_text(const struct dc_store_folder *f, const void *data, size_t len,
-                        struct dc_written *w, struct dc_err *err)
+static int put_new_text(const struct dc_store_directory *f, const void *data, size_t len,
+                        struct dc_written_object *w, struct dc_err *err)
 {
     dc_autobuf struct dc_buf is = DC_BUF(DC_MIB), sent = {0};
     enum dc_put_created created = DC_PUT_EXISTS;
@@ -75,16 +76,16 @@ static int put_new_text(const struct dc_store_folder *f, const void *data, size_
      * Use GET, because some stores report their region only in the error body, which HEAD
      * lacks.
      */
-    const bool has = dc_folder_load(f, w->name, w->version, &is, err) == 0;
+    const bool has = dc_directory_load(f, w->name, w->version, &is, err) == 0;
     if (!has && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
         return -1;
     dc_err_clear(err);
-    if (!has && (seal_text(f, data, len, &sent, err) != 0 ||
+    if (!has && (encrypt_if_keyed(f, data, len, &sent, err) != 0 ||
                  dc_put_text_if_absent(f, w->name, &sent, &created, err) != 0))
         return -1;
-    if (created == DC_PUT_UNKNOWN)
+    if (created == DC_PUT_UNSUPPORTED)
         return dc_put_text(f, &sent, w, err);
-    if ((!has && dc_folder_load(f, w->name, w->version, &is, err) != 0) ||
+    if ((!has && dc_directory_load(f, w->name, w->version, &is, err) != 0) ||
         compare_text(f, &is, data, len, err) != 0 ||
         dc_sha256_hex(is.data, is.len, hex, err) != 0)
         return -1;
@@ -92,13 +93,13 @@ static int put_new_text(const struct dc_store_folder *f, const void *data, size_
     return 0;
 }
 
-static int fail_for_earlier(const struct dc_store_folder *f, struct dc_err *err)
+static int fail_older_version_differs(const struct dc_store_directory *f, struct dc_err *err)
 {
     dc_err_clear(err);
     return dc_fail(err, DC_EXISTS, 0,
                    "%s has an earlier version with different content, which a recovery would "
                    "use instead; use another url",
-                   dc_folder_show(f, f->store->name));
+                   dc_directory_object_path(f, f->store->name));
 }
 
 struct etag_search {
@@ -120,26 +121,26 @@ static int compare_etag(void *arg, const struct dc_object *v, struct dc_err *err
  * Locks the oldest version, which is the one that a recovery reads. It differs from the current
  * one if a write was repeated.
  */
-static int lock_oldest(const struct dc_store_folder *f, const struct dc_written *w,
+static int lock_oldest(const struct dc_store_directory *f, const struct dc_written_object *w,
                        struct dc_err *err)
 {
     struct dc_object oldest;
     struct etag_search s = {.version = w->version, .etag = oldest.etag};
 
-    if (dc_folder_find_oldest(f, w->name, &oldest, err) != 0)
+    if (dc_directory_find_oldest(f, w->name, &oldest, err) != 0)
         return -1;
     s.has_it = strcmp(oldest.version, w->version) == 0;
-    if (!s.has_it && dc_folder_list_versions(f, w->name, compare_etag, &s, err) != 0)
+    if (!s.has_it && dc_directory_list_versions(f, w->name, compare_etag, &s, err) != 0)
         return -1;
     return s.has_it ? dc_lock_version(f, w->name, oldest.version, err)
-                    : fail_for_earlier(f, err);
+                    : fail_older_version_differs(f, err);
 }
 
 int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t len,
                      char ret_digest[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    struct dc_store_folder f = dc_folder_of(o->store);
-    struct dc_written w = {.name = o->store->name, .reads_back = true};
+    struct dc_store_directory f = dc_store_get_directory(o->store);
+    struct dc_written_object w = {.name = o->store->name, .reads_back = true};
 
     if (dc_lock_begin(&f, &o->lock, err) != 0)
         return -1;
@@ -148,25 +149,27 @@ int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t le
      * as missing.
      */
     if (put_new_text(&f, data, len, &w, err) != 0)
-        return err->kind == DC_NOT_FOUND && o->lock.until_s > 0 ? fail_for_earlier(&f, err)
-                                                                : -1;
+        return err->kind == DC_NOT_FOUND && o->lock.until_s > 0
+                   ? fail_older_version_differs(&f, err)
+                   : -1;
     memcpy(ret_digest, w.digest, sizeof w.digest);
     return o->lock.until_s > 0 ? lock_oldest(&f, &w, err) : 0;
 }
 
 int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_err *err)
 {
-    const struct dc_store_folder f = dc_folder_of(o->store);
+    const struct dc_store_directory f = dc_store_get_directory(o->store);
 
-    return dc_folder_load(&f, o->store->name, NULL, ret, err);
+    return dc_directory_load(&f, o->store->name, NULL, ret, err);
 }
 
 /* --- Directories --- */
 
-int dc_push_reserve_folder(const struct dc_push_object *o, const struct dc_reservation *wanted,
-                           struct dc_folder_owner *ret, struct dc_err *err)
+int dc_push_reserve_directory(const struct dc_push_object *o,
+                              const struct dc_reservation *wanted,
+                              struct dc_directory_owner *ret, struct dc_err *err)
 {
-    const struct dc_store_folder f = dc_folder_of(o->store);
+    const struct dc_store_directory f = dc_store_get_directory(o->store);
     struct dc_reservation as = *wanted;
 
     as.is_locked = o->lock.until_s > 0;
@@ -178,7 +181,7 @@ int dc_push_reserve_folder(const struct dc_push_object *o, const struct dc_reser
 int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_removal *wanted,
                           struct dc_removed *ret, struct dc_err *err)
 {
-    const struct dc_store_folder f = dc_folder_of(o->store);
+    const struct dc_store_directory f = dc_store_get_directory(o->store);
     struct dc_removal as = *wanted;
 
     as.is_locked |= o->lock.until_s > 0;
@@ -187,14 +190,14 @@ int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_remova
 
 int dc_push_lock_backup(const struct dc_push_object *o, const char *owner, struct dc_err *err)
 {
-    struct dc_store_folder f = dc_folder_of(o->store);
+    struct dc_store_directory f = dc_store_get_directory(o->store);
 
     return dc_lock_begin(&f, &o->lock, err) == 0 ? dc_owner_lock(&f, o->store->name, owner, err)
                                                  : -1;
 }
 
 struct emptying {
-    struct dc_store_folder folder;
+    struct dc_store_directory directory;
     unsigned count;
 };
 
@@ -202,21 +205,21 @@ static int remove_listed(void *arg, const struct dc_object *o, struct dc_err *er
 {
     struct emptying *e = arg;
 
-    if (!dc_folder_is_plain_name(o->name))
+    if (!dc_directory_is_plain_name(o->name))
         return 0; /* Decant did not create this object. */
     e->count++;
-    return dc_folder_remove(&e->folder, o->name, err);
+    return dc_directory_remove_object(&e->directory, o->name, err);
 }
 
-int dc_push_remove_folder(const struct dc_push_object *o, unsigned *ret, struct dc_err *err)
+int dc_push_remove_directory(const struct dc_push_object *o, unsigned *ret, struct dc_err *err)
 {
-    struct emptying e = {.folder = dc_folder_of(o->store)};
+    struct emptying e = {.directory = dc_store_get_directory(o->store)};
 
-    if (!o->store->path[o->store->top])
+    if (!o->store->path[o->store->bucket_len])
         return dc_fail(err, DC_BAD_INPUT, 0, "%s has no parent directory",
-                       dc_folder_show(&e.folder, o->store->name));
-    if (dc_folder_remove(&e.folder, o->store->name, err) != 0 ||
-        dc_folder_list(&e.folder, "", remove_listed, &e, err) != 0)
+                       dc_directory_object_path(&e.directory, o->store->name));
+    if (dc_directory_remove_object(&e.directory, o->store->name, err) != 0 ||
+        dc_directory_list(&e.directory, "", remove_listed, &e, err) != 0)
         return -1;
     *ret = e.count;
     return 0;

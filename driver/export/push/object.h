@@ -35,14 +35,15 @@ int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_e
  * Deletes the object, if it exists, and then every other object with a plain name in its
  * directory. *ret counts the latter. For controllers that predate ownership markers.
  */
-int dc_push_remove_folder(const struct dc_push_object *o, unsigned *ret, struct dc_err *err);
+int dc_push_remove_directory(const struct dc_push_object *o, unsigned *ret, struct dc_err *err);
 
 /*
  * For these functions, the object is the directory's ownership marker. See
  * push/directory_ownership.h.
  */
-int dc_push_reserve_folder(const struct dc_push_object *o, const struct dc_reservation *wanted,
-                           struct dc_folder_owner *ret, struct dc_err *err);
+int dc_push_reserve_directory(const struct dc_push_object *o,
+                              const struct dc_reservation *wanted,
+                              struct dc_directory_owner *ret, struct dc_err *err);
 int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_removal *wanted,
                           struct dc_removed *ret, struct dc_err *err);
 int dc_push_lock_backup(const struct dc_push_object *o, const char *owner, struct dc_err *err);

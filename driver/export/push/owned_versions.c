@@ -25,16 +25,16 @@ static bool is_own_data(const struct dc_own_versions *of, const struct dc_object
            of->is_own(of->arg, v->name);
 }
 
-static int note_lock(void *arg, const struct dc_object *v, struct dc_err *err)
+static int record_protection(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct search *s = arg;
     struct dc_store_call hold =
-        DC_FOLDER_CALL(s->of->folder, GET_HOLD, v->name, .version = v->version);
+        DC_DIRECTORY_CALL(s->of->directory, GET_HOLD, v->name, .version = v->version);
     struct dc_object_lock lock;
 
     if (!is_own_data(s->of, v))
         return 0;
-    if (dc_lock_read(s->of->folder, v->name, v->version, &lock, err) != 0)
+    if (dc_lock_read(s->of->directory, v->name, v->version, &lock, err) != 0)
         return -1;
     if (lock.until_s >= dc_store_now(hold.store))
         s->found.until_s = DC_MAX(s->found.until_s, lock.until_s);
@@ -51,7 +51,7 @@ int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protec
 {
     struct search s = {.of = v};
 
-    if (dc_folder_list_versions(v->folder, "", note_lock, &s, err) != 0)
+    if (dc_directory_list_versions(v->directory, "", record_protection, &s, err) != 0)
         return -1;
     *ret = s.found;
     return 0;
@@ -61,12 +61,13 @@ static int extend_lock(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     const struct dc_own_versions *of = ((const struct search *)arg)->of;
 
-    return is_own_data(of, v) ? dc_lock_extend(of->folder, v->name, v->version, err) : 0;
+    return is_own_data(of, v) ? dc_lock_extend(of->directory, v->name, v->version, err) : 0;
 }
 
 int dc_own_versions_lock(const struct dc_own_versions *v, struct dc_err *err)
 {
-    return dc_folder_list_versions(v->folder, "", extend_lock, &(struct search){.of = v}, err);
+    return dc_directory_list_versions(v->directory, "", extend_lock, &(struct search){.of = v},
+                                      err);
 }
 
 struct batch {
@@ -86,10 +87,10 @@ static int add_to_batch(void *arg, const struct dc_object *v, struct dc_err *err
     if (strcmp(v->name, b->name) != 0)
         return 0;
     const bool is_own = v->modified_ms >= b->since_ms;
-    b->has_foreign |= !is_own && v->kind != DC_OBJECT_MARKER;
-    if (v->kind == DC_OBJECT_MARKER ? !b->takes_markers : !is_own)
+    b->has_foreign |= !is_own && v->kind != DC_OBJECT_DELETE_MARKER;
+    if (v->kind == DC_OBJECT_DELETE_MARKER ? !b->takes_markers : !is_own)
         return 0;
-    b->has_data |= v->kind != DC_OBJECT_MARKER;
+    b->has_data |= v->kind != DC_OBJECT_DELETE_MARKER;
     if (strcmp(v->version, b->last) == 0)
         b->has_last = true;
     else if (b->n < BATCH)
@@ -107,7 +108,7 @@ int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, co
         struct batch b = {
             .name = name, .last = last, .since_ms = v->since_ms, .takes_markers = markers};
 
-        if (dc_folder_list_versions(v->folder, name, add_to_batch, &b, err) != 0)
+        if (dc_directory_list_versions(v->directory, name, add_to_batch, &b, err) != 0)
             return -1;
         *ret_had |= b.has_data;
         /* Keep delete markers that hide another owner's version. */
@@ -122,11 +123,12 @@ int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, co
         if (strcmp(before, b.ids[0]) == 0)
             return dc_fail(err, DC_REMOTE, 0,
                            "%s: the store still lists a version that it was told to delete",
-                           dc_folder_show(v->folder, name));
+                           dc_directory_object_path(v->directory, name));
         memcpy(before, b.ids[0], sizeof before);
         for (unsigned i = 0; i < b.n; i++)
-            if (dc_store_run(&DC_FOLDER_CALL(v->folder, DELETE, name, .version = b.ids[i]),
-                             NULL, NULL, err) != 0)
+            if (dc_store_run(
+                    &DC_DIRECTORY_CALL(v->directory, DELETE, name, .version = b.ids[i]), NULL,
+                    NULL, err) != 0)
                 return -1;
     }
 }

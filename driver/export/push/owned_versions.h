@@ -11,7 +11,7 @@
 #include "push/store_directory.h"
 
 struct dc_own_versions {
-    const struct dc_store_folder *folder;
+    const struct dc_store_directory *directory;
     bool (*is_own)(void *arg, const char *name);
     void *arg;
     int64_t since_ms; /* Older versions, by the store's clock, are not the owner's. */

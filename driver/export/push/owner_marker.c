@@ -14,12 +14,12 @@
 #define FIRST_LINE "decant-owner 1\n"
 #define LAST_LINE  "\nend\n"
 
-bool dc_mark_is_whole(const char *text, const char *first_line)
+bool dc_marker_is_complete(const char *text, const char *first_line)
 {
     return dc_starts_with(text, first_line) && strstr(text, LAST_LINE);
 }
 
-void dc_mark_line(const char *text, const char *key, char *ret, size_t size)
+void dc_marker_get_value(const char *text, const char *key, char *ret, size_t size)
 {
     const char *at = strstr(text, key);
 
@@ -35,66 +35,66 @@ static int64_t read_number(const char *text, const char *key, uint64_t max)
     char digits[24];
     uint64_t value;
 
-    dc_mark_line(text, key, digits, sizeof digits);
+    dc_marker_get_value(text, key, digits, sizeof digits);
     return dc_parse_u64(digits, &value) && value <= max ? (int64_t)value : 0;
 }
 
-int64_t dc_mark_time(const char *text, const char *key)
+int64_t dc_marker_get_time(const char *text, const char *key)
 {
     return read_number(text, key, DC_LAST_DATE_S);
 }
 
-void dc_mark_add_line(struct dc_buf *text, const char *key, const char *value)
+void dc_marker_add_line(struct dc_buf *text, const char *key, const char *value)
 {
     if (value[0])
         (void)dc_buf_addf(text, "%s%.*s", key, (int)strcspn(value, "\n"), value);
 }
 
-void dc_mark_parse_owner(const char *mark, const char *name, struct dc_folder_owner *ret)
+void dc_marker_parse_owner(const char *mark, const char *name, struct dc_directory_owner *ret)
 {
-    *ret = (struct dc_folder_owner){0};
-    if (dc_mark_is_whole(mark, FIRST_LINE)) {
-        dc_mark_line(mark, "\nowner ", ret->owner, sizeof ret->owner);
-        dc_mark_line(mark, "\nname ", ret->owner_name, sizeof ret->owner_name);
+    *ret = (struct dc_directory_owner){0};
+    if (dc_marker_is_complete(mark, FIRST_LINE)) {
+        dc_marker_get_value(mark, "\nowner ", ret->owner, sizeof ret->owner);
+        dc_marker_get_value(mark, "\nname ", ret->owner_name, sizeof ret->owner_name);
     }
     if (!ret->owner[0])
         (void)snprintf(ret->obstacle, sizeof ret->obstacle, "%s", name);
 }
 
-void dc_mark_parse_record(const char *mark, struct dc_folder_record *ret)
+void dc_marker_parse_record(const char *mark, struct dc_directory_record *ret)
 {
-    ret->time_s = dc_mark_time(mark, "\ntime ");
+    ret->time_s = dc_marker_get_time(mark, "\ntime ");
     ret->clock_ms = read_number(mark, "\nclock ", INT64_MAX);
-    dc_mark_line(mark, "\nzone ", ret->zone, sizeof ret->zone);
-    dc_mark_line(mark, "\nsince ", ret->since, sizeof ret->since);
-    dc_mark_line(mark, "\nindications ", ret->indications, sizeof ret->indications);
+    dc_marker_get_value(mark, "\nzone ", ret->zone, sizeof ret->zone);
+    dc_marker_get_value(mark, "\nsince ", ret->since, sizeof ret->since);
+    dc_marker_get_value(mark, "\nindications ", ret->indications, sizeof ret->indications);
 }
 
-bool dc_mark_has_object(const char *mark, const char *name)
+bool dc_marker_has_object(const char *mark, const char *name)
 {
-    char line[DC_OWNER_TEXT + sizeof DC_MARK_OBJECT + 1];
+    char line[DC_OWNER_TEXT + sizeof DC_MARKER_OBJECT + 1];
 
-    (void)snprintf(line, sizeof line, DC_MARK_OBJECT "%s\n", name);
-    return dc_folder_is_plain_name(name) && strstr(mark, line);
+    (void)snprintf(line, sizeof line, DC_MARKER_OBJECT "%s\n", name);
+    return dc_directory_is_plain_name(name) && strstr(mark, line);
 }
 
-void dc_mark_begin(struct dc_buf *mark, const char *owner, const char *owner_name)
+void dc_marker_begin(struct dc_buf *mark, const char *owner, const char *owner_name)
 {
     (void)dc_buf_addf(mark, FIRST_LINE "owner %s", owner);
-    dc_mark_add_line(mark, "\nname ", owner_name);
+    dc_marker_add_line(mark, "\nname ", owner_name);
 }
 
-void dc_mark_add_record(struct dc_buf *mark, const struct dc_folder_record *record)
+void dc_marker_add_record(struct dc_buf *mark, const struct dc_directory_record *record)
 {
     (void)dc_buf_addf(mark, "\ntime %" PRId64, record->time_s);
     if (record->clock_ms > 0)
         (void)dc_buf_addf(mark, "\nclock %" PRId64, record->clock_ms);
-    dc_mark_add_line(mark, "\nzone ", record->zone);
-    dc_mark_add_line(mark, "\nsince ", record->since);
-    dc_mark_add_line(mark, "\nindications ", record->indications);
+    dc_marker_add_line(mark, "\nzone ", record->zone);
+    dc_marker_add_line(mark, "\nsince ", record->since);
+    dc_marker_add_line(mark, "\nindications ", record->indications);
 }
 
-int dc_mark_end(struct dc_buf *mark, struct dc_err *err)
+int dc_marker_end(struct dc_buf *mark, struct dc_err *err)
 {
     return dc_buf_adds(mark, LAST_LINE) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of a mark");
 }

@@ -26,11 +26,11 @@
 
 #include "decant/err.h"
 
-#define DC_OWNER_SIZE   64
-#define DC_OWNER_TEXT   320
-#define DC_MARK_OBJECT  "\nobject "
-#define DC_MARK_LINEAGE "\nlineage "
-#define DC_MARK_MAX     ((size_t)960 * 1024)
+#define DC_OWNER_SIZE     64
+#define DC_OWNER_TEXT     320
+#define DC_MARKER_OBJECT  "\nobject "
+#define DC_MARKER_LINEAGE "\nlineage "
+#define DC_MARKER_MAX     ((size_t)960 * 1024)
 
 struct dc_buf;
 
@@ -38,7 +38,7 @@ struct dc_buf;
  * The owner of a directory. A reservation succeeded if `owner` is the requester and `obstacle`
  * is empty.
  */
-struct dc_folder_owner {
+struct dc_directory_owner {
     char owner[DC_OWNER_SIZE], owner_name[DC_OWNER_TEXT]; /* Empty if there is no owner. */
     char obstacle[DC_OWNER_TEXT]; /* The name of a conflicting object, or "". */
 };
@@ -47,7 +47,7 @@ struct dc_folder_owner {
  * Backup metadata that is stored in the marker so that it survives copying the bucket. Zeroed
  * if absent.
  */
-struct dc_folder_record {
+struct dc_directory_record {
     int64_t time_s;
     int64_t clock_ms; /* The writer's own time, which orders pushes within a second; or 0. */
     char zone[65], since[DC_OWNER_TEXT], indications[200];
@@ -57,23 +57,23 @@ struct dc_folder_record {
  * Parses the owner from the marker stored as `name`. A truncated or newer-format marker has no
  * owner, and is reported as a conflicting object.
  */
-void dc_mark_parse_owner(const char *mark, const char *name, struct dc_folder_owner *ret);
-void dc_mark_parse_record(const char *mark, struct dc_folder_record *ret);
-bool dc_mark_has_object(const char *mark, const char *name);
+void dc_marker_parse_owner(const char *mark, const char *name, struct dc_directory_owner *ret);
+void dc_marker_parse_record(const char *mark, struct dc_directory_record *ret);
+bool dc_marker_has_object(const char *mark, const char *name);
 
-/* To build a marker, call these in order, adding the object lines after dc_mark_begin(). */
-void dc_mark_begin(struct dc_buf *mark, const char *owner, const char *owner_name);
-void dc_mark_add_record(struct dc_buf *mark, const struct dc_folder_record *record);
-int dc_mark_end(struct dc_buf *mark, struct dc_err *err);
+/* To build a marker, call these in order, adding the object lines after dc_marker_begin(). */
+void dc_marker_begin(struct dc_buf *mark, const char *owner, const char *owner_name);
+void dc_marker_add_record(struct dc_buf *mark, const struct dc_directory_record *record);
+int dc_marker_end(struct dc_buf *mark, struct dc_err *err);
 
 /* --- Helpers for any text in this format. A key has the form "\nWORD ". --- */
 
-bool dc_mark_is_whole(const char *text, const char *first_line);
+bool dc_marker_is_complete(const char *text, const char *first_line);
 /*
  * Copies the value for key, replacing anything but printable ASCII with '?'. Writes "" if it is
  * missing.
  */
-void dc_mark_line(const char *text, const char *key, char *ret, size_t size);
+void dc_marker_get_value(const char *text, const char *key, char *ret, size_t size);
 /* Returns 0 if the value is missing or invalid. */
-int64_t dc_mark_time(const char *text, const char *key);
-void dc_mark_add_line(struct dc_buf *text, const char *key, const char *value);
+int64_t dc_marker_get_time(const char *text, const char *key);
+void dc_marker_add_line(struct dc_buf *text, const char *key, const char *value);

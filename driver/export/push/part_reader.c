@@ -16,7 +16,8 @@
 
 #define STEP ((size_t)DC_MIB) /* Bytes per read. */
 
-#define PARTS_MOST (DC_WIDTH_MOST + 1) /* One per connection, plus the one being read. */
+/* One per connection, plus the one being read. */
+#define PART_POOL_MAX (DC_TUNER_MAX_CONNECTIONS + 1)
 
 struct dc_part_reader {
     struct dc_part_file file;
@@ -24,7 +25,7 @@ struct dc_part_reader {
     struct dc_wakeup wakeup;
     struct dc_threads thread;
     struct dc_channel idle, full;
-    struct dc_part *all[PARTS_MOST]; /* NULL marks a free slot. */
+    struct dc_part *all[PART_POOL_MAX]; /* NULL marks a free slot. */
     unsigned wanted;
     bool keeps;
     _Atomic bool adds_md5;
@@ -33,7 +34,7 @@ struct dc_part_reader {
     struct dc_digest *whole;
     char digest[DC_DIGEST_TEXT];
     struct dc_err err;
-    char passing[]; /* Scratch buffer for hashing unbuffered parts. */
+    char scratch[]; /* Scratch buffer for hashing unbuffered parts. */
 };
 
 static void free_digest(struct dc_digest **d)
@@ -52,23 +53,23 @@ static bool is_stopped(void *arg, struct dc_err *err)
 /* Reads and hashes the next part. p->len is 0 at the end of the stream. */
 static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err *err)
 {
-    const struct dc_export_watch watch = {.stopped = is_stopped, .arg = r};
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = r};
     DC_AUTO(free_digest) struct dc_digest *own = NULL;
     DC_AUTO(free_digest) struct dc_digest *md5 = NULL;
     size_t got = 1;
 
     p->len = 0;
     p->md5[0] = '\0';
-    if (!p->is_kept)
-        p->place = r->file.place(r->file.arg);
-    if (r->file.begin_notes)
-        r->file.begin_notes(r->file.arg, p->is_kept ? NULL : p->data);
+    if (!p->is_buffered)
+        p->position = r->file.get_position(r->file.arg);
+    if (r->file.begin_metadata)
+        r->file.begin_metadata(r->file.arg, p->is_buffered ? NULL : p->data);
     if (dc_digest_new("sha256", &own, err) != 0 ||
         (r->adds_md5 && dc_digest_new("md5", &md5, err) != 0))
         return -1;
     while (p->len < r->part_bytes && got > 0) {
         size_t cap = DC_MIN(r->part_bytes - p->len, STEP);
-        char *to = p->is_kept ? p->data + p->len : r->passing;
+        char *to = p->is_buffered ? p->data + p->len : r->scratch;
 
         if (r->file.read(r->file.arg, &watch, to, cap, &got, err) != 0 ||
             dc_digest_add(own, to, got, err) != 0 ||
@@ -79,7 +80,7 @@ static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err 
         if (is_stopped(r, err))
             return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     }
-    p->disk = r->file.disk(r->file.arg);
+    p->disk_progress = r->file.get_progress(r->file.arg);
     if (md5 && dc_digest_finish(md5, p->md5, err) != 0)
         return -1;
     return dc_digest_finish(own, p->digest, err);
@@ -107,7 +108,7 @@ static void read_parts(void *arg, unsigned index)
     }
 }
 
-static void wake_nobody(void *arg)
+static void ignore_wakeup(void *arg)
 {
     (void)arg; /* Waking the loop is enough, because the caller polls after each iteration. */
 }
@@ -116,7 +117,7 @@ static unsigned count_parts(const struct dc_part_reader *r)
 {
     unsigned n = 0;
 
-    for (unsigned i = 0; i < PARTS_MOST; i++)
+    for (unsigned i = 0; i < PART_POOL_MAX; i++)
         n += r->all[i] != NULL;
     return n;
 }
@@ -127,17 +128,17 @@ static void add_parts(struct dc_part_reader *r)
     for (struct dc_part **p = r->all; count_parts(r) < r->wanted; p++) {
         if (*p)
             continue;
-        *p = malloc(sizeof **p + (r->keeps ? r->part_bytes : r->file.notes_bytes));
+        *p = malloc(sizeof **p + (r->keeps ? r->part_bytes : r->file.metadata_bytes));
         if (!*p)
             return;
-        (*p)->is_kept = r->keeps;
+        (*p)->is_buffered = r->keeps;
         (void)dc_channel_put(&r->idle, &(*p)->link);
     }
 }
 
 void dc_part_reader_set_parts(struct dc_part_reader *r, unsigned n, bool are_kept)
 {
-    assert(n > 0 && n <= PARTS_MOST);
+    assert(n > 0 && n <= PART_POOL_MAX);
     r->wanted = n;
     r->keeps = are_kept;
     add_parts(r);
@@ -156,7 +157,7 @@ int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, si
     r->thread = (struct dc_threads){.run = read_parts, .arg = r};
     dc_channel_init(&r->idle);
     dc_channel_init(&r->full);
-    if (dc_wakeup_open(&r->wakeup, loop, (struct dc_waker){.wake = wake_nobody}, err) != 0 ||
+    if (dc_wakeup_open(&r->wakeup, loop, (struct dc_waker){.wake = ignore_wakeup}, err) != 0 ||
         dc_digest_new("sha256", &r->whole, err) != 0) {
         dc_part_reader_free(r);
         return -1;
@@ -188,11 +189,11 @@ struct dc_part *dc_part_reader_take(struct dc_part_reader *r, bool *ret_ended,
 
 void dc_part_reader_put_back(struct dc_part_reader *r, struct dc_part *part)
 {
-    if (part->is_kept == r->keeps && count_parts(r) <= r->wanted) {
+    if (part->is_buffered == r->keeps && count_parts(r) <= r->wanted) {
         (void)dc_channel_put(&r->idle, &part->link);
         return;
     }
-    for (unsigned i = 0; i < PARTS_MOST; i++)
+    for (unsigned i = 0; i < PART_POOL_MAX; i++)
         if (r->all[i] == part)
             r->all[i] = NULL;
     free(part);
@@ -215,7 +216,7 @@ void dc_part_reader_free(struct dc_part_reader *r)
         return;
     dc_channel_cancel(&r->idle);
     dc_threads_join(&r->thread);
-    for (unsigned i = 0; i < PARTS_MOST; i++)
+    for (unsigned i = 0; i < PART_POOL_MAX; i++)
         free(r->all[i]);
     dc_digest_free(r->whole);
     dc_wakeup_close(&r->wakeup);

@@ -22,21 +22,21 @@
  * A read position. `at` is a byte offset or, for compressed formats, a piece number with `skip`
  * as the offset in that piece.
  */
-struct dc_file_place {
+struct dc_file_position {
     uint64_t at;
     size_t skip;
 };
 
 struct dc_part {
-    struct dc_link link; /* Private to the reader. */
-    bool is_kept;        /* `data` holds the part. If false, the sender must re-read it. */
-    unsigned number;     /* Starts at 1. */
-    size_t len;          /* Never 0. Only the last part may be short. */
-    uint64_t disk;       /* Progress in disk bytes at the end of this part. */
+    struct dc_link link;    /* Private to the reader. */
+    bool is_buffered;       /* `data` holds the part. If false, the sender must re-read it. */
+    unsigned number;        /* Starts at 1. */
+    size_t len;             /* Never 0. Only the last part may be short. */
+    uint64_t disk_progress; /* Progress in disk bytes at the end of this part. */
     char digest[DC_DIGEST_TEXT];
     /* "md5:HEX", or "" if MD5 was not enabled when the part was read. */
     char md5[DC_DIGEST_TEXT];
-    struct dc_file_place place; /* Where an unbuffered part starts. */
+    struct dc_file_position position; /* Where an unbuffered part starts. */
     char data[]; /* The part's contents or, if it is unbuffered, metadata for re-reading it. */
 };
 
@@ -46,22 +46,22 @@ struct dc_part_file {
      * Reads up to cap bytes, setting *ret to 0 only at the end. Long operations must poll
      * `watch`.
      */
-    int (*read)(void *arg, const struct dc_export_watch *watch, void *to, size_t cap,
+    int (*read)(void *arg, const struct dc_export_cancel_hook *watch, void *to, size_t cap,
                 size_t *ret, struct dc_err *err);
     /* Returns the progress in disk bytes. */
-    uint64_t (*disk)(const void *arg);
+    uint64_t (*get_progress)(const void *arg);
     void *arg;
     /* Returns the current read position. Only needed for unbuffered parts. */
-    struct dc_file_place (*place)(const void *arg);
+    struct dc_file_position (*get_position)(const void *arg);
     bool md5; /* Compute MD5s from the first part on. */
     /* Do not hash the whole stream. dc_part_reader_digest() then returns "". */
     bool skips_digest;
     /*
-     * Optional. Called before each part with `notes_bytes` of storage for re-read metadata, or
-     * with NULL if the part is buffered.
+     * Optional. Called before each part with `metadata_bytes` of storage for re-read metadata,
+     * or with NULL if the part is buffered.
      */
-    void (*begin_notes)(void *arg, void *notes);
-    size_t notes_bytes;
+    void (*begin_metadata)(void *arg, void *notes);
+    size_t metadata_bytes;
 };
 
 struct dc_part_reader;

@@ -25,7 +25,7 @@ struct dc_push_progress {
     uint64_t disk, disk_size; /* Disk bytes covered by the data sent, and the disk's size. */
     uint64_t checked;         /* Bytes read back for verification, or 0 before that starts. */
     unsigned retries;
-    const char *waits; /* Status text that explains a pending retry, or "". */
+    const char *wait_reason; /* Status text that explains a pending retry, or "". */
 };
 
 enum dc_push_content {
@@ -93,7 +93,8 @@ struct dc_push_result {
     uint64_t unchanged; /* Compressed bytes reused from base backups. */
     /* The percent-encoded version ID of the destination, or "" without versioning. */
     char version[DC_VERSION_SIZE];
-    char new_chain[512]; /* Why `changes_since` could not be used as the base, or "". */
+    /* Why `changes_since` could not be used as the base, or "". */
+    char full_backup_reason[512];
 };
 
 /*

@@ -105,8 +105,9 @@ static void disk_layer_close(struct dc_disk_layer *l)
 }
 
 /* spec->format must be raw or qcow2. */
-static int disk_layer_open(const struct dc_push_spec *spec, const struct dc_export_watch *watch,
-                           struct dc_disk_layer *ret, struct dc_err *err)
+static int disk_layer_open(const struct dc_push_spec *spec,
+                           const struct dc_export_cancel_hook *watch, struct dc_disk_layer *ret,
+                           struct dc_err *err)
 {
     struct dc_disk_layer l = {.name = spec->disk_name};
 
@@ -134,14 +135,14 @@ static int disk_layer_rewind(struct dc_disk_layer *l, struct dc_err *err)
     return dc_digest_new("sha256", &l->digest, err);
 }
 
-static uint64_t disk_layer_done(const void *arg)
+static uint64_t disk_layer_progress(const void *arg)
 {
     const struct dc_disk_layer *l = arg;
 
-    return dc_disk_file_done(&l->file);
+    return dc_disk_file_progress(&l->file);
 }
 
-static int begin_tar(struct dc_disk_layer *l, const struct dc_export_watch *watch,
+static int begin_tar(struct dc_disk_layer *l, const struct dc_export_cancel_hook *watch,
                      struct dc_err *err)
 {
     char name[sizeof "disk/" + 32];
@@ -157,8 +158,8 @@ static int begin_tar(struct dc_disk_layer *l, const struct dc_export_watch *watc
 }
 
 /* Reads the next bytes of the tar archive. Must not be called at its end. */
-static int read_tar(struct dc_disk_layer *l, const struct dc_export_watch *watch, char *to,
-                    size_t cap, size_t *ret, struct dc_err *err)
+static int read_tar(struct dc_disk_layer *l, const struct dc_export_cancel_hook *watch,
+                    char *to, size_t cap, size_t *ret, struct dc_err *err)
 {
     uint64_t size = dc_exported_size(&l->file.disk, l->file.format);
 
@@ -176,7 +177,7 @@ static int read_tar(struct dc_disk_layer *l, const struct dc_export_watch *watch
     return 0;
 }
 
-static int pack_piece(struct dc_disk_layer *l, const struct dc_export_watch *watch,
+static int pack_piece(struct dc_disk_layer *l, const struct dc_export_cancel_hook *watch,
                       struct dc_err *err)
 {
     size_t len = 0, got = 0;
@@ -188,15 +189,15 @@ static int pack_piece(struct dc_disk_layer *l, const struct dc_export_watch *wat
     }
     l->packed_len = l->packed_used = 0;
     if (len == 0)
-        return dc_export_disk_check(&l->file.disk.disk, err);
+        return dc_export_disk_check_unchanged(&l->file.disk.disk, err);
     return dc_digest_add(l->digest, l->plain, len, err) == 0
                ? dc_packing_gzip.pack(l->plain, len, l->packed, &l->packed_len, err)
                : -1;
 }
 
 /* The read callback of struct dc_part_file. arg is a struct dc_disk_layer. */
-static int disk_layer_read(void *arg, const struct dc_export_watch *watch, void *to, size_t cap,
-                           size_t *ret, struct dc_err *err)
+static int disk_layer_read(void *arg, const struct dc_export_cancel_hook *watch, void *to,
+                           size_t cap, size_t *ret, struct dc_err *err)
 {
     struct dc_disk_layer *l = arg;
 
@@ -217,8 +218,8 @@ static int disk_layer_read(void *arg, const struct dc_export_watch *watch, void 
 #define CHUNK_MAX (32 * DC_MIB) /* Two chunks are held in memory. */
 #define TYPE(x)   "application/vnd.oci.image." x
 #define BYTES     "application/octet-stream"
-/* MAX_LAYERS limits how often the layer upload is started. */
-enum { BUFFERS = 2, MAX_LAYERS = 5 };
+/* MAX_LAYER_ATTEMPTS limits how often the layer upload is started. */
+enum { BUFFERS = 2, MAX_LAYER_ATTEMPTS = 5 };
 enum {
     STATUS_CREATED = 201,
     STATUS_BAD_REQUEST = 400,
@@ -235,10 +236,11 @@ struct push {
     struct dc_part_reader *reader;
     size_t chunk;       /* Bytes per request, or 0 for monolithic uploads. */
     uint64_t chunk_min; /* The minimum chunk size that the registry reported. */
-    bool wants_other; /* The registry rejected the chunk size, so retry with the new `chunk`. */
+    /* The registry rejected the chunk size, so retry with the new `chunk`. */
+    bool chunk_size_changed;
     bool lost_second; /* The registry has already lost an upload at its second chunk once. */
     struct dc_call_stream stream; /* The request body for a monolithic layer upload. */
-    char *at;                     /* The URL of the open upload, or NULL. */
+    char *upload_url;             /* The URL of the open upload, or NULL. */
     uint64_t sent;                /* Layer bytes uploaded so far. */
     char digest[DC_DIGEST_TEXT], tar_digest[DC_DIGEST_TEXT];
     struct dc_push_result result;
@@ -250,30 +252,31 @@ static struct dc_registry_call new_call(struct push *p, const char *method, char
                                      .url = url};
 }
 
-static void report(struct push *p)
+static void report_progress(struct push *p)
 {
-    p->result.progress.waits = p->to.server.waits;
+    p->result.progress.wait_reason = p->to.server.wait_reason;
     if (p->spec->progress)
         p->spec->progress(p->spec->arg, &p->result.progress);
 }
 
 /* Reports progress and checks for cancellation. Called on every loop iteration. */
-static bool report_and_look(void *arg)
+static bool report_and_check_stopped(void *arg)
 {
     struct push *p = arg;
 
-    report(p);
+    report_progress(p);
     return p->spec->stopped(p->spec->arg);
 }
 
-static int move_on(struct push *p, const struct dc_registry_call *c, struct dc_err *err)
+static int update_upload_url(struct push *p, const struct dc_registry_call *c,
+                             struct dc_err *err)
 {
     char *next = NULL;
 
     if (dc_registry_call_follow(c, &next, err) != 0)
         return -1;
-    free(p->at);
-    p->at = next;
+    free(p->upload_url);
+    p->upload_url = next;
     return 0;
 }
 
@@ -283,13 +286,13 @@ static int move_on(struct push *p, const struct dc_registry_call *c, struct dc_e
 static void cancel_upload(struct push *p)
 {
     DC_AUTO(dc_registry_call_end)
-    struct dc_registry_call c = new_call(p, "DELETE", dc_steal(p->at));
+    struct dc_registry_call c = new_call(p, "DELETE", dc_steal(p->upload_url));
 
     if (c.url)
-        dc_call_run_last(&c.call);
+        dc_call_run_cleanup(&c.call);
 }
 
-static void heed_limits(struct push *p, const struct dc_call *c)
+static void apply_chunk_limits(struct push *p, const struct dc_call *c)
 {
     p->chunk_min = c->chunk_min;
     if (p->chunk == 0)
@@ -303,7 +306,7 @@ static void heed_limits(struct push *p, const struct dc_call *c)
  * Adapts the chunk size after the registry rejected a chunk, or the final request, with this
  * status.
  */
-static void learn_from_refusal(struct push *p, int status, const struct dc_err *err)
+static void adapt_chunk_size(struct push *p, int status, const struct dc_err *err)
 {
     const bool is_size = status == STATUS_TOO_LARGE || status == STATUS_BAD_RANGE;
     const size_t smaller = p->chunk / 4;
@@ -312,14 +315,14 @@ static void learn_from_refusal(struct push *p, int status, const struct dc_err *
         return;
     if (is_size && p->sent == 0) {
         p->chunk = smaller >= DC_MAX((uint64_t)CHUNK_MIN, p->chunk_min) ? smaller : 0;
-        p->wants_other = true;
+        p->chunk_size_changed = true;
     } else if (err->kind == DC_CHANGED && p->sent == p->chunk && !p->lost_second) {
         p->lost_second = true;
     } else if ((err->kind == DC_CHANGED && p->sent == p->chunk) ||
                (err->kind == DC_BAD_INPUT && status >= STATUS_BAD_REQUEST) ||
                status == STATUS_NOT_IMPLEMENTED) {
         p->chunk = 0;
-        p->wants_other = true;
+        p->chunk_size_changed = true;
     }
 }
 
@@ -332,8 +335,8 @@ static int begin_upload(struct push *p, struct dc_err *err)
     p->sent = 0;
     if (dc_registry_call_run(&p->to, &c, err) != 0)
         return -1;
-    heed_limits(p, &c.call);
-    return move_on(p, &c, err);
+    apply_chunk_limits(p, &c.call);
+    return update_upload_url(p, &c, err);
 }
 
 /*
@@ -368,10 +371,11 @@ static int check_stored(struct push *p, const struct dc_call *put, const char *w
                    p->to.name, has, digest);
 }
 
-static struct dc_registry_call new_last_call(struct push *p, const char *digest)
+static struct dc_registry_call new_commit_call(struct push *p, const char *digest)
 {
-    return new_call(
-        p, "PUT", dc_asprintf("%s%cdigest=%s", p->at, strchr(p->at, '?') ? '&' : '?', digest));
+    return new_call(p, "PUT",
+                    dc_asprintf("%s%cdigest=%s", p->upload_url,
+                                strchr(p->upload_url, '?') ? '&' : '?', digest));
 }
 
 static int check_blob(struct push *p, const struct dc_call *put, const char *digest,
@@ -379,20 +383,20 @@ static int check_blob(struct push *p, const struct dc_call *put, const char *dig
 {
     char what[sizeof "blobs/" + DC_DIGEST_TEXT];
 
-    free(dc_steal(p->at));
+    free(dc_steal(p->upload_url));
     (void)snprintf(what, sizeof what, "blobs/%s", digest);
     return check_stored(p, put, what, digest, err);
 }
 
 static int end_upload(struct push *p, const char *digest, struct dc_err *err)
 {
-    DC_AUTO(dc_registry_call_end) struct dc_registry_call c = new_last_call(p, digest);
+    DC_AUTO(dc_registry_call_end) struct dc_registry_call c = new_commit_call(p, digest);
 
     if (dc_registry_call_run(&p->to, &c, err) == 0)
         return check_blob(p, &c.call, digest, err);
     /* A 400 after several chunks suggests that the registry kept only one of them. */
     if (c.call.status == STATUS_BAD_REQUEST && p->sent > p->chunk)
-        learn_from_refusal(p, c.call.status, err);
+        adapt_chunk_size(p, c.call.status, err);
     return -1;
 }
 
@@ -400,33 +404,33 @@ static int end_upload(struct push *p, const char *digest, struct dc_err *err)
  * Uploads a blob in one request, using the body or stream and the length in `blob`. Each
  * attempt starts a new upload.
  */
-static int send_whole(struct push *p, const struct dc_call *blob, const char *digest,
-                      struct dc_err *err)
+static int upload_monolithic(struct push *p, const struct dc_call *blob, const char *digest,
+                             struct dc_err *err)
 {
     for (unsigned tries = 0; begin_upload(p, err) == 0; tries++) {
-        DC_AUTO(dc_registry_call_end) struct dc_registry_call c = new_last_call(p, digest);
+        DC_AUTO(dc_registry_call_end) struct dc_registry_call c = new_commit_call(p, digest);
 
         c.call.body = blob->body;
         c.call.stream = blob->stream;
         c.call.len = blob->len;
-        c.call.once = true;
+        c.call.no_retry = true;
         c.type = BYTES;
         if (dc_registry_call_run(&p->to, &c, err) == 0) {
             p->sent = blob->len;
             return check_blob(p, &c.call, digest, err);
         }
-        if (!dc_call_may_pass(&c.call) || tries >= p->spec->max_tries)
+        if (!dc_call_is_retryable(&c.call) || tries >= p->spec->max_tries)
             break;
         dc_err_clear(err);
         p->result.progress.retries++;
-        if (dc_call_pause(&c.call, tries, err) != 0)
+        if (dc_call_wait_backoff(&c.call, tries, err) != 0)
             break;
     }
     return -1;
 }
 
 /* Parses a Range header, "0-LAST", into the number of bytes received. */
-static bool has_bytes(const char *range, uint64_t *ret)
+static bool parse_upload_range(const char *range, uint64_t *ret)
 {
     const char *dash = strchr(range, '-');
     uint64_t last;
@@ -441,19 +445,19 @@ static bool has_bytes(const char *range, uint64_t *ret)
  * Asks the registry how much of the current chunk it has. Fails with DC_CHANGED if the upload
  * cannot be resumed.
  */
-static int ask_progress(struct push *p, size_t len, size_t *done, struct dc_err *err)
+static int query_upload_offset(struct push *p, size_t len, size_t *done, struct dc_err *err)
 {
     DC_AUTO(dc_registry_call_end)
-    struct dc_registry_call c = new_call(p, "GET", strdup(p->at));
+    struct dc_registry_call c = new_call(p, "GET", strdup(p->upload_url));
     uint64_t has = 0;
 
     if (dc_registry_call_run(&p->to, &c, err) != 0 && err->kind != DC_BAD_INPUT)
         return -1;
     dc_err_clear(err); /* Not every registry supports this request. */
-    if (!has_bytes(c.call.range, &has) || has < p->sent || has > p->sent + len)
+    if (!parse_upload_range(c.call.range, &has) || has < p->sent || has > p->sent + len)
         return dc_fail(err, DC_CHANGED, 0, "%s: the registry has lost a part", p->to.name);
     *done = (size_t)(has - p->sent);
-    return c.call.location ? move_on(p, &c, err) : 0;
+    return c.call.location ? update_upload_url(p, &c, err) : 0;
 }
 
 static int send_part(struct push *p, const char *data, size_t len, struct dc_err *err)
@@ -462,30 +466,30 @@ static int send_part(struct push *p, const char *data, size_t len, struct dc_err
 
     for (size_t done = 0; done < len;) {
         DC_AUTO(dc_registry_call_end)
-        struct dc_registry_call c = new_call(p, "PATCH", strdup(p->at));
+        struct dc_registry_call c = new_call(p, "PATCH", strdup(p->upload_url));
 
         c.call.body = data + done;
         c.call.len = len - done;
-        c.call.once = true;
+        c.call.no_retry = true;
         c.type = BYTES;
         (void)snprintf(c.part, sizeof c.part, "Content-Range: %llu-%llu",
                        (unsigned long long)(p->sent + done),
                        (unsigned long long)(p->sent + len - 1));
         if (dc_registry_call_run(&p->to, &c, err) == 0) {
             done = len;
-            if (move_on(p, &c, err) != 0)
+            if (update_upload_url(p, &c, err) != 0)
                 return -1;
-        } else if (dc_call_may_pass(&c.call) && tries < p->spec->max_tries) {
+        } else if (dc_call_is_retryable(&c.call) && tries < p->spec->max_tries) {
             const size_t before = done;
 
             dc_err_clear(err);
             p->result.progress.retries++;
-            if (dc_call_pause(&c.call, tries, err) != 0 ||
-                ask_progress(p, len, &done, err) != 0)
+            if (dc_call_wait_backoff(&c.call, tries, err) != 0 ||
+                query_upload_offset(p, len, &done, err) != 0)
                 return -1;
             tries = done > before ? 0 : tries + 1;
         } else {
-            learn_from_refusal(p, c.call.status, err);
+            adapt_chunk_size(p, c.call.status, err);
             return -1;
         }
     }
@@ -505,7 +509,7 @@ static bool is_stopped(void *arg, struct dc_err *err)
 
 static int open_layer(struct push *p, struct dc_err *err)
 {
-    const struct dc_export_watch watch = {.stopped = is_stopped, .arg = p};
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = p};
 
     if (p->layer.digest ? disk_layer_rewind(&p->layer, err) != 0
                         : disk_layer_open(p->spec, &watch, &p->layer, err) != 0)
@@ -520,7 +524,7 @@ static int open_layer(struct push *p, struct dc_err *err)
 static int read_layer(struct push *p, uint64_t *ret_bytes, struct dc_err *err)
 {
     const struct dc_part_file file = {
-        .read = disk_layer_read, .disk = disk_layer_done, .arg = &p->layer};
+        .read = disk_layer_read, .get_progress = disk_layer_progress, .arg = &p->layer};
     const bool sends = p->chunk > 0;
     bool ended = false;
 
@@ -537,10 +541,10 @@ static int read_layer(struct push *p, uint64_t *ret_bytes, struct dc_err *err)
         if (part) {
             *ret_bytes += part->len;
             p->result.progress.sent = sends ? p->sent : 0;
-            p->result.progress.disk = sends ? part->disk : 0;
+            p->result.progress.disk = sends ? part->disk_progress : 0;
             dc_part_reader_put_back(p->reader, part);
         }
-        if (part && report_and_look(p))
+        if (part && report_and_check_stopped(p))
             return dc_fail(err, DC_CANCELLED, 0, "interrupted");
         if (!part && !ended && dc_call_server_step(&p->to.server, err) != 0)
             return -1;
@@ -557,13 +561,13 @@ static int read_layer_again(struct dc_call_stream *s, uint64_t at, void *to, siz
                             size_t *ret, struct dc_err *err)
 {
     struct push *p = dc_container_of(s, struct push, stream);
-    const struct dc_export_watch watch = {.stopped = is_stopped, .arg = p};
+    const struct dc_export_cancel_hook watch = {.stopped = is_stopped, .arg = p};
 
     if ((at == 0 && disk_layer_rewind(&p->layer, err) != 0) ||
         disk_layer_read(&p->layer, &watch, to, cap, ret, err) != 0)
         return -1;
     p->result.progress.sent = at + *ret;
-    p->result.progress.disk = disk_layer_done(&p->layer);
+    p->result.progress.disk = disk_layer_progress(&p->layer);
     return *ret > 0 ? 0
                     : dc_fail(err, DC_CHANGED, 0, "the disk was modified while it was pushed");
 }
@@ -580,19 +584,20 @@ static int send_layer(struct push *p, struct dc_err *err)
         return -1;
     if (p->chunk > 0)
         return end_upload(p, p->digest, err);
-    return send_whole(p, &(struct dc_call){.stream = &p->stream, .len = (size_t)bytes},
-                      p->digest, err);
+    return upload_monolithic(p, &(struct dc_call){.stream = &p->stream, .len = (size_t)bytes},
+                             p->digest, err);
 }
 
 /* Uploads the layer, starting over if the registry loses the upload or the disk is modified. */
 static int store_layer(struct push *p, struct dc_err *err)
 {
     for (unsigned begun = 1; send_layer(p, err) != 0; p->result.progress.retries++) {
-        if (!p->wants_other && (err->kind != DC_CHANGED || begun++ == MAX_LAYERS))
+        if (!p->chunk_size_changed &&
+            (err->kind != DC_CHANGED || begun++ == MAX_LAYER_ATTEMPTS))
             break;
-        if (!p->wants_other)
+        if (!p->chunk_size_changed)
             disk_layer_close(&p->layer);
-        p->wants_other = false;
+        p->chunk_size_changed = false;
         dc_err_clear(err);
     }
     disk_layer_close(&p->layer);
@@ -605,7 +610,7 @@ static json_t *make_config(const struct push *p)
 {
     char platform[DC_PLATFORM];
 
-    dc_platform_own(platform);
+    dc_get_host_platform(platform);
     if (p->to.image.platform[0])
         (void)snprintf(platform, sizeof platform, "%s", p->to.image.platform);
     char *architecture = strchr(platform, '/'), *variant;
@@ -630,7 +635,8 @@ static json_t *make_manifest(const struct push *p, const char *config, size_t co
 }
 
 /* Serialises `made` into a malloc'ed string and computes its digest. Steals the reference. */
-static int make_text(json_t *made, char **ret, char digest[DC_DIGEST_TEXT], struct dc_err *err)
+static int serialize_document(json_t *made, char **ret, char digest[DC_DIGEST_TEXT],
+                              struct dc_err *err)
 {
     dc_autojson json_t *document = made;
 
@@ -645,7 +651,7 @@ static int send_config(struct push *p, const char *config, const char *digest,
     const struct dc_call whole = {.body = config, .len = strlen(config)};
 
     if (p->chunk == 0)
-        return send_whole(p, &whole, digest, err);
+        return upload_monolithic(p, &whole, digest, err);
     if (begin_upload(p, err) != 0 || send_part(p, config, whole.len, err) != 0)
         return -1;
     return end_upload(p, digest, err);
@@ -657,12 +663,12 @@ static int send_documents(struct push *p, struct dc_err *err)
     char digest[DC_DIGEST_TEXT], what[160];
     uint64_t layer = p->sent;
 
-    if (make_text(make_config(p), &config, digest, err) != 0 ||
+    if (serialize_document(make_config(p), &config, digest, err) != 0 ||
         send_config(p, config, digest, err) != 0)
         return -1;
     p->sent = layer;
-    if (make_text(make_manifest(p, digest, strlen(config)), &manifest, p->result.digest, err) !=
-        0)
+    if (serialize_document(make_manifest(p, digest, strlen(config)), &manifest,
+                           p->result.digest, err) != 0)
         return -1;
     (void)snprintf(what, sizeof what, "manifests/%s", p->to.image.tag);
     DC_AUTO(dc_registry_call_end)
@@ -683,19 +689,19 @@ int dc_push_to_registry(const struct dc_push_spec *spec, struct dc_push_result *
                                           .ca_pem = spec->to.ca_pem,
                                           .insecure = spec->to.insecure,
                                           .max_tries = spec->max_tries,
-                                          .stopped = report_and_look,
+                                          .stopped = report_and_check_stopped,
                                           .arg = &p};
 
     if (dc_registry_target_open(&spec->to, &server, &p.to, err) == 0 &&
         dc_http_new(spec->loop, &p.to.server.http, err) == 0 &&
-        dc_http_route(p.to.server.http, &spec->to, err) == 0 &&
+        dc_http_apply_network_settings(p.to.server.http, &spec->to, err) == 0 &&
         dc_registry_target_choose_scheme(&p.to, err) == 0 && store_layer(&p, err) == 0 &&
         (!spec->check || spec->check(spec->arg, err) == 0))
         (void)send_documents(&p, err);
     cancel_upload(&p);
     dc_http_free(p.to.server.http);
     dc_registry_target_close(&p.to);
-    p.result.progress.waits = "";
+    p.result.progress.wait_reason = "";
     *ret = p.result;
     return err->kind == DC_OK ? 0 : -1;
 }

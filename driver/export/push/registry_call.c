@@ -17,7 +17,8 @@
 #include "decant/cleanup.h"
 #include "registry/client.h"
 
-#define SPARE_MS 30000 /* Renew tokens this early, since a chunk may take a while to upload. */
+/* Renew tokens this early, since a chunk may take a while to upload. */
+#define EXPIRY_MARGIN_MS 30000
 
 static struct dc_registry_target *target_of(const struct dc_call *c)
 {
@@ -38,8 +39,8 @@ char *dc_registry_url(const struct dc_registry_target *r, const char *what)
  * Checks whether url has the registry's origin. Uploads may go to another host, which must not
  * get credentials.
  */
-static int is_at_home(const struct dc_registry_target *r, const char *url, bool *ret,
-                      struct dc_err *err)
+static int is_registry_origin(const struct dc_registry_target *r, const char *url, bool *ret,
+                              struct dc_err *err)
 {
     DC_AUTO(dc_url_done) struct dc_url to = {0};
 
@@ -49,7 +50,7 @@ static int is_at_home(const struct dc_registry_target *r, const char *url, bool 
     return 0;
 }
 
-static int address(struct dc_call *call, struct dc_http_spec *ask, struct dc_err *err)
+static int prepare_request(struct dc_call *call, struct dc_http_spec *ask, struct dc_err *err)
 {
     struct dc_registry_call *c = registry_call_of(call);
     const struct dc_registry_target *r = target_of(call);
@@ -57,7 +58,7 @@ static int address(struct dc_call *call, struct dc_http_spec *ask, struct dc_err
 
     if (!c->url)
         return dc_fail(err, DC_NO_MEMORY, 0, "url of the registry");
-    if (is_at_home(r, c->url, &c->to_registry, err) != 0)
+    if (is_registry_origin(r, c->url, &c->to_registry, err) != 0)
         return -1;
     if (c->type) {
         (void)snprintf(c->content_type, sizeof c->content_type, "Content-Type: %s", c->type);
@@ -75,8 +76,8 @@ static int address(struct dc_call *call, struct dc_http_spec *ask, struct dc_err
     ask->headers = c->secret;
     ask->plain_headers = c->plain;
     if (c->for_token || (r->basic && c->to_registry)) {
-        ask->user = r->login->user;
-        ask->password = r->login->password;
+        ask->user = r->credentials->user;
+        ask->password = r->credentials->password;
     }
     return 0;
 }
@@ -96,7 +97,7 @@ static void add_reason(const struct dc_call *call, struct dc_err *err)
         dc_err_append(err, " (%.100s)", message);
 }
 
-static bool refused(struct dc_call *call, struct dc_err *err)
+static bool handle_error_status(struct dc_call *call, struct dc_err *err)
 {
     const struct dc_registry_target *r = target_of(call);
     const struct dc_registry_call *c = registry_call_of(call);
@@ -107,7 +108,7 @@ static bool refused(struct dc_call *call, struct dc_err *err)
                       "%s: the registry sends uploads to another host, which requires "
                       "credentials (401); push to the registry's external URL",
                       r->name);
-    else if ((status == 401 || status == 403) && !r->login->user)
+    else if ((status == 401 || status == 403) && !r->credentials->user)
         (void)dc_with_problem(
             err, CREDENTIALS,
             dc_fail(err, DC_DENIED, 0, "%s: the registry denies access (%d)", r->name, status));
@@ -126,16 +127,16 @@ static bool refused(struct dc_call *call, struct dc_err *err)
                       status);
     add_reason(call, err);
     if (status == 501)
-        err->sys = DC_HTTP_LASTING;
+        err->sys = DC_HTTP_PERSISTENT_ERROR;
     if (err->kind == DC_REMOTE && call->retry_after_s > 0)
         dc_err_append(err, ", and asks for a pause of %u s", (unsigned)call->retry_after_s);
     return false;
 }
 
-static bool unanswered(struct dc_call *call, struct dc_err *err)
+static bool handle_no_response(struct dc_call *call, struct dc_err *err)
 {
     (void)call;
-    dc_registry_advise_plain(err);
+    dc_registry_suggest_plain_http(err);
     return false;
 }
 
@@ -154,8 +155,9 @@ int dc_registry_target_choose_scheme(struct dc_registry_target *r, struct dc_err
     if (!r->may_be_plain)
         return 0;
     DC_AUTO(dc_registry_call_end)
-    struct dc_registry_call c = {.call = {.server = &r->server, .method = "GET", .once = true},
-                                 .url = strdup(r->base.text)};
+    struct dc_registry_call c = {
+        .call = {.server = &r->server, .method = "GET", .no_retry = true},
+        .url = strdup(r->base.text)};
     if (dc_call_run(&c.call, err) != 0 && err->kind == DC_CANCELLED)
         return -1;
     dc_err_clear(err);
@@ -167,11 +169,11 @@ int dc_registry_target_open(const struct dc_source_spec *to,
                             const struct dc_call_server *server, struct dc_registry_target *ret,
                             struct dc_err *err)
 {
-    struct dc_registry_target r = {.server = *server, .login = to};
+    struct dc_registry_target r = {.server = *server, .credentials = to};
 
-    r.server.address = address;
-    r.server.refused = refused;
-    r.server.unanswered = unanswered;
+    r.server.prepare_request = prepare_request;
+    r.server.on_error_status = handle_error_status;
+    r.server.on_no_response = handle_no_response;
     if (dc_reference_parse_source(to->url, &r.image, err) != 0)
         return -1;
     if (!r.image.tag[0])
@@ -234,7 +236,7 @@ static int log_in(struct dc_registry_target *r, const char *authenticate, struct
 int dc_registry_call_run(struct dc_registry_target *r, struct dc_registry_call *c,
                          struct dc_err *err)
 {
-    if (r->token && dc_clock_ms() + SPARE_MS > r->until_ms && get_token(r, err) != 0)
+    if (r->token && dc_clock_ms() + EXPIRY_MARGIN_MS > r->until_ms && get_token(r, err) != 0)
         return -1;
     if (dc_call_run(&c->call, err) == 0)
         return 0;

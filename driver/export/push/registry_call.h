@@ -16,7 +16,7 @@
 struct dc_registry_target {
     struct dc_call_server server;
     struct dc_reference image;
-    const struct dc_source_spec *login; /* The spec with the credentials. Borrowed. */
+    const struct dc_source_spec *credentials; /* The spec with the credentials. Borrowed. */
     /* Base URL of the registry's API. Uploads to other origins get no credentials. */
     struct dc_url base;
     char name[DC_REFERENCE_TEXT]; /* The image name for messages. */

@@ -19,13 +19,13 @@
 enum { STATUS_BAD_REQUEST = 400, STATUS_NOT_IMPLEMENTED = 501 };
 
 #define UPLOAD_CALL(u, OP, ...) \
-    DC_FOLDER_CALL((u)->folder, OP, (u)->name, .upload = &(u)->upload, __VA_ARGS__)
+    DC_DIRECTORY_CALL((u)->directory, OP, (u)->name, .upload = &(u)->upload, __VA_ARGS__)
 
 /*
  * Clears the error if the store merely refused the request. Outages, cancellation and lack of
  * memory remain errors.
  */
-static int forgive_refusal(struct dc_err *err)
+static int ignore_permanent_error(struct dc_err *err)
 {
     if ((err->kind == DC_REMOTE && dc_err_http_status(err) != STATUS_NOT_IMPLEMENTED) ||
         err->kind == DC_TIMEOUT || err->kind == DC_CANCELLED || err->kind == DC_NO_MEMORY)
@@ -36,7 +36,7 @@ static int forgive_refusal(struct dc_err *err)
 
 /* --- Finding an upload to resume --- */
 
-static int note_latest(void *arg, const struct dc_object *o, struct dc_err *err)
+static int track_latest_upload(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     struct dc_object *latest = arg;
 
@@ -51,12 +51,12 @@ static int note_latest(void *arg, const struct dc_object *o, struct dc_err *err)
  * Fails with DC_EXISTS if the object may have been written after the upload started. Its date
  * has one-second resolution.
  */
-static int check_age(const struct dc_unfinished *u, int64_t begun_ms, struct dc_err *err)
+static int check_age(const struct dc_resumable_upload *u, int64_t begun_ms, struct dc_err *err)
 {
     struct dc_object object;
 
-    if (dc_folder_look(u->folder, u->name, &object, err) != 0)
-        return err->kind == DC_NOT_FOUND ? forgive_refusal(err) : -1;
+    if (dc_directory_stat_object(u->directory, u->name, &object, err) != 0)
+        return err->kind == DC_NOT_FOUND ? ignore_permanent_error(err) : -1;
     if (object.modified_ms / 1000 < begun_ms / 1000)
         return 0;
     return dc_fail(err, DC_EXISTS, 0, "the upload is older than the object");
@@ -66,31 +66,33 @@ static int check_age(const struct dc_unfinished *u, int64_t begun_ms, struct dc_
  * List the parts before checking the age, because a directory store rejects that while another
  * push is still running.
  */
-static int take_over(struct dc_unfinished *u, int64_t begun_ms, struct dc_err *err)
+static int resume_upload(struct dc_resumable_upload *u, int64_t begun_ms, struct dc_err *err)
 {
     if (dc_store_run(&UPLOAD_CALL(u, LIST_PARTS), NULL, NULL, err) != 0)
         return -1;
     if (check_age(u, begun_ms, err) == 0)
         return 0;
     if (err->kind == DC_EXISTS) /* No push will use these parts, and stores charge for them. */
-        dc_unfinished_abort(u);
+        dc_resumable_upload_abort(u);
     return -1;
 }
 
-int dc_unfinished_find(struct dc_unfinished *u, struct dc_err *err)
+int dc_resumable_upload_find(struct dc_resumable_upload *u, struct dc_err *err)
 {
     struct dc_object latest = {0};
-    const int rc = dc_store_run(&UPLOAD_CALL(u, LIST_UPLOADS), note_latest, &latest, err);
+    const int rc =
+        dc_store_run(&UPLOAD_CALL(u, LIST_UPLOADS), track_latest_upload, &latest, err);
 
     u->upload.id = latest.name;
-    if (rc == 0 && (!latest.name || take_over(u, latest.modified_ms, err) == 0))
+    if (rc == 0 && (!latest.name || resume_upload(u, latest.modified_ms, err) == 0))
         return 0;
-    u->is_hopeless = rc != 0 || (err->kind != DC_EXISTS && err->kind != DC_NOT_FOUND);
+    u->cannot_resume = rc != 0 || (err->kind != DC_EXISTS && err->kind != DC_NOT_FOUND);
     dc_multipart_done(&u->upload);
-    return forgive_refusal(err);
+    return ignore_permanent_error(err);
 }
 
-bool dc_unfinished_has_part(const struct dc_unfinished *u, const struct dc_part *part)
+bool dc_resumable_upload_has_part(const struct dc_resumable_upload *u,
+                                  const struct dc_part *part)
 {
     uint8_t sha256[DC_SHA256_BYTES];
     char md5[DC_DIGEST_TEXT];
@@ -105,39 +107,40 @@ bool dc_unfinished_has_part(const struct dc_unfinished *u, const struct dc_part 
 
 /* --- Starting, completing and aborting --- */
 
-void dc_unfinished_abort(struct dc_unfinished *u)
+void dc_resumable_upload_abort(struct dc_resumable_upload *u)
 {
     if (u->upload.id)
-        dc_store_run_last(&UPLOAD_CALL(u, ABORT));
+        dc_store_run_cleanup(&UPLOAD_CALL(u, ABORT));
     dc_multipart_done(&u->upload);
 }
 
-int dc_unfinished_begin(struct dc_unfinished *u, struct dc_err *err)
+int dc_resumable_upload_begin(struct dc_resumable_upload *u, struct dc_err *err)
 {
-    dc_unfinished_abort(u);
-    return dc_store_run(&UPLOAD_CALL(u, BEGIN, .lock = u->folder->lock), NULL, NULL, err);
+    dc_resumable_upload_abort(u);
+    return dc_store_run(&UPLOAD_CALL(u, BEGIN, .lock = u->directory->lock), NULL, NULL, err);
 }
 
 static int abort_listed(void *arg, const struct dc_object *o, struct dc_err *err)
 {
-    struct dc_unfinished *u = arg;
+    struct dc_resumable_upload *u = arg;
 
     u->upload.id = o->name;
-    return dc_store_run(&UPLOAD_CALL(u, ABORT), NULL, NULL, err) == 0 ? 0
-                                                                      : forgive_refusal(err);
+    return dc_store_run(&UPLOAD_CALL(u, ABORT), NULL, NULL, err) == 0
+               ? 0
+               : ignore_permanent_error(err);
 }
 
-int dc_unfinished_abort_all(const struct dc_store_folder *f, const char *name,
-                            struct dc_err *err)
+int dc_resumable_upload_abort_all(const struct dc_store_directory *f, const char *name,
+                                  struct dc_err *err)
 {
-    struct dc_unfinished u = {.folder = f, .name = name};
+    struct dc_resumable_upload u = {.directory = f, .name = name};
 
     return dc_store_run(&UPLOAD_CALL(&u, LIST_UPLOADS), abort_listed, &u, err) == 0
                ? 0
-               : forgive_refusal(err);
+               : ignore_permanent_error(err);
 }
 
-static bool is_another(const struct dc_object *made, const struct dc_object *shown)
+static bool is_different_object(const struct dc_object *made, const struct dc_object *shown)
 {
     if (made->etag[0] && shown->etag[0])
         return !dc_etag_is_same(made->etag, shown->etag);
@@ -148,31 +151,31 @@ static bool is_another(const struct dc_object *made, const struct dc_object *sho
  * Checks that the completed object is the current one. Write-only credentials skip this, which
  * is safe because they never resume an upload.
  */
-static int check_visible(const struct dc_unfinished *u, const struct dc_object *made,
+static int check_visible(const struct dc_resumable_upload *u, const struct dc_object *made,
                          struct dc_err *err)
 {
     struct dc_object shown;
-    const bool is_shown = dc_folder_look(u->folder, u->name, &shown, err) == 0;
+    const bool is_shown = dc_directory_stat_object(u->directory, u->name, &shown, err) == 0;
 
     if (!is_shown && err->kind != DC_NOT_FOUND)
-        return forgive_refusal(err);
-    if (is_shown && !is_another(made, &shown))
+        return ignore_permanent_error(err);
+    if (is_shown && !is_different_object(made, &shown))
         return 0;
     dc_err_clear(err);
     return dc_fail(err, DC_CHANGED, 0,
                    "%s: the store has accepted the upload, but shows %s: the object was "
                    "written or deleted after the upload had begun; push it again",
-                   dc_folder_show(u->folder, u->name),
+                   dc_directory_object_path(u->directory, u->name),
                    is_shown ? "another content" : "nothing");
 }
 
-int dc_unfinished_complete(struct dc_unfinished *u, unsigned n, struct dc_object *ret,
-                           struct dc_err *err)
+int dc_resumable_upload_complete(struct dc_resumable_upload *u, unsigned n,
+                                 struct dc_object *ret, struct dc_err *err)
 {
     struct dc_store_call c = UPLOAD_CALL(u, COMPLETE, .part = n);
 
     if (dc_store_run(&c, NULL, NULL, err) != 0) {
-        u->is_hopeless |=
+        u->cannot_resume |=
             dc_err_http_status(err) == STATUS_BAD_REQUEST && err->kind == DC_BAD_INPUT;
         return -1;
     }

@@ -12,35 +12,36 @@
 #include "push/store_directory.h"
 #include "store/object.h"
 
-struct dc_unfinished {
-    const struct dc_store_folder *folder;
+struct dc_resumable_upload {
+    const struct dc_store_directory *directory;
     const char *name;
     struct dc_multipart upload;
-    bool is_hopeless; /* No later push could find or complete this upload. */
+    bool cannot_resume; /* No later push could find or complete this upload. */
 };
 
 /*
  * Finds the latest upload, if it is safe to resume. Otherwise upload.id stays NULL. An upload
  * that predates the existing object is aborted.
  */
-int dc_unfinished_find(struct dc_unfinished *u, struct dc_err *err);
+int dc_resumable_upload_find(struct dc_resumable_upload *u, struct dc_err *err);
 
 /* Starts a new upload, aborting the current one if there is any. */
-int dc_unfinished_begin(struct dc_unfinished *u, struct dc_err *err);
+int dc_resumable_upload_begin(struct dc_resumable_upload *u, struct dc_err *err);
 
 /* Returns whether the store already has this part, by comparing the SHA-256 or an MD5 ETag. */
-bool dc_unfinished_has_part(const struct dc_unfinished *u, const struct dc_part *part);
+bool dc_resumable_upload_has_part(const struct dc_resumable_upload *u,
+                                  const struct dc_part *part);
 
 /*
  * Completes the upload from its first n parts. Fails with DC_CHANGED if the store then shows a
  * different object.
  */
-int dc_unfinished_complete(struct dc_unfinished *u, unsigned n, struct dc_object *ret,
-                           struct dc_err *err);
+int dc_resumable_upload_complete(struct dc_resumable_upload *u, unsigned n,
+                                 struct dc_object *ret, struct dc_err *err);
 
 /* Aborts the upload on a best-effort basis, giving up after a few seconds. */
-void dc_unfinished_abort(struct dc_unfinished *u);
+void dc_resumable_upload_abort(struct dc_resumable_upload *u);
 
 /* Aborts all uploads for a name. Ignores refusals, but fails if the store is unreachable. */
-int dc_unfinished_abort_all(const struct dc_store_folder *f, const char *name,
-                            struct dc_err *err);
+int dc_resumable_upload_abort_all(const struct dc_store_directory *f, const char *name,
+                                  struct dc_err *err);

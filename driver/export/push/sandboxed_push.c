@@ -28,7 +28,7 @@ struct order {
     char changes_since[DC_CHAIN_NAME + 2];
 };
 
-enum { IS_AT, IS_ABANDONED, IS_UNCHANGED };
+enum { REPORT_PROGRESS, IS_ABANDONED, IS_UNCHANGED };
 
 struct question {
     uint32_t what;
@@ -67,23 +67,23 @@ static int check_disk(void *arg, struct dc_err *err)
                : dc_fail(err, DC_CHANGED, 0, "the disk has changed");
 }
 
-static void tell_progress(void *arg, const struct dc_push_progress *p)
+static void send_progress(void *arg, const struct dc_push_progress *p)
 {
     struct child_end *c = arg;
     const struct dc_push_progress *told = &c->told.progress;
 
     if (p->sent == told->sent && p->disk == told->disk && p->disk_size == told->disk_size &&
-        p->checked == told->checked && strcmp(p->waits, c->told.waits) == 0)
+        p->checked == told->checked && strcmp(p->wait_reason, c->told.waits) == 0)
         return;
     c->told.progress = *p;
-    (void)snprintf(c->told.waits, sizeof c->told.waits, "%s", p->waits);
+    (void)snprintf(c->told.waits, sizeof c->told.waits, "%s", p->wait_reason);
     (void)ask_parent(c, &c->told);
 }
 
 static int run_push(const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err)
 {
     const struct order *o = call->input;
-    struct child_end c = {.call = call, .told.what = IS_AT};
+    struct child_end c = {.call = call, .told.what = REPORT_PROGRESS};
     const struct dc_push_spec spec = {.loop = call->loop,
                                       .path = call->volume,
                                       .format = o->format,
@@ -100,10 +100,10 @@ static int run_push(const struct dc_task_call *call, struct dc_buf *output, stru
                                       .stopped = is_child_stopped,
                                       .abandoned = is_abandoned,
                                       .check = check_disk,
-                                      .progress = tell_progress,
+                                      .progress = send_progress,
                                       .arg = &c};
     struct dc_push_result result;
-    const int rc = dc_source_has(&spec.to, DC_TRAIT_LAYERS)
+    const int rc = dc_source_has_trait(&spec.to, DC_TRAIT_LAYERS)
                        ? dc_push_to_registry(&spec, &result, err)
                        : dc_push_to_bucket(&spec, &result, err);
 
@@ -140,7 +140,7 @@ static bool answer_child(void *arg, const void *question, size_t len)
         return s->abandoned && s->abandoned(s->arg);
     if (q.what == IS_UNCHANGED)
         return p->changed.kind == DC_OK && (!s->check || s->check(s->arg, &p->changed) == 0);
-    q.progress.waits = q.waits;
+    q.progress.wait_reason = q.waits;
     if (s->progress && dc_task_check_text(q.waits, sizeof q.waits))
         s->progress(s->arg, &q.progress);
     return true;
@@ -150,7 +150,7 @@ static bool answer_child(void *arg, const void *question, size_t len)
  * Validates the untrusted child's result, since the digest and version end up in manifests and
  * URLs.
  */
-static bool take_result(const struct dc_buf *output, struct dc_push_result *ret)
+static bool validate_result(const struct dc_buf *output, struct dc_push_result *ret)
 {
     struct dc_push_result r;
 
@@ -160,18 +160,18 @@ static bool take_result(const struct dc_buf *output, struct dc_push_result *ret)
     if (!dc_task_check_flag(&r.tree) || !dc_task_check_flag(&r.content.known) ||
         !dc_task_check_flag(&r.content.has_disk_file) ||
         !dc_task_check_text(r.content.left_out, sizeof r.content.left_out) ||
-        !dc_task_check_text(r.new_chain, sizeof r.new_chain) ||
+        !dc_task_check_text(r.full_backup_reason, sizeof r.full_backup_reason) ||
         !dc_task_check_text(r.digest, sizeof r.digest) ||
         !dc_task_check_text(r.version, sizeof r.version) ||
         (r.digest[0] && !dc_oci_digest_valid(r.digest)) ||
         (r.version[0] && !dc_chain_is_version(r.version)))
         return false;
-    r.progress.waits = "";
+    r.progress.wait_reason = "";
     *ret = r;
     return true;
 }
 
-int dc_push(const struct dc_confine_options *options, const struct dc_push_spec *spec,
+int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec *spec,
             struct dc_push_result *ret, struct dc_err *err)
 {
     struct parent_end p = {.spec = spec};
@@ -198,9 +198,9 @@ int dc_push(const struct dc_confine_options *options, const struct dc_push_spec 
     if (order.continues)
         (void)snprintf(order.changes_since, sizeof order.changes_since, "%s",
                        spec->changes_since);
-    *ret = (struct dc_push_result){.progress.waits = ""};
+    *ret = (struct dc_push_result){.progress.wait_reason = ""};
     const int rc = dc_task_run(options, &dc_push_task, &call, &output, err);
-    if (!take_result(&output, ret) && rc == 0)
+    if (!validate_result(&output, ret) && rc == 0)
         return dc_task_refuse_output(err);
     if (p.changed.kind != DC_OK)
         *err = p.changed;

@@ -12,5 +12,5 @@
 extern const struct dc_task dc_push_task;
 
 /* Runs dc_push_to_bucket() or dc_push_to_registry(), depending on the kind of spec->to. */
-int dc_push(const struct dc_confine_options *options, const struct dc_push_spec *spec,
+int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec *spec,
             struct dc_push_result *ret, struct dc_err *err);

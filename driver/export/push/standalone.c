@@ -23,7 +23,7 @@ static const char *const block_endings[] = {".zst",
                                             ".gz" DC_AGE_ENDING,
                                             DC_CHAIN_CHANGES DC_AGE_ENDING};
 
-int dc_blocks_volume_len(const char *name)
+int dc_volume_name_length(const char *name)
 {
     for (size_t i = 0; i < DC_LEN(block_endings); i++)
         if (dc_ends_with(name, block_endings[i]) && dc_chain_is_name(name))
@@ -35,11 +35,11 @@ static int get_volume_len(const char *name)
 {
     return dc_ends_with(name, DC_CHAIN_ENDING) && dc_chain_is_name(name)
                ? (int)(strlen(name) - strlen(DC_CHAIN_ENDING))
-               : dc_blocks_volume_len(name);
+               : dc_volume_name_length(name);
 }
 
 /* Builds the name of the pushed volume's object with the given extension. Returns ret. */
-static const char *name_object(const struct dc_store_folder *f, const char *ending,
+static const char *name_object(const struct dc_store_directory *f, const char *ending,
                                char ret[NAME_SIZE])
 {
     (void)snprintf(ret, NAME_SIZE, "%.*s%s", get_volume_len(f->store->name), f->store->name,
@@ -50,7 +50,7 @@ static const char *name_object(const struct dc_store_folder *f, const char *endi
 /* --- Backups that need the target --- */
 
 struct search {
-    const struct dc_store_folder *folder;
+    const struct dc_store_directory *directory;
     char index[NAME_SIZE];
     /* The target directory as other indexes reference it, such as "../monday/". */
     char path[NAME_SIZE];
@@ -64,7 +64,7 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
 {
     const struct search *s = arg;
     const char *slash = strchr(o->name, '/');
-    struct dc_store_folder there = *s->folder;
+    struct dc_store_directory there = *s->directory;
     dc_autofree char *index = NULL, *etags = NULL;
     char name[NAME_SIZE];
 
@@ -75,29 +75,31 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
     if (strcmp(there.path, s->path) == 0)
         return 0;
     /* If the index is encrypted, read its ETag list instead. */
-    if (dc_folder_read(&there, s->index, &index, err) != 0 ||
+    if (dc_directory_read(&there, s->index, &index, err) != 0 ||
         (!dc_starts_with(index, "decant-chain ") &&
-         dc_folder_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) != 0))
+         dc_directory_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) !=
+             0))
         return -1;
     if (!strstr(etags ? etags : index, s->path))
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s cannot be replaced, because backup %.*s depends on it. Push to a new "
                    "directory, and delete old backups with decant backups prune",
-                   dc_folder_show(s->folder, s->folder->store->name), len, o->name);
+                   dc_directory_object_path(s->directory, s->directory->store->name), len,
+                   o->name);
 }
 
 static int check_neighbours(struct search *s, struct dc_err *err)
 {
-    struct dc_store *store = s->folder->store;
-    const char *path = store->path + store->top;
-    const struct dc_store_folder parent = {.store = store, .path = "../"};
+    struct dc_store *store = s->directory->store;
+    const char *path = store->path + store->bucket_len;
+    const struct dc_store_directory parent = {.store = store, .path = "../"};
 
     if (!path[0]) /* No index can reference the root of a bucket. */
         return 0;
     const char *slash = memrchr(path, '/', strlen(path) - 1);
     (void)snprintf(s->path, sizeof s->path, "../%s", slash ? slash + 1 : path);
-    if (dc_store_run(&DC_FOLDER_CALL(&parent, LIST, "", .deep = true, .levels = 1),
+    if (dc_store_run(&DC_DIRECTORY_CALL(&parent, LIST, "", .deep = true, .levels = 1),
                      check_neighbour, s, err) == 0)
         return 0;
     return err->kind == DC_EXISTS
@@ -105,68 +107,71 @@ static int check_neighbours(struct search *s, struct dc_err *err)
                : dc_wrap(err, "the target exists, and other backups may depend on it");
 }
 
-int dc_standalone_check_target(const struct dc_store_folder *f, bool *ret_replaces,
+int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
                                struct dc_err *err)
 {
     const bool is_chain = dc_ends_with(f->store->name, DC_CHAIN_ENDING);
-    struct search s = {.folder = f};
+    struct search s = {.directory = f};
     char name[NAME_SIZE];
     bool exists = false;
 
     *ret_replaces = false;
     if (get_volume_len(f->store->name) == 0)
         return 0;
-    if (dc_folder_has(f, name_object(f, DC_CHAIN_ENDING, s.index), ret_replaces, err) != 0)
+    if (dc_directory_has_object(f, name_object(f, DC_CHAIN_ENDING, s.index), ret_replaces,
+                                err) != 0)
         return -1;
     if (!is_chain && *ret_replaces) {
-        if (dc_folder_has(f, f->store->name, &exists, err) != 0)
+        if (dc_directory_has_object(f, f->store->name, &exists, err) != 0)
             return -1;
         return !exists ? 0
                        : dc_fail(err, DC_EXISTS, 0,
                                  "%s cannot be replaced, because the complete backup %s "
                                  "depends on it. Use another name",
-                                 dc_folder_show(f, f->store->name), s.index);
+                                 dc_directory_object_path(f, f->store->name), s.index);
     }
     /* Later backups need the blocks even if their index is lost. */
     if (!*ret_replaces &&
-        dc_folder_has(f, name_object(f, DC_BACKUP_ETAGS, name), &exists, err) != 0)
+        dc_directory_has_object(f, name_object(f, DC_BACKUP_ETAGS, name), &exists, err) != 0)
         return -1;
     return *ret_replaces || exists ? check_neighbours(&s, err) : 0;
 }
 
 /* --- The marker --- */
 
-int dc_standalone_write_marker(const struct dc_store_folder *f, const char *blocks,
+int dc_standalone_write_marker(const struct dc_store_directory *f, const char *blocks,
                                const char *since, bool is_tree, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf text = DC_BUF(DC_MARK_MAX);
-    struct dc_folder_record record = {0};
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MARKER_MAX);
+    struct dc_directory_record record = {0};
     char name[NAME_SIZE];
     dc_autofree char *earlier = NULL; /* the marker that this one replaces */
     bool is_owned, is_marked;
 
-    if (dc_folder_has(f, DC_BACKUP_OWNER, &is_owned, err) != 0)
+    if (dc_directory_has_object(f, DC_BACKUP_OWNER, &is_owned, err) != 0)
         return -1;
     if (is_owned)
         return 0;
-    if (dc_folder_has(f, name_object(f, DC_BACKUP_PUSH, name), &is_marked, err) != 0 ||
-        (is_marked && dc_folder_read(f, name, &earlier, err) != 0))
+    if (dc_directory_has_object(f, name_object(f, DC_BACKUP_PUSH, name), &is_marked, err) !=
+            0 ||
+        (is_marked && dc_directory_read(f, name, &earlier, err) != 0))
         return -1;
     record.time_s = dc_store_now(f->store);
     record.clock_ms = dc_clock_wall_ms();
     (void)snprintf(record.since, sizeof record.since, "%s", since ? since : "");
-    dc_mark_begin(&text, DC_PUSH_OWNER, "decant push");
+    dc_marker_begin(&text, DC_PUSH_OWNER, "decant push");
     /* Objects are deleted in this order, so what is left never looks complete. */
-    dc_mark_add_line(&text, DC_MARK_OBJECT, f->store->name);
+    dc_marker_add_line(&text, DC_MARKER_OBJECT, f->store->name);
     for (size_t i = 0; i < DC_LEN(block_endings); i++)
         if (strcmp(name_object(f, block_endings[i], name), blocks) == 0 ||
-            (earlier && dc_mark_has_object(earlier, name)))
-            dc_mark_add_line(&text, DC_MARK_OBJECT, name);
-    dc_mark_add_line(&text, DC_MARK_OBJECT, name_object(f, DC_BACKUP_ETAGS, name));
-    dc_mark_add_record(&text, &record);
-    dc_mark_add_line(&text, DC_MARK_CONTENT, is_tree ? "files" : "disk");
-    if (dc_mark_end(&text, err) != 0)
+            (earlier && dc_marker_has_object(earlier, name)))
+            dc_marker_add_line(&text, DC_MARKER_OBJECT, name);
+    dc_marker_add_line(&text, DC_MARKER_OBJECT, name_object(f, DC_BACKUP_ETAGS, name));
+    dc_marker_add_record(&text, &record);
+    dc_marker_add_line(&text, DC_MARKER_CONTENT, is_tree ? "files" : "disk");
+    if (dc_marker_end(&text, err) != 0)
         return -1;
-    return dc_put_text(f, &text,
-                       &(struct dc_written){.name = name_object(f, DC_BACKUP_PUSH, name)}, err);
+    return dc_put_text(
+        f, &text, &(struct dc_written_object){.name = name_object(f, DC_BACKUP_PUSH, name)},
+        err);
 }

@@ -8,24 +8,24 @@
 #include "push/store_directory.h"
 
 /* Marker key whose value is "files" or "disk". */
-#define DC_MARK_CONTENT "\ncontent "
+#define DC_MARKER_CONTENT "\ncontent "
 
 /*
  * Returns the length of the volume name, such as "disk" in "disk.zst", or 0 if name is not that
  * of a chain's data object.
  */
-int dc_blocks_volume_len(const char *name);
+int dc_volume_name_length(const char *name);
 
 /*
  * Checks that the object or chain at the store's URL may be written. Fails with DC_EXISTS if a
  * backup depends on it. *ret_replaces is whether the volume already has an index in f.
  */
-int dc_standalone_check_target(const struct dc_store_folder *f, bool *ret_replaces,
+int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
                                struct dc_err *err);
 
 /*
  * Writes the chain's marker, unless a VolumeExport owns the directory. `blocks` is the name of
  * the data object, and `since` is the base backup or NULL.
  */
-int dc_standalone_write_marker(const struct dc_store_folder *f, const char *blocks,
+int dc_standalone_write_marker(const struct dc_store_directory *f, const char *blocks,
                                const char *since, bool is_tree, struct dc_err *err);

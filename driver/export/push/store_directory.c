@@ -11,17 +11,18 @@
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
-struct dc_store_folder dc_folder_of(struct dc_store *store)
+struct dc_store_directory dc_store_get_directory(struct dc_store *store)
 {
-    return (struct dc_store_folder){
-        .store = store, .key = store->access.spec->key, .sees_oldest = store->sees_oldest};
+    return (struct dc_store_directory){.store = store,
+                                       .key = store->access.spec->key,
+                                       .reads_oldest_version = store->reads_oldest_version};
 }
 
-struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const char *reference,
-                                        const char **ret_name)
+struct dc_store_directory dc_directory_locate(const struct dc_store_directory *f,
+                                              const char *reference, const char **ret_name)
 {
     const char *slash = strrchr(reference, '/');
-    struct dc_store_folder there = *f;
+    struct dc_store_directory there = *f;
 
     *ret_name = slash ? slash + 1 : reference;
     (void)snprintf(there.path, sizeof there.path, "%.*s", (int)(*ret_name - reference),
@@ -29,17 +30,17 @@ struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const c
     return there;
 }
 
-bool dc_folder_is_plain_name(const char *name)
+bool dc_directory_is_plain_name(const char *name)
 {
     return name[strspn(name, ".")] && !name[strspn(name, NAME_CHARACTERS)];
 }
 
-bool dc_folder_is_listed_name(const char *name)
+bool dc_directory_is_listed_name(const char *name)
 {
     bool is_visible = name[0] && name[0] != '.' && strlen(name) <= DC_CHAIN_NAME;
 
     while (is_visible && *name)
-        name += dc_visible_char(name, &is_visible);
+        name += dc_scan_printable_char(name, &is_visible);
     return is_visible;
 }
 
@@ -54,22 +55,22 @@ struct search {
  * Processes a whole page on its first entry, and stops the listing once the oldest version is
  * known.
  */
-static int note_page(void *arg, const struct dc_object *o, struct dc_err *err)
+static int scan_version_page(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     struct search *s = arg;
 
     (void)err;
-    if (o == s->call.entries && dc_store_note_oldest(&s->call, &s->oldest))
+    if (o == s->call.entries && dc_store_track_oldest_version(&s->call, &s->oldest))
         s->call.more = false;
     return 0;
 }
 
-int dc_folder_find_oldest(const struct dc_store_folder *f, const char *name,
-                          struct dc_object *ret, struct dc_err *err)
+int dc_directory_find_oldest(const struct dc_store_directory *f, const char *name,
+                             struct dc_object *ret, struct dc_err *err)
 {
-    struct search s = {.call = DC_FOLDER_CALL(f, LIST_VERSIONS, name)};
+    struct search s = {.call = DC_DIRECTORY_CALL(f, LIST_VERSIONS, name)};
 
-    if (dc_store_run(&s.call, note_page, &s, err) != 0)
+    if (dc_store_run(&s.call, scan_version_page, &s, err) != 0)
         return -1;
     if (!s.oldest.version[0])
         return dc_fail(err, DC_NOT_FOUND, 0, "%s: the bucket has no version of it",
@@ -78,24 +79,24 @@ int dc_folder_find_oldest(const struct dc_store_folder *f, const char *name,
     return 0;
 }
 
-int dc_folder_look(const struct dc_store_folder *f, const char *name, struct dc_object *ret,
-                   struct dc_err *err)
+int dc_directory_stat_object(const struct dc_store_directory *f, const char *name,
+                             struct dc_object *ret, struct dc_err *err)
 {
-    struct dc_store_call c = DC_FOLDER_CALL(f, LOOK, name);
+    struct dc_store_call c = DC_DIRECTORY_CALL(f, STAT, name);
 
-    if (f->sees_oldest)
-        return dc_folder_find_oldest(f, name, ret, err);
+    if (f->reads_oldest_version)
+        return dc_directory_find_oldest(f, name, ret, err);
     if (dc_store_run(&c, NULL, NULL, err) != 0)
         return -1;
     *ret = c.object;
     return 0;
 }
 
-int dc_folder_has(const struct dc_store_folder *f, const char *name, bool *ret,
-                  struct dc_err *err)
+int dc_directory_has_object(const struct dc_store_directory *f, const char *name, bool *ret,
+                            struct dc_err *err)
 {
     struct dc_object found;
-    const bool has = dc_folder_look(f, name, &found, err) == 0;
+    const bool has = dc_directory_stat_object(f, name, &found, err) == 0;
 
     if (!has && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
         return -1;
@@ -104,15 +105,16 @@ int dc_folder_has(const struct dc_store_folder *f, const char *name, bool *ret,
     return 0;
 }
 
-int dc_folder_read_range(const struct dc_store_folder *f, const char *name, char *version,
-                         struct dc_call_range *range, struct dc_err *err)
+int dc_directory_read_range(const struct dc_store_directory *f, const char *name, char *version,
+                            struct dc_call_range *range, struct dc_err *err)
 {
     const bool is_named = version && version[0];
     struct dc_object oldest = {0};
-    struct dc_store_call c = DC_FOLDER_CALL(
+    struct dc_store_call c = DC_DIRECTORY_CALL(
         f, READ, name, .version = is_named ? version : oldest.version, .range = range);
 
-    if ((f->sees_oldest && !is_named && dc_folder_find_oldest(f, name, &oldest, err) != 0) ||
+    if ((f->reads_oldest_version && !is_named &&
+         dc_directory_find_oldest(f, name, &oldest, err) != 0) ||
         dc_store_run(&c, NULL, NULL, err) != 0)
         return -1;
     if (version && !is_named)
@@ -133,39 +135,40 @@ static int add_to_buffer(struct dc_call_range *range, const void *data, size_t l
     return dc_buf_add(to, data, len) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
 }
 
-int dc_folder_load(const struct dc_store_folder *f, const char *name, char *version,
-                   struct dc_buf *ret, struct dc_err *err)
+int dc_directory_load(const struct dc_store_directory *f, const char *name, char *version,
+                      struct dc_buf *ret, struct dc_err *err)
 {
     struct loading l = {.range = {.end = DC_MIB, .take = add_to_buffer}, .to = ret};
 
-    if (dc_folder_read_range(f, name, version, &l.range, err) != 0)
+    if (dc_directory_read_range(f, name, version, &l.range, err) != 0)
         return -1;
     /* Make sure that an empty object yields "", not NULL. */
     return add_to_buffer(&l.range, "", 0, err);
 }
 
-int dc_folder_read(const struct dc_store_folder *f, const char *name, char **ret,
-                   struct dc_err *err)
+int dc_directory_read(const struct dc_store_directory *f, const char *name, char **ret,
+                      struct dc_err *err)
 {
     dc_autobuf struct dc_buf data = DC_BUF(DC_MIB);
 
-    if (dc_folder_load(f, name, NULL, &data, err) != 0)
+    if (dc_directory_load(f, name, NULL, &data, err) != 0)
         return -1;
     *ret = dc_buf_steal(&data);
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
 }
 
-int dc_folder_remove(const struct dc_store_folder *f, const char *name, struct dc_err *err)
+int dc_directory_remove_object(const struct dc_store_directory *f, const char *name,
+                               struct dc_err *err)
 {
-    return dc_store_run(&DC_FOLDER_CALL(f, DELETE, name), NULL, NULL, err);
+    return dc_store_run(&DC_DIRECTORY_CALL(f, DELETE, name), NULL, NULL, err);
 }
 
 /* --- Lists --- */
 
-int dc_folder_list_versions(const struct dc_store_folder *f, const char *prefix,
-                            dc_object_fn *each, void *arg, struct dc_err *err)
+int dc_directory_list_versions(const struct dc_store_directory *f, const char *prefix,
+                               dc_object_fn *each, void *arg, struct dc_err *err)
 {
-    return dc_store_run(&DC_FOLDER_CALL(f, LIST_VERSIONS, prefix), each, arg, err);
+    return dc_store_run(&DC_DIRECTORY_CALL(f, LIST_VERSIONS, prefix), each, arg, err);
 }
 
 /*
@@ -178,7 +181,7 @@ struct oldest_listing {
     struct dc_object last; /* The previous entry. Its name is NULL at first. */
 };
 
-static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
+static int track_oldest_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
     struct oldest_listing *l = arg;
 
@@ -193,14 +196,14 @@ static int note_version(void *arg, const struct dc_object *v, struct dc_err *err
     return l->last.name ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of versions");
 }
 
-int dc_folder_list(const struct dc_store_folder *f, const char *prefix, dc_object_fn *each,
-                   void *arg, struct dc_err *err)
+int dc_directory_list(const struct dc_store_directory *f, const char *prefix,
+                      dc_object_fn *each, void *arg, struct dc_err *err)
 {
     struct oldest_listing l = {.each = each, .arg = arg};
 
-    if (!f->sees_oldest)
-        return dc_store_run(&DC_FOLDER_CALL(f, LIST, prefix), each, arg, err);
-    int rc = dc_folder_list_versions(f, prefix, note_version, &l, err);
+    if (!f->reads_oldest_version)
+        return dc_store_run(&DC_DIRECTORY_CALL(f, LIST, prefix), each, arg, err);
+    int rc = dc_directory_list_versions(f, prefix, track_oldest_version, &l, err);
     if (rc == 0 && l.last.name)
         rc = each(arg, &l.last, err);
     free(l.last.name);

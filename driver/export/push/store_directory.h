@@ -11,86 +11,88 @@
 #include "store/store.h"
 
 /* A prefix within a store. It owns no memory and may be copied. */
-struct dc_store_folder {
+struct dc_store_directory {
     struct dc_store *store;
     char path[DC_CHAIN_NAME + 8]; /* Relative to the store's URL: "", "NAME/" or "../NAME/". */
     const char *key;              /* The age identities for its backups, or NULL. */
     struct dc_object_lock lock;   /* The lock to apply to written objects. */
-    bool sees_oldest;             /* Read and list the oldest version of each object. */
+    bool reads_oldest_version;    /* Read and list the oldest version of each object. */
 };
 
 /* Returns the prefix of the store's URL. */
-struct dc_store_folder dc_folder_of(struct dc_store *store);
+struct dc_store_directory dc_store_get_directory(struct dc_store *store);
 /*
  * Splits a reference ("NAME", "DIRECTORY/NAME" or "../DIRECTORY/NAME") that is relative to the
  * store's URL. Returns the prefix and sets *ret_name to NAME.
  */
-struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const char *reference,
-                                        const char **ret_name);
+struct dc_store_directory dc_directory_locate(const struct dc_store_directory *f,
+                                              const char *reference, const char **ret_name);
 
 /* Builds a store call for an object under f. Extra arguments are designated initialisers. */
-#define DC_FOLDER_CALL(f, OP, object_name, ...)    \
-    ((struct dc_store_call){.store = (f)->store,   \
-                            .op = DC_STORE_##OP,   \
-                            .folder = (f)->path,   \
-                            .name = (object_name), \
+#define DC_DIRECTORY_CALL(f, OP, object_name, ...)  \
+    ((struct dc_store_call){.store = (f)->store,    \
+                            .op = DC_STORE_##OP,    \
+                            .directory = (f)->path, \
+                            .name = (object_name),  \
                             __VA_ARGS__})
 
-#define dc_folder_show(f, object_name) dc_store_show(&DC_FOLDER_CALL(f, LOOK, object_name))
+#define dc_directory_object_path(f, object_name) \
+    dc_store_show(&DC_DIRECTORY_CALL(f, STAT, object_name))
 
 /*
  * Returns whether name has only letters, digits, '.', '-' and '_', like all names that Decant
  * generates.
  */
-bool dc_folder_is_plain_name(const char *name);
+bool dc_directory_is_plain_name(const char *name);
 /*
  * Returns whether the catalogue would list a backup with this directory name, which must be
  * printable and not hidden.
  */
-bool dc_folder_is_listed_name(const char *name);
+bool dc_directory_is_listed_name(const char *name);
 
 /* --- Reading. A missing object fails with DC_NOT_FOUND. --- */
 
-int dc_folder_look(const struct dc_store_folder *f, const char *name, struct dc_object *ret,
-                   struct dc_err *err);
+int dc_directory_stat_object(const struct dc_store_directory *f, const char *name,
+                             struct dc_object *ret, struct dc_err *err);
 
 /*
  * Sets *ret to whether the object exists. Access denied counts as missing, because that is how
  * stores report missing objects without list permission.
  */
-int dc_folder_has(const struct dc_store_folder *f, const char *name, bool *ret,
-                  struct dc_err *err);
+int dc_directory_has_object(const struct dc_store_directory *f, const char *name, bool *ret,
+                            struct dc_err *err);
 
-int dc_folder_find_oldest(const struct dc_store_folder *f, const char *name,
-                          struct dc_object *ret, struct dc_err *err);
+int dc_directory_find_oldest(const struct dc_store_directory *f, const char *name,
+                             struct dc_object *ret, struct dc_err *err);
 
 /*
  * Large objects are read in pieces of this size, so that each piece gets its own retry budget.
  */
-#define DC_FOLDER_READ_BYTES (UINT64_C(256) << 20)
+#define DC_DIRECTORY_READ_BYTES (UINT64_C(256) << 20)
 
 /*
  * Reads a range of an object. `version` may be NULL or select a version. If it is "", it
  * receives the ID of the version read.
  */
-int dc_folder_read_range(const struct dc_store_folder *f, const char *name, char *version,
-                         struct dc_call_range *range, struct dc_err *err);
+int dc_directory_read_range(const struct dc_store_directory *f, const char *name, char *version,
+                            struct dc_call_range *range, struct dc_err *err);
 
 /* Appends up to the first MiB of an object to ret. */
-int dc_folder_load(const struct dc_store_folder *f, const char *name, char *version,
-                   struct dc_buf *ret, struct dc_err *err);
+int dc_directory_load(const struct dc_store_directory *f, const char *name, char *version,
+                      struct dc_buf *ret, struct dc_err *err);
 
 /* Reads up to the first MiB of an object into a malloc'ed string. */
-int dc_folder_read(const struct dc_store_folder *f, const char *name, char **ret,
-                   struct dc_err *err);
+int dc_directory_read(const struct dc_store_directory *f, const char *name, char **ret,
+                      struct dc_err *err);
 
 /* List the objects, or object versions, whose names start with prefix. Not recursive. */
-int dc_folder_list(const struct dc_store_folder *f, const char *prefix, dc_object_fn *each,
-                   void *arg, struct dc_err *err);
-int dc_folder_list_versions(const struct dc_store_folder *f, const char *prefix,
-                            dc_object_fn *each, void *arg, struct dc_err *err);
+int dc_directory_list(const struct dc_store_directory *f, const char *prefix,
+                      dc_object_fn *each, void *arg, struct dc_err *err);
+int dc_directory_list_versions(const struct dc_store_directory *f, const char *prefix,
+                               dc_object_fn *each, void *arg, struct dc_err *err);
 
 /* --- Deleting --- */
 
 /* Deletes an object. Succeeds if it is already gone. */
-int dc_folder_remove(const struct dc_store_folder *f, const char *name, struct dc_err *err);
+int dc_directory_remove_object(const struct dc_store_directory *f, const char *name,
+                               struct dc_err *err);

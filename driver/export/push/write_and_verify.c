@@ -13,7 +13,7 @@
 
 struct reading {
     struct dc_call_range range;
-    const struct dc_written *what;
+    const struct dc_written_object *what;
     struct dc_digest *digest;
 };
 
@@ -29,17 +29,17 @@ static int add_to_digest(struct dc_call_range *range, const void *data, size_t l
     return dc_digest_add(r->digest, data, len, err);
 }
 
-static int read_piece(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
+static int read_piece(const struct dc_store_directory *f, struct reading *r, struct dc_err *err)
 {
     /*
      * Request a specific version only with a lock, since the credentials may not otherwise
      * allow it.
      */
-    struct dc_store_call c = DC_FOLDER_CALL(
+    struct dc_store_call c = DC_DIRECTORY_CALL(
         f, READ, r->what->name, .version = f->lock.until_s > 0 ? r->what->version : NULL,
         .range = &r->range);
 
-    r->range.end = DC_MIN(r->range.at + DC_FOLDER_READ_BYTES, r->what->bytes);
+    r->range.end = DC_MIN(r->range.at + DC_DIRECTORY_READ_BYTES, r->what->bytes);
     if (dc_store_run(&c, NULL, NULL, err) != 0)
         return -1;
     if (r->range.at == r->range.end)
@@ -49,7 +49,7 @@ static int read_piece(const struct dc_store_folder *f, struct reading *r, struct
                    dc_store_show(&c), r->range.at, r->what->bytes);
 }
 
-static int read_back(const struct dc_store_folder *f, const struct dc_written *w,
+static int read_back(const struct dc_store_directory *f, const struct dc_written_object *w,
                      struct dc_err *err)
 {
     struct reading r = {.range.take = add_to_digest, .what = w};
@@ -66,24 +66,24 @@ static int read_back(const struct dc_store_folder *f, const struct dc_written *w
         (void)dc_fail(err, DC_CHANGED, 0,
                       "%s: the data read back from the store has the checksum %s; expected %s. "
                       "Store it again",
-                      dc_folder_show(f, w->name), digest, w->digest);
+                      dc_directory_object_path(f, w->name), digest, w->digest);
     dc_digest_free(r.digest);
     return err->kind == DC_OK ? 0 : -1;
 }
 
-int dc_written_check(const struct dc_store_folder *f, const struct dc_written *w,
-                     struct dc_err *err)
+int dc_verify_written_object(const struct dc_store_directory *f,
+                             const struct dc_written_object *w, struct dc_err *err)
 {
     if (dc_lock_version(f, w->name, w->version, err) != 0)
         return -1;
     return w->reads_back ? read_back(f, w, err) : 0;
 }
 
-static int put_object(const struct dc_store_folder *f, const struct dc_buf *text,
-                      bool if_absent, struct dc_written *w, struct dc_err *err)
+static int put_object(const struct dc_store_directory *f, const struct dc_buf *text,
+                      bool if_absent, struct dc_written_object *w, struct dc_err *err)
 {
     struct dc_store_call c =
-        DC_FOLDER_CALL(f, WRITE, w->name, .lock = f->lock, .if_absent = if_absent);
+        DC_DIRECTORY_CALL(f, WRITE, w->name, .lock = f->lock, .if_absent = if_absent);
     char hex[DC_SHA256_HEX];
 
     if (dc_sha256_hex(text->data, text->len, hex, err) != 0)
@@ -97,22 +97,22 @@ static int put_object(const struct dc_store_folder *f, const struct dc_buf *text
     return 0;
 }
 
-int dc_put_text(const struct dc_store_folder *f, const struct dc_buf *text,
-                struct dc_written *w, struct dc_err *err)
+int dc_put_text(const struct dc_store_directory *f, const struct dc_buf *text,
+                struct dc_written_object *w, struct dc_err *err)
 {
-    return put_object(f, text, false, w, err) == 0 ? dc_written_check(f, w, err) : -1;
+    return put_object(f, text, false, w, err) == 0 ? dc_verify_written_object(f, w, err) : -1;
 }
 
-int dc_put_text_if_absent(const struct dc_store_folder *f, const char *name,
+int dc_put_text_if_absent(const struct dc_store_directory *f, const char *name,
                           const struct dc_buf *text, enum dc_put_created *ret,
                           struct dc_err *err)
 {
-    if (put_object(f, text, true, &(struct dc_written){.name = name}, err) == 0)
-        *ret = DC_PUT_TAKEN;
+    if (put_object(f, text, true, &(struct dc_written_object){.name = name}, err) == 0)
+        *ret = DC_PUT_WRITTEN;
     else if (err->kind == DC_EXISTS)
         *ret = DC_PUT_EXISTS;
     else if (err->kind == DC_UNSUPPORTED)
-        *ret = DC_PUT_UNKNOWN;
+        *ret = DC_PUT_UNSUPPORTED;
     else
         return -1;
     dc_err_clear(err);

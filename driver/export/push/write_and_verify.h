@@ -10,7 +10,7 @@
 #include "push/store_directory.h"
 #include "store/object.h"
 
-struct dc_written {
+struct dc_written_object {
     const char *name;
     bool reads_back;
     /* Optional. Receives the number of bytes read back so far. */
@@ -27,21 +27,21 @@ struct dc_written {
  * Ensures that the object has f->lock and, with `reads_back`, verifies its contents. Fails with
  * DC_CHANGED if they differ.
  */
-int dc_written_check(const struct dc_store_folder *f, const struct dc_written *w,
-                     struct dc_err *err);
+int dc_verify_written_object(const struct dc_store_directory *f,
+                             const struct dc_written_object *w, struct dc_err *err);
 
-/* Writes an object in one request, and then calls dc_written_check(). */
-int dc_put_text(const struct dc_store_folder *f, const struct dc_buf *text,
-                struct dc_written *w, struct dc_err *err);
+/* Writes an object in one request, and then calls dc_verify_written_object(). */
+int dc_put_text(const struct dc_store_directory *f, const struct dc_buf *text,
+                struct dc_written_object *w, struct dc_err *err);
 
 enum dc_put_created {
-    DC_PUT_TAKEN, /* The object was written. The store may have ignored the condition. */
+    DC_PUT_WRITTEN, /* The object was written. The store may have ignored the condition. */
     /* Not written, because the object exists, possibly from an earlier attempt. */
     DC_PUT_EXISTS,
-    DC_PUT_UNKNOWN, /* Not written, because the store rejects conditional writes. */
+    DC_PUT_UNSUPPORTED, /* Not written, because the store rejects conditional writes. */
 };
 
 /* Writes an object only if it does not exist. Does not verify it. */
-int dc_put_text_if_absent(const struct dc_store_folder *f, const char *name,
+int dc_put_text_if_absent(const struct dc_store_directory *f, const char *name,
                           const struct dc_buf *text, enum dc_put_created *ret,
                           struct dc_err *err);

@@ -25,14 +25,14 @@
 /* Size of the buffer for data that was received but not yet written. */
 #define BUFFER_BYTES (2u << 20)
 /* How long and how often to retry an unreachable agent before the attempt fails. */
-#define AWAY_NS  (10 * DC_NS_PER_S)
-#define AGAIN_NS (200 * DC_NS_PER_MS)
-#define IDLE_NS  (10 * DC_NS_PER_MS)
-#define READY_MS 200u
+#define UNREACHABLE_TIMEOUT_NS (10 * DC_NS_PER_S)
+#define RETRY_INTERVAL_NS      (200 * DC_NS_PER_MS)
+#define IDLE_NS                (10 * DC_NS_PER_MS)
+#define READY_MS               200u
 /*
  * Number of calls in flight: one being read and encrypted, one in transit, one being decrypted.
  */
-#define AHEAD 3
+#define READ_AHEAD_CALLS 3
 
 typedef Decant__V1alpha1__ReadVolumeResponse response;
 
@@ -56,7 +56,7 @@ struct dc_remote_source {
     pthread_t thread;
     _Atomic uint64_t ended_ns; /* When the engine ended, or 0 while it runs. */
     struct dc_monitor monitor;
-    struct read_call ahead[AHEAD];
+    struct read_call ahead[READ_AHEAD_CALLS];
 };
 
 static void sleep_ns(uint64_t ns)
@@ -68,7 +68,7 @@ static void sleep_ns(uint64_t ns)
 
 /* --- ReadVolume calls --- */
 
-static void on_answer(void *arg, ProtobufCMessage *msg)
+static void on_response(void *arg, ProtobufCMessage *msg)
 {
     ((struct read_call *)arg)->got = (response *)msg;
 }
@@ -90,7 +90,7 @@ static void on_call_done(void *arg, const struct dc_err *err)
 /* Starts a ReadVolume call unless `c` is in use. A NULL `offset` requests the next range. */
 static void start_call(struct dc_remote_source *r, struct read_call *c, const uint64_t *offset)
 {
-    const struct dc_rpc_events events = {.message = on_answer,
+    const struct dc_rpc_events events = {.message = on_response,
                                          .done = on_call_done,
                                          .arg = c,
                                          .large = DC_READ_VOLUME_DATA,
@@ -115,14 +115,14 @@ static void start_call(struct dc_remote_source *r, struct read_call *c, const ui
 }
 
 /*
- * Returns true if the job is cancelled or the engine ended more than AWAY_NS ago. The delay
- * lets pending calls finish cleanly.
+ * Returns true if the job is cancelled or the engine ended more than UNREACHABLE_TIMEOUT_NS
+ * ago. The delay lets pending calls finish cleanly.
  */
 static bool are_calls_unwanted(struct dc_remote_source *r)
 {
     const uint64_t ended_ns = atomic_load(&r->ended_ns);
 
-    return (ended_ns > 0 && dc_clock_ns() - ended_ns > AWAY_NS) ||
+    return (ended_ns > 0 && dc_clock_ns() - ended_ns > UNREACHABLE_TIMEOUT_NS) ||
            dc_job_cancelled(r->agent->table, r->job);
 }
 
@@ -132,10 +132,10 @@ static bool are_calls_unwanted(struct dc_remote_source *r)
  */
 static void await_calls(struct dc_remote_source *r)
 {
-    if (dc_monitor_wait_until(&r->monitor, dc_clock_ns() + AGAIN_NS))
+    if (dc_monitor_wait_until(&r->monitor, dc_clock_ns() + RETRY_INTERVAL_NS))
         return;
     dc_monitor_unlock(&r->monitor);
-    for (struct read_call *c = r->ahead; c < r->ahead + AHEAD; c++)
+    for (struct read_call *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++)
         if (c->rpc && are_calls_unwanted(r))
             dc_rpc_async_cancel(c->rpc);
     dc_monitor_lock(&r->monitor);
@@ -161,12 +161,12 @@ static int request_range(struct dc_remote_source *r, uint64_t offset, response *
 }
 
 /* Returns true if the error means that the remote agent is temporarily unreachable or busy. */
-static bool is_away(const struct dc_err *err)
+static bool is_unreachable(const struct dc_err *err)
 {
     return err->kind == DC_UNAVAILABLE || err->kind == DC_TIMEOUT || err->kind == DC_BUSY;
 }
 
-static bool given_up(struct dc_remote_source *r)
+static bool should_stop_reading(struct dc_remote_source *r)
 {
     struct dc_push_source_state s = {0};
 
@@ -180,11 +180,12 @@ static bool given_up(struct dc_remote_source *r)
  * Reads at `offset`, retrying while the remote volume is being attached or its agent is briefly
  * unreachable. Returns NULL on failure.
  */
-static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
+static response *read_with_retries(struct dc_remote_source *r, uint64_t offset,
+                                   struct dc_err *err)
 {
     uint64_t heard = dc_clock_ns();
 
-    while (!given_up(r)) {
+    while (!should_stop_reading(r)) {
         response *got = NULL;
 
         if (request_range(r, offset, &got, err) == 0 && got->ready)
@@ -194,12 +195,12 @@ static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct d
             heard = dc_clock_ns();
             continue; /* The server has already waited, so retry immediately. */
         }
-        if (!is_away(err) || dc_clock_ns() - heard > AWAY_NS) {
+        if (!is_unreachable(err) || dc_clock_ns() - heard > UNREACHABLE_TIMEOUT_NS) {
             (void)dc_wrap(err, "read the volume from the agent on its node");
             return NULL;
         }
         dc_err_clear(err);
-        sleep_ns(AGAIN_NS);
+        sleep_ns(RETRY_INTERVAL_NS);
     }
     (void)dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
     return NULL;
@@ -208,10 +209,10 @@ static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct d
 /* --- Read-ahead. A failed call is repeated by offset, which reports the error. --- */
 
 /* Takes the completed response for `offset`, if any. The caller holds the monitor. */
-static response *find_ahead(struct dc_remote_source *r, uint64_t offset, bool *ret_runs)
+static response *find_read_ahead(struct dc_remote_source *r, uint64_t offset, bool *ret_runs)
 {
     *ret_runs = false;
-    for (struct read_call *c = r->ahead; c < r->ahead + AHEAD; c++) {
+    for (struct read_call *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++) {
         *ret_runs |= c->runs;
         if (!c->runs && c->got && c->got->ready && c->got->offset == offset)
             return dc_steal(c->got);
@@ -223,10 +224,10 @@ static response *find_ahead(struct dc_remote_source *r, uint64_t offset, bool *r
  * Waits for all read-ahead calls and discards their responses. Cancelling is not enough: a
  * cancelled call could still advance the server's position.
  */
-static void drop_ahead(struct dc_remote_source *r)
+static void drop_read_ahead(struct dc_remote_source *r)
 {
     dc_monitor_lock(&r->monitor);
-    for (struct read_call *c = r->ahead; c < r->ahead + AHEAD; c++) {
+    for (struct read_call *c = r->ahead; c < r->ahead + READ_AHEAD_CALLS; c++) {
         while (c->runs)
             await_calls(r);
         if (c->got)
@@ -239,23 +240,24 @@ static void drop_ahead(struct dc_remote_source *r)
  * Returns the read-ahead response for `offset`. If there is none, discards the others and
  * returns NULL.
  */
-static response *take_ahead(struct dc_remote_source *r, uint64_t offset)
+static response *take_read_ahead(struct dc_remote_source *r, uint64_t offset)
 {
     response *got;
     bool runs;
 
     dc_monitor_lock(&r->monitor);
-    while (!(got = find_ahead(r, offset, &runs)) && runs)
+    while (!(got = find_read_ahead(r, offset, &runs)) && runs)
         await_calls(r);
     dc_monitor_unlock(&r->monitor);
     if (!got)
-        drop_ahead(r);
+        drop_read_ahead(r);
     return got;
 }
 
 /* --- Reader thread --- */
 
-static int check_same(const struct dc_remote_source *r, const response *got, struct dc_err *err)
+static int check_source_unchanged(const struct dc_remote_source *r, const response *got,
+                                  struct dc_err *err)
 {
     if (got->total == r->total && strcmp(got->validator, r->validator) == 0)
         return 0;
@@ -292,7 +294,7 @@ static int put_range(struct dc_remote_source *r, uint64_t offset, const response
 
     if (got->zeros > INT64_MAX - offset)
         return dc_fail(err, DC_INTERNAL, 0, "more zeros than a volume can have");
-    if (dc_push_source_zeros(r->push_source, offset, got->zeros, err) != 0 ||
+    if (dc_push_source_put_zeros(r->push_source, offset, got->zeros, err) != 0 ||
         put_data(r, offset + got->zeros, &got->data, err) != 0)
         return -1;
     dc_push_source_get_state(r->push_source, &s);
@@ -301,15 +303,15 @@ static int put_range(struct dc_remote_source *r, uint64_t offset, const response
 
 static int copy_range(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
 {
-    response *got = take_ahead(r, offset);
+    response *got = take_read_ahead(r, offset);
 
     if (!got)
-        got = ask_until(r, offset, err);
+        got = read_with_retries(r, offset, err);
     if (!got)
         return -1;
-    for (size_t i = 0; got->can_follow && !got->last && i < AHEAD; i++)
+    for (size_t i = 0; got->can_follow && !got->last && i < READ_AHEAD_CALLS; i++)
         start_call(r, &r->ahead[i], NULL);
-    int rc = check_same(r, got, err) == 0 ? put_range(r, offset, got, err) : -1;
+    int rc = check_source_unchanged(r, got, err) == 0 ? put_range(r, offset, got, err) : -1;
     protobuf_c_message_free_unpacked(&got->base, NULL);
     if (rc == 0 || err->kind != DC_PRECONDITION)
         return rc;
@@ -333,14 +335,14 @@ static void *run_reader(void *arg)
     } while (!s.ready || s.ended || copy_range(r, s.wanted, &err) == 0);
     if (err.kind != DC_OK)
         dc_push_source_fail(r->push_source, &err);
-    drop_ahead(r);
+    drop_read_ahead(r);
     return NULL;
 }
 
 /* --- Open and close --- */
 
-static int connect_to(struct dc_remote_source *r, const Decant__V1alpha1__RemoteSource *from,
-                      struct dc_err *err)
+static int connect_to_agent(struct dc_remote_source *r,
+                            const Decant__V1alpha1__RemoteSource *from, struct dc_err *err)
 {
     struct dc_rpc_tls tls = {.peer_name = from->name[0] ? from->name : AGENT};
 
@@ -356,7 +358,7 @@ static int connect_to(struct dc_remote_source *r, const Decant__V1alpha1__Remote
 
 static int read_volume_info(struct dc_remote_source *r, struct dc_err *err)
 {
-    response *got = ask_until(r, 0, err);
+    response *got = read_with_retries(r, 0, err);
 
     if (!got)
         return -1;
@@ -382,7 +384,7 @@ int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
     dc_monitor_init(&r->monitor);
     r->agent = agent;
     r->job = job;
-    if (connect_to(r, from, err) != 0 || read_volume_info(r, err) != 0)
+    if (connect_to_agent(r, from, err) != 0 || read_volume_info(r, err) != 0)
         return -1;
     dc_log(DC_LOG_INFO, "node", "copying from another node", {"fill", job->record.fill_id},
            {"claim", job->record.claim}, {"from", from->endpoint});
@@ -394,7 +396,7 @@ void dc_remote_source_close(struct dc_remote_source *r)
 {
     if (!r)
         return;
-    for (size_t i = 0; i < AHEAD; i++)
+    for (size_t i = 0; i < READ_AHEAD_CALLS; i++)
         dc_rpc_async_free(r->ahead[i].rpc);
     dc_rpc_client_free(r->client);
     dc_rpc_identity_free(r->identity);

@@ -23,9 +23,9 @@
 /* How long one call waits until the volume is attached. */
 #define WAIT_MS 1000u
 /* How long one call may scan zeros for data. Shorter than the client's timeout. */
-#define LOOK_NS (DC_NS_PER_S / 2)
+#define SCAN_LIMIT_NS (DC_NS_PER_S / 2)
 /* How long a read-ahead call waits for earlier calls to finish. */
-#define TURN_NS (5 * DC_NS_PER_S)
+#define BUSY_TIMEOUT_NS (5 * DC_NS_PER_S)
 /* Granularity of zero detection. */
 #define PIECE   ((size_t)64 * 1024)
 #define IDLE_MS 60000u
@@ -37,9 +37,9 @@ struct dc_clone_source {
     const char *dir;             /* Directory to serve, or NULL for a device or disk image. */
     struct dc_source *src;       /* Reads the device or disk image. */
     struct dc_tree_stream *pack; /* Archive stream of `dir`, while it is being read. */
-    uint64_t packed;             /* Bytes read from the archive. */
+    uint64_t archive_offset;     /* Bytes read from the archive. */
     bool ended;                  /* The archive was read to its end. */
-    uint64_t answered;           /* End offset of the last response. */
+    uint64_t next_offset;        /* End offset of the last response. */
     struct dc_err failure;       /* Once set, every read fails with this error. */
     bool busy;                   /* A call is reading. Protected by the list's monitor. */
     struct dc_clone_source *next;
@@ -109,7 +109,7 @@ int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
     bool tree = !req->source_volume.block &&
                 req->msg->lend->mode == DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
     struct dc_clone_source l = {
-        .job = job, .source_volume = source_volume, .opener = &agent->trees};
+        .job = job, .source_volume = source_volume, .opener = &agent->tree_opener};
     struct dc_err ignored = {0};
 
     if (tree)
@@ -117,7 +117,7 @@ int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
     else if (open_disk(&l, req, err) != 0)
         return -1;
     add_source(&agent->clone_sources, &l);
-    dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    dc_job_set_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
     while (!dc_job_sleep(agent->table, job, IDLE_MS))
         continue;
     remove_source(&agent->clone_sources, &l);
@@ -154,7 +154,7 @@ static enum dc_pull read_piece(struct dc_clone_source *l,
 static int read_disk(struct dc_clone_source *l, uint64_t offset,
                      Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
 {
-    uint64_t until = dc_clock_ns() + LOOK_NS;
+    uint64_t until = dc_clock_ns() + SCAN_LIMIT_NS;
     enum dc_pull got;
 
     r->total = l->src->info.served_bytes;
@@ -175,7 +175,7 @@ static int read_disk(struct dc_clone_source *l, uint64_t offset,
 
 /* --- Reading a directory tree --- */
 
-static int pack_end(struct dc_clone_source *l, struct dc_err *err)
+static int end_archive(struct dc_clone_source *l, struct dc_err *err)
 {
     struct dc_tree_stream *pack = dc_steal(l->pack);
 
@@ -185,11 +185,11 @@ static int pack_end(struct dc_clone_source *l, struct dc_err *err)
 }
 
 /* Positions the archive stream, which can only continue or restart from offset 0. */
-static int pack_seek(struct dc_clone_source *l, uint64_t offset, struct dc_err *err)
+static int seek_archive(struct dc_clone_source *l, uint64_t offset, struct dc_err *err)
 {
     struct dc_err ignored = {0};
 
-    if (offset == l->packed && (l->pack || l->ended))
+    if (offset == l->archive_offset && (l->pack || l->ended))
         return 0;
     if (offset != 0)
         return dc_fail(
@@ -199,7 +199,7 @@ static int pack_seek(struct dc_clone_source *l, uint64_t offset, struct dc_err *
             "start over",
             offset);
     (void)dc_tree_stream_end(dc_steal(l->pack), &ignored);
-    l->packed = 0;
+    l->archive_offset = 0;
     l->ended = false;
     return dc_tree_stream_start(l->dir, l->opener, &l->pack, err);
 }
@@ -209,7 +209,7 @@ static int read_tree(struct dc_clone_source *l, uint64_t offset,
 {
     ssize_t n = 1;
 
-    if (pack_seek(l, offset, err) != 0)
+    if (seek_archive(l, offset, err) != 0)
         return -1;
     while (!l->ended && n > 0 && r->data.len < DC_READ_VOLUME_MAX) {
         n = read(dc_tree_stream_fd(l->pack), r->data.data + r->data.len,
@@ -217,10 +217,10 @@ static int read_tree(struct dc_clone_source *l, uint64_t offset,
         if (n < 0 && errno != EINTR)
             return dc_fail(err, DC_REMOTE, errno, "read the archive of the volume");
         r->data.len += n > 0 ? (size_t)n : 0;
-        l->packed += n > 0 ? (size_t)n : 0;
+        l->archive_offset += n > 0 ? (size_t)n : 0;
         n = n < 0 ? 1 : n;
     }
-    if (n == 0 && pack_end(l, err) != 0) {
+    if (n == 0 && end_archive(l, err) != 0) {
         /* Keep the error, or the next call would report the archive as complete. */
         l->failure = *err;
         return -1;
@@ -245,7 +245,7 @@ static int read_source(struct dc_clone_source *l, uint64_t offset,
     r->offset = offset;
     if ((l->dir ? read_tree(l, offset, r, err) : read_disk(l, offset, r, err)) != 0)
         return -1;
-    l->answered = offset + r->zeros + r->data.len;
+    l->next_offset = offset + r->zeros + r->data.len;
     return r->last ? dc_source_volume_check(l->source_volume, err) : 0;
 }
 
@@ -261,10 +261,10 @@ static struct dc_clone_source *find_source(const struct dc_clone_sources *all,
 }
 
 /* Acquires the job's source for exclusive use. Sets `*ret` to NULL if it is not served yet. */
-static int take_source(struct dc_clone_sources *all, const struct dc_job *job, bool waits,
-                       struct dc_clone_source **ret, struct dc_err *err)
+static int acquire_source(struct dc_clone_sources *all, const struct dc_job *job, bool waits,
+                          struct dc_clone_source **ret, struct dc_err *err)
 {
-    const uint64_t until = dc_clock_ns() + TURN_NS;
+    const uint64_t until = dc_clock_ns() + BUSY_TIMEOUT_NS;
     int rc = 0;
 
     dc_monitor_lock(&all->monitor);
@@ -282,7 +282,7 @@ static int take_source(struct dc_clone_sources *all, const struct dc_job *job, b
     return rc;
 }
 
-static void give_back_source(struct dc_clone_sources *all, struct dc_clone_source *l)
+static void release_source(struct dc_clone_sources *all, struct dc_clone_source *l)
 {
     dc_monitor_lock(&all->monitor);
     l->busy = false;
@@ -332,19 +332,19 @@ static int await_source(struct dc_agent *agent, const struct dc_job *job,
                                                            : 0;
 }
 
-static int read_of(struct dc_agent *agent, const struct dc_job *job,
-                   const Decant__V1alpha1__ReadVolumeRequest *req,
-                   Decant__V1alpha1__ReadVolumeResponse *reply, struct dc_err *err)
+static int read_job_volume(struct dc_agent *agent, const struct dc_job *job,
+                           const Decant__V1alpha1__ReadVolumeRequest *req,
+                           Decant__V1alpha1__ReadVolumeResponse *reply, struct dc_err *err)
 {
     struct dc_clone_source *l = NULL;
 
     if (await_source(agent, job, req, err) != 0 ||
-        take_source(&agent->clone_sources, job, req->follows, &l, err) != 0)
+        acquire_source(&agent->clone_sources, job, req->follows, &l, err) != 0)
         return -1;
     if (!l)
         return 0;
-    int rc = read_source(l, req->follows ? l->answered : req->offset, reply, err);
-    give_back_source(&agent->clone_sources, l);
+    int rc = read_source(l, req->follows ? l->next_offset : req->offset, reply, err);
+    release_source(&agent->clone_sources, l);
     return rc;
 }
 
@@ -378,7 +378,7 @@ static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessa
     if (!job)
         return fail_not_served(req->fill_id, err);
     Decant__V1alpha1__ReadVolumeResponse *r = (Decant__V1alpha1__ReadVolumeResponse *)reply;
-    int rc = read_of(agent, job, req, r, err);
+    int rc = read_job_volume(agent, job, req, r, err);
     dc_job_unref(agent->table, job);
     if (rc == 0 && r->data.len > 0)
         dc_rpc_reply_bytes(call, DC_READ_VOLUME_DATA, &r->data);

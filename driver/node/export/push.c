@@ -27,8 +27,8 @@
 #define PUSHES_MAX 2u
 #define MEMORY     (32 * DC_MIB)
 /* Extra memory per push, for its child process, compressors and incremental backup index. */
-#define MEMORY_BESIDE (48 * DC_MIB)
-#define MAX_TRIES     10u
+#define MEMORY_OVERHEAD (48 * DC_MIB)
+#define MAX_TRIES       10u
 
 struct push_run {
     struct dc_agent *agent;
@@ -70,25 +70,25 @@ static void on_progress(void *arg, const struct dc_push_progress *now)
 
     if ((now->checked > 0) != p->verifies) {
         p->verifies = now->checked > 0;
-        dc_job_phase(p->agent->table, p->job,
-                     p->verifies ? DECANT__V1ALPHA1__FILL_PHASE__FLUSHING
-                                 : DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+        dc_job_set_phase(p->agent->table, p->job,
+                         p->verifies ? DECANT__V1ALPHA1__FILL_PHASE__FLUSHING
+                                     : DECANT__V1ALPHA1__FILL_PHASE__WRITING);
     }
     if (to->size == now->disk_size && to->stored == now->sent && to->read == now->disk &&
-        strcmp(to->waits, now->waits) == 0)
+        strcmp(to->waits, now->wait_reason) == 0)
         return;
     to->size = now->disk_size;
     to->read = now->disk;
     to->stored = now->sent;
     to->resumed = now->resumed;
     to->retries = now->retries;
-    (void)snprintf(to->waits, sizeof to->waits, "%s", now->waits);
+    (void)snprintf(to->waits, sizeof to->waits, "%s", now->wait_reason);
     dc_job_export_progress(p->agent->table, p->job, to);
 }
 
 /* --- Limiting concurrent pushes --- */
 
-static int take_turn(struct push_run *p, struct dc_err *err)
+static int acquire_push_slot(struct push_run *p, struct dc_err *err)
 {
     struct dc_table *t = p->agent->table;
 
@@ -101,7 +101,7 @@ static int take_turn(struct push_run *p, struct dc_err *err)
     return cancelled ? dc_fail(err, DC_CANCELLED, 0, "the export has ended") : 0;
 }
 
-static void end_turn(struct dc_table *t)
+static void release_push_slot(struct dc_table *t)
 {
     dc_monitor_lock(&t->monitor);
     t->n_pushing--;
@@ -116,11 +116,11 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
         export->action_case == DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN;
     const char *asked = chain ? export->chain->format : export->push->format;
     const char *since = chain ? export->chain->changes_since : "";
-    bool image = dc_source_has(&req->destination, DC_TRAIT_LAYERS), tree;
+    bool image = dc_source_has_trait(&req->destination, DC_TRAIT_LAYERS), tree;
     const char *format = asked[0] ? asked : image ? "qcow2" : "zstd";
     struct dc_push_spec spec = {.loop = p->loop,
                                 .path = p->job->record.source_volume.paths.target,
-                                .format = dc_export_format_of(format, &tree),
+                                .format = dc_export_format_parse(format, &tree),
                                 .content = DC_PUSH_ANY,
                                 .changes_since = since[0] ? since : NULL,
                                 .memory_bytes = MEMORY,
@@ -149,13 +149,14 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
             (chain ? export->chain->destination : export->push->destination)->bucket);
     dc_address_policy_apply(&p->agent->policy, &spec.to);
     spec.connections = dc_bandwidth_begin_push(&p->agent->bandwidth);
-    const int rc = dc_push(&p->agent->confinement, &spec, &result, err);
+    const int rc = dc_push(&p->agent->sandboxing, &spec, &result, err);
     dc_bandwidth_end_push(&p->agent->bandwidth);
     if (rc != 0)
         return -1;
-    if (result.new_chain[0])
+    if (result.full_backup_reason[0])
         dc_log(DC_LOG_WARN, "node", "all blocks were stored, as the chain cannot be continued",
-               {"fill", p->job->record.fill_id}, {"since", since}, {"error", result.new_chain});
+               {"fill", p->job->record.fill_id}, {"since", since},
+               {"error", result.full_backup_reason});
     p->progress.tree = result.tree;
     memcpy(p->progress.digest, result.digest, sizeof result.digest);
     (void)snprintf(p->progress.version, sizeof p->progress.version, "%s", result.version);
@@ -163,7 +164,7 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
     return dc_job_set_content(p->agent->table, p->job, &result.content, err);
 }
 
-static bool has_ended(void *job)
+static bool is_job_cancelled(void *job)
 {
     return ((const struct dc_job *)job)->cancel;
 }
@@ -172,19 +173,19 @@ int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_r
                    const struct dc_source_volume *volume, struct dc_err *err)
 {
     struct push_run p = {.agent = agent, .job = job, .source_volume = volume};
-    struct dc_hold hold;
+    struct dc_job_reservation hold;
 
-    dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
-    if (take_turn(&p, err) != 0)
+    dc_job_set_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    if (acquire_push_slot(&p, err) != 0)
         return -1;
-    dc_hold_init(&hold, &agent->table->memory, MEMORY + MEMORY_BESIDE, 0);
-    if (!dc_jobs_await_memory(agent, &hold, has_ended, job)) {
+    dc_job_reservation_init(&hold, &agent->table->memory, MEMORY + MEMORY_OVERHEAD, 0);
+    if (!dc_jobs_await_memory(agent, &hold, is_job_cancelled, job)) {
         (void)dc_fail(err, DC_CANCELLED, 0, "the export has ended");
     } else if (dc_loop_new(&p.loop, err) == 0) {
         (void)run_push(&p, req, err);
         dc_loop_free(p.loop);
     }
-    dc_jobs_give_back(agent, &hold, 0);
-    end_turn(agent->table);
+    dc_jobs_release_memory(agent, &hold, 0);
+    release_push_slot(agent->table);
     return err->kind == DC_OK ? 0 : -1;
 }

@@ -19,7 +19,7 @@
 #include "node/export/export.h"
 
 /* Interval for checking whether the disk was modified or another digest is needed. */
-#define LOOK_MS 1000u
+#define POLL_MS 1000u
 
 struct dc_served_export {
     struct dc_agent *agent;
@@ -71,8 +71,9 @@ static void remove_export(struct dc_served_exports *all, const struct dc_served_
     dc_monitor_unlock(&all->monitor);
 }
 
-/* Returns the export, or NULL if it is not being served. Release it with give_back_export(). */
-static struct dc_served_export *take_export(struct dc_served_exports *all, const char *fill_id)
+/* Returns the export, or NULL if it is not being served. Release it with release_export(). */
+static struct dc_served_export *acquire_export(struct dc_served_exports *all,
+                                               const char *fill_id)
 {
     struct dc_served_export *e;
 
@@ -85,7 +86,7 @@ static struct dc_served_export *take_export(struct dc_served_exports *all, const
     return e;
 }
 
-static void give_back_export(struct dc_served_exports *all, struct dc_served_export *e)
+static void release_export(struct dc_served_exports *all, struct dc_served_export *e)
 {
     dc_monitor_lock(&all->monitor);
     e->readers--;
@@ -100,7 +101,7 @@ static int check_unchanged(const struct dc_served_export *e, struct dc_err *err)
 {
     if (dc_source_volume_check(e->volume, err) != 0)
         return -1;
-    return dc_export_disk_check(&e->exported.disk, err);
+    return dc_export_disk_check_unchanged(&e->exported.disk, err);
 }
 
 static bool is_stopped(void *arg, struct dc_err *err)
@@ -122,8 +123,8 @@ static void report_state(const struct dc_served_export *e)
 }
 
 /* Returns the next format that needs a digest, or DC_EXPORT_FORMATS if there is none. */
-static enum dc_export_format find_wanted(struct dc_served_exports *all,
-                                         const struct dc_served_export *e)
+static enum dc_export_format find_missing_digest(struct dc_served_exports *all,
+                                                 const struct dc_served_export *e)
 {
     unsigned i = 0;
 
@@ -137,7 +138,7 @@ static enum dc_export_format find_wanted(struct dc_served_exports *all,
 static int compute_digest(struct dc_served_export *e, enum dc_export_format format,
                           struct dc_err *err)
 {
-    const struct dc_export_watch watch = {is_stopped, e};
+    const struct dc_export_cancel_hook watch = {is_stopped, e};
     struct dc_served_exports *all = &e->agent->served_exports;
     char digest[DC_DIGEST_TEXT];
 
@@ -153,10 +154,10 @@ static int compute_digest(struct dc_served_export *e, enum dc_export_format form
 static int serve_until_stopped(struct dc_served_export *e, struct dc_err *err)
 {
     while (!is_stopped(e, err)) {
-        enum dc_export_format format = find_wanted(&e->agent->served_exports, e);
+        enum dc_export_format format = find_missing_digest(&e->agent->served_exports, e);
 
         if (format == DC_EXPORT_FORMATS)
-            (void)dc_job_sleep(e->agent->table, e->job, LOOK_MS);
+            (void)dc_job_sleep(e->agent->table, e->job, POLL_MS);
         else if (compute_digest(e, format, err) != 0)
             return -1;
     }
@@ -171,8 +172,8 @@ static int make_etag(struct dc_served_export *e, struct dc_err *err)
     const struct dc_export_disk *disk = &e->exported.disk;
     dc_autofree char *text = dc_asprintf("%s %s %" PRIu64 " %" PRId64 ".%ld",
                                          e->job->record.fill_id, e->serve->version, disk->size,
-                                         disk->regular ? (int64_t)disk->changed.tv_sec : 0,
-                                         disk->regular ? disk->changed.tv_nsec : 0);
+                                         disk->regular ? (int64_t)disk->mtime.tv_sec : 0,
+                                         disk->regular ? disk->mtime.tv_nsec : 0);
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "an export");
@@ -184,17 +185,17 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
 {
     struct dc_served_export e = {
         .agent = agent, .job = job, .volume = volume, .serve = req->export->serve};
-    const struct dc_export_watch watch = {is_stopped, &e};
+    const struct dc_export_cancel_hook watch = {is_stopped, &e};
 
     e.wanted[DC_EXPORT_RAW] = true;
-    if (dc_exported_open(job->record.source_volume.paths.target, &agent->trees, &watch,
+    if (dc_exported_open(job->record.source_volume.paths.target, &agent->tree_opener, &watch,
                          &e.exported, err) != 0)
         return -1;
     if (make_etag(&e, err) == 0 &&
         dc_job_set_content(agent->table, job, &e.exported.disk.content, err) == 0) {
         add_export(&agent->served_exports, &e);
         report_state(&e);
-        dc_job_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+        dc_job_set_phase(agent->table, job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
         (void)serve_until_stopped(&e, err);
         remove_export(&agent->served_exports, &e);
     }
@@ -212,7 +213,7 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
 #define DIGEST_PREFIX "sha256:"
 
 /* Compares in constant time. */
-static bool is_same(const char *a, const char *b, size_t len)
+static bool equals_constant_time(const char *a, const char *b, size_t len)
 {
     unsigned char differs = 0;
 
@@ -228,7 +229,7 @@ static int check_token(const struct dc_served_export *e, const char *token, stru
 
     if (dc_sha256_hex(token, strlen(token), hex, err) != 0)
         return -1;
-    if (token[0] && is_same(hex, wanted, DC_SHA256_HEX - 1))
+    if (token[0] && equals_constant_time(hex, wanted, DC_SHA256_HEX - 1))
         return 0;
     return dc_fail(err, DC_DENIED, 0, "the export has another token");
 }
@@ -284,7 +285,7 @@ static int read_piece(const struct export_read *a, Decant__V1alpha1__ReadExportR
     return check_unchanged(a->e, err); /* Catch modifications made during the read. */
 }
 
-static int answer_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+static int serve_image(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
                        struct dc_err *err)
 {
     if (check_token(a->e, a->req->token, err) != 0)
@@ -292,7 +293,7 @@ static int answer_file(const struct export_read *a, Decant__V1alpha1__ReadExport
     dc_monitor_lock(&a->all->monitor);
     a->e->wanted[a->format] = true;
     dc_monitor_unlock(&a->all->monitor);
-    r->pieces = dc_exported_pieces(&a->e->exported, a->format);
+    r->pieces = dc_exported_piece_count(&a->e->exported, a->format);
     r->ready = dc_exported_ready(&a->e->exported, a->format);
     if (describe_file(a, r, err) != 0)
         return -1;
@@ -306,8 +307,8 @@ static int answer_file(const struct export_read *a, Decant__V1alpha1__ReadExport
 
 /* --- Reading one file from a directory tree --- */
 
-static int answer_path(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
-                       struct dc_err *err)
+static int serve_tree_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+                           struct dc_err *err)
 {
     struct dc_tree_reader *tree = a->e->exported.disk.tree;
     const size_t cap = (size_t)DC_MIN(a->req->length, DATA_MAX);
@@ -331,7 +332,8 @@ static int answer_path(const struct export_read *a, Decant__V1alpha1__ReadExport
 }
 
 /* Succeeds if the export is still starting. Otherwise fails with DC_NOT_FOUND. */
-static int check_awaited(struct dc_agent *agent, const char *fill_id, struct dc_err *err)
+static int check_export_starting(struct dc_agent *agent, const char *fill_id,
+                                 struct dc_err *err)
 {
     struct dc_job *job = dc_table_find(agent->table, fill_id);
     struct dc_job_status v = {0};
@@ -348,19 +350,19 @@ static int check_awaited(struct dc_agent *agent, const char *fill_id, struct dc_
 /*
  * Checks that the requested format suits the volume's content (disk or files), then reads it.
  */
-static int answer_kind(struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
-                       struct dc_err *err)
+static int serve_read(struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
+                      struct dc_err *err)
 {
     bool tree = true;
 
     if (a->req->path.len == 0)
-        a->format = dc_export_format_of(a->req->format, &tree);
+        a->format = dc_export_format_parse(a->req->format, &tree);
     if (a->format == DC_EXPORT_FORMATS)
         return dc_fail(err, DC_BAD_INPUT, 0, "ReadExport: expected a format or a path");
     if ((a->e->exported.disk.tree != NULL) != tree)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the volume has %s; status.links has its URLs",
                        tree ? "a disk, and no other files" : "files, and no disk");
-    return a->req->path.len > 0 ? answer_path(a, r, err) : answer_file(a, r, err);
+    return a->req->path.len > 0 ? serve_tree_file(a, r, err) : serve_image(a, r, err);
 }
 
 static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -372,12 +374,12 @@ static int on_read(void *service, struct dc_rpc_call *call, const ProtobufCMessa
 
     if (!dc_fill_id_valid(a.req->fill_id))
         return dc_fail(err, DC_BAD_INPUT, 0, "ReadExport: expected the id of an export");
-    a.e = take_export(a.all, a.req->fill_id);
+    a.e = acquire_export(a.all, a.req->fill_id);
     if (!a.e)
-        return check_awaited(agent, a.req->fill_id, err);
+        return check_export_starting(agent, a.req->fill_id, err);
     Decant__V1alpha1__ReadExportResponse *r = (Decant__V1alpha1__ReadExportResponse *)reply;
-    int rc = answer_kind(&a, r, err);
-    give_back_export(a.all, a.e);
+    int rc = serve_read(&a, r, err);
+    release_export(a.all, a.e);
     if (rc == 0 && r->data.len > 0)
         dc_rpc_reply_bytes(call, DATA_FIELD, &r->data);
     return rc;

@@ -10,13 +10,13 @@
  */
 #define MEMBERS_MAX 256
 /* Four connections for each of the 64 fills that may run. */
-#define CONNECTIONS_USUAL 256
-#define PUSH_SHARE        8
+#define CONNECTIONS_DEFAULT 256
+#define PUSH_SHARE          8
 
 void dc_bandwidth_init(struct dc_bandwidth *l, uint64_t total, unsigned connections)
 {
     *l = (struct dc_bandwidth){
-        .total = total, .connections = connections > 0 ? connections : CONNECTIONS_USUAL};
+        .total = total, .connections = connections > 0 ? connections : CONNECTIONS_DEFAULT};
     pthread_mutex_init(&l->lock, NULL);
 }
 
@@ -49,7 +49,7 @@ void dc_bandwidth_leave(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
 }
 
 /* Counts the limits in `own` that are below `level`, and subtracts them from `*left`. */
-static size_t below_of(uint64_t level, const uint64_t *own, size_t n, uint64_t *left)
+static size_t count_limits_below(uint64_t level, const uint64_t *own, size_t n, uint64_t *left)
 {
     size_t below = 0;
 
@@ -62,14 +62,14 @@ static size_t below_of(uint64_t level, const uint64_t *own, size_t n, uint64_t *
     return below;
 }
 
-uint64_t dc_bandwidth_level(uint64_t total, const uint64_t *own, size_t n)
+uint64_t dc_bandwidth_compute_fair_share(uint64_t total, const uint64_t *own, size_t n)
 {
     uint64_t level = total / DC_MAX(n, (size_t)1);
 
     /* Each round raises the level past at least one more limit, so `n` rounds suffice. */
     for (size_t round = 0; round < n; round++) {
         uint64_t left = total;
-        size_t below = below_of(level, own, n, &left);
+        size_t below = count_limits_below(level, own, n, &left);
         uint64_t next = below < n ? left / (n - below) : level;
 
         if (next <= level)
@@ -85,13 +85,13 @@ uint64_t dc_bandwidth_get_share(struct dc_bandwidth *l, const struct dc_bandwidt
     size_t n = 0;
 
     if (l->total == 0)
-        return m->own;
+        return m->own_limit;
     pthread_mutex_lock(&l->lock);
     for (const struct dc_bandwidth_share *at = l->first; at && n < MEMBERS_MAX; at = at->next)
-        own[n++] = at->own;
+        own[n++] = at->own_limit;
     pthread_mutex_unlock(&l->lock);
-    uint64_t level = dc_bandwidth_level(l->total, own, n);
-    return m->own > 0 ? DC_MIN(m->own, level) : level;
+    uint64_t level = dc_bandwidth_compute_fair_share(l->total, own, n);
+    return m->own_limit > 0 ? DC_MIN(m->own_limit, level) : level;
 }
 
 unsigned dc_bandwidth_get_connections(struct dc_bandwidth *l)
@@ -101,27 +101,27 @@ unsigned dc_bandwidth_get_connections(struct dc_bandwidth *l)
     pthread_mutex_lock(&l->lock);
     for (const struct dc_bandwidth_share *at = l->first; at; at = at->next)
         downloads++;
-    const unsigned left = l->connections - DC_MIN(l->of_pushes, l->connections);
+    const unsigned left = l->connections - DC_MIN(l->push_connections, l->connections);
     pthread_mutex_unlock(&l->lock);
     return DC_MAX(left / DC_MAX(downloads, 1u), 1u);
 }
 
-static unsigned count_of_push(const struct dc_bandwidth *l)
+static unsigned get_push_connections(const struct dc_bandwidth *l)
 {
-    return dc_width_most(DC_MAX(l->connections / PUSH_SHARE, 1u));
+    return dc_connection_limit(DC_MAX(l->connections / PUSH_SHARE, 1u));
 }
 
 unsigned dc_bandwidth_begin_push(struct dc_bandwidth *l)
 {
     pthread_mutex_lock(&l->lock);
-    l->of_pushes += count_of_push(l);
+    l->push_connections += get_push_connections(l);
     pthread_mutex_unlock(&l->lock);
-    return count_of_push(l);
+    return get_push_connections(l);
 }
 
 void dc_bandwidth_end_push(struct dc_bandwidth *l)
 {
     pthread_mutex_lock(&l->lock);
-    l->of_pushes -= count_of_push(l);
+    l->push_connections -= get_push_connections(l);
     pthread_mutex_unlock(&l->lock);
 }

@@ -37,7 +37,7 @@ static json_int_t find_change_ns(int volume)
                                    : -1;
 }
 
-void dc_filled_save(const struct dc_filled_record *r, const struct dc_fill_progress *p)
+void dc_filled_record_save(const struct dc_filled_record *r, const struct dc_fill_progress *p)
 {
     dc_autojson json_t *record =
         json_pack("{si ss sI sI sI ss ss sI}", "version", VERSION, "content", r->content,
@@ -56,7 +56,7 @@ void dc_filled_save(const struct dc_filled_record *r, const struct dc_fill_progr
                    &err, (const struct dc_field[]){{"fill", r->fill_id}, {NULL, NULL}});
 }
 
-bool dc_filled_load(const struct dc_filled_record *r, struct dc_fill_progress *ret)
+bool dc_filled_record_load(const struct dc_filled_record *r, struct dc_fill_progress *ret)
 {
     dc_autofree char *path = dc_asprintf("%s/%s" DC_FILLED_SUFFIX, r->state_dir, r->fill_id);
     const json_int_t changed = find_change_ns(r->volume);

@@ -21,9 +21,9 @@ struct dc_filled_record {
 /*
  * Saves the record. Call once the last change to the volume is durable. Errors are only logged.
  */
-void dc_filled_save(const struct dc_filled_record *r, const struct dc_fill_progress *p);
+void dc_filled_record_save(const struct dc_filled_record *r, const struct dc_fill_progress *p);
 /*
  * Loads the record. Returns false if there is none for this content, or if an attempt on
  * another node has since modified the volume.
  */
-bool dc_filled_load(const struct dc_filled_record *r, struct dc_fill_progress *ret);
+bool dc_filled_record_load(const struct dc_filled_record *r, struct dc_fill_progress *ret);

@@ -32,8 +32,8 @@ void dc_loop_threads_free(struct dc_loop_threads *w);
  * `hang_ms` or longer. Any thread may call it.
  */
 struct dc_loop_threads_hang {
-    unsigned n, silent;  /* Number of threads, and how many of them are blocked. */
-    uint64_t longest_ms; /* The longest time for which any loop has been blocked. */
+    unsigned n, n_blocked; /* Number of threads, and how many of them are blocked. */
+    uint64_t longest_ms;   /* The longest time for which any loop has been blocked. */
 };
 struct dc_loop_threads_hang dc_loop_threads_find_hang(const struct dc_loop_threads *w,
                                                       uint32_t hang_ms);
@@ -56,7 +56,7 @@ struct dc_loop_task {
     void (*cancel)(struct dc_loop_task *task);
 
     struct dc_loop_work start_work, cancel_work;
-    bool over, cancel_posted, cancel_ran; /* Protected by `monitor`. */
+    bool ended, cancel_posted, cancel_ran; /* Protected by `monitor`. */
 };
 
 /* Schedules start() on the loop. A task that is done may be posted again. */
@@ -79,15 +79,15 @@ bool dc_loop_task_is_done(struct dc_loop_task *task, bool cancel);
 
 /* One download's entry. The caller owns it and must not move it between join and leave. */
 struct dc_bandwidth_share {
-    uint64_t own; /* This download's limit in bytes per second, or 0 for none. */
+    uint64_t own_limit; /* This download's limit in bytes per second, or 0 for none. */
     struct dc_bandwidth_share *next, *prev;
 };
 
 struct dc_bandwidth {
-    pthread_mutex_t lock; /* No other lock is taken while this one is held. */
-    uint64_t total;       /* Bytes per second, or 0 for no limit. */
-    unsigned connections; /* Limit for downloads and pushes together. */
-    unsigned of_pushes;   /* Connections reserved by running pushes. */
+    pthread_mutex_t lock;      /* No other lock is taken while this one is held. */
+    uint64_t total;            /* Bytes per second, or 0 for no limit. */
+    unsigned connections;      /* Limit for downloads and pushes together. */
+    unsigned push_connections; /* Connections reserved by running pushes. */
     struct dc_bandwidth_share *first;
 };
 
@@ -115,7 +115,7 @@ void dc_bandwidth_end_push(struct dc_bandwidth *l);
  * Returns the max-min fair share of `total`, at least 1, among `n` downloads whose individual
  * limits are in `own` (0 for none). Has no side effects.
  */
-uint64_t dc_bandwidth_level(uint64_t total, const uint64_t *own, size_t n);
+uint64_t dc_bandwidth_compute_fair_share(uint64_t total, const uint64_t *own, size_t n);
 
 /* --- shared_downloads.c: grouping fills with identical sources on one loop --- */
 
@@ -145,7 +145,7 @@ int dc_shared_download_enter(struct dc_shared_downloads *s, const char *tenant,
 struct dc_loop *dc_shared_download_loop(const struct dc_shared_download *share);
 struct dc_fill_group *dc_shared_download_group(const struct dc_shared_download *share);
 /* Returns the group to use for sandboxed fills. */
-struct dc_confined_group *dc_shared_download_child(struct dc_shared_download *share);
+struct dc_sandboxed_group *dc_shared_download_child(struct dc_shared_download *share);
 /* Leaves the group after the fill has ended. Thread-safe. Accepts NULL. */
 void dc_shared_download_leave(struct dc_shared_download *share);
 

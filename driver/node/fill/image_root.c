@@ -20,9 +20,9 @@
 
 /* A short wait suffices: the image's container starts before the worker and listens at once. */
 #define WAIT_S  10
-#define LOOK_NS 20000000L
+#define POLL_NS 20000000L
 
-static int dial(const char *path)
+static int connect_unix_socket(const char *path)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
     dc_autoclose int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -82,13 +82,14 @@ static int receive_fd(int from, char **ret_labels)
     return fd;
 }
 
-static int ask_container(const char *path, int *ret, char **ret_labels, struct dc_err *err)
+static int receive_root_from_container(const char *path, int *ret, char **ret_labels,
+                                       struct dc_err *err)
 {
-    const struct timespec look = {.tv_nsec = LOOK_NS};
+    const struct timespec look = {.tv_nsec = POLL_NS};
     uint64_t until = dc_clock_ns() + WAIT_S * DC_NS_PER_S;
 
     for (;;) {
-        dc_autoclose int peer = dial(path);
+        dc_autoclose int peer = connect_unix_socket(path);
         int sys = errno;
         int fd = peer >= 0 ? receive_fd(peer, ret_labels) : -1;
 
@@ -108,7 +109,7 @@ int dc_image_root_open(const char *path, int *ret, char **ret_labels, struct dc_
     struct stat st;
 
     if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode))
-        return ask_container(path, ret, ret_labels, err);
+        return receive_root_from_container(path, ret, ret_labels, err);
     int fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return dc_fail(err, DC_UNAVAILABLE, errno, "open the image at %s", path);

@@ -87,7 +87,7 @@ struct dc_loop_threads_hang dc_loop_threads_find_hang(const struct dc_loop_threa
     for (unsigned i = 0; i < w->n; i++) {
         uint64_t ms = dc_loop_busy_ms(w->v[i].loop);
 
-        hang.silent += ms >= hang_ms;
+        hang.n_blocked += ms >= hang_ms;
         hang.longest_ms = DC_MAX(hang.longest_ms, ms);
     }
     return hang;
@@ -126,7 +126,7 @@ static void run_cancel(struct dc_loop_work *work)
 void dc_loop_task_post(struct dc_loop_task *task)
 {
     /* No lock is needed, because the loop does not have the task yet. */
-    task->over = task->cancel_posted = task->cancel_ran = false;
+    task->ended = task->cancel_posted = task->cancel_ran = false;
     task->start_work.run = run_start;
     task->cancel_work.run = run_cancel;
     dc_loop_post(task->loop, &task->start_work);
@@ -134,16 +134,16 @@ void dc_loop_task_post(struct dc_loop_task *task)
 
 void dc_loop_task_end(struct dc_loop_task *task)
 {
-    set_flag(task->monitor, &task->over);
+    set_flag(task->monitor, &task->ended);
 }
 
 bool dc_loop_task_is_done(struct dc_loop_task *task, bool cancel)
 {
-    if (cancel && !task->cancel_posted && !task->over) {
+    if (cancel && !task->cancel_posted && !task->ended) {
         task->cancel_posted = true;
         dc_monitor_unlock(task->monitor);
         dc_loop_post(task->loop, &task->cancel_work);
         dc_monitor_lock(task->monitor);
     }
-    return task->over && task->cancel_posted == task->cancel_ran;
+    return task->ended && task->cancel_posted == task->cancel_ran;
 }

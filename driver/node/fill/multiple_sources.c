@@ -26,7 +26,7 @@
 #define RECORD         ".decant-folders"
 #define RECORD_VERSION 1
 
-void dc_folders_done(struct dc_folders *f)
+void dc_directories_done(struct dc_directories *f)
 {
     for (size_t i = 0; i < f->n; i++)
         free(f->item[i].lists);
@@ -39,74 +39,75 @@ void dc_folders_done(struct dc_folders *f)
  * Probes with the latest credentials. Those in the request may have expired while the fill was
  * queued, and a sandboxed probe receives no updates.
  */
-static void probe_with_present_login(struct dc_agent *agent, struct dc_probe_run *p)
+static void probe_with_present_credentials(struct dc_agent *agent, struct dc_probe_run *p)
 {
-    DC_AUTO(dc_login_done) struct dc_login login = {0};
+    DC_AUTO(dc_session_credentials_done) struct dc_session_credentials credentials = {0};
     const struct dc_source_spec given = p->spec;
 
-    if (dc_temporary_login_get(given.login, &login, &p->err) != 0)
+    if (dc_temporary_credentials_get(given.login, &credentials, &p->err) != 0)
         return;
-    const char *const headers[] = {login.header, NULL};
-    if (login.header) {
-        p->spec.user = login.user;
-        p->spec.password = login.password;
+    const char *const headers[] = {credentials.header, NULL};
+    if (credentials.header) {
+        p->spec.user = credentials.user;
+        p->spec.password = credentials.password;
         p->spec.headers = headers;
     }
     dc_probe_run(agent, p);
-    dc_login_explain(login.expires_s, &p->err);
+    dc_credentials_explain(credentials.expires_s, &p->err);
     p->spec = given;
 }
 
-static int probe_folder(struct dc_folder *folder, struct dc_agent *agent,
-                        const Decant__V1alpha1__Source *source,
-                        struct dc_temporary_login *login, struct dc_probe_run *p)
+static int probe_directory(struct dc_directory *directory, struct dc_agent *agent,
+                           const Decant__V1alpha1__Source *source,
+                           struct dc_temporary_login *credentials, struct dc_probe_run *p)
 {
-    if (dc_request_source(source, DECANT__V1ALPHA1__CONTENT_TYPE__FILES, &folder->source,
-                          &folder->lists, &p->err) != 0)
+    if (dc_request_source(source, DECANT__V1ALPHA1__CONTENT_TYPE__FILES, &directory->source,
+                          &directory->lists, &p->err) != 0)
         return -1;
-    dc_address_policy_apply(&agent->policy, &folder->source);
-    folder->source.probe_bytes = p->spec.probe_bytes;
-    folder->source.login = login;
+    dc_address_policy_apply(&agent->policy, &directory->source);
+    directory->source.probe_bytes = p->spec.probe_bytes;
+    directory->source.login = credentials;
     /*
      * With directory names in the style of the Hugging Face cache, the whole volume becomes one
      * such cache.
      */
-    if (folder->source.layout && (dc_starts_with(folder->name, "models--") ||
-                                  dc_starts_with(folder->name, "datasets--")))
-        folder->source.layout = DC_LAYOUT_HUB_REPOSITORY;
-    p->spec = folder->source;
-    probe_with_present_login(agent, p);
+    if (directory->source.layout && (dc_starts_with(directory->name, "models--") ||
+                                     dc_starts_with(directory->name, "datasets--")))
+        directory->source.layout = DC_LAYOUT_HUB_REPOSITORY;
+    p->spec = directory->source;
+    probe_with_present_credentials(agent, p);
     if (p->cancelled)
         return dc_fail(&p->err, DC_CANCELLED, 0, "the inspection of the source was cancelled");
-    (void)snprintf(folder->validator, sizeof folder->validator, "%.159s", p->info.validator);
+    (void)snprintf(directory->validator, sizeof directory->validator, "%.159s",
+                   p->info.validator);
     return p->err.kind == DC_OK ? 0 : -1;
 }
 
-void dc_folders_probe(struct dc_folders *f, struct dc_agent *agent,
-                      const Decant__V1alpha1__Files *files, struct dc_probe_run *p)
+void dc_directories_probe(struct dc_directories *f, struct dc_agent *agent,
+                          const Decant__V1alpha1__Files *files, struct dc_probe_run *p)
 {
-    dc_autobuf struct dc_buf validators = DC_BUF(DC_FOLDERS_MAX * DC_KIB);
+    dc_autobuf struct dc_buf validators = DC_BUF(DC_DIRECTORIES_MAX * DC_KIB);
     char hex[DC_SHA256_HEX];
     bool knows_all = true, has_layers = false;
 
     while (f->n < files->n_folders) {
         const Decant__V1alpha1__Folder *from = files->folders[f->n];
-        struct dc_temporary_login *login = f->logins ? f->logins[f->n] : NULL;
-        struct dc_folder *folder = &f->item[f->n++];
+        struct dc_temporary_login *credentials = f->credentials ? f->credentials[f->n] : NULL;
+        struct dc_directory *directory = &f->item[f->n++];
         struct dc_probe_run one = {.asks_version = p->asks_version,
-                                   .is_of_fill = p->is_of_fill,
+                                   .is_part_of_fill = p->is_part_of_fill,
                                    .is_stopped = p->is_stopped,
                                    .arg = p->arg};
 
         one.spec.probe_bytes = p->spec.probe_bytes;
-        folder->name = from->name;
-        if (probe_folder(folder, agent, from->source, login, &one) != 0) {
+        directory->name = from->name;
+        if (probe_directory(directory, agent, from->source, credentials, &one) != 0) {
             p->cancelled = one.cancelled;
             p->err = one.err;
-            (void)dc_wrap(&p->err, "folder %s", folder->name);
+            (void)dc_wrap(&p->err, "folder %s", directory->name);
             return;
         }
-        (void)dc_buf_addf(&validators, "%s %s\n", folder->name, folder->validator);
+        (void)dc_buf_addf(&validators, "%s %s\n", directory->name, directory->validator);
         memcpy(f->info.format, one.info.format, sizeof f->info.format);
         f->info.served_bytes += one.info.served_bytes;
         f->info.virtual_bytes += one.info.virtual_bytes;
@@ -149,8 +150,8 @@ static void add_source(struct dc_buf *text, const struct dc_source_spec *source)
     add_texts(text, source->exclude);
 }
 
-int dc_folders_name_content(const struct dc_folders *f, const struct dc_fill_spec *spec,
-                            char ret[DC_SHA256_HEX], struct dc_err *err)
+int dc_directories_hash_inputs(const struct dc_directories *f, const struct dc_fill_spec *spec,
+                               char ret[DC_SHA256_HEX], struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(4 * DC_MIB);
     const char *version = f->n > 0 ? f->info.validator : spec->validator;
@@ -167,7 +168,7 @@ int dc_folders_name_content(const struct dc_folders *f, const struct dc_fill_spe
                        : dc_sha256_hex(text.data, text.len, ret, err);
 }
 
-static int save_record(const struct dc_folders *f, const char *fill, int volume,
+static int save_record(const struct dc_directories *f, const char *fill, int volume,
                        struct dc_err *err)
 {
     char text[256];
@@ -179,7 +180,7 @@ static int save_record(const struct dc_folders *f, const char *fill, int volume,
                    f->past.files_unverified);
     if (dc_file_write(volume, RECORD, text, err) == 0)
         return 0;
-    err->kind = tree_kind(err->sys);
+    err->kind = tree_target_error_kind(err->sys);
     return -1;
 }
 
@@ -191,7 +192,7 @@ static int remove_record(int volume, struct dc_err *err)
 }
 
 /* Returns false if the volume has no valid record for this fill. */
-static bool load_record(struct dc_folders *f, const char *fill, int volume)
+static bool load_record(struct dc_directories *f, const char *fill, int volume)
 {
     dc_autofree char *text = NULL;
     dc_autojson json_t *record = NULL;
@@ -211,10 +212,10 @@ static bool load_record(struct dc_folders *f, const char *fill, int volume)
     return true;
 }
 
-void dc_folders_list_old(const struct dc_folders *f, const char *fill, int volume,
-                         const char *ret[DC_FOLDERS_MAX + 2])
+void dc_directories_list_legacy_names(const struct dc_directories *f, const char *fill,
+                                      int volume, const char *ret[DC_DIRECTORIES_MAX + 2])
 {
-    struct dc_folders old = {.n = f->n};
+    struct dc_directories old = {.n = f->n};
 
     if (f->n == 0) {
         *ret++ = DC_FILES_STAGING;
@@ -245,30 +246,31 @@ int dc_files_engine_run(const struct dc_files_engine *engine, const struct dc_fi
     return tree_clear(dir, NULL, err) == 0 ? engine->run(engine->arg, spec, err) : -1;
 }
 
-static int fill_folder(const struct dc_folder *folder, struct dc_fill_spec spec, int volume,
-                       const struct dc_files_engine *engine, struct dc_err *err)
+static int fill_directory(const struct dc_directory *directory, struct dc_fill_spec spec,
+                          int volume, const struct dc_files_engine *engine, struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", spec.target_path, folder->name);
-    DC_AUTO(tree_close) struct tree tree = {.root = -1, .held = -1};
+    dc_autofree char *path = dc_asprintf("%s/%s", spec.target_path, directory->name);
+    DC_AUTO(tree_close) struct tree tree = {.root = -1, .cached_dir = -1};
 
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "path");
-    if (mkdirat(volume, folder->name, 0755) != 0 && errno != EEXIST)
-        return dc_fail(err, tree_kind(errno), errno, "make it");
-    if (tree_open_below(volume, folder->name, &tree, err) != 0)
+    if (mkdirat(volume, directory->name, 0755) != 0 && errno != EEXIST)
+        return dc_fail(err, tree_target_error_kind(errno), errno, "make it");
+    if (tree_open_below(volume, directory->name, &tree, err) != 0)
         return -1;
-    spec.source = folder->source;
-    spec.validator = folder->validator;
+    spec.source = directory->source;
+    spec.validator = directory->validator;
     spec.target_path = path;
     if (dc_files_engine_run(engine, &spec, tree.root, err) != 0)
         return -1;
     spec.directory_mode = spec.directory_mode ? spec.directory_mode : 0755;
-    return dc_files_give_directory(&spec, tree.root, err) == 0 ? dc_dir_sync(tree.root, err)
-                                                               : -1;
+    return dc_files_set_directory_meta(&spec, tree.root, err) == 0 ? dc_dir_sync(tree.root, err)
+                                                                   : -1;
 }
 
-int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const char *fill,
-                    int volume, const struct dc_files_engine *engine, struct dc_err *err)
+int dc_directories_fill(struct dc_directories *f, const struct dc_fill_spec *spec,
+                        const char *fill, int volume, const struct dc_files_engine *engine,
+                        struct dc_err *err)
 {
     /*
      * Remove a stale record durably before the files, so that it never describes deleted files.
@@ -278,14 +280,14 @@ int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const
          save_record(f, fill, volume, err) != 0))
         return -1;
     while (f->done < f->n) {
-        const struct dc_folder *folder = &f->item[f->done];
+        const struct dc_directory *directory = &f->item[f->done];
         struct dc_fill_spec rest = *spec;
 
         if (rest.volume_bytes > 0) /* Leave at least 1 byte, because 0 means no limit. */
             rest.volume_bytes -= DC_MIN(f->past.durable, rest.volume_bytes - 1);
-        if (fill_folder(folder, rest, volume, engine, err) != 0) {
-            dc_temporary_login_explain(folder->source.login, err);
-            return dc_wrap(err, "folder %s", folder->name);
+        if (fill_directory(directory, rest, volume, engine, err) != 0) {
+            dc_temporary_credentials_explain(directory->source.login, err);
+            return dc_wrap(err, "folder %s", directory->name);
         }
         f->done++;
         f->past.files_done += f->last.files;
@@ -300,7 +302,7 @@ int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const
     return remove_record(volume, err);
 }
 
-void dc_folders_take_progress(struct dc_folders *f, struct dc_fill_progress *p)
+void dc_directories_aggregate_progress(struct dc_directories *f, struct dc_fill_progress *p)
 {
     const bool has_ended = f->done == f->n;
 

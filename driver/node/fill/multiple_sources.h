@@ -14,19 +14,19 @@
 #include "node/fill/run_probe.h"
 #include "proto/decant.pb-c.h"
 
-/* State of an import with several sources. Zero-initialise everything except `logins`. */
-struct dc_folders {
+/* State of an import with several sources. Zero-initialise everything except `credentials`. */
+struct dc_directories {
     /*
      * The job's temporary credentials, one entry per directory. If the array or an entry is
      * NULL, the credentials in the request apply.
      */
-    struct dc_temporary_login *const *logins;
-    struct dc_folder {
+    struct dc_temporary_login *const *credentials;
+    struct dc_directory {
         const char *name;
         struct dc_source_spec source; /* Points into the request message. */
         const char **lists;
         char validator[DC_DIGEST_TEXT];
-    } item[DC_FOLDERS_MAX];
+    } item[DC_DIRECTORIES_MAX];
     size_t n;
     struct dc_source_info info; /* Combined probe result of all sources. */
 
@@ -35,7 +35,7 @@ struct dc_folders {
     struct dc_fill_progress last; /* Progress of the current directory. */
 };
 
-static inline bool dc_has_folders(const Decant__V1alpha1__Files *files)
+static inline bool dc_has_directories(const Decant__V1alpha1__Files *files)
 {
     return files && files->n_folders > 0;
 }
@@ -44,9 +44,9 @@ static inline bool dc_has_folders(const Decant__V1alpha1__Files *files)
  * Probes all sources and stores the combined result in `*p`, as dc_probe_run() does. `files`
  * must have passed dc_request_source().
  */
-void dc_folders_probe(struct dc_folders *f, struct dc_agent *agent,
-                      const Decant__V1alpha1__Files *files, struct dc_probe_run *p);
-void dc_folders_done(struct dc_folders *f);
+void dc_directories_probe(struct dc_directories *f, struct dc_agent *agent,
+                          const Decant__V1alpha1__Files *files, struct dc_probe_run *p);
+void dc_directories_done(struct dc_directories *f);
 
 /* A callback that runs the engine once with `spec`. */
 struct dc_files_engine {
@@ -63,19 +63,20 @@ int dc_files_engine_run(const struct dc_files_engine *engine, const struct dc_fi
  * Lists the names that version 0.2.0 may have created for this fill in the volume's root
  * directory. `ret` is NULL-terminated.
  */
-void dc_folders_list_old(const struct dc_folders *f, const char *fill, int volume,
-                         const char *ret[DC_FOLDERS_MAX + 2]);
+void dc_directories_list_legacy_names(const struct dc_directories *f, const char *fill,
+                                      int volume, const char *ret[DC_DIRECTORIES_MAX + 2]);
 /*
  * Hashes all inputs that determine the volume's final content. Call after probing. If `f` is
  * zeroed, hashes the single source in `spec`.
  */
-int dc_folders_name_content(const struct dc_folders *f, const struct dc_fill_spec *spec,
-                            char ret[DC_SHA256_HEX], struct dc_err *err);
+int dc_directories_hash_inputs(const struct dc_directories *f, const struct dc_fill_spec *spec,
+                               char ret[DC_SHA256_HEX], struct dc_err *err);
 /*
  * Imports each incomplete directory. Call after probing. `spec` targets the work directory,
- * which is open as `volume`. `fill` is the hash from dc_folders_name_content().
+ * which is open as `volume`. `fill` is the hash from dc_directories_hash_inputs().
  */
-int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const char *fill,
-                    int volume, const struct dc_files_engine *engine, struct dc_err *err);
+int dc_directories_fill(struct dc_directories *f, const struct dc_fill_spec *spec,
+                        const char *fill, int volume, const struct dc_files_engine *engine,
+                        struct dc_err *err);
 /* Saves `*p` as the current directory's progress, and converts it to the whole volume's. */
-void dc_folders_take_progress(struct dc_folders *f, struct dc_fill_progress *p);
+void dc_directories_aggregate_progress(struct dc_directories *f, struct dc_fill_progress *p);

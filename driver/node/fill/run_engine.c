@@ -36,20 +36,20 @@ static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
  * Gives up the fill's bandwidth share while it uses another fill's download, and takes it back
  * if that download fails.
  */
-static void note_shared(struct fill_run *r, const struct dc_fill_progress *p)
+static void update_download_sharing(struct fill_run *r, const struct dc_fill_progress *p)
 {
     bool shares = p->shared_with[0];
 
-    if (shares == r->shares)
+    if (shares == r->shares_download)
         return;
-    r->shares = shares;
-    if (shares && r->joined)
+    r->shares_download = shares;
+    if (shares && r->has_bandwidth_share)
         dc_bandwidth_leave(&r->agent->bandwidth, &r->bandwidth);
-    else if (!shares && !r->joined)
+    else if (!shares && !r->has_bandwidth_share)
         dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
-    r->joined = !shares;
+    r->has_bandwidth_share = !shares;
     if (shares) /* The fill writes from the other fill's buffers, so release its own. */
-        dc_jobs_give_back(r->agent, &r->job->memory, r->job->memory.beside);
+        dc_jobs_release_memory(r->agent, &r->job->memory, r->job->memory.overhead);
     dc_log(DC_LOG_INFO, "node",
            shares ? "the fill shares the download of another one"
                   : "the fill continues with a download of its own",
@@ -57,7 +57,7 @@ static void note_shared(struct fill_run *r, const struct dc_fill_progress *p)
            {"with", shares ? p->shared_with : NULL});
 }
 
-static void log_note(const struct fill_run *r, const struct dc_fill_progress *p)
+static void log_engine_warning(const struct fill_run *r, const struct dc_fill_progress *p)
 {
     if (p->note[0])
         dc_log(DC_LOG_WARN, "node",
@@ -81,9 +81,9 @@ static void log_wait(const struct fill_run *r, const struct dc_fill_progress *p)
 
 static void report_progress(struct fill_run *r, struct dc_fill_progress p)
 {
-    if (r->folders.n > 0)
-        dc_folders_take_progress(&r->folders, &p);
-    dc_job_progress(r->agent->table, r->job, &p);
+    if (r->directories.n > 0)
+        dc_directories_aggregate_progress(&r->directories, &p);
+    dc_job_set_progress(r->agent->table, r->job, &p);
 }
 
 static void on_progress(void *arg, const struct dc_fill_progress *progress)
@@ -91,7 +91,7 @@ static void on_progress(void *arg, const struct dc_fill_progress *progress)
     struct fill_run *r = arg;
 
     log_resumed(r, progress);
-    note_shared(r, progress);
+    update_download_sharing(r, progress);
     log_wait(r, progress);
     report_progress(r, *progress);
 }
@@ -102,10 +102,10 @@ static void on_done(void *arg, const struct dc_fill_progress *progress,
     struct fill_run *r = arg;
 
     r->fill = NULL;
-    dc_loop_timer_disarm(r->task.loop, &r->share);
+    dc_loop_timer_disarm(r->task.loop, &r->bandwidth_timer);
     log_resumed(r, progress);
-    note_shared(r, progress);
-    log_note(r, progress);
+    update_download_sharing(r, progress);
+    log_engine_warning(r, progress);
     report_progress(r, *progress);
     r->err = *err;
     dc_loop_task_end(&r->task);
@@ -115,14 +115,14 @@ static void on_done(void *arg, const struct dc_fill_progress *progress,
  * Updates the fill's bandwidth and connection limits, which change as other fills start and
  * end.
  */
-static void share_fire(struct dc_loop_timer *timer)
+static void on_bandwidth_timer(struct dc_loop_timer *timer)
 {
-    struct fill_run *r = dc_container_of(timer, struct fill_run, share);
+    struct fill_run *r = dc_container_of(timer, struct fill_run, bandwidth_timer);
     struct dc_bandwidth *all = &r->agent->bandwidth;
 
-    dc_confined_limit(r->fill, dc_bandwidth_get_share(all, &r->bandwidth),
-                      dc_width_most(dc_bandwidth_get_connections(all)));
-    if (all->total > 0 || dc_source_has(&r->spec.source, DC_TRAIT_WEB))
+    dc_sandboxed_set_limits(r->fill, dc_bandwidth_get_share(all, &r->bandwidth),
+                            dc_connection_limit(dc_bandwidth_get_connections(all)));
+    if (all->total > 0 || dc_source_has_trait(&r->spec.source, DC_TRAIT_WEB))
         dc_loop_timer_arm(r->task.loop, timer, SHARE_MS);
 }
 
@@ -130,16 +130,16 @@ static void start_engine(struct dc_loop_task *task)
 {
     struct fill_run *r = dc_container_of(task, struct fill_run, task);
     const struct dc_fill_events events = {on_progress, on_done, r};
-    struct dc_confine_options options = r->agent->confinement;
+    struct dc_sandbox_options options = r->agent->sandboxing;
 
-    r->spec.source.memory = dc_hold_account(&r->job->memory);
+    r->spec.source.memory = dc_job_reservation_get_account(&r->job->memory);
     options.group = r->download ? dc_shared_download_child(r->download) : NULL;
-    if (dc_confined_fill_start(r->task.loop, &options, &r->spec, &events, &r->fill, &r->err) !=
+    if (dc_sandboxed_fill_start(r->task.loop, &options, &r->spec, &events, &r->fill, &r->err) !=
         0) {
         dc_loop_task_end(task);
         return;
     }
-    share_fire(&r->share);
+    on_bandwidth_timer(&r->bandwidth_timer);
 }
 
 static void cancel_engine(struct dc_loop_task *task)
@@ -147,7 +147,7 @@ static void cancel_engine(struct dc_loop_task *task)
     struct fill_run *r = dc_container_of(task, struct fill_run, task);
 
     if (r->fill)
-        dc_confined_cancel(r->fill);
+        dc_sandboxed_cancel(r->fill);
 }
 
 /*
@@ -163,10 +163,10 @@ static void wait_upload(struct fill_run *r)
         (void)dc_monitor_wait_until(&t->monitor, r->check_ns);
         return;
     }
-    r->check_ns = now + DC_UPLOAD_LOOK_MS * DC_NS_PER_MS;
+    r->check_ns = now + DC_UPLOAD_IDLE_CHECK_MS * DC_NS_PER_MS;
     dc_monitor_unlock(&t->monitor);
     if (dc_upload_check_idle(r->upload))
-        dc_jobs_turn(r->agent);
+        dc_jobs_schedule(r->agent);
     dc_monitor_lock(&t->monitor);
 }
 
@@ -178,7 +178,7 @@ static int run_and_wait(struct fill_run *r, struct dc_err *err)
     r->task.monitor = &t->monitor;
     r->task.start = start_engine;
     r->task.cancel = cancel_engine;
-    r->share.fire = share_fire;
+    r->bandwidth_timer.fire = on_bandwidth_timer;
     dc_loop_task_post(&r->task);
     dc_monitor_lock(&t->monitor);
     while (!dc_loop_task_is_done(&r->task, r->job->cancel)) {
@@ -213,14 +213,14 @@ int dc_run_engine(struct fill_run *r, struct dc_err *err)
     if (r->remote)
         return run_remote(r, err);
 
-    bool downloads = dc_source_has(&r->spec.source, DC_TRAIT_WEB);
+    bool downloads = dc_source_has_trait(&r->spec.source, DC_TRAIT_WEB);
 
     if (downloads)
         dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
-    r->joined = downloads;
-    r->shares = false;
+    r->has_bandwidth_share = downloads;
+    r->shares_download = false;
     int rc = run_and_wait(r, err);
-    if (r->joined)
+    if (r->has_bandwidth_share)
         dc_bandwidth_leave(&r->agent->bandwidth, &r->bandwidth);
     return rc;
 }

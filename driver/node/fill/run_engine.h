@@ -16,15 +16,15 @@ struct fill_run {
     struct dc_job *job;
     struct dc_loop_task task;
     struct dc_fill_spec spec;
-    uint64_t capacity;          /* The PVC's requested size in bytes. */
-    struct dc_work_folder work; /* Open during an attempt on a Filesystem volume. */
+    uint64_t capacity;             /* The PVC's requested size in bytes. */
+    struct dc_work_directory work; /* Open during an attempt on a Filesystem volume. */
     uint64_t disk_bytes; /* Requested size of disk.img, or 0 to use the available space. */
     bool stays_empty;
     bool block, archive, preallocate;
     /* Metadata recorded when the source was exported, or NULL. */
     const Decant__V1alpha1__Exact *exact;
     const Decant__V1alpha1__Files *files; /* Options for importing files, or NULL. */
-    struct dc_folders folders;            /* Empty unless there are several sources. */
+    struct dc_directories directories;    /* Empty unless there are several sources. */
     const char *tree;                /* Mount point of the file system to clone, or NULL. */
     struct dc_remote_source *remote; /* The clone source on another node, or NULL. */
     bool remote_tree;         /* `remote` delivers a directory tree rather than a disk. */
@@ -34,12 +34,12 @@ struct fill_run {
     char target[TARGET_NAME_SIZE];
 
     /* Accessed only on the loop's thread. */
-    struct dc_confined *fill;
-    struct dc_loop_timer share; /* Periodically updates the bandwidth limit. */
-    bool resume_logged, shares;
+    struct dc_sandboxed *fill;
+    struct dc_loop_timer bandwidth_timer; /* Periodically updates the bandwidth limit. */
+    bool resume_logged, shares_download;
 
     /* Owned by the loop's thread while the engine runs, otherwise by the job's thread. */
-    bool joined; /* dc_bandwidth_join() is in effect. */
+    bool has_bandwidth_share; /* dc_bandwidth_join() is in effect. */
 
     uint64_t check_ns; /* When the job's thread next checks for an idle upload. */
 

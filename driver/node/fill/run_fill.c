@@ -49,7 +49,8 @@ static void explain_no_space(struct fill_run *r, struct dc_err *err)
     dc_job_get_status(r->agent->table, r->job, &status);
     if (err->kind != DC_NO_SPACE || status.progress.image <= max)
         return;
-    uint64_t bytes = dc_image_claim_needed(status.progress.image, false, r->capacity, max);
+    uint64_t bytes =
+        dc_image_get_required_pvc_size(status.progress.image, false, r->capacity, max);
     dc_err_clear(err);
     dc_fail(err, DC_NO_SPACE, 0,
             "the image needs %llu bytes (%s) and the volume's file system has room for %s; use "
@@ -65,10 +66,10 @@ static void explain_no_space(struct fill_run *r, struct dc_err *err)
  * Builds the target's name for the journal from the driver, volume ID and `part`. Worker pods
  * use the fill ID instead, because the next pod may have the volume at another path.
  */
-static int name_target(struct fill_run *r, const char *part, struct dc_err *err)
+static int set_journal_target(struct fill_run *r, const char *part, struct dc_err *err)
 {
     const struct dc_journal_record *rec = &r->job->record;
-    const char *volume = r->agent->local ? rec->fill_id : rec->volume_id;
+    const char *volume = r->agent->local_volume ? rec->fill_id : rec->volume_id;
     dc_autofree char *name = dc_asprintf("%s %s%s", rec->driver, volume, part);
 
     if (!name)
@@ -83,23 +84,23 @@ static int name_target(struct fill_run *r, const char *part, struct dc_err *err)
  * Identifies disk.img by volume, inode and birth time. The file system ID is not stable: it
  * changes with the device number (XFS) or with each mount (NFS).
  */
-static int name_file(struct fill_run *r, const char *path, struct dc_err *err)
+static int set_journal_target_file(struct fill_run *r, const char *path, struct dc_err *err)
 {
     dc_autoclose int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, DC_IMAGE_MODE);
     struct statx x = {0};
     char part[80];
 
     if (fd < 0 || statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &x) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "open %s", path);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "open %s", path);
     (void)snprintf(part, sizeof part, " %s %llu %lld.%09u", DC_IMAGE_NAME,
                    (unsigned long long)x.stx_ino, (long long)x.stx_btime.tv_sec,
                    x.stx_btime.tv_nsec);
-    return name_target(r, part, err);
+    return set_journal_target(r, part, err);
 }
 
 static bool is_blank(const struct fill_run *r)
 {
-    return dc_source_has(&r->spec.source, DC_TRAIT_ZEROS);
+    return dc_source_has_trait(&r->spec.source, DC_TRAIT_ZEROS);
 }
 
 /* The virtual size of a qcow2 image is rounded up to whole sectors. */
@@ -125,7 +126,7 @@ static int check_size(const struct fill_run *r, struct dc_err *err)
         (unsigned long long)v.progress.image, (unsigned long long)size);
 }
 
-static void note_lost_owners(struct fill_run *r)
+static void report_lost_owners(struct fill_run *r)
 {
     struct dc_job_status v;
 
@@ -140,7 +141,7 @@ static void note_lost_owners(struct fill_run *r)
         (void)snprintf(v.progress.note, sizeof v.progress.note,
                        "the owner and group of " DC_IMAGE_NAME
                        " were not set, " DC_OWNERS_REFUSED);
-    dc_job_progress(r->agent->table, r->job, &v.progress);
+    dc_job_set_progress(r->agent->table, r->job, &v.progress);
 }
 
 static bool is_cancelled(void *arg)
@@ -180,17 +181,18 @@ static int finish_file(struct fill_run *r, const char *dir, const char *path,
     if (check_size(r, err) != 0)
         return -1;
     if (r->exact && truncate(path, (off_t)find_exact_size(r)) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "set the size of %s", path);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "set the size of %s", path);
     if (allocate_image(r, dir, err) != 0 ||
-        dc_image_give(path, may_restore ? file->file : NULL, &lacks_owner, err) != 0 ||
+        dc_image_set_ownership(path, may_restore ? file->file : NULL, &lacks_owner, err) != 0 ||
         (!file && dc_image_inherit_access(r->work.volume, dir, err) != 0) ||
         (may_restore && ceph_fuse_flush_file(dir, DC_IMAGE_NAME, err) != 0) ||
-        dc_work_folder_end(&r->work, err) != 0)
+        dc_work_directory_end(&r->work, err) != 0)
         return -1;
-    if (file && geteuid() == 0 && dc_image_give(dir, file->directory, &lacks_owner, err) != 0)
+    if (file && geteuid() == 0 &&
+        dc_image_set_ownership(dir, file->directory, &lacks_owner, err) != 0)
         return -1;
     if (lacks_owner)
-        note_lost_owners(r);
+        report_lost_owners(r);
     return 0;
 }
 
@@ -198,8 +200,8 @@ static int finish_file(struct fill_run *r, const char *dir, const char *path,
  * If the image exceeds the requested disk size but not `most`, rounds the file up to a whole
  * MiB.
  */
-static int round_file(const struct fill_run *r, const char *path, uint64_t most,
-                      struct dc_err *err)
+static int round_up_file_size(const struct fill_run *r, const char *path, uint64_t most,
+                              struct dc_err *err)
 {
     struct dc_job_status v;
 
@@ -207,7 +209,7 @@ static int round_file(const struct fill_run *r, const char *path, uint64_t most,
     if (v.progress.image <= r->spec.file_bytes || v.progress.image > most ||
         truncate(path, (off_t)dc_align_up(v.progress.image, DC_MIB)) == 0)
         return 0;
-    return dc_fail(err, dc_file_kind(errno), errno, "set the size of %s", path);
+    return dc_fail(err, dc_file_error_kind(errno), errno, "set the size of %s", path);
 }
 
 static int fill_block(struct fill_run *r, struct dc_err *err)
@@ -220,7 +222,7 @@ static int fill_block(struct fill_run *r, struct dc_err *err)
         r->spec.source.blank_bytes = DC_MIN(r->spec.source.blank_bytes, r->spec.zero_limit);
     r->spec.target = DC_TARGET_DEVICE;
     r->spec.target_path = path;
-    if (name_target(r, "", err) != 0 || dc_run_engine(r, err) != 0)
+    if (set_journal_target(r, "", err) != 0 || dc_run_engine(r, err) != 0)
         return -1;
     return check_size(r, err);
 }
@@ -233,13 +235,13 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
 
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", DC_IMAGE_NAME);
-    if (dc_work_folder_begin(&r->work, resume, err) != 0 ||
+    if (dc_work_directory_begin(&r->work, resume, err) != 0 ||
         dc_image_prepare(path, dir, r->capacity, r->spec.volume_bytes, resume, &space, err) !=
             0)
         return -1;
     if (space.max == 0)
         return dc_fail(err, DC_NO_SPACE, 0, "the file system at %s is full", dir);
-    if (name_file(r, path, err) != 0)
+    if (set_journal_target_file(r, path, err) != 0)
         return -1;
     r->spec.target = DC_TARGET_FILE;
     r->spec.target_path = path;
@@ -258,7 +260,9 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
     if (is_blank(r))
         r->spec.source.blank_bytes = r->spec.file_bytes;
     if (dc_run_engine(r, err) == 0)
-        return round_file(r, path, space.file, err) == 0 ? finish_file(r, dir, path, err) : -1;
+        return round_up_file_size(r, path, space.file, err) == 0
+                   ? finish_file(r, dir, path, err)
+                   : -1;
     explain_no_space(r, err);
     return -1;
 }
@@ -275,17 +279,17 @@ static int fill_tree(struct fill_run *r, struct dc_err *err)
         r->spec.file_mode = r->files->file_mode;
         r->spec.directory_mode = r->files->directory_mode;
     }
-    if (dc_work_folder_begin(&r->work, false, err) != 0 || dc_run_engine(r, err) != 0) {
-        tree_blame_storage(r->work.volume, err);
-        dc_volume_blame_size(r->work.volume, r->capacity, err);
+    if (dc_work_directory_begin(&r->work, false, err) != 0 || dc_run_engine(r, err) != 0) {
+        tree_detect_full_backend(r->work.volume, err);
+        dc_volume_classify_no_space(r->work.volume, r->capacity, err);
         return -1;
     }
     if (!r->archive && (dc_image_inherit_access(r->work.volume, r->work.path, err) != 0 ||
                         allocate_image(r, r->work.path, err) != 0))
         return -1;
     if (r->exact && geteuid() != 0)
-        note_lost_owners(r);
-    return dc_work_folder_end(&r->work, err);
+        report_lost_owners(r);
+    return dc_work_directory_end(&r->work, err);
 }
 
 static int run_files(void *arg, const struct dc_fill_spec *spec, struct dc_err *err)
@@ -294,17 +298,18 @@ static int run_files(void *arg, const struct dc_fill_spec *spec, struct dc_err *
     const struct dc_fill_spec all = r->spec;
 
     r->spec = *spec;
-    r->spec.source.bytes_per_s = r->bandwidth.own;
+    r->spec.source.bytes_per_s = r->bandwidth.own_limit;
     int rc = dc_run_engine(r, err);
     r->spec = all;
     if (rc != 0)
-        dc_volume_blame_size(r->work.volume, r->capacity, err);
+        dc_volume_classify_no_space(r->work.volume, r->capacity, err);
     return rc;
 }
 
 static int fill_files(struct fill_run *r, struct dc_err *err)
 {
-    const struct dc_files_run run = {r->agent, r->job, r->files, &r->folders, {run_files, r}};
+    const struct dc_files_run run = {
+        r->agent, r->job, r->files, &r->directories, {run_files, r}};
 
     return dc_run_files(&run, r->spec, &r->work, err);
 }
@@ -315,7 +320,7 @@ static int copy_tree(struct fill_run *r, struct dc_err *err)
     struct dc_tree_stream *pack = NULL;
     struct dc_err own = {0};
 
-    if (dc_tree_stream_start(r->tree, &r->agent->trees, &pack, err) != 0)
+    if (dc_tree_stream_start(r->tree, &r->agent->tree_opener, &pack, err) != 0)
         return -1;
     r->spec.source = (struct dc_source_spec){.kind = DC_SOURCE_STREAM,
                                              .url = "the volume",
@@ -343,8 +348,8 @@ static int fill_file_system(struct fill_run *r, bool resume, struct dc_err *err)
 {
     /* Creating and removing the work directory verifies that the volume is empty. */
     if (r->stays_empty)
-        return dc_work_folder_begin(&r->work, false, err) == 0
-                   ? dc_work_folder_end(&r->work, err)
+        return dc_work_directory_begin(&r->work, false, err) == 0
+                   ? dc_work_directory_end(&r->work, err)
                    : -1;
     if (r->files && !r->archive)
         return fill_files(r, err);
@@ -365,10 +370,10 @@ static void discard_if_final(struct fill_run *r, const struct dc_err *why)
     const enum dc_remedy remedy = dc_err_remedy(why);
     struct dc_err err = {0};
 
-    if (remedy == DC_REMEDY_RETRY || why->kind == DC_DENIED || dc_err_is_full(why) ||
+    if (remedy == DC_REMEDY_RETRY || why->kind == DC_DENIED || dc_err_is_disk_full(why) ||
         (r->upload && remedy != DC_REMEDY_STORAGE))
         return;
-    if (dc_work_folder_discard(&r->work, &err) != 0)
+    if (dc_work_directory_discard(&r->work, &err) != 0)
         dc_log_err(DC_LOG_WARN, "node", "ignoring what a failed fill has left", &err, fields);
 }
 
@@ -378,15 +383,15 @@ static int fill_volume(struct fill_run *r, bool resume, struct dc_err *err)
 
     if (r->block)
         return fill_block(r, err);
-    r->work = DC_NO_WORK_FOLDER;
+    r->work = DC_NO_WORK_DIRECTORY;
     r->work.content = r->files && !r->archive                   ? DC_WORK_FILES
                       : r->archive || r->tree || r->remote_tree ? DC_WORK_ARCHIVE
                                                                 : DC_WORK_DISK;
-    if (dc_work_folder_open(&r->work, rec->paths.target, r->agent->state_dir, rec->fill_id,
-                            err) == 0 &&
+    if (dc_work_directory_open(&r->work, rec->paths.target, r->agent->state_dir, rec->fill_id,
+                               err) == 0 &&
         fill_file_system(r, resume, err) != 0)
         discard_if_final(r, err);
-    dc_work_folder_close(&r->work);
+    dc_work_directory_close(&r->work);
     return err->kind == DC_OK ? 0 : -1;
 }
 
@@ -414,7 +419,7 @@ static int start_over(struct fill_run *r, struct dc_err *err)
     dc_err_clear(err);
     if (dc_progress_remove(r->agent->state_dir, rec->fill_id, err) != 0)
         return -1;
-    dc_job_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    dc_job_set_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
     return fill_volume(r, false, err);
 }
 
@@ -426,13 +431,13 @@ static int choose_loop(struct fill_run *r, struct dc_err *err)
 {
     struct dc_agent *agent = r->agent;
 
-    r->spec.source.bytes_per_s = r->bandwidth.own;
-    if (!dc_source_has(&r->spec.source, DC_TRAIT_WEB) || r->archive || r->files) {
+    r->spec.source.bytes_per_s = r->bandwidth.own_limit;
+    if (!dc_source_has_trait(&r->spec.source, DC_TRAIT_WEB) || r->archive || r->files) {
         r->task.loop = dc_loop_threads_next(agent->writers);
         return 0;
     }
     /* A child process can access all its fills' volumes, so namespaces never share one. */
-    const char *claim = agent->confinement.mode == DC_CONFINEMENT_OFF ? "" : r->tenant;
+    const char *claim = agent->sandboxing.mode == DC_SANDBOXING_OFF ? "" : r->tenant;
     char ns[DC_NODE_STR_MAX];
     (void)snprintf(ns, sizeof ns, "%.*s", (int)strcspn(claim, "/"), claim);
     if (dc_shared_download_enter(&agent->shared_downloads, ns, &r->spec, agent->writers,
@@ -448,7 +453,7 @@ static int try_fill(struct fill_run *r, struct dc_err *err)
     bool resume = r->spec.journal_path && access(r->spec.journal_path, F_OK) == 0;
 
     /* For an upload, this phase tells watchers that the fill is ready for data. */
-    dc_job_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    dc_job_set_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
     if (fill_volume(r, resume, err) == 0)
         return 0;
     return resume && is_journal_wrong(r, err) ? start_over(r, err) : -1;
@@ -466,17 +471,17 @@ static int run_fill(struct fill_run *r, struct dc_err *err)
         if (err->kind != DC_NO_MEMORY || r->upload || !dc_table_requeue(t, r->job))
             return -1;
         dc_err_clear(err);
-        dc_job_phase(t, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
-        dc_jobs_turn(r->agent);
-        if (dc_table_await_turn(t, r->job, err) != 0)
+        dc_job_set_phase(t, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+        dc_jobs_schedule(r->agent);
+        if (dc_table_await_run_slot(t, r->job, err) != 0)
             return -1;
     }
     return 0;
 }
 
 /*
- * Runs the engine again whenever the client restarts its upload. Sets `job->parks` if the job
- * must go back to waiting for an upload.
+ * Runs the engine again whenever the client restarts its upload. Sets `job->should_park` if the
+ * job must go back to waiting for an upload.
  */
 static int fill_uploads(struct fill_run *r, const Decant__V1alpha1__StartFillRequest *msg,
                         struct dc_err *err)
@@ -488,12 +493,12 @@ static int fill_uploads(struct fill_run *r, const Decant__V1alpha1__StartFillReq
     if (dc_upload_open(r->agent, r->job, msg, &r->upload, err) != 0)
         return -1;
     do {
-        rc =
-            dc_upload_begin(r->upload, &r->spec.source.inlet, err) == 0 ? run_fill(r, err) : -1;
-        next = dc_upload_over(r->upload, err);
+        rc = dc_upload_begin_run(r->upload, &r->spec.source.inlet, err) == 0 ? run_fill(r, err)
+                                                                             : -1;
+        next = dc_upload_end_run(r->upload, err);
     } while (next == DC_UPLOAD_AGAIN);
-    r->job->parks = next == DC_UPLOAD_AWAITS;
-    if (r->job->parks)
+    r->job->should_park = next == DC_UPLOAD_AWAITS;
+    if (r->job->should_park)
         return dc_fail(err, DC_CANCELLED, 0, "another upload is awaited");
     dc_job_get_status(r->agent->table, r->job, &v);
     dc_upload_close(r->upload, rc == 0 ? v.progress.digest : NULL);
@@ -542,7 +547,7 @@ static int find_image(struct fill_run *r, int *ret, struct dc_err *err)
 {
     struct dc_source_spec *source = &r->spec.source;
 
-    if (!r->agent->local_image || !dc_source_has(source, DC_TRAIT_LAYERS))
+    if (!r->agent->local_image || !dc_source_has_trait(source, DC_TRAIT_LAYERS))
         return 0;
     if (dc_image_root_open(r->agent->local_image, ret, &r->job->labels, err) != 0)
         return -1;
@@ -566,19 +571,19 @@ static int find_checksum(struct fill_run *r, const struct dc_request *req,
         return 0;
     dc_address_policy_apply(&r->agent->policy, &image);
     r->spec.checksum = ret;
-    return dc_checksum_file_read(&r->agent->confinement, &file, ret, err);
+    return dc_checksum_file_read(&r->agent->sandboxing, &file, ret, err);
 }
 
 /* --- Content checksum --- */
 
-static bool note_summed(void *arg, uint64_t bytes)
+static bool on_checksum_progress(void *arg, uint64_t bytes)
 {
     const struct fill_run *r = arg;
     struct dc_job_status v;
 
     dc_job_get_status(r->agent->table, r->job, &v);
     v.progress.verified += bytes;
-    dc_job_progress(r->agent->table, r->job, &v.progress);
+    dc_job_set_progress(r->agent->table, r->job, &v.progress);
     return !is_cancelled(arg);
 }
 
@@ -586,14 +591,14 @@ static bool note_summed(void *arg, uint64_t bytes)
  * Checksums the volume's files. A read error fails the fill only if `is_needed`, which means
  * that a clone must be verified.
  */
-static int sum_files(struct fill_run *r, bool is_needed, struct dc_err *err)
+static int checksum_files(struct fill_run *r, bool is_needed, struct dc_err *err)
 {
     char sum[DC_CONTENT_SUM_TEXT] = "";
     struct dc_job_status v;
 
     dc_job_get_status(r->agent->table, r->job, &v);
     const struct dc_tree_sum_spec spec = {r->job->record.paths.target, v.progress.content_sum,
-                                          note_summed, r};
+                                          on_checksum_progress, r};
     if (dc_tree_sum(&spec, sum, err) != 0) {
         if (is_needed || err->kind == DC_CANCELLED)
             return -1;
@@ -604,7 +609,7 @@ static int sum_files(struct fill_run *r, bool is_needed, struct dc_err *err)
     }
     dc_job_get_status(r->agent->table, r->job, &v);
     memcpy(v.progress.content_sum, sum, sizeof sum);
-    dc_job_progress(r->agent->table, r->job, &v.progress);
+    dc_job_set_progress(r->agent->table, r->job, &v.progress);
     return 0;
 }
 
@@ -612,7 +617,7 @@ static int check_content(struct fill_run *r, const char *expected, struct dc_err
 {
     struct dc_job_status v;
 
-    if (!r->block && sum_files(r, expected[0], err) != 0)
+    if (!r->block && checksum_files(r, expected[0], err) != 0)
         return -1;
     dc_job_get_status(r->agent->table, r->job, &v);
     return dc_content_sum_compare(v.progress.content_sum, expected, err);
@@ -625,7 +630,7 @@ static int check_content(struct fill_run *r, const char *expected, struct dc_err
  * faster. Always false in a worker pod with several volumes, whose memory limit has no room for
  * that.
  */
-static bool is_alone(struct dc_agent *agent)
+static bool is_only_running_fill(struct dc_agent *agent)
 {
     if (agent->local_many)
         return false;
@@ -646,7 +651,7 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
 {
     const Decant__V1alpha1__StartFillRequest *msg = req->msg;
     /* A blank source finishes immediately, so it needs no journal. */
-    bool blank = dc_source_has(&req->source, DC_TRAIT_ZEROS);
+    bool blank = dc_source_has_trait(&req->source, DC_TRAIT_ZEROS);
     dc_autofree char *journal = dc_progress_path(agent->state_dir, job->record.fill_id);
     struct fill_run r = {
         .tenant = msg->tenant[0] ? msg->tenant : msg->claim,
@@ -664,9 +669,9 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
                  .verify = msg->source->exact && msg->source->exact->verify,
                  .sums_content = msg->sums_content || msg->content_sum[0],
                  .memory_bytes = agent->fill_memory,
-                 .fast_unpack = is_alone(agent),
+                 .fast_unpack = is_only_running_fill(agent),
                  .spill_dir = agent->spill_dir},
-        .bandwidth.own = msg->bytes_per_s,
+        .bandwidth.own_limit = msg->bytes_per_s,
         .archive = dc_request_is_archive(msg->content_type),
         .stays_empty = blank && msg->source->blank->without_disk,
         .exact = msg->source->exact,
@@ -687,20 +692,21 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
      * Clones get no size limit: compression or a missing quota lets a volume hold more than its
      * nominal size.
      */
-    if (!dc_source_has(&req->source, DC_TRAIT_VOLUME))
+    if (!dc_source_has_trait(&req->source, DC_TRAIT_VOLUME))
         r.spec.volume_bytes = DC_MAX(r.capacity, msg->volume->provisioned_bytes);
     if (r.exact && !req->source.compression)
         r.spec.format = r.exact->format;
-    if (agent->local && msg->checkpoint[0] && !dc_source_has(&req->source, DC_TRAIT_UPLOAD))
+    if (agent->local_volume && msg->checkpoint[0] &&
+        !dc_source_has_trait(&req->source, DC_TRAIT_UPLOAD))
         dc_checkpoint_write(agent->state_dir, job->record.fill_id, false, msg->checkpoint);
     if (req->source_volume.driver && find_source_volume(&r, req, &disk, err) != 0)
         return -1;
     if (find_checksum(&r, req, checksum, err) != 0 || find_image(&r, &image, err) != 0 ||
         choose_loop(&r, err) != 0)
         return -1;
-    int rc = dc_source_has(&req->source, DC_TRAIT_UPLOAD)   ? fill_uploads(&r, msg, err)
-             : dc_source_has(&req->source, DC_TRAIT_PUSHED) ? fill_remote(&r, msg, err)
-                                                            : run_fill(&r, err);
+    int rc = dc_source_has_trait(&req->source, DC_TRAIT_UPLOAD)   ? fill_uploads(&r, msg, err)
+             : dc_source_has_trait(&req->source, DC_TRAIT_PUSHED) ? fill_remote(&r, msg, err)
+                                                                  : run_fill(&r, err);
     dc_shared_download_leave(r.download);
     return rc == 0 && r.spec.sums_content ? check_content(&r, msg->content_sum, err) : rc;
 }

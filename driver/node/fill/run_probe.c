@@ -7,7 +7,7 @@
 #include "location/source_kinds.h"
 #include "node/jobs/table.h"
 
-#define LOOK_MS 200u
+#define POLL_MS 200u
 
 static void on_done(void *arg, const struct dc_source_info *info, const struct dc_err *err)
 {
@@ -26,8 +26,8 @@ static void start_probe(struct dc_loop_task *task)
     struct dc_probe_run *p = dc_container_of(task, struct dc_probe_run, task);
     const struct dc_probe_events events = {on_done, p};
 
-    if (dc_confined_probe_start(task->loop, p->confinement, &p->spec, &events,
-                                p->asks_version ? p->version : NULL, &p->probe, &p->err) != 0)
+    if (dc_sandboxed_probe_start(task->loop, p->sandboxing, &p->spec, &events,
+                                 p->asks_version ? p->version : NULL, &p->probe, &p->err) != 0)
         dc_loop_task_end(task);
 }
 
@@ -37,7 +37,7 @@ static void cancel_probe(struct dc_loop_task *task)
 
     if (!p->probe)
         return;
-    dc_confined_cancel(p->probe);
+    dc_sandboxed_cancel(p->probe);
     p->cancelled = true;
     dc_loop_task_end(task);
 }
@@ -50,11 +50,11 @@ static void run_and_wait(struct dc_agent *agent, struct dc_probe_run *p)
                                     .monitor = &t->monitor,
                                     .start = start_probe,
                                     .cancel = cancel_probe};
-    p->confinement = &agent->confinement;
+    p->sandboxing = &agent->sandboxing;
     dc_loop_task_post(&p->task);
     dc_monitor_lock(&t->monitor);
     while (!dc_loop_task_is_done(&p->task, p->is_stopped(p->arg) || t->stopping))
-        (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + LOOK_MS * DC_NS_PER_MS);
+        (void)dc_monitor_wait_until(&t->monitor, dc_clock_ns() + POLL_MS * DC_NS_PER_MS);
     dc_monitor_unlock(&t->monitor);
 }
 
@@ -64,28 +64,28 @@ static void run_and_wait(struct dc_agent *agent, struct dc_probe_run *p)
  */
 static uint64_t estimate_memory(const struct dc_source_spec *spec)
 {
-    if (!dc_source_has(spec, DC_TRAIT_TREE))
+    if (!dc_source_has_trait(spec, DC_TRAIT_TREE))
         return 6 * DC_MIB;
     return spec->probe_bytes > 0 ? 40 * DC_MIB : 16 * DC_MIB;
 }
 
 void dc_probe_run(struct dc_agent *agent, struct dc_probe_run *p)
 {
-    struct dc_hold hold;
+    struct dc_job_reservation hold;
 
-    if (p->is_of_fill) {
+    if (p->is_part_of_fill) {
         run_and_wait(agent, p);
         return;
     }
-    dc_hold_init(&hold, &agent->table->memory, estimate_memory(&p->spec), 0);
-    p->spec.memory = dc_hold_account(&hold);
+    dc_job_reservation_init(&hold, &agent->table->memory, estimate_memory(&p->spec), 0);
+    p->spec.memory = dc_job_reservation_get_account(&hold);
     for (bool again = true; again;) {
         dc_err_clear(&p->err);
         p->cancelled = !dc_jobs_await_memory(agent, &hold, p->is_stopped, p->arg);
         if (!p->cancelled)
             run_and_wait(agent, p);
-        again = p->err.kind == DC_NO_MEMORY && dc_hold_may_wait(&hold);
-        dc_jobs_give_back(agent, &hold, 0);
+        again = p->err.kind == DC_NO_MEMORY && dc_job_reservation_needs_more(&hold);
+        dc_jobs_release_memory(agent, &hold, 0);
     }
     p->spec.memory = NULL;
 }

@@ -10,13 +10,13 @@ struct dc_probe_run {
     /* Inputs, set by the caller. All other fields start as zero. */
     struct dc_source_spec spec;
     bool asks_version;
-    bool is_of_fill; /* The probe is part of a fill, which has already reserved memory. */
+    bool is_part_of_fill; /* The probe is part of a fill, which has already reserved memory. */
     bool (*is_stopped)(void *arg); /* Called with the job table locked. */
     void *arg;
 
     struct dc_loop_task task;
-    const struct dc_confine_options *confinement;
-    struct dc_confined *probe; /* Accessed only on the loop's thread. */
+    const struct dc_sandbox_options *sandboxing;
+    struct dc_sandboxed *probe; /* Accessed only on the loop's thread. */
 
     /* Results. The loop's thread owns them until the task is done. */
     bool cancelled, has_info;

@@ -17,7 +17,7 @@ struct dc_shared_download {
     struct dc_shared_download *next;
     char key[DC_DIGEST_TEXT];
     struct dc_fill_group *group;
-    struct dc_confined_group confined;
+    struct dc_sandboxed_group sandboxed;
     struct dc_loop *loop;
     unsigned refs; /* Protected by `all->lock`. */
 };
@@ -36,8 +36,8 @@ void dc_shared_downloads_done(struct dc_shared_downloads *s)
 
 /* --- Group keys --- */
 
-static int key_of(const char *tenant, const struct dc_fill_spec *spec, char ret[DC_DIGEST_TEXT],
-                  struct dc_err *err)
+static int compute_group_key(const char *tenant, const struct dc_fill_spec *spec,
+                             char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_PACKED_MAX);
 
@@ -86,7 +86,7 @@ int dc_shared_download_enter(struct dc_shared_downloads *s, const char *tenant,
 {
     char key[DC_DIGEST_TEXT];
 
-    if (key_of(tenant, spec, key, err) != 0)
+    if (compute_group_key(tenant, spec, key, err) != 0)
         return -1;
     pthread_mutex_lock(&s->lock);
     struct dc_shared_download *share = find_download(s, key);
@@ -111,9 +111,9 @@ struct dc_fill_group *dc_shared_download_group(const struct dc_shared_download *
     return share->group;
 }
 
-struct dc_confined_group *dc_shared_download_child(struct dc_shared_download *share)
+struct dc_sandboxed_group *dc_shared_download_child(struct dc_shared_download *share)
 {
-    return &share->confined;
+    return &share->sandboxed;
 }
 
 /*

@@ -44,7 +44,7 @@ static int sum_file(const struct walk *w, const FTSENT *e, struct dc_sum *ret,
     const uint64_t size = (uint64_t)e->fts_statp->st_size;
 
     if (fd < 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "open a file of the volume");
+        return dc_fail(err, dc_file_error_kind(errno), errno, "open a file of the volume");
     for (uint64_t at = 0; at < size;) {
         const off_t data = lseek(fd, (off_t)at, SEEK_DATA);
 
@@ -58,7 +58,7 @@ static int sum_file(const struct walk *w, const FTSENT *e, struct dc_sum *ret,
         dc_sum_add(ret, at, w->buf, len, BLOCK);
         (void)posix_fadvise(fd, (off_t)at, (off_t)len, POSIX_FADV_DONTNEED);
         at += len;
-        if (!w->spec->goes_on(w->spec->arg, len))
+        if (!w->spec->should_continue(w->spec->arg, len))
             return dc_fail(err, DC_CANCELLED, 0, "reading the volume was cancelled");
     }
     return 0;
@@ -83,7 +83,7 @@ static int add_entry(struct walk *w, const FTSENT *e, struct dc_err *err)
     struct dc_sum content = {0};
 
     if (e->fts_info == FTS_DNR || e->fts_info == FTS_ERR || e->fts_info == FTS_NS)
-        return dc_fail(err, dc_file_kind(e->fts_errno), e->fts_errno, "list the volume");
+        return dc_fail(err, dc_file_error_kind(e->fts_errno), e->fts_errno, "list the volume");
     if (is_file && find_file_sum(w, e, &content, err) != 0)
         return -1;
     const struct record head = {htole64(e->fts_statp->st_mode & S_IFMT),
@@ -97,7 +97,7 @@ static int add_entry(struct walk *w, const FTSENT *e, struct dc_err *err)
     const ssize_t n =
         S_ISLNK(e->fts_statp->st_mode) ? readlink(e->fts_path, w->buf + len, PATH_MAX) : 0;
     if (n < 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "read a link of the volume");
+        return dc_fail(err, dc_file_error_kind(errno), errno, "read a link of the volume");
     len += (size_t)n;
     dc_sum_add(&w->sum, 0, w->buf, len, (uint32_t)len);
     return 0;
@@ -120,13 +120,13 @@ int dc_tree_sum(const struct dc_tree_sum_spec *spec, char ret[DC_CONTENT_SUM_TEX
     if (!buf || !tree)
         return dc_fail(err, DC_NO_MEMORY, 0, "sum of the volume");
     for (FTSENT *e; errno = 0, (e = fts_read(tree)) != NULL;) {
-        if (e->fts_level == 1 && dc_fs_is_own_name(e->fts_name))
+        if (e->fts_level == 1 && dc_fs_is_system_entry(e->fts_name))
             (void)fts_set(tree, e, FTS_SKIP);
         else if (e->fts_info != FTS_DP && add_entry(&w, e, err) != 0)
             return -1;
     }
     if (errno != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "list the volume");
+        return dc_fail(err, dc_file_error_kind(errno), errno, "list the volume");
     dc_content_sum_write(&(struct dc_content_sum){BLOCK, w.sum}, ret);
     return 0;
 }

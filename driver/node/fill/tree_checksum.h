@@ -13,7 +13,7 @@ struct dc_tree_sum_spec {
     const char *directory;
     const char *disk_sum; /* The engine's checksum of disk.img, or "" if unknown. */
     /* Called with the byte count of each read. Return false to abort with DC_CANCELLED. */
-    bool (*goes_on)(void *arg, uint64_t bytes);
+    bool (*should_continue)(void *arg, uint64_t bytes);
     void *arg;
 };
 

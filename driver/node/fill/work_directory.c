@@ -28,16 +28,16 @@
 
 #define RECORD_HEAD "decant-names 1"
 /* The marker of version 0.2.0: a sparse file whose size distinguishes it from a user's file. */
-#define OLD_MARK       ".decant-unpacking"
-#define OLD_MARK_BYTES 0xdeca
+#define LEGACY_MARKER       ".decant-unpacking"
+#define LEGACY_MARKER_BYTES 0xdeca
 
 static int fail_in_volume(const char *doing, const char *name, struct dc_err *err)
 {
     const int sys = errno;
     char show[ENTRY_PATH_SHOW];
 
-    return dc_fail(err, tree_kind(sys), sys, "cannot %s \"%s\" in the volume", doing,
-                   entry_path_show(name, show));
+    return dc_fail(err, tree_target_error_kind(sys), sys, "cannot %s \"%s\" in the volume",
+                   doing, entry_path_show(name, show));
 }
 
 static bool has_name(int dir, const char *name)
@@ -49,7 +49,7 @@ static bool has_name(int dir, const char *name)
 
 /* --- Checking for foreign entries --- */
 
-static int refuse_name(const char *name, struct dc_err *err)
+static int fail_not_empty(const char *name, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
 
@@ -60,25 +60,26 @@ static int refuse_name(const char *name, struct dc_err *err)
                    entry_path_show(name, show));
 }
 
-struct look {
-    const char *folder, *file; /* Names that belong to the fill. `file` may be NULL. */
-    const char *const *more;   /* NULL-terminated list of further allowed names, or NULL. */
+struct allowed_names {
+    const char *directory, *file; /* Names that belong to the fill. `file` may be NULL. */
+    const char *const *more;      /* NULL-terminated list of further allowed names, or NULL. */
 };
 
 static int check_name(void *arg, const char *name, struct dc_err *err)
 {
-    const struct look *l = arg;
-    bool is_known = strcmp(name, l->folder) == 0 || (l->file && strcmp(name, l->file) == 0);
+    const struct allowed_names *l = arg;
+    bool is_known = strcmp(name, l->directory) == 0 || (l->file && strcmp(name, l->file) == 0);
 
     for (size_t i = 0; !is_known && l->more && l->more[i]; i++)
         is_known = strcmp(name, l->more[i]) == 0;
-    return is_known || dc_fs_is_own_name(name) ? 0 : refuse_name(name, err);
+    return is_known || dc_fs_is_system_entry(name) ? 0 : fail_not_empty(name, err);
 }
 
-static int check_empty(const struct dc_work_folder *w, bool has_begun, struct dc_err *err)
+static int check_empty(const struct dc_work_directory *w, bool has_begun, struct dc_err *err)
 {
-    struct look look = {.folder = w->name,
-                        .file = has_begun && w->content == DC_WORK_DISK ? DC_IMAGE_NAME : NULL};
+    struct allowed_names look = {.directory = w->name,
+                                 .file = has_begun && w->content == DC_WORK_DISK ? DC_IMAGE_NAME
+                                                                                 : NULL};
 
     return dc_dir_each(w->volume, check_name, &look, err);
 }
@@ -89,7 +90,7 @@ static int check_empty(const struct dc_work_folder *w, bool has_begun, struct dc
  * Renames without replacing, also on NFS and FUSE file systems that lack RENAME_NOREPLACE.
  * Returns -1 and sets errno on failure.
  */
-static int rename_to_free(int from, int to, const char *name)
+static int rename_no_replace(int from, int to, const char *name)
 {
     const int rc = renameat2(from, name, to, name, RENAME_NOREPLACE);
 
@@ -107,31 +108,31 @@ static int rename_to_free(int from, int to, const char *name)
  */
 static int move_name(int from, int to, const char *name)
 {
-    const int rc = rename_to_free(from, to, name);
+    const int rc = rename_no_replace(from, to, name);
     struct stat st;
 
     if (rc == 0 || errno != EACCES || fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
         fchmodat(from, name, (st.st_mode & 07777) | S_IWUSR, AT_SYMLINK_NOFOLLOW) != 0 ||
-        rename_to_free(from, to, name) != 0)
+        rename_no_replace(from, to, name) != 0)
         return rc;
     return fchmodat(to, name, st.st_mode & 07777, AT_SYMLINK_NOFOLLOW);
 }
 
-static int move_up(const struct dc_work_folder *w, const char *name, struct dc_err *err)
+static int move_to_root(const struct dc_work_directory *w, const char *name, struct dc_err *err)
 {
     /* The source's lost+found replaces the empty one from mkfs. */
     if (strcmp(name, "lost+found") == 0)
         (void)unlinkat(w->volume, name, AT_REMOVEDIR);
     if (move_name(w->fd, w->volume, name) == 0)
         return 0;
-    return errno == EEXIST ? refuse_name(name, err) : fail_in_volume("move", name, err);
+    return errno == EEXIST ? fail_not_empty(name, err) : fail_in_volume("move", name, err);
 }
 
 /*
  * Moves an entry back into the work directory. EEXIST means that it was never moved out, so the
  * entry in the root is not ours.
  */
-static int move_back(const struct dc_work_folder *w, const char *name, struct dc_err *err)
+static int move_back(const struct dc_work_directory *w, const char *name, struct dc_err *err)
 {
     if (move_name(w->volume, w->fd, name) == 0 || errno == ENOENT || errno == EEXIST)
         return 0;
@@ -149,18 +150,19 @@ static void close_stream_at(FILE **f)
 static int add_name(void *record, const char *name, struct dc_err *err)
 {
     if (fwrite(name, strlen(name) + 1, 1, record) != 1)
-        return dc_fail(err, dc_file_kind(errno), errno, "cannot write to the state directory");
+        return dc_fail(err, dc_file_error_kind(errno), errno,
+                       "cannot write to the state directory");
     return 0;
 }
 
-static int write_record(const struct dc_work_folder *w, struct dc_err *err)
+static int write_record(const struct dc_work_directory *w, struct dc_err *err)
 {
     DC_AUTO(close_stream_at) FILE *f = fopen(w->record, "we");
 
     if (f && (add_name(f, RECORD_HEAD, err) != 0 || dc_dir_each(w->fd, add_name, f, err) != 0))
         return -1;
     if (!f || fflush(f) != 0 || fsync(fileno(f)) != 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "cannot write %s", w->record);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "cannot write %s", w->record);
     return 0;
 }
 
@@ -168,8 +170,8 @@ static int write_record(const struct dc_work_folder *w, struct dc_err *err)
  * Calls move() for each recorded name. Skips an unterminated name, which a crash truncated
  * before anything was moved.
  */
-static int move_recorded(const struct dc_work_folder *w,
-                         int (*move)(const struct dc_work_folder *w, const char *name,
+static int move_recorded(const struct dc_work_directory *w,
+                         int (*move)(const struct dc_work_directory *w, const char *name,
                                      struct dc_err *err),
                          struct dc_err *err)
 {
@@ -188,7 +190,7 @@ static int move_recorded(const struct dc_work_folder *w,
     return 0;
 }
 
-static int take_back(const struct dc_work_folder *w, struct dc_err *err)
+static int undo_recorded_moves(const struct dc_work_directory *w, struct dc_err *err)
 {
     if (!has_name(AT_FDCWD, w->record))
         return 0;
@@ -246,7 +248,7 @@ static int copy_mode_and_time(const struct stat *st, int to, struct dc_err *err)
  * Copies the root directory's metadata to the work directory. It is copied back at the end, so
  * an archive without a "." entry leaves the root unchanged.
  */
-static int imitate_top(const struct dc_work_folder *w, struct dc_err *err)
+static int copy_root_metadata(const struct dc_work_directory *w, struct dc_err *err)
 {
     struct stat top;
 
@@ -259,8 +261,8 @@ static int imitate_top(const struct dc_work_folder *w, struct dc_err *err)
 
 /* --- The work directory --- */
 
-int dc_work_folder_open(struct dc_work_folder *w, const char *dir, const char *state_dir,
-                        const char *fill_id, struct dc_err *err)
+int dc_work_directory_open(struct dc_work_directory *w, const char *dir, const char *state_dir,
+                           const char *fill_id, struct dc_err *err)
 {
     char hash[DC_SHA256_HEX];
 
@@ -274,7 +276,7 @@ int dc_work_folder_open(struct dc_work_folder *w, const char *dir, const char *s
     return dc_volume_lock(dir, &w->volume, err);
 }
 
-void dc_work_folder_close(struct dc_work_folder *w)
+void dc_work_directory_close(struct dc_work_directory *w)
 {
     dc_fd_close(&w->fd);
     dc_fd_close(&w->volume);
@@ -282,12 +284,12 @@ void dc_work_folder_close(struct dc_work_folder *w)
     free(dc_steal(w->record));
 }
 
-bool dc_work_folder_exists(const struct dc_work_folder *w)
+bool dc_work_directory_exists(const struct dc_work_directory *w)
 {
     return has_name(w->volume, w->name);
 }
 
-static int make_folder(struct dc_work_folder *w, struct dc_err *err)
+static int make_directory(struct dc_work_directory *w, struct dc_err *err)
 {
     dc_fd_close(&w->fd);
     if (mkdirat(w->volume, w->name, 0700) == 0 || errno == EEXIST)
@@ -295,7 +297,7 @@ static int make_folder(struct dc_work_folder *w, struct dc_err *err)
     return w->fd >= 0 ? dc_dir_sync(w->volume, err) : fail_in_volume("make", w->name, err);
 }
 
-static int remove_folder(struct dc_work_folder *w, struct dc_err *err)
+static int remove_directory(struct dc_work_directory *w, struct dc_err *err)
 {
     dc_fd_close(&w->fd); /* SMB cannot remove an open directory. */
     return unlinkat(w->volume, w->name, AT_REMOVEDIR) == 0
@@ -303,30 +305,34 @@ static int remove_folder(struct dc_work_folder *w, struct dc_err *err)
                : fail_in_volume("remove", w->name, err);
 }
 
-int dc_work_folder_adopt(struct dc_work_folder *w, const char *const *names, struct dc_err *err)
+int dc_work_directory_adopt(struct dc_work_directory *w, const char *const *names,
+                            struct dc_err *err)
 {
     struct stat mark;
 
-    if (fstatat(w->volume, OLD_MARK, &mark, AT_SYMLINK_NOFOLLOW) != 0 ||
-        !S_ISREG(mark.st_mode) || mark.st_size != OLD_MARK_BYTES)
+    if (fstatat(w->volume, LEGACY_MARKER, &mark, AT_SYMLINK_NOFOLLOW) != 0 ||
+        !S_ISREG(mark.st_mode) || mark.st_size != LEGACY_MARKER_BYTES)
         return 0;
-    if (dc_dir_each(w->volume, check_name, &(struct look){w->name, OLD_MARK, names}, err) !=
-            0 ||
-        make_folder(w, err) != 0)
+    if (dc_dir_each(w->volume, check_name,
+                    &(struct allowed_names){w->name, LEGACY_MARKER, names}, err) != 0 ||
+        make_directory(w, err) != 0)
         return -1;
     for (; *names; names++) {
         if (move_back(w, *names, err) != 0)
             return -1;
     }
-    return unlinkat(w->volume, OLD_MARK, 0) == 0 ? 0 : fail_in_volume("remove", OLD_MARK, err);
+    return unlinkat(w->volume, LEGACY_MARKER, 0) == 0
+               ? 0
+               : fail_in_volume("remove", LEGACY_MARKER, err);
 }
 
-int dc_work_folder_begin(struct dc_work_folder *w, bool resumes, struct dc_err *err)
+int dc_work_directory_begin(struct dc_work_directory *w, bool resumes, struct dc_err *err)
 {
-    const bool has_begun = resumes || dc_work_folder_exists(w) || has_name(AT_FDCWD, w->record);
+    const bool has_begun =
+        resumes || dc_work_directory_exists(w) || has_name(AT_FDCWD, w->record);
 
-    if ((!has_begun && check_empty(w, false, err) != 0) || make_folder(w, err) != 0 ||
-        take_back(w, err) != 0)
+    if ((!has_begun && check_empty(w, false, err) != 0) || make_directory(w, err) != 0 ||
+        undo_recorded_moves(w, err) != 0)
         return -1;
     /*
      * Check again: if two fills both found a shared directory empty, the later one sees the
@@ -338,28 +344,28 @@ int dc_work_folder_begin(struct dc_work_folder *w, bool resumes, struct dc_err *
          * ours.
          */
         if (!has_begun)
-            (void)remove_folder(w, &(struct dc_err){0});
+            (void)remove_directory(w, &(struct dc_err){0});
         return -1;
     }
     if (w->content != DC_WORK_ARCHIVE)
         return 0;
-    return imitate_top(w, err) == 0 ? tree_clear(w->fd, NULL, err) : -1;
+    return copy_root_metadata(w, err) == 0 ? tree_clear(w->fd, NULL, err) : -1;
 }
 
 /*
  * SMB cannot flush a directory. Flushing a temporary file makes the server's journal commit the
  * earlier renames.
  */
-static int flush_moves(const struct dc_work_folder *w, struct dc_err *err)
+static int flush_moves(const struct dc_work_directory *w, struct dc_err *err)
 {
-    if (w->content == DC_WORK_DISK || dc_fs_has(w->fd, DC_FS_SYNCS))
+    if (w->content == DC_WORK_DISK || dc_fs_has_trait(w->fd, DC_FS_RELIABLE_SYNCFS))
         return 0;
     if (dc_file_write(w->fd, w->name, "\n", err) != 0)
         return -1;
     return unlinkat(w->fd, w->name, 0) == 0 ? 0 : fail_in_volume("remove", w->name, err);
 }
 
-int dc_work_folder_end(struct dc_work_folder *w, struct dc_err *err)
+int dc_work_directory_end(struct dc_work_directory *w, struct dc_err *err)
 {
     const bool gives_top = w->content == DC_WORK_ARCHIVE;
     struct stat top;
@@ -367,23 +373,23 @@ int dc_work_folder_end(struct dc_work_folder *w, struct dc_err *err)
     if (fstat(w->fd, &top) != 0 || has_failed(fchmod(w->fd, (top.st_mode & 07777) | S_IRWXU)))
         return fail_in_volume("enter", w->name, err);
     if (check_empty(w, true, err) != 0 || write_record(w, err) != 0 ||
-        move_recorded(w, move_up, err) != 0 || flush_moves(w, err) != 0)
+        move_recorded(w, move_to_root, err) != 0 || flush_moves(w, err) != 0)
         return -1;
     if ((gives_top && copy_ownership(w->fd, &top, w->volume, err) != 0) ||
-        remove_folder(w, err) != 0 ||
+        remove_directory(w, err) != 0 ||
         (gives_top && copy_mode_and_time(&top, w->volume, err) != 0))
         return -1;
     return dc_dir_sync(w->volume, err);
 }
 
-int dc_work_folder_discard(struct dc_work_folder *w, struct dc_err *err)
+int dc_work_directory_discard(struct dc_work_directory *w, struct dc_err *err)
 {
     if (w->fd < 0)
         return 0;
     if (w->content == DC_WORK_DISK && unlinkat(w->volume, DC_IMAGE_NAME, 0) != 0 &&
         errno != ENOENT)
         return fail_in_volume("remove", DC_IMAGE_NAME, err);
-    if (take_back(w, err) != 0 || tree_clear(w->fd, NULL, err) != 0)
+    if (undo_recorded_moves(w, err) != 0 || tree_clear(w->fd, NULL, err) != 0)
         return -1;
-    return remove_folder(w, err);
+    return remove_directory(w, err);
 }

@@ -12,7 +12,7 @@ void dc_job_changed(struct dc_table *t, struct dc_job *job, bool news)
     job->status.version++;
     job->status.change = ++t->change;
     if (news)
-        job->news = t->news = t->change;
+        job->urgent_change = t->urgent_change = t->change;
     dc_monitor_wake_all(&t->monitor);
 }
 
@@ -31,18 +31,18 @@ static Decant__V1alpha1__GoneFill *gone_new(const struct dc_fence *f)
     return NULL;
 }
 
-bool dc_table_gone(struct dc_table *t, uint64_t since, Decant__V1alpha1__GoneFill ***ret,
-                   size_t *ret_n)
+bool dc_table_list_removed(struct dc_table *t, uint64_t since,
+                           Decant__V1alpha1__GoneFill ***ret, size_t *ret_n)
 {
     size_t n = 0;
 
     dc_monitor_lock(&t->monitor);
     for (const struct dc_fence *f = t->fences.first; f; f = f->next)
-        n += f->gone > since;
+        n += f->removed_at_change > since;
     *ret = n > 0 ? calloc(n, sizeof **ret) : NULL;
     *ret_n = 0;
     for (const struct dc_fence *f = t->fences.first; f && *ret; f = f->next) {
-        if (f->gone <= since)
+        if (f->removed_at_change <= since)
             continue;
         (*ret)[*ret_n] = gone_new(f);
         *ret_n += (*ret)[*ret_n] != NULL;
@@ -51,14 +51,15 @@ bool dc_table_gone(struct dc_table *t, uint64_t since, Decant__V1alpha1__GoneFil
     return *ret_n == n;
 }
 
-size_t dc_table_changed(struct dc_table *t, bool news, uint64_t *since, struct dc_job **ret,
-                        size_t max)
+size_t dc_table_list_changed(struct dc_table *t, bool news, uint64_t *since,
+                             struct dc_job **ret, size_t max)
 {
     size_t n = 0;
 
     dc_monitor_lock(&t->monitor);
     for (struct dc_job *job = t->jobs; job && n < max; job = job->next)
-        if (dc_job_shown(job) && (news ? job->news : job->status.change) > *since) {
+        if (dc_job_is_visible(job) &&
+            (news ? job->urgent_change : job->status.change) > *since) {
             job->refs++;
             ret[n++] = job;
         }
@@ -71,7 +72,7 @@ size_t dc_table_list(struct dc_table *t, struct dc_job **ret, size_t max)
 {
     uint64_t since = 0;
 
-    return dc_table_changed(t, false, &since, ret, max);
+    return dc_table_list_changed(t, false, &since, ret, max);
 }
 
 /* --- One job --- */
@@ -114,8 +115,8 @@ void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
     dc_monitor_unlock(&t->monitor);
 }
 
-void dc_job_progress(struct dc_table *t, struct dc_job *job,
-                     const struct dc_fill_progress *progress)
+void dc_job_set_progress(struct dc_table *t, struct dc_job *job,
+                         const struct dc_fill_progress *progress)
 {
     dc_monitor_lock(&t->monitor);
     dc_node_metrics_progress(t->metrics, &job->status.progress, progress);
@@ -138,7 +139,7 @@ void dc_job_export_progress(struct dc_table *t, struct dc_job *job,
     dc_monitor_unlock(&t->monitor);
 }
 
-void dc_job_phase(struct dc_table *t, struct dc_job *job, Decant__V1alpha1__FillPhase phase)
+void dc_job_set_phase(struct dc_table *t, struct dc_job *job, Decant__V1alpha1__FillPhase phase)
 {
     dc_monitor_lock(&t->monitor);
     job->status.phase = phase;
@@ -169,7 +170,7 @@ void dc_job_get_content(struct dc_table *t, const struct dc_job *job,
     dc_monitor_unlock(&t->monitor);
 }
 
-void dc_job_trouble(struct dc_table *t, struct dc_job *job, const struct dc_err *err)
+void dc_job_report_error(struct dc_table *t, struct dc_job *job, const struct dc_err *err)
 {
     dc_monitor_lock(&t->monitor);
     job->status.err = *err;

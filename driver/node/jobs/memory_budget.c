@@ -12,16 +12,16 @@
 #define SLACK_SHARE   16
 #define RESERVE_SHARE 4
 
-uint64_t dc_budget_of_limit(uint64_t limit)
+uint64_t dc_budget_from_cgroup_limit(uint64_t limit)
 {
     const uint64_t own = AGENT_BYTES + limit / SLACK_SHARE;
 
     return limit - DC_MIN(own, limit / 4);
 }
 
-bool dc_hold_is_first(const struct dc_hold *h)
+bool dc_job_reservation_is_first_in_namespace(const struct dc_job_reservation *h)
 {
-    for (const struct dc_hold *other = LIST_FIRST(&h->budget->holds); other;
+    for (const struct dc_job_reservation *other = LIST_FIRST(&h->budget->holds); other;
          other = LIST_NEXT(other, link)) {
         if (other != h && other->claim && dc_same_namespace(other->claim, h->claim))
             return false;
@@ -29,7 +29,7 @@ bool dc_hold_is_first(const struct dc_hold *h)
     return true;
 }
 
-static bool can_have(const struct dc_hold *h, uint64_t bytes)
+static bool can_grant(const struct dc_job_reservation *h, uint64_t bytes)
 {
     const struct dc_budget *b = h->budget;
 
@@ -39,21 +39,21 @@ static bool can_have(const struct dc_hold *h, uint64_t bytes)
     if (all > b->bytes)
         return false;
     return all <= b->bytes - b->bytes / RESERVE_SHARE || !h->claim ||
-           (h->is_upload && h->held > 0) || dc_hold_is_first(h);
+           (h->is_upload && h->held > 0) || dc_job_reservation_is_first_in_namespace(h);
 }
 
 /* If the limit is below the estimate, one job at a time may still try to run. */
-bool dc_hold_fits(const struct dc_hold *h)
+bool dc_job_reservation_fits(const struct dc_job_reservation *h)
 {
-    return can_have(h, h->wanted) || h->budget->held == 0;
+    return can_grant(h, h->wanted) || h->budget->held == 0;
 }
 
-bool dc_hold_may_wait(const struct dc_hold *h)
+bool dc_job_reservation_needs_more(const struct dc_job_reservation *h)
 {
     return h->wanted > h->held;
 }
 
-void dc_hold_set(struct dc_hold *h, uint64_t bytes)
+void dc_job_reservation_set(struct dc_job_reservation *h, uint64_t bytes)
 {
     struct dc_budget *b = h->budget;
 
@@ -68,38 +68,39 @@ void dc_hold_set(struct dc_hold *h, uint64_t bytes)
     dc_monitor_wake_all(b->monitor);
 }
 
-static bool cover_engine(struct dc_memory_account *account, uint64_t bytes)
+static bool grant_engine_memory(struct dc_memory_account *account, uint64_t bytes)
 {
-    struct dc_hold *h = dc_container_of(account, struct dc_hold, account);
+    struct dc_job_reservation *h = dc_container_of(account, struct dc_job_reservation, account);
     struct dc_budget *b = h->budget;
     /* Clamp the request, because it comes from an untrusted child process. */
-    const uint64_t all = h->beside + DC_MIN(bytes, b->bytes + 1);
+    const uint64_t all = h->overhead + DC_MIN(bytes, b->bytes + 1);
 
     dc_monitor_lock(b->monitor);
-    const bool can = can_have(h, all);
+    const bool can = can_grant(h, all);
     if (can)
-        dc_hold_set(h, DC_MAX(all, h->held));
+        dc_job_reservation_set(h, DC_MAX(all, h->held));
     h->wanted = can || all > b->bytes ? h->held : all;
     dc_monitor_unlock(b->monitor);
     return can;
 }
 
-void dc_hold_init(struct dc_hold *h, struct dc_budget *b, uint64_t beside, uint64_t expected)
+void dc_job_reservation_init(struct dc_job_reservation *h, struct dc_budget *b, uint64_t beside,
+                             uint64_t expected)
 {
-    *h = (struct dc_hold){.account.covers = cover_engine,
-                          .budget = b,
-                          .beside = beside,
-                          .wanted = beside + expected};
+    *h = (struct dc_job_reservation){.account.may_use = grant_engine_memory,
+                                     .budget = b,
+                                     .overhead = beside,
+                                     .wanted = beside + expected};
 }
 
-void dc_hold_reserve(struct dc_hold *h, uint64_t expected)
+void dc_job_reservation_raise_estimate(struct dc_job_reservation *h, uint64_t expected)
 {
-    const uint64_t bytes = DC_MIN(h->beside + expected, h->budget->bytes / 2);
+    const uint64_t bytes = DC_MIN(h->overhead + expected, h->budget->bytes / 2);
 
     h->wanted = DC_MAX(h->wanted, bytes);
 }
 
-struct dc_memory_account *dc_hold_account(struct dc_hold *h)
+struct dc_memory_account *dc_job_reservation_get_account(struct dc_job_reservation *h)
 {
     return h->budget->bytes > 0 ? &h->account : NULL;
 }

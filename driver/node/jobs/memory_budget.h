@@ -21,43 +21,47 @@ struct dc_budget {
     struct dc_monitor *monitor;
     uint64_t bytes; /* Total budget, or 0 for no limit. */
     uint64_t held;
-    LIST_HEAD(, dc_hold) holds;
+    LIST_HEAD(, dc_job_reservation) holds;
 };
 
-struct dc_hold {
+struct dc_job_reservation {
     struct dc_memory_account account; /* The engine requests memory through this. */
     struct dc_budget *budget;
     const char *claim; /* The fill's PVC as "NAMESPACE/NAME". NULL for a probe or push. */
     bool is_upload;
-    uint64_t beside; /* Overhead in bytes, on top of what the engine requests. */
-    uint64_t wanted; /* Bytes needed to start. Raised when an engine request is refused. */
+    uint64_t overhead; /* Overhead in bytes, on top of what the engine requests. */
+    uint64_t wanted;   /* Bytes needed to start. Raised when an engine request is refused. */
     uint64_t held;
-    LIST_ENTRY(dc_hold) link; /* In the budget's list while `held` is nonzero. */
+    LIST_ENTRY(dc_job_reservation) link; /* In the budget's list while `held` is nonzero. */
 };
 
 /* Returns the part of a cgroup memory limit that is available to jobs, or 0 if `limit` is 0. */
-uint64_t dc_budget_of_limit(uint64_t limit);
+uint64_t dc_budget_from_cgroup_limit(uint64_t limit);
 
 /*
  * Initialises a reservation that needs `beside` bytes of overhead plus `expected` bytes for the
  * engine. Reserves nothing yet.
  */
-void dc_hold_init(struct dc_hold *h, struct dc_budget *b, uint64_t beside, uint64_t expected);
+void dc_job_reservation_init(struct dc_job_reservation *h, struct dc_budget *b, uint64_t beside,
+                             uint64_t expected);
 /*
  * Raises the initial estimate to `expected` bytes, for a fill that cannot start over. Capped at
  * half of the budget, so that other fills can still run.
  */
-void dc_hold_reserve(struct dc_hold *h, uint64_t expected);
+void dc_job_reservation_raise_estimate(struct dc_job_reservation *h, uint64_t expected);
 /* Returns the memory account to pass to the engine, or NULL if there is no limit. */
-struct dc_memory_account *dc_hold_account(struct dc_hold *h);
+struct dc_memory_account *dc_job_reservation_get_account(struct dc_job_reservation *h);
 
 /* --- Call these with the budget's monitor held. A zeroed reservation needs no memory. --- */
 
 /* Returns true if the budget can grant `h->wanted` bytes. */
-bool dc_hold_fits(const struct dc_hold *h);
+bool dc_job_reservation_fits(const struct dc_job_reservation *h);
 /* Returns true if no other fill in the same namespace holds memory. */
-bool dc_hold_is_first(const struct dc_hold *h);
+bool dc_job_reservation_is_first_in_namespace(const struct dc_job_reservation *h);
 /* Returns true if `h` needs more memory than it holds, and could get it when other jobs end. */
-bool dc_hold_may_wait(const struct dc_hold *h);
-/* Sets the reserved amount. After lowering it, call dc_table_turn() to start waiting jobs. */
-void dc_hold_set(struct dc_hold *h, uint64_t bytes);
+bool dc_job_reservation_needs_more(const struct dc_job_reservation *h);
+/*
+ * Sets the reserved amount. After lowering it, call dc_table_dequeue_job() to start waiting
+ * jobs.
+ */
+void dc_job_reservation_set(struct dc_job_reservation *h, uint64_t bytes);

@@ -10,7 +10,7 @@
  * that waits for memory, which would starve it, but the first fill of another namespace may.
  *
  * Queued fills have no thread. After cancelling one or ending a running fill, call
- * dc_table_turn() and act on the result.
+ * dc_table_dequeue_job() and act on the result.
  */
 #include "node/jobs/run_queue.h"
 
@@ -28,7 +28,7 @@ void dc_table_queue(struct dc_table *t, struct dc_job *job, struct dc_request *r
     dc_monitor_unlock(&t->monitor);
 }
 
-void dc_turn_queue(struct dc_table *t, struct dc_job *job)
+void dc_run_queue_add(struct dc_table *t, struct dc_job *job)
 {
     job->round = t->round;
     for (const struct dc_job *other = t->jobs; other; other = other->next)
@@ -37,20 +37,20 @@ void dc_turn_queue(struct dc_table *t, struct dc_job *job)
             job->round = other->round + 1;
 }
 
-void dc_turn_leave(const struct dc_table *t, struct dc_job *job)
+void dc_run_queue_leave(const struct dc_table *t, struct dc_job *job)
 {
     if (job->round > t->round)
         job->round = 0;
 }
 
-static bool may_end(const struct dc_job *job)
+static bool is_cancelled_in_queue(const struct dc_job *job)
 {
     return (job->status.waiting || job->parked) && job->req && job->cancel;
 }
 
 static bool may_run(const struct dc_job *job)
 {
-    return job->wants_turn || (job->status.waiting && job->req && !job->cancel);
+    return job->wants_run_slot || (job->status.waiting && job->req && !job->cancel);
 }
 
 /*
@@ -71,23 +71,24 @@ static struct dc_job *find_next(const struct dc_table *t, bool (*may)(const stru
  * Returns true if `job` may overtake `first`, which waits for memory. A paused upload always
  * may: it already holds its memory, which `first` may be waiting for.
  */
-static bool may_pass(const struct dc_job *job, const struct dc_job *first)
+static bool may_overtake(const struct dc_job *job, const struct dc_job *first)
 {
-    if (!dc_hold_may_wait(&job->memory))
+    if (!dc_job_reservation_needs_more(&job->memory))
         return true;
     return !dc_same_namespace(job->record.claim, first->record.claim) &&
-           dc_hold_fits(&job->memory) && dc_hold_is_first(&job->memory);
+           dc_job_reservation_fits(&job->memory) &&
+           dc_job_reservation_is_first_in_namespace(&job->memory);
 }
 
 /* Returns the next queued job for which there is enough memory, or NULL. */
-static struct dc_job *find_fitting(const struct dc_table *t)
+static struct dc_job *find_job_that_fits(const struct dc_table *t)
 {
     struct dc_job *first = find_next(t, may_run), *found = NULL;
 
-    if (!first || dc_hold_fits(&first->memory))
+    if (!first || dc_job_reservation_fits(&first->memory))
         return first;
     for (struct dc_job *job = t->jobs; job; job = job->next)
-        if (may_run(job) && (!found || job->round <= found->round) && may_pass(job, first))
+        if (may_run(job) && (!found || job->round <= found->round) && may_overtake(job, first))
             found = job;
     return found;
 }
@@ -110,25 +111,25 @@ static void show_memory_wait(struct dc_table *t, struct dc_job *job, bool waits)
 }
 
 /* Returns true if there are enough run slots for all queued jobs. */
-static bool has_room(const struct dc_table *t)
+static bool has_enough_slots(const struct dc_table *t)
 {
     unsigned wanted = t->n_running;
 
     for (const struct dc_job *job = t->jobs; job; job = job->next)
-        wanted += job->wants_turn || job->status.waiting;
+        wanted += job->wants_run_slot || job->status.waiting;
     return wanted <= t->running_max;
 }
 
-bool dc_table_lacks_turn(struct dc_table *t, const struct dc_job *job)
+bool dc_table_lacks_run_slot(struct dc_table *t, const struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
     bool lacks = job->status.waiting &&
-                 (!has_room(t) || job->status.progress.waits_for == DC_WAIT_MEMORY);
+                 (!has_enough_slots(t) || job->status.progress.waits_for == DC_WAIT_MEMORY);
     dc_monitor_unlock(&t->monitor);
     return lacks;
 }
 
-static void wait_over(struct dc_table *t, struct dc_job *job)
+static void dequeue_job(struct dc_table *t, struct dc_job *job)
 {
     job->refs++;
     t->n_waiting -= job->status.waiting;
@@ -136,28 +137,28 @@ static void wait_over(struct dc_table *t, struct dc_job *job)
     dc_job_changed(t, job, true);
 }
 
-static void take_turn(struct dc_table *t, struct dc_job *job)
+static void take_run_slot(struct dc_table *t, struct dc_job *job)
 {
-    dc_hold_set(&job->memory, DC_MAX(job->memory.wanted, job->memory.held));
+    dc_job_reservation_set(&job->memory, DC_MAX(job->memory.wanted, job->memory.held));
     show_memory_wait(t, job, false);
-    job->turn = true;
-    job->wants_turn = false;
+    job->has_run_slot = true;
+    job->wants_run_slot = false;
     t->n_running++;
     t->round = DC_MAX(t->round, job->round);
     dc_monitor_wake_all(&t->monitor);
 }
 
-struct dc_job *dc_turn_give(struct dc_table *t)
+struct dc_job *dc_run_queue_assign_slots(struct dc_table *t)
 {
     struct dc_job *job;
 
-    while (t->n_running < t->running_max && (job = find_fitting(t)) != NULL) {
-        bool has_thread = job->wants_turn;
+    while (t->n_running < t->running_max && (job = find_job_that_fits(t)) != NULL) {
+        bool has_thread = job->wants_run_slot;
 
-        take_turn(t, job);
+        take_run_slot(t, job);
         if (has_thread)
             continue;
-        wait_over(t, job);
+        dequeue_job(t, job);
         return job;
     }
     for (job = t->jobs; job && t->n_running < t->running_max; job = job->next)
@@ -166,18 +167,18 @@ struct dc_job *dc_turn_give(struct dc_table *t)
     return NULL;
 }
 
-enum dc_turn_kind dc_table_turn(struct dc_table *t, struct dc_job **ret)
+enum dc_queue_action dc_table_dequeue_job(struct dc_table *t, struct dc_job **ret)
 {
-    enum dc_turn_kind turn = DC_TURN_NONE;
+    enum dc_queue_action turn = DC_QUEUE_ACTION_NONE;
 
     dc_monitor_lock(&t->monitor);
-    struct dc_job *job = find_next(t, may_end);
+    struct dc_job *job = find_next(t, is_cancelled_in_queue);
     if (job) {
-        wait_over(t, job);
-        turn = DC_TURN_END;
+        dequeue_job(t, job);
+        turn = DC_QUEUE_ACTION_END;
     } else {
-        job = dc_turn_give(t);
-        turn = job ? DC_TURN_RUN : DC_TURN_NONE;
+        job = dc_run_queue_assign_slots(t);
+        turn = job ? DC_QUEUE_ACTION_RUN : DC_QUEUE_ACTION_NONE;
     }
     if (job)
         *ret = job;
@@ -188,56 +189,57 @@ enum dc_turn_kind dc_table_turn(struct dc_table *t, struct dc_job **ret)
 bool dc_table_requeue(struct dc_table *t, struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
-    const bool waits = dc_hold_may_wait(&job->memory);
+    const bool waits = dc_job_reservation_needs_more(&job->memory);
     if (waits) {
-        dc_hold_set(&job->memory, 0);
-        t->n_running -= job->turn;
-        job->turn = false;
-        job->wants_turn = true;
+        dc_job_reservation_set(&job->memory, 0);
+        t->n_running -= job->has_run_slot;
+        job->has_run_slot = false;
+        job->wants_run_slot = true;
     }
     dc_monitor_unlock(&t->monitor);
     return waits;
 }
 
-int dc_table_await_turn(struct dc_table *t, struct dc_job *job, struct dc_err *err)
+int dc_table_await_run_slot(struct dc_table *t, struct dc_job *job, struct dc_err *err)
 {
     dc_monitor_lock(&t->monitor);
-    while (!job->turn && !job->cancel)
+    while (!job->has_run_slot && !job->cancel)
         dc_monitor_wait(&t->monitor);
-    const bool has_turn = job->turn;
-    job->wants_turn = false;
+    const bool has_turn = job->has_run_slot;
+    job->wants_run_slot = false;
     dc_monitor_unlock(&t->monitor);
     return has_turn ? 0 : dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
 }
 
 /* --- Uploads that wait for a client --- */
 
-void dc_table_rest(struct dc_table *t, struct dc_job *job)
+void dc_table_release_run_slot(struct dc_table *t, struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
-    t->n_running -= job->turn;
-    job->turn = job->wants_turn = false;
-    dc_turn_leave(t, job);
+    t->n_running -= job->has_run_slot;
+    job->has_run_slot = job->wants_run_slot = false;
+    dc_run_queue_leave(t, job);
     dc_monitor_unlock(&t->monitor);
 }
 
-int dc_table_resume(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
-                    struct dc_err *err)
+int dc_table_reacquire_run_slot(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
+                                struct dc_err *err)
 {
     uint64_t until = dc_clock_ns() + timeout_ms * DC_NS_PER_MS;
     int rc = 0;
 
     dc_monitor_lock(&t->monitor);
-    if (!job->turn && !job->wants_turn) {
-        dc_turn_queue(t, job);
-        job->wants_turn = true;
+    if (!job->has_run_slot && !job->wants_run_slot) {
+        dc_run_queue_add(t, job);
+        job->wants_run_slot = true;
     }
-    if (!job->turn && t->n_running < t->running_max && (has_room(t) || find_fitting(t) == job))
-        take_turn(t, job);
-    while (!job->turn && !job->cancel && dc_monitor_wait_until(&t->monitor, until))
+    if (!job->has_run_slot && t->n_running < t->running_max &&
+        (has_enough_slots(t) || find_job_that_fits(t) == job))
+        take_run_slot(t, job);
+    while (!job->has_run_slot && !job->cancel && dc_monitor_wait_until(&t->monitor, until))
         continue;
-    if (!job->turn)
-        rc = dc_fail(err, DC_EXHAUSTED, 0, DC_TURNS_TAKEN, t->n_running);
+    if (!job->has_run_slot)
+        rc = dc_fail(err, DC_EXHAUSTED, 0, DC_NO_RUN_SLOT_TEXT, t->n_running);
     dc_monitor_unlock(&t->monitor);
     return rc;
 }
@@ -247,11 +249,11 @@ static bool park_job(struct dc_table *t, struct dc_job *job, struct dc_request *
 {
     if (job->cancel)
         return false;
-    dc_hold_set(&job->memory, 0);
+    dc_job_reservation_set(&job->memory, 0);
     t->n_waiting -= job->status.waiting;
-    t->n_running -= job->turn;
-    job->turn = job->wants_turn = job->status.waiting = false;
-    dc_turn_leave(t, job);
+    t->n_running -= job->has_run_slot;
+    job->has_run_slot = job->wants_run_slot = job->status.waiting = false;
+    dc_run_queue_leave(t, job);
     job->parked = true;
     job->req = req;
     /* This phase tells watchers that the job is ready for data. */
@@ -269,13 +271,13 @@ bool dc_table_park(struct dc_table *t, struct dc_job *job, struct dc_request *re
     return parks;
 }
 
-bool dc_table_park_next(struct dc_table *t, struct dc_job *job, struct dc_request *req,
-                        struct dc_job **ret)
+bool dc_table_park_and_get_next(struct dc_table *t, struct dc_job *job, struct dc_request *req,
+                                struct dc_job **ret)
 {
     dc_monitor_lock(&t->monitor);
     bool parks = park_job(t, job, req);
     if (parks) {
-        *ret = dc_turn_give(t);
+        *ret = dc_run_queue_assign_slots(t);
         job->refs--; /* Cannot reach 0, because the table holds a reference. */
     }
     dc_monitor_unlock(&t->monitor);
@@ -290,14 +292,14 @@ bool dc_table_unpark(struct dc_table *t, struct dc_job *job)
         job->parked = false;
         job->status.waiting = true;
         t->n_waiting++;
-        dc_turn_queue(t, job);
+        dc_run_queue_add(t, job);
         dc_job_changed(t, job, true);
     }
     dc_monitor_unlock(&t->monitor);
     return was;
 }
 
-bool dc_table_parked(struct dc_table *t, const struct dc_job *job)
+bool dc_table_is_parked(struct dc_table *t, const struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
     bool parked = job->parked;
@@ -305,24 +307,24 @@ bool dc_table_parked(struct dc_table *t, const struct dc_job *job)
     return parked;
 }
 
-bool dc_table_unbegun(struct dc_table *t, const struct dc_job *job)
+bool dc_table_is_cancelled_in_queue(struct dc_table *t, const struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
-    bool unbegun = may_end(job);
+    bool unbegun = is_cancelled_in_queue(job);
     dc_monitor_unlock(&t->monitor);
     return unbegun;
 }
 
-void dc_table_report(struct dc_table *t, struct dc_job *job)
+void dc_table_notify_watchers(struct dc_table *t, struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
     dc_job_changed(t, job, true);
     dc_monitor_unlock(&t->monitor);
 }
 
-void dc_table_begin(struct dc_table *t, struct dc_job *job)
+void dc_table_start_without_slot(struct dc_table *t, struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
-    wait_over(t, job);
+    dequeue_job(t, job);
     dc_monitor_unlock(&t->monitor);
 }

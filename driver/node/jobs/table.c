@@ -96,8 +96,8 @@ __attribute__((noinline)) static void unref(struct dc_job *job)
         return;
     free(job->content);
     free(job->labels);
-    for (size_t i = 0; i < DC_LOGINS_MAX; i++)
-        dc_temporary_login_free(job->login[i]);
+    for (size_t i = 0; i < DC_CREDENTIALS_MAX; i++)
+        dc_temporary_credentials_free(job->credentials[i]);
     free(job);
 }
 
@@ -153,7 +153,7 @@ static bool has_ended(const struct dc_job *job)
     return dc_phase_ended(job->status.phase);
 }
 
-static struct dc_job *hold_job(struct dc_job *job)
+static struct dc_job *ref_job(struct dc_job *job)
 {
     job->refs++;
     return job;
@@ -168,7 +168,8 @@ static struct dc_job *find_job(const struct dc_table *t, const char *fill_id)
     return job;
 }
 
-static struct dc_job *writer_of(const struct dc_table *t, const struct dc_journal_record *r)
+static struct dc_job *find_volume_writer(const struct dc_table *t,
+                                         const struct dc_journal_record *r)
 {
     for (struct dc_job *job = t->jobs; job; job = job->next)
         if (!has_ended(job) && strcmp(job->record.driver, r->driver) == 0 &&
@@ -187,7 +188,7 @@ static void drop_job(struct dc_table *t, struct dc_job *job)
     t->n_ended -= has_ended(job);
     struct dc_fence *fence = get_fence(&t->fences, job->record.fill_id);
     if (fence) /* Without a fence, watchers miss the removal until they query this fill. */
-        fence->gone = t->news = ++t->change;
+        fence->removed_at_change = t->urgent_change = ++t->change;
     unref(job);
 }
 
@@ -209,7 +210,7 @@ static void forget_oldest(struct dc_table *t)
 /*
  * Returns true if `job` is non-NULL, has this generation and is not left over from a restart.
  */
-static bool is_this(const struct dc_job *job, int64_t generation)
+static bool is_same_attempt(const struct dc_job *job, int64_t generation)
 {
     return job && !job->recovering && job->record.generation == generation;
 }
@@ -217,14 +218,14 @@ static bool is_this(const struct dc_job *job, int64_t generation)
 static enum dc_admit admit_known(struct dc_table *t, struct dc_job *job, int64_t generation,
                                  struct dc_job **ret_other)
 {
-    if (is_this(job, generation)) {
-        *ret_other = hold_job(job);
+    if (is_same_attempt(job, generation)) {
+        *ret_other = ref_job(job);
         return DC_ADMIT_KNOWN;
     }
     if (!has_ended(job)) {
         job->cancel = true;
         dc_monitor_wake_all(&t->monitor);
-        *ret_other = hold_job(job);
+        *ret_other = ref_job(job);
         return DC_ADMIT_WAIT;
     }
     drop_job(t, job);
@@ -244,7 +245,7 @@ static int check_fence(struct dc_table *t, const struct dc_journal_record *r,
         return dc_fail(err, DC_FENCED, 0,
                        "fill %s: generation %lld is over, %lld has been seen", r->fill_id,
                        (long long)r->generation, (long long)fence->seen);
-    if (r->generation <= fence->cancelled && !is_this(same, r->generation))
+    if (r->generation <= fence->cancelled && !is_same_attempt(same, r->generation))
         return dc_fail(err, DC_FENCED, 0,
                        "fill %s: generation %lld has been cancelled or released", r->fill_id,
                        (long long)r->generation);
@@ -255,7 +256,8 @@ static int check_fence(struct dc_table *t, const struct dc_journal_record *r,
 /*
  * Enforces the limits on uploads and queued fills, so that one namespace cannot block others.
  */
-static int check_crowd(const struct dc_table *t, const struct dc_job *fresh, struct dc_err *err)
+static int check_queue_limits(const struct dc_table *t, const struct dc_job *fresh,
+                              struct dc_err *err)
 {
     unsigned all = 0, own = 0;
 
@@ -265,12 +267,12 @@ static int check_crowd(const struct dc_table *t, const struct dc_job *fresh, str
         all += counts;
         own += counts && dc_same_namespace(job->record.claim, fresh->record.claim);
     }
-    if (fresh->upload && !dc_fair_room(own, all, DC_TABLE_UPLOADS_MAX))
+    if (fresh->upload && !dc_fair_share_allows(own, all, DC_TABLE_UPLOADS_MAX))
         return dc_fail(err, DC_BUSY, 0,
                        "%u PVCs on this node are waiting for uploads, %u of them for this "
                        "namespace; finish some of those uploads",
                        all, own);
-    if (!fresh->upload && !dc_fair_room(own, all, DC_TABLE_WAITING_MAX))
+    if (!fresh->upload && !dc_fair_share_allows(own, all, DC_TABLE_WAITING_MAX))
         return dc_fail(err, DC_BUSY, 0,
                        "%u transfers are running and %u are queued on this node, %u of them "
                        "for this namespace; try again later",
@@ -278,30 +280,30 @@ static int check_crowd(const struct dc_table *t, const struct dc_job *fresh, str
     return 0;
 }
 
-static int check_room(struct dc_table *t, const struct dc_job *fresh,
-                      const struct dc_job *other, struct dc_err *err)
+static int check_can_add(struct dc_table *t, const struct dc_job *fresh,
+                         const struct dc_job *other, struct dc_err *err)
 {
     if (other)
         return dc_fail(err, DC_EXISTS, 0,
                        "volume %s is being written by fill %s (claim %s); cancel that one, or "
                        "wait until it has ended",
                        other->record.volume_id, other->record.fill_id, other->record.claim);
-    if (t->single && t->jobs)
+    if (t->single_fill && t->jobs)
         return dc_fail(err, DC_EXISTS, 0,
                        "this worker is for fill %s (claim %s) alone; start another worker",
                        t->jobs->record.fill_id, t->jobs->record.claim);
-    return check_crowd(t, fresh, err);
+    return check_queue_limits(t, fresh, err);
 }
 
 static void insert_job(struct dc_table *t, struct dc_job *fresh)
 {
     fresh->next = t->jobs;
-    t->jobs = hold_job(fresh);
+    t->jobs = ref_job(fresh);
     t->begun = true;
     struct dc_fence *fence = get_fence(&t->fences, fresh->record.fill_id);
     if (fence)
-        fence->gone = 0;
-    fresh->status.change = fresh->news = t->news = ++t->change;
+        fence->removed_at_change = 0;
+    fresh->status.change = fresh->urgent_change = t->urgent_change = ++t->change;
     dc_monitor_wake_all(&t->monitor);
 }
 
@@ -328,15 +330,15 @@ static enum dc_admit admit_job(struct dc_table *t, struct dc_job *fresh,
         if (answer != DC_ADMIT_NEW)
             return answer;
     }
-    other = writer_of(t, &fresh->record);
+    other = find_volume_writer(t, &fresh->record);
     if (other && other->recovering) {
-        *ret_other = hold_job(other);
+        *ret_other = ref_job(other);
         return DC_ADMIT_WAIT;
     }
-    if (check_room(t, fresh, other, err) != 0)
+    if (check_can_add(t, fresh, other, err) != 0)
         return DC_ADMIT_FAIL;
     insert_live(t, fresh);
-    dc_turn_queue(t, fresh);
+    dc_run_queue_add(t, fresh);
     fresh->status.waiting = true;
     t->n_waiting++;
     return DC_ADMIT_NEW;
@@ -359,7 +361,7 @@ static int cancel_job(struct dc_table *t, const char *fill_id, int64_t generatio
     if (job)
         job->cancel = true;
     dc_monitor_wake_all(&t->monitor);
-    *ret = job ? hold_job(job) : NULL;
+    *ret = job ? ref_job(job) : NULL;
     return 0;
 }
 
@@ -383,7 +385,7 @@ void dc_table_recover(struct dc_table *t, struct dc_job *fresh)
      * A job missing from the fill log cannot have been released, so report it. If out of
      * memory, report it to be safe.
      */
-    fresh->shown = told || !fence || fence->seen == 0;
+    fresh->visible = told || !fence || fence->seen == 0;
     if (fence)
         fence->seen = DC_MAX(fence->seen, fresh->record.generation);
     if (told)
@@ -394,7 +396,8 @@ void dc_table_recover(struct dc_table *t, struct dc_job *fresh)
     dc_monitor_unlock(&t->monitor);
 }
 
-void dc_table_remember(struct dc_table *t, const char *fill_id, int64_t seen, int64_t cancelled)
+void dc_table_restore_fence(struct dc_table *t, const char *fill_id, int64_t seen,
+                            int64_t cancelled)
 {
     dc_monitor_lock(&t->monitor);
     struct dc_fence *fence = get_fence(&t->fences, fill_id);
@@ -413,7 +416,7 @@ void dc_table_restore(struct dc_table *t, struct dc_job *fresh,
     if (ended) {
         fresh->status = *ended;
     } else {
-        fresh->recovering = fresh->shown = true;
+        fresh->recovering = fresh->visible = true;
         fresh->status.phase = DECANT__V1ALPHA1__FILL_PHASE__FAILED;
         dc_fail(&fresh->status.err, DC_RESTARTED, 0, DC_RESTARTED_TEXT);
     }
@@ -463,7 +466,7 @@ int dc_table_release(struct dc_table *t, const char *fill_id, struct dc_err *err
     if (job && has_ended(job))
         drop_job(t, job);
     else if (job && job->recovering)
-        job->shown = false;
+        job->visible = false;
     else if (job)
         rc = dc_fail(err, DC_PRECONDITION, 0, "fill %s still %s: cancel it first", fill_id,
                      job->status.waiting ? "waits for its turn" : "runs");
@@ -478,7 +481,7 @@ struct dc_job *dc_table_find(struct dc_table *t, const char *fill_id)
     dc_monitor_lock(&t->monitor);
     struct dc_job *job = find_job(t, fill_id);
     if (job)
-        job = dc_job_shown(job) ? hold_job(job) : NULL;
+        job = dc_job_is_visible(job) ? ref_job(job) : NULL;
     dc_monitor_unlock(&t->monitor);
     return job;
 }
@@ -513,23 +516,23 @@ bool dc_table_wait_idle(struct dc_table *t, uint32_t timeout_ms)
     return idle;
 }
 
-bool dc_table_over(struct dc_table *t)
+bool dc_table_is_finished(struct dc_table *t)
 {
     dc_monitor_lock(&t->monitor);
-    bool over = t->single && t->begun && !t->jobs;
+    bool over = t->single_fill && t->begun && !t->jobs;
     dc_monitor_unlock(&t->monitor);
     return over;
 }
 
 static void end_job(struct dc_table *t, struct dc_job *job, const struct dc_err *err)
 {
-    for (size_t i = 0; i < DC_LOGINS_MAX; i++)
-        dc_temporary_login_close(job->login[i]);
-    dc_hold_set(&job->memory, 0);
-    t->n_running -= job->turn;
+    for (size_t i = 0; i < DC_CREDENTIALS_MAX; i++)
+        dc_temporary_credentials_close(job->credentials[i]);
+    dc_job_reservation_set(&job->memory, 0);
+    t->n_running -= job->has_run_slot;
     t->n_waiting -= job->status.waiting;
-    job->turn = job->wants_turn = job->parked = job->status.waiting = false;
-    dc_turn_leave(t, job);
+    job->has_run_slot = job->wants_run_slot = job->parked = job->status.waiting = false;
+    dc_run_queue_leave(t, job);
     job->status.phase = err->kind == DC_OK ? DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED
                                            : DECANT__V1ALPHA1__FILL_PHASE__FAILED;
     job->status.err = *err;
@@ -539,7 +542,7 @@ static void end_job(struct dc_table *t, struct dc_job *job, const struct dc_err 
     t->n_live--;
     t->n_ended++;
     dc_job_changed(t, job, true);
-    if (!dc_job_shown(job))
+    if (!dc_job_is_visible(job))
         drop_job(t, job);
     else if (t->n_ended > DC_TABLE_ENDED_MAX)
         forget_oldest(t);
@@ -553,36 +556,37 @@ void dc_job_end(struct dc_table *t, struct dc_job *job, const struct dc_err *err
     dc_monitor_unlock(&t->monitor);
 }
 
-struct dc_job *dc_job_end_next(struct dc_table *t, struct dc_job *job, const struct dc_err *err)
+struct dc_job *dc_job_end_and_get_next(struct dc_table *t, struct dc_job *job,
+                                       const struct dc_err *err)
 {
     dc_monitor_lock(&t->monitor);
     end_job(t, job, err);
-    struct dc_job *next = dc_turn_give(t);
+    struct dc_job *next = dc_run_queue_assign_slots(t);
     dc_monitor_unlock(&t->monitor);
     return next;
 }
 
 /* --- Calls that wait for a job's end --- */
 
-bool dc_job_await(struct dc_table *t, struct dc_job *job)
+bool dc_job_add_waiter(struct dc_table *t, struct dc_job *job)
 {
     unsigned all = 0, own = 0;
 
     dc_monitor_lock(&t->monitor);
     for (const struct dc_job *other = t->jobs; other; other = other->next) {
-        all += other->awaited;
-        if (other->awaited > 0 && dc_same_namespace(other->record.claim, job->record.claim))
-            own += other->awaited;
+        all += other->n_waiters;
+        if (other->n_waiters > 0 && dc_same_namespace(other->record.claim, job->record.claim))
+            own += other->n_waiters;
     }
-    bool may = dc_fair_room(own, all, DC_TABLE_AWAITED_MAX);
-    job->awaited += may;
+    bool may = dc_fair_share_allows(own, all, DC_TABLE_AWAITED_MAX);
+    job->n_waiters += may;
     dc_monitor_unlock(&t->monitor);
     return may;
 }
 
-void dc_job_awaited(struct dc_table *t, struct dc_job *job)
+void dc_job_remove_waiter(struct dc_table *t, struct dc_job *job)
 {
     dc_monitor_lock(&t->monitor);
-    job->awaited--;
+    job->n_waiters--;
     dc_monitor_unlock(&t->monitor);
 }

@@ -30,7 +30,7 @@ struct dc_fence {
     int64_t seen; /* Highest generation seen by StartFill. Lower ones are rejected. */
     /* Highest generation cancelled or released. It and all lower ones are rejected. */
     int64_t cancelled;
-    uint64_t gone; /* Change number at which the fill left the table, or 0. */
+    uint64_t removed_at_change; /* Change number at which the fill left the table, or 0. */
     struct dc_fence *next;
 };
 
@@ -107,31 +107,32 @@ struct dc_job {
     /* The CSI driver that failed to attach a volume, or NULL. Points into `record`. */
     const char *refused_by;
     /* Set by the job's thread when the job should wait for another upload after this run. */
-    bool parks;
+    bool should_park;
     /*
      * Owned value of FillStatus.labels, or NULL. Private to the job's thread until the job has
      * succeeded.
      */
     char *labels;
     bool upload; /* The source is an upload. */
-    bool later;  /* An upload job without a volume. It waits for a client and never runs. */
+    /* An upload job without a volume. It waits for a client and never runs. */
+    bool attach_later;
     /* Temporary credentials, owned by the job and wiped when it ends. Entries may be NULL. */
-    struct dc_temporary_login *login[DC_LOGINS_MAX];
+    struct dc_temporary_login *credentials[DC_CREDENTIALS_MAX];
 
     /* The following fields are protected by the table's lock. */
     struct dc_job_status status;
     struct dc_volume_content *content; /* Metadata of an exported volume, or NULL. Owned. */
-    struct dc_hold memory;             /* A fill's memory reservation, held while it runs. */
+    struct dc_job_reservation memory;  /* A fill's memory reservation, held while it runs. */
     uint64_t since_ns;
     bool cancel, abandoned; /* `abandoned` means that there will be no further attempt. */
-    bool shown;             /* The controller has not yet released this recovered job. */
-    bool turn;              /* Holds a run slot. */
-    bool wants_turn;        /* The job's thread is waiting for a run slot. */
+    bool visible;           /* The controller has not yet released this recovered job. */
+    bool has_run_slot;      /* Holds a run slot. */
+    bool wants_run_slot;    /* The job's thread is waiting for a run slot. */
     bool parked;            /* Waits for an upload to begin, and needs no run slot. */
     uint64_t round;         /* Queue position. See run_queue.c. */
-    uint64_t news;          /* Number of the last change that watchers must get immediately. */
+    uint64_t urgent_change; /* Number of the last change that watchers must get immediately. */
     struct dc_request *req; /* Held here until a thread takes the job. */
-    unsigned refs, awaited; /* `awaited` counts the RPCs that wait for the job to end. */
+    unsigned refs, n_waiters; /* `n_waiters` counts the RPCs that wait for the job to end. */
     struct dc_job *next;
 };
 
@@ -141,14 +142,14 @@ struct dc_table {
     struct dc_fences fences;
     struct dc_budget memory; /* Set `memory.bytes` before adding the first job. */
     unsigned running_max;    /* 1 to DC_TABLE_RUNNING_MAX. Set before adding the first job. */
-    bool single;             /* Accept only one fill. Set before adding the first job. */
+    bool single_fill;        /* Accept only one fill. Set before adding the first job. */
     bool begun;              /* At least one fill has been added. */
     unsigned n_live;         /* Number of jobs that have not ended. */
     unsigned n_running, n_waiting, n_ended, n_pushing;
     _Atomic bool stopping; /* Written under the lock, but may be read without it. */
     uint64_t round;        /* Highest scheduling round that has been given a run slot. */
     /* Numbers of the last change, and of the last one that watchers must get immediately. */
-    uint64_t change, news;
+    uint64_t change, urgent_change;
     struct dc_node_metrics *metrics; /* May be NULL. Set before adding the first job. */
 };
 
@@ -202,7 +203,7 @@ bool dc_table_wait_idle(struct dc_table *t, uint32_t timeout_ms);
 /*
  * Returns true if the table accepts only one fill, and that fill has ended and been released.
  */
-bool dc_table_over(struct dc_table *t);
+bool dc_table_is_finished(struct dc_table *t);
 
 /* --- A job --- */
 
@@ -223,11 +224,12 @@ void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
                  uint32_t timeout_ms);
 
 /* Status setters. Call them from the job's thread or from its fill's event loop. */
-void dc_job_progress(struct dc_table *t, struct dc_job *job,
-                     const struct dc_fill_progress *progress);
+void dc_job_set_progress(struct dc_table *t, struct dc_job *job,
+                         const struct dc_fill_progress *progress);
 void dc_job_export_progress(struct dc_table *t, struct dc_job *job,
                             const struct dc_export_progress *progress);
-void dc_job_phase(struct dc_table *t, struct dc_job *job, Decant__V1alpha1__FillPhase phase);
+void dc_job_set_phase(struct dc_table *t, struct dc_job *job,
+                      Decant__V1alpha1__FillPhase phase);
 /* Stores a copy of the exported volume's metadata. Fails with DC_NO_MEMORY. */
 int dc_job_set_content(struct dc_table *t, struct dc_job *job,
                        const struct dc_volume_content *content, struct dc_err *err);
@@ -235,7 +237,7 @@ int dc_job_set_content(struct dc_table *t, struct dc_job *job,
 void dc_job_get_content(struct dc_table *t, const struct dc_job *job,
                         struct dc_volume_content *ret);
 /* Reports an error in the job's status without ending the job. */
-void dc_job_trouble(struct dc_table *t, struct dc_job *job, const struct dc_err *err);
+void dc_job_report_error(struct dc_table *t, struct dc_job *job, const struct dc_err *err);
 /*
  * Ends the job, successfully if `err` is DC_OK. A recovered job that was already released
  * leaves the table. Drops the caller's reference, because the table may be freed as soon as no
@@ -249,14 +251,14 @@ void dc_job_end(struct dc_table *t, struct dc_job *job, const struct dc_err *err
  * Stores references to at most `max` jobs that changed after change number `*since`, and
  * returns their count. Advances `*since`. If `news` is set, only urgent changes count.
  */
-size_t dc_table_changed(struct dc_table *t, bool news, uint64_t *since, struct dc_job **ret,
-                        size_t max);
+size_t dc_table_list_changed(struct dc_table *t, bool news, uint64_t *since,
+                             struct dc_job **ret, size_t max);
 /*
  * Lists the fills removed after change number `since`. The caller frees the list. Returns false
  * if it is incomplete for lack of memory.
  */
-bool dc_table_gone(struct dc_table *t, uint64_t since, Decant__V1alpha1__GoneFill ***ret,
-                   size_t *ret_n);
+bool dc_table_list_removed(struct dc_table *t, uint64_t since,
+                           Decant__V1alpha1__GoneFill ***ret, size_t *ret_n);
 
 /*
  * Records a change and wakes all waiters. If `news` is set, watchers report it immediately. The
@@ -264,9 +266,9 @@ bool dc_table_gone(struct dc_table *t, uint64_t since, Decant__V1alpha1__GoneFil
  */
 void dc_job_changed(struct dc_table *t, struct dc_job *job, bool news);
 /* Returns true if the job is reported to the controller. The caller holds the table's lock. */
-static inline bool dc_job_shown(const struct dc_job *job)
+static inline bool dc_job_is_visible(const struct dc_job *job)
 {
-    return !job->recovering || job->shown;
+    return !job->recovering || job->visible;
 }
 
 /* --- Limiting the RPCs that wait for a job to end --- */
@@ -277,11 +279,11 @@ static inline bool dc_job_shown(const struct dc_job *job)
  */
 #define DC_TABLE_AWAITED_MAX 64
 /*
- * Registers an RPC as waiting for this job, until dc_job_awaited(). Returns false if too many
- * are waiting.
+ * Registers an RPC as waiting for this job, until dc_job_remove_waiter(). Returns false if too
+ * many are waiting.
  */
-bool dc_job_await(struct dc_table *t, struct dc_job *job);
-void dc_job_awaited(struct dc_table *t, struct dc_job *job);
+bool dc_job_add_waiter(struct dc_table *t, struct dc_job *job);
+void dc_job_remove_waiter(struct dc_table *t, struct dc_job *job);
 
 /* --- Restoring jobs after a restart, before serving RPCs --- */
 
@@ -290,8 +292,8 @@ void dc_job_awaited(struct dc_table *t, struct dc_job *job);
     "the agent was restarted during the transfer; start it again to resume"
 
 /* Restores the highest started and cancelled generations of a fill. */
-void dc_table_remember(struct dc_table *t, const char *fill_id, int64_t seen,
-                       int64_t cancelled);
+void dc_table_restore_fence(struct dc_table *t, const char *fill_id, int64_t seen,
+                            int64_t cancelled);
 /*
  * Restores an unreleased fill with its final status. If `ended` is NULL, the fill was
  * interrupted: it reports DC_RESTARTED, and a StartFill of the same generation resumes it.

@@ -16,14 +16,14 @@
 #include "rpc/rpc.h"
 #include "sandbox/task.h"
 
-struct asked {
+struct call_context {
     struct dc_agent *agent;
     struct dc_rpc_call *call;
 };
 
 static bool is_stopped(void *arg)
 {
-    const struct asked *a = arg;
+    const struct call_context *a = arg;
 
     return dc_rpc_cancelled(a->call) || a->agent->table->stopping;
 }
@@ -32,7 +32,7 @@ int dc_node_serve_object(void *service, struct dc_rpc_call *call, const Protobuf
                          ProtobufCMessage *reply, struct dc_err *err)
 {
     const Decant__V1alpha1__Source *object = dc_objects_source(msg);
-    struct asked a = {.agent = service, .call = call};
+    struct call_context a = {.agent = service, .call = call};
     struct dc_task_call task = {.stopped = is_stopped, .arg = &a};
     dc_autofree const char **headers = NULL;
 
@@ -43,7 +43,7 @@ int dc_node_serve_object(void *service, struct dc_rpc_call *call, const Protobuf
         dc_loop_new(&task.loop, err) != 0)
         return dc_fail_known_method(err);
     dc_address_policy_apply(&a.agent->policy, &task.server);
-    const int rc = dc_objects_call(&a.agent->confinement, task, msg, reply, err);
+    const int rc = dc_objects_call(&a.agent->sandboxing, task, msg, reply, err);
     dc_loop_free(task.loop);
     return rc == 0 ? 0 : dc_fail_known_method(err);
 }

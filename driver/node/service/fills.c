@@ -14,14 +14,14 @@
 #include "rpc/fill_error.h"
 #include "rpc/legacy_export.h"
 
-#define FILL_ID_IS "expected 1 to %d letters, digits, '-', '_' or '.', not first"
+#define FILL_ID_HINT "expected 1 to %d letters, digits, '-', '_' or '.', not first"
 
 /* How long StartFill waits for an older job to end. Shorter than the client's timeout. */
 #define START_WAIT_MS 10000u
 /* Placeholder driver name for an upload job that has no volume yet. */
 #define LATER_DRIVER "later"
 /* How often a waiting handler checks whether its call was cancelled. */
-#define LOOK_MS 200u
+#define POLL_MS 200u
 
 /* Writes the job's status to `reply`, which is an empty FillStatus or ExportStatus. */
 static int reply_status(struct dc_agent *agent, const struct dc_job *job,
@@ -56,19 +56,19 @@ static bool wait_ended(struct dc_agent *agent, struct dc_rpc_call *call, struct 
         if (dc_phase_ended(ret->phase) || dc_rpc_cancelled(call) || dc_clock_ns() >= until_ns ||
             dc_table_stopping(agent->table))
             break;
-        if (!waits && !dc_job_await(agent->table, job))
+        if (!waits && !dc_job_add_waiter(agent->table, job))
             break;
         waits = true;
-        dc_job_wait(agent->table, job, ret->version, LOOK_MS);
+        dc_job_wait(agent->table, job, ret->version, POLL_MS);
     }
     if (waits)
-        dc_job_awaited(agent->table, job);
+        dc_job_remove_waiter(agent->table, job);
     return dc_phase_ended(ret->phase);
 }
 
 /* Waits for a conflicting job to end, or fails with DC_BUSY. Drops the reference to `other`. */
-static int wait_other(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *other,
-                      uint64_t until_ns, struct dc_err *err)
+static int wait_for_conflicting_job(struct dc_agent *agent, struct dc_rpc_call *call,
+                                    struct dc_job *other, uint64_t until_ns, struct dc_err *err)
 {
     struct dc_job_status v;
     bool gone = wait_ended(agent, call, other, until_ns, &v);
@@ -97,11 +97,11 @@ static int accept_job(struct dc_agent *agent, struct dc_job *fresh, struct dc_re
     return reply_status(agent, fresh, reply, err);
 }
 
-static int set_logins(struct dc_job *job, const struct dc_request *req, struct dc_err *err)
+static int set_credentials(struct dc_job *job, const struct dc_request *req, struct dc_err *err)
 {
-    for (size_t i = 0; i < DC_LOGINS_MAX; i++)
-        if (job->login[i] && req->login[i].header &&
-            dc_temporary_login_set(job->login[i], &req->login[i], err) != 0)
+    for (size_t i = 0; i < DC_CREDENTIALS_MAX; i++)
+        if (job->credentials[i] && req->credentials[i].header &&
+            dc_temporary_credentials_set(job->credentials[i], &req->credentials[i], err) != 0)
             return -1;
     return 0;
 }
@@ -116,10 +116,10 @@ static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
     int rc = 0;
 
     while ((answer = dc_table_admit(agent->table, fresh, &other, err)) == DC_ADMIT_WAIT) {
-        if (dc_table_unbegun(agent->table, other))
-            dc_upload_stay(agent, other);
-        dc_jobs_turn(agent); /* Ends the other job if it is still queued. */
-        if (wait_other(agent, call, other, until, err) != 0) {
+        if (dc_table_is_cancelled_in_queue(agent->table, other))
+            dc_upload_keep_for_next_job(agent, other);
+        dc_jobs_schedule(agent); /* Ends the other job if it is still queued. */
+        if (wait_for_conflicting_job(agent, call, other, until, err) != 0) {
             dc_request_free(req);
             return -1;
         }
@@ -127,7 +127,7 @@ static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
     if (answer == DC_ADMIT_NEW)
         return accept_job(agent, fresh, req, reply, err);
     if (answer == DC_ADMIT_KNOWN)
-        rc = set_logins(other, req, err);
+        rc = set_credentials(other, req, err);
     dc_request_free(req);
     if (answer == DC_ADMIT_FAIL)
         return -1;
@@ -169,21 +169,22 @@ static int record_served(const struct dc_agent *agent, const struct dc_request *
     (void)snprintf(ret->driver, sizeof ret->driver, "%s", DC_NO_TARGET_DRIVER);
     (void)snprintf(ret->volume_id, sizeof ret->volume_id, "%s", ret->fill_id);
     (void)snprintf(ret->source_volume.volume_id, sizeof ret->source_volume.volume_id, "%s",
-                   agent->local);
+                   agent->local_volume);
     (void)snprintf(ret->source_volume.paths.target, sizeof ret->source_volume.paths.target,
-                   "%s", agent->local);
+                   "%s", agent->local_volume);
     return check_mode("source.volume.volume", req->source_volume.block, agent->local_block,
                       err);
 }
 
 /* Finds the path of this fill's volume in a worker pod. */
-static int find_local(const struct dc_agent *agent, struct dc_journal_record *ret,
-                      bool *ret_block, struct dc_err *err)
+static int find_local_volume(const struct dc_agent *agent, struct dc_journal_record *ret,
+                             bool *ret_block, struct dc_err *err)
 {
     char *path = ret->volume_id;
-    int n = agent->local_many
-                ? snprintf(path, sizeof ret->volume_id, "%s/%s", agent->local, ret->fill_id)
-                : snprintf(path, sizeof ret->volume_id, "%s", agent->local);
+    int n =
+        agent->local_many
+            ? snprintf(path, sizeof ret->volume_id, "%s/%s", agent->local_volume, ret->fill_id)
+            : snprintf(path, sizeof ret->volume_id, "%s", agent->local_volume);
 
     if (n < 0 || (size_t)n >= sizeof ret->volume_id)
         return dc_fail(err, DC_BAD_INPUT, 0, "volume %s: expected a path of at most %zu bytes",
@@ -214,19 +215,19 @@ static int record_local(const struct dc_agent *agent, const struct dc_request *r
     if (agent->local_serves)
         return record_served(agent, req, ret, err);
     (void)snprintf(ret->driver, sizeof ret->driver, "local");
-    if (find_local(agent, ret, &block, err) != 0 ||
+    if (find_local_volume(agent, ret, &block, err) != 0 ||
         check_mode("volume", req->volume.block, block, err) != 0)
         return -1;
     return record_local_source(agent, req, &ret->source_volume, err);
 }
 
-static int record_of(const struct dc_agent *agent, const struct dc_request *req,
-                     struct dc_journal_record *ret, struct dc_err *err)
+static int build_journal_record(const struct dc_agent *agent, const struct dc_request *req,
+                                struct dc_journal_record *ret, struct dc_err *err)
 {
     *ret = (struct dc_journal_record){.generation = req->generation};
     (void)snprintf(ret->fill_id, sizeof ret->fill_id, "%s", req->id);
     (void)snprintf(ret->claim, sizeof ret->claim, "%s", req->claim);
-    if (agent->local)
+    if (agent->local_volume)
         return record_local(agent, req, ret, err);
     /*
      * Jobs without a target volume get a unique placeholder, so that they conflict with no
@@ -250,17 +251,17 @@ static int record_of(const struct dc_agent *agent, const struct dc_request *req,
     return dc_csi_paths(agent->kubelet_dir, volume, req->id, &ret->paths, err);
 }
 
-static int keep_logins(struct dc_job *job, struct dc_request *req, struct dc_err *err)
+static int keep_credentials(struct dc_job *job, struct dc_request *req, struct dc_err *err)
 {
-    for (size_t i = 0; i < DC_LOGINS_MAX; i++) {
-        if (!req->login[i].header)
+    for (size_t i = 0; i < DC_CREDENTIALS_MAX; i++) {
+        if (!req->credentials[i].header)
             continue;
-        job->login[i] = dc_temporary_login_new();
-        if (!job->login[i])
+        job->credentials[i] = dc_temporary_credentials_new();
+        if (!job->credentials[i])
             return dc_fail(err, DC_NO_MEMORY, 0, "login");
     }
-    req->source.login = req->destination.login = job->login[0];
-    return set_logins(job, req, err);
+    req->source.login = req->destination.login = job->credentials[0];
+    return set_credentials(job, req, err);
 }
 
 /* Takes ownership of `req`, even on failure. */
@@ -269,16 +270,17 @@ static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
 {
     struct dc_journal_record record;
     struct dc_job *fresh =
-        record_of(agent, req, &record, err) == 0 ? dc_job_new(&record) : NULL;
+        build_journal_record(agent, req, &record, err) == 0 ? dc_job_new(&record) : NULL;
 
-    if (!fresh || keep_logins(fresh, req, err) != 0) {
+    if (!fresh || keep_credentials(fresh, req, err) != 0) {
         dc_job_unref(agent->table, fresh);
         dc_request_free(req);
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_NO_MEMORY, 0, "fill");
     }
     fresh->kind = req->kind;
-    fresh->upload = req->kind == DC_JOB_FILL && dc_source_has(&req->source, DC_TRAIT_UPLOAD);
-    fresh->later = req->kind == DC_JOB_FILL && req->msg->attach_later;
+    fresh->upload =
+        req->kind == DC_JOB_FILL && dc_source_has_trait(&req->source, DC_TRAIT_UPLOAD);
+    fresh->attach_later = req->kind == DC_JOB_FILL && req->msg->attach_later;
     int rc = admit_job(agent, call, fresh, req, reply, err);
     dc_job_unref(agent->table, fresh);
     return rc;
@@ -290,7 +292,7 @@ static int start_export(struct dc_agent *agent, struct dc_rpc_call *call,
 {
     struct dc_request *req;
 
-    if (dc_request_new_export(msg, agent->local, &req, err) != 0)
+    if (dc_request_new_export(msg, agent->local_volume, &req, err) != 0)
         return -1;
     return start_job(agent, call, req, reply, err);
 }
@@ -314,11 +316,11 @@ static int on_start_fill(void *service, struct dc_rpc_call *call, const Protobuf
     struct dc_request *req;
 
     if (fill->lend && fill->lend->export) {
-        if (dc_export_request_from_released(fill, &export, err) != 0)
+        if (dc_export_request_from_legacy(fill, &export, err) != 0)
             return dc_wrap(err, "StartFill");
         return start_export(agent, call, &export.request, reply, err);
     }
-    if (dc_request_new(fill, agent->local, &req, err) != 0)
+    if (dc_request_new(fill, agent->local_volume, &req, err) != 0)
         return -1;
     dc_address_policy_apply(&agent->policy, &req->source);
     return start_job(agent, call, req, reply, err);
@@ -367,13 +369,13 @@ static int on_cancel(void *service, struct dc_rpc_call *call, const ProtobufCMes
     struct dc_job_status v;
 
     if (!dc_fill_id_valid(req->fill_id))
-        return dc_fail(err, DC_BAD_INPUT, 0, "CancelFill: fill_id is not valid: " FILL_ID_IS,
+        return dc_fail(err, DC_BAD_INPUT, 0, "CancelFill: fill_id is not valid: " FILL_ID_HINT,
                        DC_FILL_ID_MAX);
     if (req->abandons)
         abandon_job(agent->table, req->fill_id, req->generation);
     if (dc_table_cancel(agent->table, req->fill_id, req->generation, &job, err) != 0)
         return -1;
-    dc_jobs_turn(agent);
+    dc_jobs_schedule(agent);
     if (dc_record_cancelled(agent, req->fill_id, req->generation, err) != 0) {
         dc_job_unref(agent->table, job);
         return -1;
@@ -405,7 +407,7 @@ static int on_release(void *service, struct dc_rpc_call *call, const ProtobufCMe
 
     (void)call, (void)reply;
     if (!dc_fill_id_valid(req->fill_id))
-        return dc_fail(err, DC_BAD_INPUT, 0, "ReleaseFill: fill_id is not valid: " FILL_ID_IS,
+        return dc_fail(err, DC_BAD_INPUT, 0, "ReleaseFill: fill_id is not valid: " FILL_ID_HINT,
                        DC_FILL_ID_MAX);
     int64_t seen = dc_table_last_generation(agent->table, req->fill_id);
     if (dc_table_release(agent->table, req->fill_id, err) != 0)

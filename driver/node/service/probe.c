@@ -38,7 +38,7 @@ static int fill_response(const struct dc_probe_run *p, Decant__V1alpha1__ProbeSo
                          struct dc_err *err)
 {
     if (p->has_info) {
-        /* An optional "VARIANT\n" precedes the version. See dc_probe_ask_version(). */
+        /* An optional "VARIANT\n" precedes the version. See dc_probe_request_version(). */
         const char *end = strchr(p->version, '\n');
 
         r->format = strdup(p->info.format);
@@ -118,25 +118,25 @@ static void probe_as_exact(struct dc_probe_run *p, const Decant__V1alpha1__Exact
         p->info.virtual_bytes = exact->size;
 }
 
-static bool is_given_up(void *arg)
+static bool is_call_cancelled(void *arg)
 {
     return dc_rpc_cancelled(arg);
 }
 
 static void probe_checksum(struct dc_probe_run *p, struct dc_rpc_call *call, const char *name)
 {
-    const struct dc_checksum_file file = {&p->spec, name, is_given_up, call};
+    const struct dc_checksum_file file = {&p->spec, name, is_call_cancelled, call};
 
     if (name[0] && p->err.kind == DC_OK)
-        (void)dc_checksum_file_read(p->confinement, &file, p->info.digest, &p->err);
+        (void)dc_checksum_file_read(p->sandboxing, &file, p->info.digest, &p->err);
 }
 
-static void probe_folders(struct dc_agent *agent, const Decant__V1alpha1__Files *files,
-                          struct dc_probe_run *p)
+static void probe_directories(struct dc_agent *agent, const Decant__V1alpha1__Files *files,
+                              struct dc_probe_run *p)
 {
-    DC_AUTO(dc_folders_done) struct dc_folders folders = {0};
+    DC_AUTO(dc_directories_done) struct dc_directories directories = {0};
 
-    dc_folders_probe(&folders, agent, files, p);
+    dc_directories_probe(&directories, agent, files, p);
 }
 
 int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
@@ -146,23 +146,23 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
         (const Decant__V1alpha1__ProbeSourceRequest *)msg;
     struct dc_agent *agent = service;
     struct dc_probe_run p = {
-        .asks_version = req->asks_version, .is_stopped = is_given_up, .arg = call};
+        .asks_version = req->asks_version, .is_stopped = is_call_cancelled, .arg = call};
     const char **made = NULL;
 
     if (dc_request_source(req->source, req->content_type, &p.spec, &made, &p.err) != 0)
         return fill_response(&p, (Decant__V1alpha1__ProbeSourceResponse *)reply, err);
     dc_autofree const char **headers = made; /* Freed on return. `p.spec` points to it. */
     (void)headers;
-    if (dc_source_has(&p.spec, DC_TRAIT_UPLOAD))
+    if (dc_source_has_trait(&p.spec, DC_TRAIT_UPLOAD))
         return dc_fail(err, DC_BAD_INPUT, 0, "an upload is inspected when it arrives");
-    if (dc_source_has(&p.spec, DC_TRAIT_VOLUME))
+    if (dc_source_has_trait(&p.spec, DC_TRAIT_VOLUME))
         return dc_fail(err, DC_BAD_INPUT, 0, "a volume is inspected when it is attached");
-    if (dc_source_has(&p.spec, DC_TRAIT_ZEROS))
+    if (dc_source_has_trait(&p.spec, DC_TRAIT_ZEROS))
         return answer_blank((Decant__V1alpha1__ProbeSourceResponse *)reply, err);
     p.spec.probe_bytes = req->reads_layers ? DC_FILES_PROBE_BYTES : 0;
     dc_address_policy_apply(&agent->policy, &p.spec);
-    if (dc_has_folders(req->source->files))
-        probe_folders(agent, req->source->files, &p);
+    if (dc_has_directories(req->source->files))
+        probe_directories(agent, req->source->files, &p);
     else
         dc_probe_run(agent, &p);
     if (p.cancelled)

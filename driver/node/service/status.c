@@ -154,7 +154,7 @@ Decant__V1alpha1__ExportStatus *dc_export_status_new(struct dc_agent *agent,
 /* --- Fill status --- */
 
 /* Returns true at most once per DC_CHECKPOINT_LARGE_MS, to rate-limit large checkpoints. */
-static bool is_large_due(struct dc_agent *agent)
+static bool is_large_checkpoint_due(struct dc_agent *agent)
 {
     uint64_t last = atomic_load(&agent->checkpoint_ns), now = dc_clock_ns();
 
@@ -168,7 +168,7 @@ char *dc_checkpoint_report(struct dc_agent *agent, const struct dc_job *job)
     dc_autofree char *text = job->upload ? dc_upload_checkpoint(agent, job)
                                          : dc_checkpoint_read(agent->state_dir, id, false);
 
-    if (text && strlen(text) > DC_CHECKPOINT_SMALL && !is_large_due(agent))
+    if (text && strlen(text) > DC_CHECKPOINT_SMALL && !is_large_checkpoint_due(agent))
         return NULL;
     return dc_steal(text);
 }
@@ -216,14 +216,14 @@ static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
          */
         bool unused = p->upload && p->upload->volume == DECANT__V1ALPHA1__VOLUME_USE__UNUSED;
 
-        ret->starts_over =
-            p->agent->local && job->upload && (unused || p->now.err.kind == DC_RESTARTED);
+        ret->starts_over = p->agent->local_volume && job->upload &&
+                           (unused || p->now.err.kind == DC_RESTARTED);
         return true;
     }
     ret->download_waits = now->waits;
     /* Both enums have the same values. */
     ret->waits_for = (Decant__V1alpha1__FillWait)now->waits_for;
-    p->checkpoint = p->agent->local ? dc_checkpoint_report(p->agent, job) : NULL;
+    p->checkpoint = p->agent->local_volume ? dc_checkpoint_report(p->agent, job) : NULL;
     if (p->checkpoint)
         ret->checkpoint = p->checkpoint;
     return true;
@@ -234,13 +234,13 @@ Decant__V1alpha1__FillStatus *dc_fill_status_new(struct dc_agent *agent,
 {
     DC_AUTO(free_parts) struct parts p = {.agent = agent, .job = job};
     Decant__V1alpha1__ExportStatus export;
-    struct dc_released_status_view view;
+    struct dc_legacy_status_view view;
 
     if (!read_job(&p))
         return NULL;
     if (job->kind == DC_JOB_EXPORT) {
         describe_export(&p, &export);
-        dc_export_status_to_released(&export, &view);
+        dc_export_status_to_legacy(&export, &view);
     } else if (!describe_fill(&p, &view.status)) {
         return NULL;
     }

@@ -102,10 +102,10 @@ int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessag
  * kind.
  */
 
-#define NEWS_MS     20u  /* Minimum interval between urgent updates. */
+#define URGENT_MS   20u  /* Minimum interval between urgent updates. */
 #define PROGRESS_MS 200u /* Minimum interval between progress updates. */
 /* How often a handler checks whether its call was cancelled. */
-#define LOOK_MS 1000u
+#define POLL_MS 1000u
 /* Fills per message. Even with two errors per fill, a message stays well below 1 MiB. */
 #define FILLS_MAX 256u
 /*
@@ -121,8 +121,9 @@ struct watch {
     struct dc_rpc_call *call;
     struct dc_job **jobs; /* Scratch array of DC_TABLE_MAX entries. */
     bool begun;           /* The initial list has been sent. */
-    uint64_t news, all;   /* Last change numbers sent: urgent, and of any kind. */
-    uint64_t news_ns, all_ns;
+    /* Last change numbers sent: urgent, and of any kind. */
+    uint64_t sent_urgent_change, sent_change;
+    uint64_t sent_urgent_ns, all_ns;
 };
 
 static int send_update(struct watch *w, fills_update *update, struct dc_err *err)
@@ -186,20 +187,21 @@ static int send_changes(struct watch *w, bool news, struct dc_err *err)
     DC_AUTO(update_free) fills_update *update = update_new();
     struct dc_table *t = w->agent->table;
     bool first = !w->begun;
-    uint64_t told = w->news;
+    uint64_t told = w->sent_urgent_change;
 
     if (!update)
         return dc_fail(err, DC_NO_MEMORY, 0, "update");
-    w->news_ns = dc_clock_ns();
-    size_t n = dc_table_changed(t, news, news ? &w->news : &w->all, w->jobs, DC_TABLE_MAX);
+    w->sent_urgent_ns = dc_clock_ns();
+    size_t n = dc_table_list_changed(t, news, news ? &w->sent_urgent_change : &w->sent_change,
+                                     w->jobs, DC_TABLE_MAX);
     if (!news) {
-        w->news = w->all;
-        w->all_ns = w->news_ns;
+        w->sent_urgent_change = w->sent_change;
+        w->all_ns = w->sent_urgent_ns;
     }
     if (add_all(w, n, update, err) != 0)
         return -1;
     /* List removals last, so that a fill removed in the meantime is reported as gone. */
-    if (!first && !dc_table_gone(t, told, &update->gone, &update->n_gone))
+    if (!first && !dc_table_list_removed(t, told, &update->gone, &update->n_gone))
         return dc_fail(err, DC_NO_MEMORY, 0, "update");
     w->begun = true;
     update->complete = first;
@@ -217,16 +219,16 @@ static bool await_change(struct watch *w, bool *ret_news)
 
     dc_monitor_lock(&t->monitor);
     while (!due && !t->stopping && !dc_rpc_cancelled(w->call)) {
-        uint64_t now = dc_clock_ns(), until = now + LOOK_MS * DC_NS_PER_MS;
-        uint64_t news = w->news_ns + NEWS_MS * DC_NS_PER_MS;
+        uint64_t now = dc_clock_ns(), until = now + POLL_MS * DC_NS_PER_MS;
+        uint64_t news = w->sent_urgent_ns + URGENT_MS * DC_NS_PER_MS;
         uint64_t all = w->all_ns + PROGRESS_MS * DC_NS_PER_MS;
 
-        if (t->news > w->news)
+        if (t->urgent_change > w->sent_urgent_change)
             until = DC_MIN(until, news);
-        if (t->change > w->all)
+        if (t->change > w->sent_change)
             until = DC_MIN(until, all);
         due = until <= now;
-        *ret_news = t->change <= w->all || all > now;
+        *ret_news = t->change <= w->sent_change || all > now;
         if (!due)
             (void)dc_monitor_wait_until(&t->monitor, until);
     }

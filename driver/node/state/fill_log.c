@@ -64,7 +64,7 @@ static struct known *fills_find(const struct fills *f, const char *fill_id)
 }
 
 /* Returns a slot for another fill, evicting the least recently updated one if necessary. */
-static struct known *fills_room(struct fills *f)
+static struct known *allocate_entry(struct fills *f)
 {
     if (f->n == DC_FILL_LOG_FILLS_MAX) {
         struct known *oldest = f->v;
@@ -90,7 +90,7 @@ static int fills_add(struct fills *f, const struct dc_fill_log_entry *line, stru
     struct known *known = fills_find(f, line->fill_id);
 
     if (!known) {
-        known = fills_room(f);
+        known = allocate_entry(f);
         if (!known)
             return dc_fail(err, DC_NO_MEMORY, 0, "fills of before");
         *known = (struct known){0};
@@ -114,7 +114,7 @@ static int fills_parse(struct fills *f, char *text, struct dc_err *err)
         struct dc_err why = {0};
 
         *end = '\0';
-        if (dc_fill_log_line_read(line, &entry, &why) != 0)
+        if (dc_fill_log_parse_line(line, &entry, &why) != 0)
             f->bad++;
         else if (fills_add(f, &entry, err) != 0)
             return -1;
@@ -139,12 +139,12 @@ static int fills_load(int dir, struct fills *ret, struct dc_err *err)
 
 /* --- Writing --- */
 
-static int open_end(struct dc_fill_log *l, struct dc_err *err)
+static int open_for_append(struct dc_fill_log *l, struct dc_err *err)
 {
     int fd = openat(l->dir, NAME, O_WRONLY | O_APPEND | O_CLOEXEC | O_NOFOLLOW);
 
     if (fd < 0)
-        return dc_fail(err, dc_file_kind(errno), errno, "open " NAME);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "open " NAME);
     dc_close_at(&l->fd);
     l->fd = fd;
     return 0;
@@ -154,18 +154,18 @@ static int open_end(struct dc_fill_log *l, struct dc_err *err)
  * Rewrites the log with one line per fill. The caller holds both locks, unless `l` is not
  * shared yet.
  */
-static int write_anew(struct dc_fill_log *l, const struct fills *f, struct dc_err *err)
+static int write_compacted(struct dc_fill_log *l, const struct fills *f, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(FILE_MAX);
 
     for (size_t i = 0; i < f->n; i++) {
-        dc_autofree char *line = dc_fill_log_line(&f->v[i].entry);
+        dc_autofree char *line = dc_fill_log_format_line(&f->v[i].entry);
 
         if (!line || !dc_buf_adds(&text, line))
             return dc_fail(err, DC_NO_MEMORY, 0, NAME);
     }
     if (dc_file_write(l->dir, NAME, text.data ? text.data : "", err) != 0 ||
-        open_end(l, err) != 0)
+        open_for_append(l, err) != 0)
         return -1;
     l->bytes = text.len;
     l->lines = (unsigned)f->n;
@@ -176,7 +176,7 @@ static int rewrite_log(struct dc_fill_log *l, struct dc_err *err)
 {
     DC_AUTO(fills_done) struct fills f = {0};
 
-    return fills_load(l->dir, &f, err) == 0 ? write_anew(l, &f, err) : -1;
+    return fills_load(l->dir, &f, err) == 0 ? write_compacted(l, &f, err) : -1;
 }
 
 /*
@@ -198,7 +198,7 @@ static int append_line(struct dc_fill_log *l, const char *line, uint64_t *ret_nu
     /* Force a compaction, which drops the partial line. */
     if (n > 0 && ftruncate(l->fd, (off_t)l->bytes) != 0)
         l->lines = DC_FILL_LOG_LINES_MAX;
-    return dc_fail(err, dc_file_kind(sys), sys, "write " NAME);
+    return dc_fail(err, dc_file_error_kind(sys), sys, "write " NAME);
 }
 
 static int flush_lines(struct dc_fill_log *l, uint64_t number, struct dc_err *err)
@@ -216,7 +216,7 @@ static int flush_lines(struct dc_fill_log *l, uint64_t number, struct dc_err *er
     }
     pthread_mutex_unlock(&l->write);
     if (!done && fdatasync(l->fd) != 0) {
-        rc = dc_fail(err, dc_file_kind(errno), errno, "flush " NAME);
+        rc = dc_fail(err, dc_file_error_kind(errno), errno, "flush " NAME);
         /*
          * The kernel reports a writeback error only once, so the next flush must rewrite the
          * file.
@@ -232,7 +232,7 @@ static int flush_lines(struct dc_fill_log *l, uint64_t number, struct dc_err *er
 int dc_fill_log_add(struct dc_fill_log *l, const struct dc_fill_log_entry *entry,
                     struct dc_err *err)
 {
-    dc_autofree char *line = dc_fill_log_line(entry);
+    dc_autofree char *line = dc_fill_log_format_line(entry);
     uint64_t number = 0;
 
     if (!line)
@@ -248,7 +248,7 @@ int dc_fill_log_add(struct dc_fill_log *l, const struct dc_fill_log_entry *entry
 
 /* --- Open and close --- */
 
-static void ledger_free_at(struct dc_fill_log **l)
+static void fill_log_free_at(struct dc_fill_log **l)
 {
     dc_fill_log_free(*l);
 }
@@ -258,7 +258,7 @@ int dc_fill_log_open(const char *dir,
                      struct dc_fill_log **ret, struct dc_err *err)
 {
     DC_AUTO(fills_done) struct fills f = {0};
-    DC_AUTO(ledger_free_at) struct dc_fill_log *l = calloc(1, sizeof *l);
+    DC_AUTO(fill_log_free_at) struct dc_fill_log *l = calloc(1, sizeof *l);
     char bad[16];
 
     if (!l)
@@ -269,7 +269,7 @@ int dc_fill_log_open(const char *dir,
     l->dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (l->dir < 0)
         return dc_fail(err, DC_DEVICE, errno, "open the state directory %s", dir);
-    if (fills_load(l->dir, &f, err) != 0 || write_anew(l, &f, err) != 0)
+    if (fills_load(l->dir, &f, err) != 0 || write_compacted(l, &f, err) != 0)
         return dc_wrap(err, "%s", dir);
     if (f.bad > 0) {
         (void)snprintf(bad, sizeof bad, "%u", f.bad);
@@ -335,7 +335,7 @@ static const struct {
     TEXT("diskFile", outcome.disk_file),
 };
 
-char *dc_fill_log_line(const struct dc_fill_log_entry *entry)
+char *dc_fill_log_format_line(const struct dc_fill_log_entry *entry)
 {
     dc_autojson json_t *j = json_object();
 
@@ -374,7 +374,7 @@ static bool take_number(const json_t *j, const char *key, char *ret)
     return json_is_integer(value) && n >= 0;
 }
 
-int dc_fill_log_line_read(const char *line, struct dc_fill_log_entry *ret, struct dc_err *err)
+int dc_fill_log_parse_line(const char *line, struct dc_fill_log_entry *ret, struct dc_err *err)
 {
     dc_autojson json_t *j = NULL;
     struct dc_fill_log_entry e = {0};

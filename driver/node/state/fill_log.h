@@ -79,8 +79,8 @@ bool dc_fill_log_is_open(const struct dc_fill_log_entry *entry);
  * Formats a newline-terminated line, omitting zero and empty fields. The caller frees it.
  * Returns NULL if out of memory.
  */
-char *dc_fill_log_line(const struct dc_fill_log_entry *entry);
+char *dc_fill_log_format_line(const struct dc_fill_log_entry *entry);
 /* Parses a line without its newline. Fails with DC_CORRUPT. */
-int dc_fill_log_line_read(const char *line, struct dc_fill_log_entry *ret, struct dc_err *err);
+int dc_fill_log_parse_line(const char *line, struct dc_fill_log_entry *ret, struct dc_err *err);
 /* Merges `line` into `into`. Higher generations win, together with their outcomes. */
 void dc_fill_log_merge(struct dc_fill_log_entry *into, const struct dc_fill_log_entry *line);

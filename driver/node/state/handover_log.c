@@ -21,7 +21,7 @@ static pthread_mutex_t rotation_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static int fail_file(const char *doing, struct dc_err *err)
 {
-    return dc_fail(err, dc_file_kind(errno), errno,
+    return dc_fail(err, dc_file_error_kind(errno), errno,
                    "cannot %s " CURRENT " in the state directory", doing);
 }
 

@@ -64,7 +64,7 @@ static int open_dir(const char *dir, struct dc_err *err)
                    : dc_fail(err, DC_DEVICE, errno, "open the journal's directory %s", dir);
 }
 
-static void name_of(const char *fill_id, char ret[NAME_SIZE])
+static void format_record_name(const char *fill_id, char ret[NAME_SIZE])
 {
     (void)snprintf(ret, NAME_SIZE, "%s" SUFFIX, fill_id);
 }
@@ -97,8 +97,8 @@ static json_t *source_volume_json(const struct dc_journal_source *o)
 {
     return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "driver", o->driver, "volume",
                      o->volume_id, "staging", o->paths.staging, "target", o->paths.target,
-                     "step", dc_csi_step_name(o->reach.step), "stages",
-                     staging_text(o->reach.staging));
+                     "step", dc_csi_step_name(o->attach_progress.step), "stages",
+                     staging_text(o->attach_progress.staging));
 }
 
 int dc_journal_save(const char *dir, const struct dc_journal_record *r, struct dc_err *err)
@@ -110,8 +110,8 @@ int dc_journal_save(const char *dir, const struct dc_journal_record *r, struct d
                   r->source_volume.driver[0] ? VERSION : VERSION_2, "fill", r->fill_id,
                   "generation", (json_int_t)r->generation, "claim", r->claim, "driver",
                   r->driver, "volume", r->volume_id, "staging", r->paths.staging, "target",
-                  r->paths.target, "step", dc_csi_step_name(r->reach.step), "stages",
-                  staging_text(r->reach.staging), "origin", source_volume);
+                  r->paths.target, "step", dc_csi_step_name(r->attach_progress.step), "stages",
+                  staging_text(r->attach_progress.staging), "origin", source_volume);
     dc_autofree char *text = j ? dc_json_text(j) : NULL;
     char name[NAME_SIZE];
 
@@ -120,7 +120,7 @@ int dc_journal_save(const char *dir, const struct dc_journal_record *r, struct d
     dc_autoclose int fd = open_dir(dir, err);
     if (fd < 0)
         return -1;
-    name_of(r->fill_id, name);
+    format_record_name(r->fill_id, name);
     if (dc_file_write(fd, name, text, err) == 0)
         return 0;
     return dc_wrap(err, "write down in %s what is to be attached", dir);
@@ -144,7 +144,7 @@ int dc_journal_remove(const char *dir, const char *fill_id, struct dc_err *err)
 {
     char name[NAME_SIZE];
 
-    name_of(fill_id, name);
+    format_record_name(fill_id, name);
     return remove_name(dir, name, err);
 }
 
@@ -162,11 +162,11 @@ static bool read_text_member(const json_t *j, const char *key, char *ret, size_t
  * Parses the attach state. Version 1 records (`told` is false) have none, so assume that every
  * step happened.
  */
-static bool take_reach(const json_t *j, bool told, struct dc_csi_reach *ret)
+static bool parse_attach_state(const json_t *j, bool told, struct dc_csi_progress *ret)
 {
     const char *step = dc_json_str(j, "step"), *stages = dc_json_str(j, "stages");
 
-    *ret = (struct dc_csi_reach){DC_CSI_PUBLISHED, DC_CSI_STAGING_UNKNOWN};
+    *ret = (struct dc_csi_progress){DC_CSI_PUBLISHED, DC_CSI_STAGING_UNKNOWN};
     if (!told)
         return true;
     if (!step || !stages || !dc_csi_step_parse(step, &ret->step))
@@ -180,17 +180,17 @@ static bool take_reach(const json_t *j, bool told, struct dc_csi_reach *ret)
     return false;
 }
 
-static bool take_paths(const json_t *j, struct dc_csi_paths *ret)
+static bool parse_paths(const json_t *j, struct dc_csi_paths *ret)
 {
     return read_text_member(j, "staging", ret->staging, sizeof ret->staging) &&
            read_text_member(j, "target", ret->target, sizeof ret->target);
 }
 
-static bool take_source_volume(const json_t *j, struct dc_journal_source *ret)
+static bool parse_source_volume(const json_t *j, struct dc_journal_source *ret)
 {
     return read_text_member(j, "driver", ret->driver, sizeof ret->driver) &&
            read_text_member(j, "volume", ret->volume_id, sizeof ret->volume_id) &&
-           take_paths(j, &ret->paths) && take_reach(j, true, &ret->reach);
+           parse_paths(j, &ret->paths) && parse_attach_state(j, true, &ret->attach_progress);
 }
 
 static int parse_record(const char *text, struct dc_journal_record *ret, struct dc_err *err)
@@ -210,8 +210,9 @@ static int parse_record(const char *text, struct dc_journal_record *ret, struct 
         !read_text_member(j, "claim", r.claim, sizeof r.claim) ||
         !read_text_member(j, "driver", r.driver, sizeof r.driver) ||
         !read_text_member(j, "volume", r.volume_id, sizeof r.volume_id) ||
-        !take_paths(j, &r.paths) || !take_reach(j, version > VERSION_1, &r.reach) ||
-        (source_volume && !take_source_volume(source_volume, &r.source_volume)))
+        !parse_paths(j, &r.paths) ||
+        !parse_attach_state(j, version > VERSION_1, &r.attach_progress) ||
+        (source_volume && !parse_source_volume(source_volume, &r.source_volume)))
         return dc_fail(err, DC_CORRUPT, 0, "a field is missing, unknown or too long");
     /* Reject invalid drivers and paths, for which detaching would fail forever. */
     if (!dc_csi_name_ok(r.driver) || !dc_csi_paths_ok(&r.paths) ||
@@ -232,7 +233,7 @@ static int read_record(int dir, const char *name, struct dc_journal_record *ret,
     if (dc_file_read(dir, name, RECORD_MAX, &text, err) != 0 ||
         parse_record(text ? text : "", &r, err) != 0)
         return -1;
-    name_of(r.fill_id, expected);
+    format_record_name(r.fill_id, expected);
     if (strcmp(expected, name) != 0)
         return dc_fail(err, DC_CORRUPT, 0, "it is about another fill, %s", r.fill_id);
     *ret = r;

@@ -27,7 +27,7 @@ struct dc_journal_source {
     char driver[DC_NODE_STR_MAX]; /* Empty if the job has no source volume. */
     char volume_id[DC_NODE_STR_MAX];
     struct dc_csi_paths paths;
-    struct dc_csi_reach reach;
+    struct dc_csi_progress attach_progress;
 };
 
 struct dc_journal_record {
@@ -37,7 +37,7 @@ struct dc_journal_record {
     char driver[DC_NODE_STR_MAX];
     char volume_id[DC_NODE_STR_MAX];
     struct dc_csi_paths paths;
-    struct dc_csi_reach reach;
+    struct dc_csi_progress attach_progress;
     struct dc_journal_source source_volume;
 };
 

@@ -181,7 +181,7 @@ static void restore_fill(void *arg, const struct dc_fill_log_entry *e)
     struct dc_journal_record rec = {.generation = e->seen};
     struct dc_agent *agent = arg;
 
-    dc_table_remember(agent->table, e->fill_id, e->seen, DC_MAX(e->cancelled, e->closed));
+    dc_table_restore_fence(agent->table, e->fill_id, e->seen, DC_MAX(e->cancelled, e->closed));
     if (!dc_fill_log_is_open(e))
         return;
     memcpy(rec.fill_id, e->fill_id, sizeof rec.fill_id);
@@ -229,7 +229,7 @@ int dc_clear_spill_dir(struct dc_agent *agent, struct dc_err *err)
     if (!agent->spill_dir)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", SPILL);
     if (mkdir(agent->spill_dir, 0700) != 0 && errno != EEXIST)
-        return dc_fail(err, dc_file_kind(errno), errno, "make %s", agent->spill_dir);
+        return dc_fail(err, dc_file_error_kind(errno), errno, "make %s", agent->spill_dir);
     dc_autoclose int dir =
         open(agent->spill_dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (dir < 0)

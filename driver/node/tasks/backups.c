@@ -24,7 +24,7 @@ int dc_names_to_field(const json_t *names, size_t *n, char ***ret, struct dc_err
 /* --- FindBackup --- */
 
 /*
- * Finds a backup by name. Fails like dc_catalogue_choose(), or with DC_CORRUPT if it is
+ * Finds a backup by name. Fails like dc_catalogue_choose_backup(), or with DC_CORRUPT if it is
  * damaged.
  */
 static int find_named(struct dc_catalogue *c, const char *name, struct dc_backup **ret,
@@ -38,7 +38,7 @@ static int find_named(struct dc_catalogue *c, const char *name, struct dc_backup
         return -1;
     if (!b->has_manifests)
         return dc_fail(err, DC_CORRUPT, 0, DC_BACKUP_NO_MANIFESTS);
-    if (b->state == DC_BACKUP_DAMAGED || b->state == DC_BACKUP_UNOPENED)
+    if (b->state == DC_BACKUP_DAMAGED || b->state == DC_BACKUP_NEEDS_KEY)
         return dc_fail(err, b->state == DC_BACKUP_DAMAGED ? DC_CORRUPT : DC_PRECONDITION, 0,
                        "%s", b->problem);
     *ret = b;
@@ -49,15 +49,15 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
                          struct dc_err *err)
 {
     const Decant__V1alpha1__FindBackupRequest *req = request;
-    const struct dc_backup_wish wish = {.schedule = req->schedule,
-                                        .volume = req->volume,
-                                        .up_to = req->chosen[0] ? "" : req->up_to,
-                                        .as_of_s = req->as_of,
-                                        .chosen = req->chosen,
-                                        .siblings = DC_NAMES_OF(req, siblings),
-                                        .allows_none = req->allows_none,
-                                        .has_stored = req->has_stored};
-    const struct dc_store_folder top = dc_folder_of(o->store);
+    const struct dc_backup_criteria wish = {.schedule = req->schedule,
+                                            .volume = req->volume,
+                                            .up_to = req->chosen[0] ? "" : req->up_to,
+                                            .as_of_s = req->as_of,
+                                            .chosen = req->chosen,
+                                            .siblings = DC_NAMES_OF(req, siblings),
+                                            .allows_none = req->allows_none,
+                                            .has_stored = req->has_stored};
+    const struct dc_store_directory top = dc_store_get_directory(o->store);
     Decant__V1alpha1__FindBackupResponse *to = reply;
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
     DC_AUTO(dc_secret_free) char *text = NULL;
@@ -70,7 +70,7 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
     if (dc_catalogue_list(&top, NULL, &c, err) != 0)
         return -1;
     if ((req->name[0] ? find_named(&c, req->name, &b, &why)
-                      : dc_catalogue_choose(&c, &wish, &b, &why)) != 0) {
+                      : dc_catalogue_choose_backup(&c, &wish, &b, &why)) != 0) {
         to->is_damage = why.kind == DC_CORRUPT;
         if (to->is_damage || why.kind == DC_PRECONDITION)
             return dc_msg_text(&to->obstacle, why.msg, err);
@@ -79,8 +79,8 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
     }
     if (!b)
         return 0;
-    if (dc_catalogue_manifests(&c, b, &text, err) != 0 ||
-        dc_catalogue_compression(&c, b, &compression, err) != 0 ||
+    if (dc_catalogue_load_manifests(&c, b, &text, err) != 0 ||
+        dc_catalogue_detect_compression(&c, b, &compression, err) != 0 ||
         dc_msg_text(&to->manifests, text, err) != 0 ||
         dc_msg_text(&to->volume, req->volume, err) != 0 ||
         dc_msg_text(&to->latest, dc_catalogue_latest(&c, &wish), err) != 0 ||
@@ -100,8 +100,8 @@ static int add_adopted(const struct dc_catalogue *c, const struct dc_backup *b,
 {
     Decant__V1alpha1__AdoptedBackup *m =
         dc_msg_new(&decant__v1alpha1__adopted_backup__descriptor);
-    dc_autojson json_t *last_copies = dc_outdated_last_copies(c, b);
-    const bool is_bad = dc_backup_damage(b)[0] || b->verdict.is_suspect;
+    dc_autojson json_t *last_copies = dc_backup_list_last_copies(c, b);
+    const bool is_bad = dc_backup_describe_damage(b)[0] || b->verdict.is_suspect;
 
     if (m)
         to->backups[to->n_backups++] = m; /* Counted entries are freed with the reply. */
@@ -111,7 +111,7 @@ static int add_adopted(const struct dc_catalogue *c, const struct dc_backup *b,
         return dc_wrap(err, "adopt %s", b->name);
     m->stored_bytes = b->bytes;
     m->completion_time = b->stored_s;
-    m->continues = dc_catalogue_continues(c, b);
+    m->continues = dc_catalogue_is_mid_chain(c, b);
     if (dc_msg_text(&m->name, b->name, err) != 0 ||
         dc_msg_text(&m->manifests, b->has_manifests ? dc_backup_manifests_name(b) : "", err) !=
             0 ||
@@ -127,7 +127,7 @@ int dc_serve_adopt_backups(struct dc_push_object *o, const void *request, void *
     const Decant__V1alpha1__AdoptBackupsRequest *req = request;
     const struct dc_adoption wanted = {req->owner, req->owner_name, req->schedule,
                                        DC_NAMES_OF(req, from), DC_NAMES_OF(req, listed)};
-    const struct dc_store_folder top = dc_folder_of(o->store);
+    const struct dc_store_directory top = dc_store_get_directory(o->store);
     Decant__V1alpha1__AdoptBackupsResponse *to = reply;
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};
 

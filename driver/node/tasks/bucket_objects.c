@@ -83,7 +83,7 @@ static int remove_objects(struct dc_push_object *o, const void *request, void *r
     Decant__V1alpha1__RemoveObjectsResponse *to = reply;
 
     (void)request;
-    return dc_push_remove_folder(o, &to->removed, err);
+    return dc_push_remove_directory(o, &to->removed, err);
 }
 
 static int reserve_folder(struct dc_push_object *o, const void *request, void *reply,
@@ -98,7 +98,7 @@ static int reserve_folder(struct dc_push_object *o, const void *request, void *r
                                     .absent = (const char *const *)req->absent,
                                     .n_absent = req->n_absent,
                                     .replaces = req->replaces};
-    struct dc_folder_owner found;
+    struct dc_directory_owner found;
 
     if (req->record) {
         wanted.zone = req->record->zone;
@@ -107,7 +107,7 @@ static int reserve_folder(struct dc_push_object *o, const void *request, void *r
         wanted.lineages = (const char *const *)req->record->lineages;
         wanted.n_lineages = req->record->n_lineages;
     }
-    if (dc_push_reserve_folder(o, &wanted, &found, err) != 0 ||
+    if (dc_push_reserve_directory(o, &wanted, &found, err) != 0 ||
         dc_msg_text(&to->owner, found.owner, err) != 0 ||
         dc_msg_text(&to->owner_name, found.owner_name, err) != 0)
         return -1;
@@ -140,7 +140,7 @@ static int remove_backup(struct dc_push_object *o, const void *request, void *re
     to->removed = removed.count;
     to->locked_until = removed.locked_until_s;
     to->held = removed.held;
-    return dc_msg_text(&to->kept, removed.kept, err);
+    return dc_msg_text(&to->kept, removed.keep_reason, err);
 }
 
 #define METHOD(name, object)                         \
@@ -238,7 +238,7 @@ static int run_call(const struct dc_task_call *call, struct dc_buf *output, stru
 
 const struct dc_task dc_objects_task = {"objects", run_call};
 
-int dc_objects_call(const struct dc_confine_options *options, struct dc_task_call call,
+int dc_objects_call(const struct dc_sandbox_options *options, struct dc_task_call call,
                     const ProtobufCMessage *request, ProtobufCMessage *reply,
                     struct dc_err *err)
 {

@@ -14,7 +14,7 @@
 #include "source/source.h"
 
 #define LIST_MAX        ((size_t)DC_MIB) /* Enough for 5,000 lines of sha512sum output. */
-#define LOOK_MS         200
+#define POLL_MS         200
 #define MAX_TRIES       2u /* Low, because the caller also retries. */
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 
@@ -33,9 +33,10 @@ static void free_place(struct place *p)
  * Derives the checksum file's URL from the image's. Drops the query, such as a version or
  * signature, but keeps the fragment, which holds a bucket's region.
  */
-static int find_place(const struct dc_checksum_file *f, struct place *ret, struct dc_err *err)
+static int locate_checksum_file(const struct dc_checksum_file *f, struct place *ret,
+                                struct dc_err *err)
 {
-    const char *url = dc_source_has(f->image, DC_TRAIT_SIBLINGS) ? f->image->url : "";
+    const char *url = dc_source_has_trait(f->image, DC_TRAIT_SIBLINGS) ? f->image->url : "";
     const char *host = strstr(url, "://");
     size_t end = strcspn(url, "?#");
     const char *slash = memrchr(url, '/', end);
@@ -57,7 +58,7 @@ static int find_place(const struct dc_checksum_file *f, struct place *ret, struc
     return ret->url && ret->image_name ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
 }
 
-static void wake_nobody(void *arg)
+static void ignore_wakeup(void *arg)
 {
     (void)arg; /* pull_all() polls again after every loop iteration. */
 }
@@ -76,7 +77,7 @@ static int pull_all(const struct dc_task_call *call, struct dc_source *src, char
             return dc_fail(err, DC_CANCELLED, 0, "interrupted");
         if (got == DC_PULL_SPAN)
             *ret += (size_t)span.len;
-        else if (dc_loop_step(call->loop, LOOK_MS, err) != 0)
+        else if (dc_loop_step(call->loop, POLL_MS, err) != 0)
             return -1;
     }
     return dc_fail(err, DC_BAD_INPUT, 0,
@@ -98,7 +99,7 @@ static int search_list(const struct dc_task_call *call, struct dc_buf *output,
     dc_source_options_default(&options);
     options.max_tries = MAX_TRIES;
     if (dc_source_http_open(call->loop, &call->server, &options,
-                            (struct dc_waker){wake_nobody, NULL}, &src, err) != 0)
+                            (struct dc_waker){ignore_wakeup, NULL}, &src, err) != 0)
         return -1;
     const int rc = pull_all(call, src, text, &len, err);
     dc_stage_close(&src->st);
@@ -110,7 +111,7 @@ static int search_list(const struct dc_task_call *call, struct dc_buf *output,
 
 const struct dc_task dc_checksum_file_task = {"checksum-file", search_list};
 
-int dc_checksum_file_read(const struct dc_confine_options *options,
+int dc_checksum_file_read(const struct dc_sandbox_options *options,
                           const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
                           struct dc_err *err)
 {
@@ -118,7 +119,7 @@ int dc_checksum_file_read(const struct dc_confine_options *options,
     DC_AUTO(free_place) struct place place = {0};
     dc_autobuf struct dc_buf output = {0};
 
-    if (find_place(f, &place, err) == 0 && dc_loop_new(&call.loop, err) == 0) {
+    if (locate_checksum_file(f, &place, err) == 0 && dc_loop_new(&call.loop, err) == 0) {
         call.server.url = place.url;
         call.input = place.image_name;
         call.input_len = strlen(place.image_name) + 1;

@@ -10,7 +10,7 @@
 
 int main(int argc, char **argv)
 {
-    dc_confined_main(argc, argv, dc_agent_tasks);
+    dc_sandboxed_main(argc, argv, dc_agent_tasks);
     (void)fputs("decant-confined is started by decant-node, and is not a command\n", stderr);
     return 2;
 }

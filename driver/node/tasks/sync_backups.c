@@ -31,7 +31,7 @@
  * deleting older ones relies on them.
  */
 #define ALWAYS_READ 3u
-#define HIDDEN                                                                            \
+#define DELETE_MARKER_TEXT                                                                \
     "somebody has deleted it; decant backups recover --oldest-versions reads its locked " \
     "versions"
 
@@ -39,7 +39,7 @@ struct sync {
     const Decant__V1alpha1__SyncBackupsRequest *req;
     Decant__V1alpha1__SyncBackupsResponse *reply;
     struct dc_catalogue c;
-    struct dc_keeping keeping;
+    struct dc_prune_policy keeping;
     struct dc_zone zone;
     bool is_locked;
     const char **known_names;
@@ -66,13 +66,13 @@ static const Decant__V1alpha1__Backup *find_known(const struct sync *s, const ch
 }
 
 /* Stores `text` under the backup's name. If out of memory, the response just lacks the text. */
-static void set_word(json_t *words, const struct dc_backup *b, const char *text)
+static void set_backup_text(json_t *words, const struct dc_backup *b, const char *text)
 {
     (void)dc_json_put(words, b->name, json_string(text));
 }
 
-static const char *get_word(const json_t *words, const struct dc_backup *b,
-                            const char *otherwise)
+static const char *get_backup_text(const json_t *words, const struct dc_backup *b,
+                                   const char *otherwise)
 {
     const char *text = json_string_value(json_object_get(words, b->name));
 
@@ -83,7 +83,7 @@ static const char *get_word(const json_t *words, const struct dc_backup *b,
  * Saves a permanent error for the response and returns 0, so that the backups are still
  * reported. Returns -1 for retryable errors and cancellation.
  */
-static int pass_refusal(struct sync *s, struct dc_err *err)
+static int defer_permanent_error(struct sync *s, struct dc_err *err)
 {
     if (dc_err_retryable(err->kind) || err->kind == DC_CANCELLED)
         return -1;
@@ -104,13 +104,13 @@ static int read_backups(struct sync *s, struct dc_err *err)
     if (req->n_adopt_from > 0)
         return dc_catalogue_read_all(&s->c, err);
     dc_summary_apply(&s->c, req->summary.data, req->summary.len);
-    if (dc_catalogue_read_marks(&s->c, req->schedule, left, err) != 0)
+    if (dc_catalogue_read_markers(&s->c, req->schedule, left, err) != 0)
         return -1;
     for (size_t i = s->c.n; i-- > 0;) {
         struct dc_backup *b = &s->c.backups[i];
 
         if (strcmp(b->owner.owner, req->owner) != 0 && !find_known(s, b->name) &&
-            !dc_names_have(DC_NAMES_OF(req, holds), b->name))
+            !dc_names_contain(DC_NAMES_OF(req, holds), b->name))
             continue;
         if (good < ALWAYS_READ)
             json_decref(dc_steal(b->summary));
@@ -121,7 +121,7 @@ static int read_backups(struct sync *s, struct dc_err *err)
     return dc_catalogue_check_access(&s->c, err);
 }
 
-static void note_damage(struct dc_backup *b, const char *problem)
+static void mark_damaged(struct dc_backup *b, const char *problem)
 {
     b->state = DC_BACKUP_DAMAGED;
     (void)snprintf(b->problem, sizeof b->problem, "%s", problem);
@@ -134,27 +134,28 @@ static void note_damage(struct dc_backup *b, const char *problem)
 static int compare_known(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
-    const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
     struct dc_object mark;
 
     s->reply->adopted += !known && b->is_ours && b->has_manifests;
     if (!known)
         return 0;
     if (!b->is_ours)
-        set_word(s->disowned, b, "it has another owner");
+        set_backup_text(s->disowned, b, "it has another owner");
     if (b->has_manifests)
         return 0;
     b->is_incremental = known->continues;
     if (b->objects)
-        note_damage(b, s->is_locked ? HIDDEN : DC_BACKUP_NO_MANIFESTS);
-    else if (s->is_locked && dc_folder_find_oldest(&folder, DC_BACKUP_OWNER, &mark, err) == 0)
-        note_damage(b, HIDDEN);
+        mark_damaged(b, s->is_locked ? DELETE_MARKER_TEXT : DC_BACKUP_NO_MANIFESTS);
+    else if (s->is_locked &&
+             dc_directory_find_oldest(&directory, DC_BACKUP_OWNER, &mark, err) == 0)
+        mark_damaged(b, DELETE_MARKER_TEXT);
     else if (err->kind == DC_NOT_FOUND)
         dc_err_clear(err);
     return err->kind == DC_OK ? 0 : -1;
 }
 
-static int add_missed(struct sync *s, struct dc_names names, struct dc_err *err)
+static int add_missing_backups(struct sync *s, struct dc_names names, struct dc_err *err)
 {
     for (size_t i = 0; i < names.n; i++)
         if (dc_chain_is_name(names.item[i]) && !dc_catalogue_find(&s->c, names.item[i]) &&
@@ -163,7 +164,7 @@ static int add_missed(struct sync *s, struct dc_names names, struct dc_err *err)
     return 0;
 }
 
-static int find_own(struct sync *s, struct dc_err *err)
+static int find_owned_backups(struct sync *s, struct dc_err *err)
 {
     const Decant__V1alpha1__SyncBackupsRequest *req = s->req;
     const struct dc_adoption wanted = {req->owner,
@@ -172,8 +173,8 @@ static int find_own(struct sync *s, struct dc_err *err)
                                        DC_NAMES_OF(req, adopt_from),
                                        {s->known_names, req->n_known}};
 
-    if (add_missed(s, wanted.listed, err) != 0 ||
-        add_missed(s, DC_NAMES_OF(req, lost), err) != 0)
+    if (add_missing_backups(s, wanted.listed, err) != 0 ||
+        add_missing_backups(s, DC_NAMES_OF(req, lost), err) != 0)
         return -1;
     dc_catalogue_sort(&s->c);
     if (dc_catalogue_adopt(&s->c, &wanted, err) != 0)
@@ -205,49 +206,51 @@ static bool is_released(const struct sync *s, const struct dc_backup *b)
  * marker with a different owner must be inherited. Manually uploaded markers have no owner and
  * are kept.
  */
-static int release_adopted_hold(const struct dc_store_folder *folder,
+static int release_adopted_hold(const struct dc_store_directory *directory,
                                 struct dc_removed *removed, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
-    struct dc_folder_owner found;
+    struct dc_directory_owner found;
 
-    if (dc_folder_load(folder, DC_BACKUP_HOLD, NULL, &text, err) != 0)
+    if (dc_directory_load(directory, DC_BACKUP_HOLD, NULL, &text, err) != 0)
         return -1;
-    dc_mark_parse_owner(text.data ? text.data : "", DC_BACKUP_HOLD, &found);
+    dc_marker_parse_owner(text.data ? text.data : "", DC_BACKUP_HOLD, &found);
     if (!found.owner[0])
         return 0;
-    return dc_owner_remove(folder, DC_BACKUP_HOLD, &(struct dc_removal){.owner = found.owner},
-                           removed, err);
+    return dc_owner_remove(directory, DC_BACKUP_HOLD,
+                           &(struct dc_removal){.owner = found.owner}, removed, err);
 }
 
 static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
-    const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
     const struct dc_reservation wanted = {
         .owner = s->req->owner, .owner_name = s->req->owner_name, .replaces = ""};
     const bool is_marked = b->held;
-    struct dc_folder_owner found = {0};
+    struct dc_directory_owner found = {0};
     struct dc_removed removed;
 
-    if (dc_names_have(DC_NAMES_OF(s->req, holds), b->name)) {
+    if (dc_names_contain(DC_NAMES_OF(s->req, holds), b->name)) {
         b->held = true;
-        if (!is_marked && dc_owner_reserve(&folder, DC_BACKUP_HOLD, &wanted, &found, err) != 0)
+        if (!is_marked &&
+            dc_owner_reserve(&directory, DC_BACKUP_HOLD, &wanted, &found, err) != 0)
             return dc_wrap(err, "hold %s", b->name);
-        set_word(s->holds, b,
-                 b->has_manifests && !dc_backup_is_manifests(found.obstacle) ? "Marked"
-                                                                             : "Incomplete");
+        set_backup_text(s->holds, b,
+                        b->has_manifests && !dc_backup_is_manifests(found.obstacle)
+                            ? "Marked"
+                            : "Incomplete");
     } else if (is_marked && !is_released(s, b)) {
-        set_word(s->holds, b, "Foreign");
+        set_backup_text(s->holds, b, "Foreign");
     } else if (is_marked) {
-        set_word(s->holds, b, "Marked");
-        if (dc_owner_remove(&folder, DC_BACKUP_HOLD,
+        set_backup_text(s->holds, b, "Marked");
+        if (dc_owner_remove(&directory, DC_BACKUP_HOLD,
                             &(struct dc_removal){.owner = wanted.owner}, &removed, err) != 0)
             return dc_wrap(err, "release %s", b->name);
-        if (removed.kept[0] && b->is_ours && s->req->lists_releases &&
-            release_adopted_hold(&folder, &removed, err) != 0)
+        if (removed.keep_reason[0] && b->is_ours && s->req->lists_releases &&
+            release_adopted_hold(&directory, &removed, err) != 0)
             return dc_wrap(err, "release %s", b->name);
-        b->held = removed.kept[0];
-        set_word(s->holds, b, b->held ? "Foreign" : "");
+        b->held = removed.keep_reason[0];
+        set_backup_text(s->holds, b, b->held ? "Foreign" : "");
     }
     return 0;
 }
@@ -255,7 +258,7 @@ static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
 static int sync_verdict(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
-    const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
     struct dc_verdict *v = &b->verdict;
 
     if (!known || known->drill_time < v->tried_s)
@@ -269,7 +272,7 @@ static int sync_verdict(struct sync *s, struct dc_backup *b, struct dc_err *err)
     }
     v->is_suspect = known->suspect;
     if (!b->has_manifests || b->state == DC_BACKUP_UNREADABLE ||
-        dc_verdict_write(&folder, v, err) == 0)
+        dc_verdict_write(&directory, v, err) == 0)
         return 0;
     return dc_wrap(err, "record the drill of %s", b->name);
 }
@@ -278,18 +281,18 @@ static int sync_verdict(struct sync *s, struct dc_backup *b, struct dc_err *err)
 
 static bool is_outdated(const struct dc_backup *b)
 {
-    return !b->kept && b->state != DC_BACKUP_GONE;
+    return !b->keep_reason && b->state != DC_BACKUP_GONE;
 }
 
 /*
  * Applies the retention rules. Other owners' backups are read only if something is to be
  * deleted, because they may depend on it.
  */
-static int decide(struct sync *s, struct dc_err *err)
+static int apply_retention(struct sync *s, struct dc_err *err)
 {
     bool has_outdated = false;
 
-    if (dc_outdated_decide(&s->keeping, &s->c, err) != 0)
+    if (dc_catalogue_apply_retention(&s->keeping, &s->c, err) != 0)
         return -1;
     dc_catalogue_foreach (&s->c, b)
         has_outdated |= is_outdated(b);
@@ -299,7 +302,7 @@ static int decide(struct sync *s, struct dc_err *err)
         if ((b->is_incremental || !b->has_manifests) && dc_catalogue_read(&s->c, b, err) != 0)
             return -1;
     dc_catalogue_sort(&s->c);
-    return dc_outdated_decide(&s->keeping, &s->c, err);
+    return dc_catalogue_apply_retention(&s->keeping, &s->c, err);
 }
 
 /*
@@ -311,14 +314,14 @@ static bool may_lack_verdicts(const struct sync *s)
     const struct dc_backup *last = NULL;
 
     dc_catalogue_foreach (&s->c, b)
-        last = dc_outdated_is_sound(&s->c, b) ? b : last;
+        last = dc_backup_is_owned_and_good(&s->c, b) ? b : last;
     return s->req->has_only_adopted && last && last->record.time_s == 0 &&
            last->verdict.restored_s == 0;
 }
 
-static void note_lock(struct sync *s, const struct dc_backup *b, int64_t until_s)
+static void record_lock(struct sync *s, const struct dc_backup *b, int64_t until_s)
 {
-    set_word(s->obstacles, b, "it is locked");
+    set_backup_text(s->obstacles, b, "it is locked");
     if (s->locked.name && s->locked.until_s < until_s)
         return;
     s->locked.name = b->name;
@@ -328,27 +331,28 @@ static void note_lock(struct sync *s, const struct dc_backup *b, int64_t until_s
 static int delete_backup(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
-    const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(&s->c, b);
     const struct dc_removal wanted = {.owner = s->req->owner,
                                       .unmarked = known != NULL,
                                       .unmarked_bytes = known ? known->stored_bytes : 0,
                                       .is_locked = s->is_locked};
     struct dc_removed removed;
 
-    if (dc_owner_remove(&folder, DC_BACKUP_OWNER, &wanted, &removed, err) != 0) {
-        set_word(s->obstacles, b, "the store refuses to delete it");
+    if (dc_owner_remove(&directory, DC_BACKUP_OWNER, &wanted, &removed, err) != 0) {
+        set_backup_text(s->obstacles, b, "the store refuses to delete it");
         (void)dc_wrap(err, "delete %s", b->name);
-        if (pass_refusal(s, err) != 0 ||
-            dc_folder_has(&folder, dc_backup_manifests_name(b), &b->has_manifests, err) != 0)
+        if (defer_permanent_error(s, err) != 0 ||
+            dc_directory_has_object(&directory, dc_backup_manifests_name(b), &b->has_manifests,
+                                    err) != 0)
             return -1;
         b->state = b->has_manifests ? b->state : DC_BACKUP_UNFINISHED;
     } else if (removed.locked_until_s > 0) {
-        note_lock(s, b, removed.locked_until_s);
+        record_lock(s, b, removed.locked_until_s);
     } else if (removed.held) {
-        set_word(s->obstacles, b, removed.kept);
-        set_word(s->holds, b, "Foreign");
-    } else if (removed.kept[0]) {
-        set_word(s->disowned, b, removed.kept);
+        set_backup_text(s->obstacles, b, removed.keep_reason);
+        set_backup_text(s->holds, b, "Foreign");
+    } else if (removed.keep_reason[0]) {
+        set_backup_text(s->disowned, b, removed.keep_reason);
         b->is_ours = false;
     } else {
         b->state = DC_BACKUP_GONE;
@@ -360,7 +364,7 @@ static int delete_backup(struct sync *s, struct dc_backup *b, struct dc_err *err
  * Deletes an outdated backup if possible. Hundreds may be locked, so only the oldest is tried,
  * which shows whether an administrator has lifted the locks.
  */
-static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
+static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_decision turn,
                         struct dc_err *err)
 {
     struct sync *s = arg;
@@ -369,9 +373,9 @@ static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
         return 0;
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
     if (turn == DC_PRUNE_NEEDED)
-        set_word(s->obstacles, b, "it is " DC_OUTDATED_NEEDED);
+        set_backup_text(s->obstacles, b, "it is " DC_OUTDATED_NEEDED);
     else if (s->oldest && b > s->oldest && known && known->locked_until > s->keeping.now_s)
-        note_lock(s, b, known->locked_until);
+        record_lock(s, b, known->locked_until);
     else if (delete_backup(s, b, err) != 0)
         return -1;
     s->deleted += b->state == DC_BACKUP_GONE;
@@ -381,7 +385,7 @@ static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
 static int delete_outdated(struct sync *s, struct dc_err *err)
 {
     dc_catalogue_foreach (&s->c, b)
-        if (!s->oldest && is_outdated(b) && !dc_outdated_is_needed(&s->keeping, &s->c, b))
+        if (!s->oldest && is_outdated(b) && !dc_backup_has_dependents(&s->keeping, &s->c, b))
             s->oldest = b;
     if (dc_prune_each(&s->c, &s->keeping, prune_backup, s, err) != 0)
         return -1;
@@ -392,9 +396,9 @@ static int delete_outdated(struct sync *s, struct dc_err *err)
 
 /* --- Building the response --- */
 
-static const char *name_access(const struct dc_backup *b)
+static const char *describe_access(const struct dc_backup *b)
 {
-    if (b->state == DC_BACKUP_UNOPENED)
+    if (b->state == DC_BACKUP_NEEDS_KEY)
         return "KeyMissing";
     return b->is_archived ? "Archived" : b->state == DC_BACKUP_UNREADABLE ? "Refused" : "";
 }
@@ -414,18 +418,19 @@ static int begin_backup(const char *name, const char *outdated, Decant__V1alpha1
 static int describe_backup(const struct sync *s, const struct dc_backup *b,
                            Decant__V1alpha1__Backup **ret, struct dc_err *err)
 {
-    dc_autojson json_t *last_copies = dc_outdated_last_copies(&s->c, b);
+    dc_autojson json_t *last_copies = dc_backup_list_last_copies(&s->c, b);
     const char *periods[DC_PERIODS];
     size_t n = 0;
 
-    if (begin_backup(b->name,
-                     b->kept ? "" : get_word(s->obstacles, b, "it is queued for deletion"), ret,
-                     err) != 0)
+    if (begin_backup(
+            b->name,
+            b->keep_reason ? "" : get_backup_text(s->obstacles, b, "it is queued for deletion"),
+            ret, err) != 0)
         return -1;
     Decant__V1alpha1__Backup *m = *ret;
     m->stored_bytes = b->bytes;
     m->completion_time = b->record.time_s > 0 ? b->record.time_s : b->stored_s;
-    m->continues = dc_catalogue_continues(&s->c, b);
+    m->continues = dc_catalogue_is_mid_chain(&s->c, b);
     m->drill_time = b->verdict.tried_s;
     m->restore_time = b->verdict.restored_s;
     m->suspect = b->verdict.is_suspect;
@@ -434,10 +439,10 @@ static int describe_backup(const struct sync *s, const struct dc_backup *b,
             periods[n++] = dc_retention_reason(period);
     if (dc_msg_text(&m->manifests, b->has_manifests ? dc_backup_manifests_name(b) : "", err) !=
             0 ||
-        dc_msg_text(&m->damage, dc_backup_damage(b), err) != 0 ||
-        dc_msg_text(&m->hold, get_word(s->holds, b, ""), err) != 0 ||
+        dc_msg_text(&m->damage, dc_backup_describe_damage(b), err) != 0 ||
+        dc_msg_text(&m->hold, get_backup_text(s->holds, b, ""), err) != 0 ||
         dc_msg_text(&m->key, b->key, err) != 0 ||
-        dc_msg_text(&m->access, name_access(b), err) != 0 ||
+        dc_msg_text(&m->access, describe_access(b), err) != 0 ||
         dc_msg_texts(periods, n, &m->n_kept_as, &m->kept_as, err) != 0 ||
         dc_names_to_field(b->missing, &m->n_missing_volumes, &m->missing_volumes, err) != 0)
         return -1;
@@ -461,7 +466,7 @@ static int describe_all(const struct sync *s, struct dc_err *err)
     dc_catalogue_foreach (&s->c, b)
         left += is_stored(b);
     dc_catalogue_foreach (&s->c, b) {
-        const char *disowned = get_word(s->disowned, b, NULL);
+        const char *disowned = get_backup_text(s->disowned, b, NULL);
 
         if (disowned &&
             begin_backup(b->name, disowned, &to->disowned[to->n_disowned++], err) != 0)
@@ -471,8 +476,8 @@ static int describe_all(const struct sync *s, struct dc_err *err)
             return -1;
         if (b->is_ours && b->state == DC_BACKUP_UNFINISHED && n_unfinished < NAMES_MAX)
             unfinished[n_unfinished++] = b->name;
-        if (b->is_ours && b->state == DC_BACKUP_GONE && b->kept && left < s->req->limit &&
-            n_lost < NAMES_MAX)
+        if (b->is_ours && b->state == DC_BACKUP_GONE && b->keep_reason &&
+            left < s->req->limit && n_lost < NAMES_MAX)
             lost[n_lost++] = b->name;
     }
     if (s->locked.name && begin_backup(s->locked.name, "", &to->locked, err) != 0)
@@ -489,7 +494,7 @@ static int describe_all(const struct sync *s, struct dc_err *err)
 
 /* --- Entry point --- */
 
-static int take_request(struct sync *s, struct dc_err *err)
+static int parse_request(struct sync *s, struct dc_err *err)
 {
     const Decant__V1alpha1__Retention *r = s->req->retention;
 
@@ -500,7 +505,8 @@ static int take_request(struct sync *s, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     for (size_t i = 0; i < s->req->n_known; i++)
         s->known_names[i] = s->req->known[i]->name;
-    s->keeping = (struct dc_keeping){.is_owner = true, .in_use = DC_NAMES_OF(s->req, in_use)};
+    s->keeping =
+        (struct dc_prune_policy){.is_owner = true, .in_use = DC_NAMES_OF(s->req, in_use)};
     if (!r)
         return 0;
     if (r->n_periods > DC_PERIODS || r->n_zone_changes > DC_ZONE_CHANGES ||
@@ -532,7 +538,7 @@ static void end_sync(struct sync *s)
 int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *reply,
                           struct dc_err *err)
 {
-    const struct dc_store_folder top = dc_folder_of(o->store);
+    const struct dc_store_directory top = dc_store_get_directory(o->store);
     DC_AUTO(end_sync)
     struct sync s = {.req = request,
                      .reply = reply,
@@ -541,17 +547,18 @@ int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *r
                      .obstacles = json_object(),
                      .disowned = json_object()};
 
-    if (take_request(&s, err) != 0 || dc_catalogue_list(&top, NULL, &s.c, err) != 0 ||
-        read_backups(&s, err) != 0 || find_own(&s, err) != 0)
+    if (parse_request(&s, err) != 0 || dc_catalogue_list(&top, NULL, &s.c, err) != 0 ||
+        read_backups(&s, err) != 0 || find_owned_backups(&s, err) != 0)
         return -1;
     dc_catalogue_foreach (&s.c, b)
-        if (is_stored(b) && ((sync_hold(&s, b, err) != 0 && pass_refusal(&s, err) != 0) ||
-                             (sync_verdict(&s, b, err) != 0 && pass_refusal(&s, err) != 0)))
+        if (is_stored(b) &&
+            ((sync_hold(&s, b, err) != 0 && defer_permanent_error(&s, err) != 0) ||
+             (sync_verdict(&s, b, err) != 0 && defer_permanent_error(&s, err) != 0)))
             return -1;
     s.keeping.now_s = dc_store_now(o->store);
     if (may_lack_verdicts(&s))
         s.keeping.rules = (struct dc_retention){0};
-    if (decide(&s, err) != 0 || (s.req->deletes && delete_outdated(&s, err) != 0))
+    if (apply_retention(&s, err) != 0 || (s.req->deletes && delete_outdated(&s, err) != 0))
         return -1;
     if (describe_all(&s, err) != 0)
         return -1;

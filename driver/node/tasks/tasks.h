@@ -10,7 +10,7 @@
 #include "sandbox/task.h"
 #include "store/store.h"
 
-/* The NULL-terminated task list to pass to dc_confined_main(). */
+/* The NULL-terminated task list to pass to dc_sandboxed_main(). */
 extern const struct dc_task *const dc_agent_tasks[];
 
 /* --- checksum_file.c: the checksum of an image, from a file beside it on its server --- */
@@ -32,7 +32,7 @@ struct dc_checksum_file {
  * Downloads the checksum file and returns the image's checksum. Blocks. Fails with DC_BAD_INPUT
  * if the image's URL has no directory or `name` is a path, or with a download error.
  */
-int dc_checksum_file_read(const struct dc_confine_options *options,
+int dc_checksum_file_read(const struct dc_sandbox_options *options,
                           const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
                           struct dc_err *err);
 
@@ -59,6 +59,6 @@ int dc_objects_serve(struct dc_store *store, const ProtobufCMessage *request,
  * Handles the request in a sandboxed child and fills in the empty `reply`. Set every field of
  * `call` except its input.
  */
-int dc_objects_call(const struct dc_confine_options *options, struct dc_task_call call,
+int dc_objects_call(const struct dc_sandbox_options *options, struct dc_task_call call,
                     const ProtobufCMessage *request, ProtobufCMessage *reply,
                     struct dc_err *err);

@@ -12,11 +12,11 @@
 /* How long a call waits for the fill to be ready, for buffer space, or for the result. */
 #define WAIT_MS 10000u
 /* How much of WAIT_MS a call may spend waiting for a run slot. */
-#define TURN_MS 5000u
+#define RUN_SLOT_WAIT_MS 5000u
 /* Maximum number of waiting calls: half of the streams of a gateway's connection. */
 #define WAITING_MAX 64
 /* How often a waiting call checks whether the job has been parked again. */
-#define LOOK_NS (100 * DC_NS_PER_MS)
+#define POLL_NS (100 * DC_NS_PER_MS)
 static int reply_state(struct dc_upload *u, ProtobufCMessage *reply, struct dc_err *err)
 {
     return dc_upload_state(u, (Decant__V1alpha1__UploadState *)reply)
@@ -89,7 +89,7 @@ static int check_put(const struct put *p, struct dc_err *err)
 /*
  * Makes this client the upload's only sender, or fails with DC_BUSY. Requires the uploads lock.
  */
-static int take_hold(struct put *p, struct dc_err *err)
+static int become_sender(struct put *p, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
@@ -98,13 +98,13 @@ static int take_hold(struct put *p, struct dc_err *err)
             err, DC_BUSY, 0,
             "another client is sending to this upload; try again when it has finished");
     memcpy(u->sender, p->req->sender, strlen(p->req->sender) + 1);
-    u->heard_ns = dc_clock_ns();
+    u->last_request_ns = dc_clock_ns();
     if (p->req->begin || p->req->discard || p->req->total > 0)
         u->announced = p->req->total;
     return 0;
 }
 
-static bool is_over(const struct put *p)
+static bool has_run_ended(const struct put *p)
 {
     return p->u->done || p->u->gone || p->u->run != p->run;
 }
@@ -138,7 +138,7 @@ static bool has_data(const struct put *p)
  * Limits unfinished uploads, so that one namespace cannot block others. Requires the uploads
  * lock.
  */
-static int check_open(const struct put *p, struct dc_err *err)
+static int check_open_upload_limit(const struct put *p, struct dc_err *err)
 {
     unsigned all = 0, own = 0;
 
@@ -146,7 +146,7 @@ static int check_open(const struct put *p, struct dc_err *err)
         all += u->open;
         own += u->open && dc_same_namespace(u->claim, p->u->claim);
     }
-    if (dc_fair_room(own, all, DC_UPLOADS_OPEN_MAX))
+    if (dc_fair_share_allows(own, all, DC_UPLOADS_OPEN_MAX))
         return 0;
     return dc_fail(err, DC_EXHAUSTED, 0,
                    "%u uploads on this node were begun and not finished, %u of them of this "
@@ -162,24 +162,24 @@ static int wake_fill(struct put *p, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
-    if (check_open(p, err) != 0)
+    if (check_open_upload_limit(p, err) != 0)
         return -1;
-    if (p->u->job->later) {
-        p->u->wanted = true;
-        dc_table_report(p->agent->table, p->u->job);
+    if (p->u->job->attach_later) {
+        p->u->needs_volume = true;
+        dc_table_notify_watchers(p->agent->table, p->u->job);
         return 0;
     }
     (void)dc_table_unpark(p->agent->table, p->u->job);
     dc_monitor_unlock(&all->monitor);
-    dc_jobs_turn(p->agent);
+    dc_jobs_schedule(p->agent);
     dc_monitor_lock(&all->monitor);
     return 0;
 }
 
 /* Requires the uploads lock. */
-static bool lacks_turn(const struct put *p)
+static bool lacks_run_slot(const struct put *p)
 {
-    return p->u->job && dc_table_lacks_turn(p->agent->table, p->u->job);
+    return p->u->job && dc_table_lacks_run_slot(p->agent->table, p->u->job);
 }
 
 /* Fails with the reason why the upload cannot accept data. Requires the uploads lock. */
@@ -187,7 +187,7 @@ static int fail_unready(const struct put *p, struct dc_err *err)
 {
     if (p->u->gone)
         return dc_fail(err, DC_NOT_FOUND, 0, "the transfer has ended; check the PVC's events");
-    if (lacks_turn(p))
+    if (lacks_run_slot(p))
         return dc_fail(err, DC_EXHAUSTED, 0,
                        "this node is at its limit of transfers or memory, so this upload is "
                        "queued; try again soon");
@@ -198,7 +198,7 @@ static int fail_unready(const struct put *p, struct dc_err *err)
  * Returns true if one more waiting call could block other namespaces. Requires the uploads
  * lock.
  */
-static bool is_crowded(const struct put *p)
+static bool has_too_many_waiters(const struct put *p)
 {
     unsigned all = 0, own = 0;
 
@@ -206,22 +206,22 @@ static bool is_crowded(const struct put *p)
         all += u->waiting;
         own += u->waiting > 0 && dc_same_namespace(u->claim, p->u->claim) ? u->waiting : 0;
     }
-    return !dc_fair_room(own, all, WAITING_MAX);
+    return !dc_fair_share_allows(own, all, WAITING_MAX);
 }
 
-static bool is_patient(const struct put *p)
+static bool has_time_left(const struct put *p)
 {
     uint64_t left_ns = p->until_ns - DC_MIN(p->until_ns, dc_clock_ns());
 
-    return left_ns > (lacks_turn(p) ? (WAIT_MS - TURN_MS) * DC_NS_PER_MS : 0);
+    return left_ns > (lacks_run_slot(p) ? (WAIT_MS - RUN_SLOT_WAIT_MS) * DC_NS_PER_MS : 0);
 }
 
 static int wait_a_while(struct put *p, struct dc_err *err)
 {
-    if (is_crowded(p))
+    if (has_too_many_waiters(p))
         return fail_unready(p, err);
     p->u->waiting++;
-    (void)dc_monitor_wait_until(&p->agent->uploads.monitor, dc_clock_ns() + LOOK_NS);
+    (void)dc_monitor_wait_until(&p->agent->uploads.monitor, dc_clock_ns() + POLL_NS);
     p->u->waiting--;
     return 0;
 }
@@ -244,11 +244,11 @@ static int await_push_source(struct put *p, struct dc_push_source **ret, struct 
          * If the controller may have a checkpoint of the previous upload, wake the job to
          * discard it before accepting a new upload.
          */
-        if (parked && !first && !(u->kept && (p->req->begin || p->req->discard)))
+        if (parked && !first && !(u->checkpoint_reported && (p->req->begin || p->req->discard)))
             return 0;
-        if (u->gone || !is_patient(p))
+        if (u->gone || !has_time_left(p))
             return fail_unready(p, err);
-        if (parked && !u->wanted ? wake_fill(p, err) != 0 : wait_a_while(p, err) != 0)
+        if (parked && !u->needs_volume ? wake_fill(p, err) != 0 : wait_a_while(p, err) != 0)
             return -1;
     }
     *ret = u->done ? NULL : u->push_source;
@@ -256,14 +256,14 @@ static int await_push_source(struct put *p, struct dc_push_source **ret, struct 
 }
 
 /*
- * Acquires the push source until let_go(). `*ret` may be NULL, as for await_push_source().
- * Requires the uploads lock.
+ * Acquires the push source until release_push_source(). `*ret` may be NULL, as for
+ * await_push_source(). Requires the uploads lock.
  */
-static int use_inlet(struct put *p, struct dc_push_source **ret, struct dc_err *err)
+static int acquire_push_source(struct put *p, struct dc_push_source **ret, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
 
-    if (take_hold(p, err) != 0 || await_push_source(p, ret, err) != 0)
+    if (become_sender(p, err) != 0 || await_push_source(p, ret, err) != 0)
         return -1;
     if (*ret && (p->req->begin || p->req->discard) && has_bytes(u)) {
         restart_fill(u);
@@ -275,7 +275,7 @@ static int use_inlet(struct put *p, struct dc_push_source **ret, struct dc_err *
     return 0;
 }
 
-static void let_go(struct put *p)
+static void release_push_source(struct put *p)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
@@ -294,9 +294,9 @@ static int activate_fill(struct put *p, struct dc_err *err)
         return 0;
     /* Using the push source keeps the job alive, and only the single sender sets `active`. */
     dc_monitor_lock(&all->monitor);
-    uint32_t ms = is_crowded(p) ? 0 : TURN_MS;
+    uint32_t ms = has_too_many_waiters(p) ? 0 : RUN_SLOT_WAIT_MS;
     dc_monitor_unlock(&all->monitor);
-    if (!p->u->active && dc_table_resume(p->agent->table, p->u->job, ms, err) != 0)
+    if (!p->u->active && dc_table_reacquire_run_slot(p->agent->table, p->u->job, ms, err) != 0)
         return -1;
     dc_monitor_lock(&all->monitor);
     p->u->active = true;
@@ -329,20 +329,21 @@ static int put_data(struct put *p, struct dc_push_source *in, struct dc_push_sou
  * Waits for the preceding chunk if this one arrived early, then checks that no other client has
  * taken over.
  */
-static int await_turn(struct put *p, struct dc_push_source *in, struct dc_err *err)
+static int await_previous_chunk(struct put *p, struct dc_push_source *in, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
     struct dc_push_source_state s;
 
     dc_monitor_lock(&all->monitor);
     dc_push_source_get_state(in, &s);
-    bool early = p->len > 0 && s.wanted < p->req->offset && dc_upload_takes_ahead(p->u, &s);
+    bool early =
+        p->len > 0 && s.wanted < p->req->offset && dc_upload_allows_pipelining(p->u, &s);
     dc_monitor_unlock(&all->monitor);
     if (!early)
         return 0;
-    dc_push_source_wait_wanted(in, p->req->offset, WAIT_MS);
+    dc_push_source_wait_offset(in, p->req->offset, WAIT_MS);
     dc_monitor_lock(&all->monitor);
-    int rc = take_hold(p, err);
+    int rc = become_sender(p, err);
     dc_monitor_unlock(&all->monitor);
     return rc;
 }
@@ -355,21 +356,22 @@ static int put_bytes(struct put *p, struct dc_push_source *in, struct dc_err *er
     uint64_t total = first && req->total == 0 ? p->u->announced : req->total;
 
     dc_push_source_wait_ready(in, WAIT_MS);
-    if (await_turn(p, in, err) != 0)
+    if (await_previous_chunk(p, in, err) != 0)
         return -1;
     dc_push_source_get_state(in, &s);
     if (s.closed || s.wanted != req->offset)
         return 0; /* The response tells the client which offset is expected. */
     if (!s.ready)
         return dc_fail(err, DC_UNAVAILABLE, 0, "the volume is not ready yet; try again");
-    if ((first || total > 0) && dc_push_source_total(in, total, err) != 0)
+    if ((first || total > 0) && dc_push_source_set_total(in, total, err) != 0)
         return -1;
     if (activate_fill(p, err) != 0)
         return -1;
     if (put_data(p, in, &s, err) != 0)
         return -1;
-    if (!p->u->noted) /* No lock is needed, because only the single sender sets this flag. */
-        dc_upload_note(p->u, in);
+    /* No lock is needed, because only the single sender sets this flag. */
+    if (!p->u->resume_file_saved)
+        dc_upload_save_resume_file(p->u, in);
     if (req->last && s.wanted == req->offset + p->len && !s.closed)
         return dc_push_source_end(in, err);
     return 0;
@@ -381,7 +383,7 @@ static void await_end(struct put *p)
     struct dc_uploads *all = &p->agent->uploads;
 
     dc_monitor_lock(&all->monitor);
-    while (!is_over(p) && !dc_rpc_cancelled(p->call) &&
+    while (!has_run_ended(p) && !dc_rpc_cancelled(p->call) &&
            dc_monitor_wait_until(&all->monitor, p->until_ns))
         continue;
     dc_monitor_unlock(&all->monitor);
@@ -394,13 +396,13 @@ static int receive_data(struct put *p, struct dc_err *err)
 
     struct dc_push_source *in = NULL;
     dc_monitor_lock(&all->monitor);
-    int rc = p->u->done ? 0 : use_inlet(p, &in, err);
+    int rc = p->u->done ? 0 : acquire_push_source(p, &in, err);
     dc_monitor_unlock(&all->monitor);
     if (!in)
         return rc;
     rc = put_bytes(p, in, err);
     dc_push_source_get_state(in, &s);
-    let_go(p);
+    release_push_source(p);
     if (rc == 0 && (s.closed || (p->req->last && s.ended)))
         await_end(p);
     return rc;
@@ -424,7 +426,7 @@ static int on_put(void *service, struct dc_rpc_call *call, const ProtobufCMessag
     struct put p = {.agent = service,
                     .call = call,
                     .req = req,
-                    .len = dc_rpc_bulk_len(call),
+                    .len = dc_rpc_get_bulk_len(call),
                     .until_ns = dc_clock_ns() + WAIT_MS * DC_NS_PER_MS};
     int rc = -1;
 

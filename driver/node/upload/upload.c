@@ -22,9 +22,9 @@
 #include "rpc/fill_error.h"
 
 /* An upload loses its run slot after its client has been idle for this long. */
-#define LEFT_NS      (15 * DC_NS_PER_S)
-#define BUFFER_BYTES (1u << 20)
-#define NOTE_MAX     (4 * DC_PUSH_SOURCE_HEAD_BYTES)
+#define IDLE_TIMEOUT_NS (15 * DC_NS_PER_S)
+#define BUFFER_BYTES    (1u << 20)
+#define RESUME_FILE_MAX (4 * DC_PUSH_SOURCE_HEAD_BYTES)
 
 void dc_uploads_init(struct dc_uploads *all)
 {
@@ -44,7 +44,7 @@ void dc_uploads_done(struct dc_uploads *all)
         struct dc_upload *u = all->first;
 
         all->first = u->next;
-        u->refs -= u->stays; /* No job exists to drop the second reference. */
+        u->refs -= u->awaits_next_job; /* No job exists to drop the second reference. */
         unref_upload(u);
     }
     dc_monitor_done(&all->monitor);
@@ -76,7 +76,7 @@ static void drop_oldest_done(struct dc_uploads *all)
         drop_upload(all, oldest);
 }
 
-static bool is_of(const struct dc_upload *u, const char *name, const char *fill_id)
+static bool upload_matches(const struct dc_upload *u, const char *name, const char *fill_id)
 {
     return strcmp(u->name, name) == 0 && (!fill_id[0] || strcmp(u->fill_id, fill_id) == 0);
 }
@@ -87,7 +87,7 @@ struct dc_upload *dc_upload_get(struct dc_uploads *all, const char *name, const 
 
     dc_monitor_lock(&all->monitor);
     for (struct dc_upload *u = all->first; u; u = u->next)
-        if (is_of(u, name, fill_id) && (!found || (found->done && !u->done)))
+        if (upload_matches(u, name, fill_id) && (!found || (found->done && !u->done)))
             found = u;
     if (found)
         found->refs++;
@@ -104,7 +104,7 @@ void dc_upload_unref(struct dc_uploads *all, struct dc_upload *u)
 
 /* --- The resume file: the upload's size and first bytes, as "TOTAL HEX" --- */
 
-static void note_name(const struct dc_upload *u, char ret[DC_FILL_ID_MAX + 16])
+static void format_resume_file_name(const struct dc_upload *u, char ret[DC_FILL_ID_MAX + 16])
 {
     (void)snprintf(ret, DC_FILL_ID_MAX + 16, "%s" DC_UPLOAD_SUFFIX, u->fill_id);
 }
@@ -116,12 +116,12 @@ static int state_dir(const struct dc_upload *u, struct dc_err *err)
     return fd >= 0 ? fd : dc_fail(err, DC_DEVICE, errno, "open %s", u->agent->state_dir);
 }
 
-static char *note_text(struct dc_push_source *in)
+static char *format_resume_file(struct dc_push_source *in)
 {
-    dc_autobuf struct dc_buf text = DC_BUF(NOTE_MAX);
+    dc_autobuf struct dc_buf text = DC_BUF(RESUME_FILE_MAX);
     uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
     struct dc_push_source_state s;
-    size_t n = dc_push_source_head(in, head, sizeof head);
+    size_t n = dc_push_source_copy_head(in, head, sizeof head);
 
     dc_push_source_get_state(in, &s);
     if (n == 0 || s.total == 0)
@@ -132,22 +132,22 @@ static char *note_text(struct dc_push_source *in)
     return dc_buf_steal(&text);
 }
 
-void dc_upload_note(struct dc_upload *u, struct dc_push_source *in)
+void dc_upload_save_resume_file(struct dc_upload *u, struct dc_push_source *in)
 {
     const struct dc_field fields[] = {{"fill", u->fill_id}, {NULL, NULL}};
-    dc_autofree char *text = note_text(in);
+    dc_autofree char *text = format_resume_file(in);
     char name[DC_FILL_ID_MAX + 16];
     struct dc_err err = {0};
 
     if (!text)
         return;
-    note_name(u, name);
+    format_resume_file_name(u, name);
     dc_autoclose int dir = state_dir(u, &err);
     if (dir < 0 || dc_file_write(dir, name, text, &err) != 0)
         dc_log_err(DC_LOG_WARN, "node",
                    "ignoring: after a restart this upload would start over", &err, fields);
     dc_monitor_lock(&u->agent->uploads.monitor);
-    u->noted = true;
+    u->resume_file_saved = true;
     dc_monitor_unlock(&u->agent->uploads.monitor);
 }
 
@@ -156,7 +156,7 @@ static int hex_digit(char c)
     return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-static bool note_parse(const char *text, uint64_t *ret_total, uint8_t *ret_head)
+static bool parse_resume_file(const char *text, uint64_t *ret_total, uint8_t *ret_head)
 {
     char *hex;
 
@@ -178,16 +178,17 @@ static bool note_parse(const char *text, uint64_t *ret_total, uint8_t *ret_head)
  * Loads the saved size and first bytes. Returns the length of `ret_head`, or 0 if the file is
  * missing or invalid.
  */
-static size_t note_load(const struct dc_upload *u, uint64_t *ret_total, uint8_t *ret_head)
+static size_t load_resume_file(const struct dc_upload *u, uint64_t *ret_total,
+                               uint8_t *ret_head)
 {
     char name[DC_FILL_ID_MAX + 16];
     dc_autofree char *text = NULL;
     struct dc_err ignored = {0};
 
-    note_name(u, name);
+    format_resume_file_name(u, name);
     dc_autoclose int dir = state_dir(u, &ignored);
-    if (dir < 0 || dc_file_read(dir, name, NOTE_MAX, &text, &ignored) != 0 || !text ||
-        !note_parse(text, ret_total, ret_head)) {
+    if (dir < 0 || dc_file_read(dir, name, RESUME_FILE_MAX, &text, &ignored) != 0 || !text ||
+        !parse_resume_file(text, ret_total, ret_head)) {
         *ret_total = 0;
         return 0;
     }
@@ -218,7 +219,7 @@ static struct dc_upload *upload_new(struct dc_agent *agent, struct dc_job *job,
     u->job = job;
     u->refs = 2;
     u->content_type = msg->content_type;
-    u->kept = agent->local && msg->checkpoint[0];
+    u->checkpoint_reported = agent->local_volume && msg->checkpoint[0];
     (void)snprintf(u->name, sizeof u->name, "%s", msg->source->upload->upload);
     (void)snprintf(u->fill_id, sizeof u->fill_id, "%s", job->record.fill_id);
     (void)snprintf(u->claim, sizeof u->claim, "%s", job->record.claim);
@@ -232,7 +233,7 @@ static struct dc_upload *upload_new(struct dc_agent *agent, struct dc_job *job,
 
 bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_request *req)
 {
-    const char *checkpoint = agent->local ? req->msg->checkpoint : "";
+    const char *checkpoint = agent->local_volume ? req->msg->checkpoint : "";
     struct dc_uploads *all = &agent->uploads;
     uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
     struct dc_upload *u;
@@ -243,16 +244,16 @@ bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_reque
         return false; /* The job's thread will retry. */
     if (checkpoint[0])
         dc_checkpoint_write(agent->state_dir, u->fill_id, true, checkpoint);
-    bool resumes = note_load(u, &total, head) > 0;
+    bool resumes = load_resume_file(u, &total, head) > 0;
     dc_monitor_lock(&all->monitor);
-    bool begun = resumes || u->wanted || req->msg->upload_begun;
-    u->resumes = job->later && resumes;
-    u->wanted = job->later && u->wanted;
+    bool begun = resumes || u->needs_volume || req->msg->upload_begun;
+    u->resumes = job->attach_later && resumes;
+    u->needs_volume = job->attach_later && u->needs_volume;
     dc_monitor_unlock(&all->monitor);
-    return (job->later || !begun) && dc_table_park(agent->table, job, req);
+    return (job->attach_later || !begun) && dc_table_park(agent->table, job, req);
 }
 
-void dc_upload_stay(struct dc_agent *agent, const struct dc_job *job)
+void dc_upload_keep_for_next_job(struct dc_agent *agent, const struct dc_job *job)
 {
     struct dc_uploads *all = &agent->uploads;
 
@@ -260,17 +261,17 @@ void dc_upload_stay(struct dc_agent *agent, const struct dc_job *job)
     struct dc_upload *u = find_job(all, job);
     if (u) {
         u->job = NULL;
-        u->stays = true;
+        u->awaits_next_job = true;
     }
     dc_monitor_unlock(&all->monitor);
 }
 
 /* Finds an upload kept from an earlier job of this fill. The caller holds `all->monitor`. */
-static struct dc_upload *find_stay(const struct dc_uploads *all, const char *fill_id)
+static struct dc_upload *find_kept_upload(const struct dc_uploads *all, const char *fill_id)
 {
     struct dc_upload *u = all->first;
 
-    while (u && !(u->stays && strcmp(u->fill_id, fill_id) == 0))
+    while (u && !(u->awaits_next_job && strcmp(u->fill_id, fill_id) == 0))
         u = u->next;
     return u;
 }
@@ -278,9 +279,9 @@ static struct dc_upload *find_stay(const struct dc_uploads *all, const char *fil
 void dc_upload_drop(struct dc_agent *agent, const char *fill_id)
 {
     dc_monitor_lock(&agent->uploads.monitor);
-    struct dc_upload *u = find_stay(&agent->uploads, fill_id);
+    struct dc_upload *u = find_kept_upload(&agent->uploads, fill_id);
     if (u)
-        u->stays = false; /* Keeps other threads from closing it too. */
+        u->awaits_next_job = false; /* Keeps other threads from closing it too. */
     dc_monitor_unlock(&agent->uploads.monitor);
     if (u)
         dc_upload_close(u, NULL);
@@ -302,14 +303,14 @@ int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
     dc_monitor_lock(&agent->uploads.monitor);
     struct dc_upload *u = find_job(&agent->uploads, job);
     if (!u) {
-        u = find_stay(&agent->uploads, job->record.fill_id);
+        u = find_kept_upload(&agent->uploads, job->record.fill_id);
         if (u) {
             u->job = job;
-            u->kept = agent->local && msg->checkpoint[0];
+            u->checkpoint_reported = agent->local_volume && msg->checkpoint[0];
         }
     }
     if (u)
-        u->stays = false;
+        u->awaits_next_job = false;
     dc_monitor_unlock(&agent->uploads.monitor);
     if (!u)
         u = upload_new(agent, job, msg);
@@ -323,19 +324,19 @@ int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
  * Fails with DC_RESTARTED if a new upload begins while the controller may have the previous
  * one's checkpoint. Otherwise the next worker pod could mix data from both uploads.
  */
-static int check_kept(struct dc_upload *u, bool goes_on, struct dc_err *err)
+static int check_no_stale_checkpoint(struct dc_upload *u, bool goes_on, struct dc_err *err)
 {
     struct dc_uploads *all = &u->agent->uploads;
 
     dc_monitor_lock(&all->monitor);
-    bool outdated = u->kept && !goes_on;
+    bool outdated = u->checkpoint_reported && !goes_on;
     if (outdated)
         u->restart = false;
     dc_monitor_unlock(&all->monitor);
     return outdated ? dc_fail(err, DC_RESTARTED, 0, "another upload begins") : 0;
 }
 
-int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err)
+int dc_upload_begin_run(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err)
 {
     struct dc_uploads *all = &u->agent->uploads;
     uint8_t head[DC_PUSH_SOURCE_HEAD_BYTES];
@@ -345,17 +346,17 @@ int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_
     struct dc_push_source *in;
 
     (void)snprintf(validator, sizeof validator, "upload %s", u->fill_id);
-    start.head_len = note_load(u, &start.total, head);
-    if (check_kept(u, start.head_len > 0, err) != 0 ||
+    start.head_len = load_resume_file(u, &start.total, head);
+    if (check_no_stale_checkpoint(u, start.head_len > 0, err) != 0 ||
         dc_push_source_new(&start, &in, err) != 0)
         return -1;
     dc_monitor_lock(&all->monitor);
     u->push_source = in;
     u->run++;
     u->open = true;
-    u->active = u->restart = u->left = u->wanted = u->resumes = false;
-    u->heard_ns = dc_clock_ns(); /* The client that woke the job counts as active. */
-    u->noted = start.head_len > 0;
+    u->active = u->restart = u->client_left = u->needs_volume = u->resumes = false;
+    u->last_request_ns = dc_clock_ns(); /* The client that woke the job counts as active. */
+    u->resume_file_saved = start.head_len > 0;
     dc_monitor_wake_all(&all->monitor);
     dc_monitor_unlock(&all->monitor);
     *ret = in;
@@ -366,7 +367,7 @@ int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_
  * Returns true for errors that the uploaded data can cause. Meaningful only if data has
  * arrived.
  */
-static bool is_content(const struct dc_err *err)
+static bool is_content_error(const struct dc_err *err)
 {
     switch ((int)err->kind) {
     case DC_BAD_INPUT:
@@ -380,12 +381,12 @@ static bool is_content(const struct dc_err *err)
     }
 }
 
-static void log_again(const struct dc_upload *u, const struct dc_err *err)
+static void log_restart(const struct dc_upload *u, const struct dc_err *err)
 {
     const struct dc_field fields[] = {
         {"fill", u->fill_id}, {"claim", u->claim}, {"upload", u->name}, {NULL, NULL}};
 
-    if (u->left)
+    if (u->client_left)
         dc_log_fields(DC_LOG_INFO, "node", "no data arrives: waiting for an upload", fields);
     else if (err->kind == DC_CHANGED)
         dc_log_fields(DC_LOG_INFO, "node", "the sender starts over", fields);
@@ -395,17 +396,17 @@ static void log_again(const struct dc_upload *u, const struct dc_err *err)
 }
 
 /* Decides what follows an engine run. Requires the uploads lock. */
-static enum dc_upload_next next_of(const struct dc_upload *u, const struct dc_err *err)
+static enum dc_upload_next decide_next_step(const struct dc_upload *u, const struct dc_err *err)
 {
     if (err->kind == DC_OK || dc_job_cancelled(u->agent->table, u->job))
         return DC_UPLOAD_ENDS;
     if (u->restart)
-        return u->left ? DC_UPLOAD_AWAITS : DC_UPLOAD_AGAIN;
-    return u->active && (is_content(err) || err->kind == DC_NO_MEMORY) ? DC_UPLOAD_AWAITS
-                                                                       : DC_UPLOAD_ENDS;
+        return u->client_left ? DC_UPLOAD_AWAITS : DC_UPLOAD_AGAIN;
+    return u->active && (is_content_error(err) || err->kind == DC_NO_MEMORY) ? DC_UPLOAD_AWAITS
+                                                                             : DC_UPLOAD_ENDS;
 }
 
-enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
+enum dc_upload_next dc_upload_end_run(struct dc_upload *u, struct dc_err *err)
 {
     struct dc_uploads *all = &u->agent->uploads;
 
@@ -414,9 +415,9 @@ enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
         (void)dc_monitor_wait_until(&all->monitor, dc_clock_ns() + DC_NS_PER_S);
     struct dc_push_source *in = u->push_source;
     u->push_source = NULL;
-    enum dc_upload_next next = next_of(u, err);
-    u->noted = u->noted && next == DC_UPLOAD_ENDS;
-    if (next == DC_UPLOAD_AWAITS && !u->left) {
+    enum dc_upload_next next = decide_next_step(u, err);
+    u->resume_file_saved = u->resume_file_saved && next == DC_UPLOAD_ENDS;
+    if (next == DC_UPLOAD_AWAITS && !u->client_left) {
         u->problem = *err;
         dc_err_advise(&u->problem, DC_FOR_UPLOAD);
         u->sender[0] = '\0';
@@ -435,7 +436,7 @@ enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
     dc_push_source_free(in);
     if (next == DC_UPLOAD_ENDS)
         return next;
-    log_again(u, err);
+    log_restart(u, err);
     dc_err_clear(err);
     dc_progress_forget(u->agent->state_dir, u->fill_id);
     return next;
@@ -451,15 +452,15 @@ bool dc_upload_check_idle(struct dc_upload *u)
     dc_monitor_lock(&all->monitor);
     dc_push_source_get_state(u->push_source, &s);
     if (u->users == 0 && !u->restart && !s.ended && !s.closed &&
-        dc_clock_ns() - u->heard_ns > LEFT_NS) {
+        dc_clock_ns() - u->last_request_ns > IDLE_TIMEOUT_NS) {
         rests = s.wanted > 0;
         /* Done under the lock, so that a client that resumes acquires a new run slot. */
         if (rests) {
-            dc_table_rest(u->agent->table, u->job);
+            dc_table_release_run_slot(u->agent->table, u->job);
             u->active = false;
         } else {
             dc_fail(&why, DC_CHANGED, 0, "no data arrives");
-            u->restart = u->left = true;
+            u->restart = u->client_left = true;
             dc_push_source_fail(u->push_source, &why);
         }
     }
@@ -493,27 +494,29 @@ void dc_upload_close(struct dc_upload *u, const char *digest)
 
 bool dc_upload_busy(const struct dc_upload *u)
 {
-    return u->sender[0] && dc_clock_ns() - u->heard_ns < SILENT_NS;
+    return u->sender[0] && dc_clock_ns() - u->last_request_ns < SILENT_NS;
 }
 
-bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_push_source_state *s)
+bool dc_upload_allows_pipelining(const struct dc_upload *u,
+                                 const struct dc_push_source_state *s)
 {
-    return s->ready && s->wanted >= DC_PUSH_SOURCE_HEAD_BYTES && (u->noted || s->total == 0);
+    return s->ready && s->wanted >= DC_PUSH_SOURCE_HEAD_BYTES &&
+           (u->resume_file_saved || s->total == 0);
 }
 
 /* Requires the uploads lock. */
 static Decant__V1alpha1__VolumeUse volume_use(const struct dc_upload *u)
 {
-    if (u->stays)
+    if (u->awaits_next_job)
         return DECANT__V1ALPHA1__VOLUME_USE__UNUSED;
-    if (!u->job || !u->job->later || !dc_table_parked(u->agent->table, u->job))
+    if (!u->job || !u->job->attach_later || !dc_table_is_parked(u->agent->table, u->job))
         return DECANT__V1ALPHA1__VOLUME_USE__IN_USE;
-    return u->wanted || u->resumes ? DECANT__V1ALPHA1__VOLUME_USE__WANTED
-                                   : DECANT__V1ALPHA1__VOLUME_USE__NOT_YET;
+    return u->needs_volume || u->resumes ? DECANT__V1ALPHA1__VOLUME_USE__WANTED
+                                         : DECANT__V1ALPHA1__VOLUME_USE__NOT_YET;
 }
 
 /* Fills in all fields except the strings. Requires the uploads lock. */
-static void state_take(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
+static void copy_state(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
 {
     struct dc_push_source_state s = {0};
 
@@ -524,7 +527,7 @@ static void state_take(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
     ret->ready = (s.ready && !u->restart) || dc_upload_parked(u);
     ret->done = u->done;
     ret->busy = dc_upload_busy(u);
-    ret->ahead = dc_upload_takes_ahead(u, &s);
+    ret->ahead = dc_upload_allows_pipelining(u, &s);
     ret->content_type = u->content_type;
     ret->volume = volume_use(u);
     if (u->problem.kind != DC_OK)
@@ -533,7 +536,7 @@ static void state_take(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
 
 bool dc_upload_parked(const struct dc_upload *u)
 {
-    return u->job && !u->resumes && dc_table_parked(u->agent->table, u->job);
+    return u->job && !u->resumes && dc_table_is_parked(u->agent->table, u->job);
 }
 
 bool dc_upload_state(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
@@ -541,7 +544,7 @@ bool dc_upload_state(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
     struct dc_uploads *all = &u->agent->uploads;
 
     dc_monitor_lock(&all->monitor);
-    state_take(u, ret);
+    copy_state(u, ret);
     ret->fill_id = strdup(u->fill_id);
     ret->claim = strdup(u->claim);
     ret->digest = strdup(u->digest);
@@ -590,7 +593,7 @@ char *dc_upload_checkpoint(struct dc_agent *agent, const struct dc_job *job)
     for (u = all->first; u && u->job != job;)
         u = u->next;
     unsigned run = u ? u->run : 0;
-    bool noted = u && u->noted;
+    bool noted = u && u->resume_file_saved;
     if (noted)
         u->refs++;
     dc_monitor_unlock(&all->monitor);
@@ -601,8 +604,8 @@ char *dc_upload_checkpoint(struct dc_agent *agent, const struct dc_job *job)
     /*
      * If the run changed meanwhile, the two checkpoint files may belong to different uploads.
      */
-    bool same = u->run == run && u->noted && !u->restart;
-    u->kept |= same && text;
+    bool same = u->run == run && u->resume_file_saved && !u->restart;
+    u->checkpoint_reported |= same && text;
     dc_monitor_unlock(&all->monitor);
     dc_upload_unref(all, u);
     return same ? dc_steal(text) : NULL;

@@ -3,7 +3,7 @@
  * node/upload/upload.h - fills whose data a client uploads.
  *
  *   dc_upload_await() -> the first bytes arrive -> dc_upload_open()
- *     -> (dc_upload_begin() -> data -> dc_upload_over())... -> dc_upload_close()
+ *     -> (dc_upload_begin_run() -> data -> dc_upload_end_run())... -> dc_upload_close()
  *
  * Until a client sends data, the job is only a list entry, without a thread, run slot or staged
  * volume. A job that was started without a volume requests one at that point. The controller
@@ -57,8 +57,8 @@ bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_reque
  * Detaches the upload from a job that is ending, and keeps it and its sender for the fill's
  * next job.
  */
-void dc_upload_stay(struct dc_agent *agent, const struct dc_job *job);
-/* Discards an upload kept by dc_upload_stay(), when no further job will come. */
+void dc_upload_keep_for_next_job(struct dc_agent *agent, const struct dc_job *job);
+/* Discards an upload kept by dc_upload_keep_for_next_job(), when no further job will come. */
 void dc_upload_drop(struct dc_agent *agent, const char *fill_id);
 /* Closes the job's upload if it is still open. Call whenever the job ends. */
 void dc_upload_forget(struct dc_agent *agent, const struct dc_job *job);
@@ -69,8 +69,8 @@ void dc_upload_forget(struct dc_agent *agent, const struct dc_job *job);
 int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
                    const Decant__V1alpha1__StartFillRequest *msg, struct dc_upload **ret,
                    struct dc_err *err);
-/* Creates the push source for the next engine run. It is valid until dc_upload_over(). */
-int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err);
+/* Creates the push source for the next engine run. It is valid until dc_upload_end_run(). */
+int dc_upload_begin_run(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err);
 enum dc_upload_next {
     DC_UPLOAD_ENDS,
     DC_UPLOAD_AGAIN,  /* The client is starting over: run the engine again. */
@@ -80,12 +80,12 @@ enum dc_upload_next {
  * Finishes an engine run whose result is `*err`, and returns what to do next. Unless that is
  * DC_UPLOAD_ENDS, clears `*err` and removes the saved progress.
  */
-enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err);
+enum dc_upload_next dc_upload_end_run(struct dc_upload *u, struct dc_err *err);
 /* Interval for calling dc_upload_check_idle() while the engine runs. */
-#define DC_UPLOAD_LOOK_MS 5000u
+#define DC_UPLOAD_IDLE_CHECK_MS 5000u
 /*
  * If the client is idle, releases the job's run slot, or ends the run if no data has arrived.
- * Returns true if the slot was released: call dc_jobs_turn() then.
+ * Returns true if the slot was released: call dc_jobs_schedule() then.
  */
 bool dc_upload_check_idle(struct dc_upload *u);
 /* Closes the upload. Pass the digest if the fill succeeded, and NULL otherwise. */

@@ -18,25 +18,26 @@ struct dc_upload {
     char checksum[DC_DIGEST_TEXT];
     Decant__V1alpha1__ContentType content_type;
     struct dc_push_source *push_source; /* NULL between engine runs. */
-    unsigned users;   /* Number of calls using `push_source`, which keep it alive. */
-    unsigned waiting; /* Number of calls waiting for a push source. */
-    unsigned run;     /* Changes with each engine run. */
-    bool active;      /* Data has arrived in this run, and the job has a run slot. */
-    bool noted;       /* The size and first bytes were saved for resuming. */
-    bool open;        /* The job has a thread. */
-    bool restart;     /* The current run must end to make way for another upload. */
-    bool left;        /* The run is ending because no data arrived. */
-    bool kept;        /* The controller may have stored a checkpoint on the temporary PVC. */
-    bool wanted;      /* A client has sent data, but the job has no volume yet. */
-    bool resumes;     /* Saved progress exists, but the job has no volume yet. */
-    bool stays;       /* The job has ended, and the fill's next job will take over. */
-    bool done;        /* The upload succeeded. */
-    bool gone;        /* Removed from the list. */
+    unsigned users;         /* Number of calls using `push_source`, which keep it alive. */
+    unsigned waiting;       /* Number of calls waiting for a push source. */
+    unsigned run;           /* Changes with each engine run. */
+    bool active;            /* Data has arrived in this run, and the job has a run slot. */
+    bool resume_file_saved; /* The size and first bytes were saved for resuming. */
+    bool open;              /* The job has a thread. */
+    bool restart;           /* The current run must end to make way for another upload. */
+    bool client_left;       /* The run is ending because no data arrived. */
+    /* The controller may have stored a checkpoint on the temporary PVC. */
+    bool checkpoint_reported;
+    bool needs_volume;    /* A client has sent data, but the job has no volume yet. */
+    bool resumes;         /* Saved progress exists, but the job has no volume yet. */
+    bool awaits_next_job; /* The job has ended, and the fill's next job will take over. */
+    bool done;            /* The upload succeeded. */
+    bool gone;            /* Removed from the list. */
     char sender[DC_UPLOAD_SENDER_MAX + 1];
-    uint64_t heard_ns;     /* Time of the sender's last request. */
-    uint64_t announced;    /* Size declared by the client, or 0 if unknown. */
-    struct dc_err problem; /* Why the last upload was rejected. */
-    uint64_t total;        /* Final size in bytes, valid once `done` is set. */
+    uint64_t last_request_ns; /* Time of the sender's last request. */
+    uint64_t announced;       /* Size declared by the client, or 0 if unknown. */
+    struct dc_err problem;    /* Why the last upload was rejected. */
+    uint64_t total;           /* Final size in bytes, valid once `done` is set. */
     char digest[DC_DIGEST_TEXT];
     unsigned refs;
     struct dc_upload *next;
@@ -56,7 +57,8 @@ bool dc_upload_busy(const struct dc_upload *u);
  * Returns true if the client may pipeline chunks. The first bytes must arrive alone, because
  * they determine the format and are saved for resuming. Requires the uploads lock.
  */
-bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_push_source_state *s);
+bool dc_upload_allows_pipelining(const struct dc_upload *u,
+                                 const struct dc_push_source_state *s);
 /*
  * Returns true if the job has no thread and waits for its first bytes or its volume. Requires
  * the uploads lock.
@@ -66,4 +68,4 @@ bool dc_upload_parked(const struct dc_upload *u);
  * Saves the size and first bytes, for resuming after a restart. Call with the push source
  * acquired and without the uploads lock.
  */
-void dc_upload_note(struct dc_upload *u, struct dc_push_source *in);
+void dc_upload_save_resume_file(struct dc_upload *u, struct dc_push_source *in);

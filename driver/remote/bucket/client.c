@@ -8,17 +8,18 @@
 #include <strings.h>
 
 /* Stores without regions expect this one. It is also the first guess for AWS. */
-#define USUAL_REGION "us-east-1"
+#define DEFAULT_REGION "us-east-1"
 
-enum { MOVES_MAX = 3, STATUS_UNAUTHORIZED = 401 };
+enum { REGION_CHANGES_MAX = 3, STATUS_UNAUTHORIZED = 401 };
 
-int dc_bucket_open(const struct dc_source_spec *spec, bool is_folder, struct dc_http *http,
+int dc_bucket_open(const struct dc_source_spec *spec, bool is_directory, struct dc_http *http,
                    struct dc_bucket *ret, struct dc_err *err)
 {
-    *ret = (struct dc_bucket){.login = spec, .session = dc_bucket_session(http)};
+    *ret = (struct dc_bucket){.credentials = spec, .session = dc_bucket_session(http)};
     if (!ret->session)
         return dc_fail(err, DC_NO_MEMORY, 0, "connection to the bucket");
-    return (is_folder ? dc_folder_url_parse : dc_object_url_parse)(spec->url, &ret->url, err);
+    return (is_directory ? dc_prefix_url_parse : dc_object_url_parse)(spec->url, &ret->url,
+                                                                      err);
 }
 
 void dc_bucket_close(struct dc_bucket *b)
@@ -28,12 +29,12 @@ void dc_bucket_close(struct dc_bucket *b)
 
 static bool has_keys(const struct dc_bucket *b)
 {
-    return b->login->user || b->login->password;
+    return b->credentials->user || b->credentials->password;
 }
 
-bool dc_bucket_has_login(const struct dc_bucket *b)
+bool dc_bucket_has_credentials(const struct dc_bucket *b)
 {
-    for (const char *const *line = b->login->headers; line && *line; line++)
+    for (const char *const *line = b->credentials->headers; line && *line; line++)
         if (strncasecmp(*line, "Authorization:", strlen("Authorization:")) == 0)
             return true;
     return has_keys(b);
@@ -49,21 +50,23 @@ bool dc_bucket_needs_token(const struct dc_bucket *b)
     return uses_token(b) && !dc_bucket_session_token(b->session);
 }
 
-int dc_bucket_address(const struct dc_bucket *b, struct dc_object_url to,
-                      struct dc_bucket_request *r, struct dc_http_spec *ask, struct dc_err *err)
+int dc_bucket_prepare_request(const struct dc_bucket *b, struct dc_object_url to,
+                              struct dc_bucket_request *r, struct dc_http_spec *ask,
+                              struct dc_err *err)
 {
     const bool is_signed = has_keys(b) && !uses_token(b);
 
-    (void)dc_object_url_move(&to, b->session->region);
-    (void)snprintf(r->region, sizeof r->region, "%s", to.region[0] ? to.region : USUAL_REGION);
+    (void)dc_object_url_set_region(&to, b->session->region);
+    (void)snprintf(r->region, sizeof r->region, "%s",
+                   to.region[0] ? to.region : DEFAULT_REGION);
     r->token_ms = b->session->since_ms;
     free(r->url);
     ask->url = r->url = dc_object_request_url(&to);
-    ask->user = is_signed ? b->login->user : NULL;
-    ask->password = is_signed ? b->login->password : NULL;
+    ask->user = is_signed ? b->credentials->user : NULL;
+    ask->password = is_signed ? b->credentials->password : NULL;
     ask->s3_region = is_signed ? r->region : NULL;
     ask->bearer = uses_token(b) ? b->session->token : NULL;
-    ask->login = b->login->login;
+    ask->credentials = b->credentials->login;
     return r->url ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
 }
 
@@ -72,9 +75,9 @@ static bool move_to_region(struct dc_bucket *b, struct dc_bucket_request *r, con
     struct dc_object_url asked = b->url;
 
     memcpy(asked.region, r->region, sizeof asked.region);
-    if (r->moves == MOVES_MAX || !dc_object_url_move(&asked, region))
+    if (r->region_changes == REGION_CHANGES_MAX || !dc_object_url_set_region(&asked, region))
         return false;
-    r->moves++;
+    r->region_changes++;
     memcpy(b->session->region, asked.region, sizeof asked.region);
     return true;
 }
@@ -87,13 +90,13 @@ static bool drop_expired_token(struct dc_bucket *b, const struct dc_bucket_reque
 {
     if (b->session->since_ms != r->token_ms)
         return true;
-    if (b->session->served)
-        dc_bucket_session_log_out(b->session);
-    return b->session->served;
+    if (b->session->token_was_accepted)
+        dc_bucket_session_clear_token(b->session);
+    return b->session->token_was_accepted;
 }
 
-bool dc_bucket_asks_again(struct dc_bucket *b, struct dc_bucket_request *r, int status,
-                          const char *region, const struct dc_refusal *why)
+bool dc_bucket_should_retry(struct dc_bucket *b, struct dc_bucket_request *r, int status,
+                            const char *region, const struct dc_bucket_error *why)
 {
     if (uses_token(b) && status == STATUS_UNAUTHORIZED)
         return drop_expired_token(b, r);

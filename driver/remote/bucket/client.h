@@ -17,49 +17,50 @@
 #include "net/http.h"
 #include "net/http_internal.h"
 
-#define DC_BUCKET_ASK_CHECKSUM "x-amz-checksum-mode: ENABLED"
+#define DC_BUCKET_CHECKSUM_MODE_HEADER "x-amz-checksum-mode: ENABLED"
 
 struct dc_bucket {
     struct dc_object_url url;
-    const struct dc_source_spec *login; /* The source spec with the credentials. Borrowed. */
+    /* The source spec with the credentials. Borrowed. */
+    const struct dc_source_spec *credentials;
     struct dc_bucket_session *session;
 };
 
 /* State that a request keeps across retries. Initialise it to zero. */
 struct dc_bucket_request {
     char *url;
-    char region[DC_REGION]; /* The region that the last attempt was signed for. */
-    uint64_t token_ms;      /* When the token used by the last attempt was received. */
-    unsigned moves;         /* Number of redirects to another region. */
+    char region[DC_REGION_SIZE]; /* The region that the last attempt was signed for. */
+    uint64_t token_ms;           /* When the token used by the last attempt was received. */
+    unsigned region_changes;     /* Number of redirects to another region. */
 };
 
 /*
  * Parses the bucket URL in spec. spec and http must outlive *ret. Call dc_bucket_close() even
  * after a failure.
  */
-int dc_bucket_open(const struct dc_source_spec *spec, bool is_folder, struct dc_http *http,
+int dc_bucket_open(const struct dc_source_spec *spec, bool is_directory, struct dc_http *http,
                    struct dc_bucket *ret, struct dc_err *err);
 void dc_bucket_close(struct dc_bucket *b); /* Accepts a zeroed struct. */
 
 /* Whether requests carry credentials of any kind. */
-bool dc_bucket_has_login(const struct dc_bucket *b);
+bool dc_bucket_has_credentials(const struct dc_bucket *b);
 
-/* Returns whether dc_google_login_start() must fetch a token before the next request. */
+/* Returns whether dc_google_token_fetch_start() must fetch a token before the next request. */
 bool dc_bucket_needs_token(const struct dc_bucket *b);
 
 /*
  * Sets the URL and credentials in *ask. Call this before each attempt. `to` is a copy of b->url
  * with the desired path and query.
  */
-int dc_bucket_address(const struct dc_bucket *b, struct dc_object_url to,
-                      struct dc_bucket_request *r, struct dc_http_spec *ask,
-                      struct dc_err *err);
+int dc_bucket_prepare_request(const struct dc_bucket *b, struct dc_object_url to,
+                              struct dc_bucket_request *r, struct dc_http_spec *ask,
+                              struct dc_err *err);
 
 /*
  * Returns whether a rejected request should be retried immediately, because the bucket is in
  * another region or the token has expired. `region` is the x-amz-bucket-region header, or "".
  */
-bool dc_bucket_asks_again(struct dc_bucket *b, struct dc_bucket_request *r, int status,
-                          const char *region, const struct dc_refusal *why);
+bool dc_bucket_should_retry(struct dc_bucket *b, struct dc_bucket_request *r, int status,
+                            const char *region, const struct dc_bucket_error *why);
 
 void dc_bucket_request_done(struct dc_bucket_request *r);

@@ -21,7 +21,7 @@ static void copy_line(const struct dc_xml_element *root, const char *name, char 
             *ret = ' ';
 }
 
-void dc_refusal_parse(const char *body, struct dc_refusal *ret)
+void dc_bucket_error_parse(const char *body, struct dc_bucket_error *ret)
 {
     DC_AUTO(dc_xml_done) struct dc_xml document = dc_xml_parse(body);
 
@@ -74,8 +74,8 @@ static const struct {
     {"ServiceUnavailable", DC_REMOTE, "the server cannot serve it now", NULL},
 };
 
-static int explain_clock(const struct dc_refusal *r, const char *name, int status,
-                         struct dc_err *err)
+static int explain_clock_skew(const struct dc_bucket_error *r, const char *name, int status,
+                              struct dc_err *err)
 {
     char now[DC_RFC3339_SIZE];
 
@@ -87,8 +87,8 @@ static int explain_clock(const struct dc_refusal *r, const char *name, int statu
         name, r->time[0] ? r->time : "another time", now);
 }
 
-void dc_refusal_explain(const struct dc_refusal *r, const char *name, bool login,
-                        struct dc_err *err)
+void dc_bucket_error_explain(const struct dc_bucket_error *r, const char *name,
+                             bool credentials, struct dc_err *err)
 {
     const struct dc_err by_status = *err;
     const int status = dc_err_http_status(err);
@@ -101,14 +101,14 @@ void dc_refusal_explain(const struct dc_refusal *r, const char *name, bool login
         return;
     dc_err_clear(err);
     if (strcmp(r->code, "RequestTimeTooSkewed") == 0) {
-        (void)explain_clock(r, name, status, err);
+        (void)explain_clock_skew(r, name, status, err);
         return;
     }
     for (size_t i = 0; i < DC_LEN(meanings); i++) {
         if (strcmp(meanings[i].code, r->code) != 0)
             continue;
         const char *text =
-            !login && meanings[i].anonymous ? meanings[i].anonymous : meanings[i].text;
+            !credentials && meanings[i].anonymous ? meanings[i].anonymous : meanings[i].text;
         (void)dc_fail_http(err, meanings[i].kind, status, "%s: %s (%s: %s)", name, text,
                            r->code, r->message);
         if (strcmp(r->code, "InvalidAccessKeyId") == 0 ||

@@ -21,11 +21,11 @@
 
 #define S3_SCHEME "s3://"
 /* A key has up to 1024 bytes, each of which may be escaped. */
-#define URL_MAX      (16 * DC_KIB)
-#define AMAZON       ".amazonaws.com"
-#define GOOGLE       "storage.googleapis.com"
-#define GOOGLE_LOGIN "storage.cloud.google.com"
-#define CAPITALS     "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define URL_MAX             (16 * DC_KIB)
+#define AMAZON              ".amazonaws.com"
+#define GOOGLE              "storage.googleapis.com"
+#define GOOGLE_CONSOLE_HOST "storage.cloud.google.com"
+#define CAPITALS            "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 static bool has_prefix(const char *text, const char *with)
 {
@@ -54,7 +54,7 @@ static bool find_store(const char *text, enum dc_bucket_store *ret)
     return false;
 }
 
-bool dc_object_url_is(const char *text)
+bool dc_is_object_url(const char *text)
 {
     enum dc_bucket_store store;
 
@@ -72,7 +72,7 @@ void dc_object_url_done(struct dc_object_url *u)
 
 static bool is_region(const char *text, size_t len)
 {
-    return len > 0 && len < DC_REGION &&
+    return len > 0 && len < DC_REGION_SIZE &&
            strspn(text, CAPITALS "abcdefghijklmnopqrstuvwxyz0123456789-") >= len &&
            text[0] != '-';
 }
@@ -81,7 +81,7 @@ static bool is_region(const char *text, size_t len)
  * AWS regions must be lower case because they appear in host names. Other stores use names such
  * as RegionOne or GRA.
  */
-static bool suits_store(const struct dc_object_url *u, const char *region)
+static bool is_region_valid_for_store(const struct dc_object_url *u, const char *region)
 {
     return u->origin || !strpbrk(region, CAPITALS);
 }
@@ -122,7 +122,7 @@ static int set_text(char **ret, const char *from, size_t len, struct dc_err *err
 }
 
 /* Parses the part after the host: path[?query][#region]. */
-static int take_rest(struct dc_object_url *u, const char *rest, struct dc_err *err)
+static int parse_path_and_query(struct dc_object_url *u, const char *rest, struct dc_err *err)
 {
     size_t path = strcspn(rest, "?#");
     const char *query = rest + path, *region = strchr(query, '#');
@@ -141,7 +141,7 @@ static int split_path(struct dc_object_url *u, struct dc_err *err)
 {
     size_t len = strcspn(u->path + 1, "/");
 
-    if (len == 0 || (!u->is_folder && (!u->path[1 + len] || !u->path[2 + len])))
+    if (len == 0 || (!u->is_directory && (!u->path[1 + len] || !u->path[2 + len])))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the url names no object; expected s3://BUCKET/KEY or "
                        "https://ENDPOINT/BUCKET/KEY");
@@ -178,8 +178,8 @@ static bool is_amazon(const char *host, size_t len, size_t *ret_bucket, const ch
            strchr("0123456789", end[-1]);
 }
 
-static int take_host(struct dc_object_url *u, const char *scheme, const char *host, size_t len,
-                     struct dc_err *err)
+static int parse_host(struct dc_object_url *u, const char *scheme, const char *host, size_t len,
+                      struct dc_err *err)
 {
     dc_autofree char *name = strndup(host, len);
     const char *region = NULL;
@@ -208,10 +208,10 @@ static int parse_s3(const char *rest, struct dc_object_url *u, struct dc_err *er
     size_t host = strcspn(rest, "/?#");
 
     if (memchr(rest, ':', host) || memmem(rest, host, AMAZON, strlen(AMAZON)))
-        return take_rest(u, rest + host + (rest[host] == '/'), err) == 0
-                   ? take_host(u, "https", rest, host, err)
+        return parse_path_and_query(u, rest + host + (rest[host] == '/'), err) == 0
+                   ? parse_host(u, "https", rest, host, err)
                    : -1;
-    return take_rest(u, rest, err) == 0 ? split_path(u, err) : -1;
+    return parse_path_and_query(u, rest, err) == 0 ? split_path(u, err) : -1;
 }
 
 static int parse_url(const char *text, struct dc_object_url *u, struct dc_err *err)
@@ -223,9 +223,9 @@ static int parse_url(const char *text, struct dc_object_url *u, struct dc_err *e
         return parse_s3(rest, u, err);
     if (host == 0)
         return dc_fail(err, DC_BAD_INPUT, 0, "the url names no host");
-    if (take_rest(u, rest + host + (rest[host] == '/'), err) != 0)
+    if (parse_path_and_query(u, rest + host + (rest[host] == '/'), err) != 0)
         return -1;
-    return take_host(u, has_prefix(text, "s3+https") ? "https" : "http", rest, host, err);
+    return parse_host(u, has_prefix(text, "s3+https") ? "https" : "http", rest, host, err);
 }
 
 /*
@@ -237,15 +237,16 @@ static int parse_google(const char *text, struct dc_object_url *u, struct dc_err
 {
     const char *rest = strstr(text, "://") + 3;
     size_t host = has_prefix(text, "gs://") ? 0 : strcspn(rest, "/?#");
-    bool usual = host == 0 || (host == strlen(GOOGLE_LOGIN) && has_prefix(rest, GOOGLE_LOGIN));
+    bool usual = host == 0 ||
+                 (host == strlen(GOOGLE_CONSOLE_HOST) && has_prefix(rest, GOOGLE_CONSOLE_HOST));
     const char *path = rest + host + (rest[host] == '/' && host > 0);
     size_t bucket = strcspn(path, "/?#");
 
-    if (bucket == 0 || (!u->is_folder && (path[bucket] != '/' || !path[bucket + 1])))
+    if (bucket == 0 || (!u->is_directory && (path[bucket] != '/' || !path[bucket + 1])))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the url names no object; expected gs://BUCKET/OBJECT or "
                        "https://HOST/BUCKET/OBJECT");
-    if (take_rest(u, path, err) != 0)
+    if (parse_path_and_query(u, path, err) != 0)
         return -1;
     u->origin = usual
                     ? strdup("https://" GOOGLE)
@@ -259,7 +260,7 @@ static int parse_google(const char *text, struct dc_object_url *u, struct dc_err
 }
 
 /* Ends a prefix with a slash, because "model" would also match "model-old/". */
-static int end_folder(struct dc_object_url *u, struct dc_err *err)
+static int add_trailing_slash(struct dc_object_url *u, struct dc_err *err)
 {
     if (u->query)
         return dc_fail(
@@ -272,10 +273,10 @@ static int end_folder(struct dc_object_url *u, struct dc_err *err)
     return u->path ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
 }
 
-static int parse_any(const char *text, bool is_folder, struct dc_object_url *ret,
-                     struct dc_err *err)
+static int parse_object_or_prefix(const char *text, bool is_directory,
+                                  struct dc_object_url *ret, struct dc_err *err)
 {
-    DC_AUTO(dc_object_url_done) struct dc_object_url u = {.is_folder = is_folder};
+    DC_AUTO(dc_object_url_done) struct dc_object_url u = {.is_directory = is_directory};
 
     if (dc_pasted_check(text, err) != 0)
         return dc_wrap(err, "the url");
@@ -283,7 +284,7 @@ static int parse_any(const char *text, bool is_folder, struct dc_object_url *ret
         return dc_fail(err, DC_BAD_INPUT, 0, "the url does not name an object in a bucket");
     if ((u.store == DC_STORE_S3 ? parse_url : parse_google)(text, &u, err) != 0)
         return -1;
-    if (!suits_store(&u, u.region))
+    if (!is_region_valid_for_store(&u, u.region))
         return fail_region(u.region, err);
     /*
      * Directory buckets use different hosts and authentication. See "Directory bucket naming
@@ -294,7 +295,7 @@ static int parse_any(const char *text, bool is_folder, struct dc_object_url *ret
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the url names a directory bucket (S3 Express), which is not supported; "
                        "use a general purpose bucket");
-    if (is_folder && end_folder(&u, err) != 0)
+    if (is_directory && add_trailing_slash(&u, err) != 0)
         return -1;
     *ret = u;
     u = (struct dc_object_url){0};
@@ -303,19 +304,20 @@ static int parse_any(const char *text, bool is_folder, struct dc_object_url *ret
 
 int dc_object_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err)
 {
-    return parse_any(text, false, ret, err);
+    return parse_object_or_prefix(text, false, ret, err);
 }
 
-int dc_folder_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err)
+int dc_prefix_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err)
 {
-    return parse_any(text, true, ret, err);
+    return parse_object_or_prefix(text, true, ret, err);
 }
 
-bool dc_object_url_move(struct dc_object_url *u, const char *region)
+bool dc_object_url_set_region(struct dc_object_url *u, const char *region)
 {
     size_t len = strlen(region);
 
-    if (!is_region(region, len) || !suits_store(u, region) || strcmp(u->region, region) == 0)
+    if (!is_region(region, len) || !is_region_valid_for_store(u, region) ||
+        strcmp(u->region, region) == 0)
         return false;
     set_region(u, region, len);
     return true;
@@ -341,26 +343,26 @@ char *dc_object_request_url(const struct dc_object_url *u)
                        country, u->path, mark, query);
 }
 
-char *dc_object_url_below(const struct dc_object_url *folder, const char *path,
-                          const char *generation)
+char *dc_object_url_join(const struct dc_object_url *directory, const char *path,
+                         const char *generation)
 {
     dc_autobuf struct dc_buf url = DC_BUF(2 * URL_MAX);
 
-    if (folder->origin)
-        (void)dc_buf_addf(&url, "%.2s+%s", stores[folder->store].scheme, folder->origin);
+    if (directory->origin)
+        (void)dc_buf_addf(&url, "%.2s+%s", stores[directory->store].scheme, directory->origin);
     else
-        (void)dc_buf_addf(&url, "s3+https://%s.s3" AMAZON, folder->bucket);
-    (void)dc_buf_adds(&url, folder->path);
+        (void)dc_buf_addf(&url, "s3+https://%s.s3" AMAZON, directory->bucket);
+    (void)dc_buf_adds(&url, directory->path);
     (void)dc_buf_add_escaped(&url, path, "/");
     if (generation)
         (void)dc_buf_addf(&url, "?generation=%s", generation);
-    if (folder->region[0])
-        (void)dc_buf_addf(&url, "#%s", folder->region);
+    if (directory->region[0])
+        (void)dc_buf_addf(&url, "#%s", directory->region);
     return dc_buf_steal(&url);
 }
 
-static int make_source_url(enum dc_bucket_store store, const char *text, bool is_folder,
-                           char ret[DC_OBJECT_URL], struct dc_err *err)
+static int make_source_url(enum dc_bucket_store store, const char *text, bool is_directory,
+                           char ret[DC_OBJECT_URL_SIZE], struct dc_err *err)
 {
     static const char around[] = " \t\r\n";
     DC_AUTO(dc_object_url_done) struct dc_object_url checked = {0};
@@ -376,21 +378,21 @@ static int make_source_url(enum dc_bucket_store store, const char *text, bool is
                        (int)DC_MIN(strcspn(text, ":/?#@"), (size_t)8), text,
                        stores[store].expected);
     int mark = web ? 2 : 0; /* Length of the "s3" or "gs" to prepend. */
-    if (snprintf(ret, DC_OBJECT_URL, "%.*s%s%.*s", mark, scheme, web ? "+" : "", (int)len,
-                 text) >= DC_OBJECT_URL)
+    if (snprintf(ret, DC_OBJECT_URL_SIZE, "%.*s%s%.*s", mark, scheme, web ? "+" : "", (int)len,
+                 text) >= DC_OBJECT_URL_SIZE)
         return dc_fail(err, DC_BAD_INPUT, 0, "the url is too long; limit: %d bytes",
-                       DC_OBJECT_URL - 4);
-    return parse_any(ret, is_folder, &checked, err);
+                       DC_OBJECT_URL_SIZE - 4);
+    return parse_object_or_prefix(ret, is_directory, &checked, err);
 }
 
-int dc_object_url_of(enum dc_bucket_store store, const char *text, char ret[DC_OBJECT_URL],
-                     struct dc_err *err)
+int dc_object_url_normalize(enum dc_bucket_store store, const char *text,
+                            char ret[DC_OBJECT_URL_SIZE], struct dc_err *err)
 {
     return make_source_url(store, text, false, ret, err);
 }
 
-int dc_folder_url_of(enum dc_bucket_store store, const char *text, char ret[DC_OBJECT_URL],
-                     struct dc_err *err)
+int dc_prefix_url_normalize(enum dc_bucket_store store, const char *text,
+                            char ret[DC_OBJECT_URL_SIZE], struct dc_err *err)
 {
     return make_source_url(store, text, true, ret, err);
 }

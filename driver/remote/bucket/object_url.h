@@ -20,22 +20,22 @@
 
 enum dc_bucket_store { DC_STORE_S3, DC_STORE_GOOGLE };
 
-#define DC_REGION     40   /* Buffer size for a region name. */
-#define DC_OBJECT_URL 4096 /* Buffer size for a user-supplied object URL. */
+#define DC_REGION_SIZE     40   /* Buffer size for a region name. */
+#define DC_OBJECT_URL_SIZE 4096 /* Buffer size for a user-supplied object URL. */
 
 struct dc_object_url {
     enum dc_bucket_store store;
     /* "https://HOST[:PORT]", or NULL for AWS, whose host follows from the bucket and region. */
     char *origin;
-    char *bucket;           /* NULL if the bucket name is part of `origin` or `path`. */
-    char *path;             /* "/KEY" or "/BUCKET/KEY", percent-encoded for signing. */
-    char *query;            /* For example "versionId=...", or NULL. */
-    char region[DC_REGION]; /* Empty if unknown. */
-    bool is_folder;         /* The URL names a prefix, so the key may be empty. */
+    char *bucket;                /* NULL if the bucket name is part of `origin` or `path`. */
+    char *path;                  /* "/KEY" or "/BUCKET/KEY", percent-encoded for signing. */
+    char *query;                 /* For example "versionId=...", or NULL. */
+    char region[DC_REGION_SIZE]; /* Empty if unknown. */
+    bool is_directory;           /* The URL names a prefix, so the key may be empty. */
 };
 
 /* Returns whether text starts with one of the S3 or Google URL schemes. */
-bool dc_object_url_is(const char *text);
+bool dc_is_object_url(const char *text);
 int dc_object_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err);
 void dc_object_url_done(struct dc_object_url *u); /* Accepts a zeroed struct. */
 
@@ -48,25 +48,25 @@ char *dc_object_request_url(const struct dc_object_url *u);
  * Returns the malloc'ed source URL of the object `path` under a prefix. `generation` is a
  * Google object generation, or NULL.
  */
-char *dc_object_url_below(const struct dc_object_url *folder, const char *path,
-                          const char *generation);
+char *dc_object_url_join(const struct dc_object_url *directory, const char *path,
+                         const char *generation);
 
 /*
  * Switches to the region that a server reported. Returns false if it is invalid or unchanged.
  */
-bool dc_object_url_move(struct dc_object_url *u, const char *region);
+bool dc_object_url_set_region(struct dc_object_url *u, const char *region);
 
 /*
  * Converts a user-supplied object URL to a source URL, and validates it. Accepts
  * s3://BUCKET/KEY, gs://BUCKET/OBJECT, or the object's http(s) URL.
  */
-int dc_object_url_of(enum dc_bucket_store store, const char *text, char ret[DC_OBJECT_URL],
-                     struct dc_err *err);
+int dc_object_url_normalize(enum dc_bucket_store store, const char *text,
+                            char ret[DC_OBJECT_URL_SIZE], struct dc_err *err);
 
 /*
- * Like dc_object_url_parse() and dc_object_url_of(), for a prefix or a whole bucket. The parsed
- * path ends with a slash.
+ * Like dc_object_url_parse() and dc_object_url_normalize(), for a prefix or a whole bucket. The
+ * parsed path ends with a slash.
  */
-int dc_folder_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err);
-int dc_folder_url_of(enum dc_bucket_store store, const char *text, char ret[DC_OBJECT_URL],
-                     struct dc_err *err);
+int dc_prefix_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err);
+int dc_prefix_url_normalize(enum dc_bucket_store store, const char *text,
+                            char ret[DC_OBJECT_URL_SIZE], struct dc_err *err);

@@ -14,7 +14,8 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
-enum { SPARE_MS = 60000 }; /* Renew this early, to allow for clock skew and slow requests. */
+/* Renew this early, to allow for clock skew and slow requests. */
+enum { EXPIRY_MARGIN_MS = 60000 };
 
 static void session_free(void *arg)
 {
@@ -36,21 +37,21 @@ struct dc_bucket_session *dc_bucket_session(struct dc_http *http)
     return s;
 }
 
-void dc_bucket_session_log_in(struct dc_bucket_session *s, char *token, unsigned seconds)
+void dc_bucket_session_set_token(struct dc_bucket_session *s, char *token, unsigned seconds)
 {
     dc_secret_free(&s->token);
     s->token = token;
-    s->served = false;
+    s->token_was_accepted = false;
     s->since_ms = dc_clock_ms();
     s->until_ms = s->since_ms + seconds * 1000ull;
 }
 
 const char *dc_bucket_session_token(const struct dc_bucket_session *s)
 {
-    return s->token && dc_clock_ms() + SPARE_MS < s->until_ms ? s->token : NULL;
+    return s->token && dc_clock_ms() + EXPIRY_MARGIN_MS < s->until_ms ? s->token : NULL;
 }
 
-void dc_bucket_session_log_out(struct dc_bucket_session *s)
+void dc_bucket_session_clear_token(struct dc_bucket_session *s)
 {
     dc_secret_free(&s->token);
 }
@@ -60,16 +61,16 @@ void dc_bucket_session_log_out(struct dc_bucket_session *s)
 #define TOKEN_URL "https://oauth2.googleapis.com/token"
 #define SCOPE     "https://www.googleapis.com/auth/devstorage.read_only"
 #define GRANT     "urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer"
-enum { HOLDS_S = 3600 /* Google's maximum token lifetime */, TOKEN_MAX = 64 * 1024 };
+enum { TOKEN_LIFETIME_S = 3600 /* Google's maximum token lifetime */, TOKEN_MAX = 64 * 1024 };
 
-void dc_google_ask_done(struct dc_google_ask *ask)
+void dc_google_token_request_done(struct dc_google_token_request *ask)
 {
     free(ask->url);
     dc_secret_free(&ask->form);
-    *ask = (struct dc_google_ask){0};
+    *ask = (struct dc_google_token_request){0};
 }
 
-static char *encode(json_t *part)
+static char *encode_jwt_part(json_t *part)
 {
     dc_autofree char *text = part ? dc_json_text(part) : NULL;
 
@@ -78,8 +79,8 @@ static char *encode(json_t *part)
 }
 
 /* Creates the signed JWT, "HEADER.CLAIMS.SIGNATURE" (RFC 7519). */
-static int sign(const json_t *file, const char *url, int64_t now_s, char **ret,
-                struct dc_err *err)
+static int sign_jwt(const json_t *file, const char *url, int64_t now_s, char **ret,
+                    struct dc_err *err)
 {
     const char *id = dc_json_text_or_empty(file, "private_key_id");
     DC_AUTO(dc_pkey_free_at) EVP_PKEY *key = dc_pem_read_key(dc_json_str(file, "private_key"));
@@ -88,12 +89,12 @@ static int sign(const json_t *file, const char *url, int64_t now_s, char **ret,
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "private_key of the service account's key is not a PEM key");
     dc_autofree char *header =
-        encode(json_pack("{ss ss ss}", "alg", "RS256", "typ", "JWT", "kid", id));
-    dc_autofree char *claims = encode(json_pack(
+        encode_jwt_part(json_pack("{ss ss ss}", "alg", "RS256", "typ", "JWT", "kid", id));
+    dc_autofree char *claims = encode_jwt_part(json_pack(
         "{ss ss ss sI sI}", "iss", dc_json_text_or_empty(file, "client_email"), "scope", SCOPE,
-        "aud", url, "iat", (json_int_t)now_s, "exp", (json_int_t)now_s + HOLDS_S));
+        "aud", url, "iat", (json_int_t)now_s, "exp", (json_int_t)now_s + TOKEN_LIFETIME_S));
     dc_autofree char *text = header && claims ? dc_asprintf("%s.%s", header, claims) : NULL;
-    dc_autofree char *signature = text ? dc_signature(key, text) : NULL;
+    dc_autofree char *signature = text ? dc_sign_text(key, text) : NULL;
     *ret = signature ? dc_asprintf("%s.%s", text, signature) : NULL;
     return *ret ? 0 : dc_fail(err, DC_INTERNAL, 0, "sign with the service account's key");
 }
@@ -117,10 +118,10 @@ static char *make_refresh_form(const json_t *file)
     return dc_buf_steal(&form);
 }
 
-int dc_google_ask_make(const char *key_file, int64_t now_s, struct dc_google_ask *ret,
-                       struct dc_err *err)
+int dc_google_token_request_build(const char *key_file, int64_t now_s,
+                                  struct dc_google_token_request *ret, struct dc_err *err)
 {
-    DC_AUTO(dc_google_ask_done) struct dc_google_ask ask = {0};
+    DC_AUTO(dc_google_token_request_done) struct dc_google_token_request ask = {0};
     DC_AUTO(dc_secret_free) char *jwt = NULL;
     dc_autojson json_t *file = NULL;
 
@@ -139,7 +140,7 @@ int dc_google_ask_make(const char *key_file, int64_t now_s, struct dc_google_ask
             dc_json_text_or_empty(file, "type"));
     const char *url = dc_json_text_or_empty(file, "token_uri");
     url = url[0] ? url : TOKEN_URL;
-    if (!ask.form && sign(file, url, now_s, &jwt, err) != 0)
+    if (!ask.form && sign_jwt(file, url, now_s, &jwt, err) != 0)
         return -1;
     ask.url = strdup(url);
     if (jwt)
@@ -147,12 +148,12 @@ int dc_google_ask_make(const char *key_file, int64_t now_s, struct dc_google_ask
     if (!ask.url || !ask.form)
         return dc_fail(err, DC_NO_MEMORY, 0, "login");
     *ret = ask;
-    ask = (struct dc_google_ask){0};
+    ask = (struct dc_google_token_request){0};
     return 0;
 }
 
-int dc_google_answer_parse(int status, const char *body, char **ret_token,
-                           unsigned *ret_seconds, struct dc_err *err)
+int dc_google_token_response_parse(int status, const char *body, char **ret_token,
+                                   unsigned *ret_seconds, struct dc_err *err)
 {
     dc_autojson json_t *answer = NULL;
     struct dc_err ignored = {0}; /* Error pages from proxies are not JSON. */
@@ -173,16 +174,17 @@ int dc_google_answer_parse(int status, const char *body, char **ret_token,
                        "Google's login service answers %d, without a token that can be used",
                        status);
     *ret_token = strdup(token);
-    *ret_seconds = seconds > 0 ? (unsigned)DC_MIN(seconds, (int64_t)HOLDS_S) : HOLDS_S;
+    *ret_seconds =
+        seconds > 0 ? (unsigned)DC_MIN(seconds, (int64_t)TOKEN_LIFETIME_S) : TOKEN_LIFETIME_S;
     return *ret_token ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "token");
 }
 
 /* --- Fetching a token and storing it in the session --- */
 
-#define ANSWER_MAX (128 * DC_KIB)
-enum { ANSWER_MS = 30000 };
+#define RESPONSE_MAX (128 * DC_KIB)
+enum { RESPONSE_TIMEOUT_MS = 30000 };
 
-struct dc_google_login {
+struct dc_google_token_fetch {
     struct dc_http *http;
     struct dc_http_req *req;
     struct dc_buf answer;
@@ -190,7 +192,7 @@ struct dc_google_login {
     void *arg;
 };
 
-static void login_free(struct dc_google_login *l)
+static void credentials_free(struct dc_google_token_fetch *l)
 {
     if (l->answer.data)
         explicit_bzero(l->answer.data, l->answer.len);
@@ -198,22 +200,22 @@ static void login_free(struct dc_google_login *l)
     free(l);
 }
 
-static void login_free_at(struct dc_google_login **l)
+static void credentials_free_at(struct dc_google_token_fetch **l)
 {
     if (*l)
-        login_free(*l);
+        credentials_free(*l);
 }
 
 static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 {
-    struct dc_google_login *l = arg;
+    struct dc_google_token_fetch *l = arg;
 
     return dc_buf_add(&l->answer, data, len) ? DC_HTTP_TAKEN : DC_HTTP_STOP;
 }
 
 static void on_done(void *arg, int status, const struct dc_err *err)
 {
-    struct dc_google_login *l = arg;
+    struct dc_google_token_fetch *l = arg;
     struct dc_bucket_session *session = dc_bucket_session(l->http);
     struct dc_err why = *err;
     char *token = NULL;
@@ -223,30 +225,31 @@ static void on_done(void *arg, int status, const struct dc_err *err)
         (void)dc_wrap(&why, "log in at Google");
     else if (!session)
         (void)dc_fail(&why, DC_NO_MEMORY, 0, "login");
-    else if (dc_google_answer_parse(status, l->answer.data ? l->answer.data : "", &token,
-                                    &seconds, &why) == 0)
-        dc_bucket_session_log_in(session, token, seconds);
+    else if (dc_google_token_response_parse(status, l->answer.data ? l->answer.data : "",
+                                            &token, &seconds, &why) == 0)
+        dc_bucket_session_set_token(session, token, seconds);
     void (*done)(void *, const struct dc_err *) = l->done;
     void *its = l->arg;
-    login_free(l);
+    credentials_free(l);
     done(its, &why);
 }
 
-int dc_google_login_start(struct dc_http *http, const struct dc_source_spec *spec,
-                          void (*done)(void *arg, const struct dc_err *err), void *arg,
-                          struct dc_google_login **ret, struct dc_err *err)
+int dc_google_token_fetch_start(struct dc_http *http, const struct dc_source_spec *spec,
+                                void (*done)(void *arg, const struct dc_err *err), void *arg,
+                                struct dc_google_token_fetch **ret, struct dc_err *err)
 {
-    DC_AUTO(login_free_at) struct dc_google_login *l = calloc(1, sizeof *l);
-    DC_AUTO(dc_google_ask_done) struct dc_google_ask ask = {0};
+    DC_AUTO(credentials_free_at) struct dc_google_token_fetch *l = calloc(1, sizeof *l);
+    DC_AUTO(dc_google_token_request_done) struct dc_google_token_request ask = {0};
     static const char *const headers[] = {"Content-Type: application/x-www-form-urlencoded",
                                           NULL};
     const struct dc_http_events ev = {.body = on_body, .done = on_done, .arg = l};
 
     if (!l)
         return dc_fail(err, DC_NO_MEMORY, 0, "login");
-    *l = (struct dc_google_login){
-        .http = http, .answer = DC_BUF(ANSWER_MAX), .done = done, .arg = arg};
-    if (dc_google_ask_make(spec->password, dc_clock_wall_ms() / 1000, &ask, err) != 0)
+    *l = (struct dc_google_token_fetch){
+        .http = http, .answer = DC_BUF(RESPONSE_MAX), .done = done, .arg = arg};
+    if (dc_google_token_request_build(spec->password, dc_clock_wall_ms() / 1000, &ask, err) !=
+        0)
         return -1;
     const struct dc_http_spec request = {.method = "POST",
                                          .url = ask.url,
@@ -255,7 +258,7 @@ int dc_google_login_start(struct dc_http *http, const struct dc_source_spec *spe
                                          .body_len = strlen(ask.form),
                                          .ca_pem = spec->ca_pem,
                                          .insecure = spec->insecure,
-                                         .total_timeout_ms = ANSWER_MS,
+                                         .total_timeout_ms = RESPONSE_TIMEOUT_MS,
                                          .use_proxy_env = true};
     if (dc_http_start(http, &request, &ev, &l->req, err) != 0)
         return -1;
@@ -263,10 +266,10 @@ int dc_google_login_start(struct dc_http *http, const struct dc_source_spec *spe
     return 0;
 }
 
-void dc_google_login_cancel(struct dc_google_login *l)
+void dc_google_token_fetch_cancel(struct dc_google_token_fetch *l)
 {
     if (!l)
         return;
     dc_http_cancel(l->req);
-    login_free(l);
+    credentials_free(l);
 }

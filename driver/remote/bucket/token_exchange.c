@@ -26,8 +26,8 @@
 #define TEXT_MAX (64 * DC_KIB) /* Size limit for a request or response. */
 
 enum {
-    TOKEN_SIZE = DC_LOGIN_HEADER_SIZE - 32, /* Leaves room for the header name. */
-    ANSWER_MS = 30000,
+    TOKEN_SIZE = DC_CREDENTIALS_HEADER_SIZE - 32, /* Leaves room for the header name. */
+    RESPONSE_TIMEOUT_MS = 30000,
     RENEWAL_MIN_S = 10, /* Minimum renewal delay, even if a clock is wrong. */
     /*
      * A message that shares this many consecutive bytes with the token is assumed to quote it.
@@ -35,9 +35,11 @@ enum {
     REPEATED_MIN = 12,
 };
 
-uint64_t dc_login_renewal_ms(const struct dc_login *login, int64_t now_s)
+uint64_t dc_credentials_renewal_ms(const struct dc_session_credentials *credentials,
+                                   int64_t now_s)
 {
-    const int64_t left_s = DC_MIN(login->expires_s - now_s, (int64_t)DC_LOGIN_S);
+    const int64_t left_s =
+        DC_MIN(credentials->expires_s - now_s, (int64_t)DC_CREDENTIALS_LIFETIME_S);
 
     return (uint64_t)DC_MAX(left_s / 2, (int64_t)RENEWAL_MIN_S) * 1000;
 }
@@ -60,7 +62,7 @@ static void hide_token(char *text, const char *token)
 /*
  * Google's token service returns OAuth-style errors, while its other APIs use their own format.
  */
-static void read_google_refusal(const json_t *body, struct dc_refusal *ret)
+static void parse_google_error(const json_t *body, struct dc_bucket_error *ret)
 {
     const bool is_oauth = dc_json_str(body, "error") != NULL;
 
@@ -71,15 +73,15 @@ static void read_google_refusal(const json_t *body, struct dc_refusal *ret)
         dc_json_text_or_empty(body, is_oauth ? "error_description" : "error.message"));
 }
 
-static int fail_refused(const struct dc_exchange_answer *a, const json_t *body,
+static int fail_refused(const struct dc_exchange_response *a, const json_t *body,
                         struct dc_err *err)
 {
-    struct dc_refusal why = {0};
+    struct dc_bucket_error why = {0};
 
     if (a->step == DC_EXCHANGE_S3)
-        dc_refusal_parse(a->body, &why);
+        dc_bucket_error_parse(a->body, &why);
     else
-        read_google_refusal(body, &why);
+        parse_google_error(body, &why);
     hide_token(why.code, a->sent);
     hide_token(why.message, a->sent);
     const bool passes = a->status == 408 || a->status == 429 || a->status >= 500 ||
@@ -93,7 +95,7 @@ static int fail_refused(const struct dc_exchange_answer *a, const json_t *body,
 }
 
 /* Returns whether text is non-empty, fits into size, and is safe to put in an HTTP header. */
-static bool is_usable(const char *text, size_t size)
+static bool is_header_safe(const char *text, size_t size)
 {
     for (const char *c = text; *c; c++)
         if (*c <= ' ' || *c > '~')
@@ -111,15 +113,15 @@ static bool read_time(const char *text, int64_t *ret_s)
     return true;
 }
 
-static bool read_s3_login(const char *body, struct dc_login *ret)
+static bool read_s3_credentials(const char *body, struct dc_session_credentials *ret)
 {
     DC_AUTO(dc_xml_done) struct dc_xml answer = dc_xml_parse(body);
     const char *id = dc_xml_text_below(answer.root, "AccessKeyId");
     const char *secret = dc_xml_text_below(answer.root, "SecretAccessKey");
     const char *token = dc_xml_text_below(answer.root, "SessionToken");
 
-    if (answer.is_whole && is_usable(id, DC_LOGIN_KEY_SIZE) &&
-        is_usable(secret, DC_LOGIN_KEY_SIZE) && is_usable(token, TOKEN_SIZE) &&
+    if (answer.is_whole && is_header_safe(id, DC_CREDENTIALS_KEY_SIZE) &&
+        is_header_safe(secret, DC_CREDENTIALS_KEY_SIZE) && is_header_safe(token, TOKEN_SIZE) &&
         read_time(dc_xml_text_below(answer.root, "Expiration"), &ret->expires_s)) {
         ret->user = strdup(id);
         ret->password = strdup(secret);
@@ -128,26 +130,28 @@ static bool read_s3_login(const char *body, struct dc_login *ret)
     return ret->user && ret->password && ret->header;
 }
 
-static bool read_google_login(const struct dc_exchange_answer *a, const json_t *body,
-                              struct dc_login *ret)
+static bool read_google_credentials(const struct dc_exchange_response *a, const json_t *body,
+                                    struct dc_session_credentials *ret)
 {
     const bool of_account = a->step == DC_EXCHANGE_GOOGLE_ACCOUNT;
     const char *token =
         dc_json_text_or_empty(body, of_account ? "accessToken" : "access_token");
     const int64_t seconds = dc_json_int(body, "expires_in");
 
-    ret->expires_s = a->now_s + (seconds > 0 && seconds < DC_LOGIN_S ? seconds : DC_LOGIN_S);
-    if (!is_usable(token, TOKEN_SIZE) ||
+    ret->expires_s = a->now_s + (seconds > 0 && seconds < DC_CREDENTIALS_LIFETIME_S
+                                     ? seconds
+                                     : DC_CREDENTIALS_LIFETIME_S);
+    if (!is_header_safe(token, TOKEN_SIZE) ||
         (of_account && !read_time(dc_json_text_or_empty(body, "expireTime"), &ret->expires_s)))
         return false;
     ret->header = dc_asprintf(BEARER "%s", token);
     return ret->header != NULL;
 }
 
-int dc_exchange_parse(const struct dc_exchange_answer *a, struct dc_login *ret,
+int dc_exchange_parse(const struct dc_exchange_response *a, struct dc_session_credentials *ret,
                       struct dc_err *err)
 {
-    DC_AUTO(dc_login_done) struct dc_login login = {0};
+    DC_AUTO(dc_session_credentials_done) struct dc_session_credentials credentials = {0};
     dc_autojson json_t *body = NULL;
     struct dc_err ignored = {0}; /* The parser's message might quote part of a token. */
 
@@ -155,13 +159,13 @@ int dc_exchange_parse(const struct dc_exchange_answer *a, struct dc_login *ret,
         (void)dc_json_parse(a->body, strlen(a->body), &body, &ignored);
     if (a->status != 200)
         return fail_refused(a, body, err);
-    if (a->step == DC_EXCHANGE_S3 ? !read_s3_login(a->body, &login)
-                                  : !read_google_login(a, body, &login))
+    if (a->step == DC_EXCHANGE_S3 ? !read_s3_credentials(a->body, &credentials)
+                                  : !read_google_credentials(a, body, &credentials))
         return dc_fail(err, DC_REMOTE, 0,
                        "it answers 200 without a login that can be used; expected a token "
                        "service");
-    *ret = login;
-    login = (struct dc_login){0};
+    *ret = credentials;
+    credentials = (struct dc_session_credentials){0};
     return 0;
 }
 
@@ -171,10 +175,12 @@ struct dc_exchange {
     struct dc_http *http;
     struct dc_exchange_spec spec;
     enum dc_exchange_step step;
-    struct dc_login federated; /* The federated token used to impersonate a service account. */
+    /* The federated token used to impersonate a service account. */
+    struct dc_session_credentials federated;
     struct dc_http_req *req;
     struct dc_buf answer;
-    void (*done)(void *arg, struct dc_login *login, const struct dc_err *err);
+    void (*done)(void *arg, struct dc_session_credentials *credentials,
+                 const struct dc_err *err);
     void *arg;
 };
 
@@ -187,7 +193,7 @@ static void wipe_text(struct dc_buf *b)
 
 static void exchange_free(struct dc_exchange *x)
 {
-    dc_login_done(&x->federated);
+    dc_session_credentials_done(&x->federated);
     wipe_text(&x->answer);
     free(x);
 }
@@ -207,7 +213,7 @@ static void make_body(const struct dc_exchange *x, struct dc_buf *ret)
         add_field(ret, "Version", "2011-06-15");
         add_field(ret, "RoleArn", s->role);
         add_field(ret, "RoleSessionName", s->session);
-        (void)dc_buf_addf(ret, "&DurationSeconds=%d", DC_LOGIN_S);
+        (void)dc_buf_addf(ret, "&DurationSeconds=%d", DC_CREDENTIALS_LIFETIME_S);
         add_field(ret, "WebIdentityToken", s->token);
     } else if (x->step == DC_EXCHANGE_GOOGLE) {
         add_field(ret, "grant_type", OAUTH "grant-type:token-exchange");
@@ -219,7 +225,7 @@ static void make_body(const struct dc_exchange *x, struct dc_buf *ret)
     } else {
         (void)dc_buf_addf(
             ret, "{\"scope\":[\"" SCOPES "devstorage.read_only\"],\"lifetime\":\"%ds\"}",
-            DC_LOGIN_S);
+            DC_CREDENTIALS_LIFETIME_S);
     }
 }
 
@@ -266,12 +272,12 @@ static int send_request(struct dc_exchange *x, struct dc_err *err)
                                          .body = body.data,
                                          .body_len = body.len,
                                          .ca_pem = x->spec.ca_pem,
-                                         .total_timeout_ms = ANSWER_MS,
+                                         .total_timeout_ms = RESPONSE_TIMEOUT_MS,
                                          .use_proxy_env = true};
     return dc_http_start(x->http, &request, &events, &x->req, err);
 }
 
-static int name_service(const struct dc_exchange *x, struct dc_err *err)
+static int add_service_to_error(const struct dc_exchange *x, struct dc_err *err)
 {
     if (x->step == DC_EXCHANGE_GOOGLE_ACCOUNT)
         return dc_wrap(err, "Google's IAM, asked for %.100s", x->spec.role);
@@ -281,32 +287,33 @@ static int name_service(const struct dc_exchange *x, struct dc_err *err)
 static void on_done(void *arg, int status, const struct dc_err *err)
 {
     struct dc_exchange *x = arg;
-    const struct dc_exchange_answer answer = {
+    const struct dc_exchange_response answer = {
         .step = x->step,
         .status = status,
         .body = x->answer.data ? x->answer.data : "",
         .sent = x->federated.header ? x->federated.header + strlen(BEARER) : x->spec.token,
         .now_s = dc_clock_wall_ms() / 1000};
-    struct dc_login login = {0};
+    struct dc_session_credentials credentials = {0};
     struct dc_err why = *err;
 
-    if (why.kind == DC_OK && dc_exchange_parse(&answer, &login, &why) == 0 &&
+    if (why.kind == DC_OK && dc_exchange_parse(&answer, &credentials, &why) == 0 &&
         x->step == DC_EXCHANGE_GOOGLE && x->spec.role) {
         x->step = DC_EXCHANGE_GOOGLE_ACCOUNT;
-        x->federated = login;
-        login = (struct dc_login){0};
+        x->federated = credentials;
+        credentials = (struct dc_session_credentials){0};
         if (send_request(x, &why) == 0)
             return;
     }
     if (why.kind != DC_OK)
-        (void)name_service(x, &why);
+        (void)add_service_to_error(x, &why);
     const struct dc_exchange ended = *x;
     exchange_free(x);
-    ended.done(ended.arg, &login, &why);
+    ended.done(ended.arg, &credentials, &why);
 }
 
 int dc_exchange_start(struct dc_http *http, const struct dc_exchange_spec *spec,
-                      void (*done)(void *arg, struct dc_login *login, const struct dc_err *err),
+                      void (*done)(void *arg, struct dc_session_credentials *credentials,
+                                   const struct dc_err *err),
                       void *arg, struct dc_exchange **ret, struct dc_err *err)
 {
     struct dc_exchange *x = malloc(sizeof *x);
@@ -323,7 +330,7 @@ int dc_exchange_start(struct dc_http *http, const struct dc_exchange_spec *spec,
         *ret = x;
         return 0;
     }
-    (void)name_service(x, err);
+    (void)add_service_to_error(x, err);
     exchange_free(x);
     return -1;
 }

@@ -16,7 +16,7 @@
  * Requested lifetime of the credentials. Every AWS role allows this, and it is Google's default
  * maximum.
  */
-#define DC_LOGIN_S 3600
+#define DC_CREDENTIALS_LIFETIME_S 3600
 
 #define DC_GOOGLE_TOKEN_SERVICE "https://sts.googleapis.com/v1/token"
 #define DC_GOOGLE_ACCOUNTS      "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts"
@@ -48,18 +48,20 @@ struct dc_exchange;
  * DC_DENIED means that the service refused. Error messages never contain parts of a token.
  */
 int dc_exchange_start(struct dc_http *http, const struct dc_exchange_spec *spec,
-                      void (*done)(void *arg, struct dc_login *login, const struct dc_err *err),
+                      void (*done)(void *arg, struct dc_session_credentials *credentials,
+                                   const struct dc_err *err),
                       void *arg, struct dc_exchange **ret, struct dc_err *err);
 void dc_exchange_cancel(struct dc_exchange *x); /* NULL is allowed */
 
 /* Returns the delay before newly issued credentials should be renewed: half their lifetime. */
-uint64_t dc_login_renewal_ms(const struct dc_login *login, int64_t now_s);
+uint64_t dc_credentials_renewal_ms(const struct dc_session_credentials *credentials,
+                                   int64_t now_s);
 
 /* --- Parsing responses (no I/O) --- */
 
 enum dc_exchange_step { DC_EXCHANGE_S3, DC_EXCHANGE_GOOGLE, DC_EXCHANGE_GOOGLE_ACCOUNT };
 
-struct dc_exchange_answer {
+struct dc_exchange_response {
     enum dc_exchange_step step;
     int status;
     const char *body;
@@ -68,6 +70,6 @@ struct dc_exchange_answer {
     int64_t now_s;
 };
 
-/* Parses a token service's response. Free *ret with dc_login_done(). */
-int dc_exchange_parse(const struct dc_exchange_answer *answer, struct dc_login *ret,
-                      struct dc_err *err);
+/* Parses a token service's response. Free *ret with dc_session_credentials_done(). */
+int dc_exchange_parse(const struct dc_exchange_response *answer,
+                      struct dc_session_credentials *ret, struct dc_err *err);

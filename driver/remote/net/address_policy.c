@@ -23,7 +23,7 @@
 
 #define LINE_MAX_BYTES 512
 
-static const void *bytes_of(const struct sockaddr *a)
+static const void *get_address_bytes(const struct sockaddr *a)
 {
     if (a->sa_family == AF_INET)
         return (const char *)a + offsetof(struct sockaddr_in, sin_addr);
@@ -32,7 +32,7 @@ static const void *bytes_of(const struct sockaddr *a)
     return NULL;
 }
 
-bool dc_machine_has(int family, const uint8_t *address)
+bool dc_is_host_address(int family, const uint8_t *address)
 {
     size_t len = family == AF_INET ? 4 : 16;
     struct ifaddrs *all;
@@ -43,7 +43,7 @@ bool dc_machine_has(int family, const uint8_t *address)
     for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next)
         found = i->ifa_addr && i->ifa_addr->sa_family == family &&
                 strcmp(i->ifa_name, "kube-ipvs0") != 0 &&
-                memcmp(bytes_of(i->ifa_addr), address, len) == 0;
+                memcmp(get_address_bytes(i->ifa_addr), address, len) == 0;
     freeifaddrs(all);
     return found;
 }
@@ -52,7 +52,7 @@ bool dc_machine_has(int family, const uint8_t *address)
  * In /proc/net/route, the gateway is the third column, printed as a native-endian hex number
  * (proc_net(5)).
  */
-static bool is_route4(const char *line, const uint8_t *address)
+static bool route_has_gateway_ipv4(const char *line, const uint8_t *address)
 {
     char hop[9];
 
@@ -66,7 +66,7 @@ static bool is_route4(const char *line, const uint8_t *address)
  * In /proc/net/ipv6_route, the next hop is the fifth column, as 32 hex digits in network order
  * (Linux, net/ipv6/route.c).
  */
-static bool is_route6(const char *line, const uint8_t *address)
+static bool route_has_gateway_ipv6(const char *line, const uint8_t *address)
 {
     char text[2 * 16 + 1], hop[2 * 16 + 1];
 
@@ -75,7 +75,7 @@ static bool is_route6(const char *line, const uint8_t *address)
     return sscanf(line, "%*s %*s %*s %*s %32s", hop) == 1 && strcmp(hop, text) == 0;
 }
 
-bool dc_machine_gateway(int family, const uint8_t *address)
+bool dc_is_gateway_address(int family, const uint8_t *address)
 {
     bool four = family == AF_INET, found = false;
     FILE *routes = fopen(four ? "/proc/self/net/route" : "/proc/self/net/ipv6_route", "re");
@@ -88,7 +88,8 @@ bool dc_machine_gateway(int family, const uint8_t *address)
     if (!routes)
         return four;
     while (!found && fgets(line, sizeof line, routes))
-        found = four ? is_route4(line, address) : is_route6(line, address);
+        found = four ? route_has_gateway_ipv4(line, address)
+                     : route_has_gateway_ipv6(line, address);
     fclose(routes);
     return found;
 }
@@ -103,7 +104,7 @@ struct address {
 
 struct block {
     /* If set, this function matches addresses instead of `at` and `bits`. */
-    bool (*is)(int family, const uint8_t *address);
+    bool (*matches)(int family, const uint8_t *address);
     struct address at;
     unsigned bits;
     char text[DC_ADDRESS_TEXT]; /* The original entry, for messages. */
@@ -149,10 +150,10 @@ static bool block_parse(const char *text, struct block *ret)
     if (strlen(text) >= sizeof b.text)
         return false;
     memcpy(b.text, text, strlen(text) + 1);
-    b.is = strcmp(text, DC_ADDRESSES_MACHINE) == 0   ? dc_machine_has
-           : strcmp(text, DC_ADDRESSES_GATEWAY) == 0 ? dc_machine_gateway
-                                                     : NULL;
-    if (b.is) {
+    b.matches = strcmp(text, DC_ADDRESSES_MACHINE) == 0   ? dc_is_host_address
+                : strcmp(text, DC_ADDRESSES_GATEWAY) == 0 ? dc_is_gateway_address
+                                                          : NULL;
+    if (b.matches) {
         *ret = b;
         return true;
     }
@@ -229,14 +230,15 @@ void dc_addresses_free(struct dc_addresses *a)
     free(a);
 }
 
-static bool is_inside(const struct address *a, const struct block *b)
+static bool is_in_block(const struct address *a, const struct block *b)
 {
     unsigned whole = b->bits / 8, rest = b->bits % 8;
 
-    if (b->is && dc_broker())
-        return dc_broker()->is_machine(b->is == dc_machine_gateway, a->family, a->bytes);
-    if (b->is)
-        return b->is(a->family, a->bytes);
+    if (b->matches && dc_broker())
+        return dc_broker()->is_host_address(b->matches == dc_is_gateway_address, a->family,
+                                            a->bytes);
+    if (b->matches)
+        return b->matches(a->family, a->bytes);
     if (a->family != b->at.family || memcmp(a->bytes, b->at.bytes, whole) != 0)
         return false;
     return rest == 0 || ((a->bytes[whole] ^ b->at.bytes[whole]) >> (8 - rest)) == 0;
@@ -246,7 +248,7 @@ static const struct block *find_block(const struct block *blocks, size_t n,
                                       const struct address *a)
 {
     for (size_t i = 0; i < n; i++) {
-        if (is_inside(a, &blocks[i]))
+        if (is_in_block(a, &blocks[i]))
             return &blocks[i];
     }
     return NULL;
@@ -264,7 +266,7 @@ static const struct block *find_refusing_block(const struct dc_addresses *p,
  * If a is 0.0.0.0 or ::, sets *ret to the loopback address that it connects to and returns
  * true.
  */
-static bool this_host(const struct address *a, struct address *ret)
+static bool map_unspecified_to_loopback(const struct address *a, struct address *ret)
 {
     static const uint8_t none[16] = {0};
 
@@ -297,7 +299,7 @@ static bool address_of(const struct sockaddr *to, struct address *ret)
     return false;
 }
 
-bool dc_addresses_matter(const struct dc_addresses *a)
+bool dc_addresses_has_deny_rules(const struct dc_addresses *a)
 {
     return a && a->n_deny > 0;
 }
@@ -313,8 +315,8 @@ static bool list_same(const struct block *a, size_t n_a, const struct block *b, 
 
 bool dc_addresses_same(const struct dc_addresses *a, const struct dc_addresses *b)
 {
-    if (!dc_addresses_matter(a) || !dc_addresses_matter(b))
-        return dc_addresses_matter(a) == dc_addresses_matter(b);
+    if (!dc_addresses_has_deny_rules(a) || !dc_addresses_has_deny_rules(b))
+        return dc_addresses_has_deny_rules(a) == dc_addresses_has_deny_rules(b);
     return list_same(a->allow, a->n_allow, b->allow, b->n_allow) &&
            list_same(a->deny, a->n_deny, b->deny, b->n_deny);
 }
@@ -325,7 +327,7 @@ bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
     struct address at, loopback;
     const struct block *by = NULL;
 
-    if (!dc_addresses_matter(a))
+    if (!dc_addresses_has_deny_rules(a))
         return true;
     if (!address_of(to, &at)) {
         *ret_rule = "neither IPv4 nor IPv6";
@@ -333,7 +335,7 @@ bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
     }
     at = unmap_ipv4(&at);
     by = find_refusing_block(a, &at);
-    if (!by && this_host(&at, &loopback))
+    if (!by && map_unspecified_to_loopback(&at, &loopback))
         by = find_refusing_block(a, &loopback);
     if (by)
         *ret_rule = by->text;

@@ -11,7 +11,7 @@ struct dc_addresses;
 
 /*
  * Special list entries that match this host's current addresses or gateways. They are evaluated
- * on each check by dc_machine_has() and dc_machine_gateway().
+ * on each check by dc_is_host_address() and dc_is_gateway_address().
  */
 #define DC_ADDRESSES_MACHINE "this machine's interfaces"
 #define DC_ADDRESSES_GATEWAY "this machine's gateways"
@@ -41,7 +41,7 @@ bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
                         const char **ret_rule);
 
 /* Returns whether the policy has any deny entries. */
-bool dc_addresses_matter(const struct dc_addresses *a);
+bool dc_addresses_has_deny_rules(const struct dc_addresses *a);
 /*
  * Returns whether two policies have the same entries in the same order, or both deny nothing.
  */

@@ -15,36 +15,37 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DC_WIDTH_MOST 32u
+#define DC_TUNER_MAX_CONNECTIONS 32u
 
 /* Tuning state. Set `connections` and zero the rest. Rates are in bytes per second. */
-struct dc_width {
+struct dc_connection_tuner {
     unsigned connections;
     bool is_trial;
-    unsigned before;      /* Connection count before the current trial. */
-    uint64_t rate_before; /* Throughput before the current trial. */
-    uint64_t stream_rate; /* Throughput of a single stream, or 0 if never measured. */
-    unsigned parts;       /* Parts completed during the trial. */
-    unsigned doubts;      /* Samples in this trial that showed no gain. */
-    uint64_t next_ms;     /* Earliest time for trying more connections. */
+    unsigned connections_before;   /* Connection count before the current trial. */
+    uint64_t rate_before;          /* Throughput before the current trial. */
+    uint64_t stream_rate;          /* Throughput of a single stream, or 0 if never measured. */
+    unsigned parts;                /* Parts completed during the trial. */
+    unsigned samples_without_gain; /* Samples in this trial that showed no gain. */
+    uint64_t next_ms;              /* Earliest time for trying more connections. */
     unsigned pauses; /* Consecutive pauses between trials. Each is twice as long as the last. */
 };
 
 /* A throughput sample, covering the time since the previous one. */
-struct dc_width_look {
+struct dc_throughput_sample {
     uint64_t now_ms, rate;
     unsigned parts; /* Parts completed. */
     /* The bottleneck is the disk, the CPU or a rate limit, not the network. */
-    bool is_held_back;
+    bool has_local_bottleneck;
 };
 
 /*
  * Returns the connection limit, given the number that the user requested (0 for the default).
  */
-unsigned dc_width_most(unsigned asked);
+unsigned dc_connection_limit(unsigned asked);
 /* Updates w->connections from a sample. `most` is the current limit, at least 1. */
-void dc_width_judge(struct dc_width *w, const struct dc_width_look *look, unsigned most);
+void dc_connection_tuner_update(struct dc_connection_tuner *w,
+                                const struct dc_throughput_sample *look, unsigned most);
 /*
  * Halves the connection count after a rejected request, which may mean "too many connections".
  */
-void dc_width_shrink(struct dc_width *w, uint64_t now_ms);
+void dc_connection_tuner_shrink(struct dc_connection_tuner *w, uint64_t now_ms);

@@ -60,7 +60,7 @@ static void drop_silent_connections(const struct dc_http *http, CURL *timed_out)
  * Completes finished transfers. Call this only from loop callbacks, so that an API call never
  * runs another request's done().
  */
-static void http_collect(struct dc_http *http)
+static void complete_finished_transfers(struct dc_http *http)
 {
     CURLMsg *msg;
     int left;
@@ -78,10 +78,10 @@ static void http_destroy(struct dc_http *http)
 {
     dc_loop_timer_disarm(http->loop, &http->timer);
     dc_loop_timer_disarm(http->loop, &http->defer);
-    dc_loop_timer_disarm(http->loop, &http->due);
+    dc_loop_timer_disarm(http->loop, &http->rate_timer);
     if (http->multi)
         curl_multi_cleanup(http->multi);
-    if (http->global)
+    if (http->curl_initialized)
         curl_global_cleanup();
     dc_addresses_free(http->addresses);
     dc_proxies_done(&http->proxies);
@@ -89,7 +89,7 @@ static void http_destroy(struct dc_http *http)
     free(http->redirect_origin);
     free(http->redirect_header);
     http_trust_done(http);
-    dc_http_leave_mirror(http);
+    dc_http_forget_redirect(http);
     if (http->attached)
         http->free_attached(http->attached);
     free(http);
@@ -99,7 +99,7 @@ static void http_destroy(struct dc_http *http)
  * After a socket callback fails, curl refuses all further work on the multi handle. Fail the
  * active requests and create a new handle for later ones.
  */
-static void http_break_down(struct dc_http *http)
+static void replace_broken_multi(struct dc_http *http)
 {
     struct dc_err err = {0};
 
@@ -112,7 +112,7 @@ static void http_break_down(struct dc_http *http)
     dc_loop_timer_disarm(http->loop, &http->timer);
     /* If this fails, http_sweep() fails the remaining requests. */
     if (http->first)
-        (void)http_multi(http, &err);
+        (void)http_ensure_multi(http, &err);
     http_sweep(http);
 }
 
@@ -121,7 +121,7 @@ void http_leave(struct dc_http *http)
     if (http->busy == 1) {
         http_sweep(http);
         if (http->broken)
-            http_break_down(http);
+            replace_broken_multi(http);
     }
     http->busy--;
     if (http->busy == 0 && http->dying)
@@ -142,7 +142,7 @@ static void socket_ready(struct dc_loop_fd *w, uint32_t events)
         mask |= CURL_CSELECT_ERR;
     http_enter(http);
     (void)curl_multi_socket_action(http->multi, w->fd, mask, &running); /* This may free s. */
-    http_collect(http);
+    complete_finished_transfers(http);
     http_leave(http);
 }
 
@@ -229,33 +229,33 @@ static void timer_fire(struct dc_loop_timer *t)
 
     http_enter(http);
     (void)curl_multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    http_collect(http);
+    complete_finished_transfers(http);
     http_leave(http);
 }
 
-static void defer_fire(struct dc_loop_timer *t)
+static void on_resume_timer(struct dc_loop_timer *t)
 {
     struct dc_http *http = dc_container_of(t, struct dc_http, defer);
 
     http_enter(http);
     http_resume_all(http);
-    http_collect(http);
+    complete_finished_transfers(http);
     http_leave(http);
 }
 
-static void due_fire(struct dc_loop_timer *t)
+static void on_rate_timer(struct dc_loop_timer *t)
 {
-    struct dc_http *http = dc_container_of(t, struct dc_http, due);
+    struct dc_http *http = dc_container_of(t, struct dc_http, rate_timer);
 
-    if (!http_release_held(http))
+    if (!http_release_throttled(http))
         return;
     http_enter(http);
     http_resume_all(http);
-    http_collect(http);
+    complete_finished_transfers(http);
     http_leave(http);
 }
 
-int http_multi(struct dc_http *http, struct dc_err *err)
+int http_ensure_multi(struct dc_http *http, struct dc_err *err)
 {
     if (http->multi)
         return 0;
@@ -277,11 +277,13 @@ int dc_http_new(struct dc_loop *loop, struct dc_http **ret, struct dc_err *err)
 
     if (!http)
         return dc_fail(err, DC_NO_MEMORY, 0, "http client");
-    *http = (struct dc_http){
-        .loop = loop, .timer.fire = timer_fire, .defer.fire = defer_fire, .due.fire = due_fire};
+    *http = (struct dc_http){.loop = loop,
+                             .timer.fire = timer_fire,
+                             .defer.fire = on_resume_timer,
+                             .rate_timer.fire = on_rate_timer};
     /* curl reference-counts this call, which is thread-safe since 7.84. */
-    http->global = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
-    if (!http->global || http_multi(http, err) != 0) {
+    http->curl_initialized = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
+    if (!http->curl_initialized || http_ensure_multi(http, err) != 0) {
         http_destroy(http);
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_NO_MEMORY, 0, "http client");
     }

@@ -13,9 +13,9 @@
  * Returns whether an interface in this network namespace has the address. Ignores kube-ipvs0,
  * to which kube-proxy assigns the addresses of all Services.
  */
-bool dc_machine_has(int family, const uint8_t *address);
+bool dc_is_host_address(int family, const uint8_t *address);
 /*
  * Returns whether the address is a gateway of this network namespace. In a pod, that is usually
  * the node.
  */
-bool dc_machine_gateway(int family, const uint8_t *address);
+bool dc_is_gateway_address(int family, const uint8_t *address);

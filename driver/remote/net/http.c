@@ -10,7 +10,7 @@
 #include "net/http_internal.h"
 
 /* Checks per stall timeout, so a stall is detected within 1.25 times the timeout. */
-enum { LOOKS_PER_STALL = 4 };
+enum { CHECKS_PER_STALL = 4 };
 
 /*
  * Size of a download's connection cache. curl's default is four per active request, so a
@@ -33,25 +33,25 @@ static void req_link(struct dc_http_req *req)
     http->last = req;
 }
 
-static void stall_fire(struct dc_loop_timer *t)
+static void on_stall_timer(struct dc_loop_timer *t)
 {
     struct dc_http_req *req = dc_container_of(t, struct dc_http_req, stall);
     struct dc_http *http = req->http;
-    uint64_t enough = DC_MAX(req->stall_timeout_s / LOOKS_PER_STALL, 1u);
+    uint64_t enough = DC_MAX(req->stall_timeout_s / CHECKS_PER_STALL, 1u);
 
     if (req->flow != HTTP_FLOWS || req->received - req->received_before >= enough)
-        req->slow_looks = 0;
+        req->slow_checks = 0;
     else
-        req->slow_looks++;
+        req->slow_checks++;
     req->received_before = req->received;
-    if (req->slow_looks < LOOKS_PER_STALL) {
-        dc_loop_timer_arm(http->loop, t, req->stall_timeout_s * 1000u / LOOKS_PER_STALL);
+    if (req->slow_checks < CHECKS_PER_STALL) {
+        dc_loop_timer_arm(http->loop, t, req->stall_timeout_s * 1000u / CHECKS_PER_STALL);
         return;
     }
     struct dc_err err = {0};
     (void)dc_fail(&err, DC_TIMEOUT, 0, "%s: %s for %u s; the server or the way to it is stuck",
                   req->url.name,
-                  req->head.say.status > 0 && !req->head.complete
+                  req->head.parsed.status > 0 && !req->head.complete
                       ? "the headers of the answer have not ended"
                       : "nothing has come",
                   req->stall_timeout_s);
@@ -70,23 +70,24 @@ static int req_make(struct dc_http *http, const struct dc_http_spec *spec,
         return dc_fail(err, DC_NO_MEMORY, 0, "http request");
     req->http = http;
     req->ev = *events;
-    req->stall = (struct dc_loop_timer){.fire = stall_fire};
+    req->stall = (struct dc_loop_timer){.fire = on_stall_timer};
     req->stall_timeout_s = spec->stall_timeout_s;
     req->max_redirects = spec->max_redirects;
     req->large = spec->large_body;
     req->http2 = http->http2;
     req->only_head = spec->method && strcmp(spec->method, "HEAD") == 0;
-    req->follows = spec->max_redirects > 0 && (!spec->method || !strcmp(spec->method, "GET") ||
-                                               !strcmp(spec->method, "HEAD"));
+    req->follows_redirects =
+        spec->max_redirects > 0 &&
+        (!spec->method || !strcmp(spec->method, "GET") || !strcmp(spec->method, "HEAD"));
     if (dc_url_parse(spec->url, &req->url, err) != 0)
         return -1;
     req->easy = curl_easy_init();
     if (!req->easy)
         return dc_fail(err, DC_NO_MEMORY, 0, "http request");
     if (http_setup(req, spec, err) != 0 ||
-        (spec->keep_mirror && http_mirror_take(req, err) != 0))
+        (spec->keep_mirror && http_use_cached_redirect(req, err) != 0))
         return -1;
-    http_receive(req);
+    http_install_callbacks(req);
     *ret = dc_steal(req);
     return 0;
 }
@@ -107,7 +108,7 @@ int dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
 
     assert(events->done && !http->dying && (spec->send_bytes == 0 || events->send));
     http->used = true;
-    if (http_multi(http, err) != 0 || req_make(http, spec, events, &req, err) != 0)
+    if (http_ensure_multi(http, err) != 0 || req_make(http, spec, events, &req, err) != 0)
         return -1;
     if (http->busy == 0) {
         if (spec->keep_mirror)
@@ -123,7 +124,7 @@ int dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
     req_link(req);
     if (req->stall_timeout_s > 0)
         dc_loop_timer_arm(http->loop, &req->stall,
-                          req->stall_timeout_s * 1000u / LOOKS_PER_STALL);
+                          req->stall_timeout_s * 1000u / CHECKS_PER_STALL);
     *ret = req;
     return 0;
 }

@@ -34,17 +34,19 @@ int dc_http_new(struct dc_loop *loop, struct dc_http **ret, struct dc_err *err);
  * Call this before the first request. Later calls must pass the same lists, because open
  * connections are not rechecked. Changed or invalid lists fail with DC_BAD_INPUT.
  */
-int dc_http_restrict(struct dc_http *http, const char *const *allow, const char *const *deny,
-                     struct dc_err *err);
+int dc_http_restrict_addresses(struct dc_http *http, const char *const *allow,
+                               const char *const *deny, struct dc_err *err);
 struct dc_source_spec;
 /*
- * Applies a source's network settings: its address lists (see dc_http_restrict()), and its
- * proxies and proxy CA for requests with `use_proxy_env`. Call this before the first request.
- * The proxies cannot be changed later. Fails with DC_BAD_INPUT if a proxy or the CA is invalid.
+ * Applies a source's network settings: its address lists (see dc_http_restrict_addresses()),
+ * and its proxies and proxy CA for requests with `use_proxy_env`. Call this before the first
+ * request. The proxies cannot be changed later. Fails with DC_BAD_INPUT if a proxy or the CA is
+ * invalid.
  */
-int dc_http_route(struct dc_http *http, const struct dc_source_spec *spec, struct dc_err *err);
+int dc_http_apply_network_settings(struct dc_http *http, const struct dc_source_spec *spec,
+                                   struct dc_err *err);
 /* Limits the combined download rate of all requests. 0 means unlimited. May be called again. */
-void dc_http_limit(struct dc_http *http, uint64_t bytes_per_s);
+void dc_http_set_rate_limit(struct dc_http *http, uint64_t bytes_per_s);
 /* Returns whether the rate limit is the likely bottleneck at the observed rate bytes_per_s. */
 bool dc_http_is_limited(const struct dc_http *http, uint64_t bytes_per_s);
 /* Returns the total body bytes received by the pool's requests. */
@@ -54,7 +56,7 @@ uint64_t dc_http_received(const struct dc_http *http);
  * reading more, and the second charges bytes to the limit.
  */
 uint64_t dc_http_wait_ms(struct dc_http *http);
-void dc_http_count(struct dc_http *http, uint64_t bytes);
+void dc_http_charge_bytes(struct dc_http *http, uint64_t bytes);
 /*
  * Sets the size of the connection cache. Above it, each finished request closes a connection. 0
  * selects the default of 128.
@@ -64,7 +66,7 @@ void dc_http_keep_connections(struct dc_http *http, unsigned connections);
  * Forgets the redirect target cached by `keep_mirror`, so the next request uses the original
  * URL.
  */
-void dc_http_leave_mirror(struct dc_http *http);
+void dc_http_forget_redirect(struct dc_http *http);
 /*
  * Sets a header to send only on requests that are redirected to url's origin from another
  * origin. Both strings are copied, and replace those of an earlier call.
@@ -97,13 +99,13 @@ struct dc_http_head {
     uint64_t range_total;
     bool accept_ranges; /* The response has "Accept-Ranges: bytes" or status 206. */
     bool redirected;    /* The response comes from a redirect target. */
-    bool foreign;       /* A redirect left the original origin, so credentials were dropped. */
-    bool remembered;    /* The request went straight to a cached redirect target. */
-    const char *etag;   /* Verbatim, with quotes and W/, or NULL. Valid only during head(). */
+    bool cross_origin;  /* A redirect left the original origin, so credentials were dropped. */
+    bool used_cached_redirect; /* The request went straight to a cached redirect target. */
+    const char *etag; /* Verbatim, with quotes and W/, or NULL. Valid only during head(). */
     const char *last_modified;
     int64_t date_s; /* The Date header as Unix time. Not positive if missing. */
     /* Last-Modified is old enough, compared with Date, to identify a single version. */
-    bool settled;
+    bool last_modified_is_strong;
     const char *content_encoding; /* NULL if absent or "identity". Possibly truncated. */
     uint32_t retry_after_s;       /* 0 if absent. */
     const char *content_type;     /* NULL if absent or too long. */
@@ -176,7 +178,7 @@ struct dc_http_spec {
      * Optional renewable credentials. Once set, they replace `user`, `password` and any header
      * with the same name as theirs.
      */
-    struct dc_temporary_login *login;
+    struct dc_temporary_login *credentials;
     /*
      * If not NULL, sign the request for this region with AWS Signature Version 4, using `user`
      * and `password` as the S3 keys.
@@ -203,7 +205,7 @@ struct dc_http_spec {
     unsigned max_redirects; /* If 0, a redirect is returned as an ordinary response. */
     /*
      * Cache where this URL redirects to, and go there directly next time. See
-     * dc_http_leave_mirror().
+     * dc_http_forget_redirect().
      */
     bool keep_mirror;
     /*
@@ -224,7 +226,7 @@ struct dc_http_spec {
  * Value of err->sys for failures that a quick retry will not fix, such as an unknown host or a
  * redirect loop.
  */
-#define DC_HTTP_LASTING ENXIO
+#define DC_HTTP_PERSISTENT_ERROR ENXIO
 /* Value of err->sys if the server does not speak TLS. */
 #define DC_HTTP_NO_TLS EPROTONOSUPPORT
 

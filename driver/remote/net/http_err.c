@@ -37,7 +37,7 @@ static const struct {
  * Not our text: curl has no error code for the ALPN alert (RFC 7301 section 3.2), so match
  * OpenSSL's message.
  */
-bool http_err_protocol(CURLcode rc, const char *detail)
+bool http_is_alpn_error(CURLcode rc, const char *detail)
 {
     return rc == CURLE_SSL_CONNECT_ERROR && strstr(detail, "no application protocol");
 }
@@ -71,7 +71,7 @@ void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char 
                                 : "check that the server runs and can be reached from here");
         return;
     }
-    if (http_err_protocol(rc, detail)) {
+    if (http_is_alpn_error(rc, detail)) {
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
                       "%s: the server speaks neither HTTP/1.1 nor HTTP/2; have it offer "
                       "http/1.1 or h2",
@@ -86,7 +86,7 @@ void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char 
                       hint ? hint : meanings[i].hint);
         /* Set afterwards, so that no strerror() text is appended. */
         if (rc == CURLE_COULDNT_RESOLVE_HOST)
-            err->sys = DC_HTTP_LASTING;
+            err->sys = DC_HTTP_PERSISTENT_ERROR;
         if (rc == CURLE_PEER_FAILED_VERIFICATION && !hint)
             (void)dc_err_set_problem(err, DC_PROBLEM_UNTRUSTED_CA);
         /* OpenSSL reports "wrong version number" if the peer does not speak TLS. */

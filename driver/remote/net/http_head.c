@@ -15,7 +15,7 @@
  * Caps the delay from a RateLimit header. A window can last minutes, but callers give up on
  * delays longer than this.
  */
-#define LIMIT_ASKED_AGAIN_S 60ull
+#define RATE_LIMIT_WAIT_MAX_S 60ull
 
 /* Parses a number followed by the character `end`, and advances *at past both. */
 static bool take_number(const char **at, char end, uint64_t *ret)
@@ -53,7 +53,7 @@ bool http_content_range(const char *value, struct http_range *ret)
     return true;
 }
 
-static void head_range(struct dc_http_head *say, const char *value)
+static void parse_range_header(struct dc_http_head *say, const char *value)
 {
     struct http_range r = {0};
 
@@ -69,15 +69,15 @@ static void head_range(struct dc_http_head *say, const char *value)
  * be a second older than Date. A minute allows for separate clocks. Dates before 2000 are
  * rejected because reproducible builds give all files the same old date.
  */
-static bool is_settled(const struct http_head *h)
+static bool is_last_modified_strong(const struct http_head *h)
 {
     const time_t enough_s = 60, year_2000 = 946684800;
 
-    if (!h->say.last_modified || h->say.date_s <= 0)
+    if (!h->parsed.last_modified || h->parsed.date_s <= 0)
         return false;
     const time_t modified = curl_getdate(h->last_modified, NULL);
 
-    return modified >= year_2000 && h->say.date_s - modified >= enough_s;
+    return modified >= year_2000 && h->parsed.date_s - modified >= enough_s;
 }
 
 void http_head_done(struct http_head *h)
@@ -86,10 +86,10 @@ void http_head_done(struct http_head *h)
     *h = (struct http_head){0};
 }
 
-static void head_start(struct http_head *h, const char *line)
+static void parse_status_line(struct http_head *h, const char *line)
 {
     http_head_done(h);
-    h->say.content_length = -1;
+    h->parsed.content_length = -1;
     h->ends_with_connection = strncmp(line, "HTTP/1.", 7) == 0;
     const char *status = strchr(line, ' ');
     uint64_t code = 0;
@@ -99,7 +99,7 @@ static void head_start(struct http_head *h, const char *line)
         char digits[4] = {status[1], status[2], status[3], '\0'};
 
         if (dc_parse_u64(digits, &code))
-            h->say.status = (int)code;
+            h->parsed.status = (int)code;
     }
 }
 
@@ -131,28 +131,28 @@ static const char *copy_value(char *to, size_t cap, const char *value)
  * Returns SECONDS, capped, from RateLimit: "POLICY";r=REMAINING;t=SECONDS
  * (draft-ietf-httpapi-ratelimit-headers).
  */
-static uint32_t limit_ends(const char *value)
+static uint32_t parse_rate_limit_reset(const char *value)
 {
     for (const char *at = strchr(value, ';'); at; at = strchr(at, ';')) {
         at += 1 + strspn(at + 1, " ");
         if (strncmp(at, "t=", 2) == 0)
-            return (uint32_t)DC_MIN(strtoull(at + 2, NULL, 10), LIMIT_ASKED_AGAIN_S);
+            return (uint32_t)DC_MIN(strtoull(at + 2, NULL, 10), RATE_LIMIT_WAIT_MAX_S);
     }
     return 0;
 }
 
 /* Parses the pagination, rate limit and encryption headers used in multi-file downloads. */
-static void head_field_files(struct http_head *h, const char *name, const char *value)
+static void parse_listing_header(struct http_head *h, const char *name, const char *value)
 {
     if (strcasecmp(name, "link") == 0) {
         if (strstr(value, "next"))
-            h->say.link = copy_value(h->link, sizeof h->link, value) ? h->link : "";
+            h->parsed.link = copy_value(h->link, sizeof h->link, value) ? h->link : "";
     } else if (strcasecmp(name, "ratelimit") == 0) {
-        h->limit_ends_s = limit_ends(value);
+        h->limit_ends_s = parse_rate_limit_reset(value);
     } else if (strcasecmp(name, "x-amz-server-side-encryption") == 0) {
-        h->say.etag_is_opaque |= strcmp(value, "AES256") != 0;
+        h->parsed.etag_is_opaque |= strcmp(value, "AES256") != 0;
     } else if (strcasecmp(name, "x-amz-server-side-encryption-customer-algorithm") == 0) {
-        h->say.etag_is_opaque = true;
+        h->parsed.etag_is_opaque = true;
     }
 }
 
@@ -162,17 +162,17 @@ static void head_field_files(struct http_head *h, const char *name, const char *
  * Parses an x-amz-checksum-NAME header, where `name` is the suffix. An object has only one
  * checksum algorithm.
  */
-static void head_field_checksum(struct http_head *h, const char *name, const char *value)
+static void parse_checksum_header(struct http_head *h, const char *name, const char *value)
 {
     if (strcasecmp(name, "sha256") == 0)
-        h->say.sha256 = copy_value(h->sha256, sizeof h->sha256, value);
+        h->parsed.sha256 = copy_value(h->sha256, sizeof h->sha256, value);
     if (strcasecmp(name, "type") == 0) {
-        h->say.checksum_is_whole = strcmp(value, "FULL_OBJECT") == 0;
+        h->parsed.checksum_is_whole = strcmp(value, "FULL_OBJECT") == 0;
     } else if (value[0] && strcasecmp(name, "algorithm") != 0 &&
                strcasecmp(name, "mode") != 0) {
-        h->say.checksum_name = copy_value(h->checksum_name, sizeof h->checksum_name, name);
-        h->say.checksum =
-            h->say.checksum_name ? copy_value(h->checksum, sizeof h->checksum, value) : NULL;
+        h->parsed.checksum_name = copy_value(h->checksum_name, sizeof h->checksum_name, name);
+        h->parsed.checksum =
+            h->parsed.checksum_name ? copy_value(h->checksum, sizeof h->checksum, value) : NULL;
     }
 }
 
@@ -180,61 +180,61 @@ static void head_field_checksum(struct http_head *h, const char *name, const cha
  * Parses the headers of container registries and object stores. WWW-Authenticate may be
  * repeated, once per authentication scheme.
  */
-static void head_field_store(struct http_head *h, const char *name, const char *value)
+static void parse_store_header(struct http_head *h, const char *name, const char *value)
 {
     if (strcasecmp(name, "content-type") == 0) {
-        h->say.content_type = copy_value(h->content_type, sizeof h->content_type, value);
+        h->parsed.content_type = copy_value(h->content_type, sizeof h->content_type, value);
     } else if (strcasecmp(name, "docker-content-digest") == 0) {
-        h->say.image_digest = copy_value(h->image_digest, sizeof h->image_digest, value);
+        h->parsed.image_digest = copy_value(h->image_digest, sizeof h->image_digest, value);
     } else if (strcasecmp(name, "www-authenticate") == 0) {
-        if (!h->say.authenticate || strncasecmp(value, "bearer ", 7) == 0)
-            h->say.authenticate = copy_value(h->authenticate, sizeof h->authenticate, value);
+        if (!h->parsed.authenticate || strncasecmp(value, "bearer ", 7) == 0)
+            h->parsed.authenticate = copy_value(h->authenticate, sizeof h->authenticate, value);
     } else if (strcasecmp(name, "x-amz-bucket-region") == 0) {
-        h->say.bucket_region = copy_value(h->bucket_region, sizeof h->bucket_region, value);
+        h->parsed.bucket_region = copy_value(h->bucket_region, sizeof h->bucket_region, value);
     } else if (strcasecmp(name, "x-amz-version-id") == 0) {
-        h->say.version = copy_value(h->version, sizeof h->version, value);
+        h->parsed.version = copy_value(h->version, sizeof h->version, value);
     } else if (strcasecmp(name, "oci-chunk-min-length") == 0) {
-        (void)dc_parse_u64(value, &h->say.chunk_min);
+        (void)dc_parse_u64(value, &h->parsed.chunk_min);
     } else if (strcasecmp(name, "oci-chunk-max-length") == 0) {
-        (void)dc_parse_u64(value, &h->say.chunk_max);
+        (void)dc_parse_u64(value, &h->parsed.chunk_max);
     } else if (strcasecmp(name, "range") == 0) {
-        h->say.range = copy_value(h->range, sizeof h->range, value);
+        h->parsed.range = copy_value(h->range, sizeof h->range, value);
     } else if (strncasecmp(name, CHECKSUM_FIELDS, strlen(CHECKSUM_FIELDS)) == 0) {
-        head_field_checksum(h, name + strlen(CHECKSUM_FIELDS), value);
+        parse_checksum_header(h, name + strlen(CHECKSUM_FIELDS), value);
     } else {
-        head_field_files(h, name, value);
+        parse_listing_header(h, name, value);
     }
 }
 
-static void head_field(struct http_head *h, const char *name, const char *value)
+static void parse_header(struct http_head *h, const char *name, const char *value)
 {
     uint64_t n;
 
     if (strcasecmp(name, "content-length") == 0) {
         if (dc_parse_u64(value, &n) && n <= INT64_MAX)
-            h->say.content_length = (int64_t)n;
+            h->parsed.content_length = (int64_t)n;
         h->ends_with_connection = false;
     } else if (strcasecmp(name, "transfer-encoding") == 0) {
         h->ends_with_connection = false;
     } else if (strcasecmp(name, "content-range") == 0) {
-        head_range(&h->say, value);
+        parse_range_header(&h->parsed, value);
     } else if (strcasecmp(name, "accept-ranges") == 0) {
-        h->say.accept_ranges = strcasecmp(value, "bytes") == 0;
+        h->parsed.accept_ranges = strcasecmp(value, "bytes") == 0;
     } else if (strcasecmp(name, "etag") == 0) {
-        h->say.etag = copy_value(h->etag, sizeof h->etag, value);
+        h->parsed.etag = copy_value(h->etag, sizeof h->etag, value);
     } else if (strcasecmp(name, "last-modified") == 0) {
-        h->say.last_modified = copy_value(h->last_modified, sizeof h->last_modified, value);
+        h->parsed.last_modified = copy_value(h->last_modified, sizeof h->last_modified, value);
     } else if (strcasecmp(name, "date") == 0) {
-        h->say.date_s = curl_getdate(value, NULL);
+        h->parsed.date_s = curl_getdate(value, NULL);
     } else if (strcasecmp(name, "content-encoding") == 0) {
         if (value[0] && strcasecmp(value, "identity") != 0) {
             (void)snprintf(h->content_encoding, sizeof h->content_encoding, "%s", value);
-            h->say.content_encoding = h->content_encoding;
+            h->parsed.content_encoding = h->content_encoding;
         }
     } else if (strcasecmp(name, "retry-after") == 0) {
-        h->say.retry_after_s = retry_after(value);
+        h->parsed.retry_after_s = retry_after(value);
     } else {
-        head_field_store(h, name, value);
+        parse_store_header(h, name, value);
     }
 }
 
@@ -271,10 +271,10 @@ static void store_location(struct http_head *h, const char *value, size_t len)
         h->location = strndup(value, len);
         h->location_state = h->location ? HTTP_LOCATION_STORED : HTTP_LOCATION_NO_MEMORY;
     }
-    h->say.location = h->location;
+    h->parsed.location = h->location;
 }
 
-void http_head_line(struct http_head *h, const char *line, size_t len)
+void http_head_parse_line(struct http_head *h, const char *line, size_t len)
 {
     char text[2 * sizeof h->link]; /* Larger than any of the fixed-size header buffers. */
 
@@ -285,7 +285,7 @@ void http_head_line(struct http_head *h, const char *line, size_t len)
     text[kept] = '\0';
 
     if (strncmp(text, "HTTP/", 5) == 0) {
-        head_start(h, text);
+        parse_status_line(h, text);
         return;
     }
     if (h->complete)
@@ -295,12 +295,12 @@ void http_head_line(struct http_head *h, const char *line, size_t len)
          * 101 is also final: the connection switches to the protocol that the request asked
          * for.
          */
-        h->complete = h->say.status >= 200 || h->say.status == 101;
-        correct_status(&h->say);
-        h->say.accept_ranges = h->say.accept_ranges || h->say.status == 206;
-        h->say.settled = is_settled(h);
-        if (h->say.status == 429 && h->say.retry_after_s == 0)
-            h->say.retry_after_s = h->limit_ends_s;
+        h->complete = h->parsed.status >= 200 || h->parsed.status == 101;
+        correct_status(&h->parsed);
+        h->parsed.accept_ranges = h->parsed.accept_ranges || h->parsed.status == 206;
+        h->parsed.last_modified_is_strong = is_last_modified_strong(h);
+        if (h->parsed.status == 429 && h->parsed.retry_after_s == 0)
+            h->parsed.retry_after_s = h->limit_ends_s;
         return;
     }
     if (strncasecmp(text, LOCATION_FIELD, strlen(LOCATION_FIELD)) == 0) {
@@ -312,5 +312,5 @@ void http_head_line(struct http_head *h, const char *line, size_t len)
         return;
     *colon = '\0';
     colon += 1 + strspn(colon + 1, " \t");
-    head_field(h, text, colon);
+    parse_header(h, text, colon);
 }

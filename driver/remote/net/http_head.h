@@ -19,7 +19,7 @@ enum http_location {
 /* Header parser state. Initialise it to zero, and release it with http_head_done(). */
 struct http_head {
     /* The parsed headers. Their strings point into the members below. */
-    struct dc_http_head say;
+    struct dc_http_head parsed;
     char etag[256], last_modified[64], content_encoding[32];
     char content_type[128], authenticate[2048], image_digest[160], bucket_region[64],
         sha256[64], range[64], version[256];
@@ -37,7 +37,7 @@ struct http_head {
  * happens after 100 Continue. Trailers are ignored. See RFC 9112 sections 2.1, 4 and 5, and RFC
  * 9110 sections 14.4 (Content-Range) and 10.2.3 (Retry-After).
  */
-void http_head_line(struct http_head *h, const char *line, size_t len);
+void http_head_parse_line(struct http_head *h, const char *line, size_t len);
 /* Frees the parser's memory and resets it for the next response. */
 void http_head_done(struct http_head *h);
 

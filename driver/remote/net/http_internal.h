@@ -75,12 +75,12 @@ struct dc_http {
      * A ring buffer of origins that passed the address check and may be requested through a
      * proxy.
      */
-    struct http_looked {
+    struct http_checked_origin {
         char host[DC_URL_NAME];
         uint64_t until_ns;
-    } looked[4];
+    } checked_origins[4];
     /* The next ring buffer slot to replace, and the limit set by dc_http_keep_connections(). */
-    unsigned next_looked, kept_connections;
+    unsigned next_checked_origin, kept_connections;
     struct http_mirror {
         char *from;       /* The original URL, or NULL if no redirect is cached. */
         struct dc_url to; /* The URL of the last successful response. */
@@ -88,22 +88,22 @@ struct dc_http {
     } mirror;
     /* Set by dc_http_set_redirect_header(), otherwise NULL. */
     char *redirect_origin, *redirect_header;
-    struct dc_rate rate;      /* Rate limit shared by all response bodies. */
-    struct dc_loop_timer due; /* Fires when the rate limit allows more data. */
-    unsigned busy;            /* Nesting depth of http_enter(). */
-    bool broken;              /* Watching a socket failed, so the multi handle is unusable. */
-    bool dying;               /* The outermost http_leave() will free the pool. */
-    bool used;                /* A request has been started, so connections may be open. */
-    bool global;              /* curl_global_init() has succeeded */
-    const void *closed_tls;   /* The SSL object that most recently received close_notify. */
-    uint64_t received;        /* Total body bytes delivered. */
+    struct dc_rate rate;             /* Rate limit shared by all response bodies. */
+    struct dc_loop_timer rate_timer; /* Fires when the rate limit allows more data. */
+    unsigned busy;                   /* Nesting depth of http_enter(). */
+    bool broken;            /* Watching a socket failed, so the multi handle is unusable. */
+    bool dying;             /* The outermost http_leave() will free the pool. */
+    bool used;              /* A request has been started, so connections may be open. */
+    bool curl_initialized;  /* curl_global_init() has succeeded */
+    const void *closed_tls; /* The SSL object that most recently received close_notify. */
+    uint64_t received;      /* Total body bytes delivered. */
     bool http2;     /* A server rejected HTTP/1.1, so offer HTTP/2 for large bodies too. */
     void *attached; /* Set by dc_http_attach(). */
     void (*free_attached)(void *what);
 };
 
 /* Creates the multi handle if there is none. */
-int http_multi(struct dc_http *http, struct dc_err *err);
+int http_ensure_multi(struct dc_http *http, struct dc_err *err);
 void http_enter(struct dc_http *http);
 void http_leave(struct dc_http *http);
 
@@ -125,9 +125,9 @@ void http_separate_streams(struct dc_http *http);
 /* Flow control state of a response body. */
 enum http_flow {
     HTTP_FLOWS,
-    HTTP_FULL,    /* Paused because the receiver is full. */
-    HTTP_HELD,    /* Paused by the rate limit. */
-    HTTP_RESUMES, /* To be unpaused in the next loop iteration. */
+    HTTP_FULL,      /* Paused because the receiver is full. */
+    HTTP_THROTTLED, /* Paused by the rate limit. */
+    HTTP_RESUMES,   /* To be unpaused in the next loop iteration. */
 };
 
 struct dc_http_req {
@@ -137,33 +137,34 @@ struct dc_http_req {
     struct dc_http_events ev;
     struct dc_url url; /* The current URL, updated by redirects. */
     /* All headers, and the subset that may be sent to other origins. */
-    struct curl_slist *all, *plain;
-    struct curl_slist *of_hop; /* The non-secret headers plus http->redirect_header, or NULL. */
-    struct curl_slist *way;    /* The CURLOPT_CONNECT_TO list, or NULL. */
+    struct curl_slist *all_headers, *plain_headers;
+    /* The non-secret headers plus http->redirect_header, or NULL. */
+    struct curl_slist *redirect_headers;
+    struct curl_slist *connect_to; /* The CURLOPT_CONNECT_TO list, or NULL. */
     struct http_head head;
     /* The SSL object if the body ends when the connection closes, otherwise NULL. */
     const void *tls;
     char detail[CURL_ERROR_SIZE];
 
     enum http_flow flow;
-    bool added;        /* The request is in the multi handle. */
-    bool dead;         /* Cancelled or finished, and waiting to be freed. */
-    bool stopped;      /* The receiver ended the request early, which counts as success. */
-    bool grace;        /* The next chunk may bypass the rate limit. */
-    bool follows;      /* Follow redirects. Only set for GET and HEAD. */
-    bool only_head;    /* The method is HEAD. */
-    bool large;        /* The body is large, so prefer HTTP/1.1. */
-    bool http2;        /* Offer HTTP/2 even for a large body. */
-    bool own_trust;    /* The request has its own CAs, or skips verification. */
-    bool shares_trust; /* The request uses the shared CA store, http->trust. */
-    bool proxied;      /* The proxy settings apply to this request. */
+    bool added;             /* The request is in the multi handle. */
+    bool dead;              /* Cancelled or finished, and waiting to be freed. */
+    bool stopped;           /* The receiver ended the request early, which counts as success. */
+    bool bypass_rate_once;  /* The next chunk may bypass the rate limit. */
+    bool follows_redirects; /* Follow redirects. Only set for GET and HEAD. */
+    bool only_head;         /* The method is HEAD. */
+    bool large;             /* The body is large, so prefer HTTP/1.1. */
+    bool http2;             /* Offer HTTP/2 even for a large body. */
+    bool own_trust;         /* The request has its own CAs, or skips verification. */
+    bool shares_trust;      /* The request uses the shared CA store, http->trust. */
+    bool proxied;           /* The proxy settings apply to this request. */
     const struct dc_proxy *proxy; /* The proxy for the current URL, or NULL. */
-    bool to_service; /* The host has no dots and is being tried as a Kubernetes Service. */
-    bool looking;    /* Only resolve the host to check its addresses, without connecting. */
+    bool to_service;   /* The host has no dots and is being tried as a Kubernetes Service. */
+    bool resolve_only; /* Only resolve the host to check its addresses, without connecting. */
     long connect_timeout_ms;
-    char *first;   /* The original URL if `keep_mirror` is set, otherwise NULL. */
-    bool mirrored; /* The request started at a cached redirect target. */
-    bool foreign;  /* A redirect left the origin that the credentials belong to. */
+    char *original_url; /* The original URL if `keep_mirror` is set, otherwise NULL. */
+    bool mirrored;      /* The request started at a cached redirect target. */
+    bool cross_origin;  /* A redirect left the origin that the credentials belong to. */
     unsigned redirects, max_redirects;
 
     /* An address of the current host that the policy denied (or ""), and the matching rule. */
@@ -176,7 +177,7 @@ struct dc_http_req {
     /* Bytes sent and received in total, and as of the last stall check. */
     uint64_t received, received_before;
     uint32_t stall_timeout_s;
-    unsigned slow_looks; /* Consecutive stall checks with too little progress. */
+    unsigned slow_checks; /* Consecutive stall checks with too little progress. */
 };
 
 /* Set all curl options of a request whose url is parsed. */
@@ -192,32 +193,32 @@ bool http_limits_refused(struct dc_http_req *req, struct dc_err *err);
 /*
  * Returns whether the rate limit requires pausing the request. If so, a timer resumes it later.
  */
-bool http_limits_holds(struct dc_http_req *req);
+bool http_throttle_request(struct dc_http_req *req);
 /*
  * Lets each throttled request receive one chunk, so that none starves. Returns false if no
  * tokens are available yet.
  */
-bool http_release_held(struct dc_http *http);
+bool http_release_throttled(struct dc_http *http);
 /* Point curl at req->url. */
 int http_setup_url(struct dc_http_req *req, struct dc_err *err);
 /*
  * Returns whether the request failed because its host does not resolve as a Service.
  * http_setup_url() then uses the plain host name.
  */
-bool http_misses_service(struct dc_http_req *req, CURLcode rc, bool connected);
+bool http_service_lookup_failed(struct dc_http_req *req, CURLcode rc, bool connected);
 
 /* --- http_transfer.c --- */
 
 /* Installs curl's header, write and read callbacks. */
-void http_receive(struct dc_http_req *req);
+void http_install_callbacks(struct dc_http_req *req);
 /* Calls done(), at most once, and marks the request to be freed. */
 void http_end_request(struct dc_http_req *req, const struct dc_err *err);
 void http_free_request(struct dc_http_req *req);
 
 /* Caches the redirect target once a successful response's headers have arrived. */
-void http_mirror_keep(struct dc_http_req *req);
+void http_cache_redirect(struct dc_http_req *req);
 /* Sends the request to the cached redirect target for its URL, if there is one. */
-int http_mirror_take(struct dc_http_req *req, struct dc_err *err);
+int http_use_cached_redirect(struct dc_http_req *req, struct dc_err *err);
 
 /* --- http_trust.c --- */
 
@@ -229,7 +230,7 @@ bool http_has_openssl(void);
 /* Adds the certificates in pem to store. Returns false if pem is NULL or contains none. */
 bool http_trust_add(X509_STORE *store, const char *pem);
 /* Lets the pool's requests share a CA store. Call this after configuring the proxies. */
-void http_trust_allow(struct dc_http *http);
+void http_trust_enable_sharing(struct dc_http *http);
 /*
  * Returns whether a request can use the shared store, because it trusts the same CAs as the
  * first request.
@@ -247,7 +248,7 @@ int http_proxy_setup(struct dc_http_req *req, struct dc_err *err);
  * After the host has been resolved, either refuses the request or prepares to restart it
  * through the proxy.
  */
-int http_proxy_looked(struct dc_http_req *req, struct dc_err *err);
+int http_proxy_finish_lookup(struct dc_http_req *req, struct dc_err *err);
 /* Whether the response is the proxy's 407 to an http URL, and not a response of the server. */
 bool http_proxy_denies_access(const struct dc_http_req *req);
 /* Sets *err if the proxy caused the request to fail. */
@@ -268,9 +269,9 @@ CURLcode http_watch_tls_end(struct dc_http_req *req);
  * Records which TLS connection carries the response. Call this from a curl callback, once the
  * headers are complete.
  */
-void http_note_tls(struct dc_http_req *req);
+void http_record_tls_connection(struct dc_http_req *req);
 /* Returns whether a transfer that curl considers successful was in fact truncated. */
-bool http_is_cut(const struct dc_http_req *req);
+bool http_is_truncated(const struct dc_http_req *req);
 
 /* --- Error messages for failed transfers --- */
 
@@ -281,4 +282,4 @@ bool http_is_cut(const struct dc_http_req *req);
 void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char *detail,
                   bool connected);
 /* Returns whether a transfer failed because the server rejected all offered ALPN protocols. */
-bool http_err_protocol(CURLcode rc, const char *detail);
+bool http_is_alpn_error(CURLcode rc, const char *detail);

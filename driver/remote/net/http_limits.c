@@ -13,7 +13,7 @@
  * The bucket holds a tenth of a second's worth of bytes, and at least 16 KiB. This absorbs late
  * timers and data that arrives in chunks.
  */
-enum { SAVE_PARTS = 10, SAVE_LEAST = 16 * 1024 };
+enum { BURST_DIVISOR = 10, BURST_MIN = 16 * 1024 };
 
 /* Higher than any real rate, and low enough to avoid overflow in the 128-bit arithmetic. */
 #define RATE_MAX ((uint64_t)INT64_MAX / 4)
@@ -26,7 +26,7 @@ void dc_rate_init(struct dc_rate *r, uint64_t per_s, uint64_t now_ns)
 /* Adds the tokens earned since the last refill. Fractions of a byte carry over. */
 static void rate_refill(struct dc_rate *r, uint64_t now_ns)
 {
-    int64_t most = (int64_t)DC_MAX(r->per_s / SAVE_PARTS, (uint64_t)SAVE_LEAST);
+    int64_t most = (int64_t)DC_MAX(r->per_s / BURST_DIVISOR, (uint64_t)BURST_MIN);
 
     if (now_ns <= r->at_ns)
         return;
@@ -66,8 +66,8 @@ void dc_rate_spend(struct dc_rate *r, uint64_t bytes)
 
 /* --- Addresses --- */
 
-int dc_http_restrict(struct dc_http *http, const char *const *allow, const char *const *deny,
-                     struct dc_err *err)
+int dc_http_restrict_addresses(struct dc_http *http, const char *const *allow,
+                               const char *const *deny, struct dc_err *err)
 {
     struct dc_addresses *now = NULL;
 
@@ -92,13 +92,13 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl
 
     (void)purpose;
     /* The policy applies to a source's host, not to an explicitly configured proxy. */
-    bool to_proxy = req->proxy && !req->looking;
+    bool to_proxy = req->proxy && !req->resolve_only;
     if (!to_proxy && !dc_addresses_allow(req->http->addresses, &to->addr, &rule)) {
         (void)dc_address_text(&to->addr, req->refused);
         req->refused_by = rule;
         return CURL_SOCKET_BAD;
     }
-    if (req->looking)
+    if (req->resolve_only)
         return CURL_SOCKET_BAD; /* curl goes on to the next address */
     req->tried = true;
     if (dc_broker())
@@ -140,7 +140,7 @@ bool http_limits_refused(struct dc_http_req *req, struct dc_err *err)
 
 /* --- Rate --- */
 
-void dc_http_limit(struct dc_http *http, uint64_t bytes_per_s)
+void dc_http_set_rate_limit(struct dc_http *http, uint64_t bytes_per_s)
 {
     struct dc_rate rate;
 
@@ -148,8 +148,8 @@ void dc_http_limit(struct dc_http *http, uint64_t bytes_per_s)
     if (rate.per_s == http->rate.per_s)
         return; /* The rate is unchanged, so keep the current token balance. */
     http->rate = rate;
-    if (http->due.armed) /* Recheck throttled requests against the new rate. */
-        dc_loop_timer_arm(http->loop, &http->due, 0);
+    if (http->rate_timer.armed) /* Recheck throttled requests against the new rate. */
+        dc_loop_timer_arm(http->loop, &http->rate_timer, 0);
 }
 
 bool dc_http_is_limited(const struct dc_http *http, uint64_t bytes_per_s)
@@ -167,50 +167,50 @@ uint64_t dc_http_wait_ms(struct dc_http *http)
     return (dc_rate_wait_ns(&http->rate, dc_clock_ns()) + DC_NS_PER_MS - 1) / DC_NS_PER_MS;
 }
 
-void dc_http_count(struct dc_http *http, uint64_t bytes)
+void dc_http_charge_bytes(struct dc_http *http, uint64_t bytes)
 {
     http->received += bytes;
     dc_rate_spend(&http->rate, bytes);
 }
 
-static void due_arm(struct dc_http *http, uint64_t wait_ns)
+static void arm_rate_timer(struct dc_http *http, uint64_t wait_ns)
 {
     const uint64_t longest_ms = 3600u * 1000u; /* Longer waits are split into steps. */
     uint64_t ms = wait_ns / DC_NS_PER_MS + 1;
 
-    dc_loop_timer_arm(http->loop, &http->due, DC_MIN(ms, longest_ms));
+    dc_loop_timer_arm(http->loop, &http->rate_timer, DC_MIN(ms, longest_ms));
 }
 
-bool http_limits_holds(struct dc_http_req *req)
+bool http_throttle_request(struct dc_http_req *req)
 {
     struct dc_http *http = req->http;
-    bool grace = req->grace;
+    bool grace = req->bypass_rate_once;
 
-    req->grace = false;
+    req->bypass_rate_once = false;
     if (http->rate.per_s == 0 || grace)
         return false;
     uint64_t wait_ns = dc_rate_wait_ns(&http->rate, dc_clock_ns());
     if (wait_ns == 0)
         return false;
-    req->flow = HTTP_HELD;
+    req->flow = HTTP_THROTTLED;
     /* This may postpone the timer if other requests have used tokens. */
-    due_arm(http, wait_ns);
+    arm_rate_timer(http, wait_ns);
     return true;
 }
 
-bool http_release_held(struct dc_http *http)
+bool http_release_throttled(struct dc_http *http)
 {
     uint64_t wait_ns = dc_rate_wait_ns(&http->rate, dc_clock_ns());
 
     if (wait_ns > 0) {
-        due_arm(http, wait_ns);
+        arm_rate_timer(http, wait_ns);
         return false;
     }
     for (struct dc_http_req *req = http->first; req; req = req->next) {
-        if (req->flow != HTTP_HELD)
+        if (req->flow != HTTP_THROTTLED)
             continue;
         req->flow = HTTP_RESUMES;
-        req->grace = true;
+        req->bypass_rate_once = true;
     }
     return true;
 }

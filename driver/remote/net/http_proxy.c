@@ -21,13 +21,13 @@
 enum {
     /* Keep this short, because nodes behind a proxy often cannot resolve external names. */
     LOOKUP_MS = 3000,
-    LOOKED_S = 60, /* How long a successful check is cached. Matches curl's DNS cache. */
+    CHECK_CACHE_S = 60, /* How long a successful check is cached. Matches curl's DNS cache. */
 };
 
-static struct http_looked *find_looked(struct dc_http *http, const char *origin)
+static struct http_checked_origin *find_checked_origin(struct dc_http *http, const char *origin)
 {
-    for (size_t i = 0; i < DC_LEN(http->looked); i++) {
-        struct http_looked *l = &http->looked[i];
+    for (size_t i = 0; i < DC_LEN(http->checked_origins); i++) {
+        struct http_checked_origin *l = &http->checked_origins[i];
 
         if (l->until_ns > dc_clock_ns() && strcmp(l->host, origin) == 0)
             return l;
@@ -37,17 +37,18 @@ static struct http_looked *find_looked(struct dc_http *http, const char *origin)
 
 static void remember_origin(struct dc_http *http, const char *origin)
 {
-    struct http_looked *l = &http->looked[http->next_looked++ % DC_LEN(http->looked)];
+    struct http_checked_origin *l =
+        &http->checked_origins[http->next_checked_origin++ % DC_LEN(http->checked_origins)];
 
     if (strlen(origin) >= sizeof l->host)
         return; /* Too long to cache, so it is checked every time. */
     memcpy(l->host, origin, strlen(origin) + 1);
-    l->until_ns = dc_clock_ns() + LOOKED_S * DC_NS_PER_S;
+    l->until_ns = dc_clock_ns() + CHECK_CACHE_S * DC_NS_PER_S;
 }
 
 static int set_proxy_options(struct dc_http_req *req, struct dc_err *err)
 {
-    const struct dc_proxy *proxy = req->looking ? NULL : req->proxy;
+    const struct dc_proxy *proxy = req->resolve_only ? NULL : req->proxy;
     const struct {
         CURLoption option;
         const char *value;
@@ -58,11 +59,11 @@ static int set_proxy_options(struct dc_http_req *req, struct dc_err *err)
         {CURLOPT_PROXYUSERNAME, proxy ? proxy->user : NULL},
         {CURLOPT_PROXYPASSWORD, proxy ? proxy->password : NULL},
     };
-    CURLcode rc = curl_easy_setopt(req->easy, CURLOPT_FRESH_CONNECT, (long)req->looking);
+    CURLcode rc = curl_easy_setopt(req->easy, CURLOPT_FRESH_CONNECT, (long)req->resolve_only);
 
     if (rc == CURLE_OK)
         rc = curl_easy_setopt(req->easy, CURLOPT_CONNECTTIMEOUT_MS,
-                              req->looking ? (long)LOOKUP_MS : req->connect_timeout_ms);
+                              req->resolve_only ? (long)LOOKUP_MS : req->connect_timeout_ms);
     for (size_t i = 0; rc == CURLE_OK && i < DC_LEN(texts); i++)
         rc = curl_easy_setopt(req->easy, texts[i].option, texts[i].value);
     return rc == CURLE_OK ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "http request");
@@ -80,14 +81,15 @@ static int take_proxy_ca(struct dc_http *http, const char *pem, struct dc_err *e
     return http->proxy_ca ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "the proxy's CA");
 }
 
-int dc_http_route(struct dc_http *http, const struct dc_source_spec *spec, struct dc_err *err)
+int dc_http_apply_network_settings(struct dc_http *http, const struct dc_source_spec *spec,
+                                   struct dc_err *err)
 {
-    if (dc_http_restrict(http, spec->allow, spec->deny, err) != 0 ||
+    if (dc_http_restrict_addresses(http, spec->allow, spec->deny, err) != 0 ||
         take_proxy_ca(http, spec->proxy_ca_pem, err) != 0 ||
-        (!http->proxies_read && dc_proxies_take(spec, &http->proxies, err) != 0))
+        (!http->proxies_read && dc_proxies_from_spec(spec, &http->proxies, err) != 0))
         return -1;
     http->proxies_read = true;
-    http_trust_allow(http);
+    http_trust_enable_sharing(http);
     (void)snprintf(http->service_namespace, sizeof http->service_namespace, "%s",
                    spec->service_namespace ? spec->service_namespace : "");
     return 0;
@@ -104,17 +106,17 @@ int http_proxy_setup(struct dc_http_req *req, struct dc_err *err)
     }
     req->proxy =
         req->proxied && !req->to_service ? dc_proxies_find(&http->proxies, &req->url) : NULL;
-    req->looking = req->proxy && dc_addresses_matter(http->addresses) &&
-                   !find_looked(http, req->url.origin);
+    req->resolve_only = req->proxy && dc_addresses_has_deny_rules(http->addresses) &&
+                        !find_checked_origin(http, req->url.origin);
     return set_proxy_options(req, err);
 }
 
-int http_proxy_looked(struct dc_http_req *req, struct dc_err *err)
+int http_proxy_finish_lookup(struct dc_http_req *req, struct dc_err *err)
 {
     if (http_limits_refused(req, err))
         return -1;
     remember_origin(req->http, req->url.origin);
-    req->looking = false;
+    req->resolve_only = false;
     req->detail[0] = '\0';
     return set_proxy_options(req, err);
 }
@@ -122,7 +124,7 @@ int http_proxy_looked(struct dc_http_req *req, struct dc_err *err)
 bool http_proxy_denies_access(const struct dc_http_req *req)
 {
     /* Through a CONNECT or SOCKS tunnel, every response is the server's. */
-    return req->head.say.status == DC_HTTP_PROXY_DENIED && req->proxy && !req->url.https &&
+    return req->head.parsed.status == DC_HTTP_PROXY_DENIED && req->proxy && !req->url.https &&
            strncasecmp(req->proxy->url, "http", 4) == 0;
 }
 

@@ -59,10 +59,10 @@ CURLcode http_watch_tls_end(struct dc_http_req *req)
                           : rc;
 }
 
-void http_note_tls(struct dc_http_req *req)
+void http_record_tls_connection(struct dc_http_req *req)
 {
     const struct curl_tlssessioninfo *session = NULL;
-    int status = req->head.say.status;
+    int status = req->head.parsed.status;
 
     req->tls = NULL;
     if (req->only_head || status == 204 || status == 304)
@@ -73,7 +73,7 @@ void http_note_tls(struct dc_http_req *req)
         req->tls = session->internals;
 }
 
-bool http_is_cut(const struct dc_http_req *req)
+bool http_is_truncated(const struct dc_http_req *req)
 {
     return req->tls && req->tls != req->http->closed_tls;
 }
@@ -233,8 +233,8 @@ static int set_expect(struct dc_http_req *req, const struct dc_http_spec *spec,
 {
     if (spec->send_bytes > 0 || spec->s3_region)
         return 0;
-    return headers_add(&req->plain, "Expect:", err) == 0
-               ? headers_add(&req->all, "Expect:", err)
+    return headers_add(&req->plain_headers, "Expect:", err) == 0
+               ? headers_add(&req->all_headers, "Expect:", err)
                : -1;
 }
 
@@ -248,7 +248,7 @@ static int set_s3_body(struct dc_http_req *req, const struct dc_http_spec *spec,
         return 0;
     (void)snprintf(line, sizeof line, "x-amz-content-sha256: %s",
                    spec->s3_body ? spec->s3_body : NO_BODY);
-    return headers_add(&req->all, line, err);
+    return headers_add(&req->all_headers, line, err);
 }
 
 /* Builds the header lists. `renewed`, if not NULL, replaces any header of the same name. */
@@ -258,24 +258,24 @@ static int set_headers(struct dc_http_req *req, const struct dc_http_spec *spec,
     if (set_expect(req, spec, err) != 0 || set_s3_body(req, spec, err) != 0)
         return -1;
     for (size_t i = 0; spec->plain_headers && spec->plain_headers[i]; i++) {
-        if (headers_add(&req->plain, spec->plain_headers[i], err) != 0 ||
-            headers_add(&req->all, spec->plain_headers[i], err) != 0)
+        if (headers_add(&req->plain_headers, spec->plain_headers[i], err) != 0 ||
+            headers_add(&req->all_headers, spec->plain_headers[i], err) != 0)
             return -1;
     }
     for (size_t i = 0; spec->headers && spec->headers[i]; i++) {
         if (renewed && strncasecmp(spec->headers[i], renewed, strcspn(renewed, ":") + 1) == 0)
             continue;
-        if (headers_add(&req->all, spec->headers[i], err) != 0)
+        if (headers_add(&req->all_headers, spec->headers[i], err) != 0)
             return -1;
     }
-    if (renewed && headers_add(&req->all, renewed, err) != 0)
+    if (renewed && headers_add(&req->all_headers, renewed, err) != 0)
         return -1;
     if (spec->bearer) {
         dc_autofree char *line = dc_asprintf("Authorization: Bearer %s", spec->bearer);
 
         if (!line)
             return dc_fail(err, DC_NO_MEMORY, 0, "http headers");
-        return headers_add(&req->all, line, err);
+        return headers_add(&req->all_headers, line, err);
     }
     return 0;
 }
@@ -284,9 +284,9 @@ static int set_headers(struct dc_http_req *req, const struct dc_http_spec *spec,
  * Uses the parent's copy of the system CAs, which a sandboxed process cannot read. If there is
  * none, curl reports the error.
  */
-static void set_parents_trust(struct setter *s, CURLoption blob_option, CURLoption path_option)
+static void use_parent_cas(struct setter *s, CURLoption blob_option, CURLoption path_option)
 {
-    const char *pem = dc_broker()->get_authorities(true);
+    const char *pem = dc_broker()->get_default_cas(true);
 
     if (!pem)
         return;
@@ -300,42 +300,42 @@ static void set_parents_trust(struct setter *s, CURLoption blob_option, CURLopti
  * Connects to `to` ("HOST:[PORT]"), or to the URL's host if it is NULL. The Host header and TLS
  * server name still come from the URL.
  */
-static int set_way(struct dc_http_req *req, const char *to, struct dc_err *err)
+static int set_connect_to(struct dc_http_req *req, const char *to, struct dc_err *err)
 {
     dc_autofree char *way = to ? dc_asprintf("::%s", to) : NULL;
 
-    curl_slist_free_all(req->way);
-    req->way = way ? curl_slist_append(NULL, way) : NULL;
-    if (curl_easy_setopt(req->easy, CURLOPT_CONNECT_TO, req->way) != CURLE_OK ||
-        (to && !req->way))
+    curl_slist_free_all(req->connect_to);
+    req->connect_to = way ? curl_slist_append(NULL, way) : NULL;
+    if (curl_easy_setopt(req->easy, CURLOPT_CONNECT_TO, req->connect_to) != CURLE_OK ||
+        (to && !req->connect_to))
         return dc_fail(err, DC_NO_MEMORY, 0, "http request");
     return 0;
 }
 
-static bool name_service(const struct dc_http_req *req, char ret[DC_SERVICE_NAME_SIZE])
+static bool get_service_name(const struct dc_http_req *req, char ret[DC_SERVICE_NAME_SIZE])
 {
     return dc_service_name(strstr(req->url.origin, "://") + strlen("://"),
                            req->http->service_namespace, ret);
 }
 
-static int lead_to_service(struct dc_http_req *req, struct dc_err *err)
+static int route_to_service(struct dc_http_req *req, struct dc_err *err)
 {
     char name[DC_SERVICE_NAME_SIZE] = "", to[DC_SERVICE_NAME_SIZE + 1];
 
     if (!req->http->service_namespace[0])
         return 0;
-    req->to_service = name_service(req, name) && strcmp(name, req->http->no_service) != 0;
+    req->to_service = get_service_name(req, name) && strcmp(name, req->http->no_service) != 0;
     (void)snprintf(to, sizeof to, "%s:", name);
-    return set_way(req, req->to_service ? to : NULL, err);
+    return set_connect_to(req, req->to_service ? to : NULL, err);
 }
 
-bool http_misses_service(struct dc_http_req *req, CURLcode rc, bool connected)
+bool http_service_lookup_failed(struct dc_http_req *req, CURLcode rc, bool connected)
 {
     const bool has_no_address = rc == CURLE_COULDNT_RESOLVE_HOST ||
                                 (rc == CURLE_OPERATION_TIMEDOUT && !connected && !req->tried);
 
     if (req->to_service)
-        return has_no_address && name_service(req, req->http->no_service);
+        return has_no_address && get_service_name(req, req->http->no_service);
     if (rc != CURLE_OK && !req->stopped) /* The Service may exist by the next attempt. */
         req->http->no_service[0] = '\0';
     return false;
@@ -366,14 +366,14 @@ static int add_redirect_header(struct dc_http_req *req, struct dc_err *err)
 {
     const char *origin = req->http->redirect_origin;
 
-    if (!req->foreign || !origin || strcmp(origin, req->url.origin) != 0)
+    if (!req->cross_origin || !origin || strcmp(origin, req->url.origin) != 0)
         return 0;
-    curl_slist_free_all(dc_steal(req->of_hop));
-    int rc = headers_add(&req->of_hop, req->http->redirect_header, err);
-    for (const struct curl_slist *h = req->plain; rc == 0 && h; h = h->next)
-        rc = headers_add(&req->of_hop, h->data, err);
+    curl_slist_free_all(dc_steal(req->redirect_headers));
+    int rc = headers_add(&req->redirect_headers, req->http->redirect_header, err);
+    for (const struct curl_slist *h = req->plain_headers; rc == 0 && h; h = h->next)
+        rc = headers_add(&req->redirect_headers, h->data, err);
     /* This only stores the pointer, so it cannot fail. */
-    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->of_hop);
+    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->redirect_headers);
     return rc;
 }
 
@@ -381,7 +381,7 @@ int http_setup_url(struct dc_http_req *req, struct dc_err *err)
 {
     struct setter s = {.easy = req->easy};
 
-    if (lead_to_service(req, err) != 0 || http_proxy_setup(req, err) != 0 ||
+    if (route_to_service(req, err) != 0 || http_proxy_setup(req, err) != 0 ||
         add_redirect_header(req, err) != 0)
         return -1;
     SET(&s, CURLOPT_URL, req->url.text);
@@ -390,10 +390,10 @@ int http_setup_url(struct dc_http_req *req, struct dc_err *err)
         SET(&s, CURLOPT_CAINFO_BLOB, NULL);
         SET(&s, CURLOPT_CAPATH, NULL);
     } else if (dc_broker() && req->url.https && !req->own_trust) {
-        set_parents_trust(&s, CURLOPT_CAINFO_BLOB, CURLOPT_CAPATH);
+        use_parent_cas(&s, CURLOPT_CAINFO_BLOB, CURLOPT_CAPATH);
     }
     if (dc_broker() && req->proxy && dc_proxy_has_tls(req->proxy))
-        set_parents_trust(&s, CURLOPT_PROXY_CAINFO_BLOB, CURLOPT_PROXY_CAPATH);
+        use_parent_cas(&s, CURLOPT_PROXY_CAINFO_BLOB, CURLOPT_PROXY_CAPATH);
     return s.rc == CURLE_OK ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "http request");
 }
 
@@ -404,7 +404,7 @@ void http_forget_secrets(struct dc_http_req *req)
     curl_easy_setopt(req->easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
     curl_easy_setopt(req->easy, CURLOPT_USERNAME, NULL);
     curl_easy_setopt(req->easy, CURLOPT_PASSWORD, NULL);
-    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->plain);
+    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->plain_headers);
     curl_easy_setopt(req->easy, CURLOPT_SSLCERT, NULL);
     curl_easy_setopt(req->easy, CURLOPT_SSLKEY, NULL);
     curl_easy_setopt(req->easy, CURLOPT_SSLCERT_BLOB, NULL);
@@ -428,15 +428,15 @@ int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct 
     struct setter s = {.easy = req->easy};
     const char *user = spec->user ? spec->user : req->url.user;
     const char *password = spec->user ? spec->password : req->url.password;
-    DC_AUTO(dc_login_done) struct dc_login login = {0};
+    DC_AUTO(dc_session_credentials_done) struct dc_session_credentials credentials = {0};
 
-    if (dc_temporary_login_get(spec->login, &login, err) != 0 ||
-        set_headers(req, spec, login.header, err) != 0 ||
-        set_way(req, spec->connect_to, err) != 0)
+    if (dc_temporary_credentials_get(spec->credentials, &credentials, err) != 0 ||
+        set_headers(req, spec, credentials.header, err) != 0 ||
+        set_connect_to(req, spec->connect_to, err) != 0)
         return -1;
-    if (login.user) {
-        user = login.user;
-        password = login.password;
+    if (credentials.user) {
+        user = credentials.user;
+        password = credentials.password;
     }
     req->own_trust = spec->ca_pem || spec->ca_file || spec->insecure;
     req->shares_trust = http_trust_is_shared(req->http, spec);
@@ -446,7 +446,7 @@ int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct 
     SET(&s, CURLOPT_PRIVATE, req);
     SET(&s, CURLOPT_ERRORBUFFER, req->detail);
     SET(&s, CURLOPT_USERAGENT, "decant/" DECANT_VERSION);
-    SET(&s, CURLOPT_HTTPHEADER, req->all);
+    SET(&s, CURLOPT_HTTPHEADER, req->all_headers);
     if (user) {
         set_auth(&s, spec);
         SET(&s, CURLOPT_USERNAME, user);

@@ -23,7 +23,7 @@
  * credentials, requests to the cached target omit them too.
  */
 
-void dc_http_leave_mirror(struct dc_http *http)
+void dc_http_forget_redirect(struct dc_http *http)
 {
     free(http->mirror.from);
     dc_url_done(&http->mirror.to);
@@ -31,39 +31,39 @@ void dc_http_leave_mirror(struct dc_http *http)
 }
 
 /* If allocation fails, the next request simply uses the original URL. */
-void http_mirror_keep(struct dc_http_req *req)
+void http_cache_redirect(struct dc_http_req *req)
 {
-    int status = req->head.say.status;
-    struct http_mirror m = {.foreign = req->foreign};
+    int status = req->head.parsed.status;
+    struct http_mirror m = {.foreign = req->cross_origin};
     struct dc_err ignored = {0};
 
-    if (!req->first || req->redirects == 0 || (status != 200 && status != 206))
+    if (!req->original_url || req->redirects == 0 || (status != 200 && status != 206))
         return;
-    m.from = strdup(req->first);
+    m.from = strdup(req->original_url);
     if (!m.from || dc_url_parse(req->url.text, &m.to, &ignored) != 0) {
         free(m.from);
         return;
     }
-    dc_http_leave_mirror(req->http);
+    dc_http_forget_redirect(req->http);
     req->http->mirror = m;
 }
 
-int http_mirror_take(struct dc_http_req *req, struct dc_err *err)
+int http_use_cached_redirect(struct dc_http_req *req, struct dc_err *err)
 {
     const struct http_mirror *m = &req->http->mirror;
     struct dc_url to = {0};
 
-    req->first = strdup(req->url.text);
-    if (!req->first)
+    req->original_url = strdup(req->url.text);
+    if (!req->original_url)
         return dc_fail(err, DC_NO_MEMORY, 0, "http request");
-    if (!m->from || strcmp(m->from, req->first) != 0)
+    if (!m->from || strcmp(m->from, req->original_url) != 0)
         return 0;
     if (dc_url_parse(m->to.text, &to, err) != 0)
         return -1;
     dc_url_done(&req->url);
     req->url = to;
     req->mirrored = true;
-    req->foreign = m->foreign;
+    req->cross_origin = m->foreign;
     if (m->foreign)
         http_forget_secrets(req);
     return http_setup_url(req, err);
@@ -81,13 +81,13 @@ void http_free_request(struct dc_http_req *req)
         curl_multi_remove_handle(req->http->multi, req->easy);
     if (req->easy)
         curl_easy_cleanup(req->easy);
-    curl_slist_free_all(req->all);
-    curl_slist_free_all(req->plain);
-    curl_slist_free_all(req->of_hop);
-    curl_slist_free_all(req->way);
+    curl_slist_free_all(req->all_headers);
+    curl_slist_free_all(req->plain_headers);
+    curl_slist_free_all(req->redirect_headers);
+    curl_slist_free_all(req->connect_to);
     dc_url_done(&req->url);
     http_head_done(&req->head);
-    free(req->first);
+    free(req->original_url);
     free(req);
 }
 
@@ -102,16 +102,16 @@ void http_end_request(struct dc_http_req *req, const struct dc_err *err)
     if (req->dead)
         return;
     req->dead = true;
-    req->ev.done(req->ev.arg, req->head.say.status, err);
+    req->ev.done(req->ev.arg, req->head.parsed.status, err);
 }
 
 /* --- Redirects --- */
 
 static bool is_redirect(const struct dc_http_req *req)
 {
-    int status = req->head.say.status;
+    int status = req->head.parsed.status;
 
-    if (!req->follows || req->head.location_state == HTTP_LOCATION_NONE)
+    if (!req->follows_redirects || req->head.location_state == HTTP_LOCATION_NONE)
         return false;
     return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
 }
@@ -120,7 +120,7 @@ static bool is_redirect(const struct dc_http_req *req)
  * Points the request, which is not in the multi handle, at the redirect target. http_sweep()
  * adds it again.
  */
-static int req_follow(struct dc_http_req *req, struct dc_err *err)
+static int follow_redirect(struct dc_http_req *req, struct dc_err *err)
 {
     struct dc_url next = {0};
 
@@ -128,7 +128,7 @@ static int req_follow(struct dc_http_req *req, struct dc_err *err)
         (void)dc_fail(err, DC_REMOTE, 0,
                       "%s redirects again after %u redirects; use the final url", req->url.name,
                       req->redirects);
-        err->sys = DC_HTTP_LASTING;
+        err->sys = DC_HTTP_PERSISTENT_ERROR;
         return -1;
     }
     if (req->head.location_state == HTTP_LOCATION_TOO_LONG)
@@ -147,7 +147,7 @@ static int req_follow(struct dc_http_req *req, struct dc_err *err)
     }
     if (!dc_url_same_origin(&req->url, &next)) {
         http_forget_secrets(req);
-        req->foreign = true;
+        req->cross_origin = true;
     }
     dc_url_done(&req->url);
     req->url = next;
@@ -171,22 +171,22 @@ static size_t on_header(char *line, size_t size, size_t n, void *arg)
      * lines forever.
      */
     if (size * n <= strlen("\r\n"))
-        req->slow_looks = 0;
+        req->slow_checks = 0;
     if (req->dead || req->stopped)
         return 0;
-    http_head_line(&req->head, line, size * n);
+    http_head_parse_line(&req->head, line, size * n);
     if (req->head.location_state == HTTP_LOCATION_NO_MEMORY || http_proxy_denies_access(req))
         return 0;
     if (was_complete || !req->head.complete || is_redirect(req))
         return size * n;
 
-    http_note_tls(req);
-    http_mirror_keep(req);
-    req->head.say.redirected = req->redirects > 0 || req->mirrored;
-    req->head.say.foreign = req->foreign;
-    req->head.say.remembered = req->mirrored;
-    req->head.say.url = req->url.text;
-    if (req->ev.head && !req->ev.head(req->ev.arg, &req->head.say)) {
+    http_record_tls_connection(req);
+    http_cache_redirect(req);
+    req->head.parsed.redirected = req->redirects > 0 || req->mirrored;
+    req->head.parsed.cross_origin = req->cross_origin;
+    req->head.parsed.used_cached_redirect = req->mirrored;
+    req->head.parsed.url = req->url.text;
+    if (req->ev.head && !req->ev.head(req->ev.arg, &req->head.parsed)) {
         req->stopped = true;
         return 0;
     }
@@ -204,7 +204,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
         req->dropped += len;
         return req->dropped <= MAX_REDIRECT_BODY ? len : 0;
     }
-    if (http_limits_holds(req))
+    if (http_throttle_request(req))
         return CURL_WRITEFUNC_PAUSE;
     switch (req->ev.body ? req->ev.body(req->ev.arg, data, len) : DC_HTTP_TAKEN) {
     case DC_HTTP_TAKEN:
@@ -252,7 +252,7 @@ void http_separate_streams(struct dc_http *http)
  */
 static bool offer_http2(struct dc_http_req *req, CURLcode rc)
 {
-    bool alert = http_err_protocol(rc, req->detail);
+    bool alert = http_is_alpn_error(rc, req->detail);
 
     if (!req->large || req->http2 || !req->url.https || req->ev.send ||
         (!alert && rc != CURLE_GOT_NOTHING) ||
@@ -265,7 +265,7 @@ static bool offer_http2(struct dc_http_req *req, CURLcode rc)
     return true;
 }
 
-void http_receive(struct dc_http_req *req)
+void http_install_callbacks(struct dc_http_req *req)
 {
     curl_easy_setopt(req->easy, CURLOPT_HEADERFUNCTION, on_header);
     curl_easy_setopt(req->easy, CURLOPT_HEADERDATA, req);
@@ -292,12 +292,12 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
         http_head_done(&req->head);
         rc = CURLE_OUT_OF_MEMORY;
     }
-    if (req->looking) {
-        if (http_proxy_looked(req, &err) != 0)
+    if (req->resolve_only) {
+        if (http_proxy_finish_lookup(req, &err) != 0)
             http_end_request(req, &err);
         return; /* The outermost http_leave() restarts the request. */
     }
-    if (http_misses_service(req, rc, asked > 0)) {
+    if (http_service_lookup_failed(req, rc, asked > 0)) {
         req->detail[0] = '\0';
         if (http_setup_url(req, &err) != 0)
             http_end_request(req, &err);
@@ -305,7 +305,7 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
     }
     if (req->head.complete && is_redirect(req) &&
         (rc == CURLE_OK || req->dropped > MAX_REDIRECT_BODY)) {
-        if (req_follow(req, &err) != 0)
+        if (follow_redirect(req, &err) != 0)
             http_end_request(req, &err);
         return;
     }
@@ -318,7 +318,7 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
         http_proxy_failed(req, rc, &err);
     if (rc != CURLE_OK && !req->stopped && err.kind == DC_OK && !http_limits_refused(req, &err))
         http_err_set(&err, rc, req->url.name, req->detail, asked > 0);
-    if (rc == CURLE_OK && http_is_cut(req))
+    if (rc == CURLE_OK && http_is_truncated(req))
         (void)dc_fail(
             &err, DC_REMOTE, 0,
             "%s: the TLS connection was cut, and the server had not said how long the "

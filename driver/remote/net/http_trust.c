@@ -41,12 +41,12 @@ bool http_trust_add(X509_STORE *store, const char *pem)
     return added > 0;
 }
 
-static bool add_systems(X509_STORE *store)
+static bool add_system_cas(X509_STORE *store)
 {
     const curl_version_info_data *curl = curl_version_info(CURLVERSION_NOW);
 
     if (dc_broker())
-        return http_trust_add(store, dc_broker()->get_authorities(true));
+        return http_trust_add(store, dc_broker()->get_default_cas(true));
     const bool added =
         X509_STORE_load_locations(store, dc_ca_bundle_find(curl->cainfo), curl->capath) == 1;
     ERR_clear_error();
@@ -60,7 +60,7 @@ static X509_STORE *make_store(const struct dc_http *http)
 
     /* Like libcurl, accept a listed intermediate CA as a trust anchor. */
     if (store && X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
-        (http->trust.pem ? http_trust_add(store, http->trust.pem) : add_systems(store)) &&
+        (http->trust.pem ? http_trust_add(store, http->trust.pem) : add_system_cas(store)) &&
         (!http->proxy_ca || http_trust_add(store, http->proxy_ca)))
         return store;
     X509_STORE_free(store);
@@ -95,7 +95,7 @@ bool http_trust_open(struct dc_http *http)
  * The store is not shared if a proxy uses TLS. libcurl's callback does not distinguish proxy
  * from server connections, and their CAs may differ.
  */
-void http_trust_allow(struct dc_http *http)
+void http_trust_enable_sharing(struct dc_http *http)
 {
     if (!http->used && http_has_openssl() && !dc_proxy_has_tls(&http->proxies.http) &&
         !dc_proxy_has_tls(&http->proxies.https))

@@ -102,8 +102,8 @@ int dc_proxies_read(struct dc_proxies *ret, struct dc_err *err)
     if (proxy_read("http_proxy", capitals, &p.http, err) != 0 ||
         proxy_read("https_proxy", "HTTPS_PROXY", &p.https, err) != 0)
         return -1;
-    p.except = except ? strdup(except) : NULL;
-    if (except && !p.except)
+    p.no_proxy = except ? strdup(except) : NULL;
+    if (except && !p.no_proxy)
         return dc_fail(err, DC_NO_MEMORY, 0, "proxy");
     *ret = p;
     p = (struct dc_proxies){0};
@@ -121,8 +121,8 @@ static int take_proxy(const char *name, const char *value, struct dc_proxy *ret,
     return is_given(value) ? proxy_parse(name, "of the source", value, ret, err) : 0;
 }
 
-int dc_proxies_take(const struct dc_source_spec *spec, struct dc_proxies *ret,
-                    struct dc_err *err)
+int dc_proxies_from_spec(const struct dc_source_spec *spec, struct dc_proxies *ret,
+                         struct dc_err *err)
 {
     DC_AUTO(dc_proxies_done) struct dc_proxies p = {0};
 
@@ -132,10 +132,10 @@ int dc_proxies_take(const struct dc_source_spec *spec, struct dc_proxies *ret,
     if (take_proxy("http_proxy", spec->http_proxy, &p.http, err) != 0 ||
         take_proxy("https_proxy", spec->https_proxy, &p.https, err) != 0)
         return -1;
-    dc_autofree char *inherited = dc_steal(p.except);
-    p.except =
+    dc_autofree char *inherited = dc_steal(p.no_proxy);
+    p.no_proxy =
         dc_asprintf("%s,%s", inherited ? inherited : "", spec->no_proxy ? spec->no_proxy : "");
-    if (!p.except)
+    if (!p.no_proxy)
         return dc_fail(err, DC_NO_MEMORY, 0, "proxy");
     *ret = p;
     p = (struct dc_proxies){0};
@@ -153,7 +153,7 @@ void dc_proxies_done(struct dc_proxies *p)
 {
     proxy_done(&p->http);
     proxy_done(&p->https);
-    free(p->except);
+    free(p->no_proxy);
     *p = (struct dc_proxies){0};
 }
 
@@ -176,7 +176,7 @@ static void trim_dot(char *name)
 /*
  * Extracts the host and port from an origin such as "https://host:443" or "https://[::1]:443".
  */
-static bool place_of(const struct dc_url *url, struct place *ret)
+static bool parse_host_and_port(const struct dc_url *url, struct place *ret)
 {
     const char *host = strstr(url->origin, "://") + 3, *colon = strrchr(host, ':');
     bool v6 = host[0] == '[';
@@ -198,7 +198,7 @@ static bool place_of(const struct dc_url *url, struct place *ret)
     return true;
 }
 
-static bool network_has(const char *network, const struct place *at)
+static bool cidr_matches(const char *network, const struct place *at)
 {
     const char *const deny[] = {network, NULL}, *rule = NULL;
     struct dc_addresses *a = NULL;
@@ -211,7 +211,7 @@ static bool network_has(const char *network, const struct place *at)
     return inside;
 }
 
-static bool name_has(const char *name, const struct place *at)
+static bool domain_matches(const char *name, const struct place *at)
 {
     size_t n, len = strlen(at->host);
 
@@ -225,7 +225,7 @@ static bool name_has(const char *name, const struct place *at)
 }
 
 /* Returns whether one no_proxy entry matches. Modifies the entry. */
-static bool entry_has(char *entry, const struct place *at)
+static bool no_proxy_entry_matches(char *entry, const struct place *at)
 {
     char *colon = strrchr(entry, ':'), *bracket = strrchr(entry, ']');
     bool v6 = bracket || (colon && strchr(entry, ':') != colon);
@@ -240,10 +240,10 @@ static bool entry_has(char *entry, const struct place *at)
         entry++;
     }
     trim_dot(entry);
-    return strcmp(entry, "*") == 0 || name_has(entry, at) || network_has(entry, at);
+    return strcmp(entry, "*") == 0 || domain_matches(entry, at) || cidr_matches(entry, at);
 }
 
-static bool is_excepted(const char *except, const struct place *at)
+static bool matches_no_proxy(const char *except, const struct place *at)
 {
     char entry[HOST_MAX + 8];
 
@@ -253,7 +253,7 @@ static bool is_excepted(const char *except, const struct place *at)
         if (n > 0 && n < sizeof entry) {
             memcpy(entry, except, n);
             entry[n] = '\0';
-            if (entry_has(entry, at))
+            if (no_proxy_entry_matches(entry, at))
                 return true;
         }
         except += n + (except[n] != '\0');
@@ -266,7 +266,7 @@ const struct dc_proxy *dc_proxies_find(const struct dc_proxies *p, const struct 
     const struct dc_proxy *proxy = url->https ? &p->https : &p->http;
     struct place at;
 
-    if (!proxy->url || (place_of(url, &at) && is_excepted(p->except, &at)))
+    if (!proxy->url || (parse_host_and_port(url, &at) && matches_no_proxy(p->no_proxy, &at)))
         return NULL;
     return proxy;
 }

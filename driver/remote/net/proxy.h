@@ -18,7 +18,7 @@ bool dc_proxy_has_tls(const struct dc_proxy *proxy);
 struct dc_proxies {
     /* The proxy for each scheme. Its `url` is NULL if there is none. */
     struct dc_proxy http, https;
-    char *except; /* The no_proxy list, owned, or NULL. */
+    char *no_proxy; /* The no_proxy list, owned, or NULL. */
 };
 
 /*
@@ -31,8 +31,8 @@ int dc_proxies_read(struct dc_proxies *ret, struct dc_err *err);
  * Like dc_proxies_read(), but a source's own proxy settings take precedence. See
  * decant/source.h.
  */
-int dc_proxies_take(const struct dc_source_spec *spec, struct dc_proxies *ret,
-                    struct dc_err *err);
+int dc_proxies_from_spec(const struct dc_source_spec *spec, struct dc_proxies *ret,
+                         struct dc_err *err);
 /*
  * Returns the proxy for url, or NULL to connect directly. In no_proxy, a name also matches its
  * subdomains, a CIDR block matches URLs with a literal address, and "*" matches everything. A

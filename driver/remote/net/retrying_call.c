@@ -18,11 +18,11 @@
 #define TEXT_MAX DC_MIB
 enum {
     STALL_S = 120, /* A store may take a long time to process an upload. */
-    LOOK_S = 2,
+    SPEED_CHECK_S = 2,
     WORTH_REPORTING_MS = 1000,
-    LAST_CALL_MS = 3000,
+    CLEANUP_TIMEOUT_MS = 3000,
     STATUS_PART = 206,
-    STATUS_BEHIND_THE_END = 416,
+    STATUS_RANGE_NOT_SATISFIABLE = 416,
 };
 
 static void send_request(struct dc_call *c);
@@ -47,7 +47,7 @@ void dc_retry_describe(const char *who, uint64_t wait_ms, const struct dc_err *w
     (void)snprintf(ret, size, "%s is asked again at %s: %.180s", who, at, why->msg);
 }
 
-static uint64_t pause_ms(const struct dc_call *c, unsigned tries)
+static uint64_t get_retry_delay_ms(const struct dc_call *c, unsigned tries)
 {
     static const struct dc_backoff usual = {.base_ms = 250, .cap_ms = 10000};
     const struct dc_backoff *own = &c->server->backoff;
@@ -58,48 +58,48 @@ static uint64_t pause_ms(const struct dc_call *c, unsigned tries)
 static void finish_call(struct dc_call *c, const struct dc_err *err)
 {
     c->err = *err;
-    c->over = true;
-    c->server->waits[0] = '\0';
+    c->finished = true;
+    c->server->wait_reason[0] = '\0';
 }
 
 /* Call this last in a loop callback, because done() may free the call. */
-static void report_if_over(struct dc_call *c)
+static void notify_if_finished(struct dc_call *c)
 {
-    if (c->over && c->done)
+    if (c->finished && c->done)
         c->done(c);
 }
 
 static void try_again(struct dc_loop_timer *t)
 {
-    struct dc_call *c = dc_container_of(t, struct dc_call, again);
+    struct dc_call *c = dc_container_of(t, struct dc_call, retry_timer);
 
-    if (c->server->who) /* The retry time in the status text has been reached. */
-        c->server->waits[0] = '\0';
+    if (c->server->display_name) /* The retry time in the status text has been reached. */
+        c->server->wait_reason[0] = '\0';
     send_request(c);
-    report_if_over(c);
+    notify_if_finished(c);
 }
 
-static bool may_pass(const struct dc_call *c, const struct dc_err *err)
+static bool is_retryable(const struct dc_call *c, const struct dc_err *err)
 {
-    return (err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) && err->sys != DC_HTTP_LASTING &&
-           c->retry_after_s <= DC_RETRY_AFTER_MAX_S;
+    return (err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) &&
+           err->sys != DC_HTTP_PERSISTENT_ERROR && c->retry_after_s <= DC_RETRY_AFTER_MAX_S;
 }
 
 static void begin_wait(struct dc_call *c, unsigned tries, const struct dc_err *why)
 {
     struct dc_call_server *s = c->server;
-    const uint64_t ms = pause_ms(c, tries);
+    const uint64_t ms = get_retry_delay_ms(c, tries);
 
-    if (s->who)
-        dc_retry_describe(s->who, ms, why, s->waits, sizeof s->waits);
+    if (s->display_name)
+        dc_retry_describe(s->display_name, ms, why, s->wait_reason, sizeof s->wait_reason);
     else if (ms >= WORTH_REPORTING_MS)
-        (void)snprintf(s->waits, sizeof s->waits, "%.199s", why->msg);
-    dc_loop_timer_arm(s->loop, &c->again, ms);
+        (void)snprintf(s->wait_reason, sizeof s->wait_reason, "%.199s", why->msg);
+    dc_loop_timer_arm(s->loop, &c->retry_timer, ms);
 }
 
 static void fail_or_retry(struct dc_call *c, const struct dc_err *err)
 {
-    if (!may_pass(c, err) || c->once || c->tries >= c->server->max_tries)
+    if (!is_retryable(c, err) || c->no_retry || c->tries >= c->server->max_tries)
         finish_call(c, err);
     else
         begin_wait(c, c->tries++, err);
@@ -107,7 +107,7 @@ static void fail_or_retry(struct dc_call *c, const struct dc_err *err)
 
 /* --- Range reads. An error stored in c->err ends the call. --- */
 
-static void ask_for_range(struct dc_call *c, struct dc_http_spec *spec)
+static void add_range_header(struct dc_call *c, struct dc_http_spec *spec)
 {
     const struct dc_call_range *r = c->read;
     char last[24] = "";
@@ -147,7 +147,7 @@ static int begin_range(struct dc_call *c, const struct dc_http_head *head)
  * data. A body that ends exactly with the range finishes normally, so its connection can be
  * reused.
  */
-static bool take_range(struct dc_call *c, const char *data, size_t len)
+static bool deliver_range_data(struct dc_call *c, const char *data, size_t len)
 {
     struct dc_call_range *r = c->read;
     const size_t skip = (size_t)DC_MIN(c->skip, (uint64_t)len);
@@ -161,9 +161,9 @@ static bool take_range(struct dc_call *c, const char *data, size_t len)
 }
 
 /* Returns whether the range is complete, even if the connection failed afterwards. */
-static bool is_range_over(const struct dc_call *c)
+static bool is_range_complete(const struct dc_call *c)
 {
-    return c->read->at == c->read->end || c->status == STATUS_BEHIND_THE_END;
+    return c->read->at == c->read->end || c->status == STATUS_RANGE_NOT_SATISFIABLE;
 }
 
 /*
@@ -207,8 +207,8 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     free(c->location);
     c->location = head->location ? strdup(head->location) : NULL;
     free(c->foreign_url);
-    c->foreign_url = head->foreign ? strdup(head->url) : NULL;
-    if ((head->location && !c->location) || (head->foreign && !c->foreign_url)) {
+    c->foreign_url = head->cross_origin ? strdup(head->url) : NULL;
+    if ((head->location && !c->location) || (head->cross_origin && !c->foreign_url)) {
         /* Do not let this challenge be mistaken for one from the original origin. */
         c->authenticate[0] = '\0';
         (void)dc_fail(&c->err, DC_NO_MEMORY, 0, "URL of a response");
@@ -220,10 +220,10 @@ static bool on_head(void *arg, const struct dc_http_head *head)
 static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 {
     struct dc_call *c = arg;
-    bool wants_more =
-        c->read && c->status < 300 ? take_range(c, data, len) : dc_buf_add(&c->text, data, len);
+    bool wants_more = c->read && c->status < 300 ? deliver_range_data(c, data, len)
+                                                 : dc_buf_add(&c->text, data, len);
 
-    c->came += len;
+    c->bytes_since_check += len;
     return wants_more ? DC_HTTP_TAKEN : DC_HTTP_STOP;
 }
 
@@ -243,13 +243,13 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
 }
 
 /* Finishes or retries the call after an attempt. `why` is the transport error, if any. */
-static void judge_answer(struct dc_call *c, struct dc_err *why)
+static void handle_response(struct dc_call *c, struct dc_err *why)
 {
-    if (c->err.kind != DC_OK || (c->read && is_range_over(c))) {
+    if (c->err.kind != DC_OK || (c->read && is_range_complete(c))) {
         finish_call(c, &c->err);
         return;
     }
-    if (c->status == 0 && c->server->unanswered && c->server->unanswered(c, why)) {
+    if (c->status == 0 && c->server->on_no_response && c->server->on_no_response(c, why)) {
         send_request(c);
         return;
     }
@@ -259,7 +259,7 @@ static void judge_answer(struct dc_call *c, struct dc_err *why)
      */
     if (c->status >= 300) {
         dc_err_clear(why);
-        if (c->server->refused(c, why)) {
+        if (c->server->on_error_status(c, why)) {
             send_request(c);
             return;
         }
@@ -283,42 +283,43 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     struct dc_call *c = arg;
     struct dc_err why = *err;
 
-    dc_loop_timer_disarm(c->server->loop, &c->look);
-    if (c->slow_looks > 0)
-        c->server->waits[0] = '\0';
+    dc_loop_timer_disarm(c->server->loop, &c->speed_timer);
+    if (c->slow_checks > 0)
+        c->server->wait_reason[0] = '\0';
     c->req = NULL;
     c->status = status;
-    judge_answer(c, &why);
-    report_if_over(c);
+    handle_response(c, &why);
+    notify_if_finished(c);
 }
 
 /*
  * Times out a response that trickles in, which the stall timeout would miss. Callers that allow
  * no retries are probing a source and cannot report a wait, so they give up sooner.
  */
-static void check_pace(struct dc_loop_timer *t)
+static void check_transfer_speed(struct dc_loop_timer *t)
 {
     enum { SLOW_BYTES = 1024, TRICKLES = 15, TRICKLES_OF_ONE_TRY = 3 };
-    struct dc_call *c = dc_container_of(t, struct dc_call, look);
+    struct dc_call *c = dc_container_of(t, struct dc_call, speed_timer);
     struct dc_call_server *s = c->server;
-    const bool slow = c->came < (uint64_t)SLOW_BYTES * LOOK_S && dc_http_wait_ms(s->http) == 0;
+    const bool slow = c->bytes_since_check < (uint64_t)SLOW_BYTES * SPEED_CHECK_S &&
+                      dc_http_wait_ms(s->http) == 0;
     struct dc_err err = {0};
 
-    c->slow_looks = slow ? c->slow_looks + 1 : 0;
-    c->trickles = slow ? c->trickles + (c->came > 0) : 0;
-    c->came = 0;
-    s->waits[0] = '\0';
+    c->slow_checks = slow ? c->slow_checks + 1 : 0;
+    c->trickles = slow ? c->trickles + (c->bytes_since_check > 0) : 0;
+    c->bytes_since_check = 0;
+    s->wait_reason[0] = '\0';
     if (slow)
-        (void)snprintf(s->waits, sizeof s->waits, "%s %s", s->who,
+        (void)snprintf(s->wait_reason, sizeof s->wait_reason, "%s %s", s->display_name,
                        c->trickles > 0 ? "sends less than 1 KiB a second"
                                        : "has sent nothing for 2 s");
     if (c->trickles < (s->max_tries > 0 ? TRICKLES : TRICKLES_OF_ONE_TRY)) {
-        dc_loop_timer_arm(s->loop, t, LOOK_S * 1000);
+        dc_loop_timer_arm(s->loop, t, SPEED_CHECK_S * 1000);
         return;
     }
     (void)dc_fail(&err, DC_TIMEOUT, 0,
                   "%s has sent less than 1 KiB a second for %u s; check it and the way to it",
-                  s->who, c->slow_looks * LOOK_S);
+                  s->display_name, c->slow_checks * SPEED_CHECK_S);
     dc_http_cancel(c->req);
     on_done(c, 0, &err);
 }
@@ -337,18 +338,18 @@ static void send_request(struct dc_call *c)
                                 .large_body = c->len > 0 || c->read};
     struct dc_err err = {0};
 
-    c->sent = c->came = 0;
-    c->slow_looks = c->trickles = 0;
+    c->sent = c->bytes_since_check = 0;
+    c->slow_checks = c->trickles = 0;
     c->status = 0;
     c->retry_after_s = 0;
     dc_buf_reset(&c->text);
     if (c->read)
-        ask_for_range(c, &spec);
-    if (s->address(c, &spec, &err) != 0 ||
+        add_range_header(c, &spec);
+    if (s->prepare_request(c, &spec, &err) != 0 ||
         dc_http_start(s->http, &spec, &ev, &c->req, &err) != 0)
         finish_call(c, &err);
-    else if (s->who && c->len == 0)
-        dc_loop_timer_arm(s->loop, &c->look, LOOK_S * 1000);
+    else if (s->display_name && c->len == 0)
+        dc_loop_timer_arm(s->loop, &c->speed_timer, SPEED_CHECK_S * 1000);
 }
 
 /* --- Public functions --- */
@@ -356,9 +357,9 @@ static void send_request(struct dc_call *c)
 void dc_call_start(struct dc_call *c)
 {
     c->text.max = DC_MAX(c->text.max, (size_t)TEXT_MAX);
-    c->again.fire = try_again;
-    c->look.fire = check_pace;
-    c->over = false;
+    c->retry_timer.fire = try_again;
+    c->speed_timer.fire = check_transfer_speed;
+    c->finished = false;
     c->tries = 0;
     dc_err_clear(&c->err);
     send_request(c);
@@ -378,48 +379,48 @@ int dc_call_server_step(struct dc_call_server *s, struct dc_err *err)
 
 static void end_pause(struct dc_loop_timer *t)
 {
-    dc_container_of(t, struct dc_call, again)->over = true;
+    dc_container_of(t, struct dc_call, retry_timer)->finished = true;
 }
 
-bool dc_call_may_pass(const struct dc_call *c)
+bool dc_call_is_retryable(const struct dc_call *c)
 {
-    return may_pass(c, &c->err);
+    return is_retryable(c, &c->err);
 }
 
-int dc_call_pause(struct dc_call *c, unsigned tries, struct dc_err *err)
+int dc_call_wait_backoff(struct dc_call *c, unsigned tries, struct dc_err *err)
 {
     struct dc_call_server *s = c->server;
 
-    c->over = false;
-    c->again.fire = end_pause;
+    c->finished = false;
+    c->retry_timer.fire = end_pause;
     begin_wait(c, tries, &c->err);
     /* Call stopped() before waiting, so that it can pick up the new status text. */
     if (s->stopped(s->arg))
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    while (!c->over) {
+    while (!c->finished) {
         if (dc_call_server_step(s, err) != 0)
             return -1;
     }
-    s->waits[0] = '\0';
+    s->wait_reason[0] = '\0';
     return 0;
 }
 
-void dc_call_run_last(struct dc_call *c)
+void dc_call_run_cleanup(struct dc_call *c)
 {
     struct dc_err ignored = {0};
 
-    c->once = true;
+    c->no_retry = true;
     dc_call_start(c);
-    c->again.fire = end_pause;
-    dc_loop_timer_arm(c->server->loop, &c->again, LAST_CALL_MS);
-    while (!c->over && dc_loop_step(c->server->loop, -1, &ignored) == 0)
+    c->retry_timer.fire = end_pause;
+    dc_loop_timer_arm(c->server->loop, &c->retry_timer, CLEANUP_TIMEOUT_MS);
+    while (!c->finished && dc_loop_step(c->server->loop, -1, &ignored) == 0)
         continue;
 }
 
 int dc_call_run(struct dc_call *c, struct dc_err *err)
 {
     dc_call_start(c);
-    while (!c->over) {
+    while (!c->finished) {
         if (dc_call_server_step(c->server, err) != 0)
             return -1;
     }
@@ -432,8 +433,8 @@ void dc_call_end(struct dc_call *c)
     if (c->req)
         dc_http_cancel(c->req);
     if (c->server) {
-        dc_loop_timer_disarm(c->server->loop, &c->again);
-        dc_loop_timer_disarm(c->server->loop, &c->look);
+        dc_loop_timer_disarm(c->server->loop, &c->retry_timer);
+        dc_loop_timer_disarm(c->server->loop, &c->speed_timer);
     }
     dc_buf_free(&c->text);
     free(c->location);

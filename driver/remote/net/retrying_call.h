@@ -56,18 +56,18 @@ struct dc_call_server {
      * Sets the URL, credentials and headers in *ask before each attempt. They must stay valid
      * as long as the call.
      */
-    int (*address)(struct dc_call *c, struct dc_http_spec *ask, struct dc_err *err);
+    int (*prepare_request)(struct dc_call *c, struct dc_http_spec *ask, struct dc_err *err);
     /*
      * Called if c->status is 300 or above, to set *err. DC_REMOTE and DC_TIMEOUT are retried
      * after a backoff. Returns true to retry immediately, and must itself limit how often it
      * does so.
      */
-    bool (*refused)(struct dc_call *c, struct dc_err *err);
+    bool (*on_error_status)(struct dc_call *c, struct dc_err *err);
     /*
      * Optional. Called if no response arrived, with the reason in *err. Returns true to retry
      * immediately.
      */
-    bool (*unanswered)(struct dc_call *c, struct dc_err *err);
+    bool (*on_no_response)(struct dc_call *c, struct dc_err *err);
     /*
      * Optional. Validates a response with a status below 300, and returns -1 if it does not
      * confirm success.
@@ -77,11 +77,11 @@ struct dc_call_server {
     bool (*stopped)(void *arg);
     void *arg;
     /*
-     * The server's name in `waits`, such as "the registry". Setting it also enables
-     * slow-response detection. If NULL, `waits` contains only the last error.
+     * The server's name in `wait_reason`, such as "the registry". Setting it also enables
+     * slow-response detection. If NULL, `wait_reason` contains only the last error.
      */
-    const char *who;
-    char waits[256]; /* Status text that explains why a request is waiting, or "". */
+    const char *display_name;
+    char wait_reason[256]; /* Status text that explains why a request is waiting, or "". */
 };
 
 /*
@@ -120,14 +120,14 @@ struct dc_call {
     const void *body;              /* Borrowed. May be NULL. */
     struct dc_call_stream *stream; /* Alternative to `body`. Borrowed. */
     size_t len;                    /* Length of `body` or `stream`. */
-    bool once;                     /* Do not retry. */
+    bool no_retry;                 /* Do not retry. */
     /* The range to read, borrowed. If NULL, the response body is stored in `text`. */
     struct dc_call_range *read;
     /* Optional. Called from the loop when the call finishes. It may restart or end the call. */
     void (*done)(struct dc_call *c);
 
     /* --- The response, valid once the call has finished --- */
-    bool over;
+    bool finished;
     struct dc_err err;
     int status;
     char etag[DC_ETAG_SIZE], region[64], authenticate[2048], sha256[64], range[64];
@@ -146,10 +146,10 @@ struct dc_call {
 
     /* --- Private --- */
     struct dc_http_req *req;
-    struct dc_loop_timer again, look;
-    uint64_t came; /* Body bytes received since the last speed check. */
+    struct dc_loop_timer retry_timer, speed_timer;
+    uint64_t bytes_since_check; /* Body bytes received since the last speed check. */
     /* Consecutive speed checks that were too slow, and how many of those saw any data. */
-    unsigned slow_looks, trickles;
+    unsigned slow_checks, trickles;
     size_t sent;
     uint64_t skip; /* Bytes of this body to discard, because they precede the range's offset. */
     uint32_t retry_after_s;
@@ -174,17 +174,17 @@ void dc_call_end(struct dc_call *c);
 const char *dc_call_text(const struct dc_call *c);
 
 /* Returns whether a finished call failed with an error that is worth retrying soon. */
-bool dc_call_may_pass(const struct dc_call *c);
+bool dc_call_is_retryable(const struct dc_call *c);
 /*
  * Runs the loop for the backoff delay after `tries` failures. Fails with DC_CANCELLED if
  * stopped.
  */
-int dc_call_pause(struct dc_call *c, unsigned tries, struct dc_err *err);
+int dc_call_wait_backoff(struct dc_call *c, unsigned tries, struct dc_err *err);
 /*
  * Runs a best-effort cleanup request after a failure or cancellation. Makes one attempt of at
  * most a few seconds, and ignores the result.
  */
-void dc_call_run_last(struct dc_call *c);
+void dc_call_run_cleanup(struct dc_call *c);
 
 /* Waits for events and runs one loop iteration. Fails with DC_CANCELLED if stopped. */
 int dc_call_server_step(struct dc_call_server *s, struct dc_err *err);

@@ -10,12 +10,12 @@
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 
-enum { SPARE_S = 120 }; /* Allowance for clock skew. */
+enum { CLOCK_SKEW_S = 120 }; /* Allowance for clock skew. */
 
 struct dc_temporary_login {
     /* Protects the fields below. No other lock is taken while it is held. */
     pthread_mutex_t lock;
-    struct dc_login login;
+    struct dc_session_credentials credentials;
     unsigned version;
     bool closed;
 };
@@ -27,12 +27,12 @@ static void free_text(const char *text)
     dc_secret_free(&own);
 }
 
-void dc_login_done(struct dc_login *login)
+void dc_session_credentials_done(struct dc_session_credentials *credentials)
 {
-    free_text(login->user);
-    free_text(login->password);
-    free_text(login->header);
-    *login = (struct dc_login){0};
+    free_text(credentials->user);
+    free_text(credentials->password);
+    free_text(credentials->header);
+    *credentials = (struct dc_session_credentials){0};
 }
 
 static bool copy_text(const char *from, const char **ret)
@@ -41,20 +41,21 @@ static bool copy_text(const char *from, const char **ret)
     return !from || *ret;
 }
 
-static int copy_login(const struct dc_login *from, struct dc_login *ret, struct dc_err *err)
+static int copy_credentials(const struct dc_session_credentials *from,
+                            struct dc_session_credentials *ret, struct dc_err *err)
 {
-    struct dc_login copy = {.expires_s = from->expires_s};
+    struct dc_session_credentials copy = {.expires_s = from->expires_s};
 
     if (!copy_text(from->user, &copy.user) || !copy_text(from->password, &copy.password) ||
         !copy_text(from->header, &copy.header)) {
-        dc_login_done(&copy);
+        dc_session_credentials_done(&copy);
         return dc_fail(err, DC_NO_MEMORY, 0, "login");
     }
     *ret = copy;
     return 0;
 }
 
-struct dc_temporary_login *dc_temporary_login_new(void)
+struct dc_temporary_login *dc_temporary_credentials_new(void)
 {
     struct dc_temporary_login *t = calloc(1, sizeof *t);
 
@@ -63,11 +64,11 @@ struct dc_temporary_login *dc_temporary_login_new(void)
     return t;
 }
 
-void dc_temporary_login_free(struct dc_temporary_login *t)
+void dc_temporary_credentials_free(struct dc_temporary_login *t)
 {
     if (!t)
         return;
-    dc_login_done(&t->login);
+    dc_session_credentials_done(&t->credentials);
     (void)pthread_mutex_destroy(&t->lock);
     free(t);
 }
@@ -77,44 +78,46 @@ static bool fits(const char *text, size_t size)
     return !text || strlen(text) < size;
 }
 
-int dc_temporary_login_set(struct dc_temporary_login *t, const struct dc_login *login,
-                           struct dc_err *err)
+int dc_temporary_credentials_set(struct dc_temporary_login *t,
+                                 const struct dc_session_credentials *credentials,
+                                 struct dc_err *err)
 {
-    struct dc_login other;
+    struct dc_session_credentials other;
 
-    if (!fits(login->user, DC_LOGIN_KEY_SIZE) || !fits(login->password, DC_LOGIN_KEY_SIZE) ||
-        !fits(login->header, DC_LOGIN_HEADER_SIZE))
+    if (!fits(credentials->user, DC_CREDENTIALS_KEY_SIZE) ||
+        !fits(credentials->password, DC_CREDENTIALS_KEY_SIZE) ||
+        !fits(credentials->header, DC_CREDENTIALS_HEADER_SIZE))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "the temporary login is too long; limit: %d bytes for a key, %d for a token",
-            DC_LOGIN_KEY_SIZE - 1, DC_LOGIN_HEADER_SIZE - 1);
-    if (copy_login(login, &other, err) != 0)
+            DC_CREDENTIALS_KEY_SIZE - 1, DC_CREDENTIALS_HEADER_SIZE - 1);
+    if (copy_credentials(credentials, &other, err) != 0)
         return -1;
     (void)pthread_mutex_lock(&t->lock);
     if (!t->closed) {
-        const struct dc_login old = t->login;
+        const struct dc_session_credentials old = t->credentials;
 
-        t->login = other;
+        t->credentials = other;
         t->version++;
         other = old;
     }
     (void)pthread_mutex_unlock(&t->lock);
-    dc_login_done(&other);
+    dc_session_credentials_done(&other);
     return 0;
 }
 
-int dc_temporary_login_get(struct dc_temporary_login *t, struct dc_login *ret,
-                           struct dc_err *err)
+int dc_temporary_credentials_get(struct dc_temporary_login *t,
+                                 struct dc_session_credentials *ret, struct dc_err *err)
 {
     if (!t)
-        return copy_login(&(struct dc_login){0}, ret, err);
+        return copy_credentials(&(struct dc_session_credentials){0}, ret, err);
     (void)pthread_mutex_lock(&t->lock);
-    const int rc = copy_login(&t->login, ret, err);
+    const int rc = copy_credentials(&t->credentials, ret, err);
     (void)pthread_mutex_unlock(&t->lock);
     return rc;
 }
 
-unsigned dc_temporary_login_version(struct dc_temporary_login *t)
+unsigned dc_temporary_credentials_version(struct dc_temporary_login *t)
 {
     if (!t)
         return 0;
@@ -124,24 +127,24 @@ unsigned dc_temporary_login_version(struct dc_temporary_login *t)
     return version;
 }
 
-void dc_temporary_login_close(struct dc_temporary_login *t)
+void dc_temporary_credentials_close(struct dc_temporary_login *t)
 {
     if (!t)
         return;
     (void)pthread_mutex_lock(&t->lock);
     t->closed = true;
-    dc_login_done(&t->login);
+    dc_session_credentials_done(&t->credentials);
     (void)pthread_mutex_unlock(&t->lock);
 }
 
-void dc_login_explain(int64_t expires_s, struct dc_err *err)
+void dc_credentials_explain(int64_t expires_s, struct dc_err *err)
 {
     const int status = dc_err_http_status(err);
     char when[DC_RFC3339_SIZE];
 
     if (status != 400 && status != 401 && status != 403)
         return;
-    if (expires_s <= 0 || dc_clock_wall_ms() / 1000 + SPARE_S < expires_s)
+    if (expires_s <= 0 || dc_clock_wall_ms() / 1000 + CLOCK_SKEW_S < expires_s)
         return;
     dc_clock_rfc3339(expires_s * 1000, false, when);
     dc_err_clear(err);
@@ -151,12 +154,12 @@ void dc_login_explain(int64_t expires_s, struct dc_err *err)
                        status, when);
 }
 
-void dc_temporary_login_explain(struct dc_temporary_login *t, struct dc_err *err)
+void dc_temporary_credentials_explain(struct dc_temporary_login *t, struct dc_err *err)
 {
     if (!t)
         return;
     (void)pthread_mutex_lock(&t->lock);
-    const int64_t expires_s = t->login.expires_s;
+    const int64_t expires_s = t->credentials.expires_s;
     (void)pthread_mutex_unlock(&t->lock);
-    dc_login_explain(expires_s, err);
+    dc_credentials_explain(expires_s, err);
 }

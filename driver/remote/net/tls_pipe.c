@@ -50,11 +50,12 @@ static int trust_system(SSL_CTX *ctx, struct dc_err *err)
             ERR_clear_error(); /* The handshake will report that the server's CA is unknown. */
         return 0;
     }
-    const char *pem = dc_broker()->get_authorities(false);
+    const char *pem = dc_broker()->get_default_cas(false);
     return pem ? trust_pem(ctx, pem, err) : 0;
 }
 
-static int trust(struct dc_tls_pipe *p, const struct dc_tls_trust *t, struct dc_err *err)
+static int set_peer_verification(struct dc_tls_pipe *p, const struct dc_tls_trust *t,
+                                 struct dc_err *err)
 {
     X509_VERIFY_PARAM *param = SSL_get0_param(p->ssl);
     unsigned char address[16];
@@ -102,7 +103,7 @@ int dc_tls_pipe_open(int fd, const struct dc_tls_trust *t, struct dc_tls_pipe **
         (SSL_set_min_proto_version(p->ssl, TLS1_2_VERSION), SSL_set_fd(p->ssl, fd)) != 1)
         rc = dc_fail(err, DC_NO_MEMORY, 0, "TLS");
     if (rc == 0)
-        rc = trust(p, t, err);
+        rc = set_peer_verification(p, t, err);
     if (rc == 0)
         rc = handshake(p, t, err);
     ERR_clear_error();

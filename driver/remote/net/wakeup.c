@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-static void wakeup_heard(struct dc_loop_fd *w, uint32_t events)
+static void on_wakeup(struct dc_loop_fd *w, uint32_t events)
 {
     struct dc_wakeup *b = dc_container_of(w, struct dc_wakeup, w);
     uint64_t count;
@@ -23,9 +23,8 @@ static void wakeup_heard(struct dc_loop_fd *w, uint32_t events)
 int dc_wakeup_open(struct dc_wakeup *b, struct dc_loop *loop, struct dc_waker waker,
                    struct dc_err *err)
 {
-    *b = (struct dc_wakeup){.w = {.ready = wakeup_heard, .fd = -1, .events = EPOLLIN},
-                            .loop = loop,
-                            .waker = waker};
+    *b = (struct dc_wakeup){
+        .w = {.ready = on_wakeup, .fd = -1, .events = EPOLLIN}, .loop = loop, .waker = waker};
     if (!loop)
         return 0;
     b->w.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

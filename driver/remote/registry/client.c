@@ -32,7 +32,7 @@ enum {
     REPORT_WAIT_MS = 1000,
 };
 
-enum asked { ASKED_DOCUMENT, ASKED_TOKEN, ASKED_RENEWAL, ASKED_FOREIGN_TOKEN };
+enum asked { REQUEST_DOCUMENT, REQUEST_TOKEN, REQUEST_RENEWAL, REQUEST_FOREIGN_TOKEN };
 
 struct dc_registry_client {
     struct dc_call_server server;
@@ -40,12 +40,12 @@ struct dc_registry_client {
     struct dc_registry_events ev;
 
     struct dc_call call;
-    enum asked asked;
+    enum asked request_kind;
     const char *plain[2], *secret[2]; /* The call's Accept and Authorization header lists. */
     struct dc_loop_timer renew;
 
     /* Whether a document is pending, and whether it is a manifest rather than a config. */
-    bool wanted, manifest;
+    bool document_pending, manifest;
     char version[DC_OCI_DIGEST]; /* Tag or digest of the pending document. */
     char *url;                   /* URL of the pending document. */
     char digest[DC_OCI_DIGEST];  /* The expected digest, or "" to accept any. */
@@ -65,8 +65,8 @@ struct dc_registry_client {
 
     bool anonymous; /* The token service rejected the credentials, so omit them. */
     bool may_be_plain;
-    bool undecided; /* It is not yet known whether the registry speaks TLS. */
-    int tls_status; /* Status of the TLS attempt, saved while plain HTTP is tried. */
+    bool scheme_unknown; /* It is not yet known whether the registry speaks TLS. */
+    int tls_status;      /* Status of the TLS attempt, saved while plain HTTP is tried. */
     struct dc_err tls_err;
 };
 
@@ -85,7 +85,7 @@ static const char *image_name(const struct dc_registry_client *c, char ret[DC_RE
 static void finish_document(struct dc_registry_client *c, const json_t *document,
                             const char *digest, const struct dc_err *err)
 {
-    c->wanted = false;
+    c->document_pending = false;
     c->ev.done(c->ev.arg, document, digest, err);
 }
 
@@ -94,7 +94,7 @@ static void renew_token(struct dc_loop_timer *t)
     struct dc_registry_client *c = dc_container_of(t, struct dc_registry_client, renew);
     struct dc_err err = {0};
 
-    if (!c->call.over || start_call(c, ASKED_RENEWAL, &err) != 0)
+    if (!c->call.finished || start_call(c, REQUEST_RENEWAL, &err) != 0)
         dc_loop_timer_arm(c->server.loop, t, RENEW_AGAIN_S * 1000);
 }
 
@@ -126,9 +126,9 @@ static int check_status(const struct dc_registry_client *c, struct dc_err *err)
         return dc_with_problem(
             err, URL,
             dc_fail_http(err, DC_NOT_FOUND, status, "the registry has no image %s", image));
-    if ((status == 401 || status == 403) && c->asked == ASKED_FOREIGN_TOKEN)
+    if ((status == 401 || status == 403) && c->request_kind == REQUEST_FOREIGN_TOKEN)
         return fail_foreign_denial(image, c->foreign.url, status, err);
-    if (status == 401 && c->asked == ASKED_DOCUMENT && c->call.foreign_url)
+    if (status == 401 && c->request_kind == REQUEST_DOCUMENT && c->call.foreign_url)
         return fail_foreign_denial(image, c->call.foreign_url, status, err);
     if ((status == 401 || status == 403) && user) {
         (void)dc_with_problem(
@@ -190,7 +190,7 @@ static int check_type(const struct dc_registry_client *c, const json_t *document
                    c->call.content_type, own);
 }
 
-static void take_document(struct dc_registry_client *c)
+static void handle_document(struct dc_registry_client *c)
 {
     struct dc_err err = {0};
     dc_autojson json_t *document = NULL;
@@ -204,7 +204,7 @@ static void take_document(struct dc_registry_client *c)
     finish_document(c, document, digest, &err);
 }
 
-static int take_token(struct dc_registry_client *c, struct dc_err *err)
+static int store_token(struct dc_registry_client *c, struct dc_err *err)
 {
     dc_autojson json_t *answer = NULL;
     unsigned seconds = 0;
@@ -217,7 +217,7 @@ static int take_token(struct dc_registry_client *c, struct dc_err *err)
     }
     explicit_bzero(c->call.text.data, c->call.text.len);
     c->generation++;
-    if (c->asked == ASKED_FOREIGN_TOKEN)
+    if (c->request_kind == REQUEST_FOREIGN_TOKEN)
         return dc_http_set_redirect_header(c->server.http, c->foreign.url, header, err);
     dc_secret_free(&c->header);
     c->header = dc_steal(header);
@@ -241,13 +241,13 @@ static int request_token(struct dc_registry_client *c, const struct dc_challenge
         c->basic = false;
         free(c->token_url);
         c->token_url = url;
-        return start_call(c, ASKED_TOKEN, err);
+        return start_call(c, REQUEST_TOKEN, err);
     }
     free(c->foreign.token_url);
     c->foreign.token_url = url;
     free(c->foreign.url);
     c->foreign.url = strdup(foreign_url);
-    return c->foreign.url ? start_call(c, ASKED_FOREIGN_TOKEN, err)
+    return c->foreign.url ? start_call(c, REQUEST_FOREIGN_TOKEN, err)
                           : dc_fail(err, DC_NO_MEMORY, 0, "url of the registry");
 }
 
@@ -263,7 +263,7 @@ static int log_in(struct dc_registry_client *c, struct dc_err *err)
     if (c->call.foreign_url || !c->access.user)
         return check_status(c, err);
     c->basic = true;
-    return start_call(c, ASKED_DOCUMENT, err);
+    return start_call(c, REQUEST_DOCUMENT, err);
 }
 
 /* --- Falling back from TLS to plain HTTP --- */
@@ -293,13 +293,13 @@ static bool try_other_scheme(struct dc_registry_client *c, struct dc_err *err)
     return *plain;
 }
 
-static bool explain_silence(struct dc_call *call, struct dc_err *err)
+static bool handle_no_response(struct dc_call *call, struct dc_err *err)
 {
     struct dc_registry_client *c = client_of(call);
 
-    if (c->undecided)
+    if (c->scheme_unknown)
         return try_other_scheme(c, err);
-    dc_registry_advise_plain(err);
+    dc_registry_suggest_plain_http(err);
     return false;
 }
 
@@ -311,11 +311,11 @@ static char *make_url(const struct dc_reference *image, const char *what, const 
                        image->name, what, version);
 }
 
-static int address_call(struct dc_call *call, struct dc_http_spec *spec, struct dc_err *err)
+static int prepare_request(struct dc_call *call, struct dc_http_spec *spec, struct dc_err *err)
 {
     struct dc_registry_client *c = client_of(call);
-    const bool is_document = c->asked == ASKED_DOCUMENT;
-    const bool is_foreign = c->asked == ASKED_FOREIGN_TOKEN;
+    const bool is_document = c->request_kind == REQUEST_DOCUMENT;
+    const bool is_foreign = c->request_kind == REQUEST_FOREIGN_TOKEN;
 
     free(c->url);
     c->url = make_url(c->access.image, c->manifest ? "manifests" : "blobs", c->version);
@@ -335,46 +335,46 @@ static int address_call(struct dc_call *call, struct dc_http_spec *spec, struct 
     return 0;
 }
 
-static bool explain_refusal(struct dc_call *call, struct dc_err *err)
+static bool handle_error_status(struct dc_call *call, struct dc_err *err)
 {
     struct dc_registry_client *c = client_of(call);
 
     (void)check_status(c, err);
-    c->undecided = c->undecided && !is_from_registry(call);
-    return c->undecided && try_other_scheme(c, err);
+    c->scheme_unknown = c->scheme_unknown && !is_from_registry(call);
+    return c->scheme_unknown && try_other_scheme(c, err);
 }
 
-static int check_answer(struct dc_call *call, struct dc_err *err)
+static int check_response(struct dc_call *call, struct dc_err *err)
 {
     struct dc_registry_client *c = client_of(call);
 
-    c->undecided = false;
+    c->scheme_unknown = false;
     if (check_status(c, err) != 0)
         return -1;
-    return c->asked == ASKED_DOCUMENT ? 0 : take_token(c, err);
+    return c->request_kind == REQUEST_DOCUMENT ? 0 : store_token(c, err);
 }
 
 /*
  * Starts the next call after a token has arrived or a call has failed. Returns -1 if there is
  * no next call, with the last call's result in *err.
  */
-static int go_on(struct dc_registry_client *c, struct dc_err *err)
+static int start_next_call(struct dc_registry_client *c, struct dc_err *err)
 {
     const struct dc_call *call = &c->call;
     bool *logged_in = call->foreign_url ? &c->foreign.logged_in : &c->logged_in;
 
-    if (call->err.kind == DC_OK && c->wanted)
-        return start_call(c, ASKED_DOCUMENT, err);
-    if (call->status == 401 && c->asked == ASKED_DOCUMENT && !*logged_in &&
+    if (call->err.kind == DC_OK && c->document_pending)
+        return start_call(c, REQUEST_DOCUMENT, err);
+    if (call->status == 401 && c->request_kind == REQUEST_DOCUMENT && !*logged_in &&
         call->authenticate[0]) {
         *logged_in = true;
         return log_in(c, err);
     }
     /* Retry anonymously, so that expired credentials do not block access to a public image. */
-    if (call->err.kind == DC_DENIED && call->status != 0 && c->asked == ASKED_TOKEN &&
+    if (call->err.kind == DC_DENIED && call->status != 0 && c->request_kind == REQUEST_TOKEN &&
         c->access.user && !c->anonymous) {
         c->anonymous = true;
-        return start_call(c, ASKED_TOKEN, err);
+        return start_call(c, REQUEST_TOKEN, err);
     }
     if (call->status == 200 && call->text.failed)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -400,9 +400,9 @@ static void continue_or_finish(struct dc_registry_client *c)
 {
     struct dc_err err = {0};
 
-    if (go_on(c, &err) == 0)
+    if (start_next_call(c, &err) == 0)
         return;
-    if (c->wanted)
+    if (c->document_pending)
         finish_document(c, NULL, NULL, &err);
     else
         wake_downloads(c, &err);
@@ -413,13 +413,13 @@ static void on_call_done(struct dc_call *call)
     struct dc_registry_client *c = client_of(call);
     const bool is_ok = call->err.kind == DC_OK;
 
-    if (c->asked == ASKED_RENEWAL && is_ok)
+    if (c->request_kind == REQUEST_RENEWAL && is_ok)
         return;
     /* Retry a failed renewal later. The current token may stay valid until then. */
-    if (c->asked == ASKED_RENEWAL)
+    if (c->request_kind == REQUEST_RENEWAL)
         dc_loop_timer_arm(c->server.loop, &c->renew, RENEW_AGAIN_S * 1000);
-    else if (c->asked == ASKED_DOCUMENT && is_ok)
-        take_document(c);
+    else if (c->request_kind == REQUEST_DOCUMENT && is_ok)
+        handle_document(c);
     else
         continue_or_finish(c);
 }
@@ -427,14 +427,14 @@ static void on_call_done(struct dc_call *call)
 static int start_call(struct dc_registry_client *c, enum asked what, struct dc_err *err)
 {
     /* Starting a call cancels any running token renewal, so reschedule that. */
-    if (c->asked == ASKED_RENEWAL && !c->call.over)
+    if (c->request_kind == REQUEST_RENEWAL && !c->call.finished)
         dc_loop_timer_arm(c->server.loop, &c->renew, RENEW_AGAIN_S * 1000);
     dc_call_end(&c->call);
-    c->asked = what;
+    c->request_kind = what;
     c->call = (struct dc_call){
-        .server = &c->server, .once = what == ASKED_RENEWAL, .done = on_call_done};
+        .server = &c->server, .no_retry = what == REQUEST_RENEWAL, .done = on_call_done};
     dc_call_start(&c->call);
-    if (!c->call.over)
+    if (!c->call.finished)
         return 0;
     *err = c->call.err;
     return -1;
@@ -442,13 +442,13 @@ static int start_call(struct dc_registry_client *c, enum asked what, struct dc_e
 
 /* --- Public functions --- */
 
-void dc_registry_advise_plain(struct dc_err *err)
+void dc_registry_suggest_plain_http(struct dc_err *err)
 {
     if (err->sys != DC_HTTP_NO_TLS)
         return;
     dc_err_append(err, ", or allow a registry without TLS with --plain-http (decant) or "
                        "--plain-http-registry (decant-controller)");
-    err->sys = DC_HTTP_LASTING;
+    err->sys = DC_HTTP_PERSISTENT_ERROR;
 }
 
 int dc_registry_client_new(struct dc_loop *loop, struct dc_http *http,
@@ -466,15 +466,15 @@ int dc_registry_client_new(struct dc_loop *loop, struct dc_http *http,
                                         .insecure = access->insecure,
                                         .max_tries = access->max_tries,
                                         .backoff = access->backoff,
-                                        .address = address_call,
-                                        .refused = explain_refusal,
-                                        .unanswered = explain_silence,
-                                        .check = check_answer,
-                                        .who = "the registry"};
+                                        .prepare_request = prepare_request,
+                                        .on_error_status = handle_error_status,
+                                        .on_no_response = handle_no_response,
+                                        .check = check_response,
+                                        .display_name = "the registry"};
     c->access = *access;
     c->may_be_plain = access->image->plain_http;
-    c->undecided = c->may_be_plain && access->insecure;
-    if (c->undecided)
+    c->scheme_unknown = c->may_be_plain && access->insecure;
+    if (c->scheme_unknown)
         access->image->plain_http = false;
     c->ev = *events;
     c->renew.fire = renew_token;
@@ -502,11 +502,11 @@ static int get_document(struct dc_registry_client *c, bool manifest, const char 
     assert(!c->waiting);
     (void)snprintf(c->version, sizeof c->version, "%s", version);
     c->manifest = manifest;
-    c->wanted = true;
+    c->document_pending = true;
     c->logged_in = c->foreign.logged_in = false;
     (void)snprintf(c->digest, sizeof c->digest, "%s",
                    dc_oci_digest_valid(version) ? version : "");
-    return start_call(c, ASKED_DOCUMENT, err);
+    return start_call(c, REQUEST_DOCUMENT, err);
 }
 
 int dc_registry_get_manifest(struct dc_registry_client *c, const char *version,
@@ -525,9 +525,9 @@ char *dc_registry_blob_url(const struct dc_reference *image, const char *digest)
     return make_url(image, "blobs", digest);
 }
 
-const char *dc_registry_waits(const struct dc_registry_client *c)
+const char *dc_registry_wait_reason(const struct dc_registry_client *c)
 {
-    return c->server.waits;
+    return c->server.wait_reason;
 }
 
 /* --- Credentials for the download of a blob --- */
@@ -551,7 +551,7 @@ static void forget_challenge(struct dc_blob_auth *a)
     free(dc_steal(a->foreign_url));
 }
 
-void dc_blob_auth_take_head(struct dc_blob_auth *a, const struct dc_http_head *head)
+void dc_blob_auth_handle_headers(struct dc_blob_auth *a, const struct dc_http_head *head)
 {
     forget_challenge(a);
     if (head->status < 300)
@@ -560,11 +560,11 @@ void dc_blob_auth_take_head(struct dc_blob_auth *a, const struct dc_http_head *h
      * A 401 from a cached redirect target may mean that its URL expired, so the download first
      * goes back to the registry.
      */
-    if (!a->client || head->status != 401 || head->remembered)
+    if (!a->client || head->status != 401 || head->used_cached_redirect)
         return;
     /* If allocation fails, the download fails with the 401. */
-    a->foreign_url = head->foreign ? strdup(head->url) : NULL;
-    if (a->foreign_url || !head->foreign)
+    a->foreign_url = head->cross_origin ? strdup(head->url) : NULL;
+    if (a->foreign_url || !head->cross_origin)
         a->challenge = strdup(head->authenticate ? head->authenticate : "");
 }
 
@@ -578,10 +578,10 @@ static enum renewal start_renewal(const struct dc_blob_auth *a, struct dc_err *e
     const bool is_known =
         dc_challenge_parse(a->challenge, &challenge, &(struct dc_err){0}) == 0;
 
-    assert(!c->wanted);
+    assert(!c->document_pending);
     if (a->foreign_url && !challenge.bearer)
         return RENEWAL_IMPOSSIBLE;
-    if (!c->call.over && c->asked != ASKED_RENEWAL)
+    if (!c->call.finished && c->request_kind != REQUEST_RENEWAL)
         return RENEWAL_RUNNING;
     if (a->generation != c->generation)
         return RENEWAL_ENDED;
@@ -589,7 +589,7 @@ static enum renewal start_renewal(const struct dc_blob_auth *a, struct dc_err *e
         return request_token(c, &challenge, a->foreign_url, err) == 0 ? RENEWAL_RUNNING
                                                                       : RENEWAL_ENDED;
     if (c->token_url) /* The 401 had no Bearer challenge, so reuse the known token URL. */
-        return start_call(c, ASKED_TOKEN, err) == 0 ? RENEWAL_RUNNING : RENEWAL_ENDED;
+        return start_call(c, REQUEST_TOKEN, err) == 0 ? RENEWAL_RUNNING : RENEWAL_ENDED;
     if (!is_known || c->basic || !c->access.user)
         return RENEWAL_IMPOSSIBLE;
     c->basic = true;
@@ -601,7 +601,7 @@ static void report_renewal(struct dc_loop_timer *t)
 {
     struct dc_blob_auth *a = dc_container_of(t, struct dc_blob_auth, timer);
 
-    (void)snprintf(*a->waits, sizeof *a->waits, "%s", dc_registry_waits(a->client));
+    (void)snprintf(*a->waits, sizeof *a->waits, "%s", dc_registry_wait_reason(a->client));
     if (a->is_waiting)
         dc_loop_timer_arm(a->client->server.loop, t, REPORT_WAIT_MS);
     else

@@ -63,12 +63,12 @@ int dc_registry_get_config(struct dc_registry_client *c, const char *digest,
 /* Returns the malloc'ed URL of a blob, or NULL if out of memory. */
 char *dc_registry_blob_url(const struct dc_reference *image, const char *digest);
 /* Returns status text that explains a noticeable delay, such as a retry backoff, or "". */
-const char *dc_registry_waits(const struct dc_registry_client *c);
+const char *dc_registry_wait_reason(const struct dc_registry_client *c);
 /*
  * If *err shows that the registry's port does not speak TLS, adds advice and marks the error as
  * not worth retrying.
  */
-void dc_registry_advise_plain(struct dc_err *err);
+void dc_registry_suggest_plain_http(struct dc_err *err);
 
 /* --- Credentials for the download of a blob --- */
 
@@ -82,7 +82,7 @@ struct dc_blob_auth {
     /* Called from the loop after dc_blob_auth_renew(). On DC_OK, repeat the request. */
     void (*done)(void *arg, const struct dc_err *err);
     void *arg;
-    char (*waits)[256]; /* receives dc_registry_waits() while the token service is slow */
+    char (*waits)[256]; /* receives dc_registry_wait_reason() while the token service is slow */
 
     const char *headers[2];
     unsigned generation; /* Generation of the credentials used in the last request. */
@@ -98,7 +98,7 @@ struct dc_blob_auth {
 /* Adds the current credentials to a request, which must be started immediately. */
 void dc_blob_auth_apply(struct dc_blob_auth *a, struct dc_http_spec *request);
 /* Call this with the headers of each response. */
-void dc_blob_auth_take_head(struct dc_blob_auth *a, const struct dc_http_head *head);
+void dc_blob_auth_handle_headers(struct dc_blob_auth *a, const struct dc_http_head *head);
 /*
  * Call this when the request has ended. Returns true if it got a 401 that new credentials may
  * fix, in which case done() follows. Renews at most three times without a successful response.

@@ -43,7 +43,7 @@ static bool has_disk_ending(const char *name, size_t len)
 }
 
 /* Matches the AppleDouble files in which macOS stores attributes. */
-static bool is_attributes(const char *name)
+static bool is_apple_double(const char *name)
 {
     return strncmp(name, "._", 2) == 0;
 }
@@ -52,14 +52,14 @@ bool dc_name_is_disk(const char *path)
 {
     const char *name = base_name(path);
 
-    return !is_attributes(name) && has_disk_ending(name, strlen(name));
+    return !is_apple_double(name) && has_disk_ending(name, strlen(name));
 }
 
 bool dc_name_is_ova(const char *path)
 {
     const char *name = base_name(path), *dot = strrchr(name, '.');
 
-    return !is_attributes(name) && dot && strcasecmp(dot, ".ova") == 0;
+    return !is_apple_double(name) && dot && strcasecmp(dot, ".ova") == 0;
 }
 
 bool dc_name_is_iso(const char *path)
@@ -67,10 +67,10 @@ bool dc_name_is_iso(const char *path)
     static const char *const iso[] = {".iso", NULL};
     const char *name = base_name(path);
 
-    return !is_attributes(name) && find_ending(name, strlen(name), iso) > 0;
+    return !is_apple_double(name) && find_ending(name, strlen(name), iso) > 0;
 }
 
-bool dc_name_is_note(const char *path)
+bool dc_name_is_companion_file(const char *path)
 {
     static const char *const endings[] = {".md5", ".sha1", ".sha256", ".sha512", "sum",
                                           "sums", ".sig",  ".asc",    ".pem",    ".md",
@@ -138,10 +138,10 @@ static bool has_counter(const char *name, struct dc_piece *ret)
 /* Matches the numbered block files of an XVA export or a macOS sparse bundle. */
 static bool is_block(const char *path, const char *name, struct dc_piece *ret)
 {
-    const char *folder = strstr(path, "Ref:"), *bands = strstr(path, ".sparsebundle/bands/");
+    const char *directory = strstr(path, "Ref:"), *bands = strstr(path, ".sparsebundle/bands/");
 
     *ret = (struct dc_piece){.of_disk = true};
-    if (folder && folder < name && strspn(name, DIGITS) == 8 && !name[8])
+    if (directory && directory < name && strspn(name, DIGITS) == 8 && !name[8])
         ret->advice = "this is a part of an export of XenServer or XCP-ng (XVA); give the "
                       "export as it was written: a tar that begins with ova.xml";
     else if (bands)
@@ -150,12 +150,12 @@ static bool is_block(const char *path, const char *name, struct dc_piece *ret)
     return ret->advice;
 }
 
-bool dc_name_is_piece(const char *path, struct dc_piece *ret)
+bool dc_name_is_split_piece(const char *path, struct dc_piece *ret)
 {
     const char *name = base_name(path);
     struct dc_piece piece;
 
-    if (is_attributes(name) ||
+    if (is_apple_double(name) ||
         !(is_extent(name, &piece) || has_counter(name, &piece) || is_block(path, name, &piece)))
         return false;
     piece.stem += (size_t)(name - path);
@@ -163,10 +163,10 @@ bool dc_name_is_piece(const char *path, struct dc_piece *ret)
     return true;
 }
 
-bool dc_name_is_sibling(const char *path, const char *other)
+bool dc_names_share_split_file(const char *path, const char *other)
 {
     struct dc_piece a, b;
 
-    return dc_name_is_piece(path, &a) && dc_name_is_piece(other, &b) && a.stem == b.stem &&
-           strncmp(path, other, a.stem) == 0;
+    return dc_name_is_split_piece(path, &a) && dc_name_is_split_piece(other, &b) &&
+           a.stem == b.stem && strncmp(path, other, a.stem) == 0;
 }

@@ -18,7 +18,7 @@ bool dc_name_is_iso(const char *path);
  * Returns whether path looks like a file that accompanies a disk, such as a checksum, signature
  * or README.
  */
-bool dc_name_is_note(const char *path);
+bool dc_name_is_companion_file(const char *path);
 
 struct dc_piece {
     size_t stem;  /* Length of the path prefix shared by all pieces of the split file. */
@@ -32,6 +32,6 @@ struct dc_piece {
  * Returns whether path names a piece of a split file, such as "d-f002.vmdk", "d.img.001",
  * "d.vmdk.000000001" or "Ref:7/00000012".
  */
-bool dc_name_is_piece(const char *path, struct dc_piece *ret);
+bool dc_name_is_split_piece(const char *path, struct dc_piece *ret);
 /* Returns whether both paths name pieces of the same split file. */
-bool dc_name_is_sibling(const char *path, const char *other);
+bool dc_names_share_split_file(const char *path, const char *other);

@@ -51,7 +51,7 @@ static bool is_hub(const char *key, size_t len)
  * Returns 0 if the key does not match the image, otherwise a score that grows with its path
  * length.
  */
-static size_t key_fits(const char *key, const struct dc_reference *image)
+static size_t score_key_match(const char *key, const struct dc_reference *image)
 {
     const char *scheme = strstr(key, "://");
 
@@ -72,7 +72,7 @@ static size_t key_fits(const char *key, const struct dc_reference *image)
     }
     if (len == 2 && (strncmp(path, "v1", 2) == 0 || strncmp(path, "v2", 2) == 0))
         return 1; /* Old tools append the API version to the host. */
-    return dc_path_in(image->name, path, len) ? 1 + len : 0;
+    return dc_path_is_under(image->name, path, len) ? 1 + len : 0;
 }
 
 const char *dc_docker_config_find(json_t *entries, const struct dc_reference *image)
@@ -82,7 +82,7 @@ const char *dc_docker_config_find(json_t *entries, const struct dc_reference *im
     size_t best = 0;
 
     json_object_foreach (entries, key, entry) {
-        const size_t fits = key_fits(key, image);
+        const size_t fits = score_key_match(key, image);
 
         if (fits <= best)
             continue;
@@ -92,8 +92,8 @@ const char *dc_docker_config_find(json_t *entries, const struct dc_reference *im
     return found;
 }
 
-int dc_docker_config_pair(const json_t *entry, char **ret_user, char **ret_password,
-                          struct dc_err *err)
+int dc_docker_config_get_credentials(const json_t *entry, char **ret_user, char **ret_password,
+                                     struct dc_err *err)
 {
     const char *user = dc_json_str(entry, "username"), *auth = dc_json_str(entry, "auth");
     const char *password = dc_json_str(entry, "password");

@@ -16,5 +16,5 @@ const char *dc_docker_config_find(json_t *entries, const struct dc_reference *im
  * Extracts the user and password from an "auths" entry. Free both with dc_secret_free(). Fails
  * with DC_BAD_INPUT if they are missing.
  */
-int dc_docker_config_pair(const json_t *entry, char **ret_user, char **ret_password,
-                          struct dc_err *err);
+int dc_docker_config_get_credentials(const json_t *entry, char **ret_user, char **ret_password,
+                                     struct dc_err *err);

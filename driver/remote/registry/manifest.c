@@ -17,7 +17,7 @@
  * Normalises "linux/x86_64" to "linux/amd64". Both users and images sometimes use the kernel's
  * names.
  */
-static void name_as_go(const char *platform, char ret[DC_PLATFORM])
+static void normalize_platform(const char *platform, char ret[DC_PLATFORM])
 {
     static const char *const names[][2] = {{"x86_64", "amd64"}, {"aarch64", "arm64"},
                                            {"armv7l", "arm"},   {"armv6l", "arm"},
@@ -33,29 +33,30 @@ static void name_as_go(const char *platform, char ret[DC_PLATFORM])
     }
 }
 
-void dc_platform_own(char ret[DC_PLATFORM])
+void dc_get_host_platform(char ret[DC_PLATFORM])
 {
     struct utsname machine = {0};
     char platform[DC_PLATFORM];
 
     (void)uname(&machine);
     (void)snprintf(platform, sizeof platform, "linux/%.50s", machine.machine);
-    name_as_go(platform, ret);
+    normalize_platform(platform, ret);
 }
 
 bool dc_platform_matches(const char *have, const char *want)
 {
     char has[DC_PLATFORM], wants[DC_PLATFORM];
 
-    name_as_go(have, has);
-    name_as_go(want, wants);
+    normalize_platform(have, has);
+    normalize_platform(want, wants);
     size_t len = strlen(wants);
     return strncmp(has, wants, len) == 0 && (has[len] == '\0' || has[len] == '/');
 }
 
 /* --- Documents --- */
 
-int dc_oci_recognise(const json_t *document, enum dc_oci_kind *ret, struct dc_err *err)
+int dc_oci_detect_document_kind(const json_t *document, enum dc_oci_kind *ret,
+                                struct dc_err *err)
 {
     if (dc_json_int(document, "schemaVersion") == 1 || json_object_get(document, "fsLayers"))
         return dc_fail(
@@ -77,7 +78,7 @@ int dc_oci_recognise(const json_t *document, enum dc_oci_kind *ret, struct dc_er
  * (pkg/storage/oci), and tools such as oras name each file (OCI image specification v1.1,
  * "Pre-Defined Annotation Keys").
  */
-static const char *name_of(const json_t *descriptor)
+static const char *get_layer_name(const json_t *descriptor)
 {
     static const char *const keys[] = {"io.kubevirt.disk.name",
                                        "org.opencontainers.image.title"};
@@ -92,7 +93,8 @@ static const char *name_of(const json_t *descriptor)
     return "";
 }
 
-static int take_blob(const json_t *descriptor, struct dc_oci_blob *ret, struct dc_err *err)
+static int parse_descriptor(const json_t *descriptor, struct dc_oci_blob *ret,
+                            struct dc_err *err)
 {
     const char *digest = dc_json_text_or_empty(descriptor, "digest");
     int64_t size = dc_json_int(descriptor, "size");
@@ -104,7 +106,7 @@ static int take_blob(const json_t *descriptor, struct dc_oci_blob *ret, struct d
                        digest);
     *ret = (struct dc_oci_blob){.bytes = size > 0 ? (uint64_t)size : 0};
     (void)snprintf(ret->digest, sizeof ret->digest, "%s", digest);
-    (void)snprintf(ret->name, sizeof ret->name, "%s", name_of(descriptor));
+    (void)snprintf(ret->name, sizeof ret->name, "%s", get_layer_name(descriptor));
     return 0;
 }
 
@@ -152,7 +154,7 @@ static int add_choice(struct dc_oci_choices *choices, const json_t *item, struct
 {
     struct dc_oci_blob blob;
 
-    if (take_blob(item, &blob, err) != 0)
+    if (parse_descriptor(item, &blob, err) != 0)
         return -1;
     for (size_t i = 0; i < choices->n; i++) {
         if (strcmp(choices->item[i].digest, blob.digest) == 0)
@@ -168,8 +170,8 @@ static int add_choice(struct dc_oci_choices *choices, const json_t *item, struct
     return 0;
 }
 
-int dc_oci_choose(const json_t *index, const char *platform, struct dc_oci_choices *ret,
-                  struct dc_err *err)
+int dc_oci_choose_by_platform(const json_t *index, const char *platform,
+                              struct dc_oci_choices *ret, struct dc_err *err)
 {
     dc_autobuf struct dc_buf there = DC_BUF(256);
     const json_t *manifests = json_object_get(index, "manifests"), *item, *first = NULL;
@@ -207,7 +209,8 @@ void dc_oci_choice_describe(struct dc_oci_choice *choice, const struct dc_oci_ma
     for (size_t i = 0; i < m->n; i++) {
         const char *has = m->layers[i].name;
 
-        if ((name[0] && strcmp(has, name) == 0) || (!choice->disk[0] && !dc_name_is_note(has)))
+        if ((name[0] && strcmp(has, name) == 0) ||
+            (!choice->disk[0] && !dc_name_is_companion_file(has)))
             memcpy(choice->disk, has, sizeof choice->disk);
     }
 }
@@ -226,8 +229,8 @@ static size_t count_choices(const struct dc_oci_choices *choices, const char *na
     return n;
 }
 
-int dc_oci_choose_among(const struct dc_oci_choices *choices, const char *name, size_t *ret,
-                        struct dc_err *err)
+int dc_oci_choose_by_disk_name(const struct dc_oci_choices *choices, const char *name,
+                               size_t *ret, struct dc_err *err)
 {
     dc_autobuf struct dc_buf there = DC_BUF(340);
     size_t at = 0, found = count_choices(choices, name, &at);
@@ -270,7 +273,7 @@ int dc_oci_choose_tag(const json_t *index, const char *tag, struct dc_oci_blob *
         (void)dc_buf_addf(&there, "%s%s", i > 0 ? ", " : "", has[0] ? has : "unnamed");
     }
     if (found)
-        return take_blob(found, ret, err);
+        return parse_descriptor(found, ret, err);
     return dc_fail(err, DC_NOT_FOUND, 0, "the archive has no image \"%s\", but: %s", tag,
                    there.len > 0 ? there.data : "none");
 }
@@ -291,8 +294,9 @@ static bool is_plain_file(const json_t *layer)
     const char *type = dc_json_text_or_empty(layer, "mediaType");
 
     if (strcmp(type, "application/vnd.oci.image.layer.v1.tar") == 0)
-        return dc_name_is_disk(name_of(layer)) || dc_name_is_note(name_of(layer));
-    return name_of(layer)[0] && !strstr(type, "tar");
+        return dc_name_is_disk(get_layer_name(layer)) ||
+               dc_name_is_companion_file(get_layer_name(layer));
+    return get_layer_name(layer)[0] && !strstr(type, "tar");
 }
 
 int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
@@ -312,12 +316,12 @@ int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
     if (!m.layers)
         return dc_fail(err, DC_NO_MEMORY, 0, "layers of the image");
     json_array_foreach (layers, i, layer) {
-        if (take_blob(layer, &m.layers[i], err) != 0)
+        if (parse_descriptor(layer, &m.layers[i], err) != 0)
             return -1;
         files = files && is_plain_file(layer);
     }
     if (!files && strstr(dc_json_text_or_empty(config, "mediaType"), "image") &&
-        take_blob(config, &m.config, err) != 0)
+        parse_descriptor(config, &m.config, err) != 0)
         return -1;
     *ret = m;
     m = (struct dc_oci_manifest){0};
@@ -325,14 +329,15 @@ int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
 }
 
 /* Fails if the layer names show that the chosen layer is only one piece of a split disk. */
-static int check_whole(const struct dc_oci_manifest *m, const char *name, struct dc_err *err)
+static int reject_split_disk(const struct dc_oci_manifest *m, const char *name,
+                             struct dc_err *err)
 {
     struct dc_piece piece;
 
     for (size_t i = 0; i < m->n; i++) {
         const char *has = m->layers[i].name;
 
-        if (dc_name_is_sibling(has, name) && dc_name_is_piece(has, &piece) &&
+        if (dc_names_share_split_file(has, name) && dc_name_is_split_piece(has, &piece) &&
             !piece.may_be_whole)
             return dc_fail(
                 err, DC_UNSUPPORTED, 0,
@@ -351,8 +356,8 @@ int dc_oci_choose_disk(const struct dc_oci_manifest *m, const char *name, size_t
     for (size_t i = 0; i < m->n; i++) {
         const char *has = m->layers[i].name;
 
-        if (name[0] ? strcmp(has, name) == 0 : m->n == 1 || !dc_name_is_note(has)) {
-            if (check_whole(m, has, err) != 0)
+        if (name[0] ? strcmp(has, name) == 0 : m->n == 1 || !dc_name_is_companion_file(has)) {
+            if (reject_split_disk(m, has, err) != 0)
                 return -1;
             at = i;
             found++;
@@ -414,12 +419,12 @@ int dc_oci_platform_check(const json_t *config, const char *platform, struct dc_
 
 /* --- Label syntax, from the Kubernetes page "Labels and Selectors" --- */
 
-#define MARK   "KUBEVIRT_IO_"
-#define DOMAIN "kubevirt.io"
+#define LABEL_VARIABLE_INFIX "KUBEVIRT_IO_"
+#define DOMAIN               "kubevirt.io"
 
 enum { PREFIX_MAX = 253, NAME_MAX_BYTES = 63 };
 
-static bool is_end(char c)
+static bool is_alphanumeric(char c)
 {
     return isalnum((unsigned char)c) != 0;
 }
@@ -430,10 +435,11 @@ static bool is_end(char c)
  */
 static bool is_name(const char *text, size_t len, const char *others)
 {
-    if (len == 0 || len > NAME_MAX_BYTES || !is_end(text[0]) || !is_end(text[len - 1]))
+    if (len == 0 || len > NAME_MAX_BYTES || !is_alphanumeric(text[0]) ||
+        !is_alphanumeric(text[len - 1]))
         return false;
     for (size_t i = 0; i < len; i++) {
-        if (!is_end(text[i]) && !strchr(others, text[i]))
+        if (!is_alphanumeric(text[i]) && !strchr(others, text[i]))
             return false;
     }
     return true;
@@ -454,12 +460,12 @@ static bool is_domain(const char *text)
  */
 static bool make_key(const char *name, size_t len, size_t at, char ret[PREFIX_MAX + 1 + 64])
 {
-    size_t rest = len - at - strlen(MARK);
+    size_t rest = len - at - strlen(LABEL_VARIABLE_INFIX);
 
     if (at + strlen(DOMAIN) > PREFIX_MAX || rest > NAME_MAX_BYTES)
         return false;
     int n = snprintf(ret, PREFIX_MAX + 65, "%.*s" DOMAIN "/%.*s", (int)at, name, (int)rest,
-                     name + at + strlen(MARK));
+                     name + at + strlen(LABEL_VARIABLE_INFIX));
     char *slash = strchr(ret, '/');
     if (n < 0 || !slash)
         return false;
@@ -482,7 +488,7 @@ void dc_oci_claim_labels(const json_t *config, char *ret, size_t cap)
     ret[0] = '\0';
     json_array_foreach (dc_json_at(config, "config.Env"), i, item) {
         const char *entry = json_is_string(item) ? json_string_value(item) : "";
-        const char *mark = strstr(entry, MARK), *value = strchr(entry, '=');
+        const char *mark = strstr(entry, LABEL_VARIABLE_INFIX), *value = strchr(entry, '=');
         char key[PREFIX_MAX + 1 + 64];
 
         if (!mark || !value || mark > value ||

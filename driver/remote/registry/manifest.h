@@ -18,7 +18,7 @@
 #define DC_PLATFORM 64
 
 /* Writes this host's platform, using Go's architecture names as images do. */
-void dc_platform_own(char ret[DC_PLATFORM]);
+void dc_get_host_platform(char ret[DC_PLATFORM]);
 /*
  * Returns whether platform `have` satisfies `want`. The variant is compared only if `want` has
  * one.
@@ -54,7 +54,8 @@ enum dc_oci_kind { DC_OCI_INDEX, DC_OCI_MANIFEST };
  * Determines whether a document is an index or a manifest. Fails with DC_UNSUPPORTED for schema
  * 1 or anything else.
  */
-int dc_oci_recognise(const json_t *document, enum dc_oci_kind *ret, struct dc_err *err);
+int dc_oci_detect_document_kind(const json_t *document, enum dc_oci_kind *ret,
+                                struct dc_err *err);
 
 /*
  * The manifests in an index that match one platform. There is usually one, but podman's
@@ -75,8 +76,8 @@ struct dc_oci_choices {
  * first match. If no manifest specifies a platform, all match. Fails with DC_NOT_FOUND, listing
  * the available platforms, if none matches.
  */
-int dc_oci_choose(const json_t *index, const char *platform, struct dc_oci_choices *ret,
-                  struct dc_err *err);
+int dc_oci_choose_by_platform(const json_t *index, const char *platform,
+                              struct dc_oci_choices *ret, struct dc_err *err);
 /*
  * Sets choice->disk to the layer called `name` or, failing that, to the first layer that could
  * be a disk.
@@ -87,8 +88,8 @@ void dc_oci_choice_describe(struct dc_oci_choice *choice, const struct dc_oci_ma
  * Selects the only manifest that contains the disk `name`. Otherwise fails with DC_UNSUPPORTED
  * or DC_NOT_FOUND, listing the choices.
  */
-int dc_oci_choose_among(const struct dc_oci_choices *choices, const char *name, size_t *ret,
-                        struct dc_err *err);
+int dc_oci_choose_by_disk_name(const struct dc_oci_choices *choices, const char *name,
+                               size_t *ret, struct dc_err *err);
 /*
  * Finds a tag in an image layout's index.json. An empty tag selects the only image. Fails with
  * DC_NOT_FOUND, listing the tags.

@@ -76,8 +76,8 @@ static bool is_host(const char *part, size_t len)
 }
 
 /* Parses the optional "HOST/" and advances *at past it. */
-static int take_host(const char *url, const char **at, struct dc_reference *ret,
-                     struct dc_err *err)
+static int parse_host(const char *url, const char **at, struct dc_reference *ret,
+                      struct dc_err *err)
 {
     size_t len = strcspn(*at, "/");
     bool named = (*at)[len] == '/' && is_host(*at, len);
@@ -98,8 +98,8 @@ static int take_host(const char *url, const char **at, struct dc_reference *ret,
  * Parses the repository name. Docker Hub serves its API from a different host, and keeps
  * official images under library/.
  */
-static int take_name(const char *url, const char *name, size_t len, struct dc_reference *ret,
-                     struct dc_err *err)
+static int parse_repository(const char *url, const char *name, size_t len,
+                            struct dc_reference *ret, struct dc_err *err)
 {
     bool hub = strcasecmp(ret->host, "docker.io") == 0 ||
                strcasecmp(ret->host, "index.docker.io") == 0;
@@ -120,8 +120,8 @@ static int take_name(const char *url, const char *name, size_t len, struct dc_re
     return 0;
 }
 
-static int take_version(const char *url, const char *at, struct dc_reference *ret,
-                        struct dc_err *err)
+static int parse_tag_or_digest(const char *url, const char *at, struct dc_reference *ret,
+                               struct dc_err *err)
 {
     const char *digest = strchr(at, '@');
     size_t tag = digest ? (size_t)(digest - at) : strlen(at);
@@ -156,10 +156,11 @@ int dc_reference_parse(const char *text, struct dc_reference *ret, struct dc_err
     if (strncasecmp(url, DC_REGISTRY_SCHEME, strlen(DC_REGISTRY_SCHEME)) != 0)
         return fail_reference(url, "this is not an image in a registry", err);
     at = url + strlen(DC_REGISTRY_SCHEME);
-    if (take_host(url, &at, &r, err) != 0)
+    if (parse_host(url, &at, &r, err) != 0)
         return -1;
     size_t name = strcspn(at, ":@");
-    if (take_name(url, at, name, &r, err) != 0 || take_version(url, at + name, &r, err) != 0)
+    if (parse_repository(url, at, name, &r, err) != 0 ||
+        parse_tag_or_digest(url, at + name, &r, err) != 0)
         return -1;
     *ret = r;
     return 0;
@@ -179,7 +180,7 @@ void dc_reference_runtime_name(const char *url, const char *digest, char ret[DC_
         (void)snprintf(ret, DC_REFERENCE_TEXT, "%.*s", (int)dc_pasted_url_len(name), name);
 }
 
-static int take_platform(const char *text, char ret[64], struct dc_err *err)
+static int parse_platform(const char *text, char ret[64], struct dc_err *err)
 {
     size_t len = strlen(text);
     const char *os = strchr(text, '/') ? "" : "linux/";
@@ -214,7 +215,7 @@ int dc_reference_add_options(const char *url, const struct dc_image_choice *choi
     const char *disk = choice->disk ? choice->disk : "";
     char platform[64];
 
-    if (take_platform(choice->platform ? choice->platform : "", platform, err) != 0 ||
+    if (parse_platform(choice->platform ? choice->platform : "", platform, err) != 0 ||
         check_disk(disk, err) != 0)
         return -1;
     int len = snprintf(ret, cap, "%.*s?platform=%s&tls=%s&disk=%s", (int)dc_pasted_url_len(url),
@@ -234,13 +235,13 @@ int dc_reference_source_url(const char *url, const struct dc_image_choice *choic
     return dc_reference_add_options(url, choice, plain_http, ret, DC_REGISTRY_URL, err);
 }
 
-bool dc_reference_is_at(const struct dc_reference *r, const char *host)
+bool dc_reference_has_host(const struct dc_reference *r, const char *host)
 {
     return strcasecmp(r->host, host) == 0;
 }
 
 /* Copies the value that follows `key` in a query string, up to the next '&'. */
-static void take_option(const char *options, const char *key, char *ret, size_t cap)
+static void parse_option(const char *options, const char *key, char *ret, size_t cap)
 {
     const char *at = strstr(options, key);
 
@@ -248,16 +249,16 @@ static void take_option(const char *options, const char *key, char *ret, size_t 
         (void)copy_part(at + strlen(key), strcspn(at + strlen(key), "&"), ret, cap);
 }
 
-size_t dc_reference_take_options(const char *url, struct dc_reference *ret)
+size_t dc_reference_parse_options(const char *url, struct dc_reference *ret)
 {
     const char *options = strstr(url, "?platform=");
     char tls[8] = "on";
 
     if (!options)
         return strlen(url);
-    take_option(options, "?platform=", ret->platform, sizeof ret->platform);
-    take_option(options, "&tls=", tls, sizeof tls);
-    take_option(options, "&disk=", ret->disk, sizeof ret->disk);
+    parse_option(options, "?platform=", ret->platform, sizeof ret->platform);
+    parse_option(options, "&tls=", tls, sizeof tls);
+    parse_option(options, "&disk=", ret->disk, sizeof ret->disk);
     ret->plain_http = strcmp(tls, "off") == 0;
     return (size_t)(options - url);
 }
@@ -265,7 +266,7 @@ size_t dc_reference_take_options(const char *url, struct dc_reference *ret)
 int dc_reference_parse_source(const char *url, struct dc_reference *ret, struct dc_err *err)
 {
     struct dc_reference options = {0};
-    dc_autofree char *image = strndup(url, dc_reference_take_options(url, &options));
+    dc_autofree char *image = strndup(url, dc_reference_parse_options(url, &options));
 
     if (!image)
         return dc_fail(err, DC_NO_MEMORY, 0, "url of the image");
@@ -280,7 +281,7 @@ int dc_reference_parse_source(const char *url, struct dc_reference *ret, struct 
 /*
  * Returns whether path exists. A sandboxed process can only see its source, through its parent.
  */
-static bool is_there(const char *path)
+static bool path_exists(const char *path)
 {
     if (!dc_broker())
         return access(path, F_OK) == 0;
@@ -300,7 +301,7 @@ static size_t find_path_end(char *text)
         if (behind != ':' && behind != '\0')
             continue;
         text[end] = '\0';
-        const bool exists = is_there(text);
+        const bool exists = path_exists(text);
         text[end] = behind;
         if (exists)
             return end;
@@ -312,7 +313,7 @@ int dc_reference_parse_archive(const char *url, char **ret_path, struct dc_refer
                                struct dc_err *err)
 {
     struct dc_reference r = {0};
-    size_t len = dc_reference_take_options(url, &r), skip = strlen(DC_OCI_ARCHIVE_SCHEME);
+    size_t len = dc_reference_parse_options(url, &r), skip = strlen(DC_OCI_ARCHIVE_SCHEME);
     dc_autofree char *path = len > skip ? strndup(url + skip, len - skip) : NULL;
 
     if (len <= skip)

@@ -31,7 +31,7 @@ struct dc_reference {
 /* Parses a user-supplied reference, or fails with DC_BAD_INPUT. */
 int dc_reference_parse(const char *text, struct dc_reference *ret, struct dc_err *err);
 /* Parses the query options of a source URL into *ret. Returns the URL's length without them. */
-size_t dc_reference_take_options(const char *url, struct dc_reference *ret);
+size_t dc_reference_parse_options(const char *url, struct dc_reference *ret);
 /* Like dc_reference_parse(), for a source URL that may have query options. */
 int dc_reference_parse_source(const char *url, struct dc_reference *ret, struct dc_err *err);
 /* Selects a disk within an image. Each field may be NULL or "" for the default. */
@@ -58,7 +58,7 @@ int dc_reference_add_options(const char *url, const struct dc_image_choice *choi
 int dc_reference_parse_archive(const char *url, char **ret_path, struct dc_reference *ret,
                                struct dc_err *err);
 /* Returns whether the image's registry is `host`, given as "HOST" or "HOST:PORT". */
-bool dc_reference_is_at(const struct dc_reference *r, const char *host);
+bool dc_reference_has_host(const struct dc_reference *r, const char *host);
 
 /*
  * Converts a valid docker:// URL to the name that container runtimes use. This is

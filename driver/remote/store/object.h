@@ -19,8 +19,8 @@
 
 enum dc_object_kind {
     DC_OBJECT_DATA,
-    DC_OBJECT_FOLDER, /* A common prefix, whose name ends in '/'. */
-    DC_OBJECT_MARKER, /* A delete marker, which hides earlier versions. */
+    DC_OBJECT_DIRECTORY,     /* A common prefix, whose name ends in '/'. */
+    DC_OBJECT_DELETE_MARKER, /* A delete marker, which hides earlier versions. */
 };
 
 /* Object metadata. Fields that the store does not report are 0 or "". */

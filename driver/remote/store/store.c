@@ -13,7 +13,7 @@
 #include "decant/cleanup.h"
 #include "decant/loop.h"
 
-enum { LAST_CALL_MS = 3000, ENTRIES_STEP = 128 };
+enum { CLEANUP_TIMEOUT_MS = 3000, ENTRIES_STEP = 128 };
 
 int dc_store_open_as(const struct dc_store_type *type, const struct dc_store_access *access,
                      struct dc_store **ret, struct dc_err *err)
@@ -22,7 +22,7 @@ int dc_store_open_as(const struct dc_store_type *type, const struct dc_store_acc
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "store");
-    *s = (struct dc_store){.type = type, .access = *access, .waits = ""};
+    *s = (struct dc_store){.type = type, .access = *access, .wait_reason = ""};
     if (type->open(s, err) != 0)
         return -1;
     if (!s->name || !s->path)
@@ -51,34 +51,34 @@ int dc_store_check_writable(const struct dc_store *s, struct dc_err *err)
 
 int64_t dc_store_now(const struct dc_store *s)
 {
-    return dc_clock_wall_ms() / 1000 + s->ahead_s;
+    return dc_clock_wall_ms() / 1000 + s->clock_skew_s;
 }
 
 /* --- Names --- */
 
-bool dc_store_add_folder(const struct dc_store_call *c, struct dc_buf *to)
+bool dc_store_add_directory(const struct dc_store_call *c, struct dc_buf *to)
 {
-    const char *path = c->store->path, *folder = c->folder ? c->folder : "";
+    const char *path = c->store->path, *directory = c->directory ? c->directory : "";
     size_t len = strlen(path);
 
-    if (dc_starts_with(folder, "../")) {
-        if (len <= c->store->top)
+    if (dc_starts_with(directory, "../")) {
+        if (len <= c->store->bucket_len)
             return false;
-        folder += strlen("../");
+        directory += strlen("../");
         for (len--; len > 0 && path[len - 1] != '/';)
             len--;
     }
-    (void)dc_buf_addf(to, "%.*s%s", (int)len, path, folder);
+    (void)dc_buf_addf(to, "%.*s%s", (int)len, path, directory);
     return true;
 }
 
 const char *dc_store_describe(const struct dc_store_call *c, char ret[DC_STORE_SHOWN])
 {
-    dc_autobuf struct dc_buf folder = DC_BUF(PATH_MAX);
+    dc_autobuf struct dc_buf directory = DC_BUF(PATH_MAX);
 
-    if (!dc_store_add_folder(c, &folder))
-        (void)dc_buf_adds(&folder, c->folder);
-    (void)snprintf(ret, DC_STORE_SHOWN, "%s%s", folder.data ? folder.data : "", c->name);
+    if (!dc_store_add_directory(c, &directory))
+        (void)dc_buf_adds(&directory, c->directory);
+    (void)snprintf(ret, DC_STORE_SHOWN, "%s%s", directory.data ? directory.data : "", c->name);
     return ret;
 }
 
@@ -112,7 +112,7 @@ static void drop_entries(struct dc_store_call *c)
 
 void dc_store_finish(struct dc_store_call *c, bool wakes)
 {
-    c->over = true;
+    c->finished = true;
     if (wakes && c->waker.wake)
         c->waker.wake(c->waker.arg);
 }
@@ -139,28 +139,28 @@ void dc_store_start(struct dc_store_call *c)
     drop_entries(c);
     dc_err_clear(&c->err);
     c->more = false;
-    c->folder = c->folder ? c->folder : "";
+    c->directory = c->directory ? c->directory : "";
     c->version = c->version ? c->version : "";
-    c->over = check_call(c, &c->err) != 0;
-    if (c->over)
+    c->finished = check_call(c, &c->err) != 0;
+    if (c->finished)
         return;
     if (type->start) {
         type->start(c);
         return;
     }
     (void)type->run[c->op](c, &c->err);
-    c->over = true;
+    c->finished = true;
 }
 
 void dc_store_end(struct dc_store_call *c)
 {
     drop_entries(c);
-    if (c->own)
+    if (c->private_data)
         c->store->type->end(c);
-    c->own = NULL;
+    c->private_data = NULL;
 }
 
-bool dc_store_note_oldest(const struct dc_store_call *c, struct dc_object *oldest)
+bool dc_store_track_oldest_version(const struct dc_store_call *c, struct dc_object *oldest)
 {
     bool is_passed = false;
 
@@ -188,9 +188,9 @@ static int run_page(struct dc_store_call *c, struct dc_err *err)
 {
     dc_store_start(c);
     do {
-        if (dc_store_step(c->store, !c->over, err) != 0)
+        if (dc_store_step(c->store, !c->finished, err) != 0)
             return -1;
-    } while (!c->over);
+    } while (!c->finished);
     *err = c->err;
     return err->kind == DC_OK ? 0 : -1;
 }
@@ -208,14 +208,14 @@ int dc_store_run(struct dc_store_call *c, dc_object_fn *each, void *arg, struct 
     return rc;
 }
 
-void dc_store_run_last(struct dc_store_call *c)
+void dc_store_run_cleanup(struct dc_store_call *c)
 {
-    const uint64_t until_ms = dc_clock_ms() + LAST_CALL_MS;
+    const uint64_t until_ms = dc_clock_ms() + CLEANUP_TIMEOUT_MS;
     struct dc_err ignored = {0};
 
-    c->once = true;
+    c->no_retry = true;
     dc_store_start(c);
-    for (uint64_t ms; !c->over && ignored.kind == DC_OK && (ms = dc_clock_ms()) < until_ms;)
+    for (uint64_t ms; !c->finished && ignored.kind == DC_OK && (ms = dc_clock_ms()) < until_ms;)
         (void)dc_loop_step(c->store->access.loop, (int)(until_ms - ms), &ignored);
     dc_store_end(c);
 }

@@ -28,7 +28,7 @@ enum dc_store_op {
      * Gets the metadata of `version` into `object`, honouring `wants_checksum`. Fails with
      * DC_NOT_FOUND if it is missing.
      */
-    DC_STORE_LOOK,
+    DC_STORE_STAT,
     /*
      * Reads `range` of `version` and sets `object.version`. Fails with DC_NOT_FOUND if it is
      * missing.
@@ -95,7 +95,7 @@ struct dc_store_call {
     /*
      * Relative to the store's prefix: NULL, "NAME/" for a child, or "../NAME/" for a sibling.
      */
-    const char *folder;
+    const char *directory;
     const char *name;
     const char *version; /* NULL or "" selects the current version. */
     struct dc_call_range *range;
@@ -114,26 +114,26 @@ struct dc_store_call {
      * (DC_UNSUPPORTED), and some ignore it.
      */
     bool if_absent;
-    bool once; /* Do not retry. */
+    bool no_retry; /* Do not retry. */
     /* Optional. Called when the call finishes, unless that happens within dc_store_start(). */
     struct dc_waker waker;
 
     /* --- Results --- */
-    bool over, more, has_legal_hold;
+    bool finished, more, has_legal_hold;
     struct dc_err err;
     unsigned tries; /* Number of retries. */
     struct dc_object object;
     struct dc_object *entries;
     size_t n_entries;
 
-    void *own; /* Private to the store type. Preserved between pages. */
+    void *private_data; /* Private to the store type. Preserved between pages. */
 };
 
 /* Settings for opening a store. The pointers must outlive the store. */
 struct dc_store_access {
     struct dc_loop *loop;
     const struct dc_source_spec *spec; /* URL, credentials, CAs and address policy. */
-    bool is_folder;                    /* The URL names a prefix rather than an object. */
+    bool is_directory;                 /* The URL names a prefix rather than an object. */
     struct dc_http *http;              /* A connection pool to share, or NULL to create one. */
     unsigned max_tries;        /* Maximum retries per call, not counting the first attempt. */
     struct dc_backoff backoff; /* Zero selects the default. */
@@ -149,19 +149,19 @@ struct dc_store {
     struct dc_store_access access;
     char *name;        /* The object name from the URL, or "" if the URL is a prefix. */
     char *path;        /* The unescaped path of the prefix, ending in '/'. */
-    size_t top;        /* Length of the bucket component of `path`. Calls may correct it. */
-    bool sees_oldest;  /* The URL's query is DC_VERSION_OLDEST. */
-    bool is_read_only; /* The URL is of a form that cannot be written to. */
-    bool wants_md5;    /* The store has rejected SHA-256 checksums, so use MD5. */
-    const char *waits; /* Status text that explains a pending retry, or "". */
+    size_t bucket_len; /* Length of the bucket component of `path`. Calls may correct it. */
+    bool reads_oldest_version; /* The URL's query is DC_VERSION_OLDEST. */
+    bool is_read_only;         /* The URL is of a form that cannot be written to. */
+    bool wants_md5;            /* The store has rejected SHA-256 checksums, so use MD5. */
+    const char *wait_reason;   /* Status text that explains a pending retry, or "". */
     /* How far the store's clock is ahead of the local one, as of its last response. */
-    int64_t ahead_s;
+    int64_t clock_skew_s;
 };
 
 struct dc_store_type {
     const char *name; /* For messages, such as "a directory". */
     size_t size;      /* Size of the type's store struct. */
-    bool (*is_meant)(const struct dc_source_spec *spec);
+    bool (*handles_spec)(const struct dc_source_spec *spec);
     /* close() is called even if this fails. */
     int (*open)(struct dc_store *s, struct dc_err *err);
     void (*close)(struct dc_store *s);
@@ -219,20 +219,20 @@ int dc_store_run(struct dc_store_call *c, dc_object_fn *each, void *arg, struct 
  * Runs a best-effort cleanup call, even after cancellation. Makes one attempt of at most a few
  * seconds, and ignores the result.
  */
-void dc_store_run_last(struct dc_store_call *c);
+void dc_store_run_cleanup(struct dc_store_call *c);
 
 /*
  * Updates *oldest with the last data version of c->name in a page of DC_STORE_LIST_VERSIONS.
  * Relies on the list order, because some stores date a version by when it was replaced. Returns
  * true if no later page can contain an older version.
  */
-bool dc_store_note_oldest(const struct dc_store_call *c, struct dc_object *oldest);
+bool dc_store_track_oldest_version(const struct dc_store_call *c, struct dc_object *oldest);
 
 /*
  * Appends the path of the call's prefix, resolving "..". Returns false if it would leave the
  * bucket.
  */
-bool dc_store_add_folder(const struct dc_store_call *c, struct dc_buf *to);
+bool dc_store_add_directory(const struct dc_store_call *c, struct dc_buf *to);
 
 /*
  * dc_store_show() returns the path of the call's object for messages. The string is valid until

@@ -185,8 +185,8 @@ const char *dc_xml_text(const struct dc_xml_element *e, const char *name)
 }
 
 /* Returns the element after `at` in document order, or NULL at the end of top's subtree. */
-static const struct dc_xml_element *walk_on(const struct dc_xml_element *top,
-                                            const struct dc_xml_element *at)
+static const struct dc_xml_element *next_in_document_order(const struct dc_xml_element *top,
+                                                           const struct dc_xml_element *at)
 {
     if (at->first)
         return at->first;
@@ -200,7 +200,7 @@ const char *dc_xml_text_below(const struct dc_xml_element *e, const char *name)
     const struct dc_xml_element *at = e;
 
     while (at && !dc_xml_is(at, name))
-        at = walk_on(e, at);
+        at = next_in_document_order(e, at);
     return get_text(at);
 }
 

@@ -31,7 +31,7 @@ json_t *dc_ds_status_make(const struct dc_ds_plan *plan, const json_t *previous,
                                        json_object_get(previous, "conditions"), now));
 }
 
-bool dc_ds_is_for_clients(const char *label)
+bool dc_ds_is_propagated_label(const char *label)
 {
     static const char domain[] = "kubevirt.io";
     const size_t length = strlen(domain), prefix = strcspn(label, "/");
@@ -53,7 +53,8 @@ json_t *dc_ds_labels_make(const json_t *datasource, const json_t *origin)
     json_object_foreach (dc_json_at(origin, "metadata.labels"), label, value) {
         const char *has = dc_json_label(datasource, label);
 
-        if (dc_ds_is_for_clients(label) && (!has || strcmp(has, json_string_value(value)) != 0))
+        if (dc_ds_is_propagated_label(label) &&
+            (!has || strcmp(has, json_string_value(value)) != 0))
             (void)json_object_set(missing, label, value);
     }
     return json_object_size(missing) > 0 ? json_incref(missing) : NULL;

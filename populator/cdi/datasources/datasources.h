@@ -28,10 +28,10 @@ struct dc_ds_ref {
 
 /* The observed state of a DataSource. Strings are borrowed. */
 struct dc_ds_observed {
-    struct dc_ds_ref self;  /* The DataSource itself. */
-    struct dc_ds_ref named; /* The object that its spec references. */
-    bool next_exists;       /* The spec references another DataSource, which exists. */
-    struct dc_ds_ref next;  /* The object that this second DataSource references. */
+    struct dc_ds_ref self;       /* The DataSource itself. */
+    struct dc_ds_ref referenced; /* The object that its spec references. */
+    bool next_exists;            /* The spec references another DataSource, which exists. */
+    struct dc_ds_ref next;       /* The object that this second DataSource references. */
     /* The PVC or snapshot that the DataSource resolves to. */
     struct {
         bool exists;       /* False if it is being deleted. */
@@ -72,7 +72,7 @@ void dc_ds_plan_next(const struct dc_ds_observed *o, struct dc_ds_plan *ret);
  * Whether a label should be propagated: those under kubevirt.io and its subdomains, except
  * Decant's own and the DataImportCron's.
  */
-bool dc_ds_is_for_clients(const char *label);
+bool dc_ds_is_propagated_label(const char *label);
 
 /* Build the DataSource's status, or return NULL if out of memory. `previous` may be NULL. */
 json_t *dc_ds_status_make(const struct dc_ds_plan *plan, const json_t *previous,

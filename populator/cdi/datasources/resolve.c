@@ -23,9 +23,9 @@ static bool is_origin(const struct dc_ds_ref *ref)
 
 static struct dc_ds_ref find_origin(const struct dc_ds_observed *o)
 {
-    if (is_origin(&o->named))
-        return o->named;
-    if (o->named.kind == DC_DS_DATASOURCE && strcmp(o->named.ns, o->self.ns) == 0 &&
+    if (is_origin(&o->referenced))
+        return o->referenced;
+    if (o->referenced.kind == DC_DS_DATASOURCE && strcmp(o->referenced.ns, o->self.ns) == 0 &&
         o->next_exists && is_origin(&o->next))
         return o->next;
     return nothing;
@@ -63,12 +63,12 @@ static const json_t *find_object(struct dc_view *v, enum dc_kube_kind kind,
 
 static void observe_next(struct dc_view *v, struct dc_ds_observed *o)
 {
-    const json_t *next = o->named.kind == DC_DS_DATASOURCE
-                             ? find_object(v, DC_KUBE_DATASOURCE, &o->named)
+    const json_t *next = o->referenced.kind == DC_DS_DATASOURCE
+                             ? find_object(v, DC_KUBE_DATASOURCE, &o->referenced)
                              : NULL;
 
     o->next_exists = next != NULL;
-    o->next = dc_ds_read_source(dc_json_at(next, "spec.source"), o->named.ns);
+    o->next = dc_ds_read_source(dc_json_at(next, "spec.source"), o->referenced.ns);
 }
 
 static void observe_origin(struct dc_view *v, struct dc_ds_observation *s)
@@ -81,8 +81,8 @@ static void observe_origin(struct dc_view *v, struct dc_ds_observation *s)
         const json_t *dv = find_object(v, DC_KUBE_DATAVOLUME, &origin);
 
         s->origin = find_object(v, DC_KUBE_PVC, &origin);
-        enum dc_claim_data data = dc_claim_data_see(v, s->origin);
-        o->origin.ready = data == DC_DATA_THERE;
+        enum dc_claim_data data = dc_observe_claim_data(v, s->origin);
+        o->origin.ready = data == DC_DATA_PRESENT;
         o->origin.unfilled = data == DC_DATA_MISSING;
         if (dv)
             o->origin.phase = dc_json_text_is(dv, "status.phase", "")
@@ -101,7 +101,8 @@ void dc_ds_observe(struct dc_view *v, const json_t *datasource, struct dc_ds_obs
 
     *ret = (struct dc_ds_observation){
         .observed = {.self = {DC_DS_DATASOURCE, ns, dc_name(datasource)},
-                     .named = dc_ds_read_source(dc_json_at(datasource, "spec.source"), ns)},
+                     .referenced =
+                         dc_ds_read_source(dc_json_at(datasource, "spec.source"), ns)},
     };
     observe_next(v, &ret->observed);
     observe_origin(v, ret);
@@ -124,7 +125,7 @@ __attribute__((format(printf, 3, 4))) static void set_reason(struct dc_ds_plan *
 /* Explain why the DataSource does not resolve to a PVC or snapshot. */
 static void plan_unresolved(const struct dc_ds_observed *o, struct dc_ds_plan *p)
 {
-    const struct dc_ds_ref *named = &o->named;
+    const struct dc_ds_ref *named = &o->referenced;
 
     if (named->kind != DC_DS_DATASOURCE)
         set_reason(p, "NoSource", "spec.source is empty; expected pvc, snapshot or dataSource");

@@ -14,15 +14,15 @@
 
 static bool asks_for_cache(const json_t *owner)
 {
-    const char *cache = dc_json_annotation(owner, DC_NOTE_CACHE);
+    const char *cache = dc_json_annotation(owner, DC_ANNOTATION_CACHE);
 
     return cache ? strcmp(cache, "true") == 0
-                 : dc_json_annotation(owner, DC_NOTE_SPARES) != NULL;
+                 : dc_json_annotation(owner, DC_ANNOTATION_SPARES) != NULL;
 }
 
 static bool parse_spares(const json_t *owner, uint64_t *ret)
 {
-    const char *text = dc_json_annotation(owner, DC_NOTE_SPARES);
+    const char *text = dc_json_annotation(owner, DC_ANNOTATION_SPARES);
 
     return text && dc_parse_u64(text, ret) && *ret <= SPARES_MAX;
 }
@@ -41,8 +41,8 @@ void dc_dv_list_ignored_spares(const json_t *owner, struct dc_ignored *ret)
 {
     uint64_t spares;
 
-    if (dc_json_annotation(owner, DC_NOTE_SPARES) && !parse_spares(owner, &spares))
-        dc_ignored_add(ret, "the annotation ", DC_NOTE_SPARES,
+    if (dc_json_annotation(owner, DC_ANNOTATION_SPARES) && !parse_spares(owner, &spares))
+        dc_ignored_add(ret, "the annotation ", DC_ANNOTATION_SPARES,
                        "expected a number from 0 to 100");
 }
 

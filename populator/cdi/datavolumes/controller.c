@@ -19,7 +19,7 @@
  * Remember why the API server rejected the last request, so that the status shows it until one
  * is accepted.
  */
-static void note_answer(const struct dc_view *v, struct dc_dv_state *state)
+static void record_response(const struct dc_view *v, struct dc_dv_state *state)
 {
     const struct dc_answer *a = v->answers;
 
@@ -113,7 +113,7 @@ static void retry_source(const struct dc_dv_observation *s, const struct dc_dv_p
     state->retries = plan->restarts + 1;
     state->failed_since_ms = 0;
     if (s->claim)
-        dc_merge(out, DC_KUBE_PVC, s->claim, dc_dv_retry_make(state->retries));
+        dc_merge(out, DC_KUBE_PVC, s->claim, dc_dv_make_retry_patch(state->retries));
     else
         dc_delete(out, DC_KUBE_IMPORT, s->source);
 }
@@ -136,13 +136,13 @@ static void add_action(struct dc_view *v, const struct dc_dv_observation *s,
         create_claim(v, s, out);
         break;
     case DC_DV_ADD_FINALIZER:
-        dc_merge(out, DC_KUBE_DATAVOLUME, s->dv, dc_dv_hold_make(s->dv));
+        dc_merge(out, DC_KUBE_DATAVOLUME, s->dv, dc_dv_make_finalizer_patch(s->dv));
         break;
     case DC_DV_ADOPT_CLAIM:
         adopt_claim(s, out);
         break;
     case DC_DV_UNMARK_CLAIM:
-        dc_merge(out, DC_KUBE_PVC, s->claim, dc_dv_unmark_make(s->claim));
+        dc_merge(out, DC_KUBE_PVC, s->claim, dc_dv_make_untrack_patch(s->claim));
         break;
     case DC_DV_RETRY:
         retry_source(s, plan, state, out);
@@ -150,7 +150,7 @@ static void add_action(struct dc_view *v, const struct dc_dv_observation *s,
     case DC_DV_ANNOTATE:
         dc_merge(out, DC_KUBE_DATAVOLUME, s->dv,
                  json_pack("{s{so}}", "metadata", "annotations",
-                           dc_dv_notes_make(s->dv, s->claim, s->clone_type)));
+                           dc_dv_annotations_make(s->dv, s->claim, s->clone_type)));
         break;
     case DC_DV_LABEL:
         dc_merge(out, DC_KUBE_DATAVOLUME, s->dv,
@@ -175,7 +175,7 @@ static void reconcile_datavolume(struct dc_view *v, const json_t *dv, void *memo
     if (dc_json_is_deleting(dv)) /* The garbage collector deletes the objects that it owns. */
         return;
     if (v->n_answers > 0)
-        note_answer(v, state);
+        record_response(v, state);
     dc_dv_observe(v, dv, state, &s);
     dc_dv_plan_next(&s.observed, &plan);
     state->before = plan.step;

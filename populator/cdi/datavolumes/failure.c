@@ -18,7 +18,7 @@
  * but clients consider an import failed only after more than three restarts (modify-data-object
  * in kubevirt-tekton-tasks, and CDI's restart alert).
  */
-#define HOPELESS_TRIES 4
+#define TOO_SMALL_RETRIES 4
 
 /* At which step CDI's importer would have failed. */
 enum stage { NO_STAGE, CONNECT, PULL, PROCESS, FIT };
@@ -27,7 +27,7 @@ enum stage { NO_STAGE, CONNECT, PULL, PROCESS, FIT };
 static const struct problem {
     const char *reason;
     enum stage stage;
-    bool passes; /* The error is transient, and the PVC controller retries it itself. */
+    bool transient; /* The error is transient, and the PVC controller retries it itself. */
 } problems[] = {
     {"SourceNotFound", CONNECT, false},   {"AccessDenied", CONNECT, false},
     {"SourceUnreachable", CONNECT, true}, {"Timeout", CONNECT, true},
@@ -55,13 +55,13 @@ bool dc_dv_cannot_read(const struct dc_dv_observed *o)
     const struct problem *problem = find_problem(o);
 
     return problem && !o->population.checksum_differs &&
-           !(problem->passes && o->population.phase == DC_PHASE_Failed);
+           !(problem->transient && o->population.phase == DC_PHASE_Failed);
 }
 
 bool dc_dv_is_retried(const struct dc_dv_observed *o)
 {
     return o->population.phase == DC_PHASE_Failed && dc_dv_cannot_read(o) &&
-           (o->population.remedy != DC_REMEDY_LARGER_VOLUME || o->retries < HOPELESS_TRIES);
+           (o->population.remedy != DC_REMEDY_LARGER_VOLUME || o->retries < TOO_SMALL_RETRIES);
 }
 
 uint64_t dc_dv_retry_wait_ms(const struct dc_dv_observed *o)
@@ -129,7 +129,7 @@ static void write_http_status(int status, char *ret, size_t size)
                            phrases[i].phrase);
 }
 
-static const char *find_opening(const struct dc_dv_observed *o)
+static const char *get_message_prefix(const struct dc_dv_observed *o)
 {
     switch (find_stage(o)) {
     case PULL:
@@ -175,6 +175,6 @@ void dc_dv_describe_failure(const struct dc_dv_observed *o, char ret[DC_DV_TEXT_
                        o->member[0] ? o->member : "http", status, o->population.cause,
                        find_advice(o));
     else
-        (void)snprintf(ret, DC_DV_TEXT_SIZE, "%s%s%s", find_opening(o), o->population.cause,
-                       find_advice(o));
+        (void)snprintf(ret, DC_DV_TEXT_SIZE, "%s%s%s", get_message_prefix(o),
+                       o->population.cause, find_advice(o));
 }

@@ -25,7 +25,7 @@ json_t *dc_dv_given_source(const json_t *dv)
     return ref ? ref : json_object_get(claim, "dataSource");
 }
 
-static enum dc_dv_source kind_of_given(const json_t *ref)
+static enum dc_dv_source classify_data_source(const json_t *ref)
 {
     const char *kind = dc_json_text_or_empty(ref, "kind");
 
@@ -44,7 +44,7 @@ enum dc_dv_source dc_dv_source(const json_t *dv)
     const json_t *given = dc_dv_given_source(dv);
 
     if (given)
-        return kind_of_given(given);
+        return classify_data_source(given);
     if (json_object_get(source, "pvc") || json_object_get(source, "snapshot") ||
         dc_json_at(dv, "spec.sourceRef"))
         return DC_DV_CLONE;
@@ -71,9 +71,11 @@ const char *dc_dv_source_name(const json_t *dv, char ret[DC_DV_SOURCE_NAME_SIZE]
 
 /*
  * Return a merge patch that replaces one finalizer with another, guarded by the
- * resourceVersion. `note`, if not NULL, is consumed as the new value of DC_DV_NOTE_ORPHAN.
+ * resourceVersion. `annotation`, if not NULL, is consumed as the new value of
+ * DC_DV_ANNOTATION_ORPHAN.
  */
-static json_t *swap_finalizer(const json_t *dv, const char *from, const char *to, json_t *note)
+static json_t *swap_finalizer(const json_t *dv, const char *from, const char *to,
+                              json_t *annotation)
 {
     json_t *list = json_array(), *name;
     size_t i;
@@ -85,18 +87,20 @@ static json_t *swap_finalizer(const json_t *dv, const char *from, const char *to
     (void)json_array_append_new(list, json_string(to));
     return json_pack("{s{ss so so*}}", "metadata", "resourceVersion",
                      dc_json_text_or_empty(dv, "metadata.resourceVersion"), "finalizers", list,
-                     "annotations", note ? json_pack("{so}", DC_DV_NOTE_ORPHAN, note) : NULL);
+                     "annotations",
+                     annotation ? json_pack("{so}", DC_DV_ANNOTATION_ORPHAN, annotation)
+                                : NULL);
 }
 
-json_t *dc_dv_hold_make(const json_t *dv)
+json_t *dc_dv_make_finalizer_patch(const json_t *dv)
 {
-    bool added = dc_json_annotation(dv, DC_DV_NOTE_ORPHAN) != NULL;
+    bool added = dc_json_annotation(dv, DC_DV_ANNOTATION_ORPHAN) != NULL;
 
     return swap_finalizer(dv, added ? ORPHAN : "", DC_DATAVOLUME_FINALIZER,
                           added ? json_null() : NULL);
 }
 
-json_t *dc_dv_leave_make(const json_t *dv)
+json_t *dc_dv_make_orphan_patch(const json_t *dv)
 {
     return swap_finalizer(dv, DC_DATAVOLUME_FINALIZER, ORPHAN,
                           dc_kube_has_finalizer(dv, ORPHAN) ? NULL : json_string("true"));
@@ -146,7 +150,7 @@ static json_t *make_source_spec(const json_t *dv, const struct dc_ds_ref *origin
     if (dc_dv_source(dv) == DC_DV_IMPORT)
         return dc_dv_import_spec_make(dv);
     return json_pack("{ss* ss*}", "contentType", dc_json_str(dv, "spec.contentType"),
-                     "checksum", dc_json_annotation(dv, DC_NOTE_CHECKSUM));
+                     "checksum", dc_json_annotation(dv, DC_ANNOTATION_CHECKSUM));
 }
 
 /*
@@ -155,14 +159,14 @@ static json_t *make_source_spec(const json_t *dv, const struct dc_ds_ref *origin
  */
 static json_t *make_version_pin(const json_t *dv, const json_t *import_spec)
 {
-    const char *image = dc_json_annotation(dv, DC_NOTE_IMAGE_NAME);
-    const char *digest = dc_json_annotation(dv, DC_NOTE_DESIRED_DIGEST);
+    const char *image = dc_json_annotation(dv, DC_ANNOTATION_IMAGE_NAME);
+    const char *digest = dc_json_annotation(dv, DC_ANNOTATION_DESIRED_DIGEST);
 
     if (!digest || !image || strcmp(image, dc_name(dv)) != 0 ||
         dc_dv_source(dv) != DC_DV_IMPORT || json_object_get(import_spec, "checksum") ||
         json_object_get(import_spec, "registry"))
         return NULL;
-    return json_pack("{ss}", DC_NOTE_PINNED_VERSION, digest);
+    return json_pack("{ss}", DC_ANNOTATION_PINNED_VERSION, digest);
 }
 
 json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
@@ -182,10 +186,10 @@ json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
 
 /* --- The PVC --- */
 
-#define NOTE_ALLOCATED DC_DV_PREFIX "storage.preallocation"
+#define ANNOTATION_PREALLOCATED DC_DV_PREFIX "storage.preallocation"
 
 /* Whether the PVC holds a disk image in a file system, which is full from the start. */
-static bool is_full(const json_t *dv, const json_t *spec)
+static bool holds_disk_image_file(const json_t *dv, const json_t *spec)
 {
     return !dc_json_text_is(spec, "volumeMode", "Block") &&
            !dc_json_text_is(dv, "spec.contentType", "archive");
@@ -199,35 +203,38 @@ static json_t *make_annotations(const json_t *dv, const json_t *spec,
                                 const struct dc_dv_defaults *defaults)
 {
     const json_t *own = dc_json_at(dv, "metadata.annotations");
-    json_t *notes = own ? json_copy((json_t *)(uintptr_t)own) : json_object();
+    json_t *annotations = own ? json_copy((json_t *)(uintptr_t)own) : json_object();
     const char *content = dc_json_str(dv, "spec.contentType");
     json_t *priority = dc_json_at(dv, "spec.priorityClassName");
-    uint64_t disk = is_full(dv, spec) ? dc_dv_disk_bytes(dv, defaults) : 0;
+    uint64_t disk = holds_disk_image_file(dv, spec) ? dc_dv_disk_bytes(dv, defaults) : 0;
 
-    (void)json_object_del(notes, DC_NOTE_DISK_SIZE);
-    (void)json_object_del(notes, DC_NOTE_CDI_POPULATED_FOR);
-    (void)json_object_set_new(notes, DC_NOTE_CDI_CONTENT,
+    (void)json_object_del(annotations, DC_ANNOTATION_DISK_SIZE);
+    (void)json_object_del(annotations, DC_ANNOTATION_CDI_POPULATED_FOR);
+    (void)json_object_set_new(annotations, DC_ANNOTATION_CDI_CONTENT,
                               json_string(content ? content : "kubevirt"));
-    (void)json_object_set_new(notes, DC_DV_NOTE_CREATED_FOR, json_string(dc_uid(dv)));
-    (void)json_object_set_new(notes, DC_DV_NOTE_POPULATOR, json_string("true"));
-    (void)json_object_set_new(notes, DC_DV_NOTE_RESTARTS, json_string("0"));
+    (void)json_object_set_new(annotations, DC_DV_ANNOTATION_CREATED_FOR,
+                              json_string(dc_uid(dv)));
+    (void)json_object_set_new(annotations, DC_DV_ANNOTATION_POPULATOR, json_string("true"));
+    (void)json_object_set_new(annotations, DC_DV_ANNOTATION_RESTARTS, json_string("0"));
     if (disk > 0)
-        (void)json_object_set_new(notes, DC_NOTE_DISK_SIZE,
+        (void)json_object_set_new(annotations, DC_ANNOTATION_DISK_SIZE,
                                   json_sprintf("%lluMi", (unsigned long long)(disk / DC_MIB)));
     if (dc_is_set(priority))
-        (void)json_object_set(notes, DC_NOTE_CDI_PRIORITY, priority);
+        (void)json_object_set(annotations, DC_ANNOTATION_CDI_PRIORITY, priority);
     if (!dc_dv_given_source(dv) && dc_dv_preallocates(dv, defaults)) {
-        (void)json_object_set_new(notes, DC_NOTE_CDI_PREALLOCATION, json_string("true"));
+        (void)json_object_set_new(annotations, DC_ANNOTATION_CDI_PREALLOCATION,
+                                  json_string("true"));
         /*
          * CDI adds this after populating a bound PVC. Ours is bound only once it is populated,
          * so it can be set from the start.
          */
         if (!dc_json_text_is(dv, "spec.contentType", "archive"))
-            (void)json_object_set_new(notes, NOTE_ALLOCATED, json_string("true"));
+            (void)json_object_set_new(annotations, ANNOTATION_PREALLOCATED,
+                                      json_string("true"));
     }
     if (dc_dv_source(dv) == DC_DV_UPLOAD)
-        (void)json_object_set_new(notes, DC_NOTE_CDI_TARGET, json_string(""));
-    return notes;
+        (void)json_object_set_new(annotations, DC_ANNOTATION_CDI_TARGET, json_string(""));
+    return annotations;
 }
 
 /* Build the PVC's labels, or return NULL if out of memory. */
@@ -238,7 +245,7 @@ static json_t *make_labels(const json_t *dv, const json_t *spec)
 
     if (dc_dv_source(dv) == DC_DV_UPLOAD)
         (void)json_object_set_new(labels, DC_LABEL_UPLOAD_TARGET, json_string("true"));
-    if (is_full(dv, spec) && !json_object_get(labels, DC_DV_LABEL_FULL))
+    if (holds_disk_image_file(dv, spec) && !json_object_get(labels, DC_DV_LABEL_FULL))
         (void)json_object_set_new(labels, DC_DV_LABEL_FULL, json_string("disabled"));
     return labels;
 }
@@ -275,10 +282,10 @@ json_t *dc_dv_claim_make(const json_t *dv, const struct dc_dv_defaults *defaults
                   dc_owner_ref(DC_KUBE_DATAVOLUME, dv, false), "spec", spec)));
 }
 
-json_t *dc_dv_unmark_make(const json_t *claim)
+json_t *dc_dv_make_untrack_patch(const json_t *claim)
 {
-    const bool is_declared = !dc_json_annotation(claim, DC_DV_NOTE_CREATED_FOR) &&
-                             !dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR);
+    const bool is_declared = !dc_json_annotation(claim, DC_DV_ANNOTATION_CREATED_FOR) &&
+                             !dc_json_annotation(claim, DC_ANNOTATION_CDI_POPULATED_FOR);
 
     return is_declared ? NULL : dc_prune_marks_patch(claim);
 }
@@ -291,12 +298,12 @@ json_t *dc_dv_unmark_make(const json_t *claim)
  * List the unsupported annotations from CDI's doc/annotations.md and
  * doc/datavolume-annotations.md.
  */
-static void list_ignored_notes(const json_t *dv, struct dc_ignored *ret)
+static void list_ignored_annotations(const json_t *dv, struct dc_ignored *ret)
 {
     static const struct {
         const char *key, *value; /* A NULL value matches any. */
         const char *why;
-    } notes[] = {
+    } annotations[] = {
         {"k8s.v1.cni.cncf.io/networks", NULL, ON_WORKERS},
         {"v1.multus-cni.io/default-network", NULL, ON_WORKERS},
         {"sidecar.istio.io/inject", "true", ON_WORKERS},
@@ -304,14 +311,15 @@ static void list_ignored_notes(const json_t *dv, struct dc_ignored *ret)
         {DC_DV_PREFIX "storage.pod.retainAfterCompletion", "true", "no pod is kept"},
         {DC_DV_PREFIX "storage.deleteAfterCompletion", "true",
          "a complete DataVolume stays until you delete it"},
-        {DC_DV_NOTE_POPULATOR, "false", "the PVC is bound when it is populated"},
+        {DC_DV_ANNOTATION_POPULATOR, "false", "the PVC is bound when it is populated"},
     };
 
-    for (size_t i = 0; i < DC_LEN(notes); i++) {
-        const char *value = dc_json_annotation(dv, notes[i].key);
+    for (size_t i = 0; i < DC_LEN(annotations); i++) {
+        const char *value = dc_json_annotation(dv, annotations[i].key);
 
-        if (value && value[0] && (!notes[i].value || strcmp(value, notes[i].value) == 0))
-            dc_ignored_add(ret, "the annotation ", notes[i].key, notes[i].why);
+        if (value && value[0] &&
+            (!annotations[i].value || strcmp(value, annotations[i].value) == 0))
+            dc_ignored_add(ret, "the annotation ", annotations[i].key, annotations[i].why);
     }
 }
 
@@ -332,40 +340,40 @@ void dc_dv_list_ignored(const json_t *dv, const struct dc_dv_defaults *defaults,
         0)
         dc_ignored_add(ret, "spec.", "priorityClassName",
                        "worker pods cannot use system PriorityClasses");
-    if (dc_json_annotation(dv, DC_NOTE_CHECKSUM) &&
+    if (dc_json_annotation(dv, DC_ANNOTATION_CHECKSUM) &&
         (given || dc_dv_source(dv) == DC_DV_CLONE ||
          dc_json_at(dv, "spec.source.http.checksum")))
         dc_ignored_add(
-            ret, "the annotation ", DC_NOTE_CHECKSUM,
+            ret, "the annotation ", DC_ANNOTATION_CHECKSUM,
             "it applies only to imports and uploads without a checksum in spec.source");
-    list_ignored_notes(dv, ret);
+    list_ignored_annotations(dv, ret);
 }
 
 /* --- Retries --- */
 
 #define RETRY_PREFIX "datavolume-"
 
-json_t *dc_dv_retry_make(int64_t retries)
+json_t *dc_dv_make_retry_patch(int64_t retries)
 {
-    return json_pack("{s{s{so so}}}", "metadata", "annotations", DC_NOTE_RETRY,
-                     json_sprintf(RETRY_PREFIX "%lld", (long long)retries), DC_DV_NOTE_RESTARTS,
-                     json_sprintf("%lld", (long long)retries));
+    return json_pack("{s{s{so so}}}", "metadata", "annotations", DC_ANNOTATION_RETRY,
+                     json_sprintf(RETRY_PREFIX "%lld", (long long)retries),
+                     DC_DV_ANNOTATION_RESTARTS, json_sprintf("%lld", (long long)retries));
 }
 
 int64_t dc_dv_retries(const json_t *claim)
 {
-    const char *note = dc_json_annotation(claim, DC_NOTE_RETRY);
+    const char *annotation = dc_json_annotation(claim, DC_ANNOTATION_RETRY);
     uint64_t n;
 
-    if (!note || strncmp(note, RETRY_PREFIX, strlen(RETRY_PREFIX)) != 0 ||
-        !dc_parse_u64(note + strlen(RETRY_PREFIX), &n) || n > INT32_MAX)
+    if (!annotation || strncmp(annotation, RETRY_PREFIX, strlen(RETRY_PREFIX)) != 0 ||
+        !dc_parse_u64(annotation + strlen(RETRY_PREFIX), &n) || n > INT32_MAX)
         return 0;
     return (int64_t)n;
 }
 
 /* --- The DataVolume's annotations and labels --- */
 
-static bool clones_from_elsewhere(const json_t *dv)
+static bool clones_across_namespaces(const json_t *dv)
 {
     static const char *const named[] = {"spec.source.pvc.namespace",
                                         "spec.source.snapshot.namespace",
@@ -381,21 +389,23 @@ static bool clones_from_elsewhere(const json_t *dv)
     return false;
 }
 
-json_t *dc_dv_notes_make(const json_t *dv, const json_t *claim, const char *clone_type)
+json_t *dc_dv_annotations_make(const json_t *dv, const json_t *claim, const char *clone_type)
 {
     const char *name = dc_name(dv);
-    const char *restored = dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR);
-    dc_autojson json_t *notes = json_object();
+    const char *restored = dc_json_annotation(claim, DC_ANNOTATION_CDI_POPULATED_FOR);
+    dc_autojson json_t *annotations = json_object();
 
     if (restored && strcmp(restored, name) == 0 &&
-        !dc_json_annotation(dv, DC_NOTE_CDI_PRE_POPULATED))
-        (void)json_object_set_new(notes, DC_NOTE_CDI_PRE_POPULATED, json_string(name));
-    if (clone_type[0] && !dc_json_annotation(dv, DC_DV_NOTE_CLONE_TYPE))
-        (void)json_object_set_new(notes, DC_DV_NOTE_CLONE_TYPE, json_string(clone_type));
-    if (clone_type[0] && clones_from_elsewhere(dv) &&
-        !dc_json_annotation(dv, DC_DV_NOTE_CLONE_TOKEN))
-        (void)json_object_set_new(notes, DC_DV_NOTE_CLONE_TOKEN, json_string(""));
-    return json_object_size(notes) > 0 ? json_incref(notes) : NULL;
+        !dc_json_annotation(dv, DC_ANNOTATION_CDI_PRE_POPULATED))
+        (void)json_object_set_new(annotations, DC_ANNOTATION_CDI_PRE_POPULATED,
+                                  json_string(name));
+    if (clone_type[0] && !dc_json_annotation(dv, DC_DV_ANNOTATION_CLONE_TYPE))
+        (void)json_object_set_new(annotations, DC_DV_ANNOTATION_CLONE_TYPE,
+                                  json_string(clone_type));
+    if (clone_type[0] && clones_across_namespaces(dv) &&
+        !dc_json_annotation(dv, DC_DV_ANNOTATION_CLONE_TOKEN))
+        (void)json_object_set_new(annotations, DC_DV_ANNOTATION_CLONE_TOKEN, json_string(""));
+    return json_object_size(annotations) > 0 ? json_incref(annotations) : NULL;
 }
 
 #define INSTANCE_PREFIX "instancetype.kubevirt.io/default-"

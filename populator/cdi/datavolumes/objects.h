@@ -18,16 +18,16 @@
 /*
  * Annotation on a PVC: it uses a volume populator, so it is bound only after it has its data.
  */
-#define DC_DV_NOTE_POPULATOR DC_DV_PREFIX "storage.usePopulator"
+#define DC_DV_ANNOTATION_POPULATOR DC_DV_PREFIX "storage.usePopulator"
 /* Annotation on a PVC: the number of retries. */
-#define DC_DV_NOTE_RESTARTS DC_DV_PREFIX "storage.pod.restarts"
+#define DC_DV_ANNOTATION_RESTARTS DC_DV_PREFIX "storage.pod.restarts"
 /* Annotation on a DataVolume: the clone strategy, named as in a StorageProfile. */
-#define DC_DV_NOTE_CLONE_TYPE DC_DV_PREFIX "cloneType"
+#define DC_DV_ANNOTATION_CLONE_TYPE DC_DV_PREFIX "cloneType"
 /*
  * Annotation on a DataVolume cloned from another namespace. Its value is empty: admission has
  * authorised the clone, so no token is needed.
  */
-#define DC_DV_NOTE_CLONE_TOKEN DC_DV_PREFIX "storage.extended.clone.token"
+#define DC_DV_ANNOTATION_CLONE_TOKEN DC_DV_PREFIX "storage.extended.clone.token"
 
 /*
  * Return the dataSourceRef or dataSource in the DataVolume's PVC spec, or NULL if it has none
@@ -44,7 +44,7 @@ enum dc_kube_kind dc_dv_source_kind(enum dc_dv_source source);
  * `clone_type` ("" if not cloned), and whether its PVC was restored with data. NULL if none are
  * missing or memory runs out.
  */
-json_t *dc_dv_notes_make(const json_t *dv, const json_t *claim, const char *clone_type);
+json_t *dc_dv_annotations_make(const json_t *dv, const json_t *claim, const char *clone_type);
 /*
  * Return the labels from which KubeVirt infers the instance type and preference, or NULL if the
  * DataVolume already has any. They come from the PVC, which has those of a container image, or
@@ -53,7 +53,7 @@ json_t *dc_dv_notes_make(const json_t *dv, const json_t *claim, const char *clon
 json_t *dc_dv_labels_make(const json_t *dv, const json_t *claim, const json_t *origin);
 
 /* Return a PVC merge patch that requests a retry and records the retry count. */
-json_t *dc_dv_retry_make(int64_t retries);
+json_t *dc_dv_make_retry_patch(int64_t retries);
 /* Return the PVC's count of automatic retries, or 0 if a user has set the retry annotation. */
 int64_t dc_dv_retries(const json_t *claim);
 
@@ -83,7 +83,7 @@ json_t *dc_dv_claim_make(const json_t *dv, const struct dc_dv_defaults *defaults
  * CDI and older releases copied to the PVC. NULL if it has none, or was not created for a
  * DataVolume and may have its own manifest.
  */
-json_t *dc_dv_unmark_make(const json_t *claim);
+json_t *dc_dv_make_untrack_patch(const json_t *claim);
 
 /* List the DataVolume's settings that Decant ignores. */
 void dc_dv_list_ignored(const json_t *dv, const struct dc_dv_defaults *defaults,
@@ -93,13 +93,13 @@ void dc_dv_list_ignored(const json_t *dv, const struct dc_dv_defaults *defaults,
  * Annotation on a DataVolume: Decant, not the user, added the "orphan" finalizer in place of
  * its own.
  */
-#define DC_DV_NOTE_ORPHAN DC_PREFIX "added-orphan"
+#define DC_DV_ANNOTATION_ORPHAN DC_PREFIX "added-orphan"
 /*
  * Return a merge patch that adds our finalizer, or one that replaces it with "orphan" before
  * Decant is uninstalled; see pvc_protection.c. NULL if out of memory.
  */
-json_t *dc_dv_hold_make(const json_t *dv);
-json_t *dc_dv_leave_make(const json_t *dv);
+json_t *dc_dv_make_finalizer_patch(const json_t *dv);
+json_t *dc_dv_make_orphan_patch(const json_t *dv);
 /*
  * Append operations that remove the PVC's owner reference with this UID. Returns false, leaving
  * the patch unchanged, if there is none.

@@ -28,7 +28,7 @@ static const json_t *find_controller(const json_t *claim)
     return NULL;
 }
 
-static bool has_note(const json_t *object, const char *key, const char *value)
+static bool has_annotation(const json_t *object, const char *key, const char *value)
 {
     const char *has = dc_json_annotation(object, key);
 
@@ -53,11 +53,11 @@ static bool has_feature_gate(struct dc_view *v, const char *gate)
  */
 static bool is_adoptable(struct dc_view *v, const json_t *dv, const json_t *claim)
 {
-    const char *allowed = dc_json_annotation(dv, DC_DV_NOTE_ADOPTION);
+    const char *allowed = dc_json_annotation(dv, DC_DV_ANNOTATION_ADOPTION);
 
-    if (has_note(claim, DC_NOTE_CDI_POPULATED_FOR, dc_name(dv)))
+    if (has_annotation(claim, DC_ANNOTATION_CDI_POPULATED_FOR, dc_name(dv)))
         return true;
-    if (has_note(claim, DC_DV_NOTE_CREATED_FOR, dc_uid(dv)))
+    if (has_annotation(claim, DC_DV_ANNOTATION_CREATED_FOR, dc_uid(dv)))
         return false;
     /*
      * A DataImportCron's image must not adopt a user's PVC. That controller checks too, but its
@@ -83,7 +83,7 @@ static enum dc_dv_owner find_owner(struct dc_view *v, const json_t *dv, const js
 static void observe_claim(struct dc_view *v, const json_t *dv, const json_t *claim,
                           struct dc_dv_observed *o)
 {
-    dc_autojson json_t *marks = dc_dv_unmark_make(claim);
+    dc_autojson json_t *marks = dc_dv_make_untrack_patch(claim);
 
     o->claim.prunable = marks != NULL;
     o->claim.owner = find_owner(v, dv, claim);
@@ -143,18 +143,18 @@ static void observe_population(const json_t *population, struct dc_dv_observed *
  */
 static void observe_data(struct dc_view *v, struct dc_dv_observation *s)
 {
-    enum dc_claim_data data = dc_claim_data_see(v, s->claim);
+    enum dc_claim_data data = dc_observe_claim_data(v, s->claim);
     const char *volume = dc_json_text_or_empty(s->claim, "spec.volumeName");
     struct dc_dv_observed *o = &s->observed;
 
-    o->claim.unproven = o->claim.bound && data != DC_DATA_THERE;
+    o->claim.unverified = o->claim.bound && data != DC_DATA_PRESENT;
     o->claim.unfilled = data == DC_DATA_MISSING;
     if (!o->claim.unfilled)
         return;
     (void)snprintf(s->why, sizeof s->why,
                    "the PVC is bound to PV %s, which was not populated from its source. Use a "
                    "StorageClass without Available PVs, or accept this one as it is: annotate "
-                   "the PVC with " DC_NOTE_ACCEPT_VOLUME "=%s",
+                   "the PVC with " DC_ANNOTATION_ACCEPT_VOLUME "=%s",
                    volume, volume);
     o->population.phase = DC_PHASE_Failed;
     o->population.reason = "ClaimBoundElsewhere";
@@ -179,7 +179,7 @@ static const json_t *find_population(struct dc_view *v, const json_t *claim)
  * Translate a Population's strategy to a StorageProfile's terms, assuming that a CSI clone used
  * the profile's method.
  */
-static const char *name_clone_type(const struct dc_dv_defaults *defaults, const char *strategy)
+static const char *get_clone_type(const struct dc_dv_defaults *defaults, const char *strategy)
 {
     const char *wanted = dc_clone_strategy(defaults->storage.class, defaults->storage.profile,
                                            defaults->storage.config);
@@ -189,14 +189,14 @@ static const char *name_clone_type(const struct dc_dv_defaults *defaults, const 
     return wanted && strcmp(wanted, "csi-clone") == 0 ? wanted : "snapshot";
 }
 
-static void observe_notes(const json_t *population, struct dc_dv_observation *s)
+static void observe_missing_metadata(const json_t *population, struct dc_dv_observation *s)
 {
     s->clone_type =
-        name_clone_type(&s->defaults, dc_json_text_or_empty(population, "status.strategy"));
-    dc_autojson json_t *notes = dc_dv_notes_make(s->dv, s->claim, s->clone_type);
+        get_clone_type(&s->defaults, dc_json_text_or_empty(population, "status.strategy"));
+    dc_autojson json_t *annotations = dc_dv_annotations_make(s->dv, s->claim, s->clone_type);
     dc_autojson json_t *labels = dc_dv_labels_make(s->dv, s->claim, s->cloned);
 
-    s->observed.lacks_notes = notes != NULL;
+    s->observed.lacks_annotations = annotations != NULL;
     s->observed.lacks_labels = labels != NULL;
     s->observed.origin_local =
         dc_json_text_is(s->cloned, "metadata.namespace", dc_namespace(s->dv));
@@ -259,8 +259,8 @@ static enum dc_dv_reference resolve_reference(struct dc_view *v, struct dc_dv_ob
  * Return the PVC or snapshot to clone, or NULL. If it is referenced but does not exist,
  * o->missing borrows its name.
  */
-static const json_t *find_cloned(struct dc_view *v, const struct dc_ds_ref *ref,
-                                 struct dc_dv_observed *o)
+static const json_t *find_clone_source(struct dc_view *v, const struct dc_ds_ref *ref,
+                                       struct dc_dv_observed *o)
 {
     bool snapshot = ref->kind == DC_DS_SNAPSHOT;
     const json_t *object;
@@ -278,7 +278,7 @@ static bool is_broken(struct dc_view *v, bool snapshot, const json_t *cloned)
     if (dc_json_is_deleting(cloned))
         return true;
     return snapshot ? dc_json_at(cloned, "status.error") != NULL
-                    : dc_claim_data_see(v, cloned) == DC_DATA_MISSING;
+                    : dc_observe_claim_data(v, cloned) == DC_DATA_MISSING;
 }
 
 /*
@@ -296,17 +296,17 @@ static void observe_source(struct dc_view *v, struct dc_dv_observation *s)
         return;
     if (s->claim) {
         now = read_clone(s->source);
-        s->cloned = find_cloned(v, &now, o);
+        s->cloned = find_clone_source(v, &now, o);
         o->origin_broken = s->cloned && is_broken(v, now.kind == DC_DS_SNAPSHOT, s->cloned);
         return;
     }
     if (!dc_json_at(s->dv, "spec.sourceRef")) {
         s->origin = dc_ds_read_source(dc_json_at(s->dv, "spec.source"), dc_namespace(s->dv));
-        s->cloned = find_cloned(v, &s->origin, o);
+        s->cloned = find_clone_source(v, &s->origin, o);
         return;
     }
     o->reference.state = resolve_reference(v, s, &now);
-    s->cloned = find_cloned(v, &now, o);
+    s->cloned = find_clone_source(v, &now, o);
     if (!s->source) {
         if (o->reference.state == DC_DV_REFERENCE_KNOWN)
             s->origin = now;
@@ -348,7 +348,7 @@ static void observe_cache(struct dc_view *v, struct dc_dv_observation *s)
  */
 static uint64_t find_snapshot_size(struct dc_view *v, const json_t *snapshot)
 {
-    const char *noted = dc_json_annotation(snapshot, DC_DV_NOTE_SOURCE_SIZE);
+    const char *noted = dc_json_annotation(snapshot, DC_DV_ANNOTATION_SOURCE_SIZE);
     uint64_t bytes;
 
     if (noted && dc_parse_quantity(noted, &bytes) && bytes > 0)
@@ -373,8 +373,9 @@ static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
         dc_json_quantity(origin, snapshot ? "status.restoreSize" : "status.capacity.storage");
     if (ret->bytes == 0 && snapshot)
         ret->bytes = find_snapshot_size(v, origin);
-    ret->untold = ret->bytes == 0 && snapshot && dc_json_bool(origin, "status.readyToUse");
-    const char *mode = snapshot ? dc_json_annotation(origin, DC_DV_NOTE_SOURCE_MODE)
+    ret->size_unreported =
+        ret->bytes == 0 && snapshot && dc_json_bool(origin, "status.readyToUse");
+    const char *mode = snapshot ? dc_json_annotation(origin, DC_DV_ANNOTATION_SOURCE_MODE)
                                 : dc_json_str(origin, "spec.volumeMode");
     ret->block = mode && strcmp(mode, "Block") == 0;
     ret->files = mode && strcmp(mode, "Filesystem") == 0;
@@ -394,7 +395,8 @@ static enum dc_dv_size observe_image(const json_t *import, struct dc_dv_defaults
     ret->bytes = bytes > 0 ? (uint64_t)bytes : 0;
     if (ret->bytes > 0)
         return DC_DV_SIZE_KNOWN;
-    return dc_json_text_is(probed, "status", "True") ? DC_DV_SIZE_UNTOLD : DC_DV_SIZE_ASKED;
+    return dc_json_text_is(probed, "status", "True") ? DC_DV_SIZE_UNREPORTED
+                                                     : DC_DV_SIZE_PROBING;
 }
 
 static enum dc_dv_size observe_size(struct dc_view *v, struct dc_dv_observation *s)
@@ -405,20 +407,20 @@ static enum dc_dv_size observe_size(struct dc_view *v, struct dc_dv_observation 
         observe_origin(v, &s->origin, &s->defaults);
     if (s->claim || dc_dv_has_size(s->dv))
         return DC_DV_SIZE_KNOWN;
-    if (clones && s->defaults.untold)
-        return DC_DV_SIZE_UNTOLD;
+    if (clones && s->defaults.size_unreported)
+        return DC_DV_SIZE_UNREPORTED;
     if (clones)
         return s->defaults.bytes > 0 ? DC_DV_SIZE_KNOWN : DC_DV_SIZE_OF_ORIGIN;
     return observe_image(s->source, &s->defaults);
 }
 
 /* Before the PVC exists, report a failed size probe as if it were a Population's error. */
-static void observe_problem(const json_t *import, struct dc_dv_observed *o)
+static void observe_probe_error(const json_t *import, struct dc_dv_observed *o)
 {
     const json_t *probed =
         dc_json_find(dc_json_at(import, "status.conditions"), "type", "Probed");
 
-    if (o->size != DC_DV_SIZE_ASKED || !dc_json_text_is(probed, "status", "False"))
+    if (o->size != DC_DV_SIZE_PROBING || !dc_json_text_is(probed, "status", "False"))
         return;
     observe_error(dc_json_at(import, "status.error"), probed, o);
     o->population.phase =
@@ -432,7 +434,7 @@ static void observe_problem(const json_t *import, struct dc_dv_observed *o)
  * Reset the remembered phase and retries when the PVC is deleted or replaced. Keep those from
  * before the first PVC existed.
  */
-static void note_claim(const json_t *dv, const json_t *claim, struct dc_dv_state *state)
+static void track_pvc(const json_t *dv, const json_t *claim, struct dc_dv_state *state)
 {
     if (!state->observed)
         state->before = dc_dv_step_of(dc_json_text_or_empty(dv, "status.phase"));
@@ -469,7 +471,8 @@ static void observe_state(const struct dc_view *v, struct dc_dv_state *state,
  * missing, or else NULL. Modes are immutable, and nothing can be populated without the driver,
  * so it is better to wait.
  */
-static const char *find_untold_class(struct dc_view *v, const struct dc_dv_observation *s)
+static const char *find_class_without_modes(struct dc_view *v,
+                                            const struct dc_dv_observation *s)
 {
     const json_t *class = s->defaults.storage.class;
 
@@ -491,7 +494,7 @@ void dc_dv_observe(struct dc_view *v, const json_t *dv, struct dc_dv_state *stat
     o->source = dc_dv_source(dv);
     o->member = dc_dv_import_member(dv);
     o->deleting = dc_json_is_deleting(dv);
-    o->pre_populated = dc_json_annotation(dv, DC_NOTE_CDI_PRE_POPULATED) != NULL;
+    o->pre_populated = dc_json_annotation(dv, DC_ANNOTATION_CDI_PRE_POPULATED) != NULL;
     o->lacks_finalizer = !dc_kube_has_finalizer(dv, DC_DATAVOLUME_FINALIZER);
     o->source_given = dc_dv_given_source(dv) != NULL;
     if (!o->source_given)
@@ -514,15 +517,15 @@ void dc_dv_observe(struct dc_view *v, const json_t *dv, struct dc_dv_state *stat
         observe_cache(v, ret);
         o->size = observe_size(v, ret);
         o->lacks_class = dc_dv_lacks_class(dv, &ret->defaults);
-        o->untold_by = find_untold_class(v, ret);
+        o->class_without_modes = find_class_without_modes(v, ret);
     }
     observe_claim(v, dv, ret->claim, o);
 
     const json_t *population = find_population(v, ret->claim);
     observe_population(population, o);
     observe_data(v, ret);
-    observe_notes(population, ret);
-    observe_problem(ret->source, o);
-    note_claim(dv, ret->claim, state);
+    observe_missing_metadata(population, ret);
+    observe_probe_error(ret->source, o);
+    track_pvc(dv, ret->claim, state);
     observe_state(v, state, o);
 }

@@ -69,7 +69,7 @@ static bool lacks_origin(const struct dc_dv_observed *o)
 
 static bool is_filled(const struct dc_dv_observed *o)
 {
-    return o->claim.bound && !o->claim.unproven;
+    return o->claim.bound && !o->claim.unverified;
 }
 
 /*
@@ -93,8 +93,8 @@ static enum dc_dv_action plan_new_claim(const struct dc_dv_observed *o)
      */
     if (o->reference.state == DC_DV_REFERENCE_CHANGED && o->refusal.kind != DC_DV_ACCEPTED)
         return DC_DV_DELETE_SOURCE;
-    if (lacks_origin(o) || o->size == DC_DV_SIZE_OF_ORIGIN || o->size == DC_DV_SIZE_UNTOLD ||
-        o->lacks_class || o->untold_by)
+    if (lacks_origin(o) || o->size == DC_DV_SIZE_OF_ORIGIN ||
+        o->size == DC_DV_SIZE_UNREPORTED || o->lacks_class || o->class_without_modes)
         return o->lacks_labels && o->origin_local ? DC_DV_LABEL : DC_DV_REST;
     if (!o->source_exists && !o->source_given)
         return DC_DV_CREATE_SOURCE;
@@ -119,7 +119,7 @@ static enum dc_dv_action plan_action(const struct dc_dv_observed *o)
             return DC_DV_ADD_FINALIZER;
         if (o->lacks_labels && may_read_source(o))
             return DC_DV_LABEL;
-        if (is_filled(o) && o->lacks_notes)
+        if (is_filled(o) && o->lacks_annotations)
             return DC_DV_ANNOTATE;
         return is_filled(o) && !o->claim.held && o->source_exists && !o->source_stays
                    ? DC_DV_DELETE_SOURCE
@@ -136,13 +136,13 @@ static enum dc_dv_action plan_action(const struct dc_dv_observed *o)
 static bool lacks_size(const struct dc_dv_observed *o)
 {
     return o->claim.owner == DC_DV_NO_CLAIM && !o->pre_populated &&
-           (o->size == DC_DV_SIZE_OF_ORIGIN || o->size == DC_DV_SIZE_UNTOLD);
+           (o->size == DC_DV_SIZE_OF_ORIGIN || o->size == DC_DV_SIZE_UNREPORTED);
 }
 
 static bool lacks_modes(const struct dc_dv_observed *o)
 {
     return o->claim.owner == DC_DV_NO_CLAIM && !o->pre_populated &&
-           (o->lacks_class || o->untold_by);
+           (o->lacks_class || o->class_without_modes);
 }
 
 /*
@@ -222,7 +222,7 @@ static enum dc_dv_step plan_step(const struct dc_dv_observed *o)
 {
     enum dc_dv_step step;
 
-    if (lacks_size(o) && o->size == DC_DV_SIZE_UNTOLD)
+    if (lacks_size(o) && o->size == DC_DV_SIZE_UNREPORTED)
         return DC_DV_FAILED;
     if (o->claim.owner == DC_DV_NO_CLAIM && !is_mirrored(o))
         return o->before <= DC_DV_RUNNING ? o->before : DC_DV_PENDING;
@@ -253,12 +253,12 @@ __attribute__((format(printf, 4, 5))) static void set_condition(struct dc_dv_con
 
 static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_condition *c)
 {
-    if (lacks_modes(o) && o->untold_by)
+    if (lacks_modes(o) && o->class_without_modes)
         set_condition(
             c, false, "ErrClaimNotValid",
             "StorageProfile %s provides no accessModes for this PVC, and the provisioner of "
             "the class has no CSIDriver object: set spec.claimPropertySets in the profile",
-            o->untold_by);
+            o->class_without_modes);
     else if (lacks_modes(o))
         set_condition(
             c, false, "ErrClaimNotValid",
@@ -288,7 +288,7 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
                       o->reference.state == DC_DV_REFERENCE_WAITS ? "DataSourceNotReady"
                                                                   : "DataSourceNotAllowed",
                       "%s", o->reference.message);
-    else if (lacks_size(o) && o->size == DC_DV_SIZE_UNTOLD)
+    else if (lacks_size(o) && o->size == DC_DV_SIZE_UNREPORTED)
         set_condition(
             c, false, "ErrClaimNotValid",
             "%s; create the DataVolume again with spec.storage.resources.requests.storage",

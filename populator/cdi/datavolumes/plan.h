@@ -45,9 +45,9 @@ enum dc_dv_step {
 /* Whether the size of the new PVC is known. */
 enum dc_dv_size {
     DC_DV_SIZE_KNOWN,
-    DC_DV_SIZE_OF_ORIGIN, /* Waiting for the clone's source, which determines the size. */
-    DC_DV_SIZE_ASKED,     /* The image has not been probed yet. */
-    DC_DV_SIZE_UNTOLD,    /* The image or snapshot does not report its size. */
+    DC_DV_SIZE_OF_ORIGIN,  /* Waiting for the clone's source, which determines the size. */
+    DC_DV_SIZE_PROBING,    /* The image has not been probed yet. */
+    DC_DV_SIZE_UNREPORTED, /* The image or snapshot does not report its size. */
 };
 
 /* The state of resolving spec.sourceRef, before the PVC exists. */
@@ -77,16 +77,16 @@ struct dc_dv_observed {
     enum dc_dv_size size;
     /* Name of the PVC or snapshot to clone if it does not exist, or else NULL. */
     const char *missing;
-    bool missing_snapshot; /* The missing source is a snapshot, not a PVC. */
-    bool origin_broken;    /* The clone's source exists, but will never become usable. */
-    bool origin_local;     /* The clone's source is in the same namespace. */
-    bool lacks_notes;      /* The DataVolume lacks annotations that CDI's clients expect. */
+    bool missing_snapshot;  /* The missing source is a snapshot, not a PVC. */
+    bool origin_broken;     /* The clone's source exists, but will never become usable. */
+    bool origin_local;      /* The clone's source is in the same namespace. */
+    bool lacks_annotations; /* The DataVolume lacks annotations that CDI's clients expect. */
     bool lacks_labels; /* The DataVolume lacks labels that KubeVirt needs to create the VM. */
     /* The DataVolume lacks the finalizer described in pvc_protection.c. */
     bool lacks_finalizer;
     bool lacks_class; /* The StorageClass that should supply the PVC's modes does not exist. */
     /* A StorageClass whose StorageProfile does not supply modes yet, or NULL. */
-    const char *untold_by;
+    const char *class_without_modes;
     struct {
         enum dc_dv_reference state;
         const char *message; /* Why sourceRef is unresolved or forbidden. */
@@ -95,7 +95,7 @@ struct dc_dv_observed {
     struct {
         enum dc_dv_owner owner;
         bool deleting, bound, lost;
-        bool unproven; /* The PVC is bound, but not known to be populated. */
+        bool unverified; /* The PVC is bound, but not known to be populated. */
         /* The PVC is bound to an unpopulated volume. `population` has the error. */
         bool unfilled;
         bool held; /* The PVC still has our finalizer, so populating has not finished. */

@@ -22,14 +22,14 @@
 
 enum { READ_CRD = 1, READ_CLAIM };
 
-static bool is_held(const json_t *dv)
+static bool has_our_finalizer(const json_t *dv)
 {
     return dc_kube_has_finalizer(dv, DC_DATAVOLUME_FINALIZER);
 }
 
 static bool is_to_be_released(const struct dc_runtime_config *config, const json_t *dv)
 {
-    return is_held(dv) && (dc_json_is_deleting(dv) || config->release);
+    return has_our_finalizer(dv) && (dc_json_is_deleting(dv) || config->release);
 }
 
 static void release_datavolume(struct dc_view *v, const json_t *dv, void *state,
@@ -45,7 +45,7 @@ static void release_datavolume(struct dc_view *v, const json_t *dv, void *state,
 
     (void)state;
     if (!dc_json_is_deleting(dv)) {
-        dc_merge(out, DC_KUBE_DATAVOLUME, dv, dc_dv_leave_make(dv));
+        dc_merge(out, DC_KUBE_DATAVOLUME, dv, dc_dv_make_orphan_patch(dv));
     } else if (!a || (!found && a->answer != DC_KUBE_NOT_FOUND)) {
         out->step = READ_CRD;
         dc_add_request(out, &read_crd, NULL);
@@ -65,15 +65,15 @@ struct context {
     struct dc_runtime *runtime;
 };
 
-static void add_held_key(const json_t *dv, struct dc_keys *ret)
+static void add_finalizer_key(const json_t *dv, struct dc_keys *ret)
 {
-    dc_keys_add(ret, NULL, is_held(dv) ? "held" : NULL);
+    dc_keys_add(ret, NULL, has_our_finalizer(dv) ? "held" : NULL);
 }
 
-static void count_held(struct dc_view *v, const json_t *none, void *state,
-                       struct dc_outcome *out)
+static void count_finalizers(struct dc_view *v, const json_t *none, void *state,
+                             struct dc_outcome *out)
 {
-    static const struct dc_index held = {DC_KUBE_DATAVOLUME, add_held_key};
+    static const struct dc_index held = {DC_KUBE_DATAVOLUME, add_finalizer_key};
     const struct context *c = v->context;
 
     (void)none, (void)state;
@@ -102,7 +102,7 @@ static const struct dc_reconciler datavolumes = {
     .log_key = "datavolume",
     .reconcile = release_datavolume,
 };
-static const struct dc_reconciler count = {.single = true, .reconcile = count_held};
+static const struct dc_reconciler count = {.single = true, .reconcile = count_finalizers};
 
 static const struct dc_reconciler *const reconcilers[] = {&datavolumes, &count};
 static const enum dc_kube_kind kinds[] = {DC_KUBE_DATAVOLUME};

@@ -11,7 +11,7 @@
 #include "runtime/gitops_markers.h"
 #include "spec/spec.h"
 
-#define NOTE_CHECK DC_DV_PREFIX "storage.checkStaticVolume"
+#define ANNOTATION_CHECK_STATIC DC_DV_PREFIX "storage.checkStaticVolume"
 
 /* Index the PVs that are reserved but were never bound, whose claimRef has no UID. */
 static void add_reserved_key(const json_t *volume, struct dc_keys *ret)
@@ -23,7 +23,7 @@ static void add_reserved_key(const json_t *volume, struct dc_keys *ret)
                     dc_json_text_or_empty(ref, "name"));
 }
 
-static const json_t *find_wishes(const json_t *dv)
+static const json_t *get_claim_spec(const json_t *dv)
 {
     const json_t *pvc = dc_json_at(dv, "spec.pvc");
 
@@ -35,7 +35,7 @@ static const json_t *find_wishes(const json_t *dv)
  */
 static bool has_mode(const json_t *dv, const json_t *volume)
 {
-    const char *mode = dc_json_text_or_empty(find_wishes(dv), "volumeMode");
+    const char *mode = dc_json_text_or_empty(get_claim_spec(dv), "volumeMode");
 
     if (!mode[0] &&
         (dc_json_at(dv, "spec.pvc") || dc_json_text_is(dv, "spec.contentType", "archive")))
@@ -46,13 +46,13 @@ static bool has_mode(const json_t *dv, const json_t *volume)
 
 static bool is_suitable(const json_t *dv, const json_t *volume)
 {
-    const json_t *wishes = find_wishes(dv), *access;
+    const json_t *wishes = get_claim_spec(dv), *access;
     const char *class = dc_json_text_or_empty(wishes, "storageClassName");
     size_t i;
 
     json_array_foreach (json_object_get(wishes, "accessModes"), i, access)
-        if (!dc_json_texts_have(dc_json_at(volume, "spec.accessModes"),
-                                json_string_value(access)))
+        if (!dc_json_strings_contain(dc_json_at(volume, "spec.accessModes"),
+                                     json_string_value(access)))
             return false;
     return has_mode(dv, volume) &&
            (!class[0] || dc_json_text_is(volume, "spec.storageClassName", class)) &&
@@ -66,7 +66,7 @@ const json_t *dc_dv_find_static_volume(struct dc_view *v, const json_t *dv)
     const json_t *volume;
     size_t i;
 
-    if (!dc_json_annotation(dv, NOTE_CHECK))
+    if (!dc_json_annotation(dv, ANNOTATION_CHECK_STATIC))
         return NULL;
     const json_t *volumes = dc_view_find(v, &reserved, dc_namespace(dv), dc_name(dv));
     json_array_foreach (volumes, i, volume)
@@ -77,8 +77,8 @@ const json_t *dc_dv_find_static_volume(struct dc_view *v, const json_t *dv)
 
 static json_t *make_spec(const json_t *dv, const json_t *volume)
 {
-    json_t *access = json_object_get(find_wishes(dv), "accessModes");
-    json_t *size = dc_json_at(find_wishes(dv), "resources.requests.storage");
+    json_t *access = json_object_get(get_claim_spec(dv), "accessModes");
+    json_t *size = dc_json_at(get_claim_spec(dv), "resources.requests.storage");
 
     return json_pack(
         "{ss ss sO* sO* sO s{s{sO}}}", "volumeName", dc_name(volume), "storageClassName",
@@ -93,15 +93,16 @@ static json_t *make_spec(const json_t *dv, const json_t *volume)
 json_t *dc_dv_static_claim_make(const json_t *dv, const json_t *volume)
 {
     const char *content = dc_json_str(dv, "spec.contentType");
-    dc_autojson json_t *notes = json_deep_copy(dc_json_at(dv, "metadata.annotations"));
+    dc_autojson json_t *annotations = json_deep_copy(dc_json_at(dv, "metadata.annotations"));
 
-    if (!dc_json_put(notes, DC_NOTE_CDI_POPULATED_FOR, json_string(dc_name(dv))) ||
-        !dc_json_put(notes, DC_NOTE_CDI_CONTENT, json_string(content ? content : "kubevirt")))
+    if (!dc_json_put(annotations, DC_ANNOTATION_CDI_POPULATED_FOR, json_string(dc_name(dv))) ||
+        !dc_json_put(annotations, DC_ANNOTATION_CDI_CONTENT,
+                     json_string(content ? content : "kubevirt")))
         return NULL;
     return dc_remove_prune_marks(dc_object_new(
         DC_KUBE_PVC, dc_namespace(dv), dc_name(dv),
         json_pack("{s{so* sO s[o]} so}", "metadata", "labels",
-                  json_deep_copy(dc_json_at(dv, "metadata.labels")), "annotations", notes,
+                  json_deep_copy(dc_json_at(dv, "metadata.labels")), "annotations", annotations,
                   "ownerReferences", dc_owner_ref(DC_KUBE_DATAVOLUME, dv, false), "spec",
                   make_spec(dv, volume))));
 }

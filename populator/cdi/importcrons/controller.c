@@ -17,10 +17,10 @@
 /* How long a newly created poll Import may take to appear in the cache. */
 #define POLL_SEEN_MS 2000
 /* RBAC is not watched, so a missing permission is checked again after this time. */
-#define RIGHT_AGAIN_MS 30000
+#define PERMISSION_RETRY_MS 30000
 
 /* The view->step for a permission check. All other steps are values of enum dc_ic_action. */
-#define ASK_RIGHTS (-1)
+#define CHECK_PERMISSIONS (-1)
 
 struct context {
     struct dc_family *outdated;
@@ -41,7 +41,8 @@ struct state {
 static void announce_action(int action, const char *image, const json_t *answer,
                             struct dc_outcome *out)
 {
-    if (action == DC_IC_CREATE_IMAGE && dc_json_annotation(answer, DC_IC_NOTE_CLONED_FROM))
+    if (action == DC_IC_CREATE_IMAGE &&
+        dc_json_annotation(answer, DC_IC_ANNOTATION_CLONED_FROM))
         dc_add_event(out, DC_KUBE_NORMAL, "ImportStarted",
                      "image %s: a stored version is cloned", image);
     else if (action == DC_IC_CREATE_IMAGE)
@@ -58,7 +59,7 @@ static void announce_action(int action, const char *image, const json_t *answer,
  * Returns the buffer that stores this action's error for the status, or NULL if the error is
  * only logged.
  */
-static char *find_refusal(int action, struct dc_ic_memory *m)
+static char *get_error_buffer(int action, struct dc_ic_memory *m)
 {
     if (action == DC_IC_START_POLL)
         return m->poll_problem;
@@ -74,11 +75,12 @@ static char *find_refusal(int action, struct dc_ic_memory *m)
     return NULL;
 }
 
-static void note_answer(const struct dc_view *v, struct state *state, struct dc_outcome *out)
+static void handle_response(const struct dc_view *v, struct state *state,
+                            struct dc_outcome *out)
 {
     const struct dc_answer *a = &v->answers[0];
     struct dc_ic_memory *m = &state->memory;
-    char *refusal = find_refusal(v->step, m);
+    char *refusal = get_error_buffer(v->step, m);
 
     if (refusal)
         m->poll_gives_way =
@@ -95,20 +97,20 @@ static void note_answer(const struct dc_view *v, struct state *state, struct dc_
 /* The result of a permission check. It is valid only for the image created right after it. */
 enum right { RIGHT_UNKNOWN, RIGHT_GRANTED, RIGHT_LACKING };
 
-static enum right read_right(const struct dc_view *v, const json_t *cron)
+static enum right read_access_review(const struct dc_view *v, const json_t *cron)
 {
     size_t lacking = 0;
 
     if (!dc_ic_foreign_namespace(cron))
         return RIGHT_GRANTED;
-    for (size_t i = 0; v->step == ASK_RIGHTS && i < v->n_answers; i++) {
+    for (size_t i = 0; v->step == CHECK_PERMISSIONS && i < v->n_answers; i++) {
         if (v->answers[i].answer != DC_KUBE_DONE)
             continue;
         if (dc_json_bool(v->answers[i].body, "status.allowed"))
             return RIGHT_GRANTED;
         lacking++;
     }
-    return lacking == DC_IC_RIGHTS ? RIGHT_LACKING : RIGHT_UNKNOWN;
+    return lacking == DC_IC_PERMISSIONS ? RIGHT_LACKING : RIGHT_UNKNOWN;
 }
 
 /* --- Actions --- */
@@ -135,27 +137,27 @@ static void start_poll(const struct dc_view *v, const struct dc_ic_observation *
                       json_pack("{ss sI}", "cron", v->key, "ms", (json_int_t)v->now_ms));
     c->polled_ms = v->now_ms;
     memory->polled_s = s->observed.now_s;
-    dc_create(out, DC_KUBE_IMPORT, dc_ic_poll_make(s->cron));
+    dc_create(out, DC_KUBE_IMPORT, dc_ic_build_poll(s->cron));
 }
 
 /*
  * The reviews are sent as dry runs, so that their success does not reset the backoff for a
  * rejected image.
  */
-static void ask_rights(const json_t *cron, struct dc_outcome *out)
+static void request_access_reviews(const json_t *cron, struct dc_outcome *out)
 {
     static const struct dc_kube_request review = {
         .verb = DC_KUBE_CREATE, .ref = {.kind = DC_KUBE_SUBJECTACCESSREVIEW}, .dry_run = true};
 
-    out->step = ASK_RIGHTS;
-    for (enum dc_ic_right right = 0; right < DC_IC_RIGHTS; right++)
-        dc_add_request(out, &review, dc_ic_right_make(cron, right));
+    out->step = CHECK_PERMISSIONS;
+    for (enum dc_ic_permission right = 0; right < DC_IC_PERMISSIONS; right++)
+        dc_add_request(out, &review, dc_ic_build_access_review(cron, right));
 }
 
 static json_t *make_image(const struct dc_ic_observation *s, const char *now)
 {
-    json_t *image = dc_ic_image_fit(dc_ic_image_make(s->cron, s->image, s->digest, now),
-                                    s->storage.profile);
+    json_t *image = dc_ic_apply_profile_access_mode(
+        dc_ic_build_image(s->cron, s->image, s->digest, now), s->storage.profile);
 
     return s->origin ? dc_ic_image_set_origin(image, s->origin) : image;
 }
@@ -163,12 +165,12 @@ static json_t *make_image(const struct dc_ic_observation *s, const char *now)
 static void create_image(const struct dc_view *v, const struct dc_ic_observation *s,
                          const char *now, struct dc_outcome *out)
 {
-    switch (s->origin ? RIGHT_GRANTED : read_right(v, s->cron)) {
+    switch (s->origin ? RIGHT_GRANTED : read_access_review(v, s->cron)) {
     case RIGHT_UNKNOWN:
-        ask_rights(s->cron, out);
+        request_access_reviews(s->cron, out);
         break;
     case RIGHT_LACKING:
-        dc_wake_in(out, RIGHT_AGAIN_MS);
+        dc_wake_in(out, PERMISSION_RETRY_MS);
         break;
     case RIGHT_GRANTED:
         dc_create(out, DC_KUBE_DATAVOLUME, make_image(s, now));
@@ -186,7 +188,7 @@ static void delete_image(const json_t *cron, enum dc_kube_kind kind, const json_
     /* A failed import or a snapshot's PVC may be from an earlier DataImportCron. */
     const char *owner = is_redundant ? dc_json_label(image, DC_DS_LABEL_CRON) : dc_name(cron);
 
-    dc_destroy_unchanged(out, kind, image, dc_retention(cron, DC_DS_LABEL_CRON, owner));
+    dc_destroy_unchanged(out, kind, image, dc_labelled_by(cron, DC_DS_LABEL_CRON, owner));
 }
 
 static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
@@ -204,35 +206,36 @@ static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
     (void)snprintf(state->image, sizeof state->image, "%s", name);
     out->step = (int)plan->action;
     switch (plan->action) {
-    case DC_IC_REST:
+    case DC_IC_NO_ACTION:
         break;
     case DC_IC_START_POLL:
         start_poll(v, s, &state->memory, out);
         break;
     case DC_IC_WRITE_DIGEST:
         dc_merge(out, DC_KUBE_IMPORTCRON, s->cron,
-                 dc_ic_note_patch(s->found, plan->next_poll_s));
+                 dc_ic_build_digest_patch(s->found, plan->next_poll_s));
         break;
     case DC_IC_END_POLL:
         dc_delete(out, DC_KUBE_IMPORT, s->poll);
         break;
     case DC_IC_CREATE_DATASOURCE:
         dc_create(out, DC_KUBE_DATASOURCE,
-                  dc_ic_datasource_make(s->cron, o->has_image && o->image.step == DC_IC_COMPLETE
-                                                     ? &o->image
-                                                     : &nothing));
+                  dc_ic_build_datasource(
+                      s->cron,
+                      o->has_image && o->image.step == DC_IC_COMPLETE ? &o->image : &nothing));
         break;
     case DC_IC_CREATE_IMAGE:
         create_image(v, s, now, out);
         break;
     case DC_IC_CREATE_SNAPSHOT:
         dc_create(out, DC_KUBE_SNAPSHOT,
-                  dc_ic_snapshot_make(s->cron, name, dc_view_get(v, DC_KUBE_PVC, ns, name),
-                                      dc_ic_snapshot_class(s->storage.profile), now));
+                  dc_ic_build_snapshot(s->cron, name, dc_view_get(v, DC_KUBE_PVC, ns, name),
+                                       dc_ic_snapshot_class(s->storage.profile), now));
         break;
     case DC_IC_TOUCH_IMAGE:
-        dc_merge(out, kind, image,
-                 json_pack("{s{s{ss}}}", "metadata", "annotations", DC_IC_NOTE_USED, now));
+        dc_merge(
+            out, kind, image,
+            json_pack("{s{s{ss}}}", "metadata", "annotations", DC_IC_ANNOTATION_LAST_USE, now));
         break;
     case DC_IC_MOVE_DATASOURCE:
         dc_merge(out, DC_KUBE_DATASOURCE, s->datasource,
@@ -273,26 +276,27 @@ static void reconcile_cron(struct dc_view *v, const json_t *cron, void *memory,
     if (dc_json_is_deleting(cron)) /* Garbage collection deletes the owned objects. */
         return;
     if (v->n_answers > 0)
-        note_answer(v, state, out);
-    if (read_right(v, cron) == RIGHT_LACKING) {
-        dc_ic_right_describe(cron, state->memory.refusal, sizeof state->memory.refusal);
+        handle_response(v, state, out);
+    if (read_access_review(v, cron) == RIGHT_LACKING) {
+        dc_ic_describe_missing_permission(cron, state->memory.refusal,
+                                          sizeof state->memory.refusal);
         state->memory.poll_gives_way = false;
     }
     dc_ic_observe(v, cron, &state->memory, &s);
     dc_ic_plan_next(&s.observed, &plan);
-    if (plan.action == DC_IC_REST)
+    if (plan.action == DC_IC_NO_ACTION)
         state->memory.removal_refusal[0] = '\0';
 
     state->outdated = dc_series_of(c->outdated, dc_namespace(cron), dc_name(cron), "false");
     dc_series_set(state->outdated, !plan.up_to_date.is);
-    dc_set_status(out, dc_ic_status_make(&s.observed, &plan, cron, v->now));
+    dc_set_status(out, dc_ic_build_status(&s.observed, &plan, cron, v->now));
     out->is_failing = plan.warning || s.observed.datasource.refusal;
     /* Warn only once the status is stored, so that a failed update does not lose the event. */
     if (dc_status_is_stored(cron, out->status))
         add_warning(&plan, state, out);
     add_action(v, &s, &plan, state, out);
     /* Wait at least a second, since due times have that resolution. */
-    if (plan.action == DC_IC_REST && plan.wake_s != DC_SCHEDULE_NEVER)
+    if (plan.action == DC_IC_NO_ACTION && plan.wake_s != DC_SCHEDULE_NEVER)
         dc_wake_in(out, (uint64_t)DC_MAX(plan.wake_s - s.observed.now_s, 1) * 1000);
 }
 

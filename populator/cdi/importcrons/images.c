@@ -18,7 +18,7 @@
 
 static enum dc_ic_obstacle find_obstacle(struct dc_view *v, const json_t *dv)
 {
-    const char *origin = dc_json_annotation(dv, DC_IC_NOTE_CLONED_FROM);
+    const char *origin = dc_json_annotation(dv, DC_IC_ANNOTATION_CLONED_FROM);
     const json_t *import = json_array_get(dc_view_owned(v, DC_KUBE_IMPORT, dv), 0);
 
     if (dc_json_find(dc_json_at(import, "status.conditions"), "reason", DC_VERSION_UNAVAILABLE))
@@ -41,24 +41,24 @@ static void observe_datavolume(struct dc_view *v, const json_t *image, struct dc
     const json_t *running =
         dc_json_find(dc_json_at(image, "status.conditions"), "type", "Running");
     const char *reason = dc_json_text_or_empty(running, "reason");
-    const char *used = dc_json_annotation(image, DC_IC_NOTE_USED);
+    const char *used = dc_json_annotation(image, DC_IC_ANNOTATION_LAST_USE);
 
     *ret = (struct dc_ic_image){.name = dc_name(image),
                                 .used = used ? used : "",
                                 .problem = "",
                                 .step = DC_IC_WAITING,
                                 .deleting = dc_json_is_deleting(image)};
-    if (strcmp(phase, "Succeeded") == 0 && dc_claim_data_see(v, claim) != DC_DATA_MISSING) {
+    if (strcmp(phase, "Succeeded") == 0 && dc_observe_claim_data(v, claim) != DC_DATA_MISSING) {
         ret->step = DC_IC_COMPLETE;
         return;
     }
     ret->obstacle = find_obstacle(v, image);
     ret->may_have_data = dc_json_text_is(claim, "status.phase", "Bound") ||
-                         dc_json_annotation(image, DC_NOTE_CDI_PRE_POPULATED);
+                         dc_json_annotation(image, DC_ANNOTATION_CDI_PRE_POPULATED);
     if (strcmp(phase, "Failed") == 0 || strcmp(reason, "Error") == 0 ||
         strcmp(reason, "ImagePullFailed") == 0) {
         ret->step = DC_IC_FAILED;
-        if (strcmp(phase, "Failed") == 0 && dc_json_annotation(image, DC_NOTE_CHECKSUM))
+        if (strcmp(phase, "Failed") == 0 && dc_json_annotation(image, DC_ANNOTATION_CHECKSUM))
             ret->rejected_s = dc_ic_created_s(image);
         ret->problem = dc_json_text_or_empty(running, "message");
     } else if (strstr(phase, "InProgress")) {
@@ -68,7 +68,7 @@ static void observe_datavolume(struct dc_view *v, const json_t *image, struct dc
 
 static void observe_snapshot(const json_t *snapshot, struct dc_ic_image *ret)
 {
-    const char *used = dc_json_annotation(snapshot, DC_IC_NOTE_USED);
+    const char *used = dc_json_annotation(snapshot, DC_IC_ANNOTATION_LAST_USE);
     bool ready = dc_json_bool(snapshot, "status.readyToUse");
     /* A snapshot that already exists in the storage system can report a temporary error. */
     bool was_never_taken = dc_json_at(snapshot, "status.error") &&
@@ -86,8 +86,8 @@ static void observe_snapshot(const json_t *snapshot, struct dc_ic_image *ret)
 
 static void observe_lone_claim(struct dc_view *v, const json_t *claim, struct dc_ic_image *ret)
 {
-    const char *used = dc_json_annotation(claim, DC_IC_NOTE_USED);
-    enum dc_claim_data data = dc_claim_data_see(v, claim);
+    const char *used = dc_json_annotation(claim, DC_IC_ANNOTATION_LAST_USE);
+    enum dc_claim_data data = dc_observe_claim_data(v, claim);
 
     *ret = (struct dc_ic_image){
         .name = dc_name(claim),
@@ -95,10 +95,10 @@ static void observe_lone_claim(struct dc_view *v, const json_t *claim, struct dc
         .problem = data == DC_DATA_MISSING
                        ? "the PVC is bound to a volume that was not populated from its source"
                        : "",
-        .step = data == DC_DATA_THERE     ? DC_IC_COMPLETE
+        .step = data == DC_DATA_PRESENT   ? DC_IC_COMPLETE
                 : data == DC_DATA_MISSING ? DC_IC_FAILED
                                           : DC_IC_WAITING,
-        .may_have_data = data != DC_DATA_THERE && dc_json_str(claim, "spec.volumeName"),
+        .may_have_data = data != DC_DATA_PRESENT && dc_json_str(claim, "spec.volumeName"),
         .deleting = dc_json_is_deleting(claim)};
 }
 
@@ -140,7 +140,7 @@ const json_t *dc_ic_find_image(struct dc_view *v, const char *ns, const char *na
  * Returns true if the snapshot was taken of this DataVolume or PVC, rather than an earlier one
  * of the same name.
  */
-static bool is_taken_of(const json_t *snapshot, const json_t *dv)
+static bool is_snapshot_of(const json_t *snapshot, const json_t *dv)
 {
     const char *of = dc_json_str(snapshot, "spec.source.persistentVolumeClaimName");
 
@@ -150,7 +150,7 @@ static bool is_taken_of(const json_t *snapshot, const json_t *dv)
 
 static bool is_restored_from(const json_t *object, const json_t *snapshot)
 {
-    const char *origin = dc_json_annotation(object, DC_IC_NOTE_CLONED_FROM);
+    const char *origin = dc_json_annotation(object, DC_IC_ANNOTATION_CLONED_FROM);
 
     return origin && strcmp(origin, dc_uid(snapshot)) == 0;
 }
@@ -160,7 +160,7 @@ static bool has_data_of_snapshot(const json_t *claim, const json_t *snapshot)
 {
     return claim && (is_restored_from(claim, snapshot) ||
                      (dc_json_at(snapshot, "spec.source.persistentVolumeClaimName") &&
-                      is_taken_of(snapshot, claim)));
+                      is_snapshot_of(snapshot, claim)));
 }
 
 /* The PV decides, because the StorageClass may have been recreated for another driver. */
@@ -186,7 +186,7 @@ bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
         observe_snapshot(image, ret);
         /* The DataVolume counts only if it has the same data as the snapshot. */
         ret->has_claim = dv && !dc_json_is_deleting(dv) &&
-                         (is_taken_of(snapshot, dv) || is_restored_from(dv, snapshot));
+                         (is_snapshot_of(snapshot, dv) || is_restored_from(dv, snapshot));
         ret->needs_claim = ret->has_claim && !is_restored_from(dv, snapshot) &&
                            !snapshots_outlive_claim(v, dc_view_get(v, DC_KUBE_PVC, ns, name));
         return true;
@@ -223,7 +223,7 @@ bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *i
 static const char *class_of(struct dc_view *v, const char *ns, const char *name)
 {
     const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
-    const char *noted = dc_json_annotation(snapshot, DC_IC_NOTE_CLASS);
+    const char *noted = dc_json_annotation(snapshot, DC_IC_ANNOTATION_CLASS);
     const char *class =
         noted ? noted : dc_claim_class_name(v, dc_view_get(v, DC_KUBE_PVC, ns, name));
 

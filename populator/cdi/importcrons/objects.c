@@ -44,7 +44,7 @@ static json_t *make_owner(const json_t *cron)
  * Returns ownerReferences if retentionPolicy is None, or NULL so that the object outlives the
  * DataImportCron.
  */
-static json_t *make_owner_of_kept(const json_t *cron)
+static json_t *build_owner_unless_retained(const json_t *cron)
 {
     return dc_json_text_is(cron, "spec.retentionPolicy", "None") ? make_owner(cron) : NULL;
 }
@@ -58,12 +58,12 @@ const char *dc_ic_poll_name(const json_t *cron, char ret[DC_IC_POLL_NAME_SIZE])
     return ret;
 }
 
-json_t *dc_ic_poll_make(const json_t *cron)
+json_t *dc_ic_build_poll(const json_t *cron)
 {
     dc_autojson json_t *model =
         json_pack("{sO}", "spec", dc_json_at(cron, "spec.template.spec"));
     dc_autojson json_t *spec = dc_dv_import_spec_make(model);
-    const char *file = dc_json_annotation(cron, DC_NOTE_CHECKSUM_FILE);
+    const char *file = dc_json_annotation(cron, DC_ANNOTATION_CHECKSUM_FILE);
     char name[DC_IC_POLL_NAME_SIZE];
 
     if (!model || (file && !dc_json_put(spec, "checksumFile", json_string(file))))
@@ -146,16 +146,16 @@ static void copy_labels(const json_t *cron, json_t *labels)
     json_t *value;
 
     json_object_foreach (dc_json_at(cron, "metadata.labels"), label, value)
-        if (dc_ds_is_for_clients(label) && !json_object_get(labels, label))
+        if (dc_ds_is_propagated_label(label) && !json_object_get(labels, label))
             (void)json_object_set(labels, label, value);
 }
 
 /* Returns a copy of the label or annotation map at `path`, or an empty map. */
-static json_t *copy_notes(const json_t *cron, const char *path)
+static json_t *copy_metadata_map(const json_t *cron, const char *path)
 {
-    json_t *notes = json_deep_copy(dc_json_at(cron, path));
+    json_t *annotations = json_deep_copy(dc_json_at(cron, path));
 
-    return notes ? notes : json_object();
+    return annotations ? annotations : json_object();
 }
 
 static bool pin_source(json_t *spec, const char *digest)
@@ -169,38 +169,39 @@ static bool pin_source(json_t *spec, const char *digest)
     return dc_json_put(registry, "url", json_sprintf(DC_REGISTRY_SCHEME "%s", name));
 }
 
-json_t *dc_ic_image_make(const json_t *cron, const char *name, const char *digest,
-                         const char *now)
+json_t *dc_ic_build_image(const json_t *cron, const char *name, const char *digest,
+                          const char *now)
 {
     dc_autojson json_t *spec = json_deep_copy(dc_json_at(cron, "spec.template.spec"));
-    dc_autojson json_t *labels = copy_notes(cron, "spec.template.metadata.labels");
-    dc_autojson json_t *notes = copy_notes(cron, "spec.template.metadata.annotations");
+    dc_autojson json_t *labels = copy_metadata_map(cron, "spec.template.metadata.labels");
+    dc_autojson json_t *annotations =
+        copy_metadata_map(cron, "spec.template.metadata.annotations");
 
     copy_labels(cron, labels);
     if (!pin_source(spec, digest) ||
-        (dc_json_annotation(cron, DC_NOTE_CHECKSUM_FILE) &&
-         !dc_json_put(notes, DC_NOTE_CHECKSUM, json_string(digest))) ||
+        (dc_json_annotation(cron, DC_ANNOTATION_CHECKSUM_FILE) &&
+         !dc_json_put(annotations, DC_ANNOTATION_CHECKSUM, json_string(digest))) ||
         !dc_json_put(labels, DC_DS_LABEL_CRON, json_string(dc_name(cron))) ||
-        !dc_json_put(notes, DC_NOTE_CDI_IMMEDIATE, json_string("true")) ||
+        !dc_json_put(annotations, DC_ANNOTATION_CDI_IMMEDIATE, json_string("true")) ||
         /*
          * Adopt the image's PVC in case its DataVolume was deleted. The plan never gets here
          * for a PVC without our label.
          */
-        !dc_json_put(notes, DC_DV_NOTE_ADOPTION, json_string("true")) ||
-        !dc_json_put(notes, DC_IC_NOTE_DIGEST, json_string(digest)) ||
-        !dc_json_put(notes, DC_NOTE_IMAGE_NAME, json_string(name)) ||
-        !dc_json_put(notes, DC_IC_NOTE_USED, json_string(now)))
+        !dc_json_put(annotations, DC_DV_ANNOTATION_ADOPTION, json_string("true")) ||
+        !dc_json_put(annotations, DC_IC_ANNOTATION_DIGEST, json_string(digest)) ||
+        !dc_json_put(annotations, DC_ANNOTATION_IMAGE_NAME, json_string(name)) ||
+        !dc_json_put(annotations, DC_IC_ANNOTATION_LAST_USE, json_string(now)))
         return NULL;
     return dc_remove_prune_marks(dc_object_new(
         DC_KUBE_DATAVOLUME, dc_namespace(cron), name,
-        json_pack("{s{sO sO so*} sO}", "metadata", "labels", labels, "annotations", notes,
-                  "ownerReferences", make_owner_of_kept(cron), "spec", spec)));
+        json_pack("{s{sO sO so*} sO}", "metadata", "labels", labels, "annotations", annotations,
+                  "ownerReferences", build_owner_unless_retained(cron), "spec", spec)));
 }
 
 /* The origin can be larger than the template requests, because drivers round sizes up. */
 static bool fit_size_to_origin(json_t *image, const json_t *origin)
 {
-    const char *noted = dc_json_annotation(origin, DC_DV_NOTE_SOURCE_SIZE);
+    const char *noted = dc_json_annotation(origin, DC_DV_ANNOTATION_SOURCE_SIZE);
     uint64_t bytes = DC_MAX(dc_json_quantity(origin, "status.restoreSize"),
                             dc_json_quantity(origin, "status.capacity.storage"));
 
@@ -220,8 +221,8 @@ json_t *dc_ic_image_set_origin(json_t *image, const json_t *origin)
     const char *member = dc_json_text_is(origin, "kind", "VolumeSnapshot") ? "snapshot" : "pvc";
 
     copy_labels(origin, dc_json_at(clone, "metadata.labels"));
-    (void)json_object_del(annotations, DC_NOTE_CHECKSUM);
-    if (!dc_json_put(annotations, DC_IC_NOTE_CLONED_FROM, json_string(dc_uid(origin))) ||
+    (void)json_object_del(annotations, DC_ANNOTATION_CHECKSUM);
+    if (!dc_json_put(annotations, DC_IC_ANNOTATION_CLONED_FROM, json_string(dc_uid(origin))) ||
         !dc_json_put(json_object_get(clone, "spec"), "source",
                      json_pack("{s{ss ss}}", member, "namespace", dc_namespace(origin), "name",
                                dc_name(origin))) ||
@@ -230,9 +231,9 @@ json_t *dc_ic_image_set_origin(json_t *image, const json_t *origin)
     return dc_steal(clone);
 }
 
-json_t *dc_ic_image_fit(json_t *image, const json_t *profile)
+json_t *dc_ic_apply_profile_access_mode(json_t *image, const json_t *profile)
 {
-    const char *once = dc_json_annotation(profile, DC_CDI_NOTE_IMAGE_ONCE);
+    const char *once = dc_json_annotation(profile, DC_CDI_ANNOTATION_IMAGE_RWO);
     json_t *storage = dc_json_at(image, "spec.storage");
 
     if (!storage || !once || strcmp(once, "true") != 0 ||
@@ -245,7 +246,7 @@ json_t *dc_ic_image_fit(json_t *image, const json_t *profile)
 
 const char *dc_ic_snapshot_class(const json_t *profile)
 {
-    const char *own = dc_json_annotation(profile, DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS);
+    const char *own = dc_json_annotation(profile, DC_CDI_ANNOTATION_IMAGE_SNAPSHOT_CLASS);
 
     return own && own[0] ? own : dc_json_text_or_empty(profile, "status.snapshotClass");
 }
@@ -254,28 +255,29 @@ const char *dc_ic_snapshot_class(const json_t *profile)
  * Copies the labels that the PVC got from a container image, because clients expect them on the
  * DataSource.
  */
-json_t *dc_ic_snapshot_make(const json_t *cron, const char *image, const json_t *claim,
-                            const char *class, const char *now)
+json_t *dc_ic_build_snapshot(const json_t *cron, const char *image, const json_t *claim,
+                             const char *class, const char *now)
 {
     dc_autojson json_t *labels = make_labels(cron);
-    json_t *notes =
-        json_pack("{ss ss* ss ss* ss* ss*}", DC_NOTE_IMAGE_NAME, image, DC_IC_NOTE_DIGEST,
-                  dc_json_annotation(claim, DC_IC_NOTE_DIGEST), DC_IC_NOTE_USED, now,
-                  DC_DV_NOTE_SOURCE_MODE, dc_json_str(claim, "spec.volumeMode"),
-                  DC_IC_NOTE_CLASS, dc_json_str(claim, "spec.storageClassName"),
-                  DC_DV_NOTE_SOURCE_SIZE, dc_json_str(claim, "status.capacity.storage"));
+    json_t *annotations = json_pack(
+        "{ss ss* ss ss* ss* ss*}", DC_ANNOTATION_IMAGE_NAME, image, DC_IC_ANNOTATION_DIGEST,
+        dc_json_annotation(claim, DC_IC_ANNOTATION_DIGEST), DC_IC_ANNOTATION_LAST_USE, now,
+        DC_DV_ANNOTATION_SOURCE_MODE, dc_json_str(claim, "spec.volumeMode"),
+        DC_IC_ANNOTATION_CLASS, dc_json_str(claim, "spec.storageClassName"),
+        DC_DV_ANNOTATION_SOURCE_SIZE, dc_json_str(claim, "status.capacity.storage"));
 
     copy_labels(claim, labels);
     return dc_object_new(DC_KUBE_SNAPSHOT, dc_namespace(cron), image,
                          json_pack("{s{sO so so*} s{ss s{ss}}}", "metadata", "labels", labels,
-                                   "annotations", notes, "ownerReferences",
-                                   make_owner_of_kept(cron), "spec", "volumeSnapshotClassName",
-                                   class, "source", "persistentVolumeClaimName", image));
+                                   "annotations", annotations, "ownerReferences",
+                                   build_owner_unless_retained(cron), "spec",
+                                   "volumeSnapshotClassName", class, "source",
+                                   "persistentVolumeClaimName", image));
 }
 
 /* --- The DataSource --- */
 
-static const char *member_of(const struct dc_ic_image *image)
+static const char *get_source_field(const struct dc_ic_image *image)
 {
     return image->snapshot ? "snapshot" : "pvc";
 }
@@ -285,7 +287,7 @@ static json_t *make_reference(const json_t *cron, const struct dc_ic_image *imag
     return json_pack("{ss ss}", "namespace", dc_namespace(cron), "name", image->name);
 }
 
-json_t *dc_ic_datasource_make(const json_t *cron, const struct dc_ic_image *image)
+json_t *dc_ic_build_datasource(const json_t *cron, const struct dc_ic_image *image)
 {
     dc_autojson json_t *labels = make_labels(cron);
 
@@ -293,8 +295,8 @@ json_t *dc_ic_datasource_make(const json_t *cron, const struct dc_ic_image *imag
     return dc_object_new(DC_KUBE_DATASOURCE, dc_namespace(cron),
                          dc_json_text_or_empty(cron, "spec.managedDataSource"),
                          json_pack("{s{sO so*} s{s{so*}}}", "metadata", "labels", labels,
-                                   "ownerReferences", make_owner_of_kept(cron), "spec",
-                                   "source", member_of(image),
+                                   "ownerReferences", build_owner_unless_retained(cron), "spec",
+                                   "source", get_source_field(image),
                                    image->name[0] ? make_reference(cron, image) : NULL));
 }
 
@@ -306,7 +308,7 @@ json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
 {
     return json_pack("{s{ss so} s{s{so sn sn}}}", "metadata", "resourceVersion",
                      dc_json_text_or_empty(datasource, "metadata.resourceVersion"), "labels",
-                     make_labels(cron), "spec", "source", member_of(image),
+                     make_labels(cron), "spec", "source", get_source_field(image),
                      make_reference(cron, image), image->snapshot ? "pvc" : "snapshot",
                      "dataSource");
 }
@@ -329,12 +331,12 @@ const char *dc_ic_foreign_namespace(const json_t *cron)
     return ns[0] && !dc_json_text_is(cron, "metadata.namespace", ns) ? ns : NULL;
 }
 
-json_t *dc_ic_right_make(const json_t *cron, enum dc_ic_right right)
+json_t *dc_ic_build_access_review(const json_t *cron, enum dc_ic_permission right)
 {
     static const struct {
         const char *group, *resource, *subresource;
-    } rights[] = {[DC_IC_MAY_CLONE] = {"cdi.kubevirt.io", "datavolumes", "source"},
-                  [DC_IC_MAY_RUN_PODS] = {"", "pods", NULL}};
+    } permissions[] = {[DC_IC_MAY_CLONE] = {"cdi.kubevirt.io", "datavolumes", "source"},
+                       [DC_IC_MAY_RUN_PODS] = {"", "pods", NULL}};
     const char *ns = dc_namespace(cron);
     json_t *user = json_sprintf("system:serviceaccount:%s:%s", ns, account_of(cron));
     json_t *group = json_sprintf("system:serviceaccounts:%s", ns);
@@ -343,14 +345,14 @@ json_t *dc_ic_right_make(const json_t *cron, enum dc_ic_right right)
                      dc_kube_resource(DC_KUBE_SUBJECTACCESSREVIEW)->api_version, "kind",
                      "SubjectAccessReview", "spec", "user", user, "groups",
                      "system:serviceaccounts", group, "system:authenticated",
-                     "resourceAttributes", "verb", "create", "group", rights[right].group,
-                     "resource", rights[right].resource, "subresource",
-                     rights[right].subresource, "namespace",
+                     "resourceAttributes", "verb", "create", "group", permissions[right].group,
+                     "resource", permissions[right].resource, "subresource",
+                     permissions[right].subresource, "namespace",
                      dc_json_text_or_empty(cron, SOURCE ".namespace"), "name",
                      dc_json_text_or_empty(cron, SOURCE ".name"));
 }
 
-void dc_ic_right_describe(const json_t *cron, char *ret, size_t size)
+void dc_ic_describe_missing_permission(const json_t *cron, char *ret, size_t size)
 {
     (void)snprintf(ret, size,
                    "insufficient permissions in clone source namespace %s: ServiceAccount %s "
@@ -360,7 +362,7 @@ void dc_ic_right_describe(const json_t *cron, char *ret, size_t size)
 
 /* --- The DataImportCron's annotations and status --- */
 
-json_t *dc_ic_note_patch(const char *digest, int64_t next_s)
+json_t *dc_ic_build_digest_patch(const char *digest, int64_t next_s)
 {
     char next[DC_RFC3339_SIZE];
     json_t *when = json_null();
@@ -369,8 +371,8 @@ json_t *dc_ic_note_patch(const char *digest, int64_t next_s)
         dc_clock_rfc3339(next_s * 1000, false, next);
         when = json_string(next);
     }
-    return json_pack("{s{s{ss ss so}}}", "metadata", "annotations", DC_IC_NOTE_DIGEST, digest,
-                     DC_IC_NOTE_POLLED, digest, DC_IC_NOTE_NEXT, when);
+    return json_pack("{s{s{ss ss so}}}", "metadata", "annotations", DC_IC_ANNOTATION_DIGEST,
+                     digest, DC_IC_ANNOTATION_POLLED, digest, DC_IC_ANNOTATION_NEXT_POLL, when);
 }
 
 static json_t *make_time(int64_t s)
@@ -456,8 +458,8 @@ static void list_ignored(const json_t *cron, struct dc_ignored *ret)
         dc_ignored_add_unknown(ret, cron, objects[i].path, objects[i].known);
 }
 
-json_t *dc_ic_status_make(const struct dc_ic_observed *o, const struct dc_ic_plan *plan,
-                          const json_t *cron, const char *now)
+json_t *dc_ic_build_status(const struct dc_ic_observed *o, const struct dc_ic_plan *plan,
+                           const json_t *cron, const char *now)
 {
     const json_t *previous = json_object_get(cron, "status");
     json_t *imports = o->has_image ? json_pack("[{ss ss}]", "DataVolumeName", o->image.name,

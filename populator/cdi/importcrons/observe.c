@@ -16,7 +16,7 @@
  * Derives the poll jitter from the source's key, so that DataImportCrons with the same source
  * are due together and share a poll.
  */
-static unsigned find_spread(const char *key)
+static unsigned get_poll_jitter(const char *key)
 {
     size_t len = strlen(key);
 
@@ -26,7 +26,7 @@ static unsigned find_spread(const char *key)
 static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memory,
                              struct dc_ic_observation *s)
 {
-    dc_autojson json_t *poll = dc_ic_poll_make(cron);
+    dc_autojson json_t *poll = dc_ic_build_poll(cron);
     /* Pass only the schedule. The CRD would preserve an unsupported timeZone field. */
     dc_autojson json_t *timed =
         json_pack("{s{sO*}}", "spec", "schedule", dc_json_at(cron, "spec.schedule"));
@@ -35,7 +35,7 @@ static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memo
     (void)dc_schedule_read(timed, o->now_s, &o->schedule, &s->schedule_problem);
     o->schedule_problem = s->schedule_problem.msg;
     dc_ic_poll_key(poll, s->source);
-    o->spread = find_spread(s->source);
+    o->spread = get_poll_jitter(s->source);
     o->last_poll_s = dc_ic_parse_time(dc_json_str(cron, "status.lastExecutionTimestamp"));
     /*
      * A time in the future comes from a wrong API server clock, and would suspend polling until
@@ -44,7 +44,7 @@ static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memo
     if (o->last_poll_s > o->now_s + DC_SCHEDULE_SKEW_S)
         o->last_poll_s = memory->polled_s <= o->now_s ? memory->polled_s : 0;
     o->created_s = dc_ic_created_s(cron);
-    o->asked_s = dc_ic_parse_time(dc_json_annotation(cron, DC_IC_NOTE_NEXT));
+    o->asked_s = dc_ic_parse_time(dc_json_annotation(cron, DC_IC_ANNOTATION_NEXT_POLL));
 }
 
 /* deploy/cdi/admission.yaml has authorised any reference to another namespace. */
@@ -59,8 +59,8 @@ static const json_t *find_source_claim(struct dc_view *v, const json_t *cron)
 
 static void observe_digest(struct dc_view *v, const json_t *cron, struct dc_ic_observation *s)
 {
-    const char *wanted = dc_json_annotation(cron, DC_IC_NOTE_DIGEST);
-    const char *polled = dc_json_annotation(cron, DC_IC_NOTE_POLLED);
+    const char *wanted = dc_json_annotation(cron, DC_IC_ANNOTATION_DIGEST);
+    const char *polled = dc_json_annotation(cron, DC_IC_ANNOTATION_POLLED);
     struct dc_ic_observed *o = &s->observed;
 
     o->follows_claim = dc_json_at(cron, "spec.template.spec.source.pvc") != NULL;
@@ -91,7 +91,7 @@ static enum dc_ic_poll observe_found(struct dc_ic_observation *s, struct dc_ic_m
                          "specify another file"
                        : "the server sends neither an ETag nor a date for the file, so new "
                          "versions cannot be recognised; specify a checksum file in the "
-                         "annotation " DC_NOTE_CHECKSUM_FILE);
+                         "annotation " DC_ANNOTATION_CHECKSUM_FILE);
     return DC_IC_POLL_RUNNING;
 }
 
@@ -207,8 +207,8 @@ static void observe_images(struct dc_view *v, const json_t *cron, struct dc_ic_o
 }
 
 /* Returns true, and records the error, if an unrelated object has the image's name. */
-static bool find_namesake(struct dc_view *v, enum dc_kube_kind kind,
-                          struct dc_ic_observation *s)
+static bool has_name_conflict(struct dc_view *v, enum dc_kube_kind kind,
+                              struct dc_ic_observation *s)
 {
     const json_t *object = dc_view_get(v, kind, dc_namespace(s->cron), s->image);
 
@@ -231,9 +231,9 @@ static bool is_name_taken(struct dc_view *v, struct dc_ic_observation *s)
     const struct dc_ic_observed *o = &s->observed;
 
     if (o->has_image && !o->lacks_claim)
-        return o->wants_snapshots && find_namesake(v, DC_KUBE_SNAPSHOT, s);
-    return o->digest[0] &&
-           (find_namesake(v, DC_KUBE_PVC, s) || find_namesake(v, DC_KUBE_DATAVOLUME, s));
+        return o->wants_snapshots && has_name_conflict(v, DC_KUBE_SNAPSHOT, s);
+    return o->digest[0] && (has_name_conflict(v, DC_KUBE_PVC, s) ||
+                            has_name_conflict(v, DC_KUBE_DATAVOLUME, s));
 }
 
 /* --- The DataSource --- */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* Returns the part of a name after "DATASOURCE-", or NULL if it lacks that prefix. */
-static const char *find_digits(const json_t *cron, const char *name)
+static const char *get_name_suffix(const json_t *cron, const char *name)
 {
     const char *datasource = dc_json_text_or_empty(cron, "spec.managedDataSource");
     size_t length = strlen(datasource);
@@ -21,9 +21,9 @@ static const char *find_digits(const json_t *cron, const char *name)
 static bool has_image_name(const json_t *cron, const json_t *object, const char *class)
 {
     const char *name = dc_name(object);
-    const char *noted = dc_json_annotation(object, DC_IC_NOTE_DIGEST);
-    const char *digits = find_digits(cron, name);
-    const char *given = dc_json_annotation(object, DC_NOTE_IMAGE_NAME);
+    const char *noted = dc_json_annotation(object, DC_IC_ANNOTATION_DIGEST);
+    const char *digits = get_name_suffix(cron, name);
+    const char *given = dc_json_annotation(object, DC_ANNOTATION_IMAGE_NAME);
     char plain[DC_IC_IMAGE_NAME_SIZE], of_class[DC_IC_IMAGE_NAME_SIZE];
 
     if (given && strcmp(given, name) == 0) /* Even if managedDataSource has changed. */
@@ -63,22 +63,22 @@ static bool imports_source_of(const json_t *cron, const json_t *dv)
         json_object_get(dc_json_at(cron, "spec.template.spec.source"), member);
 
     return json_equal(json_object_get(own, "url"), json_object_get(wanted, "url")) &&
-           !dc_json_annotation(dv, DC_NOTE_CDI_PRE_POPULATED);
+           !dc_json_annotation(dv, DC_ANNOTATION_CDI_PRE_POPULATED);
 }
 
 static bool may_be_copy(const json_t *cron, const json_t *object, enum dc_kube_kind kind)
 {
     const char *taken_of = dc_json_str(object, "spec.source.persistentVolumeClaimName");
 
-    if (dc_json_annotation(object, DC_IC_NOTE_DIGEST))
+    if (dc_json_annotation(object, DC_IC_ANNOTATION_DIGEST))
         return true;
     if (kind == DC_KUBE_DATAVOLUME)
         return !imports_source_of(cron, object);
     if (kind == DC_KUBE_SNAPSHOT)
-        return !taken_of || find_digits(cron, taken_of) ||
-               dc_json_annotation(object, DC_DV_NOTE_SOURCE_SIZE);
+        return !taken_of || get_name_suffix(cron, taken_of) ||
+               dc_json_annotation(object, DC_DV_ANNOTATION_SOURCE_SIZE);
     return dc_json_at(object, "spec.dataSource") || dc_json_at(object, "spec.dataSourceRef") ||
-           dc_json_annotation(object, DC_DV_NOTE_CREATED_FOR);
+           dc_json_annotation(object, DC_DV_ANNOTATION_CREATED_FOR);
 }
 
 bool dc_ic_is_own_image(const json_t *cron, const json_t *object, enum dc_kube_kind kind,

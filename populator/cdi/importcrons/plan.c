@@ -15,9 +15,9 @@
 /* Polls are jittered by up to a tenth of the schedule's interval, but no more than this. */
 #define SPREAD_S 60
 /* A poll without a result is restarted after this time, or when the next one is due. */
-#define PATIENCE_S 600
+#define POLL_TIMEOUT_S 600
 /* The extra time that a shared poll's owner gets to restart it, before we start our own. */
-#define SHARED_PATIENCE_S 30
+#define SHARED_POLL_GRACE_S 30
 /*
  * A poll that is overdue by this long is reported as failed, regardless of schedule or cause.
  */
@@ -59,7 +59,7 @@ int64_t dc_ic_poll_due(const struct dc_ic_observed *o)
  * Returns true if the annotations have the poll's digest, and either the next poll's time or a
  * newer request for one.
  */
-static bool is_noted(const struct dc_ic_observed *o, const struct dc_ic_plan *p)
+static bool is_poll_recorded(const struct dc_ic_observed *o, const struct dc_ic_plan *p)
 {
     int64_t next = p->next_poll_s == DC_SCHEDULE_NEVER ? 0 : p->next_poll_s;
 
@@ -77,7 +77,7 @@ static void plan_times(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 
     p->next_poll_s = next_time(o, found ? o->poll.begun_s : o->last_poll_s);
     p->last_poll_s =
-        found && (!o->poll.shared || is_noted(o, p)) ? o->poll.begun_s : o->last_poll_s;
+        found && (!o->poll.shared || is_poll_recorded(o, p)) ? o->poll.begun_s : o->last_poll_s;
 }
 
 static void wake_at(struct dc_ic_plan *p, int64_t when_s)
@@ -97,31 +97,31 @@ static int64_t find_deadline(const struct dc_ic_observed *o)
 
 static enum dc_ic_action plan_poll(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
-    int64_t again = DC_MIN(o->poll.begun_s + PATIENCE_S, next_time(o, o->poll.begun_s));
+    int64_t again = DC_MIN(o->poll.begun_s + POLL_TIMEOUT_S, next_time(o, o->poll.begun_s));
 
     if (o->asked_s > o->poll.begun_s)
         again = DC_MIN(again, o->asked_s);
     if (o->poll.shared && again != DC_SCHEDULE_NEVER)
-        again += SHARED_PATIENCE_S;
+        again += SHARED_POLL_GRACE_S;
     switch (o->poll.state) {
     case DC_IC_POLL_NONE:
         wake_at(p, dc_ic_poll_due(o));
-        return dc_ic_poll_due(o) <= o->now_s ? DC_IC_START_POLL : DC_IC_REST;
+        return dc_ic_poll_due(o) <= o->now_s ? DC_IC_START_POLL : DC_IC_NO_ACTION;
     case DC_IC_POLL_RUNNING:
         wake_at(p, again);
         if (again > o->now_s)
-            return DC_IC_REST;
+            return DC_IC_NO_ACTION;
         return o->poll.shared ? DC_IC_START_POLL : DC_IC_END_POLL;
     case DC_IC_POLL_FOUND:
-        if (!is_noted(o, p))
+        if (!is_poll_recorded(o, p))
             return DC_IC_WRITE_DIGEST;
-        return o->poll.shared ? DC_IC_REST : DC_IC_END_POLL;
+        return o->poll.shared ? DC_IC_NO_ACTION : DC_IC_END_POLL;
     case DC_IC_POLL_ENDING:
         if (find_deadline(o) > o->now_s)
             wake_at(p, find_deadline(o));
         break;
     }
-    return DC_IC_REST;
+    return DC_IC_NO_ACTION;
 }
 
 /* --- Images --- */
@@ -148,7 +148,7 @@ static enum dc_ic_action plan_image(const struct dc_ic_observed *o)
         return DC_IC_CREATE_IMAGE;
     if (!dc_ic_is_image_complete(o) || dc_ic_is_image_current(o) ||
         o->datasource.state != DC_IC_OWN)
-        return DC_IC_REST;
+        return DC_IC_NO_ACTION;
     return is_used_last(o) ? DC_IC_MOVE_DATASOURCE : DC_IC_TOUCH_IMAGE;
 }
 
@@ -207,7 +207,7 @@ static const char *why_no_snapshot(const struct dc_ic_observed *o)
     return o->image.has_snapshot ? o->image.problem : o->refusal;
 }
 
-static bool cannot_note_version(const struct dc_ic_observed *o)
+static bool cannot_record_version(const struct dc_ic_observed *o)
 {
     return o->poll.state == DC_IC_POLL_FOUND && o->poll.problem[0] &&
            strcmp(o->digest, o->poll.digest) != 0;
@@ -270,7 +270,7 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
     else if (!dc_ic_is_image_complete(o))
         set_condition(c, false, "ImportProgressing", "%s %s is not complete yet",
                       o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
-    else if (cannot_note_version(o))
+    else if (cannot_record_version(o))
         set_condition(c, false, "Outdated",
                       "the source has a new version, which cannot be recorded: %s",
                       o->poll.problem);
@@ -328,13 +328,14 @@ void dc_ic_plan_next(const struct dc_ic_observed *o, struct dc_ic_plan *ret)
         o->datasource.state == DC_IC_DATASOURCE_UNKNOWN)
         return;
     ret->action = plan_poll(o, ret);
-    if (ret->action == DC_IC_REST || (o->poll.gives_way && plan_image(o) != DC_IC_REST))
+    if (ret->action == DC_IC_NO_ACTION ||
+        (o->poll.gives_way && plan_image(o) != DC_IC_NO_ACTION))
         ret->action = plan_image(o);
-    if (ret->action == DC_IC_REST)
+    if (ret->action == DC_IC_NO_ACTION)
         ret->action = dc_ic_plan_removal(o, ret);
     describe_refused_removal(o, ret);
-    if (ret->action == DC_IC_REST && lacks_snapshot(o) && !o->name_taken)
+    if (ret->action == DC_IC_NO_ACTION && lacks_snapshot(o) && !o->name_taken)
         ret->action = DC_IC_CREATE_SNAPSHOT;
-    if (ret->action == DC_IC_REST && o->lacks_claim && !o->name_taken)
+    if (ret->action == DC_IC_NO_ACTION && o->lacks_claim && !o->name_taken)
         ret->action = DC_IC_CREATE_IMAGE;
 }

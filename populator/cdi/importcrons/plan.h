@@ -127,7 +127,7 @@ struct dc_ic_observed {
 };
 
 enum dc_ic_action {
-    DC_IC_REST,
+    DC_IC_NO_ACTION,
     DC_IC_START_POLL,
     DC_IC_WRITE_DIGEST,
     DC_IC_END_POLL,

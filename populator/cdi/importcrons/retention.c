@@ -11,7 +11,8 @@ bool dc_ic_is_image_complete(const struct dc_ic_observed *o)
     return o->has_image && o->image.step == DC_IC_COMPLETE && !o->image.deleting;
 }
 
-static bool is_named(const struct dc_ic_observed *o, const char *image, bool snapshot)
+static bool is_datasource_target(const struct dc_ic_observed *o, const char *image,
+                                 bool snapshot)
 {
     return strcmp(o->datasource.image, image) == 0 && o->datasource.snapshot == snapshot;
 }
@@ -19,7 +20,7 @@ static bool is_named(const struct dc_ic_observed *o, const char *image, bool sna
 bool dc_ic_is_image_current(const struct dc_ic_observed *o)
 {
     return dc_ic_is_image_complete(o) && o->datasource.state == DC_IC_OWN &&
-           is_named(o, o->image.name, o->image.snapshot);
+           is_datasource_target(o, o->image.name, o->image.snapshot);
 }
 
 /*
@@ -52,7 +53,7 @@ static unsigned count_successors(const struct dc_ic_observed *o, const struct dc
  * Returns an outdated unfinished image, or else the least recently used one beyond
  * importsToKeep. Never returns the last complete image.
  */
-static const char *find_victim(const struct dc_ic_observed *o)
+static const char *find_image_to_delete(const struct dc_ic_observed *o)
 {
     const struct dc_ic_image *oldest = NULL;
 
@@ -102,7 +103,8 @@ static const char *find_claim(const struct dc_ic_observed *o)
         if (image->needs_claim)
             continue;
         if (image->has_claim && image->step == DC_IC_COMPLETE && !image->deleting &&
-            !image->needed && !is_named(o, image->name, false) && !is_wanted_as_claim(o, image))
+            !image->needed && !is_datasource_target(o, image->name, false) &&
+            !is_wanted_as_claim(o, image))
             return image->name;
     }
     return NULL;
@@ -127,6 +129,6 @@ enum dc_ic_action dc_ic_plan_removal(const struct dc_ic_observed *o, struct dc_i
         return DC_IC_REMOVE_CLAIM;
     p->victim = is_worth_another_try(o) ? o->image.name : find_snapshot(o);
     if (!p->victim && o->has_image)
-        p->victim = find_victim(o);
-    return p->victim ? DC_IC_REMOVE_IMAGE : DC_IC_REST;
+        p->victim = find_image_to_delete(o);
+    return p->victim ? DC_IC_REMOVE_IMAGE : DC_IC_NO_ACTION;
 }

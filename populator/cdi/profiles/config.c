@@ -112,7 +112,7 @@ json_t *dc_cdi_config_make(const json_t *cdi, const json_t *classes, const char 
 
 /* --- CDI --- */
 
-bool dc_cdi_is_spare(const json_t *cdi)
+bool dc_cdi_is_placeholder(const json_t *cdi)
 {
     const char *maker = dc_json_label(cdi, DC_LABEL_MANAGED_BY);
 
@@ -120,12 +120,12 @@ bool dc_cdi_is_spare(const json_t *cdi)
            json_object_size(json_object_get(cdi, "spec")) == 0;
 }
 
-bool dc_cdi_prefers(const json_t *cdi, const json_t *before)
+bool dc_cdi_takes_precedence(const json_t *cdi, const json_t *before)
 {
     int age;
 
-    if (!before || dc_cdi_is_spare(cdi) != dc_cdi_is_spare(before))
-        return !before || !dc_cdi_is_spare(cdi);
+    if (!before || dc_cdi_is_placeholder(cdi) != dc_cdi_is_placeholder(before))
+        return !before || !dc_cdi_is_placeholder(cdi);
     age = dc_json_compare_creation(cdi, before);
     return age != 0 ? age < 0
                     : strcmp(dc_json_text_or_empty(cdi, "metadata.name"),

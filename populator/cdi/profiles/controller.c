@@ -53,9 +53,9 @@ static json_t *make_profile_metadata(const json_t *class, const json_t *profile)
     metadata = json_pack("{ss so ss*}", "name", dc_name(class), "ownerReferences", owners,
                          "resourceVersion", dc_json_str(profile, "metadata.resourceVersion"));
     (void)dc_find_profile_defaults(class, &driver);
-    if (driver && driver->least && !dc_json_annotation(profile, DC_CDI_NOTE_LEAST))
+    if (driver && driver->min_size && !dc_json_annotation(profile, DC_CDI_ANNOTATION_MIN_SIZE))
         (void)dc_json_put(metadata, "annotations",
-                          json_pack("{ss}", DC_CDI_NOTE_LEAST, driver->least));
+                          json_pack("{ss}", DC_CDI_ANNOTATION_MIN_SIZE, driver->min_size));
     return metadata;
 }
 
@@ -66,7 +66,7 @@ static const char *find_snapshot_class(struct dc_view *v, const json_t *class,
     size_t i;
 
     json_array_foreach (all, i, one)
-        if (dc_profile_prefers(class, profile, one, best))
+        if (dc_profile_prefers_snapshot_class(class, profile, one, best))
             best = one;
     return dc_name(best);
 }
@@ -94,8 +94,8 @@ static const char *choose_image_snapshot_class(struct dc_view *v, const json_t *
 static bool annotate_for_disk_images(struct dc_view *v, const json_t *class,
                                      const json_t *profile, struct dc_outcome *out)
 {
-    const char *current = dc_json_annotation(profile, DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS);
-    const char *once = dc_json_annotation(profile, DC_CDI_NOTE_IMAGE_ONCE);
+    const char *current = dc_json_annotation(profile, DC_CDI_ANNOTATION_IMAGE_SNAPSHOT_CLASS);
+    const char *once = dc_json_annotation(profile, DC_CDI_ANNOTATION_IMAGE_RWO);
     const struct dc_profile_defaults *driver;
 
     (void)dc_find_profile_defaults(class, &driver);
@@ -107,8 +107,8 @@ static bool annotate_for_disk_images(struct dc_view *v, const json_t *class,
     dc_merge(out, DC_KUBE_STORAGEPROFILE, profile,
              json_pack("{s{ss s{ss ss?}}}", "metadata", "resourceVersion",
                        dc_json_str(profile, "metadata.resourceVersion"), "annotations",
-                       DC_CDI_NOTE_IMAGE_ONCE, once ? once : "true",
-                       DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS, chosen));
+                       DC_CDI_ANNOTATION_IMAGE_RWO, once ? once : "true",
+                       DC_CDI_ANNOTATION_IMAGE_SNAPSHOT_CLASS, chosen));
     return true;
 }
 
@@ -174,7 +174,7 @@ static bool write_config(struct dc_view *v, const json_t *cdi, struct dc_outcome
 }
 
 /* Holds no data: a duplicate CDI object. The version guards against a concurrent edit. */
-static void delete_spare(struct dc_outcome *out, const json_t *cdi)
+static void delete_placeholder(struct dc_outcome *out, const json_t *cdi)
 {
     const struct dc_kube_request request = {
         .verb = DC_KUBE_DELETE,
@@ -198,7 +198,7 @@ static void reconcile_cluster(struct dc_view *v, const json_t *none, void *state
 
     (void)none, (void)state;
     json_array_foreach (cdis, i, cdi)
-        if (dc_cdi_prefers(cdi, counts))
+        if (dc_cdi_takes_precedence(cdi, counts))
             counts = cdi;
     if (write_config(v, counts, out))
         return;
@@ -210,8 +210,8 @@ static void reconcile_cluster(struct dc_view *v, const json_t *none, void *state
     json_array_foreach (cdis, i, cdi) {
         if (dc_json_is_deleting(cdi))
             continue;
-        if (cdi != counts && dc_cdi_is_spare(cdi))
-            delete_spare(out, cdi);
+        if (cdi != counts && dc_cdi_is_placeholder(cdi))
+            delete_placeholder(out, cdi);
         else
             write_status(v, out, DC_KUBE_CDI, cdi,
                          dc_cdi_status_make(cdi, cdi == counts, v->now));

@@ -11,7 +11,7 @@
 #include "runtime/storage/storage_class.h"
 #include "runtime/storage/traits.h"
 
-#define NOTE_DEFAULT_SNAPSHOT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
+#define ANNOTATION_DEFAULT_SNAPSHOT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
 
 /* --- Volumes --- */
 
@@ -24,7 +24,8 @@ static const char *access_mode(char letter)
  * Build claimPropertySets from pairs of letters, as in struct dc_profile_defaults. Omits modes
  * that the storage does not support.
  */
-static json_t *make_sets(const char *pairs, const struct dc_storage_traits *traits)
+static json_t *make_claim_property_sets(const char *pairs,
+                                        const struct dc_storage_traits *traits)
 {
     dc_autojson json_t *sets = json_array();
 
@@ -41,7 +42,7 @@ static json_t *make_sets(const char *pairs, const struct dc_storage_traits *trai
     return dc_steal(sets);
 }
 
-json_t *dc_profile_sets(const json_t *class, const json_t *profile)
+json_t *dc_profile_get_property_sets(const json_t *class, const json_t *profile)
 {
     json_t *given = dc_json_at(profile, "spec.claimPropertySets");
     const struct dc_storage_traits traits = dc_class_traits(class);
@@ -50,15 +51,16 @@ json_t *dc_profile_sets(const json_t *class, const json_t *profile)
     if (json_array_size(given) > 0)
         return json_incref(given);
     (void)dc_find_profile_defaults(class, &driver);
-    dc_autojson json_t *sets = make_sets(driver ? driver->modes : "", &traits);
+    dc_autojson json_t *sets = make_claim_property_sets(driver ? driver->modes : "", &traits);
     if (json_array_size(sets) > 0 ||
-        !dc_parse_access_modes(dc_json_annotation(class, DC_NOTE_ACCESS_MODES)))
+        !dc_parse_access_modes(dc_json_annotation(class, DC_ANNOTATION_ACCESS_MODES)))
         return dc_steal(sets);
     /*
      * None of the driver's defaults applies, so offer the modes from the StorageClass's
      * annotation.
      */
-    return make_sets(driver && driver->modes[1] == 'b' ? "ObXbRb" : "OfXfRf", &traits);
+    return make_claim_property_sets(driver && driver->modes[1] == 'b' ? "ObXbRb" : "OfXfRf",
+                                    &traits);
 }
 
 static bool has_access_mode(const json_t *set, const json_t *wanted)
@@ -85,16 +87,16 @@ const json_t *dc_profile_choose(const json_t *sets, const char *volume_mode,
     return NULL;
 }
 
-uint64_t dc_profile_least_bytes(const json_t *class, const json_t *profile)
+uint64_t dc_profile_min_bytes(const json_t *class, const json_t *profile)
 {
-    const char *note = dc_json_annotation(profile, DC_CDI_NOTE_LEAST);
+    const char *annotation = dc_json_annotation(profile, DC_CDI_ANNOTATION_MIN_SIZE);
     const struct dc_profile_defaults *driver;
     uint64_t bytes = 0;
 
     (void)dc_find_profile_defaults(class, &driver);
-    if (!note && driver)
-        note = driver->least;
-    return note && dc_parse_quantity(note, &bytes) ? bytes : 0;
+    if (!annotation && driver)
+        annotation = driver->min_size;
+    return annotation && dc_parse_quantity(annotation, &bytes) ? bytes : 0;
 }
 
 /* --- Clones and snapshots --- */
@@ -102,11 +104,11 @@ uint64_t dc_profile_least_bytes(const json_t *class, const json_t *profile)
 const char *dc_profile_strategy(const json_t *class, const json_t *profile)
 {
     const char *given = dc_json_str(profile, "spec.cloneStrategy");
-    const char *note = dc_json_annotation(class, DC_NOTE_CLONE_STRATEGY);
+    const char *annotation = dc_json_annotation(class, DC_ANNOTATION_CLONE_STRATEGY);
     const struct dc_profile_defaults *driver;
 
     (void)dc_find_profile_defaults(class, &driver);
-    return given ? given : note ? note : driver ? driver->clone : NULL;
+    return given ? given : annotation ? annotation : driver ? driver->clone : NULL;
 }
 
 const char *dc_clone_strategy(const json_t *class, const json_t *profile, const json_t *config)
@@ -118,13 +120,14 @@ const char *dc_clone_strategy(const json_t *class, const json_t *profile, const 
 
 static bool is_default(const json_t *snapshot_class)
 {
-    const char *note = dc_json_annotation(snapshot_class, NOTE_DEFAULT_SNAPSHOT_CLASS);
+    const char *annotation =
+        dc_json_annotation(snapshot_class, ANNOTATION_DEFAULT_SNAPSHOT_CLASS);
 
-    return note && strcmp(note, "true") == 0;
+    return annotation && strcmp(annotation, "true") == 0;
 }
 
-bool dc_profile_prefers(const json_t *class, const json_t *profile,
-                        const json_t *snapshot_class, const json_t *before)
+bool dc_profile_prefers_snapshot_class(const json_t *class, const json_t *profile,
+                                       const json_t *snapshot_class, const json_t *before)
 {
     const char *given = dc_json_str(profile, "spec.snapshotClass");
     const char *name = dc_json_text_or_empty(snapshot_class, "metadata.name");
@@ -169,7 +172,7 @@ static const char *choose_strategy(const json_t *class, const json_t *profile, b
     const char *strategy = dc_profile_strategy(class, profile);
 
     if (dc_json_str(profile, "spec.cloneStrategy") ||
-        dc_json_annotation(class, DC_NOTE_CLONE_STRATEGY))
+        dc_json_annotation(class, DC_ANNOTATION_CLONE_STRATEGY))
         return strategy;
     if (!strategy)
         strategy = "snapshot";
@@ -192,7 +195,7 @@ static void list_ignored(const json_t *profile, const json_t *config, bool snaps
 {
     const char *strategy = dc_json_str(profile, "spec.cloneStrategy");
     const char *override = dc_json_str(config, "status.cloneStrategyOverride");
-    const char *least = dc_json_annotation(profile, DC_CDI_NOTE_LEAST);
+    const char *least = dc_json_annotation(profile, DC_CDI_ANNOTATION_MIN_SIZE);
     uint64_t bytes;
 
     if (strategy && override && strcmp(strategy, override) != 0)
@@ -205,7 +208,7 @@ static void list_ignored(const json_t *profile, const json_t *config, bool snaps
         dc_ignored_add(ret, "spec.", "dataImportCronSourceFormat",
                        "there is no VolumeSnapshotClass for this StorageClass");
     if (least && least[0] && !dc_parse_quantity(least, &bytes))
-        dc_ignored_add(ret, "the annotation ", DC_CDI_NOTE_LEAST,
+        dc_ignored_add(ret, "the annotation ", DC_CDI_ANNOTATION_MIN_SIZE,
                        "expected a quantity such as 4Gi");
 }
 
@@ -218,7 +221,7 @@ json_t *dc_profile_status_make(const json_t *class, const json_t *profile, const
         "{ss ss so ss ss ss* s[o]}", "storageClass",
         dc_json_text_or_empty(class, "metadata.name"), "provisioner",
         dc_json_text_or_empty(class, "provisioner"), "claimPropertySets",
-        dc_profile_sets(class, profile), "cloneStrategy",
+        dc_profile_get_property_sets(class, profile), "cloneStrategy",
         choose_strategy(class, profile, snapshots), "dataImportCronSourceFormat",
         choose_format(class, profile, snapshots), "snapshotClass",
         snapshots ? snapshot_class : NULL, "conditions", make_condition(class, profile, now));

@@ -22,14 +22,14 @@ extern const struct dc_controller dc_profiles_controller; /* Takes no settings. 
 /* --- profile.c --- */
 
 /* Annotation on a StorageProfile: the minimum PVC size. */
-#define DC_CDI_NOTE_LEAST "cdi.kubevirt.io/minimumSupportedPvcSize"
+#define DC_CDI_ANNOTATION_MIN_SIZE "cdi.kubevirt.io/minimumSupportedPvcSize"
 
 /*
  * StorageProfile annotations for the images of DataImportCrons: their VolumeSnapshotClass, and
  * "true" to make them ReadWriteOnce.
  */
-#define DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS "cdi.kubevirt.io/snapshotClassForDataImportCron"
-#define DC_CDI_NOTE_IMAGE_ONCE           "cdi.kubevirt.io/useReadWriteOnceForDataImportCron"
+#define DC_CDI_ANNOTATION_IMAGE_SNAPSHOT_CLASS "cdi.kubevirt.io/snapshotClassForDataImportCron"
+#define DC_CDI_ANNOTATION_IMAGE_RWO            "cdi.kubevirt.io/useReadWriteOnceForDataImportCron"
 
 /* In all these functions, `class` and `profile` may be NULL. */
 
@@ -37,7 +37,7 @@ extern const struct dc_controller dc_profiles_controller; /* Takes no settings. 
  * Return the claimPropertySets in order of preference, as a new reference, or NULL if out of
  * memory.
  */
-json_t *dc_profile_sets(const json_t *class, const json_t *profile);
+json_t *dc_profile_get_property_sets(const json_t *class, const json_t *profile);
 /*
  * Return the first of `sets` with this volume mode and access mode, or NULL. A NULL mode
  * matches any. The result is borrowed.
@@ -55,7 +55,7 @@ const char *dc_profile_strategy(const json_t *class, const json_t *profile);
  */
 const char *dc_clone_strategy(const json_t *class, const json_t *profile, const json_t *config);
 /* Return the StorageClass's minimum volume size in bytes, or 0 if it has none. */
-uint64_t dc_profile_least_bytes(const json_t *class, const json_t *profile);
+uint64_t dc_profile_min_bytes(const json_t *class, const json_t *profile);
 
 /*
  * Build a StorageProfile's status. `snapshot_class` is the name of the preferred
@@ -67,8 +67,8 @@ json_t *dc_profile_status_make(const json_t *class, const json_t *profile, const
  * Whether `snapshot_class` suits the StorageClass better than `before`, the best so far, which
  * may be NULL.
  */
-bool dc_profile_prefers(const json_t *class, const json_t *profile,
-                        const json_t *snapshot_class, const json_t *before);
+bool dc_profile_prefers_snapshot_class(const json_t *class, const json_t *profile,
+                                       const json_t *snapshot_class, const json_t *before);
 
 /* --- config.c --- */
 
@@ -100,9 +100,9 @@ json_t *dc_cdi_status_make(const json_t *cdi, bool counts, const char *now);
 /*
  * Whether this is the placeholder CDI object that Decant created, and its spec is still empty.
  */
-bool dc_cdi_is_spare(const json_t *cdi);
+bool dc_cdi_is_placeholder(const json_t *cdi);
 /*
  * Whether `cdi` takes precedence over `before`, which may be NULL. Decant's placeholder ranks
  * last, and otherwise the oldest wins.
  */
-bool dc_cdi_prefers(const json_t *cdi, const json_t *before);
+bool dc_cdi_takes_precedence(const json_t *cdi, const json_t *before);

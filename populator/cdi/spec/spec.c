@@ -58,7 +58,7 @@ json_t *dc_dv_import_spec_make(const json_t *dv)
     }
     const char *checksum = dc_json_str(source, "http.checksum");
     if (!checksum)
-        checksum = dc_json_annotation(dv, DC_NOTE_CHECKSUM);
+        checksum = dc_json_annotation(dv, DC_ANNOTATION_CHECKSUM);
     if (checksum)
         (void)json_object_set_new(spec, "checksum", json_string(checksum));
     if (dc_json_bool(dv, "spec.preallocation"))

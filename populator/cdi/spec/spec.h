@@ -14,15 +14,15 @@
 #define DC_DV_PREFIX "cdi.kubevirt.io/"
 
 /* Annotation on a DataVolume. With "true", it may adopt an existing PVC of the same name. */
-#define DC_DV_NOTE_ADOPTION DC_DV_PREFIX "allowClaimAdoption"
+#define DC_DV_ANNOTATION_ADOPTION DC_DV_PREFIX "allowClaimAdoption"
 /* Annotation on a PVC: the UID of the DataVolume that created it. */
-#define DC_DV_NOTE_CREATED_FOR DC_DV_PREFIX "createdForDataVolume"
+#define DC_DV_ANNOTATION_CREATED_FOR DC_DV_PREFIX "createdForDataVolume"
 /*
  * Annotations on a VolumeSnapshot: the volume mode of its PVC, and its size for drivers that do
  * not report status.restoreSize.
  */
-#define DC_DV_NOTE_SOURCE_MODE DC_DV_PREFIX "storage.import.sourceVolumeMode"
-#define DC_DV_NOTE_SOURCE_SIZE DC_PREFIX "source-size"
+#define DC_DV_ANNOTATION_SOURCE_MODE DC_DV_PREFIX "storage.import.sourceVolumeMode"
+#define DC_DV_ANNOTATION_SOURCE_SIZE DC_PREFIX "source-size"
 
 /*
  * Return the imported field of spec.source as a static string, such as "http", or "" if there
@@ -58,11 +58,11 @@ struct dc_dv_storage dc_dv_find_storage(dc_dv_get_fn *get, void *arg, const json
 /* Defaults for the fields that a DataVolume's spec omits. */
 struct dc_dv_defaults {
     struct dc_dv_storage storage;
-    uint64_t bytes; /* Size of the clone's source, or the image's virtual size. */
-    bool untold;    /* The clone's source is ready, but its size is unknown. */
-    bool block;     /* The clone's source has volumeMode Block. */
-    bool files;     /* The clone's source has volumeMode Filesystem. */
-    bool image;     /* `bytes` is the virtual size of an image. */
+    uint64_t bytes;       /* Size of the clone's source, or the image's virtual size. */
+    bool size_unreported; /* The clone's source is ready, but its size is unknown. */
+    bool block;           /* The clone's source has volumeMode Block. */
+    bool files;           /* The clone's source has volumeMode Filesystem. */
+    bool image;           /* `bytes` is the virtual size of an image. */
 };
 /* Whether the DataVolume's spec sets the PVC's size. */
 bool dc_dv_has_size(const json_t *dv);

@@ -14,7 +14,7 @@
 
 /* --- The StorageClass --- */
 
-#define NOTE_DEFAULT_VIRT_CLASS "storageclass.kubevirt.io/is-default-virt-class"
+#define ANNOTATION_DEFAULT_VIRT_CLASS "storageclass.kubevirt.io/is-default-virt-class"
 
 struct dc_dv_storage dc_dv_find_storage(dc_dv_get_fn *get, void *arg, const json_t *dv)
 {
@@ -22,12 +22,12 @@ struct dc_dv_storage dc_dv_find_storage(dc_dv_get_fn *get, void *arg, const json
     const char *name =
         dc_json_str(pvc ? pvc : dc_json_at(dv, "spec.storage"), "storageClassName");
     const json_t *classes = name ? NULL : get(arg, DC_KUBE_STORAGECLASS, NULL);
-    const json_t *virt = pvc ? NULL : dc_default_class(classes, NOTE_DEFAULT_VIRT_CLASS);
+    const json_t *virt = pvc ? NULL : dc_default_class(classes, ANNOTATION_DEFAULT_VIRT_CLASS);
     const json_t *config = get(arg, DC_KUBE_CDICONFIG, DC_CDI_CONFIG_NAME);
 
     if (!name)
-        name = dc_name(virt ? virt : dc_default_class(classes, DC_NOTE_DEFAULT_CLASS));
-    const char *behind = dc_class_behind(get(arg, DC_KUBE_STORAGECLASS, name));
+        name = dc_name(virt ? virt : dc_default_class(classes, DC_ANNOTATION_DEFAULT_CLASS));
+    const char *behind = dc_get_real_class_name(get(arg, DC_KUBE_STORAGECLASS, name));
     if (behind)
         name = behind;
     return (struct dc_dv_storage){
@@ -90,7 +90,7 @@ static uint64_t add_overhead(const struct dc_dv_defaults *d, uint64_t bytes, boo
  */
 static json_t *make_size(const json_t *dv, const struct dc_dv_defaults *d, bool block)
 {
-    uint64_t least = dc_profile_least_bytes(d->storage.class, d->storage.profile), given, bytes;
+    uint64_t least = dc_profile_min_bytes(d->storage.class, d->storage.profile), given, bytes;
     bool is_given = parse_size(given_size(dv), &given);
 
     if (is_given)
@@ -140,7 +140,8 @@ bool dc_dv_preallocates(const json_t *dv, const struct dc_dv_defaults *d)
 static const char *find_cloned_mode(const struct dc_dv_defaults *d)
 {
     const char *mode = d->files ? "Filesystem" : d->block ? "Block" : NULL;
-    dc_autojson json_t *sets = dc_profile_sets(d->storage.class, d->storage.profile);
+    dc_autojson json_t *sets =
+        dc_profile_get_property_sets(d->storage.class, d->storage.profile);
 
     return json_array_size(sets) == 0 || dc_profile_choose(sets, mode, NULL) ? mode : NULL;
 }
@@ -171,7 +172,8 @@ bool dc_dv_lacks_class(const json_t *dv, const struct dc_dv_defaults *d)
 bool dc_dv_guesses_modes(const json_t *dv, const struct dc_dv_defaults *d)
 {
     const json_t *storage = dc_json_at(dv, "spec.storage");
-    dc_autojson json_t *sets = dc_profile_sets(d->storage.class, d->storage.profile);
+    dc_autojson json_t *sets =
+        dc_profile_get_property_sets(d->storage.class, d->storage.profile);
 
     return storage && d->storage.class &&
            json_array_size(json_object_get(storage, "accessModes")) == 0 &&
@@ -184,7 +186,8 @@ json_t *dc_dv_storage_spec_make(const json_t *dv, const struct dc_dv_defaults *d
     const char *class_name = dc_json_str(storage, "storageClassName");
     const char *mode = choose_mode(dv, d);
     json_t *access = json_object_get(storage, "accessModes");
-    dc_autojson json_t *sets = dc_profile_sets(d->storage.class, d->storage.profile);
+    dc_autojson json_t *sets =
+        dc_profile_get_property_sets(d->storage.class, d->storage.profile);
     const json_t *set = dc_profile_choose(sets, mode, json_array_get(access, 0));
 
     if (!set)

@@ -17,7 +17,7 @@
  * Return an annotation, or NULL if it is missing or empty. Tools write empty strings for unset
  * values.
  */
-static const char *note(const json_t *claim, const char *key)
+static const char *get_annotation(const json_t *claim, const char *key)
 {
     const char *value = dc_json_annotation(claim, key);
 
@@ -30,7 +30,7 @@ static const char *note(const json_t *claim, const char *key)
 static const char *choose_member(const json_t *claim)
 {
     static const char *const members[] = {"s3", "gcs", "registry"};
-    const char *source = note(claim, DC_NOTE_CDI_IMPORT "source");
+    const char *source = get_annotation(claim, DC_ANNOTATION_CDI_IMPORT "source");
 
     if (source && strcasecmp(source, "none") == 0)
         return "blank";
@@ -44,7 +44,7 @@ static const char *choose_member(const json_t *claim)
  * Return the values of all annotations that start with `key`, one for each HTTP header, or NULL
  * if there are none.
  */
-static json_t *list_notes(const json_t *claim, const char *key)
+static json_t *list_annotations(const json_t *claim, const char *key)
 {
     json_t *list = json_array(), *value;
     const char *name;
@@ -65,20 +65,25 @@ static json_t *make_member(const json_t *claim, const char *member)
     if (strcmp(member, "blank") == 0)
         return json_object();
     return json_pack(
-        "{ss* ss* ss* ss* so* so*}", "url", note(claim, DC_NOTE_CDI_IMPORT "endpoint"),
-        "secretRef", note(claim, DC_NOTE_CDI_IMPORT "secretName"), "certConfigMap",
-        strcmp(member, "gcs") == 0 ? NULL : note(claim, DC_NOTE_CDI_IMPORT "certConfigMap"),
+        "{ss* ss* ss* ss* so* so*}", "url",
+        get_annotation(claim, DC_ANNOTATION_CDI_IMPORT "endpoint"), "secretRef",
+        get_annotation(claim, DC_ANNOTATION_CDI_IMPORT "secretName"), "certConfigMap",
+        strcmp(member, "gcs") == 0
+            ? NULL
+            : get_annotation(claim, DC_ANNOTATION_CDI_IMPORT "certConfigMap"),
         "pullMethod",
-        strcmp(member, "registry") == 0 ? note(claim, DC_NOTE_CDI_IMPORT "registryImportMethod")
-                                        : NULL,
-        "extraHeaders", http ? list_notes(claim, DC_NOTE_CDI_IMPORT "extraHeaders") : NULL,
+        strcmp(member, "registry") == 0
+            ? get_annotation(claim, DC_ANNOTATION_CDI_IMPORT "registryImportMethod")
+            : NULL,
+        "extraHeaders",
+        http ? list_annotations(claim, DC_ANNOTATION_CDI_IMPORT "extraHeaders") : NULL,
         "secretExtraHeaders",
-        http ? list_notes(claim, DC_NOTE_CDI_IMPORT "secretExtraHeaders") : NULL);
+        http ? list_annotations(claim, DC_ANNOTATION_CDI_IMPORT "secretExtraHeaders") : NULL);
 }
 
 json_t *dc_ut_preallocation(const json_t *claim)
 {
-    const char *wish = note(claim, DC_NOTE_CDI_PREALLOCATION);
+    const char *wish = get_annotation(claim, DC_ANNOTATION_CDI_PREALLOCATION);
 
     return wish && strcmp(wish, "true") == 0 ? json_true() : NULL;
 }
@@ -86,10 +91,10 @@ json_t *dc_ut_preallocation(const json_t *claim)
 json_t *dc_ut_import_spec_make(const json_t *claim)
 {
     const char *member = choose_member(claim);
-    const char *content = note(claim, DC_NOTE_CDI_CONTENT);
+    const char *content = get_annotation(claim, DC_ANNOTATION_CDI_CONTENT);
 
     return json_pack("{so ss* ss* so*}", member, make_member(claim, member), "checksum",
-                     note(claim, DC_NOTE_CDI_IMPORT "checksum"), "contentType",
+                     get_annotation(claim, DC_ANNOTATION_CDI_IMPORT "checksum"), "contentType",
                      content && strcmp(content, "archive") == 0 ? content : NULL,
                      "preallocation", dc_ut_preallocation(claim));
 }
@@ -97,7 +102,7 @@ json_t *dc_ut_import_spec_make(const json_t *claim)
 /* The annotation has the form "namespace/name". */
 json_t *dc_ut_clone_spec_make(const json_t *claim)
 {
-    const char *source = dc_json_annotation(claim, DC_NOTE_CDI_CLONE);
+    const char *source = dc_json_annotation(claim, DC_ANNOTATION_CDI_CLONE);
     size_t len = source ? strcspn(source, "/") : 0;
     const char *ns = dc_json_text_or_empty(claim, "metadata.namespace");
     bool own = source && strncmp(source, ns, len) == 0 && ns[len] == '\0';

@@ -33,7 +33,7 @@ static bool is_target(const struct dc_runtime_config *config, const json_t *clai
  * Return the name and kind of the PVC's Upload, Import or Clone, or NULL if these controllers
  * do not handle its source.
  */
-static const char *name_source(const json_t *claim, enum dc_kube_kind *kind)
+static const char *get_source_name(const json_t *claim, enum dc_kube_kind *kind)
 {
     const char *name = dc_claim_source_name(claim), *named = dc_claim_source_kind(claim);
     bool annotated = dc_json_label(claim, DC_LABEL_ANNOTATED) &&
@@ -49,12 +49,12 @@ static const char *name_source(const json_t *claim, enum dc_kube_kind *kind)
 }
 
 /* Whether a DataVolume owns the PVC, and so has already created its source. */
-static bool is_of_datavolume(const json_t *claim)
+static bool is_owned_by_datavolume(const json_t *claim)
 {
     return dc_find_owner(claim, "DataVolume");
 }
 
-static bool has_note(const json_t *claim, const char *key, const char *value)
+static bool has_annotation(const json_t *claim, const char *key, const char *value)
 {
     const char *has = dc_json_annotation(claim, key);
 
@@ -63,7 +63,7 @@ static bool has_note(const json_t *claim, const char *key, const char *value)
 
 static json_t *make_spec(const json_t *claim, enum dc_kube_kind kind)
 {
-    const char *content = dc_json_annotation(claim, DC_NOTE_CDI_CONTENT);
+    const char *content = dc_json_annotation(claim, DC_ANNOTATION_CDI_CONTENT);
 
     if (kind == DC_KUBE_IMPORT)
         return dc_ut_import_spec_make(claim);
@@ -86,7 +86,8 @@ json_t *dc_ut_source_make(const json_t *claim, enum dc_kube_kind kind, const cha
  * Return an annotation's value for a merge patch if `holds` is true. Otherwise remove any value
  * that was copied from another PVC.
  */
-static json_t *note_if(bool holds, const json_t *claim, const char *key, const char *value)
+static json_t *annotation_if(bool holds, const json_t *claim, const char *key,
+                             const char *value)
 {
     if (holds)
         return json_string(value);
@@ -103,29 +104,31 @@ static void annotate_claim(struct dc_outcome *out, const json_t *claim, const ch
     const bool filled = strcmp(phase, "Succeeded") == 0;
     const bool cloned = filled && strcmp(dc_claim_source_kind(claim), "Clone") == 0;
 
-    if (strcmp(phase, "Pending") == 0 && !dc_json_annotation(claim, DC_NOTE_CDI_POD_READY) &&
-        !dc_json_annotation(claim, DC_NOTE_CDI_POD_PHASE))
+    if (strcmp(phase, "Pending") == 0 &&
+        !dc_json_annotation(claim, DC_ANNOTATION_CDI_POD_READY) &&
+        !dc_json_annotation(claim, DC_ANNOTATION_CDI_POD_PHASE))
         return;
-    if (has_note(claim, DC_NOTE_CDI_POD_READY, ready) &&
-        has_note(claim, DC_NOTE_CDI_POD_PHASE, phase))
+    if (has_annotation(claim, DC_ANNOTATION_CDI_POD_READY, ready) &&
+        has_annotation(claim, DC_ANNOTATION_CDI_POD_PHASE, phase))
         return;
-    dc_merge(
-        out, DC_KUBE_PVC, claim,
-        json_pack("{s{s{ss ss so* so* so*}}}", "metadata", "annotations", DC_NOTE_CDI_POD_READY,
-                  ready, DC_NOTE_CDI_POD_PHASE, phase, DC_NOTE_CDI_CLONE_DONE,
-                  note_if(cloned, claim, DC_NOTE_CDI_CLONE_DONE, "true"),
-                  DC_NOTE_CDI_CLONE_PHASE,
-                  note_if(cloned, claim, DC_NOTE_CDI_CLONE_PHASE, phase), DC_NOTE_CDI_PROGRESS,
-                  note_if(filled, claim, DC_NOTE_CDI_PROGRESS, "100.0%")));
+    dc_merge(out, DC_KUBE_PVC, claim,
+             json_pack("{s{s{ss ss so* so* so*}}}", "metadata", "annotations",
+                       DC_ANNOTATION_CDI_POD_READY, ready, DC_ANNOTATION_CDI_POD_PHASE, phase,
+                       DC_ANNOTATION_CDI_CLONE_DONE,
+                       annotation_if(cloned, claim, DC_ANNOTATION_CDI_CLONE_DONE, "true"),
+                       DC_ANNOTATION_CDI_CLONE_PHASE,
+                       annotation_if(cloned, claim, DC_ANNOTATION_CDI_CLONE_PHASE, phase),
+                       DC_ANNOTATION_CDI_PROGRESS,
+                       annotation_if(filled, claim, DC_ANNOTATION_CDI_PROGRESS, "100.0%")));
 }
 
 static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
                             struct dc_outcome *out)
 {
     enum dc_kube_kind kind;
-    const char *name = name_source(claim, &kind);
+    const char *name = get_source_name(claim, &kind);
     const json_t *source = dc_view_get(v, kind, dc_namespace(claim), name);
-    const enum dc_claim_data data = dc_claim_data_see(v, claim);
+    const enum dc_claim_data data = dc_observe_claim_data(v, claim);
     const bool bound = dc_json_text_is(claim, "status.phase", "Bound");
     /* Only an Upload has a Ready condition. */
     const bool ready = !bound && dc_json_has_condition(source, "Ready");
@@ -139,11 +142,11 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
         dc_add_event(out, DC_KUBE_WARNING, "InvalidSource", "%s", v->answers[0].err.msg);
     if (!name || dc_json_is_deleting(claim) || (bound && data == DC_DATA_AWAITED))
         return;
-    if (!bound && !source && !is_of_datavolume(claim) && !dc_is_translated(claim))
+    if (!bound && !source && !is_owned_by_datavolume(claim) && !dc_is_translated(claim))
         dc_create(out, kind, dc_ut_source_make(claim, kind, name, make_spec(claim, kind)));
     else
         annotate_claim(out, claim, ready ? "true" : "false",
-                       data == DC_DATA_THERE     ? "Succeeded"
+                       data == DC_DATA_PRESENT   ? "Succeeded"
                        : data == DC_DATA_MISSING ? "Failed"
                        : ready                   ? "Running"
                                                  : "Pending");
@@ -160,8 +163,8 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_UPLOAD},
     {.kind = DC_KUBE_IMPORT},
     {.kind = DC_KUBE_CLONE},
-    {.kind = DC_KUBE_APISERVICE, .incidental = true},
-    {.kind = DC_KUBE_MUTATINGWEBHOOK, .incidental = true},
+    {.kind = DC_KUBE_APISERVICE, .sync_optional = true},
+    {.kind = DC_KUBE_MUTATINGWEBHOOK, .sync_optional = true},
 };
 static const enum dc_kube_kind kinds[] = {DC_KUBE_DATAVOLUME, DC_KUBE_UPLOAD, DC_KUBE_IMPORT,
                                           DC_KUBE_CLONE};

@@ -18,7 +18,7 @@
 #include "uploadtargets/uploadtargets.h"
 
 /* Annotation on the generated source: the UID of the CDI object that it was translated from. */
-#define NOTE_ORIGINAL DC_PREFIX "translated-from"
+#define ANNOTATION_ORIGINAL DC_PREFIX "translated-from"
 
 static json_t *make_upload_spec(const json_t *original)
 {
@@ -71,7 +71,7 @@ static void create_source(const json_t *claim, const struct translation *t,
 {
     dc_autojson json_t *source = dc_ut_source_make(claim, t->to, name, t->make_spec(original));
     const bool noted = dc_json_put(json_object_get(source, "metadata"), "annotations",
-                                   json_pack("{ss}", NOTE_ORIGINAL, dc_uid(original)));
+                                   json_pack("{ss}", ANNOTATION_ORIGINAL, dc_uid(original)));
 
     dc_create(out, t->to, noted ? dc_steal(source) : NULL);
 }
@@ -88,7 +88,7 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
     (void)state;
     (void)snprintf(name, sizeof name, DC_CLAIM_SOURCE_PREFIX "%s", dc_uid(claim));
     const json_t *source = dc_view_get(v, t->to, ns, name);
-    const char *noted = dc_json_annotation(source, NOTE_ORIGINAL);
+    const char *noted = dc_json_annotation(source, ANNOTATION_ORIGINAL);
 
     if (v->n_answers > 0 && dc_is_refusal(v, v->answers))
         dc_add_event(out, DC_KUBE_WARNING, "InvalidSource", "%s", v->answers[0].err.msg);
@@ -103,8 +103,8 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
         dc_delete(out, t->to, source);
     else if (!dc_is_translated(claim))
         dc_merge(out, DC_KUBE_PVC, claim,
-                 json_pack("{s{s{ss sO*}}}", "metadata", "annotations", DC_NOTE_TRANSLATED,
-                           name, DC_NOTE_CDI_PRIORITY,
+                 json_pack("{s{s{ss sO*}}}", "metadata", "annotations",
+                           DC_ANNOTATION_TRANSLATED, name, DC_ANNOTATION_CDI_PRIORITY,
                            dc_json_at(original, "spec.priorityClassName")));
 }
 

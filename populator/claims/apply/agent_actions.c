@@ -56,69 +56,72 @@
 #define READER_LIFE_S (24u * 3600u)
 
 /* Casts away const for protobuf-c. This is safe because the message is only serialised. */
-static char *borrow_text(const char *text)
+static char *cast_away_const(const char *text)
 {
     return (char *)(uintptr_t)text;
 }
 
 /* --- Secrets --- */
 
-static size_t list_needs(const struct dc_action_run *run, struct dc_need ret[DC_MAX_NEEDS])
+static size_t list_required_secrets(const struct dc_action_run *run,
+                                    struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS])
 {
     const struct dc_observation *s = run->s;
-    size_t n = dc_observation_needs(run->view, s, ret);
+    size_t n = dc_list_source_secrets(run->view, s, ret);
 
     /* kubelet attaches and mounts a worker pod's volumes, and reads their Secrets itself. */
-    if (dc_writer_is_pod(s->observed.hidden.route.writer))
+    if (dc_writer_is_pod(s->observed.temporary_pvc.route.writer))
         return n;
-    n = dc_volume_needs(s->volume, false, ret, n);
-    return dc_volume_needs(s->copied, true, ret, n);
+    n = dc_add_volume_secret_refs(s->volume, false, ret, n);
+    return dc_add_volume_secret_refs(s->copied, true, ret, n);
 }
 
-static int take_secret(struct dc_credentials *found, const struct dc_need *need, const char *ns,
-                       const struct dc_answer *a, struct dc_err *err)
+static int extract_secret(struct dc_credentials *found, const struct dc_credential_ref *need,
+                          const char *ns, const struct dc_answer *a, struct dc_err *err)
 {
     if (a->answer == DC_KUBE_DONE)
-        return dc_credentials_take(found, need, a->body, err);
+        return dc_credentials_read_object(found, need, a->body, err);
     return dc_fail(err, DC_NOT_FOUND, 0, "waiting for %s %s in namespace %s, which %s",
-                   dc_need_is_config_map(need) ? "ConfigMap" : "Secret", need->name,
+                   dc_ref_is_config_map(need) ? "ConfigMap" : "Secret", need->name,
                    need->ns ? need->ns : ns,
                    a->answer == DC_KUBE_NOT_FOUND ? "does not exist" : "may not be read");
 }
 
 /* Records that credentials are missing. `need` is NULL for those of a ServiceAccount. */
-static void note_missing(struct dc_action_run *run, const struct dc_need *need,
-                         const struct dc_err *err)
+static void record_missing_secret(struct dc_action_run *run,
+                                  const struct dc_credential_ref *need,
+                                  const struct dc_err *err)
 {
     struct dc_secrets_findings *s = &run->entry->secrets;
 
     s->state = DC_SECRETS_MISSING;
     s->of_volume = need && need->ns && need->kind != DC_NEEDS_PROXY_CA;
-    s->of_login = !need;
+    s->of_credentials = !need;
     s->tries++;
     s->at_ms = run->view->now_ms;
     (void)dc_text_set(&s->problem, err->msg);
 }
 
-static void take_secrets(struct dc_action_run *run, const struct dc_need *needs, size_t n)
+static void store_secrets(struct dc_action_run *run, const struct dc_credential_ref *needs,
+                          size_t n)
 {
     DC_AUTO(dc_credentials_done) struct dc_credentials found = {0};
     struct dc_secrets_findings *s = &run->entry->secrets;
     struct dc_err err = {0};
 
     for (size_t i = 0; i < n; i++) {
-        if (take_secret(&found, &needs[i], run->s->source_ns, &run->view->answers[i], &err) ==
-            0)
+        if (extract_secret(&found, &needs[i], run->s->source_ns, &run->view->answers[i],
+                           &err) == 0)
             continue;
-        note_missing(run, &needs[i], &err);
+        record_missing_secret(run, &needs[i], &err);
         return;
     }
-    if (dc_login_take(run->view, &found, &err) != 0) {
-        note_missing(run, NULL, &err);
+    if (dc_get_exchanged_credentials(run->view, &found, &err) != 0) {
+        record_missing_secret(run, NULL, &err);
         return;
     }
     dc_secrets_forget(s);
-    s->have = found;
+    s->values = found;
     s->state = DC_SECRETS_READY;
     (void)snprintf(s->volume, sizeof s->volume, "%s", dc_uid(run->s->volume));
     found = (struct dc_credentials){0};
@@ -126,36 +129,36 @@ static void take_secrets(struct dc_action_run *run, const struct dc_need *needs,
 
 void dc_run_read_secrets(struct dc_action_run *run)
 {
-    struct dc_need needs[DC_MAX_NEEDS];
-    size_t n = list_needs(run, needs);
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
+    size_t n = list_required_secrets(run, needs);
     const json_t *spec = dc_observation_source_spec(run->s);
     bool answered = run->step == DC_STEP_SECRETS && run->view->n_answers == n &&
-                    dc_login_is_answered(run->view, spec);
+                    dc_token_exchange_is_done(run->view, spec);
 
     for (size_t i = 0; answered && i < n; i++)
         answered = run->view->answers[i].answer != DC_KUBE_UNKNOWN;
     if (answered) {
-        take_secrets(run, needs, n);
+        store_secrets(run, needs, n);
         dc_record_secret_versions(run);
         dc_claims_metrics_action(run->claims->metrics, DC_ACT_READ_SECRETS, true);
         dc_plan_again(run);
         return;
     }
     for (size_t i = 0; i < n; i++)
-        dc_read(run->out, dc_need_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
+        dc_read(run->out, dc_ref_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
                 needs[i].ns ? needs[i].ns : run->s->source_ns, needs[i].name);
-    dc_log_in(run->out, &run->claims->logins, run->s->source_ns, spec);
+    dc_start_token_exchange(run->out, &run->claims->credentials, run->s->source_ns, spec);
     run->out->step = DC_STEP_SECRETS;
-    run->out->tolerant = true;
+    run->out->tolerates_4xx = true;
 }
 
-static void read_authority(struct dc_action_run *run)
+static void read_ca_secret(struct dc_action_run *run)
 {
     dc_read(run->out, DC_KUBE_SECRET, run->view->config->ns, DC_CA_SECRET);
-    run->out->step = DC_STEP_AUTHORITY;
+    run->out->step = DC_STEP_READ_CA;
 }
 
-static void take_authority(const struct dc_action_run *run, struct dc_rotation *ret)
+static void parse_ca_secret(const struct dc_action_run *run, struct dc_rotation *ret)
 {
     const struct dc_answer *a = &run->view->answers[0];
 
@@ -167,30 +170,31 @@ static void take_authority(const struct dc_action_run *run, struct dc_rotation *
 
 /* --- Responses --- */
 
-static void take_cancellation(struct dc_entry *e, const struct dc_err *err)
+static void handle_cancel_response(struct dc_entry *e, const struct dc_err *err)
 {
     struct dc_err contact = *err;
 
     if (err->kind == DC_OK) {
         dc_fill_stream_leave(e);
         e->fill.state = DC_FILL_CANCELLED;
-        e->fill.lost = 0;
+        e->fill.contact_failures = 0;
         return;
     }
     /* Retry after any error, because the agent must confirm that it has released the volume. */
     contact.kind = DC_UNAVAILABLE;
-    dc_fill_trouble(e, &contact);
+    dc_fill_record_error(e, &contact);
 }
 
-static void take_export_end(struct dc_entry *e, const struct dc_err *err, uint64_t now_ms)
+static void handle_export_end_response(struct dc_entry *e, const struct dc_err *err,
+                                       uint64_t now_ms)
 {
     struct dc_fill_findings *f = &e->fill;
 
     if (err->kind == DC_OK) {
         f->export_over = true;
         f->export_lost = 0;
-        free(e->last.release_on);
-        e->last.release_on = dc_steal(e->last.export_node);
+        free(e->last.release_node);
+        e->last.release_node = dc_steal(e->last.export_node);
         return;
     }
     f->export_lost++;
@@ -215,12 +219,12 @@ static struct dc_err explain_start_error(const struct dc_entry *e, const struct 
     return explained;
 }
 
-void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answer *answer)
+void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_answer *answer)
 {
     struct dc_entry *e = run->entry;
 
     if (e->last.kind == DC_ACT_PROBE && e->probe.is_of_backup) {
-        dc_probe_take_backup(&e->probe, answer, run->view->now_ms);
+        dc_probe_store_backup(&e->probe, answer, run->view->now_ms);
         /* Read the Secrets again, in case the user corrects the credentials or the key. */
         if (e->probe.state != DC_PROBE_OK)
             dc_secrets_forget(&e->secrets);
@@ -228,13 +232,13 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
         struct dc_agent_answer explained = *answer;
 
         dc_probe_explain_deadline(e, &explained.err);
-        dc_probe_take(&e->probe, &explained, run->view->now_ms);
+        dc_probe_store_response(&e->probe, &explained, run->view->now_ms);
         dc_probe_enforce_pin(&e->probe,
                              dc_view_by_uid(run->view, DC_KUBE_IMPORT, e->source_uid));
     } else if (e->last.kind == DC_ACT_CANCEL_FILL) {
-        take_cancellation(e, &answer->err);
+        handle_cancel_response(e, &answer->err);
     } else if (e->last.kind == DC_ACT_END_EXPORT) {
-        take_export_end(e, &answer->err, run->view->now_ms);
+        handle_export_end_response(e, &answer->err, run->view->now_ms);
     } else {
         if (answer->reply)
             dc_fill_on_status(run->claims, e, (const void *)answer->reply);
@@ -242,22 +246,22 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
          * Old agents reject a request without a volume, so provide one. If the error had
          * another cause, the next request reports it again.
          */
-        if (e->last.later && answer->err.kind == DC_BAD_INPUT)
+        if (e->last.without_volume && answer->err.kind == DC_BAD_INPUT)
             e->fill.use = DC_USE_WANTS;
         if (answer->reply)
-            e->fill.renew_ms = e->secrets.have.renew_ms;
-        if (answer->reply && !e->last.later)
+            e->fill.renew_ms = e->secrets.values.renew_ms;
+        if (answer->reply && !e->last.without_volume)
             e->unwritten[0] = '\0';
         dc_secrets_forget(&e->secrets);
         const struct dc_err err = explain_start_error(e, &answer->err);
-        dc_fill_started(e, &err);
+        dc_fill_handle_start_result(e, &err);
     }
 }
 
 /* Handles a call that could not be sent as if the agent had returned the error. */
 static void fail_call(struct dc_action_run *run, const struct dc_err *err)
 {
-    dc_take_agent_answer(run, &(struct dc_agent_answer){.err = *err});
+    dc_handle_agent_response(run, &(struct dc_agent_answer){.err = *err});
     run->call_has_failed = true;
     dc_plan_again(run);
 }
@@ -266,18 +270,18 @@ static void fail_call(struct dc_action_run *run, const struct dc_err *err)
 
 static bool is_for_worker(const struct dc_action_run *run)
 {
-    return dc_writer_is_pod(run->s->observed.hidden.route.writer) && !run->action->later &&
-           run->action->kind != DC_ACT_END_EXPORT;
+    return dc_writer_is_pod(run->s->observed.temporary_pvc.route.writer) &&
+           !run->action->without_volume && run->action->kind != DC_ACT_END_EXPORT;
 }
 
-static int find_callee(const struct dc_action_run *run, struct dc_agent_pod *ret,
-                       struct dc_err *err)
+static int find_agent_to_call(const struct dc_action_run *run, struct dc_agent_pod *ret,
+                              struct dc_err *err)
 {
     const char *node = run->action->node;
     bool worker = is_for_worker(run);
 
     if (worker ? dc_worker_pod_runs(run->s->worker, ret)
-               : dc_agent_pod_on(run->view, run->s->bundle, node, ret))
+               : dc_find_agent_on_node(run->view, run->s->bundle, node, ret))
         return 0;
     return dc_fail(err, DC_UNAVAILABLE, 0, "no %s is ready on node %s",
                    worker ? "worker pod" : "decant-node agent", node);
@@ -289,8 +293,8 @@ static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *r
     const char *from = run->s->observed.export.node;
     char name[DC_EXPORT_POD_NAME_SIZE];
 
-    if (run->s->observed.hidden.route.writer != DC_WRITER_TWO_WORKERS)
-        return dc_agent_pod_on(run->view, run->s->bundle, from, ret)
+    if (run->s->observed.temporary_pvc.route.writer != DC_WRITER_TWO_WORKERS)
+        return dc_find_agent_on_node(run->view, run->s->bundle, from, ret)
                    ? 0
                    : dc_fail(err, DC_UNAVAILABLE, 0, "no decant-node agent is ready on node %s",
                              from);
@@ -300,17 +304,18 @@ static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *r
                    dc_export_pod_name(run->entry->uid, name));
 }
 
-static int describe_source(const struct dc_action_run *run, struct dc_folder_messages *folders,
+static int describe_source(const struct dc_action_run *run,
+                           struct dc_directory_messages *directories,
                            struct dc_source_message *ret, struct dc_err *err)
 {
     const struct dc_server_settings plain = {
         &run->claims->settings->agents.plain_registries,
         dc_view_get(run->view, DC_KUBE_CDICONFIG, NULL, "config"), run->s->source_ns};
 
-    dc_source_message(dc_observation_source_spec(run->s), &run->entry->secrets.have, &plain,
+    dc_source_message(dc_observation_source_spec(run->s), &run->entry->secrets.values, &plain,
                       ret);
-    dc_source_message_folders(dc_observation_source_spec(run->s), &run->entry->secrets.have,
-                              &plain, folders, ret);
+    dc_source_message_directories(dc_observation_source_spec(run->s),
+                                  &run->entry->secrets.values, &plain, directories, ret);
     return dc_source_message_check(ret, err);
 }
 
@@ -318,7 +323,7 @@ static int describe_volume(const struct dc_action_run *run, const json_t *volume
                            const struct dc_agent_pod *callee, struct dc_volume_message *ret,
                            struct dc_err *err)
 {
-    const struct dc_credentials *secrets = &run->entry->secrets.have;
+    const struct dc_credentials *secrets = &run->entry->secrets.values;
     bool copied = volume == run->s->copied;
     struct dc_volume_objects objects = {
         .volume = volume,
@@ -347,7 +352,7 @@ void dc_run_probe(struct dc_action_run *run)
     const json_t *spec = dc_observation_source_spec(run->s);
     struct dc_entry *e = run->entry;
     struct dc_source_message source = {0};
-    struct dc_folder_messages folders;
+    struct dc_directory_messages directories;
     struct dc_agent_pod pod;
     struct dc_err err = {0};
 
@@ -359,27 +364,27 @@ void dc_run_probe(struct dc_action_run *run)
     req.reads_layers = e->import || dc_import_is_refused(run->s->source);
     const bool only_lists =
         dc_import_has_listing(spec) && !(req.reads_layers && dc_import_has_layers(spec));
-    run->follows =
+    run->awaits_shared_listing =
         only_lists && !e->import && dc_listing_follow(run->claims, e, run->view->now_ms);
-    if (run->follows)
+    if (run->awaits_shared_listing)
         return;
-    run->probes = true;
+    run->needs_probe_slot = true;
     e->probe.is_of_backup = run->s->observed.source.backup.wanted;
     struct dc_probes *probes = e->import ? &run->claims->import_probes : &run->claims->probes;
-    if (!dc_probes_enter(probes, e))
+    if (!dc_probes_acquire_slot(probes, e))
         return;
     (void)dc_text_set(&e->probe.node, run->action->node);
     if (e->probe.tries > 0)
         dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_PROBE);
-    if (find_callee(run, &pod, &err) != 0 ||
-        describe_source(run, &folders, &source, &err) != 0) {
+    if (find_agent_to_call(run, &pod, &err) != 0 ||
+        describe_source(run, &directories, &source, &err) != 0) {
         fail_call(run, &err);
         return;
     }
     req.source = &source.source;
     req.content_type = source.content;
     req.asks_version = dc_cache_is_allowed(spec);
-    req.checksum_file = borrow_text(dc_json_text_or_empty(spec, "checksumFile"));
+    req.checksum_file = cast_away_const(dc_json_text_or_empty(spec, "checksumFile"));
     if (e->probe.is_of_backup) {
         dc_backup_make_request(run->view, run->s->claim, spec, &find);
         find.message.mark = &source.source;
@@ -398,7 +403,7 @@ void dc_run_probe(struct dc_action_run *run)
 /* --- Start --- */
 
 /* Returns the expected checksum, or a reference to the file that contains it. */
-static char *checksum_of(const struct dc_action_run *run, char ret[CHECKSUM_SIZE])
+static char *get_expected_checksum(const struct dc_action_run *run, char ret[CHECKSUM_SIZE])
 {
     const char *file = dc_json_str(dc_observation_source_spec(run->s), "checksumFile");
 
@@ -410,10 +415,10 @@ static char *checksum_of(const struct dc_action_run *run, char ret[CHECKSUM_SIZE
 }
 
 /* Returns the previous worker pod's checkpoint, from memory or else from the temporary PVC. */
-static char *checkpoint_of(const struct dc_action_run *run)
+static char *get_checkpoint(const struct dc_action_run *run)
 {
     const char *reported = run->entry->fill.checkpoint;
-    const char *noted = dc_json_annotation(run->s->hidden, DC_NOTE_CHECKPOINT);
+    const char *noted = dc_json_annotation(run->s->temporary_pvc, DC_ANNOTATION_CHECKPOINT);
 
     return (char *)(uintptr_t)(reported ? reported : noted ? noted : "");
 }
@@ -426,10 +431,10 @@ static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_ru
 {
     Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
 
-    req.fill_id = run->entry->fill.hidden_uid;
+    req.fill_id = run->entry->fill.temporary_pvc_uid;
     req.generation = run->action->generation;
-    req.claim = borrow_text(dc_claim_text(run->entry->ns, run->entry->name, claim));
-    req.tenant = borrow_text(run->s->source_ns ? run->s->source_ns : "");
+    req.claim = cast_away_const(dc_claim_text(run->entry->ns, run->entry->name, claim));
+    req.tenant = cast_away_const(run->s->source_ns ? run->s->source_ns : "");
     return req;
 }
 
@@ -448,14 +453,16 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     DC_AUTO(dc_volume_message_done) struct dc_volume_message volume = {0};
     DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
     struct dc_source_message source = {0};
-    struct dc_folder_messages folders;
+    struct dc_directory_messages directories;
     struct dc_agent_pod pod;
 
-    if (!run->action->later && dc_check_may_write(s->volume, run->action->permit, err) != 0)
+    if (!run->action->without_volume &&
+        dc_check_may_write(s->volume, run->action->permit, err) != 0)
         return -1;
-    if (find_callee(run, &pod, err) != 0 ||
-        (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0) ||
-        describe_source(run, &folders, &source, err) != 0)
+    if (find_agent_to_call(run, &pod, err) != 0 ||
+        (!run->action->without_volume &&
+         describe_volume(run, s->volume, &pod, &volume, err) != 0) ||
+        describe_source(run, &directories, &source, err) != 0)
         return -1;
     if (remote) {
         dc_source_message_remote(remote, &source);
@@ -463,36 +470,36 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
         if (describe_volume(run, s->copied, &pod, &copied, err) != 0)
             return -1;
         dc_source_message_copy(&copied.volume, &source);
-    } else if (dc_upload_is(s)) {
+    } else if (dc_source_is_upload(s)) {
         (void)snprintf(name, sizeof name, "%s/%s", run->entry->ns,
-                       dc_json_text_or_empty(s->used, "name"));
+                       dc_json_text_or_empty(s->recorded_source, "name"));
         upload.upload = name;
         source.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
         source.source.upload = &upload;
     }
     const struct dc_zeroing zeroing =
-        run->action->later ? (struct dc_zeroing){0} : dc_take_zeroing(run);
+        run->action->without_volume ? (struct dc_zeroing){0} : dc_choose_zeroing(run);
 
     volume.volume.reads_as_zeros = zeroing.reads_as_zeros;
     volume.volume.tail_is_exempt = zeroing.tail_is_exempt;
-    req.volume = run->action->later ? NULL : &volume.volume;
-    req.attach_later = run->action->later;
-    req.upload_begun = s->observed.hidden.sends;
+    req.volume = run->action->without_volume ? NULL : &volume.volume;
+    req.attach_later = run->action->without_volume;
+    req.upload_begun = s->observed.temporary_pvc.upload_in_progress;
     req.source = &source.source;
     req.content_type = source.content;
     req.device_nodes = source.device_nodes;
-    req.checksum = checksum_of(run, checksum);
-    req.validator = borrow_text(dc_json_text_or_empty(s->used, "validator"));
+    req.checksum = get_expected_checksum(run, checksum);
+    req.validator = cast_away_const(dc_json_text_or_empty(s->recorded_source, "validator"));
     /*
      * Skip the checksum if the space after the image is not zeroed: a later copy reads the
      * whole device, and would get a different sum.
      */
-    req.sums_content =
-        s->observed.cache.own && !s->observed.cache.is_spare && !zeroing.tail_is_exempt;
-    req.content_sum = borrow_text(dc_observation_content_sum(s));
+    req.sums_content = s->observed.cache.is_cache_pvc && !s->observed.cache.is_spare &&
+                       !zeroing.tail_is_exempt;
+    req.content_sum = cast_away_const(dc_observation_content_sum(s));
     req.preallocate = dc_json_bool(spec, "preallocation");
     if (is_for_worker(run))
-        req.checkpoint = checkpoint_of(run);
+        req.checkpoint = get_checkpoint(run);
 
     if (!dc_fill_stream_join(run->claims, run->entry, &pod))
         return dc_fail(err, DC_UNAVAILABLE, 0, "out of memory");
@@ -506,14 +513,14 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
 
 /* --- A copy from another node --- */
 
-static Decant__V1alpha1__VolumeMode mode_of(const json_t *volume)
+static Decant__V1alpha1__VolumeMode get_volume_mode(const json_t *volume)
 {
     return dc_json_text_is(volume, "spec.volumeMode", "Block")
                ? DECANT__V1ALPHA1__VOLUME_MODE__BLOCK
                : DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
 }
 
-static int make_reader(struct dc_action_run *run, struct dc_err *err)
+static int issue_reader_certificate(struct dc_action_run *run, struct dc_err *err)
 {
     DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
     DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
@@ -522,9 +529,9 @@ static int make_reader(struct dc_action_run *run, struct dc_err *err)
         .name = name,
         .life_s = DC_MIN(run->view->config->lifetimes.leaf_s, (uint64_t)READER_LIFE_S)};
 
-    take_authority(run, &ca);
-    (void)snprintf(name, sizeof name, READER_PREFIX "%s-%" PRId64, run->entry->fill.hidden_uid,
-                   run->action->generation);
+    parse_ca_secret(run, &ca);
+    (void)snprintf(name, sizeof name, READER_PREFIX "%s-%" PRId64,
+                   run->entry->fill.temporary_pvc_uid, run->action->generation);
     if (!ca.ca.now.crt || !ca.ca.now.key ||
         dc_ca_issue(&ca.ca.now, &leaf, run->view->wall_ms / 1000, &pair, err) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -550,7 +557,7 @@ static int start_export(struct dc_action_run *run, struct dc_err *err)
     if (find_exporter(run, &pod, err) != 0 ||
         describe_volume(run, run->s->copied, &pod, &copied, err) != 0)
         return -1;
-    to.mode = mode_of(run->s->volume);
+    to.mode = get_volume_mode(run->s->volume);
     volume.volume = &copied.volume;
     source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
     source.volume = &volume;
@@ -570,20 +577,20 @@ static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
 
     if (find_exporter(run, &pod, err) != 0)
         return -1;
-    dc_agent_target(&pod, target);
-    if (pod.hidden_uid)
-        remote.name = borrow_text(dc_worker_name(pod.hidden_uid, name));
+    dc_format_agent_address(&pod, target);
+    if (pod.temporary_pvc_uid)
+        remote.name = cast_away_const(dc_worker_name(pod.temporary_pvc_uid, name));
     remote.endpoint = target;
-    remote.ca = borrow_text(dc_json_text_or_empty(reader, "ca"));
-    remote.certificate = borrow_text(dc_json_text_or_empty(reader, "certificate"));
-    remote.private_key = borrow_text(dc_json_text_or_empty(reader, "key"));
-    remote.mode = mode_of(run->s->copied);
+    remote.ca = cast_away_const(dc_json_text_or_empty(reader, "ca"));
+    remote.certificate = cast_away_const(dc_json_text_or_empty(reader, "certificate"));
+    remote.private_key = cast_away_const(dc_json_text_or_empty(reader, "key"));
+    remote.mode = get_volume_mode(run->s->copied);
     return start_fill(run, &remote, err);
 }
 
 static void fail_export(struct dc_action_run *run, struct dc_err *err)
 {
-    if (run->s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS)
+    if (run->s->observed.temporary_pvc.route.writer == DC_WRITER_TWO_WORKERS)
         (void)dc_wrap(err, "serve volume %s", dc_name(run->s->copied));
     else
         (void)dc_wrap(err, "serve PV %s on node %s", dc_name(run->s->copied),
@@ -595,7 +602,7 @@ static void fail_export(struct dc_action_run *run, struct dc_err *err)
  * Whether an earlier controller has already stopped the job that serves the source. In that
  * case only the writing agent knows the result of the copy.
  */
-static bool is_lending_over(const struct dc_agent_answer *answer)
+static bool is_source_export_stopped(const struct dc_agent_answer *answer)
 {
     const Decant__V1alpha1__FillStatus *status = (const void *)answer->reply;
 
@@ -604,21 +611,21 @@ static bool is_lending_over(const struct dc_agent_answer *answer)
     return status->error && strcmp(status->error->reason, dc_err_reason(DC_CANCELLED)) == 0;
 }
 
-static void copy_from_elsewhere(struct dc_action_run *run)
+static void copy_from_other_node(struct dc_action_run *run)
 {
     const struct dc_agent_answer *answer =
         run->step == DC_STEP_EXPORT ? dc_agent_answer(run->view) : NULL;
     const Decant__V1alpha1__FillStatus *status = answer ? (const void *)answer->reply : NULL;
     struct dc_err err = answer ? answer->err : (struct dc_err){0};
 
-    if (run->step == DC_STEP_AUTHORITY) {
-        if (make_reader(run, &run->out->failure) != 0)
+    if (run->step == DC_STEP_READ_CA) {
+        if (issue_reader_certificate(run, &run->out->failure) != 0)
             dc_secrets_forget(&run->entry->secrets);
         else if (start_export(run, &err) != 0)
             fail_export(run, &err);
     } else if (!answer) {
-        read_authority(run);
-    } else if (is_lending_over(answer)) {
+        read_ca_secret(run);
+    } else if (is_source_export_stopped(answer)) {
         dc_err_clear(&err);
         if (start_remote_fill(run, &err) != 0)
             fail_call(run, &err);
@@ -630,7 +637,7 @@ static void copy_from_elsewhere(struct dc_action_run *run)
         /* The source cannot be served, and retrying will not help. */
         if (!status->error->retryable) {
             run->entry->fill.retryable = false;
-            run->entry->fill.cause = dc_cause_of(&err);
+            run->entry->fill.cause = dc_get_error_details(&err);
         }
     } else if (start_remote_fill(run, &err) != 0) {
         fail_call(run, &err);
@@ -640,25 +647,26 @@ static void copy_from_elsewhere(struct dc_action_run *run)
 void dc_run_start_fill(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
-    const struct dc_obs_hidden_claim *hidden = &s->observed.hidden;
+    const struct dc_obs_temporary_pvc *temporary_pvc = &s->observed.temporary_pvc;
     struct dc_entry *e = run->entry;
     int64_t generation = run->action->generation;
     struct dc_err err = {0};
 
     if (generation > 1 && e->fill.generation != generation && e->fill.state != DC_FILL_RUNNING)
         dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_FILL);
-    dc_fill_begin(e, hidden->uid, generation);
-    e->last.later = run->action->later;
+    dc_fill_begin(e, temporary_pvc->uid, generation);
+    e->last.without_volume = run->action->without_volume;
     e->last.single_request = false;
     if (!dc_observation_source_spec(s))
         dc_fail(&err, DC_CORRUPT, 0,
                 "temporary PVC %s has no readable annotation with its source",
-                dc_name(s->hidden));
-    else if (hidden->strategy == DC_STRATEGY_COPY && !s->copied)
-        dc_fail(&err, DC_UNAVAILABLE, 0, "the source PV %s has been deleted", hidden->copied);
-    else if (!dc_upload_is(s) &&
-             (hidden->route.writer == DC_WRITER_TWO_WORKERS || s->observed.export.node[0]))
-        copy_from_elsewhere(run);
+                dc_name(s->temporary_pvc));
+    else if (temporary_pvc->strategy == DC_STRATEGY_COPY && !s->copied)
+        dc_fail(&err, DC_UNAVAILABLE, 0, "the source PV %s has been deleted",
+                temporary_pvc->copied);
+    else if (!dc_source_is_upload(s) && (temporary_pvc->route.writer == DC_WRITER_TWO_WORKERS ||
+                                         s->observed.export.node[0]))
+        copy_from_other_node(run);
     else
         (void)start_fill(run, NULL, &err);
     if (err.kind != DC_OK)
@@ -673,35 +681,36 @@ void dc_run_cancel_fill(struct dc_action_run *run)
     struct dc_agent_pod pod;
     struct dc_err err = {0};
 
-    dc_fill_begin(e, run->s->observed.hidden.uid, run->action->generation);
+    dc_fill_begin(e, run->s->observed.temporary_pvc.uid, run->action->generation);
     if (run->action->kind == DC_ACT_END_EXPORT) {
         (void)dc_text_set(&e->last.export_node, run->s->observed.export.node);
-        (void)dc_text_set(&e->last.release_by, run->s->bundle);
+        (void)dc_text_set(&e->last.release_bundle, run->s->bundle);
     }
-    if (find_callee(run, &pod, &err) == 0)
+    if (find_agent_to_call(run, &pod, &err) == 0)
         dc_call_cancel_job((struct dc_job_call){run->claims->agents, &pod, run->out},
-                           e->fill.hidden_uid, run->action->generation, false);
+                           e->fill.temporary_pvc_uid, run->action->generation, false);
     else
         fail_call(run, &err);
 }
 
 void dc_release_fill_later(struct dc_action_run *run)
 {
-    const struct dc_obs_hidden_claim *hidden = &run->s->observed.hidden;
+    const struct dc_obs_temporary_pvc *temporary_pvc = &run->s->observed.temporary_pvc;
 
-    (void)dc_text_set(&run->entry->last.release_by, run->s->bundle);
-    if (!dc_writer_is_pod(hidden->route.writer) && (hidden->volume_name[0] || hidden->awaits))
-        (void)dc_text_set(&run->entry->last.release_on, hidden->node);
+    (void)dc_text_set(&run->entry->last.release_bundle, run->s->bundle);
+    if (!dc_writer_is_pod(temporary_pvc->route.writer) &&
+        (temporary_pvc->volume_name[0] || temporary_pvc->awaits_volume_name))
+        (void)dc_text_set(&run->entry->last.release_node, temporary_pvc->node);
 }
 
 void dc_release_fill(struct dc_claims *c, struct dc_entry *e)
 {
-    dc_autofree char *node = dc_steal(e->last.release_on);
+    dc_autofree char *node = dc_steal(e->last.release_node);
     struct dc_agent_pod pod;
 
     if (!node)
         return;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
-    if (dc_agent_pod_on(&view, e->last.release_by, node, &pod))
+    if (dc_find_agent_on_node(&view, e->last.release_bundle, node, &pod))
         dc_call_release_job((struct dc_job_call){c->agents, &pod, NULL}, e->fill_id);
 }

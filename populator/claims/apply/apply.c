@@ -25,16 +25,17 @@
 #include "shared/volumes/new_pv_binding.h"
 
 /* The back-off for new volumes is reset if no volume has been discarded for this long. */
-#define CALM_MS 600000u
+#define BACKOFF_RESET_MS 600000u
 
 /* --- Responses --- */
 
 /* Counts a failed action. A persistent error is also saved, to be reported on the PVC. */
-static void note_failure(struct dc_action_run *run, const struct dc_err *err, bool lasts)
+static void record_action_failure(struct dc_action_run *run, const struct dc_err *err,
+                                  bool lasts)
 {
     struct dc_last_action *last = &run->entry->last;
     bool creates =
-        last->kind == DC_ACT_CREATE_HIDDEN_CLAIM || last->kind == DC_ACT_CREATE_WORKER;
+        last->kind == DC_ACT_CREATE_TEMPORARY_PVC || last->kind == DC_ACT_CREATE_WORKER;
     bool no_namespace = creates && err->kind == DC_NOT_FOUND;
     char text[DC_TEXT_SIZE];
 
@@ -57,7 +58,7 @@ static void note_failure(struct dc_action_run *run, const struct dc_err *err, bo
  * These actions can run between two tries of a rejected action, and do not clear its saved
  * error.
  */
-static bool is_interlude(enum dc_action_kind kind)
+static bool preserves_rejection(enum dc_action_kind kind)
 {
     return kind == DC_ACT_PROBE || kind == DC_ACT_READ_SECRETS || kind == DC_ACT_GIVE_UP_CACHE;
 }
@@ -69,8 +70,8 @@ static bool is_interlude(enum dc_action_kind kind)
 static const struct dc_answer *find_failure(const struct dc_view *view,
                                             enum dc_action_kind kind)
 {
-    bool creates = view->step != DC_STEP_AUTHORITY &&
-                   (kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_WORKER);
+    bool creates = view->step != DC_STEP_READ_CA &&
+                   (kind == DC_ACT_CREATE_TEMPORARY_PVC || kind == DC_ACT_CREATE_WORKER);
 
     for (const struct dc_answer *a = view->answers; a < view->answers + view->n_answers; a++)
         if (a->answer != DC_KUBE_DONE && a->answer != DC_KUBE_EXISTS &&
@@ -80,21 +81,21 @@ static const struct dc_answer *find_failure(const struct dc_view *view,
 }
 
 /* Updates the retry state after a temporary PVC has been deleted. */
-static void learn_from_deletion(struct dc_action_run *run)
+static void update_retry_state(struct dc_action_run *run)
 {
     struct dc_entry *e = run->entry;
     uint64_t now_ms = run->view->now_ms;
 
     dc_probe_forget(&e->probe); /* The next attempt must probe the source again. */
-    e->by_pod = e->by_pod || e->last.by_pod;
+    e->needs_worker_pod = e->needs_worker_pod || e->last.by_pod;
     if (e->last.refused_by) /* Spare other PVCs of this StorageClass the same failure. */
         dc_refusals_add(&run->claims->observer.refusals, e->last.refused_by, now_ms);
     if (e->last.rejected)
-        dc_entry_reject(e, e->last.rejected, now_ms);
+        dc_entry_reject_node(e, e->last.rejected, now_ms);
     if (!e->last.discards)
         return;
     dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_VOLUME);
-    if (now_ms - e->discarded_ms > CALM_MS && e->restarts < DC_PLAN_RESTARTS_MAX)
+    if (now_ms - e->discarded_ms > BACKOFF_RESET_MS && e->restarts < DC_PLAN_RESTARTS_MAX)
         e->restarts = 0;
     e->restarts++;
     e->discarded_ms = now_ms;
@@ -109,19 +110,19 @@ static void finish_action(struct dc_action_run *run)
     dc_claims_metrics_action(run->claims->metrics, e->last.kind, true);
     if (e->last.kind == e->last.refused)
         free(dc_steal(e->last.refusal));
-    json_decref(dc_steal(e->last.others));
-    if (written && e->last.kind == DC_ACT_CREATE_HIDDEN_CLAIM) {
+    json_decref(dc_steal(e->last.pod_sharers));
+    if (written && e->last.kind == DC_ACT_CREATE_TEMPORARY_PVC) {
         (void)snprintf(e->unwritten, sizeof e->unwritten, "%s", dc_uid(view->answers[0].body));
-        dc_note_new_attempt(run, view->answers[0].body);
+        dc_trust_new_attempt(run, view->answers[0].body);
     }
-    if (written && e->last.kind == DC_ACT_DELETE_HIDDEN_CLAIM)
-        learn_from_deletion(run);
+    if (written && e->last.kind == DC_ACT_DELETE_TEMPORARY_PVC)
+        update_retry_state(run);
     if (written && e->last.kind == DC_ACT_DROP_FINALIZER && e->last.phase == DC_PHASE_Succeeded)
         dc_claims_metrics_claim(run->claims->metrics, view->answers[0].body,
                                 dc_backlog_deferred_ms(&e->backlog, view->now_ms));
 }
 
-bool dc_take_answers(struct dc_action_run *run)
+bool dc_handle_action_responses(struct dc_action_run *run)
 {
     enum dc_step step =
         run->view->step == DC_STEP_POLL_SECRETS ? DC_STEP_NONE : (enum dc_step)run->view->step;
@@ -135,11 +136,11 @@ bool dc_take_answers(struct dc_action_run *run)
 
     run->entry->fill.starting = false;
     if (failure) {
-        note_failure(run, &failure->err, dc_is_refusal(run->view, failure));
+        record_action_failure(run, &failure->err, dc_is_refusal(run->view, failure));
     } else if (step == DC_STEP_LAST) {
         finish_action(run);
         if (answer)
-            dc_take_agent_answer(run, answer);
+            dc_handle_agent_response(run, answer);
         has_probed =
             answer && run->entry->last.kind == DC_ACT_PROBE && !run->entry->probe.is_of_backup;
     } else {
@@ -155,12 +156,12 @@ bool dc_take_answers(struct dc_action_run *run)
  * Returns the content checksum to record, or "". Only cached volumes need one, to verify copies
  * of them. A volume that the driver has cloned inherits the checksum of its source.
  */
-static const char *find_kept_sum(const struct dc_action_run *run)
+static const char *find_content_sum_to_record(const struct dc_action_run *run)
 {
     const struct dc_obs_cache *c = &run->s->observed.cache;
     const char *own = run->entry->fill.content_sum;
 
-    if (!c->own || c->is_spare)
+    if (!c->is_cache_pvc || c->is_spare)
         return "";
     return own ? own : dc_observation_content_sum(run->s);
 }
@@ -169,67 +170,71 @@ static int make_fill_patch(const struct dc_action_run *run, json_t **ret, struct
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch empty = dc_kube_patch();
 
-    if (dc_hidden_claim_record_fill(run->s->hidden, run->action, run->s->bundle,
-                                    run->entry->fill.starts_over, ret, err) != 0)
+    if (dc_temporary_pvc_record_fill(run->s->temporary_pvc, run->action, run->s->bundle,
+                                     run->entry->fill.starts_over, ret, err) != 0)
         return -1;
     if (run->s->observed.writer.nothing_stored)
         dc_kube_patch_add(&empty, json_sprintf("%" PRId64, run->action->generation), "metadata",
-                          "annotations", DC_NOTE_EMPTY_BEFORE);
+                          "annotations", DC_ANNOTATION_EMPTY_BEFORE);
     /* If this fails, the volume merely counts as written. */
     (void)json_array_extend(*ret, empty.ops);
     return 0;
 }
 
-static int make_hidden_patch(const struct dc_action_run *run, json_t **ret, struct dc_err *err)
+static int make_temporary_pvc_patch(const struct dc_action_run *run, json_t **ret,
+                                    struct dc_err *err)
 {
     const struct dc_action *a = run->action;
-    const json_t *hidden = run->s->hidden;
+    const json_t *temporary_pvc = run->s->temporary_pvc;
     struct dc_fill_findings *f = &run->entry->fill;
 
     if (a->kind == DC_ACT_RECORD_FILL)
         return make_fill_patch(run, ret, err);
     if (a->kind == DC_ACT_RECORD_WRITER)
-        return dc_hidden_claim_record_writer(hidden, a->node, ret, err);
+        return dc_temporary_pvc_record_writer(temporary_pvc, a->node, ret, err);
     if (a->kind == DC_ACT_RECORD_DONE) {
         dc_autojson json_t *labels = dc_probe_parse_labels(dc_text(f->labels));
-        const char *digest = run->s->cache.clone
-                                 ? dc_json_annotation(run->s->origin_volume, DC_NOTE_POPULATED)
-                                 : f->digest;
+        const char *digest = run->s->cache.clone ? dc_json_annotation(run->s->origin_volume,
+                                                                      DC_ANNOTATION_POPULATED)
+                                                 : f->digest;
         if (run->s->handover)
             digest = dc_json_str(run->s->handover, "digest");
-        const struct dc_fill_result result = {dc_text(digest), find_kept_sum(run), labels};
+        const struct dc_fill_result result = {dc_text(digest), find_content_sum_to_record(run),
+                                              labels};
 
-        return dc_hidden_claim_record_done(hidden, &result, a->releases, ret, err);
+        return dc_temporary_pvc_record_done(temporary_pvc, &result, a->removes_finalizer, ret,
+                                            err);
     }
     if (a->kind == DC_ACT_RECORD_FAILED)
-        return dc_hidden_claim_record_failed(hidden, &a->report, ret, err);
+        return dc_temporary_pvc_record_failed(temporary_pvc, &a->report, ret, err);
     f->unsaved = false;
     f->saved_ms = run->view->now_ms;
-    return dc_hidden_claim_record_checkpoint(hidden, dc_text(f->checkpoint), ret, err);
+    return dc_temporary_pvc_record_checkpoint(temporary_pvc, dc_text(f->checkpoint), ret, err);
 }
 
-static void record_on_hidden_claim(struct dc_action_run *run)
+static void record_on_temporary_pvc(struct dc_action_run *run)
 {
     json_t *ops = NULL;
 
     /* Drop the credentials. The next StartFill reads them again. */
     dc_secrets_forget(&run->entry->secrets);
-    if (make_hidden_patch(run, &ops, &run->out->failure) == 0)
-        dc_add_patch(run->out, DC_KUBE_PVC, run->s->hidden, ops);
+    if (make_temporary_pvc_patch(run, &ops, &run->out->failure) == 0)
+        dc_add_patch(run->out, DC_KUBE_PVC, run->s->temporary_pvc, ops);
 }
 
-static void ask_for_volume(struct dc_action_run *run)
+static void request_deferred_volume(struct dc_action_run *run)
 {
     dc_secrets_forget(&run->entry->secrets);
-    dc_new_volume_ask(run->s->hidden, run->action->provisioner, run->out);
+    dc_request_provisioning(run->s->temporary_pvc, run->action->provisioner, run->out);
 }
 
 static void expand_volume(struct dc_action_run *run)
 {
     json_t *ops = NULL;
 
-    if (dc_hidden_claim_expand(run->s->hidden, run->s->claim, &ops, &run->out->failure) == 0)
-        dc_add_patch(run->out, DC_KUBE_PVC, run->s->hidden, ops);
+    if (dc_temporary_pvc_expand(run->s->temporary_pvc, run->s->claim, &ops,
+                                &run->out->failure) == 0)
+        dc_add_patch(run->out, DC_KUBE_PVC, run->s->temporary_pvc, ops);
 }
 
 static void patch_claim(struct dc_action_run *run)
@@ -238,10 +243,11 @@ static void patch_claim(struct dc_action_run *run)
     enum dc_action_kind kind = run->action->kind;
     struct dc_err *err = &run->out->failure;
     json_t *ops = NULL;
-    int rc = kind == DC_ACT_ADD_FINALIZER ? dc_claim_mark(claim, &ops, err)
+    int rc = kind == DC_ACT_ADD_FINALIZER ? dc_claim_add_finalizer(claim, &ops, err)
              : kind == DC_ACT_DROP_FINALIZER
                  ? dc_claim_release(claim, run->action->unused, &ops, err)
-                 : dc_claim_strip_node(claim, run->s->observed.claim.selected_node, &ops, err);
+                 : dc_claim_clear_selected_node(claim, run->s->observed.claim.selected_node,
+                                                &ops, err);
 
     if (rc == 0)
         dc_add_patch(run->out, DC_KUBE_PVC, claim, ops);
@@ -249,9 +255,10 @@ static void patch_claim(struct dc_action_run *run)
 
 static void keep_volume(struct dc_action_run *run)
 {
-    const char *owner = run->s->handover
-                            ? dc_json_text_or_empty(run->s->handover, "claim")
-                            : dc_text(dc_json_annotation(run->s->hidden, DC_NOTE_CLAIM));
+    const char *owner =
+        run->s->handover
+            ? dc_json_text_or_empty(run->s->handover, "claim")
+            : dc_text(dc_json_annotation(run->s->temporary_pvc, DC_ANNOTATION_CLAIM));
 
     dc_keep_volume(run->out, run->s->volume, run->action->permit.keep_reason, owner);
 }
@@ -260,7 +267,8 @@ static void allow_volume_deletion(struct dc_action_run *run)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    dc_kube_patch_test(&patch, json_string(dc_uid(run->s->hidden)), "spec", "claimRef", "uid");
+    dc_kube_patch_test(&patch, json_string(dc_uid(run->s->temporary_pvc)), "spec", "claimRef",
+                       "uid");
     dc_save_reclaim_policy(&patch, run->s->volume);
     if (dc_allow_deletion(&patch, run->s->volume, run->action->permit))
         dc_patch(run->out, DC_KUBE_PV, run->s->volume, &patch);
@@ -272,21 +280,21 @@ static void reuse_volume(struct dc_action_run *run)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    dc_volume_move(&patch, run->s->volume, run->s->hidden);
+    dc_patch_claim_ref(&patch, run->s->volume, run->s->temporary_pvc);
     dc_patch(run->out, DC_KUBE_PV, run->s->volume, &patch);
 }
 
-static void release_hidden_claim(struct dc_action_run *run)
+static void release_temporary_pvc(struct dc_action_run *run)
 {
     json_t *ops = NULL;
 
     dc_release_fill_later(run);
-    if (dc_hidden_claim_release(run->s->hidden, run->action->unused, &ops,
-                                &run->out->failure) == 0)
-        dc_add_patch(run->out, DC_KUBE_PVC, run->s->hidden, ops);
+    if (dc_temporary_pvc_release(run->s->temporary_pvc, run->action->unused, &ops,
+                                 &run->out->failure) == 0)
+        dc_add_patch(run->out, DC_KUBE_PVC, run->s->temporary_pvc, ops);
 }
 
-static void delete_hidden_claim(struct dc_action_run *run)
+static void delete_temporary_pvc(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
@@ -295,26 +303,27 @@ static void delete_hidden_claim(struct dc_action_run *run)
     const json_t *refused = !driver || dc_json_text_is(s->volume, "spec.csi.driver", driver)
                                 ? s->volume
                                 : s->copied;
-    const bool was_refused = a->by_pod && (driver || e->secrets.state == DC_SECRETS_MISSING);
+    const bool was_refused =
+        a->needs_worker_pod && (driver || e->secrets.state == DC_SECRETS_MISSING);
 
     e->last.discards = a->discards;
-    e->last.by_pod = a->by_pod;
+    e->last.by_pod = a->needs_worker_pod;
     (void)dc_text_set(&e->last.refused_by,
                       was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName")
                                   : "");
-    (void)dc_text_set(&e->last.rejected, a->rejects ? s->observed.hidden.node : "");
+    (void)dc_text_set(&e->last.rejected, a->rejects_node ? s->observed.temporary_pvc.node : "");
     /* Without a finalizer, no later action would release the fill. */
-    if (!s->observed.hidden.finalizer)
+    if (!s->observed.temporary_pvc.finalizer)
         dc_release_fill_later(run);
-    dc_destroy_claim(run->out, s->hidden, s->volume, a->permit);
+    dc_destroy_claim(run->out, s->temporary_pvc, s->volume, a->permit);
 }
 
 static void attach_volume(struct dc_action_run *run)
 {
     json_t *attachment = NULL;
 
-    if (dc_attachment_make(run->s->hidden, run->s->volume, run->action->node, &attachment,
-                           &run->out->failure) == 0)
+    if (dc_attachment_make(run->s->temporary_pvc, run->s->volume, run->action->node,
+                           &attachment, &run->out->failure) == 0)
         dc_create(run->out, DC_KUBE_VOLUMEATTACHMENT, attachment);
 }
 
@@ -353,8 +362,9 @@ static void set_access_mode(struct dc_action_run *run)
 
 static void record_access_mode(struct dc_action_run *run)
 {
-    dc_merge(run->out, DC_KUBE_PVC, run->s->hidden,
-             json_pack("{s{s{ss}}}", "metadata", "annotations", DC_NOTE_MODE_TESTED, "true"));
+    dc_merge(
+        run->out, DC_KUBE_PVC, run->s->temporary_pvc,
+        json_pack("{s{s{ss}}}", "metadata", "annotations", DC_ANNOTATION_MODE_TESTED, "true"));
 }
 
 static void clone_device(struct dc_action_run *run)
@@ -399,11 +409,11 @@ static void delete_snapshot(struct dc_action_run *run)
                    dc_managed_copy(run->view));
 }
 
-static void ask_cache(struct dc_action_run *run)
+static void request_cached_volume(struct dc_action_run *run)
 {
     struct dc_view *view = run->view;
     const struct dc_observation *s = run->s;
-    struct dc_cache_wish wish = {
+    struct dc_cache_pvc_spec wish = {
         .claim = s->claim,
         .key = &s->cache.key,
         .copied = &run->claims->observer.copied,
@@ -414,48 +424,49 @@ static void ask_cache(struct dc_action_run *run)
     if (!s->observed.cache.of_clone)
         wish.seen_ms -= (int64_t)(view->now_ms - run->entry->probe.at_ms);
     if (s->observed.cache.local) {
-        wish.of = s->cache.first;
+        wish.copy_of = s->cache.first;
         wish.copy_name = s->cache.copy_name;
         wish.node = s->cache.node;
     }
-    run->entry->cache.asks++;
-    dc_cache_ask(view, &wish, run->out);
+    run->entry->cache.requests++;
+    dc_cache_create_pvc(view, &wish, run->out);
 }
 
 /*
  * Returns the cache PVC to mark as unusable. If a spare or a local copy finds that the cached
  * volume is corrupt, the cached volume is at fault.
  */
-static const json_t *find_given_up(const struct dc_observation *s, const struct dc_action *a)
+static const json_t *find_unusable_cache_pvc(const struct dc_observation *s,
+                                             const struct dc_action *a)
 {
     const bool is_damaged =
         s->cache.clone && strcmp(a->report.reason, dc_err_reason(DC_CORRUPT)) == 0;
 
-    if (a->displaces)
-        return s->cache.rival;
-    return s->observed.cache.own && !is_damaged ? s->claim : s->cache.claim;
+    if (a->evicts_other)
+        return s->cache.eviction_candidate;
+    return s->observed.cache.is_cache_pvc && !is_damaged ? s->claim : s->cache.claim;
 }
 
 static void give_up_cache(struct dc_action_run *run)
 {
     const struct dc_action *a = run->action;
-    const json_t *claim = find_given_up(run->s, a);
-    const char *reason = a->displaces ? DC_PLAN_NO_ROOM : a->report.reason;
+    const json_t *claim = find_unusable_cache_pvc(run->s, a);
+    const char *reason = a->evicts_other ? DC_PLAN_NO_ROOM : a->report.reason;
 
     if (strcmp(reason, DC_PLAN_NO_ROOM) == 0 &&
         dc_cache_role_of(claim, run->view->config->volumes_ns) == DC_CACHE_VOLUME)
-        dc_refusals_add(&run->claims->observer.crowded,
+        dc_refusals_add(&run->claims->observer.classes_without_room,
                         dc_json_text_or_empty(claim, "spec.storageClassName"),
                         run->view->now_ms);
     /*
      * The evicted PVC may belong to another tenant, so the message reveals nothing about this
      * PVC.
      */
-    dc_cache_give_up(run->view, claim, reason,
-                     a->displaces
-                         ? "another PVC needs the quota or storage capacity that it uses"
-                         : a->report.message,
-                     run->out);
+    dc_cache_mark_unusable(run->view, claim, reason,
+                           a->evicts_other
+                               ? "another PVC needs the quota or storage capacity that it uses"
+                               : a->report.message,
+                           run->out);
 }
 
 /* --- Dispatch --- */
@@ -468,23 +479,23 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_CREATE_COPY_SOURCE] = dc_run_create_copy_source,
     [DC_ACT_CREATE_SECOND_VOLUME] = dc_run_create_second_volume,
     [DC_ACT_CLONE_DEVICE] = clone_device,
-    [DC_ACT_CREATE_HIDDEN_CLAIM] = dc_run_create_hidden_claim,
-    [DC_ACT_ASK_VOLUME] = ask_for_volume,
+    [DC_ACT_CREATE_TEMPORARY_PVC] = dc_run_create_temporary_pvc,
+    [DC_ACT_ASK_VOLUME] = request_deferred_volume,
     [DC_ACT_CREATE_PROXY] = create_proxy,
     [DC_ACT_REUSE_VOLUME] = reuse_volume,
-    [DC_ACT_BIND_HIDDEN] = dc_run_patch_binding,
+    [DC_ACT_BIND_TEMPORARY_PVC] = dc_run_patch_binding,
     [DC_ACT_EXPAND_VOLUME] = expand_volume,
     [DC_ACT_RETURN_VOLUME] = dc_run_patch_binding,
     [DC_ACT_FREE_VOLUME] = dc_run_patch_binding,
     [DC_ACT_STRIP_NODE] = patch_claim,
-    [DC_ACT_RECORD_FILL] = record_on_hidden_claim,
+    [DC_ACT_RECORD_FILL] = record_on_temporary_pvc,
     [DC_ACT_ATTACH] = attach_volume,
     [DC_ACT_CREATE_WORKER] = dc_run_create_worker,
-    [DC_ACT_RECORD_WRITER] = record_on_hidden_claim,
+    [DC_ACT_RECORD_WRITER] = record_on_temporary_pvc,
     [DC_ACT_START_FILL] = dc_run_start_fill,
-    [DC_ACT_RECORD_CHECKPOINT] = record_on_hidden_claim,
-    [DC_ACT_RECORD_DONE] = record_on_hidden_claim,
-    [DC_ACT_RECORD_FAILED] = record_on_hidden_claim,
+    [DC_ACT_RECORD_CHECKPOINT] = record_on_temporary_pvc,
+    [DC_ACT_RECORD_DONE] = record_on_temporary_pvc,
+    [DC_ACT_RECORD_FAILED] = record_on_temporary_pvc,
     [DC_ACT_REBIND] = dc_run_rebind,
     [DC_ACT_END_EXPORT] = dc_run_cancel_fill,
     [DC_ACT_CANCEL_FILL] = dc_run_cancel_fill,
@@ -495,27 +506,27 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_RECORD_ACCESS_MODE] = record_access_mode,
     [DC_ACT_RECLAIM_DELETE] = allow_volume_deletion,
     [DC_ACT_RECLAIM_RETAIN] = keep_volume,
-    [DC_ACT_DELETE_HIDDEN_CLAIM] = delete_hidden_claim,
-    [DC_ACT_RELEASE_HIDDEN_CLAIM] = release_hidden_claim,
+    [DC_ACT_DELETE_TEMPORARY_PVC] = delete_temporary_pvc,
+    [DC_ACT_RELEASE_TEMPORARY_PVC] = release_temporary_pvc,
     [DC_ACT_DELETE_COPY_SOURCE] = delete_copy_source,
     [DC_ACT_DELETE_SNAPSHOT] = delete_snapshot,
     [DC_ACT_DROP_FINALIZER] = patch_claim,
-    [DC_ACT_ASK_CACHE] = ask_cache,
+    [DC_ACT_ASK_CACHE] = request_cached_volume,
     [DC_ACT_GIVE_UP_CACHE] = give_up_cache,
 };
 
 /*
  * Hashes everything that determines an action's requests, to detect a change between its steps.
  */
-static uint64_t hash_basis(const struct dc_observation *s, const struct dc_action *a)
+static uint64_t hash_action_inputs(const struct dc_observation *s, const struct dc_action *a)
 {
-    const json_t *const objects[] = {s->source, s->hidden, s->volume,
-                                     s->copied, s->origin, s->grant};
+    const json_t *const objects[] = {s->source, s->temporary_pvc, s->volume,
+                                     s->copied, s->origin,        s->grant};
     const struct dc_observed *o = &s->observed;
     char text[96];
 
     (void)snprintf(text, sizeof text, "%d %" PRId64 " %" PRId64 " %d", (int)a->kind,
-                   o->hidden.generation, dc_json_int(s->source, "metadata.generation"),
+                   o->temporary_pvc.generation, dc_json_int(s->source, "metadata.generation"),
                    o->attachment.needed);
     uint64_t hash = dc_hash_text(text);
     for (size_t i = 0; i < DC_LEN(objects); i++)
@@ -523,12 +534,12 @@ static uint64_t hash_basis(const struct dc_observation *s, const struct dc_actio
     return hash;
 }
 
-static void drop_steps(struct dc_action_run *run)
+static void reset_action_steps(struct dc_action_run *run)
 {
     struct dc_last_action *last = &run->entry->last;
 
-    dc_worker_share_failed(run->claims, last->others);
-    json_decref(dc_steal(last->others));
+    dc_worker_share_failed(run->claims, last->pod_sharers);
+    json_decref(dc_steal(last->pod_sharers));
     json_decref(dc_steal(last->reader));
 }
 
@@ -536,16 +547,17 @@ static void drop_steps(struct dc_action_run *run)
  * Annotates an abandoned attempt before it is discarded, because discarding takes several
  * actions and another controller may have to finish it. Returns true if it has added a request.
  */
-static bool record_given_up(struct dc_action_run *run, const struct dc_action *a)
+static bool record_abandoned_attempt(struct dc_action_run *run, const struct dc_action *a)
 {
     if (!a->gives_up || run->s->observed.writer.given_up ||
-        a->kind == DC_ACT_DELETE_HIDDEN_CLAIM)
+        a->kind == DC_ACT_DELETE_TEMPORARY_PVC)
         return false;
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    dc_kube_patch_test_identity(&patch, run->s->hidden, false);
-    dc_kube_patch_add(&patch, json_string("true"), "metadata", "annotations", DC_NOTE_GIVEN_UP);
-    dc_patch(run->out, DC_KUBE_PVC, run->s->hidden, &patch);
+    dc_kube_patch_test_identity(&patch, run->s->temporary_pvc, false);
+    dc_kube_patch_add(&patch, json_string("true"), "metadata", "annotations",
+                      DC_ANNOTATION_GIVEN_UP);
+    dc_patch(run->out, DC_KUBE_PVC, run->s->temporary_pvc, &patch);
     return true;
 }
 
@@ -556,31 +568,32 @@ void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
 
     out->forget = a->kind == DC_ACT_FORGET;
     if (a->failed_node)
-        dc_entry_note_replacement(run->entry, run->s->observed.hidden.uid, a->failed_node);
-    if (record_given_up(run, a))
+        dc_entry_record_replacement(run->entry, run->s->observed.temporary_pvc.uid,
+                                    a->failed_node);
+    if (record_abandoned_attempt(run, a))
         return;
-    if (dc_note_fallback(run->entry, run->s, a) && !actions[a->kind])
+    if (dc_record_fallback(run->entry, run->s, a) && !actions[a->kind])
         dc_plan_again(run);
     if (!actions[a->kind]) {
         dc_wake_in(out, a->wait_ms);
         return;
     }
-    uint64_t basis = hash_basis(run->s, a);
-    if (basis != last->basis)
+    uint64_t basis = hash_action_inputs(run->s, a);
+    if (basis != last->input_hash)
         run->step = DC_STEP_NONE;
     if (run->step == DC_STEP_NONE)
-        drop_steps(run);
-    if (a->kind != last->refused && !is_interlude(a->kind))
+        reset_action_steps(run);
+    if (a->kind != last->refused && !preserves_rejection(a->kind))
         free(dc_steal(last->refusal));
     last->kind = a->kind;
     last->phase = a->report.phase;
-    last->basis = basis;
+    last->input_hash = basis;
 
     run->action = a;
     actions[a->kind](run);
     run->action = NULL;
     if (out->failure.kind != DC_OK)
-        note_failure(run, &out->failure, false);
+        record_action_failure(run, &out->failure, false);
     else if (!out->step && (out->n_requests > 0 || out->job))
         out->step = DC_STEP_LAST;
 }
@@ -589,15 +602,15 @@ void dc_end_reconcile(struct dc_action_run *run)
 {
     struct dc_probes *probes =
         run->entry->import ? &run->claims->import_probes : &run->claims->probes;
-    bool frees = !run->probes && run->entry->probe_turn == DC_TURN_GIVEN;
+    bool frees = !run->needs_probe_slot && run->entry->probe_turn == DC_TURN_GIVEN;
     const struct dc_entry *next;
 
     if (!run->out->step)
-        drop_steps(run);
-    if (!run->follows)
+        reset_action_steps(run);
+    if (!run->awaits_shared_listing)
         dc_listing_unfollow(run->entry);
-    if (!run->probes)
-        dc_probes_leave(probes, run->entry);
+    if (!run->needs_probe_slot)
+        dc_probes_release_slot(probes, run->entry);
     while (frees && (next = dc_probes_next(probes)))
         dc_wake(run->claims->work, run->reconciler, next->uid);
 }

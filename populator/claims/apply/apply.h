@@ -20,7 +20,7 @@ enum dc_step {
     DC_STEP_NONE,
     DC_STEP_LAST,        /* The action's last or only step. */
     DC_STEP_SECRETS,     /* Read the Secrets and ConfigMaps of the source and the PVs. */
-    DC_STEP_AUTHORITY,   /* Read the Secret of the certificate authority. */
+    DC_STEP_READ_CA,     /* Read the Secret of the certificate authority. */
     DC_STEP_CERTIFICATE, /* Create the Secret with a worker pod's certificate. */
     DC_STEP_EXPORT,      /* Have another node serve the source volume of a copy. */
     DC_STEP_CHECKS, /* Before the rebind, read the cached objects again from the API server. */
@@ -42,9 +42,9 @@ struct dc_action_run {
     struct dc_outcome *out;
     /* The step that has just completed, if the action continues from there. */
     enum dc_step step;
-    bool probes;          /* The entry holds a probe slot, or is waiting for one. */
-    bool follows;         /* The entry is waiting for another entry's file listing. */
-    bool call_has_failed; /* A call to an agent failed before it could be sent. */
+    bool needs_probe_slot;      /* The entry holds a probe slot, or is waiting for one. */
+    bool awaits_shared_listing; /* The entry is waiting for another entry's file listing. */
+    bool call_has_failed;       /* A call to an agent failed before it could be sent. */
 };
 
 /* --- apply.c: call these functions in this order --- */
@@ -53,7 +53,7 @@ struct dc_action_run {
  * Processes the responses to the previous step. Call it before observing. Returns true if a
  * probe has finished.
  */
-bool dc_take_answers(struct dc_action_run *run);
+bool dc_handle_action_responses(struct dc_action_run *run);
 /* Starts or continues an action of any kind, including REST and FORGET. */
 void dc_apply_action(struct dc_action_run *run, const struct dc_action *action);
 /* Releases the resources of the last action, unless that action is still in progress. */
@@ -73,7 +73,7 @@ void dc_run_start_fill(struct dc_action_run *run);
 /* Carries out the actions CANCEL_FILL and END_EXPORT. */
 void dc_run_cancel_fill(struct dc_action_run *run);
 /* Processes an agent's response to a probe, start or cancel request. */
-void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answer *answer);
+void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_answer *answer);
 /* Remembers the agent of the attempt, if it has one, for dc_release_fill(). */
 void dc_release_fill_later(struct dc_action_run *run);
 /*
@@ -84,8 +84,11 @@ void dc_release_fill(struct dc_claims *c, struct dc_entry *e);
 
 /* --- create_actions.c: temporary PVCs, snapshots and worker pods --- */
 
-void dc_run_create_hidden_claim(struct dc_action_run *run);
-/* Carries out the actions DC_ACT_BIND_HIDDEN, DC_ACT_RETURN_VOLUME and DC_ACT_FREE_VOLUME. */
+void dc_run_create_temporary_pvc(struct dc_action_run *run);
+/*
+ * Carries out the actions DC_ACT_BIND_TEMPORARY_PVC, DC_ACT_RETURN_VOLUME and
+ * DC_ACT_FREE_VOLUME.
+ */
 void dc_run_patch_binding(struct dc_action_run *run);
 void dc_run_share_snapshot(struct dc_action_run *run);
 void dc_run_create_copy_source(struct dc_action_run *run);

@@ -35,7 +35,8 @@
  * Makes the temporary PVC use a cached volume or a spare. The original source is not read, so
  * its validator is cleared.
  */
-static void take_from_cache(const struct dc_action_run *run, struct dc_hidden_claim_spec *spec)
+static void use_cache_as_source(const struct dc_action_run *run,
+                                struct dc_temporary_pvc_spec *spec)
 {
     const struct dc_observation *s = run->s;
 
@@ -82,12 +83,12 @@ static const char *choose_clone_node(const struct dc_obs_origin *o, enum dc_stra
     return o->outside_class || (o->crosses_zones && strategy == DC_STRATEGY_CSI) ? "" : o->node;
 }
 
-void dc_run_create_hidden_claim(struct dc_action_run *run)
+void dc_run_create_temporary_pvc(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
     const struct dc_obs_origin *o = &s->observed.origin;
-    const struct dc_hidden_claim_clone clone = {
+    const struct dc_temporary_pvc_clone clone = {
         .strategy = a->strategy,
         .why = a->why,
         .replays = dc_writer_is_pod(a->route.writer) && o->skips_journal,
@@ -102,24 +103,24 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
         .node = choose_clone_node(o, a->strategy),
     };
     const char *class = dc_text(s->observed.claim.class_name);
-    bool at_risk = dc_new_volume_at_risk(run->view, class);
+    bool at_risk = dc_could_bind_existing_pv(run->view, class);
     bool announces = at_risk || !dc_new_volume_is_retained(run->view, class);
     const json_t *marked =
         a->route.supply == DC_SUPPLY_STATIC
-            ? dc_view_get(run->view, DC_KUBE_PV, NULL, s->observed.class.marked)
+            ? dc_view_get(run->view, DC_KUBE_PV, NULL, s->observed.class.fillable_volume)
             : NULL;
     const struct dc_proxy_request proxy = describe_proxy(run);
     char etag[DC_PROBE_ETAG_SIZE];
-    struct dc_hidden_claim_spec spec = {
+    struct dc_temporary_pvc_spec spec = {
         .clone = o->clone ? &clone : NULL,
         .claim = s->claim,
         .source = s->source,
         .volumes_ns = run->view->config->volumes_ns,
         .class = class,
-        .marked = dc_json_str(marked, "metadata.name"),
+        .static_volume = dc_json_str(marked, "metadata.name"),
         .bytes = a->bytes,
         .node = a->node,
-        .from = a->from,
+        .source_node = a->source_node,
         .bundle = s->bundle[0] ? s->bundle : NULL,
         .validator = dc_probe_choose_validator(
             &run->entry->probe, dc_observation_source_spec(s),
@@ -129,9 +130,9 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
         .route = a->route,
         .reuses_volume = dc_json_at(marked, "spec.claimRef") != NULL,
         .provisioner = announces ? s->observed.class.provisioner : NULL,
-        .at_risk = at_risk,
+        .may_bind_existing_volume = at_risk,
     };
-    json_t *hidden = NULL;
+    json_t *temporary_pvc = NULL;
 
     if (run->entry->replaced)
         spec.suggested_node = dc_find_healthy_node(run->view, s);
@@ -144,11 +145,11 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
             spec.bytes = dc_backup_volume_bytes(run->view, s->claim, run->entry->probe.backup);
     }
     if (s->cache.clone || a->route.supply == DC_SUPPLY_SPARE)
-        take_from_cache(run, &spec);
+        use_cache_as_source(run, &spec);
     else if (dc_require_pinned_version(&run->entry->probe, s->source, &run->out->failure) != 0)
         return;
-    if (dc_hidden_claim_make(&spec, &hidden, &run->out->failure) == 0)
-        create_claim(run, hidden, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
+    if (dc_temporary_pvc_make(&spec, &temporary_pvc, &run->out->failure) == 0)
+        create_claim(run, temporary_pvc, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
 }
 
 /*
@@ -159,17 +160,18 @@ void dc_run_patch_binding(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
     enum dc_action_kind kind = run->action->kind;
-    bool of_hidden =
-        kind == DC_ACT_BIND_HIDDEN ? s->observed.hidden.awaits : s->observed.volume.foreign;
-    const json_t *claim = of_hidden ? s->hidden : s->copy_source;
-    const json_t *volume = of_hidden ? s->volume : s->copy_source_volume;
+    bool of_temporary_pvc = kind == DC_ACT_BIND_TEMPORARY_PVC
+                                ? s->observed.temporary_pvc.awaits_volume_name
+                                : s->observed.volume.foreign;
+    const json_t *claim = of_temporary_pvc ? s->temporary_pvc : s->copy_source;
+    const json_t *volume = of_temporary_pvc ? s->volume : s->copy_source_volume;
 
-    if (kind == DC_ACT_BIND_HIDDEN)
+    if (kind == DC_ACT_BIND_TEMPORARY_PVC)
         dc_new_volume_bind(claim, volume, run->out);
     else if (kind == DC_ACT_FREE_VOLUME)
-        dc_volume_free(s->returned, run->out);
+        dc_volume_clear_reservation(s->returned, run->out);
     else
-        dc_volume_return(volume, claim, run->entry->uid, run->out);
+        dc_return_foreign_volume(volume, claim, run->entry->uid, run->out);
 }
 
 /* --- The temporary snapshot --- */
@@ -178,19 +180,19 @@ void dc_run_patch_binding(struct dc_action_run *run)
  * Adds entry `e` to the users of a new snapshot, if it is waiting for a snapshot of the same
  * source with the same consistency requirement.
  */
-static void invite_claim(const struct dc_action_run *run, struct dc_entry *e,
-                         struct dc_buf *members, unsigned *n)
+static void add_snapshot_user(const struct dc_action_run *run, struct dc_entry *e,
+                              struct dc_buf *members, unsigned *n)
 {
     const struct dc_entry *own = run->entry;
 
     if (e == own || *n == DC_CLONE_MEMBERS_MAX || !e->origin[0] ||
-        strcmp(e->origin, own->origin) != 0 || e->at_rest != own->at_rest ||
+        strcmp(e->origin, own->origin) != 0 || e->needs_idle_source != own->needs_idle_source ||
         (e->snapshot.name[0] && strcmp(e->snapshot.name, own->snapshot.name) != 0))
         return;
     ++*n;
     (void)dc_buf_adds(members, " "); /* The buffer remembers a failed allocation. */
     (void)dc_buf_adds(members, e->uid);
-    dc_entry_take_snapshot(e, own->snapshot.name);
+    dc_entry_set_snapshot(e, own->snapshot.name);
     e->snapshot.promised_ms = run->view->now_ms;
     e->snapshot.watched = true;
 }
@@ -199,14 +201,14 @@ static void invite_claim(const struct dc_action_run *run, struct dc_entry *e,
  * Returns the space-separated UIDs of the PVCs that will share a new snapshot, or NULL if out
  * of memory. The caller frees the string.
  */
-static char *gather_members(const struct dc_action_run *run)
+static char *list_snapshot_users(const struct dc_action_run *run)
 {
     dc_autobuf struct dc_buf members = DC_BUF(MEMBERS_BYTES);
     unsigned n = 1;
 
     (void)dc_buf_adds(&members, run->entry->uid);
     for (struct dc_entry *e = NULL; (e = dc_work_next(run->claims->work, run->reconciler, e));)
-        invite_claim(run, e, &members, &n);
+        add_snapshot_user(run, e, &members, &n);
     return dc_buf_steal(&members);
 }
 
@@ -227,10 +229,10 @@ void dc_run_share_snapshot(struct dc_action_run *run)
 
     if (s->snapshot && s->content) /* Both objects exist, so one of them must be terminating. */
         return;
-    if (!first && !is_of_cache && !dc_shared_snapshot_is_named(e->snapshot.name, o->uid))
-        dc_entry_take_snapshot(e, dc_shared_snapshot_name(e->uid, o->uid, name));
+    if (!first && !is_of_cache && !dc_snapshot_name_matches_source(e->snapshot.name, o->uid))
+        dc_entry_set_snapshot(e, dc_shared_snapshot_name(e->uid, o->uid, name));
     e->snapshot.watched = e->snapshot.watched || !first;
-    dc_autofree char *members = first || is_of_cache ? NULL : gather_members(run);
+    dc_autofree char *members = first || is_of_cache ? NULL : list_snapshot_users(run);
     const char *class = o->snapshot
                             ? dc_json_str(s->origin_volume, "spec.volumeSnapshotClassName")
                             : o->snapshot_class;
@@ -238,18 +240,18 @@ void dc_run_share_snapshot(struct dc_action_run *run)
         .volumes_ns = run->view->config->volumes_ns,
         .name = e->snapshot.name,
         .members = is_of_cache ? ""
-                   : first     ? dc_json_annotation(first, DC_NOTE_FOR)
+                   : first     ? dc_json_annotation(first, DC_ANNOTATION_FOR)
                                : members,
         .origin = s->origin,
         .origin_volume = s->origin_volume,
         .class = dc_view_get(run->view, DC_KUBE_SNAPSHOTCLASS, NULL, class),
-        .node = dc_clone_node(run->view, s->origin_volume, o->snapshot),
+        .node = dc_find_node_of_volume(run->view, s->origin_volume, o->snapshot),
         .snapshot = o->snapshot,
     };
     bool content = !s->content && (o->snapshot || s->snapshot);
 
     if (!first || is_of_cache)
-        dc_note_asked_snapshot(e, s);
+        dc_record_snapshot_request(e, s);
     if ((content ? dc_shared_snapshot_make_content(&spec, dc_uid(s->snapshot), &object, err)
                  : dc_shared_snapshot_make(&spec, &object, err)) == 0)
         dc_create(run->out, content ? DC_KUBE_SNAPSHOTCONTENT : DC_KUBE_SNAPSHOT, object);
@@ -267,8 +269,9 @@ void dc_run_create_copy_source(struct dc_action_run *run)
         .snapshot = run->entry->snapshot.name,
         .origin = o->uid,
         .class = s->observed.copy_source.class,
-        .provisioner =
-            dc_new_volume_at_risk(run->view, s->observed.copy_source.class) ? o->driver : NULL,
+        .provisioner = dc_could_bind_existing_pv(run->view, s->observed.copy_source.class)
+                           ? o->driver
+                           : NULL,
         .node = dc_copy_source_node(run->view, &s->observed, run->action->node),
         .read_only = o->lossy,
         .block = o->block,
@@ -313,31 +316,33 @@ static void describe_worker(const struct dc_action_run *run,
 
     *ret = (struct dc_worker_spec){
         .template = s->template,
-        .hidden = s->hidden,
+        .temporary_pvc = s->temporary_pvc,
         .block = s->observed.volume.block,
         .archive = dc_source_is_tree(spec) || dc_json_at(spec, "exact.file"),
         .device_nodes = dc_json_text_is(spec, "deviceNodes", "create"),
         .generation = run->action->generation,
-        .copied = s->copied,
+        .source_pv = s->copied,
         .source_claim = claim[0] ? claim : NULL,
-        .replays = s->observed.hidden.replays ||
-                   dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),
-        .two_pods = s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS,
-        .exports = s->worker != NULL,
-        .others = run->entry->last.others,
+        .replays_journal =
+            s->observed.temporary_pvc.replays_journal ||
+            dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),
+        .two_pods = s->observed.temporary_pvc.route.writer == DC_WRITER_TWO_WORKERS,
+        .serves_source = s->worker != NULL,
+        .additional_pvcs = run->entry->last.pod_sharers,
         .failed_nodes = run->entry->replaced,
     };
-    if (!dc_source_node_pulls(spec))
+    if (!dc_source_is_pulled_by_node(spec))
         return;
     /* Pull the image by the digest that was probed, or by its tag if there was no probe. */
     dc_reference_runtime_name(dc_json_text_or_empty(spec, "registry.url"),
-                              dc_json_text_or_empty(s->used, "validator"), ret->image);
+                              dc_json_text_or_empty(s->recorded_source, "validator"),
+                              ret->image);
     ret->architecture = dc_json_str(spec, "registry.platform.architecture");
     /*
      * An image that was not probed must run as a container, because its labels are then visible
      * only in the container's environment.
      */
-    ret->mounts_image = dc_json_text_or_empty(s->used, "validator")[0] &&
+    ret->mounts_image = dc_json_text_or_empty(s->recorded_source, "validator")[0] &&
                         dc_worker_mounts_images(run->view, s->template);
 }
 
@@ -350,16 +355,16 @@ void dc_run_create_worker(struct dc_action_run *run)
     struct dc_worker_spec spec;
 
     if (run->step == DC_STEP_NONE)
-        run->entry->last.others = dc_worker_share_take(run->claims, run->entry);
+        run->entry->last.pod_sharers = dc_worker_share_take(run->claims, run->entry);
     else
         step =
-            run->step == DC_STEP_AUTHORITY ? DC_LAUNCH_READ_AUTHORITY : DC_LAUNCH_CREATE_SECRET;
+            run->step == DC_STEP_READ_CA ? DC_LAUNCH_READ_AUTHORITY : DC_LAUNCH_CREATE_SECRET;
     describe_worker(run, source_claim, &spec);
     step = dc_launch_worker(run->view, &spec, step, out, &out->failure);
     if (step == DC_LAUNCH_READ_AUTHORITY)
-        out->step = DC_STEP_AUTHORITY;
+        out->step = DC_STEP_READ_CA;
     if (step == DC_LAUNCH_CREATE_SECRET) {
         out->step = DC_STEP_CERTIFICATE;
-        out->tolerant = true;
+        out->tolerates_4xx = true;
     }
 }

@@ -58,7 +58,7 @@ static void count_progress(struct dc_claims *c, const struct dc_fill_findings *f
         dc_claims_metrics_fill_time(c->metrics, dc_clock_ms() - f->begun_ms);
 }
 
-static void take_failure(struct dc_fill_findings *f, const Decant__V1alpha1__FillError *error)
+static void store_failure(struct dc_fill_findings *f, const Decant__V1alpha1__FillError *error)
 {
     const char *reason = error && error->reason[0] ? error->reason : "FillFailed";
     const char *message = error && error->message[0] ? error->message : "no reason was given";
@@ -66,7 +66,7 @@ static void take_failure(struct dc_fill_findings *f, const Decant__V1alpha1__Fil
 
     if (error)
         dc_fill_error_read(error, &err);
-    f->cause = dc_cause_of(&err);
+    f->cause = dc_get_error_details(&err);
     (void)snprintf(f->reason, sizeof f->reason, "%s", reason);
     (void)dc_text_set(&f->message, message);
     (void)dc_text_set(&f->refused_by, error ? error->refused_by : "");
@@ -75,7 +75,7 @@ static void take_failure(struct dc_fill_findings *f, const Decant__V1alpha1__Fil
     f->at_ms = dc_clock_ms();
 }
 
-static enum dc_volume_use volume_use(const Decant__V1alpha1__UploadState *u)
+static enum dc_volume_use parse_volume_use(const Decant__V1alpha1__UploadState *u)
 {
     switch ((int)(u ? u->volume : DECANT__V1ALPHA1__VOLUME_USE__IN_USE)) {
     case DECANT__V1ALPHA1__VOLUME_USE__UNUSED:
@@ -89,16 +89,17 @@ static enum dc_volume_use volume_use(const Decant__V1alpha1__UploadState *u)
     }
 }
 
-static void take_upload(struct dc_fill_findings *f, const Decant__V1alpha1__UploadState *u)
+static void store_upload_state(struct dc_fill_findings *f,
+                               const Decant__V1alpha1__UploadState *u)
 {
-    f->use = volume_use(u);
+    f->use = parse_volume_use(u);
     f->upload_ready = u != NULL;
     f->upload_empty = u && u->offset == 0;
     (void)dc_text_set(&f->upload_problem, u && u->problem ? u->problem->message : "");
 }
 
-static void take_success(struct dc_claims *c, struct dc_entry *e,
-                         const Decant__V1alpha1__FillStatus *status)
+static void store_success(struct dc_claims *c, struct dc_entry *e,
+                          const Decant__V1alpha1__FillStatus *status)
 {
     static const struct dc_err again = {.kind = DC_UNAVAILABLE, .msg = "out of memory"};
     struct dc_fill_findings *f = &e->fill;
@@ -106,7 +107,7 @@ static void take_success(struct dc_claims *c, struct dc_entry *e,
     if (!dc_text_set(&f->digest, status->digest) || !dc_text_set(&f->labels, status->labels) ||
         !dc_text_set(&f->content_sum, status->content_sum) ||
         !dc_text_set(&f->message, status->content ? status->content->left_out : "")) {
-        dc_fill_trouble(e, &again); /* This makes the plan ask the agent again. */
+        dc_fill_record_error(e, &again); /* This makes the plan ask the agent again. */
         return;
     }
     if (f->state != DC_FILL_SUCCEEDED)
@@ -120,14 +121,16 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
 {
     struct dc_fill_findings *f = &e->fill;
 
-    if (status->generation != f->generation || strcmp(status->fill_id, f->hidden_uid) != 0)
-        return;         /* The report belongs to an earlier attempt. */
-    f->unheard = false; /* The agent knows the fill, even if its initial list lacked it. */
+    if (status->generation != f->generation ||
+        strcmp(status->fill_id, f->temporary_pvc_uid) != 0)
+        return; /* The report belongs to an earlier attempt. */
+    /* The agent knows the fill, even if its initial list lacked it. */
+    f->is_unreported = false;
     if (f->state == DC_FILL_CANCELLED || status->change < f->change)
         return;
     f->change = status->change;
     count_progress(c, f, status);
-    f->lost = 0;
+    f->contact_failures = 0;
     f->total_bytes = status->image_bytes;
     f->durable_bytes = status->durable_bytes;
     f->total_files = status->total_files;
@@ -136,18 +139,18 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     f->served_bytes = status->total_bytes;
     f->pulled_bytes = status->pulled_bytes;
     f->verified_bytes = status->verified_bytes;
-    take_upload(f, status->upload);
+    store_upload_state(f, status->upload);
     (void)dc_text_set(&f->download_waits, status->download_waits);
     f->waits_for = (enum dc_fill_wait)status->waits_for; /* Both enums have the same values. */
-    dc_fill_take_checkpoint(f, status->checkpoint);
+    dc_fill_store_checkpoint(f, status->checkpoint);
     measure_rate(f, dc_clock_ms());
     if (f->download_waits) /* No report may follow for a long time. */
         reset_rate(f);
     if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED) {
-        take_success(c, e, status);
+        store_success(c, e, status);
     } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED) {
         if (f->state != DC_FILL_FAILED) {
-            take_failure(f, status->error);
+            store_failure(f, status->error);
             dc_claims_metrics_fill(c->metrics, f->reason);
         }
         if (status->starts_over)
@@ -160,34 +163,34 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     dc_wake_claim(c, e->uid);
 }
 
-static bool is_contact(enum dc_err_kind kind)
+static bool is_connection_error(enum dc_err_kind kind)
 {
     return kind == DC_REMOTE || kind == DC_UNAVAILABLE || kind == DC_TIMEOUT ||
            kind == DC_CANCELLED;
 }
 
-void dc_fill_trouble(struct dc_entry *e, const struct dc_err *err)
+void dc_fill_record_error(struct dc_entry *e, const struct dc_err *err)
 {
     struct dc_fill_findings *f = &e->fill;
 
     f->at_ms = dc_clock_ms();
     reset_rate(f);
     (void)dc_text_set(&f->message, err->msg);
-    if (is_contact(err->kind)) {
+    if (is_connection_error(err->kind)) {
         f->state = DC_FILL_UNKNOWN;
-        f->lost++;
+        f->contact_failures++;
         return;
     }
     f->state = DC_FILL_FAILED;
-    f->retryable = dc_call_passes(err->kind);
-    f->cause = dc_cause_of(err);
+    f->retryable = dc_call_error_is_transient(err->kind);
+    f->cause = dc_get_error_details(err);
     if (f->retryable)
         f->cause.remedy = DC_REMEDY_RETRY;
     (void)snprintf(f->reason, sizeof f->reason, "%s", dc_err_reason(err->kind));
 }
 
 /* Marks a running fill as failed, because its agent has restarted and forgotten it. */
-static void note_restart(struct dc_claims *c, struct dc_entry *e)
+static void record_agent_restart(struct dc_claims *c, struct dc_entry *e)
 {
     struct dc_fill_findings *f = &e->fill;
 
@@ -231,10 +234,11 @@ static struct dc_loop *get_loop(const struct dc_fill_stream *s)
     return dc_work_runtime(s->claims->work)->loop;
 }
 
-static struct dc_agent_pod pod_of(const struct dc_fill_stream *s)
+static struct dc_agent_pod get_stream_pod(const struct dc_fill_stream *s)
 {
-    return (struct dc_agent_pod){
-        .address = s->address, .port = s->port, .hidden_uid = s->worker[0] ? s->worker : NULL};
+    return (struct dc_agent_pod){.address = s->address,
+                                 .port = s->port,
+                                 .temporary_pvc_uid = s->worker[0] ? s->worker : NULL};
 }
 
 static void stream_free(struct dc_fill_stream *s)
@@ -270,7 +274,7 @@ void dc_fill_stream_leave(struct dc_entry *e)
 static void forget_fill(struct dc_claims *c, struct dc_entry *e)
 {
     dc_fill_stream_leave(e);
-    note_restart(c, e);
+    record_agent_restart(c, e);
 }
 
 static struct dc_entry *find_entry(const struct dc_fill_stream *s, const char *fill_id)
@@ -284,19 +288,20 @@ static struct dc_entry *find_entry(const struct dc_fill_stream *s, const char *f
      * Check the stream too: the agent that serves the source of a copy reports the same fill
      * ID.
      */
-    return e && e->fill.stream == s && strcmp(e->fill.hidden_uid, fill_id) == 0 ? e : NULL;
+    return e && e->fill.stream == s && strcmp(e->fill.temporary_pvc_uid, fill_id) == 0 ? e
+                                                                                       : NULL;
 }
 
-static void take_statuses(const struct dc_fill_stream *s,
-                          Decant__V1alpha1__FillStatus *const *fills, size_t n)
+static void store_statuses(const struct dc_fill_stream *s,
+                           Decant__V1alpha1__FillStatus *const *fills, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         struct dc_entry *e = find_entry(s, fills[i]->fill_id);
 
         /* Ignore a polled list that may be older than the response to StartFill. */
-        if (!e || (s->polls && !e->fill.unheard))
+        if (!e || (s->polls && !e->fill.is_unreported))
             continue;
-        e->fill.unheard = false;
+        e->fill.is_unreported = false;
         dc_fill_on_status(s->claims, e, fills[i]);
         if (e->fill.state != DC_FILL_RUNNING && !e->fill.starting)
             dc_fill_stream_leave(e);
@@ -307,11 +312,11 @@ static void take_statuses(const struct dc_fill_stream *s,
  * After a complete list, fails the running fills that the agent did not mention. Fills that are
  * still starting are skipped, because the list may be older than their StartFill.
  */
-static void check_unheard(const struct dc_fill_stream *s)
+static void fail_unreported_fills(const struct dc_fill_stream *s)
 {
     for (struct dc_entry *e = s->first, *next; e; e = next) {
         next = e->fill.stream_next;
-        if (e->fill.unheard && e->fill.state == DC_FILL_RUNNING)
+        if (e->fill.is_unreported && e->fill.state == DC_FILL_RUNNING)
             forget_fill(s->claims, e);
     }
 }
@@ -321,7 +326,7 @@ static void on_update(void *arg, const ProtobufCMessage *msg)
     const Decant__V1alpha1__FillsUpdate *u = (const Decant__V1alpha1__FillsUpdate *)msg;
     const struct dc_fill_stream *s = arg;
 
-    take_statuses(s, u->fills, u->n_fills);
+    store_statuses(s, u->fills, u->n_fills);
     for (size_t i = 0; i < u->n_gone; i++) {
         struct dc_entry *e = find_entry(s, u->gone[i]->fill_id);
 
@@ -329,7 +334,7 @@ static void on_update(void *arg, const ProtobufCMessage *msg)
             forget_fill(s->claims, e);
     }
     if (u->complete)
-        check_unheard(s);
+        fail_unreported_fills(s);
 }
 
 static void on_list(void *arg, const ProtobufCMessage *msg)
@@ -339,13 +344,13 @@ static void on_list(void *arg, const ProtobufCMessage *msg)
     struct dc_fill_stream *s = arg;
 
     s->listed = true;
-    take_statuses(s, r->fills, r->n_fills);
-    check_unheard(s);
+    store_statuses(s, r->fills, r->n_fills);
+    fail_unreported_fills(s);
 }
 
 /* --- The gRPC call --- */
 
-static void trouble_all(struct dc_fill_stream *s, const struct dc_err *err)
+static void fail_all_subscribers(struct dc_fill_stream *s, const struct dc_err *err)
 {
     static const struct dc_err ended = {.kind = DC_UNAVAILABLE, .msg = "the stream has ended"};
 
@@ -355,7 +360,7 @@ static void trouble_all(struct dc_fill_stream *s, const struct dc_err *err)
         dc_fill_stream_leave(e);
         if (e->fill.state != DC_FILL_RUNNING)
             continue;
-        dc_fill_trouble(e, err->kind == DC_OK ? &ended : err);
+        dc_fill_record_error(e, err->kind == DC_OK ? &ended : err);
         dc_wake_claim(s->claims, e->uid);
     }
 }
@@ -374,7 +379,7 @@ static void on_done(void *arg, const struct dc_err *err)
         dc_loop_timer_arm(get_loop(s), &s->timer, POLL_MS);
         return;
     }
-    trouble_all(s, err);
+    fail_all_subscribers(s, err);
     stream_free(s); /* The next fill tries WatchFills again. */
 }
 
@@ -386,11 +391,11 @@ static int start_call(struct dc_fill_stream *s, struct dc_err *err)
                                            .done = on_done,
                                            .arg = s,
                                            .stream = !s->polls};
-    const struct dc_agent_pod pod = pod_of(s);
+    const struct dc_agent_pod pod = get_stream_pod(s);
 
     s->listed = false;
     for (struct dc_entry *e = s->first; e; e = e->fill.stream_next)
-        e->fill.unheard = true;
+        e->fill.is_unreported = true;
     return s->polls ? dc_agents_call(s->claims->agents, &pod, "ListFills", &list.base, REPLY_MS,
                                      &events, &s->call, err)
                     : dc_agents_call(s->claims->agents, &pod, "WatchFills", &all.base, 0,
@@ -404,11 +409,11 @@ static void open_stream(struct dc_fill_stream *s)
     if (start_call(s, &err) == 0)
         return;
     err.kind = DC_UNAVAILABLE; /* Treat every error as temporary. */
-    trouble_all(s, &err);
+    fail_all_subscribers(s, &err);
     stream_free(s);
 }
 
-static void on_time(struct dc_loop_timer *t)
+static void on_stream_timer(struct dc_loop_timer *t)
 {
     struct dc_fill_stream *s = dc_container_of(t, struct dc_fill_stream, timer);
 
@@ -420,10 +425,10 @@ static void on_time(struct dc_loop_timer *t)
 
 /* --- For the reconciler --- */
 
-static bool is_of(const struct dc_fill_stream *s, const struct dc_agent_pod *pod)
+static bool is_stream_of_pod(const struct dc_fill_stream *s, const struct dc_agent_pod *pod)
 {
     return s->port == pod->port && strcmp(s->address, pod->address) == 0 &&
-           strcmp(s->worker, pod->hidden_uid ? pod->hidden_uid : "") == 0;
+           strcmp(s->worker, pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "") == 0;
 }
 
 static struct dc_fill_stream *stream_new(struct dc_claims *c, const struct dc_agent_pod *pod)
@@ -434,9 +439,10 @@ static struct dc_fill_stream *stream_new(struct dc_claims *c, const struct dc_ag
         return NULL;
     s->claims = c;
     s->port = pod->port;
-    s->timer.fire = on_time;
+    s->timer.fire = on_stream_timer;
     (void)snprintf(s->address, sizeof s->address, "%s", pod->address);
-    (void)snprintf(s->worker, sizeof s->worker, "%s", pod->hidden_uid ? pod->hidden_uid : "");
+    (void)snprintf(s->worker, sizeof s->worker, "%s",
+                   pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "");
     s->next = c->fill_streams;
     c->fill_streams = s;
     return s;
@@ -447,7 +453,7 @@ static void add_entry(struct dc_fill_stream *s, struct dc_entry *e)
     struct dc_fill_findings *f = &e->fill;
 
     f->stream = s;
-    f->unheard = false;
+    f->is_unreported = false;
     f->stream_prev = NULL;
     f->stream_next = s->first;
     if (f->stream_next)
@@ -460,7 +466,7 @@ bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
 {
     struct dc_fill_stream *s = c->fill_streams;
 
-    while (s && !is_of(s, pod))
+    while (s && !is_stream_of_pod(s, pod))
         s = s->next;
     if (s && e->fill.stream == s)
         return true;
@@ -489,27 +495,27 @@ void dc_fill_streams_free(struct dc_claims *c)
         stream_free(c->fill_streams);
 }
 
-void dc_fill_begin(struct dc_entry *e, const char *hidden_uid, int64_t generation)
+void dc_fill_begin(struct dc_entry *e, const char *temporary_pvc_uid, int64_t generation)
 {
     struct dc_fill_findings *f = &e->fill;
 
-    if (strcmp(f->hidden_uid, hidden_uid) == 0 && f->generation == generation)
+    if (strcmp(f->temporary_pvc_uid, temporary_pvc_uid) == 0 && f->generation == generation)
         return;
     dc_fill_stream_leave(e);
-    dc_fill_renew(f, hidden_uid, generation);
+    dc_fill_reset_for_retry(f, temporary_pvc_uid, generation);
     f->begun_ms = dc_clock_ms();
 }
 
-void dc_fill_started(struct dc_entry *e, const struct dc_err *err)
+void dc_fill_handle_start_result(struct dc_entry *e, const struct dc_err *err)
 {
     static const struct dc_err ended = {.kind = DC_UNAVAILABLE, .msg = "the stream has ended"};
     struct dc_fill_findings *f = &e->fill;
 
     f->starting = false;
     if (err->kind != DC_OK)
-        dc_fill_trouble(e, err);
+        dc_fill_record_error(e, err);
     else if (f->state == DC_FILL_RUNNING && !f->stream)
-        dc_fill_trouble(e, &ended);
+        dc_fill_record_error(e, &ended);
     if (f->state != DC_FILL_RUNNING)
         dc_fill_stream_leave(e);
 }

@@ -14,7 +14,7 @@
 #include "claims/context.h"
 
 /* Makes `e->fill` track the fill with this temporary PVC and generation. */
-void dc_fill_begin(struct dc_entry *e, const char *hidden_uid, int64_t generation);
+void dc_fill_begin(struct dc_entry *e, const char *temporary_pvc_uid, int64_t generation);
 /*
  * Subscribes `e->fill` to the agent's status updates. Call it before StartFill. Returns false
  * if out of memory.
@@ -34,6 +34,6 @@ void dc_fill_streams_free(struct dc_claims *c);
 void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
                        const Decant__V1alpha1__FillStatus *status);
 /* Handles the result of StartFill, or the failure to send it. */
-void dc_fill_started(struct dc_entry *e, const struct dc_err *err);
+void dc_fill_handle_start_result(struct dc_entry *e, const struct dc_err *err);
 /* Records that the agent could not be reached, or rejected a request. */
-void dc_fill_trouble(struct dc_entry *e, const struct dc_err *err);
+void dc_fill_record_error(struct dc_entry *e, const struct dc_err *err);

@@ -31,7 +31,7 @@
 struct checks {
     struct dc_rebind_check all[CHECKS_MAX];
     size_t n;
-    char attachment[DC_ATTACHMENT_NAME_SIZE], pod[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char attachment[DC_ATTACHMENT_NAME_SIZE], pod[DC_TEMPORARY_PVC_NAME_SIZE];
 };
 
 static void list_checks(const struct dc_action_run *run, struct checks *c)
@@ -47,11 +47,11 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
      * The caches are not synchronised, so a new leader may see the completion marker before it
      * sees the pod or the attachment.
      */
-    if (dc_writer_is_pod(o->hidden.route.writer))
+    if (dc_writer_is_pod(o->temporary_pvc.route.writer))
         c->all[c->n++] = (struct dc_rebind_check){
             DC_EXPECT_GONE,
             {DC_KUBE_POD, run->view->config->volumes_ns,
-             shared[0] ? shared : dc_hidden_claim_name(o->claim.uid, c->pod), NULL},
+             shared[0] ? shared : dc_temporary_pvc_name(o->claim.uid, c->pod), NULL},
             NULL};
     else if (s->attachment)
         c->all[c->n++] = (struct dc_rebind_check){
@@ -61,7 +61,8 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
         c->all[c->n++] = (struct dc_rebind_check){
             DC_EXPECT_GONE,
             {DC_KUBE_VOLUMEATTACHMENT, NULL,
-             dc_attachment_name(o->hidden.uid, o->hidden.node, c->attachment), NULL},
+             dc_attachment_name(o->temporary_pvc.uid, o->temporary_pvc.node, c->attachment),
+             NULL},
             NULL};
     (void)dc_source_kind(s->claim, &kind);
     c->all[c->n++] = (struct dc_rebind_check){
@@ -82,7 +83,7 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
  * Reads one object. Sources and grants are listed by name, because RBAC always allows list for
  * them, but not always get.
  */
-static void ask_server(const struct dc_rebind_check *c, struct dc_outcome *out)
+static void read_live_object(const struct dc_rebind_check *c, struct dc_outcome *out)
 {
     char selector[sizeof "metadata.name=" + 256];
 
@@ -109,7 +110,7 @@ static bool pass_checks(struct dc_action_run *run)
     list_checks(run, &checks);
     if (run->step != DC_STEP_CHECKS) {
         for (size_t i = 0; i < checks.n; i++)
-            ask_server(&checks.all[i], run->out);
+            read_live_object(&checks.all[i], run->out);
         run->out->step = DC_STEP_CHECKS;
         return false;
     }
@@ -131,7 +132,7 @@ static bool pass_checks(struct dc_action_run *run)
  */
 static bool has_disk_file(const struct dc_observation *s)
 {
-    const char *content = dc_json_annotation(s->origin, DC_NOTE_CDI_CONTENT);
+    const char *content = dc_json_annotation(s->origin, DC_ANNOTATION_CDI_CONTENT);
 
     if (s->observed.volume.block)
         return false;
@@ -147,25 +148,25 @@ static bool has_disk_file(const struct dc_observation *s)
  * exports a Filesystem PVC as a directory tree (pkg/storage/export/export,
  * isKubevirtContentType).
  */
-static json_t *make_content_note(const struct dc_observation *s)
+static json_t *make_content_annotation(const struct dc_observation *s)
 {
-    return has_disk_file(s) && !dc_json_annotation(s->claim, DC_NOTE_CDI_CONTENT)
-               ? json_pack("{ss}", DC_NOTE_CDI_CONTENT, "kubevirt")
+    return has_disk_file(s) && !dc_json_annotation(s->claim, DC_ANNOTATION_CDI_CONTENT)
+               ? json_pack("{ss}", DC_ANNOTATION_CDI_CONTENT, "kubevirt")
                : NULL;
 }
 
 /* Returns the annotations that the PVC lacks, or NULL. */
-static json_t *make_notes(const struct dc_observation *s)
+static json_t *make_missing_annotations(const struct dc_observation *s)
 {
-    dc_autojson json_t *lineage = dc_backup_make_lineage(s->claim, s->hidden);
+    dc_autojson json_t *lineage = dc_backup_make_lineage(s->claim, s->temporary_pvc);
     const char *present = dc_json_annotation(s->claim, DC_NOTE_LINEAGE);
-    json_t *notes = make_content_note(s);
+    json_t *annotations = make_content_annotation(s);
 
     if (!lineage || (present && strcmp(present, json_string_value(lineage)) == 0))
-        return notes;
-    notes = notes ? notes : json_object();
-    (void)json_object_set(notes, DC_NOTE_LINEAGE, lineage);
-    return notes;
+        return annotations;
+    annotations = annotations ? annotations : json_object();
+    (void)json_object_set(annotations, DC_NOTE_LINEAGE, lineage);
+    return annotations;
 }
 
 /*
@@ -174,22 +175,23 @@ static json_t *make_notes(const struct dc_observation *s)
  */
 static bool add_labels(struct dc_action_run *run)
 {
-    json_t *missing = NULL, *notes = make_notes(run->s), *value;
+    json_t *missing = NULL, *annotations = make_missing_annotations(run->s), *value;
     const char *key;
 
-    json_object_foreach (json_object_get(run->s->used, "labels"), key, value) {
+    json_object_foreach (json_object_get(run->s->recorded_source, "labels"), key, value) {
         if (dc_json_label(run->s->claim, key))
             continue;
         if (!missing)
             missing = json_object();
         (void)json_object_set(missing, key, value);
     }
-    if (!missing && !notes)
+    if (!missing && !annotations)
         return false;
-    dc_merge(run->out, DC_KUBE_PVC, run->s->claim,
-             json_pack("{s{so* so*}}", "metadata", "labels", missing, "annotations", notes));
+    dc_merge(
+        run->out, DC_KUBE_PVC, run->s->claim,
+        json_pack("{s{so* so*}}", "metadata", "labels", missing, "annotations", annotations));
     run->out->step = DC_STEP_LABELS;
-    run->out->tolerant = true;
+    run->out->tolerates_4xx = true;
     return true;
 }
 
@@ -197,7 +199,7 @@ static bool add_labels(struct dc_action_run *run)
  * Checks the response to add_labels(). A rejection by an admission policy is only logged, since
  * the data is still usable.
  */
-static bool take_labels(struct dc_action_run *run)
+static bool check_label_response(struct dc_action_run *run)
 {
     const struct dc_answer *a = &run->view->answers[0];
 
@@ -220,7 +222,7 @@ static bool prepare_rebind(struct dc_action_run *run)
     if (run->step == DC_STEP_HANDOVER)
         return dc_record_handover(run);
     if (run->step == DC_STEP_LABELS)
-        return take_labels(run) && dc_record_handover(run);
+        return check_label_response(run) && dc_record_handover(run);
     return pass_checks(run) && !add_labels(run) && dc_record_handover(run);
 }
 
@@ -232,8 +234,8 @@ void dc_run_rebind(struct dc_action_run *run)
 
     if (dc_check_may_bind(s->volume, run->action->permit, err) != 0)
         return;
-    if (!prepare_rebind(run) ||
-        dc_volume_rebind(s->volume, s->hidden, s->claim, run->action->permit, &ops, err) != 0)
+    if (!prepare_rebind(run) || dc_volume_rebind(s->volume, s->temporary_pvc, s->claim,
+                                                 run->action->permit, &ops, err) != 0)
         return;
     dc_add_patch(run->out, DC_KUBE_PV, s->volume, ops);
     dc_finish_handover(run);

@@ -33,7 +33,7 @@ static bool copy_member(json_t *to, const json_t *from, const char *key)
     return !value || dc_json_put(to, key, json_deep_copy(value));
 }
 
-static json_t *text_of(json_t *stolen)
+static json_t *serialise_json(json_t *stolen)
 {
     dc_autojson json_t *j = stolen;
     dc_autofree char *text = j ? dc_json_text(j) : NULL;
@@ -41,7 +41,7 @@ static json_t *text_of(json_t *stolen)
     return text ? json_string(text) : NULL;
 }
 
-static json_t *source_note(const struct dc_hidden_claim_spec *spec)
+static json_t *make_source_annotation(const struct dc_temporary_pvc_spec *spec)
 {
     dc_autojson json_t *note = json_object();
     const json_t *s = spec->source;
@@ -57,7 +57,7 @@ static json_t *source_note(const struct dc_hidden_claim_spec *spec)
         return NULL;
     if (spec->labels && json_object_set(note, "labels", spec->labels) != 0)
         return NULL;
-    const struct dc_hidden_claim_clone *c = spec->clone;
+    const struct dc_temporary_pvc_clone *c = spec->clone;
     if (c &&
         !dc_json_put(note, "clone",
                      json_pack("{ss ss ss ss so* so*}", "way", dc_strategy_name(c->strategy),
@@ -65,10 +65,10 @@ static json_t *source_note(const struct dc_hidden_claim_spec *spec)
                                "replays", c->replays ? json_true() : NULL, "expands",
                                c->expands ? json_true() : NULL)))
         return NULL;
-    return text_of(dc_steal(note));
+    return serialise_json(dc_steal(note));
 }
 
-static json_t *make_labels(const struct dc_hidden_claim_spec *spec)
+static json_t *make_labels(const struct dc_temporary_pvc_spec *spec)
 {
     const json_t *claim = spec->claim;
     dc_autojson json_t *l = json_object();
@@ -92,87 +92,92 @@ static json_t *make_labels(const struct dc_hidden_claim_spec *spec)
 }
 
 /* If the node is known, record the first fill at creation, which saves a write. */
-static bool node_notes(json_t *notes, const char *node, const char *from)
+static bool annotate_node(json_t *annotations, const char *node, const char *from)
 {
     if (!node[0])
         return true;
-    if (from && from[0] && !dc_json_put(notes, DC_NOTE_FROM, json_string(from)))
+    if (from && from[0] && !dc_json_put(annotations, DC_ANNOTATION_FROM, json_string(from)))
         return false;
-    return dc_json_put(notes, DC_NOTE_SELECTED_NODE, json_string(node)) &&
-           dc_json_put(notes, DC_NOTE_NODE, json_string(node)) &&
-           dc_json_put(notes, DC_NOTE_GENERATION, json_string("1"));
+    return dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE, json_string(node)) &&
+           dc_json_put(annotations, DC_ANNOTATION_NODE, json_string(node)) &&
+           dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("1"));
 }
 
 /*
  * Even with Immediate binding, a node may be selected: to be near the source, or to avoid a
  * node that has failed.
  */
-static bool annotate_immediate(json_t *notes, const struct dc_hidden_claim_spec *spec)
+static bool annotate_immediate(json_t *annotations, const struct dc_temporary_pvc_spec *spec)
 {
-    const struct dc_hidden_claim_clone *c = spec->clone;
+    const struct dc_temporary_pvc_clone *c = spec->clone;
 
     if (spec->node[0])
         return true;
     if (!c)
-        return !spec->suggested_node ||
-               dc_json_put(notes, DC_NOTE_SELECTED_NODE, json_string(spec->suggested_node));
-    if (c->node[0] && !dc_json_put(notes, DC_NOTE_SELECTED_NODE, json_string(c->node)))
+        return !spec->suggested_node || dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE,
+                                                    json_string(spec->suggested_node));
+    if (c->node[0] &&
+        !dc_json_put(annotations, DC_ANNOTATION_SELECTED_NODE, json_string(c->node)))
         return false;
     return c->strategy != DC_STRATEGY_CSI ||
-           dc_json_put(notes, DC_NOTE_GENERATION, json_string("0"));
+           dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("0"));
 }
 
-static bool volume_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
+static bool annotate_supply(json_t *annotations, const struct dc_temporary_pvc_spec *spec)
 {
     if (spec->route.supply == DC_SUPPLY_STATIC)
-        return dc_json_put(notes, DC_NOTE_STATIC,
+        return dc_json_put(annotations, DC_ANNOTATION_STATIC,
                            json_string(spec->reuses_volume ? "reused" : "true"));
     if (spec->route.supply != DC_SUPPLY_PROVISIONED)
-        return dc_new_volume_mark(notes, NULL);
-    if (spec->at_risk)
-        return dc_new_volume_mark(notes, spec->provisioner);
-    return !spec->provisioner || dc_new_volume_announce(notes, spec->provisioner);
+        return dc_annotate_for_new_volume(annotations, NULL);
+    if (spec->may_bind_existing_volume)
+        return dc_annotate_for_new_volume(annotations, spec->provisioner);
+    return !spec->provisioner || dc_annotate_provisioner(annotations, spec->provisioner);
 }
 
 /* Records the spare's PV, and copies its completion marker. */
-static bool spare_notes(json_t *notes, const json_t *volume)
+static bool annotate_spare(json_t *annotations, const json_t *volume)
 {
-    return !volume || (dc_json_put(notes, DC_NOTE_SPARE_VOLUME, json_string(dc_name(volume))) &&
-                       dc_json_put(notes, DC_NOTE_POPULATED,
-                                   json_string(dc_json_annotation(volume, DC_NOTE_POPULATED))));
+    return !volume ||
+           (dc_json_put(annotations, DC_ANNOTATION_SPARE_VOLUME,
+                        json_string(dc_name(volume))) &&
+            dc_json_put(annotations, DC_ANNOTATION_POPULATED,
+                        json_string(dc_json_annotation(volume, DC_ANNOTATION_POPULATED))));
 }
 
-static json_t *make_annotations(const struct dc_hidden_claim_spec *spec)
+static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
 {
-    dc_autojson json_t *notes = json_object();
-    const char *retry = dc_json_annotation(spec->claim, DC_NOTE_RETRY);
+    dc_autojson json_t *annotations = json_object();
+    const char *retry = dc_json_annotation(spec->claim, DC_ANNOTATION_RETRY);
 
-    if (!dc_json_put(notes, DC_NOTE_CLAIM,
+    if (!dc_json_put(annotations, DC_ANNOTATION_CLAIM,
                      json_sprintf("%s/%s",
                                   dc_json_text_or_empty(spec->claim, "metadata.namespace"),
                                   dc_json_text_or_empty(spec->claim, "metadata.name"))) ||
-        !dc_json_put(notes, DC_NOTE_SOURCE, source_note(spec)) ||
-        !dc_json_put(notes, DC_NOTE_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
-        !node_notes(notes, spec->node, spec->from) || !annotate_immediate(notes, spec) ||
-        !dc_route_write(notes, spec->route, spec->from) || !volume_notes(notes, spec) ||
-        !spare_notes(notes, spec->spare))
+        !dc_json_put(annotations, DC_ANNOTATION_SOURCE, make_source_annotation(spec)) ||
+        !dc_json_put(annotations, DC_ANNOTATION_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
+        !annotate_node(annotations, spec->node, spec->source_node) ||
+        !annotate_immediate(annotations, spec) ||
+        !dc_route_write(annotations, spec->route, spec->source_node) ||
+        !annotate_supply(annotations, spec) || !annotate_spare(annotations, spec->spare))
         return NULL;
-    if (spec->bundle && !dc_json_put(notes, DC_NOTE_BUNDLE, json_string(spec->bundle)))
+    if (spec->bundle &&
+        !dc_json_put(annotations, DC_ANNOTATION_BUNDLE, json_string(spec->bundle)))
         return NULL;
-    if (retry && !dc_json_put(notes, DC_NOTE_RETRY, json_string(retry)))
+    if (retry && !dc_json_put(annotations, DC_ANNOTATION_RETRY, json_string(retry)))
         return NULL;
-    return dc_steal(notes);
+    return dc_steal(annotations);
 }
 
-static json_t *make_metadata(const struct dc_hidden_claim_spec *spec)
+static json_t *make_metadata(const struct dc_temporary_pvc_spec *spec)
 {
     dc_autojson json_t *meta = json_object();
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
-    dc_hidden_claim_name(dc_json_text_or_empty(spec->claim, "metadata.uid"), name);
+    dc_temporary_pvc_name(dc_json_text_or_empty(spec->claim, "metadata.uid"), name);
     if (!dc_json_put(meta, "name", json_string(name)) ||
         !dc_json_put(meta, "namespace", json_string(spec->volumes_ns)) ||
-        !dc_json_put(meta, "finalizers", json_pack("[s]", DC_HIDDEN_CLAIM_FINALIZER)) ||
+        !dc_json_put(meta, "finalizers", json_pack("[s]", DC_TEMPORARY_PVC_FINALIZER)) ||
         !dc_json_put(meta, "labels", make_labels(spec)) ||
         !dc_json_put(meta, "annotations", make_annotations(spec)))
         return NULL;
@@ -184,14 +189,14 @@ static json_t *make_metadata(const struct dc_hidden_claim_spec *spec)
  * also be ReadOnlyMany, because attachers reject that combination.
  */
 static json_t *choose_access_modes(const json_t *claim,
-                                   const struct dc_hidden_claim_clone *clone)
+                                   const struct dc_temporary_pvc_clone *clone)
 {
     if (dc_is_read_only(claim) && !(clone && clone->read_only))
         return json_pack("[s]", "ReadWriteOnce");
     return json_deep_copy(dc_json_at(claim, "spec.accessModes"));
 }
 
-static json_t *make_data_source(const struct dc_hidden_claim_clone *clone)
+static json_t *make_data_source(const struct dc_temporary_pvc_clone *clone)
 {
     if (clone->claim)
         return json_pack("{ss ss}", "kind", "PersistentVolumeClaim", "name", clone->claim);
@@ -199,11 +204,11 @@ static json_t *make_data_source(const struct dc_hidden_claim_clone *clone)
                      "name", clone->snapshot);
 }
 
-static json_t *make_spec(const struct dc_hidden_claim_spec *spec)
+static json_t *make_spec(const struct dc_temporary_pvc_spec *spec)
 {
     static const char *const copied[] = {"resources", "storageClassName", "volumeMode",
                                          "volumeAttributesClassName"};
-    const struct dc_hidden_claim_clone *clone = spec->clone;
+    const struct dc_temporary_pvc_clone *clone = spec->clone;
     const json_t *from = json_object_get(spec->claim, "spec");
     dc_autojson json_t *to = json_object();
 
@@ -213,7 +218,7 @@ static json_t *make_spec(const struct dc_hidden_claim_spec *spec)
         if (!copy_member(to, from, copied[i]))
             return NULL;
     if (json_object_update_new(to, json_pack("{ss* ss*}", "storageClassName", spec->class,
-                                             "volumeName", spec->marked)) != 0)
+                                             "volumeName", spec->static_volume)) != 0)
         return NULL;
     if (spec->bytes > 0 && !dc_json_put(dc_json_at(to, "resources.requests"), "storage",
                                         json_sprintf("%" PRIu64, spec->bytes)))
@@ -224,8 +229,8 @@ static json_t *make_spec(const struct dc_hidden_claim_spec *spec)
     return dc_steal(to);
 }
 
-int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
-                         struct dc_err *err)
+int dc_temporary_pvc_make(const struct dc_temporary_pvc_spec *spec, json_t **ret,
+                          struct dc_err *err)
 {
     dc_autojson json_t *p = json_object();
 
@@ -245,67 +250,67 @@ static void set_annotation(struct dc_kube_patch *patch, const char *key, json_t 
 }
 
 /* Makes the patch fail if the temporary PVC was replaced, or has another generation by now. */
-static void test_attempt(struct dc_kube_patch *patch, const json_t *hidden)
+static void test_attempt(struct dc_kube_patch *patch, const json_t *temporary_pvc)
 {
-    const char *generation = dc_json_annotation(hidden, DC_NOTE_GENERATION);
+    const char *generation = dc_json_annotation(temporary_pvc, DC_ANNOTATION_GENERATION);
 
-    dc_kube_patch_test_identity(patch, hidden, !generation);
+    dc_kube_patch_test_identity(patch, temporary_pvc, !generation);
     if (generation)
         dc_kube_patch_test(patch, json_string(generation), "metadata", "annotations",
-                           DC_NOTE_GENERATION);
+                           DC_ANNOTATION_GENERATION);
 }
 
-int dc_hidden_claim_record_fill(const json_t *hidden, const struct dc_action *a,
-                                const char *bundle, bool starts_over, json_t **ret,
-                                struct dc_err *err)
+int dc_temporary_pvc_record_fill(const json_t *temporary_pvc, const struct dc_action *a,
+                                 const char *bundle, bool starts_over, json_t **ret,
+                                 struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, hidden);
-    set_annotation(&patch, DC_NOTE_NODE, json_string(a->node));
-    if (a->from[0] || dc_json_annotation(hidden, DC_NOTE_FROM))
-        set_annotation(&patch, DC_NOTE_FROM, json_string(a->from));
-    if (bundle[0] || dc_json_annotation(hidden, DC_NOTE_BUNDLE))
-        set_annotation(&patch, DC_NOTE_BUNDLE, json_string(bundle));
-    if (starts_over && dc_json_annotation(hidden, DC_NOTE_CHECKPOINT))
-        set_annotation(&patch, DC_NOTE_CHECKPOINT, json_string(""));
+    test_attempt(&patch, temporary_pvc);
+    set_annotation(&patch, DC_ANNOTATION_NODE, json_string(a->node));
+    if (a->source_node[0] || dc_json_annotation(temporary_pvc, DC_ANNOTATION_FROM))
+        set_annotation(&patch, DC_ANNOTATION_FROM, json_string(a->source_node));
+    if (bundle[0] || dc_json_annotation(temporary_pvc, DC_ANNOTATION_BUNDLE))
+        set_annotation(&patch, DC_ANNOTATION_BUNDLE, json_string(bundle));
+    if (starts_over && dc_json_annotation(temporary_pvc, DC_ANNOTATION_CHECKPOINT))
+        set_annotation(&patch, DC_ANNOTATION_CHECKPOINT, json_string(""));
     if (a->writer_stopped)
-        set_annotation(&patch, DC_NOTE_WRITER_NODE, json_string(""));
-    if (a->sends)
-        set_annotation(&patch, DC_NOTE_SENDS, json_sprintf("%" PRId64, a->generation));
-    set_annotation(&patch, DC_NOTE_GENERATION, json_sprintf("%" PRId64, a->generation));
+        set_annotation(&patch, DC_ANNOTATION_WRITER_NODE, json_string(""));
+    if (a->upload_in_progress)
+        set_annotation(&patch, DC_ANNOTATION_SENDS, json_sprintf("%" PRId64, a->generation));
+    set_annotation(&patch, DC_ANNOTATION_GENERATION, json_sprintf("%" PRId64, a->generation));
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-int dc_hidden_claim_record_writer(const json_t *hidden, const char *node, json_t **ret,
-                                  struct dc_err *err)
+int dc_temporary_pvc_record_writer(const json_t *temporary_pvc, const char *node, json_t **ret,
+                                   struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, hidden);
-    set_annotation(&patch, DC_NOTE_WRITER_NODE, json_string(node));
+    test_attempt(&patch, temporary_pvc);
+    set_annotation(&patch, DC_ANNOTATION_WRITER_NODE, json_string(node));
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-int dc_hidden_claim_expand(const json_t *hidden, const json_t *claim, json_t **ret,
-                           struct dc_err *err)
+int dc_temporary_pvc_expand(const json_t *temporary_pvc, const json_t *claim, json_t **ret,
+                            struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    dc_kube_patch_test_identity(&patch, hidden, false);
+    dc_kube_patch_test_identity(&patch, temporary_pvc, false);
     dc_kube_patch_replace(&patch,
                           json_deep_copy(dc_json_at(claim, "spec.resources.requests.storage")),
                           "spec", "resources", "requests", "storage");
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-int dc_hidden_claim_record_checkpoint(const json_t *hidden, const char *text, json_t **ret,
-                                      struct dc_err *err)
+int dc_temporary_pvc_record_checkpoint(const json_t *temporary_pvc, const char *text,
+                                       json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, hidden);
-    set_annotation(&patch, DC_NOTE_CHECKPOINT, json_string(text));
+    test_attempt(&patch, temporary_pvc);
+    set_annotation(&patch, DC_ANNOTATION_CHECKPOINT, json_string(text));
     return dc_kube_patch_take(&patch, ret, err);
 }
 
@@ -313,40 +318,42 @@ int dc_hidden_claim_record_checkpoint(const json_t *hidden, const char *text, js
  * Adds the image's labels to the "source" annotation, unless the probe has already provided
  * them.
  */
-static void note_labels(struct dc_kube_patch *patch, const json_t *hidden, json_t *labels)
+static void record_image_labels(struct dc_kube_patch *patch, const json_t *temporary_pvc,
+                                json_t *labels)
 {
-    const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
-    dc_autojson json_t *note = text && labels ? json_loads(text, 0, NULL) : NULL;
+    const char *text = dc_json_annotation(temporary_pvc, DC_ANNOTATION_SOURCE);
+    dc_autojson json_t *annotation = text && labels ? json_loads(text, 0, NULL) : NULL;
 
-    if (note && !json_object_get(note, "labels") &&
-        json_object_set(note, "labels", labels) == 0)
-        set_annotation(patch, DC_NOTE_SOURCE, text_of(dc_steal(note)));
+    if (annotation && !json_object_get(annotation, "labels") &&
+        json_object_set(annotation, "labels", labels) == 0)
+        set_annotation(patch, DC_ANNOTATION_SOURCE, serialise_json(dc_steal(annotation)));
 }
 
-int dc_hidden_claim_record_done(const json_t *hidden, const struct dc_fill_result *result,
-                                bool releases, json_t **ret, struct dc_err *err)
+int dc_temporary_pvc_record_done(const json_t *temporary_pvc,
+                                 const struct dc_fill_result *result, bool releases,
+                                 json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, hidden);
+    test_attempt(&patch, temporary_pvc);
     /* The completion marker must not be empty, even if no checksum was requested. */
-    set_annotation(&patch, DC_NOTE_POPULATED,
+    set_annotation(&patch, DC_ANNOTATION_POPULATED,
                    json_string(result->digest[0] ? result->digest : "none asked"));
     if (result->content_sum[0])
-        set_annotation(&patch, DC_NOTE_CONTENT_SUM, json_string(result->content_sum));
-    note_labels(&patch, hidden, result->labels);
+        set_annotation(&patch, DC_ANNOTATION_CONTENT_SUM, json_string(result->content_sum));
+    record_image_labels(&patch, temporary_pvc, result->labels);
     if (releases)
-        (void)dc_kube_patch_finalizer_remove(&patch, hidden, DC_HIDDEN_CLAIM_FINALIZER);
+        (void)dc_kube_patch_finalizer_remove(&patch, temporary_pvc, DC_TEMPORARY_PVC_FINALIZER);
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-int dc_hidden_claim_record_failed(const json_t *hidden, const struct dc_report *report,
-                                  json_t **ret, struct dc_err *err)
+int dc_temporary_pvc_record_failed(const json_t *temporary_pvc, const struct dc_report *report,
+                                   json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, hidden);
-    set_annotation(&patch, DC_NOTE_FAILED, text_of(dc_failure_make(report)));
+    test_attempt(&patch, temporary_pvc);
+    set_annotation(&patch, DC_ANNOTATION_FAILED, serialise_json(dc_failure_make(report)));
     return dc_kube_patch_take(&patch, ret, err);
 }
 
@@ -359,12 +366,13 @@ static void remove_finalizers(struct dc_kube_patch *patch, const json_t *claim,
         (void)dc_kube_patch_finalizer_remove(patch, claim, ours);
 }
 
-int dc_hidden_claim_release(const json_t *hidden, bool unused, json_t **ret, struct dc_err *err)
+int dc_temporary_pvc_release(const json_t *temporary_pvc, bool unused, json_t **ret,
+                             struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
-    test_attempt(&patch, hidden);
-    remove_finalizers(&patch, hidden, DC_HIDDEN_CLAIM_FINALIZER, unused);
+    test_attempt(&patch, temporary_pvc);
+    remove_finalizers(&patch, temporary_pvc, DC_TEMPORARY_PVC_FINALIZER, unused);
     return dc_kube_patch_take(&patch, ret, err);
 }
 
@@ -376,7 +384,7 @@ int dc_claim_release(const json_t *claim, bool unused, json_t **ret, struct dc_e
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-int dc_claim_mark(const json_t *claim, json_t **ret, struct dc_err *err)
+int dc_claim_add_finalizer(const json_t *claim, json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
@@ -389,36 +397,36 @@ int dc_claim_mark(const json_t *claim, json_t **ret, struct dc_err *err)
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-static void test_claim_uid(struct dc_kube_patch *patch, const json_t *hidden)
+static void test_claim_uid(struct dc_kube_patch *patch, const json_t *temporary_pvc)
 {
-    const char *spare = dc_json_label(hidden, DC_LABEL_SPARE);
+    const char *spare = dc_json_label(temporary_pvc, DC_LABEL_SPARE);
 
-    dc_kube_patch_test(patch, json_string(spare ? spare : dc_uid(hidden)), "spec", "claimRef",
-                       "uid");
+    dc_kube_patch_test(patch, json_string(spare ? spare : dc_uid(temporary_pvc)), "spec",
+                       "claimRef", "uid");
 }
 
-bool dc_hidden_claim_inherits_digest(const json_t *hidden)
+bool dc_temporary_pvc_inherits_digest(const json_t *temporary_pvc)
 {
-    const char *digest = dc_json_annotation(hidden, DC_NOTE_POPULATED);
+    const char *digest = dc_json_annotation(temporary_pvc, DC_ANNOTATION_POPULATED);
 
-    return digest && strchr(digest, ':') && dc_json_label(hidden, DC_LABEL_CACHED_IN);
+    return digest && strchr(digest, ':') && dc_json_label(temporary_pvc, DC_LABEL_CACHED_IN);
 }
 
-static void note_proofs(struct dc_kube_patch *patch, const json_t *hidden)
+static void copy_checksum_annotations(struct dc_kube_patch *patch, const json_t *temporary_pvc)
 {
-    const char *sum = dc_json_annotation(hidden, DC_NOTE_CONTENT_SUM);
+    const char *sum = dc_json_annotation(temporary_pvc, DC_ANNOTATION_CONTENT_SUM);
 
     if (sum)
-        set_annotation(patch, DC_NOTE_CONTENT_SUM, json_string(sum));
-    if (dc_hidden_claim_inherits_digest(hidden))
-        set_annotation(patch, DC_NOTE_INHERITED, json_string("true"));
+        set_annotation(patch, DC_ANNOTATION_CONTENT_SUM, json_string(sum));
+    if (dc_temporary_pvc_inherits_digest(temporary_pvc))
+        set_annotation(patch, DC_ANNOTATION_INHERITED, json_string("true"));
 }
 
 /*
  * Whether an export created this PVC to read a snapshot. A user who forges such a PVC can lose
  * only that PVC's own volume.
  */
-static bool is_of_export(const json_t *claim)
+static bool belongs_to_export(const json_t *claim)
 {
     const json_t *owner = dc_find_owner(claim, "VolumeExport");
     const char *name = dc_json_text_or_empty(claim, "metadata.name"),
@@ -430,7 +438,7 @@ static bool is_of_export(const json_t *claim)
 }
 
 /* Whether a drill (a test restore of a backup) created this PVC. */
-static bool is_of_drill(const json_t *claim)
+static bool belongs_to_drill(const json_t *claim)
 {
     const char *name = dc_json_text_or_empty(claim, "metadata.name");
     const json_t *owner = dc_find_owner(claim, "Import");
@@ -445,28 +453,30 @@ static bool is_of_drill(const json_t *claim)
  * takes that value from this annotation (pv_controller.go, updateClaimStatus). csi-resizer
  * writes the annotation only with the feature gate AnnotateFsResize.
  */
-static void hand_on_expansion(struct dc_kube_patch *patch, const json_t *volume,
-                              const json_t *hidden)
+static void transfer_pending_expansion(struct dc_kube_patch *patch, const json_t *volume,
+                                       const json_t *temporary_pvc)
 {
-    uint64_t usable = dc_json_quantity(hidden, "status.capacity.storage");
+    uint64_t usable = dc_json_quantity(temporary_pvc, "status.capacity.storage");
 
     if (usable > 0 && usable < dc_json_quantity(volume, "spec.capacity.storage"))
         set_annotation(patch, "volume.alpha.kubernetes.io/pre-resize-capacity",
-                       json_deep_copy(dc_json_at(hidden, "status.capacity.storage")));
+                       json_deep_copy(dc_json_at(temporary_pvc, "status.capacity.storage")));
 }
 
 /*
  * Removes the fillable label from a static PV, since it permits only one fill. Also removes
  * bound-by-controller, which dc_volume_is_filled() would take as a sign of an older fill.
  */
-static void use_up_mark(struct dc_kube_patch *patch, const json_t *volume, const json_t *hidden)
+static void remove_fillable_label(struct dc_kube_patch *patch, const json_t *volume,
+                                  const json_t *temporary_pvc)
 {
-    if (!dc_json_annotation(hidden, DC_NOTE_STATIC))
+    if (!dc_json_annotation(temporary_pvc, DC_ANNOTATION_STATIC))
         return;
     dc_kube_patch_remove(patch, "metadata", "labels", DC_LABEL_FILLABLE);
-    set_annotation(patch, DC_NOTE_LAST_ATTEMPT, json_string(dc_uid(hidden)));
-    if (dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER))
-        dc_kube_patch_remove(patch, "metadata", "annotations", DC_NOTE_BOUND_BY_CONTROLLER);
+    set_annotation(patch, DC_ANNOTATION_LAST_ATTEMPT, json_string(dc_uid(temporary_pvc)));
+    if (dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER))
+        dc_kube_patch_remove(patch, "metadata", "annotations",
+                             DC_ANNOTATION_BOUND_BY_CONTROLLER);
 }
 
 /*
@@ -474,20 +484,22 @@ static void use_up_mark(struct dc_kube_patch *patch, const json_t *volume, const
  * get Delete; otherwise each backup would leave a copy behind in a StorageClass with Retain.
  */
 static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
-                             const json_t *hidden, const json_t *claim, struct dc_permit permit)
+                             const json_t *temporary_pvc, const json_t *claim,
+                             struct dc_permit permit)
 {
-    if (dc_cache_role_of(claim, dc_namespace(hidden)) != DC_CACHE_USER && permit.may_delete) {
+    if (dc_cache_role_of(claim, dc_namespace(temporary_pvc)) != DC_CACHE_USER &&
+        permit.may_delete) {
         dc_save_reclaim_policy(patch, volume);
         (void)dc_allow_deletion(patch, volume, permit);
         return;
     }
-    const bool is_scratch = is_of_export(claim) || is_of_drill(claim);
+    const bool is_scratch = belongs_to_export(claim) || belongs_to_drill(claim);
 
     if (is_scratch && !permit.may_delete &&
         (!permit.may_release || dc_volume_is_retained(volume))) {
         /* No user knows about this PV, so it must be reported when its PVC is gone. */
         dc_mark_volume_kept(patch, volume, permit.keep_reason,
-                            dc_text(dc_json_annotation(hidden, DC_NOTE_CLAIM)));
+                            dc_text(dc_json_annotation(temporary_pvc, DC_ANNOTATION_CLAIM)));
         return;
     }
     dc_restore_reclaim_policy(patch, volume);
@@ -495,58 +507,59 @@ static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
         (void)dc_allow_deletion(patch, volume, permit);
 }
 
-int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
+int dc_volume_rebind(const json_t *volume, const json_t *temporary_pvc, const json_t *claim,
                      struct dc_permit permit, json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
-    const char *digest = dc_json_annotation(hidden, DC_NOTE_POPULATED);
+    const char *digest = dc_json_annotation(temporary_pvc, DC_ANNOTATION_POPULATED);
 
     dc_kube_patch_test_identity(&patch, volume, true);
-    test_claim_uid(&patch, hidden);
+    test_claim_uid(&patch, temporary_pvc);
     /*
      * A Released PV may be deleted whatever its claimRef says, and the temporary PVC can
      * disappear as soon as the PV is populated.
      */
     dc_kube_patch_test(&patch, json_string("Bound"), "status", "phase");
-    dc_kube_patch_replace(&patch, dc_claim_ref(claim), "spec", "claimRef");
+    dc_kube_patch_replace(&patch, dc_make_claim_ref(claim), "spec", "claimRef");
     if (dc_is_read_only(claim))
         dc_kube_patch_replace(&patch, json_deep_copy(dc_json_at(claim, "spec.accessModes")),
                               "spec", "accessModes");
     if (!json_object_get(json_object_get(volume, "metadata"), "annotations"))
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
-    hand_on_expansion(&patch, volume, hidden);
-    use_up_mark(&patch, volume, hidden);
-    set_final_policy(&patch, volume, hidden, claim, permit);
-    note_proofs(&patch, hidden);
-    json_t *lineage = dc_backup_make_lineage(claim, hidden);
+    transfer_pending_expansion(&patch, volume, temporary_pvc);
+    remove_fillable_label(&patch, volume, temporary_pvc);
+    set_final_policy(&patch, volume, temporary_pvc, claim, permit);
+    copy_checksum_annotations(&patch, temporary_pvc);
+    json_t *lineage = dc_backup_make_lineage(claim, temporary_pvc);
     if (lineage)
         set_annotation(&patch, DC_NOTE_LINEAGE, lineage);
     if (permit.may_delete)
-        set_annotation(&patch, DC_NOTE_PRIVATE, json_string("true"));
-    set_annotation(&patch, DC_NOTE_POPULATED_FROM,
+        set_annotation(&patch, DC_ANNOTATION_PRIVATE, json_string("true"));
+    set_annotation(&patch, DC_ANNOTATION_POPULATED_FROM,
                    json_sprintf("%s/%s", dc_json_text_or_empty(claim, "metadata.namespace"),
                                 dc_json_text_or_empty(claim, "spec.dataSourceRef.name")));
-    set_annotation(&patch, DC_NOTE_POPULATED, json_string(digest ? digest : ""));
+    set_annotation(&patch, DC_ANNOTATION_POPULATED, json_string(digest ? digest : ""));
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret, struct dc_err *err)
+int dc_claim_clear_selected_node(const json_t *claim, const char *node, json_t **ret,
+                                 struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     dc_kube_patch_test_identity(&patch, claim, false);
     dc_kube_patch_test(&patch, json_string(node), "metadata", "annotations",
-                       DC_NOTE_SELECTED_NODE);
-    dc_kube_patch_remove(&patch, "metadata", "annotations", DC_NOTE_SELECTED_NODE);
+                       DC_ANNOTATION_SELECTED_NODE);
+    dc_kube_patch_remove(&patch, "metadata", "annotations", DC_ANNOTATION_SELECTED_NODE);
     return dc_kube_patch_take(&patch, ret, err);
 }
 
 /* --- Our VolumeAttachment: storage.k8s.io/v1, Kubernetes API reference v1.36 --- */
 
-const char *dc_attachment_name(const char *hidden_uid, const char *node,
+const char *dc_attachment_name(const char *temporary_pvc_uid, const char *node,
                                char ret[DC_ATTACHMENT_NAME_SIZE])
 {
-    dc_autofree char *of = dc_asprintf("%s/%s", hidden_uid, node);
+    dc_autofree char *of = dc_asprintf("%s/%s", temporary_pvc_uid, node);
     char hex[DC_SHA256_HEX];
     struct dc_err ignored = {0};
 
@@ -556,16 +569,16 @@ const char *dc_attachment_name(const char *hidden_uid, const char *node,
     return ret;
 }
 
-int dc_attachment_make(const json_t *hidden, const json_t *volume, const char *node,
+int dc_attachment_make(const json_t *temporary_pvc, const json_t *volume, const char *node,
                        json_t **ret, struct dc_err *err)
 {
     const char *driver = dc_json_str(volume, "spec.csi.driver");
     const char *pv = dc_json_text_or_empty(volume, "metadata.name");
-    const char *claim = dc_json_annotation(hidden, DC_NOTE_CLAIM);
-    const char *of = dc_json_label(hidden, DC_LABEL_CLAIM_UID);
+    const char *claim = dc_json_annotation(temporary_pvc, DC_ANNOTATION_CLAIM);
+    const char *of = dc_json_label(temporary_pvc, DC_LABEL_CLAIM_UID);
     char name[DC_ATTACHMENT_NAME_SIZE];
 
-    dc_attachment_name(dc_json_text_or_empty(hidden, "metadata.uid"), node, name);
+    dc_attachment_name(dc_json_text_or_empty(temporary_pvc, "metadata.uid"), node, name);
     if (!driver || !of)
         return dc_fail(err, DC_BAD_INPUT, 0, "PV %s cannot be attached: it is %s", pv,
                        driver ? "bound to a temporary PVC without Decant's labels"
@@ -574,7 +587,7 @@ int dc_attachment_make(const json_t *hidden, const json_t *volume, const char *n
         "{s:s, s:s, s:{s:s, s:{s:s, s:s, s:s}, s:{s:s}}, s:{s:s, s:s, s:{s:s}}}", "apiVersion",
         "storage.k8s.io/v1", "kind", "VolumeAttachment", "metadata", "name", name, "labels",
         DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_CLAIM_UID, of, DC_LABEL_NO_BACKUP, "true",
-        "annotations", DC_NOTE_CLAIM, claim ? claim : "", "spec", "attacher", driver,
+        "annotations", DC_ANNOTATION_CLAIM, claim ? claim : "", "spec", "attacher", driver,
         "nodeName", node, "source", "persistentVolumeName", pv);
     if (!made || !name[0]) {
         json_decref(made);

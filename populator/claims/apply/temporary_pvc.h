@@ -28,10 +28,10 @@
 #include "runtime/storage/destroy.h"
 
 /* On a static PV: the UID of the temporary PVC that last populated it. */
-#define DC_NOTE_LAST_ATTEMPT DC_PREFIX "last-attempt"
+#define DC_ANNOTATION_LAST_ATTEMPT DC_PREFIX "last-attempt"
 
 /* How a Clone is carried out. Unused strings are "" unless stated otherwise. */
-struct dc_hidden_claim_clone {
+struct dc_temporary_pvc_clone {
     enum dc_strategy strategy;
     const char *why;
     /* For a copy: the worker pod mounts the source writable, to replay its journal. */
@@ -45,17 +45,17 @@ struct dc_hidden_claim_clone {
     const char *node;   /* A node that can reach the source. */
 };
 
-struct dc_hidden_claim_spec {
+struct dc_temporary_pvc_spec {
     const json_t *claim;        /* The user's PVC. */
     const json_t *source;       /* The Import, Clone or Upload. */
     const char *volumes_ns;     /* The namespace of temporary PVCs. */
     const char *class;          /* The StorageClass, or NULL for that of the user's PVC. */
-    const char *marked;         /* The name of the static PV to bind, or NULL. */
+    const char *static_volume;  /* The name of the static PV to bind, or NULL. */
     uint64_t bytes;             /* The size to request, or 0 for that of the user's PVC. */
     const char *node;           /* The selected node, or "" for Immediate binding. */
     const char *suggested_node; /* With Immediate binding, where to provision; or NULL. */
     /* The node that serves the source, or "" or NULL if no second node is involved. */
-    const char *from;
+    const char *source_node;
     /* The bundle that the agents belong to, or NULL for Decant's own agents. */
     const char *bundle;
     const char *validator; /* The version of the source that the probe found. */
@@ -63,7 +63,7 @@ struct dc_hidden_claim_spec {
     unsigned attempt;      /* Starts at 1. */
     struct dc_route route;
     bool reuses_volume; /* An earlier attempt has written the static volume. */
-    const struct dc_hidden_claim_clone *clone; /* NULL unless the PVC is cloned. */
+    const struct dc_temporary_pvc_clone *clone; /* NULL unless the PVC is cloned. */
     const char *cached; /* The name of the cache PVC that provides the data, or NULL. */
     /*
      * If set, this spec is recorded instead of the source's: a Clone of the cached volume, or
@@ -77,15 +77,15 @@ struct dc_hidden_claim_spec {
      * Kubernetes could bind the PVC to an existing PV, which must be prevented. See
      * shared/volumes/new_pv_binding.h.
      */
-    bool at_risk;
+    bool may_bind_existing_volume;
 };
 
 /*
  * Builds the temporary PVC. Like all builders below, it returns a new reference in `*ret`, or
  * fails with DC_NO_MEMORY.
  */
-int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
-                         struct dc_err *err);
+int dc_temporary_pvc_make(const struct dc_temporary_pvc_spec *spec, json_t **ret,
+                          struct dc_err *err);
 
 /*
  * The "record" functions build JSON Patches that fail if the temporary PVC has been replaced,
@@ -94,14 +94,14 @@ int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
  * This one records the node and generation of the next fill. `starts_over` clears the
  * checkpoint.
  */
-int dc_hidden_claim_record_fill(const json_t *hidden, const struct dc_action *a,
-                                const char *bundle, bool starts_over, json_t **ret,
-                                struct dc_err *err);
+int dc_temporary_pvc_record_fill(const json_t *temporary_pvc, const struct dc_action *a,
+                                 const char *bundle, bool starts_over, json_t **ret,
+                                 struct dc_err *err);
 /* Builds a patch that raises the temporary PVC's size to that of the user's PVC. */
-int dc_hidden_claim_expand(const json_t *hidden, const json_t *claim, json_t **ret,
-                           struct dc_err *err);
-int dc_hidden_claim_record_checkpoint(const json_t *hidden, const char *text, json_t **ret,
-                                      struct dc_err *err);
+int dc_temporary_pvc_expand(const json_t *temporary_pvc, const json_t *claim, json_t **ret,
+                            struct dc_err *err);
+int dc_temporary_pvc_record_checkpoint(const json_t *temporary_pvc, const char *text,
+                                       json_t **ret, struct dc_err *err);
 struct dc_fill_result {
     const char *digest, *content_sum; /* Each is "" if unknown. */
     json_t *labels;                   /* Labels for the user's PVC, or NULL. */
@@ -110,26 +110,27 @@ struct dc_fill_result {
  * Builds a patch that adds the completion marker. With `releases`, it also removes our
  * finalizer.
  */
-int dc_hidden_claim_record_done(const json_t *hidden, const struct dc_fill_result *result,
-                                bool releases, json_t **ret, struct dc_err *err);
+int dc_temporary_pvc_record_done(const json_t *temporary_pvc,
+                                 const struct dc_fill_result *result, bool releases,
+                                 json_t **ret, struct dc_err *err);
 /* Whether the temporary PVC's digest was taken over from a cached volume. */
-bool dc_hidden_claim_inherits_digest(const json_t *hidden);
-int dc_hidden_claim_record_writer(const json_t *hidden, const char *node, json_t **ret,
-                                  struct dc_err *err);
-int dc_hidden_claim_record_failed(const json_t *hidden, const struct dc_report *report,
-                                  json_t **ret, struct dc_err *err);
+bool dc_temporary_pvc_inherits_digest(const json_t *temporary_pvc);
+int dc_temporary_pvc_record_writer(const json_t *temporary_pvc, const char *node, json_t **ret,
+                                   struct dc_err *err);
+int dc_temporary_pvc_record_failed(const json_t *temporary_pvc, const struct dc_report *report,
+                                   json_t **ret, struct dc_err *err);
 /*
  * Builds a patch that removes our finalizer from the temporary PVC. With `unused`, it also
  * removes the pvc-protection finalizer: kube-controller-manager does that one PVC at a time, so
  * many of ours would delay everyone else's.
  */
-int dc_hidden_claim_release(const json_t *hidden, bool unused, json_t **ret,
-                            struct dc_err *err);
+int dc_temporary_pvc_release(const json_t *temporary_pvc, bool unused, json_t **ret,
+                             struct dc_err *err);
 /*
  * These build patches that add our finalizer to the user's PVC, and remove it. With `unused`,
  * the pvc-protection finalizer is removed too.
  */
-int dc_claim_mark(const json_t *claim, json_t **ret, struct dc_err *err);
+int dc_claim_add_finalizer(const json_t *claim, json_t **ret, struct dc_err *err);
 int dc_claim_release(const json_t *claim, bool unused, json_t **ret, struct dc_err *err);
 /*
  * Builds the patch that moves the PV to the user's PVC. The patch fails unless the PV is
@@ -139,14 +140,14 @@ int dc_claim_release(const json_t *claim, bool unused, json_t **ret, struct dc_e
  * pending expansion on the node is left to the user's PVC. The reclaim policy is weakened only
  * if `permit` allows deletion.
  */
-int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
+int dc_volume_rebind(const json_t *volume, const json_t *temporary_pvc, const json_t *claim,
                      struct dc_permit permit, json_t **ret, struct dc_err *err);
 /*
  * Builds a patch that removes the PVC's selected-node annotation, provided that it is still
  * `node`.
  */
-int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret,
-                        struct dc_err *err);
+int dc_claim_clear_selected_node(const json_t *claim, const char *node, json_t **ret,
+                                 struct dc_err *err);
 
 /*
  * Our VolumeAttachments are named differently from those of Kubernetes, because the
@@ -157,11 +158,11 @@ int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret,
 /*
  * Returns "decant-" and the SHA-256 of the temporary PVC's UID and the node, or "" on failure.
  */
-const char *dc_attachment_name(const char *hidden_uid, const char *node,
+const char *dc_attachment_name(const char *temporary_pvc_uid, const char *node,
                                char ret[DC_ATTACHMENT_NAME_SIZE]);
 
 /*
  * Builds our VolumeAttachment for a PV. Fails with DC_BAD_INPUT if the PV is not a CSI volume.
  */
-int dc_attachment_make(const json_t *hidden, const json_t *volume, const char *node,
+int dc_attachment_make(const json_t *temporary_pvc, const json_t *volume, const char *node,
                        json_t **ret, struct dc_err *err);

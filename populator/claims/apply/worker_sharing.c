@@ -29,8 +29,8 @@
 struct sharer {
     struct dc_key_item in_list;
     char uid[DC_UID_SIZE];
-    json_t *hidden, *volume; /* Owned references, held while the PVC waits for others. */
-    char *alike;             /* An owned key. Only PVCs with equal keys may share a pod. */
+    json_t *temporary_pvc, *volume; /* Owned references, held while the PVC waits for others. */
+    char *sharing_key;  /* An owned key. Only PVCs with equal keys may share a pod. */
     uint64_t coming_ms; /* When provisioning began, or 0 if the PV is not being provisioned. */
     uint64_t since_ms;  /* When the PVC began to wait for others, or 0. */
     uint64_t taken_ms;  /* When another PVC began to create a pod for this one, or 0. */
@@ -39,7 +39,7 @@ struct sharer {
     uint64_t done_ms;   /* When the PVC finished with the shared pod, or 0. */
     bool alone;         /* The PVC has had its one chance to share a pod. */
     /* The name of the PVC's last pod, if that was shared. */
-    char pod[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char pod[DC_TEMPORARY_PVC_NAME_SIZE];
 };
 
 static struct sharer *find_sharer(const struct dc_key_list *sharers, const char *uid)
@@ -71,9 +71,9 @@ static struct sharer *get_sharer(struct dc_key_list *sharers, const char *uid)
 
 static void stop_waiting(struct sharer *x)
 {
-    json_decref(x->hidden);
+    json_decref(x->temporary_pvc);
     json_decref(x->volume);
-    x->hidden = x->volume = NULL;
+    x->temporary_pvc = x->volume = NULL;
     x->since_ms = x->coming_ms = 0;
 }
 
@@ -85,7 +85,7 @@ void dc_worker_share_forget(struct dc_key_list *sharers, const char *uid)
         return;
     dc_key_list_remove(sharers, &x->in_list);
     stop_waiting(x);
-    free(x->alike);
+    free(x->sharing_key);
     free(x);
 }
 
@@ -95,7 +95,7 @@ void dc_worker_share_forget(struct dc_key_list *sharers, const char *uid)
 static bool may_share(const json_t *template)
 {
     const char *says =
-        dc_json_annotation(json_object_get(template, "template"), DC_NOTE_SHARED_PODS);
+        dc_json_annotation(json_object_get(template, "template"), DC_ANNOTATION_SHARED_PODS);
 
     return says && strcmp(says, "true") == 0;
 }
@@ -104,14 +104,14 @@ static bool may_share(const json_t *template)
  * Whether the PVC can share a pod: it imports a small disk image, and needs no special pod
  * settings.
  */
-static bool is_short(const struct dc_observation *s)
+static bool can_share_pod(const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
     const json_t *spec = dc_observation_source_spec(s);
 
     return may_share(s->template) && !dc_worker_priority_class(s->claim) &&
            strcmp(o->claim.source_kind, "Import") == 0 && !o->origin.clone &&
-           !dc_source_node_pulls(spec) && !dc_source_is_tree(spec) &&
+           !dc_source_is_pulled_by_node(spec) && !dc_source_is_tree(spec) &&
            !dc_json_at(spec, "exact.file") && o->probe.virtual_bytes > 0 &&
            o->probe.virtual_bytes <= SHORT_BYTES;
 }
@@ -121,24 +121,25 @@ static bool is_short(const struct dc_observation *s)
  * one tenant's image cannot reach another's volume. The volume mode must match because the pod
  * runs as one user.
  */
-static bool learn_alike(struct sharer *x, const json_t *hidden)
+static bool compute_sharing_key(struct sharer *x, const json_t *temporary_pvc)
 {
-    const char *ns = dc_json_label(hidden, DC_LABEL_CLAIM_NS);
+    const char *ns = dc_json_label(temporary_pvc, DC_LABEL_CLAIM_NS);
 
-    if (!x->alike && ns)
-        x->alike =
-            dc_asprintf("%s %s %s", ns, dc_json_text_or_empty(hidden, "spec.storageClassName"),
-                        dc_json_text_or_empty(hidden, "spec.volumeMode"));
-    return x->alike;
+    if (!x->sharing_key && ns)
+        x->sharing_key = dc_asprintf(
+            "%s %s %s", ns, dc_json_text_or_empty(temporary_pvc, "spec.storageClassName"),
+            dc_json_text_or_empty(temporary_pvc, "spec.volumeMode"));
+    return x->sharing_key;
 }
 
 /* Whether two PVCs can share a pod: they have the same key and the same node affinity. */
-static bool go_together(const struct sharer *a, const struct sharer *b)
+static bool are_compatible(const struct sharer *a, const struct sharer *b)
 {
     const json_t *left = dc_json_at(a->volume, "spec.nodeAffinity");
     const json_t *right = dc_json_at(b->volume, "spec.nodeAffinity");
 
-    return strcmp(a->alike, b->alike) == 0 && (left == right || json_equal(left, right));
+    return strcmp(a->sharing_key, b->sharing_key) == 0 &&
+           (left == right || json_equal(left, right));
 }
 
 static struct sharer *next_waiting(const struct sharer *with, struct dc_key_item *item)
@@ -146,7 +147,7 @@ static struct sharer *next_waiting(const struct sharer *with, struct dc_key_item
     for (; item; item = item->next) {
         struct sharer *x = dc_container_of(item, struct sharer, in_list);
 
-        if (x != with && x->since_ms && go_together(x, with))
+        if (x != with && x->since_ms && are_compatible(x, with))
             return x;
     }
     return NULL;
@@ -156,30 +157,31 @@ static struct sharer *next_waiting(const struct sharer *with, struct dc_key_item
  * Returns for how long more PVCs can be expected, because they are new or are being
  * provisioned.
  */
-static uint64_t more_ms(const struct dc_claims *c, const struct sharer *with, uint64_t now_ms)
+static uint64_t get_arrival_window_ms(const struct dc_claims *c, const struct sharer *with,
+                                      uint64_t now_ms)
 {
-    uint64_t begun_ms = now_ms - c->beginnings.last_ms;
+    uint64_t begun_ms = now_ms - c->creations.last_ms;
 
     for (struct dc_key_item *item = c->sharers.first; item; item = item->next) {
         const struct sharer *x = dc_container_of(item, struct sharer, in_list);
 
         if (x->coming_ms && now_ms - x->coming_ms < COMING_MS &&
-            strcmp(x->alike, with->alike) == 0)
+            strcmp(x->sharing_key, with->sharing_key) == 0)
             return COMING_MS;
     }
     /* More PVCs are queued, as after a restart of the controller. */
     if (dc_work_stats(c->work, c->reconciler).ready > 0)
         return BEGIN_MS;
-    return c->beginnings.row > 1 && begun_ms < BEGIN_MS ? BEGIN_MS - begun_ms : 0;
+    return c->creations.count > 1 && begun_ms < BEGIN_MS ? BEGIN_MS - begun_ms : 0;
 }
 
 static uint64_t gather_ms(const struct dc_claims *c, const struct sharer *with, uint64_t now_ms)
 {
-    struct dc_worker_crowd crowd = {.now_ms = now_ms,
-                                    .first_ms = with->since_ms,
-                                    .last_ms = with->since_ms,
-                                    .n = 1,
-                                    .more_ms = more_ms(c, with, now_ms)};
+    struct dc_worker_candidates crowd = {.now_ms = now_ms,
+                                         .first_ms = with->since_ms,
+                                         .last_ms = with->since_ms,
+                                         .n = 1,
+                                         .more_ms = get_arrival_window_ms(c, with, now_ms)};
     struct sharer *x = next_waiting(with, c->sharers.first);
 
     for (; x; x = next_waiting(with, x->in_list.next)) {
@@ -191,20 +193,20 @@ static uint64_t gather_ms(const struct dc_claims *c, const struct sharer *with, 
 }
 
 /* Whether the PVC will be able to share a pod once its PV has been provisioned. */
-static bool is_coming(const struct dc_observation *s)
+static bool will_need_pod(const struct dc_observation *s)
 {
-    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
+    const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
 
-    return s->hidden && p->ours && p->route.writer == DC_WRITER_WORKER && !p->deleting &&
-           !p->awaits && p->phase == DC_HIDDEN_CLAIM_PENDING && is_short(s);
+    return s->temporary_pvc && p->ours && p->route.writer == DC_WRITER_WORKER && !p->deleting &&
+           !p->awaits_volume_name && p->phase == DC_TEMPORARY_PVC_PENDING && can_share_pod(s);
 }
 
-static void note_coming(struct sharer *x, const struct dc_observation *s)
+static void record_provisioning(struct sharer *x, const struct dc_observation *s)
 {
     uint64_t since_ms = x->coming_ms ? x->coming_ms : s->observed.now_ms;
 
     stop_waiting(x);
-    if (learn_alike(x, s->hidden))
+    if (compute_sharing_key(x, s->temporary_pvc))
         x->coming_ms = since_ms;
 }
 
@@ -219,11 +221,11 @@ static uint64_t wait_for_others(struct dc_claims *c, struct sharer *x,
     x->taken_ms = 0;
     uint64_t since_ms = x->since_ms ? x->since_ms : now_ms;
     stop_waiting(x);
-    if (x->alone || s->observed.hidden.generation > 1 || !is_short(s) ||
-        !learn_alike(x, s->hidden))
+    if (x->alone || s->observed.temporary_pvc.generation > 1 || !can_share_pod(s) ||
+        !compute_sharing_key(x, s->temporary_pvc))
         return 0;
     x->since_ms = since_ms;
-    x->hidden = json_incref((json_t *)(uintptr_t)s->hidden);
+    x->temporary_pvc = json_incref((json_t *)(uintptr_t)s->temporary_pvc);
     x->volume = json_incref((json_t *)(uintptr_t)s->volume);
     return gather_ms(c, x, now_ms);
 }
@@ -238,7 +240,7 @@ json_t *dc_worker_share_take(struct dc_claims *c, const struct dc_entry *e)
         return NULL;
     while (json_array_size(others) + 1 < DC_SHARED_WORKER_MAX &&
            (x = next_waiting(own, c->sharers.first)) != NULL) {
-        if (json_array_append(others, x->hidden) != 0)
+        if (json_array_append(others, x->temporary_pvc) != 0)
             break;
         x->taken_ms = now_ms;
         x->alone = true;
@@ -254,11 +256,11 @@ json_t *dc_worker_share_take(struct dc_claims *c, const struct dc_entry *e)
 
 void dc_worker_share_failed(struct dc_claims *c, const json_t *others)
 {
-    const json_t *hidden;
+    const json_t *temporary_pvc;
     size_t i;
 
-    json_array_foreach (others, i, hidden) {
-        const char *uid = dc_json_label(hidden, DC_LABEL_CLAIM_UID);
+    json_array_foreach (others, i, temporary_pvc) {
+        const char *uid = dc_json_label(temporary_pvc, DC_LABEL_CLAIM_UID);
         struct sharer *x = uid ? find_sharer(&c->sharers, uid) : NULL;
 
         if (x)
@@ -273,14 +275,14 @@ void dc_worker_share_failed(struct dc_claims *c, const json_t *others)
 static bool is_busy(const struct dc_claims *c, const char *uid)
 {
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
     const json_t *claim = dc_view_by_uid(&view, DC_KUBE_PVC, uid);
-    const json_t *hidden = dc_view_get(&view, DC_KUBE_PVC, view.config->volumes_ns,
-                                       dc_hidden_claim_name(uid, name));
+    const json_t *temporary_pvc = dc_view_get(&view, DC_KUBE_PVC, view.config->volumes_ns,
+                                              dc_temporary_pvc_name(uid, name));
 
-    return dc_find_claim(c, uid) && claim && !dc_json_is_deleting(claim) && hidden &&
-           !dc_json_annotation(hidden, DC_NOTE_POPULATED) &&
-           !dc_json_annotation(hidden, DC_NOTE_FAILED);
+    return dc_find_claim(c, uid) && claim && !dc_json_is_deleting(claim) && temporary_pvc &&
+           !dc_json_annotation(temporary_pvc, DC_ANNOTATION_POPULATED) &&
+           !dc_json_annotation(temporary_pvc, DC_ANNOTATION_FAILED);
 }
 
 /* Returns when a PVC last finished with the pod, or 0 if none has. */
@@ -334,8 +336,8 @@ static void observe_stall(const struct dc_claims *c, struct sharer *x, struct dc
         wait_ms = dc_shared_worker_start_ms(o->now_ms, x->seen_ms, o->worker.reason);
     } else if (o->fill.state == DC_FILL_RUNNING && o->fill.durable_bytes == 0) {
         x->runs_ms = x->runs_ms ? x->runs_ms : o->now_ms;
-        wait_ms =
-            dc_shared_worker_turn_ms(o->now_ms, DC_MAX(x->runs_ms, last_done_ms(c, s->worker)));
+        wait_ms = dc_shared_worker_progress_timeout_ms(
+            o->now_ms, DC_MAX(x->runs_ms, last_done_ms(c, s->worker)));
     } else {
         return;
     }
@@ -346,7 +348,7 @@ static void observe_stall(const struct dc_claims *c, struct sharer *x, struct dc
 void dc_worker_share_observe(struct dc_claims *c, const struct dc_entry *e,
                              struct dc_observation *s)
 {
-    bool shared = s->worker && dc_json_annotation(s->worker, DC_NOTE_FOR);
+    bool shared = s->worker && dc_json_annotation(s->worker, DC_ANNOTATION_FOR);
     const char *name = s->observed.worker.name;
     struct sharer *x =
         shared ? get_sharer(&c->sharers, e->uid) : find_sharer(&c->sharers, e->uid);
@@ -369,9 +371,9 @@ void dc_worker_share_observe_others(struct dc_claims *c, const struct dc_entry *
 {
     bool shared = s->worker && s->observed.worker.shared;
     bool creates = next == DC_ACT_CREATE_WORKER &&
-                   s->observed.hidden.route.writer != DC_WRITER_TWO_WORKERS;
+                   s->observed.temporary_pvc.route.writer != DC_WRITER_TWO_WORKERS;
     bool rests = next == DC_ACT_REST || next == DC_ACT_START_FILL;
-    bool comes = next == DC_ACT_REST && is_coming(s);
+    bool comes = next == DC_ACT_REST && will_need_pod(s);
     struct sharer *x =
         creates || comes ? get_sharer(&c->sharers, e->uid) : find_sharer(&c->sharers, e->uid);
 
@@ -380,7 +382,7 @@ void dc_worker_share_observe_others(struct dc_claims *c, const struct dc_entry *
     if (creates)
         s->observed.sharing.gather_ms = wait_for_others(c, x, s);
     else if (comes)
-        note_coming(x, s);
+        record_provisioning(x, s);
     else
         stop_waiting(x);
     if (shared && next == DC_ACT_DELETE_WORKER)

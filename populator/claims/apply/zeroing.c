@@ -13,7 +13,7 @@
 
 static bool is_blank(const struct dc_observation *s)
 {
-    return dc_json_at(s->used, "spec.blank") != NULL;
+    return dc_json_at(s->recorded_source, "spec.blank") != NULL;
 }
 
 /*
@@ -21,8 +21,8 @@ static bool is_blank(const struct dc_observation *s)
  */
 static bool can_exempt_tail(const struct dc_observation *s)
 {
-    return s->observed.claim.block && !s->observed.hidden.reuses_volume &&
-           !dc_json_annotation(s->volume, DC_NOTE_BOUND_BY_CONTROLLER) &&
+    return s->observed.claim.block && !s->observed.temporary_pvc.reuses_volume &&
+           !dc_json_annotation(s->volume, DC_ANNOTATION_BOUND_BY_CONTROLLER) &&
            !dc_json_bool(dc_observation_source_spec(s), "preallocation");
 }
 
@@ -34,11 +34,11 @@ static bool can_exempt_tail(const struct dc_observation *s)
  * The space beyond the image stays exempt in later tries, unless an earlier one may have
  * written a larger image.
  */
-struct dc_zeroing dc_take_zeroing(const struct dc_action_run *run)
+struct dc_zeroing dc_choose_zeroing(const struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
-    const bool is_unwritten = strcmp(run->entry->unwritten, dc_uid(s->hidden)) == 0;
-    const char *validator = dc_json_text_or_empty(s->used, "validator");
+    const bool is_unwritten = strcmp(run->entry->unwritten, dc_uid(s->temporary_pvc)) == 0;
+    const char *validator = dc_json_text_or_empty(s->recorded_source, "validator");
     /* Two versions can have the same Last-Modified date. */
     const bool is_date = strstr(validator, " GMT");
     const bool is_constant = s->copied || is_blank(s);

@@ -15,7 +15,7 @@ struct dc_zeroing {
  * Returns which zeros the fill may skip. Call it once for each StartFill with a volume, because
  * the volume may count as written afterwards.
  */
-struct dc_zeroing dc_take_zeroing(const struct dc_action_run *run);
+struct dc_zeroing dc_choose_zeroing(const struct dc_action_run *run);
 
 /* Adds one event for each attempt in which zeroing beyond the image takes over a minute. */
 void dc_report_slow_zeroing(const struct dc_action_run *run);

@@ -18,7 +18,7 @@
 #define GATHER_MS 20u
 #define CALL_MS   10000u
 
-struct witness {
+struct queried_agent {
     bool is_agent;
     struct dc_agent_progress progress;
     uint64_t retry_ms, turn_ms;
@@ -27,11 +27,11 @@ struct witness {
 
 static void count_answers(struct dc_claims *c)
 {
-    struct dc_witnesses *all = &c->witnesses;
+    struct dc_handover_queries *all = &c->handover_queries;
 
     all->answers = DC_NO_AGENTS;
-    for (const struct witness *w = NULL;
-         (w = dc_work_next(c->work, &dc_witness_reconciler, w));) {
+    for (const struct queried_agent *w = NULL;
+         (w = dc_work_next(c->work, &dc_handover_query_reconciler, w));) {
         if (!w->is_agent)
             continue;
         if (w->progress.answered < all->answers.by_all)
@@ -41,9 +41,10 @@ static void count_answers(struct dc_claims *c)
     all->is_counted = true;
 }
 
-static const json_t *get_question(struct dc_claims *c, struct dc_view *view, const char *key)
+static const json_t *get_or_add_query(struct dc_claims *c, struct dc_view *view,
+                                      const char *key)
 {
-    struct dc_witnesses *all = &c->witnesses;
+    struct dc_handover_queries *all = &c->handover_queries;
 
     if (!json_object_get(all->keys, key)) {
         view->incomplete |=
@@ -56,21 +57,23 @@ static const json_t *get_question(struct dc_claims *c, struct dc_view *view, con
     return json_object_get(all->keys, key);
 }
 
-void dc_wake_witnesses(struct dc_loop_timer *timer)
+void dc_send_handover_queries(struct dc_loop_timer *timer)
 {
-    struct dc_claims *c = dc_container_of(timer, struct dc_claims, witnesses.batch_timer);
+    struct dc_claims *c =
+        dc_container_of(timer, struct dc_claims, handover_queries.batch_timer);
 
     dc_wake_topic(c->work, QUESTIONS);
 }
 
-struct dc_testimony dc_ask_witnesses(struct dc_claims *c, struct dc_view *view, const char *key,
-                                     const json_t *writer)
+struct dc_handover_result dc_query_handover(struct dc_claims *c, struct dc_view *view,
+                                            const char *key, const json_t *writer)
 {
-    const struct dc_witnesses *all = &c->witnesses;
-    const json_t *question = get_question(c, view, key);
-    const struct witness *own = dc_work_state(c->work, &dc_witness_reconciler, dc_uid(writer));
-    struct dc_testimony t = {.handover = json_object_get(question, "handover"),
-                             .asked_ms = (uint64_t)dc_json_int(question, "asked")};
+    const struct dc_handover_queries *all = &c->handover_queries;
+    const json_t *question = get_or_add_query(c, view, key);
+    const struct queried_agent *own =
+        dc_work_state(c->work, &dc_handover_query_reconciler, dc_uid(writer));
+    struct dc_handover_result t = {.handover = json_object_get(question, "handover"),
+                                   .asked_ms = (uint64_t)dc_json_int(question, "asked")};
     const struct dc_history_query query = {
         .is_trusted = json_is_true(question),
         .number = (uint64_t)dc_json_int(question, "number"),
@@ -82,31 +85,31 @@ struct dc_testimony dc_ask_witnesses(struct dc_claims *c, struct dc_view *view, 
     if (!query.is_trusted) {
         if (!all->is_counted)
             count_answers(c);
-        dc_view_follow(view, key);
+        dc_view_subscribe(view, key);
     }
     t.verdict = dc_judge_history(&all->answers, &query);
     t.silent_agent = own && t.verdict.awaits_writer ? own->node : all->slowest_node;
     if (t.verdict.history == DC_HISTORY_PENDING)
-        dc_view_follow(view, ANSWERS);
+        dc_view_subscribe(view, ANSWERS);
     return t;
 }
 
-void dc_trust_key(struct dc_claims *c, const char *key)
+void dc_trust_handover_key(struct dc_claims *c, const char *key)
 {
     /* If this fails, the agents are simply queried. */
-    (void)dc_json_put(c->witnesses.keys, key, json_true());
+    (void)dc_json_put(c->handover_queries.keys, key, json_true());
 }
 
-void dc_forget_key(struct dc_claims *c, const char *key)
+void dc_forget_handover_key(struct dc_claims *c, const char *key)
 {
-    (void)json_object_del(c->witnesses.keys, key);
+    (void)json_object_del(c->handover_queries.keys, key);
 }
 
 /* --- One agent --- */
 
 static bool store_handover(struct dc_claims *c, const Decant__V1alpha1__Handover *h)
 {
-    json_t *question = json_object_get(c->witnesses.keys, h->key);
+    json_t *question = json_object_get(c->handover_queries.keys, h->key);
     const char *earlier = dc_json_str(json_object_get(question, "handover"), "claim_uid");
     /*
      * If agents have recorded different PVCs for one key, it is unknown which PVC got the
@@ -122,7 +125,7 @@ static bool store_handover(struct dc_claims *c, const Decant__V1alpha1__Handover
                                  h->digest));
 }
 
-static void take_answer(struct dc_view *view, struct witness *w)
+static void handle_query_response(struct dc_view *view, struct queried_agent *w)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(view);
     const Decant__V1alpha1__FindHandoversResponse *reply =
@@ -142,8 +145,8 @@ static void take_answer(struct dc_view *view, struct witness *w)
 }
 
 /* jansson keeps the keys in the order of their insertion, which is that of their numbers. */
-static void ask_agent(struct dc_view *view, struct witness *w, const struct dc_agent_pod *agent,
-                      struct dc_outcome *out)
+static void ask_agent(struct dc_view *view, struct queried_agent *w,
+                      const struct dc_agent_pod *agent, struct dc_outcome *out)
 {
     Decant__V1alpha1__FindHandoversRequest req = DECANT__V1ALPHA1__FIND_HANDOVERS_REQUEST__INIT;
     const struct dc_claims *c = view->context;
@@ -153,7 +156,7 @@ static void ask_agent(struct dc_view *view, struct witness *w, const struct dc_a
     json_t *question;
 
     req.keys = keys;
-    json_object_foreach (c->witnesses.keys, key, question) {
+    json_object_foreach (c->handover_queries.keys, key, question) {
         const uint64_t number = (uint64_t)dc_json_int(question, "number");
 
         if (number > w->progress.answered && req.n_keys < BATCH) {
@@ -165,31 +168,31 @@ static void ask_agent(struct dc_view *view, struct witness *w, const struct dc_a
         return;
     if (view->now_ms < w->retry_ms) {
         dc_wake_in(out, w->retry_ms - view->now_ms);
-    } else if (dc_agents_take_turn(c->agents, view, &w->turn_ms, out)) {
+    } else if (dc_agents_acquire_call_slot(c->agents, view, &w->turn_ms, out)) {
         w->progress.asked = last;
         dc_call_agent(out, c->agents, agent, "FindHandovers", &req.base, CALL_MS);
     }
 }
 
-static void reconcile_witness(struct dc_view *view, const json_t *pod, void *state,
-                              struct dc_outcome *out)
+static void reconcile_queried_agent(struct dc_view *view, const json_t *pod, void *state,
+                                    struct dc_outcome *out)
 {
     struct dc_claims *c = view->context;
-    struct witness *w = state;
+    struct queried_agent *w = state;
     struct dc_agent_pod agent;
 
     out->finished = true;
-    dc_view_follow(view, QUESTIONS);
+    dc_view_subscribe(view, QUESTIONS);
     (void)snprintf(w->node, sizeof w->node, "%s", dc_json_text_or_empty(pod, "spec.nodeName"));
     w->is_agent = w->node[0] && dc_is_agent(view, pod);
     w->progress.is_ready = w->is_agent && dc_agent_pod_ready(pod, &agent);
-    c->witnesses.is_counted = false;
+    c->handover_queries.is_counted = false;
     if (w->progress.asked > w->progress.answered) {
-        const uint64_t before = c->witnesses.answers.by_reachable;
+        const uint64_t before = c->handover_queries.answers.by_reachable;
 
-        take_answer(view, w);
+        handle_query_response(view, w);
         count_answers(c);
-        if (c->witnesses.answers.by_reachable != before)
+        if (c->handover_queries.answers.by_reachable != before)
             dc_wake_topic(c->work, ANSWERS);
     }
     if (w->progress.is_ready)
@@ -198,16 +201,16 @@ static void reconcile_witness(struct dc_view *view, const json_t *pod, void *sta
         w->retry_ms = w->progress.failures = 0;
 }
 
-static void clear_witness(void *context, void *state)
+static void clear_queried_agent(void *context, void *state)
 {
     (void)state;
-    ((struct dc_claims *)context)->witnesses.is_counted = false;
+    ((struct dc_claims *)context)->handover_queries.is_counted = false;
 }
 
-const struct dc_reconciler dc_witness_reconciler = {
+const struct dc_reconciler dc_handover_query_reconciler = {
     .kind = DC_KUBE_POD,
     .selects = dc_may_be_agent,
-    .state_size = sizeof(struct witness),
-    .clear = clear_witness,
-    .reconcile = reconcile_witness,
+    .state_size = sizeof(struct queried_agent),
+    .clear = clear_queried_agent,
+    .reconcile = reconcile_queried_agent,
 };

@@ -26,15 +26,15 @@
 /* Returns the PVC that holds the PV until the rebind: the temporary PVC, or the spare's PVC. */
 static const json_t *find_holder(struct dc_view *view, const struct dc_observation *s)
 {
-    const char *spare = dc_json_label(s->hidden, DC_LABEL_SPARE);
+    const char *spare = dc_json_label(s->temporary_pvc, DC_LABEL_SPARE);
 
-    return spare ? dc_view_by_uid(view, DC_KUBE_PVC, spare) : s->hidden;
+    return spare ? dc_view_by_uid(view, DC_KUBE_PVC, spare) : s->temporary_pvc;
 }
 
 /* Returns the PVC of the spare that is being taken or populated, or NULL. */
 static const json_t *find_spare(struct dc_view *view, const struct dc_observation *s)
 {
-    if (s->observed.hidden.route.supply == DC_SUPPLY_SPARE)
+    if (s->observed.temporary_pvc.route.supply == DC_SUPPLY_SPARE)
         return find_holder(view, s);
     return s->observed.cache.is_spare ? s->claim : NULL;
 }
@@ -44,11 +44,11 @@ static char *format_key(struct dc_view *view, const struct dc_observation *s,
 {
     const json_t *spare = find_spare(view, s);
 
-    if (s->observed.hidden.route.supply == DC_SUPPLY_STATIC)
+    if (s->observed.temporary_pvc.route.supply == DC_SUPPLY_STATIC)
         (void)snprintf(ret, KEY_SIZE, "%s/%s", dc_uid(s->volume),
-                       dc_text(dc_json_annotation(s->volume, DC_NOTE_LAST_ATTEMPT)));
+                       dc_text(dc_json_annotation(s->volume, DC_ANNOTATION_LAST_ATTEMPT)));
     else
-        (void)snprintf(ret, KEY_SIZE, "%s", dc_uid(spare ? spare : s->hidden));
+        (void)snprintf(ret, KEY_SIZE, "%s", dc_uid(spare ? spare : s->temporary_pvc));
     return ret;
 }
 
@@ -58,9 +58,9 @@ static const json_t *find_writing_agent(struct dc_view *view, const struct dc_ob
     const struct dc_observed *o = &s->observed;
     struct dc_agent_pod writer = {0};
 
-    if (o->hidden.route.writer == DC_WRITER_AGENT && o->agents.on_fill_node &&
-        !o->hidden.populated[0])
-        (void)dc_agent_pod_on(view, s->bundle, o->hidden.node, &writer);
+    if (o->temporary_pvc.route.writer == DC_WRITER_AGENT && o->agents.on_fill_node &&
+        !o->temporary_pvc.populated[0])
+        (void)dc_find_agent_on_node(view, s->bundle, o->temporary_pvc.node, &writer);
     return writer.pod;
 }
 
@@ -71,13 +71,13 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
     struct dc_history_facts facts = {
         .holder_uid = dc_uid(holder),
         .is_spare = find_spare(view, s) != NULL,
-        .etcd_was_restored = dc_json_annotation(holder, DC_NOTE_ETCD_RESTORED) != NULL,
+        .etcd_was_restored = dc_json_annotation(holder, DC_ANNOTATION_ETCD_RESTORED) != NULL,
     };
-    struct dc_testimony t = {0};
+    struct dc_handover_result t = {0};
     char key[KEY_SIZE];
 
     if (dc_needs_history_query(o, &facts))
-        t = dc_ask_witnesses(c, view, format_key(view, s, key), find_writing_agent(view, s));
+        t = dc_query_handover(c, view, format_key(view, s, key), find_writing_agent(view, s));
     facts.agents = t.verdict;
     facts.recorded_claim_uid = dc_json_text_or_empty(t.handover, "claim_uid");
     facts.recorded_volume_uid = dc_json_text_or_empty(t.handover, "volume_uid");
@@ -87,11 +87,11 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
     s->handover = t.handover;
 }
 
-void dc_note_new_attempt(struct dc_action_run *run, const json_t *hidden)
+void dc_trust_new_attempt(struct dc_action_run *run, const json_t *temporary_pvc)
 {
-    dc_trust_key(run->claims, dc_uid(hidden));
+    dc_trust_handover_key(run->claims, dc_uid(temporary_pvc));
     if (strcmp(dc_text(run->entry->ns), run->view->config->volumes_ns) == 0)
-        dc_trust_key(run->claims, run->entry->uid);
+        dc_trust_handover_key(run->claims, run->entry->uid);
 }
 
 /* --- Recording --- */
@@ -104,11 +104,11 @@ static size_t choose_recorders(const struct dc_action_run *run,
                                struct dc_agent_pod ret[TRIES + 1])
 {
     const struct dc_observation *s = run->s;
-    const char *node = s->observed.hidden.node;
+    const char *node = s->observed.temporary_pvc.node;
     const json_t *agents = dc_ready_agents(run->view, s->bundle);
     const size_t candidates = DC_MIN(json_array_size(agents), RECORDERS);
     const size_t first = dc_hash_text(s->observed.claim.uid) % RECORDERS;
-    size_t n = node[0] && dc_agent_pod_on(run->view, s->bundle, node, &ret[0]);
+    size_t n = node[0] && dc_find_agent_on_node(run->view, s->bundle, node, &ret[0]);
 
     for (size_t i = 0; i < candidates && n <= TRIES; i++)
         if (dc_agent_pod_ready(json_array_get(agents, (first + i) % candidates), &ret[n]) &&
@@ -118,7 +118,7 @@ static size_t choose_recorders(const struct dc_action_run *run,
 }
 
 /* Casts away const for protobuf-c. This is safe because the message is only serialised. */
-static char *borrow_text(const char *text)
+static char *cast_away_const(const char *text)
 {
     return (char *)(uintptr_t)text;
 }
@@ -133,7 +133,7 @@ bool dc_record_handover(struct dc_action_run *run)
     struct dc_agent_pod agents[TRIES + 1];
     char key[KEY_SIZE], claim[DC_CLAIM_TEXT_SIZE];
 
-    if (s->observed.cache.own || (answer && answer->reply))
+    if (s->observed.cache.is_cache_pvc || (answer && answer->reply))
         return true;
     const size_t n = choose_recorders(run, agents);
 
@@ -149,10 +149,10 @@ bool dc_record_handover(struct dc_action_run *run)
         return true;
     }
     handover.key = format_key(run->view, s, key);
-    handover.volume_uid = borrow_text(dc_uid(s->volume));
+    handover.volume_uid = cast_away_const(dc_uid(s->volume));
     handover.claim_uid = e->uid;
-    handover.claim = borrow_text(dc_claim_text(e->ns, e->name, claim));
-    handover.digest = borrow_text(s->observed.hidden.populated);
+    handover.claim = cast_away_const(dc_claim_text(e->ns, e->name, claim));
+    handover.digest = cast_away_const(s->observed.temporary_pvc.populated);
     dc_call_agent(run->out, run->claims->agents, &agents[e->last.handover_failures % n],
                   "RecordHandover", &handover.base, CALL_MS);
     if (n > 1) /* The second copy is not waited for. */
@@ -167,6 +167,6 @@ void dc_finish_handover(struct dc_action_run *run)
     char key[KEY_SIZE];
 
     /* All other keys are PVC UIDs, and are dropped when that PVC is deleted. */
-    if (run->s->observed.hidden.route.supply == DC_SUPPLY_STATIC)
-        dc_forget_key(run->claims, format_key(run->view, run->s, key));
+    if (run->s->observed.temporary_pvc.route.supply == DC_SUPPLY_STATIC)
+        dc_forget_handover_key(run->claims, format_key(run->view, run->s, key));
 }

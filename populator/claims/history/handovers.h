@@ -24,7 +24,7 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
  * Records that this process has just created the temporary PVC, so its PV cannot have been
  * handed over yet.
  */
-void dc_note_new_attempt(struct dc_action_run *run, const json_t *hidden);
+void dc_trust_new_attempt(struct dc_action_run *run, const json_t *temporary_pvc);
 
 /*
  * Has agents record the handover, as a step of the rebind. Returns true when one has done so,

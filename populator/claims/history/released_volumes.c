@@ -14,7 +14,7 @@
 #include "shared/volumes/class_traits.h"
 #include "shared/volumes/device_clone.h"
 
-static bool is_named(const json_t *volume, const char *prefix)
+static bool has_claim_name_prefix(const json_t *volume, const char *prefix)
 {
     return strncmp(dc_json_text_or_empty(volume, "spec.claimRef.name"), prefix,
                    strlen(prefix)) == 0;
@@ -23,8 +23,8 @@ static bool is_named(const json_t *volume, const char *prefix)
 /* Only the controller creates PVCs in its namespace, and these two kinds never go to a user. */
 static bool is_scratch_volume(const json_t *volume)
 {
-    return is_named(volume, DC_COPY_SOURCE_NAME_PREFIX) ||
-           is_named(volume, DC_DEVICE_CLONE_PREFIX);
+    return has_claim_name_prefix(volume, DC_COPY_SOURCE_NAME_PREFIX) ||
+           has_claim_name_prefix(volume, DC_DEVICE_CLONE_PREFIX);
 }
 
 /*
@@ -34,9 +34,9 @@ static bool is_scratch_volume(const json_t *volume)
  */
 static bool select_volume(const struct dc_runtime_config *config, const json_t *volume)
 {
-    static const char *const excluding[] = {DC_NOTE_KEPT, DC_NOTE_RECLAIM_POLICY,
-                                            DC_NOTE_POPULATED, DC_NOTE_BOUND_BY_CONTROLLER,
-                                            NULL};
+    static const char *const excluding[] = {DC_ANNOTATION_KEPT, DC_ANNOTATION_RECLAIM_POLICY,
+                                            DC_ANNOTATION_POPULATED,
+                                            DC_ANNOTATION_BOUND_BY_CONTROLLER, NULL};
     enum dc_kept_reason reason;
 
     if (!dc_volume_is_kept(volume, config->volumes_ns, &reason) ||
@@ -45,8 +45,9 @@ static bool select_volume(const struct dc_runtime_config *config, const json_t *
     for (const char *const *key = excluding; *key; key++)
         if (dc_json_annotation(volume, *key))
             return false;
-    return dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) &&
-           (is_scratch_volume(volume) || is_named(volume, DC_HIDDEN_CLAIM_NAME_PREFIX));
+    return dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) &&
+           (is_scratch_volume(volume) ||
+            has_claim_name_prefix(volume, DC_TEMPORARY_PVC_NAME_PREFIX));
 }
 
 static bool is_private(struct dc_view *view, const json_t *volume)
@@ -79,7 +80,8 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
     if (!is_private(view, volume))
         return;
     if (!is_scratch_volume(volume)) {
-        const struct dc_testimony t = dc_ask_witnesses(view->context, view, holder, NULL);
+        const struct dc_handover_result t =
+            dc_query_handover(view->context, view, holder, NULL);
 
         if (t.handover)
             dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
@@ -91,7 +93,7 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
     dc_save_reclaim_policy(&patch, volume);
     if (!dc_allow_deletion(&patch, volume, dc_judge_volume(&facts)))
         return;
-    dc_forget_key(view->context, holder);
+    dc_forget_handover_key(view->context, holder);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 

@@ -16,12 +16,12 @@
 /* Whether the PVC that had the spare before etcd was restored is taking it again. */
 static bool is_reclaimed(struct dc_view *view, const json_t *spare, const json_t *handover)
 {
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
-    const json_t *hidden =
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
+    const json_t *temporary_pvc =
         dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
-                    dc_hidden_claim_name(dc_json_text_or_empty(handover, "claim_uid"), name));
+                    dc_temporary_pvc_name(dc_json_text_or_empty(handover, "claim_uid"), name));
 
-    return dc_cache_label_is(hidden, DC_LABEL_SPARE, dc_uid(spare));
+    return dc_cache_label_is(temporary_pvc, DC_LABEL_SPARE, dc_uid(spare));
 }
 
 static void withdraw_clearance(void *context, void *state)
@@ -56,15 +56,15 @@ static void reconcile_spare(struct dc_view *view, const json_t *spare, void *sta
     withdraw_clearance(c, state);
     if (!volume)
         return;
-    const struct dc_testimony t = dc_ask_witnesses(c, view, dc_uid(spare), NULL);
+    const struct dc_handover_result t = dc_query_handover(c, view, dc_uid(spare), NULL);
     const enum dc_history history = dc_judge_spare_history(
-        t.verdict, dc_json_annotation(spare, DC_NOTE_ETCD_RESTORED) != NULL);
+        t.verdict, dc_json_annotation(spare, DC_ANNOTATION_ETCD_RESTORED) != NULL);
 
     if (history != DC_HISTORY_GIVEN_TO_OTHER)
         publish_clearance(view, spare, history, t.asked_ms, out);
     else if (is_reclaimed(view, spare, t.handover))
         return;
-    else if (!dc_json_annotation(volume, DC_NOTE_KEPT))
+    else if (!dc_json_annotation(volume, DC_ANNOTATION_KEPT))
         dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
                        dc_json_text_or_empty(t.handover, "claim"));
     else if (!dc_json_is_deleting(spare))

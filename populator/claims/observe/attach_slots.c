@@ -14,12 +14,13 @@ static bool wants_slot(const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
 
-    if (!o->claim.exists || o->claim.deleting || o->hidden.phase != DC_HIDDEN_CLAIM_BOUND ||
-        o->hidden.populated[0] || o->hidden.failed_reason[0])
+    if (!o->claim.exists || o->claim.deleting ||
+        o->temporary_pvc.phase != DC_TEMPORARY_PVC_BOUND || o->temporary_pvc.populated[0] ||
+        o->temporary_pvc.failed_reason[0])
         return false;
-    if (o->hidden.route.writer == DC_WRITER_DRIVER)
+    if (o->temporary_pvc.route.writer == DC_WRITER_DRIVER)
         return o->attachment.awaits_copy;
-    return o->hidden.sends || !dc_upload_is(s);
+    return o->temporary_pvc.upload_in_progress || !dc_source_is_upload(s);
 }
 
 /*
@@ -49,7 +50,7 @@ static const char *count_pool(struct dc_view *view, const json_t *volume, const 
  */
 static bool is_failing(const struct dc_observed *o)
 {
-    return o->idle >= FAILED_TRIES || o->secrets.state == DC_SECRETS_MISSING ||
+    return o->fruitless_tries >= FAILED_TRIES || o->secrets.state == DC_SECRETS_MISSING ||
            (o->attachment.exists && o->attachment.error[0]) ||
            (o->worker.state == DC_WORKER_WAITS && o->worker.reason[0]);
 }
@@ -58,7 +59,7 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
 {
     struct dc_observed *o = &s->observed;
     struct dc_node_tally *tally = &s->observer->slots;
-    const bool is_pooled = dc_writer_is_pod(o->hidden.route.writer);
+    const bool is_pooled = dc_writer_is_pod(o->temporary_pvc.route.writer);
     const bool has_slot = o->attachment.exists || s->worker;
     char reserved[256];
 
@@ -68,7 +69,7 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
         return;
 
     const char *driver = dc_json_text_or_empty(s->volume, "spec.csi.driver"),
-               *place = o->hidden.node;
+               *place = o->temporary_pvc.node;
     const char *scope = is_pooled ? "pool" : "node";
     const uint64_t all = dc_tally_group(scope, "", driver),
                    failing = dc_tally_group(scope, "failing", driver);
@@ -78,7 +79,7 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
         dc_tally_put(tally, o->claim.uid, reserved, &groups);
         return;
     }
-    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_open_untracked_view(view);
     struct dc_attach_slots slots = {0};
 
     if (is_pooled)

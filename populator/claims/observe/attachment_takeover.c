@@ -23,19 +23,19 @@ static bool is_only_node(struct dc_view *view, const json_t *volume, const char 
 
 static bool is_populated(struct dc_view *view, const json_t *claim)
 {
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
     return dc_json_str(claim, "spec.volumeName") ||
            dc_json_annotation(dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
-                                          dc_hidden_claim_name(dc_uid(claim), name)),
-                              DC_NOTE_POPULATED);
+                                          dc_temporary_pvc_name(dc_uid(claim), name)),
+                              DC_ANNOTATION_POPULATED);
 }
 
 static bool awaits_other_claims(struct dc_view *view, const json_t *pod, const char *own)
 {
     const char *name;
 
-    for (size_t at = 0; (name = dc_pod_claim(pod, &at));)
+    for (size_t at = 0; (name = dc_next_pod_claim(pod, &at));)
         if (strcmp(name, own) != 0 &&
             !is_populated(view, dc_view_get(view, DC_KUBE_PVC, dc_namespace(pod), name)))
             return true;
@@ -46,8 +46,8 @@ static bool is_pod_due(struct dc_view *view, const struct dc_observation *s)
 {
     const struct dc_obs_claim *u = &s->observed.claim;
     const char *node = s->observed.attachment.node;
-    const json_t *placed = dc_pod_of_claim(view, u->ns, u->name, false);
-    const json_t *waiting = dc_pod_awaits_node(view, u->ns, u->name);
+    const json_t *placed = dc_find_pod_using_claim(view, u->ns, u->name, false);
+    const json_t *waiting = dc_find_unscheduled_pod(view, u->ns, u->name);
 
     if (placed)
         return dc_json_text_is(placed, "spec.nodeName", node);
@@ -73,13 +73,14 @@ static enum dc_successor get_state(const json_t *theirs)
                : DC_SUCCESSOR_PENDING;
 }
 
-void dc_observe_successor(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+void dc_observe_attachment_takeover(struct dc_view *view, struct dc_entry *e,
+                                    struct dc_observation *s)
 {
     struct dc_obs_attachment *t = &s->observed.attachment;
     const struct dc_obs_claim *u = &s->observed.claim;
     const bool is_rebound = strcmp(s->observed.volume.claim_uid, e->uid) == 0;
 
-    if (!t->exists || !(is_rebound || s->observed.hidden.populated[0]) ||
+    if (!t->exists || !(is_rebound || s->observed.temporary_pvc.populated[0]) ||
         !dc_json_text_is(s->attachment, "spec.source.persistentVolumeName", dc_name(s->volume)))
         return;
     if (is_rebound && e->offered_ms == 0)
@@ -87,7 +88,7 @@ void dc_observe_successor(struct dc_view *view, struct dc_entry *e, struct dc_ob
     t->offered_ms = e->offered_ms;
     t->pod_is_due = is_pod_due(view, s);
     t->may_be_taken = t->pod_is_due || (!u->deleting && u->exists &&
-                                        !dc_pod_of_claim(view, u->ns, u->name, false));
+                                        !dc_find_pod_using_claim(view, u->ns, u->name, false));
     t->successor = get_state(dc_json_find(dc_foreign_attachments(view, dc_name(s->volume)),
                                           "spec.nodeName", t->node));
 }

@@ -6,4 +6,5 @@
 #pragma once
 #include "observe/observation.h"
 
-void dc_observe_successor(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);
+void dc_observe_attachment_takeover(struct dc_view *view, struct dc_entry *e,
+                                    struct dc_observation *s);

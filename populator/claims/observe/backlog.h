@@ -25,11 +25,11 @@
  * The number of waiting PVCs that makes a backlog. It also limits concurrent cleanups, so that
  * a new PVC does not queue behind all of them.
  */
-#define DC_BACKLOG_MANY 8u
+#define DC_BACKLOG_THRESHOLD 8u
 /* A backlog ends when no PVC has made progress for this long. */
 #define DC_BACKLOG_PAUSE_MS 2000u
 /* The longest time for which work is postponed. */
-#define DC_BACKLOG_MOST_MS 60000u
+#define DC_BACKLOG_MAX_DELAY_MS 60000u
 
 /* The backlog state of one PVC. Initialise it with zeros. */
 struct dc_backlog_claim {
@@ -41,8 +41,8 @@ struct dc_backlog_claim {
 
 /* Initialise this struct with zeros. */
 struct dc_backlog {
-    TAILQ_HEAD(, dc_backlog_claim) untidy;
-    unsigned waiting, tidying;
+    TAILQ_HEAD(, dc_backlog_claim) postponed;
+    unsigned waiting, running_cleanups;
     uint64_t until_ms;
 };
 
@@ -50,10 +50,10 @@ struct dc_backlog {
 bool dc_backlog_is_routine(const struct dc_report *report);
 
 /* Updates the backlog with the plan's latest report about a PVC. */
-void dc_backlog_note(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
-                     const struct dc_report *report, uint64_t now_ms);
+void dc_backlog_update(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
+                       const struct dc_report *report, uint64_t now_ms);
 void dc_backlog_forget(struct dc_backlog *backlog, struct dc_backlog_claim *claim);
-bool dc_backlog_lasts(const struct dc_backlog *backlog, uint64_t now_ms);
+bool dc_backlog_is_active(const struct dc_backlog *backlog, uint64_t now_ms);
 
 /*
  * Postpones the cleanup of a bound PVC during a backlog. Returns the longest time to wait for
@@ -82,10 +82,10 @@ uint64_t dc_backlog_wait_ms(const struct dc_backlog *backlog, uint64_t now_ms);
 /* Initialise this struct with zeros. */
 struct dc_burst {
     uint64_t last_ms; /* When the last PVC arrived. */
-    unsigned row;     /* The number of PVCs in the current burst. */
+    unsigned count;   /* The number of PVCs in the current burst. */
 };
 
-void dc_burst_note(struct dc_burst *burst, uint64_t now_ms);
+void dc_burst_add_arrival(struct dc_burst *burst, uint64_t now_ms);
 /*
  * Whether a PVC should wait for the burst to end, which it does for at most `most_ms`.
  * `*since_ms` stores when that PVC began to wait, and must be 0 at first.

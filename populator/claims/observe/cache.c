@@ -18,28 +18,28 @@
 #include "shared/worker_pod/worker_pod.h"
 
 /* How long a PVC waits for room in the cache, or for an old cache PVC to be deleted. */
-#define PATIENCE_MS 60000
+#define CACHE_WAIT_MS 60000
 /* How often a PVC requests a cached volume. Some sources report a new version every time. */
-#define ASKS_MAX 3u
+#define REQUESTS_MAX 3u
 
-static const char *get_note(const json_t *object, const char *key)
+static const char *get_annotation(const json_t *object, const char *key)
 {
     return dc_text(dc_json_annotation(object, key));
 }
 
 void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
 {
-    const char *name = dc_json_annotation(s->hidden, DC_NOTE_SPARE_VOLUME);
+    const char *name = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_SPARE_VOLUME);
     struct dc_obs_cache *c = &s->observed.cache;
 
-    if (!name || !s->observed.hidden.ours)
+    if (!name || !s->observed.temporary_pvc.ours)
         return;
     s->volume = dc_view_get(view, DC_KUBE_PV, NULL, name);
-    s->observed.hidden.volume_name = name;
-    c->offered = dc_cache_label_is(s->hidden, DC_LABEL_SPARE,
-                                   dc_json_str(s->volume, "spec.claimRef.uid")) &&
-                 dc_json_text_is(s->volume, "status.phase", "Bound") &&
-                 !dc_json_is_deleting(s->volume);
+    s->observed.temporary_pvc.volume_name = name;
+    c->spare_is_available = dc_cache_label_is(s->temporary_pvc, DC_LABEL_SPARE,
+                                              dc_json_str(s->volume, "spec.claimRef.uid")) &&
+                            dc_json_text_is(s->volume, "status.phase", "Bound") &&
+                            !dc_json_is_deleting(s->volume);
 }
 
 /* --- The cached volume --- */
@@ -50,13 +50,13 @@ void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
  */
 static bool may_clone(struct dc_view *view, const json_t *clone)
 {
-    const struct dc_clone_wish wish = {
+    const struct dc_clone_access wish = {
         dc_namespace(clone), dc_name(clone), dc_json_str(clone, "spec.source.namespace"),
         dc_json_text_or_empty(clone, "spec.source.name"),
         dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot")};
 
     return !wish.origin_ns || strcmp(wish.origin_ns, wish.ns) == 0 ||
-           dc_clone_permit(view, &wish, NULL);
+           dc_find_clone_permission(view, &wish, NULL);
 }
 
 static bool lacks_platform(const json_t *source)
@@ -92,7 +92,7 @@ static const char *find_architecture(struct dc_view *view, const json_t *import)
  * Returns a string that identifies the content in addition to its version. With a digest or
  * checksum, it does not matter which mirror served the file.
  */
-static const char *find_proof(const struct dc_probe_findings *p, const json_t *import)
+static const char *get_content_identity(const struct dc_probe_findings *p, const json_t *import)
 {
     return p->digest || dc_json_str(import, "spec.checksum") ? dc_text(p->digest)
                                                              : dc_text(p->variant);
@@ -101,13 +101,13 @@ static const char *find_proof(const struct dc_probe_findings *p, const json_t *i
 static bool find_version(struct dc_view *view, const struct dc_entry *e,
                          struct dc_observation *s)
 {
-    const struct dc_node_needs any = {
+    const struct dc_node_requirements any = {
         .driver = "", .placement = s->placement, .bundle = s->bundle, .after = ""};
     char *version = s->cache.key.version;
 
     if (s->observed.cache.of_clone)
         return s->source && may_clone(view, s->source) &&
-               dc_cache_hash_origin(view, s->source, version);
+               dc_cache_hash_clone_source(view, s->source, version);
     const char *architecture = find_architecture(view, s->source);
     if (!architecture) {
         s->observed.cache.state = DC_CACHED_UNUSABLE;
@@ -118,7 +118,7 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
     }
     /* Without an agent, the source's version cannot be checked again. */
     return dc_choose_node(view, &any)[0] && e->probe.state == DC_PROBE_OK && e->probe.version &&
-           dc_cache_hash_version(e->probe.version, find_proof(&e->probe, s->source),
+           dc_cache_hash_version(e->probe.version, get_content_identity(&e->probe, s->source),
                                  architecture, version);
 }
 
@@ -137,7 +137,7 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
         return false;
     }
     return find_version(view, e, s) && dc_cache_hash_source(s->source, shared, key->source) &&
-           dc_cache_hash_shape(s->claim, class, &s->observer->copied, key->shape);
+           dc_cache_hash_pvc_settings(s->claim, class, &s->observer->copied, key->shape);
 }
 
 static bool has_version(const json_t *claim, const struct dc_cache_key *key)
@@ -146,8 +146,8 @@ static bool has_version(const json_t *claim, const struct dc_cache_key *key)
            dc_cache_label_is(claim, DC_LABEL_CACHE_VERSION, key->version);
 }
 
-static bool is_of_key(const struct dc_view *view, const json_t *claim, enum dc_cache_role role,
-                      const struct dc_cache_key *key)
+static bool matches_cache_key(const struct dc_view *view, const json_t *claim,
+                              enum dc_cache_role role, const struct dc_cache_key *key)
 {
     return dc_cache_role_of(claim, view->config->volumes_ns) == role &&
            has_version(claim, key) &&
@@ -162,18 +162,19 @@ static bool is_of_key(const struct dc_view *view, const json_t *claim, enum dc_c
 static const json_t *find_cached(struct dc_view *view, const struct dc_observation *s)
 {
     const struct dc_obs_claim *u = &s->observed.claim;
-    const json_t *claims = dc_cache_claims(view, s->cache.key.source), *claim, *smaller = NULL;
+    const json_t *claims = dc_cache_list_pvcs(view, s->cache.key.source), *claim,
+                 *smaller = NULL;
     size_t i;
 
     json_array_foreach (claims, i, claim) {
-        if (!is_of_key(view, claim, DC_CACHE_VOLUME, &s->cache.key) ||
+        if (!matches_cache_key(view, claim, DC_CACHE_VOLUME, &s->cache.key) ||
             dc_cache_parent_of(claim))
             continue;
-        if (dc_cache_request(claim) == u->request_bytes)
+        if (dc_cache_requested_bytes(claim) == u->request_bytes)
             return claim;
         if (u->block && !s->observed.cache.of_clone && !smaller &&
-            dc_cache_request(claim) < u->request_bytes && !dc_json_is_deleting(claim) &&
-            !dc_json_annotation(claim, DC_NOTE_CACHE_REASON))
+            dc_cache_requested_bytes(claim) < u->request_bytes && !dc_json_is_deleting(claim) &&
+            !dc_json_annotation(claim, DC_ANNOTATION_CACHE_REASON))
             smaller = claim;
     }
     return smaller;
@@ -186,12 +187,12 @@ static int64_t get_time(const json_t *object, const char *path)
     return dc_clock_parse(dc_json_text_or_empty(object, path), &ms) ? ms : 0;
 }
 
-static void await_since(const struct dc_view *view, int64_t since_ms, const char *problem,
-                        struct dc_obs_cache *c)
+static void wait_until_timeout(const struct dc_view *view, int64_t since_ms,
+                               const char *problem, struct dc_obs_cache *c)
 {
-    int64_t left_ms = since_ms + PATIENCE_MS - view->wall_ms;
+    int64_t left_ms = since_ms + CACHE_WAIT_MS - view->wall_ms;
 
-    c->state = left_ms > 0 ? DC_CACHED_COMING : DC_CACHED_UNUSABLE;
+    c->state = left_ms > 0 ? DC_CACHED_PENDING : DC_CACHED_UNUSABLE;
     c->wait_ms = (uint64_t)DC_MAX(left_ms, (int64_t)0);
     c->problem = problem;
 }
@@ -206,21 +207,22 @@ static void observe_state(struct dc_view *view, const json_t *cached, struct dc_
     if (!cached)
         c->state = DC_CACHED_NONE;
     else if (dc_json_is_deleting(cached))
-        await_since(view, get_time(cached, "metadata.deletionTimestamp"),
-                    "its volume is being deleted", c);
+        wait_until_timeout(view, get_time(cached, "metadata.deletionTimestamp"),
+                           "its volume is being deleted", c);
     else if (dc_cache_is_outdated(cached))
         /* The cache controller is about to delete this PVC. */
-        await_since(view, dc_cache_time(cached, DC_NOTE_CACHE_USED), "the source has changed",
-                    c);
-    else if (dc_json_annotation(cached, DC_NOTE_CACHE_REASON))
-        c->problem = get_note(cached, DC_NOTE_CACHE_MESSAGE);
+        wait_until_timeout(view, dc_cache_read_timestamp(cached, DC_ANNOTATION_CACHE_USED),
+                           "the source has changed", c);
+    else if (dc_json_annotation(cached, DC_ANNOTATION_CACHE_REASON))
+        c->problem = get_annotation(cached, DC_ANNOTATION_CACHE_MESSAGE);
     else if (content == DC_CONTENT_GONE)
         c->problem = "its volume is lost or damaged, or may have been written to";
-    else if (!dc_json_annotation(cached, DC_NOTE_CACHE_ADMITTED))
-        await_since(view, get_time(cached, "metadata.creationTimestamp"),
-                    "no room was reserved for it; the controller \"cache\" may be disabled", c);
+    else if (!dc_json_annotation(cached, DC_ANNOTATION_CACHE_ADMITTED))
+        wait_until_timeout(
+            view, get_time(cached, "metadata.creationTimestamp"),
+            "no room was reserved for it; the controller \"cache\" may be disabled", c);
     else
-        c->state = content == DC_CONTENT_FILLED ? DC_CACHED_READY : DC_CACHED_COMING;
+        c->state = content == DC_CONTENT_FILLED ? DC_CACHED_READY : DC_CACHED_PENDING;
 }
 
 static const json_t *get_volume(struct dc_view *view, const json_t *claim)
@@ -246,7 +248,7 @@ static void refuse_unexpanded(struct dc_view *view, const json_t *cached,
  * Rejects a cached volume that may belong to an earlier namespace with the same name. The cache
  * controller deletes such volumes.
  */
-static void refuse_inherited(struct dc_view *view, struct dc_observation *s)
+static void reject_cache_of_old_namespace(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_cache *c = &s->observed.cache;
 
@@ -254,18 +256,19 @@ static void refuse_inherited(struct dc_view *view, struct dc_observation *s)
         dc_cache_is_shared(s->source, s->observer->shared_caches) ||
         dc_cache_owner_of(view, s->cache.claim, s->source) == DC_OWNER_SAME)
         return;
-    await_since(view, get_time(s->claim, "metadata.creationTimestamp"),
-                "it may belong to an earlier namespace with this name, or the controller may "
-                "not list namespaces",
-                c);
+    wait_until_timeout(
+        view, get_time(s->claim, "metadata.creationTimestamp"),
+        "it may belong to an earlier namespace with this name, or the controller may "
+        "not list namespaces",
+        c);
 }
 
-static void refuse_crowded(const struct dc_view *view, struct dc_observation *s)
+static void reject_class_without_room(const struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_cache *c = &s->observed.cache;
 
-    if (!dc_refusals_has(&s->observer->crowded, dc_text(s->observed.claim.class_name),
-                         view->now_ms))
+    if (!dc_refusals_has(&s->observer->classes_without_room,
+                         dc_text(s->observed.claim.class_name), view->now_ms))
         return;
     c->may_ask = false;
     if (c->state != DC_CACHED_NONE)
@@ -284,10 +287,10 @@ static const json_t *find_spare_volume(struct dc_view *view, const json_t *spare
 {
     const json_t *volume;
 
-    if (dc_json_is_deleting(spare) || dc_json_annotation(spare, DC_NOTE_CACHE_REASON) ||
+    if (dc_json_is_deleting(spare) || dc_json_annotation(spare, DC_ANNOTATION_CACHE_REASON) ||
         dc_kube_has_finalizer(spare, DC_CLAIM_FINALIZER) ||
         dc_cache_content_of(view, spare, &volume) != DC_CONTENT_FILLED ||
-        !dc_json_text_is(volume, "status.phase", "Bound") || dc_spare_is_promised(view, spare))
+        !dc_json_text_is(volume, "status.phase", "Bound") || dc_spare_is_reserved(view, spare))
         return NULL;
     return volume;
 }
@@ -302,15 +305,15 @@ static bool suits_namespace(const json_t *spare, const struct dc_observation *s)
 /* Returns the PVs of the spares that match the PVC, or NULL if out of memory. */
 static const json_t *list_spares(struct dc_view *view, const struct dc_observation *s)
 {
-    const json_t *claims = dc_cache_claims(view, s->cache.key.source), *claim;
+    const json_t *claims = dc_cache_list_pvcs(view, s->cache.key.source), *claim;
     json_t *volumes = json_array();
     size_t i;
 
     json_array_foreach (claims, i, claim)
-        if (is_of_key(view, claim, DC_CACHE_SPARE, &s->cache.key) &&
+        if (matches_cache_key(view, claim, DC_CACHE_SPARE, &s->cache.key) &&
             suits_namespace(claim, s) &&
             !json_is_false(json_object_get(s->observer->unused_spares, dc_uid(claim))) &&
-            dc_cache_request(claim) == s->observed.claim.request_bytes)
+            dc_cache_requested_bytes(claim) == s->observed.claim.request_bytes)
             (void)json_array_append(volumes,
                                     (json_t *)(uintptr_t)find_spare_volume(view, claim));
     return dc_view_hold(view, volumes);
@@ -325,10 +328,10 @@ static bool is_local(const json_t *volume)
 
 static bool can_copy(struct dc_view *view, const struct dc_observation *s, const json_t *volume)
 {
-    const struct dc_node_needs reader = {.driver = s->observed.class.provisioner,
-                                         .volume = volume,
-                                         .bundle = s->bundle,
-                                         .after = ""};
+    const struct dc_node_requirements reader = {.driver = s->observed.class.provisioner,
+                                                .volume = volume,
+                                                .bundle = s->bundle,
+                                                .after = ""};
 
     if (s->observed.class.direct && !dc_attach_needed(view, volume))
         return dc_choose_node(view, &reader)[0];
@@ -345,7 +348,7 @@ static const char *choose_node(struct dc_view *view, struct dc_entry *e,
                                struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
-    const struct dc_node_needs needs = {
+    const struct dc_node_requirements needs = {
         .driver = o->class.provisioner,
         .class = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, o->claim.class_name),
         .placement = s->placement,
@@ -382,7 +385,7 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
     if (!is_local(volume))
         return;
     const bool may_copy = local.state == DC_CACHED_READY && !restores_in_any_zone(view, s) &&
-                          dc_cache_request(first) == s->observed.claim.request_bytes &&
+                          dc_cache_requested_bytes(first) == s->observed.claim.request_bytes &&
                           can_copy(view, s, volume);
     if (may_copy || json_array_size(s->cache.spares) > 0)
         s->cache.node = choose_node(view, e, s);
@@ -411,7 +414,7 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
 static const json_t *describe_clone(struct dc_view *view, const struct dc_observation *s)
 {
     const json_t *cached = s->cache.claim;
-    bool smaller = dc_cache_request(cached) < s->observed.claim.request_bytes;
+    bool smaller = dc_cache_requested_bytes(cached) < s->observed.claim.request_bytes;
     bool allocates = dc_json_bool(s->source, "spec.preallocation") &&
                      !dc_json_text_is(s->source, "spec.contentType", "archive");
 
@@ -421,16 +424,17 @@ static const json_t *describe_clone(struct dc_view *view, const struct dc_observ
                         smaller ? "copy" : NULL, "preallocation", allocates));
 }
 
-static void observe_begun(struct dc_view *view, struct dc_observation *s, const char *name)
+static void observe_cache_in_use(struct dc_view *view, struct dc_observation *s,
+                                 const char *name)
 {
     struct dc_obs_cache *c = &s->observed.cache;
     const json_t *cached = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns, name);
 
     s->cache.claim = cached;
-    s->cache.clone = json_object_get(s->used, "spec");
+    s->cache.clone = json_object_get(s->recorded_source, "spec");
     observe_state(view, cached, c);
     c->gone = dc_json_is_deleting(cached) ||
-              !dc_json_text_is(s->used, "clone.origin", dc_uid(cached));
+              !dc_json_text_is(s->recorded_source, "clone.origin", dc_uid(cached));
 }
 
 /*
@@ -444,38 +448,39 @@ static void check_freshness(const struct dc_view *view, struct dc_entry *e,
 
     if (s->cache.claim)
         e->cache.seen_ms = view->now_ms;
-    else if (!c->own && e->probe.at_ms <= e->cache.seen_ms)
+    else if (!c->is_cache_pvc && e->probe.at_ms <= e->cache.seen_ms)
         c->stale = true;
 }
 
-static void observe_wish(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+static void observe_matching_cache(struct dc_view *view, struct dc_entry *e,
+                                   struct dc_observation *s)
 {
     struct dc_obs_cache *c = &s->observed.cache;
     bool versioned = make_key(view, e, s);
 
     /* Continue as an ordinary Clone, which reports why its source is unavailable. */
-    if (c->of_clone && !c->own && !versioned)
+    if (c->of_clone && !c->is_cache_pvc && !versioned)
         c->wanted = c->of_clone = false;
     c->stale = versioned && !c->of_clone && dc_probe_fresh_ms(&e->probe, view->now_ms) == 0;
-    c->outdated = c->own && !(versioned && has_version(s->claim, &s->cache.key));
+    c->outdated = c->is_cache_pvc && !(versioned && has_version(s->claim, &s->cache.key));
     if (!versioned || c->outdated)
         return;
-    s->cache.claim = c->own ? dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
-                                          dc_cache_parent_of(s->claim))
-                            : find_cached(view, s);
+    s->cache.claim = c->is_cache_pvc ? dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
+                                                   dc_cache_parent_of(s->claim))
+                                     : find_cached(view, s);
     observe_state(view, s->cache.claim, c);
-    c->may_ask = e->cache.asks < ASKS_MAX;
-    refuse_crowded(view, s);
-    if (!c->own)
-        refuse_inherited(view, s);
+    c->may_ask = e->cache.requests < REQUESTS_MAX;
+    reject_class_without_room(view, s);
+    if (!c->is_cache_pvc)
+        reject_cache_of_old_namespace(view, s);
     if (!c->of_clone)
         check_freshness(view, e, s);
     if (c->state != DC_CACHED_READY)
         return;
     s->cache.first = s->cache.claim;
-    s->cache.spares = c->own ? NULL : list_spares(view, s);
+    s->cache.spares = c->is_cache_pvc ? NULL : list_spares(view, s);
     refuse_unexpanded(view, s->cache.first, c);
-    if (!c->own || c->is_spare)
+    if (!c->is_cache_pvc || c->is_spare)
         observe_local_copy(view, e, s);
     if (c->state == DC_CACHED_READY)
         s->cache.clone = describe_clone(view, s);
@@ -485,7 +490,7 @@ static void observe_wish(struct dc_view *view, struct dc_entry *e, struct dc_obs
  * Resets the failure state when the PVC switches to another cached volume, so that errors of a
  * local copy do not count against the primary one.
  */
-static void follow_cached(struct dc_entry *e, const json_t *cached)
+static void track_cached_volume(struct dc_entry *e, const json_t *cached)
 {
     uint64_t tried = dc_hash_text(dc_uid(cached));
 
@@ -497,34 +502,34 @@ static void follow_cached(struct dc_entry *e, const json_t *cached)
 void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     struct dc_obs_cache *c = &s->observed.cache;
-    const char *cached = dc_json_label(s->hidden, DC_LABEL_CACHED_IN);
-    const bool takes_spare = s->observed.hidden.route.supply == DC_SUPPLY_SPARE;
+    const char *cached = dc_json_label(s->temporary_pvc, DC_LABEL_CACHED_IN);
+    const bool takes_spare = s->observed.temporary_pvc.route.supply == DC_SUPPLY_SPARE;
 
-    c->own = dc_cache_role_of(s->claim, view->config->volumes_ns) != DC_CACHE_USER;
-    c->wanted = c->own || takes_spare || cached || dc_json_at(s->source, "spec.cache");
+    c->is_cache_pvc = dc_cache_role_of(s->claim, view->config->volumes_ns) != DC_CACHE_USER;
+    c->wanted = c->is_cache_pvc || takes_spare || cached || dc_json_at(s->source, "spec.cache");
     if (!c->wanted)
         return;
     c->encrypted = dc_json_at(s->source, "spec.decryption") != NULL;
     c->of_clone = strcmp(s->observed.claim.source_kind, "Clone") == 0;
     c->name = c->problem = c->given_up = "";
-    if (c->own) {
+    if (c->is_cache_pvc) {
         c->is_spare = dc_cache_role_of(s->claim, view->config->volumes_ns) == DC_CACHE_SPARE;
         s->observed.claim.selector = false;
         /* A local copy must be provisioned on its node, whatever the binding mode. */
         s->observed.class.wait_for_consumer |=
             dc_json_label(s->claim, DC_LABEL_COPY_OF) != NULL;
-        c->admitted = dc_json_annotation(s->claim, DC_NOTE_CACHE_ADMITTED) != NULL;
-        c->given_up = get_note(s->claim, DC_NOTE_CACHE_MESSAGE);
+        c->admitted = dc_json_annotation(s->claim, DC_ANNOTATION_CACHE_ADMITTED) != NULL;
+        c->given_up = get_annotation(s->claim, DC_ANNOTATION_CACHE_MESSAGE);
     }
     if (cached && !takes_spare)
-        observe_begun(view, s, cached);
-    else if (!s->hidden && !s->observed.claim.volume_name[0])
-        observe_wish(view, e, s);
-    if (!c->own && s->cache.claim)
-        follow_cached(e, s->cache.claim);
+        observe_cache_in_use(view, s, cached);
+    else if (!s->temporary_pvc && !s->observed.claim.volume_name[0])
+        observe_matching_cache(view, e, s);
+    if (!c->is_cache_pvc && s->cache.claim)
+        track_cached_volume(e, s->cache.claim);
     /* Like any Clone, the PVC gets no data once its permission has been revoked. */
     if (cached && c->of_clone && s->source && !may_clone(view, s->source)) {
-        c->offered = false;
+        c->spare_is_available = false;
         c->gone = true;
     }
 }
@@ -549,5 +554,6 @@ void dc_observe_spares(struct dc_view *view, struct dc_entry *e, struct dc_obser
                               : !o->class.wait_for_consumer && !is_local(volume);
         s->cache.spare_volume = o->cache.spare ? volume : NULL;
     }
-    e->cache.stays = e->cache.stays || (o->cache.local && !o->cache.spare);
+    e->cache.awaits_local_copy =
+        e->cache.awaits_local_copy || (o->cache.local && !o->cache.spare);
 }

@@ -29,7 +29,7 @@
 #include "shared/volumes/scratch_class.h"
 #include "shared/volumes/unreachable_volumes.h"
 
-enum dc_strategy dc_strategy_of(const char *name)
+enum dc_strategy dc_parse_strategy(const char *name)
 {
     if (strcmp(name, "csi") == 0)
         return DC_STRATEGY_CSI;
@@ -56,12 +56,13 @@ const char *dc_copy_source_node(struct dc_view *view, const struct dc_observed *
                                 const char *asked)
 {
     const json_t *class = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, o->copy_source.class);
-    const struct dc_node_needs needs = {.driver = o->origin.driver,
-                                        .class = class,
-                                        .bundle = dc_bundle_of(view, o->origin.driver),
-                                        .agentless = !o->class.direct || !o->origin.direct,
-                                        .after = "",
-                                        .spread = o->claim.uid};
+    const struct dc_node_requirements needs = {
+        .driver = o->origin.driver,
+        .class = class,
+        .bundle = dc_get_driver_bundle(view, o->origin.driver),
+        .agentless = !o->class.direct || !o->origin.direct,
+        .after = "",
+        .spread = o->claim.uid};
 
     if (asked[0])
         return asked;
@@ -85,13 +86,13 @@ static void trace_snapshot(struct dc_view *view, const json_t *claim, char ret[D
     const json_t *snapshot =
         name ? dc_view_get(view, DC_KUBE_SNAPSHOT, view->config->volumes_ns, name) : NULL;
 
-    set_uid(ret, dc_json_annotation(snapshot, DC_NOTE_ORIGIN));
+    set_uid(ret, dc_json_annotation(snapshot, DC_ANNOTATION_ORIGIN));
 }
 
 void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source,
                            char ret[DC_UID_SIZE])
 {
-    const char *noted = dc_json_annotation(copy_source, DC_NOTE_ORIGIN);
+    const char *noted = dc_json_annotation(copy_source, DC_ANNOTATION_ORIGIN);
 
     if (noted)
         set_uid(ret, noted);
@@ -119,17 +120,17 @@ static void trace_volume(struct dc_view *view, const char *name, char ret[DC_UID
         set_uid(ret, claim_uid);
 }
 
-void dc_hidden_claim_origin(struct dc_view *view, const struct dc_observation *s,
-                            char ret[DC_UID_SIZE])
+void dc_temporary_pvc_origin(struct dc_view *view, const struct dc_observation *s,
+                             char ret[DC_UID_SIZE])
 {
-    const char *noted = dc_json_str(s->used, "clone.origin");
+    const char *noted = dc_json_str(s->recorded_source, "clone.origin");
 
     if (noted)
         set_uid(ret, noted);
-    else if (s->observed.hidden.strategy == DC_STRATEGY_CSI)
-        trace_snapshot(view, s->hidden, ret);
+    else if (s->observed.temporary_pvc.strategy == DC_STRATEGY_CSI)
+        trace_snapshot(view, s->temporary_pvc, ret);
     else
-        trace_volume(view, s->observed.hidden.copied, ret);
+        trace_volume(view, s->observed.temporary_pvc.copied, ret);
 }
 
 /* --- The source of a Clone --- */
@@ -139,13 +140,13 @@ void dc_hidden_claim_origin(struct dc_view *view, const struct dc_observation *s
 
 static bool is_default(const json_t *class)
 {
-    const char *note = dc_json_annotation(class, DEFAULT_CLASS);
+    const char *annotation = dc_json_annotation(class, DEFAULT_CLASS);
 
-    return note && strcmp(note, "true") == 0;
+    return annotation && strcmp(annotation, "true") == 0;
 }
 
 /* Compares two VolumeSnapshotClasses. Only their parameters affect our snapshots. */
-static bool is_alike(const json_t *a, const json_t *b)
+static bool have_same_parameters(const json_t *a, const json_t *b)
 {
     json_t *of_a = json_object_get(a, "parameters"), *of_b = json_object_get(b, "parameters");
 
@@ -171,9 +172,11 @@ static const json_t *find_class_of_profile(struct dc_view *view, const char *dri
 
 /*
  * Chooses a VolumeSnapshotClass: the StorageProfile's, else the driver's default, else the
- * first by name if all are equivalent. Otherwise returns "", with the reason in `s->classless`.
+ * first by name if all are equivalent. Otherwise returns "", with the reason in
+ * `s->snapshot_class_problem`.
  */
-static const char *class_of(struct dc_view *view, const char *driver, struct dc_observation *s)
+static const char *choose_snapshot_class(struct dc_view *view, const char *driver,
+                                         struct dc_observation *s)
 {
     const json_t *best = find_class_of_profile(view, driver, s->origin), *class;
     const json_t *classes = best ? NULL : dc_view_all(view, DC_KUBE_SNAPSHOTCLASS);
@@ -185,28 +188,29 @@ static const char *class_of(struct dc_view *view, const char *driver, struct dc_
 
         if (!dc_json_text_is(class, "driver", driver) || (best && rank < 0))
             continue;
-        differ = best && rank == 0 && (differ || !is_alike(best, class));
+        differ = best && rank == 0 && (differ || !have_same_parameters(best, class));
         if (!best || rank > 0 ||
             strcmp(dc_json_text_or_empty(class, "metadata.name"),
                    dc_json_text_or_empty(best, "metadata.name")) < 0)
             best = class;
     }
     if (!best)
-        (void)snprintf(s->classless, sizeof s->classless,
+        (void)snprintf(s->snapshot_class_problem, sizeof s->snapshot_class_problem,
                        "there is no VolumeSnapshotClass for the source's driver");
     else if (differ)
-        (void)snprintf(s->classless, sizeof s->classless,
+        (void)snprintf(s->snapshot_class_problem, sizeof s->snapshot_class_problem,
                        "the source's driver has several VolumeSnapshotClasses with different "
                        "parameters: annotate exactly one of them with " DEFAULT_CLASS "=true");
-    else if (dc_class_names_snapshot(best))
-        (void)snprintf(s->classless, sizeof s->classless,
+    else if (dc_class_has_secret_template(best))
+        (void)snprintf(s->snapshot_class_problem, sizeof s->snapshot_class_problem,
                        "VolumeSnapshotClass %.200s derives its Secrets from the snapshot, so "
                        "they would not be found for a temporary snapshot",
                        dc_json_text_or_empty(best, "metadata.name"));
-    return s->classless[0] ? "" : dc_json_text_or_empty(best, "metadata.name");
+    return s->snapshot_class_problem[0] ? "" : dc_json_text_or_empty(best, "metadata.name");
 }
 
-const char *dc_clone_node(struct dc_view *view, const json_t *origin_volume, bool snapshot)
+const char *dc_find_node_of_volume(struct dc_view *view, const json_t *origin_volume,
+                                   bool snapshot)
 {
     const char *label = dc_json_label(origin_volume, MANAGED_BY), *best = "";
 
@@ -225,7 +229,8 @@ const char *dc_clone_node(struct dc_view *view, const json_t *origin_volume, boo
     return best;
 }
 
-static bool is_on(struct dc_view *view, const json_t *v, bool snapshot, const char *selected)
+static bool is_reachable_from_node(struct dc_view *view, const json_t *v, bool snapshot,
+                                   const char *selected)
 {
     const char *label = dc_json_label(v, MANAGED_BY);
     const json_t *node = selected[0] ? dc_view_get(view, DC_KUBE_NODE, NULL, selected) : NULL;
@@ -260,7 +265,7 @@ static void observe_snapshot(struct dc_view *view, struct dc_observation *s,
     o->bytes = dc_json_quantity(s->origin, "status.restoreSize");
 }
 
-static const char *user_node(struct dc_observation *s, const char *node)
+static const char *describe_attached_node(struct dc_observation *s, const char *node)
 {
     (void)snprintf(s->user, sizeof s->user, "node %s, to which it is attached", node);
     return s->user;
@@ -270,7 +275,7 @@ static const char *user_node(struct dc_observation *s, const char *node)
  * Whether the Clone was generated for a DataVolume or for a PVC with CDI's annotations. This is
  * decided by its name, which ends in a UID and is immutable in the PVC's dataSourceRef.
  */
-static bool is_of_cdi(const char *clone)
+static bool is_cdi_clone(const char *clone)
 {
     static const char *const prefixes[] = {DC_DATAVOLUME_SOURCE_PREFIX, DC_CLAIM_SOURCE_PREFIX};
     const size_t uid_length = 36;
@@ -296,15 +301,15 @@ static const char *find_user(struct dc_view *view, struct dc_observation *s, boo
 
     *ret_writes = pod != NULL;
     if (!pod)
-        pod = dc_pod_of_claim(view, o->ns, o->name, false);
+        pod = dc_find_pod_using_claim(view, o->ns, o->name, false);
     if (pod) {
         (void)snprintf(s->user, sizeof s->user, "pod %s",
                        dc_json_text_or_empty(pod, "metadata.name"));
         return s->user;
     }
-    node = o->volume[0] ? dc_attached_to(view, o->volume) : NULL;
+    node = o->volume[0] ? dc_find_attached_node(view, o->volume) : NULL;
     *ret_writes = node != NULL;
-    return node ? user_node(s, node) : "";
+    return node ? describe_attached_node(s, node) : "";
 }
 
 static void observe_claim(struct dc_view *view, struct dc_observation *s,
@@ -312,7 +317,7 @@ static void observe_claim(struct dc_view *view, struct dc_observation *s,
 {
     const char *volume = dc_json_str(s->origin, "spec.volumeName");
     const json_t *v = volume ? dc_view_get(view, DC_KUBE_PV, NULL, volume) : NULL;
-    bool of_cdi = !s->cache.clone && is_of_cdi(s->observed.claim.source_name), writes;
+    bool of_cdi = !s->cache.clone && is_cdi_clone(s->observed.claim.source_name), writes;
 
     if (v && !dc_json_text_is(v, "spec.claimRef.uid",
                               dc_json_text_or_empty(s->origin, "metadata.uid")))
@@ -325,20 +330,21 @@ static void observe_claim(struct dc_view *view, struct dc_observation *s,
     o->bytes = dc_json_quantity(v, "spec.capacity.storage");
     o->user = find_user(view, s, &writes);
     o->written = of_cdi && writes;
-    o->unfilled = dc_claim_data_of(s->origin, v) == DC_DATA_MISSING;
+    o->unfilled = dc_judge_claim_data(s->origin, v) == DC_DATA_MISSING;
 }
 
 static void observe_grant(struct dc_view *view, struct dc_observation *s,
                           struct dc_obs_origin *o)
 {
     bool own = s->cache.clone || strcmp(o->ns, s->source_ns) == 0;
-    const struct dc_clone_wish wish = {s->source_ns, s->observed.claim.source_name, o->ns,
-                                       o->name, o->snapshot};
+    const struct dc_clone_access wish = {s->source_ns, s->observed.claim.source_name, o->ns,
+                                         o->name, o->snapshot};
 
     if (!own)
-        s->grant = dc_clone_permit(view, &wish, &o->ungranted);
+        s->grant = dc_find_clone_permission(view, &wish, &o->grant_advice);
     o->granted = own || s->grant;
-    o->covered = own || (s->grant && dc_json_compare_creation(s->grant, s->hidden) <= 0);
+    o->was_granted_before =
+        own || (s->grant && dc_json_compare_creation(s->grant, s->temporary_pvc) <= 0);
 }
 
 static void observe_origin(struct dc_view *view, struct dc_observation *s, const json_t *spec)
@@ -349,7 +355,7 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
     o->snapshot = dc_json_text_is(spec, "source.kind", "VolumeSnapshot");
     o->ns = ns ? ns : s->source_ns;
     o->name = dc_json_text_or_empty(spec, "source.name");
-    o->pinned = dc_strategy_of(dc_json_text_or_empty(spec, "strategy"));
+    o->requested_strategy = dc_parse_strategy(dc_json_text_or_empty(spec, "strategy"));
     o->allocates = dc_json_bool(spec, "preallocation");
     o->snapshots_known = dc_view_has_kind(view, DC_KUBE_SNAPSHOT);
     o->grants_known = dc_view_has_kind(view, DC_KUBE_REFERENCEGRANT);
@@ -358,7 +364,7 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
      * Without permission, do not read the source. The exception is an existing temporary PVC,
      * which had permission once and must be compared with the source.
      */
-    if (!o->granted && !s->hidden)
+    if (!o->granted && !s->temporary_pvc)
         return;
     s->origin = dc_view_get(view, o->snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, o->ns, o->name);
     o->uid = dc_json_text_or_empty(s->origin, "metadata.uid");
@@ -369,15 +375,17 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
         observe_snapshot(view, s, o);
     else
         observe_claim(view, s, o);
-    o->snapshot_class = class_of(view, o->driver, s);
-    o->on_selected =
-        is_on(view, s->origin_volume, o->snapshot, s->observed.claim.selected_node);
-    o->node = s->origin_volume ? dc_clone_node(view, s->origin_volume, o->snapshot) : "";
+    o->snapshot_class = choose_snapshot_class(view, o->driver, s);
+    o->on_selected = is_reachable_from_node(view, s->origin_volume, o->snapshot,
+                                            s->observed.claim.selected_node);
+    o->node =
+        s->origin_volume ? dc_find_node_of_volume(view, s->origin_volume, o->snapshot) : "";
     /* If the two drivers are served by different agents, worker pods must copy. */
-    o->direct = strcmp(dc_bundle_of(view, o->driver),
-                       dc_bundle_of(view, s->observed.class.provisioner)) == 0 &&
-                dc_is_direct(s->observer, view, o->driver,
-                             o->snapshot ? s->class : dc_class_of(view, s->origin_volume), "");
+    o->direct = strcmp(dc_get_driver_bundle(view, o->driver),
+                       dc_get_driver_bundle(view, s->observed.class.provisioner)) == 0 &&
+                dc_can_use_direct_mode(
+                    s->observer, view, o->driver,
+                    o->snapshot ? s->class : dc_class_of(view, s->origin_volume), "");
     o->attaches = !json_is_false(dc_json_at(
         dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, o->driver), "spec.attachRequired"));
 }
@@ -402,22 +410,23 @@ static void observe_second_volume(struct dc_view *view, const struct dc_entry *e
     if (!dc_second_volume_of(v)[0])
         return;
     if (dc_json_is_deleting(v) && !s->copy_source) {
-        const char *node = dc_attached_to(view, name);
+        const char *node = dc_find_attached_node(view, name);
 
         if (node && !o->user[0])
-            o->user = user_node(s, node);
+            o->user = describe_attached_node(s, node);
         return;
     }
     s->second_volume = v;
     t->second_volume_of = dc_second_volume_of(v);
-    t->half = !s->copy_source;
+    t->lacks_pvc = !s->copy_source;
     t->exists = true;
     /*
      * An alias PV that is terminating or Released can never be bound again, so it must be
      * replaced.
      */
-    t->other = (dc_json_is_deleting(v) || dc_json_text_is(v, "status.phase", "Released")) &&
-               !t->deleting;
+    t->is_outdated =
+        (dc_json_is_deleting(v) || dc_json_text_is(v, "status.phase", "Released")) &&
+        !t->deleting;
 }
 
 /*
@@ -429,12 +438,12 @@ static void observe_copy_volume(struct dc_view *view, struct dc_observation *s)
     struct dc_obs_copy_source *t = &s->observed.copy_source;
     const char *of;
 
-    t->made = dc_new_volume_is_awaited(s->copy_source);
-    if (t->made)
+    t->awaits_binding = dc_new_volume_is_awaited(s->copy_source);
+    if (t->awaits_binding)
         s->copy_source_volume = dc_new_volume_find(view, s->copy_source);
     else if (t->volume[0])
         s->copy_source_volume = dc_view_get(view, DC_KUBE_PV, NULL, t->volume);
-    t->made = t->made && s->copy_source_volume;
+    t->awaits_binding = t->awaits_binding && s->copy_source_volume;
     t->foreign = !dc_second_volume_of(s->copy_source_volume)[0] &&
                  dc_volume_is_foreign(s->copy_source_volume, s->copy_source);
     t->returned = dc_volume_is_returned(s->copy_source_volume, view->config->volumes_ns, &of);
@@ -458,17 +467,18 @@ static void observe_copy_source(struct dc_view *view, const struct dc_entry *e,
     observe_copy_volume(view, s);
     t->ready = dc_json_text_is(s->copy_source, "status.phase", "Bound") &&
                s->copy_source_volume && !t->foreign && !t->returned;
-    t->problem = dc_latest_problem(view, s->copy_source);
+    t->problem = dc_latest_failure_message(view, s->copy_source);
     dc_copy_source_origin(view, s->copy_source, of);
     if (s->copy_source && !t->second_volume_of[0] && s->observed.origin.uid[0])
-        t->other = strcmp(of, s->observed.origin.uid) != 0;
+        t->is_outdated = strcmp(of, s->observed.origin.uid) != 0;
 }
 
 /*
  * Observes what a worker pod needs to read the source safely: journal replay, and a clone of
  * the device.
  */
-static void observe_reading(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+static void observe_source_access(struct dc_view *view, struct dc_entry *e,
+                                  struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
     struct dc_obs_copy_source *t = &s->observed.copy_source;
@@ -481,9 +491,9 @@ static void observe_reading(struct dc_view *view, struct dc_entry *e, struct dc_
         e->skips_journal = true;
     o->skips_journal =
         !o->block && (e->skips_journal || dc_driver_traits(o->driver)->skips_journal);
-    t->stranded = scratch && dc_volume_stranded(view, scratch);
-    t->other |= t->stranded;
-    if (t->ready && !s->hidden)
+    t->stranded = scratch && dc_volume_is_lost_with_node(view, scratch);
+    t->is_outdated |= t->stranded;
+    if (t->ready && !s->temporary_pvc)
         t->device = dc_device_clone_next(&device);
     if (t->device == DC_DEVICE_CLONE_REFUSED)
         t->problem = dc_device_clone_problem(&device);
@@ -527,7 +537,7 @@ static void observe_size(const json_t *source_claim, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
 
-    if (o->exists && !s->observed.shared_snapshot.other)
+    if (o->exists && !s->observed.shared_snapshot.is_outdated)
         o->bytes = DC_MAX(o->bytes, dc_json_quantity(s->snapshot, "status.restoreSize"));
     o->rounding_bytes = find_rounding(source_claim, o->bytes);
 }
@@ -572,7 +582,7 @@ static void observe_topology(struct dc_view *view, struct dc_observation *s)
 
     json_array_foreach (nodes, i, node) {
         if (dc_class_allows_node(s->class, node) &&
-            is_on(view, s->origin_volume, o->snapshot, dc_name(node))) {
+            is_reachable_from_node(view, s->origin_volume, o->snapshot, dc_name(node))) {
             o->node = dc_name(node);
             return;
         }
@@ -583,14 +593,15 @@ static void observe_topology(struct dc_view *view, struct dc_observation *s)
 /*
  * Records in the entry which source it needs a snapshot of, so that waiting PVCs can share one.
  */
-static void note_origin(struct dc_entry *e, const struct dc_observation *s)
+static void record_awaited_source(struct dc_entry *e, const struct dc_observation *s)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
-    bool waits = o->exists && o->ready && !s->hidden && !s->observed.shared_snapshot.exists &&
-                 o->pinned != DC_STRATEGY_COPY && !o->allocates && !o->by_volume && !o->lossy &&
-                 !dc_clone_needs_zeroing(&s->observed) && !o->other_fs && !o->other_keys &&
-                 !s->observed.class.per_tenant && o->refused <= DC_REFUSED_SIZE &&
-                 o->block == s->observed.claim.block &&
+    bool waits = o->exists && o->ready && !s->temporary_pvc &&
+                 !s->observed.shared_snapshot.exists &&
+                 o->requested_strategy != DC_STRATEGY_COPY && !o->allocates && !o->by_volume &&
+                 !o->lossy && !dc_clone_needs_zeroing(&s->observed) && !o->other_fs &&
+                 !o->other_keys && !s->observed.class.per_tenant &&
+                 o->refused <= DC_REFUSED_SIZE && o->block == s->observed.claim.block &&
                  strcmp(o->driver, s->observed.class.provisioner) == 0;
 
     (void)snprintf(e->origin, sizeof e->origin, "%s",
@@ -603,14 +614,14 @@ static void note_origin(struct dc_entry *e, const struct dc_observation *s)
  */
 static bool is_snapshot_gone(struct dc_view *view, const struct dc_observation *s)
 {
-    const char *name = dc_json_str(s->hidden, "spec.dataSource.name");
+    const char *name = dc_json_str(s->temporary_pvc, "spec.dataSource.name");
 
     const bool of_claim =
-        dc_json_text_is(s->hidden, "spec.dataSource.kind", "PersistentVolumeClaim");
+        dc_json_text_is(s->temporary_pvc, "spec.dataSource.kind", "PersistentVolumeClaim");
     const enum dc_kube_kind kind = of_claim ? DC_KUBE_PVC : DC_KUBE_SNAPSHOT;
-    const char *ns = dc_json_annotation(s->hidden, DC_NOTE_MADE_IN);
+    const char *ns = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_MADE_IN);
 
-    if (!name || s->observed.hidden.volume_name[0] || !dc_view_has_kind(view, kind))
+    if (!name || s->observed.temporary_pvc.volume_name[0] || !dc_view_has_kind(view, kind))
         return false;
     /* An alias PV does not keep the data of a deleted source alive. */
     if (of_claim && !s->observed.origin.exists)
@@ -631,8 +642,8 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
                                 .driver = "",
                                 .volume = "",
                                 .snapshot_class = "",
-                                .classless = s->classless,
-                                .ungranted = "",
+                                .snapshot_class_problem = s->snapshot_class_problem,
+                                .grant_advice = "",
                                 .node = "",
                                 .user = ""};
     s->observed.copy_source = (struct dc_obs_copy_source){
@@ -640,10 +651,11 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
     o->clone = spec &&
                (s->cache.clone || strcmp(s->observed.claim.source_kind, "Clone") == 0) &&
                !s->observed.source.refusal[0] &&
-               (s->hidden || !dc_cache_is_awaited(&s->observed.cache));
+               (s->temporary_pvc || !dc_cache_is_awaited(&s->observed.cache));
     if (o->clone)
         observe_origin(view, s, spec);
-    e->at_rest = !o->snapshot && !s->cache.clone && is_of_cdi(s->observed.claim.source_name);
+    e->needs_idle_source =
+        !o->snapshot && !s->cache.clone && is_cdi_clone(s->observed.claim.source_name);
     dc_observe_clone_snapshot(view, e, s);
     observe_copy_source(view, e, s);
     dc_observe_proxy(view, s);
@@ -653,13 +665,14 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
     observe_traits(view, source_claim, s);
     if (o->exists)
         observe_topology(view, s);
-    observe_reading(view, e, s);
-    if (s->observed.hidden.strategy == DC_STRATEGY_COPY && s->observed.hidden.copied[0])
-        s->copied = dc_view_get(view, DC_KUBE_PV, NULL, s->observed.hidden.copied);
-    if (o->clone && s->hidden) {
-        dc_hidden_claim_origin(view, s, s->made_from);
-        s->observed.hidden.origin = s->made_from;
+    observe_source_access(view, e, s);
+    if (s->observed.temporary_pvc.strategy == DC_STRATEGY_COPY &&
+        s->observed.temporary_pvc.copied[0])
+        s->copied = dc_view_get(view, DC_KUBE_PV, NULL, s->observed.temporary_pvc.copied);
+    if (o->clone && s->temporary_pvc) {
+        dc_temporary_pvc_origin(view, s, s->made_from);
+        s->observed.temporary_pvc.origin = s->made_from;
     }
-    s->observed.hidden.snapshot_gone = is_snapshot_gone(view, s);
-    note_origin(e, s);
+    s->observed.temporary_pvc.snapshot_gone = is_snapshot_gone(view, s);
+    record_awaited_source(e, s);
 }

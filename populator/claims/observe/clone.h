@@ -8,7 +8,7 @@
 #include "shared/volumes/device_clone.h"
 
 /* Returns DC_STRATEGY_NONE for an unknown name. */
-enum dc_strategy dc_strategy_of(const char *name);
+enum dc_strategy dc_parse_strategy(const char *name);
 const char *dc_strategy_name(enum dc_strategy strategy);
 
 /* Fills in all parts of the observation that concern a Clone. */
@@ -20,14 +20,15 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
  */
 void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source,
                            char ret[DC_UID_SIZE]);
-void dc_hidden_claim_origin(struct dc_view *view, const struct dc_observation *s,
-                            char ret[DC_UID_SIZE]);
+void dc_temporary_pvc_origin(struct dc_view *view, const struct dc_observation *s,
+                             char ret[DC_UID_SIZE]);
 
 /*
  * Returns a node that can reach the PV or VolumeSnapshotContent, or "" if it is not tied to
  * known nodes.
  */
-const char *dc_clone_node(struct dc_view *view, const json_t *origin_volume, bool snapshot);
+const char *dc_find_node_of_volume(struct dc_view *view, const json_t *origin_volume,
+                                   bool snapshot);
 
 /*
  * Describes the driver's clone of the block device that a copy reads. `claim` is NULL in the

@@ -19,8 +19,8 @@
 /* --- Waiting for the driver --- */
 
 /* Tracks the start of a wait. The timer restarts at the first failure. */
-static void time_wait(struct dc_fallback_findings *f, const json_t *object, const char *step,
-                      struct dc_observed *o)
+static void track_wait_start(struct dc_fallback_findings *f, const json_t *object,
+                             const char *step, struct dc_observed *o)
 {
     struct dc_obs_driver_wait *w = &o->driver_wait;
     uint64_t awaited = dc_hash_add_field(dc_hash_text(step), dc_uid(object));
@@ -41,18 +41,18 @@ static void time_wait(struct dc_fallback_findings *f, const json_t *object, cons
 static void wait_for_claim(struct dc_view *view, struct dc_entry *e, const json_t *claim,
                            const char *reason, struct dc_observed *o)
 {
-    o->driver_wait.failures = dc_count_problems(view, claim, reason);
-    o->driver_wait.problem = dc_latest_problem(view, claim);
+    o->driver_wait.failures = dc_count_failure_events(view, claim, reason);
+    o->driver_wait.problem = dc_latest_failure_message(view, claim);
     if (o->proxy.failures > 0) {
         o->driver_wait.failures = o->proxy.failures;
         o->driver_wait.problem = o->proxy.problem;
     }
-    time_wait(&e->fallback, claim, reason, o);
+    track_wait_start(&e->fallback, claim, reason, o);
 }
 
-static bool is_temporary_awaited(const struct dc_obs_copy_source *t)
+static bool is_scratch_volume_pending(const struct dc_obs_copy_source *t)
 {
-    return t->exists && !t->ready && !t->deleting && !t->made && !t->volume[0] &&
+    return t->exists && !t->ready && !t->deleting && !t->awaits_binding && !t->volume[0] &&
            !t->second_volume_of[0];
 }
 
@@ -62,19 +62,19 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
     const struct dc_obs_shared_snapshot *h = &o->shared_snapshot;
     struct dc_obs_driver_wait *w = &o->driver_wait;
 
-    if (s->hidden && o->hidden.strategy != DC_STRATEGY_CSI)
+    if (s->temporary_pvc && o->temporary_pvc.strategy != DC_STRATEGY_CSI)
         return;
-    if (s->hidden && o->hidden.phase == DC_HIDDEN_CLAIM_BOUND) {
-        wait_for_claim(view, e, s->hidden, "VolumeResizeFailed", o);
-    } else if (s->hidden && !s->volume) {
+    if (s->temporary_pvc && o->temporary_pvc.phase == DC_TEMPORARY_PVC_BOUND) {
+        wait_for_claim(view, e, s->temporary_pvc, "VolumeResizeFailed", o);
+    } else if (s->temporary_pvc && !s->volume) {
         w->slow = dc_driver_traits(o->class.provisioner)->restores_slowly;
-        wait_for_claim(view, e, s->hidden, "ProvisioningFailed", o);
-    } else if (!s->hidden && h->exists && !h->ready) {
+        wait_for_claim(view, e, s->temporary_pvc, "ProvisioningFailed", o);
+    } else if (!s->temporary_pvc && h->exists && !h->ready) {
         w->slow = h->working;
         w->failures = h->error[0] != '\0';
         w->problem = h->error;
-        time_wait(&e->fallback, s->snapshot, "snapshot", o);
-    } else if (!s->hidden && is_temporary_awaited(&o->copy_source)) {
+        track_wait_start(&e->fallback, s->snapshot, "snapshot", o);
+    } else if (!s->temporary_pvc && is_scratch_volume_pending(&o->copy_source)) {
         w->slow = dc_driver_traits(o->origin.driver)->restores_slowly;
         wait_for_claim(view, e, s->copy_source, "ProvisioningFailed", o);
     }
@@ -100,7 +100,7 @@ static void observe_class(struct dc_view *view, const struct dc_fallback_finding
     const json_t *classes = dc_scratch_classes(view, &source);
     const size_t n = json_array_size(classes);
 
-    if (is_temporary_awaited(t))
+    if (is_scratch_volume_pending(t))
         t->class = dc_json_text_or_empty(s->copy_source, "spec.storageClassName");
     else
         t->class =
@@ -131,8 +131,8 @@ void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const json_t 
         e->fallback.awaited = 0;
 }
 
-bool dc_note_fallback(struct dc_entry *e, const struct dc_observation *s,
-                      const struct dc_action *a)
+bool dc_record_fallback(struct dc_entry *e, const struct dc_observation *s,
+                        const struct dc_action *a)
 {
     struct dc_fallback_findings *f = &e->fallback;
     const char *uid = dc_uid(s->copy_source);

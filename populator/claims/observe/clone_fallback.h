@@ -17,5 +17,5 @@ void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const json_t 
  * Stores the fallback that the plan has chosen. Returns true if a new kind of refusal was
  * recorded.
  */
-bool dc_note_fallback(struct dc_entry *e, const struct dc_observation *s,
-                      const struct dc_action *a);
+bool dc_record_fallback(struct dc_entry *e, const struct dc_observation *s,
+                        const struct dc_action *a);

@@ -15,7 +15,7 @@
 
 /* --- ReferenceGrants --- */
 
-static bool names_namespace(const json_t *from, const char *ns)
+static bool matches_grant_from(const json_t *from, const char *ns)
 {
     const char *group = dc_json_text_or_empty(from, "group");
     const char *kind = dc_json_text_or_empty(from, "kind");
@@ -25,7 +25,7 @@ static bool names_namespace(const json_t *from, const char *ns)
     return (claims || clones) && dc_json_text_is(from, "namespace", ns);
 }
 
-static bool names_object(const json_t *to, bool snapshot, const char *name)
+static bool matches_grant_to(const json_t *to, bool snapshot, const char *name)
 {
     const char *only = dc_json_str(to, "name");
     const char *group = snapshot ? DC_SNAPSHOT_GROUP : "";
@@ -35,7 +35,8 @@ static bool names_object(const json_t *to, bool snapshot, const char *name)
            (!only || !only[0] || strcmp(only, name) == 0);
 }
 
-bool dc_clone_grants(const json_t *grant, const char *from, bool snapshot, const char *name)
+bool dc_grant_allows_clone(const json_t *grant, const char *from, bool snapshot,
+                           const char *name)
 {
     const json_t *entry;
     bool source = false, target = false;
@@ -44,21 +45,21 @@ bool dc_clone_grants(const json_t *grant, const char *from, bool snapshot, const
     if (dc_json_is_deleting(grant))
         return false;
     json_array_foreach (dc_json_at(grant, "spec.from"), i, entry)
-        source = source || names_namespace(entry, from);
+        source = source || matches_grant_from(entry, from);
     json_array_foreach (dc_json_at(grant, "spec.to"), i, entry)
-        target = target || names_object(entry, snapshot, name);
+        target = target || matches_grant_to(entry, snapshot, name);
     return source && target;
 }
 
 /* Returns the oldest ReferenceGrant that permits the clone, or NULL. */
-static const json_t *find_grant(struct dc_view *view, const struct dc_clone_wish *wish)
+static const json_t *find_grant(struct dc_view *view, const struct dc_clone_access *wish)
 {
     const json_t *grants = dc_view_in_namespace(view, DC_KUBE_REFERENCEGRANT, wish->origin_ns);
     const json_t *grant, *oldest = NULL;
     size_t i;
 
     json_array_foreach (grants, i, grant) {
-        if (!dc_clone_grants(grant, wish->ns, wish->snapshot, wish->origin))
+        if (!dc_grant_allows_clone(grant, wish->ns, wish->snapshot, wish->origin))
             continue;
         if (!oldest || dc_json_compare_creation(grant, oldest) < 0)
             oldest = grant;
@@ -71,7 +72,7 @@ static const json_t *find_grant(struct dc_view *view, const struct dc_clone_wish
  * (policyRefreshInterval in apiserver/pkg/admission/plugin/policy/generic); the rest allows for
  * watch delays and clock skew.
  */
-#define NOTICE_MS 10000
+#define POLICY_DELAY_MS 10000
 
 /*
  * The SHA-256 of each policy spec that we have shipped, oldest first, as JSON with sorted keys
@@ -153,16 +154,16 @@ bool dc_clone_binding_is_ours(const json_t *binding)
 /*
  * Whether the admission policy, if it was active, has checked this DataVolume's current spec.
  */
-static bool is_asked(const json_t *dv)
+static bool was_checked_by_policy(const json_t *dv)
 {
-    return is_as_created(dv) && !dc_json_annotation(dv, DC_NOTE_CDI_PRE_POPULATED);
+    return is_as_created(dv) && !dc_json_annotation(dv, DC_ANNOTATION_CDI_PRE_POPULATED);
 }
 
 /*
  * Whether the DataVolume references the Clone's source. With sourceRef only the namespace is
  * compared, because the policy then requires access to the DataSource's whole namespace.
  */
-static bool names_origin(const json_t *dv, const struct dc_clone_wish *wish)
+static bool references_origin(const json_t *dv, const struct dc_clone_access *wish)
 {
     const json_t *source = dc_json_at(dv, "spec.source");
     const json_t *reference = dc_json_at(dv, "spec.sourceRef");
@@ -175,7 +176,7 @@ static bool names_origin(const json_t *dv, const struct dc_clone_wish *wish)
            dc_json_text_is(named, "name", wish->origin);
 }
 
-static const json_t *find_datavolume(struct dc_view *view, const struct dc_clone_wish *wish)
+static const json_t *find_datavolume(struct dc_view *view, const struct dc_clone_access *wish)
 {
     const size_t prefix = strlen(DC_DATAVOLUME_SOURCE_PREFIX);
     const json_t *dv;
@@ -183,8 +184,8 @@ static const json_t *find_datavolume(struct dc_view *view, const struct dc_clone
     if (strncmp(wish->clone, DC_DATAVOLUME_SOURCE_PREFIX, prefix) != 0)
         return NULL;
     dv = dc_view_by_uid(view, DC_KUBE_DATAVOLUME, wish->clone + prefix);
-    return dc_json_text_is(dv, "metadata.namespace", wish->ns) && is_asked(dv) &&
-                   names_origin(dv, wish)
+    return dc_json_text_is(dv, "metadata.namespace", wish->ns) && was_checked_by_policy(dv) &&
+                   references_origin(dv, wish)
                ? dv
                : NULL;
 }
@@ -196,7 +197,7 @@ static bool is_before(const json_t *policy, const json_t *other)
 
     return dc_clock_parse(dc_json_text_or_empty(policy, made), &since) &&
            dc_clock_parse(dc_json_text_or_empty(other, made), &created) &&
-           created - since > NOTICE_MS;
+           created - since > POLICY_DELAY_MS;
 }
 
 /*
@@ -217,7 +218,7 @@ static bool may_be_changed_back(struct dc_view *view, const json_t *policy)
  * Returns "" if the admission policy has certainly checked the DataVolume, or else advice for
  * the user.
  */
-static const char *find_doubt(struct dc_view *view, const json_t *dv)
+static const char *explain_unchecked_datavolume(struct dc_view *view, const json_t *dv)
 {
     const json_t *policy =
         dc_view_get(view, DC_KUBE_ADMISSIONPOLICY, NULL, DC_CLONE_POLICY_NAME);
@@ -240,12 +241,12 @@ static const char *find_doubt(struct dc_view *view, const json_t *dv)
     return "";
 }
 
-const json_t *dc_clone_permit(struct dc_view *view, const struct dc_clone_wish *wish,
-                              const char **ret_lacks)
+const json_t *dc_find_clone_permission(struct dc_view *view, const struct dc_clone_access *wish,
+                                       const char **ret_lacks)
 {
     const json_t *grant = find_grant(view, wish);
     const json_t *dv = grant ? NULL : find_datavolume(view, wish);
-    const char *lacks = dv ? find_doubt(view, dv) : "";
+    const char *lacks = dv ? explain_unchecked_datavolume(view, dv) : "";
 
     if (ret_lacks)
         *ret_lacks = lacks;

@@ -19,7 +19,7 @@
 #define DC_CLONE_POLICY_NAME "decant-datavolumes"
 
 /* A Clone, and the PVC or VolumeSnapshot that it wants to read. */
-struct dc_clone_wish {
+struct dc_clone_access {
     const char *ns, *clone; /* The namespace and name of the Clone. */
     const char *origin_ns, *origin;
     bool snapshot;
@@ -30,8 +30,8 @@ struct dc_clone_wish {
  * ReferenceGrant, or the DataVolume. Returns NULL if there is none. The optional `*ret_lacks`
  * then gets static advice on how a DataVolume can do without a grant, or "".
  */
-const json_t *dc_clone_permit(struct dc_view *view, const struct dc_clone_wish *wish,
-                              const char **ret_lacks);
+const json_t *dc_find_clone_permission(struct dc_view *view, const struct dc_clone_access *wish,
+                                       const char **ret_lacks);
 
 /*
  * Whether the admission policy, or its binding, is exactly as Decant installs or upgrades it.
@@ -43,4 +43,5 @@ bool dc_clone_binding_is_ours(const json_t *binding);
  * Whether the ReferenceGrant (Gateway API v1beta1) lets PVCs or Clones in namespace `from` use
  * the PVC or VolumeSnapshot `name`.
  */
-bool dc_clone_grants(const json_t *grant, const char *from, bool snapshot, const char *name);
+bool dc_grant_allows_clone(const json_t *grant, const char *from, bool snapshot,
+                           const char *name);

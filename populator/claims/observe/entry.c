@@ -75,7 +75,7 @@ uint64_t dc_probe_fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms)
 
 void dc_secrets_forget(struct dc_secrets_findings *s)
 {
-    dc_credentials_done(&s->have);
+    dc_credentials_done(&s->values);
     free(s->problem);
     *s = (struct dc_secrets_findings){0};
 }
@@ -95,12 +95,12 @@ void dc_fill_forget(struct dc_fill_findings *f)
     *f = (struct dc_fill_findings){0};
 }
 
-unsigned dc_fill_idle(const struct dc_fill_findings *f, const char *hidden_uid,
-                      int64_t generation)
+unsigned dc_fill_count_fruitless_tries(const struct dc_fill_findings *f,
+                                       const char *temporary_pvc_uid, int64_t generation)
 {
-    bool known = strcmp(f->hidden_uid, hidden_uid) == 0;
+    bool known = strcmp(f->temporary_pvc_uid, temporary_pvc_uid) == 0;
     int64_t unseen = generation - 1 - (known ? f->generation : 1);
-    unsigned idle = known && f->durable_bytes <= f->reached ? f->idle : 0;
+    unsigned idle = known && f->durable_bytes <= f->best_durable_bytes ? f->fruitless_tries : 0;
 
     return idle + (unsigned)DC_MAX(unseen, (int64_t)0);
 }
@@ -112,12 +112,12 @@ static uint64_t hash_failure(const struct dc_fill_findings *f)
 
 unsigned dc_fill_count_repeats(const struct dc_fill_findings *f)
 {
-    if (f->state != DC_FILL_FAILED || f->durable_bytes > f->reached)
+    if (f->state != DC_FILL_FAILED || f->durable_bytes > f->best_durable_bytes)
         return 0;
     return hash_failure(f) == f->repeated_failure ? f->repeats + 1 : 1;
 }
 
-void dc_fill_take_checkpoint(struct dc_fill_findings *f, const char *text)
+void dc_fill_store_checkpoint(struct dc_fill_findings *f, const char *text)
 {
     char *copy;
 
@@ -139,13 +139,15 @@ void dc_fill_drop_checkpoint(struct dc_fill_findings *f)
     f->starts_over = true;
 }
 
-void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t generation)
+void dc_fill_reset_for_retry(struct dc_fill_findings *f, const char *temporary_pvc_uid,
+                             int64_t generation)
 {
-    bool same = strcmp(f->hidden_uid, hidden_uid) == 0;
+    bool same = strcmp(f->temporary_pvc_uid, temporary_pvc_uid) == 0;
     /* A try that was superseded while running does not count as a failure. */
     bool failed = f->state != DC_FILL_RUNNING;
-    unsigned idle = same ? dc_fill_idle(f, hidden_uid, generation) + failed : 0;
-    uint64_t reached = same ? DC_MAX(f->reached, f->durable_bytes) : 0;
+    unsigned idle =
+        same ? dc_fill_count_fruitless_tries(f, temporary_pvc_uid, generation) + failed : 0;
+    uint64_t reached = same ? DC_MAX(f->best_durable_bytes, f->durable_bytes) : 0;
     char *checkpoint = same ? f->checkpoint : NULL;
     const unsigned repeats = same ? dc_fill_count_repeats(f) : 0;
     const uint64_t failure = hash_failure(f);
@@ -155,11 +157,11 @@ void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t g
     dc_fill_forget(f);
     f->checkpoint = checkpoint;
     f->generation = generation;
-    f->idle = idle;
-    f->reached = reached;
+    f->fruitless_tries = idle;
+    f->best_durable_bytes = reached;
     f->repeats = repeats;
     f->repeated_failure = failure;
-    (void)snprintf(f->hidden_uid, sizeof f->hidden_uid, "%s", hidden_uid);
+    (void)snprintf(f->temporary_pvc_uid, sizeof f->temporary_pvc_uid, "%s", temporary_pvc_uid);
 }
 
 /* --- The entry --- */
@@ -173,15 +175,15 @@ void dc_entry_done(struct dc_entry *e)
                            e->last.rejected,
                            e->last.refused_by,
                            e->last.export_node,
-                           e->last.release_on,
-                           e->last.release_by};
+                           e->last.release_node,
+                           e->last.release_bundle};
 
     dc_secrets_forget(&e->secrets);
     dc_probe_forget(&e->probe);
     dc_fill_forget(&e->fill);
     for (size_t i = 0; i < DC_LEN(texts); i++)
         free(texts[i]);
-    json_decref(e->last.others);
+    json_decref(e->last.pod_sharers);
     json_decref(e->last.reader);
     json_decref(e->rejected);
     json_decref(e->replaced);
@@ -200,13 +202,15 @@ static bool set_text(char **s, const char *value)
     return true;
 }
 
-bool dc_entry_learn(struct dc_entry *e, const char *ns, const char *name, const char *source)
+bool dc_entry_set_names(struct dc_entry *e, const char *ns, const char *name,
+                        const char *source)
 {
     return set_text(&e->ns, ns) && set_text(&e->name, name) &&
            set_text(&e->source_name, source);
 }
 
-void dc_entry_rebase(struct dc_entry *e, const json_t *source, const char *retry)
+void dc_entry_reset_if_source_changed(struct dc_entry *e, const json_t *source,
+                                      const char *retry)
 {
     int64_t generation = dc_json_int(source, "metadata.generation");
 
@@ -224,7 +228,7 @@ void dc_entry_rebase(struct dc_entry *e, const json_t *source, const char *retry
     e->fallback = (struct dc_fallback_findings){0};
 }
 
-void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms)
+void dc_entry_reject_node(struct dc_entry *e, const char *node, uint64_t now_ms)
 {
     json_int_t before = json_integer_value(json_object_get(e->rejected, node));
 
@@ -235,11 +239,12 @@ void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms)
     e->rejected_ms = now_ms;
 }
 
-void dc_entry_note_replacement(struct dc_entry *e, const char *hidden_uid, const char *node)
+void dc_entry_record_replacement(struct dc_entry *e, const char *temporary_pvc_uid,
+                                 const char *node)
 {
     if (!e->replaced)
         e->replaced = json_object();
-    (void)dc_json_put(e->replaced, hidden_uid, json_string(node));
+    (void)dc_json_put(e->replaced, temporary_pvc_uid, json_string(node));
 }
 
 bool dc_entry_has_failed_on(const struct dc_entry *e, const char *node)

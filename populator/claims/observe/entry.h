@@ -19,29 +19,29 @@ struct dc_last_action {
     enum dc_action_kind kind;
     enum dc_phase phase;
     /* A hash of the action's inputs. The next step runs only if they are unchanged. */
-    uint64_t basis;
-    bool discards, by_pod, later; /* Copied from struct dc_action. */
-    bool single_request;          /* StartFill was sent with a one-time URL. */
-    unsigned handover_failures;   /* Consecutive failures to record the handover. */
-    enum dc_action_kind refused;  /* The last action that the API server rejected. */
-    char *refusal;                /* The error message of the rejected action. */
-    char *rejected;               /* The node on which no volume could be provisioned. */
-    char *refused_by;             /* The StorageClass whose driver rejected the agent. */
-    char *export_node;            /* The node that was told to stop serving the source. */
-    char *release_on;             /* The node whose agent should forget the fill. */
-    char *release_by;             /* The bundle of the agent on `release_on`. */
-    json_t *others;               /* The other temporary PVCs that share the new worker pod. */
-    json_t *reader;               /* The {certificate, key, ca} for a copy from another node. */
+    uint64_t input_hash;
+    bool discards, by_pod, without_volume; /* Copied from struct dc_action. */
+    bool single_request;                   /* StartFill was sent with a one-time URL. */
+    unsigned handover_failures;            /* Consecutive failures to record the handover. */
+    enum dc_action_kind refused;           /* The last action that the API server rejected. */
+    char *refusal;                         /* The error message of the rejected action. */
+    char *rejected;       /* The node on which no volume could be provisioned. */
+    char *refused_by;     /* The StorageClass whose driver rejected the agent. */
+    char *export_node;    /* The node that was told to stop serving the source. */
+    char *release_node;   /* The node whose agent should forget the fill. */
+    char *release_bundle; /* The bundle of the agent on `release_node`. */
+    json_t *pod_sharers;  /* The other temporary PVCs that share the new worker pod. */
+    json_t *reader;       /* The {certificate, key, ca} for a copy from another node. */
 };
 
 /* Whether an entry has one of the limited probe slots. See claims/sources/probe.h. */
-enum dc_probe_turn { DC_TURN_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
+enum dc_probe_turn { DC_QUEUE_ACTION_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
 
 struct dc_entry {
     char uid[DC_UID_SIZE];
-    bool import;     /* The entry belongs to an Import instead of a PVC. */
-    bool by_pod;     /* Direct mode has failed, so a worker pod must write the volume. */
-    char *ns, *name; /* NULL until the PVC or Import has been observed. */
+    bool import;           /* The entry belongs to an Import instead of a PVC. */
+    bool needs_worker_pod; /* Direct mode has failed, so a worker pod must write the volume. */
+    char *ns, *name;       /* NULL until the PVC or Import has been observed. */
     char *source_name;
     /* The UID of the last temporary PVC, which agents use as the fill's ID. */
     char fill_id[DC_UID_SIZE];
@@ -83,17 +83,18 @@ struct dc_entry {
         /* This process requested the snapshot, and has watched the source's users since. */
         bool watched;
         /* The source had to be idle, but may have been written during the snapshot. */
-        bool spoilt;
+        bool is_inconsistent;
     } snapshot;
     /* The UID of the source that this PVC needs a snapshot of, or "". */
     char origin[DC_UID_SIZE];
     struct dc_fallback_findings fallback;
-    bool at_rest;       /* The source may be cloned only while nothing can write to it. */
+    bool needs_idle_source; /* The source may be cloned only while nothing can write to it. */
     bool skips_journal; /* A worker pod found the source mounted without a journal replay. */
 
     struct {
-        unsigned asks;    /* How often the PVC has requested a cached volume. */
-        bool stays;       /* The PVC found no spare, and is committed to a node-local copy. */
+        unsigned requests; /* How often the PVC has requested a cached volume. */
+        /* The PVC found no spare, and is committed to a node-local copy. */
+        bool awaits_local_copy;
         uint64_t seen_ms; /* When a cached volume was last seen. */
         uint64_t tried;   /* A hash of the UID of the cache PVC that `trouble` refers to. */
         struct dc_cache_trouble trouble;
@@ -123,16 +124,19 @@ struct dc_entry {
 void dc_entry_done(struct dc_entry *e);
 
 /* Stores the names of the PVC and its source. Returns false if out of memory. */
-bool dc_entry_learn(struct dc_entry *e, const char *ns, const char *name, const char *source);
+bool dc_entry_set_names(struct dc_entry *e, const char *ns, const char *name,
+                        const char *source);
 /* Discards the stored results if the source or the retry annotation has changed. */
-void dc_entry_rebase(struct dc_entry *e, const json_t *source, const char *retry);
+void dc_entry_reset_if_source_changed(struct dc_entry *e, const json_t *source,
+                                      const char *retry);
 /*
  * Records that provisioning failed on `node`. If memory runs out, the node may be tried again.
  */
-void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms);
+void dc_entry_reject_node(struct dc_entry *e, const char *node, uint64_t now_ms);
 /*
  * Records an attempt that kept failing on `node`. If memory runs out, the node may be tried
  * again.
  */
-void dc_entry_note_replacement(struct dc_entry *e, const char *hidden_uid, const char *node);
+void dc_entry_record_replacement(struct dc_entry *e, const char *temporary_pvc_uid,
+                                 const char *node);
 bool dc_entry_has_failed_on(const struct dc_entry *e, const char *node);

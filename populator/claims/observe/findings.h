@@ -39,9 +39,9 @@ static inline const char *dc_text(const char *text)
 struct dc_probe_findings {
     enum dc_probe_state state;
     uint64_t virtual_bytes;
-    uint64_t files;               /* The number of files for contentType files, or else 0. */
-    uint64_t room_bytes, folders; /* As in ProbeSourceResponse. */
-    char format[32];              /* For example "qcow2", or "" if unknown. */
+    uint64_t files; /* The number of files for contentType files, or else 0. */
+    uint64_t room_bytes, directories; /* As in ProbeSourceResponse. */
+    char format[32];                  /* For example "qcow2", or "" if unknown. */
     char reason[64];
     char *validator, *message;
     char *node;     /* The node of the last probe. */
@@ -62,12 +62,12 @@ struct dc_probe_findings {
 uint64_t dc_probe_fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms);
 
 /*
- * The status of the most recently requested fill. It is valid only while `hidden_uid` and
- * `generation` match the temporary PVC.
+ * The status of the most recently requested fill. It is valid only while `temporary_pvc_uid`
+ * and `generation` match the temporary PVC.
  */
 struct dc_fill_findings {
     enum dc_obs_fill_state state;
-    char hidden_uid[DC_UID_SIZE];
+    char temporary_pvc_uid[DC_UID_SIZE];
     int64_t generation;
     uint64_t total_bytes, durable_bytes; /* Bytes in the volume. The total is 0 if unknown. */
     /* The size of the download (0 if unknown), and how much of it has arrived. */
@@ -90,16 +90,16 @@ struct dc_fill_findings {
     unsigned repeats;          /* dc_fill_count_repeats() of the previous try. */
     uint64_t repeated_failure; /* A hash of how the previous try failed. */
     struct dc_cause cause;
-    unsigned lost;
+    unsigned contact_failures;
     uint64_t at_ms;
-    char *checkpoint;  /* A worker pod's latest checkpoint, or NULL. */
-    bool unsaved;      /* The checkpoint has not been saved on the temporary PVC yet. */
-    bool starts_over;  /* The next try cannot resume from the saved checkpoint. */
-    unsigned idle;     /* The number of consecutive earlier tries without progress. */
-    uint64_t saved_ms; /* When a checkpoint was last saved, or 0. */
-    uint64_t reached;  /* The most durable bytes that any earlier try has reached. */
-    uint64_t begun_ms; /* When this controller first requested the fill. */
-    uint64_t renew_ms; /* When the agent needs new credentials, or 0 for never. */
+    char *checkpoint;         /* A worker pod's latest checkpoint, or NULL. */
+    bool unsaved;             /* The checkpoint has not been saved on the temporary PVC yet. */
+    bool starts_over;         /* The next try cannot resume from the saved checkpoint. */
+    unsigned fruitless_tries; /* The number of consecutive earlier tries without progress. */
+    uint64_t saved_ms;        /* When a checkpoint was last saved, or 0. */
+    uint64_t best_durable_bytes; /* The most durable bytes that any earlier try has reached. */
+    uint64_t begun_ms;           /* When this controller first requested the fill. */
+    uint64_t renew_ms;           /* When the agent needs new credentials, or 0 for never. */
     /* Whether the writer accepts an upload, and whether it has received nothing yet. */
     bool upload_ready, upload_empty;
     enum dc_volume_use use;
@@ -117,14 +117,14 @@ struct dc_fill_findings {
     uint64_t change; /* The sequence number of the last status. Older ones are ignored. */
     bool starting;   /* StartFill is in flight. */
     /* The agent has not mentioned this fill since the stream's current call began. */
-    bool unheard;
+    bool is_unreported;
     enum dc_fill_wait waits_for; /* The category of the wait that `download_waits` describes. */
 };
 
 /* Tracks the termination of a PVC's worker pod. */
 struct dc_worker_findings {
     bool exists;
-    uint64_t going; /* A hash of the terminating pod's UID. */
+    uint64_t terminating_uid_hash; /* A hash of the terminating pod's UID. */
     uint64_t overdue_ms, ended_ms;
 };
 
@@ -152,15 +152,15 @@ void dc_fill_forget(struct dc_fill_findings *f);
  * latest has progressed. Tries that this controller did not observe count as having made no
  * progress.
  */
-unsigned dc_fill_idle(const struct dc_fill_findings *f, const char *hidden_uid,
-                      int64_t generation);
+unsigned dc_fill_count_fruitless_tries(const struct dc_fill_findings *f,
+                                       const char *temporary_pvc_uid, int64_t generation);
 /*
  * How many tries in a row, including the last one, have failed in the same way without
  * progress.
  */
 unsigned dc_fill_count_repeats(const struct dc_fill_findings *f);
 /* Stores a worker pod's checkpoint, from which another pod can resume. Ignores "". */
-void dc_fill_take_checkpoint(struct dc_fill_findings *f, const char *text);
+void dc_fill_store_checkpoint(struct dc_fill_findings *f, const char *text);
 /*
  * Discards the checkpoint. The copy on the temporary PVC is cleared when the next try is
  * recorded.
@@ -170,4 +170,5 @@ void dc_fill_drop_checkpoint(struct dc_fill_findings *f);
  * Resets the status for a new try. For the same temporary PVC, keeps the checkpoint and the
  * back-off counters.
  */
-void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t generation);
+void dc_fill_reset_for_retry(struct dc_fill_findings *f, const char *temporary_pvc_uid,
+                             int64_t generation);

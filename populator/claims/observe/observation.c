@@ -22,7 +22,7 @@
 
 void dc_refusals_add(struct dc_refusals *r, const char *class, uint64_t now_ms)
 {
-    struct dc_refusal *to = &r->item[0];
+    struct dc_bucket_error *to = &r->item[0];
 
     for (size_t i = 0; i < DC_LEN(r->item); i++) {
         if (strcmp(r->item[i].class, class) == 0) {
@@ -44,8 +44,8 @@ bool dc_refusals_has(const struct dc_refusals *r, const char *class, uint64_t no
     return false;
 }
 
-bool dc_is_direct(const struct dc_observer *observer, struct dc_view *view, const char *driver,
-                  const json_t *class, const char *node)
+bool dc_can_use_direct_mode(const struct dc_observer *observer, struct dc_view *view,
+                            const char *driver, const json_t *class, const char *node)
 {
     const enum dc_fill_mode mode = dc_fill_mode_of(view, observer->agents, driver, class);
 
@@ -77,15 +77,15 @@ uint64_t dc_deleted_for_ms(const struct dc_view *view, const json_t *object)
 
 const json_t *dc_observation_source_spec(const struct dc_observation *s)
 {
-    if (s->hidden)
-        return json_object_get(s->used, "spec");
+    if (s->temporary_pvc)
+        return json_object_get(s->recorded_source, "spec");
     return json_object_get(s->source, "spec");
 }
 
-bool dc_upload_is(const struct dc_observation *s)
+bool dc_source_is_upload(const struct dc_observation *s)
 {
-    return s->used ? dc_json_text_is(s->used, "kind", "Upload")
-                   : strcmp(dc_claim_source_kind(s->claim), "Upload") == 0;
+    return s->recorded_source ? dc_json_text_is(s->recorded_source, "kind", "Upload")
+                              : strcmp(dc_claim_source_kind(s->claim), "Upload") == 0;
 }
 
 bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret)
@@ -134,7 +134,7 @@ const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, 
 
 bool dc_next_member(const json_t *object, const char **at, char ret[DC_UID_SIZE])
 {
-    const char *all = dc_json_annotation(object, DC_NOTE_FOR);
+    const char *all = dc_json_annotation(object, DC_ANNOTATION_FOR);
     const char *from = *at ? *at : all ? all : "";
     size_t len;
 

@@ -23,7 +23,7 @@
 #include "shared/volumes/cache_pvc.h"
 
 /* On a temporary PVC: the driver has attached its volume as ReadOnlyMany. */
-#define DC_NOTE_MODE_TESTED DC_PREFIX "access-mode-tested"
+#define DC_ANNOTATION_MODE_TESTED DC_PREFIX "access-mode-tested"
 
 /*
  * The capacity of struct dc_refusals. When it is full, a new StorageClass replaces the oldest.
@@ -32,7 +32,7 @@
 
 /* A set of StorageClasses to avoid for a while. It is lost when the controller restarts. */
 struct dc_refusals {
-    struct dc_refusal {
+    struct dc_bucket_error {
         char class[DC_CLASS_NAME_SIZE]; /* "" marks a free slot. */
         uint64_t until_ms;
     } item[DC_REFUSALS_MAX];
@@ -66,7 +66,7 @@ struct dc_observer {
      * StorageClasses in which a cached volume was evicted for lack of room, so no new one is
      * requested.
      */
-    struct dc_refusals crowded;
+    struct dc_refusals classes_without_room;
     /* The node of each PVC's volume, and of its fill. See placement.h. */
     struct dc_node_tally volumes, fills;
     struct dc_node_tally slots; /* Reserved attach slots. See attach_slots.h. */
@@ -87,15 +87,15 @@ void dc_observer_done(struct dc_observer *observer);
  * Whether agents, rather than worker pods, can write this driver's volumes on `node`. "" means
  * any node.
  */
-bool dc_is_direct(const struct dc_observer *observer, struct dc_view *view, const char *driver,
-                  const json_t *class, const char *node);
+bool dc_can_use_direct_mode(const struct dc_observer *observer, struct dc_view *view,
+                            const char *driver, const json_t *class, const char *node);
 
 /* One observation of a PVC, which is valid as long as the view. Missing objects are NULL. */
 struct dc_observation {
     const struct dc_entry *entry;
     struct dc_observed observed;
     struct dc_observer *observer;
-    const json_t *claim, *hidden, *volume, *source;
+    const json_t *claim, *temporary_pvc, *volume, *source;
     const json_t *placement;  /* Restricts the nodes for fills. See dc_workload_placement(). */
     const json_t *attachment; /* Our VolumeAttachment for the PV. */
     const json_t *origin;     /* The PVC or VolumeSnapshot that a Clone references. */
@@ -116,10 +116,10 @@ struct dc_observation {
     const json_t *handover;
     /* An unrelated PV that was bound by accident, and is being given back. */
     const json_t *returned;
-    const json_t *copied; /* The PV that is being copied. */
-    const json_t *used;   /* The parsed "source" annotation of the temporary PVC. */
-    const json_t *failed; /* The failure that is recorded on the temporary PVC. */
-    const char *bundle;   /* The bundle whose agents serve this PVC. */
+    const json_t *copied;          /* The PV that is being copied. */
+    const json_t *recorded_source; /* The parsed "source" annotation of the temporary PVC. */
+    const json_t *failed;          /* The failure that is recorded on the temporary PVC. */
+    const char *bundle;            /* The bundle whose agents serve this PVC. */
     /* The agents that are recorded on the temporary PVC have been uninstalled. */
     bool is_retired;
     const char *source_ns; /* The namespace of the source and its Secrets. */
@@ -133,14 +133,15 @@ struct dc_observation {
         const json_t *first;
         const json_t *spares; /* An array with the PVs of all suitable spares. */
         const json_t *spare_volume;
-        const json_t *rival; /* The cache PVC that could be evicted to make room. */
-        const char *node;    /* The node that was chosen for the PV, or NULL. */
+        /* The cache PVC that could be evicted to make room. */
+        const json_t *eviction_candidate;
+        const char *node; /* The node that was chosen for the PV, or NULL. */
         /* The name of the local copy on `node`, if `observed.cache.local` is set. */
         char copy_name[DC_CACHE_NAME_SIZE];
     } cache;
     /* Buffers for strings in `observed`. */
     char drivers[256], refusal[512], user[320], why[512], made_from[DC_UID_SIZE], secret[256],
-        shared[256], classless[320];
+        shared[256], snapshot_class_problem[320];
     struct dc_err quota_error;
 };
 
@@ -150,16 +151,17 @@ struct dc_observation {
  */
 const json_t *dc_observation_source_spec(const struct dc_observation *s);
 /* Lists the Secrets and ConfigMaps that the source needs, and returns their number. */
-size_t dc_observation_needs(struct dc_view *view, const struct dc_observation *s,
-                            struct dc_need ret[DC_MAX_NEEDS]);
+size_t dc_list_source_secrets(struct dc_view *view, const struct dc_observation *s,
+                              struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS]);
 /* Returns the content checksum of the cached volume that the PVC is cloned from, or "". */
 static inline const char *dc_observation_content_sum(const struct dc_observation *s)
 {
-    return dc_text(s->cache.clone ? dc_json_annotation(s->origin_volume, DC_NOTE_CONTENT_SUM)
-                                  : NULL);
+    return dc_text(s->cache.clone
+                       ? dc_json_annotation(s->origin_volume, DC_ANNOTATION_CONTENT_SUM)
+                       : NULL);
 }
 /* Whether the source is an Upload, according to the temporary PVC or else the user's PVC. */
-bool dc_upload_is(const struct dc_observation *s);
+bool dc_source_is_upload(const struct dc_observation *s);
 
 /*
  * Gets the kind in a PVC's dataSourceRef. Returns false unless it is Import, Clone or Upload.
@@ -181,7 +183,7 @@ void dc_add_member_keys(const json_t *object, const char *ns, struct dc_keys *re
 uint64_t dc_deleted_for_ms(const struct dc_view *view, const json_t *object);
 
 /* Opens a view whose reads do not subscribe the entry to changes. The caller closes it. */
-static inline struct dc_view dc_quiet_view(const struct dc_view *view)
+static inline struct dc_view dc_open_untracked_view(const struct dc_view *view)
 {
     return dc_view_open(view->caches, view->config);
 }

@@ -48,7 +48,7 @@ static bool has_uid(const json_t *object, const char *uid)
     return object && dc_json_text_is(object, "metadata.uid", uid);
 }
 
-static int64_t annotation_number(const json_t *object, const char *key, int64_t otherwise)
+static int64_t get_numeric_annotation(const json_t *object, const char *key, int64_t otherwise)
 {
     uint64_t n;
 
@@ -74,13 +74,13 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
         .deleting_ms = e->deleting_ms,
         .finalizer = u && dc_kube_has_finalizer(u, DC_CLAIM_FINALIZER),
         .lost = dc_json_text_is(u, "status.phase", "Lost"),
-        .bind_completed = dc_json_annotation(u, DC_NOTE_BIND_COMPLETED) != NULL,
+        .bind_completed = dc_json_annotation(u, DC_ANNOTATION_BIND_COMPLETED) != NULL,
         .block = dc_json_text_is(u, "spec.volumeMode", "Block"),
         .selector = dc_claim_selects_volumes(u),
-        .announced = dc_json_annotation(u, DC_NOTE_PROVISIONER) != NULL,
-        .immediate =
-            is_requested(u, DC_NOTE_IMMEDIATE) || is_requested(u, DC_NOTE_CDI_IMMEDIATE),
-        .misnamed = dropped != DC_DROPPED_NOTHING,
+        .has_provisioner_annotation = dc_json_annotation(u, DC_ANNOTATION_PROVISIONER) != NULL,
+        .immediate = is_requested(u, DC_ANNOTATION_IMMEDIATE) ||
+                     is_requested(u, DC_ANNOTATION_CDI_IMMEDIATE),
+        .source_was_dropped = dropped != DC_DROPPED_NOTHING,
         .cross_namespace = dropped == DC_DROPPED_NAMESPACE,
         .ns = e->ns ? e->ns : "",
         .name = e->name ? e->name : "",
@@ -92,9 +92,9 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
         .class_name = dc_claim_class_name(view, u),
         .read_only = dc_is_read_only(u),
         .attributes = dc_json_text_or_empty(u, "spec.volumeAttributesClassName"),
-        .selected_node = get_annotation(u, DC_NOTE_SELECTED_NODE),
-        .retry = get_annotation(u, DC_NOTE_RETRY),
-        .accepted_volume = get_annotation(u, DC_NOTE_ACCEPT_VOLUME),
+        .selected_node = get_annotation(u, DC_ANNOTATION_SELECTED_NODE),
+        .retry = get_annotation(u, DC_ANNOTATION_RETRY),
+        .accepted_volume = get_annotation(u, DC_ANNOTATION_ACCEPT_VOLUME),
         .request_bytes = dc_json_quantity(u, "spec.resources.requests.storage"),
     };
 }
@@ -107,12 +107,12 @@ static bool needs_unique_name(struct dc_view *view, const struct dc_entry *e,
                               const struct dc_observation *s)
 {
     const struct dc_obs_class *c = &s->observed.class;
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
     if (dc_class_names_storage_after_claim(s->class))
         return true;
     if (c->per_tenant && (e->fill_id[0] || dc_view_get(view, DC_KUBE_PVC, s->source_ns,
-                                                       dc_hidden_claim_name(e->uid, name))))
+                                                       dc_temporary_pvc_name(e->uid, name))))
         return true;
     return c->storage != DC_STORAGE_PRIVATE &&
            json_array_size(dc_find_earlier_volumes(view, e->uid)) > 0;
@@ -120,7 +120,7 @@ static bool needs_unique_name(struct dc_view *view, const struct dc_entry *e,
 
 static bool wants_many_writers(const struct dc_observation *s)
 {
-    return dc_json_texts_have(dc_json_at(s->claim, "spec.accessModes"), "ReadWriteMany");
+    return dc_json_strings_contain(dc_json_at(s->claim, "spec.accessModes"), "ReadWriteMany");
 }
 
 /* The provisioner checks every mode but ReadOnlyMany, because the temporary PVC requests it. */
@@ -132,8 +132,8 @@ static void observe_access_modes(const struct dc_observation *s, struct dc_obs_c
 
     if (wants_many_writers(s))
         ret->lacks_many_writers = modes && !(modes & DC_RWX);
-    else if (!(modes & DC_ROX) && !dc_is_read_only(s->hidden) &&
-             !dc_json_annotation(s->hidden, DC_NOTE_MODE_TESTED))
+    else if (!(modes & DC_ROX) && !dc_is_read_only(s->temporary_pvc) &&
+             !dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_MODE_TESTED))
         ret->read_only = modes ? DC_READ_ONLY_REFUSED : DC_READ_ONLY_UNTESTED;
 }
 
@@ -163,13 +163,13 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
             dc_json_text_is(named, "volumeBindingMode", "WaitForFirstConsumer"),
         .expands = dc_json_bool(class, "allowVolumeExpansion"),
         .csi = class && dc_driver_is_installed(view, provisioner),
-        .fronted = dc_class_behind(named) != NULL,
+        .uses_front_class = dc_get_real_class_name(named) != NULL,
         .is_static = dc_class_is_static(class),
         .per_tenant = dc_class_is_per_tenant(class),
         .storage = dc_storage_of_class(view, class, s->observed.claim.block),
         .clone_tail = find_clone_tail(class, s->observed.claim.block),
         .read_only = DC_READ_ONLY_WORKS,
-        .marked = "",
+        .fillable_volume = "",
         .header_bytes = s->observed.claim.block ? dc_class_header_bytes(class) : 0,
         .provisioner = provisioner,
         .secret = s->secret,
@@ -177,13 +177,13 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
     };
     if (s->observed.claim.read_only || wants_many_writers(s))
         observe_access_modes(s, ret);
-    if (ret->is_static && !s->hidden)
-        ret->marked = dc_marked_volume_find(view, dc_name(class), s->claim);
-    ret->needs_unique_name = !s->hidden && needs_unique_name(view, e, s);
+    if (ret->is_static && !s->temporary_pvc)
+        ret->fillable_volume = dc_find_fillable_static_pv(view, dc_name(class), s->claim);
+    ret->needs_unique_name = !s->temporary_pvc && needs_unique_name(view, e, s);
     ret->directory_per_namespace =
         dc_class_shares_storage(class, s->shared, sizeof s->shared) &&
         !dc_class_mixes_namespaces(class);
-    (void)dc_class_names_claim(class, s->secret, sizeof s->secret);
+    (void)dc_class_has_per_pvc_secret(class, s->secret, sizeof s->secret);
     ret->listed =
         dc_fill_mode_of(view, s->observer->agents, provisioner, class) == DC_MODE_LISTED;
     const json_t *selected =
@@ -192,11 +192,12 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
 
     ret->direct = dc_choose_direct_mode((struct dc_direct_mode_facts){
         .is_listed = ret->listed,
-        .is_available = !ret->listed && dc_is_direct(s->observer, view, provisioner, class,
-                                                     s->observed.claim.selected_node),
-        .has_failed = e->by_pod,
+        .is_available =
+            !ret->listed && dc_can_use_direct_mode(s->observer, view, provisioner, class,
+                                                   s->observed.claim.selected_node),
+        .has_failed = e->needs_worker_pod,
         .node_is_allowed = !selected || dc_placement_allows(s->placement, selected),
-        .node_pulls = dc_source_node_pulls(json_object_get(s->source, "spec")),
+        .node_pulls = dc_source_is_pulled_by_node(json_object_get(s->source, "spec")),
     });
 }
 
@@ -204,70 +205,71 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
  * Returns the temporary PVC's phase. Kubernetes also reports Lost while the PVC waits for us to
  * bind its new PV, and briefly afterwards; that counts as Pending.
  */
-static enum dc_hidden_claim_phase phase_of(const json_t *p, const json_t *volume)
+static enum dc_temporary_pvc_phase get_binding_phase(const json_t *p, const json_t *volume)
 {
     bool has = volume && dc_json_text_is(volume, "spec.claimRef.uid",
                                          dc_json_text_or_empty(p, "metadata.uid"));
 
     if (dc_json_text_is(p, "status.phase", "Bound"))
-        return DC_HIDDEN_CLAIM_BOUND;
+        return DC_TEMPORARY_PVC_BOUND;
     return dc_json_text_is(p, "status.phase", "Lost") &&
-                   dc_json_annotation(p, DC_NOTE_BIND_COMPLETED) && !has &&
+                   dc_json_annotation(p, DC_ANNOTATION_BIND_COMPLETED) && !has &&
                    !dc_new_volume_is_awaited(p)
-               ? DC_HIDDEN_CLAIM_LOST
-               : DC_HIDDEN_CLAIM_PENDING;
+               ? DC_TEMPORARY_PVC_LOST
+               : DC_TEMPORARY_PVC_PENDING;
 }
 
 /* Whether the PVC is terminating and a pod still references it. */
 static bool is_used(struct dc_view *view, const char *ns, const json_t *claim)
 {
     return dc_json_is_deleting(claim) &&
-           dc_pod_of_claim(view, ns, dc_json_text_or_empty(claim, "metadata.name"), true);
+           dc_find_pod_using_claim(view, ns, dc_json_text_or_empty(claim, "metadata.name"),
+                                   true);
 }
 
-static void observe_hidden_claim(struct dc_view *view, struct dc_observation *s,
-                                 const struct dc_entry *e, struct dc_obs_hidden_claim *ret)
+static void observe_temporary_pvc(struct dc_view *view, struct dc_observation *s,
+                                  const struct dc_entry *e, struct dc_obs_temporary_pvc *ret)
 {
-    const json_t *p = s->hidden;
+    const json_t *p = s->temporary_pvc;
     const char *of = dc_json_label(p, DC_LABEL_CLAIM_UID);
 
-    *ret = (struct dc_obs_hidden_claim){
+    *ret = (struct dc_obs_temporary_pvc){
         .exists = p != NULL,
-        .ours = p && dc_is_hidden_claim(p, view->config->volumes_ns) && of &&
+        .ours = p && dc_is_temporary_pvc(p, view->config->volumes_ns) && of &&
                 strcmp(of, e->uid) == 0,
         .deleting = dc_json_is_deleting(p),
-        .finalizer = p && dc_kube_has_finalizer(p, DC_HIDDEN_CLAIM_FINALIZER),
+        .finalizer = p && dc_kube_has_finalizer(p, DC_TEMPORARY_PVC_FINALIZER),
         .deleted_for_ms = dc_deleted_for_ms(view, p),
-        .reuses_volume = dc_is_declared(p, DC_NOTE_STATIC, "reused"),
-        .replays = dc_json_bool(s->used, "clone.replays"),
-        .expands = dc_json_bool(s->used, "clone.expands"),
+        .reuses_volume = dc_annotation_equals(p, DC_ANNOTATION_STATIC, "reused"),
+        .replays_journal = dc_json_bool(s->recorded_source, "clone.replays"),
+        .expands = dc_json_bool(s->recorded_source, "clone.expands"),
         .request_bytes = dc_json_quantity(p, "spec.resources.requests.storage"),
-        .phase = phase_of(p, s->volume),
-        .awaits = dc_new_volume_is_awaited(p),
+        .phase = get_binding_phase(p, s->volume),
+        .awaits_volume_name = dc_new_volume_is_awaited(p),
         .deferred = dc_new_volume_is_deferred(p),
         .uid = dc_json_text_or_empty(p, "metadata.uid"),
         .volume_name = dc_json_text_or_empty(p, "spec.volumeName"),
-        .selected_node = get_annotation(p, DC_NOTE_SELECTED_NODE),
-        .node = get_annotation(p, DC_NOTE_NODE),
-        .generation = annotation_number(p, DC_NOTE_GENERATION, 0),
-        .sends = strcmp(get_annotation(p, DC_NOTE_SENDS), "") != 0 &&
-                 strcmp(get_annotation(p, DC_NOTE_SENDS),
-                        get_annotation(p, DC_NOTE_GENERATION)) == 0,
-        .attempt = annotation_number(p, DC_NOTE_ATTEMPT, 1),
-        .source_uid = dc_json_text_or_empty(s->used, "uid"),
-        .source_generation = dc_json_int(s->used, "generation"),
-        .retry = get_annotation(p, DC_NOTE_RETRY),
-        .populated = get_annotation(p, DC_NOTE_POPULATED),
-        .strategy = dc_strategy_of(dc_json_text_or_empty(s->used, "clone.way")),
-        .why = dc_json_text_or_empty(s->used, "clone.why"),
-        .copied = dc_json_text_or_empty(s->used, "clone.volume"),
+        .selected_node = get_annotation(p, DC_ANNOTATION_SELECTED_NODE),
+        .node = get_annotation(p, DC_ANNOTATION_NODE),
+        .generation = get_numeric_annotation(p, DC_ANNOTATION_GENERATION, 0),
+        .upload_in_progress = strcmp(get_annotation(p, DC_ANNOTATION_SENDS), "") != 0 &&
+                              strcmp(get_annotation(p, DC_ANNOTATION_SENDS),
+                                     get_annotation(p, DC_ANNOTATION_GENERATION)) == 0,
+        .attempt = get_numeric_annotation(p, DC_ANNOTATION_ATTEMPT, 1),
+        .source_uid = dc_json_text_or_empty(s->recorded_source, "uid"),
+        .source_generation = dc_json_int(s->recorded_source, "generation"),
+        .retry = get_annotation(p, DC_ANNOTATION_RETRY),
+        .populated = get_annotation(p, DC_ANNOTATION_POPULATED),
+        .strategy = dc_parse_strategy(dc_json_text_or_empty(s->recorded_source, "clone.way")),
+        .why = dc_json_text_or_empty(s->recorded_source, "clone.why"),
+        .copied = dc_json_text_or_empty(s->recorded_source, "clone.volume"),
         .origin = "",
         .failed_reason = dc_json_text_or_empty(s->failed, "reason"),
         .failed_message = dc_json_text_or_empty(s->failed, "message"),
         .failed_error = dc_json_str(s->failed, "error.message"),
         .failed_cause = dc_error_cause(json_object_get(s->failed, "error")),
-        .failed_passes = dc_json_bool(s->failed, "passes"),
-        .problem = dc_json_str(p, "spec.volumeName") ? "" : dc_latest_problem(view, p),
+        .failure_is_temporary = dc_json_bool(s->failed, "passes"),
+        .problem = dc_json_str(p, "spec.volumeName") ? "" : dc_latest_failure_message(view, p),
     };
     if (ret->ours)
         ret->route = dc_route_read(view, s);
@@ -279,18 +281,18 @@ static void observe_hidden_claim(struct dc_view *view, struct dc_observation *s,
  */
 static bool is_filled_for(const json_t *volume, const json_t *claim)
 {
-    const char *source = strchr(get_annotation(volume, DC_NOTE_POPULATED_FROM), '/');
+    const char *source = strchr(get_annotation(volume, DC_ANNOTATION_POPULATED_FROM), '/');
 
     return dc_volume_is_filled(volume) &&
            (!claim ||
             (source && dc_json_text_is(claim, "spec.dataSourceRef.name", source + 1)));
 }
 
-static bool is_of_earlier_attempt(const json_t *volume, const json_t *hidden)
+static bool is_of_earlier_attempt(const json_t *volume, const json_t *temporary_pvc)
 {
-    return dc_json_text_is(volume, "spec.claimRef.namespace", dc_namespace(hidden)) &&
-           dc_json_text_is(volume, "spec.claimRef.name", dc_name(hidden)) &&
-           !dc_json_text_is(volume, "spec.claimRef.uid", dc_uid(hidden));
+    return dc_json_text_is(volume, "spec.claimRef.namespace", dc_namespace(temporary_pvc)) &&
+           dc_json_text_is(volume, "spec.claimRef.name", dc_name(temporary_pvc)) &&
+           !dc_json_text_is(volume, "spec.claimRef.uid", dc_uid(temporary_pvc));
 }
 
 /*
@@ -301,18 +303,20 @@ static void observe_volume(struct dc_view *view, const char *ns, const struct dc
 {
     const json_t *v = s->volume;
     const char *of;
-    bool asked = v && (s->observed.hidden.populated[0] || s->attachment);
+    bool asked = v && (s->observed.temporary_pvc.populated[0] || s->attachment);
 
     *ret = (struct dc_obs_volume){
         .uid = dc_uid(v),
         .exists = v != NULL,
         .deleting = dc_json_is_deleting(v),
         .retain = dc_volume_is_retained(v),
-        .kept = dc_json_annotation(v, DC_NOTE_KEPT) != NULL,
-        .reusable = dc_static_volume_is_reusable(v) && is_of_earlier_attempt(v, s->hidden),
-        .foreign = dc_volume_is_foreign(v, s->hidden),
+        .kept = dc_json_annotation(v, DC_ANNOTATION_KEPT) != NULL,
+        .reusable =
+            dc_static_volume_is_reusable(v) && is_of_earlier_attempt(v, s->temporary_pvc),
+        .foreign = dc_volume_is_foreign(v, s->temporary_pvc),
         .returned = dc_volume_is_returned(v, ns, &of),
-        .attached = asked && dc_attached_to(view, dc_json_text_or_empty(v, "metadata.name")),
+        .attached =
+            asked && dc_find_attached_node(view, dc_json_text_or_empty(v, "metadata.name")),
         .read_only = dc_is_read_only(v),
         .populated = is_filled_for(v, s->claim),
         .block = dc_json_text_is(v, "spec.volumeMode", "Block"),
@@ -322,14 +326,14 @@ static void observe_volume(struct dc_view *view, const char *ns, const struct dc
     };
 }
 
-size_t dc_observation_needs(struct dc_view *view, const struct dc_observation *s,
-                            struct dc_need ret[DC_MAX_NEEDS])
+size_t dc_list_source_secrets(struct dc_view *view, const struct dc_observation *s,
+                              struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS])
 {
     const json_t *spec = dc_observation_source_spec(s);
     const json_t *config = dc_view_get(view, DC_KUBE_CDICONFIG, NULL, "config");
 
-    return dc_proxy_needs(dc_import_proxy(config, spec), view->config->ns, ret,
-                          dc_source_needs(spec, ret));
+    return dc_add_proxy_ca_ref(dc_import_proxy(config, spec), view->config->ns, ret,
+                               dc_list_source_credential_refs(spec, ret));
 }
 
 /*
@@ -343,34 +347,36 @@ static bool has_changed(const json_t *spec, const char *reason)
             strcmp(reason, dc_err_reason(DC_NOT_FOUND)) == 0);
 }
 
-static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+static void observe_stored_results(struct dc_view *view, struct dc_entry *e,
+                                   struct dc_observation *s)
 {
     const struct dc_fill_findings *f = &e->fill;
     struct dc_observed *o = &s->observed;
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     const json_t *spec = dc_observation_source_spec(s);
     /* kubelet mounts a worker pod's volume, so the controller needs no Secrets for it. */
-    const json_t *volume = dc_writer_is_pod(o->hidden.route.writer) ? NULL : s->volume;
+    const json_t *volume = dc_writer_is_pod(o->temporary_pvc.route.writer) ? NULL : s->volume;
 
     o->secrets = (struct dc_obs_secrets){
         .state = e->secrets.state,
         .problem = dc_text(e->secrets.problem),
         .of_volume = e->secrets.of_volume,
-        .of_login = e->secrets.of_login,
+        .of_credentials = e->secrets.of_credentials,
         .tries = e->secrets.tries,
         .at_ms = e->secrets.at_ms,
     };
     /* A PV that was provisioned after the Secrets were read may need further Secrets. */
-    if (o->secrets.state == DC_SECRETS_READY && dc_volume_needs(volume, false, needs, 0) > 0 &&
+    if (o->secrets.state == DC_SECRETS_READY &&
+        dc_add_volume_secret_refs(volume, false, needs, 0) > 0 &&
         !has_uid(volume, e->secrets.volume))
         o->secrets.state = DC_SECRETS_UNREAD;
     if (o->secrets.state == DC_SECRETS_READY &&
-        dc_credentials_are_due(&e->secrets.have, view->now_ms))
+        dc_credentials_need_renewal(&e->secrets.values, view->now_ms))
         o->secrets.state = DC_SECRETS_UNREAD;
-    size_t n = dc_observation_needs(view, s, needs);
-    n = dc_volume_needs(volume, false, needs, n);
-    n = dc_volume_needs(dc_writer_is_pod(o->hidden.route.writer) ? NULL : s->copied, true,
-                        needs, n);
+    size_t n = dc_list_source_secrets(view, s, needs);
+    n = dc_add_volume_secret_refs(volume, false, needs, n);
+    n = dc_add_volume_secret_refs(
+        dc_writer_is_pod(o->temporary_pvc.route.writer) ? NULL : s->copied, true, needs, n);
     if (!spec || (n == 0 && !dc_source_has_account(spec)))
         o->secrets.state = DC_SECRETS_READY;
     o->probe = (struct dc_obs_probe){
@@ -381,7 +387,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
          */
         .virtual_bytes = e->probe.room_bytes > 0 ? 0 : e->probe.virtual_bytes,
         .files = e->probe.files,
-        .folders = e->probe.folders,
+        .directories = e->probe.directories,
         .reason = e->probe.reason,
         .message = dc_text(e->probe.message),
         .retryable = e->probe.retryable,
@@ -390,11 +396,13 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         .node = dc_text(e->probe.node),
         .at_ms = e->probe.at_ms,
     };
-    if (dc_upload_is(s))
+    if (dc_source_is_upload(s))
         o->probe.state = DC_PROBE_OK; /* An upload cannot be probed in advance. */
-    o->idle = dc_fill_idle(f, o->hidden.uid, o->hidden.generation);
+    o->fruitless_tries =
+        dc_fill_count_fruitless_tries(f, o->temporary_pvc.uid, o->temporary_pvc.generation);
     o->fill = (struct dc_obs_fill){.digest = "", .reason = "", .message = "", .refused_by = ""};
-    if (strcmp(f->hidden_uid, o->hidden.uid) != 0 || f->generation != o->hidden.generation)
+    if (strcmp(f->temporary_pvc_uid, o->temporary_pvc.uid) != 0 ||
+        f->generation != o->temporary_pvc.generation)
         return;
     /*
      * To renew credentials, make the plan repeat StartFill, which passes them to the running
@@ -413,14 +421,14 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         .refused_by = dc_text(f->refused_by),
         .retryable = f->retryable,
         .cause = f->cause,
-        .waits = f->upload_empty,
+        .awaits_upload = f->upload_empty,
         .use = f->use,
         .rejected = f->upload_problem,
         .download_waits = f->download_waits,
         .waits_for = f->waits_for,
         .changed = has_changed(spec, f->reason),
         .restarted = strcmp(f->reason, dc_err_reason(DC_RESTARTED)) == 0,
-        .lost = f->lost,
+        .contact_failures = f->contact_failures,
         .at_ms = f->at_ms,
     };
     o->worker.unsaved = f->unsaved;
@@ -432,21 +440,21 @@ static void find_objects(struct dc_view *view, const struct dc_entry *e,
 {
     const json_t *attachments =
         dc_view_labelled(view, DC_KUBE_VOLUMEATTACHMENT, NULL, DC_LABEL_CLAIM_UID, e->uid);
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
     const char *of;
 
     s->claim = dc_view_by_uid(view, DC_KUBE_PVC, e->uid);
-    s->hidden = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
-                            dc_hidden_claim_name(e->uid, name));
+    s->temporary_pvc = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
+                                   dc_temporary_pvc_name(e->uid, name));
     if (dc_is_ours(json_array_get(attachments, 0), &of))
         s->attachment = json_array_get(attachments, 0);
-    if (dc_new_volume_is_deferred(s->hidden))
+    if (dc_new_volume_is_deferred(s->temporary_pvc))
         return;
-    s->volume =
-        dc_new_volume_is_awaited(s->hidden)
-            ? dc_new_volume_find(view, s->hidden)
-            : dc_view_get(view, DC_KUBE_PV, NULL,
-                          dc_json_str(s->hidden ? s->hidden : s->claim, "spec.volumeName"));
+    s->volume = dc_new_volume_is_awaited(s->temporary_pvc)
+                    ? dc_new_volume_find(view, s->temporary_pvc)
+                    : dc_view_get(view, DC_KUBE_PV, NULL,
+                                  dc_json_str(s->temporary_pvc ? s->temporary_pvc : s->claim,
+                                              "spec.volumeName"));
 }
 
 void dc_observe_attachment(const json_t *attachment, struct dc_obs_attachment *ret)
@@ -466,60 +474,62 @@ void dc_observe_attachment(const json_t *attachment, struct dc_obs_attachment *r
 /*
  * Takes the PVC's namespace and name from the temporary PVC, for when the PVC itself is gone.
  */
-static bool learn_from_hidden_claim(struct dc_entry *e, const json_t *hidden)
+static bool learn_from_temporary_pvc(struct dc_entry *e, const json_t *temporary_pvc)
 {
-    const char *claim = get_annotation(hidden, DC_NOTE_CLAIM);
+    const char *claim = get_annotation(temporary_pvc, DC_ANNOTATION_CLAIM);
     const char *slash = strchr(claim, '/');
 
     if (e->ns || !slash)
         return true;
     dc_autofree char *ns = strndup(claim, (size_t)(slash - claim));
-    return ns && dc_entry_learn(e, ns, slash + 1, "");
+    return ns && dc_entry_set_names(e, ns, slash + 1, "");
 }
 
-static int learn_names(struct dc_entry *e, struct dc_view *view, struct dc_observation *s,
+static int store_names(struct dc_entry *e, struct dc_view *view, struct dc_observation *s,
                        struct dc_err *err)
 {
     const char *source = dc_claim_source_name(s->claim);
     bool ok;
 
     if (s->claim)
-        ok = dc_entry_learn(e, dc_json_text_or_empty(s->claim, "metadata.namespace"),
-                            dc_json_text_or_empty(s->claim, "metadata.name"), source);
+        ok = dc_entry_set_names(e, dc_json_text_or_empty(s->claim, "metadata.namespace"),
+                                dc_json_text_or_empty(s->claim, "metadata.name"), source);
     else
-        ok = learn_from_hidden_claim(e, s->hidden);
+        ok = learn_from_temporary_pvc(e, s->temporary_pvc);
     enum dc_kube_kind kind;
     s->source_ns =
         s->claim ? dc_source_namespace(s->claim, view->config->volumes_ns) : dc_text(e->ns);
     if (ok && dc_source_kind(s->claim, &kind))
         s->source = dc_view_get(view, kind, s->source_ns, source);
     if (s->source)
-        dc_entry_rebase(e, s->source, get_annotation(s->claim, DC_NOTE_RETRY));
+        dc_entry_reset_if_source_changed(e, s->source,
+                                         get_annotation(s->claim, DC_ANNOTATION_RETRY));
     if (!ok)
         return dc_fail(err, DC_NO_MEMORY, 0, "PVC %s", e->uid);
     return 0;
 }
 
 /* Parses the JSON annotations of the temporary PVC. Malformed ones are treated as absent. */
-static void read_notes(struct dc_view *view, struct dc_observation *s)
+static void parse_json_annotations(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_err ignored = {0};
-    json_t *note = NULL;
+    json_t *annotation = NULL;
 
-    if (s->hidden && dc_hidden_claim_source(s->hidden, &note, &ignored) == 0)
-        s->used = dc_view_hold(view, note);
-    note = dc_failure_read(s->hidden);
-    if (note)
-        s->failed = dc_view_hold(view, note);
+    if (s->temporary_pvc &&
+        dc_temporary_pvc_source(s->temporary_pvc, &annotation, &ignored) == 0)
+        s->recorded_source = dc_view_hold(view, annotation);
+    annotation = dc_failure_read(s->temporary_pvc);
+    if (annotation)
+        s->failed = dc_view_hold(view, annotation);
 }
 
-static bool has_hidden_claim(struct dc_view *view, const json_t *claim)
+static bool has_temporary_pvc(struct dc_view *view, const json_t *claim)
 {
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
     return dc_view_get(
         view, DC_KUBE_PVC, view->config->volumes_ns,
-        dc_hidden_claim_name(dc_json_text_or_empty(claim, "metadata.uid"), name));
+        dc_temporary_pvc_name(dc_json_text_or_empty(claim, "metadata.uid"), name));
 }
 
 /* Orders objects by creation time, and by UID within the same second. */
@@ -546,7 +556,7 @@ static const char *find_upload_owner(struct dc_view *view, const json_t *own,
     size_t i;
 
     json_array_foreach (claims, i, claim) {
-        bool begun = has_hidden_claim(view, claim);
+        bool begun = has_temporary_pvc(view, claim);
 
         if (begun != best_begun ? begun : is_before(claim, best)) {
             best = claim;
@@ -563,7 +573,7 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
     char *refusal = s->refusal;
     size_t size = sizeof s->refusal;
     struct dc_err why = {0};
-    bool may_compete = s->source && !s->hidden && dc_upload_is(s);
+    bool may_compete = s->source && !s->temporary_pvc && dc_source_is_upload(s);
     const char *other = may_compete ? find_upload_owner(view, s->claim, e->source_name) : NULL;
 
     refusal[0] = '\0';
@@ -581,7 +591,7 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
         .uid = dc_json_text_or_empty(s->source, "metadata.uid"),
         .generation = dc_json_int(s->source, "metadata.generation"),
         .refusal = refusal,
-        .node_pulls = dc_source_node_pulls(json_object_get(s->source, "spec")),
+        .node_pulls = dc_source_is_pulled_by_node(json_object_get(s->source, "spec")),
         .secret =
             dc_json_str(dc_import_source(json_object_get(s->source, "spec")), "secretRef"),
         .lists = dc_import_has_listing(json_object_get(s->source, "spec")),
@@ -596,7 +606,7 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
         ret->backup.claim_bytes = 0; /* A large enough PV will be requested anyway. */
 }
 
-static bool names_volume(const json_t *claim, const json_t *volume)
+static bool references_volume(const json_t *claim, const json_t *volume)
 {
     return claim && dc_json_text_is(claim, "spec.volumeName",
                                     dc_json_text_or_empty(volume, "metadata.name"));
@@ -608,7 +618,8 @@ static void observe_returned(struct dc_view *view, struct dc_entry *e, struct dc
     const json_t *v = dc_volume_find_returned(view, e->uid);
 
     s->returned = v;
-    bool held = !v || names_volume(s->hidden, v) || names_volume(s->copy_source, v);
+    bool held =
+        !v || references_volume(s->temporary_pvc, v) || references_volume(s->copy_source, v);
     if (held)
         e->unheld_ms = 0;
     else if (e->unheld_ms == 0)
@@ -621,26 +632,27 @@ static void observe_bundle(struct dc_view *view, struct dc_observation *s)
 {
     const char *of_volume = dc_json_str(s->volume, "spec.csi.driver");
     const char *driver = of_volume ? of_volume : s->observed.class.provisioner;
-    const char *recorded = dc_text(dc_json_annotation(s->hidden, DC_NOTE_BUNDLE));
-    const bool has_begun =
-        (s->observed.hidden.node[0] && !dc_writer_is_pod(s->observed.hidden.route.writer)) ||
-        dc_text(dc_json_annotation(s->hidden, DC_NOTE_FROM))[0];
+    const char *recorded = dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_BUNDLE));
+    const bool has_begun = (s->observed.temporary_pvc.node[0] &&
+                            !dc_writer_is_pod(s->observed.temporary_pvc.route.writer)) ||
+                           dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_FROM))[0];
 
     s->is_retired = has_begun && dc_bundle_is_retired(view, recorded, driver);
     if (has_begun && !s->is_retired) {
         s->bundle = recorded;
         return;
     }
-    s->bundle = dc_bundle_of(view, driver);
+    s->bundle = dc_get_driver_bundle(view, driver);
     /*
      * In worker mode, agents only probe the source and wait for uploads, so any bundle will do.
      */
-    if (!s->bundle[0] && (s->hidden ? dc_writer_is_pod(s->observed.hidden.route.writer)
-                                    : !s->observed.class.direct))
-        s->bundle = dc_any_bundle(view);
+    if (!s->bundle[0] &&
+        (s->temporary_pvc ? dc_writer_is_pod(s->observed.temporary_pvc.route.writer)
+                          : !s->observed.class.direct))
+        s->bundle = dc_choose_any_bundle(view);
 }
 
-static void name_drivers(const struct dc_opt_list *list, char *ret, size_t size)
+static void format_driver_list(const struct dc_opt_list *list, char *ret, size_t size)
 {
     size_t used = 0;
 
@@ -663,13 +675,13 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
                                    .observer = observer,
                                    .placement = dc_workload_placement(view)};
     find_objects(view, e, ret);
-    if (learn_names(e, view, ret, err) != 0)
+    if (store_names(e, view, ret, err) != 0)
         return -1;
-    read_notes(view, ret);
-    name_drivers(&observer->agents->direct_drivers, ret->drivers, sizeof ret->drivers);
+    parse_json_annotations(view, ret);
+    format_driver_list(&observer->agents->direct_drivers, ret->drivers, sizeof ret->drivers);
 
-    o->any_direct = ret->drivers;
-    o->placed = ret->placement != NULL;
+    o->direct_drivers = ret->drivers;
+    o->has_node_restrictions = ret->placement != NULL;
     o->restarts = e->restarts;
     o->discarded_ms = e->discarded_ms;
     o->rejections = e->rejections;
@@ -679,16 +691,17 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_claim(view, e, ret->claim, &o->claim);
     observe_class(view, e, ret, &o->class);
     observe_source(view, e, ret);
-    observe_hidden_claim(view, ret, e, &o->hidden);
+    observe_temporary_pvc(view, ret, e, &o->temporary_pvc);
     observe_bundle(view, ret);
     o->claim.used = is_used(view, o->claim.ns, ret->claim);
-    o->hidden.used = is_used(view, view->config->volumes_ns, ret->hidden);
+    o->temporary_pvc.used = is_used(view, view->config->volumes_ns, ret->temporary_pvc);
     dc_observe_taken_spare(view, ret);
     observe_volume(view, view->config->volumes_ns, ret, &o->volume);
     dc_observe_attachment(ret->attachment, &o->attachment);
     o->attachment.needed = dc_attach_needed(view, ret->volume);
-    o->attachment.later = o->attachment.needed && !dc_writer_is_pod(o->hidden.route.writer) &&
-                          !o->hidden.sends && dc_upload_is(ret);
+    o->attachment.awaits_upload =
+        o->attachment.needed && !dc_writer_is_pod(o->temporary_pvc.route.writer) &&
+        !o->temporary_pvc.upload_in_progress && dc_source_is_upload(ret);
     o->attachment.awaits_copy =
         o->attachment.needed && !dc_volume_traits(ret->volume, ret->class).restores_at_once;
     dc_observe_cache(view, e, ret);
@@ -696,31 +709,31 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_returned(view, e, ret);
     dc_observe_worker(view, e, ret);
     dc_observe_nodes(view, e, ret);
-    dc_observe_successor(view, e, ret);
+    dc_observe_attachment_takeover(view, e, ret);
     dc_observe_spares(view, e, ret);
-    observe_findings(view, e, ret);
+    observe_stored_results(view, e, ret);
     dc_observe_writer(view, ret);
     dc_observe_slots(view, ret);
-    if (o->hidden.uid[0])
-        (void)snprintf(e->fill_id, sizeof e->fill_id, "%s", o->hidden.uid);
+    if (o->temporary_pvc.uid[0])
+        (void)snprintf(e->fill_id, sizeof e->fill_id, "%s", o->temporary_pvc.uid);
     return 0;
 }
 
 int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *after,
                       struct dc_observation *ret, struct dc_err *err)
 {
-    const struct dc_node_needs any = {.driver = "",
-                                      .placement = dc_workload_placement(view),
-                                      .bundle = dc_any_bundle(view),
-                                      .after = after};
+    const struct dc_node_requirements any = {.driver = "",
+                                             .placement = dc_workload_placement(view),
+                                             .bundle = dc_choose_any_bundle(view),
+                                             .after = after};
     const json_t *import = dc_view_by_uid(view, DC_KUBE_IMPORT, e->uid);
     struct dc_err why = {0};
 
     *ret = (struct dc_observation){
-        .observed = {.now_ms = view->now_ms, .jitter = view->jitter, .hidden.uid = ""},
+        .observed = {.now_ms = view->now_ms, .jitter = view->jitter, .temporary_pvc.uid = ""},
         .bundle = any.bundle};
-    dc_entry_rebase(e, import, "");
-    if (!dc_entry_learn(e, dc_namespace(import), dc_name(import), dc_name(import)))
+    dc_entry_reset_if_source_changed(e, import, "");
+    if (!dc_entry_set_names(e, dc_namespace(import), dc_name(import), dc_name(import)))
         return dc_fail(err, DC_NO_MEMORY, 0, "Import %s", e->uid);
     ret->source = import;
     ret->source_ns = dc_namespace(import);
@@ -730,8 +743,8 @@ int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *afte
     ret->observed.source.refusal = ret->refusal;
     ret->observed.source.single_request =
         dc_source_is_single_request(json_object_get(import, "spec"));
-    ret->observed.placed = any.placement != NULL;
+    ret->observed.has_node_restrictions = any.placement != NULL;
     ret->observed.agents.any_node = dc_choose_node(view, &any);
-    observe_findings(view, e, ret);
+    observe_stored_results(view, e, ret);
     return 0;
 }

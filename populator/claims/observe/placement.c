@@ -15,12 +15,12 @@
 
 #define ZONE_LABEL "topology.kubernetes.io/zone"
 /* KubeVirt sets this label to the VM's UID on its DataVolumes, and their PVCs inherit it. */
-#define MACHINE_LABEL "kubevirt.io/created-by"
+#define VM_LABEL "kubevirt.io/created-by"
 
 /* If more PVCs than this have matching names, they are unlikely to belong to one pod. */
 #define POD_CLAIMS_MAX 16u
 /* How long a PVC waits for the scheduler, or for the agent on a preferred node. */
-#define PATIENCE_MS 20000u
+#define NODE_WAIT_MS 20000u
 
 /*
  * Fills of the same source on one node share a download. So at most DOWNLOADS_MAX nodes read a
@@ -38,7 +38,7 @@ enum volume_group { OF_POD, OF_SET, OF_NAMESPACE, OF_CLUSTER };
  * word before the ordinal certainly belongs to the set. Returns that word and its length, or
  * NULL if the name has another form.
  */
-static const char *find_set(const char *name, size_t *ret_len)
+static const char *find_statefulset_suffix(const char *name, size_t *ret_len)
 {
     const char *dash = strrchr(name, '-'), *word = dash;
 
@@ -55,21 +55,21 @@ static const char *find_set(const char *name, size_t *ret_len)
 static struct dc_tally_groups get_volume_groups(const json_t *claim)
 {
     const char *ns = dc_json_text_or_empty(claim, "metadata.namespace");
-    const char *machine = dc_json_label(claim, MACHINE_LABEL);
-    const char *placement = dc_json_annotation(claim, DC_NOTE_PLACEMENT);
+    const char *vm = dc_json_label(claim, VM_LABEL);
+    const char *placement = dc_json_annotation(claim, DC_ANNOTATION_PLACEMENT);
     struct dc_tally_groups groups = {
         .id = {[OF_NAMESPACE] = dc_tally_group("namespace", ns, ""),
                [OF_CLUSTER] = dc_tally_group("cluster", "", "")}};
     size_t len = 0;
-    const char *word = find_set(dc_name(claim), &len);
+    const char *word = find_statefulset_suffix(dc_name(claim), &len);
     char set[256];
 
     if (placement) {
         (void)snprintf(set, sizeof set, "%.*s", (int)strcspn(placement, "/"), placement);
         groups.id[OF_POD] = dc_tally_group("replica", ns, placement);
         groups.id[OF_SET] = dc_tally_group("workload", ns, set);
-    } else if (machine) {
-        groups.id[OF_POD] = dc_tally_group("machine", ns, machine);
+    } else if (vm) {
+        groups.id[OF_POD] = dc_tally_group("machine", ns, vm);
     } else if (word) {
         (void)snprintf(set, sizeof set, "%.*s", (int)len, word);
         groups.id[OF_POD] = dc_tally_group("pod", ns, word);
@@ -100,20 +100,21 @@ static void count_bound(struct dc_observer *observer, struct dc_view *view, cons
     size_t len;
 
     if (!name || dc_tally_node(&observer->volumes, uid)[0] ||
-        !(dc_is_our_claim(claim) || find_set(dc_name(claim), &len)))
+        !(dc_is_our_claim(claim) || find_statefulset_suffix(dc_name(claim), &len)))
         return;
-    count_volume(observer, claim,
-                 dc_clone_node(view, dc_view_get(view, DC_KUBE_PV, NULL, name), false));
+    count_volume(
+        observer, claim,
+        dc_find_node_of_volume(view, dc_view_get(view, DC_KUBE_PV, NULL, name), false));
 }
 
-static void count_hidden(struct dc_observer *observer, struct dc_view *view,
-                         const json_t *hidden, const char *of)
+static void count_temporary_pvc(struct dc_observer *observer, struct dc_view *view,
+                                const json_t *temporary_pvc, const char *of)
 {
-    const char *node = dc_json_annotation(hidden, DC_NOTE_SELECTED_NODE);
-    const char *spare = dc_json_annotation(hidden, DC_NOTE_SPARE_VOLUME);
+    const char *node = dc_json_annotation(temporary_pvc, DC_ANNOTATION_SELECTED_NODE);
+    const char *spare = dc_json_annotation(temporary_pvc, DC_ANNOTATION_SPARE_VOLUME);
 
     if (spare && !dc_tally_node(&observer->volumes, of)[0])
-        node = dc_clone_node(view, dc_view_get(view, DC_KUBE_PV, NULL, spare), false);
+        node = dc_find_node_of_volume(view, dc_view_get(view, DC_KUBE_PV, NULL, spare), false);
     if (node)
         count_volume(observer, dc_view_by_uid(view, DC_KUBE_PVC, of), node);
 }
@@ -124,7 +125,7 @@ static void count_hidden(struct dc_observer *observer, struct dc_view *view,
  */
 static const char *find_selected_node(struct dc_view *view, const json_t *claim)
 {
-    const char *node = dc_json_annotation(claim, DC_NOTE_SELECTED_NODE);
+    const char *node = dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE);
 
     if (!node || !dc_is_our_claim(claim))
         return node;
@@ -133,8 +134,8 @@ static const char *find_selected_node(struct dc_view *view, const json_t *claim)
     return dc_json_text_is(class, "volumeBindingMode", "Immediate") ? NULL : node;
 }
 
-void dc_placements_note(struct dc_observer *observer, struct dc_view *view, const json_t *claim,
-                        bool gone)
+void dc_placements_update(struct dc_observer *observer, struct dc_view *view,
+                          const json_t *claim, bool gone)
 {
     const char *selected = find_selected_node(view, claim);
     const char *of = dc_json_label(claim, DC_LABEL_CLAIM_UID);
@@ -142,7 +143,7 @@ void dc_placements_note(struct dc_observer *observer, struct dc_view *view, cons
     if (dc_json_text_is(claim, "metadata.namespace", view->config->volumes_ns) &&
         dc_cache_role_of(claim, view->config->volumes_ns) == DC_CACHE_USER) {
         if (of && !gone && !dc_json_is_deleting(claim))
-            count_hidden(observer, view, claim, of);
+            count_temporary_pvc(observer, view, claim, of);
     } else if (gone || dc_json_is_deleting(claim)) {
         dc_tally_remove(&observer->volumes, dc_json_text_or_empty(claim, "metadata.uid"));
     } else if (selected) {
@@ -160,14 +161,14 @@ struct loading {
 static void load_claim(void *arg, const json_t *claim)
 {
     const struct loading *l = arg;
-    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(l->view);
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_open_untracked_view(l->view);
 
-    dc_placements_note(l->observer, &quiet, claim, false);
+    dc_placements_update(l->observer, &quiet, claim, false);
 }
 
 void dc_placements_load(struct dc_observer *observer, struct dc_view *view)
 {
-    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_open_untracked_view(view);
 
     dc_view_each(&quiet, DC_KUBE_PVC, load_claim, &(struct loading){observer, view});
 }
@@ -235,20 +236,21 @@ static bool reaches_source(const struct dc_observation *s, const json_t *node)
  * Whether a Clone must stay near its source, because the source cannot be copied to another
  * node.
  */
-static bool must_stay(struct dc_view *view, const struct dc_observed *o,
-                      const json_t *placement)
+static bool must_stay_near_source(struct dc_view *view, const struct dc_observed *o,
+                                  const json_t *placement)
 {
     const struct dc_obs_origin *s = &o->origin;
     struct dc_agent_pod pod;
 
     if (!s->node[0])
         return false;
-    if (s->pinned == DC_STRATEGY_CSI || (s->snapshot && !o->copy_source.class[0]))
+    if (s->requested_strategy == DC_STRATEGY_CSI || (s->snapshot && !o->copy_source.class[0]))
         return true;
     if (o->class.direct && s->direct && !s->attaches)
-        return !dc_agent_pod_on(view, dc_bundle_of(view, s->driver), s->node, &pod);
-    return !o->worker.possible ||
-           dc_node_standing(dc_view_get(view, DC_KUBE_NODE, NULL, s->node), placement) !=
+        return !dc_find_agent_on_node(view, dc_get_driver_bundle(view, s->driver), s->node,
+                                      &pod);
+    return !o->worker.has_template ||
+           dc_node_availability(dc_view_get(view, DC_KUBE_NODE, NULL, s->node), placement) !=
                DC_NODE_USABLE;
 }
 
@@ -271,15 +273,15 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
     unsigned rejections = get_number(c->rejected, name);
     unsigned of_pod = dc_tally_count(tally, c->groups.id[OF_POD], name);
     bool joins = of_pod > 0 && of_pod < c->pod_max && rejections == 0;
-    bool is_near =
-        c->near && rejections == 0 && !dc_node_down(node) && dc_volume_fits_node(c->near, node);
+    bool is_near = c->near && rejections == 0 && !dc_node_is_down(node) &&
+                   dc_volume_fits_node(c->near, node);
     bool away = !reaches_source(c->s, node);
 
     return (struct dc_node_rank){{
         c->stays && away,
         !is_near, /* Outranks taints, since the workload has run on that node. */
         !joins,   /* All volumes of a pod must be reachable from one node. */
-        dc_node_standing(node, c->s->placement),
+        dc_node_availability(node, c->s->placement),
         rejections + dc_entry_has_failed_on(c->s->entry, name),
         dc_tally_count(tally, c->groups.id[OF_SET], name),
         get_number(c->set_in_zone, get_zone(node)),
@@ -298,7 +300,7 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
  */
 static const json_t *find_near_volume(struct dc_view *view, const struct dc_observation *s)
 {
-    const char *name = dc_json_annotation(s->claim, DC_NOTE_NEAR_CLAIM);
+    const char *name = dc_json_annotation(s->claim, DC_ANNOTATION_NEAR_CLAIM);
     const json_t *claim =
         name ? dc_view_get(view, DC_KUBE_PVC, s->observed.claim.ns, name) : NULL;
     const char *bound = dc_json_str(claim, "spec.volumeName");
@@ -308,24 +310,26 @@ static const json_t *find_near_volume(struct dc_view *view, const struct dc_obse
 }
 
 static const char *choose_for_volume(struct dc_view *view, const struct dc_entry *e,
-                                     struct dc_node_needs needs, const struct dc_observation *s)
+                                     struct dc_node_requirements needs,
+                                     const struct dc_observation *s)
 {
     struct dc_node_tally *tally = &s->observer->volumes;
     const json_t *near = find_near_volume(view, s);
-    bool is_declared = dc_json_annotation(s->claim, DC_NOTE_PLACEMENT) ||
-                       dc_json_label(s->claim, MACHINE_LABEL);
+    bool is_declared = dc_json_annotation(s->claim, DC_ANNOTATION_PLACEMENT) ||
+                       dc_json_label(s->claim, VM_LABEL);
     /*
      * A PVC that waits for a local copy ignores spares. They appear fastest next to the primary
      * cached volume, so all PVCs would end up there.
      */
-    struct volume_choice choice = {.near = near,
-                                   .spares = e->cache.stays ? NULL : s->cache.spares,
-                                   .pod_max = is_declared ? UINT_MAX : POD_CLAIMS_MAX,
-                                   .s = s,
-                                   .rejected = e->rejected,
-                                   .groups = get_volume_groups(s->claim),
-                                   .stays = must_stay(view, &s->observed, s->placement),
-                                   .needs_agent = !needs.agentless};
+    struct volume_choice choice = {
+        .near = near,
+        .spares = e->cache.awaits_local_copy ? NULL : s->cache.spares,
+        .pod_max = is_declared ? UINT_MAX : POD_CLAIMS_MAX,
+        .s = s,
+        .rejected = e->rejected,
+        .groups = get_volume_groups(s->claim),
+        .stays = must_stay_near_source(view, &s->observed, s->placement),
+        .needs_agent = !needs.agentless};
 
     (void)snprintf(choice.kept, sizeof choice.kept, "%s", dc_tally_node(tally, e->uid));
     dc_tally_remove(tally, e->uid);
@@ -344,16 +348,16 @@ static const char *choose_for_volume(struct dc_view *view, const struct dc_entry
 }
 
 void dc_place_volume(struct dc_view *view, struct dc_entry *e,
-                     const struct dc_node_needs *needs, struct dc_observation *s)
+                     const struct dc_node_requirements *needs, struct dc_observation *s)
 {
     struct dc_observed *o = &s->observed;
-    struct dc_node_needs wider = *needs;
+    struct dc_node_requirements wider = *needs;
     struct dc_agent_pod pod;
 
     if (e->placing_ms == 0)
         e->placing_ms = o->now_ms;
-    uint64_t left_ms = PATIENCE_MS - DC_MIN(o->now_ms - e->placing_ms, (uint64_t)PATIENCE_MS);
-    wider.unready = left_ms > 0;
+    uint64_t left_ms = NODE_WAIT_MS - DC_MIN(o->now_ms - e->placing_ms, (uint64_t)NODE_WAIT_MS);
+    wider.allow_unready_agent = left_ms > 0;
     const char *name = choose_for_volume(view, e, wider, s);
     const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, name);
 
@@ -361,20 +365,20 @@ void dc_place_volume(struct dc_view *view, struct dc_entry *e,
     if (!node)
         return;
     const json_t *near = find_near_volume(view, s);
-    o->agents.new_unusable = dc_node_standing(node, s->placement) != DC_NODE_USABLE &&
+    o->agents.new_unusable = dc_node_availability(node, s->placement) != DC_NODE_USABLE &&
                              !(near && dc_volume_fits_node(near, node));
     o->agents.new_elsewhere = !reaches_source(s, node);
     if (o->origin.node[0] && !o->agents.new_elsewhere)
         o->origin.node = name;
     o->agents.new_scheduled =
-        left_ms > 0 && dc_pod_awaits_node(view, o->claim.ns, o->claim.name);
+        left_ms > 0 && dc_find_unscheduled_pod(view, o->claim.ns, o->claim.name);
     if (o->agents.new_scheduled ||
-        (!needs->agentless && !dc_agent_pod_on(view, s->bundle, name, &pod)))
+        (!needs->agentless && !dc_find_agent_on_node(view, s->bundle, name, &pod)))
         o->agents.new_wait_ms = left_ms;
 }
 
 const char *dc_place_cached(struct dc_view *view, const struct dc_entry *e,
-                            const struct dc_node_needs *needs, struct dc_observation *s)
+                            const struct dc_node_requirements *needs, struct dc_observation *s)
 {
     s->observed.origin.node = "";
     return choose_for_volume(view, e, *needs, s);
@@ -399,7 +403,7 @@ static struct dc_tally_groups get_fill_groups(const struct dc_observation *s)
     const char *kind;
     json_t *source;
 
-    json_object_foreach (json_object_get(s->used, "spec"), kind, source)
+    json_object_foreach (json_object_get(s->recorded_source, "spec"), kind, source)
         if (dc_json_str(source, "url"))
             groups.id[OF_SOURCE] = dc_tally_group(kind, "", dc_json_str(source, "url"));
     return groups;
@@ -412,7 +416,7 @@ static struct dc_node_rank rank_for_fill(const void *arg, const json_t *node, bo
     unsigned same = dc_tally_count(c->tally, c->groups.id[OF_SOURCE], name);
 
     return (struct dc_node_rank){{
-        dc_node_standing(node, c->placement),
+        dc_node_availability(node, c->placement),
         !has_agent,
         dc_entry_has_failed_on(c->entry, name),
         strcmp(name, c->kept) != 0,
@@ -421,7 +425,7 @@ static struct dc_node_rank rank_for_fill(const void *arg, const json_t *node, bo
     }};
 }
 
-const char *dc_place_fill(struct dc_view *view, const struct dc_node_needs *needs,
+const char *dc_place_fill(struct dc_view *view, const struct dc_node_requirements *needs,
                           const struct dc_observation *s)
 {
     struct dc_observer *all = s->observer;
@@ -430,7 +434,7 @@ const char *dc_place_fill(struct dc_view *view, const struct dc_node_needs *need
                                  .tally = &all->fills,
                                  .placement = s->placement,
                                  .groups = get_fill_groups(s)};
-    struct dc_node_needs ranked = *needs;
+    struct dc_node_requirements ranked = *needs;
 
     (void)snprintf(choice.kept, sizeof choice.kept, "%s", dc_tally_node(&all->fills, uid));
     const json_t *nodes = dc_view_all(view, DC_KUBE_NODE);
@@ -449,14 +453,14 @@ const char *dc_place_fill(struct dc_view *view, const struct dc_node_needs *need
     return node;
 }
 
-void dc_placements_note_fill(const struct dc_observation *s)
+void dc_placements_update_fill(const struct dc_observation *s)
 {
-    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
+    const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
     struct dc_node_tally *tally = &s->observer->fills;
     const char *uid = s->observed.claim.uid;
 
-    if (!s->hidden || !s->volume || dc_writer_is_pod(p->route.writer) || p->populated[0] ||
-        p->failed_reason[0]) {
+    if (!s->temporary_pvc || !s->volume || dc_writer_is_pod(p->route.writer) ||
+        p->populated[0] || p->failed_reason[0]) {
         dc_tally_remove(tally, uid);
     } else if (p->node[0] && strcmp(dc_tally_node(tally, uid), p->node) != 0) {
         const struct dc_tally_groups groups = get_fill_groups(s);

@@ -22,16 +22,16 @@ bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
 {
     json_t *annotations = dc_json_at(requester, "metadata.annotations");
 
-    (void)json_object_del(annotations, DC_NOTE_PROVISIONER);
-    (void)json_object_del(annotations, DC_NOTE_BETA_PROVISIONER);
+    (void)json_object_del(annotations, DC_ANNOTATION_PROVISIONER);
+    (void)json_object_del(annotations, DC_ANNOTATION_BETA_PROVISIONER);
     if (request->has_unique_name &&
         !dc_json_put(annotations, ANNOTATION_UNIQUE_NAME, json_string("true")))
         return false;
     if (request->origin && !dc_json_put(dc_json_at(requester, "spec.dataSource"), "name",
                                         json_string(dc_name(request->origin))))
         return false;
-    return dc_new_volume_mark(annotations, NULL) &&
-           dc_json_put(annotations, DC_NOTE_MADE_IN, json_string(request->ns));
+    return dc_annotate_for_new_volume(annotations, NULL) &&
+           dc_json_put(annotations, DC_ANNOTATION_MADE_IN, json_string(request->ns));
 }
 
 /*
@@ -49,7 +49,7 @@ bool dc_is_proxy_claim(const json_t *claim)
 {
     const char *name = dc_name(claim);
 
-    if (!is_prefix_and_uid(name, DC_HIDDEN_CLAIM_NAME_PREFIX) &&
+    if (!is_prefix_and_uid(name, DC_TEMPORARY_PVC_NAME_PREFIX) &&
         !is_prefix_and_uid(name, DC_COPY_SOURCE_NAME_PREFIX))
         return false;
     /* Our finalizer has to be removed even if somebody has removed the label. */
@@ -61,14 +61,14 @@ static const char *get_proxy_name(struct dc_view *view, const json_t *requester)
 {
     if (!dc_json_annotation(requester, ANNOTATION_UNIQUE_NAME))
         return dc_name(requester);
-    return dc_text(json_string_value(
-        dc_view_hold(view, json_sprintf(DC_HIDDEN_CLAIM_NAME_PREFIX "%s", dc_uid(requester)))));
+    return dc_text(json_string_value(dc_view_hold(
+        view, json_sprintf(DC_TEMPORARY_PVC_NAME_PREFIX "%s", dc_uid(requester)))));
 }
 
 static bool awaits_proxy(struct dc_view *view, const json_t *claim)
 {
-    return dc_json_annotation(claim, DC_NOTE_MADE_IN) && dc_new_volume_is_awaited(claim) &&
-           !dc_new_volume_find(view, claim);
+    return dc_json_annotation(claim, DC_ANNOTATION_MADE_IN) &&
+           dc_new_volume_is_awaited(claim) && !dc_new_volume_find(view, claim);
 }
 
 static bool may_share_storage(struct dc_view *view, const json_t *class)
@@ -81,13 +81,14 @@ static void inspect_volume(const json_t *proxy, const json_t *volume, struct dc_
 {
     if (!volume)
         f->volume = DC_PROXY_VOLUME_NONE;
-    else if (dc_volume_is_foreign(volume, proxy) || dc_json_annotation(proxy, DC_NOTE_STATIC))
+    else if (dc_volume_is_foreign(volume, proxy) ||
+             dc_json_annotation(proxy, DC_ANNOTATION_STATIC))
         f->volume = DC_PROXY_VOLUME_FOREIGN;
     else if (dc_json_text_is(volume, "status.phase", "Released"))
         f->volume = DC_PROXY_VOLUME_RELEASED;
     else
         f->volume = DC_PROXY_VOLUME_NEW;
-    f->volume_is_kept = dc_json_annotation(volume, DC_NOTE_KEPT) != NULL;
+    f->volume_is_kept = dc_json_annotation(volume, DC_ANNOTATION_KEPT) != NULL;
 }
 
 struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
@@ -95,20 +96,21 @@ struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
                                              const json_t *proxy)
 {
     const json_t *requester =
-        dc_view_by_uid(view, DC_KUBE_PVC, dc_json_annotation(proxy, DC_NOTE_FOR));
+        dc_view_by_uid(view, DC_KUBE_PVC, dc_json_annotation(proxy, DC_ANNOTATION_FOR));
     const json_t *volume = dc_new_volume_find(view, proxy);
 
     if (!dc_json_text_is(requester, "metadata.namespace", view->config->volumes_ns))
         requester = NULL;
     struct dc_proxy_facts f = {
         .requester = DC_REQUESTER_GONE,
-        .in_expected_place = dc_is_declared(requester, DC_NOTE_MADE_IN, dc_namespace(proxy)) &&
-                             strcmp(get_proxy_name(view, requester), dc_name(proxy)) == 0,
+        .in_expected_place =
+            dc_annotation_equals(requester, DC_ANNOTATION_MADE_IN, dc_namespace(proxy)) &&
+            strcmp(get_proxy_name(view, requester), dc_name(proxy)) == 0,
         .has_expected_spec =
             json_equal(json_object_get(proxy, "spec"), json_object_get(requester, "spec")) &&
-            !dc_json_annotation(proxy, DC_NOTE_BETA_CLASS),
+            !dc_json_annotation(proxy, DC_ANNOTATION_BETA_CLASS),
         .is_unbindable = dc_new_volume_is_awaited(proxy),
-        .may_share_storage = dc_is_declared(proxy, DC_NOTE_PRIVATE, "false") ||
+        .may_share_storage = dc_annotation_equals(proxy, DC_ANNOTATION_PRIVATE, "false") ||
                              may_share_storage(view, dc_class_of(view, proxy)),
         .provisioning_has_failed =
             json_object_get(observer->proxy_errors, dc_uid(proxy)) != NULL,
@@ -129,7 +131,7 @@ struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
  */
 static const json_t *get_requester(const struct dc_observation *s)
 {
-    return s->observed.hidden.ours ? s->hidden : s->copy_source;
+    return s->observed.temporary_pvc.ours ? s->temporary_pvc : s->copy_source;
 }
 
 void dc_observe_proxy(struct dc_view *view, struct dc_observation *s)
@@ -139,25 +141,25 @@ void dc_observe_proxy(struct dc_view *view, struct dc_observation *s)
 
     if (!awaits_proxy(view, requester))
         return;
-    t->ns = dc_json_annotation(requester, DC_NOTE_MADE_IN);
+    t->ns = dc_json_annotation(requester, DC_ANNOTATION_MADE_IN);
     t->name = get_proxy_name(view, requester);
     t->problem = "";
     const json_t *proxy = dc_view_get(view, DC_KUBE_PVC, t->ns, t->name);
-    if (!dc_is_declared(proxy, DC_NOTE_FOR, dc_uid(requester))) {
+    if (!dc_annotation_equals(proxy, DC_ANNOTATION_FOR, dc_uid(requester))) {
         t->state =
             proxy || dc_json_is_deleting(requester) ? DC_PROXY_NAME_TAKEN : DC_PROXY_MISSING;
         return;
     }
     const json_t *error = json_object_get(s->observer->proxy_errors, dc_uid(proxy));
 
-    dc_view_follow(view, dc_uid(proxy));
+    dc_view_subscribe(view, dc_uid(proxy));
     t->state = DC_PROXY_PENDING;
     t->problem = dc_json_text_or_empty(error, "message");
     t->failures = (unsigned)dc_json_int(error, "count");
     /* A provisioner rejects a node by removing the annotation. */
-    if (requester == s->hidden)
-        s->observed.hidden.selected_node =
-            dc_text(dc_json_annotation(proxy, DC_NOTE_SELECTED_NODE));
+    if (requester == s->temporary_pvc)
+        s->observed.temporary_pvc.selected_node =
+            dc_text(dc_json_annotation(proxy, DC_ANNOTATION_SELECTED_NODE));
 }
 
 void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
@@ -172,12 +174,13 @@ void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
     }
     json_t *labels = json_pack("{ss ss ss}", LABEL_OWNER, s->observed.claim.uid,
                                DC_LABEL_TEMPORARY, "true", DC_LABEL_NO_BACKUP, "true");
-    json_t *annotations =
-        json_pack("{ss ss* ss*}", DC_NOTE_FOR, dc_uid(requester), DC_NOTE_SELECTED_NODE,
-                  dc_json_annotation(requester, DC_NOTE_SELECTED_NODE), DC_NOTE_PRIVATE,
-                  may_share_storage(view, class) ? "false" : NULL);
+    json_t *annotations = json_pack(
+        "{ss ss* ss*}", DC_ANNOTATION_FOR, dc_uid(requester), DC_ANNOTATION_SELECTED_NODE,
+        dc_json_annotation(requester, DC_ANNOTATION_SELECTED_NODE), DC_ANNOTATION_PRIVATE,
+        may_share_storage(view, class) ? "false" : NULL);
 
-    out->incomplete |= !dc_new_volume_mark(annotations, dc_json_str(class, "provisioner"));
+    out->incomplete |=
+        !dc_annotate_for_new_volume(annotations, dc_json_str(class, "provisioner"));
     json_t *body = json_pack("{s{so so s[s]} so}", "metadata", "labels", labels, "annotations",
                              annotations, "finalizers", DC_CLAIM_FINALIZER, "spec",
                              json_deep_copy(json_object_get(requester, "spec")));

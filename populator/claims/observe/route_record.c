@@ -31,18 +31,18 @@ static const char *const storages[] = {[DC_STORAGE_UNKNOWN] = "unknown",
 
 bool dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node)
 {
-    if (!dc_json_put(annotations, DC_NOTE_ROUTE,
+    if (!dc_json_put(annotations, DC_ANNOTATION_ROUTE,
                      json_sprintf("%s/%s/%s", supplies[route.supply], writers[route.writer],
                                   storages[route.storage])))
         return false;
     if (!dc_writer_is_pod(route.writer))
         return true;
     if (dc_text(waiting_node)[0] &&
-        !dc_json_put(annotations, DC_NOTE_FROM, json_string(waiting_node)))
+        !dc_json_put(annotations, DC_ANNOTATION_FROM, json_string(waiting_node)))
         return false;
     /* The scheduler chooses a pod's node, so its first generation can be recorded at once. */
-    return dc_json_put(annotations, DC_NOTE_MODE, json_string(writers[route.writer])) &&
-           dc_json_put(annotations, DC_NOTE_GENERATION, json_string("1"));
+    return dc_json_put(annotations, DC_ANNOTATION_MODE, json_string(writers[route.writer])) &&
+           dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("1"));
 }
 
 /* Advances *text past its next word, and sets *ret to that word's index in names. */
@@ -86,27 +86,29 @@ enum dc_storage dc_storage_of_class(struct dc_view *view, const json_t *class, b
 
 /* --- Temporary PVCs of releases that recorded no route --- */
 
-static enum dc_supply derive_supply(const json_t *hidden)
+static enum dc_supply derive_supply(const json_t *temporary_pvc)
 {
-    if (dc_json_annotation(hidden, DC_NOTE_SPARE_VOLUME))
+    if (dc_json_annotation(temporary_pvc, DC_ANNOTATION_SPARE_VOLUME))
         return DC_SUPPLY_SPARE;
-    if (dc_json_annotation(hidden, DC_NOTE_STATIC))
+    if (dc_json_annotation(temporary_pvc, DC_ANNOTATION_STATIC))
         return DC_SUPPLY_STATIC;
-    if (dc_json_annotation(hidden, DC_NOTE_MADE_IN))
+    if (dc_json_annotation(temporary_pvc, DC_ANNOTATION_MADE_IN))
         return DC_SUPPLY_PROXY;
-    return dc_new_volume_is_deferred(hidden) ? DC_SUPPLY_DEFERRED : DC_SUPPLY_PROVISIONED;
+    return dc_new_volume_is_deferred(temporary_pvc) ? DC_SUPPLY_DEFERRED
+                                                    : DC_SUPPLY_PROVISIONED;
 }
 
 static enum dc_writer derive_writer(const struct dc_observation *s)
 {
-    if (dc_json_annotation(s->hidden, DC_NOTE_SPARE_VOLUME))
+    if (dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_SPARE_VOLUME))
         return DC_WRITER_NONE;
-    if (dc_json_text_is(s->used, "clone.way", "csi"))
+    if (dc_json_text_is(s->recorded_source, "clone.way", "csi"))
         return DC_WRITER_DRIVER;
-    if (dc_is_declared(s->hidden, DC_NOTE_MODE, "workers"))
+    if (dc_annotation_equals(s->temporary_pvc, DC_ANNOTATION_MODE, "workers"))
         return DC_WRITER_TWO_WORKERS;
-    return dc_is_declared(s->hidden, DC_NOTE_MODE, "worker") ? DC_WRITER_WORKER
-                                                             : DC_WRITER_AGENT;
+    return dc_annotation_equals(s->temporary_pvc, DC_ANNOTATION_MODE, "worker")
+               ? DC_WRITER_WORKER
+               : DC_WRITER_AGENT;
 }
 
 static enum dc_storage derive_storage(const struct dc_observation *s, const json_t *class)
@@ -120,17 +122,18 @@ static enum dc_storage derive_storage(const struct dc_observation *s, const json
      * Without the StorageClass, assume that a PV from a proxy PVC is its namespace's shared
      * directory.
      */
-    return !class && dc_json_annotation(s->hidden, DC_NOTE_MADE_IN) ? DC_STORAGE_SHARED
-                                                                    : DC_STORAGE_UNKNOWN;
+    return !class && dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_MADE_IN)
+               ? DC_STORAGE_SHARED
+               : DC_STORAGE_UNKNOWN;
 }
 
 struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation *s)
 {
-    const json_t *class = dc_class_of(view, s->hidden);
+    const json_t *class = dc_class_of(view, s->temporary_pvc);
     struct dc_route route;
 
-    if (!parse_route(dc_json_annotation(s->hidden, DC_NOTE_ROUTE), &route))
-        route = (struct dc_route){derive_supply(s->hidden), derive_writer(s),
+    if (!parse_route(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_ROUTE), &route))
+        route = (struct dc_route){derive_supply(s->temporary_pvc), derive_writer(s),
                                   derive_storage(s, class)};
     /*
      * The StorageClass may have been replaced since the route was recorded. Apply only changes
@@ -139,7 +142,7 @@ struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation 
     if (dc_storage_of_class(view, class, false) == DC_STORAGE_SHARED)
         route.storage = DC_STORAGE_SHARED;
     if (route.storage == DC_STORAGE_PRIVATE &&
-        dc_is_declared(s->volume, DC_NOTE_PRIVATE, "false"))
+        dc_annotation_equals(s->volume, DC_ANNOTATION_PRIVATE, "false"))
         route.storage = DC_STORAGE_UNKNOWN;
     return route;
 }

@@ -7,7 +7,7 @@
 #pragma once
 #include "observe/observation.h"
 
-#define DC_NOTE_ROUTE DC_PREFIX "route"
+#define DC_ANNOTATION_ROUTE DC_PREFIX "route"
 
 /*
  * Records the route in the annotations of a new temporary PVC. `waiting_node` is where an agent
@@ -16,7 +16,7 @@
 bool dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node);
 
 /*
- * Reads the route of s->hidden. For a PVC of an older release, it is derived from other
+ * Reads the route of s->temporary_pvc. For a PVC of an older release, it is derived from other
  * annotations.
  */
 struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation *s);

@@ -36,13 +36,13 @@ static const char *get_parameter(const json_t *class, const char *prefix, const 
     return text ? text : "";
 }
 
-bool dc_class_names_snapshot(const json_t *class)
+bool dc_class_has_secret_template(const json_t *class)
 {
     return strstr(get_parameter(class, SNAPSHOTTER, "name"), "${") ||
            strstr(get_parameter(class, SNAPSHOTTER, "namespace"), "${");
 }
 
-bool dc_class_snapshotter(const json_t *class, const char **ret_name, const char **ret_ns)
+bool dc_get_snapshotter_secret(const json_t *class, const char **ret_name, const char **ret_ns)
 {
     *ret_name = get_parameter(class, SNAPSHOTTER, "name");
     *ret_ns = get_parameter(class, SNAPSHOTTER, "namespace");
@@ -85,7 +85,7 @@ bool dc_is_cache_snapshot(const char *name)
     return strncmp(name, CACHE_PREFIX, strlen(CACHE_PREFIX)) == 0;
 }
 
-bool dc_shared_snapshot_is_named(const char *name, const char *origin)
+bool dc_snapshot_name_matches_source(const char *name, const char *origin)
 {
     const char *end = strrchr(name, '-');
 
@@ -127,13 +127,13 @@ static json_t *make_metadata(const struct dc_shared_snapshot_spec *spec, const c
     const char *origin = dc_json_text_or_empty(spec->origin, "metadata.uid");
     const char *secret, *secret_ns;
 
-    if (ns || spec->snapshot || !dc_class_snapshotter(spec->class, &secret, &secret_ns))
+    if (ns || spec->snapshot || !dc_get_snapshotter_secret(spec->class, &secret, &secret_ns))
         secret = secret_ns = NULL;
     return json_pack("{ss ss* s{ss ss ss*} s{ss ss ss* ss*}}", "name", name, "namespace", ns,
                      "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
                      MANAGED_BY, ns || !spec->node[0] ? NULL : spec->node, "annotations",
-                     DC_NOTE_FOR, spec->members, DC_NOTE_ORIGIN, origin, SECRET_NAME, secret,
-                     SECRET_NAMESPACE, secret_ns);
+                     DC_ANNOTATION_FOR, spec->members, DC_ANNOTATION_ORIGIN, origin,
+                     SECRET_NAME, secret, SECRET_NAMESPACE, secret_ns);
 }
 
 int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t **ret,
@@ -166,7 +166,8 @@ int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t *
     return 0;
 }
 
-static json_t *content_of_snapshot(const struct dc_shared_snapshot_spec *spec, json_t *ref)
+static json_t *make_content_for_snapshot(const struct dc_shared_snapshot_spec *spec,
+                                         json_t *ref)
 {
     const json_t *theirs = spec->origin_volume;
     const char *mode = dc_json_str(theirs, "spec.sourceVolumeMode");
@@ -185,7 +186,7 @@ static json_t *content_of_snapshot(const struct dc_shared_snapshot_spec *spec, j
                      mode, "volumeSnapshotClassName", class);
 }
 
-static json_t *content_of_claim(const struct dc_shared_snapshot_spec *spec, json_t *ref)
+static json_t *make_content_for_claim(const struct dc_shared_snapshot_spec *spec, json_t *ref)
 {
     const json_t *pv = spec->origin_volume;
     const char *mode = dc_json_str(pv, "spec.volumeMode");
@@ -205,8 +206,8 @@ int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
     json_t *ref = json_pack("{ss ss ss ss ss*}", "apiVersion", CONTENT_VERSION, "kind",
                             "VolumeSnapshot", "namespace", spec->volumes_ns, "name", spec->name,
                             "uid", spec->snapshot ? NULL : snapshot_uid);
-    json_t *body =
-        spec->snapshot ? content_of_snapshot(spec, ref) : content_of_claim(spec, ref);
+    json_t *body = spec->snapshot ? make_content_for_snapshot(spec, ref)
+                                  : make_content_for_claim(spec, ref);
     json_t *made =
         json_pack("{ss ss so so}", "apiVersion", CONTENT_VERSION, "kind",
                   "VolumeSnapshotContent", "metadata",
@@ -236,9 +237,9 @@ int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
 #define TURN_MS 600000
 
 /* Whether the snapshot's source is the PVC or VolumeSnapshot with this UID. */
-static bool is_of(const json_t *object, const char *uid)
+static bool has_origin(const json_t *object, const char *uid)
 {
-    const char *of = dc_json_annotation(object, DC_NOTE_ORIGIN);
+    const char *of = dc_json_annotation(object, DC_ANNOTATION_ORIGIN);
 
     return of && strcmp(of, uid) == 0;
 }
@@ -246,7 +247,7 @@ static bool is_of(const json_t *object, const char *uid)
 /*
  * Whether the Clone of PVC `u` references the object with this UID, and is allowed to read it.
  */
-static bool names_origin(struct dc_view *view, const json_t *u, const char *uid)
+static bool references_origin(struct dc_view *view, const json_t *u, const char *uid)
 {
     const char *ns = dc_source_namespace(u, view->config->volumes_ns);
     const char *clone = dc_claim_source_name(u);
@@ -256,9 +257,9 @@ static bool names_origin(struct dc_view *view, const json_t *u, const char *uid)
     const char *name = dc_json_text_or_empty(source, "name");
     bool snapshot = dc_json_text_is(source, "kind", "VolumeSnapshot");
 
-    const struct dc_clone_wish wish = {ns, clone, of, name, snapshot};
+    const struct dc_clone_access wish = {ns, clone, of, name, snapshot};
 
-    if (of && strcmp(of, ns) != 0 && !dc_clone_permit(view, &wish, NULL))
+    if (of && strcmp(of, ns) != 0 && !dc_find_clone_permission(view, &wish, NULL))
         return false;
     const json_t *origin =
         dc_view_get(view, snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, of ? of : ns, name);
@@ -282,7 +283,7 @@ static bool is_cached_for(struct dc_view *view, const json_t *u, const char *uid
     enum dc_kube_kind kind;
 
     if (dc_cache_role_of(cached, ns) == DC_CACHE_USER || dc_json_is_deleting(cached) ||
-        dc_json_annotation(cached, DC_NOTE_CACHE_REASON) || !dc_source_kind(u, &kind))
+        dc_json_annotation(cached, DC_ANNOTATION_CACHE_REASON) || !dc_source_kind(u, &kind))
         return false;
     const json_t *source =
         dc_view_get(view, kind, dc_source_namespace(u, ns), dc_claim_source_name(u));
@@ -296,19 +297,19 @@ static bool is_cached_for(struct dc_view *view, const json_t *u, const char *uid
 static bool needs_snapshot(struct dc_view *view, const char *uid, const json_t *object,
                            bool spoilt)
 {
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
     const json_t *u = dc_view_by_uid(view, DC_KUBE_PVC, uid);
-    const char *of = dc_json_annotation(object, DC_NOTE_ORIGIN);
+    const char *of = dc_json_annotation(object, DC_ANNOTATION_ORIGIN);
 
     const json_t *p = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
-                                  dc_hidden_claim_name(uid, name));
+                                  dc_temporary_pvc_name(uid, name));
     if (p && !dc_json_is_deleting(p))
         return true;
     if (is_cached_for(view, u, of ? of : ""))
         return true;
     if (strcmp(dc_claim_source_kind(u), "Import") == 0)
         return false;
-    return !spoilt && names_origin(view, u, of ? of : "");
+    return !spoilt && references_origin(view, u, of ? of : "");
 }
 
 /* Indexes unbound PVCs by UID, and temporary PVCs that have succeeded or failed by name. */
@@ -318,10 +319,10 @@ static void add_progress_keys(const json_t *claim, struct dc_keys *ret)
         return;
     if (!dc_json_str(claim, "spec.volumeName"))
         dc_keys_add(ret, NULL, dc_uid(claim));
-    if (strncmp(dc_name(claim), DC_HIDDEN_CLAIM_NAME_PREFIX,
-                strlen(DC_HIDDEN_CLAIM_NAME_PREFIX)) == 0 &&
-        (dc_json_annotation(claim, DC_NOTE_POPULATED) ||
-         dc_json_annotation(claim, DC_NOTE_FAILED)))
+    if (strncmp(dc_name(claim), DC_TEMPORARY_PVC_NAME_PREFIX,
+                strlen(DC_TEMPORARY_PVC_NAME_PREFIX)) == 0 &&
+        (dc_json_annotation(claim, DC_ANNOTATION_POPULATED) ||
+         dc_json_annotation(claim, DC_ANNOTATION_FAILED)))
         dc_keys_add(ret, dc_namespace(claim), dc_name(claim));
 }
 
@@ -329,14 +330,14 @@ static void add_progress_keys(const json_t *claim, struct dc_keys *ret)
  * Whether the PVC is deleted, bound, or done with its attempt. This uses only an index, because
  * each of hundreds of PVCs checks all the others.
  */
-static bool is_served(struct dc_view *view, const char *uid)
+static bool is_claim_finished(struct dc_view *view, const char *uid)
 {
     static const struct dc_index progress = {DC_KUBE_PVC, add_progress_keys};
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
     return dc_view_count(view, &progress, NULL, uid) == 0 ||
            dc_view_count(view, &progress, view->config->volumes_ns,
-                         dc_hidden_claim_name(uid, name)) > 0;
+                         dc_temporary_pvc_name(uid, name)) > 0;
 }
 
 /*
@@ -346,13 +347,13 @@ static bool is_served(struct dc_view *view, const char *uid)
 static bool is_shared(const struct dc_view *view, const char *uid, const json_t *object,
                       bool spoilt)
 {
-    DC_AUTO(dc_view_close) struct dc_view counts = dc_quiet_view(view);
+    DC_AUTO(dc_view_close) struct dc_view counts = dc_open_untracked_view(view);
     char member[DC_UID_SIZE];
 
     for (const char *at = NULL; dc_next_member(object, &at, member);) {
-        if (strcmp(member, uid) == 0 || is_served(&counts, member))
+        if (strcmp(member, uid) == 0 || is_claim_finished(&counts, member))
             continue;
-        DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
+        DC_AUTO(dc_view_close) struct dc_view quiet = dc_open_untracked_view(view);
         if (needs_snapshot(&quiet, member, object, spoilt))
             return true;
     }
@@ -370,13 +371,14 @@ static const char *namespace_of(const json_t *object)
                : dc_json_text_or_empty(object, "spec.volumeSnapshotRef.namespace");
 }
 
-static void add_untaken_key(const json_t *snapshot, struct dc_keys *ret)
+static void add_unready_key(const json_t *snapshot, struct dc_keys *ret)
 {
     const char *name;
 
     if (dc_shared_snapshot_is_ours(snapshot, namespace_of(snapshot), &name) &&
         !dc_json_is_deleting(snapshot) && !dc_json_bool(snapshot, "status.readyToUse"))
-        dc_keys_add(ret, namespace_of(snapshot), dc_json_annotation(snapshot, DC_NOTE_ORIGIN));
+        dc_keys_add(ret, namespace_of(snapshot),
+                    dc_json_annotation(snapshot, DC_ANNOTATION_ORIGIN));
 }
 
 /* Whether the snapshot has failed, or is taking too long. */
@@ -397,7 +399,7 @@ static bool is_stuck(struct dc_view *view, const json_t *snapshot)
 /* Whether another snapshot of the same source is in progress and not stuck. */
 static bool is_busy(struct dc_view *view, const char *origin)
 {
-    static const struct dc_index untaken = {DC_KUBE_SNAPSHOT, add_untaken_key};
+    static const struct dc_index untaken = {DC_KUBE_SNAPSHOT, add_unready_key};
     const json_t *snapshots = dc_view_find(view, &untaken, view->config->volumes_ns, origin);
 
     for (size_t i = 0; i < json_array_size(snapshots); i++)
@@ -450,11 +452,11 @@ static void observe_snapshot(struct dc_view *view, const struct dc_entry *e,
                  (dc_json_str(s->content, "spec.source.volumeHandle") &&
                   dc_json_str(s->content, "status.snapshotHandle") &&
                   !dc_json_bool(s->content, "status.readyToUse"));
-    h->spoilt = known && !s->hidden &&
-                (e->snapshot.spoilt || s->observed.origin.written ||
-                 (e->at_rest && !e->snapshot.watched));
-    h->shared = known && is_shared(view, e->uid, known, h->spoilt);
-    h->other = known && origin[0] && !is_of(known, origin);
+    h->is_inconsistent = known && !s->temporary_pvc &&
+                         (e->snapshot.is_inconsistent || s->observed.origin.written ||
+                          (e->needs_idle_source && !e->snapshot.watched));
+    h->shared = known && is_shared(view, e->uid, known, h->is_inconsistent);
+    h->is_outdated = known && origin[0] && !has_origin(known, origin);
     h->error = dc_json_text_or_empty(s->content, "status.error.message");
 }
 
@@ -488,13 +490,13 @@ static const char *find_snapshot(struct dc_view *view, const char *uid, const ch
 
         json_array_foreach (found, i, object)
             if (dc_shared_snapshot_is_ours(object, ns, &name) &&
-                (!origin || is_of(object, origin)))
+                (!origin || has_origin(object, origin)))
                 return name;
     }
     return "";
 }
 
-void dc_entry_take_snapshot(struct dc_entry *e, const char *name)
+void dc_entry_set_snapshot(struct dc_entry *e, const char *name)
 {
     if (strcmp(e->snapshot.name, name) == 0)
         return;
@@ -515,27 +517,27 @@ static void follow_snapshot(struct dc_view *view, struct dc_entry *e, struct dc_
     const char *found = find_snapshot(view, e->uid, NULL);
     if (!found[0] && !e->snapshot.seen)
         return;
-    dc_entry_take_snapshot(e, found);
+    dc_entry_set_snapshot(e, found);
     observe_snapshot(view, e, s);
 }
 
-static struct dc_asked_snapshot *get_asked(const struct dc_observation *s)
+static struct dc_asked_snapshot *get_snapshot_request(const struct dc_observation *s)
 {
     return &s->observer->asked[dc_hash_text(s->observed.origin.uid) % DC_ASKED_SNAPSHOTS];
 }
 
-void dc_note_asked_snapshot(const struct dc_entry *e, const struct dc_observation *s)
+void dc_record_snapshot_request(const struct dc_entry *e, const struct dc_observation *s)
 {
-    struct dc_asked_snapshot *asked = get_asked(s);
+    struct dc_asked_snapshot *asked = get_snapshot_request(s);
 
     (void)snprintf(asked->origin, sizeof asked->origin, "%s", s->observed.origin.uid);
     (void)snprintf(asked->claim, sizeof asked->claim, "%s", e->uid);
     asked->until_ms = s->observed.now_ms + SHARED_MS;
 }
 
-static bool is_asked_by_other(const struct dc_observation *s)
+static bool is_requested_by_other_claim(const struct dc_observation *s)
 {
-    const struct dc_asked_snapshot *asked = get_asked(s);
+    const struct dc_asked_snapshot *asked = get_snapshot_request(s);
 
     return s->observed.now_ms < asked->until_ms &&
            strcmp(asked->origin, s->observed.origin.uid) == 0;
@@ -547,10 +549,10 @@ static void observe_cache_snapshot(struct dc_view *view, struct dc_entry *e,
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
 
     (void)snprintf(name, sizeof name, CACHE_PREFIX "%.36s", s->observed.origin.uid);
-    dc_entry_take_snapshot(e, name);
+    dc_entry_set_snapshot(e, name);
     observe_snapshot(view, e, s);
     s->observed.shared_snapshot.shared = true;
-    s->observed.shared_snapshot.busy = is_asked_by_other(s);
+    s->observed.shared_snapshot.busy = is_requested_by_other_claim(s);
 }
 
 void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
@@ -559,26 +561,26 @@ void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
     struct dc_obs_shared_snapshot *h = &s->observed.shared_snapshot;
     const struct dc_obs_origin *o = &s->observed.origin;
     const struct dc_obs_claim *u = &s->observed.claim;
-    struct dc_asked_snapshot *asked = get_asked(s);
+    struct dc_asked_snapshot *asked = get_snapshot_request(s);
     bool waits = u->exists && !u->deleting && !u->volume_name[0];
 
     /* This PVC's create request has completed, or the PVC would not be reconciled yet. */
     if (strcmp(asked->claim, e->uid) == 0)
         asked->until_ms = 0;
     if (dc_is_cache_snapshot(e->snapshot.name))
-        dc_entry_take_snapshot(e, "");
+        dc_entry_set_snapshot(e, "");
     follow_snapshot(view, e, s);
     /*
      * The snapshot of an earlier source is deleted later, and the PVC need not wait for that.
      */
-    if (waits && h->other && (h->shared || h->taking || h->deleting)) {
-        dc_entry_take_snapshot(e, find_snapshot(view, e->uid, o->uid));
+    if (waits && h->is_outdated && (h->shared || h->taking || h->deleting)) {
+        dc_entry_set_snapshot(e, find_snapshot(view, e->uid, o->uid));
         observe_snapshot(view, e, s);
     }
     if (waits && s->cache.clone && o->exists && !h->exists)
         observe_cache_snapshot(view, e, s);
     e->snapshot.seen = h->exists;
-    e->snapshot.spoilt = h->spoilt;
+    e->snapshot.is_inconsistent = h->is_inconsistent;
     if (o->clone && !h->exists && !o->snapshot && !e->snapshot.name[0])
-        h->busy = is_busy(view, o->uid) || is_asked_by_other(s);
+        h->busy = is_busy(view, o->uid) || is_requested_by_other_claim(s);
 }

@@ -34,7 +34,7 @@ const char *dc_shared_snapshot_name(const char *uid, const char *origin,
 /* Whether this is the name of a cached volume's snapshot. */
 bool dc_is_cache_snapshot(const char *name);
 /* Whether the snapshot's name has the suffix for the source with the UID `origin`. */
-bool dc_shared_snapshot_is_named(const char *name, const char *origin);
+bool dc_snapshot_name_matches_source(const char *name, const char *origin);
 
 /*
  * Whether Decant created this VolumeSnapshot or VolumeSnapshotContent. If so, `*ret` is the
@@ -43,23 +43,23 @@ bool dc_shared_snapshot_is_named(const char *name, const char *origin);
 bool dc_shared_snapshot_is_ours(const json_t *object, const char *volumes_ns, const char **ret);
 
 /* Assigns the snapshot with this name to the entry. "" clears it. */
-void dc_entry_take_snapshot(struct dc_entry *e, const char *name);
+void dc_entry_set_snapshot(struct dc_entry *e, const char *name);
 /*
  * Records that a snapshot is being created, so that other PVCs with the same source wait and
  * share the next one.
  */
-void dc_note_asked_snapshot(const struct dc_entry *e, const struct dc_observation *s);
+void dc_record_snapshot_request(const struct dc_entry *e, const struct dc_observation *s);
 /* Observes the PVC's temporary snapshot. The Clone's source must have been observed already. */
 void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
                                struct dc_observation *s);
 
 /* Whether a VolumeSnapshotClass has templates in the name or namespace of its Secret. */
-bool dc_class_names_snapshot(const json_t *class);
+bool dc_class_has_secret_template(const json_t *class);
 /*
  * Gets the Secret for creating and deleting snapshots, or returns false. The strings point into
  * `class`.
  */
-bool dc_class_snapshotter(const json_t *class, const char **ret_name, const char **ret_ns);
+bool dc_get_snapshotter_secret(const json_t *class, const char **ret_name, const char **ret_ns);
 /* Whether the VolumeSnapshotClass specifies a Secret for ListSnapshots. */
 bool dc_class_lists_with_secret(const json_t *class);
 

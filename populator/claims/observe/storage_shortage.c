@@ -13,7 +13,7 @@
 #include "shared/volumes/node_selection.h"
 
 /* How long to wait for an evicted cache PVC to disappear. */
-#define GOING_MS 60000
+#define EVICTION_WAIT_MS 60000
 
 /* --- Parsing quota errors --- */
 
@@ -36,7 +36,7 @@ static bool read_amount(const char **at, uint64_t *ret)
 }
 
 /* Whether the rejected PVC would fit into the quota if nothing else used it. */
-static bool could_fit(const char *refusal)
+static bool could_fit_empty_quota(const char *refusal)
 {
     const char *wanted = strstr(refusal, "requested: "), *most = strstr(refusal, "limited: ");
     uint64_t request, limit;
@@ -59,7 +59,8 @@ struct search {
     const json_t *node; /* If set, consider only PVs that this node can reach. */
 };
 
-static bool is_in_the_way(struct dc_view *view, const struct search *in, const json_t *claim)
+static bool competes_for_room(struct dc_view *view, const struct search *in,
+                              const json_t *claim)
 {
     const enum dc_cache_role role = dc_cache_role_of(claim, view->config->volumes_ns);
 
@@ -76,27 +77,27 @@ static bool is_in_the_way(struct dc_view *view, const struct search *in, const j
 }
 
 /* Returns the wall time at which a cache PVC was deleted or marked for eviction, or 0. */
-static int64_t find_going_ms(const json_t *claim)
+static int64_t get_eviction_time_ms(const json_t *claim)
 {
     int64_t ms;
 
     if (dc_clock_parse(dc_json_text_or_empty(claim, "metadata.deletionTimestamp"), &ms))
         return ms;
-    return dc_cache_is_displaced(claim) || dc_cache_is_outdated(claim)
-               ? dc_cache_time(claim, DC_NOTE_CACHE_USED)
+    return dc_cache_is_evicted(claim) || dc_cache_is_outdated(claim)
+               ? dc_cache_read_timestamp(claim, DC_ANNOTATION_CACHE_USED)
                : 0;
 }
 
 /* The value of a cache PVC, lowest first. The cache controller evicts in the same order. */
 enum worth { FAILED, EMPTY_SPARE, SPARE, COPY, VOLUME, IN_USE };
 
-static enum worth find_worth(struct dc_view *view, const json_t *claim)
+static enum worth rank_for_eviction(struct dc_view *view, const json_t *claim)
 {
     const char *ns = view->config->volumes_ns;
 
-    if (dc_json_annotation(claim, DC_NOTE_CACHE_REASON))
+    if (dc_json_annotation(claim, DC_ANNOTATION_CACHE_REASON))
         return FAILED;
-    if (dc_cache_role_of(claim, ns) == DC_CACHE_SPARE && !dc_spare_is_promised(view, claim))
+    if (dc_cache_role_of(claim, ns) == DC_CACHE_SPARE && !dc_spare_is_reserved(view, claim))
         return dc_json_str(claim, "spec.volumeName") ? SPARE : EMPTY_SPARE;
     if (dc_cache_role_of(claim, ns) == DC_CACHE_SPARE ||
         !dc_json_str(claim, "spec.volumeName") ||
@@ -106,29 +107,32 @@ static enum worth find_worth(struct dc_view *view, const json_t *claim)
     return dc_cache_parent_of(claim) ? COPY : VOLUME;
 }
 
-static void find_rival(struct dc_view *view, const struct search *in, struct dc_observation *s)
+static void find_eviction_candidate(struct dc_view *view, const struct search *in,
+                                    struct dc_observation *s)
 {
-    const json_t *claims = dc_cache_claims(view, NULL), *claim;
+    const json_t *claims = dc_cache_list_pvcs(view, NULL), *claim;
     struct dc_obs_shortage *o = &s->observed.shortage;
     enum worth least = IN_USE;
     size_t i;
 
     json_array_foreach (claims, i, claim) {
-        if (!is_in_the_way(view, in, claim))
+        if (!competes_for_room(view, in, claim))
             continue;
-        const int64_t going_ms = find_going_ms(claim);
-        const enum worth worth = going_ms > 0 ? IN_USE : find_worth(view, claim);
+        const int64_t going_ms = get_eviction_time_ms(claim);
+        const enum worth worth = going_ms > 0 ? IN_USE : rank_for_eviction(view, claim);
 
-        o->is_easing = o->is_easing || view->wall_ms - going_ms < GOING_MS;
+        o->eviction_in_progress =
+            o->eviction_in_progress || view->wall_ms - going_ms < EVICTION_WAIT_MS;
         if (worth > least ||
-            (worth == least && dc_cache_time(claim, DC_NOTE_CACHE_USED) >=
-                                   dc_cache_time(s->cache.rival, DC_NOTE_CACHE_USED)))
+            (worth == least && dc_cache_read_timestamp(claim, DC_ANNOTATION_CACHE_USED) >=
+                                   dc_cache_read_timestamp(s->cache.eviction_candidate,
+                                                           DC_ANNOTATION_CACHE_USED)))
             continue;
         least = worth;
-        s->cache.rival = claim;
+        s->cache.eviction_candidate = claim;
     }
     if (least != IN_USE)
-        o->rival = least <= SPARE ? DC_RIVAL_IDLE : DC_RIVAL_VOLUME;
+        o->evictable = least <= SPARE ? DC_EVICTABLE_IDLE : DC_EVICTABLE_VOLUME;
 }
 
 void dc_observe_shortage(struct dc_view *view, const char *refusal, struct dc_observation *s)
@@ -137,15 +141,15 @@ void dc_observe_shortage(struct dc_view *view, const char *refusal, struct dc_ob
     struct search in = {.s = s, .of_class = true};
 
     /* Not our text: the keys of a quota, and the driver's status in csi-provisioner's event. */
-    if (refusal && could_fit(refusal)) {
+    if (refusal && could_fit_empty_quota(refusal)) {
         o->shortage.lacks = DC_LACKS_QUOTA;
         in.of_class = strstr(refusal, ".storageclass.storage.k8s.io/") != NULL;
-    } else if (!o->hidden.deleting && !o->claim.deleting &&
-               strstr(o->hidden.problem, "code = ResourceExhausted")) {
+    } else if (!o->temporary_pvc.deleting && !o->claim.deleting &&
+               strstr(o->temporary_pvc.problem, "code = ResourceExhausted")) {
         o->shortage.lacks = DC_LACKS_STORAGE;
-        in.node = dc_view_get(view, DC_KUBE_NODE, NULL, o->hidden.selected_node);
+        in.node = dc_view_get(view, DC_KUBE_NODE, NULL, o->temporary_pvc.selected_node);
     } else {
         return;
     }
-    find_rival(view, &in, s);
+    find_eviction_candidate(view, &in, s);
 }

@@ -31,13 +31,14 @@ static void set_reason(struct dc_observation *s, const char *reason, const char 
  * Returns when a terminating pod's grace period ends, counted from when it was first seen
  * terminating.
  */
-static uint64_t overdue_ms(const json_t *pod, uint64_t now_ms, struct dc_worker_findings *m)
+static uint64_t get_grace_deadline_ms(const json_t *pod, uint64_t now_ms,
+                                      struct dc_worker_findings *m)
 {
     const uint64_t uid = dc_hash_text(dc_uid(pod));
     int64_t grace_s = dc_json_int(pod, "metadata.deletionGracePeriodSeconds");
 
-    if (m->going != uid) {
-        m->going = uid;
+    if (m->terminating_uid_hash != uid) {
+        m->terminating_uid_hash = uid;
         m->overdue_ms = now_ms + (uint64_t)DC_MAX(grace_s, 0) * 1000;
     }
     return m->overdue_ms;
@@ -61,11 +62,11 @@ static void add_member_keys(const json_t *pod, struct dc_keys *ret)
 static void find_pods(struct dc_view *view, const struct dc_entry *e, struct dc_observation *s)
 {
     static const struct dc_index by_member = {DC_KUBE_POD, add_member_keys};
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
     const json_t *shared =
         json_array_get(dc_view_find(view, &by_member, view->config->volumes_ns, e->uid), 0);
 
-    s->worker = dc_worker_pod(view, dc_hidden_claim_name(e->uid, name));
+    s->worker = dc_worker_pod(view, dc_temporary_pvc_name(e->uid, name));
     s->export_pod = dc_worker_pod(view, dc_export_pod_name(e->uid, name));
     /* A former leader created one of the two pods. Both will be deleted. */
     if (shared && s->worker)
@@ -75,7 +76,7 @@ static void find_pods(struct dc_view *view, const struct dc_entry *e, struct dc_
     s->template = dc_worker_template_for(view, s->claim);
 }
 
-bool dc_worker_has_volume(const json_t *pod, const char *hidden_uid)
+bool dc_worker_has_volume(const json_t *pod, const char *temporary_pvc_uid)
 {
     static const char *const lists[][2] = {{"volumeMounts", "mountPath"},
                                            {"volumeDevices", "devicePath"}};
@@ -86,7 +87,7 @@ bool dc_worker_has_volume(const json_t *pod, const char *hidden_uid)
         json_array_foreach (json_object_get(container, lists[l][0]), i, item) {
             const char *name = strrchr(dc_json_text_or_empty(item, lists[l][1]), '/');
 
-            if (name && hidden_uid[0] && strcmp(name + 1, hidden_uid) == 0)
+            if (name && temporary_pvc_uid[0] && strcmp(name + 1, temporary_pvc_uid) == 0)
                 return true;
         }
     }
@@ -99,18 +100,18 @@ bool dc_worker_has_volume(const json_t *pod, const char *hidden_uid)
  */
 static void observe_pod(struct dc_observation *s, struct dc_entry *e, const json_t *pod)
 {
-    const char *of = dc_json_label(pod, DC_LABEL_HIDDEN_CLAIM_UID);
+    const char *of = dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID);
     struct dc_obs_worker *w = &s->observed.worker;
 
-    w->current = (of && strcmp(of, s->observed.hidden.uid) == 0) ||
-                 dc_worker_has_volume(pod, s->observed.hidden.uid);
+    w->current = (of && strcmp(of, s->observed.temporary_pvc.uid) == 0) ||
+                 dc_worker_has_volume(pod, s->observed.temporary_pvc.uid);
     w->deleting = dc_json_is_deleting(pod);
     w->started = dc_worker_has_started(pod);
     w->generation = dc_worker_generation(pod);
     w->name = dc_json_text_or_empty(pod, "metadata.name");
     w->node = dc_json_text_or_empty(pod, "spec.nodeName");
     if (w->deleting)
-        w->overdue_ms = overdue_ms(pod, s->observed.now_ms, &e->worker);
+        w->overdue_ms = get_grace_deadline_ms(pod, s->observed.now_ms, &e->worker);
 }
 
 static void observe_state(struct dc_view *view, struct dc_observation *s, const json_t *pod)
@@ -148,13 +149,14 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
     if (e->worker.exists && !s->worker && !s->export_pod)
         e->worker.ended_ms = view->now_ms;
     e->worker.exists = s->worker || s->export_pod;
-    s->observed.worker = (struct dc_obs_worker){.possible = s->template != NULL,
-                                                .regroups = dc_worker_regroups(s->template),
-                                                .name = "",
-                                                .node = "",
-                                                .reason = "",
-                                                .message = "",
-                                                .ended_ms = e->worker.ended_ms};
+    s->observed.worker =
+        (struct dc_obs_worker){.has_template = s->template != NULL,
+                               .sets_fs_group = dc_worker_has_fs_group(s->template),
+                               .name = "",
+                               .node = "",
+                               .reason = "",
+                               .message = "",
+                               .ended_ms = e->worker.ended_ms};
     struct dc_obs_worker *w = &s->observed.worker;
     const json_t *pod = s->worker ? s->worker : s->export_pod, *export_pod = s->export_pod;
 
@@ -163,10 +165,10 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
     observe_pod(s, e, pod);
     observe_state(view, s,
                   s->worker && export_pod && is_worse(export_pod, pod) ? export_pod : pod);
-    w->half =
-        s->worker && !export_pod && s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS;
-    bool twice =
-        s->worker && export_pod && s->observed.hidden.route.writer != DC_WRITER_TWO_WORKERS;
+    w->lacks_source_pod = s->worker && !export_pod &&
+                          s->observed.temporary_pvc.route.writer == DC_WRITER_TWO_WORKERS;
+    bool twice = s->worker && export_pod &&
+                 s->observed.temporary_pvc.route.writer != DC_WRITER_TWO_WORKERS;
     if (!s->worker || twice ||
         (export_pod && dc_json_is_deleting(export_pod) != dc_json_is_deleting(pod)))
         observe_half_deleted(s);
@@ -175,7 +177,8 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
 
 const char *dc_get_writer_node(const struct dc_observed *o)
 {
-    return dc_writer_is_pod(o->hidden.route.writer) ? o->worker.node : o->hidden.node;
+    return dc_writer_is_pod(o->temporary_pvc.route.writer) ? o->worker.node
+                                                           : o->temporary_pvc.node;
 }
 
 /* --- Agents and nodes --- */
@@ -188,7 +191,7 @@ static void observe_new_node(struct dc_view *view, struct dc_entry *e, struct dc
 {
     struct dc_observed *o = &s->observed;
     const char *class = o->claim.class_name;
-    struct dc_node_needs needs = {
+    struct dc_node_requirements needs = {
         .driver = o->class.provisioner,
         .class =
             class && class[0] ? dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, class) : NULL,
@@ -198,7 +201,8 @@ static void observe_new_node(struct dc_view *view, struct dc_entry *e, struct dc
         .after = "",
     };
 
-    if (o->hidden.exists || o->claim.deleting || o->claim.volume_name[0] || !needs.driver[0])
+    if (o->temporary_pvc.exists || o->claim.deleting || o->claim.volume_name[0] ||
+        !needs.driver[0])
         return;
     if (o->class.wait_for_consumer && o->claim.immediate && !o->claim.selected_node[0]) {
         dc_place_volume(view, e, &needs, s);
@@ -212,17 +216,17 @@ static void observe_new_node(struct dc_view *view, struct dc_entry *e, struct dc
  * Returns a node that can write the PV and also reach the PV `other`, if that is set. Returns
  * "" if there is none.
  */
-static const char *fit_node(struct dc_view *view, const struct dc_observation *s,
-                            const json_t *other, bool attaches)
+static const char *find_writer_node(struct dc_view *view, const struct dc_observation *s,
+                                    const json_t *other, bool attaches)
 {
-    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
-    const struct dc_node_needs needs = {
+    const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
+    const struct dc_node_requirements needs = {
         .driver = dc_json_text_or_empty(s->volume, "spec.csi.driver"),
         .volume = s->volume,
         .placement = s->placement,
         .bundle = s->bundle,
-        .other = other,
-        .attaches = attaches,
+        .second_volume = other,
+        .needs_attach_slot = attaches,
         .agentless = p->route.writer == DC_WRITER_DRIVER || p->populated[0],
         .after = "",
         .spread = s->observed.claim.uid,
@@ -241,7 +245,7 @@ static bool has_agent(struct dc_view *view, const struct dc_observation *s, cons
 }
 
 /* Returns a node whose agent can read the source of a copy, or "". */
-static const char *source_node(struct dc_view *view, struct dc_observation *s)
+static const char *find_source_node(struct dc_view *view, struct dc_observation *s)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
     const struct dc_obs_copy_source *t = &s->observed.copy_source;
@@ -255,7 +259,7 @@ static const char *source_node(struct dc_view *view, struct dc_observation *s)
         return "";
     if (!v && o->node[0])
         return o->node; /* The snapshot will be restored on its own node. */
-    const struct dc_node_needs needs = {
+    const struct dc_node_requirements needs = {
         .driver = o->driver, .volume = v, .bundle = s->bundle, .after = "", .spread = o->uid};
     return dc_choose_node(view, &needs);
 }
@@ -264,19 +268,19 @@ static void observe_export(struct dc_view *view, const struct dc_entry *e,
                            const struct dc_observation *s, struct dc_obs_export *ret)
 {
     const struct dc_fill_findings *f = &e->fill;
-    const char *note = dc_json_annotation(s->hidden, DC_NOTE_FROM);
-    const char *node = note ? note : "";
-    bool known = strcmp(f->hidden_uid, s->observed.hidden.uid) == 0 &&
-                 f->generation == s->observed.hidden.generation;
+    const char *annotation = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_FROM);
+    const char *node = annotation ? annotation : "";
+    bool known = strcmp(f->temporary_pvc_uid, s->observed.temporary_pvc.uid) == 0 &&
+                 f->generation == s->observed.temporary_pvc.generation;
 
     *ret = (struct dc_obs_export){
         .node = node,
         .agent = !s->is_retired && has_agent(view, s, node),
         .gone = node[0] &&
-                (s->is_retired || dc_node_gone(dc_view_get(view, DC_KUBE_NODE, NULL, node))),
-        .down = dc_node_down(dc_view_get(view, DC_KUBE_NODE, NULL, node)),
-        .over = known && f->export_over,
-        .lost = known ? f->export_lost : 0,
+                (s->is_retired || dc_node_is_gone(dc_view_get(view, DC_KUBE_NODE, NULL, node))),
+        .down = dc_node_is_down(dc_view_get(view, DC_KUBE_NODE, NULL, node)),
+        .has_ended = known && f->export_over,
+        .contact_failures = known ? f->export_lost : 0,
         .at_ms = f->export_ms,
         .message = dc_text(f->export_message),
     };
@@ -286,74 +290,79 @@ static void observe_export(struct dc_view *view, const struct dc_entry *e,
 static bool is_unreachable_from_upload_node(struct dc_view *view,
                                             const struct dc_observation *s)
 {
-    const char *chosen = s->observed.hidden.node;
+    const char *chosen = s->observed.temporary_pvc.node;
     const json_t *node = chosen[0] ? dc_view_get(view, DC_KUBE_NODE, NULL, chosen) : NULL;
 
-    return node && s->volume && dc_upload_is(s) && !dc_volume_fits_node(s->volume, node);
+    return node && s->volume && dc_source_is_upload(s) && !dc_volume_fits_node(s->volume, node);
 }
 
 static bool is_agent_replaced(struct dc_view *view, const struct dc_observation *s)
 {
     struct dc_agent_pod agent;
 
-    return s->observed.hidden.node[0] &&
-           dc_agent_pod_on(view, s->bundle, s->observed.hidden.node, &agent) &&
-           dc_json_compare_creation(agent.pod, s->hidden) > 0;
+    return s->observed.temporary_pvc.node[0] &&
+           dc_find_agent_on_node(view, s->bundle, s->observed.temporary_pvc.node, &agent) &&
+           dc_json_compare_creation(agent.pod, s->temporary_pvc) > 0;
 }
 
 static void observe_agents(struct dc_view *view, const struct dc_entry *e,
                            struct dc_observation *s, struct dc_obs_agents *ret)
 {
-    const char *selected = s->observed.claim.selected_node, *chosen = s->observed.hidden.node;
+    const char *selected = s->observed.claim.selected_node,
+               *chosen = s->observed.temporary_pvc.node;
     /* A failed probe moves on to the next node, because the fault may be that node's. */
-    const struct dc_node_needs any = {
+    const struct dc_node_requirements any = {
         .driver = "",
         .placement = s->placement,
         .bundle = s->bundle,
         .after = e->probe.state == DC_PROBE_FAILED ? dc_text(e->probe.node) : ""};
     /* The trial attachment of a finished copy does not need the source. */
-    const json_t *other = s->observed.hidden.populated[0] ? NULL : s->copied;
+    const json_t *other = s->observed.temporary_pvc.populated[0] ? NULL : s->copied;
     const struct dc_obs_attachment *t = &s->observed.attachment;
-    bool attaches = t->needed && !t->later;
-    const bool retired = s->is_retired && !dc_writer_is_pod(s->observed.hidden.route.writer);
+    bool attaches = t->needed && !t->awaits_upload;
+    const bool retired =
+        s->is_retired && !dc_writer_is_pod(s->observed.temporary_pvc.route.writer);
 
     *ret = (struct dc_obs_agents){
         .name = dc_describe_agents(view, s->bundle),
         .any_node = dc_choose_node(view, &any),
         .new_node = "",
         .unreachable_from_upload_node = is_unreachable_from_upload_node(view, s),
-        .fit_node = fit_node(view, s, other, attaches),
+        .suitable_node = find_writer_node(view, s, other, attaches),
         .full_node = "",
         .volume_only_node = "",
-        .source_node = s->observed.origin.clone ? source_node(view, s) : "",
+        .source_node = s->observed.origin.clone ? find_source_node(view, s) : "",
         .on_selected = has_agent(view, s, selected),
         .retired = retired,
         .replaced = is_agent_replaced(view, s),
         .on_fill_node = !retired && has_agent(view, s, chosen),
-        .fill_node_gone = chosen[0] && (retired || dc_node_gone(dc_view_get(view, DC_KUBE_NODE,
-                                                                            NULL, chosen))),
-        .fill_node_down = dc_node_down(dc_view_get(view, DC_KUBE_NODE, NULL, chosen)),
+        .fill_node_gone =
+            chosen[0] &&
+            (retired || dc_node_is_gone(dc_view_get(view, DC_KUBE_NODE, NULL, chosen))),
+        .fill_node_down = dc_node_is_down(dc_view_get(view, DC_KUBE_NODE, NULL, chosen)),
         .selected_node_gone =
-            selected[0] && dc_node_gone(dc_view_get(view, DC_KUBE_NODE, NULL, selected)),
+            selected[0] && dc_node_is_gone(dc_view_get(view, DC_KUBE_NODE, NULL, selected)),
     };
-    if (other && !ret->fit_node[0])
-        ret->volume_only_node = fit_node(view, s, NULL, attaches);
-    if (attaches && !ret->fit_node[0] && !ret->on_fill_node)
-        ret->full_node = fit_node(view, s, other, false);
+    if (other && !ret->suitable_node[0])
+        ret->volume_only_node = find_writer_node(view, s, NULL, attaches);
+    if (attaches && !ret->suitable_node[0] && !ret->on_fill_node)
+        ret->full_node = find_writer_node(view, s, other, false);
     if (attaches && !t->exists && ret->on_fill_node &&
-        !dc_node_has_slot(view, dc_json_text_or_empty(s->volume, "spec.csi.driver"), chosen))
+        !dc_node_has_attach_slot(view, dc_json_text_or_empty(s->volume, "spec.csi.driver"),
+                                 chosen))
         ret->full_node = chosen;
-    bool agent = ret->fit_node[0] && !dc_writer_is_pod(s->observed.hidden.route.writer);
-    ret->stranded = s->volume && !agent && dc_volume_stranded(view, s->volume);
-    ret->zone_is_empty = !ret->fit_node[0] && dc_volume_awaits_node(view, s->volume);
+    bool agent =
+        ret->suitable_node[0] && !dc_writer_is_pod(s->observed.temporary_pvc.route.writer);
+    ret->stranded = s->volume && !agent && dc_volume_is_lost_with_node(view, s->volume);
+    ret->zone_is_empty = !ret->suitable_node[0] && dc_volume_awaits_node(view, s->volume);
 }
 
 void dc_observe_nodes(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
-    dc_placements_note_fill(s);
+    dc_placements_update_fill(s);
     observe_agents(view, e, s, &s->observed.agents);
     observe_new_node(view, e, s);
     observe_export(view, e, s, &s->observed.export);
     s->observed.worker.down =
-        dc_node_down(dc_view_get(view, DC_KUBE_NODE, NULL, s->observed.worker.node));
+        dc_node_is_down(dc_view_get(view, DC_KUBE_NODE, NULL, s->observed.worker.node));
 }

@@ -7,7 +7,7 @@
 #include "observe/observation.h"
 
 /* Whether a shared worker pod mounts the volume of this temporary PVC. */
-bool dc_worker_has_volume(const json_t *pod, const char *hidden_uid);
+bool dc_worker_has_volume(const json_t *pod, const char *temporary_pvc_uid);
 
 /* Observes the PVC's worker pods. Call it after the temporary PVC has been observed. */
 void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);

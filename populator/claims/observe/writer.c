@@ -21,8 +21,8 @@ static void observe_fencing(struct dc_view *view, struct dc_observation *s, bool
 {
     struct dc_observed *o = &s->observed;
     const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, o->writer.node);
-    struct dc_fencing_facts facts = {.node_is_in_service = !dc_node_gone(node),
-                                     .node_is_up = !dc_node_down(node),
+    struct dc_fencing_facts facts = {.node_is_in_service = !dc_node_is_gone(node),
+                                     .node_is_up = !dc_node_is_down(node),
                                      .pod_has_run = pod_has_run};
 
     o->writer.lost = dc_is_writer_lost(o, &facts);
@@ -30,13 +30,14 @@ static void observe_fencing(struct dc_view *view, struct dc_observation *s, bool
         return;
     facts.detach_stops_writes = dc_volume_traits(s->volume, s->class).detach_stops_writes;
     facts.attaches_to_one_node =
-        !dc_json_texts_have(dc_json_at(s->volume, "spec.accessModes"), "ReadWriteMany");
+        !dc_json_strings_contain(dc_json_at(s->volume, "spec.accessModes"), "ReadWriteMany");
     o->writer.can_be_fenced = dc_can_fence_writer(o, &facts);
 }
 
 static bool writes_by_pod(const struct dc_observed *o)
 {
-    return o->hidden.exists ? dc_writer_is_pod(o->hidden.route.writer) : !o->class.direct;
+    return o->temporary_pvc.exists ? dc_writer_is_pod(o->temporary_pvc.route.writer)
+                                   : !o->class.direct;
 }
 
 static struct dc_node_rank rank_by_failures(const void *arg, const json_t *node, bool has_agent)
@@ -46,22 +47,22 @@ static struct dc_node_rank rank_by_failures(const void *arg, const json_t *node,
                             dc_entry_has_failed_on(s->entry, dc_name(node));
     const bool can_write = has_agent || writes_by_pod(&s->observed);
 
-    return (struct dc_node_rank){
-        {has_failed || !can_write || dc_node_standing(node, s->placement) != DC_NODE_USABLE}};
+    return (struct dc_node_rank){{has_failed || !can_write ||
+                                  dc_node_availability(node, s->placement) != DC_NODE_USABLE}};
 }
 
 const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
-    const struct dc_node_needs needs = {.driver = o->class.provisioner,
-                                        .class = s->class,
-                                        .placement = s->placement,
-                                        .bundle = s->bundle,
-                                        .agentless = writes_by_pod(o),
-                                        .after = "",
-                                        .spread = o->claim.uid,
-                                        .rank = rank_by_failures,
-                                        .arg = s};
+    const struct dc_node_requirements needs = {.driver = o->class.provisioner,
+                                               .class = s->class,
+                                               .placement = s->placement,
+                                               .bundle = s->bundle,
+                                               .agentless = writes_by_pod(o),
+                                               .after = "",
+                                               .spread = o->claim.uid,
+                                               .rank = rank_by_failures,
+                                               .arg = s};
 
     /* The scheduler would choose the same node again. */
     if (!s->class || (o->class.wait_for_consumer && o->claim.selected_node[0]))
@@ -76,10 +77,10 @@ const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observati
 
 static bool were_earlier_tries_empty(const struct dc_observation *s)
 {
-    const char *empty_before = dc_json_annotation(s->hidden, DC_NOTE_EMPTY_BEFORE);
+    const char *empty_before = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_EMPTY_BEFORE);
 
     return strcmp(empty_before ? empty_before : "1",
-                  dc_text(dc_json_annotation(s->hidden, DC_NOTE_GENERATION))) == 0;
+                  dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_GENERATION))) == 0;
 }
 
 static void observe_failures(struct dc_view *view, struct dc_observation *s)
@@ -90,7 +91,7 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
     w->repeats = dc_fill_count_repeats(f);
     w->volume_missing = f->volume_missing;
     w->nothing_stored = dc_is_nothing_stored(&s->observed.fill, were_earlier_tries_empty(s));
-    w->unreachable = s->observed.hidden.route.writer == DC_WRITER_AGENT &&
+    w->unreachable = s->observed.temporary_pvc.route.writer == DC_WRITER_AGENT &&
                      dc_agent_is_unreachable(view, w->node);
     w->has_other_node = dc_find_healthy_node(view, s) != NULL;
 }
@@ -107,16 +108,16 @@ static int64_t get_start_time_s(const struct dc_observation *s)
 
 void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
 {
-    const char *recorded = dc_json_annotation(s->hidden, DC_NOTE_WRITER_NODE);
+    const char *recorded = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_WRITER_NODE);
     struct dc_observed *o = &s->observed;
     struct dc_obs_writer *w = &o->writer;
 
-    w->node = recorded ? recorded : o->hidden.node;
+    w->node = recorded ? recorded : o->temporary_pvc.node;
     observe_fencing(view, s, recorded != NULL);
     w->replacements = (unsigned)json_object_size(s->entry->replaced);
     w->starting_s = view->wall_ms / 1000 - get_start_time_s(s);
-    w->given_up = dc_json_annotation(s->hidden, DC_NOTE_GIVEN_UP) != NULL;
-    if (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0)
+    w->given_up = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_GIVEN_UP) != NULL;
+    if (o->fill.state == DC_FILL_FAILED || o->fill.contact_failures > 0)
         observe_failures(view, s);
     if (!s->worker || !o->worker.current)
         return;

@@ -5,14 +5,14 @@
 
 /*
  * On the temporary PVC: the node of the last worker pod that was allowed to write, or "" once
- * that pod is known to have stopped. The default is DC_NOTE_NODE. The pod itself is no record,
- * because Kubernetes removes the pods of a lost node while they run.
+ * that pod is known to have stopped. The default is DC_ANNOTATION_NODE. The pod itself is no
+ * record, because Kubernetes removes the pods of a lost node while they run.
  */
-#define DC_NOTE_WRITER_NODE DC_PREFIX "writer-node"
+#define DC_ANNOTATION_WRITER_NODE DC_PREFIX "writer-node"
 /* On the temporary PVC: a generation before which no try has stored any data. */
-#define DC_NOTE_EMPTY_BEFORE DC_PREFIX "empty-before"
+#define DC_ANNOTATION_EMPTY_BEFORE DC_PREFIX "empty-before"
 /* On the temporary PVC: the attempt must be discarded, even if the cause has gone away. */
-#define DC_NOTE_GIVEN_UP DC_PREFIX "given-up"
+#define DC_ANNOTATION_GIVEN_UP DC_PREFIX "given-up"
 
 /* Sets `s->observed.writer`. Call it after the worker pod and the fill have been observed. */
 void dc_observe_writer(struct dc_view *view, struct dc_observation *s);

@@ -6,9 +6,10 @@
 
 bool dc_is_writer_lost(const struct dc_observed *o, const struct dc_fencing_facts *f)
 {
-    if (!plan_set(o->writer.node) || !plan_set(o->hidden.volume_name))
+    if (!plan_has_text(o->writer.node) || !plan_has_text(o->temporary_pvc.volume_name))
         return false;
-    if (!dc_writer_is_pod(o->hidden.route.writer) || plan_same(o->worker.node, o->writer.node))
+    if (!dc_writer_is_pod(o->temporary_pvc.route.writer) ||
+        plan_text_equals(o->worker.node, o->writer.node))
         return !f->node_is_in_service;
     /* The pod has left its node. If kubelet is down, the pod must have been force-deleted. */
     if (f->pod_has_run)

@@ -88,16 +88,16 @@ enum dc_history dc_judge_spare_history(struct dc_history_verdict agents, bool et
 
 static bool is_our_attempt(const struct dc_observed *o, const struct dc_history_facts *f)
 {
-    if (!o->hidden.ours || o->volume.foreign)
+    if (!o->temporary_pvc.ours || o->volume.foreign)
         return false;
-    return !o->volume.exists ||
-           (plan_set(f->holder_uid) && plan_same(o->volume.claim_uid, f->holder_uid));
+    return !o->volume.exists || (plan_has_text(f->holder_uid) &&
+                                 plan_text_equals(o->volume.claim_uid, f->holder_uid));
 }
 
 /* Unlike a spare, a cached volume never goes to a user. */
 static bool is_cached_volume(const struct dc_observed *o, const struct dc_history_facts *f)
 {
-    return o->cache.own && !f->is_spare;
+    return o->cache.is_cache_pvc && !f->is_spare;
 }
 
 /* Asking even before there is a PV puts all queries of a new leader into one batch. */
@@ -109,17 +109,17 @@ bool dc_needs_history_query(const struct dc_observed *o, const struct dc_history
 /* After a restore of etcd, the provisioner may return the storage that the user has had. */
 static bool may_get_used_storage(const struct dc_observed *o, const struct dc_history_facts *f)
 {
-    return o->hidden.route.supply == DC_SUPPLY_PROVISIONED && !f->is_spare &&
-           o->hidden.phase == DC_HIDDEN_CLAIM_PENDING;
+    return o->temporary_pvc.route.supply == DC_SUPPLY_PROVISIONED && !f->is_spare &&
+           o->temporary_pvc.phase == DC_TEMPORARY_PVC_PENDING;
 }
 
 static enum dc_history interpret_handover(const struct dc_observed *o,
                                           const struct dc_history_facts *f)
 {
-    if (!plan_same(f->recorded_claim_uid, o->claim.uid))
+    if (!plan_text_equals(f->recorded_claim_uid, o->claim.uid))
         return DC_HISTORY_GIVEN_TO_OTHER;
     /* Another PV may have the same storage as the recorded one, or new and empty storage. */
-    if (o->volume.exists && plan_same(f->recorded_volume_uid, o->volume.uid))
+    if (o->volume.exists && plan_text_equals(f->recorded_volume_uid, o->volume.uid))
         return DC_HISTORY_GIVEN_TO_CLAIM;
     return DC_HISTORY_MAYBE_USED;
 }
@@ -139,7 +139,7 @@ enum dc_history dc_judge_attempt_history(const struct dc_observed *o,
         return f->agents.history;
     if (f->etcd_was_restored)
         return f->is_spare ? DC_HISTORY_GIVEN_TO_OTHER : DC_HISTORY_MAYBE_USED;
-    if (o->hidden.route.supply == DC_SUPPLY_SPARE && !f->agents.all_have_answered)
+    if (o->temporary_pvc.route.supply == DC_SUPPLY_SPARE && !f->agents.all_have_answered)
         return DC_HISTORY_GIVEN_TO_OTHER;
     return f->agents.history;
 }

@@ -22,9 +22,11 @@ struct dc_obs_claim {
     bool deleting, finalizer, lost, bind_completed, block, selector;
     bool read_only; /* The only access mode is ReadOnlyMany. */
     bool used;      /* The PVC is terminating, and a pod still references it. */
-    bool announced; /* Kubernetes has set the storage-provisioner annotation. */
+    /* Kubernetes has set the storage-provisioner annotation. */
+    bool has_provisioner_annotation;
     bool immediate; /* An annotation requests populating without waiting for a consumer. */
-    bool misnamed;  /* The API server dropped the PVC's source, for example from dataSource. */
+    /* The API server dropped the PVC's source, for example from dataSource. */
+    bool source_was_dropped;
     bool cross_namespace; /* The source was dropped because dataSourceRef had a namespace. */
     const char *ns, *name, *uid;
     const char *volume_name;
@@ -49,13 +51,13 @@ enum dc_clone_tail {
 /* The PVC's StorageClass and its CSI driver. The route is chosen from this. */
 struct dc_obs_class {
     bool exists, wait_for_consumer;
-    bool expands;    /* The value of allowVolumeExpansion. */
-    bool csi;        /* The CSI driver is installed. */
-    bool fronted;    /* The PVC references this StorageClass through its front class. */
-    bool is_static;  /* The StorageClass has no provisioner, only static PVs. */
-    bool per_tenant; /* PVs must be provisioned for a PVC in the user's namespace. */
-    bool direct;     /* Agents may call the driver. Otherwise worker pods write. */
-    bool listed;     /* An administrator has chosen direct mode, which rules out a fallback. */
+    bool expands;          /* The value of allowVolumeExpansion. */
+    bool csi;              /* The CSI driver is installed. */
+    bool uses_front_class; /* The PVC references this StorageClass through its front class. */
+    bool is_static;        /* The StorageClass has no provisioner, only static PVs. */
+    bool per_tenant;       /* PVs must be provisioned for a PVC in the user's namespace. */
+    bool direct;           /* Agents may call the driver. Otherwise worker pods write. */
+    bool listed; /* An administrator has chosen direct mode, which rules out a fallback. */
     /* With the usual name, this attempt could get the same storage as an earlier one. */
     bool needs_unique_name;
     /* The StorageClass gives each namespace its own directory. */
@@ -69,7 +71,7 @@ struct dc_obs_class {
     const char *secret; /* The parameter that selects a Secret by the PVC's name, or "". */
     const char *shared; /* The parameter that puts several volumes in one place, or "". */
     /* The name of a suitable static PV that is labelled as fillable, or "". */
-    const char *marked;
+    const char *fillable_volume;
     uint64_t header_bytes; /* The size of the encryption header on a block device. */
 };
 
@@ -85,32 +87,32 @@ struct dc_obs_proxy {
  * The state of the temporary PVC. Its annotations can be trusted, because users have no
  * permissions in its namespace.
  */
-enum dc_hidden_claim_phase {
-    DC_HIDDEN_CLAIM_PENDING,
-    DC_HIDDEN_CLAIM_BOUND,
-    DC_HIDDEN_CLAIM_LOST
+enum dc_temporary_pvc_phase {
+    DC_TEMPORARY_PVC_PENDING,
+    DC_TEMPORARY_PVC_BOUND,
+    DC_TEMPORARY_PVC_LOST
 };
-struct dc_obs_hidden_claim {
+struct dc_obs_temporary_pvc {
     bool exists;
     bool ours; /* The temporary PVC exists, and has our labels for this user's PVC. */
     bool deleting, finalizer;
     bool used; /* The temporary PVC is terminating, and a pod still references it. */
     uint64_t deleted_for_ms;
     struct dc_route route;
-    bool replays;       /* The worker mounts the source writable, to replay its journal. */
+    bool replays_journal; /* The worker mounts the source writable, to replay its journal. */
     bool expands;       /* The volume is restored at the snapshot's size, and then expanded. */
     bool reuses_volume; /* An earlier attempt for this PVC has written its static volume. */
     /* The temporary PVC stays unbound until we set its volumeName to the new PV. */
-    bool awaits;
+    bool awaits_volume_name;
     bool deferred; /* No PV is provisioned until an upload starts. */
-    enum dc_hidden_claim_phase phase;
+    enum dc_temporary_pvc_phase phase;
     const char *uid, *volume_name, *selected_node;
     const char *node; /* The node on which the fill runs or will run. */
     uint64_t request_bytes;
-    int64_t generation;     /* The fencing number of the latest try on this temporary PVC. */
-    bool sends;             /* This generation was started because a client is uploading. */
-    int64_t attempt;        /* 1 for the first temporary PVC of a user's PVC. */
-    const char *source_uid; /* The source's UID when the temporary PVC was created. */
+    int64_t generation;      /* The fencing number of the latest try on this temporary PVC. */
+    bool upload_in_progress; /* This generation was started because a client is uploading. */
+    int64_t attempt;         /* 1 for the first temporary PVC of a user's PVC. */
+    const char *source_uid;  /* The source's UID when the temporary PVC was created. */
     int64_t source_generation;
     enum dc_strategy strategy; /* Set only for a Clone. */
     /* The reason for the strategy, and the UID of the cloned object ("" if unknown). */
@@ -124,7 +126,7 @@ struct dc_obs_hidden_claim {
     const char *failed_error;
     struct dc_cause failed_cause;
     /* An older controller ran out of retries, so the error may have been temporary. */
-    bool failed_passes;
+    bool failure_is_temporary;
     bool snapshot_gone; /* The snapshot or PVC in dataSource is gone or terminating. */
 };
 
@@ -140,15 +142,16 @@ enum dc_worker_state {
  * DC_WORKER_NONE.
  */
 struct dc_obs_worker {
-    bool possible; /* The PodTemplate for worker pods exists. */
+    bool has_template; /* The PodTemplate for worker pods exists. */
     /* The template sets fsGroup, so kubelet changes the group of files in writable volumes. */
-    bool regroups;
+    bool sets_fs_group;
     enum dc_worker_state state;
     bool current;           /* The pod was created for the current temporary PVC. */
     bool deleting, started; /* `started` means that the container has run. */
     /* The pod has not started, and the PodTemplate has changed since its creation. */
     bool outdated;
-    bool half; /* The copy needs two pods, and the one that serves the source is missing. */
+    /* The copy needs two pods, and the one that serves the source is missing. */
+    bool lacks_source_pod;
     /* The current or last pod was shared with other PVCs. The next one will not be. */
     bool shared;
     int64_t generation; /* The temporary PVC's generation when the pod was created. */
@@ -198,7 +201,7 @@ struct dc_obs_agents {
     /* The PV was provisioned where the agent that receives the upload cannot attach it. */
     bool unreachable_from_upload_node;
     /* A suitable node that can reach both the PV and the source of a copy. */
-    const char *fit_node;
+    const char *suitable_node;
     /* A node that would be used if it had not reached its attach limit. */
     const char *full_node;
     bool zone_is_empty; /* The volume is intact, but no node that can reach it is up. */
@@ -241,8 +244,9 @@ struct dc_obs_fill {
     /* The CSI driver that denied the agent access to a volume, or "". */
     const char *refused_by;
     struct dc_cause cause; /* Details of the failure. */
-    bool retryable, waits; /* `waits` means that the fill has received no upload data yet. */
-    const char *rejected;  /* Why the last upload was rejected, or NULL. */
+    /* `awaits_upload` means that the fill has received no upload data yet. */
+    bool retryable, awaits_upload;
+    const char *rejected; /* Why the last upload was rejected, or NULL. */
     /*
      * A failed fill with a value other than DC_USE_WRITES has ended only in order to release or
      * obtain its volume.
@@ -253,8 +257,8 @@ struct dc_obs_fill {
     bool changed; /* The fill failed because the source has changed since the probe. */
     /* The fill failed because the agent restarted. The same generation may resume. */
     bool restarted;
-    unsigned lost;  /* The number of consecutive failures to reach the agent. */
-    uint64_t at_ms; /* When the fill failed, or contact was last lost. */
+    unsigned contact_failures; /* The number of consecutive failures to reach the agent. */
+    uint64_t at_ms;            /* When the fill failed, or contact was last lost. */
 };
 
 /* The agent or worker pod that was last asked to write the volume. See plan_replace.c. */
@@ -285,13 +289,14 @@ struct dc_observed {
      * The number of discarded temporary PVCs, and of consecutive earlier tries without
      * progress.
      */
-    unsigned restarts, idle;
+    unsigned restarts, fruitless_tries;
     unsigned rejections; /* How often provisioning has failed on a node that we chose. */
     /* The times of the last restart and the last rejection. */
     uint64_t discarded_ms, rejected_ms;
-    bool placed;            /* The CDI object restricts the nodes on which fills run. */
-    bool releasing;         /* Decant is being uninstalled, so unfinished PVCs are released. */
-    const char *any_direct; /* The comma-separated values of --direct-driver, for messages. */
+    bool has_node_restrictions; /* The CDI object restricts the nodes on which fills run. */
+    bool releasing; /* Decant is being uninstalled, so unfinished PVCs are released. */
+    /* The comma-separated values of --direct-driver, for messages. */
+    const char *direct_drivers;
     struct dc_obs_claim claim;
     struct dc_obs_class class;
     struct dc_obs_source source;
@@ -302,7 +307,7 @@ struct dc_observed {
     struct dc_obs_driver_wait driver_wait;
     struct dc_obs_secrets secrets;
     struct dc_obs_probe probe;
-    struct dc_obs_hidden_claim hidden;
+    struct dc_obs_temporary_pvc temporary_pvc;
     struct dc_obs_proxy proxy;
     struct dc_obs_volume volume;
     struct dc_obs_returned returned;

@@ -15,7 +15,7 @@ enum dc_cached_state {
     DC_CACHED_UNVERSIONED, /* The source has not been probed, or has no version identifier. */
     DC_CACHED_NONE,
     /* The volume is waiting for room, for its data, or for an old volume to be deleted. */
-    DC_CACHED_COMING,
+    DC_CACHED_PENDING,
     DC_CACHED_READY,
     DC_CACHED_UNUSABLE,
 };
@@ -23,9 +23,9 @@ enum dc_cached_state {
 /* Whether a PVC lacks quota or storage; all zeros if not. See observe/storage_shortage.h. */
 struct dc_obs_shortage {
     enum { DC_LACKS_NOTHING, DC_LACKS_QUOTA, DC_LACKS_STORAGE } lacks;
-    /* What the cache could evict. DC_RIVAL_IDLE is a spare or a failed volume. */
-    enum { DC_RIVAL_NONE, DC_RIVAL_VOLUME, DC_RIVAL_IDLE } rival;
-    bool is_easing; /* A cache PVC is already being evicted. */
+    /* What the cache could evict. DC_EVICTABLE_IDLE is a spare or a failed volume. */
+    enum { DC_EVICTABLE_NONE, DC_EVICTABLE_VOLUME, DC_EVICTABLE_IDLE } evictable;
+    bool eviction_in_progress; /* A cache PVC is already being evicted. */
 };
 
 /* If the PVC does not use a cache, all fields are zero and the strings are NULL. */
@@ -38,7 +38,7 @@ struct dc_obs_cache {
     const char *name;    /* The name of the cache PVC, or "". */
     const char *problem; /* The reason for DC_CACHED_UNUSABLE. */
     /*
-     * How much longer to wait in DC_CACHED_COMING, or 0 if the cache PVC has its own timeouts.
+     * How much longer to wait in DC_CACHED_PENDING, or 0 if the cache PVC has its own timeouts.
      */
     uint64_t wait_ms;
     /* The API server's error that is blocking the cached volume, or NULL. */
@@ -49,10 +49,10 @@ struct dc_obs_cache {
     bool spare;   /* A suitable spare is available. */
 
     /* The spare that the temporary PVC has reserved is still available. */
-    bool offered;
+    bool spare_is_available;
 
     /* The PVC itself belongs to the cache, as a cached volume or a spare. */
-    bool own;
+    bool is_cache_pvc;
     bool is_spare;
     bool admitted;
     /* The source no longer has the version that this cache PVC is meant to hold. */
@@ -62,6 +62,6 @@ struct dc_obs_cache {
 
 static inline bool dc_cache_is_awaited(const struct dc_obs_cache *c)
 {
-    return (!c->own || c->local) &&
-           (c->state == DC_CACHED_COMING || (c->state == DC_CACHED_NONE && c->may_ask));
+    return (!c->is_cache_pvc || c->local) &&
+           (c->state == DC_CACHED_PENDING || (c->state == DC_CACHED_NONE && c->may_ask));
 }

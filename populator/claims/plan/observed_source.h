@@ -43,9 +43,9 @@ struct dc_obs_secrets {
     enum dc_secrets_state state; /* DC_SECRETS_READY if none are needed. */
     const char *problem;         /* Describes what is missing. */
     bool of_volume; /* The missing Secret is needed by the CSI driver, not by the source. */
-    bool of_login;  /* The source's ServiceAccount could not obtain credentials. */
-    unsigned tries; /* The number of failed reads. */
-    uint64_t at_ms; /* The time of the last failed read. */
+    bool of_credentials; /* The source's ServiceAccount could not obtain credentials. */
+    unsigned tries;      /* The number of failed reads. */
+    uint64_t at_ms;      /* The time of the last failed read. */
 };
 
 enum dc_probe_state { DC_PROBE_NONE, DC_PROBE_OK, DC_PROBE_FAILED };
@@ -57,10 +57,10 @@ struct dc_obs_probe {
     const char *reason, *message;
     bool retryable;
     struct dc_cause cause;
-    unsigned tries;   /* The number of consecutive failures. */
-    uint64_t at_ms;   /* When the probe finished. */
-    uint64_t folders; /* The number of directories that contain the files. */
-    const char *node; /* The node on which the probe failed. */
+    unsigned tries;       /* The number of consecutive failures. */
+    uint64_t at_ms;       /* When the probe finished. */
+    uint64_t directories; /* The number of directories that contain the files. */
+    const char *node;     /* The node on which the probe failed. */
 };
 
 /* Whether the CSI driver clones the volume, or Decant copies it. */
@@ -95,19 +95,20 @@ struct dc_obs_origin {
     bool clone;
     bool snapshot; /* The source is a VolumeSnapshot instead of a PVC. */
     const char *ns, *name;
-    const char *uid;         /* "" if the source does not exist. */
-    enum dc_strategy pinned; /* The value of spec.strategy. */
+    const char *uid;                     /* "" if the source does not exist. */
+    enum dc_strategy requested_strategy; /* The value of spec.strategy. */
     bool granted; /* The source is in the PVC's namespace, or access has been granted. */
-    bool covered; /* The permission already existed when the temporary PVC was created. */
-    const char *ungranted; /* Advice on how a DataVolume can clone without a grant, or "". */
-    bool grants_known;     /* The ReferenceGrant CRD is installed. */
-    bool snapshots_known;  /* The VolumeSnapshot CRDs are installed. */
-    bool exists;           /* The source exists, and is not terminating. */
-    bool ready;            /* The source PVC is Bound, or the snapshot is readyToUse. */
-    const char *problem;   /* The error in the snapshot's status, or "". */
+    /* The permission already existed when the temporary PVC was created. */
+    bool was_granted_before;
+    const char *grant_advice; /* Advice on how a DataVolume can clone without a grant, or "". */
+    bool grants_known;        /* The ReferenceGrant CRD is installed. */
+    bool snapshots_known;     /* The VolumeSnapshot CRDs are installed. */
+    bool exists;              /* The source exists, and is not terminating. */
+    bool ready;               /* The source PVC is Bound, or the snapshot is readyToUse. */
+    const char *problem;      /* The error in the snapshot's status, or "". */
     const char *driver, *volume; /* The source's CSI driver, and the name of its PV. */
     const char *snapshot_class;  /* A VolumeSnapshotClass for the source's driver, or "". */
-    const char *classless;       /* Why no VolumeSnapshotClass can be used. */
+    const char *snapshot_class_problem; /* Why no VolumeSnapshotClass can be used. */
     bool block;
     uint64_t bytes; /* The minimum size of a clone. */
     /* The part of `bytes` that the driver added to the source's request. */
@@ -164,16 +165,16 @@ enum dc_device_clone_step {
  */
 struct dc_obs_copy_source {
     bool exists, deleting;
-    bool ready;         /* The PVC is Bound to a usable PV. */
-    bool made;          /* A PV has been provisioned, and we still have to bind it. */
-    bool foreign;       /* The PVC is bound to a PV that was not provisioned for it. */
-    bool returned;      /* The unrelated PV has been given back. */
-    const char *volume; /* The name of the bound PV, or "". */
+    bool ready;          /* The PVC is Bound to a usable PV. */
+    bool awaits_binding; /* A PV has been provisioned, and we still have to bind it. */
+    bool foreign;        /* The PVC is bound to a PV that was not provisioned for it. */
+    bool returned;       /* The unrelated PV has been given back. */
+    const char *volume;  /* The name of the bound PV, or "". */
     /* The source PV that the alias PV stands for, or "" for a scratch volume. */
     const char *second_volume_of;
-    bool half; /* The alias PV exists, but its PVC does not. */
+    bool lacks_pvc; /* The alias PV exists, but its PVC does not. */
     /* The PVC must be replaced: it holds an earlier source, or its PV is unusable. */
-    bool other;
+    bool is_outdated;
     const char *class;   /* The StorageClass for a scratch volume, or "" if there is none. */
     bool stranded;       /* No node is left that can reach the scratch volume. */
     bool other_class;    /* Another StorageClass can be tried if the driver refuses this one. */
@@ -190,14 +191,15 @@ struct dc_obs_shared_snapshot {
     /* The VolumeSnapshot and its content both exist, and neither is terminating. */
     bool complete;
     bool deleting;
-    bool lingers; /* Deleting the snapshot may take a long time. */
-    bool ready;   /* The snapshot can be restored. */
-    bool taking;  /* CreateSnapshot has not completed yet. */
-    bool working; /* The driver is still creating the snapshot, or making it ready. */
-    bool shared;  /* Another PVC still needs the snapshot. */
-    bool busy;    /* Another PVC is creating this snapshot, or one of the same source. */
-    bool other;   /* The snapshot belongs to an earlier source of the Clone. */
-    bool spoilt; /* The source had to be idle, but may have been written during the snapshot. */
+    bool lingers;     /* Deleting the snapshot may take a long time. */
+    bool ready;       /* The snapshot can be restored. */
+    bool taking;      /* CreateSnapshot has not completed yet. */
+    bool working;     /* The driver is still creating the snapshot, or making it ready. */
+    bool shared;      /* Another PVC still needs the snapshot. */
+    bool busy;        /* Another PVC is creating this snapshot, or one of the same source. */
+    bool is_outdated; /* The snapshot belongs to an earlier source of the Clone. */
+    /* The source had to be idle, but may have been written during the snapshot. */
+    bool is_inconsistent;
     const char *error; /* Why the snapshot is not ready, or "". */
 };
 
@@ -209,8 +211,9 @@ struct dc_obs_export {
     const char *node; /* As recorded on the temporary PVC, or "" if there is no second agent. */
     /* Whether the node has a ready agent, has been removed, or is down. */
     bool agent, gone, down;
-    bool over; /* The agent has confirmed that its job for the current generation has ended. */
-    unsigned lost;       /* The number of consecutive failures to stop the agent's job. */
-    uint64_t at_ms;      /* The time of the last failure. */
-    const char *message; /* The error message of the last failure. */
+    /* The agent has confirmed that its job for the current generation has ended. */
+    bool has_ended;
+    unsigned contact_failures; /* The number of consecutive failures to stop the agent's job. */
+    uint64_t at_ms;            /* The time of the last failure. */
+    const char *message;       /* The error message of the last failure. */
 };

@@ -50,8 +50,8 @@ enum dc_successor {
 
 /* Our VolumeAttachment of the volume. */
 struct dc_obs_attachment {
-    bool needed; /* The CSI driver requires a VolumeAttachment. */
-    bool later;  /* Attaching is postponed until an upload starts. */
+    bool needed;        /* The CSI driver requires a VolumeAttachment. */
+    bool awaits_upload; /* Attaching is postponed until an upload starts. */
     /* Attaching succeeds only when the driver's restore or clone is complete. */
     bool awaits_copy;
     bool is_queued; /* Other fills hold all the attach slots that Decant may use. */

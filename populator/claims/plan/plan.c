@@ -24,29 +24,39 @@ static bool write_volume(const struct dc_observed *o, struct dc_action *a)
         [DC_WRITER_DRIVER] = plan_write_by_driver,
     };
 
-    if (!o->hidden.exists)
+    if (!o->temporary_pvc.exists)
         return false;
-    return writers[o->hidden.route.writer](o, a);
+    return writers[o->temporary_pvc.route.writer](o, a);
 }
 
 /* Without the route, it is unknown who may be writing the volume, and whose volume it is. */
-static bool lacks_route(const struct dc_obs_hidden_claim *hidden)
+static bool lacks_route(const struct dc_obs_temporary_pvc *temporary_pvc)
 {
-    return hidden->ours && (hidden->route.supply == DC_SUPPLY_UNKNOWN ||
-                            hidden->route.writer == DC_WRITER_UNKNOWN);
+    return temporary_pvc->ours && (temporary_pvc->route.supply == DC_SUPPLY_UNKNOWN ||
+                                   temporary_pvc->route.writer == DC_WRITER_UNKNOWN);
 }
 
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
 {
     static plan_step *const steps[] = {
-        plan_returned,  plan_ending,     plan_release,  plan_misnamed, plan_bound,
-        plan_recover,   plan_take_spare, plan_cached,   plan_outdated, plan_rebind,
-        plan_provision, write_volume,    plan_validate,
+        plan_free_returned_volume,
+        plan_deleted_claim,
+        plan_uninstall,
+        plan_warn_dropped_source,
+        plan_bound_claim,
+        plan_recover,
+        plan_take_spare,
+        plan_check_cache,
+        plan_discard_outdated,
+        plan_rebind,
+        plan_provision,
+        write_volume,
+        plan_validate,
     };
 
     *ret = (struct dc_action){
-        .kind = DC_ACT_REST, .node = "", .from = "", .why = "", .report.reason = ""};
-    if (lacks_route(&o->hidden))
+        .kind = DC_ACT_REST, .node = "", .source_node = "", .why = "", .report.reason = ""};
+    if (lacks_route(&o->temporary_pvc))
         return;
     bool decided = false;
 
@@ -56,7 +66,7 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
     }
     ret->permit = dc_judge_attempt(dc_attempt_of(o));
     plan_await_history(o, ret);
-    plan_add_placement(o, ret);
+    plan_add_placement_hint(o, ret);
     plan_await_quota(o, ret);
     plan_share_worker(o, ret);
 }
@@ -65,9 +75,9 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
 static void report_rejection(const struct dc_observed *o, const char *error,
                              struct dc_action *a)
 {
-    const char *reason = a->kind == DC_ACT_CREATE_HIDDEN_CLAIM ? "HiddenClaimRefused"
-                         : a->kind == DC_ACT_CREATE_WORKER     ? "WorkerRefused"
-                                                               : "ApiRefused";
+    const char *reason = a->kind == DC_ACT_CREATE_TEMPORARY_PVC ? "HiddenClaimRefused"
+                         : a->kind == DC_ACT_CREATE_WORKER      ? "WorkerRefused"
+                                                                : "ApiRefused";
 
     plan_report(a, a->report.phase == DC_PHASE_NONE ? DC_PHASE_Pending : a->report.phase,
                 DC_EVENT_WARNING, reason, "%s", error);
@@ -87,6 +97,6 @@ struct dc_decision dc_plan_claim(const struct dc_observed *o,
     if (memory->rejection && memory->rejected_action == a->kind &&
         a->kind != DC_ACT_GIVE_UP_CACHE)
         report_rejection(o, memory->rejection, a);
-    dc_cache_check(memory->cache_trouble, o, a);
+    dc_plan_cache_eviction(memory->cache_trouble, o, a);
     return decision;
 }

@@ -25,11 +25,11 @@
     X(CREATE_COPY_SOURCE, "restore the snapshot to a scratch volume, for `node` if set")   \
     X(CREATE_SECOND_VOLUME, "create a second PV for the source, for a worker pod to read") \
     X(CLONE_DEVICE, "have the driver clone the second PV, or bind the finished clone")     \
-    X(CREATE_HIDDEN_CLAIM, "create the temporary PVC, for `node` if set")                  \
+    X(CREATE_TEMPORARY_PVC, "create the temporary PVC, for `node` if set")                 \
     X(ASK_VOLUME, "start provisioning for a temporary PVC that waited for an upload")      \
     X(CREATE_PROXY, "create the proxy PVC for which the volume is provisioned")            \
     X(REUSE_VOLUME, "bind the static volume of an earlier attempt to the temporary PVC")   \
-    X(BIND_HIDDEN, "bind the temporary PVC to the PV that was provisioned for it")         \
+    X(BIND_TEMPORARY_PVC, "bind the temporary PVC to the PV that was provisioned for it")  \
     X(EXPAND_VOLUME, "expand the temporary PVC to the size that the user requested")       \
     X(RETURN_VOLUME, "unbind a PV that was not provisioned for the temporary PVC")         \
     X(FREE_VOLUME, "make a PV that was bound by mistake Available again")                  \
@@ -52,8 +52,8 @@
     X(RECORD_ACCESS_MODE, "record on the temporary PVC that the driver accepts the mode")  \
     X(RECLAIM_DELETE, "set the policy Delete, so the PV goes with the temporary PVC")      \
     X(RECLAIM_RETAIN, "keep the volume, and record why")                                   \
-    X(DELETE_HIDDEN_CLAIM, "delete the temporary PVC")                                     \
-    X(RELEASE_HIDDEN_CLAIM, "remove Decant's finalizer from the temporary PVC")            \
+    X(DELETE_TEMPORARY_PVC, "delete the temporary PVC")                                    \
+    X(RELEASE_TEMPORARY_PVC, "remove Decant's finalizer from the temporary PVC")           \
     X(DELETE_COPY_SOURCE, "delete the temporary source PVC, and any second PV")            \
     X(DELETE_SNAPSHOT, "delete the snapshot in the volumes namespace")                     \
     X(DROP_FINALIZER, "remove Decant's finalizer from the PVC")                            \
@@ -79,10 +79,10 @@ enum dc_phase {
 };
 
 /*
- * DC_EVENT_PASSING is a Normal Event that is dropped if the state changes before the Population
- * is updated.
+ * DC_EVENT_TRANSIENT is a Normal Event that is dropped if the state changes before the
+ * Population is updated.
  */
-enum dc_event_type { DC_EVENT_NONE, DC_EVENT_NORMAL, DC_EVENT_WARNING, DC_EVENT_PASSING };
+enum dc_event_type { DC_EVENT_NONE, DC_EVENT_NORMAL, DC_EVENT_WARNING, DC_EVENT_TRANSIENT };
 
 #define DC_REPORT_SIZE 640
 
@@ -112,36 +112,38 @@ struct dc_action {
      * The node of a second agent (see struct dc_obs_export) to record on the temporary PVC, or
      * "".
      */
-    const char *from;
+    const char *source_node;
     const char *provisioner; /* For DC_ACT_ASK_VOLUME. Borrowed from the observation. */
     /*
      * The fencing number for recording, starting or stopping a fill, or creating a worker pod.
      */
     int64_t generation;
-    bool later; /* Start the fill without a volume, to wait for an upload. */
-    bool sends; /* Record that a client is uploading, so that the volume gets attached. */
+    bool without_volume; /* Start the fill without a volume, to wait for an upload. */
+    /* Record that a client is uploading, so that the volume gets attached. */
+    bool upload_in_progress;
     bool writer_stopped;   /* Record that the previous worker pod is known to have stopped. */
     struct dc_route route; /* The route to record on a new temporary PVC. */
     /* What the action may do to the PV of the temporary PVC. */
     struct dc_permit permit;
     /* For DC_ACT_RECORD_DONE: also remove our finalizer from the temporary PVC. */
-    bool releases;
+    bool removes_finalizer;
     /* No pod uses the PVC, so remove the pvc-protection finalizer along with ours. */
     bool unused;
     /* The temporary PVC is deleted because of a failure, so the next attempt backs off. */
     bool discards;
     /* The temporary PVC is deleted because provisioning failed on the node that we chose. */
-    bool rejects;
+    bool rejects_node;
     bool gives_up;           /* The attempt must not continue, even if the cause goes away. */
     const char *failed_node; /* The attempt is given up for failing on this node, or NULL. */
-    bool by_pod; /* Direct mode has failed, so the next temporary PVC must use a worker pod. */
+    /* Direct mode has failed, so the next temporary PVC must use a worker pod. */
+    bool needs_worker_pod;
     enum dc_strategy strategy; /* The strategy to record on the new temporary PVC of a Clone. */
     const char *why;           /* The reason for choosing `strategy`. */
     uint64_t bytes; /* The size of a new temporary PVC, or 0 for that of the user's PVC. */
     /* An operation that the driver has refused, to be remembered for this PVC. */
     enum dc_refused refused;
-    bool displaces;  /* For DC_ACT_GIVE_UP_CACHE: evict another cache PVC to make room. */
-    bool next_class; /* For DC_ACT_DELETE_COPY_SOURCE: try another StorageClass next. */
+    bool evicts_other; /* For DC_ACT_GIVE_UP_CACHE: evict another cache PVC to make room. */
+    bool next_class;   /* For DC_ACT_DELETE_COPY_SOURCE: try another StorageClass next. */
     struct dc_report report;
 };
 
@@ -197,7 +199,7 @@ bool dc_plan_grants_slot(const struct dc_obs_claim *claim, size_t limit, size_t 
  * Whether a failure with this reason is temporary. `retryable` is the flag from the agent's
  * report.
  */
-bool dc_plan_passes(const char *reason, bool retryable);
+bool dc_failure_is_temporary(const char *reason, bool retryable);
 
 /*
  * Returns the delay after `n` failures. It starts at 0.5 s and doubles up to 60 s, with 25 %
@@ -243,8 +245,8 @@ struct dc_cache_trouble {
  * Abandons a cached volume after a failure, or after warnings without progress, and evicts
  * cache PVCs for a PVC that lacks room. The report must already include stalls and API errors.
  */
-void dc_cache_check(struct dc_cache_trouble *trouble, const struct dc_observed *o,
-                    struct dc_action *a);
+void dc_plan_cache_eviction(struct dc_cache_trouble *trouble, const struct dc_observed *o,
+                            struct dc_action *a);
 
 /* The state from earlier reconciles of a PVC. dc_plan_claim() updates the two timers. */
 struct dc_plan_memory {

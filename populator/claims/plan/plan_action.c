@@ -24,11 +24,12 @@ const char *dc_action_name(enum dc_action_kind kind)
         [DC_ACT_SHARE_SNAPSHOT] = "HAND_OVER",
         [DC_ACT_CREATE_COPY_SOURCE] = "CREATE_STAND",
         [DC_ACT_CREATE_SECOND_VOLUME] = "CREATE_TWIN",
-        [DC_ACT_CREATE_HIDDEN_CLAIM] = "CREATE_PRIME",
+        [DC_ACT_CREATE_TEMPORARY_PVC] = "CREATE_PRIME",
+        [DC_ACT_BIND_TEMPORARY_PVC] = "BIND_HIDDEN",
         [DC_ACT_CREATE_PROXY] = "TENANT_CLAIM",
         [DC_ACT_END_EXPORT] = "END_LENDING",
-        [DC_ACT_DELETE_HIDDEN_CLAIM] = "DELETE_PRIME",
-        [DC_ACT_RELEASE_HIDDEN_CLAIM] = "RELEASE_PRIME",
+        [DC_ACT_DELETE_TEMPORARY_PVC] = "DELETE_PRIME",
+        [DC_ACT_RELEASE_TEMPORARY_PVC] = "RELEASE_PRIME",
         [DC_ACT_DELETE_COPY_SOURCE] = "DROP_STAND",
         [DC_ACT_DELETE_SNAPSHOT] = "DROP_HANDOVER",
     };
@@ -54,7 +55,7 @@ uint64_t dc_plan_backoff_ms(unsigned n, uint8_t jitter)
     return dc_backoff_around_ms(&backoff, DC_MAX(n, 1u) - 1, jitter);
 }
 
-bool plan_do(struct dc_action *a, enum dc_action_kind kind)
+bool plan_choose_action(struct dc_action *a, enum dc_action_kind kind)
 {
     a->kind = kind;
     return true;
@@ -98,7 +99,7 @@ void plan_report(struct dc_action *a, enum dc_phase phase, enum dc_event_type ev
     if (vsnprintf(text, sizeof text, fmt, ap) < 0)
         text[0] = '\0';
     va_end(ap);
-    (void)dc_visible_copy(text, a->report.message, sizeof a->report.message);
+    (void)dc_escape_unprintable(text, a->report.message, sizeof a->report.message);
 }
 
 bool plan_secrets(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a)
@@ -109,28 +110,29 @@ bool plan_secrets(const struct dc_observed *o, enum dc_phase phase, struct dc_ac
     case DC_SECRETS_READY:
         return false;
     case DC_SECRETS_UNREAD:
-        return plan_do(a, DC_ACT_READ_SECRETS);
+        return plan_choose_action(a, DC_ACT_READ_SECRETS);
     case DC_SECRETS_MISSING:
         break;
     }
-    plan_report(a, phase, DC_EVENT_WARNING, s->of_login ? "LoginFailed" : "SecretNotFound",
+    plan_report(a, phase, DC_EVENT_WARNING,
+                s->of_credentials ? "LoginFailed" : "SecretNotFound",
                 "%s; checking again automatically", s->problem);
     if (plan_must_wait(o, s->at_ms, dc_plan_backoff_ms(s->tries, o->jitter), a))
         return true;
-    return plan_do(a, DC_ACT_READ_SECRETS);
+    return plan_choose_action(a, DC_ACT_READ_SECRETS);
 }
 
-bool plan_record(const char *node, int64_t generation, struct dc_action *a)
+bool plan_record_fill(const char *node, int64_t generation, struct dc_action *a)
 {
     a->node = node;
     a->generation = generation;
-    return plan_do(a, DC_ACT_RECORD_FILL);
+    return plan_choose_action(a, DC_ACT_RECORD_FILL);
 }
 
-bool plan_record_next(const struct dc_observed *o, bool sends, struct dc_action *a)
+bool plan_record_next_generation(const struct dc_observed *o, bool sends, struct dc_action *a)
 {
-    a->sends = sends;
-    return plan_record(o->hidden.node, o->hidden.generation + 1, a);
+    a->upload_in_progress = sends;
+    return plan_record_fill(o->temporary_pvc.node, o->temporary_pvc.generation + 1, a);
 }
 
 /* --- Failures --- */
@@ -149,7 +151,7 @@ static enum dc_remedy find_remedy(const char *reason, bool retryable)
     return dc_err_remedy(&err);
 }
 
-bool dc_plan_passes(const char *reason, bool retryable)
+bool dc_failure_is_temporary(const char *reason, bool retryable)
 {
     return find_remedy(reason, retryable) == DC_REMEDY_RETRY;
 }
@@ -183,7 +185,7 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
     const enum dc_remedy remedy = find_remedy(reason, false);
     char advice[DC_ADVICE_SIZE] = "";
 
-    if (plan_same(o->claim.source_kind, "Import"))
+    if (plan_text_equals(o->claim.source_kind, "Import"))
         (void)dc_advise(cause.problem, audience, advice);
     if (o->source.single_request)
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
@@ -195,7 +197,7 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
     else if (advice[0])
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
                     "%.400s%s; Decant then retries", message, advice);
-    else if (o->cache.own) /* Users cannot retry the PVC of a cached volume. */
+    else if (o->cache.is_cache_pvc) /* Users cannot retry the PVC of a cached volume. */
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason, "%s", message);
     else
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
@@ -219,9 +221,11 @@ static bool is_ordinary_wait(const struct dc_action *a)
 
     return a->kind == DC_ACT_REST && r->event != DC_EVENT_WARNING &&
            r->phase != DC_PHASE_NONE && r->phase != DC_PHASE_Succeeded &&
-           r->phase != DC_PHASE_Failed && !plan_same(r->reason, "WaitForFirstConsumer") &&
-           !plan_same(r->reason, "WaitingForUpload") &&
-           !plan_same(r->reason, "WaitingForCache") && !plan_same(r->reason, "WaitingForSlot");
+           r->phase != DC_PHASE_Failed &&
+           !plan_text_equals(r->reason, "WaitForFirstConsumer") &&
+           !plan_text_equals(r->reason, "WaitingForUpload") &&
+           !plan_text_equals(r->reason, "WaitingForCache") &&
+           !plan_text_equals(r->reason, "WaitingForSlot");
 }
 
 void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_t pulled_bytes,

@@ -25,7 +25,7 @@ bool dc_plan_grants_slot(const struct dc_obs_claim *claim, size_t limit, size_t 
 {
     if (limit == 0 || ours == 0)
         return true;
-    if (plan_set(claim->selected_node))
+    if (plan_has_text(claim->selected_node))
         return ours + others < limit;
     return ours < limit / 2 && ours + others + 1 < limit;
 }
@@ -37,17 +37,17 @@ bool plan_await_slot(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WaitingForSlot",
                 "waiting for other PVCs to be populated before PV %s is attached, to leave "
                 "attach slots free for pods",
-                o->hidden.volume_name);
+                o->temporary_pvc.volume_name);
     a->wait_ms = QUEUE_POLL_MS;
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 bool plan_attach(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_attachment *t = &o->attachment;
-    const char *volume = o->hidden.volume_name, *node = o->hidden.node;
+    const char *volume = o->temporary_pvc.volume_name, *node = o->temporary_pvc.node;
 
-    if (t->exists && (t->deleting || !plan_same(t->node, node))) {
+    if (t->exists && (t->deleting || !plan_text_equals(t->node, node))) {
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "WaitingForDetach",
                     "waiting until an older VolumeAttachment of PV %s is gone", volume);
         return plan_detach(o, a);
@@ -56,19 +56,19 @@ bool plan_attach(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (plan_await_slot(o, a))
         return true;
-    if (plan_set(t->error)) {
+    if (plan_has_text(t->error)) {
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "AttachFailed",
                     "PV %s cannot be attached to node %s; the cluster retries automatically: "
                     "%.300s",
                     volume, node, t->error);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Attaching",
                 "waiting for PV %s to be attached to node %s", volume, node);
     if (t->exists)
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     a->node = node;
-    return plan_do(a, DC_ACT_ATTACH);
+    return plan_choose_action(a, DC_ACT_ATTACH);
 }
 
 /* A ReadOnlyMany volume has to be attached again in that mode. */
@@ -83,9 +83,9 @@ static bool hand_over(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_attachment *t = &o->attachment;
 
     if (t->successor == DC_SUCCESSOR_ATTACHED)
-        return plan_do(a, DC_ACT_HAND_OVER_ATTACHMENT);
+        return plan_choose_action(a, DC_ACT_HAND_OVER_ATTACHMENT);
     if (t->successor == DC_SUCCESSOR_PENDING)
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     /*
      * KubeVirt replaces its pod at this point, and our detach would race with the next attach.
      */
@@ -98,15 +98,15 @@ bool plan_detach(const struct dc_observed *o, struct dc_action *a)
 
     if (!t->exists)
         return false;
-    if (plan_same(o->volume.claim_uid, o->claim.uid) && hand_over(o, a))
+    if (plan_text_equals(o->volume.claim_uid, o->claim.uid) && hand_over(o, a))
         return true;
     if (t->deleting) {
-        if (plan_set(t->error))
+        if (plan_has_text(t->error))
             plan_report(a, a->report.phase, DC_EVENT_WARNING, "DetachFailed",
                         "waiting until the volume is detached from node %s; the cluster "
                         "retries automatically: %.300s",
                         t->node, t->error);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    return plan_do(a, DC_ACT_DETACH);
+    return plan_choose_action(a, DC_ACT_DETACH);
 }

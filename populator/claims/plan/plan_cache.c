@@ -15,7 +15,7 @@
 #define TROUBLE_MS 120000u
 
 /* The pause between evictions, in which the quota is updated and the PVC retries. */
-#define CALM_MS 5000u
+#define EVICTION_PAUSE_MS 5000u
 
 #define NO_PROBE "no node agent can ask the source for its version"
 
@@ -33,7 +33,7 @@ static bool clone_cached(const struct dc_observed *o, struct dc_action *a)
         a->node = "";
     bool waits = plan_clone(o, a);
 
-    if (o->origin.pinned == DC_STRATEGY_COPY && !o->cache.of_clone)
+    if (o->origin.requested_strategy == DC_STRATEGY_COPY && !o->cache.of_clone)
         a->why = "the cached volume is smaller than the PVC";
     return waits;
 }
@@ -54,7 +54,7 @@ static bool await_cached(const struct dc_observed *o, struct dc_action *a)
                     o->claim.source_kind, o->claim.source_name, TROUBLE_MS / 60000,
                     o->cache.refusal);
     a->wait_ms = o->cache.wait_ms;
-    return plan_do(a, asks ? DC_ACT_ASK_CACHE : DC_ACT_REST);
+    return plan_choose_action(a, asks ? DC_ACT_ASK_CACHE : DC_ACT_REST);
 }
 
 bool plan_cache(const struct dc_observed *o, struct dc_action *a)
@@ -62,12 +62,12 @@ bool plan_cache(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_cache *c = &o->cache;
 
     if (c->outdated) {
-        if (c->of_clone || (o->probe.state == DC_PROBE_OK && plan_set(o->agents.any_node)))
+        if (c->of_clone || (o->probe.state == DC_PROBE_OK && plan_has_text(o->agents.any_node)))
             plan_report(a, DC_PHASE_Failed, DC_EVENT_NORMAL, "SourceChanged",
                         "the source changed before it was cached");
         else
             plan_report(a, DC_PHASE_Failed, DC_EVENT_NORMAL, "NotCached", NO_PROBE);
-        return plan_do(a, DC_ACT_GIVE_UP_CACHE);
+        return plan_choose_action(a, DC_ACT_GIVE_UP_CACHE);
     }
     if (c->spare)
         return false;
@@ -83,7 +83,7 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_cache *c = &o->cache;
     const char *kind = o->claim.source_kind, *name = o->claim.source_name;
 
-    if (c->own || a->report.event != DC_EVENT_NONE)
+    if (c->is_cache_pvc || a->report.event != DC_EVENT_NONE)
         return;
     if (c->spare || is_from_cached(o))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "FromCache",
@@ -110,27 +110,27 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a)
  */
 static bool is_cached_lost(const struct dc_observed *o)
 {
-    if (!o->origin.clone || !o->hidden.ours)
+    if (!o->origin.clone || !o->temporary_pvc.ours)
         return false;
-    if (plan_set(o->hidden.populated))
-        return o->cache.gone && o->hidden.strategy == DC_STRATEGY_COPY;
+    if (plan_has_text(o->temporary_pvc.populated))
+        return o->cache.gone && o->temporary_pvc.strategy == DC_STRATEGY_COPY;
     return o->cache.gone || o->cache.state == DC_CACHED_UNUSABLE;
 }
 
-bool plan_cached(const struct dc_observed *o, struct dc_action *a)
+bool plan_check_cache(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_cache *c = &o->cache;
 
-    if (!c->wanted || plan_same(o->volume.claim_uid, o->claim.uid))
+    if (!c->wanted || plan_text_equals(o->volume.claim_uid, o->claim.uid))
         return false;
-    if (c->own && plan_set(c->given_up)) {
+    if (c->is_cache_pvc && plan_has_text(c->given_up)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_NONE, "NotCached", "%s", c->given_up);
-        return plan_discard(o, a) || plan_do(a, DC_ACT_REST);
+        return plan_discard(o, a) || plan_choose_action(a, DC_ACT_REST);
     }
-    if (c->own && !c->admitted) {
+    if (c->is_cache_pvc && !c->admitted) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "WaitingForCache",
                     "waiting for room in the cache");
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (!is_cached_lost(o))
         return false;
@@ -145,12 +145,12 @@ static bool depends_on_cache(const struct dc_observed *o)
 {
     const struct dc_obs_claim *u = &o->claim;
 
-    if (!o->cache.wanted || !u->exists || u->deleting || plan_set(u->volume_name) ||
+    if (!o->cache.wanted || !u->exists || u->deleting || plan_has_text(u->volume_name) ||
         o->releasing)
         return false;
-    if (o->cache.own)
-        return !plan_set(o->cache.given_up);
-    return is_from_cached(o) && !plan_set(o->hidden.populated);
+    if (o->cache.is_cache_pvc)
+        return !plan_has_text(o->cache.given_up);
+    return is_from_cached(o) && !plan_has_text(o->temporary_pvc.populated);
 }
 
 /*
@@ -158,12 +158,13 @@ static bool depends_on_cache(const struct dc_observed *o)
  */
 static bool has_leftovers(const struct dc_observed *o)
 {
-    return (o->shared_snapshot.exists || o->copy_source.exists) && !o->hidden.exists &&
-           !o->origin.clone && (o->cache.of_clone || plan_same(o->claim.source_kind, "Import"));
+    return (o->shared_snapshot.exists || o->copy_source.exists) && !o->temporary_pvc.exists &&
+           !o->origin.clone &&
+           (o->cache.of_clone || plan_text_equals(o->claim.source_kind, "Import"));
 }
 
 /* Abandons the cached volume. The PVC stays Pending, because it can still read the source. */
-static void give_up(const struct dc_observed *o, struct dc_action *a)
+static void abandon_cached_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->shortage.lacks == DC_LACKS_QUOTA)
         a->report.reason = DC_PLAN_NO_ROOM;
@@ -171,46 +172,46 @@ static void give_up(const struct dc_observed *o, struct dc_action *a)
     a->report.event = DC_EVENT_NONE;
     a->report.error = NULL;
     a->refused = DC_REFUSED_NOTHING;
-    (void)plan_do(a, DC_ACT_GIVE_UP_CACHE);
+    (void)plan_choose_action(a, DC_ACT_GIVE_UP_CACHE);
 }
 
 /*
  * Evicts one cache PVC at a time. A populated cached volume is evicted only after a lasting
  * shortage, and only for a PVC that does not depend on the cache.
  */
-static bool displace_rival(struct dc_cache_trouble *t, const struct dc_observed *o,
-                           struct dc_action *a)
+static bool evict_cache_pvc(struct dc_cache_trouble *t, const struct dc_observed *o,
+                            struct dc_action *a)
 {
     const struct dc_obs_shortage *s = &o->shortage;
 
     t->lack_ms = t->lack_ms ? t->lack_ms : o->now_ms;
-    if (s->is_easing || t->calm_ms == 0)
-        t->calm_ms = s->is_easing ? 0 : o->now_ms;
-    if (s->is_easing || s->rival == DC_RIVAL_NONE ||
-        (s->rival == DC_RIVAL_VOLUME &&
+    if (s->eviction_in_progress || t->calm_ms == 0)
+        t->calm_ms = s->eviction_in_progress ? 0 : o->now_ms;
+    if (s->eviction_in_progress || s->evictable == DC_EVICTABLE_NONE ||
+        (s->evictable == DC_EVICTABLE_VOLUME &&
          (depends_on_cache(o) || o->now_ms - t->lack_ms < TROUBLE_MS)))
         return false;
-    if (o->now_ms - t->calm_ms < CALM_MS) {
-        plan_wake_within(a, t->calm_ms + CALM_MS - o->now_ms);
+    if (o->now_ms - t->calm_ms < EVICTION_PAUSE_MS) {
+        plan_wake_within(a, t->calm_ms + EVICTION_PAUSE_MS - o->now_ms);
         return false;
     }
     t->calm_ms = 0;
-    a->displaces = true;
-    return plan_do(a, DC_ACT_GIVE_UP_CACHE);
+    a->evicts_other = true;
+    return plan_choose_action(a, DC_ACT_GIVE_UP_CACHE);
 }
 
-void dc_cache_check(struct dc_cache_trouble *trouble, const struct dc_observed *o,
-                    struct dc_action *a)
+void dc_plan_cache_eviction(struct dc_cache_trouble *trouble, const struct dc_observed *o,
+                            struct dc_action *a)
 {
     if (a->kind == DC_ACT_REST && has_leftovers(o))
-        (void)plan_let_go(o, a);
+        (void)plan_drop_clone_objects(o, a);
     if (o->volume.exists)
         trouble->lack_ms = trouble->calm_ms = 0;
     if (o->shortage.lacks == DC_LACKS_QUOTA && o->cache.is_spare) {
-        give_up(o, a);
+        abandon_cached_volume(o, a);
         return;
     }
-    if (o->shortage.lacks && !o->cache.is_spare && displace_rival(trouble, o, a))
+    if (o->shortage.lacks && !o->cache.is_spare && evict_cache_pvc(trouble, o, a))
         return;
     if (a->report.event != DC_EVENT_WARNING || o->driver_wait.slow || !depends_on_cache(o))
         return;
@@ -221,5 +222,5 @@ void dc_cache_check(struct dc_cache_trouble *trouble, const struct dc_observed *
     if (a->report.phase != DC_PHASE_Failed && o->now_ms - trouble->since_ms < TROUBLE_MS)
         plan_wake_within(a, trouble->since_ms + TROUBLE_MS - o->now_ms);
     else
-        give_up(o, a);
+        abandon_cached_volume(o, a);
 }

@@ -25,7 +25,7 @@ bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a)
     if (w->state == DC_WORKER_NONE)
         return false;
     if (!w->deleting)
-        return plan_do(a, DC_ACT_DELETE_WORKER);
+        return plan_choose_action(a, DC_ACT_DELETE_WORKER);
     if (!plan_must_wait(o, w->overdue_ms, STUCK_MS, a))
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "WorkerStuck",
                     "waiting for pod %s, which is stuck terminating on node %s%s", w->name,
@@ -33,7 +33,7 @@ bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a)
                     w->down ? ": that node is down; if it is permanently gone, delete the Node "
                               "object, or taint it node.kubernetes.io/out-of-service"
                             : ", which is up; check the kubelet's log");
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a)
@@ -41,10 +41,11 @@ bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a)
     if (!o->copy_source.exists)
         return false;
     if (o->copy_source.foreign)
-        return plan_do(a, DC_ACT_RETURN_VOLUME);
+        return plan_choose_action(a, DC_ACT_RETURN_VOLUME);
     if (plan_await_late_scratch_volume(o, a))
         return true;
-    return plan_do(a, o->copy_source.deleting ? DC_ACT_REST : DC_ACT_DELETE_COPY_SOURCE);
+    return plan_choose_action(a, o->copy_source.deleting ? DC_ACT_REST
+                                                         : DC_ACT_DELETE_COPY_SOURCE);
 }
 
 /*
@@ -57,7 +58,8 @@ bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a)
 
     if (!h->exists || h->shared)
         return false;
-    return plan_do(a, h->deleting || h->taking ? DC_ACT_REST : DC_ACT_DELETE_SNAPSHOT);
+    return plan_choose_action(a,
+                              h->deleting || h->taking ? DC_ACT_REST : DC_ACT_DELETE_SNAPSHOT);
 }
 
 /* If deleting the snapshot may be slow, do it after the PVC's finalizer has been removed. */
@@ -67,9 +69,9 @@ static bool drop_last_snapshot(const struct dc_observed *o, struct dc_action *a)
 }
 
 /* Whether the PV is still bound to the temporary PVC, and would be released with it. */
-static bool names_hidden_claim(const struct dc_observed *o)
+static bool is_bound_to_temporary_pvc(const struct dc_observed *o)
 {
-    return plan_same(o->volume.claim_uid, o->hidden.uid);
+    return plan_text_equals(o->volume.claim_uid, o->temporary_pvc.uid);
 }
 
 /*
@@ -78,11 +80,11 @@ static bool names_hidden_claim(const struct dc_observed *o)
  */
 static bool may_be_writing(const struct dc_observed *o)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
     enum dc_obs_fill_state state = o->fill.state;
 
-    bool begun = plan_set(p->volume_name) || p->awaits;
-    if (!begun || !plan_set(p->node) || plan_set(p->populated) ||
+    bool begun = plan_has_text(p->volume_name) || p->awaits_volume_name;
+    if (!begun || !plan_has_text(p->node) || plan_has_text(p->populated) ||
         p->route.writer != DC_WRITER_AGENT)
         return false;
     if (state == DC_FILL_FAILED)
@@ -96,14 +98,14 @@ static bool may_be_writing(const struct dc_observed *o)
  */
 bool plan_can_abandon_agent(const struct dc_observed *o)
 {
-    return o->fill.lost >= UNANSWERED_CALLS && o->writer.unreachable &&
-           o->writer.has_other_node && o->hidden.route.storage == DC_STORAGE_PRIVATE &&
-           o->hidden.route.supply != DC_SUPPLY_STATIC && !o->attachment.exists;
+    return o->fill.contact_failures >= UNANSWERED_CALLS && o->writer.unreachable &&
+           o->writer.has_other_node && o->temporary_pvc.route.storage == DC_STORAGE_PRIVATE &&
+           o->temporary_pvc.route.supply != DC_SUPPLY_STATIC && !o->attachment.exists;
 }
 
 bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
     /* The agent cannot confirm the cancellation, so the volume is never used again. */
     if (o->agents.fill_node_gone || plan_can_abandon_agent(o))
@@ -112,14 +114,15 @@ bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentLost",
                     "waiting for the decant-node agent on node %s to release PV %s: %s",
                     p->node, p->volume_name, plan_agent_advice(o->agents.fill_node_down));
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (o->fill.lost > 0 &&
-        plan_must_wait(o, o->fill.at_ms, dc_plan_backoff_ms(o->fill.lost, o->jitter), a))
+    if (o->fill.contact_failures > 0 &&
+        plan_must_wait(o, o->fill.at_ms,
+                       dc_plan_backoff_ms(o->fill.contact_failures, o->jitter), a))
         return true;
     a->node = p->node;
     a->generation = p->generation;
-    return plan_do(a, DC_ACT_CANCEL_FILL);
+    return plan_choose_action(a, DC_ACT_CANCEL_FILL);
 }
 
 bool plan_stop_writer(const struct dc_observed *o, struct dc_action *a)
@@ -135,39 +138,40 @@ bool plan_stop_writer(const struct dc_observed *o, struct dc_action *a)
  * Sets the reclaim policy before the temporary PVC is deleted. Returns false if no change is
  * needed.
  */
-static bool settle_policy(const struct dc_observed *o, struct dc_action *a)
+static bool set_reclaim_policy(const struct dc_observed *o, struct dc_action *a)
 {
     const enum dc_disposal disposal = dc_choose_disposal(dc_attempt_of(o));
 
-    if (!names_hidden_claim(o) || disposal == DC_DISPOSE_BY_POLICY)
+    if (!is_bound_to_temporary_pvc(o) || disposal == DC_DISPOSE_BY_POLICY)
         return false;
-    return plan_do(a, disposal == DC_DISPOSE_DELETE ? DC_ACT_RECLAIM_DELETE
-                                                    : DC_ACT_RECLAIM_RETAIN);
+    return plan_choose_action(a, disposal == DC_DISPOSE_DELETE ? DC_ACT_RECLAIM_DELETE
+                                                               : DC_ACT_RECLAIM_RETAIN);
 }
 
 bool plan_discard(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
     if (!p->ours) /* A pod or attachment can remain if the temporary PVC was force-deleted. */
         return plan_drop_worker(o, a) || plan_detach(o, a) || plan_drop_copy_source(o, a) ||
                drop_last_snapshot(o, a);
     if (plan_stop_writer(o, a))
         return true;
-    if (names_hidden_claim(o) && o->volume.foreign)
-        return plan_do(a, DC_ACT_RETURN_VOLUME);
-    if (settle_policy(o, a))
+    if (is_bound_to_temporary_pvc(o) && o->volume.foreign)
+        return plan_choose_action(a, DC_ACT_RETURN_VOLUME);
+    if (set_reclaim_policy(o, a))
         return true;
     if (!p->deleting) {
         a->discards = true;
-        return plan_do(a, DC_ACT_DELETE_HIDDEN_CLAIM);
+        return plan_choose_action(a, DC_ACT_DELETE_TEMPORARY_PVC);
     }
+    /* Wait for the temporary PVC to disappear. */
     if (!p->finalizer)
-        return plan_do(a, DC_ACT_REST); /* Wait for the temporary PVC to disappear. */
+        return plan_choose_action(a, DC_ACT_REST);
     if (plan_await_late_volume(o, a))
         return true;
     a->unused = !dc_writer_is_pod(p->route.writer) && !p->used;
-    return plan_do(a, DC_ACT_RELEASE_HIDDEN_CLAIM);
+    return plan_choose_action(a, DC_ACT_RELEASE_TEMPORARY_PVC);
 }
 
 bool plan_start_over(const struct dc_observed *o, struct dc_action *a)
@@ -181,15 +185,15 @@ bool plan_start_over(const struct dc_observed *o, struct dc_action *a)
 /* Removes our finalizer. If the PVC has no PV and no pod, pvc-protection is removed too. */
 static bool release_claim(const struct dc_observed *o, struct dc_action *a)
 {
-    a->unused = !plan_set(o->claim.volume_name) && !o->claim.used;
-    return plan_do(a, DC_ACT_DROP_FINALIZER);
+    a->unused = !plan_has_text(o->claim.volume_name) && !o->claim.used;
+    return plan_choose_action(a, DC_ACT_DROP_FINALIZER);
 }
 
 /*
  * Replaces the cleanup action `a` with releasing the user's PVC once that has waited for
  * HOLD_MS. Always returns true.
  */
-static bool limit_hold(const struct dc_observed *o, struct dc_action *a)
+static bool limit_deletion_delay(const struct dc_observed *o, struct dc_action *a)
 {
     uint64_t passed_ms = o->now_ms - o->claim.deleting_ms;
 
@@ -209,7 +213,7 @@ static bool limit_hold(const struct dc_observed *o, struct dc_action *a)
     return release_claim(o, a);
 }
 
-bool plan_ending(const struct dc_observed *o, struct dc_action *a)
+bool plan_deleted_claim(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_claim *u = &o->claim;
 
@@ -218,16 +222,16 @@ bool plan_ending(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Failed, DC_EVENT_NONE, "ClaimDeleted",
                 "the PVC is being deleted; stopping the transfer and discarding its data");
     bool held = u->exists && u->finalizer;
-    bool awaits = o->hidden.ours && !plan_set(o->hidden.populated);
+    bool awaits = o->temporary_pvc.ours && !plan_has_text(o->temporary_pvc.populated);
     /*
      * Thousands of PVCs may be waiting for uploads and be deleted together, so release them
      * before their temporary PVCs.
      */
-    bool goes_first = held && awaits && plan_same(u->source_kind, "Upload");
+    bool goes_first = held && awaits && plan_text_equals(u->source_kind, "Upload");
 
     if (goes_first ? plan_stop_writer(o, a) : plan_discard(o, a))
-        return limit_hold(o, a);
-    return held ? release_claim(o, a) : plan_do(a, DC_ACT_FORGET);
+        return limit_deletion_delay(o, a);
+    return held ? release_claim(o, a) : plan_choose_action(a, DC_ACT_FORGET);
 }
 
 /* --- Uninstalling --- */
@@ -243,13 +247,14 @@ static bool is_filled(const struct dc_observed *o)
 {
     const struct dc_obs_claim *u = &o->claim;
 
-    return plan_set(u->volume_name) || u->lost || plan_same(o->volume.claim_uid, u->uid) ||
-           (o->hidden.ours && plan_set(o->hidden.populated) &&
-            !plan_set(o->hidden.failed_reason)) ||
+    return plan_has_text(u->volume_name) || u->lost ||
+           plan_text_equals(o->volume.claim_uid, u->uid) ||
+           (o->temporary_pvc.ours && plan_has_text(o->temporary_pvc.populated) &&
+            !plan_has_text(o->temporary_pvc.failed_reason)) ||
            o->volume.history == DC_HISTORY_GIVEN_TO_CLAIM;
 }
 
-bool plan_release(const struct dc_observed *o, struct dc_action *a)
+bool plan_uninstall(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->releasing || is_filled(o))
         return false;
@@ -264,5 +269,5 @@ bool plan_release(const struct dc_observed *o, struct dc_action *a)
                 "installed again");
     if (plan_discard(o, a))
         return true;
-    return plan_do(a, o->claim.finalizer ? DC_ACT_DROP_FINALIZER : DC_ACT_FORGET);
+    return plan_choose_action(a, o->claim.finalizer ? DC_ACT_DROP_FINALIZER : DC_ACT_FORGET);
 }

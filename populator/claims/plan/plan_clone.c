@@ -11,14 +11,14 @@
 #include "base/volume/claim_size.h"
 #include "plan/steps.h"
 
-bool plan_not_granted(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a)
+bool plan_await_grant(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
 
     if (!s->clone || s->granted)
         return false;
-    const char *instead = s->ungranted ? s->ungranted : "";
-    const char *joint = plan_set(instead) ? ". To clone without one, " : "";
+    const char *instead = s->grant_advice ? s->grant_advice : "";
+    const char *joint = plan_has_text(instead) ? ". To clone without one, " : "";
     if (!s->grants_known)
         plan_report(a, phase, DC_EVENT_WARNING, "CloneNotGranted",
                     "cloning from namespace %s needs a ReferenceGrant there, and the cluster "
@@ -31,15 +31,16 @@ bool plan_not_granted(const struct dc_observed *o, enum dc_phase phase, struct d
             "namespace %s does not allow PVCs in namespace %s to use %s %s: waiting for a "
             "ReferenceGrant there, from kind PersistentVolumeClaim in namespace %s%s%s",
             s->ns, o->claim.ns, plan_origin_kind(o), s->name, o->claim.ns, joint, instead);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
-bool plan_let_go(const struct dc_observed *o, struct dc_action *a)
+bool plan_drop_clone_objects(const struct dc_observed *o, struct dc_action *a)
 {
-    return plan_drop_copy_source(o, a) || plan_drop_snapshot(o, a) || plan_do(a, DC_ACT_REST);
+    return plan_drop_copy_source(o, a) || plan_drop_snapshot(o, a) ||
+           plan_choose_action(a, DC_ACT_REST);
 }
 
-static bool wrong_origin(const struct dc_observed *o, struct dc_action *a)
+static bool await_usable_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
 
@@ -48,14 +49,14 @@ static bool wrong_origin(const struct dc_observed *o, struct dc_action *a)
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoSnapshots",
             "the cluster does not have the kind VolumeSnapshot: install the CRDs and the "
             "controller of external-snapshotter");
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (!s->exists) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceNotFound",
             "waiting for %s %s in namespace %s, which does not exist or is being deleted",
             plan_origin_kind(o), s->name, s->ns);
-        return plan_let_go(o, a);
+        return plan_drop_clone_objects(o, a);
     }
     if (s->ready && !s->unfilled)
         return false;
@@ -68,12 +69,12 @@ static bool wrong_origin(const struct dc_observed *o, struct dc_action *a)
     else if (s->snapshot)
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "SnapshotNotReady",
                     "waiting until VolumeSnapshot %s in namespace %s is ready to use%s%.300s",
-                    s->name, s->ns, plan_set(s->problem) ? ": " : "", s->problem);
+                    s->name, s->ns, plan_has_text(s->problem) ? ": " : "", s->problem);
     else
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceNotBound",
                     "waiting until PVC %s in namespace %s is bound to a volume", s->name,
                     s->ns);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /*
@@ -85,11 +86,11 @@ bool dc_clone_needs_zeroing(const struct dc_observed *o)
     return o->claim.request_bytes > o->origin.bytes &&
            (o->class.clone_tail == DC_CLONE_TAIL_NOISE ||
             (o->class.clone_tail == DC_CLONE_TAIL_UNKNOWN &&
-             o->origin.pinned != DC_STRATEGY_CSI));
+             o->origin.requested_strategy != DC_STRATEGY_CSI));
 }
 
 /* Returns why a clone by the driver would be incorrect even if it succeeded, or NULL. */
-static const char *find_flaw(const struct dc_observed *o)
+static const char *explain_incorrect_csi_clone(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
 
@@ -100,39 +101,39 @@ static const char *find_flaw(const struct dc_observed *o)
     if (o->class.directory_per_namespace)
         return "the volumes of a namespace share a directory, which a restore would overwrite";
     if (o->class.per_tenant &&
-        (!plan_same(s->ns, o->claim.ns) || !(s->snapshot || s->by_volume)))
+        (!plan_text_equals(s->ns, o->claim.ns) || !(s->snapshot || s->by_volume)))
         return "the volume must be provisioned in the PVC's namespace, and the source is not a "
                "snapshot in it";
     if (dc_clone_needs_zeroing(o))
         return "the PVC is larger than the source, and the driver may not zero the extra space";
-    if (s->lossy && !o->claim.read_only && s->pinned != DC_STRATEGY_CSI)
+    if (s->lossy && !o->claim.read_only && s->requested_strategy != DC_STRATEGY_CSI)
         return "the driver's clones lose ACLs, attributes and hard links";
     return NULL;
 }
 
 /* Returns why the CSI driver cannot make the clone, or NULL if it can. */
-static const char *not_csi(const struct dc_observed *o)
+static const char *explain_no_csi_clone(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
 
-    if (!plan_same(s->driver, o->class.provisioner))
-        return plan_set(s->driver) ? "the source uses a different CSI driver"
-                                   : "the source has no CSI driver";
+    if (!plan_text_equals(s->driver, o->class.provisioner))
+        return plan_has_text(s->driver) ? "the source uses a different CSI driver"
+                                        : "the source has no CSI driver";
     if (s->block != o->claim.block)
         return "the source has a different volumeMode";
-    const char *flaw = find_flaw(o);
+    const char *flaw = explain_incorrect_csi_clone(o);
     if (flaw)
         return flaw;
     if (!s->by_volume &&
-        (!s->snapshots_known || (!s->snapshot && !plan_set(s->snapshot_class))))
-        return s->classless;
+        (!s->snapshots_known || (!s->snapshot && !plan_has_text(s->snapshot_class))))
+        return s->snapshot_class_problem;
     if (s->allocates)
         return "spec.preallocation requires all blocks to be allocated";
-    if (plan_is_elsewhere(o) && !s->crosses_zones)
-        return plan_set(o->claim.selected_node)
+    if (plan_is_source_unreachable(o) && !s->crosses_zones)
+        return plan_has_text(o->claim.selected_node)
                    ? "the source cannot be reached from the pod's node"
                    : "the source cannot be reached from the node chosen for the PVC";
-    return plan_refusal(o);
+    return plan_explain_driver_refusal(o);
 }
 
 /*
@@ -142,19 +143,19 @@ static const char *not_csi(const struct dc_observed *o)
 static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
-    const char *csi = not_csi(o);
-    bool copy = s->pinned == DC_STRATEGY_COPY || csi;
+    const char *csi = explain_no_csi_clone(o);
+    bool copy = s->requested_strategy == DC_STRATEGY_COPY || csi;
 
-    if (csi && s->pinned == DC_STRATEGY_CSI) {
+    if (csi && s->requested_strategy == DC_STRATEGY_CSI) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
                     "%s %s cannot be cloned by the driver: %s. Remove spec.strategy to let "
                     "Decant copy it",
                     plan_origin_kind(o), s->name, csi);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     a->strategy = copy ? DC_STRATEGY_COPY : DC_STRATEGY_CSI;
-    a->why = s->pinned != DC_STRATEGY_NONE ? "spec.strategy requests it"
-             : csi                         ? csi
+    a->why = s->requested_strategy != DC_STRATEGY_NONE ? "spec.strategy requests it"
+             : csi                                     ? csi
                    : "both volumes use the same CSI driver, which supports cloning";
     return false;
 }
@@ -163,16 +164,16 @@ static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
  * Returns the minimum PVC size for a source of `bytes`. From Filesystem to Block it is 0,
  * because only the agent can check the size of disk.img.
  */
-static uint64_t least_bytes(const struct dc_observed *o, uint64_t bytes)
+static uint64_t get_minimum_bytes(const struct dc_observed *o, uint64_t bytes)
 {
     if (o->origin.block == o->claim.block)
         return bytes;
-    return o->origin.block ? dc_claim_least_bytes(bytes, false) : 0;
+    return o->origin.block ? dc_claim_min_bytes(bytes, false) : 0;
 }
 
-static uint64_t needed_bytes(const struct dc_observed *o)
+static uint64_t get_needed_bytes(const struct dc_observed *o)
 {
-    uint64_t least = least_bytes(o, o->origin.bytes);
+    uint64_t least = get_minimum_bytes(o, o->origin.bytes);
 
     return least > o->origin.bytes ? dc_claim_needed_bytes(o->origin.bytes, false) : least;
 }
@@ -185,16 +186,16 @@ static void choose_bytes(const struct dc_observed *o, struct dc_action *a)
 {
     if (a->strategy == DC_STRATEGY_CSI && plan_must_expand(o))
         a->bytes = o->origin.bytes;
-    if (o->claim.request_bytes < least_bytes(o, o->origin.bytes))
-        a->bytes = needed_bytes(o);
+    if (o->claim.request_bytes < get_minimum_bytes(o, o->origin.bytes))
+        a->bytes = get_needed_bytes(o);
 }
 
-static bool too_small(const struct dc_observed *o, struct dc_action *a)
+static bool reject_small_claim(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
     char has[DC_SIZE_TEXT], holds[DC_SIZE_TEXT];
 
-    if (o->claim.request_bytes >= least_bytes(o, s->bytes - s->rounding_bytes))
+    if (o->claim.request_bytes >= get_minimum_bytes(o, s->bytes - s->rounding_bytes))
         return false;
     plan_report(
         a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
@@ -202,9 +203,9 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
         dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
         dc_size_text(s->bytes, holds),
         s->block != o->claim.block ? ", and the file system itself needs room" : "",
-        (unsigned long long)needed_bytes(o));
+        (unsigned long long)get_needed_bytes(o));
     plan_add_error(a, "", PLAN_TOO_SMALL);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 bool plan_await_consumer(const struct dc_observed *o, struct dc_action *a)
@@ -212,10 +213,10 @@ bool plan_await_consumer(const struct dc_observed *o, struct dc_action *a)
     if (!o->class.wait_for_consumer)
         return false;
     a->node = o->claim.selected_node;
-    if (plan_set(a->node))
+    if (plan_has_text(a->node))
         return plan_leave_deleted_node(o, a);
     if (o->claim.immediate) {
-        bool beside = plan_set(o->origin.node) && !o->agents.new_elsewhere;
+        bool beside = plan_has_text(o->origin.node) && !o->agents.new_elsewhere;
 
         a->node = beside ? o->origin.node : o->agents.new_node;
         return plan_await_new_node(o, a);
@@ -224,26 +225,27 @@ bool plan_await_consumer(const struct dc_observed *o, struct dc_action *a)
                 "waiting for a pod that uses the PVC, because StorageClass %s uses "
                 "WaitForFirstConsumer",
                 o->claim.class_name);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /* Deletes a snapshot or copy source that was created for an earlier source of the Clone. */
-static bool is_left_over(const struct dc_observed *o, struct dc_action *a)
+static bool drop_outdated_objects(const struct dc_observed *o, struct dc_action *a)
 {
-    if (!o->copy_source.other && !o->shared_snapshot.other)
+    if (!o->copy_source.is_outdated && !o->shared_snapshot.is_outdated)
         return false;
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "StartingOver",
                 "deleting the snapshot that was taken for an earlier source of %s %s",
                 o->claim.source_kind, o->claim.source_name);
-    return o->copy_source.other ? plan_drop_copy_source(o, a)
-                                : plan_drop_snapshot(o, a) || plan_do(a, DC_ACT_REST);
+    return o->copy_source.is_outdated
+               ? plan_drop_copy_source(o, a)
+               : plan_drop_snapshot(o, a) || plan_choose_action(a, DC_ACT_REST);
 }
 
 /*
  * Waits while the source is being written. A snapshot in progress is deleted, because it may
  * include partial writes.
  */
-static bool is_written(const struct dc_observed *o, struct dc_action *a)
+static bool await_idle_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
 
@@ -252,26 +254,26 @@ static bool is_written(const struct dc_observed *o, struct dc_action *a)
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
             "PVC %s in namespace %s is used by %s: waiting until nothing can write to it",
             s->name, s->ns, s->user);
-    else if (o->shared_snapshot.spoilt)
+    else if (o->shared_snapshot.is_inconsistent)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "StartingOver",
                     "deleting a snapshot of PVC %s that was taken while it was in use",
                     s->name);
     else
         return false;
-    return plan_let_go(o, a);
+    return plan_drop_clone_objects(o, a);
 }
 
 bool plan_clone(const struct dc_observed *o, struct dc_action *a)
 {
-    if (plan_not_granted(o, DC_PHASE_Pending, a))
-        return plan_let_go(o, a);
-    if (wrong_origin(o, a) || is_left_over(o, a) || too_small(o, a) ||
+    if (plan_await_grant(o, DC_PHASE_Pending, a))
+        return plan_drop_clone_objects(o, a);
+    if (await_usable_source(o, a) || drop_outdated_objects(o, a) || reject_small_claim(o, a) ||
         plan_await_consumer(o, a))
         return true;
     if (choose_strategy(o, a))
         return true;
     choose_bytes(o, a);
-    if (is_written(o, a))
+    if (await_idle_source(o, a))
         return true;
     if (a->strategy == DC_STRATEGY_COPY)
         return plan_copy(o, a);

@@ -18,9 +18,9 @@
  * The CSI sidecars make this many tries in about 15 seconds. A timeout is needed too, because
  * csi-provisioner waits minutes after INVALID_ARGUMENT.
  */
-#define FAILURES_MAX 5u
-#define REFUSAL_MS   30000u
-#define PATIENCE_MS  600000u
+#define FAILURES_MAX      5u
+#define REFUSAL_MS        30000u
+#define DRIVER_TIMEOUT_MS 600000u
 /* The timeout for drivers that copy all data before they report success. */
 #define SLOW_MS 86400000u
 /* The timeout for an expansion. If csi-resizer is not installed, no error is ever reported. */
@@ -32,8 +32,8 @@
  */
 static bool is_refused(const struct dc_observed *o, bool likely, struct dc_action *a)
 {
-    static const uint64_t patience_ms[2][2] = {{PATIENCE_MS, REFUSAL_MS},
-                                               {SLOW_MS, PATIENCE_MS}};
+    static const uint64_t patience_ms[2][2] = {{DRIVER_TIMEOUT_MS, REFUSAL_MS},
+                                               {SLOW_MS, DRIVER_TIMEOUT_MS}};
     const struct dc_obs_driver_wait *w = &o->driver_wait;
 
     if (likely && !w->slow && w->failures >= FAILURES_MAX)
@@ -50,12 +50,13 @@ static const char *get_problem(const struct dc_observed *o)
 /* Whether the source is a PVC that may be copied directly once it is unused. */
 static bool has_own_volume(const struct dc_observed *o)
 {
-    return o->origin.pinned != DC_STRATEGY_CSI && o->origin.exists && !o->origin.snapshot;
+    return o->origin.requested_strategy != DC_STRATEGY_CSI && o->origin.exists &&
+           !o->origin.snapshot;
 }
 
 static bool can_copy_own_volume(const struct dc_observed *o)
 {
-    return has_own_volume(o) && !plan_set(o->origin.user);
+    return has_own_volume(o) && !plan_has_text(o->origin.user);
 }
 
 /*
@@ -68,9 +69,9 @@ static bool can_copy(const struct dc_observed *o, bool resized)
 
     if (can_copy_own_volume(o))
         return true;
-    if (o->origin.pinned == DC_STRATEGY_CSI || !plan_set(t->class))
+    if (o->origin.requested_strategy == DC_STRATEGY_CSI || !plan_has_text(t->class))
         return false;
-    return resized || t->other_class || !plan_same(t->class, o->claim.class_name);
+    return resized || t->other_class || !plan_text_equals(t->class, o->claim.class_name);
 }
 
 static void fall_back(const struct dc_observed *o, enum dc_refused refused, const char *what,
@@ -99,7 +100,7 @@ static bool report_stuck(const struct dc_observed *o, const char *what, struct d
         a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
         "the driver did not %s: %.300s. The clone resumes if the driver recovers; otherwise %s",
         what, get_problem(o),
-        s->pinned == DC_STRATEGY_CSI
+        s->requested_strategy == DC_STRATEGY_CSI
             ? "remove spec.strategy to let Decant copy the source"
             : "check the driver and its sidecars, and that the source's pool has room and a "
               "StorageClass with reclaimPolicy Delete; then annotate the PVC with "
@@ -107,7 +108,7 @@ static bool report_stuck(const struct dc_observed *o, const char *what, struct d
     return true;
 }
 
-const char *plan_refusal(const struct dc_observed *o)
+const char *plan_explain_driver_refusal(const struct dc_observed *o)
 {
     static const char *const reasons[] = {
         [DC_REFUSED_EXPANSION] = "the driver did not expand the restored volume",
@@ -139,7 +140,7 @@ bool plan_restore_refused(const struct dc_observed *o, struct dc_action *a)
 {
     static const char what[] = "restore the snapshot into the PVC's StorageClass";
     const struct dc_obs_origin *s = &o->origin;
-    bool resized = s->bytes > 0 && o->hidden.request_bytes > s->bytes;
+    bool resized = s->bytes > 0 && o->temporary_pvc.request_bytes > s->bytes;
 
     if (o->driver_wait.failures == 0 || !is_refused(o, resized || !s->same_class, a))
         return false;
@@ -177,14 +178,14 @@ static bool is_expansion_refused(const struct dc_observed *o, struct dc_action *
 bool plan_expand(const struct dc_observed *o, struct dc_action *a)
 {
     static const char what[] = "expand the restored volume";
-    bool asked = o->hidden.request_bytes >= o->claim.request_bytes;
+    bool asked = o->temporary_pvc.request_bytes >= o->claim.request_bytes;
     char has[DC_SIZE_TEXT], wants[DC_SIZE_TEXT];
 
-    if (!o->hidden.expands || o->volume.capacity_bytes >= o->claim.request_bytes)
+    if (!o->temporary_pvc.expands || o->volume.capacity_bytes >= o->claim.request_bytes)
         return false;
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "Expanding",
                 "waiting for %s to expand PV %s from %s to %s", o->class.provisioner,
-                o->hidden.volume_name, dc_size_text(o->volume.capacity_bytes, has),
+                o->temporary_pvc.volume_name, dc_size_text(o->volume.capacity_bytes, has),
                 dc_size_text(o->claim.request_bytes, wants));
     if (is_expansion_refused(o, a)) {
         if (can_copy(o, true)) {
@@ -193,5 +194,5 @@ bool plan_expand(const struct dc_observed *o, struct dc_action *a)
         }
         (void)report_stuck(o, what, a);
     }
-    return plan_do(a, asked ? DC_ACT_REST : DC_ACT_EXPAND_VOLUME);
+    return plan_choose_action(a, asked ? DC_ACT_REST : DC_ACT_EXPAND_VOLUME);
 }

@@ -20,21 +20,22 @@
 
 static bool has_selected_node(const struct dc_observed *o)
 {
-    return o->class.wait_for_consumer && plan_set(o->claim.selected_node);
+    return o->class.wait_for_consumer && plan_has_text(o->claim.selected_node);
 }
 
 /* Reports that the copy needs a worker pod, if the PodTemplate is missing. */
-static bool no_pod(const struct dc_observed *o, const char *why, struct dc_action *a)
+static bool await_pod_template(const struct dc_observed *o, const char *why,
+                               struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
 
-    if (!o->worker.possible) {
+    if (!o->worker.has_template) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
             "%s %s has to be copied (%s) by a worker pod, because %s, but there is no "
             "PodTemplate decant-worker; apply deploy/worker (Helm: set worker.enabled=true)",
             plan_origin_kind(o), s->name, a->why, why);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     return false;
 }
@@ -43,32 +44,32 @@ static bool no_pod(const struct dc_observed *o, const char *why, struct dc_actio
  * If the PVC's node cannot reach the source, chooses another node to read from. Returns true,
  * and waits, if there is none.
  */
-static bool report_elsewhere(const struct dc_observed *o, struct dc_action *a)
+static bool choose_source_node(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
 
-    if (!plan_is_elsewhere(o))
+    if (!plan_is_source_unreachable(o))
         return false;
-    a->from = o->agents.source_node;
-    if (plan_set(a->from))
+    a->source_node = o->agents.source_node;
+    if (plan_has_text(a->source_node))
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceElsewhere",
                 "%s %s cannot be reached from node %s, where the PVC's pod is scheduled, and "
                 "no decant-node agent is ready on a node that reaches it%s%s: check %s",
-                plan_origin_kind(o), s->name, a->node, plan_set(s->node) ? ", as " : "",
+                plan_origin_kind(o), s->name, a->node, plan_has_text(s->node) ? ", as " : "",
                 s->node, o->agents.name);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
-static bool no_agent(const struct dc_observed *o, struct dc_action *a)
+static bool await_agent(const struct dc_observed *o, struct dc_action *a)
 {
-    if (has_selected_node(o) ? o->agents.on_selected : plan_set(o->agents.any_node))
+    if (has_selected_node(o) ? o->agents.on_selected : plan_has_text(o->agents.any_node))
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
                 "no decant-node agent is ready on %s%s: check %s",
                 has_selected_node(o) ? "node " : "any node",
                 has_selected_node(o) ? o->claim.selected_node : "", o->agents.name);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /* --- The temporary snapshot, which CSI clones use too --- */
@@ -88,36 +89,37 @@ bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a)
     /* Wait for the other PVC's snapshot. This PVC shares either that one or the next. */
     if (h->busy && !h->complete) {
         a->wait_ms = BUSY_MS;
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (!h->exists || (!h->complete && !h->deleting))
-        return plan_do(a, DC_ACT_SHARE_SNAPSHOT);
+        return plan_choose_action(a, DC_ACT_SHARE_SNAPSHOT);
     if (h->ready && !h->deleting)
         return false;
     if (plan_snapshot_refused(o, a))
         return true;
-    if (plan_set(h->error))
+    if (plan_has_text(h->error))
         plan_report(
             a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "SnapshotFailed",
             "no snapshot of %s %s%s%s could be taken; the driver retries automatically: "
             "%.300s",
-            plan_origin_kind(o), o->origin.name, plan_set(o->origin.node) ? " on node " : "",
-            plan_set(o->origin.node) ? o->origin.node : "", h->error);
-    return plan_do(a, DC_ACT_REST);
+            plan_origin_kind(o), o->origin.name,
+            plan_has_text(o->origin.node) ? " on node " : "",
+            plan_has_text(o->origin.node) ? o->origin.node : "", h->error);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /* --- Preparing the source --- */
 
-static bool no_class(const struct dc_observed *o, struct dc_action *a)
+static bool require_scratch_class(const struct dc_observed *o, struct dc_action *a)
 {
-    if (!o->origin.snapshot || plan_set(o->copy_source.class))
+    if (!o->origin.snapshot || plan_has_text(o->copy_source.class))
         return false;
     plan_report(
         a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
         "%s %s has to be copied (%s), which requires restoring it to a temporary volume: "
         "create a StorageClass with the source's parameters and reclaimPolicy Delete",
         plan_origin_kind(o), o->origin.name, a->why);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /*
@@ -126,9 +128,10 @@ static bool no_class(const struct dc_observed *o, struct dc_action *a)
 static bool needs_snapshot(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
-    bool snapshots = s->snapshots_known && plan_set(s->snapshot_class);
+    bool snapshots = s->snapshots_known && plan_has_text(s->snapshot_class);
 
-    return s->snapshot || (plan_set(s->user) && snapshots && plan_set(o->copy_source.class));
+    return s->snapshot ||
+           (plan_has_text(s->user) && snapshots && plan_has_text(o->copy_source.class));
 }
 
 /* Creates the scratch volume from the snapshot, or waits for it. */
@@ -136,7 +139,7 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
 
-    if (plan_set(t->problem))
+    if (plan_has_text(t->problem))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
                     "%s cannot provision a volume of StorageClass %s from the source snapshot, "
                     "and retries automatically: %.300s",
@@ -146,28 +149,29 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
                     "copying %s %s through a snapshot (copy: %s): waiting for a volume of "
                     "StorageClass %s to be restored from it",
                     plan_origin_kind(o), o->origin.name, a->why, t->class);
-    if (plan_set(a->from) || a->route.writer == DC_WRITER_TWO_WORKERS)
-        a->node = a->from;
+    if (plan_has_text(a->source_node) || a->route.writer == DC_WRITER_TWO_WORKERS)
+        a->node = a->source_node;
     if (t->exists)
-        (void)plan_do(a, t->made ? DC_ACT_BIND_HIDDEN : DC_ACT_REST);
+        (void)plan_choose_action(a,
+                                 t->awaits_binding ? DC_ACT_BIND_TEMPORARY_PVC : DC_ACT_REST);
     else
-        (void)plan_do(a, DC_ACT_CREATE_COPY_SOURCE);
+        (void)plan_choose_action(a, DC_ACT_CREATE_COPY_SOURCE);
 }
 
-static bool in_use(const struct dc_observed *o, struct dc_action *a)
+static bool await_unused_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
-    bool named = plan_set(s->snapshot_class);
+    bool named = plan_has_text(s->snapshot_class);
 
-    if (!plan_set(s->user))
+    if (!plan_has_text(s->user))
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
                 "PVC %s in namespace %s has to be copied (%s) and is used by %s: waiting until "
                 "no pod uses it%s%s",
                 s->name, s->ns, a->why, s->user,
                 named ? "" : "; a snapshot cannot be used instead, because ",
-                named ? "" : s->classless);
-    return plan_do(a, DC_ACT_REST);
+                named ? "" : s->snapshot_class_problem);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /* Creates the alias PV and its PVC, or waits for them to be bound. */
@@ -178,14 +182,15 @@ static void await_second_volume(const struct dc_observed *o, struct dc_action *a
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
                 "waiting for a temporary PVC through which PV %s can be read",
                 o->origin.volume);
-    (void)plan_do(a, t->exists && !t->half ? DC_ACT_REST : DC_ACT_CREATE_SECOND_VOLUME);
+    (void)plan_choose_action(a, t->exists && !t->lacks_pvc ? DC_ACT_REST
+                                                           : DC_ACT_CREATE_SECOND_VOLUME);
 }
 
 bool plan_second_volume(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
 
-    if (t->exists && (t->deleting || !plan_same(t->second_volume_of, o->origin.volume)))
+    if (t->exists && (t->deleting || !plan_text_equals(t->second_volume_of, o->origin.volume)))
         return plan_drop_copy_source(o, a);
     if (!t->ready)
         await_second_volume(o, a);
@@ -205,20 +210,22 @@ static bool await_device_clone(const struct dc_observed *o, struct dc_action *a)
                 "that use PVC %s",
                 o->origin.driver, o->origin.volume, o->origin.name);
     a->wait_ms = CLONE_POLL_MS;
-    return plan_do(a, step == DC_DEVICE_CLONE_WAIT ? DC_ACT_REST : DC_ACT_CLONE_DEVICE);
+    return plan_choose_action(a,
+                              step == DC_DEVICE_CLONE_WAIT ? DC_ACT_REST : DC_ACT_CLONE_DEVICE);
 }
 
 /* Whether the alias PV must be deleted, because the source is in use or has a different PV. */
-static bool is_second_volume_over(const struct dc_observed *o)
+static bool is_second_volume_obsolete(const struct dc_observed *o)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
 
-    return plan_set(t->second_volume_of) &&
-           (plan_set(o->origin.user) || !plan_same(t->second_volume_of, o->origin.volume));
+    return plan_has_text(t->second_volume_of) &&
+           (plan_has_text(o->origin.user) ||
+            !plan_text_equals(t->second_volume_of, o->origin.volume));
 }
 
 /* Discards a copy source that Kubernetes has bound to an unrelated PV. */
-static bool not_restored(const struct dc_observed *o, struct dc_action *a)
+static bool drop_foreign_copy_source(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeNotNew",
                 "Kubernetes bound the source's temporary PVC to the unrelated PV %s; releasing "
@@ -232,24 +239,25 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     const char *why = plan_why_no_agent_copies(o);
 
     a->route = plan_choose_route(o, DC_STRATEGY_COPY);
-    if (no_class(o, a) || (why ? no_pod(o, why, a) : report_elsewhere(o, a) || no_agent(o, a)))
+    if (require_scratch_class(o, a) ||
+        (why ? await_pod_template(o, why, a) : choose_source_node(o, a) || await_agent(o, a)))
         return true;
-    if (is_second_volume_over(o))
+    if (is_second_volume_obsolete(o))
         return plan_drop_copy_source(o, a);
     if (o->copy_source.foreign || o->copy_source.returned)
-        return not_restored(o, a);
+        return drop_foreign_copy_source(o, a);
     if (o->copy_source.ready && !o->copy_source.deleting)
         return await_device_clone(o, a);
-    if (needs_snapshot(o) || o->copy_source.made) {
+    if (needs_snapshot(o) || o->copy_source.awaits_binding) {
         if (!plan_share_snapshot(o, a) && !plan_copy_source_refused(o, a) &&
             !plan_await_proxy(o, a))
             await_restore(o, a);
         return true;
     }
-    if (in_use(o, a))
+    if (await_unused_source(o, a))
         return true;
     /* Delete a failing scratch volume, since the source can now be read directly. */
-    if (plan_set(o->copy_source.problem))
+    if (plan_has_text(o->copy_source.problem))
         return plan_drop_copy_source(o, a);
     if (why)
         await_second_volume(o, a);
@@ -258,12 +266,12 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
 
 /* --- During the copy --- */
 
-bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
+bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
-    const char *read = o->hidden.copied;
+    const char *read = o->temporary_pvc.copied;
 
-    if (o->hidden.strategy != DC_STRATEGY_COPY || o->fill.state == DC_FILL_SUCCEEDED)
+    if (o->temporary_pvc.strategy != DC_STRATEGY_COPY || o->fill.state == DC_FILL_SUCCEEDED)
         return false;
     if (o->copy_source.stranded) {
         plan_report(
@@ -271,19 +279,19 @@ bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
             "no node is left that can reach the temporary copy of the source; starting over");
         return plan_discard(o, a);
     }
-    if (o->copy_source.ready && plan_same(o->copy_source.volume, read)) {
-        if (!plan_set(o->copy_source.second_volume_of))
+    if (o->copy_source.ready && plan_text_equals(o->copy_source.volume, read)) {
+        if (!plan_has_text(o->copy_source.second_volume_of))
             return false; /* Only Decant uses a scratch volume. */
         read = o->copy_source.second_volume_of;
     }
-    if (!s->exists || !s->ready || !plan_same(s->volume, read)) {
+    if (!s->exists || !s->ready || !plan_text_equals(s->volume, read)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceGone",
                     "PVC %s in namespace %s was deleted or replaced before it was copied; "
                     "starting over when it is available again",
                     s->name, s->ns);
         return plan_discard(o, a);
     }
-    if (!plan_set(s->user))
+    if (!plan_has_text(s->user))
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
                 "PVC %s in namespace %s is used by %s, and the copy is not complete; starting "

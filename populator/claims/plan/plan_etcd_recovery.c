@@ -30,12 +30,12 @@ void plan_await_history(const struct dc_observed *o, struct dc_action *a)
                     o->volume.silent_agent);
 }
 
-static bool leave_volume(const struct dc_observed *o, struct dc_action *a)
+static bool keep_volume_and_restart(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "VolumeKept",
                 "PV %s may have been in use before etcd was restored. It is kept, and the PVC "
                 "gets another volume",
-                o->hidden.volume_name);
+                o->temporary_pvc.volume_name);
     return plan_discard(o, a);
 }
 
@@ -44,17 +44,17 @@ static bool record_recovery(const struct dc_observed *o, struct dc_action *a)
     plan_report(
         a, DC_PHASE_Rebinding, DC_EVENT_NORMAL, "VolumeRecovered",
         "binding PV %s with its present content, which dates from before etcd was restored",
-        o->hidden.volume_name);
-    return plan_do(a, DC_ACT_RECORD_DONE);
+        o->temporary_pvc.volume_name);
+    return plan_choose_action(a, DC_ACT_RECORD_DONE);
 }
 
 static bool ask_user(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_claim *u = &o->claim;
-    const char *volume = o->hidden.volume_name;
+    const char *volume = o->temporary_pvc.volume_name;
 
-    if (o->hidden.deleting || !plan_same(u->retry, o->hidden.retry))
-        return leave_volume(o, a);
+    if (o->temporary_pvc.deleting || !plan_text_equals(u->retry, o->temporary_pvc.retry))
+        return keep_volume_and_restart(o, a);
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "VolumeMayBeUsed",
                 "the volume may contain data from before etcd was restored, so it is not "
                 "written. To populate a "
@@ -63,11 +63,11 @@ static bool ask_user(const struct dc_observed *o, struct dc_action *a)
                 "run: kubectl -n %s annotate pvc %s populator.cdi.kubevirt.io/accept-volume=%s",
                 u->ns, u->name, volume);
     if (!o->volume.kept)
-        return plan_do(a, DC_ACT_RECLAIM_RETAIN);
+        return plan_choose_action(a, DC_ACT_RECLAIM_RETAIN);
     if (plan_stop_writer(o, a))
         return true;
-    return plan_same(u->accepted_volume, volume) ? record_recovery(o, a)
-                                                 : plan_do(a, DC_ACT_REST);
+    return plan_text_equals(u->accepted_volume, volume) ? record_recovery(o, a)
+                                                        : plan_choose_action(a, DC_ACT_REST);
 }
 
 /*
@@ -76,7 +76,7 @@ static bool ask_user(const struct dc_observed *o, struct dc_action *a)
  */
 static bool await_volume(const struct dc_observed *o, struct dc_action *a)
 {
-    if (o->hidden.deleting) {
+    if (o->temporary_pvc.deleting) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                     "starting over with another volume");
         return plan_start_over(o, a);
@@ -86,7 +86,7 @@ static bool await_volume(const struct dc_observed *o, struct dc_action *a)
                 "was restored. To give up that data, have an administrator delete the "
                 "temporary PVC prime-%s",
                 o->claim.uid);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 bool plan_recover(const struct dc_observed *o, struct dc_action *a)
@@ -94,18 +94,19 @@ bool plan_recover(const struct dc_observed *o, struct dc_action *a)
     const enum dc_history history = o->volume.history;
 
     if (history == DC_HISTORY_GIVEN_TO_OTHER)
-        return leave_volume(o, a);
+        return keep_volume_and_restart(o, a);
     if ((history != DC_HISTORY_GIVEN_TO_CLAIM && history != DC_HISTORY_MAYBE_USED) ||
-        o->hidden.route.supply == DC_SUPPLY_SPARE)
+        o->temporary_pvc.route.supply == DC_SUPPLY_SPARE)
         return false;
     if (history == DC_HISTORY_MAYBE_USED && !o->volume.exists)
         return await_volume(o, a);
-    if (o->hidden.phase != DC_HIDDEN_CLAIM_BOUND) {
+    if (o->temporary_pvc.phase != DC_TEMPORARY_PVC_BOUND) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
                     "waiting for the provisioned PV to be bound");
-        return plan_do(a, o->hidden.awaits ? DC_ACT_BIND_HIDDEN : DC_ACT_REST);
+        return plan_choose_action(
+            a, o->temporary_pvc.awaits_volume_name ? DC_ACT_BIND_TEMPORARY_PVC : DC_ACT_REST);
     }
-    if (plan_set(o->hidden.populated))
+    if (plan_has_text(o->temporary_pvc.populated))
         return plan_rebind(o, a);
     return history == DC_HISTORY_GIVEN_TO_CLAIM ? record_recovery(o, a) : ask_user(o, a);
 }

@@ -24,8 +24,8 @@ bool plan_report_progress(const struct dc_observed *o, const char *node, struct 
 {
     char done[DC_SIZE_TEXT], total[DC_SIZE_TEXT];
 
-    if (o->fill.waits && !o->hidden.sends) {
-        (void)plan_awaits_upload(o, a);
+    if (o->fill.awaits_upload && !o->temporary_pvc.upload_in_progress) {
+        (void)plan_report_upload_wait(o, a);
         return false;
     }
     if (o->fill.download_waits)
@@ -43,12 +43,12 @@ bool plan_report_progress(const struct dc_observed *o, const char *node, struct 
                     dc_size_text(o->fill.total_bytes, total));
     else
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
-                    "populating PV %s on node %s", o->hidden.volume_name, node);
+                    "populating PV %s on node %s", o->temporary_pvc.volume_name, node);
     return true;
 }
 
 /* Starts over, because the source has changed since the probe and must be validated again. */
-static bool source_changed(const struct dc_observed *o, struct dc_action *a)
+static bool restart_for_changed_source(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "SourceChanged",
                 "the source changed during the import; starting over: %s", o->fill.message);
@@ -56,34 +56,34 @@ static bool source_changed(const struct dc_observed *o, struct dc_action *a)
 }
 
 /* Whether a restart of the agent has interrupted an upload. */
-static bool is_upload_cut(const struct dc_observed *o)
+static bool is_upload_interrupted(const struct dc_observed *o)
 {
-    return plan_same(o->claim.source_kind, "Upload") && o->fill.restarted;
+    return plan_text_equals(o->claim.source_kind, "Upload") && o->fill.restarted;
 }
 
-static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
+static bool handle_failed_fill(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_fill *f = &o->fill;
 
     if (f->use != DC_USE_WRITES) {
         if (f->use == DC_USE_IDLE)
-            (void)plan_awaits_upload(o, a);
-        a->from = o->export.node;
-        return plan_record_next(o, f->use == DC_USE_WANTS, a);
+            (void)plan_report_upload_wait(o, a);
+        a->source_node = o->export.node;
+        return plan_record_next_generation(o, f->use == DC_USE_WANTS, a);
     }
     if (f->changed)
-        return source_changed(o, a);
-    if (plan_same(f->reason, dc_err_reason(DC_NOT_EMPTY)) &&
+        return restart_for_changed_source(o, a);
+    if (plan_text_equals(f->reason, dc_err_reason(DC_NOT_EMPTY)) &&
         dc_may_contain_own_files(dc_attempt_of(o))) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, f->reason,
                     "starting over with another volume: %s", f->message);
         return plan_discard(o, a);
     }
-    if (!dc_plan_passes(f->reason, f->retryable)) {
+    if (!dc_failure_is_temporary(f->reason, f->retryable)) {
         plan_report_remedy(o, f->reason, f->message, f->cause, a);
-        return plan_do(a, DC_ACT_RECORD_FAILED);
+        return plan_choose_action(a, DC_ACT_RECORD_FAILED);
     }
-    if (is_upload_cut(o))
+    if (is_upload_interrupted(o))
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, f->reason,
                     "the upload resumes automatically: %s", f->message);
     else
@@ -91,10 +91,10 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
                     "the transfer resumes automatically after this error on node %s: %s",
                     o->writer.node, f->message);
     plan_add_error(a, f->message, f->cause);
-    if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->idle + 1, o->jitter), a))
+    if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->fruitless_tries + 1, o->jitter), a))
         return true;
-    a->from = o->export.node;
-    return plan_record_next(o, o->hidden.sends, a);
+    a->source_node = o->export.node;
+    return plan_record_next_generation(o, o->temporary_pvc.upload_in_progress, a);
 }
 
 /*
@@ -103,8 +103,8 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
  */
 bool plan_record_done(const struct dc_observed *o, struct dc_action *a)
 {
-    a->releases = !o->attachment.needed && !o->attachment.exists;
-    return plan_do(a, DC_ACT_RECORD_DONE);
+    a->removes_finalizer = !o->attachment.needed && !o->attachment.exists;
+    return plan_choose_action(a, DC_ACT_RECORD_DONE);
 }
 
 static void report_success(const struct dc_observed *o, struct dc_action *a)
@@ -116,7 +116,7 @@ static void report_success(const struct dc_observed *o, struct dc_action *a)
                     "populated and flushed, but the store has no checksum for %" PRIu64
                     " of the files",
                     o->fill.unverified_files);
-    if (plan_set(o->fill.message))
+    if (plan_has_text(o->fill.message))
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "ContentLeftOut",
                     "populated and flushed, but parts of the source were left out: %s",
                     o->fill.message);
@@ -126,12 +126,13 @@ bool plan_conclude_fill(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->fill.state == DC_FILL_CANCELLED) {
         /* The cause of the cancellation is gone, but only a new generation may write. */
-        a->from = o->export.node;
-        return plan_record_next(o, o->hidden.sends, a);
+        a->source_node = o->export.node;
+        return plan_record_next_generation(o, o->temporary_pvc.upload_in_progress, a);
     }
     if (o->fill.state == DC_FILL_SUCCEEDED)
         report_success(o, a);
     if (plan_end_export(o, a))
         return true;
-    return o->fill.state == DC_FILL_SUCCEEDED ? plan_record_done(o, a) : attempt_failed(o, a);
+    return o->fill.state == DC_FILL_SUCCEEDED ? plan_record_done(o, a)
+                                              : handle_failed_fill(o, a);
 }

@@ -9,7 +9,7 @@ bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_agents *g = &o->agents;
 
-    if (!plan_set(g->new_node)) {
+    if (!plan_has_text(g->new_node)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoNode",
                     "the PVC does not wait for a consumer, but there is no node with driver "
                     "%s%s that StorageClass %s allows: check %s%sthe driver's DaemonSet, and "
@@ -18,13 +18,13 @@ bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
                     o->class.direct ? " and a ready decant-node agent" : "",
                     o->claim.class_name, o->class.direct ? o->agents.name : "",
                     o->class.direct ? ", " : "");
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (g->new_wait_ms == 0)
         return false;
     if (g->new_scheduled)
         plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_PASSING, "WaitForScheduler",
+            a, DC_PHASE_Pending, DC_EVENT_TRANSIENT, "WaitForScheduler",
             "a pod uses the PVC: waiting a few seconds for the scheduler to choose its node");
     else
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "NoAgent",
@@ -32,7 +32,7 @@ bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
                     "preferred node for the volume",
                     g->new_node);
     a->wait_ms = g->new_wait_ms;
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 bool plan_leave_deleted_node(const struct dc_observed *o, struct dc_action *a)
@@ -42,7 +42,7 @@ bool plan_leave_deleted_node(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
                 "node %s, which the scheduler chose, is gone; asking it for another one",
                 o->claim.selected_node);
-    return plan_do(a, DC_ACT_STRIP_NODE);
+    return plan_choose_action(a, DC_ACT_STRIP_NODE);
 }
 
 /*
@@ -57,19 +57,19 @@ bool plan_await_zone(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WaitingForNode",
                 "PV %s is intact, but its zone has no ready node. Add a node that matches the "
                 "PV's nodeAffinity; Decant then continues",
-                o->hidden.volume_name);
+                o->temporary_pvc.volume_name);
     a->wait_ms = ZONE_POLL_MS;
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
-void plan_add_placement(const struct dc_observed *o, struct dc_action *a)
+void plan_add_placement_hint(const struct dc_observed *o, struct dc_action *a)
 {
     static const char *const reasons[] = {"NoAgent", "NoNode", "DriverNotDirect",
                                           "WorkerUnschedulable"};
     const struct dc_report was = a->report;
 
-    for (size_t i = 0; o->placed && i < DC_LEN(reasons); i++)
-        if (plan_same(was.reason, reasons[i]))
+    for (size_t i = 0; o->has_node_restrictions && i < DC_LEN(reasons); i++)
+        if (plan_text_equals(was.reason, reasons[i]))
             plan_report(a, was.phase, was.event, was.reason,
                         "%.500s; volumes are populated only on nodes that spec.workload of the "
                         "CDI object allows",
@@ -88,84 +88,86 @@ void plan_add_placement(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a)
 {
-    if (!plan_set(o->agents.volume_only_node))
+    if (!plan_has_text(o->agents.volume_only_node))
         return false;
-    a->from = o->agents.source_node;
-    if (plan_set(a->from))
-        return plan_record(o->agents.volume_only_node, o->hidden.generation + 1, a);
+    a->source_node = o->agents.source_node;
+    if (plan_has_text(a->source_node))
+        return plan_record_fill(o->agents.volume_only_node, o->temporary_pvc.generation + 1, a);
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "CloneSourceElsewhere",
                 "no decant-node agent is ready on a node that reaches PV %s, which must be "
                 "copied to PV %s: check %s",
-                o->hidden.copied, o->hidden.volume_name, o->agents.name);
-    return plan_do(a, DC_ACT_REST);
+                o->temporary_pvc.copied, o->temporary_pvc.volume_name, o->agents.name);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
-bool plan_no_exporter(const struct dc_observed *o, struct dc_action *a)
+bool plan_await_source_agent(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_export *l = &o->export;
 
-    if (!plan_set(l->node) || l->agent)
+    if (!plan_has_text(l->node) || l->agent)
         return false;
-    a->from = o->agents.source_node;
-    if (l->gone && plan_set(a->from))
-        return plan_record(o->hidden.node, o->hidden.generation + 1, a);
+    a->source_node = o->agents.source_node;
+    if (l->gone && plan_has_text(a->source_node))
+        return plan_record_fill(o->temporary_pvc.node, o->temporary_pvc.generation + 1, a);
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
                 "waiting for the decant-node agent on node %s, from which PV %s is copied: it "
                 "is not ready; %s",
-                l->node, o->hidden.copied,
+                l->node, o->temporary_pvc.copied,
                 l->gone
                     ? "bring it back, or delete the PVC if the volume was lost with its node"
                     : plan_agent_advice(l->down));
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /*
  * Stops the agent that waited for an upload. It has no volume, so it is skipped if it is not
  * ready.
  */
-static bool end_waiting(const struct dc_observed *o, struct dc_action *a)
+static bool stop_waiting_agent(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_export *l = &o->export;
 
-    if (!l->agent || (!plan_set(o->hidden.volume_name) && !o->hidden.awaits))
+    if (!l->agent ||
+        (!plan_has_text(o->temporary_pvc.volume_name) && !o->temporary_pvc.awaits_volume_name))
         return false;
-    if (l->lost > 0) {
+    if (l->contact_failures > 0) {
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentUnreachable",
                     "the decant-node agent on node %s, which was waiting for the upload, does "
                     "not answer; retrying automatically (%s)",
                     l->node, l->message);
-        if (plan_must_wait(o, l->at_ms, dc_plan_backoff_ms(l->lost, o->jitter), a))
+        if (plan_must_wait(o, l->at_ms, dc_plan_backoff_ms(l->contact_failures, o->jitter), a))
             return true;
     }
     a->node = l->node;
-    a->generation = o->hidden.generation;
-    return plan_do(a, DC_ACT_END_EXPORT);
+    a->generation = o->temporary_pvc.generation;
+    return plan_choose_action(a, DC_ACT_END_EXPORT);
 }
 
 bool plan_end_export(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_export *l = &o->export;
 
-    if (!plan_set(l->node) || l->over || l->gone || plan_set(o->hidden.populated))
+    if (!plan_has_text(l->node) || l->has_ended || l->gone ||
+        plan_has_text(o->temporary_pvc.populated))
         return false;
-    if (dc_writer_is_pod(o->hidden.route.writer))
-        return end_waiting(o, a);
+    if (dc_writer_is_pod(o->temporary_pvc.route.writer))
+        return stop_waiting_agent(o, a);
     if (!l->agent) {
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentLost",
                     "waiting for the decant-node agent on node %s to release PV %s, which was "
                     "copied from there: %s",
-                    l->node, o->hidden.copied, plan_agent_advice(l->down));
-        return plan_do(a, DC_ACT_REST);
+                    l->node, o->temporary_pvc.copied, plan_agent_advice(l->down));
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (l->lost > 0) {
+    if (l->contact_failures > 0) {
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentUnreachable",
                     "the decant-node agent on node %s, from which PV %s was copied, does not "
                     "answer; retrying automatically (%s)",
-                    l->node, o->hidden.copied, l->message);
-        if (plan_must_wait(o, l->at_ms, dc_plan_backoff_ms(l->lost, o->jitter), a))
+                    l->node, o->temporary_pvc.copied, l->message);
+        if (plan_must_wait(o, l->at_ms, dc_plan_backoff_ms(l->contact_failures, o->jitter), a))
             return true;
     }
     a->node = l->node;
-    a->generation = o->hidden.generation;
-    return plan_do(a, DC_ACT_END_EXPORT);
+    a->generation = o->temporary_pvc.generation;
+    return plan_choose_action(a, DC_ACT_END_EXPORT);
 }

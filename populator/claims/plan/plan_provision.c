@@ -9,16 +9,16 @@
 #define UNHELD_MS 5000u
 
 /*
- * Reports a permanent failure until the user requests a retry. plan_outdated() handles a
- * changed source.
+ * Reports a permanent failure until the user requests a retry. plan_discard_outdated() handles
+ * a changed source.
  */
 static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
-    if (!plan_same(o->claim.retry, p->retry) || p->failed_passes) {
+    if (!plan_text_equals(o->claim.retry, p->retry) || p->failure_is_temporary) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
-                    p->failed_passes
+                    p->failure_is_temporary
                         ? "starting over, because the error may have been temporary"
                         : "starting over, because a retry was requested");
         return plan_start_over(o, a);
@@ -29,11 +29,11 @@ static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
         plan_add_error(a, p->failed_error, p->failed_cause);
     if (plan_drop_worker(o, a) || plan_detach(o, a))
         return true;
-    return plan_let_go(o, a);
+    return plan_drop_clone_objects(o, a);
 }
 
 /* Fails before anything is written if the new PV could not be bound to the user's PVC. */
-static bool refuse_unfit(const struct dc_observed *o, struct dc_action *a)
+static bool reject_mismatched_volume(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_volume *v = &o->volume;
     char has[DC_SIZE_TEXT], wants[DC_SIZE_TEXT];
@@ -42,32 +42,32 @@ static bool refuse_unfit(const struct dc_observed *o, struct dc_action *a)
         return plan_give_up(a, "VolumeTooSmall",
                             "the driver provisioned PV %s with %s, but the PVC requests %s, so "
                             "they cannot be bound; request a size that the driver supports",
-                            o->hidden.volume_name, dc_size_text(v->capacity_bytes, has),
+                            o->temporary_pvc.volume_name, dc_size_text(v->capacity_bytes, has),
                             dc_size_text(o->claim.request_bytes, wants));
     if (v->block != o->claim.block)
         return plan_give_up(a, "VolumeModeMismatch",
                             "the driver provisioned PV %s with a different volumeMode than the "
                             "PVC's, so they cannot be bound; recreate the PVC with a "
                             "StorageClass that supports its volumeMode",
-                            o->hidden.volume_name);
-    if (!plan_same(v->attributes, o->claim.attributes))
+                            o->temporary_pvc.volume_name);
+    if (!plan_text_equals(v->attributes, o->claim.attributes))
         return plan_give_up(a, "AttributesClassMismatch",
                             "PV %s has volumeAttributesClassName \"%s\", but the PVC requests "
                             "\"%s\", so they cannot be bound; recreate the PVC with a class "
                             "that the driver and its provisioner support",
-                            o->hidden.volume_name, v->attributes, o->claim.attributes);
+                            o->temporary_pvc.volume_name, v->attributes, o->claim.attributes);
     return false;
 }
 
 static bool check_bound(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
     const struct dc_obs_volume *v = &o->volume;
 
     if (!v->exists) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
                     "waiting for PV %s to appear", p->volume_name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (v->deleting) {
         plan_report(
@@ -76,28 +76,28 @@ static bool check_bound(const struct dc_observed *o, struct dc_action *a)
             p->volume_name);
         return plan_discard(o, a);
     }
-    if (!plan_same(v->claim_uid, p->uid)) {
+    if (!plan_text_equals(v->claim_uid, p->uid)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "VolumeTaken",
                     "PV %s was bound to another PVC (uid %s) while it was being populated; "
                     "delete the PVC and create it again",
-                    p->volume_name, plan_set(v->claim_uid) ? v->claim_uid : "none");
-        return plan_drop_worker(o, a) || plan_do(a, DC_ACT_REST);
+                    p->volume_name, plan_has_text(v->claim_uid) ? v->claim_uid : "none");
+        return plan_drop_worker(o, a) || plan_choose_action(a, DC_ACT_REST);
     }
-    return plan_expand(o, a) || refuse_unfit(o, a);
+    return plan_expand(o, a) || reject_mismatched_volume(o, a);
 }
 
 /*
  * Starts over if the temporary PVC was bound to an existing PV. That PV is never read, written
  * or deleted.
  */
-static bool not_new(const struct dc_observed *o, struct dc_action *a)
+static bool reject_existing_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->volume.foreign && !o->volume.returned)
         return false;
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeNotNew",
                 "Kubernetes bound the temporary PVC to the unrelated PV %s; releasing that PV "
                 "and requesting a new one",
-                o->hidden.volume_name);
+                o->temporary_pvc.volume_name);
     return plan_start_over(o, a);
 }
 
@@ -105,15 +105,15 @@ static bool not_new(const struct dc_observed *o, struct dc_action *a)
  * Frees a returned PV after a delay. If it were freed at once, it could be bound to the
  * temporary PVC again.
  */
-bool plan_returned(const struct dc_observed *o, struct dc_action *a)
+bool plan_free_returned_volume(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_returned *r = &o->returned;
 
-    if (!plan_set(r->volume) || r->unheld_ms == 0)
+    if (!plan_has_text(r->volume) || r->unheld_ms == 0)
         return false;
     if (plan_must_wait(o, r->unheld_ms, UNHELD_MS, a))
         return true;
-    return plan_do(a, DC_ACT_FREE_VOLUME);
+    return plan_choose_action(a, DC_ACT_FREE_VOLUME);
 }
 
 /* Dispatches to the route's supply. plan_take_spare() has already handled spares. */
@@ -126,12 +126,12 @@ static bool acquire_volume(const struct dc_observed *o, struct dc_action *a)
         [DC_SUPPLY_STATIC] = plan_acquire_static,
     };
 
-    return supplies[o->hidden.route.supply](o, a);
+    return supplies[o->temporary_pvc.route.supply](o, a);
 }
 
 bool plan_provision(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
     if (!p->exists)
         return false;
@@ -140,26 +140,26 @@ bool plan_provision(const struct dc_observed *o, struct dc_action *a)
                     "a PVC named prime-%s exists in the volumes namespace but was not created "
                     "for this PVC; an administrator has to delete it",
                     o->claim.uid);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (not_new(o, a))
+    if (reject_existing_volume(o, a))
         return true;
     if (p->deleting) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                     "the temporary PVC is being deleted; starting over when it is gone");
         return plan_discard(o, a);
     }
-    if (p->phase == DC_HIDDEN_CLAIM_LOST) {
+    if (p->phase == DC_TEMPORARY_PVC_LOST) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "VolumeLost",
                     "PV %s was deleted before it was populated; starting over with another one",
                     p->volume_name);
         return plan_discard(o, a);
     }
-    if (plan_set(p->failed_reason))
+    if (plan_has_text(p->failed_reason))
         return handle_failed(o, a);
     if (plan_retry_stuck(o, a))
         return true;
-    return p->phase == DC_HIDDEN_CLAIM_PENDING ? acquire_volume(o, a) : check_bound(o, a);
+    return p->phase == DC_TEMPORARY_PVC_PENDING ? acquire_volume(o, a) : check_bound(o, a);
 }
 
 /* --- An outdated temporary PVC --- */
@@ -176,47 +176,48 @@ bool plan_provision(const struct dc_observed *o, struct dc_action *a)
  * grant that is older than the temporary PVC, since a newer grant may be meant for another
  * object of that name.
  */
-static bool is_origin_other(const struct dc_observed *o)
+static bool has_origin_changed(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
 
     if (!s->clone)
         return false;
-    return plan_set(s->uid) ? !plan_same(s->uid, o->hidden.origin) : !s->covered;
+    return plan_has_text(s->uid) ? !plan_text_equals(s->uid, o->temporary_pvc.origin)
+                                 : !s->was_granted_before;
 }
 
 /*
  * Whether the permission for an unfinished copy has been revoked. A finished copy waits for a
  * new grant instead. Without the ReferenceGrant CRD, a revocation cannot be detected.
  */
-static bool is_withdrawn(const struct dc_observed *o)
+static bool is_grant_revoked(const struct dc_observed *o)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
     return p->strategy == DC_STRATEGY_COPY && o->origin.grants_known && !o->origin.granted &&
-           !plan_set(p->populated) && o->fill.state != DC_FILL_SUCCEEDED;
+           !plan_has_text(p->populated) && o->fill.state != DC_FILL_SUCCEEDED;
 }
 
 /* Whether the PV has left the temporary PVC, in which case it must not be discarded. */
-static bool is_given(const struct dc_observed *o)
+static bool is_volume_rebound(const struct dc_observed *o)
 {
-    return o->volume.exists && !plan_same(o->volume.claim_uid, o->hidden.uid);
+    return o->volume.exists && !plan_text_equals(o->volume.claim_uid, o->temporary_pvc.uid);
 }
 
-bool plan_outdated(const struct dc_observed *o, struct dc_action *a)
+bool plan_discard_outdated(const struct dc_observed *o, struct dc_action *a)
 {
-    if (!o->hidden.ours || is_given(o))
+    if (!o->temporary_pvc.ours || is_volume_rebound(o))
         return false;
-    if (plan_is_source_other(o)) {
+    if (plan_has_source_changed(o)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                     "starting over, because %s %s was changed or recreated",
                     o->claim.source_kind, o->claim.source_name);
         return plan_start_over(o, a);
     }
-    if (!is_origin_other(o) && !is_withdrawn(o))
+    if (!has_origin_changed(o) && !is_grant_revoked(o))
         return false;
     /* Do not reveal whether the source exists to a user without permission. */
-    if (!plan_not_granted(o, DC_PHASE_Pending, a))
+    if (!plan_await_grant(o, DC_PHASE_Pending, a))
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceGone",
                     "%s %s in namespace %s was deleted before the PVC was populated; starting "
                     "over when it exists again",

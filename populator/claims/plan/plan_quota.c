@@ -7,12 +7,12 @@
 bool dc_plan_needs_quota(const struct dc_observed *o, const struct dc_action *a)
 {
     static const bool allocates[DC_ACT_COUNT] = {
-        [DC_ACT_CREATE_HIDDEN_CLAIM] = true,  [DC_ACT_ASK_CACHE] = true,
+        [DC_ACT_CREATE_TEMPORARY_PVC] = true, [DC_ACT_ASK_CACHE] = true,
         [DC_ACT_SHARE_SNAPSHOT] = true,       [DC_ACT_CREATE_COPY_SOURCE] = true,
         [DC_ACT_CREATE_SECOND_VOLUME] = true, [DC_ACT_CLONE_DEVICE] = true,
     };
 
-    return allocates[a->kind] && !o->hidden.exists;
+    return allocates[a->kind] && !o->temporary_pvc.exists;
 }
 
 void plan_await_quota(const struct dc_observed *o, struct dc_action *a)

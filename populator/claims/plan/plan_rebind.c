@@ -9,17 +9,17 @@
 #include "plan/steps.h"
 
 /* Removes the worker pod, the attachment and the temporary PVC after a successful binding. */
-static bool tidy_up(const struct dc_observed *o, struct dc_action *a)
+static bool clean_up_after_binding(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
     if (plan_drop_worker(o, a) || plan_detach(o, a))
         return true;
     if (p->finalizer)
-        return plan_do(a, DC_ACT_RELEASE_HIDDEN_CLAIM);
+        return plan_choose_action(a, DC_ACT_RELEASE_TEMPORARY_PVC);
     if (!p->deleting)
-        return plan_do(a, DC_ACT_DELETE_HIDDEN_CLAIM);
-    return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_DELETE_TEMPORARY_PVC);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 static void report_populated(const struct dc_observed *o, struct dc_action *a)
@@ -50,9 +50,9 @@ static void report_lost(const struct dc_observed *o, struct dc_action *a)
  * Reports the final result and releases a PVC that is Lost, or is bound to a PV that no
  * temporary PVC holds.
  */
-static bool give_up_claim(const struct dc_observed *o, struct dc_action *a)
+static bool finish_claim(const struct dc_observed *o, struct dc_action *a)
 {
-    bool ours = o->volume.populated && plan_same(o->volume.claim_uid, o->claim.uid);
+    bool ours = o->volume.populated && plan_text_equals(o->volume.claim_uid, o->claim.uid);
 
     if (o->claim.lost)
         report_lost(o, a);
@@ -60,7 +60,7 @@ static bool give_up_claim(const struct dc_observed *o, struct dc_action *a)
         report_populated(o, a);
     else
         report_bound_elsewhere(o, a);
-    return plan_discard(o, a) || plan_do(a, DC_ACT_DROP_FINALIZER);
+    return plan_discard(o, a) || plan_choose_action(a, DC_ACT_DROP_FINALIZER);
 }
 
 /*
@@ -71,41 +71,42 @@ static bool forget_claim(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_volume *v = &o->volume;
 
-    if (!v->populated && plan_same(v->claim_uid, o->claim.uid) && !o->claim.lost)
+    if (!v->populated && plan_text_equals(v->claim_uid, o->claim.uid) && !o->claim.lost)
         report_bound_elsewhere(o, a);
     if (plan_drop_worker(o, a) || plan_detach(o, a) || plan_drop_copy_source(o, a) ||
         plan_drop_snapshot(o, a))
         return true;
-    return plan_do(a, DC_ACT_FORGET);
+    return plan_choose_action(a, DC_ACT_FORGET);
 }
 
-bool plan_bound(const struct dc_observed *o, struct dc_action *a)
+bool plan_bound_claim(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_claim *u = &o->claim;
     const struct dc_obs_volume *v = &o->volume;
-    bool hidden = o->hidden.ours;
+    bool temporary_pvc = o->temporary_pvc.ours;
 
-    if (!plan_set(u->volume_name) && !u->lost)
+    if (!plan_has_text(u->volume_name) && !u->lost)
         return false;
-    if (!hidden && !u->finalizer)
+    if (!temporary_pvc && !u->finalizer)
         return forget_claim(o, a);
-    if (!hidden || u->lost || !plan_same(o->hidden.volume_name, u->volume_name))
-        return give_up_claim(o, a);
-    if (v->exists && !plan_same(v->claim_uid, u->uid))
+    if (!temporary_pvc || u->lost ||
+        !plan_text_equals(o->temporary_pvc.volume_name, u->volume_name))
+        return finish_claim(o, a);
+    if (v->exists && !plan_text_equals(v->claim_uid, u->uid))
         return false; /* Users can set volumeName, so only the PV's claimRef counts. */
     if (!v->exists || !u->bind_completed) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
                     "waiting for the cluster to finish binding PV %s", u->volume_name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     report_populated(o, a);
-    return tidy_up(o, a);
+    return clean_up_after_binding(o, a);
 }
 
 /* Rebinds a populated PV once the worker pod and the attachments are out of the way. */
 static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
 {
-    const char *volume = o->hidden.volume_name;
+    const char *volume = o->temporary_pvc.volume_name;
 
     if (o->worker.state != DC_WORKER_NONE) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForWorker",
@@ -116,42 +117,44 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
      * A worker's attachment may stay for the next pod, unless that needs another access mode.
      */
     const bool others =
-        o->volume.attached && (o->claim.read_only || !dc_writer_is_pod(o->hidden.route.writer));
+        o->volume.attached &&
+        (o->claim.read_only || !dc_writer_is_pod(o->temporary_pvc.route.writer));
 
     if (!others && plan_test_access_mode(o, a))
         return true;
     if ((o->attachment.exists && !plan_keeps_attachment(o)) || others) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForDetach",
                     "populated; waiting until the VolumeAttachment of PV %s is gone", volume);
-        return plan_detach(o, a) || plan_do(a, DC_ACT_REST);
+        return plan_detach(o, a) || plan_choose_action(a, DC_ACT_REST);
     }
     /*
      * Check the grant last, so that no pod or attachment of ours remains while the PVC waits
      * for it.
      */
-    if (plan_not_granted(o, DC_PHASE_Rebinding, a))
-        return plan_let_go(o, a);
+    if (plan_await_grant(o, DC_PHASE_Rebinding, a))
+        return plan_drop_clone_objects(o, a);
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
                 "populated and flushed; binding PV %s to the PVC", volume);
-    return plan_do(a, DC_ACT_REBIND);
+    return plan_choose_action(a, DC_ACT_REBIND);
 }
 
 bool plan_rebind(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
     const struct dc_obs_volume *v = &o->volume;
 
     if (!p->ours || !v->exists)
         return false;
-    if (plan_same(v->claim_uid, o->claim.uid)) {
+    if (plan_text_equals(v->claim_uid, o->claim.uid)) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
                     "PV %s is reserved for the PVC; waiting for the cluster to bind them",
                     p->volume_name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (!plan_set(p->populated) || plan_set(p->failed_reason) || v->deleting || v->foreign)
+    if (!plan_has_text(p->populated) || plan_has_text(p->failed_reason) || v->deleting ||
+        v->foreign)
         return false;
-    if (plan_same(v->claim_uid, p->uid))
+    if (plan_text_equals(v->claim_uid, p->uid))
         return rebind_volume(o, a);
     return false; /* The PV belongs to another PVC, which plan_provision() reports. */
 }

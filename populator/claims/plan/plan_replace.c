@@ -28,13 +28,13 @@ bool plan_leave_lost_writer(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
                 "node %s is gone, and has not confirmed that it stopped writing to PV %s. "
                 "Starting over with another volume",
-                o->writer.node, o->hidden.volume_name);
+                o->writer.node, o->temporary_pvc.volume_name);
     return plan_discard(o, a);
 }
 
 static bool can_read_source_again(const struct dc_observed *o)
 {
-    return !o->source.single_request && !plan_same(o->claim.source_kind, "Upload");
+    return !o->source.single_request && !plan_text_equals(o->claim.source_kind, "Upload");
 }
 
 /*
@@ -54,11 +54,11 @@ static const char *find_lasting_fault(const struct dc_observed *o)
     /* A server that answers with an error gives every node the same answer. */
     if (!w->nothing_stored || o->fill.cause.http_status != 0)
         return NULL;
-    if (plan_same(reason, dc_err_reason(DC_DEVICE)))
+    if (plan_text_equals(reason, dc_err_reason(DC_DEVICE)))
         return w->repeats >= MANY_TRIES ? "the volume keeps failing" : NULL;
     if (!w->has_other_node)
         return NULL;
-    if (plan_same(reason, dc_err_reason(DC_REMOTE)))
+    if (plan_text_equals(reason, dc_err_reason(DC_REMOTE)))
         return w->repeats >= FEW_TRIES ? "the source cannot be reached" : NULL;
     return w->repeats >= MANY_TRIES ? "every attempt fails" : NULL;
 }
@@ -66,7 +66,7 @@ static const char *find_lasting_fault(const struct dc_observed *o)
 /* With a static PV or a shared directory, a new attempt would get the same storage. */
 static bool can_replace(const struct dc_observed *o)
 {
-    const struct dc_route *route = &o->hidden.route;
+    const struct dc_route *route = &o->temporary_pvc.route;
 
     return o->writer.replacements < REPLACEMENTS_MAX && route->supply != DC_SUPPLY_STATIC &&
            route->storage != DC_STORAGE_SHARED;
@@ -85,7 +85,8 @@ static bool replace_attempt(const struct dc_observed *o, const char *fault, cons
 
 static bool is_attach_failing(const struct dc_observed *o)
 {
-    return plan_set(o->attachment.error) && !o->attachment.deleting && !o->attachment.attached;
+    return plan_has_text(o->attachment.error) && !o->attachment.deleting &&
+           !o->attachment.attached;
 }
 
 /*
@@ -94,7 +95,7 @@ static bool is_attach_failing(const struct dc_observed *o)
  */
 static bool is_start_overdue(const struct dc_observed *o, struct dc_action *a)
 {
-    if (o->hidden.generation > 1 || !can_read_source_again(o) || !can_replace(o))
+    if (o->temporary_pvc.generation > 1 || !can_read_source_again(o) || !can_replace(o))
         return false;
     if (o->writer.starting_s < START_S)
         a->wait_ms = (uint64_t)(START_S - o->writer.starting_s) * 1000;
@@ -127,7 +128,7 @@ bool plan_replace_unstarted(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_worker *w = &o->worker;
 
-    if (!plan_same(w->reason, "WorkerNotStarted") || w->started || w->down ||
+    if (!plan_text_equals(w->reason, "WorkerNotStarted") || w->started || w->down ||
         o->copy_source.exists || o->source.node_pulls || !is_start_overdue(o, a))
         return false;
     return replace_attempt(o, "the worker pod does not start", w->node, w->message, a);
@@ -139,12 +140,14 @@ bool plan_retry_stuck(const struct dc_observed *o, struct dc_action *a)
     /*
      * Cleaning up removes the symptom, so an attempt that was given up still counts as stuck.
      */
-    const bool is_stuck = o->writer.given_up || is_attach_failing(o) ||
-                          (o->driver_wait.failures > 0 && !o->driver_wait.slow) ||
-                          (w->state == DC_WORKER_WAITS && plan_set(w->reason) && !w->started);
+    const bool is_stuck =
+        o->writer.given_up || is_attach_failing(o) ||
+        (o->driver_wait.failures > 0 && !o->driver_wait.slow) ||
+        (w->state == DC_WORKER_WAITS && plan_has_text(w->reason) && !w->started);
 
     /* The retry request may be hours old, so it must not discard data that has been written. */
-    if (!is_stuck || plan_same(o->claim.retry, o->hidden.retry) || o->hidden.generation > 1)
+    if (!is_stuck || plan_text_equals(o->claim.retry, o->temporary_pvc.retry) ||
+        o->temporary_pvc.generation > 1)
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                 "starting over, because a retry was requested");

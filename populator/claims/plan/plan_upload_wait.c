@@ -13,7 +13,7 @@
 #include "plan/steps.h"
 
 /* Waiting for an upload has no timeout. */
-bool plan_awaits_upload(const struct dc_observed *o, struct dc_action *a)
+bool plan_report_upload_wait(const struct dc_observed *o, struct dc_action *a)
 {
     const char *name = o->claim.source_name;
 
@@ -26,17 +26,18 @@ bool plan_awaits_upload(const struct dc_observed *o, struct dc_action *a)
                     "waiting for data: send the image to status.url of Upload %s, with the "
                     "token from the Secret in status.tokenSecret",
                     name);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /*
  * Records a new generation in which the agent on `node` waits for the upload. With "", a worker
  * pod waits.
  */
-static bool wait_on(const struct dc_observed *o, const char *node, struct dc_action *a)
+static bool record_waiting_node(const struct dc_observed *o, const char *node,
+                                struct dc_action *a)
 {
-    a->from = node;
-    return plan_record(o->hidden.node, o->hidden.generation + 1, a);
+    a->source_node = node;
+    return plan_record_fill(o->temporary_pvc.node, o->temporary_pvc.generation + 1, a);
 }
 
 static bool replace_agent(const struct dc_observed *o, struct dc_action *a)
@@ -44,37 +45,37 @@ static bool replace_agent(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_export *l = &o->export;
 
     if (l->gone || l->down)
-        return wait_on(o, o->agents.any_node, a);
+        return record_waiting_node(o, o->agents.any_node, a);
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
                 "waiting for the decant-node agent on node %s, which will receive the upload: "
                 "it is not ready; %s",
                 l->node, plan_agent_advice(false));
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 static bool start_waiting(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_fill *f = &o->fill;
 
-    if (f->lost > 0) {
+    if (f->contact_failures > 0) {
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentUnreachable",
             "the decant-node agent on node %s does not answer; retrying automatically (%s)",
             o->export.node, f->message);
-        if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(f->lost, o->jitter), a))
+        if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(f->contact_failures, o->jitter), a))
             return true;
     }
-    a->later = true;
+    a->without_volume = true;
     a->node = o->export.node;
-    a->generation = o->hidden.generation;
-    return plan_do(a, DC_ACT_START_FILL);
+    a->generation = o->temporary_pvc.generation;
+    return plan_choose_action(a, DC_ACT_START_FILL);
 }
 
 static bool create_pod(const struct dc_observed *o, struct dc_action *a)
 {
-    a->sends = true;
+    a->upload_in_progress = true;
     /* The agent holds the client until the pod takes over. */
-    return wait_on(o, o->export.node, a);
+    return record_waiting_node(o, o->export.node, a);
 }
 
 /* Starts a new generation after the waiting agent's job has ended, for example in a restart. */
@@ -85,29 +86,30 @@ static bool wait_again(const struct dc_observed *o, struct dc_action *a)
     if (f->use == DC_USE_WANTS)
         return create_pod(o, a);
     if (f->use != DC_USE_WRITES)
-        return wait_on(o, o->export.node, a);
+        return record_waiting_node(o, o->export.node, a);
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, f->reason,
                 "still waiting for the upload after this error: %s", f->message);
-    if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->idle + 1, o->jitter), a))
+    if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->fruitless_tries + 1, o->jitter), a))
         return true;
-    return wait_on(o, o->export.node, a);
+    return record_waiting_node(o, o->export.node, a);
 }
 
-bool plan_await_sender(const struct dc_observed *o, struct dc_action *a)
+bool plan_await_upload_client(const struct dc_observed *o, struct dc_action *a)
 {
     const char *any = o->agents.any_node;
 
-    if (!plan_same(o->claim.source_kind, "Upload") || o->hidden.sends)
+    if (!plan_text_equals(o->claim.source_kind, "Upload") ||
+        o->temporary_pvc.upload_in_progress)
         return false;
-    if (!plan_set(o->export.node)) {
+    if (!plan_has_text(o->export.node)) {
         /* Do not switch to an agent if a worker pod may already have received data. */
         if (o->worker.state != DC_WORKER_NONE || o->fill.state != DC_FILL_UNKNOWN ||
-            !plan_set(any)) {
-            if (!o->hidden.deferred)
+            !plan_has_text(any)) {
+            if (!o->temporary_pvc.deferred)
                 return false;
             return create_pod(o, a);
         }
-        return wait_on(o, any, a);
+        return record_waiting_node(o, any, a);
     }
     if (!o->export.agent)
         return replace_agent(o, a);
@@ -120,11 +122,11 @@ bool plan_await_sender(const struct dc_observed *o, struct dc_action *a)
         break;
     case DC_FILL_SUCCEEDED:
     case DC_FILL_CANCELLED:
-        return wait_on(o, o->export.node, a);
+        return record_waiting_node(o, o->export.node, a);
     }
     if (o->fill.use == DC_USE_WANTS)
         return create_pod(o, a);
-    (void)plan_awaits_upload(o, a);
+    (void)plan_report_upload_wait(o, a);
     (void)plan_drop_worker(o, a);
     return true;
 }

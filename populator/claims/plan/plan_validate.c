@@ -8,44 +8,45 @@
 #include "plan/steps.h"
 
 /* After this many failed probes of a registry, the node tries to pull the image anyway. */
-#define UNSEEN_TRIES 2
-#define HOUR_MS      3600000u
+#define PROBE_TRIES_BEFORE_PULL 2
+#define HOUR_MS                 3600000u
 
 /* Rejects a PVC whose immutable spec is invalid. Such a PVC gets no finalizer. */
-static bool wrong_claim(const struct dc_observed *o, struct dc_action *a)
+static bool reject_invalid_claim(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_claim *u = &o->claim;
 
-    if (!plan_same(u->source_kind, "Import") && !plan_same(u->source_kind, "Clone") &&
-        !plan_same(u->source_kind, "Upload")) {
+    if (!plan_text_equals(u->source_kind, "Import") &&
+        !plan_text_equals(u->source_kind, "Clone") &&
+        !plan_text_equals(u->source_kind, "Upload")) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "Unsupported",
                     "dataSourceRef is of kind %s; expected Import, Clone or Upload",
                     u->source_kind);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (plan_set(u->source_ns) && !plan_same(u->source_ns, u->ns)) {
+    if (plan_has_text(u->source_ns) && !plan_text_equals(u->source_ns, u->ns)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CrossNamespaceSource",
                     "dataSourceRef.namespace is %s, but the source must be in the PVC's own "
                     "namespace; create it in %s",
                     u->source_ns, u->ns);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (u->selector) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SelectorUnsupported",
                     "the PVC has a selector, which dynamic provisioning does not support: "
                     "recreate the PVC without it");
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (u->class_name && !plan_set(u->class_name)) {
+    if (u->class_name && !plan_has_text(u->class_name)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "NoDynamicProvisioning",
                     "storageClassName is \"\", which disables dynamic provisioning: recreate "
                     "the PVC with a StorageClass");
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     return false;
 }
 
-static bool wrong_source(const struct dc_observed *o, struct dc_action *a)
+static bool reject_invalid_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_claim *u = &o->claim;
 
@@ -53,13 +54,13 @@ static bool wrong_source(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "SourceObjectNotFound",
                     "waiting for %s %s in namespace %s, which does not exist", u->source_kind,
                     u->source_name, u->ns);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (plan_set(o->source.refusal)) {
+    if (plan_has_text(o->source.refusal)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource", "%s %s: %s",
                     u->source_kind, u->source_name, o->source.refusal);
         plan_add_error(a, "", (struct dc_cause){.remedy = DC_REMEDY_SPEC});
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     return false;
 }
@@ -68,30 +69,30 @@ static bool wrong_source(const struct dc_observed *o, struct dc_action *a)
  * Sets `a->node` to the node for probing and provisioning. Returns true if the PVC has to wait
  * for one.
  */
-static bool no_node(const struct dc_observed *o, struct dc_action *a)
+static bool await_node(const struct dc_observed *o, struct dc_action *a)
 {
     const char *selected = o->claim.selected_node;
 
-    if ((o->class.direct || o->source.backup.wanted) && !plan_set(o->agents.any_node)) {
+    if ((o->class.direct || o->source.backup.wanted) && !plan_has_text(o->agents.any_node)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
                     "no decant-node agent is ready on any node: check %s", o->agents.name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (!o->class.wait_for_consumer) {
         a->node = o->agents.any_node;
         return false;
     }
-    if (!plan_set(selected) && o->claim.immediate) {
+    if (!plan_has_text(selected) && o->claim.immediate) {
         a->node = o->agents.new_node;
         return plan_await_new_node(o, a);
     }
-    if (!plan_set(selected)) {
+    if (!plan_has_text(selected)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "WaitForFirstConsumer",
                     "waiting for a pod that uses the PVC, because StorageClass %s uses "
                     "WaitForFirstConsumer; to populate it right away, annotate the PVC with "
                     "populator.cdi.kubevirt.io/immediate=true",
                     o->claim.class_name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (plan_leave_deleted_node(o, a))
         return true;
@@ -100,7 +101,7 @@ static bool no_node(const struct dc_observed *o, struct dc_action *a)
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
             "no decant-node agent is ready on node %s, which the scheduler chose: check %s",
             selected, o->agents.name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     a->node = selected;
     return false;
@@ -111,17 +112,17 @@ static bool start_probe(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->class.direct)
         a->node = o->agents.any_node;
-    return plan_do(a, DC_ACT_PROBE);
+    return plan_choose_action(a, DC_ACT_PROBE);
 }
 
 static bool begin_probe(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->source.lists)
         plan_report(
-            a, DC_PHASE_Resolving, DC_EVENT_PASSING, "Probing",
+            a, DC_PHASE_Resolving, DC_EVENT_TRANSIENT, "Probing",
             "listing the files of the source, which takes minutes if there are millions");
     else
-        plan_report(a, DC_PHASE_Resolving, DC_EVENT_PASSING, "Probing",
+        plan_report(a, DC_PHASE_Resolving, DC_EVENT_TRANSIENT, "Probing",
                     "waiting for the source to report its format and size");
     return start_probe(o, a);
 }
@@ -130,25 +131,25 @@ static bool begin_probe(const struct dc_observed *o, struct dc_action *a)
  * Whether the node should pull an image that the agent could not probe. The container runtime
  * may have credentials, a mirror or a local copy, but those do not help with an invalid image.
  */
-static bool can_pull_unseen(const struct dc_observed *o)
+static bool can_pull_without_probe(const struct dc_observed *o)
 {
     const struct dc_obs_probe *p = &o->probe;
 
-    if (!o->source.node_pulls || plan_same(p->reason, "Unsupported") ||
-        plan_same(p->reason, "SourceCorrupt"))
+    if (!o->source.node_pulls || plan_text_equals(p->reason, "Unsupported") ||
+        plan_text_equals(p->reason, "SourceCorrupt"))
         return false;
-    return !p->retryable || p->tries >= UNSEEN_TRIES;
+    return !p->retryable || p->tries >= PROBE_TRIES_BEFORE_PULL;
 }
 
-static bool probe_failed(const struct dc_observed *o, struct dc_action *a)
+static bool handle_failed_probe(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_probe *p = &o->probe;
 
-    if (can_pull_unseen(o))
+    if (can_pull_without_probe(o))
         return false;
-    if (!dc_plan_passes(p->reason, p->retryable)) {
+    if (!dc_failure_is_temporary(p->reason, p->retryable)) {
         plan_report_remedy(o, p->reason, p->message, p->cause, a);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     plan_report(a, DC_PHASE_Resolving, DC_EVENT_WARNING, p->reason,
                 "the source cannot be inspected from node %s, retrying automatically: %s",
@@ -171,30 +172,31 @@ static bool probe_source(const struct dc_observed *o, struct dc_action *a)
     if (o->source.single_request)
         return false;
     /* Without any agent, the worker pod validates the source before it writes. */
-    if (!o->class.direct && !plan_set(o->agents.any_node))
+    if (!o->class.direct && !plan_has_text(o->agents.any_node))
         return false;
     switch (o->probe.state) {
     case DC_PROBE_OK:
         return false;
     case DC_PROBE_FAILED:
-        return probe_failed(o, a);
+        return handle_failed_probe(o, a);
     case DC_PROBE_NONE:
         break;
     }
     return begin_probe(o, a);
 }
 
-static bool too_small(const struct dc_observed *o, struct dc_action *a)
+static bool reject_small_claim(const struct dc_observed *o, struct dc_action *a)
 {
     uint64_t image = o->probe.virtual_bytes;
-    uint64_t needed = o->claim.block
-                          ? dc_claim_needed_bytes(image, true)
-                          : dc_claim_needed_for_files(image, o->probe.files + o->probe.folders);
+    uint64_t needed =
+        o->claim.block
+            ? dc_claim_needed_bytes(image, true)
+            : dc_claim_needed_for_files(image, o->probe.files + o->probe.directories);
     /*
      * Reject only what certainly cannot fit. A device needs no rounding, and some file systems
      * have less overhead than ext4.
      */
-    uint64_t least = o->claim.block ? image : dc_claim_least_bytes(image, false);
+    uint64_t least = o->claim.block ? image : dc_claim_min_bytes(image, false);
     char has[DC_SIZE_TEXT], holds[DC_SIZE_TEXT], wants[DC_SIZE_TEXT];
 
     if (o->claim.request_bytes >= least)
@@ -208,11 +210,11 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
                 o->claim.block ? "" : " including file system overhead",
                 (unsigned long long)(needed / DC_MIB));
     plan_add_error(a, "", PLAN_TOO_SMALL);
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /* Requests extra space if the encryption header would leave too little for the content. */
-static void add_header(const struct dc_observed *o, struct dc_action *a)
+static void add_encryption_header_size(const struct dc_observed *o, struct dc_action *a)
 {
     const uint64_t content = o->origin.clone ? o->origin.bytes : o->probe.virtual_bytes;
 
@@ -222,12 +224,12 @@ static void add_header(const struct dc_observed *o, struct dc_action *a)
 }
 
 /* Creates the temporary PVC, with a back-off if earlier attempts have failed. */
-static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a)
+static bool create_temporary_pvc(const struct dc_observed *o, struct dc_action *a)
 {
     a->route = plan_choose_route(o, a->strategy);
-    if (plan_await_marked_volume(o, a))
+    if (plan_await_fillable_volume(o, a))
         return true;
-    add_header(o, a);
+    add_encryption_header_size(o, a);
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "requesting a volume");
     if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED && dc_writer_is_pod(a->route.writer))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
@@ -248,7 +250,7 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
     if (o->restarts > 0 &&
         plan_must_wait(o, o->discarded_ms, dc_plan_backoff_ms(o->restarts, o->jitter), a))
         return true;
-    if (o->rejections > 0 && !plan_set(o->claim.selected_node)) {
+    if (o->rejections > 0 && !plan_has_text(o->claim.selected_node)) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeRejected",
                     "%s could not provision a volume on %u nodes in a row; retrying them "
                     "automatically, next node %s. Check the free capacity of the storage",
@@ -258,9 +260,9 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
     }
     if (!o->class.wait_for_consumer)
         a->node = "";
-    if (plan_same(o->claim.source_kind, "Upload"))
+    if (plan_text_equals(o->claim.source_kind, "Upload"))
         plan_place_upload(o, a);
-    return plan_do(a, DC_ACT_CREATE_HIDDEN_CLAIM);
+    return plan_choose_action(a, DC_ACT_CREATE_TEMPORARY_PVC);
 }
 
 /*
@@ -269,15 +271,15 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
  */
 static bool add_finalizer(const struct dc_observed *o, struct dc_action *a)
 {
-    bool due = !o->class.wait_for_consumer || plan_set(o->claim.selected_node);
+    bool due = !o->class.wait_for_consumer || plan_has_text(o->claim.selected_node);
 
     if (o->claim.finalizer)
         return false;
-    if (o->claim.announced || !due)
-        return plan_do(a, DC_ACT_ADD_FINALIZER);
-    plan_report(a, DC_PHASE_Pending, DC_EVENT_PASSING, "WaitForCluster",
+    if (o->claim.has_provisioner_annotation || !due)
+        return plan_choose_action(a, DC_ACT_ADD_FINALIZER);
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_TRANSIENT, "WaitForCluster",
                 "waiting for kube-controller-manager to set the provisioner on the PVC");
-    return plan_do(a, DC_ACT_REST);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 /*
@@ -289,8 +291,8 @@ static bool use_cache(const struct dc_observed *o, struct dc_action *a)
     struct dc_action probe = *a;
 
     if (!plan_cache(o, a))
-        (void)create_hidden_claim(o, a);
-    bool creates = a->kind == DC_ACT_CREATE_HIDDEN_CLAIM;
+        (void)create_temporary_pvc(o, a);
+    bool creates = a->kind == DC_ACT_CREATE_TEMPORARY_PVC;
     if (o->cache.stale && (creates || a->kind == DC_ACT_ASK_CACHE)) {
         *a = probe;
         return begin_probe(o, a);
@@ -305,12 +307,12 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
     const char *name = o->source.backup.name;
     char has[DC_SIZE_TEXT];
 
-    if (plan_set(name) && o->source.backup.block != o->claim.block) {
+    if (plan_has_text(name) && o->source.backup.block != o->claim.block) {
         plan_report(
             a, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource",
             "in backup %s the volume has volumeMode %s: recreate the PVC with that volumeMode",
             name, o->claim.block ? "Filesystem" : "Block");
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (o->source.backup.claim_bytes > o->claim.request_bytes) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
@@ -319,12 +321,12 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
                     dc_size_text(o->claim.request_bytes, has), name,
                     (unsigned long long)((o->source.backup.claim_bytes - 1) / DC_MIB + 1));
         plan_add_error(a, "", PLAN_TOO_SMALL);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    (void)create_hidden_claim(o, a);
-    if (a->kind != DC_ACT_CREATE_HIDDEN_CLAIM)
+    (void)create_temporary_pvc(o, a);
+    if (a->kind != DC_ACT_CREATE_TEMPORARY_PVC)
         return true;
-    if (plan_set(name))
+    if (plan_has_text(name))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "BackupChosen",
                     "restoring the volume from backup %s", name);
     else
@@ -337,23 +339,23 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_validate(const struct dc_observed *o, struct dc_action *a)
 {
-    if (wrong_claim(o, a) || plan_refuse_route(o, a) || add_finalizer(o, a))
+    if (reject_invalid_claim(o, a) || plan_refuse_route(o, a) || add_finalizer(o, a))
         return true;
-    if (wrong_source(o, a))
+    if (reject_invalid_source(o, a))
         return true;
     if (o->origin.clone && !o->cache.wanted)
-        return plan_clone(o, a) || create_hidden_claim(o, a);
+        return plan_clone(o, a) || create_temporary_pvc(o, a);
     if (o->cache.of_clone && plan_await_consumer(o, a))
         return true;
     if (o->cache.of_clone)
         return use_cache(o, a);
-    if (no_node(o, a) || plan_secrets(o, DC_PHASE_Resolving, a))
+    if (await_node(o, a) || plan_secrets(o, DC_PHASE_Resolving, a))
         return true;
-    if (probe_source(o, a) || too_small(o, a))
+    if (probe_source(o, a) || reject_small_claim(o, a))
         return true;
     if (o->source.backup.wanted)
         return use_backup(o, a);
-    return o->cache.wanted ? use_cache(o, a) : create_hidden_claim(o, a);
+    return o->cache.wanted ? use_cache(o, a) : create_temporary_pvc(o, a);
 }
 
 /*
@@ -361,9 +363,9 @@ bool plan_validate(const struct dc_observed *o, struct dc_action *a)
  * source. That happens to custom kinds in dataSource, and to a dataSourceRef with a namespace
  * unless that feature is enabled. Only kubectl's last-applied annotation reveals it.
  */
-bool plan_misnamed(const struct dc_observed *o, struct dc_action *a)
+bool plan_warn_dropped_source(const struct dc_observed *o, struct dc_action *a)
 {
-    if (!o->claim.misnamed)
+    if (!o->claim.source_was_dropped)
         return false;
     if (o->claim.cross_namespace)
         plan_report(
@@ -376,7 +378,8 @@ bool plan_misnamed(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "DataSourceIgnored",
                     "the volume is empty, because Kubernetes ignores this kind of source in "
                     "dataSource; recreate the PVC with dataSourceRef in place of dataSource");
-    return plan_do(a, plan_set(o->claim.volume_name) ? DC_ACT_FORGET : DC_ACT_REST);
+    return plan_choose_action(a, plan_has_text(o->claim.volume_name) ? DC_ACT_FORGET
+                                                                     : DC_ACT_REST);
 }
 
 /* --- Probing an Import without a PVC --- */
@@ -392,23 +395,23 @@ static bool must_wait_for_source(const struct dc_observed *o, struct dc_action *
 
 void dc_plan_import(const struct dc_observed *o, struct dc_action *ret)
 {
-    *ret = (struct dc_action){.kind = DC_ACT_REST, .node = "", .from = ""};
-    if (plan_set(o->source.refusal)) {
+    *ret = (struct dc_action){.kind = DC_ACT_REST, .node = "", .source_node = ""};
+    if (plan_has_text(o->source.refusal)) {
         plan_report(ret, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource", "%s",
                     o->source.refusal);
         plan_add_error(ret, "", (struct dc_cause){.remedy = DC_REMEDY_SPEC});
         return;
     }
-    if (!plan_set(o->agents.any_node)) {
+    if (!plan_has_text(o->agents.any_node)) {
         plan_report(
             ret, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
             "no decant-node agent is ready to inspect the source; its format and size are "
             "reported when one is ready, or when a worker pod has populated a PVC from it");
-        plan_add_placement(o, ret);
+        plan_add_placement_hint(o, ret);
         return;
     }
     if (must_wait_for_source(o, ret) || plan_secrets(o, DC_PHASE_Resolving, ret))
         return;
     ret->node = o->agents.any_node;
-    (void)plan_do(ret, DC_ACT_PROBE);
+    (void)plan_choose_action(ret, DC_ACT_PROBE);
 }

@@ -18,37 +18,37 @@ static bool refuse_class(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoStorageClass",
                     "the PVC has no storageClassName and the cluster has no default: mark a "
                     "StorageClass as the default");
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     if (!c->exists) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "StorageClassNotFound",
                     "waiting for StorageClass %s, which does not exist", o->claim.class_name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (!c->csi && !c->fronted) {
+    if (!c->csi && !c->uses_front_class) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NotCSI",
                     "StorageClass %s uses provisioner %s, for which there is no CSIDriver "
                     "object: install the driver or, if it is not a CSI provisioner and "
                     "StorageClass %s-decant exists, recreate the PVC with that class",
                     o->claim.class_name, c->provisioner, o->claim.class_name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (plan_set(c->shared) && !c->directory_per_namespace) {
+    if (plan_has_text(c->shared) && !c->directory_per_namespace) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SharedStorage",
                     "StorageClass %s would put the populated volumes of all namespaces into "
                     "one directory (%.200s), where they would overwrite and delete each "
                     "other's data. Recreate the PVC with a class that includes the name of the "
                     "PV or the PVC in that path",
                     o->claim.class_name, c->shared);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (plan_set(c->secret)) {
+    if (plan_has_text(c->secret)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SecretOfClaim",
                     "StorageClass %s derives Secret names from the PVC (%.200s), so Decant's "
                     "temporary PVC would get the wrong Secrets. Recreate the PVC with a class "
                     "that derives them from the PVC's namespace or annotations",
                     o->claim.class_name, c->secret);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     return false;
 }
@@ -63,21 +63,21 @@ static bool lacks_writer(const struct dc_observed *o, struct dc_action *a)
 
     if (c->direct || o->origin.clone || o->cache.of_clone)
         return false;
-    if (!o->worker.possible && o->source.node_pulls) {
+    if (!o->worker.has_template && o->source.node_pulls) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "WorkerTemplateMissing",
                     "Import %s has pullMethod node, which needs a worker pod, and the "
                     "PodTemplate decant-worker does not exist: apply deploy/worker (Helm: set "
                     "worker.enabled=true)",
                     o->claim.source_name);
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (!o->worker.possible) {
+    if (!o->worker.has_template) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
                     "driver %s of StorageClass %s is not enabled for direct mode "
                     "(--direct-driver: %s), and there is no PodTemplate decant-worker for "
                     "worker pods: apply deploy/worker (Helm: set worker.enabled=true)",
-                    c->provisioner, o->claim.class_name, o->any_direct);
-        return plan_do(a, DC_ACT_REST);
+                    c->provisioner, o->claim.class_name, o->direct_drivers);
+        return plan_choose_action(a, DC_ACT_REST);
     }
     return false;
 }
@@ -102,10 +102,10 @@ static enum dc_writer choose_copier(const struct dc_observed *o)
     if (!plan_why_no_agent_copies(o))
         return DC_WRITER_AGENT;
     /* A pod that only reads needs no fsGroup, so a writable source keeps its owners. */
-    if (o->origin.skips_journal && o->worker.regroups)
+    if (o->origin.skips_journal && o->worker.sets_fs_group)
         return DC_WRITER_TWO_WORKERS;
-    return plan_is_elsewhere(o) || o->class.is_static ? DC_WRITER_TWO_WORKERS
-                                                      : DC_WRITER_WORKER;
+    return plan_is_source_unreachable(o) || o->class.is_static ? DC_WRITER_TWO_WORKERS
+                                                               : DC_WRITER_WORKER;
 }
 
 static enum dc_writer choose_writer(const struct dc_observed *o, enum dc_strategy strategy)
@@ -126,9 +126,9 @@ static enum dc_writer choose_writer(const struct dc_observed *o, enum dc_strateg
  */
 static bool can_defer_volume(const struct dc_observed *o)
 {
-    return plan_same(o->claim.source_kind, "Upload") && !o->class.wait_for_consumer &&
-           !o->class.fronted &&
-           plan_set(o->class.direct ? o->agents.new_node : o->agents.any_node);
+    return plan_text_equals(o->claim.source_kind, "Upload") && !o->class.wait_for_consumer &&
+           !o->class.uses_front_class &&
+           plan_has_text(o->class.direct ? o->agents.new_node : o->agents.any_node);
 }
 
 static enum dc_supply choose_supply(const struct dc_observed *o)
@@ -150,7 +150,7 @@ struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy 
 void plan_place_upload(const struct dc_observed *o, struct dc_action *a)
 {
     if (a->route.writer == DC_WRITER_WORKER)
-        a->from = o->agents.any_node;
+        a->source_node = o->agents.any_node;
     else if (a->route.supply == DC_SUPPLY_DEFERRED)
         a->node = o->agents.new_node;
 }

@@ -39,7 +39,7 @@ static uint64_t left_ms(uint64_t now_ms, uint64_t since_ms, uint64_t wait_ms)
     return end_ms > now_ms ? end_ms - now_ms : 0;
 }
 
-uint64_t dc_shared_worker_gather_ms(const struct dc_worker_crowd *crowd)
+uint64_t dc_shared_worker_gather_ms(const struct dc_worker_candidates *crowd)
 {
     if (crowd->n >= DC_SHARED_WORKER_MAX)
         return 0;
@@ -56,7 +56,7 @@ uint64_t dc_shared_worker_keep_ms(const struct dc_worker_users *users)
                   left_ms(users->now_ms, users->done_ms, KEEP_MS));
 }
 
-uint64_t dc_shared_worker_turn_ms(uint64_t now_ms, uint64_t since_ms)
+uint64_t dc_shared_worker_progress_timeout_ms(uint64_t now_ms, uint64_t since_ms)
 {
     return left_ms(now_ms, since_ms, TURN_MS);
 }
@@ -86,7 +86,7 @@ void plan_share_worker(const struct dc_observed *o, struct dc_action *a)
     } else if (a->kind == DC_ACT_DELETE_WORKER && sharing->keep_ms > 0) {
         a->kind = DC_ACT_REST;
         a->wait_ms = sharing->keep_ms;
-        if (plan_same(a->report.reason, "WaitingForWorker"))
+        if (plan_text_equals(a->report.reason, "WaitingForWorker"))
             plan_report(
                 a, a->report.phase, a->report.event, a->report.reason,
                 "populated; waiting a moment for %u other PVCs that the same worker pod "

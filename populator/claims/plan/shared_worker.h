@@ -14,14 +14,14 @@
 #define DC_SHARED_WORKER_MAX 16u
 
 /* The PVCs that could share the next worker pod. */
-struct dc_worker_crowd {
+struct dc_worker_candidates {
     uint64_t now_ms;
     uint64_t first_ms, last_ms; /* When the first and the last of the PVCs began to wait. */
     unsigned n;                 /* The number of PVCs, including the one being planned. */
     uint64_t more_ms;           /* For how long more PVCs can be expected. */
 };
 /* Returns how long to wait for more PVCs, or 0 to create the pod now. */
-uint64_t dc_shared_worker_gather_ms(const struct dc_worker_crowd *crowd);
+uint64_t dc_shared_worker_gather_ms(const struct dc_worker_candidates *crowd);
 
 /* The users of a shared pod that the PVC being planned no longer needs. */
 struct dc_worker_users {
@@ -38,7 +38,7 @@ uint64_t dc_shared_worker_keep_ms(const struct dc_worker_users *users);
  * Returns how much longer a PVC waits for its first bytes in a shared pod. `since_ms` is when
  * its fill started, or when another fill in the pod last ended.
  */
-uint64_t dc_shared_worker_turn_ms(uint64_t now_ms, uint64_t since_ms);
+uint64_t dc_shared_worker_progress_timeout_ms(uint64_t now_ms, uint64_t since_ms);
 
 /*
  * Returns how much longer to wait for a shared pod to start, or 0 to give each PVC its own pod.

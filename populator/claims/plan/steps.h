@@ -8,12 +8,12 @@
 
 #include "plan/plan.h"
 
-static inline bool plan_same(const char *a, const char *b)
+static inline bool plan_text_equals(const char *a, const char *b)
 {
     return strcmp(a, b) == 0;
 }
 
-static inline bool plan_set(const char *s)
+static inline bool plan_has_text(const char *s)
 {
     return s[0] != '\0';
 }
@@ -22,18 +22,19 @@ typedef bool plan_step(const struct dc_observed *o, struct dc_action *a);
 
 /* --- The main steps, in the order in which plan.c runs them --- */
 
-plan_step plan_returned;   /* A foreign volume was given back, and is still reserved. */
-plan_step plan_ending;     /* The PVC is being deleted, or is gone. */
-plan_step plan_release;    /* Decant is being uninstalled. */
-plan_step plan_misnamed;   /* The API server has dropped the PVC's source. */
-plan_step plan_bound;      /* The PVC has a volume. */
-plan_step plan_recover;    /* The volume may have reached a user before etcd was restored. */
-plan_step plan_take_spare; /* The temporary PVC has reserved a spare. */
-plan_step plan_cached;     /* The cache cannot be used, or has no room yet. */
-plan_step plan_outdated;   /* The source has changed since the attempt began. */
-plan_step plan_rebind;     /* The volume is populated. */
-plan_step plan_provision;  /* The temporary PVC has no usable volume yet. */
-plan_step plan_validate;   /* There is no temporary PVC yet. */
+/* A foreign volume was given back, and is still reserved. */
+plan_step plan_free_returned_volume;
+plan_step plan_deleted_claim;       /* The PVC is being deleted, or is gone. */
+plan_step plan_uninstall;           /* Decant is being uninstalled. */
+plan_step plan_warn_dropped_source; /* The API server has dropped the PVC's source. */
+plan_step plan_bound_claim;         /* The PVC has a volume. */
+plan_step plan_recover;     /* The volume may have reached a user before etcd was restored. */
+plan_step plan_take_spare;  /* The temporary PVC has reserved a spare. */
+plan_step plan_check_cache; /* The cache cannot be used, or has no room yet. */
+plan_step plan_discard_outdated; /* The source has changed since the attempt began. */
+plan_step plan_rebind;           /* The volume is populated. */
+plan_step plan_provision;        /* The temporary PVC has no usable volume yet. */
+plan_step plan_validate;         /* There is no temporary PVC yet. */
 
 /* --- Choosing the route --- */
 
@@ -49,7 +50,7 @@ void plan_place_upload(const struct dc_observed *o, struct dc_action *a);
 
 plan_step plan_acquire_provisioned, plan_acquire_deferred, plan_acquire_static;
 /* Waits for a fillable static volume, if a->route needs one. */
-plan_step plan_await_marked_volume;
+plan_step plan_await_fillable_volume;
 /* Creates the proxy PVC and waits for its volume, if one is needed. */
 plan_step plan_await_proxy;
 /*
@@ -67,7 +68,7 @@ plan_step plan_write_by_agent, plan_write_by_worker, plan_write_by_driver;
 plan_step plan_conclude_fill;
 plan_step plan_record_done;
 /* Reports that the PVC waits for an upload. */
-plan_step plan_awaits_upload;
+plan_step plan_report_upload_wait;
 
 /* --- Shared steps --- */
 
@@ -106,7 +107,7 @@ plan_step plan_await_zone;
 /* Waits while other fills hold all the attach slots that Decant may use. */
 plan_step plan_await_slot;
 /* Has an agent wait for an upload in place of a worker pod. */
-plan_step plan_await_sender;
+plan_step plan_await_upload_client;
 
 /*
  * Takes the next step to remove the fill, the temporary PVC and its PV. Returns false when
@@ -158,22 +159,23 @@ bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a);
  * If the report is about a missing node or agent, adds a hint that the CDI object restricts the
  * nodes.
  */
-void plan_add_placement(const struct dc_observed *o, struct dc_action *a);
+void plan_add_placement_hint(const struct dc_observed *o, struct dc_action *a);
 /* Whether the new volume will be on a node that cannot reach the Clone's source. */
-static inline bool plan_is_elsewhere(const struct dc_observed *o)
+static inline bool plan_is_source_unreachable(const struct dc_observed *o)
 {
     if (!o->class.wait_for_consumer)
         return o->origin.outside_class;
-    return plan_set(o->claim.selected_node) ? !o->origin.on_selected : o->agents.new_elsewhere;
+    return plan_has_text(o->claim.selected_node) ? !o->origin.on_selected
+                                                 : o->agents.new_elsewhere;
 }
 
 /* Whether the source has been edited or recreated since the temporary PVC was created. */
-static inline bool plan_is_source_other(const struct dc_observed *o)
+static inline bool plan_has_source_changed(const struct dc_observed *o)
 {
     const struct dc_obs_source *s = &o->source;
 
-    return s->exists && (!plan_same(s->uid, o->hidden.source_uid) ||
-                         s->generation != o->hidden.source_generation);
+    return s->exists && (!plan_text_equals(s->uid, o->temporary_pvc.source_uid) ||
+                         s->generation != o->temporary_pvc.source_generation);
 }
 
 /*
@@ -200,7 +202,7 @@ bool plan_second_volume(const struct dc_observed *o, struct dc_action *a);
 bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a);
 
 /* Returns which earlier refusal of the driver rules out a CSI clone, or NULL. */
-const char *plan_refusal(const struct dc_observed *o);
+const char *plan_explain_driver_refusal(const struct dc_observed *o);
 /* Whether the volume must be restored at the snapshot's size and then expanded. */
 static inline bool plan_must_expand(const struct dc_observed *o)
 {
@@ -225,7 +227,7 @@ static inline const char *plan_origin_kind(const struct dc_observed *o)
     return o->origin.snapshot ? "VolumeSnapshot" : "PersistentVolumeClaim";
 }
 /* Reports and waits if the PVC has no permission to clone its source. */
-bool plan_not_granted(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a);
+bool plan_await_grant(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a);
 /* Deletes the PVC that a copy reads from, or waits for that. Returns false once it is gone. */
 bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a);
 /*
@@ -237,16 +239,16 @@ bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a);
  * Deletes the copy source and then the snapshot, unless other PVCs need it, and then rests.
  * Always returns true, and keeps the report.
  */
-bool plan_let_go(const struct dc_observed *o, struct dc_action *a);
+bool plan_drop_clone_objects(const struct dc_observed *o, struct dc_action *a);
 /* Discards a running copy if its source is gone, replaced or in use. */
-bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a);
+bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a);
 /* Plans a copy between two nodes if no single node can reach both volumes. */
 bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a);
 /*
  * Waits for the agent that serves the source, or replaces it. Returns false if it is ready or
  * not needed.
  */
-bool plan_no_exporter(const struct dc_observed *o, struct dc_action *a);
+bool plan_await_source_agent(const struct dc_observed *o, struct dc_action *a);
 /*
  * Stops the second agent's job (see struct dc_obs_export), or waits for that. Returns false
  * once it has ended. Changes the report only on errors.
@@ -263,7 +265,7 @@ bool plan_secrets(const struct dc_observed *o, enum dc_phase phase, struct dc_ac
  */
 const char *plan_agent_advice(bool node_down);
 
-bool plan_do(struct dc_action *a, enum dc_action_kind kind);
+bool plan_choose_action(struct dc_action *a, enum dc_action_kind kind);
 /*
  * Returns true, and sets the time to plan again, until `wait_ms` have passed since `since_ms`.
  */
@@ -283,14 +285,14 @@ void plan_add_error(struct dc_action *a, const char *error, struct dc_cause caus
 void plan_report_remedy(const struct dc_observed *o, const char *reason, const char *message,
                         struct dc_cause cause, struct dc_action *a);
 
-/* Records the node, the generation and `a->from` on the temporary PVC. */
-bool plan_record(const char *node, int64_t generation, struct dc_action *a);
+/* Records the node, the generation and `a->source_node` on the temporary PVC. */
+bool plan_record_fill(const char *node, int64_t generation, struct dc_action *a);
 /*
  * Records the next generation on the same node. `sends` means that an upload needs the volume.
  */
-bool plan_record_next(const struct dc_observed *o, bool sends, struct dc_action *a);
+bool plan_record_next_generation(const struct dc_observed *o, bool sends, struct dc_action *a);
 
 /* Records a permanent failure on the temporary PVC. */
 #define plan_give_up(a, reason, ...)                                             \
     (plan_report((a), DC_PHASE_Failed, DC_EVENT_WARNING, (reason), __VA_ARGS__), \
-     plan_do((a), DC_ACT_RECORD_FAILED))
+     plan_choose_action((a), DC_ACT_RECORD_FAILED))

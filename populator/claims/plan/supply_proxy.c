@@ -34,16 +34,17 @@ bool plan_await_proxy(const struct dc_observed *o, struct dc_action *a)
             "waiting for a volume to be provisioned in namespace %s, as its StorageClass "
             "requires; if this persists, run: kubectl -n %s describe pvc %s",
             t->ns, t->ns, t->name);
-    return plan_do(a, t->state == DC_PROXY_MISSING ? DC_ACT_CREATE_PROXY : DC_ACT_REST);
+    return plan_choose_action(a,
+                              t->state == DC_PROXY_MISSING ? DC_ACT_CREATE_PROXY : DC_ACT_REST);
 }
 
 bool plan_await_late_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->proxy.state != DC_PROXY_PENDING || o->proxy.failures > 0 ||
-        o->hidden.deleted_for_ms >= LATE_VOLUME_MS)
+        o->temporary_pvc.deleted_for_ms >= LATE_VOLUME_MS)
         return false;
-    a->wait_ms = LATE_VOLUME_MS - o->hidden.deleted_for_ms;
-    return plan_do(a, DC_ACT_REST);
+    a->wait_ms = LATE_VOLUME_MS - o->temporary_pvc.deleted_for_ms;
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 bool plan_await_late_scratch_volume(const struct dc_observed *o, struct dc_action *a)

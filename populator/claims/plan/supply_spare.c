@@ -12,16 +12,17 @@
  */
 bool plan_take_spare(const struct dc_observed *o, struct dc_action *a)
 {
-    if (o->hidden.route.supply != DC_SUPPLY_SPARE ||
-        plan_same(o->volume.claim_uid, o->claim.uid))
+    if (o->temporary_pvc.route.supply != DC_SUPPLY_SPARE ||
+        plan_text_equals(o->volume.claim_uid, o->claim.uid))
         return false;
-    if (!o->cache.offered || o->hidden.deleting || plan_is_source_other(o)) {
+    if (!o->cache.spare_is_available || o->temporary_pvc.deleting ||
+        plan_has_source_changed(o)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "StartingOver",
                     "starting over, because the spare volume is gone or %s %s was changed",
                     o->claim.source_kind, o->claim.source_name);
         return plan_start_over(o, a);
     }
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
-                "binding spare PV %s to the PVC", o->hidden.volume_name);
-    return plan_do(a, DC_ACT_REBIND);
+                "binding spare PV %s to the PVC", o->temporary_pvc.volume_name);
+    return plan_choose_action(a, DC_ACT_REBIND);
 }

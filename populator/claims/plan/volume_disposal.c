@@ -12,7 +12,7 @@
 
 bool dc_may_contain_own_files(struct dc_attempt attempt)
 {
-    const struct dc_obs_hidden_claim *p = attempt.hidden;
+    const struct dc_obs_temporary_pvc *p = attempt.temporary_pvc;
 
     if (p->route.supply == DC_SUPPLY_STATIC)
         return p->reuses_volume;
@@ -29,16 +29,17 @@ static bool has_unexplained_files(struct dc_attempt attempt)
 {
     const char *not_empty = dc_err_reason(DC_NOT_EMPTY);
 
-    if (plan_same(attempt.hidden->failed_reason, not_empty))
+    if (plan_text_equals(attempt.temporary_pvc->failed_reason, not_empty))
         return true;
-    if (attempt.fill->state != DC_FILL_FAILED || !plan_same(attempt.fill->reason, not_empty))
+    if (attempt.fill->state != DC_FILL_FAILED ||
+        !plan_text_equals(attempt.fill->reason, not_empty))
         return false;
     /*
      * Even files from an earlier try may have reached the user, unless the PV is known to be
      * unused.
      */
     return attempt.volume->history != DC_HISTORY_UNUSED ||
-           attempt.hidden->route.storage != DC_STORAGE_PRIVATE ||
+           attempt.temporary_pvc->route.storage != DC_STORAGE_PRIVATE ||
            !dc_may_contain_own_files(attempt);
 }
 
@@ -48,8 +49,8 @@ struct dc_permit dc_judge_attempt(struct dc_attempt attempt)
         .uid = attempt.volume->uid,
         .holder = attempt.volume->foreign ? DC_HOLDER_OTHER : DC_HOLDER_DECANT,
         .history = attempt.volume->history,
-        .storage = attempt.hidden->route.storage,
-        .is_static = attempt.hidden->route.supply == DC_SUPPLY_STATIC,
+        .storage = attempt.temporary_pvc->route.storage,
+        .is_static = attempt.temporary_pvc->route.supply == DC_SUPPLY_STATIC,
         .has_foreign_files = has_unexplained_files(attempt),
         .writer_is_lost = attempt.writer_is_lost,
     });
@@ -65,7 +66,7 @@ enum dc_disposal dc_choose_disposal(struct dc_attempt attempt)
         return DC_DISPOSE_KEEP;
     /* A user's own volume keeps its reclaim policy, and so does a static volume (I3). */
     if (attempt.volume->history == DC_HISTORY_GIVEN_TO_CLAIM ||
-        attempt.hidden->route.supply == DC_SUPPLY_STATIC || !attempt.volume->retain)
+        attempt.temporary_pvc->route.supply == DC_SUPPLY_STATIC || !attempt.volume->retain)
         return DC_DISPOSE_BY_POLICY;
     return permit.may_delete ? DC_DISPOSE_DELETE : DC_DISPOSE_KEEP;
 }

@@ -18,7 +18,7 @@ enum dc_disposal {
 };
 
 struct dc_attempt {
-    const struct dc_obs_hidden_claim *hidden;
+    const struct dc_obs_temporary_pvc *temporary_pvc;
     const struct dc_obs_volume *volume;
     const struct dc_obs_fill *fill;
     bool agent_was_replaced;
@@ -27,7 +27,7 @@ struct dc_attempt {
 
 static inline struct dc_attempt dc_attempt_of(const struct dc_observed *o)
 {
-    return (struct dc_attempt){&o->hidden, &o->volume, &o->fill, o->agents.replaced,
+    return (struct dc_attempt){&o->temporary_pvc, &o->volume, &o->fill, o->agents.replaced,
                                o->writer.lost};
 }
 

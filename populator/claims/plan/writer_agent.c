@@ -31,12 +31,12 @@
 
 static bool can_fall_back(const struct dc_observed *o)
 {
-    return !o->class.listed && o->worker.possible;
+    return !o->class.listed && o->worker.has_template;
 }
 
 static bool start_over_by_pod(const struct dc_observed *o, struct dc_action *a)
 {
-    a->by_pod = true;
+    a->needs_worker_pod = true;
     return plan_start_over(o, a);
 }
 
@@ -46,8 +46,9 @@ static bool start_over_by_pod(const struct dc_observed *o, struct dc_action *a)
  */
 static bool is_refused(const struct dc_observed *o)
 {
-    return o->fill.state == DC_FILL_FAILED && plan_set(o->fill.refused_by) &&
-           (!o->class.direct || o->idle + 1 >= (o->attachment.needed ? ATTACHED_TRIES : TRIES));
+    return o->fill.state == DC_FILL_FAILED && plan_has_text(o->fill.refused_by) &&
+           (!o->class.direct ||
+            o->fruitless_tries + 1 >= (o->attachment.needed ? ATTACHED_TRIES : TRIES));
 }
 
 /*
@@ -70,40 +71,40 @@ static bool fall_back(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
                     "the decant-node agent on node %s cannot use CSI driver %s, so a worker "
                     "pod populates another volume: %.400s",
-                    o->hidden.node, o->fill.refused_by, o->fill.message);
+                    o->temporary_pvc.node, o->fill.refused_by, o->fill.message);
     else if (is_secret_missing(o))
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
                     "the CSI driver of PV %s needs a Secret that Decant cannot read, so a "
                     "worker pod populates another volume: %.400s",
-                    o->hidden.volume_name, o->secrets.problem);
+                    o->temporary_pvc.volume_name, o->secrets.problem);
     else
         return false;
     return start_over_by_pod(o, a);
 }
 
-static bool fall_back_unreached(const struct dc_observed *o, struct dc_action *a)
+static bool fall_back_if_no_agent(const struct dc_observed *o, struct dc_action *a)
 {
     if (!can_fall_back(o))
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
                 "no ready decant-node agent runs on a node that can reach PV %s, so a worker "
                 "pod populates another volume",
-                o->hidden.volume_name);
+                o->temporary_pvc.volume_name);
     return start_over_by_pod(o, a);
 }
 
 /* --- Choosing the node, and starting --- */
 
 /* Waits while the node has reached the driver's attach limit. */
-static bool await_detach(const struct dc_observed *o, struct dc_action *a)
+static bool await_free_attach_slot(const struct dc_observed *o, struct dc_action *a)
 {
-    if (!plan_set(o->agents.full_node))
+    if (!plan_has_text(o->agents.full_node))
         return false;
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "VolumeLimitReached",
                 "node %s has as many volumes attached as %s allows; PV %s is populated when "
                 "one of them is detached: kubectl get volumeattachments",
-                o->agents.full_node, o->class.provisioner, o->hidden.volume_name);
-    return plan_do(a, DC_ACT_REST);
+                o->agents.full_node, o->class.provisioner, o->temporary_pvc.volume_name);
+    return plan_choose_action(a, DC_ACT_REST);
 }
 
 static bool choose_node(const struct dc_observed *o, struct dc_action *a)
@@ -111,20 +112,21 @@ static bool choose_node(const struct dc_observed *o, struct dc_action *a)
     if (o->agents.stranded) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
                     "no node is left that can reach PV %s; starting over with another volume",
-                    o->hidden.volume_name);
+                    o->temporary_pvc.volume_name);
         return plan_discard(o, a);
     }
     if (plan_remote_copy(o, a))
         return true;
-    if (!plan_set(o->agents.fit_node)) {
-        if (await_detach(o, a) || plan_await_zone(o, a) || fall_back_unreached(o, a))
+    if (!plan_has_text(o->agents.suitable_node)) {
+        if (await_free_attach_slot(o, a) || plan_await_zone(o, a) ||
+            fall_back_if_no_agent(o, a))
             return true;
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NoAgent",
                     "no ready decant-node agent runs on a node that can reach PV %s: check %s",
-                    o->hidden.volume_name, o->agents.name);
-        return plan_do(a, DC_ACT_REST);
+                    o->temporary_pvc.volume_name, o->agents.name);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    return plan_record(o->agents.fit_node, o->hidden.generation + 1, a);
+    return plan_record_fill(o->agents.suitable_node, o->temporary_pvc.generation + 1, a);
 }
 
 bool plan_replace_agents(const struct dc_observed *o, struct dc_action *a)
@@ -134,7 +136,7 @@ bool plan_replace_agents(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "AgentLost",
                 "the agents that were populating the volume on node %s were removed; starting "
                 "over with another volume",
-                o->hidden.node);
+                o->temporary_pvc.node);
     return plan_discard(o, a);
 }
 
@@ -144,7 +146,7 @@ static bool leave_lost_node(const struct dc_observed *o, struct dc_action *a)
         return plan_leave_lost_writer(o, a);
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NodeGone",
                 "node %s is gone; populating PV %s from another node once it is detached",
-                o->hidden.node, o->hidden.volume_name);
+                o->temporary_pvc.node, o->temporary_pvc.volume_name);
     if (plan_detach(o, a) || plan_end_export(o, a))
         return true;
     return choose_node(o, a);
@@ -152,9 +154,9 @@ static bool leave_lost_node(const struct dc_observed *o, struct dc_action *a)
 
 static void report_start(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
-    if (plan_set(o->export.node))
+    if (plan_has_text(o->export.node))
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
             "copying PV %s on node %s to PV %s on node %s (copy, from node to node: %s)",
@@ -167,41 +169,41 @@ static void report_start(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
                     "asking the agent on node %s to wait for the upload", p->node);
     else /* A fill without a volume needs no Event, because WaitingForUpload follows shortly. */
-        plan_report(a, DC_PHASE_Filling, a->later ? DC_EVENT_NONE : DC_EVENT_PASSING, "Filling",
-                    "populating PV %s on node %s", p->volume_name, p->node);
+        plan_report(a, DC_PHASE_Filling, a->without_volume ? DC_EVENT_NONE : DC_EVENT_TRANSIENT,
+                    "Filling", "populating PV %s on node %s", p->volume_name, p->node);
 }
 
 /*
  * Moves an upload to another node, because the provisioner did not create the PV on the
  * requested one.
  */
-static bool follow_volume(const struct dc_observed *o, struct dc_action *a)
+static bool move_upload_to_volume(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "NodeChanged",
                 "PV %s was provisioned where node %s cannot reach it: the upload goes to "
                 "another node, with a new token in its Secret",
-                o->hidden.volume_name, o->hidden.node);
+                o->temporary_pvc.volume_name, o->temporary_pvc.node);
     if (o->fill.state == DC_FILL_UNKNOWN && plan_cancel_fill(o, a))
         return true;
     return choose_node(o, a);
 }
 
 /* Starts over on another node. No data is lost, because the upload has no volume yet. */
-static bool replace_waiting(const struct dc_observed *o, struct dc_action *a)
+static bool replace_waiting_agent(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
                 "node %s, where an agent was waiting for the upload, is gone; starting over on "
                 "another one",
-                o->hidden.node);
+                o->temporary_pvc.node);
     return plan_start_over(o, a);
 }
 
 static bool start_fill(const struct dc_observed *o, struct dc_action *a)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
     if (p->deferred && !o->agents.on_fill_node && o->agents.fill_node_gone)
-        return replace_waiting(o, a);
+        return replace_waiting_agent(o, a);
     if (!o->agents.on_fill_node && o->agents.fill_node_gone)
         return leave_lost_node(o, a);
     if (!o->agents.on_fill_node) {
@@ -210,27 +212,28 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
             "waiting for the decant-node agent on node %s, which %s%s: it is not ready; %s",
             p->node, p->deferred ? "is waiting for the upload" : "is populating PV ",
             p->volume_name, plan_agent_advice(o->agents.fill_node_down));
-        return plan_do(a, DC_ACT_REST);
+        return plan_choose_action(a, DC_ACT_REST);
     }
-    if (plan_no_exporter(o, a))
+    if (plan_await_source_agent(o, a))
         return true;
-    if (o->fill.lost > 0) {
+    if (o->fill.contact_failures > 0) {
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentUnreachable",
             "the decant-node agent on node %s does not answer; retrying automatically (%s)",
             p->node, o->fill.message);
-        if (plan_must_wait(o, o->fill.at_ms, dc_plan_backoff_ms(o->fill.lost, o->jitter), a))
+        if (plan_must_wait(o, o->fill.at_ms,
+                           dc_plan_backoff_ms(o->fill.contact_failures, o->jitter), a))
             return true;
     }
-    a->later = o->attachment.later || p->deferred;
-    if (!a->later &&
-        (await_detach(o, a) || plan_attach(o, a) || plan_secrets(o, DC_PHASE_Filling, a)))
+    a->without_volume = o->attachment.awaits_upload || p->deferred;
+    if (!a->without_volume && (await_free_attach_slot(o, a) || plan_attach(o, a) ||
+                               plan_secrets(o, DC_PHASE_Filling, a)))
         return true;
-    if (o->fill.lost == 0)
+    if (o->fill.contact_failures == 0)
         report_start(o, a);
     a->node = p->node;
     a->generation = p->generation;
-    return plan_do(a, DC_ACT_START_FILL);
+    return plan_choose_action(a, DC_ACT_START_FILL);
 }
 
 /*
@@ -245,10 +248,10 @@ static bool cancel_detached(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "Detached",
                 "the VolumeAttachment of PV %s was deleted during the transfer; stopping, then "
                 "resuming with a new one",
-                o->hidden.volume_name);
-    a->node = o->hidden.node;
-    a->generation = o->hidden.generation;
-    return plan_do(a, DC_ACT_CANCEL_FILL);
+                o->temporary_pvc.volume_name);
+    a->node = o->temporary_pvc.node;
+    a->generation = o->temporary_pvc.generation;
+    return plan_choose_action(a, DC_ACT_CANCEL_FILL);
 }
 
 /*
@@ -258,10 +261,10 @@ static bool cancel_detached(const struct dc_observed *o, struct dc_action *a)
 static bool follow_upload(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->fill.use == DC_USE_WANTS)
-        return plan_record_next(o, true, a);
+        return plan_record_next_generation(o, true, a);
     if (o->fill.use != DC_USE_NOT_YET)
         return false;
-    (void)plan_awaits_upload(o, a);
+    (void)plan_report_upload_wait(o, a);
     (void)plan_detach(o, a);
     return true;
 }
@@ -270,20 +273,20 @@ bool plan_write_by_agent(const struct dc_observed *o, struct dc_action *a)
 {
     const enum dc_obs_fill_state state = o->fill.state;
 
-    if (plan_replace_agents(o, a) || plan_copy_spoilt(o, a) || fall_back(o, a) ||
+    if (plan_replace_agents(o, a) || plan_discard_invalid_copy(o, a) || fall_back(o, a) ||
         plan_replace_failing(o, a))
         return true;
-    if (!plan_set(o->hidden.node) || o->hidden.generation < 1)
+    if (!plan_has_text(o->temporary_pvc.node) || o->temporary_pvc.generation < 1)
         return choose_node(o, a);
     if (o->agents.unreachable_from_upload_node &&
         (state == DC_FILL_UNKNOWN || state == DC_FILL_CANCELLED))
-        return follow_volume(o, a);
+        return move_upload_to_volume(o, a);
     if (state == DC_FILL_UNKNOWN)
         return start_fill(o, a);
     if (state != DC_FILL_RUNNING)
         return plan_conclude_fill(o, a);
     if (o->agents.on_fill_node && (follow_upload(o, a) || cancel_detached(o, a)))
         return true;
-    (void)plan_report_progress(o, o->hidden.node, a);
-    return plan_do(a, DC_ACT_REST);
+    (void)plan_report_progress(o, o->temporary_pvc.node, a);
+    return plan_choose_action(a, DC_ACT_REST);
 }

@@ -12,7 +12,7 @@ bool plan_write_by_driver(const struct dc_observed *o, struct dc_action *a)
     if (o->attachment.awaits_copy && plan_attach_anywhere(o, a))
         return true;
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Cloned",
-                "the driver has cloned PV %s from the source (csi: %s)", o->hidden.volume_name,
-                o->hidden.why);
+                "the driver has cloned PV %s from the source (csi: %s)",
+                o->temporary_pvc.volume_name, o->temporary_pvc.why);
     return plan_record_done(o, a);
 }

@@ -30,19 +30,20 @@ struct import {
 };
 
 /* Returns how much longer a final probe result may be reused, or 0. */
-static uint64_t fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms)
+static uint64_t get_probe_validity_ms(const struct dc_probe_findings *p, uint64_t now_ms)
 {
-    bool over = p->state == DC_PROBE_OK ||
-                (p->state == DC_PROBE_FAILED && !dc_plan_passes(p->reason, p->retryable));
+    bool over = p->state == DC_PROBE_OK || (p->state == DC_PROBE_FAILED &&
+                                            !dc_failure_is_temporary(p->reason, p->retryable));
 
     return over ? dc_probe_fresh_ms(p, now_ms) : 0;
 }
 
 /* Returns how much longer the cache's PVCs may reuse the last file listing, or 0. */
-static uint64_t listed_ms(const struct import *i, int64_t generation, uint64_t now_ms)
+static uint64_t get_listing_validity_ms(const struct import *i, int64_t generation,
+                                        uint64_t now_ms)
 {
     return i->found.listing_ms > 0 && i->found.version && i->generation == generation
-               ? fresh_ms(&i->found, now_ms)
+               ? get_probe_validity_ms(&i->found, now_ms)
                : 0;
 }
 
@@ -55,7 +56,8 @@ static uint64_t listed_ms(const struct import *i, int64_t generation, uint64_t n
 static bool share_with_cache(struct dc_claims *c, const struct import *i,
                              struct dc_entry *claim, uint64_t now_ms)
 {
-    if (claim->restarts > 0 || listed_ms(i, claim->source_generation, now_ms) == 0 ||
+    if (claim->restarts > 0 ||
+        get_listing_validity_ms(i, claim->source_generation, now_ms) == 0 ||
         !dc_probe_copy(&claim->probe, &i->found))
         return false;
     dc_wake_claim(c, claim->uid);
@@ -73,20 +75,21 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
         claim->share_until_ms = view->now_ms + SHARE_MS;
     if (!i)
         return false;
-    if (s->observed.cache.own && share_with_cache(c, i, claim, view->now_ms))
+    if (s->observed.cache.is_cache_pvc && share_with_cache(c, i, claim, view->now_ms))
         return true;
     const struct dc_entry *own = &i->entry;
     bool may = !s->observed.cache.wanted && view->now_ms < claim->share_until_ms &&
                own->source_generation == claim->source_generation;
 
-    if (may && own->probe.state == DC_PROBE_OK && fresh_ms(&own->probe, view->now_ms) > 0 &&
+    if (may && own->probe.state == DC_PROBE_OK &&
+        get_probe_validity_ms(&own->probe, view->now_ms) > 0 &&
         dc_probe_copy(&claim->probe, &own->probe)) {
         claim->share_until_ms = view->now_ms;
         dc_wake_claim(c, claim->uid);
         return true;
     }
     /* The status update after the probe wakes the PVC. */
-    if (may && own->probe_turn != DC_TURN_NONE) {
+    if (may && own->probe_turn != DC_QUEUE_ACTION_NONE) {
         dc_wake_in(out, claim->share_until_ms - view->now_ms);
         return true;
     }
@@ -94,8 +97,8 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
     return false;
 }
 
-static void note_findings(struct dc_claims *c, const char *uid, int64_t generation,
-                          const struct dc_probe_findings *found)
+static void store_probe_result(struct dc_claims *c, const char *uid, int64_t generation,
+                               const struct dc_probe_findings *found)
 {
     struct import *i = dc_wake_or_add(c->work, &dc_import_reconciler, uid);
 
@@ -107,12 +110,12 @@ static void note_findings(struct dc_claims *c, const char *uid, int64_t generati
  * Counting the files in image layers requires a download, so that is left to the Import's own
  * probe, once for each version.
  */
-void dc_import_note_probe(struct dc_claims *c, const struct dc_entry *claim)
+void dc_import_record_probe(struct dc_claims *c, const struct dc_entry *claim)
 {
     const struct dc_probe_findings *p = &claim->probe;
 
     if (p->state != DC_PROBE_OK || p->files > 0 || strcmp(p->format, "files") != 0) {
-        note_findings(c, claim->source_uid, claim->source_generation, p);
+        store_probe_result(c, claim->source_uid, claim->source_generation, p);
         return;
     }
     struct import *i = dc_wake_or_add(c->work, &dc_import_reconciler, claim->source_uid);
@@ -120,19 +123,20 @@ void dc_import_note_probe(struct dc_claims *c, const struct dc_entry *claim)
         (void)dc_text_set(&i->uncounted, dc_text(p->validator));
 }
 
-void dc_import_note_fill(struct dc_claims *c, const struct dc_entry *claim,
-                         const struct dc_observation *s)
+void dc_import_record_fill(struct dc_claims *c, const struct dc_entry *claim,
+                           const struct dc_observation *s)
 {
-    const struct dc_obs_hidden_claim *hidden = &s->observed.hidden;
+    const struct dc_obs_temporary_pvc *temporary_pvc = &s->observed.temporary_pvc;
     struct dc_probe_findings found = {.state = DC_PROBE_OK};
 
-    if (!dc_import_is_due(s->source) || strcmp(dc_uid(s->source), hidden->source_uid) != 0)
+    if (!dc_import_needs_probe(s->source) ||
+        strcmp(dc_uid(s->source), temporary_pvc->source_uid) != 0)
         return;
     if (!dc_json_text_is(s->source, "spec.contentType", "archive"))
         found.virtual_bytes = claim->fill.total_bytes;
     found.files = claim->fill.total_files;
     memcpy(found.format, claim->fill.format, sizeof found.format);
-    note_findings(c, hidden->source_uid, hidden->source_generation, &found);
+    store_probe_result(c, temporary_pvc->source_uid, temporary_pvc->source_generation, &found);
 }
 
 /* --- The reconciler --- */
@@ -153,13 +157,13 @@ static void report_problem(const struct dc_view *view, const json_t *import,
 }
 
 /* Whether the Import will still need a probe after the pending status update. */
-static bool stays_due(const json_t *import, const struct dc_outcome *out)
+static bool still_needs_probe(const json_t *import, const struct dc_outcome *out)
 {
     dc_autojson json_t *next = json_copy((json_t *)(uintptr_t)import);
 
     if (out->status)
         (void)json_object_set(next, "status", out->status);
-    return dc_import_is_due(next);
+    return dc_import_needs_probe(next);
 }
 
 static bool is_outdated(const json_t *import, const struct import *i)
@@ -168,7 +172,7 @@ static bool is_outdated(const json_t *import, const struct import *i)
            !dc_json_text_is(import, "status.validator", i->uncounted);
 }
 
-static void keep_own_findings(struct import *i)
+static void store_own_probe_result(struct import *i)
 {
     if (dc_probe_copy(&i->found, &i->entry.probe))
         i->generation = i->entry.source_generation;
@@ -196,8 +200,8 @@ static void poll_secrets(struct dc_action_run *run, struct import *i)
 static void probe_import(struct dc_action_run *run, const json_t *import, struct import *i)
 {
     const struct dc_entry *claim = dc_find_claim(run->claims, i->claim);
-    uint64_t rest_ms = fresh_ms(&i->entry.probe, run->view->now_ms);
-    const bool is_due = stays_due(import, run->out) || is_outdated(import, i) ||
+    uint64_t rest_ms = get_probe_validity_ms(&i->entry.probe, run->view->now_ms);
+    const bool is_due = still_needs_probe(import, run->out) || is_outdated(import, i) ||
                         (i->has_new_secrets && awaits_secrets(import));
     struct dc_action action;
 
@@ -206,14 +210,14 @@ static void probe_import(struct dc_action_run *run, const json_t *import, struct
     } else if (!is_due && !run->view->config->release && awaits_secrets(import)) {
         poll_secrets(run, i);
     } else if (!is_due || run->view->config->release) {
-        rest_ms = listed_ms(i, i->entry.source_generation, run->view->now_ms);
+        rest_ms = get_listing_validity_ms(i, i->entry.source_generation, run->view->now_ms);
         run->out->forget = rest_ms == 0;
         dc_wake_in(run->out, rest_ms);
     } else if (run->s->observed.source.single_request && !run->s->observed.source.refusal[0]) {
         const struct dc_probe_findings skipped = {.state = DC_PROBE_OK};
 
         dc_set_status(run->out, dc_import_make_status(import, &skipped, run->view->now));
-    } else if (claim && (claim->probe_turn != DC_TURN_NONE || claim->listing.leader)) {
+    } else if (claim && (claim->probe_turn != DC_QUEUE_ACTION_NONE || claim->listing.leader)) {
         dc_wake_in(run->out, CLAIM_MS);
     } else {
         dc_plan_import(&run->s->observed, &action);
@@ -221,12 +225,12 @@ static void probe_import(struct dc_action_run *run, const json_t *import, struct
             report_problem(run->view, import, &action.report, run->out);
         dc_apply_action(run, &action);
         if (run->call_has_failed)
-            keep_own_findings(i);
+            store_own_probe_result(i);
         if (action.kind != DC_ACT_PROBE || !run->out->job)
             return;
         dc_log(DC_LOG_INFO, "control", "probing an Import", {"import", dc_name(import)},
                {"ns", dc_namespace(import)}, {"node", action.node});
-        (void)snprintf(run->claims->probed_from, sizeof run->claims->probed_from, "%s",
+        (void)snprintf(run->claims->last_probe_node, sizeof run->claims->last_probe_node, "%s",
                        action.node);
     }
 }
@@ -241,10 +245,11 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
 
     e->import = true;
     (void)snprintf(e->uid, sizeof e->uid, "%s", view->key);
-    if (dc_take_answers(&run))
-        keep_own_findings(i);
+    if (dc_handle_action_responses(&run))
+        store_own_probe_result(i);
     out->forget = !import;
-    if (import && dc_observe_import(view, e, run.claims->probed_from, &s, &out->failure) == 0) {
+    if (import &&
+        dc_observe_import(view, e, run.claims->last_probe_node, &s, &out->failure) == 0) {
         if (i->found.state != DC_PROBE_NONE && i->generation == e->source_generation)
             dc_set_status(out, dc_import_make_status(import, &i->found, view->now));
         probe_import(&run, import, i);
@@ -252,9 +257,9 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
     dc_end_reconcile(&run);
 }
 
-static bool select_due(const struct dc_runtime_config *config, const json_t *import)
+static bool select_unprobed_import(const struct dc_runtime_config *config, const json_t *import)
 {
-    return !config->release && (dc_import_is_due(import) || awaits_secrets(import));
+    return !config->release && (dc_import_needs_probe(import) || awaits_secrets(import));
 }
 
 static void clear_import(void *context, void *state)
@@ -263,7 +268,7 @@ static void clear_import(void *context, void *state)
     struct import *i = state;
 
     dc_listing_end(c, &i->entry, false);
-    dc_probes_leave(&c->import_probes, &i->entry);
+    dc_probes_release_slot(&c->import_probes, &i->entry);
     dc_probe_forget(&i->found);
     free(i->uncounted);
     dc_entry_done(&i->entry);
@@ -271,7 +276,7 @@ static void clear_import(void *context, void *state)
 
 const struct dc_reconciler dc_import_reconciler = {
     .kind = DC_KUBE_IMPORT,
-    .selects = select_due,
+    .selects = select_unprobed_import,
     .outlives = true,
     .state_size = sizeof(struct import),
     .clear = clear_import,
@@ -281,7 +286,7 @@ const struct dc_reconciler dc_import_reconciler = {
 /* The Import of a blank DataVolume is left out, since it would cost a write for each fill. */
 static bool has_stale_health(const struct dc_runtime_config *config, const json_t *import)
 {
-    return !config->release && !dc_import_is_due(import) &&
+    return !config->release && !dc_import_needs_probe(import) &&
            !dc_find_owner(import, "DataVolume") && dc_health_is_stale(DC_KUBE_IMPORT, import);
 }
 

@@ -42,31 +42,31 @@ static bool has_room(const struct dc_probes *p, const struct dc_entry *e)
         all++;
         own += strcmp(other->ns, e->ns) == 0;
     }
-    return dc_fair_room(own, all, p->max);
+    return dc_fair_share_allows(own, all, p->max);
 }
 
-void dc_probes_leave(struct dc_probes *p, struct dc_entry *e)
+void dc_probes_release_slot(struct dc_probes *p, struct dc_entry *e)
 {
     if (e->probe_turn == DC_TURN_GIVEN)
         TAILQ_REMOVE(&p->running, e, probe_link);
     else if (e->probe_turn == DC_TURN_AWAITED)
         TAILQ_REMOVE(&p->waiting, e, probe_link);
-    e->probe_turn = DC_TURN_NONE;
+    e->probe_turn = DC_QUEUE_ACTION_NONE;
     e->probe_deadline_ms = 0;
 }
 
-static void give_turn(struct dc_probes *p, struct dc_entry *e)
+static void assign_slot(struct dc_probes *p, struct dc_entry *e)
 {
-    dc_probes_leave(p, e);
+    dc_probes_release_slot(p, e);
     TAILQ_INSERT_TAIL(&p->running, e, probe_link);
     e->probe_turn = DC_TURN_GIVEN;
 }
 
-bool dc_probes_enter(struct dc_probes *p, struct dc_entry *e)
+bool dc_probes_acquire_slot(struct dc_probes *p, struct dc_entry *e)
 {
-    if (e->probe_turn == DC_TURN_NONE && has_room(p, e)) {
-        give_turn(p, e);
-    } else if (e->probe_turn == DC_TURN_NONE) {
+    if (e->probe_turn == DC_QUEUE_ACTION_NONE && has_room(p, e)) {
+        assign_slot(p, e);
+    } else if (e->probe_turn == DC_QUEUE_ACTION_NONE) {
         TAILQ_INSERT_TAIL(&p->waiting, e, probe_link);
         e->probe_turn = DC_TURN_AWAITED;
     }
@@ -81,7 +81,7 @@ struct dc_entry *dc_probes_next(struct dc_probes *p)
     TAILQ_FOREACH(e, &p->waiting, probe_link)
     {
         if (strcmp(e->ns, full) != 0 && has_room(p, e)) {
-            give_turn(p, e);
+            assign_slot(p, e);
             return e;
         }
         full = e->ns;
@@ -102,7 +102,7 @@ uint32_t dc_probes_choose_deadline(const struct dc_probes *p, struct dc_entry *e
         all++;
         own += strcmp(other->ns, e->ns) == 0;
     }
-    if (dc_fair_room(own, all, p->max / 2))
+    if (dc_fair_share_allows(own, all, p->max / 2))
         e->probe_deadline_ms = LONG_DEADLINE_MS;
     return e->probe_deadline_ms;
 }
@@ -125,13 +125,13 @@ void dc_probe_explain_deadline(const struct dc_entry *e, struct dc_err *err)
 
 /* --- The agent's response --- */
 
-static void note_failure(struct dc_probe_findings *p, const char *reason,
-                         const struct dc_err *err, bool retryable)
+static void record_probe_failure(struct dc_probe_findings *p, const char *reason,
+                                 const struct dc_err *err, bool retryable)
 {
     p->state = DC_PROBE_FAILED;
     p->tries++;
     p->retryable = retryable;
-    p->cause = dc_cause_of(err);
+    p->cause = dc_get_error_details(err);
     if (retryable)
         p->cause.remedy = DC_REMEDY_RETRY;
     (void)snprintf(p->reason, sizeof p->reason, "%s", reason);
@@ -189,8 +189,8 @@ static json_t *read_labels(const Decant__V1alpha1__ProbeSourceResponse *r)
     return labels;
 }
 
-static void take_source(struct dc_probe_findings *p,
-                        const Decant__V1alpha1__ProbeSourceResponse *r)
+static void store_source_details(struct dc_probe_findings *p,
+                                 const Decant__V1alpha1__ProbeSourceResponse *r)
 {
     struct dc_err err = {0};
 
@@ -198,7 +198,7 @@ static void take_source(struct dc_probe_findings *p,
     if (!dc_text_set(&p->validator, r->validator)) {
         /* Without the validator, a change of the source would go unnoticed. */
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "out of memory");
-        note_failure(p, dc_err_reason(err.kind), &err, true);
+        record_probe_failure(p, dc_err_reason(err.kind), &err, true);
         return;
     }
     p->labels = read_labels(r);
@@ -206,35 +206,35 @@ static void take_source(struct dc_probe_findings *p,
     p->virtual_bytes = r->virtual_bytes;
     p->files = r->files;
     p->room_bytes = r->room_bytes;
-    p->folders = r->folders;
+    p->directories = r->folders;
     /* The version is valid only together with the digest and the variant. */
     if (dc_text_set(&p->digest, r->digest) && dc_text_set(&p->variant, r->variant))
         (void)dc_text_set(&p->version, r->version);
 }
 
-void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
-                   uint64_t now_ms)
+void dc_probe_store_response(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
+                             uint64_t now_ms)
 {
     const Decant__V1alpha1__ProbeSourceResponse *r = (const void *)answer->reply;
     struct dc_err refusal;
 
     if (!r) {
-        note_failure(p, dc_err_reason(answer->err.kind), &answer->err,
-                     dc_call_passes(answer->err.kind));
+        record_probe_failure(p, dc_err_reason(answer->err.kind), &answer->err,
+                             dc_call_error_is_transient(answer->err.kind));
     } else if (r->refusal) {
         dc_fill_error_read(r->refusal, &refusal);
-        note_failure(p, r->refusal->reason[0] ? r->refusal->reason : "SourceRefused", &refusal,
-                     r->refusal->retryable);
+        record_probe_failure(p, r->refusal->reason[0] ? r->refusal->reason : "SourceRefused",
+                             &refusal, r->refusal->retryable);
     } else {
-        take_source(p, r);
+        store_source_details(p, r);
     }
     if (r)
         (void)snprintf(p->format, sizeof p->format, "%s", r->format);
     p->at_ms = now_ms;
 }
 
-void dc_probe_take_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
-                          uint64_t now_ms)
+void dc_probe_store_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
+                           uint64_t now_ms)
 {
     const Decant__V1alpha1__FindBackupResponse *r = (const void *)answer->reply;
     const char *reason = r ? "NoUsableBackup" : "BucketUnreadable";
@@ -248,10 +248,10 @@ void dc_probe_take_backup(struct dc_probe_findings *p, const struct dc_agent_ans
         err = answer->err;
     else if (r->obstacle[0])
         (void)dc_fail(&err, DC_PRECONDITION, 0, "%s", r->obstacle);
-    else if (dc_backup_take_choice(r, &p->backup, &err) == 0)
+    else if (dc_backup_parse_choice(r, &p->backup, &err) == 0)
         p->state = DC_PROBE_OK;
     if (err.kind != DC_OK)
-        note_failure(p, reason, &err, true);
+        record_probe_failure(p, reason, &err, true);
     p->at_ms = now_ms;
 }
 
@@ -273,14 +273,14 @@ static bool is_final(const json_t *import)
            dc_json_int(probed, "observedGeneration") ==
                dc_json_int(import, "metadata.generation") &&
            (dc_json_text_is(probed, "status", "True") ||
-            !dc_plan_passes(dc_json_text_or_empty(probed, "reason"), false));
+            !dc_failure_is_temporary(dc_json_text_or_empty(probed, "reason"), false));
 }
 
-bool dc_import_is_due(const json_t *import)
+bool dc_import_needs_probe(const json_t *import)
 {
     return dc_json_text_is(import, "kind", "Import") && !dc_json_is_deleting(import) &&
-           !dc_import_has(json_object_get(import, "spec"),
-                          DC_IMPORT_ZEROS | DC_IMPORT_CHOOSES) &&
+           !dc_import_has_trait(json_object_get(import, "spec"),
+                                DC_IMPORT_ZEROS | DC_IMPORT_SELECTS_BACKUP) &&
            !is_final(import);
 }
 
@@ -289,12 +289,12 @@ bool dc_import_is_refused(const json_t *import)
     return is_final(import) && !dc_json_has_condition(import, CONDITION);
 }
 
-static uint64_t count_claim_for_files(const struct dc_probe_findings *probe)
+static uint64_t get_pvc_size_for_files(const struct dc_probe_findings *probe)
 {
-    const uint64_t bytes =
-        probe->room_bytes > 0
-            ? dc_claim_needed_bytes(probe->room_bytes, false)
-            : dc_claim_needed_for_files(probe->virtual_bytes, probe->files + probe->folders);
+    const uint64_t bytes = probe->room_bytes > 0
+                               ? dc_claim_needed_bytes(probe->room_bytes, false)
+                               : dc_claim_needed_for_files(probe->virtual_bytes,
+                                                           probe->files + probe->directories);
 
     return DC_MIN(bytes, (uint64_t)INT64_MAX);
 }
@@ -310,7 +310,7 @@ static void describe_probe(const struct dc_probe_findings *probe, char *ret, siz
         (void)snprintf(ret, size, "%llu %s, %s; a PVC needs %lluMi (Filesystem)",
                        (unsigned long long)probe->files, probe->files == 1 ? "file" : "files",
                        dc_size_text(probe->virtual_bytes, image),
-                       (unsigned long long)(count_claim_for_files(probe) / DC_MIB));
+                       (unsigned long long)(get_pvc_size_for_files(probe) / DC_MIB));
     else if (probe->virtual_bytes == 0)
         (void)snprintf(ret, size, "format %s; its size is not known until it is read", format);
     else
@@ -325,7 +325,7 @@ static void describe_probe(const struct dc_probe_findings *probe, char *ret, siz
  * Whether two messages are equal apart from their numbers. This avoids a status update when
  * only a duration in an error has changed.
  */
-static bool differ_in_numbers(const char *a, const char *b)
+static bool are_equal_ignoring_numbers(const char *a, const char *b)
 {
     static const char digits[] = "0123456789";
 
@@ -374,7 +374,7 @@ static json_t *make_condition(const json_t *import, const struct dc_probe_findin
     }
     if (probe->state != DC_PROBE_OK)
         add_advice(import, probe->cause.problem, message);
-    if (probe->state != DC_PROBE_OK && differ_in_numbers(message, said))
+    if (probe->state != DC_PROBE_OK && are_equal_ignoring_numbers(message, said))
         (void)snprintf(message, sizeof message, "%s", said);
     return json_pack("{ss ss ss ss sI ss}", "type", CONDITION, "status", status, "reason",
                      reason, "message", message, "observedGeneration",
@@ -383,7 +383,7 @@ static json_t *make_condition(const json_t *import, const struct dc_probe_findin
 }
 
 /* Builds the status fields for the source's format, size and version. */
-static json_t *make_facts(const struct dc_probe_findings *probe)
+static json_t *make_source_status(const struct dc_probe_findings *probe)
 {
     bool ok = probe->state == DC_PROBE_OK;
     uint64_t n = ok && probe->virtual_bytes <= INT64_MAX / 2 ? probe->virtual_bytes : 0;
@@ -405,7 +405,7 @@ static json_t *make_facts(const struct dc_probe_findings *probe)
             status,
             json_pack("{sI sI ss s{sI}}", "files", (json_int_t)probe->files, "virtualSize",
                       (json_int_t)n, "size", dc_size_text(n, text), "requiredSize",
-                      "filesystem", (json_int_t)count_claim_for_files(probe)));
+                      "filesystem", (json_int_t)get_pvc_size_for_files(probe)));
     else if (n > 0)
         (void)json_object_update_new(
             status, json_pack("{sI ss s{sI sI}}", "virtualSize", (json_int_t)n, "size",
@@ -423,7 +423,7 @@ json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findin
     bool keeps =
         probe->state != DC_PROBE_OK && probe->retryable && fresh && get_condition(import);
     dc_autojson json_t *status =
-        keeps ? json_deep_copy(json_object_get(import, "status")) : make_facts(probe);
+        keeps ? json_deep_copy(json_object_get(import, "status")) : make_source_status(probe);
     json_t *condition = make_condition(import, probe, now);
 
     if (!dc_json_put(status, "conditions", json_pack("[o]", condition)))

@@ -16,7 +16,7 @@
 
 void dc_probes_init(struct dc_probes *p, unsigned max);
 /* Returns true if the entry has a probe slot. Otherwise the entry is queued. */
-bool dc_probes_enter(struct dc_probes *p, struct dc_entry *e);
+bool dc_probes_acquire_slot(struct dc_probes *p, struct dc_entry *e);
 /*
  * Returns the timeout in milliseconds for an entry that has a probe slot. The agent detects
  * unresponsive servers, so this is only an upper bound. At most half of the slots get the long
@@ -26,7 +26,7 @@ uint32_t dc_probes_choose_deadline(const struct dc_probes *p, struct dc_entry *e
 /* If the probe has timed out, replaces gRPC's error message with one for users. */
 void dc_probe_explain_deadline(const struct dc_entry *e, struct dc_err *err);
 /* Releases the entry's probe slot, or removes the entry from the queue. */
-void dc_probes_leave(struct dc_probes *p, struct dc_entry *e);
+void dc_probes_release_slot(struct dc_probes *p, struct dc_entry *e);
 /*
  * Gives a free slot to a queued entry, which the caller must wake. Returns NULL if none can
  * start.
@@ -39,14 +39,14 @@ struct dc_entry *dc_probes_next(struct dc_probes *p);
  */
 json_t *dc_probe_parse_labels(const char *lines);
 /* Stores the response to ProbeSource. */
-void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
-                   uint64_t now_ms);
+void dc_probe_store_response(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
+                             uint64_t now_ms);
 /*
  * Stores the response to FindBackup. Every error is retried, because the bucket, credentials or
  * key may be fixed.
  */
-void dc_probe_take_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
-                          uint64_t now_ms);
+void dc_probe_store_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
+                           uint64_t now_ms);
 
 #define DC_PROBE_ETAG_SIZE 256
 /*
@@ -60,7 +60,7 @@ const char *dc_probe_choose_validator(const struct dc_probe_findings *p, const j
  * Whether the object is an Import that can be probed, and has no final result for its current
  * spec.
  */
-bool dc_import_is_due(const json_t *import);
+bool dc_import_needs_probe(const json_t *import);
 /* Whether the Import's status reports a permanent error for its current spec. */
 bool dc_import_is_refused(const json_t *import);
 /*

@@ -15,9 +15,10 @@
 #define POLL_ATTENDED_MS   45000u
 #define POLL_UNATTENDED_MS 180000u
 
-static size_t list_needs(const json_t *import, struct dc_need ret[DC_MAX_NEEDS])
+static size_t list_required_secrets(const json_t *import,
+                                    struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS])
 {
-    return dc_source_needs(json_object_get(import, "spec"), ret);
+    return dc_list_source_credential_refs(json_object_get(import, "spec"), ret);
 }
 
 /* Returns false unless each of the first n answers contains its object. */
@@ -35,30 +36,30 @@ static bool hash_answers(const struct dc_view *view, size_t n, char ret[DC_VERSI
 void dc_record_secret_versions(struct dc_action_run *run)
 {
     struct dc_secret_poll *poll = &run->entry->secret_poll;
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
     *poll = (struct dc_secret_poll){0};
-    (void)hash_answers(run->view, list_needs(run->s->source, needs), poll->versions);
+    (void)hash_answers(run->view, list_required_secrets(run->s->source, needs), poll->versions);
 }
 
 /* Many servers answer 404 to a client that is not allowed to see a file. */
 bool dc_secrets_may_fix(const json_t *import, const char *reason)
 {
     const enum dc_err_kind kind = dc_err_kind_of(reason);
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
     return (kind == DC_DENIED || kind == DC_NOT_FOUND || kind == DC_BAD_INPUT) &&
            dc_json_text_is(import, "kind", "Import") && !dc_json_is_deleting(import) &&
            !dc_source_is_single_request(json_object_get(import, "spec")) &&
-           list_needs(import, needs) > 0;
+           list_required_secrets(import, needs) > 0;
 }
 
 static bool poll_versions(struct dc_action_run *run, char ret[DC_VERSIONS_SIZE])
 {
     struct dc_secret_poll *poll = &run->entry->secret_poll;
     const struct dc_view *view = run->view;
-    struct dc_need needs[DC_MAX_NEEDS];
-    const size_t n = list_needs(run->s->source, needs);
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
+    const size_t n = list_required_secrets(run->s->source, needs);
     const bool is_answered = view->step == DC_STEP_POLL_SECRETS;
 
     if (is_answered || poll->due_ms == 0) {
@@ -72,10 +73,10 @@ static bool poll_versions(struct dc_action_run *run, char ret[DC_VERSIONS_SIZE])
         return is_answered && hash_answers(view, n, ret) && strcmp(ret, poll->versions) != 0;
     }
     for (size_t i = 0; i < n; i++)
-        dc_read(run->out, dc_need_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
+        dc_read(run->out, dc_ref_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
                 run->s->source_ns, needs[i].name);
     run->out->step = DC_STEP_POLL_SECRETS;
-    run->out->tolerant = true;
+    run->out->tolerates_4xx = true;
     return false;
 }
 
@@ -87,7 +88,7 @@ bool dc_poll_secrets(struct dc_action_run *run)
 bool dc_claim_awaits_secrets(const struct dc_observation *s, const struct dc_action *action)
 {
     return action->report.phase == DC_PHASE_Failed && action->report.error &&
-           !s->observed.cache.own && !s->observed.source.refusal[0] &&
+           !s->observed.cache.is_cache_pvc && !s->observed.source.refusal[0] &&
            dc_secrets_may_fix(s->source, action->report.reason);
 }
 
@@ -105,6 +106,7 @@ void dc_retry_on_secret_change(struct dc_action_run *run)
     if (strcmp(retry, run->s->observed.claim.retry) == 0)
         memcpy(run->entry->secret_poll.versions, versions, sizeof versions);
     else
-        dc_merge(run->out, DC_KUBE_PVC, run->s->claim,
-                 json_pack("{s{s{ss}}}", "metadata", "annotations", DC_NOTE_RETRY, retry));
+        dc_merge(
+            run->out, DC_KUBE_PVC, run->s->claim,
+            json_pack("{s{s{ss}}}", "metadata", "annotations", DC_ANNOTATION_RETRY, retry));
 }

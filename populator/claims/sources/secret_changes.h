@@ -11,7 +11,7 @@
 
 /*
  * Records the versions of the Secrets that an attempt uses. The view's first responses must be
- * those for dc_source_needs().
+ * those for dc_list_source_credential_refs().
  */
 void dc_record_secret_versions(struct dc_action_run *run);
 /* Whether editing a Secret or ConfigMap of the Import could fix a failure with this reason. */

@@ -17,12 +17,13 @@
 #include "observe/workers_and_agents.h"
 #include "runtime/frame/health.h"
 
-#define RETRY_MS  3000u
-#define FIRST_MS  1000u  /* The delay before reporting why an Upload is not ready. */
-#define GOING_MS  3000u  /* The delay before reporting a deleted PVC, in case more follow. */
-#define LATEST_MS 60000u /* The longest wait for a burst of deletions to end. */
-#define TURN_MS   50u    /* The interval between the reports of two deleted PVCs. */
-#define NAME_SIZE (DC_UID_SIZE + 8)
+#define RETRY_MS 3000u
+#define FIRST_MS 1000u /* The delay before reporting why an Upload is not ready. */
+/* The delay before reporting a deleted PVC, in case more follow. */
+#define DELETION_DELAY_MS 3000u
+#define LATEST_MS         60000u /* The longest wait for a burst of deletions to end. */
+#define TURN_MS           50u    /* The interval between the reports of two deleted PVCs. */
+#define NAME_SIZE         (DC_UID_SIZE + 8)
 
 enum step { STEP_NONE, STEP_PATCH_SECRET, STEP_CREATE_SECRET };
 
@@ -36,7 +37,7 @@ enum step { STEP_NONE, STEP_PATCH_SECRET, STEP_CREATE_SECRET };
 struct dc_upload_target {
     bool pod; /* A worker pod receives the upload. */
     /* An agent waits until a worker pod takes over, so the token must not specify a node. */
-    bool passing;
+    bool awaits_worker_pod;
     uint64_t capacity; /* The size of the volume in bytes. */
     char node[256];    /* "" if no node has been chosen yet. */
     /* The agent's address. "" for a worker pod, or if it is unknown. */
@@ -52,11 +53,11 @@ struct upload {
     struct dc_upload_target target;
     unsigned moves; /* How often the target has changed. */
 
-    uint64_t due_ms;    /* The earliest time for the next write, or 0. */
-    bool ending;        /* Drop this entry after the last write. */
-    bool going;         /* The PVC was deleted. */
-    bool has_turn;      /* A time has been reserved for reporting the deletion. */
-    uint64_t latest_ms; /* When to stop waiting for other PVCs to be deleted. */
+    uint64_t due_ms;       /* The earliest time for the next write, or 0. */
+    bool ending;           /* Drop this entry after the last write. */
+    bool claim_is_deleted; /* The PVC was deleted. */
+    bool has_turn;         /* A time has been reserved for reporting the deletion. */
+    uint64_t latest_ms;    /* When to stop waiting for other PVCs to be deleted. */
 
     unsigned failures;   /* Consecutive failures to write the Secret. */
     bool secret_missing; /* The Secret must be created instead of patched. */
@@ -64,7 +65,7 @@ struct upload {
     struct token {
         char fill_id[DC_UID_SIZE]; /* "" if there is no token. */
         unsigned moves;
-        uint64_t trust;   /* The result of hash_trust(). */
+        uint64_t trust;   /* The result of hash_certificates(). */
         int64_t renew_ms; /* Wall-clock time. */
     } token, sent;
 };
@@ -93,30 +94,30 @@ static void set_target(struct upload *u, const struct dc_upload_target *p)
  * Estimates when a burst of deletions ends. Deleting the PVs takes about as long again as
  * deleting the PVCs.
  */
-static uint64_t all_gone_ms(const struct dc_claims *c)
+static uint64_t estimate_burst_end_ms(const struct dc_claims *c)
 {
     return c->uploads.gone_ms +
-           DC_MAX((uint64_t)GOING_MS, c->uploads.gone_ms - c->uploads.begun_ms);
+           DC_MAX((uint64_t)DELETION_DELAY_MS, c->uploads.gone_ms - c->uploads.begun_ms);
 }
 
-static void withdraw_upload(struct dc_claims *c, struct upload *u, bool filled, uint64_t now_ms)
+static void close_upload(struct dc_claims *c, struct upload *u, bool filled, uint64_t now_ms)
 {
     if (filled) {
         set_condition(u, false, "Filled",
                       "the PVC is populated; a PVC accepts only one upload");
-        u->going = false;
+        u->claim_is_deleted = false;
         u->due_ms = 0;
         return;
     }
     set_condition(u, false, "NoClaim",
                   "no PVC is waiting for this Upload: reference it in a PVC's dataSourceRef");
-    if (u->going)
+    if (u->claim_is_deleted)
         return;
-    u->going = true;
+    u->claim_is_deleted = true;
     u->has_turn = false;
-    u->due_ms = now_ms + GOING_MS;
+    u->due_ms = now_ms + DELETION_DELAY_MS;
     u->latest_ms = now_ms + LATEST_MS;
-    if (now_ms > all_gone_ms(c))
+    if (now_ms > estimate_burst_end_ms(c))
         c->uploads.begun_ms = now_ms;
     c->uploads.gone_ms = now_ms;
 }
@@ -130,20 +131,21 @@ void dc_upload_end(struct dc_claims *c, struct dc_entry *e, bool filled, uint64_
     if (!u)
         return;
     u->ending = true;
-    withdraw_upload(c, u, filled, now_ms);
+    close_upload(c, u, filled, now_ms);
 }
 
 /*
  * Whether a client can upload now. That includes the time in which the volume or a worker pod
  * is being set up or removed, because the waiting agent holds the upload meanwhile.
  */
-static bool takes_upload(const struct dc_fill_findings *f, const struct dc_observed *o)
+static bool accepts_upload(const struct dc_fill_findings *f, const struct dc_observed *o)
 {
-    const struct dc_obs_hidden_claim *p = &o->hidden;
-    bool known = f->upload_ready && strcmp(f->hidden_uid, p->uid) == 0;
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
+    bool known = f->upload_ready && strcmp(f->temporary_pvc_uid, p->uid) == 0;
     bool runs = f->state == DC_FILL_RUNNING;
 
-    if (dc_writer_is_pod(p->route.writer) && p->sends && o->export.agent && !o->export.over)
+    if (dc_writer_is_pod(p->route.writer) && p->upload_in_progress && o->export.agent &&
+        !o->export.has_ended)
         return true;
     return known && (f->use == DC_USE_WRITES ? runs && f->generation == p->generation
                                              : runs || f->state == DC_FILL_FAILED);
@@ -152,9 +154,9 @@ static bool takes_upload(const struct dc_fill_findings *f, const struct dc_obser
 static void find_target(struct dc_view *view, const struct dc_observation *s,
                         struct dc_upload_target *ret)
 {
-    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
+    const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
     const struct dc_obs_export *l = &s->observed.export;
-    bool taken = p->sends && s->observed.fill.state == DC_FILL_RUNNING;
+    bool taken = p->upload_in_progress && s->observed.fill.state == DC_FILL_RUNNING;
     bool passing = dc_writer_is_pod(p->route.writer) && l->node[0] && !taken;
     struct dc_agent_pod pod;
 
@@ -162,25 +164,25 @@ static void find_target(struct dc_view *view, const struct dc_observation *s,
     *ret = (struct dc_upload_target){.capacity = s->volume ? s->observed.volume.capacity_bytes
                                                            : s->observed.claim.request_bytes,
                                      .pod = dc_writer_is_pod(p->route.writer) && !passing,
-                                     .passing = passing};
+                                     .awaits_worker_pod = passing};
     (void)snprintf(ret->node, sizeof ret->node, "%s",
                    passing ? l->node : dc_get_writer_node(&s->observed));
-    if (ret->node[0] && !ret->pod && dc_agent_pod_on(view, s->bundle, ret->node, &pod))
-        dc_agent_target(&pod, ret->agent);
+    if (ret->node[0] && !ret->pod && dc_find_agent_on_node(view, s->bundle, ret->node, &pod))
+        dc_format_agent_address(&pod, ret->agent);
 }
 
 void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry *e,
                       const struct dc_observation *s, const struct dc_report *report)
 {
     const struct dc_observed *o = &s->observed;
-    bool filled = o->hidden.populated[0] || o->volume.populated;
+    bool filled = o->temporary_pvc.populated[0] || o->volume.populated;
     struct dc_upload_target target;
 
     if (filled || !o->claim.exists) {
         dc_upload_end(c, e, filled, view->now_ms);
         return;
     }
-    if (!s->source || !dc_upload_is(s) || report->phase == DC_PHASE_NONE ||
+    if (!s->source || !dc_source_is_upload(s) || report->phase == DC_PHASE_NONE ||
         o->source.refusal[0])
         return;
     struct upload *u = dc_wake_or_add(c->work, &dc_upload_reconciler, dc_uid(s->source));
@@ -189,20 +191,20 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
     (void)snprintf(e->upload_uid, sizeof e->upload_uid, "%s", dc_uid(s->source));
     u->ending = false;
     if (o->claim.deleting) {
-        withdraw_upload(c, u, false, view->now_ms);
+        close_upload(c, u, false, view->now_ms);
         return;
     }
-    bool takes = takes_upload(&e->fill, o), ready = takes && view->config->upload_url;
+    bool takes = accepts_upload(&e->fill, o), ready = takes && view->config->upload_url;
     if (ready || u->ready)
         u->due_ms = 0;
-    else if (u->going || u->due_ms == 0)
+    else if (u->claim_is_deleted || u->due_ms == 0)
         u->due_ms = view->now_ms + FIRST_MS;
-    u->going = false;
+    u->claim_is_deleted = false;
     u->failed = report->phase == DC_PHASE_Failed;
     find_target(view, s, &target);
     set_target(u, &target);
     if (ready)
-        (void)snprintf(u->fill_id, sizeof u->fill_id, "%s", o->hidden.uid);
+        (void)snprintf(u->fill_id, sizeof u->fill_id, "%s", o->temporary_pvc.uid);
     if (takes && !ready)
         set_condition(u, false, "NoGateway",
                       "the controller does not know the address of decant-gateway: an "
@@ -216,7 +218,7 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
  * Closes an Upload that an earlier controller published, unless an unbound PVC still references
  * it.
  */
-static void recall_upload(struct dc_view *view, const json_t *upload, struct upload *u)
+static void close_orphaned_upload(struct dc_view *view, const json_t *upload, struct upload *u)
 {
     const json_t *claims = dc_claims_of_source(view, DC_KUBE_UPLOAD, dc_namespace(upload),
                                                dc_name(upload)),
@@ -227,7 +229,7 @@ static void recall_upload(struct dc_view *view, const json_t *upload, struct upl
         if (!dc_json_str(claim, "spec.volumeName"))
             return;
     u->ending = true;
-    withdraw_upload(view->context, u, json_array_size(claims) > 0, view->now_ms);
+    close_upload(view->context, u, json_array_size(claims) > 0, view->now_ms);
 }
 
 /* --- The Secret --- */
@@ -262,7 +264,7 @@ static int make_token(const struct dc_view *view, const json_t *upload, const st
     const struct dc_claims *c = view->context;
     int64_t expires = view->wall_ms / 1000 + (int64_t)c->settings->token_s;
     /* Without a node in the token, the gateway uses the Upload's status. */
-    bool passing = u->target.passing;
+    bool passing = u->target.awaits_worker_pod;
     dc_autojson json_t *claims =
         json_pack("{ss so ss ss* ss* sI sI}", "use", "upload", "upload",
                   json_sprintf("%s/%s", dc_namespace(upload), dc_name(upload)), "fill",
@@ -275,23 +277,23 @@ static int make_token(const struct dc_view *view, const json_t *upload, const st
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "token");
     if (view->config->tls_dir)
-        return dc_pass_make_from(view->config->tls_dir, text, ret, err);
-    if (!dc_certs_own(dc_work_runtime(c->work)->certs, &crt, &key))
+        return dc_signed_token_create_from_dir(view->config->tls_dir, text, ret, err);
+    if (!dc_certs_get_identity(dc_work_runtime(c->work)->certs, &crt, &key))
         return dc_fail(err, DC_UNAVAILABLE, 0, "this controller has no certificate yet");
-    return dc_pass_make(crt, key, text, ret, err);
+    return dc_signed_token_create(crt, key, text, ret, err);
 }
 
 /*
  * Hashes the certificate that signs tokens and the gateway's CA, to detect a rotation of
  * either.
  */
-static uint64_t hash_trust(struct dc_view *view)
+static uint64_t hash_certificates(struct dc_view *view)
 {
     const struct dc_claims *c = view->context;
     const struct dc_certs *certs = dc_work_runtime(c->work)->certs;
     const char *ca = dc_view_gateway_ca(view), *crt, *key;
 
-    if (!certs || !dc_certs_own(certs, &crt, &key))
+    if (!certs || !dc_certs_get_identity(certs, &crt, &key))
         return 0;
     return dc_hash_text(crt) ^ dc_hash_text(ca ? ca : "");
 }
@@ -301,7 +303,7 @@ static bool is_token_due(struct dc_view *view, const struct upload *u)
     if (!u->ready)
         return u->token.fill_id[0];
     return strcmp(u->token.fill_id, u->fill_id) != 0 || u->token.moves != u->moves ||
-           view->wall_ms >= u->token.renew_ms || u->token.trust != hash_trust(view);
+           view->wall_ms >= u->token.renew_ms || u->token.trust != hash_certificates(view);
 }
 
 /* Writes a new token to the Secret, or clears the token if the Upload is not ready. */
@@ -322,14 +324,14 @@ static void write_secret(struct dc_view *view, const json_t *upload, struct uplo
         return;
     json_t *data = token
                        ? json_pack("{ss so ss*}", "token", token, "url", make_url(view, upload),
-                                   "ca.crt", certs ? dc_certs_edge_ca(certs) : NULL)
+                                   "ca.crt", certs ? dc_certs_get_public_ca(certs) : NULL)
                        : json_pack("{ss}", "token", "");
     u->sent = (struct token){.moves = u->moves,
-                             .trust = hash_trust(view),
+                             .trust = hash_certificates(view),
                              .renew_ms = view->wall_ms + (int64_t)c->settings->token_s * 500};
     (void)snprintf(u->sent.fill_id, sizeof u->sent.fill_id, "%s", token ? u->fill_id : "");
     out->step = creates ? STEP_CREATE_SECRET : STEP_PATCH_SECRET;
-    out->tolerant = true;
+    out->tolerates_4xx = true;
     dc_add_request(out, &request, make_secret(upload, get_secret_name(upload, name), data));
 }
 
@@ -346,8 +348,8 @@ static void report_refusal(const struct dc_view *view, const json_t *upload,
     dc_add_event(out, DC_KUBE_WARNING, "TokenRefused", "%s", dc_text(message));
 }
 
-static void take_answer(const struct dc_view *view, const json_t *upload, struct upload *u,
-                        struct dc_outcome *out)
+static void handle_secret_response(const struct dc_view *view, const json_t *upload,
+                                   struct upload *u, struct dc_outcome *out)
 {
     const struct dc_answer *a = &view->answers[0];
     const struct dc_field fields[] = {
@@ -393,9 +395,9 @@ static void write_status(const struct dc_view *view, const json_t *upload,
  * Schedules the report of a deleted PVC. To spare the API server, reports wait for a burst of
  * deletions to end, and are then spaced out.
  */
-static void take_turn(struct dc_claims *c, struct upload *u, uint64_t now_ms)
+static void schedule_deletion_report(struct dc_claims *c, struct upload *u, uint64_t now_ms)
 {
-    u->due_ms = DC_MIN(all_gone_ms(c), u->latest_ms);
+    u->due_ms = DC_MIN(estimate_burst_end_ms(c), u->latest_ms);
     if (now_ms < u->due_ms)
         return;
     u->has_turn = true;
@@ -416,16 +418,16 @@ static void reconcile_upload(struct dc_view *view, const json_t *upload, void *s
     if (!upload)
         return;
     if (view->step)
-        take_answer(view, upload, u, out);
+        handle_secret_response(view, upload, u, out);
     else if (!u->token.fill_id[0] && !u->sent.renew_ms &&
              dc_json_str(upload, "status.tokenSecret"))
         (void)snprintf(u->token.fill_id, sizeof u->token.fill_id, "unknown");
     if (!u->reason)
-        recall_upload(view, upload, u);
+        close_orphaned_upload(view, upload, u);
     if (!u->reason)
         return;
-    if (u->going && !u->has_turn && view->now_ms >= u->due_ms)
-        take_turn(view->context, u, view->now_ms);
+    if (u->claim_is_deleted && !u->has_turn && view->now_ms >= u->due_ms)
+        schedule_deletion_report(view->context, u, view->now_ms);
     if (view->now_ms < u->due_ms) {
         dc_wake_in(out, u->due_ms - view->now_ms);
         return;

@@ -38,7 +38,7 @@ void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
     f->progress = progress;
     f->is_current =
         report->event == DC_EVENT_WARNING ||
-        (f->is_current && dc_texts_have(attempts, DC_LEN(attempts), report->reason));
+        (f->is_current && dc_strings_contain(attempts, DC_LEN(attempts), report->reason));
     if (f->is_current && f->since_ms == 0)
         f->since_ms = wall_ms;
 }

@@ -174,7 +174,7 @@ int dc_claims_metrics_new(struct dc_runtime_metrics *shared, struct dc_claims_me
     if (dc_metrics_add_all(shared->all, families, N_FAMILIES, m->family, err) != 0)
         return -1;
     make_series(m, shared->family[DC_RUNTIME_RETRIES]);
-    if (dc_metrics_cut(shared->all))
+    if (dc_metrics_has_overflowed(shared->all))
         return dc_fail(err, DC_NO_MEMORY, 0, "metrics");
     *ret = dc_steal(m);
     return 0;

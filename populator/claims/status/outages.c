@@ -39,7 +39,7 @@ void dc_count_outages(const struct dc_claims *c, size_t ret[DC_OUTAGES])
     ret[DC_OUTAGE_NAMESPACE] = lacks_volumes_namespace(&view);
     if (!certs)
         return;
-    const struct dc_cert_counts n = dc_certs_count(certs);
+    const struct dc_cert_counts n = dc_certs_count_unhealthy(certs);
 
     ret[DC_OUTAGE_INVALID_CERT] = n.invalid;
     ret[DC_OUTAGE_EXPIRING_CERT] = n.expiring;

@@ -25,10 +25,10 @@
 
 #define FIRST_MS 1000u
 /* A terminating PVC's status is written only if the deletion takes this long. */
-#define GOING_MS       5000u
-#define WRITE_EVERY_MS 1000u
-#define RETRY_MS       5000u
-#define AT_ONCE        16u /* The limit on writes in flight. */
+#define TERMINATING_DELAY_MS  5000u
+#define WRITE_EVERY_MS        1000u
+#define RETRY_MS              5000u
+#define CONCURRENT_WRITES_MAX 16u /* The limit on writes in flight. */
 /* The minimum interval between progress updates, across all Populations. */
 #define TURN_MS 100u
 
@@ -44,15 +44,16 @@ struct dc_population {
      */
     char *wanted;
     uint64_t wanted_hash;
-    bool unsent;   /* The desired status has not been sent yet. */
-    bool writes;   /* A request is in flight. */
-    bool created;  /* The Population exists. */
-    bool ending;   /* Drop this entry after the last write. */
-    bool gone;     /* Drop this entry without writing. */
-    bool going;    /* The PVC is terminating. */
-    bool routine;  /* The result of dc_backlog_is_routine(). */
-    bool has_turn; /* The rate limit allows the next write. See take_turn(). */
-    bool waits;    /* The entry is queued until fewer than AT_ONCE writes are in flight. */
+    bool unsent;         /* The desired status has not been sent yet. */
+    bool writes;         /* A request is in flight. */
+    bool created;        /* The Population exists. */
+    bool ending;         /* Drop this entry after the last write. */
+    bool gone;           /* Drop this entry without writing. */
+    bool is_terminating; /* The PVC is terminating. */
+    bool routine;        /* The result of dc_backlog_is_routine(). */
+    bool has_turn;       /* The rate limit allows the next write. See apply_rate_limit(). */
+    /* The entry is queued until fewer than CONCURRENT_WRITES_MAX writes are in flight. */
+    bool waits;
     TAILQ_ENTRY(dc_population) link;
     /* The time of the first report, and the earliest time for the next write. */
     uint64_t begun_ms, due_ms;
@@ -73,7 +74,7 @@ struct dc_population {
 
 /* --- The status --- */
 
-static bool is_over(const struct dc_status_fields *f)
+static bool has_fill_ended(const struct dc_status_fields *f)
 {
     return f->report->phase == DC_PHASE_Succeeded || f->report->phase == DC_PHASE_Rebinding;
 }
@@ -85,7 +86,7 @@ static bool is_over(const struct dc_status_fields *f)
 static void put_field(json_t *status, const struct dc_status_fields *f, const char *key,
                       json_t *value)
 {
-    if (!value && is_over(f))
+    if (!value && has_fill_ended(f))
         return;
     (void)json_object_set_new(status, key, value ? value : json_null());
 }
@@ -103,7 +104,7 @@ static json_t *format_progress(const struct dc_status_fields *f)
         total = f->fill->served_bytes;
         done = f->fill->pulled_bytes;
     }
-    if (is_over(f))
+    if (has_fill_ended(f))
         return json_string("100.00%");
     if (f->report->phase != DC_PHASE_Filling || total == 0)
         return NULL;
@@ -241,7 +242,7 @@ static void report_event(struct dc_population *p, const struct dc_report *report
     if (report->event == DC_EVENT_NONE || hash == p->event.hash)
         return;
     p->event.hash = hash;
-    if (report->event == DC_EVENT_PASSING && dc_text_set(&p->event.reason, report->reason) &&
+    if (report->event == DC_EVENT_TRANSIENT && dc_text_set(&p->event.reason, report->reason) &&
         dc_text_set(&p->event.message, report->message))
         return;
     drop_waiting_event(p);
@@ -262,12 +263,13 @@ static void send_waiting_event(struct dc_population *p, struct dc_outcome *out)
 /* --- Writing --- */
 
 /* Whether the status is final, and so is written without delay. */
-static bool is_last(const struct dc_population *p)
+static bool is_final_status(const struct dc_population *p)
 {
-    return !p->going && (p->phase == DC_PHASE_Succeeded || p->phase == DC_PHASE_Failed);
+    return !p->is_terminating &&
+           (p->phase == DC_PHASE_Succeeded || p->phase == DC_PHASE_Failed);
 }
 
-static void leave_line(struct dc_claims *c, struct dc_population *p)
+static void leave_write_queue(struct dc_claims *c, struct dc_population *p)
 {
     if (p->waits)
         TAILQ_REMOVE(&c->populations.waiting, p, link);
@@ -279,7 +281,7 @@ static void leave_line(struct dc_claims *c, struct dc_population *p)
  * Processes the response to a write. Returns the Population's UID if it belongs to an earlier
  * PVC, or else NULL.
  */
-static const char *take_answer(const struct dc_view *view, struct dc_population *p)
+static const char *handle_write_response(const struct dc_view *view, struct dc_population *p)
 {
     const struct dc_answer *a = &view->answers[0];
     const json_t *owner = json_array_get(dc_json_at(a->body, "metadata.ownerReferences"), 0);
@@ -300,7 +302,7 @@ static const char *take_answer(const struct dc_view *view, struct dc_population 
     if (done || (view->step != STEP_CREATE &&
                  (a->answer == DC_KUBE_NOT_FOUND || a->answer == DC_KUBE_CONFLICT))) {
         p->created = p->created && done;
-        p->due_ms = view->now_ms + (is_last(p) ? 0 : WRITE_EVERY_MS);
+        p->due_ms = view->now_ms + (is_final_status(p) ? 0 : WRITE_EVERY_MS);
         return NULL;
     }
     log_failure(p, "ignoring: a Population could not be written", &a->err);
@@ -314,9 +316,9 @@ static const char *take_answer(const struct dc_view *view, struct dc_population 
  * Applies the global rate limit, so that thousands of PVCs do not overload the API server.
  * Returns true if the write may proceed, and otherwise reserves a later time.
  */
-static bool take_turn(struct dc_claims *c, struct dc_population *p, uint64_t now_ms)
+static bool apply_rate_limit(struct dc_claims *c, struct dc_population *p, uint64_t now_ms)
 {
-    bool may = !p->created || is_last(p) || p->has_turn;
+    bool may = !p->created || is_final_status(p) || p->has_turn;
 
     p->has_turn = !may;
     if (may)
@@ -331,15 +333,15 @@ static bool may_write(struct dc_claims *c, struct dc_population *p, uint64_t now
 {
     if (now_ms < p->due_ms)
         return false;
-    if (p->routine && !p->created && now_ms - p->begun_ms < DC_BACKLOG_MOST_MS &&
-        dc_backlog_lasts(&c->backlog, now_ms)) {
+    if (p->routine && !p->created && now_ms - p->begun_ms < DC_BACKLOG_MAX_DELAY_MS &&
+        dc_backlog_is_active(&c->backlog, now_ms)) {
         if (!p->event.any_sent)
             send_waiting_event(p, out);
         p->due_ms = now_ms + WRITE_EVERY_MS;
         return false;
     }
-    if (c->populations.writes < AT_ONCE || is_last(p))
-        return take_turn(c, p, now_ms);
+    if (c->populations.writes < CONCURRENT_WRITES_MAX || is_final_status(p))
+        return apply_rate_limit(c, p, now_ms);
     TAILQ_INSERT_TAIL(&c->populations.waiting, p, link);
     p->waits = true;
     return false;
@@ -365,7 +367,7 @@ static void write_population(struct dc_population *p, const char *older, struct 
                        json_pack("{so}", "status", json_loads(p->wanted, 0, NULL)));
         p->unsent = false;
     }
-    out->tolerant = true;
+    out->tolerates_4xx = true;
     send_waiting_event(p, out);
 }
 
@@ -378,8 +380,8 @@ static void reconcile_population(struct dc_view *view, const json_t *claim, void
 
     (void)claim;
     p->unsent = p->unsent || (p->writes && !view->step); /* The last request was never sent. */
-    leave_line(c, p);
-    const char *older = view->step ? take_answer(view, p) : NULL;
+    leave_write_queue(c, p);
+    const char *older = view->step ? handle_write_response(view, p) : NULL;
     out->finished = true;
     /*
      * Check that a finished PVC still exists, or a late write could reach a new PVC with the
@@ -401,7 +403,7 @@ static void reconcile_population(struct dc_view *view, const json_t *claim, void
     }
     /* Wake the next queued Population if another write may start. */
     const struct dc_population *next = TAILQ_FIRST(&c->populations.waiting);
-    if (next && c->populations.writes < AT_ONCE)
+    if (next && c->populations.writes < CONCURRENT_WRITES_MAX)
         dc_wake(c->work, &dc_population_reconciler, dc_work_key(next));
 }
 
@@ -409,7 +411,7 @@ static void clear_population(void *context, void *state)
 {
     struct dc_population *p = state;
 
-    leave_line(context, p);
+    leave_write_queue(context, p);
     drop_waiting_event(p);
     free(p->ns);
     free(p->name);
@@ -444,7 +446,7 @@ static struct dc_population *find_population(const struct dc_claims *c, const ch
  * Sets the desired status, taking ownership of `status`. After the fill, missing fields keep
  * their earlier values.
  */
-static void want_status(struct dc_population *p, json_t *status)
+static void set_desired_status(struct dc_population *p, json_t *status)
 {
     dc_autojson json_t *wanted = status;
     dc_autojson json_t *before =
@@ -470,20 +472,21 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view,
     struct dc_population *p = dc_wake_or_add(c->work, &dc_population_reconciler, e->uid);
     if (!p || !dc_text_set(&p->ns, e->ns) || !dc_text_set(&p->name, e->name))
         return;
-    bool goes = !p->going && dc_json_is_deleting(claim), was_last = is_last(p);
+    bool goes = !p->is_terminating && dc_json_is_deleting(claim), was_last = is_final_status(p);
 
     p->begun_ms = p->begun_ms ? p->begun_ms : view->now_ms;
     p->ending = p->gone = false;
-    p->going = p->going || goes;
+    p->is_terminating = p->is_terminating || goes;
     /* Delay the write, in case the new phase is short. */
     if (report->phase != p->phase || goes)
-        p->due_ms = DC_MAX(p->due_ms, view->now_ms + (p->going ? GOING_MS : FIRST_MS));
+        p->due_ms = DC_MAX(
+            p->due_ms, view->now_ms + (p->is_terminating ? TERMINATING_DELAY_MS : FIRST_MS));
     if ((p->phase == DC_PHASE_Succeeded) != (report->phase == DC_PHASE_Succeeded) ||
         !p->since[0])
         memcpy(p->since, view->now, sizeof p->since);
     bool ends = !was_last || report->phase != p->phase;
     p->phase = report->phase;
-    if (ends && is_last(p))
+    if (ends && is_final_status(p))
         p->due_ms = 0;
 
     memcpy(p->fill_id, e->fill_id, sizeof p->fill_id);
@@ -496,13 +499,13 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view,
     char failing_since[DC_RFC3339_SIZE];
     dc_failing_update(&p->failing, report, &e->fill, view->wall_ms);
     dc_clock_rfc3339(p->failing.since_ms, false, failing_since);
-    want_status(p, dc_status_make(&(struct dc_status_fields){
-                       .report = report,
-                       .fill = &e->fill,
-                       .facts = *facts,
-                       .last_error = dc_text(p->last_error),
-                       .failing_since = p->failing.is_current ? failing_since : NULL,
-                       .since = p->since}));
+    set_desired_status(p, dc_status_make(&(struct dc_status_fields){
+                              .report = report,
+                              .fill = &e->fill,
+                              .facts = *facts,
+                              .last_error = dc_text(p->last_error),
+                              .failing_since = p->failing.is_current ? failing_since : NULL,
+                              .since = p->since}));
 }
 
 void dc_population_end(struct dc_claims *c, const char *uid, bool claim_gone)

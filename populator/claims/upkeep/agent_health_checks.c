@@ -34,8 +34,8 @@ static void forget_failures(void *context, void *state)
     a->failures = 0;
 }
 
-static void note_failure(const struct dc_view *view, const char *node, struct agent *a,
-                         const struct dc_err *err, struct dc_outcome *out)
+static void record_check_failure(const struct dc_view *view, const char *node, struct agent *a,
+                                 const struct dc_err *err, struct dc_outcome *out)
 {
     if (++a->failures == 1)
         dc_log_err(DC_LOG_WARN, "control", "an agent did not report its fills", err,
@@ -68,8 +68,8 @@ static json_t *find_orphans(struct dc_view *view,
     return orphans;
 }
 
-static void take_result(struct dc_view *view, const char *node, struct agent *a,
-                        struct dc_outcome *out)
+static void handle_check_result(struct dc_view *view, const char *node, struct agent *a,
+                                struct dc_outcome *out)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(view);
     const struct dc_claims *c = view->context;
@@ -81,8 +81,8 @@ static void take_result(struct dc_view *view, const char *node, struct agent *a,
                          "the agent on node %s responds again", node);
         forget_failures(view->context, a);
         a->orphans = find_orphans(view, (const void *)answer->reply);
-    } else if (answer || view->trouble) {
-        note_failure(view, node, a, answer ? &answer->err : view->trouble, out);
+    } else if (answer || view->last_error) {
+        record_check_failure(view, node, a, answer ? &answer->err : view->last_error, out);
         wait_ms = DC_MIN(wait_ms, (uint64_t)RETRY_MS);
     }
     a->checked_ms = view->now_ms;
@@ -102,12 +102,12 @@ static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state
     }
     out->finished = true;
     if (view->step)
-        take_result(view, agent.node, a, out);
+        handle_check_result(view, agent.node, a, out);
     if (a->due_ms == UINT64_MAX)
         return;
     if (view->now_ms < a->due_ms) {
         dc_wake_in(out, a->due_ms - view->now_ms);
-    } else if (dc_agents_take_turn(c->agents, view, &a->turn_ms, out)) {
+    } else if (dc_agents_acquire_call_slot(c->agents, view, &a->turn_ms, out)) {
         out->step = 1;
         dc_call_list_jobs((struct dc_job_call){c->agents, &agent, out});
     }

@@ -17,14 +17,14 @@
 /*
  * The interval between checks. It also gives a new controller time to find the running fills.
  */
-#define LOOK_MS 10000u
+#define CHECK_INTERVAL_MS 10000u
 /*
  * The most guard pods to create or delete at once, so that requests for PVCs are not delayed.
  */
 #define BATCH 16
 
 struct guards {
-    uint64_t look_ms; /* When the next check is due, or 0 if no PVC may need a guard. */
+    uint64_t next_check_ms; /* When the next check is due, or 0 if no PVC may need a guard. */
 };
 
 /* --- The pod --- */
@@ -127,27 +127,29 @@ static void add_busy_node(const struct dc_claims *c, struct dc_view *view, const
         (void)json_object_set_new(places, name, json_null());
 }
 
-static void add_places(const struct dc_claims *c, struct dc_view *view,
-                       const struct dc_entry *e, json_t *places)
+static void add_guard_targets(const struct dc_claims *c, struct dc_view *view,
+                              const struct dc_entry *e, json_t *places)
 {
-    const json_t *hidden = dc_view_by_uid(view, DC_KUBE_PVC, e->fill_id);
+    const json_t *temporary_pvc = dc_view_by_uid(view, DC_KUBE_PVC, e->fill_id);
     const json_t *volume =
-        dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(hidden, "spec.volumeName"));
+        dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(temporary_pvc, "spec.volumeName"));
     /*
      * Use the age of the temporary PVC, so that the guard pods survive a restart of the
      * controller.
      */
     const int64_t age_s =
-        view->wall_ms / 1000 - dc_time_s(hidden, "metadata.creationTimestamp");
+        view->wall_ms / 1000 - dc_time_s(temporary_pvc, "metadata.creationTimestamp");
 
     if (is_writing(e) && !e->worker.exists) {
-        add_busy_node(c, view, dc_json_annotation(hidden, DC_NOTE_NODE), age_s, places);
-        add_busy_node(c, view, dc_json_annotation(hidden, DC_NOTE_FROM), age_s, places);
+        add_busy_node(c, view, dc_json_annotation(temporary_pvc, DC_ANNOTATION_NODE), age_s,
+                      places);
+        add_busy_node(c, view, dc_json_annotation(temporary_pvc, DC_ANNOTATION_FROM), age_s,
+                      places);
     }
     if (e->holds_node_ms > 0)
         add_busy_node(c, view,
                       dc_json_annotation(dc_view_by_uid(view, DC_KUBE_PVC, e->uid),
-                                         DC_NOTE_SELECTED_NODE),
+                                         DC_ANNOTATION_SELECTED_NODE),
                       (int64_t)(view->now_ms - e->holds_node_ms) / 1000, places);
     if (e->awaits_zone && volume)
         (void)json_object_set_new(places, dc_uid(volume), json_string(dc_name(volume)));
@@ -157,7 +159,7 @@ static void add_places(const struct dc_claims *c, struct dc_view *view,
  * Adds the nodes (name: null) and PVs (UID: name) that need a guard pod to `places`. Returns
  * false if no PVC needs one now or may need one soon.
  */
-static bool find_places(const struct dc_claims *c, struct dc_view *view, json_t *places)
+static bool find_guard_targets(const struct dc_claims *c, struct dc_view *view, json_t *places)
 {
     bool any = false;
 
@@ -165,12 +167,12 @@ static bool find_places(const struct dc_claims *c, struct dc_view *view, json_t 
         if (!may_need_guard(e))
             continue;
         any = true;
-        add_places(c, view, e, places);
+        add_guard_targets(c, view, e, places);
     }
     return any;
 }
 
-static const char *get_place(const json_t *guard)
+static const char *get_guard_target(const json_t *guard)
 {
     if (strncmp(dc_name(guard), ZONE_PREFIX, strlen(ZONE_PREFIX)) == 0)
         return dc_name(guard) + strlen(ZONE_PREFIX);
@@ -210,7 +212,7 @@ static void reconcile_guards(struct dc_view *view, const json_t *object, void *s
 {
     static const struct dc_index all = {DC_KUBE_POD, add_guard_key};
     const json_t *guards = dc_view_find(view, &all, view->config->volumes_ns, ""), *guard;
-    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_open_untracked_view(view);
     const struct dc_claims *c = view->context;
     const bool is_on = c->settings->guard_s > 0 && !view->config->release;
     struct guards *g = state;
@@ -218,31 +220,31 @@ static void reconcile_guards(struct dc_view *view, const json_t *object, void *s
 
     (void)object;
     out->finished = true;
-    if (is_on && g->look_ms == 0)
-        g->look_ms = view->now_ms + LOOK_MS;
-    if (is_on && view->now_ms < g->look_ms) {
-        dc_wake_in(out, g->look_ms - view->now_ms);
+    if (is_on && g->next_check_ms == 0)
+        g->next_check_ms = view->now_ms + CHECK_INTERVAL_MS;
+    if (is_on && view->now_ms < g->next_check_ms) {
+        dc_wake_in(out, g->next_check_ms - view->now_ms);
         return;
     }
     dc_autojson json_t *places = json_object();
-    const bool any = is_on && find_places(c, &quiet, places);
+    const bool any = is_on && find_guard_targets(c, &quiet, places);
 
     json_array_foreach (guards, i, guard)
-        if (json_object_del(places, get_place(guard)) != 0 && !dc_json_is_deleting(guard) &&
-            out->n_requests < BATCH)
+        if (json_object_del(places, get_guard_target(guard)) != 0 &&
+            !dc_json_is_deleting(guard) && out->n_requests < BATCH)
             dc_delete(out, DC_KUBE_POD, guard);
     create_guards(&quiet, places, out);
     if (out->n_requests == BATCH)
         return;
-    g->look_ms = any ? view->now_ms + LOOK_MS : 0;
-    dc_wake_in(out, any ? LOOK_MS : 0);
+    g->next_check_ms = any ? view->now_ms + CHECK_INTERVAL_MS : 0;
+    dc_wake_in(out, any ? CHECK_INTERVAL_MS : 0);
 }
 
 /* A PVC that waits for a user, or keeps failing, must not hold a node forever. */
-void dc_guards_note_plan(struct dc_entry *e, const struct dc_observed *o,
-                         const struct dc_action *a)
+void dc_guards_record_plan(struct dc_entry *e, const struct dc_observed *o,
+                           const struct dc_action *a)
 {
-    const bool progresses = a->report.event != DC_EVENT_WARNING && !o->fill.waits &&
+    const bool progresses = a->report.event != DC_EVENT_WARNING && !o->fill.awaits_upload &&
                             a->report.phase >= DC_PHASE_Resolving &&
                             a->report.phase <= DC_PHASE_Rebinding;
 
@@ -253,11 +255,11 @@ void dc_guards_note_plan(struct dc_entry *e, const struct dc_observed *o,
     e->awaits_zone = strcmp(a->report.reason, "WaitingForNode") == 0;
 }
 
-void dc_guards_note_claim(struct dc_claims *c, const struct dc_entry *e)
+void dc_guards_wake_if_needed(struct dc_claims *c, const struct dc_entry *e)
 {
     const struct guards *g = dc_work_state(c->work, &dc_guard_reconciler, "");
 
-    if (c->settings->guard_s > 0 && may_need_guard(e) && g && g->look_ms == 0)
+    if (c->settings->guard_s > 0 && may_need_guard(e) && g && g->next_check_ms == 0)
         dc_wake(c->work, &dc_guard_reconciler, "");
 }
 

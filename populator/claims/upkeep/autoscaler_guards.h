@@ -15,11 +15,11 @@
 extern const struct dc_reconciler dc_guard_reconciler;
 
 /* Records in the entry whether the planned action needs a guard pod. */
-void dc_guards_note_plan(struct dc_entry *e, const struct dc_observed *o,
-                         const struct dc_action *a);
+void dc_guards_record_plan(struct dc_entry *e, const struct dc_observed *o,
+                           const struct dc_action *a);
 
 /*
  * Wakes the guard reconciler, which sleeps while no PVC may need a guard. Call it after each
  * reconcile of a PVC.
  */
-void dc_guards_note_claim(struct dc_claims *c, const struct dc_entry *e);
+void dc_guards_wake_if_needed(struct dc_claims *c, const struct dc_entry *e);

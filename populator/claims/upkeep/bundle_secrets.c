@@ -14,7 +14,7 @@
  * The controller may not watch Secrets in other namespaces, so it polls the copy at this
  * interval.
  */
-#define LOOK_MS UINT64_C(60000)
+#define POLL_MS UINT64_C(60000)
 
 enum { STEP_NONE, STEP_READ, STEP_WRITE };
 enum { ORIGINAL, COPY };
@@ -46,7 +46,7 @@ static json_t *make_copy(const json_t *driver, const char *ns, const json_t *ori
                      DC_LABEL_NO_BACKUP, "true");
 }
 
-static bool has_data_of(const json_t *copy, const json_t *original)
+static bool has_same_data(const json_t *copy, const json_t *original)
 {
     const char *key;
     json_t *value;
@@ -74,7 +74,7 @@ static void update_copy(const struct dc_view *view, const json_t *driver, const 
                      view->config->ns, ns);
         return;
     }
-    if (has_data_of(copy, original) && dc_is_owned_by(copy, driver))
+    if (has_same_data(copy, original) && dc_is_owned_by(copy, driver))
         return;
     out->step = STEP_WRITE;
     if (copy)
@@ -99,7 +99,7 @@ static void reconcile_bundle(struct dc_view *view, const json_t *driver, void *s
 
     if (!dc_bundle_namespace(dc_driver_bundle(driver), ns)[0]) {
         dc_add_event(out, DC_KUBE_WARNING, "BundleInvalid",
-                     "annotation " DC_NOTE_BUNDLE " is ignored: expected NAMESPACE/NAME");
+                     "annotation " DC_ANNOTATION_BUNDLE " is ignored: expected NAMESPACE/NAME");
         return;
     }
     if (strcmp(ns, view->config->ns) == 0)
@@ -107,12 +107,13 @@ static void reconcile_bundle(struct dc_view *view, const json_t *driver, void *s
     const json_t *home = dc_view_get(view, DC_KUBE_NAMESPACE, NULL, ns);
     if (!home || dc_json_is_deleting(home)) {
         dc_add_event(out, DC_KUBE_WARNING, "BundleWaits",
-                     "waiting for namespace %s, which annotation " DC_NOTE_BUNDLE " references",
+                     "waiting for namespace %s, which annotation " DC_ANNOTATION_BUNDLE
+                     " references",
                      ns);
         return;
     }
     /* A new CA certificate must reach the copy well before that CA starts signing. */
-    dc_wake_in(out, DC_MIN(LOOK_MS, dc_rotation_settle_s(&view->config->lifetimes) * 1000 / 4));
+    dc_wake_in(out, DC_MIN(POLL_MS, dc_rotation_settle_s(&view->config->lifetimes) * 1000 / 4));
     if (view->step == STEP_READ && strcmp(read_ns, ns) == 0 &&
         is_answered(&view->answers[ORIGINAL]) && is_answered(&view->answers[COPY])) {
         update_copy(view, driver, ns, out);
@@ -131,7 +132,7 @@ static void reconcile_bundle(struct dc_view *view, const json_t *driver, void *s
 static bool select_driver(const struct dc_runtime_config *config, const json_t *driver)
 {
     return !config->release && !dc_json_is_deleting(driver) &&
-           dc_json_annotation(driver, DC_NOTE_BUNDLE);
+           dc_json_annotation(driver, DC_ANNOTATION_BUNDLE);
 }
 
 const struct dc_reconciler dc_bundle_reconciler = {

@@ -18,7 +18,8 @@
 static bool select_claim(const struct dc_runtime_config *config, const json_t *claim)
 {
     return !config->release && dc_json_str(claim, "spec.volumeName") &&
-           !dc_json_annotation(claim, DC_NOTE_BIND_COMPLETED) && !dc_json_is_deleting(claim) &&
+           !dc_json_annotation(claim, DC_ANNOTATION_BIND_COMPLETED) &&
+           !dc_json_is_deleting(claim) &&
            strstr(dc_json_text_or_empty(claim, "spec.storageClassName"), DC_FRONT_SUFFIX);
 }
 
@@ -29,8 +30,8 @@ static bool can_bind(const json_t *volume, const json_t *claim, const char *clas
     size_t i;
 
     json_array_foreach (dc_json_at(claim, "spec.accessModes"), i, mode)
-        if (!dc_json_texts_have(dc_json_at(volume, "spec.accessModes"),
-                                json_string_value(mode)))
+        if (!dc_json_strings_contain(dc_json_at(volume, "spec.accessModes"),
+                                     json_string_value(mode)))
             return false;
     return !dc_json_at(volume, "spec.claimRef") && !dc_json_is_deleting(volume) &&
            dc_json_text_is(volume, "spec.storageClassName", class) &&
@@ -46,16 +47,16 @@ static void bind_volume(const json_t *volume, const json_t *claim, struct dc_out
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     dc_kube_patch_test_identity(&patch, volume, true);
-    dc_kube_patch_add(&patch, dc_claim_ref(claim), "spec", "claimRef");
+    dc_kube_patch_add(&patch, dc_make_claim_ref(claim), "spec", "claimRef");
     dc_kube_patch_add(&patch, json_string("yes"), "metadata", "annotations",
-                      DC_NOTE_BOUND_BY_CONTROLLER);
+                      DC_ANNOTATION_BOUND_BY_CONTROLLER);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 
 static void reconcile_claim(struct dc_view *view, const json_t *claim, void *state,
                             struct dc_outcome *out)
 {
-    const char *class = dc_class_behind(dc_view_get(
+    const char *class = dc_get_real_class_name(dc_view_get(
         view, DC_KUBE_STORAGECLASS, NULL, dc_json_str(claim, "spec.storageClassName")));
     const json_t *volume =
         dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
@@ -63,7 +64,7 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
 
     (void)state;
     out->finished = true;
-    if (!class || !dc_json_annotation(volume, DC_NOTE_POPULATED_FROM) ||
+    if (!class || !dc_json_annotation(volume, DC_ANNOTATION_POPULATED_FROM) ||
         !can_bind(volume, claim, class))
         return;
     if (dc_check_front_quota(view, claim, &err) == 0) {

@@ -18,7 +18,7 @@
  * A CSI driver is often installed after its StorageClasses, so a provisioner with "csi" in its
  * name gets no front class.
  */
-static bool needs_front(struct dc_view *view, const json_t *class)
+static bool needs_front_class(struct dc_view *view, const json_t *class)
 {
     const char *provisioner = dc_json_text_or_empty(class, "provisioner");
 
@@ -31,7 +31,7 @@ static bool needs_front(struct dc_view *view, const json_t *class)
  * Builds the front class. For static PVs it uses Immediate binding, because the scheduler does
  * not know which PVs are labelled as fillable.
  */
-static json_t *make_front(const json_t *class, const char *name)
+static json_t *make_front_class(const json_t *class, const char *name)
 {
     return json_pack(
         "{ss ss s{ss s{ss ss} s[o]} ss s{ss} ss* sO* sO* sO*}", "apiVersion",
@@ -62,10 +62,10 @@ static void reconcile_class(struct dc_view *view, const json_t *class, void *sta
 
     (void)state;
     out->finished = true;
-    if (!view->config->release && needs_front(view, class)) {
+    if (!view->config->release && needs_front_class(view, class)) {
         if (!front && !dc_json_is_deleting(class))
-            dc_create(out, DC_KUBE_STORAGECLASS, make_front(class, name));
-    } else if (dc_class_behind(front) && dc_is_owned_by(front, class) &&
+            dc_create(out, DC_KUBE_STORAGECLASS, make_front_class(class, name));
+    } else if (dc_get_real_class_name(front) && dc_is_owned_by(front, class) &&
                !dc_json_is_deleting(front) &&
                (view->config->release || dc_view_count(view, &waiting, NULL, name) == 0)) {
         dc_delete(out, DC_KUBE_STORAGECLASS, front);
@@ -75,7 +75,7 @@ static void reconcile_class(struct dc_view *view, const json_t *class, void *sta
 static bool select_class(const struct dc_runtime_config *config, const json_t *class)
 {
     (void)config;
-    return !dc_class_behind(class);
+    return !dc_get_real_class_name(class);
 }
 
 const struct dc_reconciler dc_front_reconciler = {

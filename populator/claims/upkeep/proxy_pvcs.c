@@ -45,7 +45,7 @@ static void poll_events(struct dc_view *view, const json_t *proxy, struct proxy_
                                .limit = EVENTS_MAX},
                            NULL);
             out->step = STEP_LIST_EVENTS;
-            out->tolerant = true;
+            out->tolerates_4xx = true;
         }
         state->interval_ms = DC_MIN(state->interval_ms + FIRST_POLL_MS, LAST_POLL_MS);
         state->next_poll_ms = view->now_ms + state->interval_ms;
@@ -75,9 +75,9 @@ static void move_volume(struct dc_view *view, const struct dc_proxy_observation 
                         struct dc_outcome *out)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
-    const struct dc_observation attempt = {.hidden = p->requester, .volume = p->volume};
+    const struct dc_observation attempt = {.temporary_pvc = p->requester, .volume = p->volume};
 
-    dc_volume_move(&patch, p->volume, p->requester);
+    dc_patch_claim_ref(&patch, p->volume, p->requester);
     if (dc_route_read(view, &attempt).storage == DC_STORAGE_SHARED)
         dc_retain_volume(&patch, p->volume);
     dc_patch(out, DC_KUBE_PV, p->volume, &patch);

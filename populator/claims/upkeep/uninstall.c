@@ -12,7 +12,7 @@
 #include "decant/log.h"
 #include "observe/snapshot.h"
 
-#define LOOK_MS   500u
+#define POLL_MS   500u
 #define SETTLE_MS 1000u /* Time to send the last Events. */
 
 struct release {
@@ -25,7 +25,7 @@ struct release {
     bool done;
 };
 
-static void add_hidden_key(const json_t *volume, struct dc_keys *ret)
+static void add_temporary_pvc_key(const json_t *volume, struct dc_keys *ret)
 {
     const json_t *claim = dc_json_at(volume, "spec.claimRef");
 
@@ -33,9 +33,9 @@ static void add_hidden_key(const json_t *volume, struct dc_keys *ret)
     if (dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain") &&
         dc_json_text_is(volume, "status.phase", "Released"))
         return;
-    if (strncmp(dc_json_text_or_empty(claim, "name"), DC_HIDDEN_CLAIM_NAME_PREFIX,
-                strlen(DC_HIDDEN_CLAIM_NAME_PREFIX)) == 0 ||
-        dc_json_annotation(volume, DC_NOTE_RECLAIM_POLICY))
+    if (strncmp(dc_json_text_or_empty(claim, "name"), DC_TEMPORARY_PVC_NAME_PREFIX,
+                strlen(DC_TEMPORARY_PVC_NAME_PREFIX)) == 0 ||
+        dc_json_annotation(volume, DC_ANNOTATION_RECLAIM_POLICY))
         dc_keys_add(ret, dc_json_str(claim, "namespace"), "");
 }
 
@@ -51,7 +51,7 @@ static void add_cache_snapshot_key(const json_t *snapshot, struct dc_keys *ret)
  */
 static bool is_idle(struct dc_view *view)
 {
-    static const struct dc_index half_written = {DC_KUBE_PV, add_hidden_key};
+    static const struct dc_index half_written = {DC_KUBE_PV, add_temporary_pvc_key};
     static const struct dc_index cache_snapshots = {DC_KUBE_SNAPSHOT, add_cache_snapshot_key};
     const struct dc_claims *c = view->context;
 
@@ -75,7 +75,7 @@ static void reconcile_release(struct dc_view *view, const json_t *object, void *
         return;
     if (a)
         r->namespace_settled = a->answer != DC_KUBE_UNKNOWN && !dc_json_is_deleting(a->body);
-    dc_wake_in(out, LOOK_MS);
+    dc_wake_in(out, POLL_MS);
     if (!is_idle(view)) {
         r->idle_ms = 0;
     } else if (r->namespace_settled) {
@@ -84,7 +84,7 @@ static void reconcile_release(struct dc_view *view, const json_t *object, void *
     } else if (!a) {
         dc_read(out, DC_KUBE_NAMESPACE, NULL, view->config->volumes_ns);
         out->step = 1;
-        out->tolerant = true;
+        out->tolerates_4xx = true;
     }
 }
 
@@ -106,7 +106,7 @@ const struct dc_reconciler dc_release_reconciler = {
     .act = end_release,
 };
 
-void dc_release_give_up(struct dc_loop_timer *timer)
+void dc_on_release_timeout(struct dc_loop_timer *timer)
 {
     const struct dc_claims *c = dc_container_of(timer, struct dc_claims, release_timer);
     const size_t waiting = dc_work_stats(c->work, c->reconciler).entries;

@@ -14,4 +14,4 @@ extern const struct dc_reconciler dc_release_reconciler;
 /* The timeout of --release-claims. Helm waits only 5 minutes for a hook. */
 #define DC_RELEASE_MS 240000u
 /* The timer callback that fails --release-claims after DC_RELEASE_MS. */
-void dc_release_give_up(struct dc_loop_timer *timer);
+void dc_on_release_timeout(struct dc_loop_timer *timer);

@@ -24,7 +24,7 @@
 #define REPORT_MS 30000u
 
 /* KubeVirt's label on the PVC that holds a VM's TPM and UEFI state. */
-#define STATE_OF "persistent-state-for"
+#define VM_STATE_LABEL "persistent-state-for"
 
 struct creation {
     const struct backups_settings *settings;
@@ -33,7 +33,7 @@ struct creation {
     const char *ns;
     json_t *missing; /* The objects that still have to be created. */
     json_t *items;   /* The action taken for each object, for the JSON output. */
-    unsigned obstacles;
+    unsigned conflicts;
     /* Exit code of a failure, or COPY_EXIT_OK to derive it from the error. */
     enum copy_exit code;
 };
@@ -70,7 +70,7 @@ static int get_object(struct creation *c, struct dc_kube_ref ref, json_t **ret,
                       struct dc_err *err)
 {
     const struct dc_kube_request get = {.verb = DC_KUBE_GET, .ref = ref};
-    const enum dc_kube_answer answer = cli_ask_one(&c->session, &get, ret, err);
+    const enum dc_kube_answer answer = cli_send_request(&c->session, &get, ret, err);
 
     if (answer == DC_KUBE_NOT_FOUND)
         dc_err_clear(err);
@@ -83,8 +83,8 @@ static int report_object(struct creation *c, const json_t *object, const char *a
     const char *kind = dc_json_text_or_empty(object, "kind");
 
     if (c->settings->output == CLI_OUTPUT_TEXT)
-        copy_line(stdout, "%s %s: %s", kind, name_of(object),
-                  strcmp(action, "filled") == 0 ? "populated" : action);
+        copy_print_line(stdout, "%s %s: %s", kind, name_of(object),
+                        strcmp(action, "filled") == 0 ? "populated" : action);
     (void)fflush(stdout); /* Write errors are checked before the command exits. */
     if (json_array_append_new(c->items, json_pack("{ss ss ss}", "kind", kind, "name",
                                                   name_of(object), "action", action)) != 0)
@@ -119,7 +119,7 @@ static bool has_key(const json_t *secret, const char *name)
         dc_age_keys_parse(text, &keys, &ignored) != 0)
         return false;
     for (unsigned i = 0; i < keys.n; i++)
-        if (strcmp(keys.of[i].name, name) == 0)
+        if (strcmp(keys.identities[i].name, name) == 0)
             return true;
     return false;
 }
@@ -128,10 +128,10 @@ static bool has_key(const json_t *secret, const char *name)
  * Report a conflict for each PVC that is not from the backup but is labelled as this VM's TPM
  * and UEFI state. KubeVirt would start the VM with any such PVC.
  */
-static int check_machine_state(struct creation *c, const json_t *machine, struct dc_err *err)
+static int check_vm_state_pvcs(struct creation *c, const json_t *vm, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_PVC, .ns = c->ns},
-                                         .label_selector = STATE_OF};
+                                         .label_selector = VM_STATE_LABEL};
     dc_autojson json_t *claims = NULL;
     const json_t *claim;
     size_t i;
@@ -139,26 +139,27 @@ static int check_machine_state(struct creation *c, const json_t *machine, struct
     if (list_objects(c, &list, &claims, err) != 0)
         return -1;
     json_array_foreach (claims, i, claim) {
-        const char *of = dc_json_label(claim, STATE_OF);
+        const char *of = dc_json_label(claim, VM_STATE_LABEL);
 
-        if (!of || strcmp(of, name_of(machine)) != 0 ||
+        if (!of || strcmp(of, name_of(vm)) != 0 ||
             dc_json_find(c->objects->documents, "metadata.name", name_of(claim)))
             continue;
-        c->obstacles++;
-        copy_line(stderr,
-                  "decant backups recover: PVC %s has another TPM and UEFI state for VM %s; "
-                  "delete it, or remove its label " STATE_OF,
-                  name_of(claim), of);
+        c->conflicts++;
+        copy_print_line(
+            stderr,
+            "decant backups recover: PVC %s has another TPM and UEFI state for VM %s; "
+            "delete it, or remove its label " VM_STATE_LABEL,
+            name_of(claim), of);
     }
     return 0;
 }
 
-static int check_login(struct creation *c, json_t *login, struct dc_err *err)
+static int check_credentials(struct creation *c, json_t *credentials, struct dc_err *err)
 {
-    const bool is_secret = dc_json_text_is(login, "kind", "Secret");
+    const bool is_secret = dc_json_text_is(credentials, "kind", "Secret");
     const struct dc_kube_ref ref = {is_secret ? DC_KUBE_SECRET : DC_KUBE_CONFIGMAP, c->ns,
-                                    name_of(login), NULL};
-    const bool has_data = json_object_get(login, "data");
+                                    name_of(credentials), NULL};
+    const bool has_data = json_object_get(credentials, "data");
     dc_autojson json_t *existing = NULL;
 
     if (get_object(c, ref, &existing, err) != 0) {
@@ -168,25 +169,27 @@ static int check_login(struct creation *c, json_t *login, struct dc_err *err)
         return 0;
     }
     if (existing && is_secret &&
-        dc_json_find(c->objects->documents, "spec.decryption.secretRef", name_of(login)) &&
+        dc_json_find(c->objects->documents, "spec.decryption.secretRef",
+                     name_of(credentials)) &&
         !has_key(existing, c->objects->key)) {
-        c->obstacles++;
-        copy_line(stderr,
-                  "decant backups recover: Secret %s exists, and lacks the key %s; add it, or "
-                  "set --key-secret to another name",
-                  name_of(login), c->objects->key);
+        c->conflicts++;
+        copy_print_line(
+            stderr,
+            "decant backups recover: Secret %s exists, and lacks the key %s; add it, or "
+            "set --key-secret to another name",
+            name_of(credentials), c->objects->key);
         return 0;
     }
     if (existing)
-        return report_object(c, login, "exists", err);
+        return report_object(c, credentials, "exists", err);
     if (has_data)
-        return json_array_append(c->missing, login) == 0
+        return json_array_append(c->missing, credentials) == 0
                    ? 0
                    : dc_fail(err, DC_NO_MEMORY, 0, "objects");
     return dc_fail(
         err, DC_NOT_FOUND, 0,
         "the volumes are read with %s %.100s, which namespace %s lacks; create it, or %s",
-        is_secret ? "Secret" : "ConfigMap", name_of(login), c->ns,
+        is_secret ? "Secret" : "ConfigMap", name_of(credentials), c->ns,
         !is_secret ? "add --create-secrets and --ca-file, or set --ca-config-map to another "
                      "name or an empty one"
         : c->settings->create_secrets ? "provide credentials with --user"
@@ -209,39 +212,39 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
     const enum backups_existing is = backups_compare(document, existing);
     if (is == BACKUPS_SAME || (is == BACKUPS_DIFFERS && c->settings->keep_existing))
         return report_object(c, document, is == BACKUPS_SAME ? "exists" : "kept", err);
-    c->obstacles++;
-    copy_line(stderr, "decant backups recover: %s %s %s", dc_kube_resource(kind)->kind,
-              name_of(document),
-              is == BACKUPS_DELETING ? "is being deleted; wait until it is gone"
-              : is == BACKUPS_DIFFERS
-                  ? "exists with other contents; --keep-existing goes on with it"
-                  : "exists, and was not created by this recovery");
+    c->conflicts++;
+    copy_print_line(stderr, "decant backups recover: %s %s %s", dc_kube_resource(kind)->kind,
+                    name_of(document),
+                    is == BACKUPS_DELETING ? "is being deleted; wait until it is gone"
+                    : is == BACKUPS_DIFFERS
+                        ? "exists with other contents; --keep-existing goes on with it"
+                        : "exists, and was not created by this recovery");
     return 0;
 }
 
 static int check_cluster(struct creation *c, struct dc_err *err)
 {
-    const json_t *machine = dc_json_find(c->objects->documents, "kind", "VirtualMachine");
+    const json_t *vm = dc_json_find(c->objects->documents, "kind", "VirtualMachine");
     dc_autojson json_t *classes = NULL;
     json_t *object;
     size_t i;
 
     if (list_objects(c, &(struct dc_kube_request){.ref.kind = DC_KUBE_STORAGECLASS}, &classes,
                      err) != 0 ||
-        (machine && check_machine_state(c, machine, err) != 0))
+        (vm && check_vm_state_pvcs(c, vm, err) != 0))
         return -1;
     if (backups_choose_classes(&c->settings->classes, classes, c->objects->documents, err) !=
         0) {
         c->code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
         return -1;
     }
-    json_array_foreach (c->objects->logins, i, object)
-        if (check_login(c, object, err) != 0)
+    json_array_foreach (c->objects->credential_objects, i, object)
+        if (check_credentials(c, object, err) != 0)
             return -1;
     json_array_foreach (c->objects->documents, i, object)
         if (check_document(c, object, err) != 0)
             return -1;
-    if (c->obstacles > 0) {
+    if (c->conflicts > 0) {
         c->code = COPY_EXIT_TARGET;
         return dc_fail(err, DC_EXISTS, 0,
                        "nothing was created, as namespace %s has objects in the way; delete "
@@ -276,7 +279,7 @@ static int create_namespace(struct creation *c, struct dc_err *err)
         dc_err_clear(err);
         return 0;
     }
-    return cli_ask_one(&c->session, &create, &made, err) == DC_KUBE_DONE
+    return cli_send_request(&c->session, &create, &made, err) == DC_KUBE_DONE
                ? report_object(c, body, "created", err)
                : -1;
 }
@@ -299,7 +302,7 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
             return -1;
         const bool refers =
             create.ref.kind == DC_KUBE_POD || create.ref.kind == DC_KUBE_VIRTUALMACHINE;
-        const enum dc_kube_answer answer = cli_ask_one(&c->session, &create, &made, err);
+        const enum dc_kube_answer answer = cli_send_request(&c->session, &create, &made, err);
         if (dry_run && refers && (answer == DC_KUBE_DENIED || answer == DC_KUBE_INVALID))
             dc_err_clear(err);
         else if (answer != DC_KUBE_DONE)
@@ -318,33 +321,33 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
  * Make the VM the owner of the PVC with its TPM and UEFI state, as KubeVirt does. Otherwise a
  * later VM of the same name would inherit that state.
  */
-static int tie_state_to_machine(struct creation *c, struct dc_err *err)
+static int set_vm_state_owner(struct creation *c, struct dc_err *err)
 {
     const json_t *stored = dc_json_find(c->objects->documents, "kind", "VirtualMachine"),
                  *claim;
-    dc_autojson json_t *machine = NULL;
+    dc_autojson json_t *vm = NULL;
     size_t i;
 
     if (stored &&
         get_object(c,
                    (struct dc_kube_ref){DC_KUBE_VIRTUALMACHINE, c->ns, name_of(stored), NULL},
-                   &machine, err) != 0)
+                   &vm, err) != 0)
         return -1;
-    json_array_foreach (machine ? c->objects->documents : NULL, i, claim) {
-        if (!backups_is_claim(claim) || !dc_json_label(claim, STATE_OF))
+    json_array_foreach (vm ? c->objects->documents : NULL, i, claim) {
+        if (!backups_is_claim(claim) || !dc_json_label(claim, VM_STATE_LABEL))
             continue;
         dc_autojson json_t *made = NULL;
         dc_autojson json_t *body =
             json_pack("{s{s[{ss ss ss ss sb}]}}", "metadata", "ownerReferences", "apiVersion",
                       dc_json_str(stored, "apiVersion"), "kind", "VirtualMachine", "name",
-                      name_of(machine), "uid", dc_uid(machine), "controller", true);
+                      name_of(vm), "uid", dc_uid(vm), "controller", true);
         const struct dc_kube_request patch = {.verb = DC_KUBE_MERGE_PATCH,
                                               .ref = {DC_KUBE_PVC, c->ns, name_of(claim), NULL},
                                               .body = body};
 
         if (!body)
             return dc_fail(err, DC_NO_MEMORY, 0, "objects");
-        if (cli_ask_one(&c->session, &patch, &made, err) != DC_KUBE_DONE)
+        if (cli_send_request(&c->session, &patch, &made, err) != DC_KUBE_DONE)
             return dc_wrap(
                 err, "PVC %s could not be assigned to its VM; run the same command to continue",
                 name_of(claim));
@@ -355,19 +358,19 @@ static int tie_state_to_machine(struct creation *c, struct dc_err *err)
 /* --- Waiting for the PVCs --- */
 
 struct watched {
-    bool filled;
-    char said[256]; /* The phase and reason that were last printed. */
-    uint64_t done, said_ms;
+    bool populated;
+    char printed_state[256]; /* The phase and reason that were last printed. */
+    uint64_t done, printed_ms;
 };
 
 /* Poll one PVC and print its progress. Sets *ret_moved if the PVC has made progress. */
-static int watch_claim(struct creation *c, const char *name, struct watched *w, bool *ret_moved,
-                       struct dc_err *err)
+static int poll_pvc(struct creation *c, const char *name, struct watched *w, bool *ret_moved,
+                    struct dc_err *err)
 {
     dc_autojson json_t *claim = NULL, *population = NULL;
-    dc_autobuf struct dc_buf line = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf line = DC_BUF(CLI_OUTPUT_MAX);
     struct cli_claim is;
-    char says[sizeof w->said];
+    char says[sizeof w->printed_state];
 
     if (get_object(c, (struct dc_kube_ref){DC_KUBE_PVC, c->ns, name, NULL}, &claim, err) != 0 ||
         get_object(c, (struct dc_kube_ref){DC_KUBE_POPULATION, c->ns, name, NULL}, &population,
@@ -375,58 +378,59 @@ static int watch_claim(struct creation *c, const char *name, struct watched *w, 
         return -1;
     if (!claim || !cli_claim_read(claim, population, dc_clock_wall_ms(), &is))
         return dc_fail(err, DC_PRECONDITION, 0, "PVC %s was deleted or replaced", name);
-    w->filled = dc_json_text_is(claim, "status.phase", "Bound");
-    if (w->filled && cli_check_filled(&c->session, claim, err) != 0)
+    w->populated = dc_json_text_is(claim, "status.phase", "Bound");
+    if (w->populated && cli_check_populated(&c->session, claim, err) != 0)
         return -1;
-    if (!w->filled && cli_claim_failed(&is))
+    if (!w->populated && cli_claim_has_failed(&is))
         return dc_fail(err, DC_PRECONDITION, 0, "PVC %s has failed (%s): %s", name, is.reason,
                        is.message);
     (void)snprintf(says, sizeof says, "%s %s", is.phase, is.reason);
-    if (!w->filled && (strcmp(says, w->said) != 0 || dc_clock_ms() - w->said_ms >= REPORT_MS)) {
-        cli_text_line(&(struct cli_text){0}, &is, &line);
+    if (!w->populated &&
+        (strcmp(says, w->printed_state) != 0 || dc_clock_ms() - w->printed_ms >= REPORT_MS)) {
+        cli_format_status_line(&(struct cli_text){0}, &is, &line);
         (void)fputs(line.data ? line.data : "", stderr);
-        memcpy(w->said, says, sizeof says);
-        w->said_ms = dc_clock_ms();
+        memcpy(w->printed_state, says, sizeof says);
+        w->printed_ms = dc_clock_ms();
     }
-    *ret_moved = *ret_moved || w->filled || is.done > w->done;
+    *ret_moved = *ret_moved || w->populated || is.done > w->done;
     w->done = DC_MAX(w->done, is.done);
-    return w->filled ? report_object(c, claim, "filled", err) : 0;
+    return w->populated ? report_object(c, claim, "filled", err) : 0;
 }
 
 struct volumes {
     struct creation *creation;
     struct watched *all; /* One entry for each manifest of the backup. */
-    uint64_t moved_ms;
+    uint64_t last_progress_ms;
 };
 
 static enum cli_progress check_volumes(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct volumes *v = arg;
     struct creation *c = v->creation;
-    const uint64_t patience_s = c->settings->cluster.patience_s;
+    const uint64_t patience_s = c->settings->cluster.stall_timeout_s;
     const char *open = NULL;
     const json_t *claim;
     bool moved = false;
     size_t i;
 
-    (void)state; /* watch_claim() prints the state of each PVC instead. */
+    (void)state; /* poll_pvc() prints the state of each PVC instead. */
     json_array_foreach (c->objects->documents, i, claim) {
-        if (!backups_is_claim(claim) || v->all[i].filled ||
-            dc_json_texts_have(c->objects->lost, name_of(claim)))
+        if (!backups_is_claim(claim) || v->all[i].populated ||
+            dc_json_strings_contain(c->objects->lost_volumes, name_of(claim)))
             continue;
-        if (watch_claim(c, name_of(claim), &v->all[i], &moved, err) != 0)
+        if (poll_pvc(c, name_of(claim), &v->all[i], &moved, err) != 0)
             return CLI_FAILED;
-        open = v->all[i].filled ? open : name_of(claim);
+        open = v->all[i].populated ? open : name_of(claim);
     }
     if (!open)
         return CLI_DONE;
-    v->moved_ms = moved ? dc_clock_ms() : v->moved_ms;
-    if (dc_clock_ms() - v->moved_ms <= patience_s * 1000)
+    v->last_progress_ms = moved ? dc_clock_ms() : v->last_progress_ms;
+    if (dc_clock_ms() - v->last_progress_ms <= patience_s * 1000)
         return CLI_WAITS;
     (void)dc_fail(err, DC_PRECONDITION, 0,
                   "no volume has made progress for %llu s, and the cluster keeps trying. To "
                   "see why, run: kubectl decant status %s %s",
-                  (unsigned long long)patience_s, open, c->session.scope);
+                  (unsigned long long)patience_s, open, c->session.kubectl_options);
     return CLI_FAILED;
 }
 
@@ -437,10 +441,11 @@ static int await_volumes(struct creation *c, struct dc_err *err)
 
     if (!all)
         return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
-    cli_set_unfinished(&c->session,
-                       "The recovery continues in the cluster, unless you delete the objects "
-                       "that it created. To follow it:\n  kubectl decant status -w %s\n",
-                       c->session.scope);
+    cli_set_interrupt_message(
+        &c->session,
+        "The recovery continues in the cluster, unless you delete the objects "
+        "that it created. To follow it:\n  kubectl decant status -w %s\n",
+        c->session.kubectl_options);
     return cli_wait(&c->session, check_volumes, &(struct volumes){c, all, dc_clock_ms()}, 0,
                     err) == CLI_DONE
                ? 0
@@ -458,20 +463,21 @@ static int run_creation(struct creation *c, struct dc_err *err)
     c->ns = cluster->ns ? cluster->ns : c->session.config.ns;
     if (check_cluster(c, err) != 0 || create_namespace(c, err) != 0 ||
         create_objects(c, true, err) != 0 || create_objects(c, false, err) != 0 ||
-        tie_state_to_machine(c, err) != 0)
+        set_vm_state_owner(c, err) != 0)
         return -1;
     if (cluster->watch && await_volumes(c, err) != 0) {
         c->code = err->kind == DC_PRECONDITION ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return -1;
     }
     if (c->settings->output == CLI_OUTPUT_TEXT && cluster->watch)
-        copy_line(stdout, "%s is recovered in namespace %s%s", c->objects->backup, c->ns,
-                  json_array_size(c->objects->lost) > 0 ? ", except for its damaged volumes"
-                                                        : "");
+        copy_print_line(stdout, "%s is recovered in namespace %s%s", c->objects->backup, c->ns,
+                        json_array_size(c->objects->lost_volumes) > 0
+                            ? ", except for its damaged volumes"
+                            : "");
     else if (c->settings->output == CLI_OUTPUT_TEXT)
-        copy_line(stdout,
-                  "%s is being recovered. To follow it, run: kubectl decant status -w -n %s",
-                  c->objects->backup, c->ns);
+        copy_print_line(
+            stdout, "%s is being recovered. To follow it, run: kubectl decant status -w -n %s",
+            c->objects->backup, c->ns);
     return 0;
 }
 
@@ -482,17 +488,17 @@ enum copy_exit backups_create(const struct backups_settings *s,
     struct creation c = {.settings = s, .objects = objects, .missing = missing, .items = items};
 
     if (run_creation(&c, err) != 0 && c.session.interrupted)
-        (void)fputs(c.session.unfinished, stderr);
+        (void)fputs(c.session.interrupt_message, stderr);
     if (err->kind != DC_OK && c.session.timed_out) {
         dc_err_clear(err);
         (void)dc_fail(err, DC_TIMEOUT, 0, "timed out after %llu s",
                       (unsigned long long)s->cluster.timeout_s);
     }
-    enum copy_exit code = c.code != COPY_EXIT_OK ? c.code : cli_exit_of(err);
+    enum copy_exit code = c.code != COPY_EXIT_OK ? c.code : cli_exit_code_for_error(err);
     if (s->output == CLI_OUTPUT_JSON &&
         !copy_print_json(json_pack("{ss ss ss? sO sO so}", "result", copy_exit_name(code),
                                    "backup", objects->backup, "namespace", c.ns, "items", items,
-                                   "lost_volumes", objects->lost, "error",
+                                   "lost_volumes", objects->lost_volumes, "error",
                                    copy_error_json(err, code))) &&
         code == COPY_EXIT_OK)
         code = COPY_EXIT_INTERNAL;

@@ -18,9 +18,9 @@ struct backups_objects {
      * The Secrets and ConfigMaps that the Imports reference. An entry without `data` must
      * already exist in the cluster.
      */
-    json_t *logins;
+    json_t *credential_objects;
     const char *key; /* Name of the backup's encryption key, or "" if it is not encrypted. */
-    json_t *lost;    /* Names of the PVCs whose data cannot be salvaged. */
+    json_t *lost_volumes; /* Names of the PVCs whose data cannot be salvaged. */
 };
 
 /*

@@ -13,7 +13,7 @@
 #include "base/text/text.h"
 #include "copy/report.h"
 
-const char *backups_directory_locate(const struct backups_directory *d, const char *path)
+const char *backups_directory_relative_path(const struct backups_directory *d, const char *path)
 {
     const size_t len = strlen(d->from);
 
@@ -24,7 +24,7 @@ const char *backups_directory_locate(const struct backups_directory *d, const ch
     return dc_starts_with(path, d->from) && path[len] == '/' ? path + len + 1 : NULL;
 }
 
-static int create_part(struct backups_directory *d, struct dc_err *err)
+static int create_temporary_directory(struct backups_directory *d, struct dc_err *err)
 {
     size_t len = strlen(d->to);
 
@@ -41,7 +41,7 @@ static int create_part(struct backups_directory *d, struct dc_err *err)
         (void)rmdir(part);
         return -1;
     }
-    d->part = dc_steal(part);
+    d->temporary_path = dc_steal(part);
     return 0;
 }
 
@@ -61,9 +61,9 @@ static int save_content(struct backups_directory *d, const char *path,
     if (e->symlink)
         return tree_make_symlink(&d->tree, path, e->symlink, err);
     if (!S_ISREG(e->mode)) {
-        copy_line(stderr,
-                  "decant backups extract: skipping %s, which is a device node or a FIFO",
-                  path);
+        copy_print_line(stderr,
+                        "decant backups extract: skipping %s, which is a device node or a FIFO",
+                        path);
         return 0;
     }
     if (tree_make_file(&d->tree, path, &fd, err) != 0 || dc_tar_entries_save(tar, fd, err) != 0)
@@ -79,7 +79,7 @@ static int save_hard_link(struct backups_directory *d, const char *path, const c
 
     if (entry_path_clean(link, target, err) != 0)
         return -1;
-    const char *inside = backups_directory_locate(d, target);
+    const char *inside = backups_directory_relative_path(d, target);
     if (inside && faccessat(d->tree.root, inside, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
         return tree_make_link(&d->tree, path, inside, err);
     if (!json_object_get(d->links, target))
@@ -95,9 +95,10 @@ int backups_directory_add(struct backups_directory *d, struct dc_tar_entries *ta
 {
     char whole[PATH_MAX];
 
-    if (entry_path_clean(e->path, whole, err) != 0 || (!d->part && create_part(d, err) != 0))
+    if (entry_path_clean(e->path, whole, err) != 0 ||
+        (!d->temporary_path && create_temporary_directory(d, err) != 0))
         return -1;
-    const char *path = backups_directory_locate(d, whole);
+    const char *path = backups_directory_relative_path(d, whole);
     if (!path)
         return 0;
     if (e->hard_link)
@@ -139,7 +140,8 @@ int backups_directory_finish(struct backups_directory *d, struct dc_err *err)
 
     if (json_object_size(d->links) > 0)
         return dc_fail(err, DC_CORRUPT, 0, "the backup contains a hard link to a missing file");
-    if (tree_flush_names(&d->tree, err) != 0 || tree_open_dir(&d->tree, "", &root, err) != 0)
+    if (tree_flush_cached_dir(&d->tree, err) != 0 ||
+        tree_open_dir(&d->tree, "", &root, err) != 0)
         return -1;
     for (size_t i = json_array_size(d->directories); i-- > 0;) {
         const json_t *row = json_array_get(d->directories, i);
@@ -151,21 +153,21 @@ int backups_directory_finish(struct backups_directory *d, struct dc_err *err)
                      json_integer_value(json_array_get(row, 2)));
     }
     /* rename() can replace only an empty directory, so no data is overwritten. */
-    if (syncfs(root) != 0 || rename(d->part, d->to) != 0)
+    if (syncfs(root) != 0 || rename(d->temporary_path, d->to) != 0)
         return dc_fail(err, DC_DEVICE, errno, "--to %s", d->to);
     tree_close(&d->tree);
-    free(dc_steal(d->part));
+    free(dc_steal(d->temporary_path));
     return 0;
 }
 
 void backups_directory_done(struct backups_directory *d)
 {
-    if (d->part) {
+    if (d->temporary_path) {
         (void)tree_clear(d->tree.root, NULL, &(struct dc_err){0});
         tree_close(&d->tree);
-        (void)rmdir(d->part);
+        (void)rmdir(d->temporary_path);
     }
-    free(d->part);
+    free(d->temporary_path);
     json_decref(d->directories);
     json_decref(d->links);
 }

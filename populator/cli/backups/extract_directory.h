@@ -16,7 +16,8 @@ struct backups_directory {
      */
     const char *from;
     const char *to;
-    char *part; /* Temporary name of the output directory; NULL before the first entry. */
+    /* Temporary name of the output directory; NULL before the first entry. */
+    char *temporary_path;
     struct tree tree;
     /* [path, mode, mtime] of each directory, applied after all files are saved. */
     json_t *directories;
@@ -31,7 +32,8 @@ struct backups_directory {
  * Return `path` relative to d->from: "" for the directory itself, or NULL for a path outside
  * it.
  */
-const char *backups_directory_locate(const struct backups_directory *d, const char *path);
+const char *backups_directory_relative_path(const struct backups_directory *d,
+                                            const char *path);
 /* Save the tar entry if it is inside the directory that is being extracted. */
 int backups_directory_add(struct backups_directory *d, struct dc_tar_entries *tar,
                           const struct dc_tar_entry *e, struct dc_err *err);

@@ -28,7 +28,7 @@ struct reading {
     struct dc_backup *backup;
     struct backups_manifests manifests;
     const json_t *volume;
-    size_t lost; /* Number of damaged blocks that --salvage has skipped. */
+    size_t lost_blocks; /* Number of damaged blocks that --salvage has skipped. */
 
     /* The remaining fields are used only by `decant backups extract`. */
     char wanted[PATH_MAX];
@@ -103,7 +103,7 @@ static int salvage_entries(struct reading *r, entry_fn *each, struct dc_err *err
     enum backups_header header;
     char last[PATH_MAX] = ".";
 
-    r->lost = 0;
+    r->lost_blocks = 0;
     if (backups_salvage_open(&r->store, r->backup, dc_json_str(r->volume, "name"), &s, err) !=
         0)
         return -1;
@@ -113,16 +113,17 @@ static int salvage_entries(struct reading *r, entry_fn *each, struct dc_err *err
          * archive was a tar file inside the volume, not the volume itself.
          */
         if (header == BACKUPS_IN_SAME_RUN) {
-            copy_line(stderr,
-                      "decant backups %s: what was read after the damage, up to %s, was the "
-                      "content of a tar file",
-                      r->store.command, last);
+            copy_print_line(
+                stderr,
+                "decant backups %s: what was read after the damage, up to %s, was the "
+                "content of a tar file",
+                r->store.command, last);
             r->found = NOT_SEEN;
-        } else if (s.lost > r->lost) {
-            copy_line(stderr, "decant backups %s: %zu %s lost, in or after %s",
-                      r->store.command, s.lost - r->lost,
-                      s.lost - r->lost == 1 ? "block is" : "blocks are", last);
-            r->lost = s.lost;
+        } else if (s.lost > r->lost_blocks) {
+            copy_print_line(stderr, "decant backups %s: %zu %s lost, in or after %s",
+                            r->store.command, s.lost - r->lost_blocks,
+                            s.lost - r->lost_blocks == 1 ? "block is" : "blocks are", last);
+            r->lost_blocks = s.lost;
         }
         if (header == BACKUPS_NO_HEADER || r->found == SAVED)
             break;
@@ -162,7 +163,7 @@ static const char *clean_path(const char *path, char ret[PATH_MAX])
     return ret;
 }
 
-static const char *name_type(const struct dc_tar_entry *e)
+static const char *get_entry_type_name(const struct dc_tar_entry *e)
 {
     if (e->hard_link)
         return "hardlink";
@@ -175,12 +176,12 @@ static const char *name_type(const struct dc_tar_entry *e)
 /* --- decant backups files --- */
 
 /* Return the path as a JSON string, escaped if it is not valid UTF-8. */
-static json_t *make_path(const char *path)
+static json_t *path_to_json(const char *path)
 {
     char escaped[4 * PATH_MAX];
     json_t *exact = json_string(path);
 
-    return exact ? exact : json_string(dc_visible_copy(path, escaped, sizeof escaped));
+    return exact ? exact : json_string(dc_escape_unprintable(path, escaped, sizeof escaped));
 }
 
 static int print_entry(struct reading *r, struct dc_tar_entries *tar,
@@ -194,15 +195,15 @@ static int print_entry(struct reading *r, struct dc_tar_entries *tar,
     (void)snprintf(mode, sizeof mode, "%04o", e->mode & ALLPERMS);
     dc_clock_rfc3339(DC_MAX(DC_MIN(e->modified_s, INT64_MAX / 1000), 0) * 1000, false, time);
     if (r->store.settings->output == CLI_OUTPUT_JSON)
-        return cli_print_json(json_pack("{so ss ss sI sI sI ss so?}", "path", make_path(path),
-                                        "type", name_type(e), "mode", mode, "uid",
-                                        (json_int_t)e->uid, "gid", (json_int_t)e->gid, "size",
-                                        (json_int_t)e->size, "modified", time, "target",
-                                        target ? make_path(target) : NULL),
-                              err);
-    copy_line(stdout, "%-9s %s %5" PRId64 " %5" PRId64 " %12" PRId64 " %s %s%s%s", name_type(e),
-              mode, e->uid, e->gid, e->size, time, path, target ? " -> " : "",
-              target ? target : "");
+        return cli_print_json(
+            json_pack("{so ss ss sI sI sI ss so?}", "path", path_to_json(path), "type",
+                      get_entry_type_name(e), "mode", mode, "uid", (json_int_t)e->uid, "gid",
+                      (json_int_t)e->gid, "size", (json_int_t)e->size, "modified", time,
+                      "target", target ? path_to_json(target) : NULL),
+            err);
+    copy_print_line(stdout, "%-9s %s %5" PRId64 " %5" PRId64 " %12" PRId64 " %s %s%s%s",
+                    get_entry_type_name(e), mode, e->uid, e->gid, e->size, time, path,
+                    target ? " -> " : "", target ? target : "");
     return ferror(stdout) ? dc_fail(err, DC_INTERNAL, errno, "write to standard output") : 0;
 }
 
@@ -225,7 +226,8 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
     const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = e->modified_s}};
     char path[PATH_MAX];
 
-    const char *below = backups_directory_locate(&r->directory, clean_path(e->path, path));
+    const char *below =
+        backups_directory_relative_path(&r->directory, clean_path(e->path, path));
     if (r->found == SAVED || !below)
         return 0;
     if ((below[0] || S_ISDIR(e->mode)) && !r->directory.to)
@@ -265,8 +267,8 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
     return 0;
 }
 
-static int save_linked(struct reading *r, struct dc_tar_entries *tar,
-                       const struct dc_tar_entry *e, struct dc_err *err)
+static int save_hard_link_target(struct reading *r, struct dc_tar_entries *tar,
+                                 const struct dc_tar_entry *e, struct dc_err *err)
 {
     return backups_directory_add_linked(&r->directory, tar, e, err);
 }
@@ -276,8 +278,10 @@ static int find_file(struct reading *r, struct dc_err *err)
     (void)clean_path(r->store.settings->file, r->wanted);
     if (read_entries(r, save_entry, err) != 0)
         return -1;
-    if (r->directory.part)
-        return json_object_size(r->directory.links) > 0 ? read_entries(r, save_linked, err) : 0;
+    if (r->directory.temporary_path)
+        return json_object_size(r->directory.links) > 0
+                   ? read_entries(r, save_hard_link_target, err)
+                   : 0;
     if (r->found == LINKED) {
         r->found = NOT_SEEN;
         if (read_entries(r, save_entry, err) != 0)
@@ -285,7 +289,7 @@ static int find_file(struct reading *r, struct dc_err *err)
     }
     if (r->found == SAVED)
         return 0;
-    if (r->lost > 0)
+    if (r->lost_blocks > 0)
         return dc_fail(err, DC_CORRUPT, 0, "%.200s is not in the intact blocks", r->wanted);
     return backups_fail(&r->store, WRONG, err,
                         "volume %s of %s has no file %.200s; decant backups files shows all",
@@ -296,7 +300,7 @@ static int find_file(struct reading *r, struct dc_err *err)
  * Flush the temporary file and rename it without replacing an existing file. Use link() where
  * RENAME_NOREPLACE is unsupported, as on NFS.
  */
-static int name_file(int fd, const char *part, const char *to, struct dc_err *err)
+static int rename_into_place(int fd, const char *part, const char *to, struct dc_err *err)
 {
     if (fsync(fd) == 0 && (renameat2(AT_FDCWD, part, AT_FDCWD, to, RENAME_NOREPLACE) == 0 ||
                            (errno == EINVAL && link(part, to) == 0 && unlink(part) == 0)))
@@ -322,10 +326,10 @@ static int extract_file(struct reading *r, struct dc_err *err)
     r->fd = fd;
     r->directory = (struct backups_directory){.from = r->wanted, .to = s->to};
     int rc = find_file(r, err);
-    const bool is_directory = r->directory.part != NULL;
+    const bool is_directory = r->directory.temporary_path != NULL;
     if (rc == 0)
         rc = is_directory ? backups_directory_finish(&r->directory, err)
-                          : name_file(fd, part, s->to, err);
+                          : rename_into_place(fd, part, s->to, err);
     if (rc != 0 || is_directory)
         (void)unlink(part);
     backups_directory_done(&r->directory);
@@ -334,10 +338,10 @@ static int extract_file(struct reading *r, struct dc_err *err)
     if (s->output == CLI_OUTPUT_JSON)
         return cli_print_json(json_pack("{ss sO so}", "backup", r->backup->name, "volume",
                                         dc_json_at(r->volume, "name"), "target",
-                                        make_path(s->to)),
+                                        path_to_json(s->to)),
                               err);
-    copy_line(stdout, "%s is saved from %s, %s", s->to, r->backup->name,
-              s->salvage ? "out of intact blocks" : "and verified");
+    copy_print_line(stdout, "%s is saved from %s, %s", s->to, r->backup->name,
+                    s->salvage ? "out of intact blocks" : "and verified");
     return 0;
 }
 

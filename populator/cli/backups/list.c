@@ -46,7 +46,7 @@ static json_t *describe_base(const struct dc_catalogue *c, const struct dc_backu
     const char *name = n > 0 ? json_string_value(json_array_get(b->needs, 0)) : "-";
 
     for (const struct dc_backup *earlier = c->backups; n > 1 && earlier < b; earlier++)
-        if (dc_json_texts_have(b->needs, earlier->name))
+        if (dc_json_strings_contain(b->needs, earlier->name))
             name = earlier->name;
     return n > 1 ? json_sprintf("%s and %zu more", name, n - 1) : json_string(name);
 }
@@ -61,8 +61,8 @@ static json_t *describe_problem(const struct dc_backup *b)
         return json_sprintf("it lacks %s", backups_join_names(b->missing, names, sizeof names));
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_SEPARATE))
         return json_string(DC_SEPARATE_TEXT);
-    return b->state == DC_BACKUP_UNOPENED ? json_sprintf("its key is %s", b->key)
-                                          : json_string(b->problem);
+    return b->state == DC_BACKUP_NEEDS_KEY ? json_sprintf("its key is %s", b->key)
+                                           : json_string(b->problem);
 }
 
 static json_t *make_row(const struct dc_catalogue *c, const struct dc_backup *b)
@@ -86,12 +86,12 @@ static void add_owners(const struct backups_store *store, struct dc_buf *out)
 
     for (const struct dc_backup *b = c->backups; b < c->backups + c->n; b++) {
         const struct dc_backup *last = b;
-        bool is_first = backups_is_meant(store, b);
+        bool is_first = backups_matches_selection(store, b);
 
         for (const struct dc_backup *other = c->backups; is_first && other < c->backups + c->n;
              other++) {
             if (strcmp(other->owner.owner, b->owner.owner) != 0 ||
-                !backups_is_meant(store, other))
+                !backups_matches_selection(store, other))
                 continue;
             is_first = other >= b;
             last = other;
@@ -111,7 +111,7 @@ static void add_owners(const struct backups_store *store, struct dc_buf *out)
  * Warn about volumes of the latest backup whose backups have diverging histories, so that users
  * find out before they need a restore.
  */
-static void add_split_histories(const struct backups_store *store, struct dc_buf *out)
+static void warn_of_diverging_histories(const struct backups_store *store, struct dc_buf *out)
 {
     const struct dc_backup *latest = NULL;
     char candidates[DC_CANDIDATES_SIZE];
@@ -119,12 +119,12 @@ static void add_split_histories(const struct backups_store *store, struct dc_buf
     size_t i;
 
     dc_catalogue_foreach (&store->catalogue, b)
-        if (b->has_manifests && backups_is_meant(store, b) &&
+        if (b->has_manifests && backups_matches_selection(store, b) &&
             dc_backup_schedule_len(b->name) > 0)
             latest = b;
     json_array_foreach (latest ? latest->volumes : NULL, i, volume)
-        if (dc_descent_is_split(&store->catalogue, latest, json_string_value(volume),
-                                candidates))
+        if (dc_history_has_diverged(&store->catalogue, latest, json_string_value(volume),
+                                    candidates))
             (void)dc_buf_addf(out, "Volume %s has different histories: %s\n",
                               json_string_value(volume), candidates);
 }
@@ -134,14 +134,14 @@ static int print_table(const struct backups_store *store, const json_t *rows,
 {
     static const char *const head[] = {"",       "NAME",    "STATE",    "TIME",
                                        "STORED", "VOLUMES", "BUILDS ON"};
-    dc_autobuf struct dc_buf out = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf out = DC_BUF(CLI_OUTPUT_MAX);
     struct cli_text how = {0};
-    const char *folder;
+    const char *directory;
     json_t *unused;
 
-    cli_terminal(&how.columns, &how.lines);
+    cli_get_terminal_size(&how.columns, &how.lines);
     if (json_array_size(rows) > 0)
-        cli_text_rows(&how, head, DC_LEN(head), rows, &out);
+        cli_format_table(&how, head, DC_LEN(head), rows, &out);
     (void)dc_buf_adds(
         &out, json_array_size(rows) > 0 ? "\n" : "The bucket has no backup at this URL.\n");
     if (json_array_size(rows) == 0 && !store->settings->oldest_versions)
@@ -149,10 +149,11 @@ static int print_table(const struct backups_store *store, const json_t *rows,
             &out,
             "If backups were deleted in a bucket with versions, add --oldest-versions.\n");
     add_owners(store, &out);
-    add_split_histories(store, &out);
-    json_object_foreach (store->single[0] ? NULL : store->catalogue.deeper, folder, unused) {
+    warn_of_diverging_histories(store, &out);
+    json_object_foreach (store->single_backup[0] ? NULL : store->catalogue.nested_backups,
+                         directory, unused) {
         (void)dc_buf_adds(&out, "This prefix also contains backups: ");
-        cli_text_wrap(&out, folder, 0, 0);
+        cli_text_wrap(&out, directory, 0, 0);
     }
     return out.failed ? dc_fail(err, DC_NO_MEMORY, 0, "table") : cli_print(out.data, err);
 }
@@ -163,10 +164,10 @@ static int print_catalogue(struct backups_store *store, struct dc_err *err)
     const bool as_json = store->settings->output == CLI_OUTPUT_JSON;
     dc_autojson json_t *items = json_array();
 
-    if (!store->single[0] && dc_catalogue_read_all(c, err) != 0)
+    if (!store->single_backup[0] && dc_catalogue_read_all(c, err) != 0)
         return -1;
     for (struct dc_backup *b = c->backups; b < c->backups + c->n; b++) {
-        if (!backups_is_meant(store, b))
+        if (!backups_matches_selection(store, b))
             continue;
         if (dc_catalogue_read(c, b, err) != 0)
             return -1;

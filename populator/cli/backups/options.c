@@ -30,21 +30,21 @@ static struct dc_opt *add_bucket_opts(struct dc_opt *o, struct backups_settings 
     *o++ = (struct dc_opt){
         .name = "user",
         .kind = DC_OPT_STRING,
-        .value = &s->login.user,
+        .value = &s->credentials.user,
         .arg = "NAME[:PASSWORD]",
         .help =
             "Access key ID and secret key. Without :PASSWORD, the secret key is read from the "
             "environment variable DECANT_PASSWORD. Default: the keys of the AWS command line."};
     *o++ = (struct dc_opt){.name = "ca-file",
                            .kind = DC_OPT_STRING,
-                           .value = &s->login.ca_file,
+                           .value = &s->credentials.ca_file,
                            .arg = "FILE",
                            .help = "PEM file with the certificate authorities to trust for the "
                                    "bucket, instead of the system's."};
     *o++ =
         (struct dc_opt){.name = "insecure",
                         .kind = DC_OPT_FLAG,
-                        .value = &s->login.insecure,
+                        .value = &s->credentials.insecure,
                         .help = "Do not verify the certificate of the bucket's server. Others "
                                 "on the network can then read and change what it sends."};
     *o++ = (struct dc_opt){.name = "output",
@@ -56,7 +56,7 @@ static struct dc_opt *add_bucket_opts(struct dc_opt *o, struct backups_settings 
     *o++ = (struct dc_opt){
         .name = "key",
         .kind = DC_OPT_STRING,
-        .value = &s->login.key,
+        .value = &s->credentials.key,
         .arg = "FILE",
         .help = "File with the age identities of encrypted backups. A backup that is not "
                 "encrypted is then rejected, because anybody could have written it."};
@@ -259,7 +259,7 @@ static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings
     *o++ = (struct dc_opt){
         .name = "patience",
         .kind = DC_OPT_U64,
-        .value = &s->cluster.patience_s,
+        .value = &s->cluster.stall_timeout_s,
         .arg = "SECONDS",
         .min = 1,
         .max = 365ull * 86400,
@@ -305,7 +305,8 @@ static const struct {
 void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
 {
     *t = (struct backups_tables){0};
-    *s = (struct backups_settings){.cluster = {.command = "decant backups", .patience_s = 600}};
+    *s = (struct backups_settings){
+        .cluster = {.command = "decant backups", .stall_timeout_s = 600}};
     for (size_t i = 0; i < BACKUPS_COMMANDS; i++) {
         struct dc_opt *o =
             commands[i].add_opts ? commands[i].add_opts(t->opts[i], s) : t->opts[i];
@@ -330,20 +331,20 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
         *o++ = cli_shared_option(CLI_OPTION_KUBECONFIG, &s->cluster);
         *o++ = cli_shared_option(CLI_OPTION_CONTEXT, &s->cluster);
         assert(o < &t->opts[i][BACKUPS_OPTS_MAX]);
-        t->words[i][0] =
-            (struct dc_word){.name = "URL",
-                             .value = &s->url,
-                             .help = "Name of a VolumeExport, whose URL, credentials, CA and "
-                                     "key are then used. Or the location of the backups: "
-                                     "s3://BUCKET/PREFIX, https://ENDPOINT/BUCKET/PREFIX, or a "
-                                     "directory whose path begins with / or ./"};
-        t->words[i][1] = (struct dc_word){.name = commands[i].word,
-                                          .value = &s->name,
-                                          .help = commands[i].help,
-                                          .optional = true};
+        t->words[i][0] = (struct dc_positional_arg){
+            .name = "URL",
+            .value = &s->url,
+            .help = "Name of a VolumeExport, whose URL, credentials, CA and "
+                    "key are then used. Or the location of the backups: "
+                    "s3://BUCKET/PREFIX, https://ENDPOINT/BUCKET/PREFIX, or a "
+                    "directory whose path begins with / or ./"};
+        t->words[i][1] = (struct dc_positional_arg){.name = commands[i].word,
+                                                    .value = &s->name,
+                                                    .help = commands[i].help,
+                                                    .optional = true};
         t->commands[i] = (struct dc_program){.name = commands[i].name,
                                              .summary = commands[i].summary,
                                              .opts = t->opts[i],
-                                             .words = t->words[i]};
+                                             .positional_args = t->words[i]};
     }
 }

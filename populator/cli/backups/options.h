@@ -13,10 +13,10 @@
  */
 struct backups_settings {
     const char *url;
-    const char *name;           /* Name of a backup or a schedule. */
-    struct copy_settings login; /* --user, --ca-file, --insecure and --key. */
-    unsigned output;            /* An enum cli_output. */
-    bool oldest_versions;       /* For all subcommands except `prune`. */
+    const char *name;                 /* Name of a backup or a schedule. */
+    struct copy_settings credentials; /* --user, --ca-file, --insecure and --key. */
+    unsigned output;                  /* An enum cli_output. */
+    bool oldest_versions;             /* For all subcommands except `prune`. */
     const char *manifests_version;
     bool salvage;                   /* For the subcommands `files`, `extract` and `recover`. */
     bool all;                       /* For the subcommand `verify`. */
@@ -54,7 +54,7 @@ enum {
  */
 struct backups_tables {
     struct dc_opt opts[BACKUPS_COMMANDS][BACKUPS_OPTS_MAX];
-    struct dc_word words[BACKUPS_COMMANDS][3];
+    struct dc_positional_arg words[BACKUPS_COMMANDS][3];
     struct dc_program commands[BACKUPS_COMMANDS];
 };
 void backups_tables_init(struct backups_tables *t, struct backups_settings *s);

@@ -16,7 +16,7 @@
 
 struct prune {
     struct backups_store store;
-    struct dc_keeping keeping;
+    struct dc_prune_policy keeping;
     struct dc_zone zone;
     json_t *items;
     unsigned deleted;
@@ -42,8 +42,9 @@ static int choose_owners(struct prune *p, struct dc_err *err)
     const struct dc_backup *first = NULL;
 
     dc_catalogue_foreach (&store->catalogue, b) {
-        b->is_ours = b->owner.owner[0] && backups_is_meant(store, b) &&
-                     (owners->n == 0 || dc_texts_have(owners->item, owners->n, b->owner.owner));
+        b->is_ours =
+            b->owner.owner[0] && backups_matches_selection(store, b) &&
+            (owners->n == 0 || dc_strings_contain(owners->item, owners->n, b->owner.owner));
 
         if (!first && b->is_ours)
             first = b;
@@ -66,13 +67,13 @@ static int choose_owners(struct prune *p, struct dc_err *err)
  * Use the time zone of the latest backup unless --time-zone is given. Fail if that backup
  * cannot be decrypted, since --key is then missing or wrong.
  */
-static int follow_latest(struct prune *p, struct dc_err *err)
+static int use_latest_backup_settings(struct prune *p, struct dc_err *err)
 {
     const struct dc_backup *latest = NULL;
 
     dc_catalogue_foreach (&p->store.catalogue, b)
         latest = b->is_ours && dc_backup_is_finished(b) ? b : latest;
-    if (latest && latest->state == DC_BACKUP_UNOPENED)
+    if (latest && latest->state == DC_BACKUP_NEEDS_KEY)
         return dc_backup_check_access(latest, err);
     if (!latest || p->store.settings->time_zone ||
         dc_zone_load(latest->record.zone, &p->zone, err) == 0)
@@ -87,23 +88,24 @@ static int report_backup(void *arg, const struct dc_backup *b, const struct dc_r
     struct prune *p = arg;
     const struct backups_settings *s = p->store.settings;
     char locked[64] = "locked until ";
-    const char *reason = removed->locked_until_s > 0 ? locked : b->kept;
+    const char *reason = removed->locked_until_s > 0 ? locked : b->keep_reason;
 
-    if (!backups_is_meant(&p->store, b))
+    if (!backups_matches_selection(&p->store, b))
         return 0;
     dc_clock_rfc3339(removed->locked_until_s * 1000, false, locked + strlen(locked));
     if (removed->is_hidden)
-        copy_line(stderr,
-                  "decant backups prune: the versions of %s stay behind delete markers, "
-                  "because these credentials may not delete versions",
-                  b->name);
+        copy_print_line(stderr,
+                        "decant backups prune: the versions of %s stay behind delete markers, "
+                        "because these credentials may not delete versions",
+                        b->name);
 
     p->deleted += !reason;
     p->bytes += reason ? 0 : b->bytes;
     if (s->output == CLI_OUTPUT_TEXT && reason)
-        copy_line(stdout, "keep          %s: %s", b->name, reason);
+        copy_print_line(stdout, "keep          %s: %s", b->name, reason);
     else if (s->output == CLI_OUTPUT_TEXT)
-        copy_line(stdout, "%s  %s", s->dry_run ? "would delete" : "deleted     ", b->name);
+        copy_print_line(stdout, "%s  %s", s->dry_run ? "would delete" : "deleted     ",
+                        b->name);
     (void)fflush(stdout); /* Write errors are checked before the command exits. */
     if (json_array_append_new(p->items, json_pack("{ss sb ss?}", "name", b->name, "kept",
                                                   reason != NULL, "reason", reason)) != 0)
@@ -118,11 +120,11 @@ static int prune_catalogue(struct prune *p, struct dc_err *err)
 
     p->keeping.now_s = dc_store_now(store->objects);
     if (backups_check_one_schedule(store, err) != 0 || dc_catalogue_read_all(c, err) != 0 ||
-        choose_owners(p, err) != 0 || follow_latest(p, err) != 0 ||
+        choose_owners(p, err) != 0 || use_latest_backup_settings(p, err) != 0 ||
         dc_catalogue_prune(c, &p->keeping, store->settings->dry_run, report_backup, p, err) !=
             0)
         return -1;
-    return json_array_size(p->items) > 0 ? 0 : backups_fail_none(store, err);
+    return json_array_size(p->items) > 0 ? 0 : backups_fail_no_match(store, err);
 }
 
 static bool print_result(const struct prune *p, enum copy_exit code, const struct dc_err *err)
@@ -135,9 +137,9 @@ static bool print_result(const struct prune *p, enum copy_exit code, const struc
             "{ss sb sO sI so}", "result", copy_exit_name(code), "dry_run", s->dry_run, "items",
             p->items, "bytes", (json_int_t)p->bytes, "error", copy_error_json(err, code)));
     if (code == COPY_EXIT_OK)
-        copy_line(stdout, "%u of %zu backups %s deleted, with %s", p->deleted,
-                  json_array_size(p->items), s->dry_run ? "would be" : "were",
-                  dc_size_text(p->bytes, size));
+        copy_print_line(stdout, "%u of %zu backups %s deleted, with %s", p->deleted,
+                        json_array_size(p->items), s->dry_run ? "would be" : "were",
+                        dc_size_text(p->bytes, size));
     return copy_flush_stdout();
 }
 
@@ -159,7 +161,7 @@ enum copy_exit backups_prune(const struct backups_settings *s)
                       "specify what to keep: --keep-last, --keep-daily, --keep-weekly, "
                       "--keep-monthly or --keep-yearly");
     if (err.kind != DC_OK || (s->time_zone && dc_zone_load(s->time_zone, &p.zone, &err) != 0)) {
-        copy_line(stderr, "decant backups prune: %s", err.msg);
+        copy_print_line(stderr, "decant backups prune: %s", err.msg);
         return COPY_EXIT_USAGE;
     }
     if (backups_open(s, "prune", &p.store, &err) == 0)

@@ -23,8 +23,8 @@
 #include "kube/yaml_write.h"
 
 /* Default names, used if the backup references no Secret or ConfigMap. */
-#define USUAL_SECRET "bucket-login"
-#define USUAL_CA     "bucket-ca"
+#define DEFAULT_SECRET "bucket-login"
+#define DEFAULT_CA     "bucket-ca"
 
 struct recover {
     struct backups_store store;
@@ -46,15 +46,15 @@ static int refuse_backup(struct recover *r, struct dc_err *err)
 
     if (dc_catalogue_last_good(&r->store.catalogue, r->backup, &earlier, err) != 0)
         return -1;
-    const char *good = earlier && !r->store.single[0] ? earlier->name : NULL;
+    const char *good = earlier && !r->store.single_backup[0] ? earlier->name : NULL;
     const char *hint = good ? ". The last complete one is " : "";
-    if (dc_backup_damage(b)[0]) {
-        copy_line(
+    if (dc_backup_describe_damage(b)[0]) {
+        copy_print_line(
             stderr,
             "decant backups recover: --salvage recovers the volumes that are intact; in a "
             "bucket with versions, --oldest-versions reads what was deleted or overwritten");
         return dc_fail(err, DC_CORRUPT, 0, "%s is damaged: %s%s%s", b->name,
-                       dc_backup_damage(b), hint, good ? good : "");
+                       dc_backup_describe_damage(b), hint, good ? good : "");
     }
     return backups_fail(
         &r->store, WRONG, err,
@@ -68,14 +68,15 @@ static void print_omissions(const char *text)
     for (const char *at = text, *end; strncmp(at, "# ", 2) == 0 && (end = strchr(at, '\n'));
          at = end + 1)
         if (strncmp(at, DC_MANIFESTS_CHECKSUM, strlen(DC_MANIFESTS_CHECKSUM)) != 0)
-            copy_line(stderr, "decant backups recover: %.*s", (int)(end - at - 2), at + 2);
+            copy_print_line(stderr, "decant backups recover: %.*s", (int)(end - at - 2),
+                            at + 2);
 }
 
 /*
  * Fail if the backups of a volume have diverging histories. This happens when a namespace is
  * recreated from git, and its empty volumes are backed up under the old names.
  */
-static int check_descent(struct recover *r, struct dc_err *err)
+static int check_single_history(struct recover *r, struct dc_err *err)
 {
     char candidates[DC_CANDIDATES_SIZE];
     const json_t *volume;
@@ -83,8 +84,8 @@ static int check_descent(struct recover *r, struct dc_err *err)
 
     json_array_foreach (dc_backup_schedule_len(r->backup->name) > 0 ? r->backup->volumes : NULL,
                         i, volume)
-        if (dc_descent_is_split(&r->store.catalogue, r->backup, json_string_value(volume),
-                                candidates))
+        if (dc_history_has_diverged(&r->store.catalogue, r->backup, json_string_value(volume),
+                                    candidates))
             return backups_fail(&r->store, USAGE, err,
                                 "the backups of volume %s have different histories. Add one of "
                                 "these after the URL: %s",
@@ -92,15 +93,15 @@ static int check_descent(struct recover *r, struct dc_err *err)
     return 0;
 }
 
-static int check_repair(struct recover *r, struct dc_err *err)
+static int reverify_damaged_backup(struct recover *r, struct dc_err *err)
 {
     const json_t *volume;
     uint64_t bytes = 0;
     size_t i;
 
-    copy_line(stderr,
-              "decant backups recover: a drill has found %s damaged, so it is verified first",
-              r->backup->name);
+    copy_print_line(
+        stderr, "decant backups recover: a drill has found %s damaged, so it is verified first",
+        r->backup->name);
     json_array_foreach (r->manifests.volumes, i, volume)
         if (backups_volume_verify(&r->store, r->backup, volume, &bytes, err) != 0)
             break;
@@ -115,7 +116,7 @@ static int choose_backup(struct recover *r, struct dc_err *err)
     if (backups_choose(&r->store, &r->backup, err) != 0)
         return -1;
     struct dc_backup *b = r->backup;
-    const bool is_named = backups_is_named(&r->store, b);
+    const bool is_named = backups_is_selected_by_name(&r->store, b);
 
     if (b->is_pushed)
         return backups_fail(&r->store, WRONG, err,
@@ -123,7 +124,7 @@ static int choose_backup(struct recover *r, struct dc_err *err)
                             "Restore its " DC_CHAIN_ENDING
                             " files with decant copy or an Import",
                             b->name);
-    if (!is_named && check_descent(r, err) != 0)
+    if (!is_named && check_single_history(r, err) != 0)
         return -1;
 
     if (!r->store.settings->salvage &&
@@ -131,13 +132,14 @@ static int choose_backup(struct recover *r, struct dc_err *err)
         return refuse_backup(r, err);
     if (backups_manifests_read(&r->store, b, &r->manifests, err) != 0)
         return dc_wrap(err, "%s", b->name);
-    if (!r->store.settings->salvage && b->verdict.damage[0] && check_repair(r, err) != 0)
+    if (!r->store.settings->salvage && b->verdict.damage[0] &&
+        reverify_damaged_backup(r, err) != 0)
         return -1;
     print_omissions(r->manifests.text);
     r->objects = (struct backups_objects){.backup = b->name,
                                           .documents = r->manifests.documents,
-                                          .logins = json_array(),
-                                          .lost = json_array(),
+                                          .credential_objects = json_array(),
+                                          .lost_volumes = json_array(),
                                           .key = b->key};
     return 0;
 }
@@ -146,7 +148,7 @@ static int choose_backup(struct recover *r, struct dc_err *err)
  * Verify each volume, and remove the Imports of damaged ones. Keep their PVCs, or a StatefulSet
  * would create empty replacements.
  */
-static int drop_damaged(struct recover *r, struct dc_err *err)
+static int drop_damaged_imports(struct recover *r, struct dc_err *err)
 {
     json_t *documents = r->objects.documents, *volume;
     uint64_t bytes = 0;
@@ -159,14 +161,14 @@ static int drop_damaged(struct recover *r, struct dc_err *err)
             continue;
         if (err->kind != DC_CORRUPT)
             return -1;
-        copy_line(stderr,
-                  "decant backups recover: not recovered: %s. Its PVC waits for an Import %s",
-                  err->msg, dc_name(import));
+        copy_print_line(
+            stderr, "decant backups recover: not recovered: %s. Its PVC waits for an Import %s",
+            err->msg, dc_name(import));
         dc_err_clear(err);
         for (size_t k = json_array_size(documents); k-- > 0;)
             if (json_array_get(documents, k) == import)
                 (void)json_array_remove(documents, k);
-        if (json_array_append(r->objects.lost, json_object_get(volume, "name")) != 0)
+        if (json_array_append(r->objects.lost_volumes, json_object_get(volume, "name")) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
     }
     return 0;
@@ -188,7 +190,8 @@ static bool put_base64(json_t *data, const char *key, const char *text)
  * Takes ownership of `data`. If that is NULL, the data in the backup is used; without either,
  * the object must already exist.
  */
-static bool add_login(struct recover *r, const char *kind, const char *name, json_t *data)
+static bool add_credential_object(struct recover *r, const char *kind, const char *name,
+                                  json_t *data)
 {
     json_t *documents = r->objects.documents;
 
@@ -202,19 +205,19 @@ static bool add_login(struct recover *r, const char *kind, const char *name, jso
             data = json_incref(json_object_get(stored, "data"));
         (void)json_array_remove(documents, i);
     }
-    return json_array_append_new(r->objects.logins,
+    return json_array_append_new(r->objects.credential_objects,
                                  json_pack("{ss ss s{ss} so*}", "apiVersion", "v1", "kind",
                                            kind, "metadata", "name", name, "data", data)) == 0;
 }
 
 /* The Secrets and the ConfigMap that the Imports reference. An unused name is NULL. */
-struct login_names {
+struct credentials_names {
     const char *secret, *key_secret, *ca_config_map;
 };
 
-static bool add_logins(struct recover *r, const struct login_names *to)
+static bool add_credential_objects(struct recover *r, const struct credentials_names *to)
 {
-    const struct copy_source *own = &r->store.login;
+    const struct copy_source *own = &r->store.credentials;
     const bool creates = r->store.settings->create_secrets;
     /* own->token is a complete HTTP header, so skip its name. */
     const char *token = own->token ? strchr(own->token, ' ') + 1 : NULL;
@@ -230,18 +233,20 @@ static bool add_logins(struct recover *r, const struct login_names *to)
     dc_autojson json_t *key = creates && to->key_secret && !is_shared ? json_object() : NULL;
     if ((key || (keys && is_shared)) && !put_base64(key ? key : keys, "key", own->key))
         return false;
-    if (to->key_secret && !is_shared && !add_login(r, "Secret", to->key_secret, dc_steal(key)))
+    if (to->key_secret && !is_shared &&
+        !add_credential_object(r, "Secret", to->key_secret, dc_steal(key)))
         return false;
     if (keys && token)
-        copy_line(stderr,
-                  "decant backups recover: your credentials are temporary; replace Secret %s "
-                  "before they expire",
-                  to->secret);
-    return (!to->secret || add_login(r, "Secret", to->secret, dc_steal(keys))) &&
+        copy_print_line(
+            stderr,
+            "decant backups recover: your credentials are temporary; replace Secret %s "
+            "before they expire",
+            to->secret);
+    return (!to->secret || add_credential_object(r, "Secret", to->secret, dc_steal(keys))) &&
            (!to->ca_config_map ||
-            add_login(r, "ConfigMap", to->ca_config_map,
-                      creates && own->ca_pem ? json_pack("{ss}", "ca.crt", own->ca_pem)
-                                             : NULL));
+            add_credential_object(
+                r, "ConfigMap", to->ca_config_map,
+                creates && own->ca_pem ? json_pack("{ss}", "ca.crt", own->ca_pem) : NULL));
 }
 
 /*
@@ -271,7 +276,7 @@ static char *make_bucket_url(const struct backups_store *store)
     while (end > 0 && url[end - 1] == '/')
         end--;
     /* Remove the last path component, which is an object or a single backup. */
-    if (!given || store->single[0])
+    if (!given || store->single_backup[0])
         end = (size_t)((const char *)memrchr(url, '/', end) - url);
     return dc_asprintf("%.*s%s", (int)end, url, url + len);
 }
@@ -279,7 +284,7 @@ static char *make_bucket_url(const struct backups_store *store)
 static int rewrite_objects(struct recover *r, struct dc_err *err)
 {
     const struct backups_settings *s = r->store.settings;
-    const struct copy_source *own = &r->store.login;
+    const struct copy_source *own = &r->store.credentials;
     dc_autojson json_t *stored = json_deep_copy(
         dc_json_at(dc_json_find(r->objects.documents, "kind", "Import"), "spec"));
     dc_autofree char *url = make_bucket_url(&r->store),
@@ -291,16 +296,16 @@ static int rewrite_objects(struct recover *r, struct dc_err *err)
     if (dc_sha256_hex(text, strlen(text), hex, err) != 0)
         return -1;
     const bool has_account = dc_json_str(stored, "s3.serviceAccountName") != NULL;
-    const struct login_names names = {
+    const struct credentials_names names = {
         .secret =
             choose_name(s->secret, dc_json_str(stored, "s3.secretRef"),
-                        s->create_secrets && own->user && !has_account ? USUAL_SECRET : NULL),
+                        s->create_secrets && own->user && !has_account ? DEFAULT_SECRET : NULL),
         .key_secret =
             r->backup->encrypted
                 ? choose_name(s->key_secret, dc_json_str(stored, "decryption.secretRef"), NULL)
                 : NULL,
         .ca_config_map = choose_name(s->ca_config_map, dc_json_str(stored, "s3.certConfigMap"),
-                                     s->create_secrets && own->ca_pem ? USUAL_CA : NULL)};
+                                     s->create_secrets && own->ca_pem ? DEFAULT_CA : NULL)};
     dc_autojson json_t *bucket =
         json_pack("{ss ss* ss* ss*}", "url", url, "secretRef", names.secret, "certConfigMap",
                   names.ca_config_map, "serviceAccountName",
@@ -310,10 +315,10 @@ static int rewrite_objects(struct recover *r, struct dc_err *err)
         .digest = hex,
         .store = &r->store};
 
-    if (dc_catalogue_compression(&r->store.catalogue, r->backup, &to.place.compression, err) !=
-        0)
+    if (dc_catalogue_detect_compression(&r->store.catalogue, r->backup, &to.place.compression,
+                                        err) != 0)
         return -1;
-    return bucket && backups_rewrite(&to, &r->manifests) && add_logins(r, &names)
+    return bucket && backups_rewrite(&to, &r->manifests) && add_credential_objects(r, &names)
                ? 0
                : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
 }
@@ -321,7 +326,7 @@ static int rewrite_objects(struct recover *r, struct dc_err *err)
 static int print_objects(struct recover *r, struct dc_err *err)
 {
     const struct backups_settings *s = r->store.settings;
-    dc_autobuf struct dc_buf text = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf text = DC_BUF(CLI_OUTPUT_MAX);
     dc_autojson json_t *all = json_array();
     bool done = true;
     json_t *object;
@@ -331,7 +336,7 @@ static int print_objects(struct recover *r, struct dc_err *err)
         r->store.code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
         return -1;
     }
-    json_array_foreach (r->objects.logins, i, object)
+    json_array_foreach (r->objects.credential_objects, i, object)
         done =
             done && (!json_object_get(object, "data") || json_array_append(all, object) == 0);
     done = done && json_array_extend(all, r->objects.documents) == 0;
@@ -353,12 +358,12 @@ static int print_objects(struct recover *r, struct dc_err *err)
 static int check_options(const struct backups_settings *s, struct dc_err *err)
 {
     dc_autofree char *object = s->bucket_url ? backups_join_url(s->bucket_url, "object") : NULL;
-    char url[DC_OBJECT_URL];
+    char url[DC_OBJECT_URL_SIZE];
 
     if (s->print && (s->cluster.watch || s->keep_existing))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--print cannot be combined with --watch or --keep-existing");
-    if (object && dc_object_url_of(DC_STORE_S3, object, url, err) != 0)
+    if (object && dc_object_url_normalize(DC_STORE_S3, object, url, err) != 0)
         return dc_wrap(err, "--bucket-url");
     return 0;
 }
@@ -369,11 +374,12 @@ enum copy_exit backups_recover(const struct backups_settings *s)
     struct dc_err err = {0};
 
     if (check_options(s, &err) != 0) {
-        copy_line(stderr, "decant backups recover: %s", err.msg);
+        copy_print_line(stderr, "decant backups recover: %s", err.msg);
         return COPY_EXIT_USAGE;
     }
     if (backups_open(s, "recover", &r.store, &err) == 0 && choose_backup(&r, &err) == 0 &&
-        rewrite_objects(&r, &err) == 0 && (!s->salvage || drop_damaged(&r, &err) == 0)) {
+        rewrite_objects(&r, &err) == 0 &&
+        (!s->salvage || drop_damaged_imports(&r, &err) == 0)) {
         backups_disconnect(&r.store);
         if (s->print)
             (void)print_objects(&r, &err);
@@ -381,7 +387,7 @@ enum copy_exit backups_recover(const struct backups_settings *s)
             r.store.code = backups_create(s, &r.objects, &err);
     }
     backups_manifests_done(&r.manifests);
-    json_decref(r.objects.lost);
-    json_decref(r.objects.logins);
+    json_decref(r.objects.lost_volumes);
+    json_decref(r.objects.credential_objects);
     return backups_end(&r.store, &err);
 }

@@ -22,7 +22,7 @@ bool backups_is_claim(const json_t *document)
 
 /* --- Rewriting manifests --- */
 
-static bool set_note(json_t *document, const char *key, json_t *value)
+static bool set_annotation(json_t *document, const char *key, json_t *value)
 {
     return dc_json_put(dc_json_object_at(json_object_get(document, "metadata"), "annotations"),
                        key, value);
@@ -33,17 +33,19 @@ static bool set_note(json_t *document, const char *key, json_t *value)
  * recovery's Import in an annotation. That Import is renamed, because the original source may
  * have the same name.
  */
-static bool keep_source(const struct backups_recovery *r, json_t *claim, json_t *import)
+static bool restore_data_source_ref(const struct backups_recovery *r, json_t *claim,
+                                    json_t *import)
 {
     dc_autojson json_t *original = dc_recovery_original(claim);
     json_t *source = json_object_get(original, "dataSourceRef");
 
     if (source && !dc_json_text_is(source, "apiGroup", DC_KUBE_GROUP))
-        copy_line(stderr,
-                  "decant backups recover: PVC %s cannot keep its source, %s %s; remove that "
-                  "from its manifest",
-                  dc_name(claim), dc_json_text_or_empty(source, "kind"),
-                  dc_json_text_or_empty(source, "name"));
+        copy_print_line(
+            stderr,
+            "decant backups recover: PVC %s cannot keep its source, %s %s; remove that "
+            "from its manifest",
+            dc_name(claim), dc_json_text_or_empty(source, "kind"),
+            dc_json_text_or_empty(source, "name"));
     if (!dc_json_text_is(source, "apiGroup", DC_KUBE_GROUP))
         return true;
     char label[DC_LABEL_SIZE];
@@ -51,19 +53,19 @@ static bool keep_source(const struct backups_recovery *r, json_t *claim, json_t 
         json_sprintf("recovered-%.8s-%s", r->digest, dc_label_value(dc_name(claim), label));
     (void)json_object_del(source, "namespace");
     return dc_json_put(json_object_get(import, "metadata"), "name", name) &&
-           set_note(claim, DC_NOTE_RECOVER_FROM, json_incref(name)) &&
+           set_annotation(claim, DC_ANNOTATION_RECOVER_FROM, json_incref(name)) &&
            json_object_set(json_object_get(claim, "spec"), "dataSourceRef", source) == 0;
 }
 
-static bool note_lineage(const struct backups_recovery *r, json_t *claim)
+static bool annotate_lineage(const struct backups_recovery *r, json_t *claim)
 {
     const char *latest = r->place.backup;
 
     dc_catalogue_foreach (&r->store->catalogue, b)
         if (b->has_manifests && dc_backup_shares_schedule(b->name, r->place.backup))
             latest = b->name;
-    return set_note(claim, DC_NOTE_LINEAGE,
-                    dc_recovery_lineage(claim, r->place.backup, latest));
+    return set_annotation(claim, DC_NOTE_LINEAGE,
+                          dc_recovery_lineage(claim, r->place.backup, latest));
 }
 
 static bool rewrite_volume(const struct backups_recovery *r, const json_t *volume)
@@ -71,26 +73,26 @@ static bool rewrite_volume(const struct backups_recovery *r, const json_t *volum
     json_t *import = json_object_get(volume, "import");
     struct dc_recovery_place place = r->place;
 
-    place.version = backups_version(r->store, volume);
+    place.version = backups_get_version_query(r->store, volume);
     return dc_json_put(import, "spec", dc_recovery_import(volume, &place)) &&
-           note_lineage(r, json_object_get(volume, "claim")) &&
-           keep_source(r, json_object_get(volume, "claim"), import);
+           annotate_lineage(r, json_object_get(volume, "claim")) &&
+           restore_data_source_ref(r, json_object_get(volume, "claim"), import);
 }
 
-static bool parse_folder(const char *text, struct dc_object_url *ret)
+static bool parse_directory(const char *text, struct dc_object_url *ret)
 {
-    char url[DC_OBJECT_URL];
+    char url[DC_OBJECT_URL_SIZE];
     struct dc_err err = {0};
 
-    return dc_folder_url_of(DC_STORE_S3, text, url, &err) == 0 &&
-           dc_folder_url_parse(url, ret, &err) == 0;
+    return dc_prefix_url_normalize(DC_STORE_S3, text, url, &err) == 0 &&
+           dc_prefix_url_parse(url, ret, &err) == 0;
 }
 
-static bool is_same_folder(const char *one, const char *other)
+static bool is_same_directory(const char *one, const char *other)
 {
     DC_AUTO(dc_object_url_done) struct dc_object_url a = {0}, b = {0};
 
-    return parse_folder(one, &a) && parse_folder(other, &b) &&
+    return parse_directory(one, &a) && parse_directory(other, &b) &&
            strcmp(a.origin ? a.origin : a.bucket, b.origin ? b.origin : b.bucket) == 0 &&
            strcmp(a.path, b.path) == 0 &&
            (!a.region[0] || !b.region[0] || strcmp(a.region, b.region) == 0);
@@ -116,13 +118,14 @@ static bool rewrite_export(const struct backups_recovery *r, json_t *export)
      * The URL is immutable, so keep its exact spelling or the user's manifest could not be
      * applied again.
      */
-    if (is_same_folder(written, url))
+    if (is_same_directory(written, url))
         url = written;
     else
-        copy_line(stderr,
-                  "decant backups recover: once it is resumed, VolumeExport %s stores at %s, "
-                  "in place of %s",
-                  dc_name(export), url, written);
+        copy_print_line(
+            stderr,
+            "decant backups recover: once it is resumed, VolumeExport %s stores at %s, "
+            "in place of %s",
+            dc_name(export), url, written);
     return dc_json_put(destination, "s3", json_deep_copy(r->place.bucket)) &&
            dc_json_put(json_object_get(destination, "s3"), "url", json_string(url)) &&
            (!lock ||
@@ -141,8 +144,8 @@ bool backups_rewrite(const struct backups_recovery *r, const struct backups_mani
             return false;
     json_array_foreach (m->documents, i, item) {
         (void)json_object_del(json_object_get(item, "metadata"), "namespace");
-        if (!set_note(item, DC_NOTE_RECOVERED_FROM,
-                      json_sprintf("%s/%.16s", r->place.backup, r->digest)) ||
+        if (!set_annotation(item, DC_ANNOTATION_RECOVERED_FROM,
+                            json_sprintf("%s/%.16s", r->place.backup, r->digest)) ||
             (dc_json_text_is(item, "kind", "VolumeExport") && !rewrite_export(r, item)))
             return false;
     }
@@ -155,17 +158,17 @@ bool backups_rewrite(const struct backups_recovery *r, const struct backups_mani
  * Whether `is` contains everything in `wanted`. Extra fields are allowed, because the API
  * server adds defaults. The YAML parser has limited the recursion depth.
  */
-static bool has_all(const json_t *is, json_t *wanted)
+static bool contains_all_fields(const json_t *is, json_t *wanted)
 {
     const char *key;
     json_t *value;
     size_t i;
 
     json_object_foreach (wanted, key, value)
-        if (!has_all(json_object_get(is, key), value))
+        if (!contains_all_fields(json_object_get(is, key), value))
             return false;
     json_array_foreach (wanted, i, value)
-        if (!has_all(json_array_get(is, i), value))
+        if (!contains_all_fields(json_array_get(is, i), value))
             return false;
     if (json_is_array(wanted))
         return json_array_size(is) == json_array_size(wanted);
@@ -176,13 +179,14 @@ static bool has_same_contents(const json_t *wanted, const json_t *existing)
 {
     dc_autojson json_t *contents = json_deep_copy(wanted);
 
-    return json_object_del(contents, "metadata") == 0 && has_all(existing, contents);
+    return json_object_del(contents, "metadata") == 0 &&
+           contains_all_fields(existing, contents);
 }
 
 enum backups_existing backups_compare(const json_t *wanted, const json_t *existing)
 {
-    const char *mark = dc_json_annotation(existing, DC_NOTE_RECOVERED_FROM);
-    const char *wanted_mark = dc_json_annotation(wanted, DC_NOTE_RECOVERED_FROM);
+    const char *mark = dc_json_annotation(existing, DC_ANNOTATION_RECOVERED_FROM);
+    const char *wanted_mark = dc_json_annotation(wanted, DC_ANNOTATION_RECOVERED_FROM);
     const bool is_recovered = mark && wanted_mark && strcmp(mark, wanted_mark) == 0;
     const char *class = dc_json_str(wanted, "spec.storageClassName");
 

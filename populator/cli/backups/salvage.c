@@ -30,21 +30,21 @@ static void end_reading(struct reading *r)
     dc_age_reader_free(r->reader);
 }
 
-static int keep_bytes(void *block, const void *data, size_t len, struct dc_err *err)
+static int append_to_block(void *block, const void *data, size_t len, struct dc_err *err)
 {
     return dc_buf_add(block, data, len) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "a block");
 }
 
-static int take_bytes(struct dc_call_range *range, const void *data, size_t len,
-                      struct dc_err *err)
+static int on_range_data(struct dc_call_range *range, const void *data, size_t len,
+                         struct dc_err *err)
 {
     struct reading *r = dc_container_of(range, struct reading, range);
 
     if (!r->block)
         return dc_chain_parse(&r->parser, data, len, err);
     if (r->reader && len > 0)
-        return dc_age_reader_feed(r->reader, data, len, keep_bytes, r->block, err);
-    return keep_bytes(r->block, data, len, err);
+        return dc_age_reader_feed(r->reader, data, len, append_to_block, r->block, err);
+    return append_to_block(r->block, data, len, err);
 }
 
 static int check_block(const struct dc_buf *is, const struct dc_chain_block *wanted,
@@ -68,19 +68,19 @@ static int load_block(struct backups_salvage *s, const struct dc_chain_block *b,
     const struct dc_age_range plain = {b->off, b->off + b->len};
     const bool is_sealed = o->payload.start > 0;
     const struct dc_age_range stored =
-        is_sealed ? dc_age_locate(&o->payload, o->size, plain) : plain;
+        is_sealed ? dc_age_ciphertext_range(&o->payload, o->size, plain) : plain;
     DC_AUTO(end_reading)
-    struct reading r = {.range = {.at = stored.at, .end = stored.end, .take = take_bytes},
+    struct reading r = {.range = {.at = stored.at, .end = stored.end, .take = on_range_data},
                         .block = &s->block};
     const char *name = o->reference;
-    const struct dc_store_folder there =
+    const struct dc_store_directory there =
         dc_chain_is_name(name)
-            ? s->folder
-            : dc_folder_locate(&s->folder, o->reference + strlen("../"), &name);
+            ? s->directory
+            : dc_directory_locate(&s->directory, o->reference + strlen("../"), &name);
 
     if ((is_sealed &&
          dc_age_reader_new_range(&o->payload, o->size, plain, &r.reader, err) != 0) ||
-        dc_folder_read_range(&there, name, NULL, &r.range, err) != 0)
+        dc_directory_read_range(&there, name, NULL, &r.range, err) != 0)
         return -1;
     if (s->block.len != b->len)
         return dc_fail(err, DC_CORRUPT, 0, "it ends too early");
@@ -90,7 +90,7 @@ static int load_block(struct backups_salvage *s, const struct dc_chain_block *b,
 /*
  * Load the next block into s->block. Leave that empty if the block is damaged or none is left.
  */
-static int take_next_block(struct backups_salvage *s, struct dc_err *err)
+static int load_next_block(struct backups_salvage *s, struct dc_err *err)
 {
     s->used = s->block.len = 0;
     if (s->next == s->index.n_blocks || load_block(s, &s->index.blocks[s->next++], err) == 0)
@@ -104,11 +104,12 @@ static int take_next_block(struct backups_salvage *s, struct dc_err *err)
     return 0;
 }
 
-static enum dc_pull pull_run(struct dc_stage *stage, struct dc_span *span, struct dc_err *err)
+static enum dc_pull pull_intact_blocks(struct dc_stage *stage, struct dc_span *span,
+                                       struct dc_err *err)
 {
     struct backups_salvage *s = (struct backups_salvage *)stage;
 
-    if (!s->has_ended && s->used == s->block.len && take_next_block(s, err) != 0)
+    if (!s->has_ended && s->used == s->block.len && load_next_block(s, err) != 0)
         return DC_PULL_FAIL;
     s->has_ended = s->block.len == 0;
     if (s->has_ended)
@@ -131,14 +132,14 @@ static void close_run(struct dc_stage *stage)
 /* --- Runs of intact blocks --- */
 
 /* Start decompressing at the next intact block. s->run stays closed if there is none. */
-static int begin_run(struct backups_salvage *s, struct dc_err *err)
+static int start_at_next_intact_block(struct backups_salvage *s, struct dc_err *err)
 {
     static const struct dc_stage_ops ops = {
-        .name = "salvage", .pull = pull_run, .close = close_run};
+        .name = "salvage", .pull = pull_intact_blocks, .close = close_run};
 
     backups_volume_close(&s->run);
     do {
-        if (take_next_block(s, err) != 0)
+        if (load_next_block(s, err) != 0)
             return -1;
     } while (s->block.len == 0 && s->next < s->index.n_blocks);
     s->blocks = (struct dc_stage){.ops = &ops};
@@ -188,7 +189,7 @@ int backups_salvage_seek(struct backups_salvage *s, enum backups_header *ret,
             s->has_header = memcmp(record + TAR_MAGIC_AT, "ustar", sizeof "ustar") == 0;
             continue;
         }
-        if (begin_run(s, err) != 0)
+        if (start_at_next_intact_block(s, err) != 0)
             return -1;
         *ret = s->run.top ? BACKUPS_IN_NEW_RUN : BACKUPS_NO_HEADER;
     }
@@ -200,15 +201,15 @@ int backups_salvage_open(struct backups_store *store, const struct dc_backup *b,
 {
     DC_AUTO(end_reading)
     struct reading r = {
-        .range = {.end = UINT64_MAX, .take = take_bytes},
-        .parser = {.index = &ret->index, .key = b->encrypted ? store->login.key : NULL}};
+        .range = {.end = UINT64_MAX, .take = on_range_data},
+        .parser = {.index = &ret->index, .key = b->encrypted ? store->credentials.key : NULL}};
     char name[DC_CHAIN_NAME + sizeof DC_CHAIN_ENDING];
 
     *ret = (struct backups_salvage){.store = store,
-                                    .folder = dc_catalogue_folder(&store->catalogue, b),
+                                    .directory = dc_catalogue_directory(&store->catalogue, b),
                                     .block = DC_BUF(BLOCK_MAX)};
     (void)snprintf(name, sizeof name, "%s" DC_CHAIN_ENDING, volume);
-    if (dc_folder_read_range(&ret->folder, name, NULL, &r.range, err) == 0 &&
+    if (dc_directory_read_range(&ret->directory, name, NULL, &r.range, err) == 0 &&
         dc_chain_parse_end(&r.parser, err) == 0)
         return 0;
     return dc_wrap(err, "nothing can be salvaged without %s", name);

@@ -28,7 +28,7 @@ struct mapping {
  * Return the StorageClass that --storage-class selects in place of `old`, or NULL. OLD=NEW wins
  * over a plain name, and a later option over an earlier one.
  */
-static const char *find_given(const struct dc_opt_list *given, const char *old)
+static const char *find_requested_class(const struct dc_opt_list *given, const char *old)
 {
     const char *pair = NULL, *alone = NULL;
 
@@ -49,8 +49,8 @@ static const char *find_given(const struct dc_opt_list *given, const char *old)
  */
 static bool set_class(struct mapping *m, json_t *spec, const char *old)
 {
-    const bool is_new = old[0] && !dc_json_texts_have(m->seen, old);
-    const char *class = find_given(m->given, old);
+    const bool is_new = old[0] && !dc_json_strings_contain(m->seen, old);
+    const char *class = find_requested_class(m->given, old);
 
     if (is_new && json_array_append_new(m->seen, json_string(old)) != 0)
         return false;
@@ -59,10 +59,11 @@ static bool set_class(struct mapping *m, json_t *spec, const char *old)
     if (class)
         return dc_json_put(spec, CLASS, json_string(class));
     if (is_new)
-        copy_line(stderr,
-                  "decant backups recover: the cluster has no StorageClass %s, so its default "
-                  "is used; --storage-class %s=NAME chooses another",
-                  old, old);
+        copy_print_line(
+            stderr,
+            "decant backups recover: the cluster has no StorageClass %s, so its default "
+            "is used; --storage-class %s=NAME chooses another",
+            old, old);
     (void)json_object_del(spec, CLASS);
     return true;
 }
@@ -73,7 +74,7 @@ static bool set_classes(struct mapping *m, json_t *document)
     json_t *drill = dc_json_at(document, "spec.drill"), *template;
     size_t i;
 
-    (void)json_object_del(dc_json_at(document, "metadata.annotations"), DC_NOTE_ORIGINAL);
+    (void)json_object_del(dc_json_at(document, "metadata.annotations"), DC_ANNOTATION_ORIGINAL);
     if (backups_is_claim(document))
         return set_class(m, json_object_get(document, "spec"),
                          dc_json_text_or_empty(original, CLASS));
@@ -100,7 +101,7 @@ int backups_choose_classes(const struct dc_opt_list *given, const json_t *classe
         const char *word = given->item[i], *is = strchr(word, '=');
 
         (void)snprintf(old, sizeof old, "%.*s", (int)strcspn(word, "="), word);
-        if (is && (!is[1] || !dc_json_texts_have(seen, old)))
+        if (is && (!is[1] || !dc_json_strings_contain(seen, old)))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "--storage-class %.100s: expected NAME, or OLD=NEW with a "
                            "StorageClass that the backup has recorded: %s",

@@ -46,7 +46,7 @@ const char *backups_join_names(const json_t *names, char *ret, size_t size)
 
 char *backups_join_url(const char *url, const char *more)
 {
-    size_t len = strcspn(url, dc_directory_is_named(url) ? "" : "#"), end = len;
+    size_t len = strcspn(url, dc_is_explicit_path(url) ? "" : "#"), end = len;
 
     while (end > 0 && url[end - 1] == '/')
         end--;
@@ -81,18 +81,18 @@ static bool is_stopped(void *arg)
  * Use a local directory as the store. It must exist, so that an unmounted share is not mistaken
  * for one without backups.
  */
-static int take_directory(struct backups_store *store, const struct copy_settings *as_source,
-                          struct dc_err *err)
+static int resolve_local_directory(struct backups_store *store,
+                                   const struct copy_settings *as_source, struct dc_err *err)
 {
-    if (copy_source_take(as_source, &store->login, err) != 0)
+    if (copy_source_parse(as_source, &store->credentials, err) != 0)
         return -1;
-    const char *mark = store->login.spec.url;
-    dc_autofree char *folder = strndup(mark, strlen(mark) - strlen(DC_BACKUP_OWNER));
-    store->login.spec.url = store->url = strdup(mark);
-    if (!folder || !store->url)
+    const char *mark = store->credentials.spec.url;
+    dc_autofree char *directory = strndup(mark, strlen(mark) - strlen(DC_BACKUP_OWNER));
+    store->credentials.spec.url = store->url = strdup(mark);
+    if (!directory || !store->url)
         return dc_fail(err, DC_NO_MEMORY, 0, "URL");
-    if (access(folder, F_OK) != 0)
-        return dc_fail(err, DC_NOT_FOUND, errno, "cannot open the directory %s", folder);
+    if (access(directory, F_OK) != 0)
+        return dc_fail(err, DC_NOT_FOUND, errno, "cannot open the directory %s", directory);
     if (strcmp(store->command, "recover") != 0 || store->settings->bucket_url)
         return 0;
     return dc_fail(err, DC_BAD_INPUT, 0,
@@ -104,11 +104,11 @@ static int take_directory(struct backups_store *store, const struct copy_setting
  * Resolve the URL argument. s3:// uses the endpoint from the local AWS settings. A URL with a
  * host means the same as in a VolumeExport.
  */
-static int take_url(struct backups_store *store, struct dc_err *err)
+static int resolve_url(struct backups_store *store, struct dc_err *err)
 {
-    struct copy_settings as_source = store->settings->login;
+    struct copy_settings as_source = store->settings->credentials;
     dc_autofree char *word = backups_join_url(store->settings->url, DC_BACKUP_OWNER);
-    char url[DC_OBJECT_URL];
+    char url[DC_OBJECT_URL_SIZE];
 
     if (!word)
         return dc_fail(err, DC_NO_MEMORY, 0, "URL");
@@ -117,17 +117,18 @@ static int take_url(struct backups_store *store, struct dc_err *err)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "URL points to a backup's manifests; remove the file name from it");
     as_source.source = word;
-    if (dc_directory_is_named(word))
-        return take_directory(store, &as_source, err);
-    if (dc_object_url_of(DC_STORE_S3, word, url, err) != 0)
+    if (dc_is_explicit_path(word))
+        return resolve_local_directory(store, &as_source, err);
+    if (dc_object_url_normalize(DC_STORE_S3, word, url, err) != 0)
         return dc_wrap(err, "URL");
-    if (copy_source_take(&as_source, &store->login, err) != 0)
+    if (copy_source_parse(&as_source, &store->credentials, err) != 0)
         return -1;
-    const bool has_server = !dc_object_url_is(store->login.spec.url);
-    store->login.spec.url = store->url = strdup(has_server ? url : store->login.spec.url);
+    const bool has_server = !dc_is_object_url(store->credentials.spec.url);
+    store->credentials.spec.url = store->url =
+        strdup(has_server ? url : store->credentials.spec.url);
     if (!store->url)
         return dc_fail(err, DC_NO_MEMORY, 0, "URL");
-    return has_server ? copy_object_login(&as_source, &store->login, err) : 0;
+    return has_server ? copy_load_bucket_credentials(&as_source, &store->credentials, err) : 0;
 }
 
 /*
@@ -142,12 +143,12 @@ static bool is_at_amazon(const char *url)
            dc_object_url_parse(url, &parsed, &(struct dc_err){0}) == 0 && !parsed.origin;
 }
 
-static int take_export_credentials(struct backups_store *store, struct dc_err *err)
+static int use_export_credentials(struct backups_store *store, struct dc_err *err)
 {
     struct dc_credentials *c = &store->export.credentials;
-    struct copy_source *to = &store->login;
+    struct copy_source *to = &store->credentials;
 
-    if (copy_take_access(&store->settings->login, to, err) != 0)
+    if (copy_apply_access_options(&store->settings->credentials, to, err) != 0)
         return -1;
     if (c->ca_pem)
         to->spec.ca_pem = to->ca_pem = dc_steal(c->ca_pem);
@@ -158,27 +159,27 @@ static int take_export_credentials(struct backups_store *store, struct dc_err *e
      * credentials only to Amazon.
      */
     if (!c->user && is_at_amazon(store->url))
-        return copy_object_login(&store->settings->login, to, err);
+        return copy_load_bucket_credentials(&store->settings->credentials, to, err);
     if (!c->user) {
-        if (!store->settings->login.user)
+        if (!store->settings->credentials.user)
             (void)snprintf(
-                to->login_note, sizeof to->login_note,
+                to->credentials_hint, sizeof to->credentials_hint,
                 "no credentials were sent, because the VolumeExport has no secretRef");
         return 0;
     }
     to->spec.user = to->user = dc_steal(c->user);
     to->spec.password = to->password = dc_steal(c->password);
     (void)snprintf(
-        to->login_note, sizeof to->login_note, "the credentials are from Secret %s",
+        to->credentials_hint, sizeof to->credentials_hint, "the credentials are from Secret %s",
         dc_json_text_or_empty(store->export.object, "spec.destination.s3.secretRef"));
     return c->n_headers > 0 ? copy_add_session_token(strchr(c->header[0], ' ') + 1, to, err)
                             : 0;
 }
 
 /* In a VolumeExport, s3:// always means Amazon S3, whatever the local AWS settings are. */
-static int take_export(struct backups_store *store, struct dc_err *err)
+static int resolve_export(struct backups_store *store, struct dc_err *err)
 {
-    char url[DC_OBJECT_URL];
+    char url[DC_OBJECT_URL_SIZE];
 
     store->code = backups_export_read(store->settings, &store->export, err);
     if (store->code != COPY_EXIT_OK)
@@ -189,18 +190,19 @@ static int take_export(struct backups_store *store, struct dc_err *err)
     if (!store->resolved.name)
         store->resolved.name = store->export.schedule;
     dc_autofree char *marker = backups_join_url(store->export.url, DC_BACKUP_OWNER);
-    if (marker && dc_object_url_of(DC_STORE_S3, marker, url, err) != 0)
+    if (marker && dc_object_url_normalize(DC_STORE_S3, marker, url, err) != 0)
         return -1;
     store->url = marker ? strdup(url) : NULL;
-    store->login.spec = (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = store->url};
-    return store->url ? take_export_credentials(store, err)
+    store->credentials.spec =
+        (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = store->url};
+    return store->url ? use_export_credentials(store, err)
                       : dc_fail(err, DC_NO_MEMORY, 0, "URL");
 }
 
 static int list_url(struct backups_store *store, const char *only, struct dc_err *err)
 {
     const struct dc_store_access access = {.loop = store->loop,
-                                           .spec = &store->login.spec,
+                                           .spec = &store->credentials.spec,
                                            .max_tries = MAX_TRIES,
                                            .stopped = is_stopped,
                                            .arg = store};
@@ -208,9 +210,9 @@ static int list_url(struct backups_store *store, const char *only, struct dc_err
     dc_store_close(&store->objects);
     if (dc_store_open(&access, &store->objects, err) != 0)
         return -1;
-    struct dc_store_folder top = dc_folder_of(store->objects);
-    top.sees_oldest = store->settings->oldest_versions;
-    store->objects->is_read_only |= top.sees_oldest;
+    struct dc_store_directory top = dc_store_get_directory(store->objects);
+    top.reads_oldest_version = store->settings->oldest_versions;
+    store->objects->is_read_only |= top.reads_oldest_version;
     dc_catalogue_done(&store->catalogue);
     if (dc_catalogue_list(&top, only, &store->catalogue, err) != 0)
         return -1;
@@ -224,7 +226,7 @@ static int list_url(struct backups_store *store, const char *only, struct dc_err
  */
 static int list_parent(struct backups_store *store, struct dc_err *err)
 {
-    dc_autofree char *key = strdup(store->objects->path + store->objects->top);
+    dc_autofree char *key = strdup(store->objects->path + store->objects->bucket_len);
     char *end = key ? strrchr(key, '/') : NULL;
 
     if (!end)
@@ -232,19 +234,19 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
             store, USAGE, err,
             "the backup is at the top of its bucket; copy its objects under a prefix");
     *end = '\0';
-    (void)snprintf(store->single, sizeof store->single, "%s",
+    (void)snprintf(store->single_backup, sizeof store->single_backup, "%s",
                    strrchr(key, '/') ? strrchr(key, '/') + 1 : key);
-    char *url = dc_chain_locate(store->url, "../" DC_BACKUP_OWNER, err);
+    char *url = dc_chain_object_url(store->url, "../" DC_BACKUP_OWNER, err);
     if (!url)
         return -1;
     free(store->url);
-    store->login.spec.url = store->url = url;
+    store->credentials.spec.url = store->url = url;
     if (list_url(store, NULL, err) == 0)
         return 0;
     if (err->kind != DC_DENIED || strcmp(store->command, "prune") == 0)
         return -1;
     dc_err_clear(err); /* The credentials may be limited to this backup's prefix. */
-    return list_url(store, store->single, err);
+    return list_url(store, store->single_backup, err);
 }
 
 int backups_open(const struct backups_settings *s, const char *command,
@@ -256,14 +258,14 @@ int backups_open(const struct backups_settings *s, const char *command,
         return backups_fail(ret, USAGE, err,
                             "--manifests-version takes an ID as it was shown, and goes with "
                             "--oldest-versions and one backup");
-    if ((backups_export_name(s->url) ? take_export : take_url)(ret, err) != 0) {
+    if ((backups_export_name(s->url) ? resolve_export : resolve_url)(ret, err) != 0) {
         if (ret->code == COPY_EXIT_OK && err->kind == DC_BAD_INPUT)
             ret->code = COPY_EXIT_USAGE;
         return -1;
     }
     if (dc_loop_new(&ret->loop, err) != 0 ||
-        copy_stop_start(ret->loop, on_stop, ret, "decant backups: interrupted\n", &ret->stop,
-                        err) != 0 ||
+        copy_start_signal_thread(ret->loop, on_stop, ret, "decant backups: interrupted\n",
+                                 &ret->stop, err) != 0 ||
         list_url(ret, NULL, err) != 0)
         return -1;
     return ret->catalogue.is_in_backup && ret->catalogue.n == 0 ? list_parent(ret, err) : 0;
@@ -272,24 +274,24 @@ int backups_open(const struct backups_settings *s, const char *command,
 void backups_disconnect(struct backups_store *store)
 {
     dc_store_close(&store->objects);
-    copy_stop_end(dc_steal(store->stop));
+    copy_end_signal_thread(dc_steal(store->stop));
     dc_loop_free(dc_steal(store->loop));
 }
 
 enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err)
 {
     const enum copy_exit code =
-        store->code != COPY_EXIT_OK ? store->code : copy_exit_of(err, "");
+        store->code != COPY_EXIT_OK ? store->code : copy_exit_code_for_error(err, "");
 
     struct dc_err shown = *err;
     dc_err_advise(&shown, DC_FOR_LOCAL_COMMAND);
     if (err->kind != DC_OK)
-        copy_line(stderr, "decant backups %s: %s", store->command, shown.msg);
+        copy_print_line(stderr, "decant backups %s: %s", store->command, shown.msg);
     if (code == COPY_EXIT_SOURCE)
-        copy_source_explain(&store->login, err);
+        copy_print_credentials_hint(&store->credentials, err);
     backups_disconnect(store);
     dc_catalogue_done(&store->catalogue);
-    copy_source_done(&store->login);
+    copy_source_done(&store->credentials);
     backups_export_done(&store->export);
     free(store->url);
     return code != COPY_EXIT_OK || copy_flush_stdout() ? code : COPY_EXIT_INTERNAL;
@@ -297,28 +299,28 @@ enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err
 
 /* --- Selecting a backup --- */
 
-bool backups_is_meant(const struct backups_store *store, const struct dc_backup *b)
+bool backups_matches_selection(const struct backups_store *store, const struct dc_backup *b)
 {
     const char *name = store->settings->name;
 
-    if (store->single[0] && strcmp(b->name, store->single) != 0)
+    if (store->single_backup[0] && strcmp(b->name, store->single_backup) != 0)
         return false;
     return !name || strcmp(b->name, name) == 0 ||
            (dc_backup_is_of_schedule(b->name, name) &&
-            !json_object_get(store->catalogue.folders, name));
+            !json_object_get(store->catalogue.directories, name));
 }
 
-bool backups_is_named(const struct backups_store *store, const struct dc_backup *b)
+bool backups_is_selected_by_name(const struct backups_store *store, const struct dc_backup *b)
 {
-    return store->single[0] ||
+    return store->single_backup[0] ||
            (store->settings->name && strcmp(store->settings->name, b->name) == 0);
 }
 
-int backups_fail_none(struct backups_store *store, struct dc_err *err)
+int backups_fail_no_match(struct backups_store *store, struct dc_err *err)
 {
     const struct dc_catalogue *c = &store->catalogue;
     const char *name = store->settings->name,
-               *below = json_object_iter_key(json_object_iter(c->deeper));
+               *below = json_object_iter_key(json_object_iter(c->nested_backups));
 
     if (name && dc_catalogue_find(c, name))
         return backups_fail(store, WRONG, err, "backup %s is unfinished: it has no %s", name,
@@ -348,7 +350,7 @@ int backups_check_one_schedule(struct backups_store *store, struct dc_err *err)
     for (const struct dc_backup *b = c->backups; b < c->backups + c->n; b++) {
         const size_t len = dc_backup_schedule_len(b->name);
 
-        if (!dc_backup_is_finished(b) || !backups_is_meant(store, b))
+        if (!dc_backup_is_finished(b) || !backups_matches_selection(store, b))
             continue;
         if (!first)
             first = b->name;
@@ -366,7 +368,7 @@ static struct dc_backup *find_latest(const struct backups_store *store)
     for (size_t i = store->catalogue.n; i-- > 0;) {
         struct dc_backup *b = &store->catalogue.backups[i];
 
-        if (dc_backup_is_finished(b) && backups_is_meant(store, b))
+        if (dc_backup_is_finished(b) && backups_matches_selection(store, b))
             return b;
     }
     return NULL;
@@ -376,18 +378,18 @@ static struct dc_backup *find_latest(const struct backups_store *store)
  * Read enough metadata to sort the matching backups. In a copied bucket, only their marker
  * objects, or else their dependencies, show the order.
  */
-static int sort_meant(struct backups_store *store, const struct dc_backup *any,
-                      struct dc_err *err)
+static int sort_matching_backups(struct backups_store *store, const struct dc_backup *any,
+                                 struct dc_err *err)
 {
     char schedule[DC_OWNER_TEXT];
 
-    if (backups_is_named(store, any))
+    if (backups_is_selected_by_name(store, any))
         return 0;
     (void)snprintf(schedule, sizeof schedule, "%.*s", (int)dc_backup_schedule_len(any->name),
                    any->name);
     if (!schedule[0] || any->is_pushed)
         return dc_catalogue_read_all(&store->catalogue, err);
-    return dc_catalogue_read_marks(&store->catalogue, schedule, store->catalogue.n, err);
+    return dc_catalogue_read_markers(&store->catalogue, schedule, store->catalogue.n, err);
 }
 
 int backups_choose(struct backups_store *store, struct dc_backup **ret, struct dc_err *err)
@@ -395,11 +397,12 @@ int backups_choose(struct backups_store *store, struct dc_backup **ret, struct d
     struct dc_backup *b = find_latest(store);
 
     if (!b)
-        return backups_fail_none(store, err);
-    if (backups_check_one_schedule(store, err) != 0 || sort_meant(store, b, err) != 0)
+        return backups_fail_no_match(store, err);
+    if (backups_check_one_schedule(store, err) != 0 ||
+        sort_matching_backups(store, b, err) != 0)
         return -1;
     b = find_latest(store);
-    if (store->login.key && !b->encrypted)
+    if (store->credentials.key && !b->encrypted)
         return dc_fail(err, DC_CORRUPT, 0,
                        "%s is not encrypted, so anybody who may write to the bucket can have "
                        "put it there; if you trust it, use the bucket's URL without --key",
@@ -415,7 +418,7 @@ int backups_choose(struct backups_store *store, struct dc_backup **ret, struct d
  * The manifests of a locked backup record object versions. A copy of the bucket lacks those
  * versions, so use them only with --oldest-versions.
  */
-const char *backups_version(const struct backups_store *store, const json_t *volume)
+const char *backups_get_version_query(const struct backups_store *store, const json_t *volume)
 {
     const char *named = dc_json_text_or_empty(volume, "version");
 
@@ -431,14 +434,15 @@ const char *backups_version(const struct backups_store *store, const json_t *vol
 static int add_pushed_volume(const struct backups_store *store, const struct dc_backup *b,
                              const char *name, json_t *volumes, struct dc_err *err)
 {
-    const struct dc_store_folder folder = dc_catalogue_folder(&store->catalogue, b);
+    const struct dc_store_directory directory = dc_catalogue_directory(&store->catalogue, b);
     char marker[DC_OWNER_TEXT];
     dc_autofree char *text = NULL;
 
     (void)snprintf(marker, sizeof marker, "%s" DC_BACKUP_PUSH, name);
-    if (json_object_get(b->objects, marker) && dc_folder_read(&folder, marker, &text, err) != 0)
+    if (json_object_get(b->objects, marker) &&
+        dc_directory_read(&directory, marker, &text, err) != 0)
         return -1;
-    const bool is_disk = text && strstr(text, DC_MARK_CONTENT "disk\n");
+    const bool is_disk = text && strstr(text, DC_MARKER_CONTENT "disk\n");
     json_t *volume =
         json_pack("{ss ss+ s{s{ss}}}", "name", name, "object", name, DC_CHAIN_ENDING, "import",
                   "spec", "contentType", is_disk ? "kubevirt" : "archive");
@@ -462,7 +466,7 @@ int backups_manifests_read(struct backups_store *store, struct dc_backup *b,
                 return -1;
         return 0;
     }
-    if (dc_catalogue_manifests(&store->catalogue, b, &ret->text, err) != 0)
+    if (dc_catalogue_load_manifests(&store->catalogue, b, &ret->text, err) != 0)
         return -1;
     if (dc_yaml_parse_all(ret->text, strlen(ret->text), &ret->documents, &why) != 0)
         return dc_fail(err, why.kind == DC_NO_MEMORY ? DC_NO_MEMORY : DC_CORRUPT, 0,

@@ -16,10 +16,10 @@ struct backups_store {
     struct backups_settings resolved;
     struct backups_export export;
     const char *command; /* Name of the subcommand, such as "verify". */
-    struct copy_source login;
+    struct copy_source credentials;
     char *url; /* Source URL of an object directly under the prefix that holds the backups. */
     /* Name of the backup if the user's URL points to a single one, or else "". */
-    char single[DC_OWNER_TEXT];
+    char single_backup[DC_OWNER_TEXT];
     struct dc_loop *loop;
     struct copy_stop *stop;
     bool interrupted;
@@ -50,11 +50,11 @@ enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err
  * Whether the backup matches the URL and the optional backup or schedule name on the command
  * line.
  */
-bool backups_is_meant(const struct backups_store *store, const struct dc_backup *b);
+bool backups_matches_selection(const struct backups_store *store, const struct dc_backup *b);
 /* Whether the user selected this backup explicitly, by its URL or its name. */
-bool backups_is_named(const struct backups_store *store, const struct dc_backup *b);
+bool backups_is_selected_by_name(const struct backups_store *store, const struct dc_backup *b);
 /* Set an error that explains why no backup matches the command line. Returns -1. */
-int backups_fail_none(struct backups_store *store, struct dc_err *err);
+int backups_fail_no_match(struct backups_store *store, struct dc_err *err);
 /* Fail if the finished backups that match the command line belong to several schedules. */
 int backups_check_one_schedule(struct backups_store *store, struct dc_err *err);
 /*
@@ -85,7 +85,7 @@ bool backups_is_import(const json_t *document);
  * Return the URL query that selects the version of the volume's object, or "" for the current
  * version.
  */
-const char *backups_version(const struct backups_store *store, const json_t *volume);
+const char *backups_get_version_query(const struct backups_store *store, const json_t *volume);
 /* Join an array of strings with ", " into `ret`, and return `ret`. */
 const char *backups_join_names(const json_t *names, char *ret, size_t size);
 /*

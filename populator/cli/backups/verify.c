@@ -40,13 +40,13 @@ static void print_verdict(const struct dc_backup *b, uint64_t bytes,
     char size[DC_SIZE_TEXT], names[1024];
 
     if (damage->kind != DC_OK)
-        copy_line(stdout, "%s is damaged: %s", b->name, damage->msg);
+        copy_print_line(stdout, "%s is damaged: %s", b->name, damage->msg);
     else if (b->state == DC_BACKUP_PARTIAL)
-        copy_line(stdout, "%s is intact, but partial: it lacks %s", b->name,
-                  backups_join_names(b->missing, names, sizeof names));
+        copy_print_line(stdout, "%s is intact, but partial: it lacks %s", b->name,
+                        backups_join_names(b->missing, names, sizeof names));
     else
-        copy_line(stdout, "%s is intact: %s read and compared", b->name,
-                  dc_size_text(bytes, size));
+        copy_print_line(stdout, "%s is intact: %s read and compared", b->name,
+                        dc_size_text(bytes, size));
     /* The next backup may take hours. Write errors are checked before the command exits. */
     (void)fflush(stdout);
 }
@@ -70,7 +70,7 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
     }
     v->damaged += !intact;
     v->complete +=
-        intact && b->state == DC_BACKUP_COMPLETE && (b->encrypted || !v->store.login.key);
+        intact && b->state == DC_BACKUP_COMPLETE && (b->encrypted || !v->store.credentials.key);
     if (v->store.settings->output == CLI_OUTPUT_TEXT)
         print_verdict(b, bytes, &damage);
     if (json_array_append_new(v->items, json_pack("{ss ss sI so}", "name", b->name, "state",
@@ -93,20 +93,20 @@ static int verify_all(struct verification *v, struct dc_err *err)
         struct dc_backup *b = &v->store.catalogue.backups[i];
         struct dc_err own = {0};
 
-        if (!dc_backup_is_finished(b) || !backups_is_meant(&v->store, b) ||
+        if (!dc_backup_is_finished(b) || !backups_matches_selection(&v->store, b) ||
             verify_backup(v, b, &own) == 0)
             continue;
         if (err->kind != DC_OK)
-            copy_line(stderr, "decant backups verify: %s", err->msg);
+            copy_print_line(stderr, "decant backups verify: %s", err->msg);
         *err = own;
         if (own.kind == DC_CANCELLED ||
-            (own.kind != DC_DENIED && b->refusal == DC_OK && !b->is_archived))
+            (own.kind != DC_DENIED && b->error_kind == DC_OK && !b->is_archived))
             break;
     }
     return err->kind == DC_OK ? 0 : -1;
 }
 
-static int verify_wanted(struct verification *v, struct dc_err *err)
+static int verify_selected_backups(struct verification *v, struct dc_err *err)
 {
     struct backups_store *store = &v->store;
     struct dc_backup *b = NULL;
@@ -117,14 +117,14 @@ static int verify_wanted(struct verification *v, struct dc_err *err)
     if (store->settings->all && verify_all(v, err) != 0)
         return -1;
     if (json_array_size(v->items) == 0)
-        return backups_fail_none(store, err);
+        return backups_fail_no_match(store, err);
     if (v->damaged > 0)
         return dc_fail(err, DC_CORRUPT, 0, "%u of %zu backups cannot be recovered", v->damaged,
                        json_array_size(v->items));
     return v->complete > 0
                ? 0
                : backups_fail(store, WRONG, err, "no complete backup was verified%s",
-                              store->login.key ? " that is encrypted" : "");
+                              store->credentials.key ? " that is encrypted" : "");
 }
 
 enum copy_exit backups_verify(const struct backups_settings *s)
@@ -134,7 +134,7 @@ enum copy_exit backups_verify(const struct backups_settings *s)
     struct dc_err err = {0};
 
     if (backups_open(s, "verify", &v.store, &err) == 0)
-        (void)verify_wanted(&v, &err);
+        (void)verify_selected_backups(&v, &err);
     if (v.damaged > 0) /* Damage determines the exit code, even if another error followed. */
         v.store.code = COPY_EXIT_IMAGE;
     const enum copy_exit code = backups_end(&v.store, &err);

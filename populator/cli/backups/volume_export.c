@@ -20,7 +20,8 @@ const char *backups_export_name(const char *argument)
  * Return the option that can replace this Secret or ConfigMap, or NULL if the user has already
  * set it.
  */
-static const char *find_unset_option(const struct copy_settings *o, const struct dc_need *need)
+static const char *find_unset_option(const struct copy_settings *o,
+                                     const struct dc_credential_ref *need)
 {
     if (need->kind == DC_NEEDS_CA)
         return o->ca_file || o->insecure ? NULL : "--ca-file";
@@ -32,21 +33,22 @@ static const char *find_unset_option(const struct copy_settings *o, const struct
 static int read_credentials(struct cli_session *session, const struct copy_settings *options,
                             struct backups_export *e, struct dc_err *err)
 {
-    struct dc_need needs[DC_MAX_NEEDS];
-    const size_t n = dc_source_needs(dc_json_at(e->object, "spec.destination"), needs);
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
+    const size_t n =
+        dc_list_source_credential_refs(dc_json_at(e->object, "spec.destination"), needs);
 
-    for (const struct dc_need *need = needs; need < needs + n; need++) {
+    for (const struct dc_credential_ref *need = needs; need < needs + n; need++) {
         const char *option = find_unset_option(options, need);
         dc_autojson json_t *object = NULL;
 
         if (!option)
             continue;
-        if (cli_get(session, dc_need_is_config_map(need) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
+        if (cli_get(session, dc_ref_is_config_map(need) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
                     need->name, &object, err) != DC_KUBE_DONE) {
             dc_err_append(err, ". To continue without it, set %s", option);
             return -1;
         }
-        if (dc_credentials_take(&e->credentials, need, object, err) != 0)
+        if (dc_credentials_read_object(&e->credentials, need, object, err) != 0)
             return -1;
     }
     return 0;
@@ -63,7 +65,7 @@ static int read_destination(struct cli_session *session, const struct backups_se
     if (dc_json_text_is(e->object, "status.phase", "Scheduled") ||
         dc_json_at(e->object, "status.snapshots"))
         e->schedule = dc_json_str(e->object, "spec.source.name");
-    return read_credentials(session, &s->login, e, err);
+    return read_credentials(session, &s->credentials, e, err);
 }
 
 enum copy_exit backups_export_read(const struct backups_settings *s, struct backups_export *ret,
@@ -79,7 +81,7 @@ enum copy_exit backups_export_read(const struct backups_settings *s, struct back
         (void)read_destination(&session, s, ret, err);
     cli_session_close(&session);
     if (ret->object || name != s->url || err->kind == DC_CANCELLED)
-        return cli_exit_of(err);
+        return cli_exit_code_for_error(err);
     (void)dc_wrap(err,
                   "%s is not a URL or a path that begins with / or ./, and cannot be read as a "
                   "VolumeExport",

@@ -27,7 +27,7 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
                         const json_t *volume, struct backups_volume *ret, struct dc_err *err)
 {
     const struct dc_waker waker = {.wake = ignore_wake};
-    struct dc_source_spec spec = store->login.spec;
+    struct dc_source_spec spec = store->credentials.spec;
     struct dc_source_options options;
     struct dc_source *source = NULL;
     const json_t *import = json_object_get(volume, "import");
@@ -39,7 +39,7 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     else
         (void)dc_buf_adds(&path, b->name);
     if (!dc_buf_addf(&path, "/%s%s", dc_json_text_or_empty(volume, "object"),
-                     backups_version(store, volume)))
+                     backups_get_version_query(store, volume)))
         return dc_fail(err, DC_NO_MEMORY, 0, "volume");
     /*
      * A backup from `decant push` needs no separate checksum: its index has one for itself and
@@ -50,7 +50,7 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
         err->kind = DC_CORRUPT;
         return dc_wrap(err, "its checksum in the manifests");
     }
-    dc_autofree char *url = dc_chain_locate(store->url, path.data, err);
+    dc_autofree char *url = dc_chain_object_url(store->url, path.data, err);
     spec.url = url;
     spec.key = b->encrypted ? spec.key : NULL;
     dc_source_options_default(&options);

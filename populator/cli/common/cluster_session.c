@@ -16,7 +16,7 @@
 #include "kube/object.h"
 
 /* Default request timeout, kept short because a user is waiting. */
-#define ASK_MS 15000u
+#define REQUEST_TIMEOUT_MS 15000u
 /* Guards against an endless list. At 500 objects per page, no real cluster reaches this. */
 #define PAGES_MAX 1000
 
@@ -46,9 +46,9 @@ static void add_quoted_option(struct dc_buf *out, const char *option, const char
     (void)dc_buf_adds(out, "'");
 }
 
-static char *format_scope(const struct cli_session *s)
+static char *format_kubectl_options(const struct cli_session *s)
 {
-    dc_autobuf struct dc_buf scope = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf scope = DC_BUF(CLI_OUTPUT_MAX);
 
     (void)dc_buf_addf(&scope, "-n %s", s->ns);
     add_quoted_option(&scope, "--context", s->settings->context);
@@ -62,11 +62,11 @@ int cli_session_open(struct cli_session *s, const struct cli_settings *settings,
     s->settings = settings;
     if (dc_kube_config_load(settings->kubeconfig, settings->context, &s->config, err) != 0 ||
         dc_loop_new(&s->loop, err) != 0 ||
-        copy_stop_start(s->loop, on_stop, s, s->unfinished, &s->stop, err) != 0)
+        copy_start_signal_thread(s->loop, on_stop, s, s->interrupt_message, &s->stop, err) != 0)
         return -1;
     s->ns = settings->ns ? settings->ns : s->config.ns;
-    s->scope = format_scope(s);
-    if (!s->scope)
+    s->kubectl_options = format_kubectl_options(s);
+    if (!s->kubectl_options)
         return dc_fail(err, DC_NO_MEMORY, 0, "session");
     s->timeout.fire = on_timeout;
     if (settings->timeout_s > 0)
@@ -78,14 +78,14 @@ void cli_session_close(struct cli_session *s)
 {
     if (s->timeout.armed)
         dc_loop_timer_disarm(s->loop, &s->timeout);
-    free(dc_steal(s->scope));
+    free(dc_steal(s->kubectl_options));
     dc_kube_free(s->kube);
-    copy_stop_end(s->stop);
+    copy_end_signal_thread(s->stop);
     dc_loop_free(s->loop);
     dc_kube_config_done(&s->config);
 }
 
-enum copy_exit cli_exit_of(const struct dc_err *err)
+enum copy_exit cli_exit_code_for_error(const struct dc_err *err)
 {
     switch ((int)err->kind) {
     case DC_OK:
@@ -102,9 +102,9 @@ enum copy_exit cli_exit_of(const struct dc_err *err)
 
 /* --- API requests --- */
 
-static void on_answer(void *arg, const struct dc_kube_reply *reply)
+static void on_response(void *arg, const struct dc_kube_reply *reply)
 {
-    struct cli_question *q = arg;
+    struct cli_api_call *q = arg;
 
     q->answer = reply->answer;
     q->err = reply->err;
@@ -113,24 +113,24 @@ static void on_answer(void *arg, const struct dc_kube_reply *reply)
     q->waiting = NULL;
 }
 
-static void start_question(struct cli_session *s, struct cli_question *q, unsigned *waiting,
-                           struct dc_kube_call **ret)
+static void start_request(struct cli_session *s, struct cli_api_call *q, unsigned *waiting,
+                          struct dc_kube_call **ret)
 {
     if (q->request.timeout_ms == 0)
-        q->request.timeout_ms = ASK_MS;
+        q->request.timeout_ms = REQUEST_TIMEOUT_MS;
     q->body = NULL;
     q->answer = DC_KUBE_UNKNOWN;
     q->waiting = waiting;
     q->err = (struct dc_err){0};
-    if (dc_kube_start(s->kube, &q->request, on_answer, q, ret, &q->err) == 0)
+    if (dc_kube_start(s->kube, &q->request, on_response, q, ret, &q->err) == 0)
         (*waiting)++;
     else
         q->waiting = NULL;
 }
 
 /* Cancel the requests that are still pending, and give them the error `why`. */
-static void give_up(struct cli_question *q, size_t n, struct dc_kube_call **calls,
-                    const struct dc_err *why)
+static void cancel_pending_requests(struct cli_api_call *q, size_t n,
+                                    struct dc_kube_call **calls, const struct dc_err *why)
 {
     for (size_t i = 0; i < n; i++) {
         if (!q[i].waiting)
@@ -145,7 +145,7 @@ static void give_up(struct cli_question *q, size_t n, struct dc_kube_call **call
  * Reword the API server's errors for the most common mistakes: a missing object and an invalid
  * name.
  */
-static void reword_refusal(struct cli_question *q)
+static void reword_api_error(struct cli_api_call *q)
 {
     const struct dc_kube_ref *ref = &q->request.ref;
     const struct dc_kube_resource *r = dc_kube_resource(ref->kind);
@@ -173,14 +173,14 @@ static void reword_refusal(struct cli_question *q)
                        name, kind);
 }
 
-void cli_ask(struct cli_session *s, struct cli_question *q, size_t n)
+void cli_send_requests(struct cli_session *s, struct cli_api_call *q, size_t n)
 {
     dc_autofree struct dc_kube_call **calls = calloc(n, sizeof *calls);
     struct dc_err err = {0};
     unsigned waiting = 0;
 
     for (size_t i = 0; calls && i < n; i++)
-        start_question(s, &q[i], &waiting, &calls[i]);
+        start_request(s, &q[i], &waiting, &calls[i]);
     if (!calls)
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "questions to the API server");
     while (waiting > 0 && !s->interrupted && err.kind == DC_OK)
@@ -188,32 +188,33 @@ void cli_ask(struct cli_session *s, struct cli_question *q, size_t n)
     if (err.kind == DC_OK && s->interrupted)
         (void)dc_fail(&err, DC_CANCELLED, 0, "interrupted");
     for (size_t i = 0; !calls && i < n; i++)
-        q[i] = (struct cli_question){.answer = DC_KUBE_UNKNOWN, .err = err};
+        q[i] = (struct cli_api_call){.answer = DC_KUBE_UNKNOWN, .err = err};
     if (calls)
-        give_up(q, n, calls, &err);
+        cancel_pending_requests(q, n, calls, &err);
     for (size_t i = 0; i < n; i++) {
         cli_explain_missing_kind(s, &q[i]);
-        reword_refusal(&q[i]);
+        reword_api_error(&q[i]);
     }
 }
 
-void cli_question_done(struct cli_question *q)
+void cli_api_call_done(struct cli_api_call *q)
 {
     json_decref(q->body);
     q->body = NULL;
 }
 
-enum dc_kube_answer cli_ask_one(struct cli_session *s, const struct dc_kube_request *request,
-                                json_t **ret, struct dc_err *err)
+enum dc_kube_answer cli_send_request(struct cli_session *s,
+                                     const struct dc_kube_request *request, json_t **ret,
+                                     struct dc_err *err)
 {
-    struct cli_question q = {.request = *request};
+    struct cli_api_call q = {.request = *request};
 
-    cli_ask(s, &q, 1);
+    cli_send_requests(s, &q, 1);
     if (q.answer == DC_KUBE_DONE)
         *ret = json_incref(q.body);
     else
         *err = q.err;
-    cli_question_done(&q);
+    cli_api_call_done(&q);
     return q.answer;
 }
 
@@ -223,7 +224,7 @@ enum dc_kube_answer cli_get(struct cli_session *s, enum dc_kube_kind kind, const
     const struct dc_kube_request get = {
         .ref = {kind, dc_kube_resource(kind)->namespaced ? s->ns : NULL, name, NULL}};
 
-    return cli_ask_one(s, &get, ret, err);
+    return cli_send_request(s, &get, ret, err);
 }
 
 int cli_get_optional(struct cli_session *s, enum dc_kube_kind kind, const char *name,
@@ -241,18 +242,18 @@ enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request
     dc_autofree char *page = NULL;
 
     for (int i = 0; all && i < PAGES_MAX; i++) {
-        struct cli_question q = {.request = *list};
+        struct cli_api_call q = {.request = *list};
 
         q.request.verb = DC_KUBE_LIST;
-        q.request.page = page;
-        cli_ask(s, &q, 1);
+        q.request.continue_token = page;
+        cli_send_requests(s, &q, 1);
         const char *next = dc_json_str(q.body, "metadata.continue");
         char *copy = next && *next ? strdup(next) : NULL;
         if (q.answer == DC_KUBE_DONE)
             (void)json_array_extend(all, dc_json_at(q.body, "items"));
         free(page);
         page = copy;
-        cli_question_done(&q);
+        cli_api_call_done(&q);
         /*
          * If the continue token has expired, the response has a new one for the rest of the
          * current list.
@@ -295,7 +296,7 @@ enum copy_exit cli_run_listing(const struct cli_settings *settings, const char *
     struct cli_session s = {0};
     struct dc_err err = {0};
 
-    if (settings->everywhere && settings->ns) {
+    if (settings->all_namespaces && settings->ns) {
         fprintf(stderr, "decant %s: --all-namespaces cannot be combined with --namespace\n",
                 command);
         return COPY_EXIT_USAGE;
@@ -303,13 +304,13 @@ enum copy_exit cli_run_listing(const struct cli_settings *settings, const char *
     if (cli_session_open(&s, settings, &err) == 0) {
         const char *ns = settings->ns ? settings->ns : s.config.ns;
 
-        (void)print(&s, settings->everywhere ? NULL : ns, settings->output, &err);
+        (void)print(&s, settings->all_namespaces ? NULL : ns, settings->output, &err);
     }
     cli_session_close(&s);
     if (err.kind == DC_OK)
         return COPY_EXIT_OK;
     fprintf(stderr, "decant %s: %s\n", command, err.msg);
-    return cli_exit_of(&err);
+    return cli_exit_code_for_error(&err);
 }
 
 enum dc_kube_answer cli_set_spec(struct cli_session *s, enum dc_kube_kind kind,
@@ -330,7 +331,7 @@ enum dc_kube_answer cli_set_spec(struct cli_session *s, enum dc_kube_kind kind,
         (void)dc_fail(err, DC_NO_MEMORY, 0, "%s", member);
         return DC_KUBE_UNKNOWN;
     }
-    const enum dc_kube_answer answer = cli_ask_one(s, &request, &changed, err);
+    const enum dc_kube_answer answer = cli_send_request(s, &request, &changed, err);
     if (answer != DC_KUBE_DONE || json_object_get(json_object_get(changed, "spec"), member))
         return answer;
     (void)dc_fail(err, DC_UNSUPPORTED, 0,
@@ -347,7 +348,8 @@ int cli_print_result(unsigned output, const char *name, const char *message, str
     return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "result");
 }
 
-bool cli_find_front(struct cli_session *s, const char *class, char ret[DC_CLASS_NAME_SIZE])
+bool cli_find_front_class(struct cli_session *s, const char *class,
+                          char ret[DC_CLASS_NAME_SIZE])
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_STORAGECLASS};
     dc_autojson json_t *classes = NULL;
@@ -355,7 +357,7 @@ bool cli_find_front(struct cli_session *s, const char *class, char ret[DC_CLASS_
     struct dc_err ignored = {0};
 
     (void)cli_list(s, &list, &classes, &ignored);
-    dc_front_name(class ? class : dc_name(dc_default_class(classes, DC_NOTE_DEFAULT_CLASS)),
-                  ret);
-    return dc_class_behind(dc_json_find(classes, "metadata.name", ret));
+    dc_front_name(
+        class ? class : dc_name(dc_default_class(classes, DC_ANNOTATION_DEFAULT_CLASS)), ret);
+    return dc_get_real_class_name(dc_json_find(classes, "metadata.name", ret));
 }

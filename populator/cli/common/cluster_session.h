@@ -22,12 +22,13 @@ struct cli_session {
     const struct cli_settings *settings;
     const char *ns; /* From --namespace, or else from the kubeconfig context. */
     /* Options that direct a suggested kubectl command to the same cluster and namespace. */
-    char *scope;
+    char *kubectl_options;
     struct dc_loop_timer timeout;
     bool interrupted; /* Set by a signal or by --timeout. */
     bool timed_out;
-    char state[1024];      /* The last state that cli_wait() printed. */
-    char unfinished[1024]; /* Message to print if interrupted; see cli_set_unfinished(). */
+    char state[1024]; /* The last state that cli_wait() printed. */
+    /* Message to print if interrupted; see cli_set_interrupt_message(). */
+    char interrupt_message[1024];
 };
 
 /*
@@ -38,35 +39,36 @@ int cli_session_open(struct cli_session *s, const struct cli_settings *settings,
                      struct dc_err *err);
 void cli_session_close(struct cli_session *s);
 /* Return the exit code for an error from a cluster operation. */
-enum copy_exit cli_exit_of(const struct dc_err *err);
+enum copy_exit cli_exit_code_for_error(const struct dc_err *err);
 
 /*
- * An API request and its result. The caller sets `request`, and cli_ask() sets the rest. `body`
- * is a new reference, or NULL if the response could not be parsed.
+ * An API request and its result. The caller sets `request`, and cli_send_requests() sets the
+ * rest. `body` is a new reference, or NULL if the response could not be parsed.
  */
-struct cli_question {
+struct cli_api_call {
     struct dc_kube_request request;
     enum dc_kube_answer answer;
     json_t *body;
     struct dc_err err;
-    unsigned *waiting; /* Private to cli_ask(). */
+    unsigned *waiting; /* Private to cli_send_requests(). */
 };
 /*
  * Send `n` requests concurrently, and wait for all responses. After Ctrl-C, unfinished requests
  * get DC_KUBE_UNKNOWN and DC_CANCELLED.
  */
-void cli_ask(struct cli_session *s, struct cli_question *q, size_t n);
-void cli_question_done(struct cli_question *q);
+void cli_send_requests(struct cli_session *s, struct cli_api_call *q, size_t n);
+void cli_api_call_done(struct cli_api_call *q);
 /*
  * Send one request. On DC_KUBE_DONE, *ret is a new reference to the response. Otherwise *ret is
  * unchanged and `err` is set.
  */
-enum dc_kube_answer cli_ask_one(struct cli_session *s, const struct dc_kube_request *request,
-                                json_t **ret, struct dc_err *err);
+enum dc_kube_answer cli_send_request(struct cli_session *s,
+                                     const struct dc_kube_request *request, json_t **ret,
+                                     struct dc_err *err);
 
 /*
  * Get an object, from the session's namespace if its kind is namespaced. Results are as for
- * cli_ask_one().
+ * cli_send_request().
  */
 enum dc_kube_answer cli_get(struct cli_session *s, enum dc_kube_kind kind, const char *name,
                             json_t **ret, struct dc_err *err);
@@ -89,7 +91,8 @@ enum dc_kube_answer cli_set_spec(struct cli_session *s, enum dc_kube_kind kind,
  * Whether the StorageClass (the default one if NULL) has a front class, the companion that
  * Decant creates for a provisioner without CSI. If so, `ret` receives its name.
  */
-bool cli_find_front(struct cli_session *s, const char *class, char ret[DC_CLASS_NAME_SIZE]);
+bool cli_find_front_class(struct cli_session *s, const char *class,
+                          char ret[DC_CLASS_NAME_SIZE]);
 
 /*
  * Print `message` as a line, or as a JSON object together with `name`, which may be NULL.

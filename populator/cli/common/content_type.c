@@ -48,15 +48,15 @@ static void on_probed(void *arg, const struct dc_source_info *info, const struct
 int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
                      unsigned timeout_ms, struct dc_source_info *ret, struct dc_err *err)
 {
-    const struct dc_confine_options sandbox = {.mode = DC_CONFINEMENT_AUTO};
+    const struct dc_sandbox_options sandbox = {.mode = DC_SANDBOXING_AUTO};
     struct probe p = {.info = ret};
     const struct dc_probe_events events = {.done = on_probed, .arg = &p};
     const uint64_t until_ns =
         timeout_ms > 0 ? dc_clock_ns() + timeout_ms * DC_NS_PER_MS : UINT64_MAX;
-    struct dc_confined *child;
+    struct dc_sandboxed *child;
 
     *ret = (struct dc_source_info){0};
-    if (dc_confined_probe_start(s->loop, &sandbox, spec, &events, NULL, &child, err) != 0)
+    if (dc_sandboxed_probe_start(s->loop, &sandbox, spec, &events, NULL, &child, err) != 0)
         return -1;
     while (!p.done && !s->interrupted && err->kind == DC_OK) {
         if (dc_clock_ns() >= until_ns)
@@ -65,7 +65,7 @@ int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
             (void)dc_loop_step(s->loop, 1000, err);
     }
     if (!p.done) {
-        dc_confined_cancel(child);
+        dc_sandboxed_cancel(child);
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "interrupted");
     }
     *err = p.err;

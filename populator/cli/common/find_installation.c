@@ -40,12 +40,12 @@ static void add_pods(struct cli_installs *i, const json_t *pods, const char *pro
     }
 }
 
-static int by_name(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-void cli_installs_of(const struct cli_traces *t, struct cli_installs *ret)
+void cli_installs_from_objects(const struct cli_install_objects *t, struct cli_installs *ret)
 {
     const json_t *object;
     size_t k;
@@ -59,8 +59,8 @@ void cli_installs_of(const struct cli_traces *t, struct cli_installs *ret)
             add_install(ret, object);
     if (ret->n == 0)
         add_pods(ret, t->pods, AGENT);
-    ret->unsure = ret->n == 0 && (!t->deployments || !t->pods);
-    qsort(ret->ns, ret->n, sizeof *ret->ns, by_name);
+    ret->search_incomplete = ret->n == 0 && (!t->deployments || !t->pods);
+    qsort(ret->ns, ret->n, sizeof *ret->ns, compare_names);
 }
 
 void cli_installs_done(struct cli_installs *i)
@@ -79,8 +79,8 @@ char *cli_installs_text(const struct cli_installs *i)
     return dc_buf_steal(&text);
 }
 
-int cli_locate(struct cli_session *s, const char *ns, struct cli_installs *ret,
-               struct dc_err *err)
+int cli_find_installs(struct cli_session *s, const char *ns, struct cli_installs *ret,
+                      struct dc_err *err)
 {
     const struct dc_kube_request lists[] = {
         {.ref = {.kind = DC_KUBE_DEPLOYMENT, .ns = ns}, .label_selector = NAME "=" CONTROLLER},
@@ -101,17 +101,17 @@ int cli_locate(struct cli_session *s, const char *ns, struct cli_installs *ret,
         }
     }
     if (rc == 0)
-        cli_installs_of(&(struct cli_traces){.deployments = found[0],
-                                             .pods = found[1],
-                                             .leases = found[2],
-                                             .now_ms = dc_clock_wall_ms()},
-                        ret);
+        cli_installs_from_objects(&(struct cli_install_objects){.deployments = found[0],
+                                                                .pods = found[1],
+                                                                .leases = found[2],
+                                                                .now_ms = dc_clock_wall_ms()},
+                                  ret);
     for (size_t i = 0; i < DC_LEN(found); i++)
         json_decref(found[i]);
     return rc;
 }
 
-void cli_gateway_ns(struct cli_session *s, const char *url, char *ret, size_t size)
+void cli_find_gateway_namespace(struct cli_session *s, const char *url, char *ret, size_t size)
 {
     static const char service[] = "https://decant-gateway.";
     DC_AUTO(cli_installs_done) struct cli_installs found = {0};
@@ -124,7 +124,7 @@ void cli_gateway_ns(struct cli_session *s, const char *url, char *ret, size_t si
 
         if (len > 0 && len < size)
             (void)snprintf(ret, size, "%.*s", (int)len, ns);
-    } else if (cli_locate(s, NULL, &found, &ignored) == 0 && found.n == 1) {
+    } else if (cli_find_installs(s, NULL, &found, &ignored) == 0 && found.n == 1) {
         (void)snprintf(ret, size, "%s", found.ns[0]);
     }
 }

@@ -19,14 +19,14 @@ struct cli_installs {
     char *ns[CLI_INSTALLS_MAX]; /* Namespaces in which Decant is installed, sorted. */
     size_t n;
     /* No installation was found, but the user lacks permission for a complete search. */
-    bool unsure;
+    bool search_incomplete;
 };
 
 /*
  * The objects that show where Decant is installed. Each is an array, or NULL if it could not be
  * listed.
  */
-struct cli_traces {
+struct cli_install_objects {
     const json_t *deployments, *pods, *leases;
     int64_t now_ms;
 };
@@ -35,8 +35,8 @@ struct cli_traces {
  * Find installations of Decant in `ns`, or in all namespaces if that is NULL. Free *ret with
  * cli_installs_done(). Fails only if the API server does not respond or the user interrupts.
  */
-int cli_locate(struct cli_session *s, const char *ns, struct cli_installs *ret,
-               struct dc_err *err);
+int cli_find_installs(struct cli_session *s, const char *ns, struct cli_installs *ret,
+                      struct dc_err *err);
 void cli_installs_done(struct cli_installs *i);
 
 /*
@@ -44,7 +44,7 @@ void cli_installs_done(struct cli_installs *i);
  * Lease. If there are none, use those with agent pods. Workloads are matched by label, because
  * installers may rename them.
  */
-void cli_installs_of(const struct cli_traces *t, struct cli_installs *ret);
+void cli_installs_from_objects(const struct cli_install_objects *t, struct cli_installs *ret);
 /*
  * Return the namespace of temporary PVCs from the controller's options, or the default if
  * `deployment` is NULL or does not set it.
@@ -59,13 +59,13 @@ char *cli_installs_text(const struct cli_installs *i);
  * Find the namespace of the decant-gateway Service, for a port-forward. Uses the one in `url`,
  * or else that of the installation, or else decant-system.
  */
-void cli_gateway_ns(struct cli_session *s, const char *url, char *ret, size_t size);
+void cli_find_gateway_namespace(struct cli_session *s, const char *url, char *ret, size_t size);
 
 /* --- kubectl port-forward: port_forward.c --- */
 
 struct cli_forward;
 
-#define CLI_FORWARD_TO 32 /* Buffer size for an address such as "127.0.0.1:65535". */
+#define CLI_FORWARD_ADDRESS_SIZE 32 /* Buffer size for an address such as "127.0.0.1:65535". */
 
 /*
  * Start `kubectl port-forward` to the decant-gateway Service in `ns`, and wait until it reports
@@ -78,7 +78,7 @@ int cli_forward_open(struct cli_session *s, const struct cli_settings *settings,
  * Return the local address as "127.0.0.1:PORT", or NULL if kubectl has exited, as it does when
  * the gateway pod is deleted.
  */
-const char *cli_forward_to(struct cli_forward *f);
+const char *cli_forward_get_address(struct cli_forward *f);
 /* Stop kubectl and free `f`, which may be NULL. */
 void cli_forward_close(struct cli_forward *f);
 
@@ -86,4 +86,4 @@ void cli_forward_close(struct cli_forward *f);
  * Parse the local port from a line such as "Forwarding from 127.0.0.1:40123 -> 8443". Returns 0
  * for any other line.
  */
-uint16_t cli_forward_port(const char *line);
+uint16_t cli_forward_parse_port(const char *line);

@@ -19,7 +19,7 @@ static int post_manifest(struct cli_session *s, struct cli_manifest m, bool dry_
         return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
     if (s->interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    return cli_ask_one(s, &create, ret ? ret : &unused, err) == DC_KUBE_DONE ? 0 : -1;
+    return cli_send_request(s, &create, ret ? ret : &unused, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
 int cli_validate_manifest(struct cli_session *s, struct cli_manifest m, struct dc_err *err)
@@ -72,5 +72,5 @@ int cli_patch_object(struct cli_session *s, enum dc_kube_kind kind, const char *
 
     if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "patch");
-    return cli_ask_one(s, &request, &after, err) == DC_KUBE_DONE ? 0 : -1;
+    return cli_send_request(s, &request, &after, err) == DC_KUBE_DONE ? 0 : -1;
 }

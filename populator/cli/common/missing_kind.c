@@ -26,7 +26,7 @@ static bool is_group_missing(struct cli_session *s, const char *group)
            !dc_json_find(json_object_get(list, "groups"), "name", group);
 }
 
-void cli_explain_missing_kind(struct cli_session *s, struct cli_question *q)
+void cli_explain_missing_kind(struct cli_session *s, struct cli_api_call *q)
 {
     const struct dc_kube_resource *r = dc_kube_resource(q->request.ref.kind);
     const bool is_protection = strcmp(r->group, DC_PROTECTION_GROUP) == 0;

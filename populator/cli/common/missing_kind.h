@@ -11,4 +11,4 @@
  * explains this. The result becomes DC_KUBE_NOT_FOUND for a list, and DC_KUBE_INVALID
  * otherwise, so that callers do not mistake the missing kind for a missing object.
  */
-void cli_explain_missing_kind(struct cli_session *s, struct cli_question *q);
+void cli_explain_missing_kind(struct cli_session *s, struct cli_api_call *q);

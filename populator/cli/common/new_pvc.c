@@ -20,14 +20,14 @@ int cli_plan_pvc(struct cli_session *s, const char *class, struct cli_new_pvc *p
     class = o->storage_class ? o->storage_class : class;
     if (o->dry_run != CLI_DRY_RUN_CLIENT && cli_require_class(s, class, err) != 0)
         return -1;
-    const bool has_front = cli_find_front(s, class, pvc->storage_class);
+    const bool has_front = cli_find_front_class(s, class, pvc->storage_class);
     if (!has_front)
         (void)snprintf(pvc->storage_class, sizeof pvc->storage_class, "%s", class ? class : "");
     if (!has_front && class)
         (void)cli_get(s, DC_KUBE_STORAGECLASS, class, &object, &(struct dc_err){0});
     if (o->volume_mode != CLI_MODE_AUTO)
         pvc->block = o->volume_mode == CLI_MODE_BLOCK;
-    else if (has_front || dc_class_behind(object))
+    else if (has_front || dc_get_real_class_name(object))
         pvc->block = false;
     pvc->bytes = o->size;
     return 0;
@@ -66,7 +66,7 @@ json_t *cli_make_pvc(const struct cli_settings *s, const char *ns,
 
     if (!s->waits_for_consumer &&
         !dc_json_put(json_object_get(claim, "metadata"), "annotations",
-                     json_pack("{ss}", DC_NOTE_IMMEDIATE, "true")))
+                     json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true")))
         return NULL;
     return dc_steal(claim);
 }
@@ -77,7 +77,7 @@ struct orphan {
     json_t **object;
 };
 
-static bool is_owned_by_namesake(const json_t *source)
+static bool is_owned_by_pvc_of_same_name(const json_t *source)
 {
     const json_t *owner =
         dc_json_find(dc_json_at(source, "metadata.ownerReferences"), "name", dc_name(source));
@@ -94,15 +94,15 @@ static enum cli_progress check_orphan(void *arg, struct dc_buf *state, struct dc
         return CLI_FAILED;
     (void)dc_buf_addf(state, "waiting for Kubernetes to delete the previous PVC's %s",
                       dc_kube_resource(o->kind)->kind);
-    return is_owned_by_namesake(*o->object) ? CLI_WAITS : CLI_DONE;
+    return is_owned_by_pvc_of_same_name(*o->object) ? CLI_WAITS : CLI_DONE;
 }
 
-int cli_await_orphan(struct cli_session *s, enum dc_kube_kind kind, json_t **source,
-                     struct dc_err *err)
+int cli_await_orphan_deletion(struct cli_session *s, enum dc_kube_kind kind, json_t **source,
+                              struct dc_err *err)
 {
-    const uint64_t until_ns = dc_clock_ns() + s->settings->patience_s * DC_NS_PER_S;
+    const uint64_t until_ns = dc_clock_ns() + s->settings->stall_timeout_s * DC_NS_PER_S;
 
-    if (!is_owned_by_namesake(*source))
+    if (!is_owned_by_pvc_of_same_name(*source))
         return 0;
     return cli_wait(s, check_orphan, &(struct orphan){s, kind, source}, until_ns, err) ==
                    CLI_DONE

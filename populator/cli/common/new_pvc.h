@@ -30,5 +30,5 @@ json_t *cli_make_pvc(const struct cli_settings *s, const char *ns,
  * If *source belongs to a deleted PVC of the same name, wait for the garbage collector to
  * remove it, and set *source to NULL. Otherwise it would disappear from under the new PVC.
  */
-int cli_await_orphan(struct cli_session *s, enum dc_kube_kind kind, json_t **source,
-                     struct dc_err *err);
+int cli_await_orphan_deletion(struct cli_session *s, enum dc_kube_kind kind, json_t **source,
+                              struct dc_err *err);

@@ -17,7 +17,7 @@ int cli_require_object(struct cli_session *s, enum dc_kube_kind kind, const char
                                         .metadata_only = true};
     dc_autojson json_t *object = NULL;
 
-    if (!name || cli_ask_one(s, &get, &object, &(struct dc_err){0}) != DC_KUBE_NOT_FOUND)
+    if (!name || cli_send_request(s, &get, &object, &(struct dc_err){0}) != DC_KUBE_NOT_FOUND)
         return 0;
     return dc_fail(err, DC_NOT_FOUND, 0, "%s %s does not exist in namespace %s",
                    dc_kube_resource(kind)->kind, name, s->ns);
@@ -35,11 +35,11 @@ int cli_require_class(struct cli_session *s, const char *name, struct dc_err *er
         return 0;
     if (name
             ? dc_json_find(classes, "metadata.name", name) != NULL
-            : dc_default_class(classes, DC_NOTE_DEFAULT_CLASS) ||
+            : dc_default_class(classes, DC_ANNOTATION_DEFAULT_CLASS) ||
                   dc_default_class(classes, "storageclass.beta.kubernetes.io/is-default-class"))
         return 0;
     json_array_foreach (classes, i, class)
-        if (!dc_class_behind(class))
+        if (!dc_get_real_class_name(class))
             (void)dc_buf_addf(&names, "%s%s", names.len > 0 ? ", " : "", dc_name(class));
     return dc_fail(err, DC_NOT_FOUND, 0, "the cluster has no %s%s. %s%s",
                    name ? "StorageClass " : "default StorageClass", name ? name : "",
@@ -62,7 +62,8 @@ static bool is_denied(struct cli_session *s, const char *system_ns, const char *
     const struct dc_kube_request create = {
         .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = review};
 
-    return review && cli_ask_one(s, &create, &answer, &(struct dc_err){0}) == DC_KUBE_DONE &&
+    return review &&
+           cli_send_request(s, &create, &answer, &(struct dc_err){0}) == DC_KUBE_DONE &&
            !dc_json_bool(answer, "status.allowed");
 }
 
@@ -72,7 +73,7 @@ int cli_require_role(struct cli_session *s, const char *role, const char *verb,
     DC_AUTO(cli_installs_done) struct cli_installs found = {0};
     const struct dc_kube_resource *r = dc_kube_resource(kind);
 
-    if (cli_locate(s, NULL, &found, &(struct dc_err){0}) != 0 || found.n != 1)
+    if (cli_find_installs(s, NULL, &found, &(struct dc_err){0}) != 0 || found.n != 1)
         return 0;
     /*
      * If this ServiceAccount cannot even watch PVCs, the controller must be using another one.
@@ -88,5 +89,5 @@ int cli_require_role(struct cli_session *s, const char *role, const char *verb,
     return dc_fail(err, DC_PRECONDITION, 0,
                    "Decant needs the role %s in namespace %s. To grant it, run: kubectl create "
                    "rolebinding %s %s --clusterrole=%s --serviceaccount=%s:" DC_CONTROLLER,
-                   role, s->ns, role, s->scope, role, found.ns[0]);
+                   role, s->ns, role, s->kubectl_options, role, found.ns[0]);
 }

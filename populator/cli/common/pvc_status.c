@@ -23,12 +23,12 @@
 /* Estimates above 100 hours are meaningless, and are not shown. */
 #define ETA_MAX_S 360000
 
-static const json_t *get_populated(const json_t *population)
+static const json_t *get_populated_condition(const json_t *population)
 {
     return dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
 }
 
-uint64_t cli_rate_of(const char *s)
+uint64_t cli_parse_rate(const char *s)
 {
     static const struct {
         const char *unit;
@@ -47,7 +47,7 @@ uint64_t cli_rate_of(const char *s)
     return 0;
 }
 
-static double percent_of(const char *s)
+static double parse_percent(const char *s)
 {
     char *end = NULL;
     double n = strtod(s, &end);
@@ -75,7 +75,7 @@ static int64_t age_s(const json_t *object, const char *path, int64_t now_ms)
  * Describe a PVC without a Population status: either the controller has not seen it yet, or the
  * Population was deleted after it finished.
  */
-static bool read_bare(const json_t *claim, struct cli_claim *ret)
+static bool read_without_population(const json_t *claim, struct cli_claim *ret)
 {
     bool bound = dc_json_text_is(claim, "status.phase", "Bound");
 
@@ -100,7 +100,7 @@ static bool read_bare(const json_t *claim, struct cli_claim *ret)
 }
 
 /* Whether the Population belongs to this PVC, and not to an earlier PVC of the same name. */
-static bool is_of_claim(const json_t *claim, const json_t *population)
+static bool population_belongs_to_pvc(const json_t *claim, const json_t *population)
 {
     const json_t *owner = json_array_get(dc_json_at(population, "metadata.ownerReferences"), 0);
 
@@ -111,10 +111,10 @@ static bool is_of_claim(const json_t *claim, const json_t *population)
 bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
                     struct cli_claim *ret)
 {
-    if (!is_of_claim(claim, population))
+    if (!population_belongs_to_pvc(claim, population))
         population = NULL;
     const json_t *object = population ? population : claim,
-                 *condition = get_populated(population);
+                 *condition = get_populated_condition(population);
     const json_t *status = json_object_get(population, "status");
 
     *ret = (struct cli_claim){
@@ -124,15 +124,15 @@ bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_m
         .failing_s = age_s(status, "failingSince", now_ms),
     };
     if (!status)
-        return claim && read_bare(claim, ret);
+        return claim && read_without_population(claim, ret);
     const struct dc_activity activity = dc_activity_of(population);
 
     ret->state = dc_state_at(&activity, now_ms, DC_STUCK_MS);
     ret->phase = dc_json_text_or_empty(status, "phase");
-    ret->percent = percent_of(dc_json_text_or_empty(status, "progress"));
+    ret->percent = parse_percent(dc_json_text_or_empty(status, "progress"));
     ret->done = get_bytes(status, "bytesDone");
     ret->total = get_bytes(status, "bytesTotal");
-    ret->rate = cli_rate_of(dc_json_text_or_empty(status, "rate"));
+    ret->rate = cli_parse_rate(dc_json_text_or_empty(status, "rate"));
     ret->node = dc_json_text_or_empty(status, "node");
     ret->reason = dc_json_text_or_empty(condition, "reason");
     ret->message = dc_json_text_or_empty(condition, "message");
@@ -145,12 +145,12 @@ static bool phase_is(const struct cli_claim *c, const char *phase)
     return strcmp(c->phase, phase) == 0;
 }
 
-bool cli_claim_done(const struct cli_claim *c)
+bool cli_claim_is_done(const struct cli_claim *c)
 {
     return phase_is(c, "Succeeded") || phase_is(c, "Bound");
 }
 
-bool cli_claim_failed(const struct cli_claim *c)
+bool cli_claim_has_failed(const struct cli_claim *c)
 {
     return phase_is(c, "Failed");
 }
@@ -159,19 +159,19 @@ bool cli_claim_failed(const struct cli_claim *c)
  * In the phase Filling, any other reason means a delay, such as an unreachable agent or a
  * retry.
  */
-bool cli_claim_moves(const struct cli_claim *c)
+bool cli_claim_is_copying(const struct cli_claim *c)
 {
     return phase_is(c, "Filling") && (!c->reason[0] || strcmp(c->reason, "Filling") == 0);
 }
 
-bool cli_claim_waits(const struct cli_claim *c)
+bool cli_claim_is_waiting(const struct cli_claim *c)
 {
-    return !cli_claim_done(c) && !cli_claim_moves(c) && !phase_is(c, "Rebinding");
+    return !cli_claim_is_done(c) && !cli_claim_is_copying(c) && !phase_is(c, "Rebinding");
 }
 
 bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s)
 {
-    if (!cli_claim_moves(c) || c->rate == 0 || c->total == 0 || c->done > c->total)
+    if (!cli_claim_is_copying(c) || c->rate == 0 || c->total == 0 || c->done > c->total)
         return false;
     uint64_t s = (c->total - c->done + c->rate - 1) / c->rate;
     if (s > ETA_MAX_S)
@@ -180,12 +180,12 @@ bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s)
     return true;
 }
 
-int cli_claim_order(const void *a, const void *b)
+int cli_compare_claims(const void *a, const void *b)
 {
     const struct cli_claim *x = a, *y = b;
 
-    if (cli_claim_done(x) != cli_claim_done(y))
-        return cli_claim_done(x) ? 1 : -1;
+    if (cli_claim_is_done(x) != cli_claim_is_done(y))
+        return cli_claim_is_done(x) ? 1 : -1;
     int by_ns = strcmp(x->ns, y->ns);
     return by_ns ? by_ns : strcmp(x->name, y->name);
 }
@@ -204,7 +204,7 @@ json_t *cli_claim_json(const struct cli_claim *c)
         "{ss ss ss so sI so so so ss ss ss ss ss}", "namespace", c->ns, "name", c->name,
         "phase", c->phase, "percent", c->percent >= 0 ? json_real(c->percent) : json_null(),
         "done", (json_int_t)c->done, "total", number_or_null(c->total > 0, c->total), "rate",
-        number_or_null(c->rate > 0 && cli_claim_moves(c), c->rate), "eta_seconds",
+        number_or_null(c->rate > 0 && cli_claim_is_copying(c), c->rate), "eta_seconds",
         number_or_null(has_eta, eta_s), "node", c->node, "reason", c->reason, "message",
         c->message, "last_error", c->last_error, "state", dc_state_name(c->state));
 }
@@ -212,7 +212,7 @@ json_t *cli_claim_json(const struct cli_claim *c)
 /* --- Lists of PVCs --- */
 
 /* Return a new JSON object that maps "namespace/name" to each of the objects. */
-static json_t *by_name(const json_t *objects)
+static json_t *index_by_name(const json_t *objects)
 {
     dc_autojson json_t *map = json_object();
     json_t *object;
@@ -238,7 +238,8 @@ static void add_claim(struct cli_claim_list *s, const json_t *claim, const json_
 int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
                         struct cli_claim_list *ret, struct dc_err *err)
 {
-    dc_autojson json_t *of_claims = by_name(claims), *of_populations = by_name(populations);
+    dc_autojson json_t *of_claims = index_by_name(claims),
+                       *of_populations = index_by_name(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list s = {0};
     const char *key;
     json_t *object;
@@ -252,7 +253,7 @@ int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t
     json_object_foreach (of_populations, key, object)
         if (!json_object_get(of_claims, key))
             add_claim(&s, NULL, object, now_ms);
-    qsort(s.claims, s.n, sizeof *s.claims, cli_claim_order);
+    qsort(s.claims, s.n, sizeof *s.claims, cli_compare_claims);
     *ret = s;
     s = (struct cli_claim_list){0};
     return 0;
@@ -261,20 +262,21 @@ int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t
 void cli_claim_list_done(struct cli_claim_list *s)
 {
     json_decref(dc_steal(s->protection));
-    json_decref(dc_steal(s->kept));
+    json_decref(dc_steal(s->kept_volumes));
     free(s->claims);
     s->claims = NULL;
 }
 
 /* --- Checking that a Bound PVC was populated --- */
 
-bool cli_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population)
+bool cli_claim_is_unpopulated(const json_t *claim, const json_t *volume,
+                              const json_t *population)
 {
     struct cli_claim shown;
 
     if (volume)
-        return dc_claim_data_of(claim, volume) == DC_DATA_MISSING;
-    return cli_claim_read(claim, population, 0, &shown) && cli_claim_failed(&shown);
+        return dc_judge_claim_data(claim, volume) == DC_DATA_MISSING;
+    return cli_claim_read(claim, population, 0, &shown) && cli_claim_has_failed(&shown);
 }
 
 /* Return a new reference to the object, or NULL on any error. */
@@ -284,11 +286,11 @@ static json_t *get_object(struct cli_session *s, struct dc_kube_ref ref)
     struct dc_err ignored = {0};
     json_t *object = NULL;
 
-    (void)cli_ask_one(s, &request, &object, &ignored);
+    (void)cli_send_request(s, &request, &object, &ignored);
     return object;
 }
 
-int cli_check_filled(struct cli_session *s, const json_t *claim, struct dc_err *err)
+int cli_check_populated(struct cli_session *s, const json_t *claim, struct dc_err *err)
 {
     const char *ns = dc_json_text_or_empty(claim, "metadata.namespace");
     const char *name = dc_json_text_or_empty(claim, "metadata.name");
@@ -299,10 +301,10 @@ int cli_check_filled(struct cli_session *s, const json_t *claim, struct dc_err *
     dc_autojson json_t *population =
         volume ? NULL : get_object(s, (struct dc_kube_ref){DC_KUBE_POPULATION, ns, name, NULL});
 
-    if (!cli_claim_is_unfilled(claim, volume, population))
+    if (!cli_claim_is_unpopulated(claim, volume, population))
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
                    "PVC %s/%s is Bound to a volume that was not populated for it. For details, "
                    "run: kubectl describe pvc %s %s",
-                   ns, name, name, s->scope);
+                   ns, name, name, s->kubectl_options);
 }

@@ -48,20 +48,20 @@ struct cli_claim {
 bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
                     struct cli_claim *ret);
 
-bool cli_claim_done(const struct cli_claim *c);
-bool cli_claim_failed(const struct cli_claim *c);
+bool cli_claim_is_done(const struct cli_claim *c);
+bool cli_claim_has_failed(const struct cli_claim *c);
 /* Whether data is being written to the PVC. */
-bool cli_claim_moves(const struct cli_claim *c);
+bool cli_claim_is_copying(const struct cli_claim *c);
 /* Whether the PVC is unfinished and idle, waiting for a user's action or for time to pass. */
-bool cli_claim_waits(const struct cli_claim *c);
+bool cli_claim_is_waiting(const struct cli_claim *c);
 /* Estimate the seconds remaining at the current rate. Returns false if there is no estimate. */
 bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s);
 
 /* qsort() comparator: unfinished PVCs first, then by namespace and name. */
-int cli_claim_order(const void *a, const void *b);
+int cli_compare_claims(const void *a, const void *b);
 
 /* Parse a rate such as "96.0 MiB/s" into bytes per second. Returns 0 if it is invalid. */
-uint64_t cli_rate_of(const char *s);
+uint64_t cli_parse_rate(const char *s);
 
 /* Return the status as a new JSON object, or NULL if out of memory. */
 json_t *cli_claim_json(const struct cli_claim *c);
@@ -77,8 +77,8 @@ struct cli_scope {
 struct cli_claim_list {
     struct cli_claim *claims; /* The entries borrow their strings from the API objects. */
     size_t n;
-    json_t *protection; /* Result of cli_list_protection(), or NULL. */
-    json_t *kept;       /* Result of cli_list_kept_volumes(), or NULL. */
+    json_t *protection;   /* Result of cli_list_protection(), or NULL. */
+    json_t *kept_volumes; /* Result of cli_list_kept_volumes(), or NULL. */
 };
 
 /*
@@ -128,10 +128,11 @@ void cli_format_kept_volumes(const struct cli_text *how, const json_t *items,
 /*
  * Format a table of PVCs with progress bars, the reason below each waiting PVC, and a summary.
  */
-void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, size_t n,
-                    struct dc_buf *out);
+void cli_format_status_table(const struct cli_text *how, const struct cli_claim *claims,
+                             size_t n, struct dc_buf *out);
 /* Format the status of one PVC as a single line. */
-void cli_text_line(const struct cli_text *how, const struct cli_claim *c, struct dc_buf *out);
+void cli_format_status_line(const struct cli_text *how, const struct cli_claim *c,
+                            struct dc_buf *out);
 
 /* --- Detecting PVCs that were bound without being populated --- */
 
@@ -140,10 +141,11 @@ void cli_text_line(const struct cli_text *how, const struct cli_claim *c, struct
  * an existing PV. Most users may not read the PV, so the Population is used if `volume` is
  * NULL. Both may be NULL.
  */
-bool cli_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population);
+bool cli_claim_is_unpopulated(const json_t *claim, const json_t *volume,
+                              const json_t *population);
 
 /*
  * Read the PV or Population of a Bound PVC, and fail with DC_PRECONDITION if it shows that the
  * PVC was not populated.
  */
-int cli_check_filled(struct cli_session *s, const json_t *claim, struct dc_err *err);
+int cli_check_populated(struct cli_session *s, const json_t *claim, struct dc_err *err);

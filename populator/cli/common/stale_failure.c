@@ -10,18 +10,18 @@
 static bool have_secrets_changed(struct cli_session *s, const json_t *source,
                                  const char *before)
 {
-    struct dc_need needs[DC_MAX_NEEDS];
-    const size_t n = dc_source_needs(json_object_get(source, "spec"), needs);
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
+    const size_t n = dc_list_source_credential_refs(json_object_get(source, "spec"), needs);
     char versions[DC_VERSIONS_SIZE] = "";
 
     for (size_t i = 0; i < n; i++) {
         const struct dc_kube_request get = {
-            .ref = {dc_need_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
-                    s->ns, needs[i].name, NULL},
+            .ref = {dc_ref_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET, s->ns,
+                    needs[i].name, NULL},
             .metadata_only = true};
         dc_autojson json_t *object = NULL;
 
-        if (cli_ask_one(s, &get, &object, &(struct dc_err){0}) != DC_KUBE_DONE)
+        if (cli_send_request(s, &get, &object, &(struct dc_err){0}) != DC_KUBE_DONE)
             return false;
         dc_add_secret_version(versions, object);
     }
@@ -31,7 +31,7 @@ static bool have_secrets_changed(struct cli_session *s, const json_t *source,
 bool cli_failure_is_stale(struct cli_session *s, const json_t *claim, const json_t *population)
 {
     const json_t *inputs = dc_json_at(population, "status.failedWith");
-    const char *retry = dc_json_annotation(claim, DC_NOTE_RETRY);
+    const char *retry = dc_json_annotation(claim, DC_ANNOTATION_RETRY);
     const char *secrets = dc_json_str(inputs, "secretVersions");
     dc_autojson json_t *source = NULL;
     const enum dc_kube_kind kind = dc_takes_upload(claim) ? DC_KUBE_UPLOAD

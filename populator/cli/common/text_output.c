@@ -13,11 +13,11 @@
 #include "base/text/text.h"
 #include "kube/yaml_write.h"
 
-void cli_text_clean(struct dc_buf *out, const char *s)
+void cli_text_add_sanitized(struct dc_buf *out, const char *s)
 {
     while (*s) {
         bool seen;
-        size_t len = dc_visible_char(s, &seen);
+        size_t len = dc_scan_printable_char(s, &seen);
 
         if (seen)
             (void)dc_buf_add(out, s, len);
@@ -40,7 +40,7 @@ void cli_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned 
             (void)dc_buf_addf(out, "\n%*s", (int)indent, "");
             col = indent;
         }
-        cli_text_clean(out, word ? word : "");
+        cli_text_add_sanitized(out, word ? word : "");
         col += (unsigned)len;
         s += len;
         if (*s == ' ') {
@@ -56,7 +56,7 @@ void cli_text_cell(struct dc_buf *out, const char *s, size_t width)
 {
     size_t len = strlen(s);
 
-    cli_text_clean(out, s);
+    cli_text_add_sanitized(out, s);
     if (len < width)
         (void)dc_buf_addf(out, "%*s", (int)(width - len), "");
     (void)dc_buf_adds(out, "  ");
@@ -103,13 +103,13 @@ static const char *text_at(const json_t *row, size_t i)
 static void write_cell(struct dc_buf *out, const char *text, size_t width, bool last)
 {
     if (last)
-        cli_text_clean(out, text);
+        cli_text_add_sanitized(out, text);
     else
         cli_text_cell(out, text, width);
 }
 
-void cli_text_rows(const struct cli_text *how, const char *const *head, size_t columns,
-                   const json_t *rows, struct dc_buf *out)
+void cli_format_table(const struct cli_text *how, const char *const *head, size_t columns,
+                      const json_t *rows, struct dc_buf *out)
 {
     const size_t first = how->namespaces ? 0 : 1;
     size_t widths[CLI_ROWS_COLUMNS], i;
@@ -135,7 +135,7 @@ void cli_text_rows(const struct cli_text *how, const char *const *head, size_t c
 
 /* --- Standard output --- */
 
-void cli_terminal(unsigned *ret_columns, unsigned *ret_lines)
+void cli_get_terminal_size(unsigned *ret_columns, unsigned *ret_lines)
 {
     struct winsize w;
     bool is = isatty(STDOUT_FILENO) && ioctl(STDOUT_FILENO, TIOCGWINSZ, &w) == 0;
@@ -191,7 +191,7 @@ bool cli_uses_yaml(void)
 
 char *cli_format_json(const json_t *value)
 {
-    dc_autobuf struct dc_buf yaml = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf yaml = DC_BUF(CLI_OUTPUT_MAX);
 
     if (!value)
         return NULL;

@@ -9,7 +9,7 @@
 #include "base/text/json.h"
 
 /* Maximum number of bytes that a command prints at once. */
-#define CLI_PAGE_MAX (64u << 20)
+#define CLI_OUTPUT_MAX (64u << 20)
 
 struct cli_text {
     bool namespaces;  /* Show a NAMESPACE column. */
@@ -19,11 +19,11 @@ struct cli_text {
 };
 
 /* Append `s`, replacing unprintable characters with question marks. */
-void cli_text_clean(struct dc_buf *out, const char *s);
-/* Like cli_text_clean(), but pad to `width` and add two spaces. */
+void cli_text_add_sanitized(struct dc_buf *out, const char *s);
+/* Like cli_text_add_sanitized(), but pad to `width` and add two spaces. */
 void cli_text_cell(struct dc_buf *out, const char *s, size_t width);
 /*
- * Like cli_text_clean(), but indent, wrap at `columns` unless that is 0, and end with a
+ * Like cli_text_add_sanitized(), but indent, wrap at `columns` unless that is 0, and end with a
  * newline.
  */
 void cli_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns);
@@ -40,11 +40,11 @@ const char *cli_age_text(int64_t seconds, char ret[CLI_AGE_TEXT]);
  * namespace, shown only with how->namespaces. Each row is an array with one string per column,
  * and optionally another to print below the row.
  */
-void cli_text_rows(const struct cli_text *how, const char *const *head, size_t columns,
-                   const json_t *rows, struct dc_buf *out);
+void cli_format_table(const struct cli_text *how, const char *const *head, size_t columns,
+                      const json_t *rows, struct dc_buf *out);
 
 /* Get the size of the terminal. Both values are 0 if standard output is not a terminal. */
-void cli_terminal(unsigned *ret_columns, unsigned *ret_lines);
+void cli_get_terminal_size(unsigned *ret_columns, unsigned *ret_lines);
 /* Whether standard output is a terminal with colors, and NO_COLOR is not set. */
 bool cli_wants_color(void);
 /* The number of rows that text occupies on a terminal of this width, which wraps long lines. */

@@ -42,15 +42,15 @@ void cli_notify(const struct cli_session *s, const char *fmt, ...)
     (void)vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
     (void)erase_progress();
-    copy_line(stderr, "%s: %s", s->settings->command, text);
+    copy_print_line(stderr, "%s: %s", s->settings->command, text);
 }
 
-void cli_set_unfinished(struct cli_session *s, const char *fmt, ...)
+void cli_set_interrupt_message(struct cli_session *s, const char *fmt, ...)
 {
     va_list args;
 
     va_start(args, fmt);
-    (void)vsnprintf(s->unfinished, sizeof s->unfinished, fmt, args);
+    (void)vsnprintf(s->interrupt_message, sizeof s->interrupt_message, fmt, args);
     va_end(args);
 }
 
@@ -66,7 +66,7 @@ static void print_state(struct cli_session *s, const char *state)
     (void)snprintf(s->state, sizeof s->state, "%s", state);
     if (state[0] == '\r' && erase_progress())
         fprintf(stderr, "%s: %s", s->settings->command,
-                dc_visible_copy(state + 1, (char[60]){0}, 60));
+                dc_escape_unprintable(state + 1, (char[60]){0}, 60));
     else
         cli_notify(s, "%s", state + (state[0] == '\r'));
 }
@@ -77,7 +77,7 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
     uint64_t answered_ns = dc_clock_ns();
 
     for (unsigned ms = FIRST_POLL_MS;; ms = DC_MIN(ms + ms / 4, LONGEST_POLL_MS)) {
-        dc_autobuf struct dc_buf state = DC_BUF(CLI_PAGE_MAX);
+        dc_autobuf struct dc_buf state = DC_BUF(CLI_OUTPUT_MAX);
         const enum cli_progress progress = check(arg, &state, err);
         const uint64_t now_ns = dc_clock_ns();
 
@@ -94,7 +94,7 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
         print_state(s, state.data);
         if (until_ns > 0 && now_ns >= until_ns)
             (void)dc_fail(err, DC_TIMEOUT, 0, "no progress for %" PRIu64 " s (--patience): %s",
-                          s->settings->patience_s, s->state);
+                          s->settings->stall_timeout_s, s->state);
         if (err->kind != DC_OK || cli_pause(s, ms, err) != 0)
             return CLI_FAILED;
     }
@@ -102,7 +102,7 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
 
 enum copy_exit cli_finish(struct cli_session *s, enum copy_exit code, const struct dc_err *err)
 {
-    code = code == COPY_EXIT_OK ? cli_exit_of(err) : code;
+    code = code == COPY_EXIT_OK ? cli_exit_code_for_error(err) : code;
     if (s->timed_out && code != COPY_EXIT_OK) {
         cli_notify(s, "timed out after %" PRIu64 " s", s->settings->timeout_s);
         code = COPY_EXIT_CLUSTER;
@@ -110,7 +110,7 @@ enum copy_exit cli_finish(struct cli_session *s, enum copy_exit code, const stru
         cli_notify(s, "%s", err->msg);
     }
     if (code != COPY_EXIT_OK && (s->interrupted || is_outage(err) || err->kind == DC_DENIED))
-        fputs(s->unfinished, stderr);
+        fputs(s->interrupt_message, stderr);
     cli_session_close(s);
     return code;
 }

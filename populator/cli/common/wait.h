@@ -24,7 +24,7 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
                            uint64_t until_ns, struct dc_err *err);
 
 /* Record what continues in the cluster if the command stops waiting, and how to cancel it. */
-void cli_set_unfinished(struct cli_session *s, const char *fmt, ...)
+void cli_set_interrupt_message(struct cli_session *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Print a line to standard error, after the name of the command. */

@@ -42,7 +42,7 @@ struct cli_finding {
 struct cli_findings {
     struct cli_finding item[CLI_FINDINGS_MAX];
     size_t n;
-    size_t lost; /* Findings dropped because the array was full or memory ran out. */
+    size_t dropped; /* Findings dropped because the array was full or memory ran out. */
 };
 
 /* Add a finding with printf-style text. `advice` is copied verbatim, and may be NULL. */
@@ -99,7 +99,7 @@ enum cli_listed {
  * An RBAC permission that a ServiceAccount needs, or must not have. Strings are borrowed from
  * the manifests.
  */
-struct cli_right {
+struct cli_permission {
     const char *account;          /* A ServiceAccount in Decant's namespace. */
     const char *ns;               /* NULL for all namespaces. */
     const char *group, *resource; /* As in an RBAC rule, such as "imports/status". */
@@ -107,27 +107,27 @@ struct cli_right {
     const char *verb;
     bool needed; /* False if the account must not have this permission. */
 };
-#define CLI_RIGHTS_MAX 256
-struct cli_rights {
-    struct cli_right right[CLI_RIGHTS_MAX];
+#define CLI_PERMISSIONS_MAX 256
+struct cli_permissions {
+    struct cli_permission item[CLI_PERMISSIONS_MAX];
     size_t n;
     json_t *manifests;
 };
 /*
  * List the permissions that the roles in deploy/rbac grant in the given namespaces. If the
  * controller's `deployment` is not NULL, omit the roles that its options make unnecessary. *ret
- * needs cli_rights_done() even after a failure (DC_NO_MEMORY).
+ * needs cli_permissions_done() even after a failure (DC_NO_MEMORY).
  */
-int cli_rights_read(const char *ns, const char *volumes_ns, const json_t *deployment,
-                    struct cli_rights *ret, struct dc_err *err);
-void cli_rights_done(struct cli_rights *r);
+int cli_permissions_read(const char *ns, const char *volumes_ns, const json_t *deployment,
+                         struct cli_permissions *ret, struct dc_err *err);
+void cli_permissions_done(struct cli_permissions *r);
 /*
  * The manifests in deploy/rbac as multi-document YAML, embedded at build time by
  * CMakeLists.txt.
  */
 extern const char cli_rbac[];
 /* Return a new SubjectAccessReview for the permission, or NULL if out of memory. */
-json_t *cli_right_review(const struct cli_right *right, const char *ns);
+json_t *cli_make_access_review(const struct cli_permission *right, const char *ns);
 
 /* This version's CRDs as multi-document YAML, embedded at build time. */
 extern const char cli_crds[];
@@ -136,49 +136,50 @@ extern const char cli_crds[];
  * An optional controller, which serves `kind`. Permission to list `role_kind` shows that its
  * RBAC roles are installed.
  */
-struct cli_part {
+struct cli_optional_controller {
     const char *controller;
     enum dc_kube_kind kind, role_kind;
 };
-#define CLI_PARTS 9
-extern const struct cli_part cli_parts[CLI_PARTS];
+#define CLI_OPTIONAL_CONTROLLERS 9
+extern const struct cli_optional_controller cli_optional_controllers[CLI_OPTIONAL_CONTROLLERS];
 
 struct cli_observation {
     const char *ns, *volumes_ns;
     int64_t now_ms;
-    uint64_t patience_s;
-    struct cli_question object[CLI_OBJECTS];
-    struct cli_question list[CLI_LISTS]; /* Each `body` is an array of objects. */
+    uint64_t stuck_after_s;
+    struct cli_api_call object[CLI_OBJECTS];
+    struct cli_api_call list[CLI_LISTS]; /* Each `body` is an array of objects. */
     json_t *crd_manifests;               /* cli_crds, parsed into an array. */
     /* The installed CRD of each kind in `crd_manifests`. */
-    struct cli_question crd[DC_KUBE_KINDS];
+    struct cli_api_call crd[DC_KUBE_KINDS];
     /* For each optional controller, an access review for listing its `role_kind`. */
-    struct cli_question part_right[CLI_PARTS];
+    struct cli_api_call controller_reviews[CLI_OPTIONAL_CONTROLLERS];
     /* The listed objects of each kind in dc_active_kinds. */
-    struct cli_question work[DC_ACTIVE_KINDS];
-    struct cli_question pod_events; /* The controller's events about the pods of agents. */
+    struct cli_api_call active_objects[DC_ACTIVE_KINDS];
+    struct cli_api_call pod_events; /* The controller's events about the pods of agents. */
     /* Maps the name of each gateway pod to its response to GET /failing, or to null. */
     json_t *gateway_failures;
-    struct cli_rights rights;
-    struct cli_question *right; /* One access review for each entry of `rights`. */
+    struct cli_permissions permissions;
+    /* One access review for each entry of `permissions`. */
+    struct cli_api_call *access_reviews;
     /*
      * The agents' responses to GET /confinement, indexed like the CLI_PODS list. NULL if no
      * pods are known.
      */
-    struct cli_question *confinement;
+    struct cli_api_call *sandboxing;
 };
 
 void cli_check_crds(const struct cli_observation *s, struct cli_findings *f);
-void cli_check_parts(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_optional_controllers(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_namespaces(const struct cli_observation *s, struct cli_findings *f);
-void cli_check_rights(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_permissions(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_controller(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_agents(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_rollouts(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f);
-void cli_check_confinement(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_sandboxing(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_tls(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f);
@@ -186,7 +187,7 @@ void cli_check_devices(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
 /* Report unreachable agents, failing gateways, and stuck objects other than PVCs. */
-void cli_check_stuck(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_stuck_objects(const struct cli_observation *s, struct cli_findings *f);
 
 /* On a cluster without Decant, report harmful leftovers of an earlier installation. */
 void cli_check_leftovers(struct cli_session *session, struct cli_findings *f);
@@ -197,8 +198,8 @@ void cli_check_leftovers(struct cli_session *session, struct cli_findings *f);
  * Return whether the request succeeded. If not, add a finding: CLI_SKIPPED if access was
  * denied, and CLI_WRONG otherwise. A missing object is reported only if `advice` is not NULL.
  */
-bool cli_usable(const struct cli_question *q, const char *topic, const char *what,
-                const char *advice, struct cli_findings *f);
+bool cli_check_response(const struct cli_api_call *q, const char *topic, const char *what,
+                        const char *advice, struct cli_findings *f);
 /* Return this version's CRD for `kind`, or NULL if Decant does not serve that kind. */
 const json_t *cli_crd_manifest(const struct cli_observation *s, enum dc_kube_kind kind);
 /*
@@ -207,7 +208,7 @@ const json_t *cli_crd_manifest(const struct cli_observation *s, enum dc_kube_kin
  */
 json_t *cli_option_values(const json_t *deployment, const char *option);
 bool cli_is_feature_disabled(const json_t *deployment, const char *feature);
-bool cli_is_by_helm(const struct cli_observation *s);
+bool cli_is_installed_by_helm(const struct cli_observation *s);
 /*
  * Return the Helm or kubectl command that repairs the installation, depending on how Decant was
  * installed.
@@ -216,17 +217,17 @@ const char *cli_install_advice(const struct cli_observation *s);
 /* Return the milliseconds since the Lease expired, or a negative value if it is still held. */
 int64_t cli_lease_stale_ms(const json_t *lease, int64_t now_ms);
 /* Whether a controller holds an unexpired leader election Lease. */
-bool cli_leads(const struct cli_observation *s);
+bool cli_has_leader(const struct cli_observation *s);
 /*
  * Write the reason why a pod is not ready to `ret`, based on its container states and
  * conditions.
  */
-void cli_pod_why(const json_t *pod, char *ret, size_t size);
+void cli_explain_unready_pod(const json_t *pod, char *ret, size_t size);
 /* Add a finding that explains why the pod is not ready. */
-void cli_report_pod(const json_t *pod, const char *topic, struct cli_findings *f);
+void cli_report_unready_pod(const json_t *pod, const char *topic, struct cli_findings *f);
 /*
  * Return the HTTP port on which a ready agent pod serves /confinement, or 0 for any other pod.
  */
-int64_t cli_confinement_port(const json_t *pod);
+int64_t cli_sandboxing_port(const json_t *pod);
 /* Whether a DaemonSet runs the node plugin of a CSI driver. */
-bool cli_is_plugin(const json_t *daemonset);
+bool cli_is_csi_node_plugin(const json_t *daemonset);

@@ -23,11 +23,12 @@ static void check_bundle(const json_t *driver, const json_t *pods, struct cli_fi
             continue;
         n++;
         if (dc_bundle_port(pod) == 0)
-            cli_add_finding(f, CLI_WRONG, TOPIC, PAGE,
-                            "pod %s/%s has no port number in annotation " DC_NOTE_AGENT_PORT,
-                            dc_namespace(pod), dc_name(pod));
+            cli_add_finding(
+                f, CLI_WRONG, TOPIC, PAGE,
+                "pod %s/%s has no port number in annotation " DC_ANNOTATION_AGENT_PORT,
+                dc_namespace(pod), dc_name(pod));
         else if (!dc_json_has_condition(pod, "Ready"))
-            cli_report_pod(pod, TOPIC, f);
+            cli_report_unready_pod(pod, TOPIC, f);
         else
             ready++;
     }
@@ -48,13 +49,14 @@ void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f)
     size_t i;
 
     json_array_foreach (s->list[CLI_DRIVERS].body, i, driver) {
-        if (!dc_json_annotation(driver, DC_NOTE_BUNDLE))
+        if (!dc_json_annotation(driver, DC_ANNOTATION_BUNDLE))
             continue;
         if (!dc_driver_bundle(driver)[0])
             cli_add_finding(f, CLI_WRONG, TOPIC, PAGE,
-                            "driver %s: annotation " DC_NOTE_BUNDLE " is not NAMESPACE/NAME",
+                            "driver %s: annotation " DC_ANNOTATION_BUNDLE
+                            " is not NAMESPACE/NAME",
                             dc_name(driver));
-        else if (cli_usable(&s->list[CLI_BUNDLE_PODS], TOPIC, "pods of bundles", "", f))
+        else if (cli_check_response(&s->list[CLI_BUNDLE_PODS], TOPIC, "pods of bundles", "", f))
             check_bundle(driver, s->list[CLI_BUNDLE_PODS].body, f);
     }
 }

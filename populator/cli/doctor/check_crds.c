@@ -18,7 +18,7 @@
 
 #define DISABLE "--disable-controller"
 
-const struct cli_part cli_parts[CLI_PARTS] = {
+const struct cli_optional_controller cli_optional_controllers[CLI_OPTIONAL_CONTROLLERS] = {
     {"snapshots", DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_WORKLOADSNAPSHOT},
     {"restores", DC_KUBE_WORKLOADRESTORE, DC_KUBE_WORKLOADRESTORE},
     {"exports", DC_KUBE_VOLUMEEXPORT, DC_KUBE_VOLUMEEXPORT},
@@ -47,7 +47,7 @@ static bool is_in_group(enum dc_kube_kind kind, const char *group)
  * because CDI's CRD for the kind CDI has no label of its own and may have received Decant's by
  * mistake.
  */
-static bool is_foreign(const struct cli_observation *s, enum dc_kube_kind kind)
+static bool is_owned_by_other_project(const struct cli_observation *s, enum dc_kube_kind kind)
 {
     for (enum dc_kube_kind k = 0; k < DC_KUBE_KINDS; k++)
         if (s->crd[k].body && s->crd[k].answer == DC_KUBE_DONE &&
@@ -63,7 +63,7 @@ static bool is_disabled(const struct cli_observation *s, enum dc_kube_kind kind)
 
 static const char *advise_on_crd(const struct cli_observation *s, enum dc_kube_kind kind)
 {
-    if (!cli_is_by_helm(s) || kind == DC_KUBE_VMEXPORT)
+    if (!cli_is_installed_by_helm(s) || kind == DC_KUBE_VMEXPORT)
         return cli_install_advice(s);
     if (is_in_group(kind, DC_KUBE_GROUP) && is_disabled(s, DC_KUBE_VOLUMEEXPORT))
         return "kubectl apply -f deploy/helm/decant/charts/crds/crds (of this version of "
@@ -131,15 +131,16 @@ void cli_check_crds(const struct cli_observation *s, struct cli_findings *f)
     size_t good = 0, n = 0;
 
     for (enum dc_kube_kind kind = 0; kind < DC_KUBE_KINDS; kind++) {
-        const struct cli_question *q = &s->crd[kind];
+        const struct cli_api_call *q = &s->crd[kind];
         char name[DC_CRD_NAME_SIZE], what[DC_CRD_NAME_SIZE + 4];
 
-        if (!cli_crd_manifest(s, kind) || is_foreign(s, kind) || is_disabled(s, kind) ||
+        if (!cli_crd_manifest(s, kind) || is_owned_by_other_project(s, kind) ||
+            is_disabled(s, kind) ||
             (q->answer == DC_KUBE_NOT_FOUND && !is_in_group(kind, DC_KUBE_GROUP)))
             continue;
         (void)snprintf(what, sizeof what, "CRD %s", dc_kube_crd_name(kind, name));
         n++;
-        if (cli_usable(q, "crds", what, advise_on_crd(s, kind), f))
+        if (cli_check_response(q, "crds", what, advise_on_crd(s, kind), f))
             good += check_crd(s, kind, what, f);
         else if (q->answer == DC_KUBE_DENIED)
             return; /* Access to the other CRDs would be denied too. */
@@ -153,24 +154,24 @@ void cli_check_crds(const struct cli_observation *s, struct cli_findings *f)
 
 /* --- Disabled controllers --- */
 
-static void check_part(const struct cli_observation *s, size_t i, const json_t *disabled,
-                       struct cli_findings *f)
+static void check_optional_controller(const struct cli_observation *s, size_t i,
+                                      const json_t *disabled, struct cli_findings *f)
 {
-    const struct cli_part *part = &cli_parts[i];
+    const struct cli_optional_controller *part = &cli_optional_controllers[i];
     const enum dc_kube_answer crd = s->crd[part->kind].answer;
-    const bool has_roles = dc_json_bool(s->part_right[i].body, "status.allowed");
+    const bool has_roles = dc_json_bool(s->controller_reviews[i].body, "status.allowed");
     char name[DC_CRD_NAME_SIZE];
 
-    if (s->part_right[i].answer != DC_KUBE_DONE ||
-        dc_json_texts_have(disabled, part->controller))
+    if (s->controller_reviews[i].answer != DC_KUBE_DONE ||
+        dc_json_strings_contain(disabled, part->controller))
         return;
     (void)dc_kube_crd_name(part->kind, name);
-    if (is_foreign(s, part->kind) && has_roles)
+    if (is_owned_by_other_project(s, part->kind) && has_roles)
         cli_add_finding(
             f, CLI_NOTE, "controller",
             "remove Decant's roles, policies and webhooks for this kind, and never the CRD",
             "controller %s is off: CRD %s belongs to another project", part->controller, name);
-    else if (is_foreign(s, part->kind))
+    else if (is_owned_by_other_project(s, part->kind))
         return;
     else if (crd == DC_KUBE_NOT_FOUND &&
              (has_roles || is_in_group(part->kind, DC_PROTECTION_GROUP)))
@@ -188,13 +189,14 @@ static void check_part(const struct cli_observation *s, size_t i, const json_t *
  * Report the leftover CRD or role of a disabled feature. Helm never deletes CRDs, and kubectl
  * apply does not delete roles either.
  */
-static void check_disabled_part(const struct cli_observation *s, size_t i,
-                                struct cli_findings *f)
+static void check_disabled_controller(const struct cli_observation *s, size_t i,
+                                      struct cli_findings *f)
 {
-    const enum dc_kube_kind kind = cli_parts[i].kind;
-    const bool has_crd = s->crd[kind].answer == DC_KUBE_DONE && !is_foreign(s, kind);
+    const enum dc_kube_kind kind = cli_optional_controllers[i].kind;
+    const bool has_crd =
+        s->crd[kind].answer == DC_KUBE_DONE && !is_owned_by_other_project(s, kind);
 
-    if (has_crd || dc_json_bool(s->part_right[i].body, "status.allowed"))
+    if (has_crd || dc_json_bool(s->controller_reviews[i].body, "status.allowed"))
         cli_add_finding(
             f, CLI_NOTE, "controller",
             "see \"Populator only\" in deploy/docs/reference/installation-options.md",
@@ -202,7 +204,7 @@ static void check_disabled_part(const struct cli_observation *s, size_t i,
             dc_get_feature(kind), has_crd ? "CRD" : "role", dc_kube_resource(kind)->kind);
 }
 
-void cli_check_parts(const struct cli_observation *s, struct cli_findings *f)
+void cli_check_optional_controllers(const struct cli_observation *s, struct cli_findings *f)
 {
     dc_autojson json_t *disabled = cli_option_values(s->object[CLI_DEPLOYMENT].body, DISABLE);
     const json_t *name;
@@ -214,18 +216,18 @@ void cli_check_parts(const struct cli_observation *s, struct cli_findings *f)
     if (is_disabled(s, DC_KUBE_VOLUMEEXPORT))
         cli_add_finding(f, CLI_OK, "controller", NULL,
                         "installed without snapshots, restores, exports and backups");
-    for (i = 0; i < CLI_PARTS; i++)
-        if (is_disabled(s, cli_parts[i].kind))
-            check_disabled_part(s, i, f);
+    for (i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++)
+        if (is_disabled(s, cli_optional_controllers[i].kind))
+            check_disabled_controller(s, i, f);
         else
-            check_part(s, i, disabled, f);
+            check_optional_controller(s, i, disabled, f);
 }
 
 /* --- The gateway's webhook and APIService --- */
 
 #define REMOVE "kubectl delete -k deploy/cdi/virtctl, or set cdi.enabled=false in the chart"
 
-static bool lacks_authority(const json_t *configuration)
+static bool lacks_ca_bundle(const json_t *configuration)
 {
     const json_t *webhook;
     size_t i;
@@ -238,12 +240,12 @@ static bool lacks_authority(const json_t *configuration)
 
 void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
 {
-    const struct cli_question *hooks = &s->object[CLI_WEBHOOKS],
+    const struct cli_api_call *hooks = &s->object[CLI_WEBHOOKS],
                               *api = &s->object[CLI_UPLOAD_API];
     const bool is_left = s->crd[DC_KUBE_DATAVOLUME].answer == DC_KUBE_NOT_FOUND ||
-                         is_foreign(s, DC_KUBE_DATAVOLUME) ||
+                         is_owned_by_other_project(s, DC_KUBE_DATAVOLUME) ||
                          is_disabled(s, DC_KUBE_DATAVOLUME);
-    const bool has_hooks = cli_usable(
+    const bool has_hooks = cli_check_response(
         hooks, "webhooks", "MutatingWebhookConfiguration " DC_UPLOAD_WEBHOOK, NULL, f);
     /* CDI has an APIService of the same name, so check that this one uses Decant's Service. */
     const bool has_api = api->answer == DC_KUBE_DONE &&
@@ -255,7 +257,7 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
                         "webhook " DC_UPLOAD_WEBHOOK
                         " is left over: Decant serves no DataVolumes, and it rejects or "
                         "changes PVCs with CDI's annotations");
-    else if (has_hooks && lacks_authority(hooks->body))
+    else if (has_hooks && lacks_ca_bundle(hooks->body))
         cli_add_finding(f, CLI_WRONG, "webhooks",
                         "the controller uploadtargets sets it, unless you have supplied Secret "
                         "decant-upload-tls",

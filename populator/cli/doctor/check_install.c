@@ -22,8 +22,8 @@
 #define APPLY \
     "kubectl apply -k build/registry, or your own kustomization, of this version of Decant"
 
-bool cli_usable(const struct cli_question *q, const char *topic, const char *what,
-                const char *advice, struct cli_findings *f)
+bool cli_check_response(const struct cli_api_call *q, const char *topic, const char *what,
+                        const char *advice, struct cli_findings *f)
 {
     if (q->answer == DC_KUBE_DONE)
         return true;
@@ -40,14 +40,16 @@ bool cli_usable(const struct cli_question *q, const char *topic, const char *wha
 }
 
 /* Helm annotates the objects that it creates. */
-bool cli_is_by_helm(const struct cli_observation *s)
+bool cli_is_installed_by_helm(const struct cli_observation *s)
 {
     return dc_json_annotation(s->object[CLI_DEPLOYMENT].body, "meta.helm.sh/release-name");
 }
 
 const char *cli_install_advice(const struct cli_observation *s)
 {
-    return cli_is_by_helm(s) ? "helm upgrade, with the chart of this version of Decant" : APPLY;
+    return cli_is_installed_by_helm(s)
+               ? "helm upgrade, with the chart of this version of Decant"
+               : APPLY;
 }
 
 static void add_values(const json_t *words, const char *option, json_t *ret)
@@ -83,21 +85,21 @@ bool cli_is_feature_disabled(const json_t *deployment, const char *feature)
 {
     dc_autojson json_t *disabled = cli_option_values(deployment, "--disable-feature");
 
-    return feature && dc_json_texts_have(disabled, feature);
+    return feature && dc_json_strings_contain(disabled, feature);
 }
 
 /* --- Namespaces --- */
 
-static bool namespace_is_well(const struct cli_observation *s, enum cli_object which,
-                              const char *name, struct cli_findings *f)
+static bool check_namespace(const struct cli_observation *s, enum cli_object which,
+                            const char *name, struct cli_findings *f)
 {
-    const struct cli_question *q = &s->object[which];
+    const struct cli_api_call *q = &s->object[which];
     dc_autofree char *wait =
         dc_asprintf("wait until it is gone, then %s", cli_install_advice(s));
     char what[300];
 
     (void)snprintf(what, sizeof what, "namespace %s", name);
-    if (!cli_usable(q, "namespaces", what, cli_install_advice(s), f))
+    if (!cli_check_response(q, "namespaces", what, cli_install_advice(s), f))
         return false;
     if (dc_json_is_deleting(q->body)) {
         cli_add_finding(f, CLI_WRONG, "namespaces", wait, "namespace %s is being deleted",
@@ -109,8 +111,8 @@ static bool namespace_is_well(const struct cli_observation *s, enum cli_object w
 
 void cli_check_namespaces(const struct cli_observation *s, struct cli_findings *f)
 {
-    bool system = namespace_is_well(s, CLI_NS_SYSTEM, s->ns, f);
-    bool volumes = namespace_is_well(s, CLI_NS_VOLUMES, s->volumes_ns, f);
+    bool system = check_namespace(s, CLI_NS_SYSTEM, s->ns, f);
+    bool volumes = check_namespace(s, CLI_NS_VOLUMES, s->volumes_ns, f);
 
     if (system && volumes)
         cli_add_finding(f, CLI_OK, "namespaces", NULL, "%s and %s exist", s->ns, s->volumes_ns);
@@ -126,29 +128,32 @@ void cli_check_namespaces(const struct cli_observation *s, struct cli_findings *
  */
 static const struct {
     const char *resource, *verb;
-} agent[] = {{"secrets", "get"}, {"persistentvolumeclaims", "patch"}, {"pods", "list"}};
+} forbidden_for_agents[] = {
+    {"secrets", "get"}, {"persistentvolumeclaims", "patch"}, {"pods", "list"}};
 
 /* --- Reading permissions from the manifests --- */
 
-static void add_right(struct cli_rights *r, const struct cli_right *right)
+static void add_permission(struct cli_permissions *r, const struct cli_permission *right)
 {
-    if (r->n < CLI_RIGHTS_MAX)
-        r->right[r->n++] = *right;
+    if (r->n < CLI_PERMISSIONS_MAX)
+        r->item[r->n++] = *right;
 }
 
 /* Add one permission for each verb of the RBAC rule. */
-static void add_verbs(struct cli_rights *r, const json_t *rule, struct cli_right right)
+static void add_verbs(struct cli_permissions *r, const json_t *rule,
+                      struct cli_permission right)
 {
     const json_t *verb;
     size_t i;
 
     json_array_foreach (json_object_get(rule, "verbs"), i, verb) {
         right.verb = json_string_value(verb);
-        add_right(r, &right);
+        add_permission(r, &right);
     }
 }
 
-static void add_names(struct cli_rights *r, const json_t *rule, struct cli_right right)
+static void add_names(struct cli_permissions *r, const json_t *rule,
+                      struct cli_permission right)
 {
     const json_t *name, *names = json_object_get(rule, "resourceNames");
     size_t i;
@@ -161,7 +166,7 @@ static void add_names(struct cli_rights *r, const json_t *rule, struct cli_right
     }
 }
 
-static void add_rule(struct cli_rights *r, const json_t *rule, struct cli_right right)
+static void add_rule(struct cli_permissions *r, const json_t *rule, struct cli_permission right)
 {
     const json_t *group, *resource;
     size_t i, k;
@@ -174,15 +179,15 @@ static void add_rule(struct cli_rights *r, const json_t *rule, struct cli_right 
         }
 }
 
-static void add_role(struct cli_rights *r, const json_t *role, const char *ns,
+static void add_role(struct cli_permissions *r, const json_t *role, const char *ns,
                      const char *volumes_ns)
 {
     const char *in = dc_json_str(role, "metadata.namespace");
     const json_t *binding = dc_json_find(r->manifests, "roleRef.name",
                                          dc_json_text_or_empty(role, "metadata.name"));
     const json_t *subject = json_array_get(json_object_get(binding, "subjects"), 0);
-    struct cli_right right = {.account = dc_json_text_or_empty(subject, "name"),
-                              .needed = true};
+    struct cli_permission right = {.account = dc_json_text_or_empty(subject, "name"),
+                                   .needed = true};
     const json_t *rule;
     size_t i;
 
@@ -204,13 +209,13 @@ static bool is_role_used(const json_t *role, const json_t *deployment)
     return !cli_is_feature_disabled(deployment, dc_json_label(role, DC_LABEL_FEATURE));
 }
 
-int cli_rights_read(const char *ns, const char *volumes_ns, const json_t *deployment,
-                    struct cli_rights *ret, struct dc_err *err)
+int cli_permissions_read(const char *ns, const char *volumes_ns, const json_t *deployment,
+                         struct cli_permissions *ret, struct dc_err *err)
 {
     static const char end[] = "\n---\n";
     const char *at = cli_rbac;
 
-    *ret = (struct cli_rights){.manifests = json_array()};
+    *ret = (struct cli_permissions){.manifests = json_array()};
     for (const char *next = at; next; at = next + strlen(end)) {
         json_t *manifest = NULL;
 
@@ -225,15 +230,16 @@ int cli_rights_read(const char *ns, const char *volumes_ns, const json_t *deploy
     for (size_t i = 0; i < json_array_size(ret->manifests); i++)
         if (is_role_used(json_array_get(ret->manifests, i), deployment))
             add_role(ret, json_array_get(ret->manifests, i), ns, volumes_ns);
-    for (size_t i = 0; i < DC_LEN(agent); i++)
-        add_right(ret, &(struct cli_right){.account = AGENT,
-                                           .group = "",
-                                           .resource = agent[i].resource,
-                                           .verb = agent[i].verb});
+    for (size_t i = 0; i < DC_LEN(forbidden_for_agents); i++)
+        add_permission(ret,
+                       &(struct cli_permission){.account = AGENT,
+                                                .group = "",
+                                                .resource = forbidden_for_agents[i].resource,
+                                                .verb = forbidden_for_agents[i].verb});
     return 0;
 }
 
-void cli_rights_done(struct cli_rights *r)
+void cli_permissions_done(struct cli_permissions *r)
 {
     json_decref(r->manifests);
     r->manifests = NULL;
@@ -242,7 +248,7 @@ void cli_rights_done(struct cli_rights *r)
 
 /* --- Access reviews --- */
 
-json_t *cli_right_review(const struct cli_right *r, const char *ns)
+json_t *cli_make_access_review(const struct cli_permission *r, const char *ns)
 {
     size_t plural = strcspn(r->resource, "/");
     const char *below = r->resource[plural] ? r->resource + plural + 1 : NULL;
@@ -257,22 +263,22 @@ json_t *cli_right_review(const struct cli_right *r, const char *ns)
 }
 
 /* Describe a permission, such as "update secrets decant-ca in decant-system". */
-static void name_right(const struct cli_right *r, char *ret, size_t size)
+static void describe_permission(const struct cli_permission *r, char *ret, size_t size)
 {
     (void)snprintf(ret, size, "%s %s%s%s%s%s", r->verb, r->resource, r->name ? " " : "",
                    r->name ? r->name : "", r->ns ? " in " : "", r->ns ? r->ns : "");
 }
 
-static void check_one(const struct cli_observation *s, size_t i, size_t *good,
-                      struct cli_findings *f)
+static void check_permission(const struct cli_observation *s, size_t i, size_t *good,
+                             struct cli_findings *f)
 {
-    const struct cli_right *r = &s->rights.right[i];
-    const struct cli_question *q = &s->right[i];
+    const struct cli_permission *r = &s->permissions.item[i];
+    const struct cli_api_call *q = &s->access_reviews[i];
     const char *ns = s->ns;
     bool allowed = dc_json_bool(q->body, "status.allowed");
     char name[256];
 
-    name_right(r, name, sizeof name);
+    describe_permission(r, name, sizeof name);
     if (allowed == r->needed)
         (*good)++;
     else if (r->needed)
@@ -285,17 +291,17 @@ static void check_one(const struct cli_observation *s, size_t i, size_t *good,
             "account %s/%s may %s", ns, r->account, name);
 }
 
-void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
+void cli_check_permissions(const struct cli_observation *s, struct cli_findings *f)
 {
     size_t good = 0;
 
-    for (size_t i = 0; i < s->rights.n; i++) {
-        if (!cli_usable(&s->right[i], "rights", "the permissions of the ServiceAccounts", NULL,
-                        f))
+    for (size_t i = 0; i < s->permissions.n; i++) {
+        if (!cli_check_response(&s->access_reviews[i], "rights",
+                                "the permissions of the ServiceAccounts", NULL, f))
             return; /* The remaining access reviews would report the same error. */
-        check_one(s, i, &good, f);
+        check_permission(s, i, &good, f);
     }
-    if (good == s->rights.n)
+    if (good == s->permissions.n)
         cli_add_finding(
             f, CLI_OK, "rights", NULL,
             "the ServiceAccounts have the permissions they need, and %s has no forbidden ones",
@@ -308,18 +314,21 @@ void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
  * Remaining validity at which renewal is overdue. The controller renews its certificates after
  * two thirds of their lifetime.
  */
-#define LATE(life_s) ((life_s) / 6)
-#define MANAGED_BY   DC_KUBE_GROUP "/managed-by"
+#define RENEWAL_OVERDUE_S(life_s) ((life_s) / 6)
+#define MANAGED_BY                DC_KUBE_GROUP "/managed-by"
 
-#define OURS "the leading controller creates and renews it; check its log for errors"
-#define THEIRS                                                                               \
+#define MANAGED_CERT_ADVICE \
+    "the leading controller creates and renews it; check its log for errors"
+#define SUPPLIED_CERT_ADVICE                                                                 \
     "it was supplied by an administrator: renew it with deploy/certs, or delete the Secret " \
     "to let the controller create one"
 
 #define CONTROLLER "decant-controller-tls"
 #define NODE       "decant-node-tls"
 #define GATEWAY    "decant-gateway-tls"
-#define MISSING    OURS ". If you have supplied " CONTROLLER " and " NODE ", supply this one too"
+#define MISSING_CERT_ADVICE                                               \
+    MANAGED_CERT_ADVICE ". If you have supplied " CONTROLLER " and " NODE \
+                        ", supply this one too"
 
 static const char *const keys[] = {"ca.crt", "tls.crt", "tls.key"};
 
@@ -327,7 +336,7 @@ static const char *const keys[] = {"ca.crt", "tls.crt", "tls.key"};
  * Return the decoded value of a Secret's key, or NULL if it is missing or invalid. The caller
  * frees it.
  */
-static char *secret_text(const json_t *secret, const char *key)
+static char *decode_secret_value(const json_t *secret, const char *key)
 {
     const char *coded =
         json_string_value(json_object_get(json_object_get(secret, "data"), key));
@@ -339,9 +348,9 @@ static char *secret_text(const json_t *secret, const char *key)
     return text;
 }
 
-static const char *advice_for(const json_t *secret)
+static const char *get_renewal_advice(const json_t *secret)
 {
-    return dc_json_label(secret, MANAGED_BY) ? OURS : THEIRS;
+    return dc_json_label(secret, MANAGED_BY) ? MANAGED_CERT_ADVICE : SUPPLIED_CERT_ADVICE;
 }
 
 static void check_dates(const struct dc_x509 *cert, const char *name, const char *advice,
@@ -349,7 +358,7 @@ static void check_dates(const struct dc_x509 *cert, const char *name, const char
 {
     char at[DC_RFC3339_SIZE], age[CLI_AGE_TEXT];
     int64_t left_s = (cert->not_after_ms - now_ms) / 1000;
-    bool late = left_s < LATE((cert->not_after_ms - cert->not_before_ms) / 1000);
+    bool late = left_s < RENEWAL_OVERDUE_S((cert->not_after_ms - cert->not_before_ms) / 1000);
 
     dc_clock_rfc3339(cert->not_after_ms, false, at);
     if (left_s <= 0) {
@@ -379,23 +388,23 @@ static void check_secret(const struct cli_observation *s, enum cli_object which,
     char what[300];
 
     (void)snprintf(what, sizeof what, "Secret %s/%s", s->ns, name);
-    if (!cli_usable(&s->object[which], "tls", what, MISSING, f))
+    if (!cli_check_response(&s->object[which], "tls", what, MISSING_CERT_ADVICE, f))
         return;
-    const char *advice = advice_for(s->object[which].body);
+    const char *advice = get_renewal_advice(s->object[which].body);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         if (json_object_get(json_object_get(s->object[which].body, "data"), keys[i]))
             continue;
         cli_add_finding(f, CLI_WRONG, "tls", advice, "%s has no key %s", what, keys[i]);
         return;
     }
-    dc_autofree char *pem = secret_text(s->object[which].body, "tls.crt");
+    dc_autofree char *pem = decode_secret_value(s->object[which].body, "tls.crt");
     if (!pem || dc_x509_parse(pem, &cert, &err) != 0) {
         cli_add_finding(f, CLI_WRONG, "tls", advice, "tls.crt of %s is not a certificate",
                         what);
         return;
     }
     check_dates(&cert, name, advice, s->now_ms, f);
-    *ret_ca = secret_text(s->object[which].body, "ca.crt");
+    *ret_ca = decode_secret_value(s->object[which].body, "ca.crt");
     *ret_cert = dc_steal(pem);
 }
 
@@ -407,7 +416,7 @@ static void check_trust(const char *who, const char *ca, const char *whom, const
                         const char *secrets, struct cli_findings *f)
 {
     if (ca && cert && !dc_x509_signed_by(cert, ca))
-        cli_add_finding(f, CLI_WRONG, "tls", THEIRS,
+        cli_add_finding(f, CLI_WRONG, "tls", SUPPLIED_CERT_ADVICE,
                         "%s do not trust %s: ca.crt has not signed tls.crt in %s", who, whom,
                         secrets);
 }

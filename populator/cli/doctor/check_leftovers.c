@@ -12,7 +12,7 @@
 
 #define TOPIC "leftovers"
 
-static void check_gateway_callers(struct cli_session *session, struct cli_findings *f)
+static void check_webhook_and_api_service(struct cli_session *session, struct cli_findings *f)
 {
     dc_autojson json_t *api = NULL, *webhooks = NULL;
 
@@ -70,7 +70,7 @@ static void check_finalizers(struct cli_session *session, enum dc_kube_kind kind
 
 void cli_check_leftovers(struct cli_session *session, struct cli_findings *f)
 {
-    check_gateway_callers(session, f);
+    check_webhook_and_api_service(session, f);
     check_finalizers(session, DC_KUBE_PVC, f);
     check_finalizers(session, DC_KUBE_DATAVOLUME, f);
     check_finalizers(session, DC_KUBE_WORKLOADSNAPSHOT, f);

@@ -27,7 +27,7 @@ static bool is_pod_of(const json_t *pod, const char *program)
     return name && strcmp(name, program) == 0;
 }
 
-void cli_pod_why(const json_t *pod, char *ret, size_t size)
+void cli_explain_unready_pod(const json_t *pod, char *ret, size_t size)
 {
     const json_t *status, *condition;
     size_t i;
@@ -48,14 +48,14 @@ void cli_pod_why(const json_t *pod, char *ret, size_t size)
     }
 }
 
-void cli_report_pod(const json_t *pod, const char *topic, struct cli_findings *f)
+void cli_report_unready_pod(const json_t *pod, const char *topic, struct cli_findings *f)
 {
     char why[512];
     dc_autofree char *advice = dc_asprintf("kubectl describe pod -n %s %s",
                                            dc_json_text_or_empty(pod, "metadata.namespace"),
                                            dc_json_text_or_empty(pod, "metadata.name"));
 
-    cli_pod_why(pod, why, sizeof why);
+    cli_explain_unready_pod(pod, why, sizeof why);
     cli_add_finding(f, CLI_WRONG, topic, advice, "pod %s is not ready: %s",
                     dc_json_text_or_empty(pod, "metadata.name"), why);
 }
@@ -72,9 +72,9 @@ int64_t cli_lease_stale_ms(const json_t *lease, int64_t now_ms)
     return now_ms - renewed_ms - duration_ms - SKEW_MS;
 }
 
-bool cli_leads(const struct cli_observation *s)
+bool cli_has_leader(const struct cli_observation *s)
 {
-    const struct cli_question *q = &s->object[CLI_LEASE];
+    const struct cli_api_call *q = &s->object[CLI_LEASE];
 
     return q->answer == DC_KUBE_DONE && cli_lease_stale_ms(q->body, s->now_ms) < 0;
 }
@@ -82,7 +82,7 @@ bool cli_leads(const struct cli_observation *s)
 /* Report missing or unready controller pods, to explain why there is no leader. */
 static void report_controller_pods(const struct cli_observation *s, struct cli_findings *f)
 {
-    const struct cli_question *q = &s->list[CLI_PODS];
+    const struct cli_api_call *q = &s->list[CLI_PODS];
     const json_t *pod;
     size_t i, n = 0;
 
@@ -93,7 +93,7 @@ static void report_controller_pods(const struct cli_observation *s, struct cli_f
             continue;
         n++;
         if (!dc_json_has_condition(pod, "Ready"))
-            cli_report_pod(pod, "controller", f);
+            cli_report_unready_pod(pod, "controller", f);
     }
     if (n == 0)
         cli_add_finding(f, CLI_NOTE, "controller", cli_install_advice(s),
@@ -102,7 +102,7 @@ static void report_controller_pods(const struct cli_observation *s, struct cli_f
 
 void cli_check_controller(const struct cli_observation *s, struct cli_findings *f)
 {
-    const struct cli_question *q = &s->object[CLI_LEASE];
+    const struct cli_api_call *q = &s->object[CLI_LEASE];
     dc_autofree char *logs =
         dc_asprintf("kubectl logs -n %s -l app.kubernetes.io/name=decant-controller shows why; "
                     "a wrong clock on this machine also causes this result",
@@ -110,8 +110,9 @@ void cli_check_controller(const struct cli_observation *s, struct cli_findings *
     char what[300], age[CLI_AGE_TEXT];
 
     (void)snprintf(what, sizeof what, "Lease %s/decant-controller", s->ns);
-    if (cli_usable(q, "controller", what,
-                   "no controller has ever become the leader; check that one is running", f)) {
+    if (cli_check_response(
+            q, "controller", what,
+            "no controller has ever become the leader; check that one is running", f)) {
         const char *holder = dc_json_text_or_empty(q->body, "spec.holderIdentity");
         int64_t stale = cli_lease_stale_ms(q->body, s->now_ms), renewed_ms = s->now_ms;
 
@@ -154,7 +155,7 @@ void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f)
         cli_add_finding(f, unready ? CLI_NOTE : CLI_OK, "gateways", NULL,
                         "%zu of %zu are ready", ready, all);
     else if (unready)
-        cli_report_pod(unready, "gateways", f);
+        cli_report_unready_pod(unready, "gateways", f);
     else if (s->list[CLI_PODS].answer == DC_KUBE_DONE && json_array_size(urls) > 0)
         cli_add_finding(f, CLI_WRONG, "gateways", cli_install_advice(s),
                         "the controller has --upload-url, but no gateway is running, so "
@@ -163,7 +164,7 @@ void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f)
 
 /* --- The agents --- */
 
-static const json_t *agent_on(const json_t *pods, const char *node)
+static const json_t *find_agent_on_node(const json_t *pods, const char *node)
 {
     const json_t *pod, *found = NULL;
     size_t i;
@@ -178,7 +179,7 @@ static const json_t *agent_on(const json_t *pods, const char *node)
 /* Totals over the DaemonSets that run node agents. */
 struct agent_sets {
     size_t n;
-    int64_t wanted, placed; /* Numbers of desired and of scheduled pods. */
+    int64_t desired, scheduled; /* Numbers of desired and of scheduled pods. */
 };
 
 static struct agent_sets count_agent_sets(const struct cli_observation *s)
@@ -192,8 +193,8 @@ static struct agent_sets count_agent_sets(const struct cli_observation *s)
             !is_pod_of(dc_json_at(set, "spec.template"), "decant-node"))
             continue;
         sets.n++;
-        sets.wanted += dc_json_int(set, "status.desiredNumberScheduled");
-        sets.placed += dc_json_int(set, "status.currentNumberScheduled");
+        sets.desired += dc_json_int(set, "status.desiredNumberScheduled");
+        sets.scheduled += dc_json_int(set, "status.currentNumberScheduled");
     }
     return sets;
 }
@@ -217,7 +218,7 @@ static void report_no_agent(const struct cli_observation *s, struct cli_findings
         dc_json_label(s->object[CLI_NS_SYSTEM].body, "pod-security.kubernetes.io/enforce");
     const struct agent_sets sets = count_agent_sets(s);
     const bool refused =
-        sets.wanted > 0 && sets.placed == 0 && !(level && strcmp(level, "privileged") == 0);
+        sets.desired > 0 && sets.scheduled == 0 && !(level && strcmp(level, "privileged") == 0);
     dc_autofree char *allow =
         dc_asprintf("Pod Security may refuse the agents' pods: kubectl label namespace %s "
                     "--overwrite pod-security.kubernetes.io/enforce=privileged",
@@ -236,7 +237,7 @@ static bool check_node(const struct cli_observation *s, const json_t *node, size
 {
     const char *name = dc_json_text_or_empty(node, "metadata.name");
     const struct agent_sets sets = count_agent_sets(s);
-    const json_t *pod = agent_on(s->list[CLI_PODS].body, name);
+    const json_t *pod = find_agent_on_node(s->list[CLI_PODS].body, name);
     dc_autofree char *advice =
         dc_asprintf("kubectl describe daemonset -n %s decant-node; volumes on this node's "
                     "local disks cannot be populated",
@@ -249,8 +250,8 @@ static bool check_node(const struct cli_observation *s, const json_t *node, size
     if (pod && dc_json_has_condition(pod, "Ready"))
         return true;
     if (pod)
-        cli_report_pod(pod, "agents", f);
-    else if (sets.wanted > 0 && sets.placed >= sets.wanted)
+        cli_report_unready_pod(pod, "agents", f);
+    else if (sets.desired > 0 && sets.scheduled >= sets.desired)
         (*left_out)++;
     else
         cli_add_finding(f, CLI_WRONG, "agents", advice, "node %s has no agent", name);
@@ -262,8 +263,8 @@ void cli_check_agents(const struct cli_observation *s, struct cli_findings *f)
     size_t good = 0, down = 0, left_out = 0, n = json_array_size(s->list[CLI_NODES].body), i;
     const json_t *node;
 
-    if (!cli_usable(&s->list[CLI_PODS], "agents", "pods of agents", "", f) ||
-        !cli_usable(&s->list[CLI_NODES], "agents", "nodes", "", f))
+    if (!cli_check_response(&s->list[CLI_PODS], "agents", "pods of agents", "", f) ||
+        !cli_check_response(&s->list[CLI_NODES], "agents", "nodes", "", f))
         return;
     if (has_only_workers(s)) {
         cli_add_finding(
@@ -299,23 +300,24 @@ void cli_check_agents(const struct cli_observation *s, struct cli_findings *f)
  * Signs of a node plugin: an option of csi-node-driver-registrar, and kubelet's registration
  * directory.
  */
-static const char *const registers[] = {"--kubelet-registration-path", "/plugins_registry"};
+static const char *const registrar_signs[] = {"--kubelet-registration-path",
+                                              "/plugins_registry"};
 
 /* --- Finding a driver's DaemonSet --- */
 
-static char *template_of(const json_t *daemonset)
+static char *format_pod_template(const json_t *daemonset)
 {
     const json_t *spec = dc_json_at(daemonset, "spec.template.spec");
 
     return spec ? dc_json_text(spec) : NULL;
 }
 
-bool cli_is_plugin(const json_t *daemonset)
+bool cli_is_csi_node_plugin(const json_t *daemonset)
 {
-    dc_autofree char *template = template_of(daemonset);
+    dc_autofree char *template = format_pod_template(daemonset);
 
-    for (size_t i = 0; template && i < DC_LEN(registers); i++)
-        if (strstr(template, registers[i]))
+    for (size_t i = 0; template && i < DC_LEN(registrar_signs); i++)
+        if (strstr(template, registrar_signs[i]))
             return true;
     return false;
 }
@@ -339,15 +341,15 @@ static bool mentions_driver(const char *in, const char *driver)
     return false;
 }
 
-static const json_t *plugin_of(const struct cli_observation *s, const char *driver)
+static const json_t *find_plugin_daemonset(const struct cli_observation *s, const char *driver)
 {
     const json_t *daemonset;
     size_t i;
 
     json_array_foreach (s->list[CLI_DAEMONSETS].body, i, daemonset) {
-        dc_autofree char *template = template_of(daemonset);
+        dc_autofree char *template = format_pod_template(daemonset);
 
-        if (template && cli_is_plugin(daemonset) && mentions_driver(template, driver))
+        if (template && cli_is_csi_node_plugin(daemonset) && mentions_driver(template, driver))
             return daemonset;
     }
     return NULL;
@@ -367,8 +369,8 @@ static bool is_registered(const struct cli_observation *s, const char *driver, c
     return false;
 }
 
-static const json_t *pod_on(const struct cli_observation *s, const json_t *daemonset,
-                            const char *node)
+static const json_t *find_plugin_pod_on_node(const struct cli_observation *s,
+                                             const json_t *daemonset, const char *node)
 {
     const json_t *pod, *found = NULL;
     size_t i;
@@ -387,7 +389,7 @@ static const json_t *pod_on(const struct cli_observation *s, const json_t *daemo
 static bool check_pod(const struct cli_observation *s, const char *driver,
                       const json_t *daemonset, const char *node, struct cli_findings *f)
 {
-    const json_t *pod = pod_on(s, daemonset, node);
+    const json_t *pod = find_plugin_pod_on_node(s, daemonset, node);
     const char *ns = dc_json_text_or_empty(daemonset, "metadata.namespace");
     char why[512];
 
@@ -402,7 +404,7 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
             : dc_asprintf("kubectl describe daemonset -n %s %s", ns,
                           dc_json_text_or_empty(daemonset, "metadata.name"));
     if (pod) {
-        cli_pod_why(pod, why, sizeof why);
+        cli_explain_unready_pod(pod, why, sizeof why);
         cli_add_finding(f, CLI_WRONG, "plugins", advice,
                         "driver %s: its node plugin on node %s, pod %s/%s, is not ready: %s",
                         driver, node, ns, dc_json_text_or_empty(pod, "metadata.name"), why);
@@ -421,7 +423,7 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
  * Whether a Population's error shows that the driver is unavailable. An error while releasing a
  * volume has no refusedBy field, so search its message for the driver's name.
  */
-static bool is_cause(const char *driver, const json_t *error)
+static bool is_driver_unavailable_error(const char *driver, const json_t *error)
 {
     const bool unavailable = dc_json_text_is(error, "reason", dc_err_reason(DC_UNAVAILABLE));
 
@@ -435,8 +437,8 @@ static bool is_cause(const char *driver, const json_t *error)
  * Report the first Population whose error shows that the driver is unavailable, and return
  * whether there is one. This also covers plugins that no DaemonSet runs.
  */
-static bool is_silent(const struct cli_observation *s, const char *driver,
-                      struct cli_findings *f)
+static bool report_unavailable_driver(const struct cli_observation *s, const char *driver,
+                                      struct cli_findings *f)
 {
     const json_t *population;
     size_t i;
@@ -444,7 +446,7 @@ static bool is_silent(const struct cli_observation *s, const char *driver,
     json_array_foreach (s->list[CLI_POPULATIONS].body, i, population) {
         const json_t *error = dc_json_at(population, "status.error");
 
-        if (!is_cause(driver, error))
+        if (!is_driver_unavailable_error(driver, error))
             continue;
         cli_add_finding(f, CLI_WRONG, "plugins", NULL, "driver %s: PVC %s/%s on node %s: %s",
                         driver, dc_json_text_or_empty(population, "metadata.namespace"),
@@ -459,7 +461,7 @@ static bool is_silent(const struct cli_observation *s, const char *driver,
 static bool check_driver(const struct cli_observation *s, const char *driver,
                          struct cli_findings *f)
 {
-    const json_t *daemonset = plugin_of(s, driver), *node;
+    const json_t *daemonset = find_plugin_daemonset(s, driver), *node;
     size_t i;
     bool good = true;
 
@@ -476,11 +478,11 @@ static bool check_driver(const struct cli_observation *s, const char *driver,
             good = check_pod(s, driver, daemonset, dc_json_text_or_empty(node, "metadata.name"),
                              f) &&
                    good;
-    return good && !is_silent(s, driver, f);
+    return good && !report_unavailable_driver(s, driver, f);
 }
 
 /* Whether the StorageClass at index `at` is the first with its provisioner. */
-static bool is_first(const json_t *classes, size_t at)
+static bool is_first_with_provisioner(const json_t *classes, size_t at)
 {
     const char *driver = dc_json_text_or_empty(json_array_get(classes, at), "provisioner");
 
@@ -496,15 +498,16 @@ void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f)
     size_t good = 0, n = 0, i;
     const json_t *driver;
 
-    if (!cli_usable(&s->list[CLI_CSINODES], "plugins", "CSINode objects", "", f) ||
-        !cli_usable(&s->list[CLI_DAEMONSETS], "plugins", "DaemonSets of all namespaces", "", f))
+    if (!cli_check_response(&s->list[CLI_CSINODES], "plugins", "CSINode objects", "", f) ||
+        !cli_check_response(&s->list[CLI_DAEMONSETS], "plugins", "DaemonSets of all namespaces",
+                            "", f))
         return;
     json_array_foreach (classes, i, driver) {
         const char *name = dc_json_text_or_empty(driver, "provisioner");
         const json_t *item;
         size_t k;
 
-        if (!is_first(classes, i))
+        if (!is_first_with_provisioner(classes, i))
             continue;
         json_array_foreach (drivers, k, item)
             if (dc_json_text_is(item, "metadata.name", name)) {
@@ -513,7 +516,8 @@ void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f)
             }
     }
     if (n > 0 &&
-        cli_usable(&s->list[CLI_PLUGIN_PODS], "plugins", "pods of node plugins", "", f) &&
+        cli_check_response(&s->list[CLI_PLUGIN_PODS], "plugins", "pods of node plugins", "",
+                           f) &&
         good == n)
         cli_add_finding(f, CLI_OK, "plugins", NULL,
                         "the node plugins of %zu CSI driver%s are running", n,

@@ -17,7 +17,7 @@ static bool is_overdue(const struct cli_observation *s, const json_t *pod)
     int64_t since_ms;
 
     return !dc_json_has_condition(pod, "Ready") && dc_clock_parse(since, &since_ms) &&
-           s->now_ms - since_ms >= (int64_t)s->patience_s * 1000;
+           s->now_ms - since_ms >= (int64_t)s->stuck_after_s * 1000;
 }
 
 /*
@@ -60,7 +60,7 @@ static void check_rollout(const struct cli_observation *s, const json_t *set,
                                            "run DaemonSets, exclude the node with an affinity",
                                            dc_namespace(blocker), dc_name(blocker));
 
-    cli_pod_why(blocker, why, sizeof why);
+    cli_explain_unready_pod(blocker, why, sizeof why);
     if (updated < desired)
         cli_add_finding(f, CLI_WRONG, "rollout", advice,
                         "the update of DaemonSet %s has stalled at %lld of %lld nodes, because "

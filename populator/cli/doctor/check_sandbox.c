@@ -19,7 +19,7 @@ static bool is_ready_agent(const json_t *pod)
     return name && strcmp(name, "decant-node") == 0 && dc_json_has_condition(pod, "Ready");
 }
 
-int64_t cli_confinement_port(const json_t *pod)
+int64_t cli_sandboxing_port(const json_t *pod)
 {
     const json_t *container;
     size_t i;
@@ -39,22 +39,22 @@ struct group {
     const char *node, *detail;
 };
 
-enum { WHOLE, LACKING, UNCONFINED, SILENT, GROUPS };
+enum { COMPLETE_SANDBOX, PARTIAL_SANDBOX, NO_SANDBOX, NO_RESPONSE, GROUPS };
 
 static void add_agent(struct group groups[GROUPS], const json_t *pod,
-                      const struct cli_question *q)
+                      const struct cli_api_call *q)
 {
     const char *missing = json_string_value(json_object_get(q->body, "missing"));
-    struct group *g = &groups[SILENT];
+    struct group *g = &groups[NO_RESPONSE];
     const char *detail = q->err.kind != DC_OK
                              ? q->err.msg
                              : "it has no port http, or its answer is not understood";
 
     /* Agents of version 0.1.0 do not serve /confinement. */
     if (q->answer == DC_KUBE_NOT_FOUND || dc_json_text_is(q->body, "mode", "off")) {
-        g = &groups[UNCONFINED];
+        g = &groups[NO_SANDBOX];
     } else if (missing) {
-        g = &groups[missing[0] ? LACKING : WHOLE];
+        g = &groups[missing[0] ? PARTIAL_SANDBOX : COMPLETE_SANDBOX];
         detail = missing;
     }
     if (g->n++ > 0)
@@ -63,36 +63,37 @@ static void add_agent(struct group groups[GROUPS], const json_t *pod,
     g->detail = detail;
 }
 
-void cli_check_confinement(const struct cli_observation *s, struct cli_findings *f)
+void cli_check_sandboxing(const struct cli_observation *s, struct cli_findings *f)
 {
     struct group groups[GROUPS] = {0};
     const json_t *pod;
     size_t i, n = 0;
 
-    if (!s->confinement) /* cli_check_agents() reports why there are no pods. */
+    if (!s->sandboxing) /* cli_check_agents() reports why there are no pods. */
         return;
     json_array_foreach (s->list[CLI_PODS].body, i, pod) {
         if (!is_ready_agent(pod))
             continue;
         n++;
-        add_agent(groups, pod, &s->confinement[i]);
+        add_agent(groups, pod, &s->sandboxing[i]);
     }
-    if (groups[WHOLE].n > 0)
+    if (groups[COMPLETE_SANDBOX].n > 0)
         cli_add_finding(f, CLI_OK, TOPIC, NULL, "%zu of %zu agents use the complete sandbox",
-                        groups[WHOLE].n, n);
-    if (groups[LACKING].n > 0)
+                        groups[COMPLETE_SANDBOX].n, n);
+    if (groups[PARTIAL_SANDBOX].n > 0)
         cli_add_finding(f, CLI_NOTE, TOPIC,
                         "see deploy/docs/reference/sandbox.md for what each part requires",
                         "%zu of %zu agents lack parts of the sandbox; on node %s: %.80s",
-                        groups[LACKING].n, n, groups[LACKING].node, groups[LACKING].detail);
-    if (groups[UNCONFINED].n > 0)
+                        groups[PARTIAL_SANDBOX].n, n, groups[PARTIAL_SANDBOX].node,
+                        groups[PARTIAL_SANDBOX].detail);
+    if (groups[NO_SANDBOX].n > 0)
         cli_add_finding(f, CLI_NOTE, TOPIC,
                         "upgrade them, or remove --confinement=off; see " PAGE,
                         "%zu of %zu agents parse images in their own privileged process",
-                        groups[UNCONFINED].n, n);
-    if (groups[SILENT].n > 0)
-        cli_add_finding(f, CLI_SKIPPED, TOPIC,
-                        "check their metric decant_node_confinement instead",
-                        "%zu of %zu agents could not be asked; on node %s: %s",
-                        groups[SILENT].n, n, groups[SILENT].node, groups[SILENT].detail);
+                        groups[NO_SANDBOX].n, n);
+    if (groups[NO_RESPONSE].n > 0)
+        cli_add_finding(
+            f, CLI_SKIPPED, TOPIC, "check their metric decant_node_confinement instead",
+            "%zu of %zu agents could not be asked; on node %s: %s", groups[NO_RESPONSE].n, n,
+            groups[NO_RESPONSE].node, groups[NO_RESPONSE].detail);
 }

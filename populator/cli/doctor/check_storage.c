@@ -28,20 +28,20 @@
 
 /* --- StorageClasses and CSI drivers --- */
 
-static struct dc_driver_trust find_trust(const json_t *deployment, const char *driver)
+static struct dc_driver_trust get_driver_trust(const json_t *deployment, const char *driver)
 {
     struct dc_driver_trust trust = {.known = dc_driver_traits(driver)->serves_agents};
     const json_t *container;
     dc_autojson json_t *listed = cli_option_values(deployment, OPTION);
     size_t i;
 
-    trust.listed = dc_json_texts_have(listed, driver);
+    trust.listed = dc_json_strings_contain(listed, driver);
     json_array_foreach (dc_json_at(deployment, "spec.template.spec.containers"), i, container) {
         const json_t *args = json_object_get(container, "args"),
                      *command = json_object_get(container, "command");
 
-        trust.listed_only |=
-            dc_json_texts_have(args, LISTED_ONLY) || dc_json_texts_have(command, LISTED_ONLY);
+        trust.listed_only |= dc_json_strings_contain(args, LISTED_ONLY) ||
+                             dc_json_strings_contain(command, LISTED_ONLY);
     }
     return trust;
 }
@@ -64,7 +64,7 @@ static bool has_driver(const json_t *drivers, const char *name)
 static bool check_worker(const struct cli_observation *s, const char *class, const char *driver,
                          struct cli_findings *f)
 {
-    const struct cli_question *template = &s->object[CLI_WORKER_TEMPLATE];
+    const struct cli_api_call *template = &s->object[CLI_WORKER_TEMPLATE];
 
     if (template->body && template->answer == DC_KUBE_DONE) {
         cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s, by worker pods",
@@ -95,7 +95,7 @@ static void add_direct_class(const char *name, const char *driver, struct cli_fi
     dc_autofree char *advice =
         dc_asprintf("test it: kubectl decant doctor --storage-class %s", name);
 
-    if (dc_driver_traits(driver)->serves_agents && !dc_driver_traits(driver)->was_run)
+    if (dc_driver_traits(driver)->serves_agents && !dc_driver_traits(driver)->was_tested)
         cli_add_finding(f, CLI_NOTE, "drivers", advice,
                         "class %s: driver %s; direct mode is enabled based on its source code, "
                         "and is untested",
@@ -108,44 +108,46 @@ static void add_direct_class(const char *name, const char *driver, struct cli_fi
  * Whether worker pods populate this StorageClass. If the controller's options cannot be read,
  * assume that agents may call the driver.
  */
-static bool is_by_worker(const struct cli_observation *s, const json_t *class)
+static bool uses_worker_pods(const struct cli_observation *s, const json_t *class)
 {
-    const struct cli_question *deployment = &s->object[CLI_DEPLOYMENT];
+    const struct cli_api_call *deployment = &s->object[CLI_DEPLOYMENT];
     const char *driver = dc_json_text_or_empty(class, "provisioner");
     struct dc_driver_trust trust = {.listed = true};
 
     if (deployment->answer == DC_KUBE_DONE)
-        trust = find_trust(deployment->body, driver);
+        trust = get_driver_trust(deployment->body, driver);
     trust.bundled =
         dc_driver_bundle(dc_json_find(s->list[CLI_DRIVERS].body, "metadata.name", driver))[0];
     return dc_class_fill_mode(class, trust) == DC_MODE_WORKER;
 }
 
 /* Report invalid values of StorageClass annotations, which the controller ignores. */
-static void check_settings(const json_t *class, struct cli_findings *f)
+static void check_class_annotations(const json_t *class, struct cli_findings *f)
 {
     static const struct {
         const char *note, *one, *other;
     } settings[] = {
-        {DC_NOTE_FILL_MODE, "direct", "worker"},
-        {DC_NOTE_PER_TENANT, "true", "false"},
-        {DC_NOTE_ZEROED, "true", "false"},
-        {DC_NOTE_EXACT_RESTORES, "true", "false"},
-        {DC_NOTE_PRIVATE, "true", "false"},
-        {DC_NOTE_BACKGROUND_RESTORES, "true", "false"},
-        {DC_NOTE_ZERO_BEYOND_IMAGE, "true", "false"},
+        {DC_ANNOTATION_FILL_MODE, "direct", "worker"},
+        {DC_ANNOTATION_PER_TENANT, "true", "false"},
+        {DC_ANNOTATION_ZEROED, "true", "false"},
+        {DC_ANNOTATION_EXACT_RESTORES, "true", "false"},
+        {DC_ANNOTATION_PRIVATE, "true", "false"},
+        {DC_ANNOTATION_BACKGROUND_RESTORES, "true", "false"},
+        {DC_ANNOTATION_ZERO_BEYOND_IMAGE, "true", "false"},
     };
 
     for (size_t i = 0; i < DC_LEN(settings); i++) {
-        const char *note = settings[i].note, *value = dc_json_annotation(class, note);
+        const char *annotation = settings[i].note,
+                   *value = dc_json_annotation(class, annotation);
 
-        if (strcmp(note, DC_NOTE_PER_TENANT) == 0 && dc_is_declared(class, note, "tags"))
+        if (strcmp(annotation, DC_ANNOTATION_PER_TENANT) == 0 &&
+            dc_annotation_equals(class, annotation, "tags"))
             continue;
-        if (value && !dc_is_declared(class, note, settings[i].one) &&
-            !dc_is_declared(class, note, settings[i].other))
+        if (value && !dc_annotation_equals(class, annotation, settings[i].one) &&
+            !dc_annotation_equals(class, annotation, settings[i].other))
             cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",
                             "class %s: %s is \"%.40s\"; expected %s or %s",
-                            dc_json_text_or_empty(class, "metadata.name"), note, value,
+                            dc_json_text_or_empty(class, "metadata.name"), annotation, value,
                             settings[i].one, settings[i].other);
     }
 }
@@ -159,7 +161,7 @@ static void check_zeroing(const json_t *class, struct cli_findings *f)
     const char *name = dc_json_text_or_empty(class, "metadata.name");
 
     if (dc_class_traits(class).new_space != DC_SPACE_ERASED ||
-        dc_json_annotation(class, DC_NOTE_ZERO_BEYOND_IMAGE))
+        dc_json_annotation(class, DC_ANNOTATION_ZERO_BEYOND_IMAGE))
         return;
     dc_autofree char *advice = dc_asprintf(DC_EXEMPT_TAIL_COMMAND, name);
 
@@ -179,11 +181,11 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
     char shared[128], front[DC_CLASS_NAME_SIZE];
 
     /* A companion StorageClass (front class) is reported with the one that it stands for. */
-    if (dc_class_behind(class))
+    if (dc_get_real_class_name(class))
         return false;
-    check_settings(class, f);
+    check_class_annotations(class, f);
     cli_check_trait_annotations(class, f);
-    if (dc_class_names_claim(class, shared, sizeof shared)) {
+    if (dc_class_has_per_pvc_secret(class, shared, sizeof shared)) {
         cli_add_finding(f, CLI_NOTE, "drivers",
                         "derive Secret names from the PVC's namespace or annotations",
                         "class %s: its PVCs are neither populated nor backed up (%s)", name,
@@ -199,8 +201,8 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
                         name, shared);
         return false;
     }
-    if (dc_class_behind(dc_json_find(s->list[CLI_CLASSES].body, "metadata.name",
-                                     dc_front_name(name, front)))) {
+    if (dc_get_real_class_name(dc_json_find(s->list[CLI_CLASSES].body, "metadata.name",
+                                            dc_front_name(name, front)))) {
         cli_add_finding(f, CLI_OK, "drivers", NULL,
                         "class %s has no CSI driver: PVCs with a source must use class %s",
                         name, front);
@@ -215,7 +217,7 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
             name, driver);
         return false;
     }
-    if (is_by_worker(s, class))
+    if (uses_worker_pods(s, class))
         return check_worker(s, name, driver, f);
     add_direct_class(name, driver, f);
     return true;
@@ -226,8 +228,8 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
     const json_t *class;
     size_t good = 0, i;
 
-    if (!cli_usable(&s->list[CLI_CLASSES], "drivers", "StorageClasses", "", f) ||
-        !cli_usable(&s->list[CLI_DRIVERS], "drivers", "CSIDriver objects", "", f))
+    if (!cli_check_response(&s->list[CLI_CLASSES], "drivers", "StorageClasses", "", f) ||
+        !cli_check_response(&s->list[CLI_DRIVERS], "drivers", "CSIDriver objects", "", f))
         return;
     json_array_foreach (s->list[CLI_CLASSES].body, i, class) {
         if (!check_class(s, class, f))
@@ -265,7 +267,7 @@ static const struct {
     {"cri-o://", "CRI-O", "crio.runtime"},
 };
 
-static bool has_machines(const struct cli_observation *s)
+static bool has_vms(const struct cli_observation *s)
 {
     const json_t *item;
     size_t i;
@@ -306,11 +308,12 @@ static bool has_runtime(const json_t *nodes, const char *version)
  */
 void cli_check_devices(const struct cli_observation *s, struct cli_findings *f)
 {
-    const bool machines = has_machines(s), workers = has_workers_without_root(s);
+    const bool vms = has_vms(s), workers = has_workers_without_root(s);
     dc_autobuf struct dc_buf advice = DC_BUF(1024);
 
-    if (!machines && !workers) {
-        if (cli_usable(&s->list[CLI_CLAIMS], "devices", "PVCs of all namespaces", "", f))
+    if (!vms && !workers) {
+        if (cli_check_response(&s->list[CLI_CLAIMS], "devices", "PVCs of all namespaces", "",
+                               f))
             cli_add_finding(f, CLI_OK, "devices", NULL,
                             "no VM or worker pod needs Block volumes without root");
         return;
@@ -322,7 +325,7 @@ void cli_check_devices(const struct cli_observation *s, struct cli_findings *f)
     cli_add_finding(f, CLI_NOTE, "devices", advice.data,
                     "%s%s%s get \"Permission denied\" on Block volumes unless the container "
                     "runtime has " OWNERSHIP ", which the API does not show",
-                    machines ? "virtual machines" : "", machines && workers ? " and " : "",
+                    vms ? "virtual machines" : "", vms && workers ? " and " : "",
                     workers ? "worker pods without root" : "");
 }
 
@@ -330,7 +333,7 @@ void cli_check_devices(const struct cli_observation *s, struct cli_findings *f)
 
 static bool is_stuck(const struct cli_observation *s, const struct cli_claim *c)
 {
-    return c->failing_s > (int64_t)DC_MIN(s->patience_s, INT64_MAX);
+    return c->failing_s > (int64_t)DC_MIN(s->stuck_after_s, INT64_MAX);
 }
 
 /*
@@ -343,7 +346,7 @@ static int compare_failing_first(const void *a, const void *b)
 
     if (x->failing_s != y->failing_s)
         return x->failing_s > y->failing_s ? -1 : 1;
-    return cli_claim_order(a, b);
+    return cli_compare_claims(a, b);
 }
 
 static bool report_claim(const struct cli_observation *s, const struct cli_claim *c,
@@ -352,7 +355,7 @@ static bool report_claim(const struct cli_observation *s, const struct cli_claim
     bool unseen = strcmp(c->reason, "NotSeen") == 0;
     char age[CLI_AGE_TEXT];
 
-    if (unseen && cli_leads(s) && c->waiting_s > CLI_FIRST_REPORT_S) {
+    if (unseen && cli_has_leader(s) && c->waiting_s > CLI_FIRST_REPORT_S) {
         cli_add_finding(f, CLI_WRONG, "claims",
                         "check the log of the leading controller for errors",
                         "PVC %s/%s: the controller has not reported on it for %s", c->ns,
@@ -366,8 +369,9 @@ static bool report_claim(const struct cli_observation *s, const struct cli_claim
                         c->reason, c->last_error);
         return true;
     }
-    if (!cli_claim_failed(c) &&
-        !(cli_claim_waits(c) && c->waiting_s > (int64_t)DC_MIN(s->patience_s, INT64_MAX)))
+    if (!cli_claim_has_failed(c) &&
+        !(cli_claim_is_waiting(c) &&
+          c->waiting_s > (int64_t)DC_MIN(s->stuck_after_s, INT64_MAX)))
         return false;
     cli_add_finding(f, CLI_NOTE, "claims", NULL, "PVC %s/%s (%s, created %s ago): %s%s%s",
                     c->ns, c->name, c->phase, cli_age_text(c->waiting_s, age), c->reason,
@@ -381,9 +385,9 @@ void cli_check_claims(const struct cli_observation *s, struct cli_findings *f)
     struct dc_err err = {0};
     size_t reported = 0;
 
-    if (!cli_usable(&s->list[CLI_CLAIMS], "claims", "PVCs of all namespaces", "", f) ||
-        !cli_usable(&s->list[CLI_POPULATIONS], "claims", "Populations of all namespaces", "",
-                    f))
+    if (!cli_check_response(&s->list[CLI_CLAIMS], "claims", "PVCs of all namespaces", "", f) ||
+        !cli_check_response(&s->list[CLI_POPULATIONS], "claims",
+                            "Populations of all namespaces", "", f))
         return;
     if (cli_claim_list_make(s->list[CLI_CLAIMS].body, s->list[CLI_POPULATIONS].body, s->now_ms,
                             &shown, &err) != 0) {

@@ -83,7 +83,7 @@ static void check_gateway(const struct cli_observation *s, const char *pod, cons
     for (size_t i = 0; i < DC_LEN(peers); i++) {
         const int64_t failing_s = dc_json_int(page, peers[i][0]);
 
-        if (failing_s > (int64_t)DC_MIN(s->patience_s, (uint64_t)GATEWAY_FAILING_S))
+        if (failing_s > (int64_t)DC_MIN(s->stuck_after_s, (uint64_t)GATEWAY_FAILING_S))
             cli_add_finding(f, CLI_WRONG, "gateways", advice,
                             "pod %s has not reached %s for %s", pod, peers[i][1],
                             cli_age_text(failing_s, age));
@@ -104,14 +104,14 @@ static bool waits_after_error(const json_t *object, const struct dc_activity *a)
 }
 
 static void check_objects(const struct cli_observation *s, const char *kind,
-                          const struct cli_question *q, struct cli_findings *f)
+                          const struct cli_api_call *q, struct cli_findings *f)
 {
-    const int64_t timeout_ms = (int64_t)DC_MIN(s->patience_s, (uint64_t)INT32_MAX) * 1000;
+    const int64_t timeout_ms = (int64_t)DC_MIN(s->stuck_after_s, (uint64_t)INT32_MAX) * 1000;
     char age[CLI_AGE_TEXT];
     const json_t *object;
     size_t i, stuck = 0, waiting = 0;
 
-    if (!cli_usable(q, "objects", kind, NULL, f))
+    if (!cli_check_response(q, "objects", kind, NULL, f))
         return;
     json_array_foreach (q->body, i, object) {
         const struct dc_activity a = dc_activity_of(object);
@@ -134,17 +134,17 @@ static void check_objects(const struct cli_observation *s, const char *kind,
                         stuck - SHOWN_PER_KIND, kind);
 }
 
-void cli_check_stuck(const struct cli_observation *s, struct cli_findings *f)
+void cli_check_stuck_objects(const struct cli_observation *s, struct cli_findings *f)
 {
     const char *pod;
     json_t *page;
 
-    if (cli_usable(&s->pod_events, "agents", "events of agents", NULL, f)) {
+    if (cli_check_response(&s->pod_events, "agents", "events of agents", NULL, f)) {
         check_agents(s, s->list[CLI_PODS].body, f);
         check_agents(s, s->list[CLI_BUNDLE_PODS].body, f);
     }
     json_object_foreach (s->gateway_failures, pod, page)
         check_gateway(s, pod, page, f);
     for (size_t i = 0; i < DC_ACTIVE_KINDS; i++)
-        check_objects(s, dc_kube_resource(dc_active_kinds[i])->kind, &s->work[i], f);
+        check_objects(s, dc_kube_resource(dc_active_kinds[i])->kind, &s->active_objects[i], f);
 }

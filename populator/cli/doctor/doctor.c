@@ -23,9 +23,9 @@
 #define PODS "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
 
 /* Find the controller's Deployment by label, because installers may rename it. */
-static void ask_deployment(struct cli_session *session, struct cli_observation *s)
+static void fetch_deployment(struct cli_session *session, struct cli_observation *s)
 {
-    struct cli_question *q = &s->object[CLI_DEPLOYMENT];
+    struct cli_api_call *q = &s->object[CLI_DEPLOYMENT];
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_DEPLOYMENT, .ns = s->ns},
                                          .label_selector = CLI_CONTROLLER_SELECTOR};
     dc_autojson json_t *found = NULL;
@@ -37,7 +37,7 @@ static void ask_deployment(struct cli_session *session, struct cli_observation *
         q->body = json_incref(json_array_get(found, 0));
 }
 
-static void ask_objects(struct cli_session *session, struct cli_observation *s)
+static void fetch_objects(struct cli_session *session, struct cli_observation *s)
 {
     const struct dc_kube_ref refs[CLI_DEPLOYMENT] = {
         [CLI_WEBHOOKS] = {DC_KUBE_MUTATINGWEBHOOK, NULL, DC_UPLOAD_WEBHOOK, NULL},
@@ -53,10 +53,10 @@ static void ask_objects(struct cli_session *session, struct cli_observation *s)
 
     for (size_t i = 0; i < CLI_DEPLOYMENT; i++)
         s->object[i].request = (struct dc_kube_request){.verb = DC_KUBE_GET, .ref = refs[i]};
-    cli_ask(session, s->object, CLI_DEPLOYMENT);
+    cli_send_requests(session, s->object, CLI_DEPLOYMENT);
 }
 
-static void ask_lists(struct cli_session *session, struct cli_observation *s)
+static void fetch_lists(struct cli_session *session, struct cli_observation *s)
 {
     const struct dc_kube_request lists[CLI_PLUGIN_PODS] = {
         [CLI_PODS] = {.ref = {.kind = DC_KUBE_POD, .ns = s->ns}, .label_selector = PODS},
@@ -79,7 +79,7 @@ static void ask_lists(struct cli_session *session, struct cli_observation *s)
  * Return the DaemonSet's matchLabels as "key=value,...", or NULL if it has none or memory runs
  * out.
  */
-static char *selector_of(const json_t *daemonset)
+static char *format_label_selector(const json_t *daemonset)
 {
     json_t *labels = dc_json_at(daemonset, "spec.selector.matchLabels"), *value;
     dc_autobuf struct dc_buf text = DC_BUF(4096);
@@ -91,17 +91,17 @@ static char *selector_of(const json_t *daemonset)
 }
 
 /* List the pods of CSI node plugins by selector, since listing all pods could be expensive. */
-static void ask_plugin_pods(struct cli_session *session, struct cli_observation *s)
+static void fetch_plugin_pods(struct cli_session *session, struct cli_observation *s)
 {
-    struct cli_question *all = &s->list[CLI_PLUGIN_PODS];
+    struct cli_api_call *all = &s->list[CLI_PLUGIN_PODS];
     const json_t *daemonset;
     size_t i;
 
-    *all = (struct cli_question){.answer = DC_KUBE_DONE, .body = json_array()};
+    *all = (struct cli_api_call){.answer = DC_KUBE_DONE, .body = json_array()};
     json_array_foreach (s->list[CLI_DAEMONSETS].body, i, daemonset) {
-        if (!cli_is_plugin(daemonset))
+        if (!cli_is_csi_node_plugin(daemonset))
             continue;
-        dc_autofree char *selector = selector_of(daemonset);
+        dc_autofree char *selector = format_label_selector(daemonset);
         const struct dc_kube_request list = {
             .ref = {.kind = DC_KUBE_POD,
                     .ns = dc_json_text_or_empty(daemonset, "metadata.namespace")},
@@ -120,14 +120,14 @@ static void ask_plugin_pods(struct cli_session *session, struct cli_observation 
 }
 
 /* Timeout for querying an agent. Not every API server can reach pods. */
-enum { AGENT_MS = 5000 };
+enum { AGENT_TIMEOUT_MS = 5000 };
 
 /*
  * Query each agent's sandbox status through the API server's pod proxy. Agents cannot publish
  * it, because they have no Kubernetes permissions.
  */
-static int ask_confinement(struct cli_session *session, struct cli_observation *s,
-                           struct dc_err *err)
+static int fetch_sandbox_status(struct cli_session *session, struct cli_observation *s,
+                                struct dc_err *err)
 {
     const size_t pods = json_array_size(s->list[CLI_PODS].body);
     /* Keeps the names alive until the requests finish. */
@@ -137,12 +137,12 @@ static int ask_confinement(struct cli_session *session, struct cli_observation *
 
     if (pods == 0)
         return 0;
-    dc_autofree struct cli_question *asked = calloc(pods, sizeof *asked);
-    s->confinement = calloc(pods, sizeof *s->confinement);
-    if (!asked || !s->confinement)
+    dc_autofree struct cli_api_call *asked = calloc(pods, sizeof *asked);
+    s->sandboxing = calloc(pods, sizeof *s->sandboxing);
+    if (!asked || !s->sandboxing)
         return dc_fail(err, DC_NO_MEMORY, 0, "questions to the agents");
     json_array_foreach (s->list[CLI_PODS].body, i, pod) {
-        const long long port = cli_confinement_port(pod);
+        const long long port = cli_sandboxing_port(pod);
 
         if (port == 0)
             continue;
@@ -153,41 +153,42 @@ static int ask_confinement(struct cli_session *session, struct cli_observation *
         asked[n++].request = (struct dc_kube_request){
             .verb = DC_KUBE_GET,
             .ref = {DC_KUBE_POD, s->ns, json_string_value(name), "proxy/confinement"},
-            .timeout_ms = AGENT_MS};
+            .timeout_ms = AGENT_TIMEOUT_MS};
     }
     if (n > 0)
-        cli_ask(session, asked, n);
+        cli_send_requests(session, asked, n);
     n = 0;
     json_array_foreach (s->list[CLI_PODS].body, i, pod)
-        if (cli_confinement_port(pod) != 0)
-            s->confinement[i] = asked[n++];
+        if (cli_sandboxing_port(pod) != 0)
+            s->sandboxing[i] = asked[n++];
     return 0;
 }
 
-static int ask_rights(struct cli_session *session, struct cli_observation *s,
-                      struct dc_err *err)
+static int review_permissions(struct cli_session *session, struct cli_observation *s,
+                              struct dc_err *err)
 {
     dc_autojson json_t *bodies = json_array(); /* Keeps the request bodies alive. */
 
-    if (cli_rights_read(s->ns, s->volumes_ns, s->object[CLI_DEPLOYMENT].body, &s->rights,
-                        err) != 0)
+    if (cli_permissions_read(s->ns, s->volumes_ns, s->object[CLI_DEPLOYMENT].body,
+                             &s->permissions, err) != 0)
         return -1;
-    s->right = calloc(s->rights.n, sizeof *s->right);
-    for (size_t i = 0; s->right && i < s->rights.n; i++) {
-        json_t *body = cli_right_review(&s->rights.right[i], s->ns);
+    s->access_reviews = calloc(s->permissions.n, sizeof *s->access_reviews);
+    for (size_t i = 0; s->access_reviews && i < s->permissions.n; i++) {
+        json_t *body = cli_make_access_review(&s->permissions.item[i], s->ns);
 
         if (!body || json_array_append_new(bodies, body) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
-        s->right[i].request = (struct dc_kube_request){
+        s->access_reviews[i].request = (struct dc_kube_request){
             .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = body};
     }
-    if (!s->right)
+    if (!s->access_reviews)
         return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
-    cli_ask(session, s->right, s->rights.n);
+    cli_send_requests(session, s->access_reviews, s->permissions.n);
     return 0;
 }
 
-static int ask_crds(struct cli_session *session, struct cli_observation *s, struct dc_err *err)
+static int fetch_crds(struct cli_session *session, struct cli_observation *s,
+                      struct dc_err *err)
 {
     if (dc_yaml_parse_all(cli_crds, strlen(cli_crds), &s->crd_manifests, err) != 0)
         return dc_wrap(err, "the CRDs of this version");
@@ -197,50 +198,52 @@ static int ask_crds(struct cli_session *session, struct cli_observation *s, stru
         s->crd[kind].request = (struct dc_kube_request){.verb = DC_KUBE_GET,
                                                         .ref = {DC_KUBE_CRD, NULL, name, NULL}};
         if (name)
-            cli_ask(session, &s->crd[kind], 1);
+            cli_send_requests(session, &s->crd[kind], 1);
     }
     return 0;
 }
 
-static int ask_parts(struct cli_session *session, struct cli_observation *s, struct dc_err *err)
+static int review_controller_permissions(struct cli_session *session, struct cli_observation *s,
+                                         struct dc_err *err)
 {
     dc_autojson json_t *bodies = json_array(); /* Keeps the request bodies alive. */
 
-    for (size_t i = 0; i < CLI_PARTS; i++) {
-        const struct dc_kube_resource *r = dc_kube_resource(cli_parts[i].role_kind);
-        const struct cli_right right = {.account = "decant-controller",
-                                        .group = r->group,
-                                        .resource = r->plural,
-                                        .verb = "list"};
-        json_t *body = cli_right_review(&right, s->ns);
+    for (size_t i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++) {
+        const struct dc_kube_resource *r =
+            dc_kube_resource(cli_optional_controllers[i].role_kind);
+        const struct cli_permission right = {.account = "decant-controller",
+                                             .group = r->group,
+                                             .resource = r->plural,
+                                             .verb = "list"};
+        json_t *body = cli_make_access_review(&right, s->ns);
 
         if (json_array_append_new(bodies, body) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
-        s->part_right[i].request = (struct dc_kube_request){
+        s->controller_reviews[i].request = (struct dc_kube_request){
             .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = body};
     }
-    cli_ask(session, s->part_right, CLI_PARTS);
+    cli_send_requests(session, s->controller_reviews, CLI_OPTIONAL_CONTROLLERS);
     return 0;
 }
 
-static void observed_done(struct cli_observation *s)
+static void observation_done(struct cli_observation *s)
 {
     json_decref(s->crd_manifests);
     for (size_t i = 0; i < DC_KUBE_KINDS; i++)
-        cli_question_done(&s->crd[i]);
-    for (size_t i = 0; i < CLI_PARTS; i++)
-        cli_question_done(&s->part_right[i]);
+        cli_api_call_done(&s->crd[i]);
+    for (size_t i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++)
+        cli_api_call_done(&s->controller_reviews[i]);
     for (size_t i = 0; i < CLI_OBJECTS; i++)
-        cli_question_done(&s->object[i]);
-    for (size_t i = 0; s->confinement && i < json_array_size(s->list[CLI_PODS].body); i++)
-        cli_question_done(&s->confinement[i]);
-    free(s->confinement);
+        cli_api_call_done(&s->object[i]);
+    for (size_t i = 0; s->sandboxing && i < json_array_size(s->list[CLI_PODS].body); i++)
+        cli_api_call_done(&s->sandboxing[i]);
+    free(s->sandboxing);
     for (size_t i = 0; i < CLI_LISTS; i++)
-        cli_question_done(&s->list[i]);
-    for (size_t i = 0; s->right && i < s->rights.n; i++)
-        cli_question_done(&s->right[i]);
-    free(s->right);
-    cli_rights_done(&s->rights);
+        cli_api_call_done(&s->list[i]);
+    for (size_t i = 0; s->access_reviews && i < s->permissions.n; i++)
+        cli_api_call_done(&s->access_reviews[i]);
+    free(s->access_reviews);
+    cli_permissions_done(&s->permissions);
     cli_observed_stuck_done(s);
 }
 
@@ -251,46 +254,49 @@ static void observed_done(struct cli_observation *s)
 static int observe_cluster(struct cli_session *session, struct cli_observation *s,
                            struct dc_err *err)
 {
-    ask_objects(session, s);
+    fetch_objects(session, s);
     if (s->object[CLI_NS_SYSTEM].answer == DC_KUBE_UNKNOWN) {
         *err = s->object[CLI_NS_SYSTEM].err;
         return -1;
     }
-    ask_lists(session, s);
-    ask_plugin_pods(session, s);
+    fetch_lists(session, s);
+    fetch_plugin_pods(session, s);
     cli_observe_stuck(session, s);
-    if (ask_crds(session, s, err) != 0 || ask_parts(session, s, err) != 0 ||
-        ask_confinement(session, s, err) != 0 || ask_rights(session, s, err) != 0)
+    if (fetch_crds(session, s, err) != 0 ||
+        review_controller_permissions(session, s, err) != 0 ||
+        fetch_sandbox_status(session, s, err) != 0 || review_permissions(session, s, err) != 0)
         return -1;
     return session->interrupted ? dc_fail(err, DC_CANCELLED, 0, "interrupted") : 0;
 }
 
 /* --- Locating and checking the installation --- */
 
-static bool is_missing(struct cli_session *session, const char *ns)
+static bool is_namespace_missing(struct cli_session *session, const char *ns)
 {
-    struct cli_question q = {.request.ref = {DC_KUBE_NAMESPACE, NULL, ns, NULL}};
+    struct cli_api_call q = {.request.ref = {DC_KUBE_NAMESPACE, NULL, ns, NULL}};
 
-    cli_ask(session, &q, 1);
-    cli_question_done(&q);
+    cli_send_requests(session, &q, 1);
+    cli_api_call_done(&q);
     return q.answer == DC_KUBE_NOT_FOUND;
 }
 
-static void find_none(struct cli_session *session, const struct cli_settings *settings,
-                      const struct cli_installs *all, struct cli_findings *f)
+static void report_not_installed(struct cli_session *session,
+                                 const struct cli_settings *settings,
+                                 const struct cli_installs *all, struct cli_findings *f)
 {
     dc_autofree char *elsewhere = cli_installs_text(all);
 
     if (all->n > 0)
         cli_add_finding(f, CLI_WRONG, "install", NULL,
                         "namespace %s %s; Decant is installed in %s", settings->ns,
-                        is_missing(session, settings->ns) ? "does not exist" : "has no Decant",
+                        is_namespace_missing(session, settings->ns) ? "does not exist"
+                                                                    : "has no Decant",
                         elsewhere ? elsewhere : "another one");
     else
         cli_add_finding(f, CLI_WRONG, "install", NULL,
                         "Decant is not installed on this cluster: push its images with "
                         "deploy/image/build --push, which prints how to install them");
-    if (all->n == 0 && !all->unsure)
+    if (all->n == 0 && !all->search_incomplete)
         cli_check_leftovers(session, f);
 }
 
@@ -304,14 +310,15 @@ static int find_ns(struct cli_session *session, const struct cli_settings *setti
 {
     DC_AUTO(cli_installs_done) struct cli_installs here = {0}, all = {0};
 
-    if (settings->ns && cli_locate(session, settings->ns, &here, err) != 0)
+    if (settings->ns && cli_find_installs(session, settings->ns, &here, err) != 0)
         return -1;
-    if (here.n == 0 && !here.unsure && cli_locate(session, NULL, &all, err) != 0)
+    if (here.n == 0 && !here.search_incomplete &&
+        cli_find_installs(session, NULL, &all, err) != 0)
         return -1;
     dc_autofree char *names = cli_installs_text(&all);
-    if (settings->ns && (here.n > 0 || here.unsure))
+    if (settings->ns && (here.n > 0 || here.search_incomplete))
         *ret = strdup(settings->ns);
-    else if (!settings->ns && (all.n == 1 || all.unsure))
+    else if (!settings->ns && (all.n == 1 || all.search_incomplete))
         *ret = strdup(all.n == 1 ? all.ns[0] : "decant-system");
     else if (!settings->ns && all.n > 1)
         cli_add_finding(
@@ -319,18 +326,31 @@ static int find_ns(struct cli_session *session, const struct cli_settings *setti
             "keep only one, because each handles all PVCs; --namespace NAME checks one of them",
             "Decant is installed in several namespaces: %s", names ? names : "");
     else
-        find_none(session, settings, &all, f);
+        report_not_installed(session, settings, &all, f);
     return *ret || f->n > 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "namespace");
 }
 
 static void run_checks(const struct cli_observation *s, struct cli_findings *f)
 {
     static void (*const checks[])(const struct cli_observation *s, struct cli_findings *f) = {
-        cli_check_crds,     cli_check_namespaces,  cli_check_rights,   cli_check_controller,
-        cli_check_parts,    cli_check_webhooks,    cli_check_gateways, cli_check_agents,
-        cli_check_bundles,  cli_check_confinement, cli_check_tls,      cli_check_drivers,
-        cli_check_plugins,  cli_check_devices,     cli_check_claims,   cli_check_kept_volumes,
-        cli_check_rollouts, cli_check_stuck,
+        cli_check_crds,
+        cli_check_namespaces,
+        cli_check_permissions,
+        cli_check_controller,
+        cli_check_optional_controllers,
+        cli_check_webhooks,
+        cli_check_gateways,
+        cli_check_agents,
+        cli_check_bundles,
+        cli_check_sandboxing,
+        cli_check_tls,
+        cli_check_drivers,
+        cli_check_plugins,
+        cli_check_devices,
+        cli_check_claims,
+        cli_check_kept_volumes,
+        cli_check_rollouts,
+        cli_check_stuck_objects,
     };
 
     for (size_t i = 0; i < DC_LEN(checks); i++)
@@ -340,10 +360,10 @@ static void run_checks(const struct cli_observation *s, struct cli_findings *f)
 static int print_findings(const struct cli_findings *f, enum cli_output output,
                           struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
     unsigned columns, lines;
 
-    cli_terminal(&columns, &lines);
+    cli_get_terminal_size(&columns, &lines);
     if (output == CLI_OUTPUT_JSON)
         return cli_print_json(cli_findings_json(f), err);
     cli_findings_text(f, columns, &page);
@@ -366,9 +386,9 @@ static enum copy_exit examine_cluster(struct cli_session *session,
                                       const struct cli_settings *settings,
                                       struct cli_findings *f, struct dc_err *err)
 {
-    DC_AUTO(observed_done)
+    DC_AUTO(observation_done)
     struct cli_observation s = {.now_ms = dc_clock_wall_ms(),
-                                .patience_s = settings->patience_s};
+                                .stuck_after_s = settings->stall_timeout_s};
     dc_autofree char *ns = NULL;
 
     if (find_ns(session, settings, &ns, f, err) != 0)
@@ -376,11 +396,11 @@ static enum copy_exit examine_cluster(struct cli_session *session,
     if (!ns)
         return report_findings(session, &s, f, err);
     s.ns = ns;
-    ask_deployment(session, &s);
+    fetch_deployment(session, &s);
     s.volumes_ns = settings->volumes_ns ? settings->volumes_ns
                                         : cli_get_volumes_ns(s.object[CLI_DEPLOYMENT].body);
     if (settings->storage_class)
-        return cli_prove_class(session, settings, ns, s.volumes_ns, err);
+        return cli_test_storage_class(session, settings, ns, s.volumes_ns, err);
     if (observe_cluster(session, &s, err) != 0)
         return COPY_EXIT_CLUSTER;
     run_checks(&s, f);
@@ -409,5 +429,5 @@ enum copy_exit cli_doctor(const struct cli_settings *settings)
     if (err.kind == DC_OK)
         return code;
     fprintf(stderr, "decant doctor: %s\n", err.msg);
-    return cli_exit_of(&err);
+    return cli_exit_code_for_error(&err);
 }

@@ -30,7 +30,7 @@ void cli_add_finding(struct cli_findings *f, enum cli_level level, const char *t
     int n = vasprintf(&text, fmt, args);
     va_end(args);
     if (n < 0 || (advice && !copy) || f->n == CLI_FINDINGS_MAX) {
-        f->lost++;
+        f->dropped++;
         free(n < 0 ? NULL : text);
         free(copy);
         return;
@@ -79,10 +79,10 @@ void cli_findings_text(const struct cli_findings *f, unsigned columns, struct dc
 
     for (size_t i = 0; i < f->n; i++)
         write_finding(&f->item[i], columns, out);
-    if (f->n == 1 && f->lost == 0)
+    if (f->n == 1 && f->dropped == 0)
         return; /* A single finding needs no summary. */
-    if (f->lost)
-        (void)dc_buf_addf(out, "... and %zu more\n", f->lost);
+    if (f->dropped)
+        (void)dc_buf_addf(out, "... and %zu more\n", f->dropped);
     (void)dc_buf_addf(out, "\n%zu wrong, %zu to note, %zu not checked\n", wrong, note, skipped);
 }
 

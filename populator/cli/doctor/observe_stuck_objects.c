@@ -10,29 +10,29 @@
 #include "kube/object.h"
 
 /* Timeout for querying a gateway. Not every API server can reach pods. */
-#define GATEWAY_MS 5000
+#define GATEWAY_TIMEOUT_MS 5000
 
-static void ask_gateway(struct cli_session *session, struct cli_observation *s,
-                        const json_t *pod)
+static void query_gateway(struct cli_session *session, struct cli_observation *s,
+                          const json_t *pod)
 {
     const json_t *container = json_array_get(dc_json_at(pod, "spec.containers"), 0);
     const json_t *port = dc_json_find(json_object_get(container, "ports"), "name", "http");
     dc_autofree char *name =
         dc_asprintf("%s:%lld", dc_name(pod), (long long)dc_json_int(port, "containerPort"));
-    struct cli_question q = {.request = {.verb = DC_KUBE_GET,
+    struct cli_api_call q = {.request = {.verb = DC_KUBE_GET,
                                          .ref = {DC_KUBE_POD, s->ns, name, "proxy/failing"},
-                                         .timeout_ms = GATEWAY_MS}};
+                                         .timeout_ms = GATEWAY_TIMEOUT_MS}};
 
     if (!port || !name)
         return;
-    cli_ask(session, &q, 1);
+    cli_send_requests(session, &q, 1);
     (void)json_object_set(s->gateway_failures, dc_name(pod),
                           q.answer == DC_KUBE_DONE ? q.body : json_null());
-    cli_question_done(&q);
+    cli_api_call_done(&q);
 }
 
 static void list_into(struct cli_session *session, enum dc_kube_kind kind, const char *fields,
-                      struct cli_question *q)
+                      struct cli_api_call *q)
 {
     const struct dc_kube_request list = {.ref.kind = kind, .field_selector = fields};
 
@@ -45,7 +45,7 @@ void cli_observe_stuck(struct cli_session *session, struct cli_observation *s)
     size_t i;
 
     for (i = 0; i < DC_ACTIVE_KINDS; i++)
-        list_into(session, dc_active_kinds[i], NULL, &s->work[i]);
+        list_into(session, dc_active_kinds[i], NULL, &s->active_objects[i]);
     list_into(session, DC_KUBE_EVENT, "involvedObject.kind=Pod,source=decant-controller",
               &s->pod_events);
     s->gateway_failures = json_object();
@@ -54,14 +54,14 @@ void cli_observe_stuck(struct cli_session *session, struct cli_observation *s)
 
         if (program && strcmp(program, "decant-gateway") == 0 &&
             dc_json_has_condition(pod, "Ready"))
-            ask_gateway(session, s, pod);
+            query_gateway(session, s, pod);
     }
 }
 
 void cli_observed_stuck_done(struct cli_observation *s)
 {
     for (size_t i = 0; i < DC_ACTIVE_KINDS; i++)
-        cli_question_done(&s->work[i]);
-    cli_question_done(&s->pod_events);
+        cli_api_call_done(&s->active_objects[i]);
+    cli_api_call_done(&s->pod_events);
     json_decref(s->gateway_failures);
 }

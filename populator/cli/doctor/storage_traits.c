@@ -14,14 +14,14 @@ static const char *describe_expected_value(const json_t *class, const char *key)
 {
     unsigned limit;
 
-    if (strcmp(key, DC_NOTE_MAX_SNAPSHOTS) == 0)
+    if (strcmp(key, DC_ANNOTATION_MAX_SNAPSHOTS) == 0)
         return dc_get_declared_snapshot_limit(class, &limit) ? NULL
                                                              : "a number, or 0 for no limit";
-    if (strcmp(key, DC_NOTE_ACCESS_MODES) == 0)
+    if (strcmp(key, DC_ANNOTATION_ACCESS_MODES) == 0)
         return dc_parse_access_modes(dc_json_annotation(class, key))
                    ? NULL
                    : "a list such as ReadWriteOnce,ReadOnlyMany";
-    return dc_is_declared(class, key, "true") || dc_is_declared(class, key, "false")
+    return dc_annotation_equals(class, key, "true") || dc_annotation_equals(class, key, "false")
                ? NULL
                : "true or false";
 }
@@ -29,9 +29,9 @@ static const char *describe_expected_value(const json_t *class, const char *key)
 void cli_check_trait_annotations(const json_t *class, struct cli_findings *f)
 {
     static const char *const keys[] = {
-        DC_NOTE_OUTLIVES_NODES,        DC_NOTE_DETACH_STOPS_WRITES,
-        DC_NOTE_SNAPSHOTS_CROSS_ZONES, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME,
-        DC_NOTE_MAX_SNAPSHOTS,         DC_NOTE_ACCESS_MODES};
+        DC_ANNOTATION_OUTLIVES_NODES,        DC_ANNOTATION_DETACH_STOPS_WRITES,
+        DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME,
+        DC_ANNOTATION_MAX_SNAPSHOTS,         DC_ANNOTATION_ACCESS_MODES};
 
     for (size_t i = 0; i < DC_LEN(keys); i++) {
         const char *value = dc_json_annotation(class, keys[i]);
@@ -85,26 +85,26 @@ json_t *cli_describe_traits(const json_t *class)
         (void)snprintf(limit, sizeof limit, "%u", t.max_snapshots);
     const struct trait traits[] = {
         {"outlives-nodes", lifetimes[t.lifetime], t.lifetime != DC_LIFETIME_BY_AFFINITY,
-         t.sources.lifetime, DC_NOTE_OUTLIVES_NODES},
+         t.sources.lifetime, DC_ANNOTATION_OUTLIVES_NODES},
         {"new-space", spaces[t.new_space], t.new_space != DC_SPACE_UNKNOWN, t.sources.new_space,
-         DC_NOTE_ZEROED},
+         DC_ANNOTATION_ZEROED},
         {"block-access-modes", modes[t.block_modes], t.block_modes != 0, t.sources.modes,
-         DC_NOTE_ACCESS_MODES},
+         DC_ANNOTATION_ACCESS_MODES},
         {"filesystem-access-modes", modes[t.filesystem_modes], t.filesystem_modes != 0,
-         t.sources.modes, DC_NOTE_ACCESS_MODES},
+         t.sources.modes, DC_ANNOTATION_ACCESS_MODES},
         {"snapshots-cross-zones", format_bool(t.snapshots_cross_zones), t.snapshots_cross_zones,
-         t.sources.cross_zones, DC_NOTE_SNAPSHOTS_CROSS_ZONES},
+         t.sources.cross_zones, DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES},
         {"snapshots-outlive-volume", format_bool(t.snapshots_outlive_volume),
          t.snapshots_outlive_volume, t.sources.outlive_volume,
-         DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME},
+         DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME},
         {"max-snapshots", limit, t.max_snapshots > 0, t.sources.max_snapshots,
-         DC_NOTE_MAX_SNAPSHOTS},
+         DC_ANNOTATION_MAX_SNAPSHOTS},
         {"background-restores", format_bool(!t.restores_at_once), t.restores_at_once,
-         t.sources.restores, DC_NOTE_BACKGROUND_RESTORES},
+         t.sources.restores, DC_ANNOTATION_BACKGROUND_RESTORES},
         {"same-size-restores", format_bool(t.restores_same_size), t.restores_same_size,
          t.sources.restores, NULL},
         {"exact-restores", format_bool(!t.restores_lose_metadata), t.restores_lose_metadata,
-         NULL, DC_NOTE_EXACT_RESTORES},
+         NULL, DC_ANNOTATION_EXACT_RESTORES},
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)

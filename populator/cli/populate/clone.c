@@ -17,7 +17,7 @@ static json_t *find_snapshot_claim(struct cli_session *s, const char *ns,
     json_t *claim = NULL;
 
     if (get.ref.name)
-        (void)cli_ask_one(s, &get, &claim, &(struct dc_err){0});
+        (void)cli_send_request(s, &get, &claim, &(struct dc_err){0});
     return claim;
 }
 
@@ -39,7 +39,7 @@ static int plan_copy(struct cli_population *p, struct dc_kube_ref ref, struct dc
     const struct cli_settings *o = s->settings;
     dc_autojson json_t *source = NULL;
     const enum dc_kube_answer answer =
-        cli_ask_one(s, &(struct dc_kube_request){.ref = ref}, &source, err);
+        cli_send_request(s, &(struct dc_kube_request){.ref = ref}, &source, err);
 
     if (answer != DC_KUBE_DONE && answer != DC_KUBE_DENIED && !(o->dry_run && o->size > 0))
         return -1;

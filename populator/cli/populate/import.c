@@ -123,11 +123,11 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
  * Return the size of the data by inspecting the source from this computer, as `decant inspect`
  * does. Returns 0 if that fails.
  */
-static uint64_t measure_from_here(struct cli_population *p, struct dc_err *err)
+static uint64_t measure_source_locally(struct cli_population *p, struct dc_err *err)
 {
     const struct cli_settings *s = p->session.settings;
     const struct copy_settings inspect = {.source = s->url,
-                                          .may_list = true,
+                                          .accepts_files = true,
                                           .include = s->include,
                                           .exclude = s->exclude,
                                           .lists_files =
@@ -135,7 +135,7 @@ static uint64_t measure_from_here(struct cli_population *p, struct dc_err *err)
     DC_AUTO(copy_source_done) struct copy_source source = {0};
     struct dc_source_info info;
 
-    if (dc_starts_with(s->url, S3_PREFIX) || copy_source_take(&inspect, &source, err) != 0)
+    if (dc_starts_with(s->url, S3_PREFIX) || copy_source_parse(&inspect, &source, err) != 0)
         return 0;
     const int rc = cli_probe_source(&p->session, &source.spec, 0, &info, err);
     if (!dc_json_text_is(p->spec, "contentType", "archive"))
@@ -158,7 +158,7 @@ static int inspect_source(struct cli_population *p, struct dc_err *err)
         cli_wait(&p->session, check_probe, p, 0, err) != CLI_DONE)
         return -1;
     if (p->pvc.bytes == 0)
-        p->pvc.bytes = cli_choose_pvc_size(measure_from_here(p, &cause), p->pvc.block);
+        p->pvc.bytes = cli_choose_pvc_size(measure_source_locally(p, &cause), p->pvc.block);
     if (p->session.interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     if (p->pvc.bytes > 0)
@@ -190,7 +190,7 @@ static const char *detect_content_type(struct cli_population *p)
           (is_on_web && path && cli_has_extension(path, CLI_AMBIGUOUS_EXTENSIONS))))
         return NULL;
     if (is_on_web &&
-        copy_source_take(&(struct copy_settings){.source = s->url}, &source, &cause) == 0)
+        copy_source_parse(&(struct copy_settings){.source = s->url}, &source, &cause) == 0)
         (void)cli_probe_source(&p->session, &source.spec, CONTENT_PROBE_MS, &info, &cause);
     if (!is_archive && cli_is_unlike_disk(&info))
         return "files";

@@ -53,7 +53,7 @@ static void describe_claim(const struct cli_claim *c, struct dc_buf *state)
 {
     char done[DC_SIZE_TEXT];
 
-    if (!cli_claim_moves(c))
+    if (!cli_claim_is_copying(c))
         (void)dc_buf_adds(state, c->message);
     else if (c->percent >= 0)
         (void)dc_buf_addf(state, "\rcopying: %d%%", (int)c->percent);
@@ -66,7 +66,8 @@ const char *cli_advise_import(const struct cli_settings *s, const json_t *object
 {
     const struct dc_audience audience = {.interface = DC_FOR_IMPORT_COMMAND,
                                          .secret = s->secret};
-    const enum dc_problem problem = dc_problem_of(dc_json_str(object, "status.error.problem"));
+    const enum dc_problem problem =
+        dc_problem_from_code(dc_json_str(object, "status.error.problem"));
     const int64_t status = dc_json_int(object, "status.error.httpStatus");
 
     /*
@@ -107,12 +108,12 @@ static void report_failure(const struct cli_session *s, const struct cli_claim *
         (void)dc_fail(err, DC_NO_SPACE, 0,
                       "PVC %s is too small. Create it again with a larger --size, after "
                       "running: kubectl delete pvc %s %s",
-                      c->name, c->name, s->scope);
+                      c->name, c->name, s->kubectl_options);
     else if (cause && !advice[0])
         (void)dc_fail(
             err, DC_PRECONDITION, 0,
             "PVC %s is not populated. Once the cause is fixed, run: kubectl decant retry %s %s",
-            c->name, c->name, s->scope);
+            c->name, c->name, s->kubectl_options);
     else
         (void)dc_fail(err, DC_PRECONDITION, 0, "PVC %s is not populated", c->name);
 }
@@ -132,17 +133,17 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
         (void)dc_fail(err, DC_NOT_FOUND, 0, "PVC %s was deleted", s->settings->claim);
         return CLI_FAILED;
     }
-    s->unfinished[0] = '\0';
+    s->interrupt_message[0] = '\0';
     if (!dc_json_str(claim, "spec.volumeName"))
-        cli_set_unfinished(
+        cli_set_interrupt_message(
             s,
             "Decant continues to populate PVC %s. To follow it:\n  kubectl decant status %s -w "
             "%s\nTo cancel it and delete the PVC:\n  kubectl delete pvc %s %s\n",
-            c.name, c.name, s->scope, c.name, s->scope);
-    if (dc_json_text_is(claim, "status.phase", "Bound") && cli_claim_done(&c)) {
-        if (cli_check_filled(s, claim, err) == 0)
+            c.name, c.name, s->kubectl_options, c.name, s->kubectl_options);
+    if (dc_json_text_is(claim, "status.phase", "Bound") && cli_claim_is_done(&c)) {
+        if (cli_check_populated(s, claim, err) == 0)
             return CLI_DONE;
-    } else if (!cli_claim_failed(&c)) {
+    } else if (!cli_claim_has_failed(&c)) {
         p->stale_until_ns = 0;
         describe_claim(&c, state);
         return CLI_WAITS;
@@ -192,7 +193,7 @@ int cli_request_retry(struct cli_population *p, struct dc_err *err)
     dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
     return cli_patch_object(
         &p->session, DC_KUBE_PVC, p->session.settings->claim,
-        json_pack("{s{s{ss}}}", "metadata", "annotations", DC_NOTE_RETRY, now), err);
+        json_pack("{s{s{ss}}}", "metadata", "annotations", DC_ANNOTATION_RETRY, now), err);
 }
 
 static bool has_planned_storage(const struct cli_population *p, const json_t *claim)
@@ -234,7 +235,7 @@ static int reuse_claim(struct cli_population *p, const json_t *claim, json_t *so
     if (json_object_set(source, "spec", p->spec) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
     if (record_stale_status(p, err) != 0 ||
-        cli_ask_one(s, &replace, &replaced, err) != DC_KUBE_DONE)
+        cli_send_request(s, &replace, &replaced, err) != DC_KUBE_DONE)
         return -1;
     cli_notify(s, "%s %s updated", dc_claim_source_kind(claim), dc_name(claim));
     return 0;
@@ -249,9 +250,9 @@ static int create_claim(struct cli_population *p, json_t **ret, struct dc_err *e
     if (p->inspect && p->inspect(p, err) != 0)
         return -1;
     dc_autojson json_t *claim = cli_make_pvc(s->settings, s->ns, &p->pvc);
-    cli_set_unfinished(s,
-                       "PVC %s may not have been created. Run the same command to continue.\n",
-                       s->settings->claim);
+    cli_set_interrupt_message(
+        s, "PVC %s may not have been created. Run the same command to continue.\n",
+        s->settings->claim);
     return cli_create_manifest(s, (struct cli_manifest){DC_KUBE_PVC, claim}, ret, err);
 }
 
@@ -259,7 +260,8 @@ static int create_claim(struct cli_population *p, json_t **ret, struct dc_err *e
  * Create the Import or Clone, and then the PVC. If the PVC cannot be created, delete the source
  * again so that a corrected command can run.
  */
-static int create_both(struct cli_population *p, struct cli_manifest m, struct dc_err *err)
+static int create_source_and_pvc(struct cli_population *p, struct cli_manifest m,
+                                 struct dc_err *err)
 {
     const struct dc_kube_resource *r = dc_kube_resource(m.kind);
     struct cli_session *s = &p->session;
@@ -269,10 +271,11 @@ static int create_both(struct cli_population *p, struct cli_manifest m, struct d
 
     if (cli_create_manifest(s, m, &source, err) != 0)
         return -1;
-    cli_set_unfinished(s,
-                       "No PVC was created. Run the same command to continue, or clean up "
-                       "with:\n  kubectl delete %s %s %s\n",
-                       r->plural, name, s->scope);
+    cli_set_interrupt_message(
+        s,
+        "No PVC was created. Run the same command to continue, or clean up "
+        "with:\n  kubectl delete %s %s %s\n",
+        r->plural, name, s->kubectl_options);
     if (create_claim(p, &claim, err) == 0) {
         json_t *patch = json_pack("{s{s[o]}}", "metadata", "ownerReferences",
                                   dc_owner_ref(DC_KUBE_PVC, claim, false));
@@ -285,14 +288,15 @@ static int create_both(struct cli_population *p, struct cli_manifest m, struct d
     const struct dc_kube_request delete = {
         .verb = DC_KUBE_DELETE, .ref = dc_ref_of(m.kind, source), .uid = dc_uid(source)};
     if (!s->interrupted && err->kind != DC_UNAVAILABLE && err->kind != DC_TIMEOUT &&
-        cli_ask_one(s, &delete, &deleted, &other) == DC_KUBE_DONE) {
+        cli_send_request(s, &delete, &deleted, &other) == DC_KUBE_DONE) {
         cli_notify(s, "%s %s deleted", r->kind, name);
-        s->unfinished[0] = '\0';
+        s->interrupt_message[0] = '\0';
     }
     return -1;
 }
 
-static int print_both(struct cli_population *p, struct cli_manifest source, struct dc_err *err)
+static int print_source_and_pvc(struct cli_population *p, struct cli_manifest source,
+                                struct dc_err *err)
 {
     if (p->inspect && p->inspect(p, err) != 0)
         return -1;
@@ -311,16 +315,16 @@ int cli_populate(struct cli_population *p, struct dc_err *err)
     const struct cli_manifest m = {p->pvc.source_kind, wanted};
 
     if (s->settings->dry_run)
-        return print_both(p, m, err);
+        return print_source_and_pvc(p, m, err);
     if (cli_get_optional(s, DC_KUBE_PVC, name, &claim, err) != 0 ||
         cli_get_optional(s, m.kind, name, &source, err) != 0)
         return -1;
-    if (!claim && cli_await_orphan(s, m.kind, &source, err) != 0)
+    if (!claim && cli_await_orphan_deletion(s, m.kind, &source, err) != 0)
         return -1;
     if (claim)
         (void)reuse_claim(p, claim, source, err);
     else if (!source)
-        (void)create_both(p, m, err);
+        (void)create_source_and_pvc(p, m, err);
     else if (json_equal(json_object_get(source, "spec"), p->spec))
         (void)create_claim(p, &claim, err);
     else

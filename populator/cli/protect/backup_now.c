@@ -12,18 +12,18 @@
 #include "cli/common/cluster_session.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
-#define TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
+#define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 
 /* --- Progress of the backup --- */
 
-static const char *get_message(const json_t *object, const char *type)
+static const char *get_condition_message(const json_t *object, const char *type)
 {
     return dc_json_text_or_empty(
         dc_json_find(dc_json_at(object, "status.conditions"), "type", type), "message");
 }
 
-static enum cli_progress follow_snapshot(const json_t *schedule, const char *name,
-                                         const json_t *snapshot, struct dc_buf *text)
+static enum cli_progress get_snapshot_progress(const json_t *schedule, const char *name,
+                                               const json_t *snapshot, struct dc_buf *text)
 {
     if (!dc_json_at(snapshot, "status.schedule")) {
         const bool is_starting = dc_json_text_is(schedule, "status.startingSnapshot", name);
@@ -31,7 +31,7 @@ static enum cli_progress follow_snapshot(const json_t *schedule, const char *nam
         (void)dc_buf_addf(text, "snapshot %s %s%s", name,
                           is_starting ? "is being created; the schedule reports: "
                                       : "was deleted",
-                          is_starting ? get_message(schedule, "Scheduled") : "");
+                          is_starting ? get_condition_message(schedule, "Scheduled") : "");
         return is_starting ? CLI_WAITS : CLI_FAILED;
     }
     const char *missing = dc_snapshot_missing_claim(snapshot);
@@ -42,7 +42,7 @@ static enum cli_progress follow_snapshot(const json_t *schedule, const char *nam
     }
     if (dc_json_bool(snapshot, "status.readyToUse"))
         return CLI_DONE;
-    (void)dc_buf_addf(text, "snapshot %s: %s", name, get_message(snapshot, "Ready"));
+    (void)dc_buf_addf(text, "snapshot %s: %s", name, get_condition_message(snapshot, "Ready"));
     return dc_json_text_is(snapshot, "status.phase", "Failed") ||
                    dc_json_text_is(snapshot, "status.phase", "Succeeded")
                ? CLI_FAILED
@@ -89,7 +89,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
             stored++;
             continue;
         }
-        const enum cli_progress taken = follow_snapshot(schedule, name, snapshot, text);
+        const enum cli_progress taken = get_snapshot_progress(schedule, name, snapshot, text);
         if (taken != CLI_DONE)
             return taken;
         const bool is_blocked = has_unusable_destination(export, name);
@@ -99,11 +99,11 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                           is_blocked   ? "cannot store"
                           : is_awaited ? "has yet to store"
                                        : "has left out",
-                          name, get_message(export, "Ready"));
+                          name, get_condition_message(export, "Ready"));
         return is_awaited && !is_blocked ? CLI_WAITS : CLI_FAILED;
     }
     const enum cli_progress all =
-        stored > 0 ? CLI_DONE : follow_snapshot(schedule, name, snapshot, text);
+        stored > 0 ? CLI_DONE : get_snapshot_progress(schedule, name, snapshot, text);
     if (all == CLI_DONE)
         (void)dc_buf_addf(text,
                           stored > 0
@@ -120,7 +120,7 @@ struct request {
     const struct cli_settings *settings;
     const char *ns;
     /* The value of status.lastRequest.name before this request. */
-    char before[DC_SCHEDULED_NAME_SIZE];
+    char previous_request[DC_SCHEDULED_NAME_SIZE];
     /* Name of the new snapshot, or "" until it is known. */
     char snapshot[DC_SCHEDULED_NAME_SIZE];
 };
@@ -131,19 +131,19 @@ static enum dc_kube_answer read_snapshot(struct request *r, const char *name, js
     const struct dc_kube_request get = {.verb = DC_KUBE_GET,
                                         .ref = {DC_KUBE_WORKLOADSNAPSHOT, r->ns, name, NULL}};
 
-    return cli_ask_one(&r->session, &get, ret, err);
+    return cli_send_request(&r->session, &get, ret, err);
 }
 
 /*
  * Set spec.backupRequest to the current time. Another user may overwrite it, which is harmless:
  * the snapshot for that request is also taken after this call.
  */
-static int make_request(struct request *r, struct dc_err *err)
+static int request_backup(struct request *r, struct dc_err *err)
 {
     enum dc_kube_answer answer = DC_KUBE_CONFLICT;
     char now[DC_RFC3339_SIZE];
 
-    for (int i = 0; i < TRIES && answer == DC_KUBE_CONFLICT; i++) {
+    for (int i = 0; i < MAX_TRIES && answer == DC_KUBE_CONFLICT; i++) {
         dc_autojson json_t *schedule = NULL;
 
         dc_err_clear(err);
@@ -154,13 +154,13 @@ static int make_request(struct request *r, struct dc_err *err)
             return dc_fail(err, DC_NOT_FOUND, 0,
                            "there is no schedule named %s. To list schedules and their "
                            "backups, run: kubectl decant snapshots %s",
-                           r->settings->object, r->session.scope);
+                           r->settings->object, r->session.kubectl_options);
         if (!dc_json_str(schedule, "spec.schedule"))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "WorkloadSnapshot %s has no schedule. To list schedules, run: "
                            "kubectl decant snapshots %s",
-                           r->settings->object, r->session.scope);
-        (void)snprintf(r->before, sizeof r->before, "%s",
+                           r->settings->object, r->session.kubectl_options);
+        (void)snprintf(r->previous_request, sizeof r->previous_request, "%s",
                        dc_json_text_or_empty(schedule, "status.lastRequest.name"));
         dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
         answer = cli_set_spec(&r->session, DC_KUBE_WORKLOADSNAPSHOT, schedule, "backupRequest",
@@ -177,7 +177,8 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
 
     if (read_snapshot(r, r->settings->object, &schedule, err) != DC_KUBE_DONE)
         return -1;
-    if (!r->snapshot[0] && !dc_json_text_is(schedule, "status.lastRequest.name", r->before))
+    if (!r->snapshot[0] &&
+        !dc_json_text_is(schedule, "status.lastRequest.name", r->previous_request))
         (void)snprintf(r->snapshot, sizeof r->snapshot, "%s",
                        dc_json_text_or_empty(schedule, "status.lastRequest.snapshotName"));
     if (!r->snapshot[0]) {
@@ -186,7 +187,7 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
         (void)dc_buf_addf(text, "%s; the schedule reports: %s",
                           is_withdrawn ? "the request was removed"
                                        : "the snapshot has not begun",
-                          get_message(schedule, "Scheduled"));
+                          get_condition_message(schedule, "Scheduled"));
         *ret = is_withdrawn ? CLI_FAILED : CLI_WAITS;
         return 0;
     }
@@ -214,10 +215,10 @@ static enum cli_progress check_backup(void *arg, struct dc_buf *state, struct dc
 
 static int await_backup(struct request *r, enum cli_progress *ret, struct dc_err *err)
 {
-    cli_set_unfinished(
+    cli_set_interrupt_message(
         &r->session,
         "The backup continues in the cluster. To check on it:\n  kubectl decant snapshots %s\n",
-        r->session.scope);
+        r->session.kubectl_options);
     *ret = cli_wait(&r->session, check_backup, r, 0, err);
     return err->kind == DC_OK ? 0 : -1;
 }
@@ -231,7 +232,7 @@ enum copy_exit cli_backup_now(const struct cli_settings *settings)
 
     r.ns = settings->ns ? settings->ns : r.session.config.ns;
     if (rc == 0)
-        rc = make_request(&r, &err);
+        rc = request_backup(&r, &err);
     if (rc == 0)
         rc = settings->watch
                  ? await_backup(&r, &progress, &err)

@@ -11,7 +11,7 @@
 #include "base/time/clock.h"
 #include "cli/common/cluster_session.h"
 
-#define TRIES     5 /* Maximum attempts when the update conflicts with another writer. */
+#define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 #define TEXT_SIZE 640
 /*
  * How long --release waits, without --watch, for the VolumeExport to adopt a hold that exists
@@ -43,7 +43,7 @@ static enum dc_kube_answer hold_snapshot(struct hold *h, struct dc_err *err)
     const struct dc_kube_request get = {
         .verb = DC_KUBE_GET, .ref = {DC_KUBE_WORKLOADSNAPSHOT, h->ns, h->name, NULL}};
     dc_autojson json_t *snapshot = NULL;
-    const enum dc_kube_answer answer = cli_ask_one(&h->session, &get, &snapshot, err);
+    const enum dc_kube_answer answer = cli_send_request(&h->session, &get, &snapshot, err);
 
     if (answer != DC_KUBE_DONE)
         return answer;
@@ -67,7 +67,7 @@ static enum dc_kube_answer list_exports(struct hold *h, json_t **ret, struct dc_
     return cli_list(&h->session, &list, ret, err);
 }
 
-static enum dc_kube_answer fail_to_find(const struct hold *h, struct dc_err *err)
+static enum dc_kube_answer fail_backup_not_found(const struct hold *h, struct dc_err *err)
 {
     (void)dc_fail(
         err, DC_NOT_FOUND, 0,
@@ -100,14 +100,14 @@ static enum dc_kube_answer hold_backup(struct hold *h, struct dc_err *err)
             cli_notify(&h->session, "VolumeExport %s updated",
                        dc_json_text_or_empty(export, "metadata.name"));
     }
-    return answer == DC_KUBE_DONE && found == 0 ? fail_to_find(h, err) : answer;
+    return answer == DC_KUBE_DONE && found == 0 ? fail_backup_not_found(h, err) : answer;
 }
 
 /*
  * Check the hold in the status of each VolumeExport. Sets *ret_waits if a bucket does not
  * reflect the change yet.
  */
-static int check_marks(struct hold *h, bool *ret_waits, struct dc_err *err)
+static int check_hold_status(struct hold *h, bool *ret_waits, struct dc_err *err)
 {
     dc_autojson json_t *exports = NULL;
     const json_t *export;
@@ -135,7 +135,7 @@ static int check_marks(struct hold *h, bool *ret_waits, struct dc_err *err)
     }
     if (found > 0 || h->release)
         return 0;
-    (void)fail_to_find(h, err);
+    (void)fail_backup_not_found(h, err);
     return -1;
 }
 
@@ -143,7 +143,7 @@ static enum cli_progress check_hold(void *arg, struct dc_buf *state, struct dc_e
 {
     bool waits;
 
-    if (check_marks(arg, &waits, err) != 0)
+    if (check_hold_status(arg, &waits, err) != 0)
         return CLI_FAILED;
     (void)dc_buf_adds(state, "waiting for the VolumeExport to record the change in the bucket");
     return waits ? CLI_WAITS : CLI_DONE;
@@ -153,7 +153,7 @@ static int change_hold(struct hold *h, bool is_backup, bool waits, struct dc_err
 {
     enum dc_kube_answer answer = DC_KUBE_CONFLICT;
 
-    for (int i = 0; i < TRIES && answer == DC_KUBE_CONFLICT; i++) {
+    for (int i = 0; i < MAX_TRIES && answer == DC_KUBE_CONFLICT; i++) {
         dc_err_clear(err);
         answer = is_backup ? hold_backup(h, err) : hold_snapshot(h, err);
     }
@@ -161,14 +161,15 @@ static int change_hold(struct hold *h, bool is_backup, bool waits, struct dc_err
         return -1;
     if (!is_backup || !waits)
         return 0;
-    cli_set_unfinished(&h->session,
-                       "Decant keeps trying to update the bucket. To revert the change:\n  "
-                       "kubectl decant hold backup/%s%s %s\n",
-                       h->name, h->release ? "" : " --release", h->session.scope);
+    cli_set_interrupt_message(
+        &h->session,
+        "Decant keeps trying to update the bucket. To revert the change:\n  "
+        "kubectl decant hold backup/%s%s %s\n",
+        h->name, h->release ? "" : " --release", h->session.kubectl_options);
     return cli_wait(&h->session, check_hold, h, 0, err) == CLI_DONE ? 0 : -1;
 }
 
-static enum cli_progress check_taken_over(void *arg, struct dc_buf *state, struct dc_err *err)
+static enum cli_progress check_hold_adopted(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct hold *h = arg;
     dc_autojson json_t *exports = NULL;
@@ -189,17 +190,18 @@ static enum cli_progress check_taken_over(void *arg, struct dc_buf *state, struc
  * If a hold exists only in the bucket, as after a recovery, add it to spec.holds first. A
  * VolumeExport releases a hold only when it sees it removed from that list.
  */
-static int take_over_hold(struct hold *h, bool waits, struct dc_err *err)
+static int adopt_hold(struct hold *h, bool waits, struct dc_err *err)
 {
     dc_autobuf struct dc_buf state = DC_BUF(TEXT_SIZE);
 
-    if (check_taken_over(h, &state, err) != CLI_WAITS)
+    if (check_hold_adopted(h, &state, err) != CLI_WAITS)
         return err->kind == DC_OK ? 0 : -1;
     h->release = false;
-    cli_set_unfinished(&h->session, "The backup is still held. Run the same command again.\n");
+    cli_set_interrupt_message(&h->session,
+                              "The backup is still held. Run the same command again.\n");
     if (change_hold(h, true, false, err) != 0)
         return -1;
-    (void)cli_wait(&h->session, check_taken_over, h, waits ? 0 : dc_clock_ns() + TAKE_OVER_NS,
+    (void)cli_wait(&h->session, check_hold_adopted, h, waits ? 0 : dc_clock_ns() + TAKE_OVER_NS,
                    err);
     h->release = true;
     if (err->kind == DC_TIMEOUT) {
@@ -229,7 +231,7 @@ enum copy_exit cli_hold(const struct cli_settings *settings)
     int rc = cli_session_open(&h.session, settings, &err);
     h.ns = settings->ns ? settings->ns : h.session.config.ns;
     if (rc == 0 && is_backup && h.release)
-        rc = take_over_hold(&h, settings->watch, &err);
+        rc = adopt_hold(&h, settings->watch, &err);
     if (rc == 0)
         rc = change_hold(&h, is_backup, settings->watch, &err);
     if (rc == 0)

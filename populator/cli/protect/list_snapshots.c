@@ -113,7 +113,7 @@ static json_t *describe_drills(const json_t *export, int64_t now_ms)
 }
 
 /* Return the problem that the export has found with the backups in its bucket, or NULL. */
-static const char *find_harm(const json_t *export)
+static const char *find_backup_problem(const json_t *export)
 {
     const json_t *intact =
         dc_json_find(dc_json_at(export, "status.conditions"), "type", "Intact");
@@ -122,7 +122,7 @@ static const char *find_harm(const json_t *export)
 }
 
 /* Return the names of the export's backups that have a hold, or NULL if there are none. */
-static json_t *list_held(const json_t *export)
+static json_t *list_held_backups(const json_t *export)
 {
     dc_autojson json_t *names = json_array();
     const json_t *entry;
@@ -156,8 +156,8 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
                           make_age(find_age(export, "status.lastBackupTime", now_ms)), "ready",
                           dc_json_text_is(ready, "status", "True"), "message",
                           dc_json_text_or_empty(ready, "message"), "drill",
-                          describe_drills(export, now_ms), "held", list_held(export), "problem",
-                          find_harm(export))) != 0)
+                          describe_drills(export, now_ms), "held", list_held_backups(export),
+                          "problem", find_backup_problem(export))) != 0)
             return NULL;
     }
     return dc_steal(backups);
@@ -200,8 +200,8 @@ static void write_backup(const json_t *backup, struct dc_buf *ret)
     write_age(drill, "proven", "never", ret);
 }
 
-static json_t *make_schedule_note(const json_t *exports, const struct snapshot *s,
-                                  int64_t now_ms)
+static json_t *describe_schedule(const json_t *exports, const struct snapshot *s,
+                                 int64_t now_ms)
 {
     dc_autojson json_t *backups = find_backups(exports, s, now_ms);
     dc_autobuf struct dc_buf note = DC_BUF(NOTE_MAX);
@@ -232,7 +232,7 @@ static const char *find_indication(const json_t *object)
 }
 
 /* Return the text below a snapshot's row: its error, or else any caveat about its data. */
-static json_t *make_note(const json_t *object, const struct snapshot *s)
+static json_t *describe_snapshot(const json_t *object, const struct snapshot *s)
 {
     const json_t *group = dc_json_at(object, "status.volumeGroupSnapshot");
     const json_t *thaw = json_array_get(dc_json_at(object, "status.pendingThaws"), 0);
@@ -253,7 +253,7 @@ static json_t *make_note(const json_t *object, const struct snapshot *s)
 
 /* --- Table and JSON output --- */
 
-static const char *name_state(const struct snapshot *s)
+static const char *get_state_name(const struct snapshot *s)
 {
     if (s->is_schedule && s->reason[0])
         return s->reason;
@@ -282,11 +282,11 @@ void cli_snapshots_table(const struct cli_text *how, const json_t *snapshots,
                             s.age_s < 0 ? "-" : cli_age_text(s.age_s, age),
                             s.is_schedule ? json_string("-")
                                           : json_sprintf("%zu/%zu", s.ready, s.volumes),
-                            json_string(name_state(&s)),
-                            s.is_schedule ? make_schedule_note(exports, &s, now_ms)
-                                          : make_note(object, &s)));
+                            json_string(get_state_name(&s)),
+                            s.is_schedule ? describe_schedule(exports, &s, now_ms)
+                                          : describe_snapshot(object, &s)));
     }
-    cli_text_rows(how, head, DC_LEN(head), rows, out);
+    cli_format_table(how, head, DC_LEN(head), rows, out);
 }
 
 json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms)
@@ -317,10 +317,10 @@ json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64
 static int print_text(const json_t *snapshots, const json_t *exports, const char *ns,
                       struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
     struct cli_text how = {.namespaces = !ns};
 
-    cli_terminal(&how.columns, &how.lines);
+    cli_get_terminal_size(&how.columns, &how.lines);
     if (json_array_size(snapshots) > 0)
         cli_snapshots_table(&how, snapshots, exports, dc_clock_wall_ms(), &page);
     else if (ns)

@@ -55,7 +55,7 @@ static int check_claim_storage(struct cli_session *s, const json_t *claim, struc
 
     if (name)
         (void)cli_get(s, DC_KUBE_STORAGECLASS, name, &class, &(struct dc_err){0});
-    if (!claim || !(dc_class_behind(class) || cli_find_front(s, name, front)))
+    if (!claim || !(dc_get_real_class_name(class) || cli_find_front_class(s, name, front)))
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the StorageClass of PVC %s has no CSI driver. " UNSUPPORTED,
@@ -207,12 +207,12 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
     else if (moves)
         dc_err_append(err,
                       "It has no backups. To replace it, first run: kubectl delete %s %s %s",
-                      r->plural, c->name, c->session.scope);
+                      r->plural, c->name, c->session.kubectl_options);
     else
         dc_err_append(
             err,
             "To change them, first run: kubectl patch %s %s %s --type=merge -p '{\"spec\":%s}'",
-            r->plural, c->name, c->session.scope, patch);
+            r->plural, c->name, c->session.kubectl_options, patch);
     return -1;
 }
 
@@ -236,14 +236,14 @@ static int create_objects(struct schedule *c, struct dc_err *err)
         if (stored && check_existing(c, m, stored, err) != 0)
             return -1;
     }
-    cli_set_unfinished(s,
-                       "The schedule may be incomplete. Run the same command to continue.\n");
+    cli_set_interrupt_message(
+        s, "The schedule may be incomplete. Run the same command to continue.\n");
     for (size_t i = 0; i < c->n; i++)
         if (!exists[i] && cli_create_manifest(s, c->manifests[i], NULL, err) != 0)
             return -1;
-    cli_set_unfinished(
+    cli_set_interrupt_message(
         s, "Schedule %s remains active. To check on it:\n  kubectl decant status %s\n", c->name,
-        s->scope);
+        s->kubectl_options);
     return 0;
 }
 
@@ -286,7 +286,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
             (void)dc_fail(err, DC_PRECONDITION, 0,
                           "%s %s is failing, and keeps retrying. To start over with other "
                           "options, first run: kubectl delete %s %s %s",
-                          r->kind, c->name, r->plural, c->name, c->session.scope);
+                          r->kind, c->name, r->plural, c->name, c->session.kubectl_options);
             return CLI_FAILED;
         }
         if (!busy && dc_json_text_is(cli_get_condition(object, "Intact"), "reason", "NotRead"))
@@ -321,7 +321,7 @@ static int run_schedule(struct schedule *c, const json_t *source, struct dc_err 
         return -1;
     (void)snprintf(result, sizeof result,
                    "Schedule %s is set up. To test it, run: kubectl decant backup %s -w %s",
-                   c->name, c->name, s->scope);
+                   c->name, c->name, s->kubectl_options);
     return cli_print_result(o->output, c->name, result, err);
 }
 

@@ -44,7 +44,7 @@ int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
 }
 
 /* Append a UTC timestamp, as in "db-20260131-120000", so that names sort chronologically. */
-static const char *name_by_time(const char *from, int64_t now_ms, char ret[NAME_SIZE])
+static const char *make_timestamped_name(const char *from, int64_t now_ms, char ret[NAME_SIZE])
 {
     const time_t now = (time_t)(now_ms / 1000);
     char text[32] = "";
@@ -70,10 +70,11 @@ json_t *cli_snapshot_make(const char *ns, const char *name, const json_t *source
 {
     char text[NAME_SIZE];
 
-    return make_object(DC_KUBE_WORKLOADSNAPSHOT, ns,
-                       name ? name
-                            : name_by_time(dc_json_text_or_empty(source, "name"), now_ms, text),
-                       json_pack("{sO}", "source", source));
+    return make_object(
+        DC_KUBE_WORKLOADSNAPSHOT, ns,
+        name ? name
+             : make_timestamped_name(dc_json_text_or_empty(source, "name"), now_ms, text),
+        json_pack("{sO}", "source", source));
 }
 
 /* For a snapshot of a Pod, restore only its PVCs. Something else creates the Pod. */
@@ -104,11 +105,11 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
     char text[NAME_SIZE];
 
     return make_object(DC_KUBE_WORKLOADRESTORE, ns,
-                       r->name ? r->name : name_by_time(r->snapshot, now_ms, text),
+                       r->name ? r->name : make_timestamped_name(r->snapshot, now_ms, text),
                        json_pack("{so* sO ss ss ss*}", "undo", undo, "target", target,
                                  "snapshotName", r->snapshot, "targetReadinessPolicy",
-                                 r->stops ? "StopTarget" : "FailImmediate", "storageClassName",
-                                 r->storage_class));
+                                 r->stop_target ? "StopTarget" : "FailImmediate",
+                                 "storageClassName", r->storage_class));
 }
 
 /* --- State of a command --- */
@@ -122,7 +123,7 @@ struct protection {
     char name[254];
 };
 
-static const char *ns_of(const struct protection *p)
+static const char *get_namespace(const struct protection *p)
 {
     return p->settings->ns ? p->settings->ns : p->session.config.ns;
 }
@@ -140,9 +141,9 @@ static int print_object(const struct protection *p, const json_t *object, struct
 
     if (p->settings->output == CLI_OUTPUT_JSON) {
         all =
-            json_pack("{ss ss ss ss ss ss}", "kind", kind, "namespace", ns_of(p), "name",
-                      p->name, "phase", dc_json_text_or_empty(object, "status.phase"), "reason",
-                      dc_json_text_or_empty(condition, "reason"), "message", message);
+            json_pack("{ss ss ss ss ss ss}", "kind", kind, "namespace", get_namespace(p),
+                      "name", p->name, "phase", dc_json_text_or_empty(object, "status.phase"),
+                      "reason", dc_json_text_or_empty(condition, "reason"), "message", message);
         line = cli_format_json(all);
     } else {
         line = condition ? dc_asprintf("%s %s: %s\n", kind, p->name, message)
@@ -165,17 +166,17 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     return CLI_WAITS;
 }
 
-static void set_unfinished(struct protection *p, const char *name)
+static void set_interrupt_message(struct protection *p, const char *name)
 {
     const struct dc_kube_resource *r = dc_kube_resource(p->kind);
 
-    cli_set_unfinished(
+    cli_set_interrupt_message(
         &p->session, "%s %s continues in the cluster%s:\n  kubectl delete %s %s %s\n", r->kind,
         name,
         p->kind == DC_KUBE_WORKLOADRESTORE ? ", and will replace the target's volumes.\nUntil "
                                              "it starts to replace them, you can cancel it with"
                                            : ". To cancel it",
-        r->plural, name, p->session.scope);
+        r->plural, name, p->session.kubectl_options);
 }
 
 /* Create the object, taking ownership of `body`. With --watch, wait for the result. */
@@ -184,7 +185,7 @@ static int create_object(struct protection *p, json_t *body, bool *ret_failed,
 {
     dc_autojson json_t *owned = body, *object = NULL;
     const struct dc_kube_request create = {
-        .verb = DC_KUBE_CREATE, .ref = {p->kind, ns_of(p), NULL, NULL}, .body = owned};
+        .verb = DC_KUBE_CREATE, .ref = {p->kind, get_namespace(p), NULL, NULL}, .body = owned};
 
     if (!owned)
         return dc_fail(err, DC_NO_MEMORY, 0, "%s", dc_kube_resource(p->kind)->kind);
@@ -194,17 +195,17 @@ static int create_object(struct protection *p, json_t *body, bool *ret_failed,
         return cli_print_manifests(&p->session, &(struct cli_manifest){p->kind, owned}, 1, err);
     if (p->session.interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    const enum dc_kube_answer answer = cli_ask_one(&p->session, &create, &object, err);
+    const enum dc_kube_answer answer = cli_send_request(&p->session, &create, &object, err);
     if (answer == DC_KUBE_UNKNOWN)
-        cli_set_unfinished(
+        cli_set_interrupt_message(
             &p->session,
             "The request may have reached the cluster. To check:\n  kubectl get %s %s %s\n",
-            dc_kube_resource(p->kind)->plural, p->name, p->session.scope);
+            dc_kube_resource(p->kind)->plural, p->name, p->session.kubectl_options);
     if (answer != DC_KUBE_DONE)
         return -1;
     if (!p->settings->watch)
         return print_object(p, object, err);
-    set_unfinished(p, p->name);
+    set_interrupt_message(p, p->name);
     cli_notify(&p->session, "%s %s created", dc_kube_resource(p->kind)->kind, p->name);
     *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;
     return err->kind == DC_OK ? 0 : -1;
@@ -275,7 +276,8 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
     }
     if (cli_session_open(&p.session, settings, &err) == 0)
         (void)create_object(
-            &p, cli_snapshot_make(ns_of(&p), settings->name, source, dc_clock_wall_ms()),
+            &p,
+            cli_snapshot_make(get_namespace(&p), settings->name, source, dc_clock_wall_ms()),
             &failed, &err);
     return end_command(&p, failed, &err);
 }
@@ -285,19 +287,19 @@ static json_t *find_target(struct protection *p, struct dc_err *err)
 {
     const struct dc_kube_request get = {
         .verb = DC_KUBE_GET,
-        .ref = {DC_KUBE_WORKLOADSNAPSHOT, ns_of(p), p->settings->object, NULL}};
+        .ref = {DC_KUBE_WORKLOADSNAPSHOT, get_namespace(p), p->settings->object, NULL}};
     dc_autojson json_t *snapshot = NULL;
     json_t *target = NULL;
 
     if (p->settings->target)
         return cli_parse_workload(p->settings->target, &target, err) == 0 ? target : NULL;
-    if (cli_ask_one(&p->session, &get, &snapshot, err) != DC_KUBE_DONE)
+    if (cli_send_request(&p->session, &get, &snapshot, err) != DC_KUBE_DONE)
         return NULL;
     if (dc_json_str(snapshot, "spec.schedule") && !p->settings->watch)
         cli_notify(&p->session,
                    "%s is a schedule, so this restore will fail. Choose one of its snapshots "
                    "from: kubectl decant snapshots %s",
-                   p->settings->object, p->session.scope);
+                   p->settings->object, p->session.kubectl_options);
     return cli_restore_target(snapshot);
 }
 
@@ -314,7 +316,8 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
     if (cli_session_open(&p.session, settings, &err) == 0)
         target = find_target(&p, &err);
     if (target && check_restore(&p, target, &err) == 0)
-        (void)create_object(&p, cli_restore_make(ns_of(&p), &r, target, dc_clock_wall_ms()),
+        (void)create_object(&p,
+                            cli_restore_make(get_namespace(&p), &r, target, dc_clock_wall_ms()),
                             &failed, &err);
     return end_command(&p, failed, &err);
 }
@@ -323,17 +326,17 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
  * Return the WorkloadSnapshot that a restore took of the data it replaced, or NULL with `err`
  * set.
  */
-static json_t *find_undo(struct protection *p, struct dc_err *err)
+static json_t *find_undo_snapshot(struct protection *p, struct dc_err *err)
 {
     const char *name = p->settings->object;
-    struct dc_kube_request get = {.verb = DC_KUBE_GET,
-                                  .ref = {DC_KUBE_WORKLOADRESTORE, ns_of(p), name, NULL}};
+    struct dc_kube_request get = {
+        .verb = DC_KUBE_GET, .ref = {DC_KUBE_WORKLOADRESTORE, get_namespace(p), name, NULL}};
     dc_autojson json_t *restore = NULL;
     json_t *snapshot = NULL;
 
-    if (cli_ask_one(&p->session, &get, &restore, err) == DC_KUBE_NOT_FOUND)
+    if (cli_send_request(&p->session, &get, &restore, err) == DC_KUBE_NOT_FOUND)
         dc_err_append(err, ". To list the restores, run: kubectl get workloadrestores %s",
-                      p->session.scope);
+                      p->session.kubectl_options);
     if (!restore)
         return NULL;
     if (!dc_json_text_is(restore, "status.undo.phase", "Ready")) {
@@ -344,10 +347,10 @@ static json_t *find_undo(struct protection *p, struct dc_err *err)
         return NULL;
     }
     if (dc_json_str(restore, "status.undo.message"))
-        copy_line(stderr, "decant undo: %s", dc_json_str(restore, "status.undo.message"));
+        copy_print_line(stderr, "decant undo: %s", dc_json_str(restore, "status.undo.message"));
     get.ref.kind = DC_KUBE_WORKLOADSNAPSHOT;
     get.ref.name = dc_json_text_or_empty(restore, "status.undo.snapshotName");
-    if (cli_ask_one(&p->session, &get, &snapshot, err) == DC_KUBE_NOT_FOUND) {
+    if (cli_send_request(&p->session, &get, &snapshot, err) == DC_KUBE_NOT_FOUND) {
         dc_err_clear(err);
         (void)dc_fail(
             err, DC_NOT_FOUND, 0,
@@ -366,15 +369,16 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
     bool failed = false;
 
     if (cli_session_open(&p.session, settings, &err) == 0)
-        snapshot = find_undo(&p, &err);
+        snapshot = find_undo_snapshot(&p, &err);
     dc_autojson json_t *target = snapshot ? cli_restore_target(snapshot) : NULL;
     if (snapshot && check_restore(&p, target, &err) == 0) {
         const struct cli_restore r = {.name = settings->name,
                                       .snapshot =
                                           dc_json_text_or_empty(snapshot, "metadata.name"),
-                                      .stops = settings->stop};
+                                      .stop_target = settings->stop};
 
-        (void)create_object(&p, cli_restore_make(ns_of(&p), &r, target, dc_clock_wall_ms()),
+        (void)create_object(&p,
+                            cli_restore_make(get_namespace(&p), &r, target, dc_clock_wall_ms()),
                             &failed, &err);
     }
     return end_command(&p, failed, &err);

@@ -16,7 +16,7 @@ enum { MAX_FINDINGS = 10, INDENT = 4 };
 static json_t *describe_volume(const json_t *volume, enum dc_kept_reason reason)
 {
     const struct dc_kept_description *text = &dc_kept_reasons[reason];
-    const char *owner = dc_json_annotation(volume, DC_NOTE_KEPT_FOR);
+    const char *owner = dc_json_annotation(volume, DC_ANNOTATION_KEPT_FOR);
     dc_autofree char *command = dc_kept_volume_command(volume, reason);
     dc_autofree char *message =
         dc_asprintf("PV %s%s%s is kept because %s", dc_name(volume), owner ? " of PVC " : "",
@@ -84,7 +84,7 @@ void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings
     const json_t *item;
     size_t i;
 
-    if (!cli_usable(&s->list[CLI_VOLUMES], "volumes", "PVs", "", f))
+    if (!cli_check_response(&s->list[CLI_VOLUMES], "volumes", "PVs", "", f))
         return;
     dc_autojson json_t *items = describe_kept_volumes(s->list[CLI_VOLUMES].body, s->volumes_ns);
     if (!items)

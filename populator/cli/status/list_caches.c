@@ -52,17 +52,17 @@ static int print_table(const json_t *items, const char *ns, struct dc_err *err)
 {
     static const char *const head[] = {"NAMESPACE", "IMPORT", "STATE", "VOLUMES",
                                        "SPARES",    "SIZE",   "USED"};
-    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
     dc_autojson json_t *rows = json_array();
     struct cli_text how = {.namespaces = !ns};
     const json_t *item;
     size_t i;
 
-    cli_terminal(&how.columns, &how.lines);
+    cli_get_terminal_size(&how.columns, &how.lines);
     json_array_foreach (items, i, item)
         page.failed |= json_array_append_new(rows, make_row(item, dc_clock_wall_ms())) != 0;
     if (json_array_size(items) > 0)
-        cli_text_rows(&how, head, DC_LEN(head), rows, &page);
+        cli_format_table(&how, head, DC_LEN(head), rows, &page);
     else if (ns)
         (void)dc_buf_addf(
             &page,

@@ -96,7 +96,7 @@ static bool is_managed(const json_t *datasource, const json_t *crons)
     return false;
 }
 
-json_t *cli_images_by_hand(const json_t *crons, const json_t *datasources)
+json_t *cli_find_unmanaged_datasources(const json_t *crons, const json_t *datasources)
 {
     json_t *by_hand = json_array(), *datasource;
     size_t i;
@@ -137,7 +137,7 @@ void cli_images_table(const struct cli_text *how, const json_t *images, int64_t 
         if (json_array_append_new(rows, row) != 0)
             out->failed = true;
     }
-    cli_text_rows(how, head, DC_LEN(head), rows, out);
+    cli_format_table(how, head, DC_LEN(head), rows, out);
 }
 
 static json_t *seconds_or_null(int64_t s)
@@ -169,10 +169,10 @@ json_t *cli_images_json(const json_t *images, int64_t now_ms)
 
 static int print_text(const json_t *images, const char *ns, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
     struct cli_text how = {.namespaces = !ns};
 
-    cli_terminal(&how.columns, &how.lines);
+    cli_get_terminal_size(&how.columns, &how.lines);
     if (json_array_size(images) > 0)
         cli_images_table(&how, images, dc_clock_wall_ms(), &page);
     else if (ns)
@@ -185,7 +185,7 @@ static int print_text(const json_t *images, const char *ns, struct dc_err *err)
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "images") : cli_print(page.data, err);
 }
 
-static struct dc_kube_ref origin_of(const json_t *datasource)
+static struct dc_kube_ref get_source_ref(const json_t *datasource)
 {
     const json_t *source = dc_json_at(datasource, "status.source");
     const json_t *claim = json_object_get(source, "pvc");
@@ -200,10 +200,10 @@ static struct dc_kube_ref origin_of(const json_t *datasource)
  * Add the creation time of its PVC or snapshot to each DataSource, where the user may read that
  * object.
  */
-static int add_ages(struct cli_session *s, json_t *datasources, struct dc_err *err)
+static int add_creation_times(struct cli_session *s, json_t *datasources, struct dc_err *err)
 {
     size_t n = json_array_size(datasources), asked = 0, i;
-    dc_autofree struct cli_question *q = calloc(n + 1, sizeof *q);
+    dc_autofree struct cli_api_call *q = calloc(n + 1, sizeof *q);
     dc_autofree json_t **of = calloc(n + 1, sizeof(json_t *));
     json_t *datasource;
 
@@ -211,17 +211,17 @@ static int add_ages(struct cli_session *s, json_t *datasources, struct dc_err *e
         return dc_fail(err, DC_NO_MEMORY, 0, "images");
     json_array_foreach (datasources, i, datasource) {
         q[asked].request =
-            (struct dc_kube_request){.ref = origin_of(datasource), .metadata_only = true};
+            (struct dc_kube_request){.ref = get_source_ref(datasource), .metadata_only = true};
         of[asked] = datasource;
         asked += q[asked].request.ref.name != NULL;
     }
-    cli_ask(s, q, asked);
+    cli_send_requests(s, q, asked);
     for (i = 0; i < asked; i++) {
         json_t *created = dc_json_at(q[i].body, "metadata.creationTimestamp");
 
         if (q[i].answer == DC_KUBE_DONE && created)
             (void)json_object_set(of[i], CLI_IMAGE_CREATED, created);
-        cli_question_done(&q[i]);
+        cli_api_call_done(&q[i]);
     }
     return 0;
 }
@@ -251,8 +251,8 @@ static int print_images(struct cli_session *s, const char *ns, unsigned output,
     if (list_kind(s, DC_KUBE_IMPORTCRON, ns, &images, err) != 0 ||
         list_kind(s, DC_KUBE_DATASOURCE, ns, &datasources, err) != 0)
         return -1;
-    dc_autojson json_t *by_hand = cli_images_by_hand(images, datasources);
-    if (add_ages(s, by_hand, err) != 0)
+    dc_autojson json_t *by_hand = cli_find_unmanaged_datasources(images, datasources);
+    if (add_creation_times(s, by_hand, err) != 0)
         return -1;
     (void)json_array_extend(images, by_hand);
     return output == CLI_OUTPUT_JSON

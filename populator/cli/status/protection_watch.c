@@ -8,7 +8,7 @@
 #include "cli/common/wait.h"
 
 /* Ignore watch errors, because the PVC watch already reports an outage. */
-static void ignore_trouble(void *arg, const struct dc_err *err)
+static void ignore_watch_error(void *arg, const struct dc_err *err)
 {
     (void)arg, (void)err;
 }
@@ -17,14 +17,14 @@ int cli_protection_watch_start(struct cli_session *s, const char *ns,
                                struct dc_kube_watch_events events,
                                struct cli_protection_watch *ret, struct dc_err *err)
 {
-    events.trouble = ignore_trouble;
+    events.on_error = ignore_watch_error;
     for (size_t k = 0; k < CLI_PROTECTION_KINDS; k++) {
         const struct dc_kube_watch_spec spec = {.kind = cli_protection_kinds[k], .ns = ns};
         const struct dc_kube_request list = {
             .verb = DC_KUBE_LIST, .ref = {.kind = spec.kind, .ns = ns}, .metadata_only = true};
         dc_autojson json_t *page = NULL;
         struct dc_err why = {0};
-        const enum dc_kube_answer answer = cli_ask_one(s, &list, &page, &why);
+        const enum dc_kube_answer answer = cli_send_request(s, &list, &page, &why);
 
         if (answer == DC_KUBE_DENIED)
             cli_notify(s, "%ss are not shown: %s", dc_kube_resource(spec.kind)->kind, why.msg);

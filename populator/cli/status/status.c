@@ -28,16 +28,16 @@ enum { CLAIMS, POPULATIONS, WATCHES };
 
 struct follow {
     struct cli_session *session;
-    const struct cli_scope *place;
+    const struct cli_scope *scope;
     enum cli_output output;
     struct dc_kube_watch *watch[WATCHES];
     struct cli_protection_watch protection;
     struct dc_loop_timer timer;
-    struct cli_text how; /* Output settings. `columns` is 0 without a terminal. */
-    size_t drawn;        /* Number of terminal rows that the previous table occupies. */
-    json_t *reported;    /* Maps "namespace/name" to the line last printed for that object. */
+    struct cli_text format; /* Output settings. `columns` is 0 without a terminal. */
+    size_t drawn_rows;      /* Number of terminal rows that the previous table occupies. */
+    json_t *reported; /* Maps "namespace/name" to the line last printed for that object. */
     /* Whether a watch error was reported, and whether the requested PVC has been seen. */
-    bool trouble, seen;
+    bool error_reported, seen;
     bool ended;
     enum copy_exit code;
     struct dc_err err;
@@ -65,29 +65,30 @@ static json_t *list_objects(const struct dc_kube_watch *w)
 /* Draw the table over the previous one. */
 static void draw_table(struct follow *f, const struct cli_claim_list *shown)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
 
-    cli_terminal(&f->how.columns, &f->how.lines);
-    if (f->drawn > 0)
-        (void)dc_buf_addf(&page, "\033[%zuA", f->drawn); /* Move the cursor up (ECMA-48 CUU). */
+    cli_get_terminal_size(&f->format.columns, &f->format.lines);
+    /* Move the cursor up (ECMA-48 CUU). */
+    if (f->drawn_rows > 0)
+        (void)dc_buf_addf(&page, "\033[%zuA", f->drawn_rows);
     (void)dc_buf_adds(&page, "\r\033[J"); /* Erase everything below the cursor (ECMA-48 ED). */
     size_t head = page.len;
-    dc_autobuf struct dc_buf protection = DC_BUF(CLI_PAGE_MAX);
-    cli_protection_watch_draw(&f->protection, &f->how, &protection);
+    dc_autobuf struct dc_buf protection = DC_BUF(CLI_OUTPUT_MAX);
+    cli_protection_watch_draw(&f->protection, &f->format, &protection);
     const char *below = protection.data ? protection.data : "";
-    if (f->how.lines > 1)
-        f->how.lines -=
-            (unsigned)DC_MIN(cli_count_rows(below, f->how.columns), (size_t)f->how.lines - 1);
-    cli_text_table(&f->how, shown->claims, shown->n, &page);
+    if (f->format.lines > 1)
+        f->format.lines -= (unsigned)DC_MIN(cli_count_rows(below, f->format.columns),
+                                            (size_t)f->format.lines - 1);
+    cli_format_status_table(&f->format, shown->claims, shown->n, &page);
     (void)dc_buf_adds(&page, below);
-    f->drawn = cli_count_rows(page.failed ? "" : page.data + head, f->how.columns);
+    f->drawn_rows = cli_count_rows(page.failed ? "" : page.data + head, f->format.columns);
     if (!page.failed && cli_print(page.data, &f->err) != 0)
         end_watch(f, COPY_EXIT_INTERNAL);
 }
 
 /* --- Output as one line per change --- */
 
-static char *line_of(const struct follow *f, const struct cli_claim *c)
+static char *format_line(const struct follow *f, const struct cli_claim *c)
 {
     dc_autobuf struct dc_buf line = DC_BUF(64 * DC_KIB);
 
@@ -96,7 +97,7 @@ static char *line_of(const struct follow *f, const struct cli_claim *c)
 
         return cli_format_json(j);
     }
-    cli_text_line(&f->how, c, &line);
+    cli_format_status_line(&f->format, c, &line);
     return dc_buf_steal(&line);
 }
 
@@ -114,7 +115,7 @@ static void print_if_new(struct follow *f, const char *key, const char *line)
 
 static void print_change(struct follow *f, const struct cli_claim *c)
 {
-    dc_autofree char *key = dc_asprintf("%s/%s", c->ns, c->name), *line = line_of(f, c);
+    dc_autofree char *key = dc_asprintf("%s/%s", c->ns, c->name), *line = format_line(f, c);
 
     print_if_new(f, key, line);
 }
@@ -128,11 +129,11 @@ static void print_protection_changes(struct follow *f)
         dc_autofree char *key =
             dc_asprintf("%s %s/%s", dc_json_str(item, "type"), dc_json_str(item, "namespace"),
                         dc_json_str(item, "name"));
-        dc_autobuf struct dc_buf line = DC_BUF(CLI_PAGE_MAX);
+        dc_autobuf struct dc_buf line = DC_BUF(CLI_OUTPUT_MAX);
 
         cli_text_cell(&line, key ? key : "", 0);
         cli_text_cell(&line, dc_json_str(item, "health"), 0);
-        cli_text_clean(&line, dc_json_str(item, "message"));
+        cli_text_add_sanitized(&line, dc_json_str(item, "message"));
         (void)dc_buf_adds(&line, "\n");
         print_if_new(f, key, line.data);
     }
@@ -144,23 +145,23 @@ static void print_protection_changes(struct follow *f)
 static void check_claim(struct follow *f, const struct cli_claim_list *shown)
 {
     if (shown->n == 0 && f->seen) {
-        (void)dc_fail(&f->err, DC_NOT_FOUND, 0, "PVC %s/%s was deleted", f->place->ns,
-                      f->place->name);
+        (void)dc_fail(&f->err, DC_NOT_FOUND, 0, "PVC %s/%s was deleted", f->scope->ns,
+                      f->scope->name);
         end_watch(f, COPY_EXIT_CLUSTER);
     } else if (shown->n == 0) {
         (void)dc_fail(&f->err, DC_NOT_FOUND, 0,
                       "namespace %s has no PVC %s that references an Import, Clone or Upload",
-                      f->place->ns, f->place->name);
+                      f->scope->ns, f->scope->name);
         end_watch(f, COPY_EXIT_CLUSTER);
-    } else if (cli_claim_done(&shown->claims[0])) {
+    } else if (cli_claim_is_done(&shown->claims[0])) {
         end_watch(f, COPY_EXIT_OK);
-    } else if (cli_claim_failed(&shown->claims[0])) {
+    } else if (cli_claim_has_failed(&shown->claims[0])) {
         end_watch(f, COPY_EXIT_WRONG);
     }
     f->seen = shown->n > 0;
 }
 
-static void on_time(struct dc_loop_timer *t)
+static void on_redraw_timer(struct dc_loop_timer *t)
 {
     struct follow *f = dc_container_of(t, struct follow, timer);
     dc_autojson json_t *claims = list_objects(f->watch[CLAIMS]);
@@ -171,21 +172,21 @@ static void on_time(struct dc_loop_timer *t)
     if (f->ended || !dc_kube_watch_synced(f->watch[CLAIMS]) ||
         !dc_kube_watch_synced(f->watch[POPULATIONS]))
         return;
-    f->trouble = false;
+    f->error_reported = false;
     if (cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, &ignored) != 0)
         return; /* Out of memory. Try again at the next change. */
-    if (f->how.columns && f->output == CLI_OUTPUT_TEXT)
+    if (f->format.columns && f->output == CLI_OUTPUT_TEXT)
         draw_table(f, &shown);
     for (size_t i = 0;
-         i < shown.n && !f->ended && (!f->how.columns || f->output != CLI_OUTPUT_TEXT); i++)
+         i < shown.n && !f->ended && (!f->format.columns || f->output != CLI_OUTPUT_TEXT); i++)
         print_change(f, &shown.claims[i]);
-    if (!f->how.columns)
+    if (!f->format.columns)
         print_protection_changes(f);
-    if (f->place->name && !f->ended)
+    if (f->scope->name && !f->ended)
         check_claim(f, &shown);
 }
 
-static void draw_soon(struct follow *f)
+static void schedule_redraw(struct follow *f)
 {
     if (!f->timer.armed && f->watch[POPULATIONS])
         dc_loop_timer_arm(f->session->loop, &f->timer, DRAW_EVERY_MS);
@@ -194,19 +195,19 @@ static void draw_soon(struct follow *f)
 static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
     (void)change, (void)old, (void)now;
-    draw_soon(arg);
+    schedule_redraw(arg);
 }
 
 static void on_synced(void *arg)
 {
-    draw_soon(arg);
+    schedule_redraw(arg);
 }
 
 /*
  * Before the first sync, denied access or a missing kind is fatal. Other watch errors are
  * retried.
  */
-static void on_trouble(void *arg, const struct dc_err *err)
+static void on_watch_error(void *arg, const struct dc_err *err)
 {
     struct follow *f = arg;
     bool synced =
@@ -219,30 +220,31 @@ static void on_trouble(void *arg, const struct dc_err *err)
         end_watch(f, COPY_EXIT_CLUSTER);
         return;
     }
-    if (!f->trouble)
-        fprintf(stderr, "%sdecant status: trying again: %s\n", f->drawn ? "\n" : "", err->msg);
-    f->trouble = true;
-    f->drawn = 0; /* Draw the next table below the error message. */
+    if (!f->error_reported)
+        fprintf(stderr, "%sdecant status: trying again: %s\n", f->drawn_rows ? "\n" : "",
+                err->msg);
+    f->error_reported = true;
+    f->drawn_rows = 0; /* Draw the next table below the error message. */
 }
 
 static int start_watches(struct follow *f, const char *selector, struct dc_err *err)
 {
     static const enum dc_kube_kind kinds[WATCHES] = {DC_KUBE_PVC, DC_KUBE_POPULATION};
     const struct dc_kube_watch_events events = {
-        .changed = on_changed, .synced = on_synced, .trouble = on_trouble, .arg = f};
+        .changed = on_changed, .synced = on_synced, .on_error = on_watch_error, .arg = f};
 
     /*
      * Watch snapshots and backups only for text output. Readers of the JSON stream expect only
      * PVCs.
      */
     if (!selector && f->output == CLI_OUTPUT_TEXT &&
-        cli_protection_watch_start(f->session, f->place->ns, events, &f->protection, err) != 0)
+        cli_protection_watch_start(f->session, f->scope->ns, events, &f->protection, err) != 0)
         return -1;
     if (f->session->interrupted)
         return 0;
     for (size_t i = 0; i < WATCHES; i++) {
         const struct dc_kube_watch_spec spec = {
-            .kind = kinds[i], .ns = f->place->ns, .field_selector = selector};
+            .kind = kinds[i], .ns = f->scope->ns, .field_selector = selector};
 
         if (dc_kube_watch_start(f->session->kube, &spec, &events, &f->watch[i], err) != 0)
             return -1;
@@ -261,15 +263,15 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
     dc_autofree char *selector =
         place->name ? dc_asprintf("metadata.name=%s", place->name) : NULL;
     struct follow f = {.session = s,
-                       .place = place,
+                       .scope = place,
                        .output = output,
-                       .timer.fire = on_time,
-                       .how.namespaces = !place->ns,
-                       .how.color = cli_wants_color(),
+                       .timer.fire = on_redraw_timer,
+                       .format.namespaces = !place->ns,
+                       .format.color = cli_wants_color(),
                        .code = COPY_EXIT_INTERRUPTED,
                        .reported = json_object()};
 
-    cli_terminal(&f.how.columns, &f.how.lines);
+    cli_get_terminal_size(&f.format.columns, &f.format.lines);
     if ((place->name && !selector) || !f.reported)
         (void)dc_fail(&f.err, DC_NO_MEMORY, 0, "watch");
     else if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
@@ -284,7 +286,7 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
         dc_kube_watch_stop(f.watch[i]);
     cli_protection_watch_stop(&f.protection);
     json_decref(f.reported);
-    if (done && cli_check_filled(s, done, &f.err) != 0)
+    if (done && cli_check_populated(s, done, &f.err) != 0)
         f.code = COPY_EXIT_WRONG;
     *err = f.err;
     return f.code;
@@ -336,7 +338,7 @@ static int print_status(struct cli_session *s, const struct cli_scope *place,
                        place->ns, place->name);
     if (!place->name && cli_list_protection(s, place->ns, &shown.protection, err) != 0)
         return -1;
-    if (!place->ns && cli_list_kept_volumes(s, &shown.kept, err) != 0)
+    if (!place->ns && cli_list_kept_volumes(s, &shown.kept_volumes, err) != 0)
         return -1;
     return cli_claim_list_print(&shown, place, output, err);
 }
@@ -347,16 +349,16 @@ enum copy_exit cli_status(const struct cli_settings *settings)
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
-    if (settings->everywhere && (settings->ns || settings->claim)) {
+    if (settings->all_namespaces && (settings->ns || settings->claim)) {
         fprintf(stderr, "decant status: --all-namespaces cannot be combined with %s\n",
                 settings->ns ? "--namespace" : "PVC");
         return COPY_EXIT_USAGE;
     }
     if (cli_session_open(&s, settings, &err) == 0) {
         const struct cli_scope place = {
-            .ns = settings->everywhere ? NULL
-                  : settings->ns       ? settings->ns
-                                       : s.config.ns,
+            .ns = settings->all_namespaces ? NULL
+                  : settings->ns           ? settings->ns
+                                           : s.config.ns,
             .name = settings->claim,
         };
 

@@ -112,5 +112,5 @@ void cli_format_protection(const struct cli_text *how, const json_t *items, stru
                                 ? ""
                                 : dc_json_str(item, "message")));
     (void)dc_buf_adds(out, "\n");
-    cli_text_rows(how, head, DC_LEN(head), rows, out);
+    cli_format_table(how, head, DC_LEN(head), rows, out);
 }

@@ -20,7 +20,7 @@ enum {
     PROGRESS = BAR + 10, /* The bar plus its brackets and the percentage. */
     RATE = 13,           /* Wide enough for "1023.9 MiB/s". */
     ETA = 8,
-    NOTE = 4, /* Indentation of the message below a row. */
+    DETAIL_INDENT = 4, /* Indentation of the message below a row. */
 };
 
 static void percent_text(const struct cli_claim *c, char *ret, size_t size)
@@ -60,7 +60,7 @@ static void rate_text(const struct cli_claim *c, char *ret, size_t size)
     char text[DC_SIZE_TEXT];
 
     (void)snprintf(ret, size, "-");
-    if (c->rate > 0 && cli_claim_moves(c))
+    if (c->rate > 0 && cli_claim_is_copying(c))
         (void)snprintf(ret, size, "%s/s", dc_size_text(c->rate, text));
 }
 
@@ -139,18 +139,18 @@ static void write_cells(const struct widths *w, const char *const cells[COLUMNS]
         cli_text_cell(out, cells[i], w->of[i]);
         (void)dc_buf_adds(out, color && i == COL_PHASE ? "\033[m" : "");
     }
-    cli_text_clean(out, cells[last]);
+    cli_text_add_sanitized(out, cells[last]);
     (void)dc_buf_adds(out, "\n");
 }
 
 /* Return the escape sequence for red (failed), green (done) or yellow (waiting), or NULL. */
 static const char *choose_color(const struct cli_claim *c)
 {
-    if (cli_claim_failed(c) || c->state == DC_STATE_STUCK)
+    if (cli_claim_has_failed(c) || c->state == DC_STATE_STUCK)
         return "\033[31m";
-    if (cli_claim_done(c))
+    if (cli_claim_is_done(c))
         return "\033[32m";
-    return cli_claim_waits(c) ? "\033[33m" : NULL;
+    return cli_claim_is_waiting(c) ? "\033[33m" : NULL;
 }
 
 static void write_row(const struct cli_text *how, const struct widths *w,
@@ -171,16 +171,16 @@ static void write_row(const struct cli_text *how, const struct widths *w,
  * Return why the PVC is stuck or waiting, or else its last error, or NULL. The caller frees the
  * text.
  */
-static char *note_of(const struct cli_claim *c)
+static char *format_detail(const struct cli_claim *c)
 {
     char age[CLI_AGE_TEXT];
 
     if (c->state == DC_STATE_STUCK)
         return dc_asprintf("stuck for %s: %s: %s", cli_age_text(c->failing_s, age), c->reason,
                            c->last_error);
-    if (cli_claim_waits(c) && c->reason[0])
+    if (cli_claim_is_waiting(c) && c->reason[0])
         return dc_asprintf("%s: %s", c->reason, c->message);
-    if (!cli_claim_done(c) && c->last_error[0])
+    if (!cli_claim_is_done(c) && c->last_error[0])
         return dc_asprintf("before: %s", c->last_error);
     return NULL;
 }
@@ -203,14 +203,14 @@ static void write_summary(const struct cli_claim *claims, size_t n, struct dc_bu
         if (!first)
             continue;
         (void)dc_buf_addf(out, "%s%zu ", sep, same);
-        cli_text_clean(out, claims[i].phase);
+        cli_text_add_sanitized(out, claims[i].phase);
         sep = ", ";
     }
     (void)dc_buf_adds(out, "\n");
 }
 
-void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, size_t n,
-                    struct dc_buf *out)
+void cli_format_status_table(const struct cli_text *how, const struct cli_claim *claims,
+                             size_t n, struct dc_buf *out)
 {
     const struct widths w = measure_widths(how, claims, n);
     size_t used = 2; /* Rows used so far, starting with the header and the summary. */
@@ -218,11 +218,11 @@ void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, 
     write_cells(&w, headers, NULL, out);
     for (size_t i = 0; i < n; i++) {
         dc_autobuf struct dc_buf one = DC_BUF(64 * DC_KIB);
-        dc_autofree char *note = note_of(&claims[i]);
+        dc_autofree char *note = format_detail(&claims[i]);
 
         write_row(how, &w, &claims[i], &one);
         if (note)
-            cli_text_wrap(&one, note, NOTE, how->columns);
+            cli_text_wrap(&one, note, DETAIL_INDENT, how->columns);
         used += one.data ? cli_count_rows(one.data, how->columns) : 0;
         if (how->lines && used + 1 >= how->lines && i + 1 < n) {
             (void)dc_buf_addf(out, "... and %zu more\n", n - i);
@@ -233,32 +233,33 @@ void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, 
     write_summary(claims, n, out);
 }
 
-void cli_text_line(const struct cli_text *how, const struct cli_claim *c, struct dc_buf *out)
+void cli_format_status_line(const struct cli_text *how, const struct cli_claim *c,
+                            struct dc_buf *out)
 {
-    dc_autofree char *note = note_of(c);
+    dc_autofree char *note = format_detail(c);
     char percent[64], rate[64], eta[64];
 
     percent_text(c, percent, sizeof percent);
     rate_text(c, rate, sizeof rate);
     eta_text(c, eta, sizeof eta);
     if (how->namespaces) {
-        cli_text_clean(out, c->ns);
+        cli_text_add_sanitized(out, c->ns);
         (void)dc_buf_adds(out, "/");
     }
     cli_text_cell(out, c->name, 0);
     cli_text_cell(out, c->phase, strlen("Provisioning"));
     cli_text_cell(out, percent, strlen("99.9%"));
-    if (cli_claim_moves(c))
+    if (cli_claim_is_copying(c))
         (void)dc_buf_addf(out, "%s  ETA %s  ", rate, eta);
-    cli_text_clean(out, c->node);
+    cli_text_add_sanitized(out, c->node);
     if (note) {
         (void)dc_buf_adds(out, c->node[0] ? "  " : "");
-        cli_text_clean(out, note);
+        cli_text_add_sanitized(out, note);
     }
     (void)dc_buf_adds(out, "\n");
 }
 
-static json_t *as_json(const struct cli_claim_list *s)
+static json_t *claim_list_to_json(const struct cli_claim_list *s)
 {
     dc_autojson json_t *items = json_array();
 
@@ -266,20 +267,20 @@ static json_t *as_json(const struct cli_claim_list *s)
         if (json_array_append_new(items, cli_claim_json(&s->claims[i])) != 0)
             return NULL;
     return items ? json_pack("{sO sO* sO*}", "items", items, "protection", s->protection,
-                             "keptVolumes", s->kept)
+                             "keptVolumes", s->kept_volumes)
                  : NULL;
 }
 
 int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope *place,
                          enum cli_output output, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
     struct cli_text how = {.namespaces = !place->ns, .color = cli_wants_color()};
     unsigned lines;
 
     if (output == CLI_OUTPUT_JSON)
-        return cli_print_json(as_json(s), err);
-    cli_terminal(&how.columns, &lines);
+        return cli_print_json(claim_list_to_json(s), err);
+    cli_get_terminal_size(&how.columns, &lines);
     if (s->n == 0 && place->ns)
         (void)dc_buf_addf(
             &page, "namespace %s has no PVCs that reference an Import, Clone or Upload\n",
@@ -287,8 +288,8 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
     else if (s->n == 0)
         (void)dc_buf_adds(&page, "no PVC references an Import, Clone or Upload\n");
     else
-        cli_text_table(&how, s->claims, s->n, &page);
+        cli_format_status_table(&how, s->claims, s->n, &page);
     cli_format_protection(&how, s->protection, &page);
-    cli_format_kept_volumes(&how, s->kept, &page);
+    cli_format_kept_volumes(&how, s->kept_volumes, &page);
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : cli_print(page.data, err);
 }

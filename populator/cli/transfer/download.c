@@ -25,8 +25,8 @@
 #include "copy/progress.h"
 #include "net/retrying_call.h"
 
-#define AGAIN_MS 1000u
-#define STALL_S  60
+#define RETRY_DELAY_MS 1000u
+#define STALL_S        60
 
 struct download {
     const struct cli_settings *s;
@@ -40,9 +40,9 @@ struct download {
     /* The range to download, with the ETag of the data that this run has written. */
     struct dc_call_range range;
     const char *url, *const *headers; /* URL and headers of the current request. */
-    bool unwritten; /* The request failed because the output file could not be written. */
-    bool by_forward;
-    uint64_t moved_ns, begun_ns, resumed;
+    bool write_failed; /* The request failed because the output file could not be written. */
+    bool use_port_forward;
+    uint64_t last_progress_ns, begun_ns, resumed;
     enum copy_exit code;
 };
 
@@ -53,12 +53,13 @@ static void show_progress(struct download *d, enum dc_fill_state state, uint64_t
         d->progress.verified = done;
     else
         d->progress.written = d->progress.pulled = done;
-    copy_display_take(&d->display, &d->progress);
+    copy_display_update(&d->display, &d->progress);
 }
 
 /* --- HTTP request callbacks --- */
 
-static int address_gateway(struct dc_call *c, struct dc_http_spec *spec, struct dc_err *err)
+static int prepare_gateway_request(struct dc_call *c, struct dc_http_spec *spec,
+                                   struct dc_err *err)
 {
     const struct download *d = c->server->arg;
 
@@ -68,7 +69,7 @@ static int address_gateway(struct dc_call *c, struct dc_http_spec *spec, struct 
     spec->bearer = d->export.token;
     spec->ca_file = d->s->ca_file;
     spec->ca_pem = d->s->ca_file ? NULL : d->export.ca;
-    spec->connect_to = d->forward ? cli_forward_to(d->forward) : NULL;
+    spec->connect_to = d->forward ? cli_forward_get_address(d->forward) : NULL;
     spec->use_proxy_env &= !spec->connect_to;
     spec->stall_timeout_s = STALL_S;
     /* Send no Range header, which the gateway cannot serve while it first compresses a disk. */
@@ -93,14 +94,15 @@ static bool is_interrupted(void *arg)
     return d->session.interrupted;
 }
 
-static int take_bytes(struct dc_call_range *r, const void *data, size_t len, struct dc_err *err)
+static int on_download_data(struct dc_call_range *r, const void *data, size_t len,
+                            struct dc_err *err)
 {
     struct download *d = dc_container_of(r, struct download, range);
 
-    d->unwritten = cli_target_write(&d->target, data, len, err) != 0;
-    if (d->unwritten)
+    d->write_failed = cli_target_write(&d->target, data, len, err) != 0;
+    if (d->write_failed)
         return -1;
-    d->moved_ns = dc_clock_ns();
+    d->last_progress_ns = dc_clock_ns();
     d->progress.image = d->progress.total = r->total;
     show_progress(d, DC_FILL_WRITING, d->target.size);
     return 0;
@@ -108,23 +110,23 @@ static int take_bytes(struct dc_call_range *r, const void *data, size_t len, str
 
 /* --- Connecting to the gateway --- */
 
-static int choose_route(struct download *d, struct dc_err *err)
+static int ensure_port_forward(struct download *d, struct dc_err *err)
 {
     char ns[254];
 
-    if (!d->by_forward || (d->forward && cli_forward_to(d->forward)))
+    if (!d->use_port_forward || (d->forward && cli_forward_get_address(d->forward)))
         return 0;
     cli_forward_close(dc_steal(d->forward));
     if (d->s->gateway_ns)
         (void)snprintf(ns, sizeof ns, "%s", d->s->gateway_ns);
     else
-        cli_gateway_ns(&d->session, d->export.url, ns, sizeof ns);
+        cli_find_gateway_namespace(&d->session, d->export.url, ns, sizeof ns);
     return cli_forward_open(&d->session, d->s, ns, &d->forward, err);
 }
 
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
-/* Make one attempt at a request. repeat() does the retries. */
+/* Make one attempt at a request. retry_step() does the retries. */
 static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *err)
 {
     struct dc_err why = {0};
@@ -132,7 +134,7 @@ static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *
     c->server = &d->server;
     if (dc_call_run(c, &why) == 0)
         return STEP_DONE;
-    if (!c->over || d->unwritten || why.kind == DC_BAD_INPUT ||
+    if (!c->finished || d->write_failed || why.kind == DC_BAD_INPUT ||
         (c->status >= 300 && c->status < 500)) {
         *err = why;
         return STEP_FAILED;
@@ -142,10 +144,10 @@ static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *
         dc_err_advise(err, DC_FOR_LOCAL_COMMAND);
         return STEP_FAILED;
     }
-    if (why.kind == DC_REMOTE && !d->by_forward && d->target.size == d->resumed) {
+    if (why.kind == DC_REMOTE && !d->use_port_forward && d->target.size == d->resumed) {
         cli_notify(&d->session,
                    "the gateway is not reachable directly; using kubectl port-forward");
-        d->by_forward = true;
+        d->use_port_forward = true;
     }
     return STEP_AGAIN;
 }
@@ -162,7 +164,7 @@ static int restart_file(struct download *d, struct dc_err *err)
  * Download the part of the file that is still missing, if any. check_file() later verifies the
  * whole file.
  */
-static enum step read_rest(struct download *d, const char *header, struct dc_err *err)
+static enum step download_remainder(struct download *d, const char *header, struct dc_err *err)
 {
     DC_AUTO(dc_call_end) struct dc_call call = {.read = &d->range};
     const char *const headers[] = {header, NULL};
@@ -179,8 +181,8 @@ static enum step read_rest(struct download *d, const char *header, struct dc_err
 static enum step get_manifests(struct download *d, struct dc_err *err)
 {
     /* Keep the VolumeExport, because the other cluster will read from it. */
-    d->export.made = false;
-    return restart_file(d, err) == 0 ? read_rest(d, "Accept: application/yaml", err)
+    d->export.created = false;
+    return restart_file(d, err) == 0 ? download_remainder(d, "Accept: application/yaml", err)
                                      : STEP_FAILED;
 }
 
@@ -190,7 +192,7 @@ static enum step get_file(struct download *d, struct dc_err *err)
     char since[sizeof "If-Range: " + DC_ETAG_SIZE];
 
     (void)snprintf(since, sizeof since, "If-Range: %s", d->range.etag);
-    return read_rest(d, d->range.etag[0] ? since : NULL, err);
+    return download_remainder(d, d->range.etag[0] ? since : NULL, err);
 }
 
 static bool on_digest(void *arg, uint64_t done)
@@ -198,7 +200,7 @@ static bool on_digest(void *arg, uint64_t done)
     struct download *d = arg;
     struct dc_err ignored = {0}; /* An event loop error would recur in a later call. */
 
-    d->moved_ns = dc_clock_ns();
+    d->last_progress_ns = dc_clock_ns();
     show_progress(d, DC_FILL_VERIFYING, done);
     (void)dc_loop_step(d->session.loop, 0, &ignored);
     return !d->session.interrupted;
@@ -226,7 +228,7 @@ static enum step check_file(struct download *d, struct dc_err *err)
     d->code = COPY_EXIT_IMAGE;
     (void)dc_fail(err, DC_CORRUPT, 0,
                   "%s has the checksum %s, and the disk %s: delete it, then try again",
-                  d->target.part, digest, wanted);
+                  d->target.temporary_path, digest, wanted);
     return STEP_FAILED;
 }
 
@@ -234,24 +236,25 @@ static enum step check_file(struct download *d, struct dc_err *err)
  * Retry `step` until it succeeds, fails permanently, or makes no progress for --patience
  * seconds.
  */
-static int repeat(struct download *d, enum step (*step)(struct download *d, struct dc_err *err),
-                  struct dc_err *err)
+static int retry_step(struct download *d,
+                      enum step (*step)(struct download *d, struct dc_err *err),
+                      struct dc_err *err)
 {
-    const uint64_t patience_ns = d->s->patience_s * DC_NS_PER_S;
+    const uint64_t patience_ns = d->s->stall_timeout_s * DC_NS_PER_S;
 
     for (;;) {
-        if (cli_export_await(&d->export, d->moved_ns + patience_ns, err) != 0 ||
-            choose_route(d, err) != 0)
+        if (cli_export_await(&d->export, d->last_progress_ns + patience_ns, err) != 0 ||
+            ensure_port_forward(d, err) != 0)
             return -1;
         enum step got = step(d, err);
         if (got != STEP_AGAIN)
             return got == STEP_DONE ? 0 : -1;
-        if (dc_clock_ns() >= d->moved_ns + patience_ns)
+        if (dc_clock_ns() >= d->last_progress_ns + patience_ns)
             return dc_fail(err, DC_TIMEOUT, 0,
                            "nothing has moved for %" PRIu64 " s (--patience); the same command "
                            "resumes where it stopped",
-                           d->s->patience_s);
-        if (cli_pause(&d->session, AGAIN_MS, err) != 0)
+                           d->s->stall_timeout_s);
+        if (cli_pause(&d->session, RETRY_DELAY_MS, err) != 0)
             return -1;
     }
 }
@@ -294,7 +297,7 @@ static int run_download(struct download *d, struct dc_err *err)
     if (cli_target_open(d->s->file, &d->target, err) != 0)
         return -1;
     if (manifests && !d->target.stream_digest && fchmod(d->target.fd, 0600) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.part);
+        return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.temporary_path);
     d->code = COPY_EXIT_OK;
     if (cli_session_open(&d->session, d->s, err) != 0 ||
         dc_http_new(d->session.loop, &d->server.http, err) != 0)
@@ -303,23 +306,23 @@ static int run_download(struct download *d, struct dc_err *err)
     d->export.session = &d->session;
     d->export.ns = d->session.ns;
     d->resumed = d->progress.resumed = d->target.size;
-    d->begun_ns = d->moved_ns = dc_clock_ns();
-    if (cli_export_find(&d->export, err) != 0)
+    d->begun_ns = d->last_progress_ns = dc_clock_ns();
+    if (cli_export_find_or_create(&d->export, err) != 0)
         return -1;
     copy_display_open(&d->display, d->session.loop, (enum copy_progress)d->s->progress);
-    int rc = repeat(d, manifests ? get_manifests : get_file, err);
+    int rc = retry_step(d, manifests ? get_manifests : get_file, err);
     if (rc == 0 && !manifests)
-        rc = repeat(d, check_file, err);
+        rc = retry_step(d, check_file, err);
     copy_display_close(&d->display, rc == 0);
     return rc == 0 && cli_target_finish(&d->target, err) == 0 ? print_report(d, err) : -1;
 }
 
-static enum copy_exit exit_of(const struct download *d, const struct dc_err *err)
+static enum copy_exit get_exit_code(const struct download *d, const struct dc_err *err)
 {
     if (d->code != COPY_EXIT_OK)
         return d->code;
     return err->kind == DC_NO_SPACE || err->kind == DC_DEVICE ? COPY_EXIT_TARGET
-                                                              : cli_exit_of(err);
+                                                              : cli_exit_code_for_error(err);
 }
 
 enum copy_exit cli_download(const struct cli_settings *s)
@@ -330,19 +333,19 @@ enum copy_exit cli_download(const struct cli_settings *s)
         .export = {.settings = s, .claim = s->claim},
         .target.fd = -1,
         .server = {.insecure = s->insecure,
-                   .address = address_gateway,
-                   .refused = on_refused,
+                   .prepare_request = prepare_gateway_request,
+                   .on_error_status = on_refused,
                    .stopped = is_interrupted,
                    .arg = &d},
-        .range = {.end = UINT64_MAX, .take = take_bytes},
-        .by_forward = s->forward,
+        .range = {.end = UINT64_MAX, .take = on_download_data},
+        .use_port_forward = s->forward,
     };
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
     d.export.formats = cli_choose_formats((enum cli_format)s->format, s->file);
     if (run_download(&d, &err) != 0)
-        code = exit_of(&d, &err);
+        code = get_exit_code(&d, &err);
     if (d.export.session)
         cli_export_end(&d.export);
     cli_forward_close(d.forward);

@@ -37,7 +37,7 @@ struct cli_export {
     const char *ns, *claim; /* Namespace and name of the PVC; borrowed. */
     char name[254];         /* Name of the VolumeExport. */
     struct cli_formats formats;
-    bool made; /* This run created the VolumeExport, and should delete it. */
+    bool created; /* This run created the VolumeExport, and should delete it. */
     /* Set once the export is ready. `ca` is NULL to use the system's CAs. */
     char *url, *token, *ca;
 };
@@ -45,7 +45,7 @@ struct cli_export {
 /*
  * Find or create an export named after the PVC, or PVC-download if that name has another use.
  */
-int cli_export_find(struct cli_export *e, struct dc_err *err);
+int cli_export_find_or_create(struct cli_export *e, struct dc_err *err);
 /*
  * Wait until the export is ready, reporting its state on standard error. Fails with DC_TIMEOUT
  * at `until_ns`.
@@ -67,7 +67,7 @@ const char *cli_export_url(const json_t *export, const char *format, const char 
 
 struct cli_target {
     const char *path; /* Final name of the file; borrowed. */
-    char *part;
+    char *temporary_path;
     int fd;
     uint64_t size; /* Bytes written so far. */
     /* Running checksum for standard output, which cannot be read back. NULL for a file. */

@@ -22,14 +22,14 @@
 #include "cli/common/wait.h"
 
 /* Send a request in the export's namespace. On DC_KUBE_DONE, *ret is a new reference. */
-static enum dc_kube_answer ask_api(struct cli_export *e, enum dc_kube_verb verb,
-                                   enum dc_kube_kind kind, const char *name, const json_t *body,
-                                   json_t **ret, struct dc_err *err)
+static enum dc_kube_answer send_request(struct cli_export *e, enum dc_kube_verb verb,
+                                        enum dc_kube_kind kind, const char *name,
+                                        const json_t *body, json_t **ret, struct dc_err *err)
 {
     const struct dc_kube_request request = {
         .verb = verb, .ref = {kind, e->ns, name, NULL}, .body = body};
 
-    return cli_ask_one(e->session, &request, ret, err);
+    return cli_send_request(e->session, &request, ret, err);
 }
 
 static json_t *make_export(const struct cli_export *e)
@@ -54,7 +54,7 @@ static enum cli_progress check_not_deleting(void *arg, struct dc_buf *state, str
 
 static int read_export(struct cli_export *e, json_t **ret, struct dc_err *err)
 {
-    const uint64_t until_ns = dc_clock_ns() + e->settings->patience_s * DC_NS_PER_S;
+    const uint64_t until_ns = dc_clock_ns() + e->settings->stall_timeout_s * DC_NS_PER_S;
 
     if (cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->name, ret, err) != 0)
         return -1;
@@ -81,7 +81,7 @@ static const char *find_mismatch(const struct cli_export *e, const json_t *expor
                : "exports another volume";
 }
 
-int cli_export_find(struct cli_export *e, struct dc_err *err)
+int cli_export_find_or_create(struct cli_export *e, struct dc_err *err)
 {
     dc_autojson json_t *found = NULL, *body = NULL;
 
@@ -106,9 +106,9 @@ int cli_export_find(struct cli_export *e, struct dc_err *err)
     body = make_export(e);
     if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "export");
-    e->made = ask_api(e, DC_KUBE_CREATE, DC_KUBE_VOLUMEEXPORT, NULL, body, &found, err) ==
-              DC_KUBE_DONE;
-    return e->made ? 0 : -1;
+    e->created = send_request(e, DC_KUBE_CREATE, DC_KUBE_VOLUMEEXPORT, NULL, body, &found,
+                              err) == DC_KUBE_DONE;
+    return e->created ? 0 : -1;
 }
 
 /* --- Waiting until the export is ready --- */
@@ -128,7 +128,7 @@ const char *cli_export_url(const json_t *export, const char *format, const char 
                        "url");
 }
 
-static void free_access(struct cli_export *e)
+static void free_url_and_token(struct cli_export *e)
 {
     dc_secret_free(&e->token);
     free(e->url);
@@ -136,7 +136,7 @@ static void free_access(struct cli_export *e)
     e->url = e->ca = NULL;
 }
 
-static int take_access(struct cli_export *e, const json_t *export, struct dc_err *err)
+static int read_url_and_token(struct cli_export *e, const json_t *export, struct dc_err *err)
 {
     const char *secret = dc_json_text_or_empty(export, "status.tokenSecretRef"), *ca;
     const bool has_files = cli_export_url(export, "tar", &ca) != NULL;
@@ -149,7 +149,7 @@ static int take_access(struct cli_export *e, const json_t *export, struct dc_err
                        "PVC %s contains %s, which cannot be saved in this format. Run: kubectl "
                        "decant download %s --to %s.%s %s",
                        e->claim, has_files ? "files" : "a disk", e->claim, e->claim,
-                       has_files ? "tar.gz" : "qcow2", e->session->scope);
+                       has_files ? "tar.gz" : "qcow2", e->session->kubectl_options);
     if (!e->url && !has_files && e->formats.misnames_disk)
         cli_notify(e->session,
                    "warning: %s will be a raw disk image, despite its name. For another "
@@ -160,10 +160,10 @@ static int take_access(struct cli_export *e, const json_t *export, struct dc_err
         cli_notify(e->session,
                    "warning: the URLs in these manifests work only inside this cluster. Expose "
                    "the gateway, and set the Helm value gateway.url");
-    if (ask_api(e, DC_KUBE_GET, DC_KUBE_SECRET, secret, NULL, &found, err) != DC_KUBE_DONE)
+    if (send_request(e, DC_KUBE_GET, DC_KUBE_SECRET, secret, NULL, &found, err) != DC_KUBE_DONE)
         return dc_wrap(err, "the token of the export");
     const char *coded = dc_json_text_or_empty(json_object_get(found, "data"), "token");
-    free_access(e);
+    free_url_and_token(e);
     if (dc_base64_decode(coded, &e->token, NULL, err) != 0)
         return dc_wrap(err, "Secret %s/%s", e->ns, secret);
     e->token[strcspn(e->token, "\r\n")] = '\0';
@@ -176,7 +176,7 @@ static int take_access(struct cli_export *e, const json_t *export, struct dc_err
  * Print what the export omits. Do so only the first time that it is ready, not after each
  * retry.
  */
-static void print_left_out(const struct cli_export *e, const json_t *export)
+static void print_omissions(const struct cli_export *e, const json_t *export)
 {
     const json_t *content;
     size_t i;
@@ -186,7 +186,7 @@ static void print_left_out(const struct cli_export *e, const json_t *export)
     json_array_foreach (dc_json_at(export, "status.contents"), i, content) {
         dc_autobuf struct dc_buf clean = DC_BUF(4 * DC_KIB);
 
-        cli_text_clean(&clean, dc_json_text_or_empty(content, "leftOut"));
+        cli_text_add_sanitized(&clean, dc_json_text_or_empty(content, "leftOut"));
         if (clean.len > 0)
             fprintf(stderr, "decant download: left out of %s: %s\n",
                     dc_json_text_or_empty(content, "name"), clean.data);
@@ -201,14 +201,14 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
     if (cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->name, &export, err) != DC_KUBE_DONE)
         return CLI_FAILED;
     if (dc_json_has_condition(export, "Ready")) {
-        print_left_out(e, export);
-        return take_access(e, export, err) == 0 ? CLI_DONE : CLI_FAILED;
+        print_omissions(e, export);
+        return read_url_and_token(e, export, err) == 0 ? CLI_DONE : CLI_FAILED;
     }
     if (dc_json_text_is(export, "status.phase", "Terminated")) {
         (void)dc_fail(err, DC_PRECONDITION, 0,
                       "VolumeExport %s has expired. Try again after running: kubectl delete "
                       "volumeexport %s %s",
-                      e->name, e->name, e->session->scope);
+                      e->name, e->name, e->session->kubectl_options);
         return CLI_FAILED;
     }
     cli_describe_condition(cli_get_condition(export, "Ready"), state);
@@ -225,13 +225,14 @@ void cli_export_end(struct cli_export *e)
     dc_autojson json_t *deleted = NULL;
     struct dc_err ignored = {0};
 
-    if (e->made && e->session->interrupted)
-        cli_set_unfinished(e->session,
-                           "VolumeExport %s remains until it expires. Run the same command to "
-                           "continue, or cancel with:\n  kubectl delete volumeexport %s %s\n",
-                           e->name, e->name, e->session->scope);
-    else if (e->made)
-        (void)ask_api(e, DC_KUBE_DELETE, DC_KUBE_VOLUMEEXPORT, e->name, NULL, &deleted,
-                      &ignored);
-    free_access(e);
+    if (e->created && e->session->interrupted)
+        cli_set_interrupt_message(
+            e->session,
+            "VolumeExport %s remains until it expires. Run the same command to "
+            "continue, or cancel with:\n  kubectl delete volumeexport %s %s\n",
+            e->name, e->name, e->session->kubectl_options);
+    else if (e->created)
+        (void)send_request(e, DC_KUBE_DELETE, DC_KUBE_VOLUMEEXPORT, e->name, NULL, &deleted,
+                           &ignored);
+    free_url_and_token(e);
 }

@@ -24,9 +24,9 @@ static int open_stdout(struct cli_target *t, struct dc_err *err)
     if (isatty(STDOUT_FILENO))
         return dc_fail(err, DC_DEVICE, 0,
                        "standard output is a terminal. Redirect it to a file or a pipe");
-    t->part = strdup("the output");
-    return t->part ? dc_digest_new("sha256", &t->stream_digest, err)
-                   : dc_fail(err, DC_NO_MEMORY, 0, "target");
+    t->temporary_path = strdup("the output");
+    return t->temporary_path ? dc_digest_new("sha256", &t->stream_digest, err)
+                             : dc_fail(err, DC_NO_MEMORY, 0, "target");
 }
 
 static int write_stdout(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
@@ -51,12 +51,12 @@ int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err
                        path);
     if (lstat(path, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0, "%s exists; delete it, or name another file", path);
-    ret->part = dc_asprintf("%s.part", path);
-    if (!ret->part)
+    ret->temporary_path = dc_asprintf("%s.part", path);
+    if (!ret->temporary_path)
         return dc_fail(err, DC_NO_MEMORY, 0, "target");
-    ret->fd = open(ret->part, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+    ret->fd = open(ret->temporary_path, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
     if (ret->fd < 0 || fstat(ret->fd, &st) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "open %s", ret->part);
+        return dc_fail(err, DC_DEVICE, errno, "open %s", ret->temporary_path);
     ret->size = (uint64_t)st.st_size;
     return 0;
 }
@@ -66,12 +66,12 @@ void cli_target_close(struct cli_target *t)
     struct stat st;
 
     if (t->fd >= 0 && fstat(t->fd, &st) == 0 && st.st_size == 0)
-        (void)unlink(t->part); /* An empty file has nothing to resume. */
+        (void)unlink(t->temporary_path); /* An empty file has nothing to resume. */
     if (t->stream_digest)
         dc_digest_free(dc_steal(t->stream_digest));
     dc_close_at(&t->fd);
-    free(t->part);
-    t->part = NULL;
+    free(t->temporary_path);
+    t->temporary_path = NULL;
 }
 
 int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
@@ -83,7 +83,7 @@ int cli_target_write(struct cli_target *t, const void *data, size_t len, struct 
     if (dc_all_zero(data, len)) {
         if (ftruncate(t->fd, (off_t)(t->size + len)) != 0)
             return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
-                           t->part);
+                           t->temporary_path);
         t->size += len;
         return 0;
     }
@@ -94,7 +94,7 @@ int cli_target_write(struct cli_target *t, const void *data, size_t len, struct 
             continue;
         if (n <= 0)
             return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
-                           t->part);
+                           t->temporary_path);
         from += n;
         len -= (size_t)n;
         t->size += (uint64_t)n;
@@ -110,7 +110,7 @@ int cli_target_reset(struct cli_target *t, struct dc_err *err)
                                       "the download has to start over. Discard the output, and "
                                       "run the command again");
     if (ftruncate(t->fd, 0) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
+        return dc_fail(err, DC_DEVICE, errno, "write %s", t->temporary_path);
     t->size = 0;
     return 0;
 }
@@ -118,7 +118,8 @@ int cli_target_reset(struct cli_target *t, struct dc_err *err)
 int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64_t done),
                       void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
-    const struct cli_upload_file image = {.path = t->part, .fd = t->fd, .size = t->size};
+    const struct cli_upload_file image = {
+        .path = t->temporary_path, .fd = t->fd, .size = t->size};
 
     if (t->stream_digest)
         return dc_digest_finish(t->stream_digest, ret, err);
@@ -147,8 +148,8 @@ int cli_target_finish(struct cli_target *t, struct dc_err *err)
     if (t->stream_digest)
         return 0;
     if (fsync(t->fd) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
-    if (rename_if_absent(t->part, t->path) == 0)
+        return dc_fail(err, DC_DEVICE, errno, "write %s", t->temporary_path);
+    if (rename_if_absent(t->temporary_path, t->path) == 0)
         return 0;
-    return dc_fail(err, DC_DEVICE, errno, "rename %s to %s", t->part, t->path);
+    return dc_fail(err, DC_DEVICE, errno, "rename %s to %s", t->temporary_path, t->path);
 }

@@ -13,9 +13,9 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 
-#define ANSWER_MAX (64u * 1024)
+#define RESPONSE_MAX (64u * 1024)
 /* Timeout of a status request. The gateway may need several seconds to find the agent. */
-#define ASK_MS 30000u
+#define STATUS_TIMEOUT_MS 30000u
 /*
  * Abort a PUT after this long without traffic. Either the connection is lost or the last bytes
  * are being written; the next status request shows which.
@@ -27,9 +27,9 @@ struct exchange {
     const struct cli_put *put;
     uint64_t at;
     struct dc_buf body;
-    bool over;
+    bool finished;
     struct cli_gateway_reply *reply;
-    struct dc_err own; /* An error from reading the local file. */
+    struct dc_err local_error; /* An error from reading the local file. */
 };
 
 void cli_gateway_reply_parse(const char *body, size_t len, struct cli_gateway_reply *ret)
@@ -64,8 +64,8 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
 {
     struct exchange *v = arg;
     uint64_t left = v->put->image->size - v->at;
-    ssize_t n =
-        cli_upload_file_read(v->put->image, v->at, to, (size_t)DC_MIN(left, cap), &v->own);
+    ssize_t n = cli_upload_file_read(v->put->image, v->at, to, (size_t)DC_MIN(left, cap),
+                                     &v->local_error);
 
     if (n > 0)
         v->at += (uint64_t)n;
@@ -77,7 +77,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
 {
     struct exchange *v = arg;
 
-    v->over = true;
+    v->finished = true;
     v->reply->status = err->kind == DC_OK ? status : 0;
     v->reply->err = *err;
     if (v->reply->status > 0)
@@ -92,24 +92,24 @@ static int run_request(struct exchange *v, const struct dc_http_spec *spec, stru
     struct cli_session *s = v->gateway->session;
 
     *v->reply = (struct cli_gateway_reply){0};
-    v->body = DC_BUF(ANSWER_MAX);
+    v->body = DC_BUF(RESPONSE_MAX);
     if (dc_http_start(v->gateway->http, spec, &events, &req, err) != 0)
         return -1;
-    while (!v->over && !s->interrupted && err->kind == DC_OK)
+    while (!v->finished && !s->interrupted && err->kind == DC_OK)
         (void)dc_loop_step(s->loop, -1, err);
-    if (!v->over)
+    if (!v->finished)
         dc_http_cancel(req);
     dc_buf_free(&v->body);
     if (err->kind == DC_OK && s->interrupted)
         (void)dc_fail(err, DC_CANCELLED, 0, "interrupted");
     else if (err->kind == DC_OK)
-        *err = v->own;
+        *err = v->local_error;
     return err->kind == DC_OK ? 0 : -1;
 }
 
 static const char *const accept_json[] = {"Accept: application/json", NULL};
 
-static struct dc_http_spec spec_of(const struct cli_gateway *d)
+static struct dc_http_spec make_http_spec(const struct cli_gateway *d)
 {
     return (struct dc_http_spec){.url = d->url,
                                  .headers = accept_json,
@@ -126,9 +126,9 @@ int cli_gateway_get_status(struct cli_gateway *d, struct cli_gateway_reply *ret,
                            struct dc_err *err)
 {
     struct exchange v = {.gateway = d, .reply = ret};
-    struct dc_http_spec spec = spec_of(d);
+    struct dc_http_spec spec = make_http_spec(d);
 
-    spec.total_timeout_ms = ASK_MS;
+    spec.total_timeout_ms = STATUS_TIMEOUT_MS;
     return run_request(&v, &spec, err);
 }
 
@@ -136,7 +136,7 @@ int cli_gateway_discard(struct cli_gateway *d, struct cli_gateway_reply *ret,
                         struct dc_err *err)
 {
     struct exchange v = {.gateway = d, .reply = ret};
-    struct dc_http_spec spec = spec_of(d);
+    struct dc_http_spec spec = make_http_spec(d);
 
     spec.method = "DELETE";
     spec.stall_timeout_s = STALL_S;
@@ -147,7 +147,7 @@ int cli_gateway_put(struct cli_gateway *d, const struct cli_put *put,
                     struct cli_gateway_reply *ret, struct dc_err *err)
 {
     struct exchange v = {.gateway = d, .put = put, .at = put->from, .reply = ret};
-    struct dc_http_spec spec = spec_of(d);
+    struct dc_http_spec spec = make_http_spec(d);
     uint64_t size = put->image->size;
     char range[96];
     const char *headers[] = {accept_json[0], "Content-Type: application/octet-stream",

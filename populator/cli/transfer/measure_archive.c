@@ -35,7 +35,7 @@ static int run_survey(const struct dc_task_call *call, struct dc_buf *output,
 
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "cannot open the archive");
-    if (dc_archive_survey(fd, count_entry, &c, err) != 0)
+    if (dc_archive_list_entries(fd, count_entry, &c, err) != 0)
         return -1;
     /* dc_task_run() reports a failure to append. */
     (void)dc_buf_add(output, &c.survey, sizeof c.survey);
@@ -54,7 +54,7 @@ static bool is_interrupted(void *arg)
 int cli_survey_archive(struct cli_session *s, const char *path, bool stops_at_disk,
                        struct cli_survey *ret, struct dc_err *err)
 {
-    const struct dc_confine_options sandbox = {.mode = DC_CONFINEMENT_AUTO};
+    const struct dc_sandbox_options sandbox = {.mode = DC_SANDBOXING_AUTO};
     const struct dc_task_call call = {.loop = s->loop,
                                       .server = {.kind = DC_SOURCE_FILE, .url = path},
                                       .volume = path,

@@ -31,15 +31,15 @@
 struct cli_forward {
     struct dc_loop *loop;
     struct dc_loop_fd out;
-    struct dc_loop_timer late;
+    struct dc_loop_timer start_timer;
     pid_t pid; /* kubectl's process ID, or 0 if it has not started. */
     uint16_t port;
     bool ended, timed_out;
-    char to[CLI_FORWARD_TO];
+    char address[CLI_FORWARD_ADDRESS_SIZE];
     struct dc_buf output; /* kubectl's output, collected until the local port is known. */
 };
 
-uint16_t cli_forward_port(const char *line)
+uint16_t cli_forward_parse_port(const char *line)
 {
     static const char words[] = "Forwarding from 127.0.0.1:";
     const char *at = strstr(line, words);
@@ -55,7 +55,7 @@ uint16_t cli_forward_port(const char *line)
     return strncmp(end, " -> ", 4) == 0 && port > 0 && port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-static void read_some(struct cli_forward *f)
+static void read_kubectl_output(struct cli_forward *f)
 {
     char part[1024];
     ssize_t n = read(f->out.fd, part, sizeof part);
@@ -70,20 +70,20 @@ static void read_some(struct cli_forward *f)
     if (f->port > 0)
         return; /* Discard later output, such as "Handling connection for 40123". */
     (void)dc_buf_add(&f->output, part, (size_t)n);
-    f->port = f->output.failed ? 0 : cli_forward_port(f->output.data);
+    f->port = f->output.failed ? 0 : cli_forward_parse_port(f->output.data);
     if (f->port > 0)
-        (void)snprintf(f->to, sizeof f->to, "127.0.0.1:%u", f->port);
+        (void)snprintf(f->address, sizeof f->address, "127.0.0.1:%u", f->port);
 }
 
 static void on_output(struct dc_loop_fd *w, uint32_t events)
 {
     (void)events;
-    read_some(dc_container_of(w, struct cli_forward, out));
+    read_kubectl_output(dc_container_of(w, struct cli_forward, out));
 }
 
-static void on_late(struct dc_loop_timer *t)
+static void on_start_timeout(struct dc_loop_timer *t)
 {
-    dc_container_of(t, struct cli_forward, late)->timed_out = true;
+    dc_container_of(t, struct cli_forward, start_timer)->timed_out = true;
 }
 
 /*
@@ -128,11 +128,11 @@ static int start_kubectl(struct cli_forward *f, char *const args[], struct dc_er
 
 static int await_port(struct cli_forward *f, const struct cli_session *s, struct dc_err *err)
 {
-    dc_loop_timer_arm(f->loop, &f->late, READY_MS);
+    dc_loop_timer_arm(f->loop, &f->start_timer, READY_MS);
     while (f->port == 0 && !f->ended && !f->timed_out && !s->interrupted)
         if (dc_loop_step(f->loop, -1, err) != 0)
             return -1;
-    dc_loop_timer_disarm(f->loop, &f->late);
+    dc_loop_timer_disarm(f->loop, &f->start_timer);
     if (s->interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     if (f->port > 0)
@@ -159,7 +159,7 @@ int cli_forward_open(struct cli_session *s, const struct cli_settings *settings,
         return dc_fail(err, DC_NO_MEMORY, 0, "port-forward");
     *f = (struct cli_forward){.loop = s->loop,
                               .out = {.ready = on_output, .fd = -1, .events = EPOLLIN},
-                              .late.fire = on_late,
+                              .start_timer.fire = on_start_timeout,
                               .output = DC_BUF(OUTPUT_MAX)};
     if (settings->kubeconfig) {
         args[n++] = "--kubeconfig";
@@ -177,9 +177,9 @@ int cli_forward_open(struct cli_session *s, const struct cli_settings *settings,
     return 0;
 }
 
-const char *cli_forward_to(struct cli_forward *f)
+const char *cli_forward_get_address(struct cli_forward *f)
 {
-    return f->ended ? NULL : f->to;
+    return f->ended ? NULL : f->address;
 }
 
 void cli_forward_close(struct cli_forward *f)
@@ -188,7 +188,7 @@ void cli_forward_close(struct cli_forward *f)
 
     if (!f)
         return;
-    dc_loop_timer_disarm(f->loop, &f->late);
+    dc_loop_timer_disarm(f->loop, &f->start_timer);
     if (f->out.added)
         dc_loop_fd_remove(f->loop, &f->out);
     dc_close_at(&f->out.fd);

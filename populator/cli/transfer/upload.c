@@ -28,37 +28,38 @@
 #include "cli/transfer/upload.h"
 #include "copy/progress.h"
 
-#define AGAIN_MS 1000u
+#define RETRY_DELAY_MS 1000u
 
 struct upload {
     const struct cli_settings *s;
     struct cli_session session;
     struct cli_upload_file image;
-    struct cli_upload_claim awaited;
+    struct cli_upload_claim target;
     struct cli_gateway gateway;
     struct cli_forward *forward;
     struct copy_display display;
     struct dc_fill_progress progress;
     char checksum[DC_DIGEST_TEXT];
     /* Use a port-forward, because of --forward or because the gateway is unreachable. */
-    bool by_forward;
-    bool by_system; /* Use the system's CAs, because Decant's CA did not verify the gateway. */
-    bool sending;   /* This run has sent some data. */
+    bool use_port_forward;
+    /* Use the system's CAs, because Decant's CA did not verify the gateway. */
+    bool use_system_cas;
+    bool has_sent_data; /* This run has sent some data. */
     uint64_t resumed;
-    uint64_t moved_ns; /* Time of the last progress. */
+    uint64_t last_progress_ns; /* Time of the last progress. */
     uint64_t begun_ns;
-    unsigned refused; /* Number of consecutive token rejections. */
+    unsigned token_rejections; /* Number of consecutive token rejections. */
     enum copy_exit code;
 };
 
 static void show_progress(struct upload *u)
 {
-    copy_display_take(&u->display, &u->progress);
+    copy_display_update(&u->display, &u->progress);
 }
 
 static uint64_t get_deadline(const struct upload *u)
 {
-    return u->moved_ns + u->s->patience_s * DC_NS_PER_S;
+    return u->last_progress_ns + u->s->stall_timeout_s * DC_NS_PER_S;
 }
 
 /* --- Checksum --- */
@@ -76,14 +77,14 @@ static bool on_digest(void *arg, uint64_t done)
     return !u->session.interrupted;
 }
 
-static int take_checksum(struct upload *u, const char *wanted, struct dc_err *err)
+static int compute_checksum(struct upload *u, const char *wanted, struct dc_err *err)
 {
     if (!u->s->checksum)
         return 0;
     copy_display_open(&u->display, u->session.loop, (enum copy_progress)u->s->progress);
     int rc = cli_upload_file_digest(&u->image, wanted, on_digest, u, u->checksum, err);
     copy_display_close(&u->display, rc == 0);
-    u->awaited.checksum = u->checksum;
+    u->target.checksum = u->checksum;
     u->code = rc == 0                   ? COPY_EXIT_OK
               : err->kind == DC_CORRUPT ? COPY_EXIT_IMAGE
                                         : COPY_EXIT_SOURCE;
@@ -92,16 +93,16 @@ static int take_checksum(struct upload *u, const char *wanted, struct dc_err *er
 
 /* --- Connecting to the gateway --- */
 
-static int choose_route(struct upload *u, struct dc_err *err)
+static int prepare_gateway_connection(struct upload *u, struct dc_err *err)
 {
-    const char *to = u->forward ? cli_forward_to(u->forward) : NULL;
+    const char *to = u->forward ? cli_forward_get_address(u->forward) : NULL;
     char ns[254];
 
-    u->gateway.url = u->awaited.url;
-    u->gateway.token = u->awaited.token;
-    u->gateway.ca_pem = u->s->ca_file || u->by_system ? NULL : u->awaited.ca;
+    u->gateway.url = u->target.url;
+    u->gateway.token = u->target.token;
+    u->gateway.ca_pem = u->s->ca_file || u->use_system_cas ? NULL : u->target.ca;
     u->gateway.connect_to = NULL;
-    if (!u->by_forward)
+    if (!u->use_port_forward)
         return 0;
     if (!to) {
         cli_forward_close(u->forward);
@@ -109,10 +110,10 @@ static int choose_route(struct upload *u, struct dc_err *err)
         if (u->s->gateway_ns)
             (void)snprintf(ns, sizeof ns, "%s", u->s->gateway_ns);
         else
-            cli_gateway_ns(&u->session, u->awaited.url, ns, sizeof ns);
+            cli_find_gateway_namespace(&u->session, u->target.url, ns, sizeof ns);
         if (cli_forward_open(&u->session, u->s, ns, &u->forward, err) != 0)
             return -1;
-        to = cli_forward_to(u->forward);
+        to = cli_forward_get_address(u->forward);
     }
     u->gateway.connect_to = to;
     return 0;
@@ -122,11 +123,11 @@ static int choose_route(struct upload *u, struct dc_err *err)
  * After a certificate error, switch to the system's CAs and return true. An administrator may
  * have given the gateway a publicly trusted certificate.
  */
-static bool try_system(struct upload *u, const struct cli_gateway_reply *reply)
+static bool fall_back_to_system_cas(struct upload *u, const struct cli_gateway_reply *reply)
 {
     if (!u->gateway.ca_pem || reply->status != 0 || reply->err.kind != DC_DENIED)
         return false;
-    u->by_system = true;
+    u->use_system_cas = true;
     return true;
 }
 
@@ -134,14 +135,14 @@ static bool try_system(struct upload *u, const struct cli_gateway_reply *reply)
  * After a connection error, switch to a port-forward and return true. The URL may work only
  * inside the cluster.
  */
-static bool try_forward(struct upload *u, const struct cli_gateway_reply *reply)
+static bool fall_back_to_port_forward(struct upload *u, const struct cli_gateway_reply *reply)
 {
-    if (u->by_forward || u->s->url || u->sending || reply->status != 0 ||
+    if (u->use_port_forward || u->s->url || u->has_sent_data || reply->status != 0 ||
         reply->err.kind != DC_REMOTE)
         return false;
     cli_notify(&u->session,
                "the gateway is not reachable directly; using kubectl port-forward");
-    u->by_forward = true;
+    u->use_port_forward = true;
     return true;
 }
 
@@ -150,8 +151,8 @@ static bool try_forward(struct upload *u, const struct cli_gateway_reply *reply)
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
 /* Decide whether a failed request is fatal or should be retried. */
-static enum step judge_answer(struct upload *u, const struct cli_gateway_reply *reply,
-                              struct dc_err *err)
+static enum step classify_failure(struct upload *u, const struct cli_gateway_reply *reply,
+                                  struct dc_err *err)
 {
     enum dc_err_kind kind = reply->status > 0 ? dc_err_kind_of(reply->reason) : reply->err.kind;
     const char *text = reply->status > 0 ? reply->message : reply->err.msg;
@@ -167,14 +168,14 @@ static enum step judge_answer(struct upload *u, const struct cli_gateway_reply *
     bool token = reply->status == 401 || reply->status == 403;
     /* Retry a rejected token once, since it may just have been renewed. */
     bool passes = reply->status == 404 || reply->status >= 500 ||
-                  (reply->status == 409 && (kind == DC_PRECONDITION || u->sending)) ||
-                  (token && ++u->refused < 2);
+                  (reply->status == 409 && (kind == DC_PRECONDITION || u->has_sent_data)) ||
+                  (token && ++u->token_rejections < 2);
     if (!token)
-        u->refused = 0;
+        u->token_rejections = 0;
     if (passes)
         return STEP_AGAIN;
     (void)dc_fail(err, kind == DC_OK ? DC_REMOTE : kind, 0, "%s", text);
-    cli_upload_advise_on_space(&u->awaited, err);
+    cli_upload_advise_on_space(&u->target, err);
     return STEP_FAILED;
 }
 
@@ -182,7 +183,7 @@ static void on_sent(void *arg, uint64_t upto)
 {
     struct upload *u = arg;
 
-    u->moved_ns = dc_clock_ns();
+    u->last_progress_ns = dc_clock_ns();
     u->progress.written = u->progress.pulled = upto;
     u->progress.state = upto == u->image.size ? DC_FILL_FLUSHING : DC_FILL_WRITING;
     show_progress(u);
@@ -192,12 +193,12 @@ static void on_sent(void *arg, uint64_t upto)
  * Return the offset to resume at, or 0 unless the data received so far is known to come from
  * this file.
  */
-static uint64_t first_byte(const struct upload *u, const struct cli_gateway_reply *reply)
+static uint64_t get_resume_offset(const struct upload *u, const struct cli_gateway_reply *reply)
 {
-    bool same = reply->offset > 0 && reply->length == u->image.size &&
-                reply->offset < u->image.size &&
-                !cli_upload_has_other_file(&u->awaited, u->image.mark) &&
-                (u->sending || cli_upload_claim_begun(&u->awaited, u->image.mark));
+    bool same =
+        reply->offset > 0 && reply->length == u->image.size && reply->offset < u->image.size &&
+        !cli_upload_has_other_file(&u->target, u->image.fingerprint) &&
+        (u->has_sent_data || cli_upload_has_fingerprint(&u->target, u->image.fingerprint));
 
     return same ? reply->offset : 0;
 }
@@ -215,27 +216,28 @@ static enum step begin_file(struct upload *u, const struct cli_gateway_reply *st
         if (cli_gateway_discard(&u->gateway, &reply, err) != 0)
             return STEP_FAILED;
         if (reply.status != 204)
-            return judge_answer(u, &reply, err);
+            return classify_failure(u, &reply, err);
     }
-    return cli_upload_claim_note(&u->awaited, u->image.mark, err) == 0 ? STEP_DONE
-                                                                       : STEP_FAILED;
+    return cli_upload_record_fingerprint(&u->target, u->image.fingerprint, err) == 0
+               ? STEP_DONE
+               : STEP_FAILED;
 }
 
 static enum step put_image(struct upload *u, const struct cli_gateway_reply *asked,
                            struct dc_err *err)
 {
     struct cli_put p = {
-        .image = &u->image, .from = first_byte(u, asked), .sent = on_sent, .arg = u};
+        .image = &u->image, .from = get_resume_offset(u, asked), .sent = on_sent, .arg = u};
     struct cli_gateway_reply reply;
 
     const enum step begun = p.from == 0 ? begin_file(u, asked, err) : STEP_DONE;
     if (begun != STEP_DONE)
         return begun;
-    if (p.from > 0 && !u->sending)
+    if (p.from > 0 && !u->has_sent_data)
         u->resumed = u->progress.resumed = p.from;
     u->progress.image = u->progress.total = u->image.size;
     u->progress.written = u->progress.pulled = p.from;
-    u->progress.retries += u->sending;
+    u->progress.retries += u->has_sent_data;
     u->progress.state = DC_FILL_WRITING;
     show_progress(u);
     int rc = cli_gateway_put(&u->gateway, &p, &reply, err);
@@ -243,71 +245,73 @@ static enum step put_image(struct upload *u, const struct cli_gateway_reply *ask
         u->code = err->kind == DC_CANCELLED ? COPY_EXIT_INTERRUPTED : COPY_EXIT_SOURCE;
         return STEP_FAILED;
     }
-    u->sending = u->sending || u->progress.written > p.from;
+    u->has_sent_data = u->has_sent_data || u->progress.written > p.from;
     if (reply.status == 200)
         return STEP_DONE;
-    return judge_answer(u, &reply, err);
+    return classify_failure(u, &reply, err);
 }
 
 /*
  * Whether all data has arrived although the response was lost. A later status request then
  * gives the result.
  */
-static bool all_is_there(const struct upload *u, const struct cli_gateway_reply *reply)
+static bool has_all_data_arrived(const struct upload *u, const struct cli_gateway_reply *reply)
 {
-    return u->sending && reply->offset == u->image.size && reply->length == u->image.size;
+    return u->has_sent_data && reply->offset == u->image.size && reply->length == u->image.size;
 }
 
-static enum step try_once(struct upload *u, struct dc_err *err)
+static enum step attempt_upload(struct upload *u, struct dc_err *err)
 {
     struct cli_gateway_reply reply;
 
-    switch (cli_upload_claim_ready(&u->awaited, get_deadline(u), err)) {
-    case CLI_AWAITS_BYTES:
+    switch (cli_upload_await_ready(&u->target, get_deadline(u), err)) {
+    case CLI_UPLOAD_READY:
         break;
-    case CLI_AWAITS_NOTHING:
-        if (u->sending)
+    case CLI_UPLOAD_POPULATED:
+        if (u->has_sent_data)
             return STEP_DONE;
         (void)dc_fail(err, DC_PRECONDITION, 0,
                       "PVC %s/%s is already populated, and accepts only one upload. Choose "
                       "another name for --to",
-                      u->awaited.ns, u->awaited.claim);
+                      u->target.ns, u->target.claim);
         return STEP_FAILED;
-    case CLI_AWAITS_FAILED:
-        u->code = u->awaited.failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
+    case CLI_UPLOAD_FAILED:
+        u->code = u->target.failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return STEP_FAILED;
     }
-    if (choose_route(u, err) != 0 || cli_gateway_get_status(&u->gateway, &reply, err) != 0)
+    if (prepare_gateway_connection(u, err) != 0 ||
+        cli_gateway_get_status(&u->gateway, &reply, err) != 0)
         return STEP_FAILED;
     if (reply.status == 200 && reply.filled)
         return STEP_DONE;
-    if (reply.status == 200 && (!reply.ready || all_is_there(u, &reply)))
+    if (reply.status == 200 && (!reply.ready || has_all_data_arrived(u, &reply)))
         return STEP_AGAIN;
     if (reply.status == 200)
         return put_image(u, &reply, err);
-    return try_forward(u, &reply) || try_system(u, &reply) ? STEP_AGAIN
-                                                           : judge_answer(u, &reply, err);
+    return fall_back_to_port_forward(u, &reply) || fall_back_to_system_cas(u, &reply)
+               ? STEP_AGAIN
+               : classify_failure(u, &reply, err);
 }
 
 static int send_all(struct upload *u, struct dc_err *err)
 {
     for (;;) {
-        enum step step = try_once(u, err);
+        enum step step = attempt_upload(u, err);
 
         if (step != STEP_AGAIN)
             return step == STEP_DONE ? 0 : -1;
         if (dc_clock_ns() >= get_deadline(u))
             return dc_fail(err, DC_TIMEOUT, 0,
                            "nothing has moved for %" PRIu64 " s (--patience)",
-                           u->s->patience_s);
-        if (cli_pause(&u->session, AGAIN_MS, err) != 0)
+                           u->s->stall_timeout_s);
+        if (cli_pause(&u->session, RETRY_DELAY_MS, err) != 0)
             return -1;
     }
 }
 
 /* --- The command --- */
 
-static enum copy_exit exit_of(const struct upload *u, const struct dc_err *err)
+static enum copy_exit get_exit_code(const struct upload *u, const struct dc_err *err)
 {
     if (u->code != COPY_EXIT_OK)
         return u->code;
@@ -320,7 +324,7 @@ static enum copy_exit exit_of(const struct upload *u, const struct dc_err *err)
     case DC_BUSY:
         return COPY_EXIT_TARGET;
     default:
-        return cli_exit_of(err);
+        return cli_exit_code_for_error(err);
     }
 }
 
@@ -333,15 +337,15 @@ static int print_report(const struct upload *u, struct dc_err *err)
 
     if (u->s->output == CLI_OUTPUT_JSON) {
         dc_autojson json_t *j = json_pack(
-            "{ss ss sI sI sf ss*}", "namespace", u->awaited.ns, "claim", u->awaited.claim,
+            "{ss ss sI sI sf ss*}", "namespace", u->target.ns, "claim", u->target.claim,
             "bytes", (json_int_t)u->image.size, "resumed", (json_int_t)u->resumed, "seconds",
             seconds, "checksum", u->checksum[0] ? u->checksum : NULL);
 
         text = cli_format_json(j);
     } else {
         text =
-            dc_asprintf("%s/%s is populated: %s in %.1f s, %s/s%s%s%s%s\n", u->awaited.ns,
-                        u->awaited.claim, dc_size_text(u->image.size, size), seconds,
+            dc_asprintf("%s/%s is populated: %s in %.1f s, %s/s%s%s%s%s\n", u->target.ns,
+                        u->target.claim, dc_size_text(u->image.size, size), seconds,
                         dc_size_text((uint64_t)((double)sent / DC_MAX(seconds, 0.001)), rate),
                         u->resumed > 0 ? ", gone on at " : "",
                         u->resumed > 0 ? dc_size_text(u->resumed, from) : "",
@@ -403,10 +407,10 @@ static int prepare_objects(struct upload *u, struct dc_err *err)
 {
     char algorithm[16];
 
-    if (cli_upload_claim_find(&u->awaited, err) != 0 ||
-        cli_upload_inspect(&u->awaited, &u->image, err) != 0)
+    if (cli_upload_claim_find(&u->target, err) != 0 ||
+        cli_upload_inspect(&u->target, &u->image, err) != 0)
         return -1;
-    if (cli_check_content_options(u->s, u->awaited.content, err) != 0) {
+    if (cli_check_content_options(u->s, u->target.content, err) != 0) {
         u->code = COPY_EXIT_USAGE;
         return -1;
     }
@@ -416,11 +420,11 @@ static int prepare_objects(struct upload *u, struct dc_err *err)
      */
     (void)snprintf(algorithm, sizeof algorithm, "%.*s", (int)strcspn(u->checksum, ":"),
                    u->checksum);
-    if (u->awaited.content == CLI_CONTENT_FILES &&
+    if (u->target.content == CLI_CONTENT_FILES &&
         (cli_upload_wrap_file(&u->image, u->s->file_name, err) != 0 ||
-         take_checksum(u, algorithm, err) != 0))
+         compute_checksum(u, algorithm, err) != 0))
         return -1;
-    return cli_upload_claim_create(&u->awaited, err);
+    return cli_upload_claim_create(&u->target, err);
 }
 
 static int run_upload(struct upload *u, struct dc_err *err)
@@ -429,30 +433,30 @@ static int run_upload(struct upload *u, struct dc_err *err)
 
     if (open_source_and_session(u, err) != 0 ||
         dc_http_new(u->session.loop, &u->gateway.http, err) != 0 ||
-        take_checksum(u, s->checksum, err) != 0)
+        compute_checksum(u, s->checksum, err) != 0)
         return -1;
-    u->awaited.session = u->gateway.session = &u->session;
-    u->awaited.settings = s;
-    u->awaited.ns = s->ns ? s->ns : u->session.config.ns;
-    u->awaited.claim = s->claim;
+    u->target.session = u->gateway.session = &u->session;
+    u->target.settings = s;
+    u->target.ns = s->ns ? s->ns : u->session.config.ns;
+    u->target.claim = s->claim;
     u->gateway.ca_file = s->ca_file;
     u->gateway.insecure = s->insecure;
-    u->by_forward = s->forward;
+    u->use_port_forward = s->forward;
     if (prepare_objects(u, err) != 0)
         return -1;
     if (s->dry_run)
         return 0;
-    u->begun_ns = u->moved_ns = dc_clock_ns();
+    u->begun_ns = u->last_progress_ns = dc_clock_ns();
     u->progress = (struct dc_fill_progress){0};
     copy_display_open(&u->display, u->session.loop, (enum copy_progress)s->progress);
     int rc = send_all(u, err);
     copy_display_close(&u->display, rc == 0);
     if (rc != 0)
         return -1;
-    u->moved_ns = dc_clock_ns();
-    if (cli_upload_claim_bound(&u->awaited, get_deadline(u), err) == 0)
+    u->last_progress_ns = dc_clock_ns();
+    if (cli_upload_await_bound(&u->target, get_deadline(u), err) == 0)
         return print_report(u, err);
-    if (u->awaited.failed)
+    if (u->target.failed)
         u->code = COPY_EXIT_WRONG;
     return -1;
 }
@@ -468,10 +472,10 @@ enum copy_exit cli_upload(const struct cli_settings *s)
         return COPY_EXIT_USAGE;
     }
     if (run_upload(&u, &err) != 0)
-        code = exit_of(&u, &err);
+        code = get_exit_code(&u, &err);
     cli_forward_close(u.forward);
     dc_http_free(u.gateway.http);
-    cli_upload_claim_done(&u.awaited);
+    cli_upload_claim_done(&u.target);
     cli_upload_file_close(&u.image);
     return cli_finish(&u.session, code, &err);
 }

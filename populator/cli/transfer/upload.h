@@ -19,7 +19,7 @@
 
 /* --- The file: upload_file.c --- */
 
-#define CLI_UPLOAD_MARK 128
+#define CLI_UPLOAD_FINGERPRINT_SIZE 128
 
 struct cli_upload_file {
     const char *path; /* Borrowed from the caller. */
@@ -38,7 +38,7 @@ struct cli_upload_file {
      * Fingerprint of the file: its size, its mtime and a hash of its first and last bytes. A
      * later run resumes an upload only if this matches.
      */
-    char mark[CLI_UPLOAD_MARK];
+    char fingerprint[CLI_UPLOAD_FINGERPRINT_SIZE];
 };
 
 /* Open a non-empty regular file or block device. Both are seekable, which resuming requires. */
@@ -92,10 +92,10 @@ struct cli_upload_claim {
     struct cli_new_pvc pvc; /* The PVC to create, unless `claim_uid` is set. */
 };
 
-enum cli_awaits {
-    CLI_AWAITS_BYTES,
-    CLI_AWAITS_NOTHING, /* The PVC is already populated. */
-    CLI_AWAITS_FAILED,  /* The PVC or the wait has failed, and `err` says why. */
+enum cli_upload_state {
+    CLI_UPLOAD_READY,
+    CLI_UPLOAD_POPULATED, /* The PVC is already populated. */
+    CLI_UPLOAD_FAILED,    /* The PVC or the wait has failed, and `err` says why. */
 };
 
 /* Read the PVC and its Upload, if they exist. */
@@ -112,17 +112,18 @@ int cli_upload_claim_create(struct cli_upload_claim *a, struct dc_err *err);
  * Wait until the Upload accepts data, and set a->url, a->token and a->ca. Reports its state on
  * standard error. Fails with DC_TIMEOUT at `until_ns`.
  */
-enum cli_awaits cli_upload_claim_ready(struct cli_upload_claim *a, uint64_t until_ns,
-                                       struct dc_err *err);
+enum cli_upload_state cli_upload_await_ready(struct cli_upload_claim *a, uint64_t until_ns,
+                                             struct dc_err *err);
 /* If the gateway has rejected the data for lack of space, add the remedy to err. */
 void cli_upload_advise_on_space(const struct cli_upload_claim *a, struct dc_err *err);
 /* Whether the Upload is annotated with the file fingerprint `mark`. */
-bool cli_upload_claim_begun(const struct cli_upload_claim *a, const char *mark);
+bool cli_upload_has_fingerprint(const struct cli_upload_claim *a, const char *mark);
 /* Whether the Upload is annotated with a fingerprint other than `mark`. */
 bool cli_upload_has_other_file(const struct cli_upload_claim *a, const char *mark);
 /* Annotate the Upload with `mark`. Fails only if another file's fingerprint may remain. */
-int cli_upload_claim_note(struct cli_upload_claim *a, const char *mark, struct dc_err *err);
-int cli_upload_claim_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err);
+int cli_upload_record_fingerprint(struct cli_upload_claim *a, const char *mark,
+                                  struct dc_err *err);
+int cli_upload_await_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err);
 void cli_upload_claim_done(struct cli_upload_claim *a);
 
 /* Return a new Upload manifest, or NULL if out of memory. */

@@ -27,7 +27,7 @@
 /* Number of bytes at each end of the file that go into its fingerprint. */
 #define EDGE_BYTES (64u << 10)
 
-static int size_of(int fd, const struct stat *st, uint64_t *ret, struct dc_err *err)
+static int get_file_size(int fd, const struct stat *st, uint64_t *ret, struct dc_err *err)
 {
     if (S_ISREG(st->st_mode)) {
         *ret = (uint64_t)st->st_size;
@@ -40,7 +40,8 @@ static int size_of(int fd, const struct stat *st, uint64_t *ret, struct dc_err *
     return dc_fail(err, DC_UNSUPPORTED, 0, "expected a file or a block device");
 }
 
-static int hash_edges(struct cli_upload_file *i, const struct stat *st, struct dc_err *err)
+static int compute_fingerprint(struct cli_upload_file *i, const struct stat *st,
+                               struct dc_err *err)
 {
     dc_autofree char *edges = malloc((size_t)2 * EDGE_BYTES);
     size_t part = (size_t)DC_MIN(i->size, EDGE_BYTES);
@@ -59,8 +60,8 @@ static int hash_edges(struct cli_upload_file *i, const struct stat *st, struct d
     }
     if (dc_sha256_hex(edges, 2 * part, hex, err) != 0)
         return -1;
-    (void)snprintf(i->mark, sizeof i->mark, "%" PRIu64 " %lld.%09ld %.32s", i->size,
-                   (long long)st->st_mtim.tv_sec, st->st_mtim.tv_nsec, hex);
+    (void)snprintf(i->fingerprint, sizeof i->fingerprint, "%" PRIu64 " %lld.%09ld %.32s",
+                   i->size, (long long)st->st_mtim.tv_sec, st->st_mtim.tv_nsec, hex);
     return 0;
 }
 
@@ -74,9 +75,9 @@ int cli_upload_file_open(const char *path, struct cli_upload_file *ret, struct d
         return dc_fail(err, errno == ENOENT ? DC_NOT_FOUND : DC_DENIED, errno, "open %s", path);
     if (fstat(i.fd, &st) != 0)
         (void)dc_fail(err, DC_REMOTE, errno, "look at it");
-    else if (size_of(i.fd, &st, &i.size, err) == 0 && i.size == 0)
+    else if (get_file_size(i.fd, &st, &i.size, err) == 0 && i.size == 0)
         (void)dc_fail(err, DC_UNSUPPORTED, 0, "it is empty");
-    if (err->kind != DC_OK || hash_edges(&i, &st, err) != 0) {
+    if (err->kind != DC_OK || compute_fingerprint(&i, &st, err) != 0) {
         cli_upload_file_close(&i);
         return dc_wrap(err, "%s", path);
     }
@@ -97,23 +98,23 @@ static bool is_interrupted(void *arg, struct dc_err *err)
  * Give a directory or stream a unique fingerprint. A later run must not resume it, since it
  * cannot tell whether the data has changed.
  */
-static void set_unique_mark(struct cli_upload_file *i)
+static void set_unique_fingerprint(struct cli_upload_file *i)
 {
-    (void)snprintf(i->mark, sizeof i->mark, "once %" PRId64 " %" PRIu64, dc_clock_wall_ms(),
-                   dc_clock_ns());
+    (void)snprintf(i->fingerprint, sizeof i->fingerprint, "once %" PRId64 " %" PRIu64,
+                   dc_clock_wall_ms(), dc_clock_ns());
 }
 
 int cli_upload_open_directory(struct cli_session *s, const char *path,
                               struct cli_upload_file *ret, struct dc_err *err)
 {
-    const struct dc_export_watch watch = {is_interrupted, s};
+    const struct dc_export_cancel_hook watch = {is_interrupted, s};
     char skipped[DC_LEFT_OUT_SIZE];
 
     *ret = (struct cli_upload_file){.path = path, .fd = -1};
     if (dc_tar_file_open(path, &watch, &ret->directory, err) != 0)
         return dc_wrap(err, "%s", path);
     ret->size = dc_tar_file_size(ret->directory);
-    set_unique_mark(ret);
+    set_unique_fingerprint(ret);
     dc_left_out_text(dc_tar_file_left_out(ret->directory), skipped);
     if (skipped[0])
         cli_notify(s, "skipping %s", skipped);
@@ -157,10 +158,10 @@ int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_u
                        "standard input is a terminal. Pipe the data into this command");
     tmp = tmp && tmp[0] ? tmp : "/var/tmp";
     *ret = (struct cli_upload_file){.path = is_stdin ? "standard input" : path,
-                                    .fd = dc_file_spill(tmp, ret)};
+                                    .fd = dc_file_create_spill(tmp, ret)};
     if (ret->fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "create a temporary file in %s", tmp);
-    set_unique_mark(ret);
+    set_unique_fingerprint(ret);
     cli_notify(s, "buffering %s in %s", ret->path, tmp);
     return buffer_stream(s, from, ret, err);
 }
@@ -190,8 +191,8 @@ int cli_upload_wrap_file(struct cli_upload_file *i, const char *name, struct dc_
      * Add the name to the fingerprint, so that an upload under another name does not resume
      * after the old tar header.
      */
-    const size_t len = strlen(i->mark);
-    (void)snprintf(i->mark + len, sizeof i->mark - len, " %08" PRIx32,
+    const size_t len = strlen(i->fingerprint);
+    (void)snprintf(i->fingerprint + len, sizeof i->fingerprint - len, " %08" PRIx32,
                    (uint32_t)dc_hash_text(name));
     return 0;
 }
@@ -268,7 +269,7 @@ int cli_upload_file_digest(const struct cli_upload_file *i, const char *wanted,
     char algorithm[16], whole[DC_DIGEST_TEXT], found[DC_DIGEST_TEXT];
     struct dc_digest *d = NULL;
 
-    if (dc_checksum_take(wanted, whole, err) != 0)
+    if (dc_checksum_parse_or_algorithm(wanted, whole, err) != 0)
         return -1;
     (void)snprintf(algorithm, sizeof algorithm, "%.*s", (int)strcspn(whole, ":"), whole);
     if (dc_digest_new(algorithm, &d, err) != 0)

@@ -27,7 +27,7 @@
 #include "runtime/names.h"
 
 /* Annotation on the Upload with the fingerprint of the file that is being sent. */
-#define MARK_KEY DC_KUBE_GROUP "/upload-file"
+#define FINGERPRINT_ANNOTATION DC_KUBE_GROUP "/upload-file"
 
 static int no_memory(struct dc_err *err)
 {
@@ -61,17 +61,18 @@ static enum dc_kube_answer get_object(struct cli_upload_claim *a, enum dc_kube_k
     const struct dc_kube_request request = {.verb = DC_KUBE_GET,
                                             .ref = {kind, a->ns, name, NULL}};
 
-    return cli_ask_one(a->session, &request, ret, err);
+    return cli_send_request(a->session, &request, ret, err);
 }
 
 /* --- Finding or creating the objects --- */
 
-static void set_unfinished(const struct cli_upload_claim *a)
+static void set_interrupt_message(const struct cli_upload_claim *a)
 {
-    cli_set_unfinished(a->session,
-                       "PVC %s keeps waiting for its data. Run the same command to continue, "
-                       "or cancel with:\n  kubectl delete pvc %s %s\n",
-                       a->claim, a->claim, a->session->scope);
+    cli_set_interrupt_message(
+        a->session,
+        "PVC %s keeps waiting for its data. Run the same command to continue, "
+        "or cancel with:\n  kubectl delete pvc %s %s\n",
+        a->claim, a->claim, a->session->kubectl_options);
 }
 
 static int check_claim(const struct cli_upload_claim *a, const json_t *claim,
@@ -103,7 +104,7 @@ static void advise_new_claim(const struct cli_upload_claim *a, const char *chang
 {
     if (!a->has_data && is_upload_owned(a))
         dc_err_append(err, ". To start over with %s, first run: kubectl delete pvc %s %s",
-                      change, a->claim, a->session->scope);
+                      change, a->claim, a->session->kubectl_options);
     else
         dc_err_append(err, ". To start over with %s, choose another name for --to", change);
 }
@@ -146,14 +147,14 @@ static int correct_patterns(struct cli_upload_claim *a, struct dc_err *err)
     if (!patch)
         return no_memory(err);
     json_decref(dc_steal(a->observed));
-    if (cli_ask_one(a->session, &request, &a->observed, err) != DC_KUBE_DONE)
+    if (cli_send_request(a->session, &request, &a->observed, err) != DC_KUBE_DONE)
         return -1;
     dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
     if (dc_json_int(a->observed, "metadata.generation") != generation)
         cli_notify(a->session, "Upload %s updated", a->upload);
     else if (cli_patch_object(
                  a->session, DC_KUBE_PVC, a->claim,
-                 json_pack("{s{s{ss}}}", "metadata", "annotations", DC_NOTE_RETRY, now),
+                 json_pack("{s{s{ss}}}", "metadata", "annotations", DC_ANNOTATION_RETRY, now),
                  err) != 0)
         return -1;
     (void)cli_skip_stale_failure(a->session, err);
@@ -226,7 +227,7 @@ int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err)
         cli_get_optional(a->session, DC_KUBE_UPLOAD, a->upload, &a->observed, err) != 0)
         return -1;
     if (!claim)
-        return cli_await_orphan(a->session, DC_KUBE_UPLOAD, &a->observed, err);
+        return cli_await_orphan_deletion(a->session, DC_KUBE_UPLOAD, &a->observed, err);
     a->has_data = dc_json_str(claim, "spec.volumeName") ||
                   dc_json_text_is(cli_get_condition(a->observed, "Ready"), "reason", "Filled");
     warn_of_ignored_options(a, claim);
@@ -243,7 +244,7 @@ static int create_claim(struct cli_upload_claim *a, struct dc_err *err)
         return cli_print_manifests(a->session, manifests, DC_LEN(manifests), err);
     if (cli_create_manifest(a->session, manifests[1], &created, err) != 0)
         return -1;
-    set_unfinished(a);
+    set_interrupt_message(a);
     a->claim_uid = strdup(dc_uid(created));
     return a->claim_uid ? 0 : no_memory(err);
 }
@@ -289,7 +290,7 @@ static int decode_member(const json_t *data, const char *key, char **ret, struct
  * Read the upload token and CA from the Secret. If access is denied, use the user's own bearer
  * token.
  */
-static int take_token(struct cli_upload_claim *a, const char *secret, struct dc_err *err)
+static int read_token(struct cli_upload_claim *a, const char *secret, struct dc_err *err)
 {
     const struct dc_kube_config *own = dc_kube_plugin_credentials(&a->session->config);
     dc_autojson json_t *found = NULL;
@@ -311,19 +312,19 @@ static int take_token(struct cli_upload_claim *a, const char *secret, struct dc_
     return 0;
 }
 
-static int check_filled(struct cli_upload_claim *a, const json_t *claim, struct dc_err *err)
+static int check_populated(struct cli_upload_claim *a, const json_t *claim, struct dc_err *err)
 {
-    a->failed = cli_check_filled(a->session, claim, err) != 0;
+    a->failed = cli_check_populated(a->session, claim, err) != 0;
     return a->failed ? -1 : 0;
 }
 
-static enum cli_progress take_access(struct cli_upload_claim *a, struct dc_buf *state,
-                                     struct dc_err *err)
+static enum cli_progress read_url_and_token(struct cli_upload_claim *a, struct dc_buf *state,
+                                            struct dc_err *err)
 {
     a->url = a->settings->url
                  ? dc_asprintf("%s/v1/upload/%s/%s", a->settings->url, a->ns, a->upload)
                  : strdup(dc_json_text_or_empty(a->observed, "status.url"));
-    if ((a->url ? take_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err)
+    if ((a->url ? read_token(a, dc_json_text_or_empty(a->observed, "status.tokenSecret"), err)
                 : no_memory(err)) != 0)
         return CLI_FAILED;
     (void)dc_buf_adds(state, "waiting for the upload token");
@@ -340,11 +341,11 @@ static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_
     if (get_object(a, DC_KUBE_PVC, a->claim, &claim, err) != DC_KUBE_DONE)
         return CLI_FAILED;
     if (dc_json_text_is(claim, "status.phase", "Bound"))
-        return check_filled(a, claim, err) == 0 ? CLI_DONE : CLI_FAILED;
+        return check_populated(a, claim, err) == 0 ? CLI_DONE : CLI_FAILED;
     (void)get_object(a, DC_KUBE_POPULATION, a->claim, &population, &(struct dc_err){0});
     if (!cli_claim_read(claim, population, dc_clock_wall_ms(), &c))
         return CLI_WAITS;
-    a->failed = cli_claim_failed(&c);
+    a->failed = cli_claim_has_failed(&c);
     if (a->failed)
         (void)dc_buf_addf(state, "%s: ", c.reason);
     if (have_patterns_failed(a, population))
@@ -371,10 +372,10 @@ static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_
     if (bound == CLI_FAILED || a->filled)
         return bound == CLI_FAILED ? CLI_FAILED : CLI_DONE;
     if (dc_json_text_is(ready, "status", "True")) {
-        set_unfinished(a);
+        set_interrupt_message(a);
         a->failed = false;
         dc_buf_reset(state);
-        return take_access(a, state, err);
+        return read_url_and_token(a, state, err);
     }
     if (a->failed) {
         (void)dc_fail(err, DC_PRECONDITION, 0, "PVC %s/%s has failed: %s", a->ns, a->claim,
@@ -388,32 +389,35 @@ static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_
     return err->kind == DC_OK ? CLI_WAITS : CLI_FAILED;
 }
 
-enum cli_awaits cli_upload_claim_ready(struct cli_upload_claim *a, uint64_t until_ns,
-                                       struct dc_err *err)
+enum cli_upload_state cli_upload_await_ready(struct cli_upload_claim *a, uint64_t until_ns,
+                                             struct dc_err *err)
 {
     if (cli_wait(a->session, check_ready, a, until_ns, err) != CLI_DONE)
-        return CLI_AWAITS_FAILED;
-    return a->filled ? CLI_AWAITS_NOTHING : CLI_AWAITS_BYTES;
+        return CLI_UPLOAD_FAILED;
+    return a->filled ? CLI_UPLOAD_POPULATED : CLI_UPLOAD_READY;
 }
 
 /* --- The annotation that identifies the file --- */
 
-bool cli_upload_claim_begun(const struct cli_upload_claim *a, const char *mark)
+bool cli_upload_has_fingerprint(const struct cli_upload_claim *a, const char *mark)
 {
-    const char *has = a->observed ? dc_json_annotation(a->observed, MARK_KEY) : NULL;
+    const char *has =
+        a->observed ? dc_json_annotation(a->observed, FINGERPRINT_ANNOTATION) : NULL;
 
     return has && strcmp(has, mark) == 0;
 }
 
 bool cli_upload_has_other_file(const struct cli_upload_claim *a, const char *mark)
 {
-    return dc_json_annotation(a->observed, MARK_KEY) && !cli_upload_claim_begun(a, mark);
+    return dc_json_annotation(a->observed, FINGERPRINT_ANNOTATION) &&
+           !cli_upload_has_fingerprint(a, mark);
 }
 
-int cli_upload_claim_note(struct cli_upload_claim *a, const char *mark, struct dc_err *err)
+int cli_upload_record_fingerprint(struct cli_upload_claim *a, const char *mark,
+                                  struct dc_err *err)
 {
     dc_autojson json_t *body =
-        json_pack("{s{s{ss}}}", "metadata", "annotations", MARK_KEY, mark);
+        json_pack("{s{s{ss}}}", "metadata", "annotations", FINGERPRINT_ANNOTATION, mark);
     const struct dc_kube_request request = {.verb = DC_KUBE_MERGE_PATCH,
                                             .ref = {DC_KUBE_UPLOAD, a->ns, a->upload, NULL},
                                             .body = body};
@@ -421,7 +425,7 @@ int cli_upload_claim_note(struct cli_upload_claim *a, const char *mark, struct d
 
     if (!body)
         return no_memory(err);
-    if (cli_ask_one(a->session, &request, &after, err) != DC_KUBE_DONE &&
+    if (cli_send_request(a->session, &request, &after, err) != DC_KUBE_DONE &&
         cli_upload_has_other_file(a, mark))
         return dc_wrap(err, "cannot switch Upload %s/%s to a different file", a->ns, a->upload);
     dc_err_clear(err); /* Without the annotation, a later run starts over. */
@@ -430,13 +434,14 @@ int cli_upload_claim_note(struct cli_upload_claim *a, const char *mark, struct d
 
 /* --- Waiting until the PVC is Bound --- */
 
-int cli_upload_claim_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err)
+int cli_upload_await_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err)
 {
     a->filled = true;
-    cli_set_unfinished(a->session,
-                       "All data has arrived. To wait until the PVC is bound:\n  kubectl "
-                       "decant status %s -w %s\n",
-                       a->claim, a->session->scope);
+    cli_set_interrupt_message(
+        a->session,
+        "All data has arrived. To wait until the PVC is bound:\n  kubectl "
+        "decant status %s -w %s\n",
+        a->claim, a->session->kubectl_options);
     return cli_wait(a->session, check_bound, a, until_ns, err) == CLI_DONE ? 0 : -1;
 }
 

@@ -21,7 +21,7 @@ const char *dc_ex_source_name(const json_t *export)
     return dc_json_text_or_empty(export, "spec.source.name");
 }
 
-bool dc_ex_is_of_workload(const json_t *export)
+bool dc_ex_has_workload_source(const json_t *export)
 {
     return dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot");
 }
@@ -53,7 +53,7 @@ const json_t *dc_ex_destination(const json_t *export)
 
 bool dc_ex_stores_workload(const json_t *export)
 {
-    return dc_ex_destination(export) && dc_ex_is_of_workload(export);
+    return dc_ex_destination(export) && dc_ex_has_workload_source(export);
 }
 
 bool dc_ex_is_encrypted(const json_t *export)
@@ -68,7 +68,7 @@ const char *dc_ex_manifests_name(const json_t *export)
 
 /* --- Names --- */
 
-bool dc_ex_is_of_claim(const json_t *export)
+bool dc_ex_has_pvc_source(const json_t *export)
 {
     return dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim");
 }
@@ -84,15 +84,15 @@ const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX
 {
     size_t len = strlen(dc_ex_id(export, ret));
 
-    if (dc_ex_is_of_workload(export))
+    if (dc_ex_has_workload_source(export))
         (void)snprintf(ret + len, DC_EX_ID_SIZE - len, ".%u", index);
     return ret;
 }
 
 const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE])
 {
-    return dc_ex_is_of_claim(export) ? dc_ex_source_name(export)
-                                     : dc_ex_volume_id(export, index, ret);
+    return dc_ex_has_pvc_source(export) ? dc_ex_source_name(export)
+                                        : dc_ex_volume_id(export, index, ret);
 }
 
 /* --- Object locations --- */
@@ -107,7 +107,8 @@ json_t *dc_ex_object_destination(const json_t *destination, const char *name)
                : NULL;
 }
 
-static json_t *name_destination(const json_t *export, const char *volume, const char *ending)
+static json_t *build_volume_destination(const json_t *export, const char *volume,
+                                        const char *ending)
 {
     dc_autojson json_t *name = json_sprintf("%s%s", volume, ending);
 
@@ -117,10 +118,10 @@ static json_t *name_destination(const json_t *export, const char *volume, const 
 
 json_t *dc_ex_index_destination(const json_t *export, const char *volume)
 {
-    return name_destination(export, volume, DC_CHAIN_ENDING);
+    return build_volume_destination(export, volume, DC_CHAIN_ENDING);
 }
 
-static const char *whole_ending(const json_t *export)
+static const char *get_full_backup_suffix(const json_t *export)
 {
     if (dc_json_text_is(export, "spec.destination.format", "gzip"))
         return dc_ex_is_encrypted(export) ? ".gz" DC_AGE_ENDING : ".gz";
@@ -131,9 +132,10 @@ static json_t *version_destination(const json_t *export, const json_t *stored)
 {
     dc_autojson json_t *ending =
         json_sprintf(DC_CHAIN_ENDING "?versionId=%s", dc_json_text_or_empty(stored, "version"));
-    json_t *made = ending ? name_destination(export, dc_json_text_or_empty(stored, "name"),
-                                             json_string_value(ending))
-                          : NULL;
+    json_t *made = ending
+                       ? build_volume_destination(export, dc_json_text_or_empty(stored, "name"),
+                                                  json_string_value(ending))
+                       : NULL;
 
     (void)json_object_del(json_object_get(made, "s3"), "objectLock");
     return made;
@@ -148,12 +150,12 @@ json_t *dc_ex_volume_destination(const json_t *export, const json_t *stored)
         return version_destination(export, stored);
     if (dc_json_str(destination, "changesSince") || dc_ex_is_encrypted(export))
         return dc_ex_index_destination(export, volume);
-    return name_destination(export, volume, whole_ending(export));
+    return build_volume_destination(export, volume, get_full_backup_suffix(export));
 }
 
 json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which)
 {
-    const char *const endings[] = {DC_CHAIN_ENDING, whole_ending(export),
+    const char *const endings[] = {DC_CHAIN_ENDING, get_full_backup_suffix(export),
                                    dc_ex_is_encrypted(export) ? DC_CHAIN_CHANGES DC_AGE_ENDING
                                                               : DC_CHAIN_CHANGES,
                                    DC_BACKUP_ETAGS};
@@ -182,7 +184,7 @@ json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which)
 
 /* --- Progress --- */
 
-const json_t *dc_ex_server(const json_t *export, unsigned index)
+const json_t *dc_ex_get_server_status(const json_t *export, unsigned index)
 {
     return json_array_get(dc_json_at(export, "status.servers"), index);
 }
@@ -207,15 +209,15 @@ bool dc_ex_is_all_stored(const json_t *export)
     return json_array_size(volumes) > 0;
 }
 
-int64_t dc_ex_bound_time(int64_t time_s)
+int64_t dc_ex_clamp_time(int64_t time_s)
 {
     return DC_MAX(DC_MIN(time_s, DC_LAST_DATE_S), 0);
 }
 
-json_t *dc_ex_time_make(int64_t time_s)
+json_t *dc_ex_format_time(int64_t time_s)
 {
     char text[DC_RFC3339_SIZE];
 
-    dc_clock_rfc3339(dc_ex_bound_time(time_s) * 1000, false, text);
+    dc_clock_rfc3339(dc_ex_clamp_time(time_s) * 1000, false, text);
     return time_s > 0 ? json_string(text) : NULL;
 }

@@ -20,8 +20,8 @@
 #include "runtime/schedule/schedule.h"
 
 const char *dc_ex_source_name(const json_t *export);
-bool dc_ex_is_of_claim(const json_t *export);
-bool dc_ex_is_of_workload(const json_t *export);
+bool dc_ex_has_pvc_source(const json_t *export);
+bool dc_ex_has_workload_source(const json_t *export);
 /* Returns spec.ttlDuration in seconds. */
 int64_t dc_ex_ttl(const json_t *export);
 /* Returns spec.destination, or NULL if the volumes are offered for download. */
@@ -69,12 +69,12 @@ enum dc_ex_objects { DC_EX_ALL_OBJECTS, DC_EX_UNWRITTEN_OBJECTS };
 json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which);
 
 /* Returns the entry of status.servers that says where a volume is attached, or NULL. */
-const json_t *dc_ex_server(const json_t *export, unsigned index);
+const json_t *dc_ex_get_server_status(const json_t *export, unsigned index);
 /* Returns the volume's upload progress from status.push, or NULL. */
 const json_t *dc_ex_transfer(const json_t *export, unsigned index);
 /* Returns true if the status shows that every volume is uploaded. */
 bool dc_ex_is_all_stored(const json_t *export);
 /* Clamps a time reported by an object store to the range that RFC 3339 can express. */
-int64_t dc_ex_bound_time(int64_t time_s);
+int64_t dc_ex_clamp_time(int64_t time_s);
 /* Formats Unix seconds as an RFC 3339 string. Returns NULL for 0. */
-json_t *dc_ex_time_make(int64_t time_s);
+json_t *dc_ex_format_time(int64_t time_s);

@@ -21,7 +21,7 @@ static void list_claims(const json_t *export, struct dc_keys *ret)
 {
     char id[DC_EX_ID_SIZE];
 
-    for (unsigned i = 0; dc_ex_server(export, i); i++) {
+    for (unsigned i = 0; dc_ex_get_server_status(export, i); i++) {
         dc_keys_add(ret, dc_namespace(export), dc_ex_claim_name(export, i, id));
         dc_keys_add(ret, dc_namespace(export), DC_ANY_CLAIM);
     }
@@ -29,7 +29,8 @@ static void list_claims(const json_t *export, struct dc_keys *ret)
 
 static const struct dc_index by_claim = {DC_KUBE_VOLUMEEXPORT, list_claims};
 
-static void note_use(const struct dc_ex_context *c, const json_t *export, const char *claim)
+static void record_pvc_use(const struct dc_ex_context *c, const json_t *export,
+                           const char *claim)
 {
     const struct dc_reconciler *r =
         dc_ex_destination(export) ? &dc_ex_push_reconciler : &dc_ex_serve_reconciler;
@@ -39,7 +40,8 @@ static void note_use(const struct dc_ex_context *c, const json_t *export, const 
     for (unsigned i = 0; volumes && i < volumes->n; i++)
         if (strcmp(claim, DC_ANY_CLAIM) == 0 ||
             strcmp(dc_ex_claim_name(export, i, id), claim) == 0)
-            volumes->all[i].used = dc_json_int(dc_ex_server(export, i), "generation");
+            volumes->all[i].used =
+                dc_json_int(dc_ex_get_server_status(export, i), "generation");
     dc_wake(c->work, r, dc_uid(export));
 }
 
@@ -47,7 +49,7 @@ static void note_use(const struct dc_ex_context *c, const json_t *export, const 
  * Records PVC use directly from pod events, because a pod may start, write and exit between two
  * reconciles.
  */
-static void note_pod(void *context, const json_t *old, const json_t *now)
+static void on_pod_changed(void *context, const json_t *old, const json_t *now)
 {
     const struct dc_ex_context *c = context;
     const json_t *pod = now ? now : old, *export;
@@ -58,12 +60,12 @@ static void note_pod(void *context, const json_t *old, const json_t *now)
         return;
     struct dc_view v = dc_work_view(c->work);
     if (dc_may_be_agent(v.config, pod) || dc_is_worker(v.config, pod))
-        dc_agents_sweep(c->agents, &v);
-    while (dc_pod_runs(old) != dc_pod_runs(now) && (claim = dc_pod_claim(pod, &at))) {
+        dc_agents_close_stale_clients(c->agents, &v);
+    while (dc_pod_runs(old) != dc_pod_runs(now) && (claim = dc_next_pod_claim(pod, &at))) {
         const json_t *exports = dc_view_find(&v, &by_claim, dc_namespace(pod), claim);
 
         json_array_foreach (exports, i, export)
-            note_use(c, export, claim);
+            record_pvc_use(c, export, claim);
     }
     dc_view_close(&v);
 }
@@ -136,11 +138,12 @@ static const struct dc_metric unreadable = {
     .series_max = SCHEDULES_MAX,
 };
 
-static size_t count_harmed(const json_t *export, enum dc_ex_harm harm)
+static size_t count_backups_with_problem(const json_t *export, enum dc_ex_harm harm)
 {
     const char *unused;
 
-    return dc_ex_count_harmed(export, json_object_get(export, "status"), harm, &unused);
+    return dc_ex_count_backups_with_problem(export, json_object_get(export, "status"), harm,
+                                            &unused);
 }
 
 static void measure_drills(const struct dc_ex_context *c, const json_t *export)
@@ -162,11 +165,13 @@ static void measure_backups(const struct dc_ex_context *c, const json_t *export)
     dc_series_set(dc_series_of(c->last_backups, ns, name),
                   (uint64_t)dc_ex_last_backup(export, dc_json_at(export, "status.snapshots")));
     dc_series_set(dc_series_of(c->deadlines, ns, name), (uint64_t)dc_ex_known_deadline(export));
-    dc_series_set(dc_series_of(c->damaged, ns, name), count_harmed(export, DC_EX_HARM_DAMAGE));
-    dc_series_set(dc_series_of(c->lost, ns, name), count_harmed(export, DC_EX_HARM_LOSS));
+    dc_series_set(dc_series_of(c->damaged, ns, name),
+                  count_backups_with_problem(export, DC_EX_HARM_DAMAGE));
+    dc_series_set(dc_series_of(c->lost, ns, name),
+                  count_backups_with_problem(export, DC_EX_HARM_LOSS));
     dc_series_set(dc_series_of(c->unreadable, ns, name),
-                  count_harmed(export, DC_EX_HARM_KEY) +
-                      count_harmed(export, DC_EX_HARM_REFUSAL));
+                  count_backups_with_problem(export, DC_EX_HARM_KEY) +
+                      count_backups_with_problem(export, DC_EX_HARM_REFUSAL));
 }
 
 static void measure_schedules(void *context)
@@ -211,7 +216,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
     c->work = work;
     c->settings = settings;
-    dc_logins_init(&c->logins, rt, &c->settings->token_services);
+    dc_token_exchanges_init(&c->credentials, rt, &c->settings->token_services);
     if (dc_metrics_add(rt->metrics->all, &schedules, &c->schedules, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_backups, &c->last_backups, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_restores, &c->last_restores, err) != 0 ||
@@ -229,7 +234,7 @@ static void close_context(void *context)
     struct dc_ex_context *c = context;
 
     dc_agents_free(c->agents);
-    dc_logins_done(&c->logins);
+    dc_token_exchanges_done(&c->credentials);
 }
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_VOLUMEEXPORT};
@@ -239,14 +244,14 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_ex_leftover_reconciler, &dc_ex_orphan_reconciler};
 
 static const struct dc_watch watches[] = {
-    {.kind = DC_KUBE_POD, .changed = note_pod},
-    {.kind = DC_KUBE_NODE, .matters = dc_node_matters},
+    {.kind = DC_KUBE_POD, .changed = on_pod_changed},
+    {.kind = DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
     {.kind = DC_KUBE_CSINODE},
     {.kind = DC_KUBE_CSIDRIVER},
     {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_PODTEMPLATE},
     {.kind = DC_KUBE_CDICONFIG},
-    {.kind = DC_KUBE_EVENT, .incidental = true},
+    {.kind = DC_KUBE_EVENT, .sync_optional = true},
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_IMPORT},
     {.kind = DC_KUBE_POPULATION},

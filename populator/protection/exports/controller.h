@@ -25,7 +25,7 @@ struct dc_ex_context {
     struct dc_work *work;
     const struct dc_agent_settings *settings;
     struct dc_agents *agents;
-    struct dc_logins logins;
+    struct dc_token_exchanges credentials;
     /* Metrics. */
     struct dc_family *schedules, *last_backups, *deadlines;
     struct dc_family *last_restores, *drill_deadlines, *damaged, *lost, *unreadable;
@@ -46,7 +46,7 @@ enum dc_ex_step {
     DC_EX_STEP_READ_TOKEN,
     DC_EX_STEP_MAKE_TOKEN,
     /* Steps for a bucket. */
-    DC_EX_STEP_LOGIN,
+    DC_EX_STEP_CREDENTIALS,
     DC_EX_STEP_RESERVE,
     DC_EX_STEP_PROBE,
     DC_EX_STEP_APPLICATION,
@@ -55,16 +55,16 @@ enum dc_ex_step {
     DC_EX_STEP_FOUND_MANIFESTS,
 
     /* Steps for a restore test. */
-    DC_EX_STEP_DRILL_LOGIN,
+    DC_EX_STEP_DRILL_CREDENTIALS,
     DC_EX_STEP_DRILL_LOAD,
     DC_EX_STEP_DRILL_WRITE,
     /* Steps for scheduled backups. */
     DC_EX_STEP_CHILD,
     DC_EX_STEP_CHECK_ROLE,
-    DC_EX_STEP_SYNC_LOGIN,
+    DC_EX_STEP_SYNC_CREDENTIALS,
     DC_EX_STEP_SYNC,
     /* Steps for extending object locks. */
-    DC_EX_STEP_LOCK_LOGIN,
+    DC_EX_STEP_LOCK_CREDENTIALS,
     DC_EX_STEP_LOCK,
 };
 
@@ -74,7 +74,7 @@ static inline int64_t dc_ex_now(const struct dc_view *v)
 }
 
 /* Casts away const for a protobuf-c field that is only read. */
-static inline char *dc_ex_borrow(const char *text)
+static inline char *dc_ex_cast_away_const(const char *text)
 {
     return (char *)(uintptr_t)text;
 }
@@ -87,8 +87,8 @@ struct dc_ex_failure {
     int64_t retry_s;            /* When to retry, with exponential backoff. */
 };
 
-void dc_ex_note_failure(struct dc_ex_failure *f, const struct dc_view *v, const char *reason,
-                        const char *text);
+void dc_ex_record_failure(struct dc_ex_failure *f, const struct dc_view *v, const char *reason,
+                          const char *text);
 /* Records the failure of a step that could not start, and triggers a reconcile to report it. */
 void dc_ex_fail_step(struct dc_ex_failure *f, const struct dc_view *v, const char *reason,
                      const char *text, struct dc_outcome *out);
@@ -103,7 +103,7 @@ const struct dc_answer *dc_ex_find_refusal(const struct dc_view *v);
  * Records the failure CopyFailed if a request to create `what` in the export's namespace was
  * rejected.
  */
-void dc_ex_note_refusal(struct dc_ex_failure *f, struct dc_view *v, const char *what);
+void dc_ex_record_rejection(struct dc_ex_failure *f, struct dc_view *v, const char *what);
 
 /* --- Helpers for all reconcilers --- */
 

@@ -14,8 +14,8 @@
 
 /* --- Failures --- */
 
-void dc_ex_note_failure(struct dc_ex_failure *f, const struct dc_view *v, const char *reason,
-                        const char *text)
+void dc_ex_record_failure(struct dc_ex_failure *f, const struct dc_view *v, const char *reason,
+                          const char *text)
 {
     const int64_t wait_s = RETRY_MIN_S << DC_MIN(f->count, 5u);
 
@@ -28,7 +28,7 @@ void dc_ex_note_failure(struct dc_ex_failure *f, const struct dc_view *v, const 
 void dc_ex_fail_step(struct dc_ex_failure *f, const struct dc_view *v, const char *reason,
                      const char *text, struct dc_outcome *out)
 {
-    dc_ex_note_failure(f, v, reason, text);
+    dc_ex_record_failure(f, v, reason, text);
     dc_wake_in(out, 1);
 }
 
@@ -45,7 +45,7 @@ const struct dc_answer *dc_ex_find_refusal(const struct dc_view *v)
     return a && (dc_is_refusal(v, a) || a->answer == DC_KUBE_NOT_FOUND) ? a : NULL;
 }
 
-void dc_ex_note_refusal(struct dc_ex_failure *f, struct dc_view *v, const char *what)
+void dc_ex_record_rejection(struct dc_ex_failure *f, struct dc_view *v, const char *what)
 {
     const struct dc_answer *refusal = dc_ex_find_refusal(v);
     char text[sizeof f->text];
@@ -59,8 +59,8 @@ void dc_ex_note_refusal(struct dc_ex_failure *f, struct dc_view *v, const char *
                    what, dc_namespace(dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, v->key)),
                    v->config->ns);
     const bool wants_role =
-        refusal->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(refusal->body);
-    dc_ex_note_failure(f, v, "CopyFailed", wants_role ? text : refusal->err.msg);
+        refusal->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(refusal->body);
+    dc_ex_record_failure(f, v, "CopyFailed", wants_role ? text : refusal->err.msg);
 }
 
 /* --- Outcomes --- */

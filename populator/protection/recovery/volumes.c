@@ -24,7 +24,7 @@
 
 json_t *dc_recovery_original(const json_t *document)
 {
-    const char *text = dc_json_annotation(document, DC_NOTE_ORIGINAL);
+    const char *text = dc_json_annotation(document, DC_ANNOTATION_ORIGINAL);
     struct dc_err ignored = {0};
     json_t *original = NULL;
 

@@ -15,11 +15,11 @@
  * dataSourceRef, plus its lineage and its snapshot's indications. For a StatefulSet: the
  * StorageClass of each volumeClaimTemplate, by name.
  */
-#define DC_NOTE_ORIGINAL "protection.decant.dev/original"
+#define DC_ANNOTATION_ORIGINAL "protection.decant.dev/original"
 
 /*
- * Parses the DC_NOTE_ORIGINAL annotation. Returns a new object, or NULL if it is absent or
- * invalid.
+ * Parses the DC_ANNOTATION_ORIGINAL annotation. Returns a new object, or NULL if it is absent
+ * or invalid.
  */
 json_t *dc_recovery_original(const json_t *document);
 

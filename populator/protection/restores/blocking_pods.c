@@ -13,7 +13,7 @@
 
 #define NAME_SIZE 320
 
-bool dc_wr_pod_holds(const json_t *pod, const char *claim)
+bool dc_wr_pod_holds_pvc(const json_t *pod, const char *claim)
 {
     const json_t *volume;
     size_t i;
@@ -22,14 +22,14 @@ bool dc_wr_pod_holds(const json_t *pod, const char *claim)
         if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim) &&
             dc_json_text_or_empty(pod, "spec.nodeName")[0])
             return true;
-    return dc_ws_pod_uses(pod, claim);
+    return dc_ws_pod_uses_pvc(pod, claim);
 }
 
 /*
  * A ReplicaSet's name is the Deployment's name plus the template hash. Finished pods do not
  * count, because scaling down does not delete them.
  */
-static bool is_of_deployment(const json_t *pod, const json_t *deployment)
+static bool belongs_to_deployment(const json_t *pod, const json_t *deployment)
 {
     const json_t *set = dc_find_owner(pod, "ReplicaSet");
     const char *hash = dc_json_label(pod, "pod-template-hash");
@@ -43,22 +43,22 @@ static bool is_of_deployment(const json_t *pod, const json_t *deployment)
     return dc_json_text_is(set, "name", expected);
 }
 
-static bool is_of_machine(const json_t *pod, const json_t *machine)
+static bool belongs_to_vm(const json_t *pod, const json_t *vm)
 {
     dc_autojson json_t *pods = json_pack("[O]", pod);
-    dc_autojson json_t *others = pods ? dc_ws_pods_beside(pods, machine) : NULL;
+    dc_autojson json_t *others = pods ? dc_ws_exclude_vm_pods(pods, vm) : NULL;
 
     return others && json_array_size(others) == 0;
 }
 
-bool dc_wr_pod_ends_with(const json_t *pod, const json_t *workload)
+bool dc_wr_pod_stops_with_workload(const json_t *pod, const json_t *workload)
 {
     if (!workload)
         return false;
-    if (dc_wr_is_machine(workload))
-        return is_of_machine(pod, workload);
+    if (dc_wr_is_vm(workload))
+        return belongs_to_vm(pod, workload);
     if (dc_json_text_is(workload, "kind", "Deployment"))
-        return is_of_deployment(pod, workload);
+        return belongs_to_deployment(pod, workload);
     return dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "uid",
                         dc_json_text_or_empty(workload, "metadata.uid")) != NULL;
 }

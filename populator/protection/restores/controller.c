@@ -28,7 +28,7 @@
 #define TARGET_FIRST_MS 2000
 #define TARGET_LAST_MS  120000
 /* The retry delay after a conflict with a concurrent change. */
-#define OVERTAKEN_MS 1000
+#define CONFLICT_RETRY_MS 1000
 /*
  * The interval between attempts to stop a workload that keeps being restarted, once the restore
  * is too far along to be cancelled.
@@ -144,7 +144,7 @@ static void begin_read(const json_t *restore, uint64_t cached, struct state *s,
     s->cached = cached;
     s->waits = false;
     out->step = READ_NAMESPACE;
-    out->tolerant = true;
+    out->tolerates_4xx = true;
     dc_wr_read_namespace(out, restore);
 }
 
@@ -153,7 +153,7 @@ static void watch_target(const struct dc_view *v, const json_t *restore, struct 
 {
     enum dc_kube_kind kind;
 
-    if (s->target_ms == 0 || !dc_wr_workload_kind(restore, &kind))
+    if (s->target_ms == 0 || !dc_wr_get_workload_kind(restore, &kind))
         return;
     if (v->now_ms < s->target_due_ms) {
         dc_wake_in(out, s->target_due_ms - v->now_ms);
@@ -177,7 +177,7 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
     const json_t *is = dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
     const char *reason = dc_json_text_or_empty(is, "reason");
     const char *phase = dc_json_text_or_empty(status, "phase");
-    const bool failed = dc_wr_phase_of(phase) == DC_WR_FAILED;
+    const bool failed = dc_wr_parse_phase(phase) == DC_WR_FAILED;
     char event[DC_KUBE_EVENT_REASON];
 
     dc_set_status(out, status);
@@ -200,8 +200,8 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
     dc_add_event(
         out, failed || strcmp(reason, "CopyStalled") == 0 ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
         event, "%s", dc_json_text_or_empty(is, "message"));
-    if (dc_wr_phase_of(phase) != DC_WR_IN_PROGRESS)
-        out->counted = dc_series_of(c->finished, failed ? "failed" : "succeeded");
+    if (dc_wr_parse_phase(phase) != DC_WR_IN_PROGRESS)
+        out->status_counter = dc_series_of(c->finished, failed ? "failed" : "succeeded");
 }
 
 /* --- Acting on the objects that were read --- */
@@ -219,10 +219,10 @@ static void begin_restore(const struct dc_view *v, const json_t *restore, const 
         .data_volumes = json_object_get(found, "dataVolumes"),
     };
     struct dc_ws_refusal refusal = {0};
-    json_t *status = dc_wr_begin(restore, &f, v->now, &refusal);
+    json_t *status = dc_wr_build_initial_status(restore, &f, v->now, &refusal);
 
     set_status(v, restore,
-               status || refusal.reason ? dc_wr_first_status_make(status, &refusal, v->now)
+               status || refusal.reason ? dc_wr_finish_initial_status(status, &refusal, v->now)
                                         : NULL,
                out);
 }
@@ -254,22 +254,23 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
     if (s->has_stuck_copy && strcmp(plan.reason, "Copying") == 0)
         plan.reason = "CopyStalled";
 
-    dc_autojson json_t *status = dc_wr_status_make(&seen, &plan, v->now);
+    dc_autojson json_t *status = dc_wr_build_status(&seen, &plan, v->now);
     if (!dc_status_is_stored(restore, status)) {
         out->is_failing = s->memory.verdict == DC_WR_DENIED;
         set_status(v, restore, dc_steal(status), out);
-    } else if (plan.action == DC_WR_HOLD || plan.action == DC_WR_RELEASE) {
-        out->finalizer = plan.action == DC_WR_HOLD ? DC_FINALIZER_ADD : DC_FINALIZER_REMOVE;
-    } else if (plan.action == DC_WR_REST) {
+    } else if (plan.action == DC_WR_ADD_FINALIZER || plan.action == DC_WR_REMOVE_FINALIZER) {
+        out->finalizer =
+            plan.action == DC_WR_ADD_FINALIZER ? DC_FINALIZER_ADD : DC_FINALIZER_REMOVE;
+    } else if (plan.action == DC_WR_NO_ACTION) {
         begin_wait(v, &seen, &plan, s);
     } else {
         s->action = plan.action;
         seen.view = v;
         s->n_surplus = dc_wr_add_requests(out, &seen, &plan);
         out->step = ACTED;
-        out->tolerant = plan.action == DC_WR_TRY;
+        out->tolerates_4xx = plan.action == DC_WR_DRY_RUN;
         if (out->n_requests == 0)
-            dc_wake_in(out, OVERTAKEN_MS);
+            dc_wake_in(out, CONFLICT_RETRY_MS);
     }
 }
 
@@ -277,8 +278,8 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
  * Handles the responses to a round of reads. Returns true if `out` is complete, or false if the
  * restore should wait or be read again.
  */
-static bool follow_read(struct dc_view *v, const json_t *restore, struct state *s,
-                        struct dc_outcome *out)
+static bool handle_read_responses(struct dc_view *v, const json_t *restore, struct state *s,
+                                  struct dc_outcome *out)
 {
     dc_autojson json_t *found = v->step == READ_NAMED ? dc_steal(s->found) : json_object();
     const json_t *listed;
@@ -289,25 +290,25 @@ static bool follow_read(struct dc_view *v, const json_t *restore, struct state *
     for (size_t i = 0; i < v->n_answers; i++)
         if (v->answers[i].answer == DC_KUBE_UNKNOWN)
             return false;
-    if ((v->step == READ_NAMED ? dc_wr_keep_named : dc_wr_keep_namespace)(found, v,
-                                                                          &out->failure) != 0)
+    if ((v->step == READ_NAMED ? dc_wr_store_referenced_responses
+                               : dc_wr_store_namespace_responses)(found, v, &out->failure) != 0)
         return true;
 
     /*
      * The cached restore must match the listed one. If the cache is stale, its next update
      * triggers another reconcile.
      */
-    listed = dc_wr_find_named(json_object_get(found, "restores"), dc_name(restore));
+    listed = dc_wr_find_by_name(json_object_get(found, "restores"), dc_name(restore));
     if (hash_version(0, listed) != hash_version(0, restore))
-        return !dc_kube_is_older(dc_json_str(listed, "metadata.resourceVersion"),
-                                 dc_json_str(restore, "metadata.resourceVersion"));
+        return !dc_kube_is_older_version(dc_json_str(listed, "metadata.resourceVersion"),
+                                         dc_json_str(restore, "metadata.resourceVersion"));
     if (v->step == READ_NAMESPACE)
-        dc_wr_read_named(out, restore, found);
+        dc_wr_read_referenced_objects(out, restore, found);
     if (out->n_requests > 0) {
         json_decref(s->found);
         s->found = dc_steal(found);
         out->step = READ_NAMED;
-        out->tolerant = true;
+        out->tolerates_4xx = true;
     } else if (dc_json_at(restore, "status.phase")) {
         out->incomplete |= !dc_json_put(found, "classes",
                                         json_pack("O", dc_view_all(v, DC_KUBE_STORAGECLASS)));
@@ -324,7 +325,7 @@ static bool follow_read(struct dc_view *v, const json_t *restore, struct state *
  * Returns true if the request lost a race, so that reading again is enough. A 404 without an
  * object name is different: it means that the kind is not installed.
  */
-static bool is_overtaken(const struct dc_answer *reply)
+static bool has_lost_race(const struct dc_answer *reply)
 {
     return reply->answer == DC_KUBE_EXISTS || reply->answer == DC_KUBE_CONFLICT ||
            (reply->answer == DC_KUBE_NOT_FOUND && dc_json_str(reply->body, "details.name"));
@@ -337,21 +338,21 @@ static bool is_overtaken(const struct dc_answer *reply)
 static bool is_accepted(const struct state *s, const struct dc_answer *reply, bool surplus)
 {
     if (reply->answer == DC_KUBE_DENIED)
-        return surplus && !dc_kube_status_wants_role(reply->body) &&
+        return surplus && !dc_kube_status_is_rbac_denial(reply->body) &&
                !dc_json_at(reply->body, "details.causes");
     return reply->answer == DC_KUBE_DONE ||
-           (reply->answer == DC_KUBE_EXISTS && s->action == DC_WR_TRY);
+           (reply->answer == DC_KUBE_EXISTS && s->action == DC_WR_DRY_RUN);
 }
 
 /* Records a failed request for the status message. The log has the untruncated error. */
-static void note_refusal(struct dc_view *v, struct dc_wr_memory *m,
-                         const struct dc_answer *reply)
+static void record_rejection(struct dc_view *v, struct dc_wr_memory *m,
+                             const struct dc_answer *reply)
 {
     if (reply->answer == DC_KUBE_INVALID)
         m->verdict = DC_WR_INVALID;
     else if (reply->answer == DC_KUBE_DENIED || reply->answer == DC_KUBE_NOT_FOUND)
         m->verdict = DC_WR_DENIED;
-    if (reply->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(reply->body))
+    if (reply->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(reply->body))
         (void)snprintf(m->refusal, sizeof m->refusal,
                        "Decant lacks permissions in this namespace. To grant them, run: "
                        "kubectl create rolebinding decant-restores -n %s "
@@ -362,9 +363,9 @@ static void note_refusal(struct dc_view *v, struct dc_wr_memory *m,
         (void)snprintf(m->refusal, sizeof m->refusal, "latest error: %s", reply->err.msg);
 }
 
-static void note_success(const struct dc_view *v, struct state *s)
+static void record_success(const struct dc_view *v, struct state *s)
 {
-    if (s->action == DC_WR_TRY) {
+    if (s->action == DC_WR_DRY_RUN) {
         s->memory.verdict = DC_WR_PASSED;
     } else if (s->action == DC_WR_STOP) {
         s->memory.stops++;
@@ -378,7 +379,7 @@ static void note_success(const struct dc_view *v, struct state *s)
  * Records a rejected request for the undo snapshot separately, because it need not fail the
  * restore.
  */
-static void note_undo_answer(const struct dc_answer *reply, struct dc_wr_memory *m)
+static void record_undo_response(const struct dc_answer *reply, struct dc_wr_memory *m)
 {
     if (reply->answer == DC_KUBE_DENIED || reply->answer == DC_KUBE_INVALID)
         (void)snprintf(m->undo_refusal, sizeof m->undo_refusal, "%s", reply->err.msg);
@@ -388,7 +389,7 @@ static void note_undo_answer(const struct dc_answer *reply, struct dc_wr_memory 
  * Records the responses to an action. Returns true if the restore must wait before it retries.
  * Only a rejected dry run needs this; the runtime has already backed off after other failures.
  */
-static bool note_answers(struct dc_view *v, struct state *s, struct dc_outcome *out)
+static bool record_responses(struct dc_view *v, struct state *s, struct dc_outcome *out)
 {
     const struct dc_answer *failed = NULL;
     bool done = true;
@@ -396,33 +397,33 @@ static bool note_answers(struct dc_view *v, struct state *s, struct dc_outcome *
     s->memory.refusal[0] = '\0';
     s->memory.verdict = DC_WR_UNTRIED;
     if (s->action == DC_WR_TAKE_UNDO || s->action == DC_WR_DROP_UNDO) {
-        note_undo_answer(v->answers, &s->memory);
+        record_undo_response(v->answers, &s->memory);
         return false;
     }
     for (size_t i = 0; i < v->n_answers && s->memory.verdict != DC_WR_INVALID; i++) {
         if (is_accepted(s, &v->answers[i], v->n_answers - i <= s->n_surplus))
             continue;
         done = false;
-        if (!is_overtaken(&v->answers[i])) {
+        if (!has_lost_race(&v->answers[i])) {
             failed = &v->answers[i];
-            note_refusal(v, &s->memory, failed);
+            record_rejection(v, &s->memory, failed);
         }
     }
     if (done)
-        note_success(v, s);
-    if (done || s->action != DC_WR_TRY || (failed && failed->answer == DC_KUBE_UNKNOWN))
+        record_success(v, s);
+    if (done || s->action != DC_WR_DRY_RUN || (failed && failed->answer == DC_KUBE_UNKNOWN))
         return false;
     if (failed)
         out->failure = failed->err;
     else
-        dc_wake_in(out, OVERTAKEN_MS);
+        dc_wake_in(out, CONFLICT_RETRY_MS);
     return true;
 }
 
 /* --- The reconciler --- */
 
 /* Selects restores that are new, in progress, or still hold the lock or our finalizer. */
-static bool is_at_work(const struct dc_runtime_config *config, const json_t *restore)
+static bool is_restore_active(const struct dc_runtime_config *config, const json_t *restore)
 {
     (void)config;
     return (!dc_json_at(restore, "status.phase") && !dc_json_is_deleting(restore)) ||
@@ -472,18 +473,19 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
 
     watch_undo_deadline(v, restore, s, out);
     watch_stuck_copies(v, restore, s, out);
-    if (dc_json_bool(restore, "status.replacing") && s->memory.stops >= DC_WR_STOPS &&
+    if (dc_json_bool(restore, "status.replacing") && s->memory.stops >= DC_WR_STOPS_MAX &&
         v->now_ms - s->stopped_ms > STOP_AGAIN_MS) {
-        s->memory.stops = DC_WR_STOPS - 1;
+        s->memory.stops = DC_WR_STOPS_MAX - 1;
         s->waits = false;
     }
     if (v->step == READ_TARGET &&
         s->target !=
             hash_version(0, v->answers[0].answer == DC_KUBE_DONE ? v->answers[0].body : NULL))
         s->waits = false;
-    if (v->step == ACTED && note_answers(v, s, out))
+    if (v->step == ACTED && record_responses(v, s, out))
         return;
-    if ((v->step == READ_NAMESPACE || v->step == READ_NAMED) && follow_read(v, restore, s, out))
+    if ((v->step == READ_NAMESPACE || v->step == READ_NAMED) &&
+        handle_read_responses(v, restore, s, out))
         return;
     if (s->waits && s->cached == cached)
         watch_target(v, restore, s, out);
@@ -518,7 +520,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
 static const struct dc_reconciler restores = {
     .kind = DC_KUBE_WORKLOADRESTORE,
-    .selects = is_at_work,
+    .selects = is_restore_active,
     .finalizer = DC_WR_FINALIZER,
     .log_key = "restore",
     .failure_event = "RequestFailed",

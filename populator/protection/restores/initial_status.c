@@ -16,14 +16,15 @@
 
 #define NAME_SIZE 320
 
-bool dc_wr_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
+bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
 {
-    return dc_ws_kind(dc_json_at(restore, "spec.target"), ret) && *ret != DC_KUBE_PVC;
+    return dc_ws_parse_source_kind(dc_json_at(restore, "spec.target"), ret) &&
+           *ret != DC_KUBE_PVC;
 }
 
-__attribute__((format(printf, 3, 4))) static bool refuse(struct dc_ws_refusal *r,
-                                                         const char *reason, const char *fmt,
-                                                         ...)
+__attribute__((format(printf, 3, 4))) static bool set_refusal(struct dc_ws_refusal *r,
+                                                              const char *reason,
+                                                              const char *fmt, ...)
 {
     va_list args;
 
@@ -47,8 +48,8 @@ struct names {
  * Renames a StatefulSet's PVC: "data-db-0" becomes "data-copy-0" when db is restored as copy.
  * Returns false if the PVC does not come from a volumeClaimTemplate.
  */
-static bool rename_of_template(const json_t *workload, const struct names *n, const char *claim,
-                               char ret[NAME_SIZE])
+static bool rename_statefulset_pvc(const json_t *workload, const struct names *n,
+                                   const char *claim, char ret[NAME_SIZE])
 {
     const json_t *template;
     char prefix[NAME_SIZE];
@@ -73,7 +74,7 @@ static const char *rename_claim(const json_t *workload, const struct names *n,
         (void)snprintf(ret, NAME_SIZE, "%s", n->claim);
     else if (strcmp(n->from, n->to) == 0)
         (void)snprintf(ret, NAME_SIZE, "%s", claim);
-    else if (!rename_of_template(workload, n, claim, ret))
+    else if (!rename_statefulset_pvc(workload, n, claim, ret))
         (void)snprintf(ret, NAME_SIZE, "%s-%s", n->to, claim);
     return ret;
 }
@@ -86,17 +87,18 @@ static bool check_snapshot(const json_t *restore, const json_t *snapshot,
     const char *name = dc_json_text_or_empty(restore, "spec.snapshotName");
 
     if (!snapshot)
-        return refuse(r, "SnapshotNotFound",
-                      "WorkloadSnapshot %s does not exist in this namespace; correct "
-                      "spec.snapshotName, and create the restore again",
-                      name);
+        return set_refusal(r, "SnapshotNotFound",
+                           "WorkloadSnapshot %s does not exist in this namespace; correct "
+                           "spec.snapshotName, and create the restore again",
+                           name);
     if (dc_json_str(snapshot, "spec.schedule"))
-        return refuse(r, "SnapshotNotReady",
-                      "WorkloadSnapshot %s is a schedule. Restore one of its snapshots from: "
-                      "kubectl get workloadsnapshots -n %s",
-                      name, dc_namespace(snapshot));
+        return set_refusal(
+            r, "SnapshotNotReady",
+            "WorkloadSnapshot %s is a schedule. Restore one of its snapshots from: "
+            "kubectl get workloadsnapshots -n %s",
+            name, dc_namespace(snapshot));
     if (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot))
-        return refuse(
+        return set_refusal(
             r, "SnapshotNotReady",
             "WorkloadSnapshot %s is not ready; create the restore again when it is, or "
             "use another snapshot",
@@ -115,12 +117,12 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
 
     *ret = (struct names){.from = dc_json_text_or_empty(snapshot, "spec.source.name"),
                           .to = name ? name : ""};
-    if (dc_wr_workload_kind(restore, &ignored))
+    if (dc_wr_get_workload_kind(restore, &ignored))
         return strcmp(kind, taken) == 0 ||
-               refuse(r, "WrongKind",
-                      "the snapshot is of a %s, and cannot be restored as a %s; expected "
-                      "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
-                      taken, kind, taken);
+               set_refusal(r, "WrongKind",
+                           "the snapshot is of a %s, and cannot be restored as a %s; expected "
+                           "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
+                           taken, kind, taken);
     ret->from = ret->to = "";
     if (!name)
         return true;
@@ -128,21 +130,23 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
     ret->only = dc_json_find(volumes, "claimName", name) ? name : NULL;
     if (!ret->only && json_array_size(volumes) == 1)
         ret->only = dc_json_text_or_empty(json_array_get(volumes, 0), "claimName");
-    return ret->only || refuse(r, "ClaimNotInSnapshot",
-                               "the snapshot has no PVC %s; expected one of its PVCs, or no "
-                               "name for all of them",
-                               name);
+    return ret->only ||
+           set_refusal(r, "ClaimNotInSnapshot",
+                       "the snapshot has no PVC %s; expected one of its PVCs, or no "
+                       "name for all of them",
+                       name);
 }
 
 static bool check_lock(const json_t *restore, const json_t *status,
                        const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
-    const json_t *rival = dc_wr_find_rival(restore, status, f->restores);
+    const json_t *rival = dc_wr_find_conflicting_restore(restore, status, f->restores);
 
-    return !rival || refuse(r, "RestoreInProgress",
-                            "WorkloadRestore %s is restoring the same target or PVCs; create "
-                            "this one again when it is complete",
-                            dc_json_text_or_empty(rival, "metadata.name"));
+    return !rival ||
+           set_refusal(r, "RestoreInProgress",
+                       "WorkloadRestore %s is restoring the same target or PVCs; create "
+                       "this one again when it is complete",
+                       dc_json_text_or_empty(rival, "metadata.name"));
 }
 
 /*
@@ -156,29 +160,31 @@ static bool check_target(const json_t *restore, const struct names *n,
     bool stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
 
     if (f->workload && strcmp(n->from, n->to) != 0)
-        return refuse(r, "TargetExists",
-                      "%s %s exists, and the snapshot is of %s; restore that one, or choose an "
-                      "unused name",
-                      kind, n->to, n->from);
-    if (dc_wr_is_machine(f->workload) && dc_wr_machine_runs(f->workload) && !stops)
-        return refuse(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
-                      n->to);
+        return set_refusal(
+            r, "TargetExists",
+            "%s %s exists, and the snapshot is of %s; restore that one, or choose an "
+            "unused name",
+            kind, n->to, n->from);
+    if (dc_wr_is_vm(f->workload) && dc_wr_is_vm_running(f->workload) && !stops)
+        return set_refusal(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
+                           n->to);
     if (dc_json_int(f->workload, "spec.replicas") > 0 && !stops)
-        return refuse(r, "TargetRuns", "%s %s runs; %s " LET_IT_STOP, kind, n->to,
-                      dc_json_text_is(f->workload, DC_WR_WHEN_SCALED, "Delete")
-                          ? "scaling it to 0 would delete its PVCs (whenScaled: Delete), so"
-                          : "scale it to 0, or");
+        return set_refusal(
+            r, "TargetRuns", "%s %s runs; %s " LET_IT_STOP, kind, n->to,
+            dc_json_text_is(f->workload, DC_WR_WHEN_SCALED, "Delete")
+                ? "scaling it to 0 would delete its PVCs (whenScaled: Delete), so"
+                : "scale it to 0, or");
     return true;
 }
 
 /* Returns the name of a pod that uses the PVC, or NULL. */
-static const char *find_user(const json_t *pods, const char *claim)
+static const char *find_pod_using_pvc(const json_t *pods, const char *claim)
 {
     const json_t *pod;
     size_t i;
 
     json_array_foreach (pods, i, pod)
-        if (dc_ws_pod_uses(pod, claim))
+        if (dc_ws_pod_uses_pvc(pod, claim))
             return dc_json_text_or_empty(pod, "metadata.name");
     return NULL;
 }
@@ -186,22 +192,23 @@ static const char *find_user(const json_t *pods, const char *claim)
 static bool check_claim(const struct dc_wr_findings *f, const char *old, const char *new,
                         struct dc_ws_refusal *r)
 {
-    bool exists = dc_wr_find_named(f->claims, new) != NULL;
+    bool exists = dc_wr_find_by_name(f->claims, new) != NULL;
 
-    if ((exists || dc_wr_find_named(f->data_volumes, new)) && strcmp(old, new) != 0)
-        return refuse(r, "ClaimExists",
-                      "%s %s exists, and is not the one in the snapshot; delete it, or choose "
-                      "another name for the target",
-                      exists ? "PVC" : "DataVolume", new);
+    if ((exists || dc_wr_find_by_name(f->data_volumes, new)) && strcmp(old, new) != 0)
+        return set_refusal(
+            r, "ClaimExists",
+            "%s %s exists, and is not the one in the snapshot; delete it, or choose "
+            "another name for the target",
+            exists ? "PVC" : "DataVolume", new);
     /* Without a target workload, the restore has no way to stop a pod that uses the PVC. */
-    const char *user = exists && !f->workload ? find_user(f->pods, new) : NULL;
+    const char *user = exists && !f->workload ? find_pod_using_pvc(f->pods, new) : NULL;
 
-    return !user ||
-           refuse(r, "TargetRuns",
-                  "pod %s uses the PVC %s; stop it, and create the restore again", user, new);
+    return !user || set_refusal(r, "TargetRuns",
+                                "pod %s uses the PVC %s; stop it, and create the restore again",
+                                user, new);
 }
 
-static bool is_wanted(const struct names *n, const json_t *taken)
+static bool is_volume_selected(const struct names *n, const json_t *taken)
 {
     return !n->only || dc_json_text_is(taken, "claimName", n->only);
 }
@@ -216,7 +223,7 @@ static bool check_claims(const struct names *n, const struct dc_wr_findings *f,
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
         const char *old = dc_json_text_or_empty(taken, "claimName");
 
-        if (is_wanted(n, taken) &&
+        if (is_volume_selected(n, taken) &&
             !check_claim(f, old, rename_claim(workload, n, old, name), r))
             return false;
     }
@@ -239,7 +246,7 @@ static int64_t find_replica(const json_t *snapshot, const char *claim)
     uint64_t ordinal;
 
     if (source[0] &&
-        !rename_of_template(dc_json_at(snapshot, "status.workload"), &same, claim, ignored))
+        !rename_statefulset_pvc(dc_json_at(snapshot, "status.workload"), &same, claim, ignored))
         return 0;
     return dash && dc_parse_u64(dash + 1, &ordinal) && ordinal <= INT32_MAX ? (int64_t)ordinal
                                                                             : 0;
@@ -247,7 +254,7 @@ static int64_t find_replica(const json_t *snapshot, const char *claim)
 
 static bool is_bound(const struct dc_wr_findings *f, const char *claim)
 {
-    return dc_json_text_is(dc_wr_find_named(f->claims, claim), "status.phase", "Bound");
+    return dc_json_text_is(dc_wr_find_by_name(f->claims, claim), "status.phase", "Bound");
 }
 
 /*
@@ -274,7 +281,7 @@ static const char *find_near_claim(const struct dc_wr_findings *f, const char *c
 /* --- Building the status --- */
 
 /* Replaces the value of `key` if the key exists. A NULL value removes the key. */
-static bool rename_key(json_t *map, const char *key, const char *value)
+static bool replace_existing_value(json_t *map, const char *key, const char *value)
 {
     if (!json_object_get(map, key))
         return true;
@@ -283,15 +290,16 @@ static bool rename_key(json_t *map, const char *key, const char *value)
 
 /*
  * Updates a renamed PVC's references to its DataVolume and to the VM whose state it stores. If
- * `machine` is NULL, the references are removed.
+ * `vm` is NULL, the references are removed.
  */
-static bool rename_owners(json_t *claim, const char *name, const char *machine)
+static bool rename_owners(json_t *claim, const char *name, const char *vm)
 {
-    dc_wr_clean_copy(claim);
+    dc_wr_strip_tracking_metadata(claim);
     (void)json_object_del(json_object_get(claim, "spec"), "dataSourceRef"); /* May be absent. */
-    return rename_key(dc_json_at(claim, "metadata.annotations"), DC_NOTE_CDI_POPULATED_FOR,
-                      machine ? name : NULL) &&
-           rename_key(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF, machine);
+    return replace_existing_value(dc_json_at(claim, "metadata.annotations"),
+                                  DC_ANNOTATION_CDI_POPULATED_FOR, vm ? name : NULL) &&
+           replace_existing_value(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF,
+                                  vm);
 }
 
 /*
@@ -312,11 +320,11 @@ static json_t *make_claim(const json_t *restore, const struct names *n, const js
 {
     const char *class = dc_json_str(restore, "spec.storageClassName");
     dc_autojson json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
-    bool of_machine = dc_wr_is_machine(dc_json_at(restore, "spec.target"));
+    bool of_vm = dc_wr_is_vm(dc_json_at(restore, "spec.target"));
 
-    dc_wr_clean_claim(claim);
+    dc_wr_strip_controller_metadata(claim);
     if (!dc_json_text_is(taken, "claimName", name) &&
-        !rename_owners(claim, name, of_machine ? n->to : NULL))
+        !rename_owners(claim, name, of_vm ? n->to : NULL))
         return NULL;
     if (class &&
         !dc_json_put(json_object_get(claim, "spec"), "storageClassName", json_string(class)))
@@ -337,8 +345,8 @@ static json_t *make_volume(const json_t *restore, const struct names *n,
         json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
         "volumeSnapshotName", dc_json_text_or_empty(taken, "volumeSnapshotName"), "restoreSize",
         json_object_get(taken, "restoreSize"), "claim",
-        make_claim(restore, n, taken, name, dc_wr_find_named(f->claims, name)), "replacedUID",
-        dc_json_str(dc_wr_find_named(f->claims, name), "metadata.uid"), "replica",
+        make_claim(restore, n, taken, name, dc_wr_find_by_name(f->claims, name)), "replacedUID",
+        dc_json_str(dc_wr_find_by_name(f->claims, name), "metadata.uid"), "replica",
         (json_int_t)find_replica(f->snapshot, old), "nearClaim", find_near_claim(f, old));
 }
 
@@ -349,14 +357,14 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
     size_t i;
 
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken)
-        if (is_wanted(n, taken) &&
+        if (is_volume_selected(n, taken) &&
             !dc_json_append(status, "volumes", make_volume(restore, n, f, i)))
             return false;
     return true;
 }
 
-static void rename_in(json_t *object, const char *key, const json_t *taken,
-                      const struct names *n)
+static void rename_pvc_reference(json_t *object, const char *key, const json_t *taken,
+                                 const struct names *n)
 {
     const char *old = dc_json_str(object, key);
     char name[NAME_SIZE];
@@ -372,29 +380,30 @@ static void rename_claims(json_t *workload, const json_t *taken, const struct na
     size_t i;
 
     json_array_foreach (dc_json_at(workload, "spec.template.spec.volumes"), i, each) {
-        rename_in(json_object_get(each, "persistentVolumeClaim"), "claimName", taken, n);
-        rename_in(dc_json_at(each, "ephemeral.persistentVolumeClaim"), "claimName", taken, n);
-        rename_in(json_object_get(each, "dataVolume"), "name", taken, n);
+        rename_pvc_reference(json_object_get(each, "persistentVolumeClaim"), "claimName", taken,
+                             n);
+        rename_pvc_reference(dc_json_at(each, "ephemeral.persistentVolumeClaim"), "claimName",
+                             taken, n);
+        rename_pvc_reference(json_object_get(each, "dataVolume"), "name", taken, n);
     }
     json_array_foreach (dc_json_at(workload, "spec.dataVolumeTemplates"), i, each)
-        rename_in(json_object_get(each, "metadata"), "name", taken, n);
+        rename_pvc_reference(json_object_get(each, "metadata"), "name", taken, n);
 }
 
 /* Builds the restored workload, in the stopped state, with the new workload and PVC names. */
 static json_t *make_workload(const json_t *taken, const struct names *n)
 {
     dc_autojson json_t *workload = json_deep_copy(taken);
-    bool is_machine = dc_wr_is_machine(workload);
+    bool is_vm = dc_wr_is_vm(workload);
 
     rename_claims(workload, taken, n);
     if (strcmp(n->from, n->to) != 0)
-        dc_wr_clean_copy(workload);
-    if (is_machine && strcmp(n->from, n->to) != 0)
-        dc_wr_machine_renew(workload);
+        dc_wr_strip_tracking_metadata(workload);
+    if (is_vm && strcmp(n->from, n->to) != 0)
+        dc_wr_clear_vm_identity(workload);
     if (!dc_json_put(json_object_get(workload, "metadata"), "name", json_string(n->to)) ||
-        !(is_machine
-              ? dc_wr_machine_halt(workload)
-              : dc_json_put(json_object_get(workload, "spec"), "replicas", json_integer(0))))
+        !(is_vm ? dc_wr_halt_vm_manifest(workload)
+                : dc_json_put(json_object_get(workload, "spec"), "replicas", json_integer(0))))
         return NULL;
     return dc_steal(workload);
 }
@@ -402,15 +411,15 @@ static json_t *make_workload(const json_t *taken, const struct names *n)
 bool dc_wr_add_run_state(json_t *status, const json_t *workload)
 {
     return dc_json_put(status, "replicas", json_integer(dc_wr_count_replicas(workload))) &&
-           (!dc_wr_is_machine(workload) ||
-            dc_json_put(status, "runStrategy", json_string(dc_wr_machine_strategy(workload))));
+           (!dc_wr_is_vm(workload) ||
+            dc_json_put(status, "runStrategy", json_string(dc_wr_get_run_strategy(workload))));
 }
 
 /*
  * Warns that a renamed VM loses its TPM and UEFI state. KubeVirt finds those files by the VM's
  * name and UUID, and both change.
  */
-static bool warn_of_state(json_t *status, const struct names *n)
+static bool warn_of_lost_vm_state(json_t *status, const struct names *n)
 {
     const json_t *volume;
     size_t i;
@@ -425,8 +434,8 @@ static bool warn_of_state(json_t *status, const struct names *n)
     return true;
 }
 
-json_t *dc_wr_begin(const json_t *restore, const struct dc_wr_findings *f, const char *now,
-                    struct dc_ws_refusal *refusal)
+json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
+                                   const char *now, struct dc_ws_refusal *refusal)
 {
     dc_autojson json_t *status =
         json_pack("{ss ss sb ss*}", "phase", "InProgress", "startTime", now, "stopped", false,
@@ -439,9 +448,9 @@ json_t *dc_wr_begin(const json_t *restore, const struct dc_wr_findings *f, const
         !find_names(restore, f->snapshot, &n, refusal) ||
         !add_volumes(status, restore, &n, f) || !check_lock(restore, status, f, refusal) ||
         !check_target(restore, &n, f, refusal) || !check_claims(&n, f, refusal) ||
-        !warn_of_state(status, &n))
+        !warn_of_lost_vm_state(status, &n))
         return NULL;
-    if (dc_wr_workload_kind(restore, &kind) &&
+    if (dc_wr_get_workload_kind(restore, &kind) &&
         (!dc_json_put(status, "workload",
                       make_workload(dc_json_at(f->snapshot, "status.workload"), &n)) ||
          !dc_wr_add_run_state(status, f->workload) ||

@@ -49,7 +49,7 @@ static int rank_progress(const json_t *restore)
     return is_in_progress(restore) ? 1 + dc_json_bool(restore, "status.replacing") : 0;
 }
 
-bool dc_wr_comes_first(const json_t *a, const json_t *b)
+bool dc_wr_has_precedence(const json_t *a, const json_t *b)
 {
     static const char *const order[] = {"status.startTime", "metadata.creationTimestamp",
                                         "metadata.name"};
@@ -63,8 +63,8 @@ bool dc_wr_comes_first(const json_t *a, const json_t *b)
     return false;
 }
 
-const json_t *dc_wr_find_rival(const json_t *restore, const json_t *status,
-                               const json_t *restores)
+const json_t *dc_wr_find_conflicting_restore(const json_t *restore, const json_t *status,
+                                             const json_t *restores)
 {
     const json_t *other, *first = NULL;
     size_t i;
@@ -72,7 +72,7 @@ const json_t *dc_wr_find_rival(const json_t *restore, const json_t *status,
     json_array_foreach (restores, i, other)
         if (!dc_json_is_same_object(other, restore) && dc_wr_holds_lock(other) &&
             (has_same_workload(restore, other) || has_same_claim(status, other)) &&
-            (!first || dc_wr_comes_first(other, first)))
+            (!first || dc_wr_has_precedence(other, first)))
             first = other;
     return first;
 }

@@ -24,7 +24,7 @@ static const char *uid_of(const json_t *restore)
 
 /* --- Temporary PVCs --- */
 
-json_t *dc_wr_owners_make(const json_t *restore)
+json_t *dc_wr_build_owner_references(const json_t *restore)
 {
     return json_pack("[{ss ss ss ss}]", "apiVersion",
                      dc_kube_resource(DC_KUBE_WORKLOADRESTORE)->api_version, "kind",
@@ -32,14 +32,14 @@ json_t *dc_wr_owners_make(const json_t *restore)
                      "uid", uid_of(restore));
 }
 
-json_t *dc_wr_clone_make(const json_t *restore, const json_t *volume)
+json_t *dc_wr_build_clone(const json_t *restore, const json_t *volume)
 {
     return json_pack("{ss ss s{ss ss s{ss} so} s{s{ss ss}}}", "apiVersion",
                      dc_kube_resource(DC_KUBE_CLONE)->api_version, "kind", "Clone", "metadata",
                      "name", dc_json_text_or_empty(volume, "copyName"), "namespace",
                      ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore),
-                     "ownerReferences", dc_wr_owners_make(restore), "spec", "source", "kind",
-                     "VolumeSnapshot", "name",
+                     "ownerReferences", dc_wr_build_owner_references(restore), "spec", "source",
+                     "kind", "VolumeSnapshot", "name",
                      dc_json_text_or_empty(volume, "volumeSnapshotName"));
 }
 
@@ -59,15 +59,15 @@ static json_t *make_claim_spec(const json_t *volume)
  * No pod uses the temporary PVC, so the scheduler does not place it. These annotations place it
  * near the original PVC and with the other PVCs of the same replica.
  */
-static json_t *make_copy_notes(const json_t *restore, const json_t *volume)
+static json_t *build_placement_annotations(const json_t *restore, const json_t *volume)
 {
     return json_pack(
-        "{ss ss* so}", DC_NOTE_IMMEDIATE, "true", DC_NOTE_NEAR_CLAIM,
-        dc_json_str(volume, "nearClaim"), DC_NOTE_PLACEMENT,
+        "{ss ss* so}", DC_ANNOTATION_IMMEDIATE, "true", DC_ANNOTATION_NEAR_CLAIM,
+        dc_json_str(volume, "nearClaim"), DC_ANNOTATION_PLACEMENT,
         json_sprintf("%s/%lld", uid_of(restore), (long long)dc_json_int(volume, "replica")));
 }
 
-json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume)
+json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
 {
     const char *name = dc_json_text_or_empty(volume, "copyName");
     dc_autojson json_t *spec = make_claim_spec(volume);
@@ -81,13 +81,13 @@ json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume)
                      "PersistentVolumeClaim", "metadata", "name", name, "namespace",
                      ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore),
                      DC_LABEL_TEMPORARY, "true", "annotations",
-                     make_copy_notes(restore, volume), "ownerReferences",
-                     dc_wr_owners_make(restore), "spec", spec);
+                     build_placement_annotations(restore, volume), "ownerReferences",
+                     dc_wr_build_owner_references(restore), "spec", spec);
 }
 
 /* --- The final PVC and its PV --- */
 
-json_t *dc_wr_claim_make(const json_t *restore, const json_t *volume)
+json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume)
 {
     dc_autojson json_t *spec = make_claim_spec(volume);
     dc_autojson json_t *labels = json_deep_copy(dc_json_at(volume, "claim.metadata.labels"));
@@ -150,8 +150,8 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
  * Kubernetes never deletes a PV that is merely reserved, so such a PV gets a claimRef with a
  * UID that no PVC has.
  */
-json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv,
-                                struct dc_permit permit)
+json_t *dc_wr_build_pv_deletion_patch(const json_t *restore, const json_t *volume,
+                                      const json_t *pv, struct dc_permit permit)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
@@ -168,7 +168,7 @@ json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, con
 
 /* --- The workload --- */
 
-json_t *dc_wr_workload_make(const json_t *restore)
+json_t *dc_wr_build_workload(const json_t *restore)
 {
     dc_autojson json_t *workload = json_deep_copy(dc_json_at(restore, "status.workload"));
     dc_autojson json_t *more =
@@ -191,8 +191,8 @@ json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload)
 
 int64_t dc_wr_count_replicas(const json_t *workload)
 {
-    if (dc_wr_is_machine(workload))
-        return strcmp(dc_wr_machine_strategy(workload), DC_WR_HALTED) != 0;
+    if (dc_wr_is_vm(workload))
+        return strcmp(dc_wr_get_run_strategy(workload), DC_WR_HALTED) != 0;
     return dc_json_int(workload, "spec.replicas");
 }
 

@@ -24,15 +24,15 @@
  */
 
 /* Builds the ownerReferences for objects that are deleted with the restore. */
-json_t *dc_wr_owners_make(const json_t *restore);
-json_t *dc_wr_clone_make(const json_t *restore, const json_t *volume);
+json_t *dc_wr_build_owner_references(const json_t *restore);
+json_t *dc_wr_build_clone(const json_t *restore, const json_t *volume);
 /*
  * Builds the temporary PVC into which the snapshot is copied. The restore owns it, so
  * cancelling the restore deletes it.
  */
-json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume);
+json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume);
 /* Builds the final PVC, which has no owner. */
-json_t *dc_wr_claim_make(const json_t *restore, const json_t *volume);
+json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume);
 
 /* These functions build JSON Patches for a PV. */
 json_t *dc_wr_volume_policy_patch(const json_t *pv, const char *policy);
@@ -42,11 +42,11 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
  * Builds a patch that makes Kubernetes delete the PV once its temporary PVC is gone. If the
  * permit forbids that, the PV is released and recorded as kept.
  */
-json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv,
-                                struct dc_permit permit);
+json_t *dc_wr_build_pv_deletion_patch(const json_t *restore, const json_t *volume,
+                                      const json_t *pv, struct dc_permit permit);
 
 /* Builds the workload from status.workload, in the restore's namespace. */
-json_t *dc_wr_workload_make(const json_t *restore);
+json_t *dc_wr_build_workload(const json_t *restore);
 /* Builds a JSON Patch that restores the workload's pod template from the snapshot. */
 json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload);
 /*
@@ -63,12 +63,12 @@ json_t *dc_wr_scale_patch(const json_t *workload, int64_t replicas, const char *
 /* --- strip_metadata.c: removing metadata that other controllers would act on --- */
 
 /* Removes metadata that would get the PVC populated, pruned or treated as temporary. */
-void dc_wr_clean_claim(json_t *claim);
+void dc_wr_strip_controller_metadata(json_t *claim);
 /*
  * Removes tracking metadata from a renamed PVC or workload, so that the tool that created the
  * original does not prune the copy.
  */
-void dc_wr_clean_copy(json_t *object);
+void dc_wr_strip_tracking_metadata(json_t *object);
 
 /* --- vm.c: stopping, starting, redefining and copying a VM --- */
 
@@ -79,30 +79,30 @@ void dc_wr_clean_copy(json_t *object);
 
 #define DC_WR_HALTED "Halted"
 
-bool dc_wr_is_machine(const json_t *workload);
+bool dc_wr_is_vm(const json_t *workload);
 /* Returns the VM's run strategy. `running: true` counts as "Always". */
-const char *dc_wr_machine_strategy(const json_t *machine);
+const char *dc_wr_get_run_strategy(const json_t *vm);
 /* Returns true if the VM is running or will start automatically. */
-bool dc_wr_machine_runs(const json_t *machine);
+bool dc_wr_is_vm_running(const json_t *vm);
 
 /* Builds a JSON Patch that sets the VM's run strategy. Returns NULL if out of memory. */
-json_t *dc_wr_machine_run_patch(const json_t *machine, const char *strategy);
+json_t *dc_wr_build_run_strategy_patch(const json_t *vm, const char *strategy);
 /*
  * Builds a JSON Patch that gives the VM the spec of `wanted`, except for the run state. Returns
  * NULL if out of memory.
  */
-json_t *dc_wr_machine_define_patch(const json_t *machine, const json_t *wanted);
-bool dc_wr_machine_is_defined(const json_t *machine, const json_t *wanted);
+json_t *dc_wr_build_vm_spec_patch(const json_t *vm, const json_t *wanted);
+bool dc_wr_vm_has_spec(const json_t *vm, const json_t *wanted);
 
 /* Builds a merge patch that makes the VM the owner of this resourceVersion of `object`. */
-json_t *dc_wr_machine_owner_patch(const json_t *machine, const json_t *object);
+json_t *dc_wr_build_vm_owner_patch(const json_t *vm, const json_t *object);
 
 /* Sets a VM manifest to the stopped state. Returns false if out of memory. */
-bool dc_wr_machine_halt(json_t *machine);
+bool dc_wr_halt_vm_manifest(json_t *vm);
 /*
  * Removes unique identifiers from a VM manifest, so that the copy can run beside the original.
  */
-void dc_wr_machine_renew(json_t *machine);
+void dc_wr_clear_vm_identity(json_t *vm);
 
 /* --- vm_storage.c: a VM's DataVolumes, and the PVC with its TPM and UEFI state --- */
 
@@ -120,7 +120,7 @@ void dc_wr_machine_renew(json_t *machine);
 /* Returns the volume's entry in the restored VM's dataVolumeTemplates (borrowed), or NULL. */
 const json_t *dc_wr_find_data_volume_template(const json_t *restore, const json_t *volume);
 /* Builds a DataVolume that adopts the restored PVC instead of importing its source. */
-json_t *dc_wr_data_volume_make(const json_t *template);
+json_t *dc_wr_build_data_volume(const json_t *template);
 /*
  * Builds a merge patch that makes an existing DataVolume adopt the restored PVC instead of
  * recreating its own.
@@ -131,12 +131,12 @@ json_t *dc_wr_data_volume_patch(const json_t *data_volume);
  * Returns true if `claim` stores a VM's TPM and UEFI state, and the restore puts that state in
  * a different PVC.
  */
-bool dc_wr_is_other_state(const json_t *restore, const json_t *claim);
+bool dc_wr_is_outdated_state_pvc(const json_t *restore, const json_t *claim);
 /*
  * Returns true if `claim` stores the VM's TPM and UEFI state but has no owner, so it would
  * outlive the VM.
  */
-bool dc_wr_is_unowned_state(const json_t *claim, const json_t *machine);
+bool dc_wr_is_unowned_state_pvc(const json_t *claim, const json_t *vm);
 /*
  * Builds a merge patch that removes the label by which KubeVirt finds a VM's state PVC. The
  * data is kept.
@@ -152,17 +152,17 @@ json_t *dc_wr_state_unlabel_patch(const json_t *claim);
 
 /*
  * Lists the ControllerRevisions to create in status.revisions, and references them in
- * status.workload. `machine` is the existing VM or NULL; a revision that it already uses is
+ * status.workload. `vm` is the existing VM or NULL; a revision that it already uses is
  * reused. Returns false if out of memory.
  */
-bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *machine);
+bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *vm);
 
 /* Compares status.revisions with `found`, which maps names to existing ControllerRevisions. */
 enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *found,
-                                           const json_t *machine);
+                                           const json_t *vm);
 
 /*
  * Builds the ControllerRevision for an entry of status.revisions. Returns NULL if out of
  * memory.
  */
-json_t *dc_wr_revision_make(const json_t *restore, const json_t *revision);
+json_t *dc_wr_build_revision(const json_t *restore, const json_t *revision);

@@ -16,8 +16,8 @@
  * Returns true if the pod uses a PVC that the restore must delete, or one of the VM state PVCs
  * in `states`.
  */
-static bool is_in_the_way(const json_t *pod, const struct dc_wr_observation *s,
-                          const json_t *states)
+static bool is_blocking_pod(const json_t *pod, const struct dc_wr_observation *s,
+                            const json_t *states)
 {
     const json_t *claim;
     size_t i;
@@ -25,12 +25,12 @@ static bool is_in_the_way(const json_t *pod, const struct dc_wr_observation *s,
     for (i = 0; i < s->observed.n_volumes; i++) {
         const struct dc_wr_volume *v = &s->volumes[i];
 
-        if ((v->claim.is == DC_WR_OLD && dc_wr_pod_holds(pod, v->name)) ||
-            (v->copy.exists && dc_wr_pod_holds(pod, dc_name(s->objects[i].copy))))
+        if ((v->claim.is == DC_WR_OLD && dc_wr_pod_holds_pvc(pod, v->name)) ||
+            (v->copy.exists && dc_wr_pod_holds_pvc(pod, dc_name(s->objects[i].copy))))
             return true;
     }
     json_array_foreach (states, i, claim)
-        if (dc_ws_pod_uses(pod, dc_name(claim)))
+        if (dc_ws_pod_uses_pvc(pod, dc_name(claim)))
             return true;
     return false;
 }
@@ -41,13 +41,13 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
     const json_t *pod;
     size_t i;
 
-    o->user = o->stranger = "";
+    o->blocking_pod = o->unrelated_pod = "";
     json_array_foreach (json_object_get(s->found, "pods"), i, pod) {
-        if (o->stranger[0] || !is_in_the_way(pod, s, states))
+        if (o->unrelated_pod[0] || !is_blocking_pod(pod, s, states))
             continue;
-        o->user = dc_name(pod);
-        if (!dc_wr_pod_ends_with(pod, s->workload))
-            o->stranger = o->user;
+        o->blocking_pod = dc_name(pod);
+        if (!dc_wr_pod_stops_with_workload(pod, s->workload))
+            o->unrelated_pod = o->blocking_pod;
     }
 }
 
@@ -59,8 +59,8 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
  */
 static bool is_restored(const json_t *workload, const json_t *wanted)
 {
-    if (dc_wr_is_machine(wanted))
-        return dc_wr_machine_is_defined(workload, wanted);
+    if (dc_wr_is_vm(wanted))
+        return dc_wr_vm_has_spec(workload, wanted);
     return json_equal(dc_json_at(workload, "spec.template"),
                       dc_json_at(wanted, "spec.template"));
 }
@@ -80,7 +80,7 @@ static enum dc_wr_workload find_workload_state(const struct dc_wr_observation *s
         return DC_WR_MISSING;
     if (dc_json_is_deleting(s->workload))
         return DC_WR_DELETING;
-    if (dc_wr_knows_objects(s->restore) &&
+    if (dc_wr_has_recorded_uids(s->restore) &&
         !dc_json_text_is(s->restore, "status.targetUID", dc_uid(s->workload)))
         return s->observed.replacing && creator && strcmp(creator, dc_uid(s->restore)) == 0
                    ? DC_WR_RESTORED
@@ -96,14 +96,15 @@ static void observe_workload(struct dc_wr_observation *s)
     o->workload = find_workload_state(s);
     o->revisions =
         dc_wr_revisions_state(s->restore, json_object_get(s->found, "revisions"), s->workload);
-    o->stopped =
-        dc_wr_knows_objects(s->restore) ? dc_json_bool(s->restore, "status.stopped") : o->held;
+    o->stopped = dc_wr_has_recorded_uids(s->restore)
+                     ? dc_json_bool(s->restore, "status.stopped")
+                     : o->has_finalizer;
     if (strcmp(o->reason, DC_WR_VOLUME_LOST) != 0)
         o->wanted = dc_json_int(s->restore, "status.replicas");
     if (o->workload != DC_WR_DIFFERENT && o->workload != DC_WR_RESTORED)
         return;
     o->replicas = dc_wr_count_replicas(s->workload);
-    o->runs = dc_wr_is_machine(s->workload) ? dc_wr_machine_runs(s->workload) : o->replicas > 0;
+    o->runs = dc_wr_is_vm(s->workload) ? dc_wr_is_vm_running(s->workload) : o->replicas > 0;
     o->deletes_claims.is = dc_json_text_is(s->workload, DC_WR_WHEN_SCALED, "Delete");
     o->deletes_claims.was = dc_json_text_is(s->restore, "status.whenScaled", "Delete");
 }
@@ -112,22 +113,22 @@ static void observe_workload(struct dc_wr_observation *s)
  * Observes a VM's storage. Appends to `states` the outdated state PVCs, whose label must be
  * removed.
  */
-static void observe_machine(struct dc_wr_observation *s, json_t *states)
+static void observe_vm_storage(struct dc_wr_observation *s, json_t *states)
 {
     struct dc_wr_observed *o = &s->observed;
     json_t *claim;
     size_t i;
 
     json_array_foreach (json_object_get(s->found, "claims"), i, claim) {
-        if (!dc_wr_is_other_state(s->restore, claim))
+        if (!dc_wr_is_outdated_state_pvc(s->restore, claim))
             continue;
-        o->machine.other_state = true;
+        o->vm.other_state = true;
         (void)json_array_append(states, claim);
     }
     for (i = 0; i < o->n_volumes; i++) {
-        o->machine.lacks_data_volume |= dc_wr_lacks_data_volume(s, i);
-        o->machine.unowned_state |= dc_wr_is_machine(s->workload) &&
-                                    dc_wr_is_unowned_state(s->objects[i].claim, s->workload);
+        o->vm.lacks_data_volume |= dc_wr_lacks_data_volume(s, i);
+        o->vm.unowned_state |= dc_wr_is_vm(s->workload) &&
+                               dc_wr_is_unowned_state_pvc(s->objects[i].claim, s->workload);
     }
 }
 
@@ -149,7 +150,7 @@ static void add_to_list(char *list, size_t size, const char *kind, const char *n
                    kind[0] ? " " : "", name);
 }
 
-static void name_missing(struct dc_wr_observation *s)
+static void list_missing_objects(struct dc_wr_observation *s)
 {
     const json_t *each;
     size_t i;
@@ -160,7 +161,7 @@ static void name_missing(struct dc_wr_observation *s)
     s->observed.missing = s->missing;
 }
 
-static void name_not_restored(struct dc_wr_observation *s)
+static void list_unrestored_pvcs(struct dc_wr_observation *s)
 {
     const json_t *workload =
         s->workload ? s->workload : dc_json_at(s->restore, "status.workload");
@@ -178,8 +179,8 @@ static void name_not_restored(struct dc_wr_observation *s)
 
         if (i >= DC_WS_VOLUMES ||
             dc_json_find(dc_json_at(s->restore, "status.volumes"), "claimName", name) ||
-            dc_wr_is_other_state(s->restore,
-                                 dc_wr_find_named(json_object_get(s->found, "claims"), name)))
+            dc_wr_is_outdated_state_pvc(
+                s->restore, dc_wr_find_by_name(json_object_get(s->found, "claims"), name)))
             continue;
         (void)json_array_append(s->not_restored, each);
         add_to_list(s->not_restored_text, sizeof s->not_restored_text, "", name);
@@ -195,7 +196,8 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
     const json_t *volumes = json_object_get(status, "volumes");
     const json_t *condition =
         dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
-    const json_t *rival = dc_wr_find_rival(restore, status, json_object_get(found, "restores"));
+    const json_t *rival =
+        dc_wr_find_conflicting_restore(restore, status, json_object_get(found, "restores"));
     dc_autojson json_t *states = json_array();
     struct dc_wr_observed *o = &ret->observed;
 
@@ -204,15 +206,15 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
     ret->found = found;
     ret->workload = json_object_get(found, "workload");
     *o = (struct dc_wr_observed){
-        .phase = dc_wr_phase_of(dc_json_text_or_empty(status, "phase")),
+        .phase = dc_wr_parse_phase(dc_json_text_or_empty(status, "phase")),
         .volumes = ret->volumes,
         .n_volumes = DC_MIN(json_array_size(volumes), (size_t)DC_WS_VOLUMES),
-        .held = dc_kube_has_finalizer(restore, DC_WR_FINALIZER),
+        .has_finalizer = dc_kube_has_finalizer(restore, DC_WR_FINALIZER),
         .deleting = dc_json_is_deleting(restore),
-        .abandoned = dc_json_is_deleting(json_object_get(found, "namespace")),
+        .namespace_deleting = dc_json_is_deleting(json_object_get(found, "namespace")),
         .replacing = dc_json_bool(status, "replacing"),
-        .rival = {dc_name(rival), rival && dc_wr_comes_first(rival, restore)},
-        .stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget"),
+        .conflict = {dc_name(rival), rival && dc_wr_has_precedence(rival, restore)},
+        .may_stop = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget"),
         .memory = memory,
         .reason = dc_json_text_or_empty(condition, "reason"),
         .message = dc_json_text_or_empty(condition, "message"),
@@ -220,10 +222,10 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
     for (size_t i = 0; i < o->n_volumes; i++)
         dc_wr_observe_volume(json_array_get(volumes, i), i, ret);
     observe_workload(ret);
-    observe_machine(ret, states);
+    observe_vm_storage(ret, states);
     observe_pods(ret, states);
-    name_missing(ret);
-    name_not_restored(ret);
+    list_missing_objects(ret);
+    list_unrestored_pvcs(ret);
     ret->observed.warning = dc_json_str(restore, "status.warning");
     dc_wr_observe_undo(ret);
 }

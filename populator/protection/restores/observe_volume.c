@@ -15,7 +15,7 @@
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
 
-const json_t *dc_wr_find_named(const json_t *objects, const char *name)
+const json_t *dc_wr_find_by_name(const json_t *objects, const char *name)
 {
     const json_t *object;
     size_t i;
@@ -26,10 +26,10 @@ const json_t *dc_wr_find_named(const json_t *objects, const char *name)
     return NULL;
 }
 
-static const json_t *find_in(const struct dc_wr_observation *s, const char *list,
-                             const char *name)
+static const json_t *find_in_list(const struct dc_wr_observation *s, const char *list,
+                                  const char *name)
 {
-    return dc_wr_find_named(json_object_get(s->found, list), name);
+    return dc_wr_find_by_name(json_object_get(s->found, list), name);
 }
 
 static bool is_bound(const json_t *claim)
@@ -37,15 +37,15 @@ static bool is_bound(const json_t *claim)
     return dc_json_text_is(claim, "status.phase", "Bound");
 }
 
-bool dc_wr_knows_objects(const json_t *restore)
+bool dc_wr_has_recorded_uids(const json_t *restore)
 {
     return dc_json_at(restore, "status.stopped") != NULL;
 }
 
-const char *dc_wr_volume_name(const json_t *volume, const json_t *claims)
+const char *dc_wr_get_new_pv_name(const json_t *volume, const json_t *claims)
 {
     const char *noted = dc_json_str(volume, "volumeName");
-    const json_t *copy = dc_wr_find_named(claims, dc_json_text_or_empty(volume, "copyName"));
+    const json_t *copy = dc_wr_find_by_name(claims, dc_json_text_or_empty(volume, "copyName"));
 
     return noted ? noted : is_bound(copy) ? dc_json_str(copy, "spec.volumeName") : NULL;
 }
@@ -57,9 +57,10 @@ const char *dc_wr_volume_name(const json_t *volume, const json_t *claims)
  * Kubernetes may bind any matching free PV. Users cannot forge the annotation, since it is on
  * the PV.
  */
-static bool is_filled(const struct dc_wr_observation *s, const json_t *volume, const json_t *pv)
+static bool is_populated_for_restore(const struct dc_wr_observation *s, const json_t *volume,
+                                     const json_t *pv)
 {
-    const char *from = dc_json_annotation(pv, DC_NOTE_POPULATED_FROM);
+    const char *from = dc_json_annotation(pv, DC_ANNOTATION_POPULATED_FROM);
     char expected[DC_CLAIM_TEXT_SIZE];
 
     (void)snprintf(expected, sizeof expected, "%s/%s",
@@ -90,14 +91,14 @@ static bool is_clone_of(const json_t *clone, const json_t *volume)
  */
 static const json_t *find_population(const struct dc_wr_observation *s, const json_t *copy)
 {
-    const json_t *population = copy ? find_in(s, "populations", dc_name(copy)) : NULL;
+    const json_t *population = copy ? find_in_list(s, "populations", dc_name(copy)) : NULL;
 
     return dc_json_find(dc_json_at(population, "metadata.ownerReferences"), "uid", dc_uid(copy))
                ? population
                : NULL;
 }
 
-static const json_t *find_populated(const json_t *population)
+static const json_t *find_populated_condition(const json_t *population)
 {
     return dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
 }
@@ -107,9 +108,10 @@ static const char *find_problem(const struct dc_wr_observation *s,
 {
     const json_t *population = find_population(s, x->copy);
     const json_t *snapshot = json_object_get(s->found, "snapshot");
-    const json_t *clone = find_in(s, "clones", dc_json_text_or_empty(x->volume, "copyName"));
+    const json_t *clone =
+        find_in_list(s, "clones", dc_json_text_or_empty(x->volume, "copyName"));
 
-    if (pv && !is_filled(s, x->volume, pv))
+    if (pv && !is_populated_for_restore(s, x->volume, pv))
         return "its copy is bound to a PersistentVolume that was not populated from the "
                "snapshot; remove Available PVs of that StorageClass";
     if (x->copy && !is_own_copy(s->restore, x->copy))
@@ -120,7 +122,8 @@ static const char *find_problem(const struct dc_wr_observation *s,
         return "its new volume was deleted";
     if (is_bound(x->copy))
         return "";
-    if (dc_json_text_is(find_populated(population), "reason", "CloneSourceNotFound") &&
+    if (dc_json_text_is(find_populated_condition(population), "reason",
+                        "CloneSourceNotFound") &&
         (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot)))
         return "the snapshot was deleted before the volume was copied";
     if (!dc_json_text_is(population, "status.phase", "Failed"))
@@ -133,10 +136,11 @@ static const char *find_problem(const struct dc_wr_observation *s,
  * Returns what the copy is waiting for, or "". Progress messages are omitted because they
  * change constantly.
  */
-static const char *find_wait(const struct dc_wr_observation *s, const json_t *copy)
+static const char *get_wait_message(const struct dc_wr_observation *s, const json_t *copy)
 {
     const json_t *population = find_population(s, copy);
-    const char *message = dc_json_text_or_empty(find_populated(population), "message");
+    const char *message =
+        dc_json_text_or_empty(find_populated_condition(population), "message");
 
     if (copy && !message[0])
         return "waiting for its temporary PVC restore-*";
@@ -154,7 +158,7 @@ static void observe_claim(const struct dc_wr_observation *s, const struct dc_wr_
     const char *pv = dc_json_str(x->volume, "volumeName");
 
     ret->claim.refilled = x->data_volume && !dc_json_is_deleting(x->data_volume) &&
-                          !dc_json_annotation(x->data_volume, DC_NOTE_CDI_PRE_POPULATED);
+                          !dc_json_annotation(x->data_volume, DC_ANNOTATION_CDI_PRE_POPULATED);
     if (!x->claim) {
         ret->claim.is = DC_WR_NO_CLAIM;
         return;
@@ -166,7 +170,7 @@ static void observe_claim(const struct dc_wr_observation *s, const struct dc_wr_
             is_bound(x->claim) && dc_json_text_is(x->pv, "spec.claimRef.uid", dc_uid(x->claim));
         return;
     }
-    ret->claim.is = !dc_wr_knows_objects(s->restore) ||
+    ret->claim.is = !dc_wr_has_recorded_uids(s->restore) ||
                             dc_json_text_is(x->volume, "replacedUID", dc_uid(x->claim))
                         ? DC_WR_OLD
                         : DC_WR_FOREIGN_CLAIM;
@@ -195,9 +199,9 @@ static bool is_available(const struct dc_wr_observation *s, const json_t *volume
 static struct dc_permit judge_new_volume(const struct dc_wr_observation *s,
                                          const struct dc_wr_objects *x, bool is_handed_over)
 {
-    const bool is_ours = is_filled(s, x->volume, x->pv) && !is_handed_over;
-    const bool may_be_used = dc_json_annotation(s->restore, DC_NOTE_ETCD_RESTORED) ||
-                             dc_json_annotation(x->pv, DC_NOTE_KEPT);
+    const bool is_ours = is_populated_for_restore(s, x->volume, x->pv) && !is_handed_over;
+    const bool may_be_used = dc_json_annotation(s->restore, DC_ANNOTATION_ETCD_RESTORED) ||
+                             dc_json_annotation(x->pv, DC_ANNOTATION_KEPT);
     const struct dc_volume_facts facts = {
         .uid = dc_uid(x->pv),
         .holder = is_ours ? DC_HOLDER_DECANT : DC_HOLDER_OTHER,
@@ -229,7 +233,7 @@ static void observe_pv(const struct dc_wr_observation *s, struct dc_wr_objects *
     ret->volume.handed_over = named && taken;
     /* A reserved PV that may contain the user's data stays reserved for the user's PVC. */
     ret->volume.set_aside =
-        (!taken && !x->permit.may_release) || dc_json_annotation(x->pv, DC_NOTE_KEPT);
+        (!taken && !x->permit.may_release) || dc_json_annotation(x->pv, DC_ANNOTATION_KEPT);
     ret->volume.dropped = taken && dc_json_text_is(x->pv, POLICY, "Delete");
 }
 
@@ -238,7 +242,7 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
     const json_t *pvs = json_object_get(s->found, "volumes");
     const char *copy_name = dc_json_text_or_empty(volume, "copyName");
     const char *name = dc_json_text_or_empty(volume, "claimName");
-    const char *pv_name = dc_wr_volume_name(volume, json_object_get(s->found, "claims"));
+    const char *pv_name = dc_wr_get_new_pv_name(volume, json_object_get(s->found, "claims"));
     const json_t *pv = pv_name ? json_object_get(pvs, pv_name) : NULL;
     bool noted = json_object_get(volume, "volumeName") != NULL;
     struct dc_wr_objects *x = &s->objects[i];
@@ -246,20 +250,22 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
 
     *x = (struct dc_wr_objects){
         .volume = volume,
-        .copy = find_in(s, "claims", copy_name),
-        .claim = find_in(s, "claims", name),
-        .data_volume = find_in(s, "dataVolumes", name),
-        .pv = is_available(s, volume, pv) && (noted || is_filled(s, volume, pv)) ? pv : NULL,
+        .copy = find_in_list(s, "claims", copy_name),
+        .claim = find_in_list(s, "claims", name),
+        .data_volume = find_in_list(s, "dataVolumes", name),
+        .pv = is_available(s, volume, pv) && (noted || is_populated_for_restore(s, volume, pv))
+                  ? pv
+                  : NULL,
     };
     *v = (struct dc_wr_volume){
         .name = name,
         .copy = {.exists = is_own_copy(s->restore, x->copy),
                  .deleting = dc_json_is_deleting(x->copy),
                  .bound = is_bound(x->copy),
-                 .lacks_clone = !find_in(s, "clones", copy_name),
+                 .lacks_clone = !find_in_list(s, "clones", copy_name),
                  .problem = find_problem(s, x, pv),
-                 .wait = find_wait(s, x->copy)},
-        .noted = noted,
+                 .wait = get_wait_message(s, x->copy)},
+        .is_pv_recorded = noted,
     };
     observe_claim(s, x, v);
     observe_pv(s, x, v);

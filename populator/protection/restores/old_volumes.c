@@ -16,7 +16,7 @@
  * The UID of the replaced PVC. A PV that an administrator has given to another PVC is left
  * alone.
  */
-#define NOTE_REPLACED_CLAIM DC_PREFIX "replaced-claim-uid"
+#define ANNOTATION_REPLACED_CLAIM DC_PREFIX "replaced-claim-uid"
 
 enum { LISTING_SNAPSHOTS = 1 }; /* A value of view->step. */
 enum { ITEMS_PER_PAGE = 250, RETRY_MS = 60000 };
@@ -27,16 +27,17 @@ bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes)
                                        dc_json_text_or_empty(volume, "spec.storageClassName"));
 
     return dc_json_at(volume, "spec.csi") &&
-           dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) &&
+           dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) &&
            !dc_volume_is_retained(volume) &&
            !dc_volume_traits(volume, class).snapshots_outlive_volume;
 }
 
 bool dc_wr_is_kept_for_snapshots(const json_t *volume)
 {
-    return dc_is_declared(volume, DC_NOTE_KEPT, dc_kept_reasons[DC_KEPT_HAS_SNAPSHOTS].name) &&
-           dc_is_declared(volume, NOTE_REPLACED_CLAIM,
-                          dc_json_text_or_empty(volume, "spec.claimRef.uid"));
+    return dc_annotation_equals(volume, DC_ANNOTATION_KEPT,
+                                dc_kept_reasons[DC_KEPT_HAS_SNAPSHOTS].name) &&
+           dc_annotation_equals(volume, ANNOTATION_REPLACED_CLAIM,
+                                dc_json_text_or_empty(volume, "spec.claimRef.uid"));
 }
 
 void dc_wr_keep_old_volume(struct dc_outcome *out, const json_t *volume, const json_t *claim)
@@ -45,11 +46,11 @@ void dc_wr_keep_old_volume(struct dc_outcome *out, const json_t *volume, const j
 
     dc_kube_patch_test_identity(&patch, volume, true);
     dc_kube_patch_add(&patch, json_string(dc_kept_reasons[DC_KEPT_HAS_SNAPSHOTS].name),
-                      "metadata", "annotations", DC_NOTE_KEPT);
+                      "metadata", "annotations", DC_ANNOTATION_KEPT);
     dc_kube_patch_add(&patch, json_sprintf("%s/%s", dc_namespace(claim), dc_name(claim)),
-                      "metadata", "annotations", DC_NOTE_KEPT_FOR);
+                      "metadata", "annotations", DC_ANNOTATION_KEPT_FOR);
     dc_kube_patch_add(&patch, json_string(dc_uid(claim)), "metadata", "annotations",
-                      NOTE_REPLACED_CLAIM);
+                      ANNOTATION_REPLACED_CLAIM);
     dc_retain_volume(&patch, volume);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
     dc_add_event(out, DC_KUBE_NORMAL, "OldVolumeKept",
@@ -65,12 +66,12 @@ bool dc_wr_endangers_writes(const json_t *volume, const json_t *pods)
     const json_t *pod;
     size_t i;
 
-    if (!dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) ||
+    if (!dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) ||
         (dc_volume_is_retained(volume) && !dc_wr_is_kept_for_snapshots(volume)))
         return false;
     json_array_foreach (pods, i, pod)
         if (dc_json_str(pod, "spec.nodeName") &&
-            dc_wr_pod_holds(pod, dc_json_text_or_empty(volume, "spec.claimRef.name")))
+            dc_wr_pod_holds_pvc(pod, dc_json_text_or_empty(volume, "spec.claimRef.name")))
             return true;
     return false;
 }
@@ -96,7 +97,7 @@ static void restore_policy(const json_t *volume, struct dc_outcome *out)
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     dc_kube_patch_test_identity(&patch, volume, true);
-    dc_kube_patch_remove(&patch, "metadata", "annotations", NOTE_REPLACED_CLAIM);
+    dc_kube_patch_remove(&patch, "metadata", "annotations", ANNOTATION_REPLACED_CLAIM);
     dc_restore_reclaim_policy(&patch, volume);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
@@ -123,7 +124,7 @@ static void free_if_confirmed(const struct dc_view *v, const json_t *volume,
     const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
                                          .ref.kind = DC_KUBE_SNAPSHOTCONTENT,
                                          .limit = ITEMS_PER_PAGE,
-                                         .page = next[0] ? next : NULL};
+                                         .continue_token = next[0] ? next : NULL};
 
     if (v->step == LISTING_SNAPSHOTS && (!page || contains_snapshot_of(page, volume))) {
         dc_wake_in(out, RETRY_MS);

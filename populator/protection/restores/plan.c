@@ -27,7 +27,7 @@ const char *dc_wr_phase_name(enum dc_wr_phase phase)
     return phases[phase];
 }
 
-enum dc_wr_phase dc_wr_phase_of(const char *name)
+enum dc_wr_phase dc_wr_parse_phase(const char *name)
 {
     for (enum dc_wr_phase phase = DC_WR_FAILED; phase != DC_WR_NEW; phase--)
         if (strcmp(phases[phase], name) == 0)
@@ -41,7 +41,7 @@ static bool is_waiting(enum dc_wr_step step)
 {
     return step == DC_WR_WAIT_FOR_COPY || step == DC_WR_WAIT_FOR_OLD ||
            step == DC_WR_WAIT_FOR_VOLUME || step == DC_WR_WAIT_FOR_CLAIM ||
-           step == DC_WR_WAIT_FOR_FOREIGN || step == DC_WR_NOTE;
+           step == DC_WR_WAIT_FOR_FOREIGN || step == DC_WR_RECORD_PV;
 }
 
 /*
@@ -77,7 +77,7 @@ static size_t count_copied(const struct dc_wr_observed *o)
     size_t n = 0;
 
     for (size_t i = 0; i < o->n_volumes; i++)
-        n += o->volumes[i].copy.bound || o->volumes[i].noted;
+        n += o->volumes[i].copy.bound || o->volumes[i].is_pv_recorded;
     return n;
 }
 
@@ -94,8 +94,9 @@ static bool has_copies(const struct dc_wr_observed *o)
 /*
  * Sets the condition's reason and message. If `reason` is NULL, appends to the message instead.
  */
-__attribute__((format(printf, 3, 4))) static void say(struct dc_wr_plan *p, const char *reason,
-                                                      const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static void set_condition_message(struct dc_wr_plan *p,
+                                                                        const char *reason,
+                                                                        const char *fmt, ...)
 {
     size_t len = reason ? 0 : strlen(p->message);
     va_list args;
@@ -107,70 +108,78 @@ __attribute__((format(printf, 3, 4))) static void say(struct dc_wr_plan *p, cons
     va_end(args);
 }
 
-static void say_not_restored(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+static void report_unrestored_pvcs(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (o->not_restored[0])
-        say(p, NULL,
+        set_condition_message(
+            p, NULL,
             ". These PVCs of the workload are not in the snapshot and are left unchanged: %s",
             o->not_restored);
 }
 
-static void say_copying(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+static void report_copying(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
-    say(p, "Copying", "%zu of %zu volumes are copied", count_copied(o), o->n_volumes);
+    set_condition_message(p, "Copying", "%zu of %zu volumes are copied", count_copied(o),
+                          o->n_volumes);
     for (size_t i = 0; i < o->n_volumes; i++) {
         const struct dc_wr_volume *v = &o->volumes[i];
 
-        if (v->copy.wait[0] && !v->copy.bound && !v->noted) {
-            say(p, NULL, "; copying %s: %s" GIVE_UP, v->name, v->copy.wait);
+        if (v->copy.wait[0] && !v->copy.bound && !v->is_pv_recorded) {
+            set_condition_message(p, NULL, "; copying %s: %s" GIVE_UP, v->name, v->copy.wait);
             break;
         }
     }
-    say_not_restored(o, p);
+    report_unrestored_pvcs(o, p);
 }
 
-static void say_replacing(const struct dc_wr_observed *o, enum dc_wr_step step,
-                          struct dc_wr_plan *p)
+static void report_replacing(const struct dc_wr_observed *o, enum dc_wr_step step,
+                             struct dc_wr_plan *p)
 {
     const char *name = find_claim_at(o, step);
 
-    say(p, "Replacing", "the old PVCs are being replaced");
+    set_condition_message(p, "Replacing", "the old PVCs are being replaced");
     if (step == DC_WR_WAIT_FOR_OLD || step == DC_WR_WAIT_FOR_VOLUME)
-        say(p, NULL, "; replacing PVC %s: waiting for Kubernetes to delete the %s PVC", name,
-            step == DC_WR_WAIT_FOR_OLD ? "old" : "temporary");
+        set_condition_message(p, NULL,
+                              "; replacing PVC %s: waiting for Kubernetes to delete the %s PVC",
+                              name, step == DC_WR_WAIT_FOR_OLD ? "old" : "temporary");
     else if (step == DC_WR_WAIT_FOR_CLAIM)
-        say(p, NULL, "; waiting until PVC %s is bound. If it stays unbound, check its events",
+        set_condition_message(
+            p, NULL, "; waiting until PVC %s is bound. If it stays unbound, check its events",
             name);
     else if (step == DC_WR_WAIT_FOR_FOREIGN)
-        say(p, "ClaimExists",
+        set_condition_message(
+            p, "ClaimExists",
             "somebody else has created PVC %s during the restore; waiting for you to delete it",
             name);
 }
 
 /* Appends the API server's last error to the message. */
-static void say_refusal(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+static void report_api_error(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (!o->memory->refusal[0])
         return;
     /* The refusal comes last, because it may end with a command. */
-    say(p, NULL, "%s %s",
+    set_condition_message(
+        p, NULL, "%s %s",
         o->memory->verdict != DC_WR_UNTRIED ? ". The restore waits until this is solved:" : ";",
         o->memory->refusal);
 }
 
 /* --- Permanent problems that fail a restore before it replaces anything --- */
 
-static bool say_volume_problem(const struct dc_wr_volume *v, struct dc_wr_plan *p)
+static bool report_volume_problem(const struct dc_wr_volume *v, struct dc_wr_plan *p)
 {
     bool deleted =
-        dc_wr_is_volume_lost(v) || (v->noted && (!v->copy.exists || v->copy.deleting));
+        dc_wr_is_volume_lost(v) || (v->is_pv_recorded && (!v->copy.exists || v->copy.deleting));
 
     if (v->copy.problem[0] || deleted)
-        say(p, "CopyFailed", "PVC %s cannot be restored: %s", v->name,
-            v->copy.problem[0] ? v->copy.problem : "its new volume was deleted");
+        set_condition_message(p, "CopyFailed", "PVC %s cannot be restored: %s", v->name,
+                              v->copy.problem[0] ? v->copy.problem
+                                                 : "its new volume was deleted");
     else if (v->claim.is == DC_WR_FOREIGN_CLAIM)
-        say(p, "ClaimExists", "somebody else has created PVC %s since the restore began",
-            v->name);
+        set_condition_message(p, "ClaimExists",
+                              "somebody else has created PVC %s since the restore began",
+                              v->name);
     else
         return false;
     return true;
@@ -178,27 +187,31 @@ static bool say_volume_problem(const struct dc_wr_volume *v, struct dc_wr_plan *
 
 static bool needs_stop(const struct dc_wr_observed *o)
 {
-    return o->stops &&
-           (o->replicas > 0 || (o->deletes_claims.was && o->deletes_claims.is && o->user[0]));
+    return o->may_stop && (o->replicas > 0 || (o->deletes_claims.was && o->deletes_claims.is &&
+                                               o->blocking_pod[0]));
 }
 
 /* Returns true and sets the condition if there is a permanent problem. */
-static bool say_problem(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
-        if (say_volume_problem(&o->volumes[i], p))
+        if (report_volume_problem(&o->volumes[i], p))
             return true;
     if (o->workload == DC_WR_FOREIGN)
-        say(p, "TargetExists", "somebody else has created the target since the restore began");
+        set_condition_message(p, "TargetExists",
+                              "somebody else has created the target since the restore began");
     else if (o->revisions == DC_WR_REVISIONS_FOREIGN)
-        say(p, "Refused",
+        set_condition_message(
+            p, "Refused",
             "a ControllerRevision named in status.revisions exists with other content; delete "
             "it");
     else if (o->memory->verdict == DC_WR_INVALID)
-        say(p, "Refused", "the API server rejects an object of the restore; %s",
-            o->memory->refusal);
-    else if (needs_stop(o) && o->memory->stops >= DC_WR_STOPS)
-        say(p, "TargetRestarted",
+        set_condition_message(p, "Refused",
+                              "the API server rejects an object of the restore; %s",
+                              o->memory->refusal);
+    else if (needs_stop(o) && o->memory->stops >= DC_WR_STOPS_MAX)
+        set_condition_message(
+            p, "TargetRestarted",
             "the target was started again each time that it was stopped; pause the operator, "
             "autoscaler or GitOps tool that does so");
     else
@@ -211,12 +224,14 @@ static bool say_problem(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 static void wait_for_pod(const struct dc_wr_observed *o, const char *pod, struct dc_wr_plan *p)
 {
     p->polls = true;
-    say(p, "InUse",
+    set_condition_message(
+        p, "InUse",
         "all volumes are copied; waiting for pod %s, which uses the old ones, to terminate. "
         "%s%s",
         pod,
-        pod == o->stranger ? "It does not stop with the target: delete it, or stop its workload"
-                           : "If it does not terminate, delete it",
+        pod == o->unrelated_pod
+            ? "It does not stop with the target: delete it, or stop its workload"
+            : "If it does not terminate, delete it",
         o->replacing ? "" : GIVE_UP);
 }
 
@@ -226,21 +241,24 @@ static void wait_for_pod(const struct dc_wr_observed *o, const char *pod, struct
  */
 static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
-    if (needs_stop(o) && o->memory->stops < DC_WR_STOPS) {
+    if (needs_stop(o) && o->memory->stops < DC_WR_STOPS_MAX) {
         p->action = DC_WR_STOP;
         p->stopped = true;
-        say(p, "Stopping", "all volumes are copied; the workload is being stopped");
+        set_condition_message(p, "Stopping",
+                              "all volumes are copied; the workload is being stopped");
     } else if (needs_stop(o)) {
         p->polls = true;
-        say(p, "TargetRestarted",
+        set_condition_message(
+            p, "TargetRestarted",
             "the target was started again each time that it was stopped; waiting for you to "
             "pause the operator, autoscaler or GitOps tool that does so. It is stopped again "
             "once a minute");
-    } else if (o->user[0]) {
-        wait_for_pod(o, o->stranger[0] ? o->stranger : o->user, p);
+    } else if (o->blocking_pod[0]) {
+        wait_for_pod(o, o->unrelated_pod[0] ? o->unrelated_pod : o->blocking_pod, p);
     } else if (o->runs) {
         p->polls = true;
-        say(p, "TargetRuns",
+        set_condition_message(
+            p, "TargetRuns",
             "all volumes are copied, and the target was started meanwhile; "
             "waiting for you to stop it%s",
             o->deletes_claims.is
@@ -255,7 +273,8 @@ static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 static void wait_for_deletion(struct dc_wr_plan *p)
 {
     p->polls = true;
-    say(p, "TargetDeleting",
+    set_condition_message(
+        p, "TargetDeleting",
         "the target is being deleted; waiting until it is gone. If it stays, check its "
         "finalizers");
 }
@@ -284,14 +303,16 @@ static bool plan_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         return drop_undo(o, p);
     if (!o->undo.wanted || (o->undo.ready && !o->undo.problem[0]))
         return false;
-    say(p, SNAPSHOTTING,
+    set_condition_message(
+        p, SNAPSHOTTING,
         "all volumes are copied; WorkloadSnapshot %s is being taken, so that the restore can "
         "be undone",
         o->undo.name);
     p->undo = DC_WR_UNDO_TAKING;
     if (o->undo.problem[0] && o->undo.required) {
         p->phase = DC_WR_FAILED;
-        say(p, "UndoFailed", "undo.policy is Required, and %s" AS_BEFORE, o->undo.problem);
+        set_condition_message(p, "UndoFailed", "undo.policy is Required, and %s" AS_BEFORE,
+                              o->undo.problem);
     } else if (o->undo.problem[0]) {
         p->undo = DC_WR_UNDO_SKIPPED;
     } else if (!o->undo.exists) {
@@ -311,21 +332,22 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
     bool passed = o->memory->verdict == DC_WR_PASSED;
 
     /* The workload can write again, which makes the undo snapshot out of date. */
-    if (o->undo.phase != DC_WR_UNDO_NONE && (needs_stop(o) || o->user[0] || o->runs)) {
+    if (o->undo.phase != DC_WR_UNDO_NONE && (needs_stop(o) || o->blocking_pod[0] || o->runs)) {
         if (drop_undo(o, p))
             return;
         p->undo = DC_WR_UNDO_NONE;
     }
     if (o->workload == DC_WR_DELETING) {
         wait_for_deletion(p);
-    } else if (o->stranger[0] && !o->stopped) {
-        wait_for_pod(o, o->stranger, p);
+    } else if (o->unrelated_pod[0] && !o->stopped) {
+        wait_for_pod(o, o->unrelated_pod, p);
     } else if (((passed || o->stopped || !needs_stop(o)) && plan_stop(o, p)) ||
                (!needs_stop(o) && plan_undo(o, p))) {
         return;
     } else if (!passed) {
-        p->action = DC_WR_TRY;
-        say(p,
+        p->action = DC_WR_DRY_RUN;
+        set_condition_message(
+            p,
             p->undo != DC_WR_UNDO_NONE ? SNAPSHOTTING
             : o->stopped               ? "Stopping"
                                        : "Copying",
@@ -334,7 +356,7 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
         p->replacing = true;
         if (p->undo == DC_WR_UNDO_TAKING)
             p->undo = o->undo.ready ? DC_WR_UNDO_READY : DC_WR_UNDO_NONE;
-        say(p, "Replacing", "the old PVCs are being replaced");
+        set_condition_message(p, "Replacing", "the old PVCs are being replaced");
     }
 }
 
@@ -352,11 +374,11 @@ static bool needs_start(const struct dc_wr_observed *o)
  */
 static enum dc_wr_action find_definition_action(const struct dc_wr_observed *o)
 {
-    if (o->machine.other_state)
+    if (o->vm.other_state)
         return DC_WR_UNLABEL_STATE;
     if (o->revisions == DC_WR_REVISIONS_MISSING)
         return DC_WR_CREATE_REVISIONS;
-    if (o->machine.lacks_data_volume)
+    if (o->vm.lacks_data_volume)
         return DC_WR_CREATE_DATA_VOLUMES;
     if (o->workload == DC_WR_MISSING)
         return DC_WR_CREATE_WORKLOAD;
@@ -366,7 +388,7 @@ static enum dc_wr_action find_definition_action(const struct dc_wr_observed *o)
         return DC_WR_START;
     if (o->revisions == DC_WR_REVISIONS_UNOWNED)
         return DC_WR_OWN_REVISIONS;
-    return o->machine.unowned_state ? DC_WR_OWN_STATE : DC_WR_REST;
+    return o->vm.unowned_state ? DC_WR_OWN_STATE : DC_WR_NO_ACTION;
 }
 
 static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
@@ -378,31 +400,35 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         wait_for_deletion(p);
     } else if (o->workload == DC_WR_FOREIGN) {
         p->phase = DC_WR_FAILED;
-        say(p, "TargetExists",
+        set_condition_message(
+            p, "TargetExists",
             "all volumes are restored, but somebody else has created the target meanwhile; its "
             "definition is left as it is");
-    } else if (action != DC_WR_REST && refused && o->deleting) {
+    } else if (action != DC_WR_NO_ACTION && refused && o->deleting) {
         p->phase = DC_WR_FAILED;
-        say(p, "Refused", "all volumes are restored, but not the definition; %s",
-            o->memory->refusal);
-    } else if (action != DC_WR_REST) {
+        set_condition_message(p, "Refused",
+                              "all volumes are restored, but not the definition; %s",
+                              o->memory->refusal);
+    } else if (action != DC_WR_NO_ACTION) {
         p->action = action;
         p->stopped = o->stopped && action <= DC_WR_START;
-        say(p, "Definition",
+        set_condition_message(
+            p, "Definition",
             "all volumes are restored; restoring the definition of the workload");
     } else {
         p->phase = DC_WR_SUCCEEDED;
         p->stopped = false;
-        say(p, "Complete", "the workload is restored");
+        set_condition_message(p, "Complete", "the workload is restored");
         if (o->warning)
-            say(p, NULL, ", but %s", o->warning);
-        say_not_restored(o, p);
+            set_condition_message(p, NULL, ", but %s", o->warning);
+        report_unrestored_pvcs(o, p);
         if (o->missing[0])
-            say(p, NULL,
+            set_condition_message(
+                p, NULL,
                 ". It needs objects that did not exist when the restore began: %s; create them",
                 o->missing);
         if (o->undo.phase == DC_WR_UNDO_SKIPPED)
-            say(p, NULL, ". It cannot be undone: %s", o->undo.problem);
+            set_condition_message(p, NULL, ". It cannot be undone: %s", o->undo.problem);
     }
 }
 
@@ -411,10 +437,10 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 static void plan_copies(const struct dc_wr_observed *o, enum dc_wr_step step,
                         struct dc_wr_plan *p)
 {
-    say_copying(o, p);
+    report_copying(o, p);
     p->polls = true;
     if (!has_copies(o) && o->memory->verdict != DC_WR_PASSED)
-        p->action = DC_WR_TRY;
+        p->action = DC_WR_DRY_RUN;
     else if (!is_waiting(step))
         p->action = DC_WR_STEP;
 }
@@ -426,7 +452,8 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
 
     if (step == DC_WR_DONE && lost) {
         p->phase = DC_WR_FAILED;
-        say(p, DC_WR_VOLUME_LOST,
+        set_condition_message(
+            p, DC_WR_VOLUME_LOST,
             "the new volume of PVC %s was deleted while the PVCs were being replaced. Some may "
             "be restored and others not, so the workload stays stopped; create the restore "
             "again, and then start the workload",
@@ -434,9 +461,9 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
     } else if (step == DC_WR_DONE) {
         plan_workload(o, p);
     } else if (step < DC_WR_DELETE_OLD || step > DC_WR_WAIT_FOR_FOREIGN || !plan_stop(o, p)) {
-        p->action = is_waiting(step) ? DC_WR_REST : DC_WR_STEP;
+        p->action = is_waiting(step) ? DC_WR_NO_ACTION : DC_WR_STEP;
         p->polls = true;
-        say_replacing(o, step, p);
+        report_replacing(o, step, p);
     }
 }
 
@@ -444,49 +471,51 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
  * Fails or waits if another restore conflicts. Returns false if this one may proceed. If both
  * are already replacing PVCs, the second waits for the first.
  */
-static bool plan_rival(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+static bool plan_for_conflict(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
-    if (!o->rival.name[0] || (o->replacing && !o->rival.is_first))
+    if (!o->conflict.name[0] || (o->replacing && !o->conflict.is_first))
         return false;
-    if (o->rival.is_first && !o->replacing) {
+    if (o->conflict.is_first && !o->replacing) {
         p->phase = DC_WR_FAILED;
-        say(p, "RestoreInProgress",
+        set_condition_message(
+            p, "RestoreInProgress",
             "WorkloadRestore %s is restoring the same target or PVCs; create this one again "
             "when it is complete",
-            o->rival.name);
+            o->conflict.name);
     } else {
         p->polls = true;
-        say(p, o->replacing ? "Replacing" : "Copying",
+        set_condition_message(
+            p, o->replacing ? "Replacing" : "Copying",
             "waiting until WorkloadRestore %s has ended, which has the same target or PVCs. If "
             "it does not, check its status",
-            o->rival.name);
+            o->conflict.name);
     }
     return true;
 }
 
 static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
-    if (plan_rival(o, p))
+    if (plan_for_conflict(o, p))
         return;
     p->step = find_step(o);
-    if (!o->replacing && say_problem(o, p)) {
+    if (!o->replacing && report_permanent_problem(o, p)) {
         p->phase = DC_WR_FAILED;
-        say(p, NULL, AS_BEFORE);
-    } else if (!o->held && !o->deleting) {
-        p->action = DC_WR_HOLD;
+        set_condition_message(p, NULL, AS_BEFORE);
+    } else if (!o->has_finalizer && !o->deleting) {
+        p->action = DC_WR_ADD_FINALIZER;
     } else if (o->replacing) {
         plan_claims(o, p->step, p);
     } else if (o->revisions == DC_WR_REVISIONS_MISSING) {
         /* KubeVirt rejects even a dry run if the VM's ControllerRevisions are missing. */
         p->action = DC_WR_CREATE_REVISIONS;
-        say_copying(o, p);
+        report_copying(o, p);
     } else if (p->step == DC_WR_COMPLETE) {
         plan_replacement(o, p);
     } else {
         plan_copies(o, p->step, p);
     }
-    if (p->action != DC_WR_REST && p->action != DC_WR_HOLD)
-        say_refusal(o, p);
+    if (p->action != DC_WR_NO_ACTION && p->action != DC_WR_ADD_FINALIZER)
+        report_api_error(o, p);
 }
 
 /*
@@ -494,21 +523,22 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
  * terminating namespace only the PVs are cleaned up, because the permissions for the rest are
  * gone.
  */
-static void plan_return(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+static void plan_rollback(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     /* Kubernetes deletes the temporary PVCs with the restore or the namespace. */
-    bool leaves_copies = o->abandoned || (o->deleting && o->memory->verdict == DC_WR_DENIED);
+    bool leaves_copies =
+        o->namespace_deleting || (o->deleting && o->memory->verdict == DC_WR_DENIED);
 
     p->step = find_step(o);
     /*
      * Delete the undo snapshot first, because a snapshot in progress blocks changes to the
      * workload.
      */
-    if (!o->replacing && !o->abandoned && drop_undo(o, p))
+    if (!o->replacing && !o->namespace_deleting && drop_undo(o, p))
         return;
     if (!o->replacing)
         p->undo = DC_WR_UNDO_NONE;
-    if (!o->abandoned && needs_start(o)) {
+    if (!o->namespace_deleting && needs_start(o)) {
         p->action = DC_WR_START;
         return;
     }
@@ -517,8 +547,8 @@ static void plan_return(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         p->action = DC_WR_STEP;
     else if (!leaves_copies && has_copies(o))
         p->action = DC_WR_DISCARD;
-    else if (o->held)
-        p->action = DC_WR_RELEASE;
+    else if (o->has_finalizer)
+        p->action = DC_WR_REMOVE_FINALIZER;
 }
 
 void dc_wr_plan_next(const struct dc_wr_observed *o, struct dc_wr_plan *ret)
@@ -527,19 +557,19 @@ void dc_wr_plan_next(const struct dc_wr_observed *o, struct dc_wr_plan *ret)
                                .replacing = o->replacing,
                                .stopped = o->stopped,
                                .undo = o->undo.phase};
-    say(ret, o->reason, "%s", o->message);
+    set_condition_message(ret, o->reason, "%s", o->message);
     if (o->workload == DC_WR_WORKLOAD_UNKNOWN || o->revisions == DC_WR_REVISIONS_UNKNOWN ||
         find_step(o) == DC_WR_STEP_UNKNOWN)
         return;
     if (o->phase == DC_WR_NEW) {
-        ret->action = o->deleting ? DC_WR_REST : DC_WR_BEGIN;
+        ret->action = o->deleting ? DC_WR_NO_ACTION : DC_WR_BEGIN;
     } else if (o->phase == DC_WR_SUCCEEDED) {
-        ret->action = o->held ? DC_WR_RELEASE : DC_WR_REST;
+        ret->action = o->has_finalizer ? DC_WR_REMOVE_FINALIZER : DC_WR_NO_ACTION;
     } else if (dc_wr_is_rolling_back(o)) {
-        plan_return(o, ret);
-    } else if (o->abandoned) {
+        plan_rollback(o, ret);
+    } else if (o->namespace_deleting) {
         ret->phase = DC_WR_FAILED;
-        say(ret, "NamespaceDeleted", "the namespace is being deleted");
+        set_condition_message(ret, "NamespaceDeleted", "the namespace is being deleted");
     } else {
         plan_progress(o, ret);
     }

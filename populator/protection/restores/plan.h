@@ -24,7 +24,7 @@
  * If a workload is running again after this many stops, assume that another controller restarts
  * it.
  */
-#define DC_WR_STOPS 3
+#define DC_WR_STOPS_MAX 3
 
 /* The only failure reason that leaves the workload stopped. */
 #define DC_WR_VOLUME_LOST "VolumeLost"
@@ -61,7 +61,7 @@ struct dc_wr_volume {
         /* A pod may be writing to the PVC, and its PV is not permanently retained. */
         bool endangers_writes;
     } claim;
-    bool noted; /* The name of the new PV is recorded in the status. */
+    bool is_pv_recorded; /* The name of the new PV is recorded in the status. */
     struct {
         bool exists;
         bool kept;        /* The reclaim policy is Retain. */
@@ -79,12 +79,12 @@ enum dc_wr_step {
     DC_WR_STEP_UNKNOWN,
     DC_WR_COPY,
     DC_WR_WAIT_FOR_COPY,
-    DC_WR_NOTE, /* Record the new PV in the next status update. */
-    DC_WR_KEEP,
+    DC_WR_RECORD_PV, /* Record the new PV in the next status update. */
+    DC_WR_RETAIN_NEW_PV,
     DC_WR_COMPLETE,     /* The copy is complete; wait for status.replacing. */
     DC_WR_KEEP_WRITTEN, /* Keep an old volume that was used after the undo snapshot. */
     DC_WR_KEEP_OLD,
-    DC_WR_MARK_DATA_VOLUME,
+    DC_WR_ANNOTATE_DATA_VOLUME,
     DC_WR_DELETE_COPY,
     DC_WR_WAIT_FOR_VOLUME,
     DC_WR_RESERVE,
@@ -93,9 +93,9 @@ enum dc_wr_step {
     DC_WR_WAIT_FOR_OLD,
     DC_WR_WAIT_FOR_FOREIGN,
     DC_WR_WAIT_FOR_CLAIM,
-    DC_WR_SETTLE,
-    DC_WR_SET_ASIDE, /* Record that the new PV is kept, because it may not be deleted. */
-    DC_WR_DROP,      /* Delete the new PV of a failed or cancelled restore. */
+    DC_WR_RESET_POLICY,
+    DC_WR_KEEP_NEW_PV,   /* Record that the new PV is kept, because it may not be deleted. */
+    DC_WR_DELETE_NEW_PV, /* Delete the new PV of a failed or cancelled restore. */
     DC_WR_DONE,
 };
 
@@ -162,8 +162,9 @@ struct dc_wr_observed {
     const struct dc_wr_volume *volumes;
     size_t n_volumes;
     /* Whether the restore has our finalizer, and whether it is being deleted. */
-    bool held, deleting;
-    bool abandoned; /* The namespace is being deleted, so nothing can be created in it. */
+    bool has_finalizer, deleting;
+    /* The namespace is being deleted, so nothing can be created in it. */
+    bool namespace_deleting;
     bool replacing;
     struct {
         /*
@@ -172,15 +173,15 @@ struct dc_wr_observed {
          */
         const char *name;
         bool is_first;
-    } rival;
-    const char *user; /* A pod that uses one of the old PVCs, or "". */
+    } conflict;
+    const char *blocking_pod; /* A pod that uses one of the old PVCs, or "". */
     /* A pod that uses an old PVC and does not stop with the workload, or "". */
-    const char *stranger;
+    const char *unrelated_pod;
     enum dc_wr_workload workload;
     enum dc_wr_revisions revisions;
     struct {
         bool other_state, unowned_state, lacks_data_volume;
-    } machine;
+    } vm;
     const char *warning; /* status.warning, or NULL. */
     /* Missing objects that the workload needs, as in "Secret a, ConfigMap b". */
     const char *missing;
@@ -189,8 +190,8 @@ struct dc_wr_observed {
     /* The workload's replica count at present, and before it was stopped. */
     int64_t replicas, wanted;
     bool runs;
-    bool stops;   /* targetReadinessPolicy allows stopping the workload. */
-    bool stopped; /* This restore stopped the workload and must restart it. */
+    bool may_stop; /* targetReadinessPolicy allows stopping the workload. */
+    bool stopped;  /* This restore stopped the workload and must restart it. */
     struct {
         /*
          * Whether the StatefulSet has whenScaled: Delete, and whether it had before it was
@@ -214,11 +215,11 @@ struct dc_wr_observed {
 };
 
 enum dc_wr_action {
-    DC_WR_REST,
+    DC_WR_NO_ACTION,
     DC_WR_BEGIN,
     DC_WR_STEP, /* Carry out the plan's `step` for every volume that has reached it. */
-    DC_WR_HOLD,
-    DC_WR_TRY, /* Send the remaining writes as a dry run. */
+    DC_WR_ADD_FINALIZER,
+    DC_WR_DRY_RUN, /* Send the remaining writes as a dry run. */
     DC_WR_STOP,
     DC_WR_TAKE_UNDO,
     DC_WR_DROP_UNDO,
@@ -230,14 +231,14 @@ enum dc_wr_action {
     DC_WR_START,
     DC_WR_OWN_REVISIONS,
     DC_WR_OWN_STATE,
-    DC_WR_DISCARD, /* Delete the temporary PVCs. */
-    DC_WR_RELEASE, /* Remove our finalizer. */
+    DC_WR_DISCARD,          /* Delete the temporary PVCs. */
+    DC_WR_REMOVE_FINALIZER, /* Remove our finalizer. */
 };
 
 struct dc_wr_plan {
     enum dc_wr_action action;
     enum dc_wr_step step;
-    bool polls; /* With DC_WR_REST, poll the workload while waiting. */
+    bool polls; /* With DC_WR_NO_ACTION, poll the workload while waiting. */
     enum dc_wr_phase phase;
     bool replacing, stopped;
     enum dc_wr_undo undo;
@@ -259,4 +260,4 @@ void dc_wr_plan_next(const struct dc_wr_observed *o, struct dc_wr_plan *ret);
 
 /* Returns the value for status.phase, such as "InProgress", or "" for a new restore. */
 const char *dc_wr_phase_name(enum dc_wr_phase phase);
-enum dc_wr_phase dc_wr_phase_of(const char *name);
+enum dc_wr_phase dc_wr_parse_phase(const char *name);

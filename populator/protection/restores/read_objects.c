@@ -45,7 +45,7 @@ void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
             .limit = dc_json_at(restore, "status.phase") ? OBJECTS_MAX_BEGUN : OBJECTS_MAX,
         };
 
-        if (i + 1 < DC_LEN(reads) || dc_wr_workload_kind(restore, &request.ref.kind))
+        if (i + 1 < DC_LEN(reads) || dc_wr_get_workload_kind(restore, &request.ref.kind))
             dc_add_request(out, &request, NULL);
     }
 }
@@ -54,8 +54,8 @@ void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
  * Stores one response in `found`. Any error but 404 fails the whole read, except that a
  * Namespace we may not read is assumed not to be terminating.
  */
-static int keep_reply(json_t *found, size_t i, const struct dc_answer *reply,
-                      struct dc_err *err)
+static int store_response(json_t *found, size_t i, const struct dc_answer *reply,
+                          struct dc_err *err)
 {
     json_t *body = reads[i].name ? reply->body : json_object_get(reply->body, "items");
 
@@ -74,10 +74,10 @@ static int keep_reply(json_t *found, size_t i, const struct dc_answer *reply,
     return 0;
 }
 
-int dc_wr_keep_namespace(json_t *found, const struct dc_view *v, struct dc_err *err)
+int dc_wr_store_namespace_responses(json_t *found, const struct dc_view *v, struct dc_err *err)
 {
     for (size_t i = 0; i < v->n_answers; i++)
-        if (keep_reply(found, i, &v->answers[i], err) != 0)
+        if (store_response(found, i, &v->answers[i], err) != 0)
             return -1;
     return 0;
 }
@@ -116,7 +116,7 @@ static void read_references(struct dc_outcome *out, const json_t *restore, json_
     json_t *reference;
     size_t i;
 
-    if (!dc_wr_workload_kind(restore, &request.ref.kind))
+    if (!dc_wr_get_workload_kind(restore, &request.ref.kind))
         return;
     json_array_foreach (dc_json_at(found, "snapshot.status.references"), i, reference) {
         request.ref.name = dc_json_text_or_empty(reference, "name");
@@ -133,8 +133,8 @@ static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *
 
     json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
         const json_t *old =
-            dc_wr_find_named(claims, dc_json_text_or_empty(volume, "claimName"));
-        const char *names[] = {dc_wr_volume_name(volume, claims),
+            dc_wr_find_by_name(claims, dc_json_text_or_empty(volume, "claimName"));
+        const char *names[] = {dc_wr_get_new_pv_name(volume, claims),
                                dc_json_str(old, "spec.volumeName")};
 
         for (size_t j = 0; i < DC_WS_VOLUMES && names[0] && j < DC_LEN(names); j++)
@@ -146,7 +146,7 @@ static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *
     }
 }
 
-void dc_wr_read_named(struct dc_outcome *out, const json_t *restore, json_t *found)
+void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore, json_t *found)
 {
     struct dc_kube_request request = {
         .verb = DC_KUBE_GET, .ref = {DC_KUBE_REVISION, dc_namespace(restore), NULL, NULL}};
@@ -170,7 +170,7 @@ void dc_wr_read_named(struct dc_outcome *out, const json_t *restore, json_t *fou
 }
 
 /* A referenced object counts as missing only after a 404, not when access is denied. */
-int dc_wr_keep_named(json_t *found, const struct dc_view *v, struct dc_err *err)
+int dc_wr_store_referenced_responses(json_t *found, const struct dc_view *v, struct dc_err *err)
 {
     bool kept = dc_json_put(found, "volumes", json_object()) &&
                 dc_json_put(found, "revisions", json_object()) &&

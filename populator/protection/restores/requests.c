@@ -25,7 +25,7 @@ static void add_create(struct dc_outcome *out, const struct dc_wr_observation *s
 /* Covers the temporary PVCs and the undo snapshot that this restore created. */
 static struct dc_evidence cover_own_objects(const json_t *restore)
 {
-    return dc_retention(restore, DC_WR_LABEL_UID, dc_uid(restore));
+    return dc_labelled_by(restore, DC_WR_LABEL_UID, dc_uid(restore));
 }
 
 /* --- Volumes --- */
@@ -35,8 +35,8 @@ static void delete_old_claim(struct dc_outcome *out, const json_t *restore,
                              const struct dc_wr_objects *x)
 {
     /* A restore that an earlier release began has recorded only the PVC's name. */
-    const char *uid =
-        dc_wr_knows_objects(restore) ? dc_json_str(x->volume, "replacedUID") : dc_uid(x->claim);
+    const char *uid = dc_wr_has_recorded_uids(restore) ? dc_json_str(x->volume, "replacedUID")
+                                                       : dc_uid(x->claim);
 
     dc_destroy_unchanged(out, DC_KUBE_PVC, x->claim, dc_user_order(restore, uid));
 }
@@ -46,11 +46,11 @@ static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objec
 {
     if (step == DC_WR_RESERVE)
         return dc_wr_volume_reserve_patch(restore, x->volume, x->pv);
-    if (step == DC_WR_DROP || step == DC_WR_SET_ASIDE)
-        return dc_wr_volume_drop_patch(restore, x->volume, x->pv, x->permit);
+    if (step == DC_WR_DELETE_NEW_PV || step == DC_WR_KEEP_NEW_PV)
+        return dc_wr_build_pv_deletion_patch(restore, x->volume, x->pv, x->permit);
     return dc_wr_volume_policy_patch(
-        x->pv,
-        step == DC_WR_KEEP ? "Retain" : dc_json_text_or_empty(x->volume, "reclaimPolicy"));
+        x->pv, step == DC_WR_RETAIN_NEW_PV ? "Retain"
+                                           : dc_json_text_or_empty(x->volume, "reclaimPolicy"));
 }
 
 /* Adds the requests for one volume's step, which must not be a waiting step. */
@@ -60,17 +60,17 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     const struct dc_wr_objects *x = &s->objects[i];
 
     if (step == DC_WR_COPY) {
-        add_create(out, s, DC_KUBE_CLONE, dc_wr_clone_make(s->restore, x->volume));
+        add_create(out, s, DC_KUBE_CLONE, dc_wr_build_clone(s->restore, x->volume));
         if (!x->copy)
             dc_create_claim(s->view, json_object_get(x->volume, "claim"),
-                            dc_wr_copy_make(s->restore, x->volume), out);
+                            dc_wr_build_temporary_pvc(s->restore, x->volume), out);
     } else if (step == DC_WR_KEEP_WRITTEN) {
         dc_wr_keep_written_volume(out, x->old_pv, x->claim);
     } else if (step == DC_WR_KEEP_OLD) {
         dc_wr_keep_old_volume(out, x->old_pv, x->claim);
-    } else if (step == DC_WR_SET_ASIDE && !x->permit.may_release) {
+    } else if (step == DC_WR_KEEP_NEW_PV && !x->permit.may_release) {
         dc_keep_volume(out, x->pv, x->permit.keep_reason, "");
-    } else if (step == DC_WR_MARK_DATA_VOLUME) {
+    } else if (step == DC_WR_ANNOTATE_DATA_VOLUME) {
         add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_DATAVOLUME, x->data_volume),
                     dc_wr_data_volume_patch(x->data_volume));
     } else if (step == DC_WR_DELETE_OLD) {
@@ -78,7 +78,7 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     } else if (step == DC_WR_DELETE_COPY) {
         dc_destroy_unchanged(out, DC_KUBE_PVC, x->copy, cover_own_objects(s->restore));
     } else if (step == DC_WR_CREATE) {
-        dc_create_claim(s->view, NULL, dc_wr_claim_make(s->restore, x->volume), out);
+        dc_create_claim(s->view, NULL, dc_wr_build_final_pvc(s->restore, x->volume), out);
     } else if (step != DC_WR_STEP_UNKNOWN) {
         add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, x->pv),
                     make_volume_patch(s->restore, x, step));
@@ -89,7 +89,7 @@ static void add_data_volume(struct dc_outcome *out, const struct dc_wr_observati
 {
     if (dc_wr_lacks_data_volume(s, i))
         add_create(out, s, DC_KUBE_DATAVOLUME,
-                   dc_wr_data_volume_make(
+                   dc_wr_build_data_volume(
                        dc_wr_find_data_volume_template(s->restore, s->objects[i].volume)));
 }
 
@@ -105,9 +105,10 @@ static void add_for_volume(struct dc_outcome *out, const struct dc_wr_observatio
         add_step(out, s, i, DC_WR_DELETE_COPY);
     else if (plan->action == DC_WR_CREATE_DATA_VOLUMES)
         add_data_volume(out, s, i);
-    else if (plan->action == DC_WR_OWN_STATE && dc_wr_is_unowned_state(x->claim, s->workload))
+    else if (plan->action == DC_WR_OWN_STATE &&
+             dc_wr_is_unowned_state_pvc(x->claim, s->workload))
         add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_PVC, x->claim),
-                    dc_wr_machine_owner_patch(s->workload, x->claim));
+                    dc_wr_build_vm_owner_patch(s->workload, x->claim));
 }
 
 /* --- The workload --- */
@@ -116,7 +117,7 @@ static struct dc_kube_ref make_target_ref(const struct dc_wr_observation *s)
 {
     enum dc_kube_kind kind = DC_KUBE_PVC;
 
-    (void)dc_wr_workload_kind(s->restore, &kind);
+    (void)dc_wr_get_workload_kind(s->restore, &kind);
     return dc_ref_of(kind, s->workload);
 }
 
@@ -134,8 +135,9 @@ static void add_run_request(struct dc_outcome *out, const struct dc_wr_observati
     const char *when_scaled = NULL;
 
     if (ref.kind == DC_KUBE_VIRTUALMACHINE) {
-        add_request(out, DC_KUBE_JSON_PATCH, ref,
-                    dc_wr_machine_run_patch(s->workload, starts ? strategy : DC_WR_HALTED));
+        add_request(
+            out, DC_KUBE_JSON_PATCH, ref,
+            dc_wr_build_run_strategy_patch(s->workload, starts ? strategy : DC_WR_HALTED));
         return;
     }
     if (starts ? o->deletes_claims.was : o->deletes_claims.is)
@@ -152,11 +154,11 @@ static void add_definition(struct dc_outcome *out, const struct dc_wr_observatio
     struct dc_kube_ref ref = make_target_ref(s);
 
     if (s->observed.workload == DC_WR_MISSING || s->observed.workload == DC_WR_DELETING)
-        add_create(out, s, ref.kind, dc_wr_workload_make(s->restore));
+        add_create(out, s, ref.kind, dc_wr_build_workload(s->restore));
     else if (s->observed.workload == DC_WR_DIFFERENT)
         add_request(out, DC_KUBE_JSON_PATCH, ref,
                     ref.kind == DC_KUBE_VIRTUALMACHINE
-                        ? dc_wr_machine_define_patch(s->workload, wanted)
+                        ? dc_wr_build_vm_spec_patch(s->workload, wanted)
                         : dc_wr_template_patch(s->restore, s->workload));
 }
 
@@ -170,28 +172,29 @@ static void add_revisions(struct dc_outcome *out, const struct dc_wr_observation
                                                  dc_json_text_or_empty(wanted, "name"));
 
         if (!revision && !owns)
-            add_create(out, s, DC_KUBE_REVISION, dc_wr_revision_make(s->restore, wanted));
+            add_create(out, s, DC_KUBE_REVISION, dc_wr_build_revision(s->restore, wanted));
         else if (revision && owns && s->workload)
             add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_REVISION, revision),
-                        dc_wr_machine_owner_patch(s->workload, revision));
+                        dc_wr_build_vm_owner_patch(s->workload, revision));
     }
 }
 
-static void add_other_states(struct dc_outcome *out, const struct dc_wr_observation *s)
+static void unlabel_outdated_state_pvcs(struct dc_outcome *out,
+                                        const struct dc_wr_observation *s)
 {
     const json_t *claim;
     size_t i, n = 0;
 
     json_array_foreach (json_object_get(s->found, "claims"), i, claim)
-        if (dc_wr_is_other_state(s->restore, claim) && n++ < OTHER_STATES)
+        if (dc_wr_is_outdated_state_pvc(s->restore, claim) && n++ < OTHER_STATES)
             add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_PVC, claim),
                         dc_wr_state_unlabel_patch(claim));
 }
 
 /* --- The dry run --- */
 
-static void try_volume(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
-                       bool copied)
+static void dry_run_volume(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
+                           bool copied)
 {
     const struct dc_wr_volume *v = &s->volumes[i];
 
@@ -201,7 +204,7 @@ static void try_volume(struct dc_outcome *out, const struct dc_wr_observation *s
     if (v->claim.is == DC_WR_OLD)
         add_step(out, s, i, DC_WR_DELETE_OLD);
     if (v->claim.refilled)
-        add_step(out, s, i, DC_WR_MARK_DATA_VOLUME);
+        add_step(out, s, i, DC_WR_ANNOTATE_DATA_VOLUME);
     add_data_volume(out, s, i);
 }
 
@@ -209,11 +212,11 @@ static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *
 {
     add_definition(out, s);
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        try_volume(out, s, i, copied);
-    if (s->observed.stops && s->observed.replicas > 0)
+        dry_run_volume(out, s, i, copied);
+    if (s->observed.may_stop && s->observed.replicas > 0)
         add_run_request(out, s, false);
     add_revisions(out, s, true);
-    add_other_states(out, s);
+    unlabel_outdated_state_pvcs(out, s);
     /*
      * These names may still be in use. The dry run is useful anyway, because the API server
      * reports AlreadyExists only after all other checks pass.
@@ -227,7 +230,7 @@ static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *
 size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation *s,
                           const struct dc_wr_plan *plan)
 {
-    if (plan->action == DC_WR_TRY)
+    if (plan->action == DC_WR_DRY_RUN)
         add_dry_run(out, s, plan->step == DC_WR_COMPLETE);
     else if (plan->action == DC_WR_STOP || plan->action == DC_WR_START)
         add_run_request(out, s, plan->action == DC_WR_START);
@@ -236,14 +239,14 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
     else if (plan->action == DC_WR_CREATE_REVISIONS || plan->action == DC_WR_OWN_REVISIONS)
         add_revisions(out, s, plan->action == DC_WR_OWN_REVISIONS);
     else if (plan->action == DC_WR_TAKE_UNDO)
-        add_create(out, s, DC_KUBE_WORKLOADSNAPSHOT, dc_wr_undo_make(s));
+        add_create(out, s, DC_KUBE_WORKLOADSNAPSHOT, dc_wr_build_undo_snapshot(s));
     else if (plan->action == DC_WR_DROP_UNDO)
         dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo, cover_own_objects(s->restore));
     else if (plan->action == DC_WR_UNLABEL_STATE)
-        add_other_states(out, s);
+        unlabel_outdated_state_pvcs(out, s);
     else
         for (size_t i = 0; i < s->observed.n_volumes; i++)
             add_for_volume(out, s, i, plan);
-    return plan->action == DC_WR_TRY && plan->step == DC_WR_COMPLETE ? s->observed.n_volumes
-                                                                     : 0;
+    return plan->action == DC_WR_DRY_RUN && plan->step == DC_WR_COMPLETE ? s->observed.n_volumes
+                                                                         : 0;
 }

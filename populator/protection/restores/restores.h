@@ -34,8 +34,8 @@ struct dc_wr_findings {
  * Builds the initial status, without conditions. `now` is an RFC 3339 time. Returns NULL if the
  * restore is refused (refusal->reason is set) or if out of memory.
  */
-json_t *dc_wr_begin(const json_t *restore, const struct dc_wr_findings *f, const char *now,
-                    struct dc_ws_refusal *refusal);
+json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
+                                   const char *now, struct dc_ws_refusal *refusal);
 
 /*
  * Records the replica count and run strategy of `workload`, which may be NULL. Returns false if
@@ -44,7 +44,7 @@ json_t *dc_wr_begin(const json_t *restore, const struct dc_wr_findings *f, const
 bool dc_wr_add_run_state(json_t *status, const json_t *workload);
 
 /* Returns true and sets *ret if the target is a workload rather than only PVCs. */
-bool dc_wr_workload_kind(const json_t *restore, enum dc_kube_kind *ret);
+bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret);
 
 /* --- lock.c: one restore at a time for each PVC and workload --- */
 
@@ -63,17 +63,17 @@ bool dc_wr_holds_lock(const json_t *restore);
  * Returns the entry of `restores` with the highest precedence that locks this restore's target
  * or a PVC in status.volumes. The result is borrowed, or NULL if there is no conflict.
  */
-const json_t *dc_wr_find_rival(const json_t *restore, const json_t *status,
-                               const json_t *restores);
+const json_t *dc_wr_find_conflicting_restore(const json_t *restore, const json_t *status,
+                                             const json_t *restores);
 /* Returns true if restore `a` has precedence over `b`. */
-bool dc_wr_comes_first(const json_t *a, const json_t *b);
+bool dc_wr_has_precedence(const json_t *a, const json_t *b);
 
 /* --- blocking_pods.c: pods that block a restore --- */
 
 /* Returns true if the pod uses the PVC or blocks its deletion. A finished pod blocks it too. */
-bool dc_wr_pod_holds(const json_t *pod, const char *claim);
+bool dc_wr_pod_holds_pvc(const json_t *pod, const char *claim);
 /* Returns true if stopping the workload removes the pod. `workload` may be NULL. */
-bool dc_wr_pod_ends_with(const json_t *pod, const json_t *workload);
+bool dc_wr_pod_stops_with_workload(const json_t *pod, const json_t *workload);
 
 /* --- observe.c and observe_volume.c: gathering the plan's input --- */
 
@@ -117,7 +117,7 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
  * Returns true if the status records the UIDs of the replaced objects and whether the workload
  * was stopped. A restore begun by an earlier release does not, and matches objects by name.
  */
-bool dc_wr_knows_objects(const json_t *restore);
+bool dc_wr_has_recorded_uids(const json_t *restore);
 
 /*
  * Returns true if volume i comes from a dataVolumeTemplate whose DataVolume is missing or being
@@ -128,9 +128,9 @@ bool dc_wr_lacks_data_volume(const struct dc_wr_observation *s, size_t i);
 /*
  * Returns the name of the new PV for an entry of status.volumes, or NULL if there is none yet.
  */
-const char *dc_wr_volume_name(const json_t *volume, const json_t *claims);
+const char *dc_wr_get_new_pv_name(const json_t *volume, const json_t *claims);
 /* Returns the object with this name in an array (borrowed), or NULL. */
-const json_t *dc_wr_find_named(const json_t *objects, const char *name);
+const json_t *dc_wr_find_by_name(const json_t *objects, const char *name);
 
 /* --- undo.c: the snapshot of the old PVCs --- */
 
@@ -139,10 +139,10 @@ void dc_wr_observe_undo(struct dc_wr_observation *s);
 /* Returns the undo snapshot's deadline in Unix seconds, or 0 if no snapshot is being taken. */
 int64_t dc_wr_undo_deadline(const json_t *restore);
 /* Builds the undo WorkloadSnapshot. Returns NULL if out of memory. */
-json_t *dc_wr_undo_make(const struct dc_wr_observation *s);
+json_t *dc_wr_build_undo_snapshot(const struct dc_wr_observation *s);
 /* Sets status.undo. Returns false if out of memory. */
-bool dc_wr_note_undo(json_t *status, const struct dc_wr_observation *s,
-                     const struct dc_wr_plan *plan, const char *now);
+bool dc_wr_set_undo_status(json_t *status, const struct dc_wr_observation *s,
+                           const struct dc_wr_plan *plan, const char *now);
 
 /* --- old_volumes.c: replaced PVs that must not be deleted yet --- */
 
@@ -171,14 +171,14 @@ void dc_wr_keep_written_volume(struct dc_outcome *out, const json_t *volume,
  * Builds the status for a plan. It is stored before the plan's action is taken. Returns NULL if
  * out of memory.
  */
-json_t *dc_wr_status_make(const struct dc_wr_observation *s, const struct dc_wr_plan *plan,
-                          const char *now);
+json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr_plan *plan,
+                           const char *now);
 /*
  * Adds the Complete condition to an initial status, taking ownership of `status`. Pass NULL for
  * a refused restore.
  */
-json_t *dc_wr_first_status_make(json_t *status, const struct dc_ws_refusal *refusal,
-                                const char *now);
+json_t *dc_wr_finish_initial_status(json_t *status, const struct dc_ws_refusal *refusal,
+                                    const char *now);
 
 /* --- requests.c --- */
 
@@ -197,7 +197,9 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
  * `found`. See struct dc_wr_observation for its keys.
  */
 void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore);
-int dc_wr_keep_namespace(json_t *found, const struct dc_view *v, struct dc_err *err);
+int dc_wr_store_namespace_responses(json_t *found, const struct dc_view *v, struct dc_err *err);
 /* Requests the objects referenced by the results of the first round, if any. */
-void dc_wr_read_named(struct dc_outcome *out, const json_t *restore, json_t *found);
-int dc_wr_keep_named(json_t *found, const struct dc_view *v, struct dc_err *err);
+void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore,
+                                   json_t *found);
+int dc_wr_store_referenced_responses(json_t *found, const struct dc_view *v,
+                                     struct dc_err *err);

@@ -20,7 +20,7 @@ static json_t *make_conditions(const json_t *before, bool is, const char *reason
  * Records the new PV and its final reclaim policy. The new PV inherits Retain from the PV that
  * it replaces, unless Decant set that policy to protect snapshots.
  */
-static bool note_volume(json_t *volume, const struct dc_wr_objects *x, bool replacing)
+static bool record_new_pv(json_t *volume, const struct dc_wr_objects *x, bool replacing)
 {
     if (!x->pv)
         return true;
@@ -37,41 +37,41 @@ static bool note_volume(json_t *volume, const struct dc_wr_objects *x, bool repl
  * Records the workload's run state at the time it is stopped. The state at the start of the
  * restore may be hours old.
  */
-static bool note_stop(json_t *status, const struct dc_wr_observation *s,
-                      const struct dc_wr_plan *plan)
+static bool record_stop(json_t *status, const struct dc_wr_observation *s,
+                        const struct dc_wr_plan *plan)
 {
     if (plan->action == DC_WR_STOP && s->observed.deletes_claims.is &&
         !dc_json_put(status, "whenScaled", json_string("Delete")))
         return false;
-    if (!dc_wr_knows_objects(s->restore))
+    if (!dc_wr_has_recorded_uids(s->restore))
         return true;
     if (plan->stopped && !s->observed.stopped && !dc_wr_add_run_state(status, s->workload))
         return false;
     return dc_json_put(status, "stopped", json_boolean(plan->stopped));
 }
 
-static bool note_not_restored(json_t *status, const struct dc_wr_observation *s)
+static bool record_unrestored_pvcs(json_t *status, const struct dc_wr_observation *s)
 {
-    if (s->observed.phase != DC_WR_IN_PROGRESS || !dc_wr_knows_objects(s->restore))
+    if (s->observed.phase != DC_WR_IN_PROGRESS || !dc_wr_has_recorded_uids(s->restore))
         return true;
     (void)json_object_del(status, "claimsNotRestored"); /* May be absent. */
     return json_array_size(s->not_restored) == 0 ||
            json_object_set(status, "claimsNotRestored", s->not_restored) == 0;
 }
 
-json_t *dc_wr_status_make(const struct dc_wr_observation *s, const struct dc_wr_plan *plan,
-                          const char *now)
+json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr_plan *plan,
+                           const char *now)
 {
     const json_t *before = json_object_get(s->restore, "status");
     dc_autojson json_t *status = json_deep_copy(before);
     bool complete = plan->phase == DC_WR_SUCCEEDED;
 
     for (size_t i = 0; i < s->observed.n_volumes; i++)
-        if (!note_volume(json_array_get(json_object_get(status, "volumes"), i), &s->objects[i],
-                         s->observed.replacing))
+        if (!record_new_pv(json_array_get(json_object_get(status, "volumes"), i),
+                           &s->objects[i], s->observed.replacing))
             return NULL;
-    if (!note_stop(status, s, plan) || !note_not_restored(status, s) ||
-        !dc_wr_note_undo(status, s, plan, now) ||
+    if (!record_stop(status, s, plan) || !record_unrestored_pvcs(status, s) ||
+        !dc_wr_set_undo_status(status, s, plan, now) ||
         !dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||
         (plan->replacing && !dc_json_put(status, "replacing", json_true())) ||
         (complete && !json_object_get(status, "restoreTime") &&
@@ -83,8 +83,8 @@ json_t *dc_wr_status_make(const struct dc_wr_observation *s, const struct dc_wr_
     return dc_steal(status);
 }
 
-json_t *dc_wr_first_status_make(json_t *status, const struct dc_ws_refusal *refusal,
-                                const char *now)
+json_t *dc_wr_finish_initial_status(json_t *status, const struct dc_ws_refusal *refusal,
+                                    const char *now)
 {
     dc_autojson json_t *owned = status ? status : json_pack("{ss}", "phase", "Failed");
 

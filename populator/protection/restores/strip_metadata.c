@@ -26,20 +26,21 @@ static void remove_keys(json_t *map, const char *const *prefixes, size_t n)
             }
 }
 
-void dc_wr_clean_claim(json_t *claim)
+void dc_wr_strip_controller_metadata(json_t *claim)
 {
     static const char *const labels[] = {
         DC_PREFIX, (DC_PROTECTION_GROUP "/"),
         "cdi.kubevirt.io/", /* A DataImportCron would delete the PVC as an outdated image. */
         "kubevirt.io/migrationName", /* KubeVirt would treat the PVC as a migration target. */
     };
-    static const char *const notes[] = {DC_NOTE_CDI_CLONE, DC_NOTE_CDI_CLONE_DONE};
+    static const char *const annotations[] = {DC_ANNOTATION_CDI_CLONE,
+                                              DC_ANNOTATION_CDI_CLONE_DONE};
 
     remove_keys(dc_json_at(claim, "metadata.labels"), labels, DC_LEN(labels));
-    remove_keys(dc_json_at(claim, "metadata.annotations"), notes, DC_LEN(notes));
+    remove_keys(dc_json_at(claim, "metadata.annotations"), annotations, DC_LEN(annotations));
 }
 
-void dc_wr_clean_copy(json_t *object)
+void dc_wr_strip_tracking_metadata(json_t *object)
 {
     static const char *const keys[] = {"kubevirt.io/created-by"};
 

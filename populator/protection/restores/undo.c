@@ -28,7 +28,7 @@ static bool loses_data(const struct dc_wr_volume *v)
 }
 
 /* Returns the name of a PVC whose data is replaced but is not in `snapshot`, or NULL. */
-static const char *find_left_out(const struct dc_wr_observation *s, const json_t *snapshot)
+static const char *find_omitted_pvc(const struct dc_wr_observation *s, const json_t *snapshot)
 {
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         if (loses_data(&s->volumes[i]) && !dc_json_find(dc_json_at(snapshot, "status.volumes"),
@@ -49,7 +49,7 @@ static void find_problem(const struct dc_wr_observation *s, const json_t *found,
         dc_json_find(dc_json_at(s->undo, "status.conditions"), "type", "Ready");
     const char *message = dc_json_text_or_empty(ready, "message");
     const char *left_out =
-        dc_json_at(s->undo, "status.volumes") ? find_left_out(s, s->undo) : NULL;
+        dc_json_at(s->undo, "status.volumes") ? find_omitted_pvc(s, s->undo) : NULL;
 
     if (s->observed.undo.phase == DC_WR_UNDO_SKIPPED)
         (void)snprintf(ret, DC_WS_TEXT_SIZE, "%s",
@@ -102,8 +102,8 @@ static bool changes_anything(const struct dc_wr_observation *s)
 {
     dc_autojson json_t *used = list_workload_claims(s);
 
-    return find_left_out(s, NULL) || (json_array_size(used) > 0 && !s->observed.replacing &&
-                                      dc_json_str(s->restore, "status.targetUID"));
+    return find_omitted_pvc(s, NULL) || (json_array_size(used) > 0 && !s->observed.replacing &&
+                                         dc_json_str(s->restore, "status.targetUID"));
 }
 
 void dc_wr_observe_undo(struct dc_wr_observation *s)
@@ -145,7 +145,7 @@ static bool is_changed(const struct dc_wr_observation *s, const json_t *claim)
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         if (strcmp(s->volumes[i].name, dc_name(claim)) == 0)
             return loses_data(&s->volumes[i]);
-    return dc_wr_is_other_state(s->restore, claim) &&
+    return dc_wr_is_outdated_state_pvc(s->restore, claim) &&
            dc_json_text_is(claim, "status.phase", "Bound");
 }
 
@@ -163,14 +163,14 @@ static json_t *make_source(const struct dc_wr_observation *s)
     size_t i;
 
     json_array_foreach (json_object_get(s->found, "claims"), i, claim)
-        if (is_changed(s, claim) && !dc_json_texts_have(used, dc_name(claim)) &&
+        if (is_changed(s, claim) && !dc_json_strings_contain(used, dc_name(claim)) &&
             !dc_json_append(source, "names", json_string(dc_name(claim))))
             return NULL;
     return dc_steal(source);
 }
 
 /* The undo snapshot has no owner, so deleting a finished restore deletes no data. */
-json_t *dc_wr_undo_make(const struct dc_wr_observation *s)
+json_t *dc_wr_build_undo_snapshot(const struct dc_wr_observation *s)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_WORKLOADSNAPSHOT);
     const json_t *undo = dc_json_at(s->restore, "spec.undo");
@@ -183,8 +183,8 @@ json_t *dc_wr_undo_make(const struct dc_wr_observation *s)
                      json_object_get(undo, "timeoutSeconds"));
 }
 
-bool dc_wr_note_undo(json_t *status, const struct dc_wr_observation *s,
-                     const struct dc_wr_plan *plan, const char *now)
+bool dc_wr_set_undo_status(json_t *status, const struct dc_wr_observation *s,
+                           const struct dc_wr_plan *plan, const char *now)
 {
     const char *since = dc_json_str(status, "undo.startTime");
 

@@ -10,26 +10,26 @@
 #include "kube/patch.h"
 #include "kube/resource.h"
 
-bool dc_wr_is_machine(const json_t *workload)
+bool dc_wr_is_vm(const json_t *workload)
 {
     return dc_json_text_is(workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
 }
 
-const char *dc_wr_machine_strategy(const json_t *machine)
+const char *dc_wr_get_run_strategy(const json_t *vm)
 {
-    const char *strategy = dc_json_str(machine, "spec.runStrategy");
+    const char *strategy = dc_json_str(vm, "spec.runStrategy");
 
     if (strategy)
         return strategy;
-    return dc_json_bool(machine, "spec.running") ? "Always" : DC_WR_HALTED;
+    return dc_json_bool(vm, "spec.running") ? "Always" : DC_WR_HALTED;
 }
 
-bool dc_wr_machine_runs(const json_t *machine)
+bool dc_wr_is_vm_running(const json_t *vm)
 {
-    const char *strategy = dc_wr_machine_strategy(machine);
+    const char *strategy = dc_wr_get_run_strategy(vm);
 
     return strcmp(strategy, DC_WR_HALTED) != 0 &&
-           (strcmp(strategy, "Always") == 0 || dc_json_bool(machine, "status.created"));
+           (strcmp(strategy, "Always") == 0 || dc_json_bool(vm, "status.created"));
 }
 
 /* --- Patches --- */
@@ -43,12 +43,12 @@ static json_t *take_patch(struct dc_kube_patch *p)
     return body;
 }
 
-json_t *dc_wr_machine_run_patch(const json_t *machine, const char *strategy)
+json_t *dc_wr_build_run_strategy_patch(const json_t *vm, const char *strategy)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
-    dc_kube_patch_test_identity(&p, machine, false);
-    if (dc_json_at(machine, "spec.running"))
+    dc_kube_patch_test_identity(&p, vm, false);
+    if (dc_json_at(vm, "spec.running"))
         dc_kube_patch_replace(&p, json_boolean(strcmp(strategy, DC_WR_HALTED) != 0), "spec",
                               "running");
     else
@@ -57,13 +57,13 @@ json_t *dc_wr_machine_run_patch(const json_t *machine, const char *strategy)
 }
 
 /*
- * Returns a copy of the spec of `wanted` with the current run state of `machine`, or NULL if
+ * Returns a copy of the spec of `wanted` with the current run state of `vm`, or NULL if
  * out of memory.
  */
-static json_t *make_spec(const json_t *machine, const json_t *wanted)
+static json_t *make_spec(const json_t *vm, const json_t *wanted)
 {
     static const char *const members[] = {"running", "runStrategy"};
-    const json_t *now = json_object_get(machine, "spec");
+    const json_t *now = json_object_get(vm, "spec");
     dc_autojson json_t *spec = json_deep_copy(json_object_get(wanted, "spec"));
 
     for (size_t i = 0; i < 2; i++) {
@@ -76,39 +76,39 @@ static json_t *make_spec(const json_t *machine, const json_t *wanted)
     return dc_steal(spec);
 }
 
-json_t *dc_wr_machine_define_patch(const json_t *machine, const json_t *wanted)
+json_t *dc_wr_build_vm_spec_patch(const json_t *vm, const json_t *wanted)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     /* Test the resourceVersion too, in case the VM was started in the meantime. */
-    dc_kube_patch_test_identity(&p, machine, true);
-    dc_kube_patch_replace(&p, make_spec(machine, wanted), "spec");
+    dc_kube_patch_test_identity(&p, vm, true);
+    dc_kube_patch_replace(&p, make_spec(vm, wanted), "spec");
     return take_patch(&p);
 }
 
-bool dc_wr_machine_is_defined(const json_t *machine, const json_t *wanted)
+bool dc_wr_vm_has_spec(const json_t *vm, const json_t *wanted)
 {
-    dc_autojson json_t *spec = make_spec(machine, wanted);
+    dc_autojson json_t *spec = make_spec(vm, wanted);
 
-    return json_equal(spec, json_object_get(machine, "spec"));
+    return json_equal(spec, json_object_get(vm, "spec"));
 }
 
-json_t *dc_wr_machine_owner_patch(const json_t *machine, const json_t *object)
+json_t *dc_wr_build_vm_owner_patch(const json_t *vm, const json_t *object)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VIRTUALMACHINE);
 
     return json_pack("{s{ss* s[{ss ss sO sO sb}]}}", "metadata", "resourceVersion",
                      dc_json_str(object, "metadata.resourceVersion"), "ownerReferences",
                      "apiVersion", r->api_version, "kind", r->kind, "name",
-                     dc_json_at(machine, "metadata.name"), "uid",
-                     dc_json_at(machine, "metadata.uid"), "controller", true);
+                     dc_json_at(vm, "metadata.name"), "uid", dc_json_at(vm, "metadata.uid"),
+                     "controller", true);
 }
 
 /* --- Definitions --- */
 
-bool dc_wr_machine_halt(json_t *machine)
+bool dc_wr_halt_vm_manifest(json_t *vm)
 {
-    json_t *spec = json_object_get(machine, "spec");
+    json_t *spec = json_object_get(vm, "spec");
 
     if (json_object_get(spec, "running"))
         return dc_json_put(spec, "running", json_false());
@@ -118,10 +118,10 @@ bool dc_wr_machine_halt(json_t *machine)
 /*
  * MAC addresses, UUIDs and serial numbers must be unique. KubeVirt generates the missing ones.
  */
-void dc_wr_machine_renew(json_t *machine)
+void dc_wr_clear_vm_identity(json_t *vm)
 {
-    json_t *domain = dc_json_at(machine, "spec.template.spec.domain"), *interface;
-    json_t *volumes = dc_json_at(machine, "spec.template.spec.volumes");
+    json_t *domain = dc_json_at(vm, "spec.template.spec.domain"), *interface;
+    json_t *volumes = dc_json_at(vm, "spec.template.spec.volumes");
     json_t *firmware = json_object_get(domain, "firmware");
     size_t i;
 

@@ -14,21 +14,20 @@
 /* The name depends on the VM and the snapshot, so a repeated restore reuses the revision. */
 static json_t *make_name(const json_t *status, const json_t *snapshot, const char *matcher)
 {
-    char machine[DC_LABEL_SIZE];
+    char vm[DC_LABEL_SIZE];
 
     return json_sprintf(
-        "%s-%s-%s",
-        dc_label_value(dc_json_text_or_empty(status, "workload.metadata.name"), machine),
+        "%s-%s-%s", dc_label_value(dc_json_text_or_empty(status, "workload.metadata.name"), vm),
         matcher, dc_json_text_or_empty(snapshot, "metadata.uid"));
 }
 
-static bool add_revision(json_t *status, const json_t *snapshot, const json_t *machine,
+static bool add_revision(json_t *status, const json_t *snapshot, const json_t *vm,
                          const char *matcher)
 {
     json_t *wanted = json_object_get(dc_json_at(status, "workload.spec"), matcher);
     const json_t *recorded =
         dc_json_find(dc_json_at(snapshot, "status.revisions"), "of", matcher);
-    const char *current = dc_ws_revision_name(machine, matcher);
+    const char *current = dc_ws_revision_name(vm, matcher);
 
     if (!wanted || (current && dc_json_text_is(recorded, "name", current)))
         return true;
@@ -44,16 +43,16 @@ static bool add_revision(json_t *status, const json_t *snapshot, const json_t *m
            dc_json_append(status, "revisions", dc_steal(revision));
 }
 
-bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *machine)
+bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *vm)
 {
     for (size_t i = 0; i < DC_WS_MATCHERS; i++)
-        if (!add_revision(status, snapshot, machine, dc_ws_matcher(i)))
+        if (!add_revision(status, snapshot, vm, dc_ws_matcher(i)))
             return false;
     return true;
 }
 
 enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *found,
-                                           const json_t *machine)
+                                           const json_t *vm)
 {
     enum dc_wr_revisions state = DC_WR_REVISIONS_DONE;
     const json_t *wanted;
@@ -67,19 +66,19 @@ enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *
         if (!json_equal(json_object_get(revision, "data"), json_object_get(wanted, "data")))
             return DC_WR_REVISIONS_FOREIGN;
         if (!dc_json_find(dc_json_at(revision, "metadata.ownerReferences"), "uid",
-                          dc_json_text_or_empty(machine, "metadata.uid")))
+                          dc_json_text_or_empty(vm, "metadata.uid")))
             state = DC_WR_REVISIONS_UNOWNED;
     }
     return state;
 }
 
-json_t *dc_wr_revision_make(const json_t *restore, const json_t *revision)
+json_t *dc_wr_build_revision(const json_t *restore, const json_t *revision)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_REVISION);
 
     return json_pack("{ss ss s{sO sO* so} sO si}", "apiVersion", r->api_version, "kind",
                      r->kind, "metadata", "name", json_object_get(revision, "name"), "labels",
                      json_object_get(revision, "labels"), "ownerReferences",
-                     dc_wr_owners_make(restore), "data", json_object_get(revision, "data"),
-                     "revision", 0);
+                     dc_wr_build_owner_references(restore), "data",
+                     json_object_get(revision, "data"), "revision", 0);
 }

@@ -14,7 +14,7 @@
 /*
  * Lets a DataVolume adopt a PVC, even one that had no DataVolume when the snapshot was taken.
  */
-#define NOTE_ADOPTION "cdi.kubevirt.io/allowClaimAdoption"
+#define ANNOTATION_ADOPTION "cdi.kubevirt.io/allowClaimAdoption"
 
 /* --- DataVolumes --- */
 
@@ -31,58 +31,59 @@ const json_t *dc_wr_find_data_volume_template(const json_t *restore, const json_
     return NULL;
 }
 
-json_t *dc_wr_data_volume_make(const json_t *template)
+json_t *dc_wr_build_data_volume(const json_t *template)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_DATAVOLUME);
     const char *name = dc_json_text_or_empty(template, "metadata.name");
-    dc_autojson json_t *notes = json_deep_copy(dc_json_at(template, "metadata.annotations"));
+    dc_autojson json_t *annotations =
+        json_deep_copy(dc_json_at(template, "metadata.annotations"));
 
-    if (!notes)
-        notes = json_object();
-    if (!dc_json_put(notes, DC_NOTE_CDI_PRE_POPULATED, json_string(name)) ||
-        !dc_json_put(notes, NOTE_ADOPTION, json_string("true")))
+    if (!annotations)
+        annotations = json_object();
+    if (!dc_json_put(annotations, DC_ANNOTATION_CDI_PRE_POPULATED, json_string(name)) ||
+        !dc_json_put(annotations, ANNOTATION_ADOPTION, json_string("true")))
         return NULL;
     return json_pack("{ss ss s{ss sO* sO} sO}", "apiVersion", r->api_version, "kind", r->kind,
                      "metadata", "name", name, "labels",
-                     dc_json_at(template, "metadata.labels"), "annotations", notes, "spec",
-                     json_object_get(template, "spec"));
+                     dc_json_at(template, "metadata.labels"), "annotations", annotations,
+                     "spec", json_object_get(template, "spec"));
 }
 
 json_t *dc_wr_data_volume_patch(const json_t *data_volume)
 {
     return json_pack("{s{ss s{ss}}}", "metadata", "uid",
                      dc_json_text_or_empty(data_volume, "metadata.uid"), "annotations",
-                     DC_NOTE_CDI_PRE_POPULATED,
+                     DC_ANNOTATION_CDI_PRE_POPULATED,
                      dc_json_text_or_empty(data_volume, "metadata.name"));
 }
 
 /* --- TPM and UEFI state --- */
 
-static bool is_state_of(const json_t *claim, const char *machine)
+static bool is_state_pvc_of_vm(const json_t *claim, const char *vm)
 {
     const char *of = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
 
-    return of && machine && strcmp(of, machine) == 0;
+    return of && vm && strcmp(of, vm) == 0;
 }
 
-bool dc_wr_is_other_state(const json_t *restore, const json_t *claim)
+bool dc_wr_is_outdated_state_pvc(const json_t *restore, const json_t *claim)
 {
     const json_t *volumes = dc_json_at(restore, "status.volumes"), *volume;
-    const char *machine = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
+    const char *vm = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
     size_t i;
 
-    if (!machine || dc_json_is_deleting(claim) ||
+    if (!vm || dc_json_is_deleting(claim) ||
         dc_json_find(volumes, "claimName", dc_json_text_or_empty(claim, "metadata.name")))
         return false;
     json_array_foreach (volumes, i, volume)
-        if (is_state_of(json_object_get(volume, "claim"), machine))
+        if (is_state_pvc_of_vm(json_object_get(volume, "claim"), vm))
             return true;
     return false;
 }
 
-bool dc_wr_is_unowned_state(const json_t *claim, const json_t *machine)
+bool dc_wr_is_unowned_state_pvc(const json_t *claim, const json_t *vm)
 {
-    return is_state_of(claim, dc_json_str(machine, "metadata.name")) &&
+    return is_state_pvc_of_vm(claim, dc_json_str(vm, "metadata.name")) &&
            json_array_size(dc_json_at(claim, "metadata.ownerReferences")) == 0;
 }
 

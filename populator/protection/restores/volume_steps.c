@@ -4,7 +4,7 @@
 
 bool dc_wr_is_volume_lost(const struct dc_wr_volume *v)
 {
-    return v->noted && !v->volume.exists;
+    return v->is_pv_recorded && !v->volume.exists;
 }
 
 const struct dc_wr_volume *dc_wr_find_lost_volume(const struct dc_wr_observed *o)
@@ -24,15 +24,15 @@ bool dc_wr_is_rolling_back(const struct dc_wr_observed *o)
  * Returns the cleanup step for the new PV of a failed or cancelled restore, which may still be
  * set to Retain. A disposable PV is deleted; any other is kept or gets its reclaim policy back.
  */
-static enum dc_wr_step return_volume(const struct dc_wr_volume *v)
+static enum dc_wr_step choose_rollback_step(const struct dc_wr_volume *v)
 {
-    if (!v->noted || !v->volume.exists)
+    if (!v->is_pv_recorded || !v->volume.exists)
         return DC_WR_DONE;
     if (v->volume.disposable)
-        return v->volume.dropped ? DC_WR_DONE : DC_WR_DROP;
+        return v->volume.dropped ? DC_WR_DONE : DC_WR_DELETE_NEW_PV;
     if (!v->volume.handed_over)
-        return v->volume.set_aside ? DC_WR_DONE : DC_WR_SET_ASIDE;
-    return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
+        return v->volume.set_aside ? DC_WR_DONE : DC_WR_KEEP_NEW_PV;
+    return v->volume.settled ? DC_WR_DONE : DC_WR_RESET_POLICY;
 }
 
 static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
@@ -44,7 +44,7 @@ static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
     if (v->claim.endangers_snapshots)
         return DC_WR_KEEP_OLD;
     if (v->claim.refilled)
-        return DC_WR_MARK_DATA_VOLUME;
+        return DC_WR_ANNOTATE_DATA_VOLUME;
     /* An unbound old PVC would bind to the reserved PV, so delete it first. */
     if (v->claim.is == DC_WR_OLD && !v->claim.bound)
         return remove;
@@ -61,7 +61,7 @@ static enum dc_wr_step finish_claim(const struct dc_wr_volume *v)
         return DC_WR_RESERVE;
     if (!v->claim.bound || v->claim.deleting)
         return DC_WR_WAIT_FOR_CLAIM;
-    return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
+    return v->volume.settled ? DC_WR_DONE : DC_WR_RESET_POLICY;
 }
 
 enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
@@ -72,18 +72,18 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
     if (v->claim.is == DC_WR_CLAIM_UNKNOWN)
         return DC_WR_STEP_UNKNOWN;
     if (dc_wr_is_rolling_back(o))
-        return return_volume(v);
+        return choose_rollback_step(v);
     /* If a new PV is lost, the restore cannot complete, so keep the remaining old PVCs. */
     if (o->replacing && (dc_wr_is_volume_lost(v) || (intact && dc_wr_find_lost_volume(o))))
         return DC_WR_DONE;
     if (v->claim.is == DC_WR_NEW_CLAIM && o->replacing)
         return finish_claim(v);
-    if (!v->noted && v->copy.bound)
-        return DC_WR_NOTE;
-    if (!v->noted)
+    if (!v->is_pv_recorded && v->copy.bound)
+        return DC_WR_RECORD_PV;
+    if (!v->is_pv_recorded)
         return v->copy.exists && !v->copy.lacks_clone ? DC_WR_WAIT_FOR_COPY : DC_WR_COPY;
     if (!v->volume.kept)
-        return DC_WR_KEEP;
+        return DC_WR_RETAIN_NEW_PV;
     if (o->undo.phase == DC_WR_UNDO_READY && v->claim.endangers_writes)
         return DC_WR_KEEP_WRITTEN;
     return o->replacing ? replace_claim(v) : DC_WR_COMPLETE;

@@ -38,13 +38,13 @@ static const struct dc_metric gauges[DC_WS_GAUGES] = {
                          .series_max = SERIES_MAX},
 };
 
-static void key_schedule(const json_t *snapshot, struct dc_keys *ret)
+static void index_if_schedule(const json_t *snapshot, struct dc_keys *ret)
 {
     if (dc_json_str(snapshot, "spec.schedule"))
         dc_keys_add(ret, NULL, "schedule");
 }
 
-static const struct dc_index schedules = {DC_KUBE_WORKLOADSNAPSHOT, key_schedule};
+static const struct dc_index schedules = {DC_KUBE_WORKLOADSNAPSHOT, index_if_schedule};
 
 /*
  * Computes the gauges from each schedule's status, so that a standby controller reports the

@@ -56,6 +56,7 @@ bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, jso
  * not, because it has newer data. A pre-provisioned one is accepted, because backup tools
  * restore snapshots that way.
  */
-bool dc_ws_is_own(const json_t *snapshot, const json_t *volume, const json_t *object);
+bool dc_ws_is_own_volume_snapshot(const json_t *snapshot, const json_t *volume,
+                                  const json_t *object);
 /* Builds a WorkloadSnapshot for one run of a schedule. Returns NULL if out of memory. */
-json_t *dc_ws_scheduled_make(const json_t *schedule, const char *name);
+json_t *dc_ws_build_scheduled_snapshot(const json_t *schedule, const char *name);

@@ -20,15 +20,15 @@ static bool is_in_phase(const json_t *object, const char *one, const char *other
 
 /* --- Restores, exports and clones that read a snapshot --- */
 
-static void key_active(const json_t *reader, struct dc_keys *ret)
+static void index_if_active(const json_t *reader, struct dc_keys *ret)
 {
     if (!is_in_phase(reader, "Succeeded", "Failed") &&
         !dc_json_text_is(reader, "status.phase", "Terminated"))
         dc_keys_add(ret, dc_namespace(reader), "active");
 }
 
-static const struct dc_index active_restores = {DC_KUBE_WORKLOADRESTORE, key_active};
-static const struct dc_index active_exports = {DC_KUBE_VOLUMEEXPORT, key_active};
+static const struct dc_index active_restores = {DC_KUBE_WORKLOADRESTORE, index_if_active};
+static const struct dc_index active_exports = {DC_KUBE_VOLUMEEXPORT, index_if_active};
 
 static bool is_read_by(const json_t *snapshot, const json_t *reader)
 {
@@ -77,18 +77,18 @@ static bool is_being_cloned(struct dc_view *v, const json_t *snapshot)
 /*
  * Uses the later of startTime and creationTime, because the storage's clock may be behind ours.
  */
-static struct dc_ws_taken observe_taken(const json_t *snapshot, bool in_use)
+static struct dc_ws_member observe_member(const json_t *snapshot, bool in_use)
 {
     const int64_t cut_s = dc_time_s(snapshot, "status.creationTime");
     const int64_t start_s = dc_time_s(snapshot, "status.startTime");
 
-    return (struct dc_ws_taken){
+    return (struct dc_ws_member){
         .name = dc_name(snapshot),
         .object = snapshot,
         .ended = is_in_phase(snapshot, "Succeeded", "Failed"),
         .succeeded = dc_json_text_is(snapshot, "status.phase", "Succeeded"),
         .ready = dc_json_bool(snapshot, "status.readyToUse"),
-        .whole = dc_snapshot_is_whole(snapshot),
+        .whole = dc_snapshot_is_complete(snapshot),
         .in_use = in_use,
         .held = dc_json_bool(snapshot, "spec.hold"),
         .missing = dc_snapshot_missing_claim(snapshot),
@@ -97,21 +97,21 @@ static struct dc_ws_taken observe_taken(const json_t *snapshot, bool in_use)
         .deadline_s = start_s + dc_json_int(snapshot, "spec.deadlineSeconds")};
 }
 
-struct dc_ws_taken *dc_ws_observe_members(struct dc_view *v, const char *ns,
-                                          const json_t *members)
+struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const char *ns,
+                                           const json_t *members)
 {
     const json_t *restores = dc_view_find(v, &active_restores, ns, "active");
     const json_t *exports = dc_view_find(v, &active_exports, ns, "active"), *member;
-    struct dc_ws_taken *taken =
+    struct dc_ws_member *taken =
         members ? calloc(json_array_size(members) + 1, sizeof *taken) : NULL;
     size_t i;
 
     if (!taken)
         return NULL;
     json_array_foreach (members, i, member)
-        taken[i] = observe_taken(member, is_read_by_any(member, restores) ||
-                                             is_read_by_any(member, exports) ||
-                                             is_being_cloned(v, member));
+        taken[i] = observe_member(member, is_read_by_any(member, restores) ||
+                                              is_read_by_any(member, exports) ||
+                                              is_being_cloned(v, member));
     return taken;
 }
 
@@ -121,7 +121,7 @@ void dc_ws_delete_member(struct dc_outcome *out, const json_t *schedule, const j
 
     dc_destroy_unchanged(
         out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
-        dc_retention(schedule, DC_LABEL_SCHEDULE, dc_label_value(dc_name(schedule), label)));
+        dc_labelled_by(schedule, DC_LABEL_SCHEDULE, dc_label_value(dc_name(schedule), label)));
 }
 
 /* --- Time to live --- */
@@ -140,7 +140,7 @@ static bool is_sibling(const json_t *snapshot, const json_t *other)
                             dc_json_at(other, "spec.source"));
 }
 
-bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot)
+bool dc_ws_is_exempt_from_ttl(struct dc_view *v, const json_t *snapshot)
 {
     const char *ns = dc_namespace(snapshot),
                *label = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
@@ -149,12 +149,12 @@ bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot)
                     dc_view_labelled(v, DC_KUBE_WORKLOADSNAPSHOT, ns, DC_LABEL_SCHEDULE, label),
                     is_sibling, snapshot)
               : json_pack("[O]", snapshot);
-    dc_autofree struct dc_ws_taken *taken = dc_ws_observe_members(v, ns, siblings);
+    dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, ns, siblings);
     const size_t n = json_array_size(siblings);
 
     for (size_t i = 0; taken && i < n; i++)
         if (dc_json_is_same_object(taken[i].object, snapshot))
-            return label ? dc_ws_must_stay(taken, n, i) : dc_ws_is_pinned(&taken[i]);
+            return label ? dc_ws_must_keep_snapshot(taken, n, i) : dc_ws_is_pinned(&taken[i]);
     return true;
 }
 
@@ -168,7 +168,7 @@ void dc_ws_delete_if_expired(struct dc_view *v, const json_t *snapshot, struct d
         out->finished = true;
     else if (left_s > 0)
         dc_wake_in(out, (uint64_t)left_s * 1000);
-    else if (!dc_ws_is_spared(v, snapshot))
+    else if (!dc_ws_is_exempt_from_ttl(v, snapshot))
         dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
                              dc_user_order(snapshot, dc_uid(snapshot)));
 }

@@ -8,8 +8,8 @@
  * Observes `members`, an array of snapshots that is sorted oldest first. Returns an array that
  * the caller frees, or NULL if out of memory.
  */
-struct dc_ws_taken *dc_ws_observe_members(struct dc_view *v, const char *ns,
-                                          const json_t *members);
+struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const char *ns,
+                                           const json_t *members);
 
 /* Deletes one of the schedule's snapshots, unless it has changed since it was observed. */
 void dc_ws_delete_member(struct dc_outcome *out, const json_t *schedule,
@@ -18,7 +18,7 @@ void dc_ws_delete_member(struct dc_outcome *out, const json_t *schedule,
 /*
  * Returns true if the snapshot must be kept although its TTL has expired, or if out of memory.
  */
-bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot);
+bool dc_ws_is_exempt_from_ttl(struct dc_view *v, const json_t *snapshot);
 
 /* Applies spec.ttlSeconds. Call only if the stored phase is Succeeded or Failed. */
 void dc_ws_delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out);

@@ -20,7 +20,7 @@
 #define TIMEOUT_S     30
 #define TIMEOUT_MAX_S 3600
 
-int64_t dc_ws_hook_seconds(const char *text)
+int64_t dc_ws_parse_hook_timeout(const char *text)
 {
     int64_t ms = 0;
 
@@ -42,7 +42,7 @@ int64_t dc_ws_hook_seconds(const char *text)
     return (ms + 999) / 1000;
 }
 
-static const char *find_note(const json_t *pod, const char *when, const char *what)
+static const char *get_hook_annotation(const json_t *pod, const char *when, const char *what)
 {
     char key[64];
 
@@ -68,10 +68,10 @@ static json_t *parse_command(const char *text)
 
 static json_t *make_hook(const json_t *pod, const char *when, const char *command)
 {
-    const char *container = find_note(pod, when, "container");
-    const char *on_error = find_note(pod, when, "on-error");
-    const char *timeout = find_note(pod, when, "timeout");
-    int64_t timeout_s = timeout ? dc_ws_hook_seconds(timeout) : 0;
+    const char *container = get_hook_annotation(pod, when, "container");
+    const char *on_error = get_hook_annotation(pod, when, "on-error");
+    const char *timeout = get_hook_annotation(pod, when, "timeout");
+    int64_t timeout_s = timeout ? dc_ws_parse_hook_timeout(timeout) : 0;
 
     if (!container)
         container = dc_json_text_or_empty(json_array_get(dc_json_at(pod, "spec.containers"), 0),
@@ -88,14 +88,14 @@ static const char *const lists[] = {"preHooks", "postHooks"};
 static bool has_hook_like(const json_t *status, const json_t *hook)
 {
     const char *pod = dc_json_str(hook, "podName");
-    const char *machine = dc_json_str(hook, "virtualMachineName");
+    const char *vm = dc_json_str(hook, "virtualMachineName");
     bool has = false;
 
     for (size_t i = 0; i < DC_LEN(lists); i++) {
         const json_t *hooks = json_object_get(status, lists[i]);
 
         has = has || (pod && dc_json_find(hooks, "podName", pod)) ||
-              (machine && dc_json_find(hooks, "virtualMachineName", machine));
+              (vm && dc_json_find(hooks, "virtualMachineName", vm));
     }
     return has;
 }
@@ -118,7 +118,7 @@ static bool uses_any(const json_t *pod, const json_t *volumes)
     size_t i;
 
     json_array_foreach (volumes, i, volume)
-        if (dc_ws_pod_uses(pod, dc_json_text_or_empty(volume, "claimName")))
+        if (dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")))
             return true;
     return false;
 }
@@ -130,7 +130,7 @@ json_t *dc_ws_find_hooks(const json_t *pods, const json_t *volumes, const char *
     size_t i;
 
     json_array_foreach (pods, i, pod) {
-        const char *command = find_note(pod, when, "command");
+        const char *command = get_hook_annotation(pod, when, "command");
 
         if (command && command[0] && dc_json_text_is(pod, "status.phase", "Running") &&
             uses_any(pod, volumes) &&
@@ -142,39 +142,41 @@ json_t *dc_ws_find_hooks(const json_t *pods, const json_t *volumes, const char *
 
 /* --- Virtual machines --- */
 
-static bool indicate(json_t *status, const char *indication, const char *message)
+static bool add_source_indication(json_t *status, const char *indication, const char *message)
 {
     return dc_json_append(status, "sourceIndications",
                           json_pack("{ss ss}", "indication", indication, "message", message));
 }
 
-static bool add_hook(json_t *status, const char *member, const json_t *machine,
-                     int64_t timeout_s)
+static bool add_hook(json_t *status, const char *member, const json_t *vm, int64_t timeout_s)
 {
     return dc_json_append(status, member,
-                          json_pack("{ss sI}", "virtualMachineName", dc_name(machine),
+                          json_pack("{ss sI}", "virtualMachineName", dc_name(vm),
                                     "timeoutSeconds", (json_int_t)timeout_s));
 }
 
-bool dc_ws_add_machine(json_t *status, const json_t *machine, const json_t *instance,
-                       int64_t timeout_s)
+bool dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance,
+                        int64_t timeout_s)
 {
     if (!instance)
-        return indicate(status, "Stopped", "the VM was off: its data is complete");
+        return add_source_indication(status, "Stopped", "the VM was off: its data is complete");
     if (dc_json_has_condition(instance, "Paused"))
-        return indicate(status, "Paused",
-                        "the VM was paused, and could not flush its caches: each volume is "
-                        "crash-consistent");
+        return add_source_indication(
+            status, "Paused",
+            "the VM was paused, and could not flush its caches: each volume is "
+            "crash-consistent");
     if (!dc_json_has_condition(instance, "AgentConnected"))
-        return indicate(status, "NoGuestAgent",
-                        dc_json_bool(status, "volumeGroupSnapshot.used")
-                            ? "the VM ran without a guest agent: each volume is "
-                              "crash-consistent. Install qemu-guest-agent in it"
-                            : "the VM ran without a guest agent: each volume is "
-                              "crash-consistent, and their snapshots were taken one after the "
-                              "other. Install qemu-guest-agent in it");
-    return indicate(status, "GuestAgent",
-                    "the guest agent freezes the file systems while the snapshots are taken") &&
-           add_hook(status, "preHooks", machine, timeout_s) &&
-           add_hook(status, "postHooks", machine, timeout_s);
+        return add_source_indication(
+            status, "NoGuestAgent",
+            dc_json_bool(status, "volumeGroupSnapshot.used")
+                ? "the VM ran without a guest agent: each volume is "
+                  "crash-consistent. Install qemu-guest-agent in it"
+                : "the VM ran without a guest agent: each volume is "
+                  "crash-consistent, and their snapshots were taken one after the "
+                  "other. Install qemu-guest-agent in it");
+    return add_source_indication(
+               status, "GuestAgent",
+               "the guest agent freezes the file systems while the snapshots are taken") &&
+           add_hook(status, "preHooks", vm, timeout_s) &&
+           add_hook(status, "postHooks", vm, timeout_s);
 }

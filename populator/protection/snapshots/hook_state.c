@@ -22,29 +22,30 @@
  * also fails if nothing is frozen, which is likely if the pre hook failed or never ran. An
  * unreachable node may take hours to return.
  */
-#define PATIENCE_UNFROZEN_MS MINUTE_MS
-#define PATIENCE_FROZEN_MS   (10 * MINUTE_MS)
-#define PATIENCE_LOST_MS     (24 * 60 * MINUTE_MS)
+#define RETRY_UNFROZEN_MS MINUTE_MS
+#define RETRY_FROZEN_MS   (10 * MINUTE_MS)
+#define RETRY_LOST_MS     (24 * 60 * MINUTE_MS)
 
 static void need_thaw(struct dc_ws_target *t)
 {
-    t->needs_thaw = t->has_post && t->pre != DC_WS_RAN_DENIED;
+    t->needs_thaw = t->has_post && t->pre != DC_WS_HOOK_DENIED;
     t->post_counts = t->is_stuck = false;
     t->post_due_ms = 0;
     t->failures = 0;
 }
 
-void dc_ws_target_want(struct dc_ws_target *t, enum dc_ws_wanted wanted)
+void dc_ws_target_set_desired_state(struct dc_ws_target *t, enum dc_ws_wanted wanted)
 {
     if (t->wanted == wanted)
         return;
     t->wanted = wanted;
     if (wanted == DC_WS_WANT_NOTHING)
-        t->pre = DC_WS_RAN_NOT;
+        t->pre = DC_WS_HOOK_NOT_STARTED;
     need_thaw(t);
 }
 
-void dc_ws_target_doubt(struct dc_ws_target *t, int64_t pre_deadline_ms, int64_t now_ms)
+void dc_ws_target_record_lost_hook(struct dc_ws_target *t, int64_t pre_deadline_ms,
+                                   int64_t now_ms)
 {
     t->pre_deadline_ms = pre_deadline_ms;
     t->doubt_until_ms = DC_MAX(pre_deadline_ms, now_ms) + DOUBT_MS;
@@ -63,7 +64,7 @@ bool dc_ws_target_is_pending(const struct dc_ws_target *t)
 
 static enum dc_ws_step start_pre(struct dc_ws_target *t, int64_t now_ms, int64_t *wake_ms)
 {
-    t->pre = DC_WS_RUNNING;
+    t->pre = DC_WS_HOOK_RUNNING;
     t->pre_runs = true;
     t->pre_deadline_ms = now_ms + t->pre_timeout_ms;
     *wake_ms = DC_MIN(*wake_ms, t->pre_deadline_ms);
@@ -73,13 +74,14 @@ static enum dc_ws_step start_pre(struct dc_ws_target *t, int64_t now_ms, int64_t
 enum dc_ws_step dc_ws_target_step(struct dc_ws_target *t, int64_t now_ms, bool paused,
                                   int64_t *wake_ms)
 {
-    if (t->pre == DC_WS_RUNNING && now_ms >= t->pre_deadline_ms)
-        t->pre = DC_WS_RAN_LOST;
-    if (t->pre == DC_WS_RUNNING)
+    if (t->pre == DC_WS_HOOK_RUNNING && now_ms >= t->pre_deadline_ms)
+        t->pre = DC_WS_HOOK_LOST;
+    if (t->pre == DC_WS_HOOK_RUNNING)
         *wake_ms = DC_MIN(*wake_ms, t->pre_deadline_ms);
     if (t->post_runs)
         return DC_WS_STEP_NONE;
-    if (t->wanted == DC_WS_WANT_FROZEN && t->has_pre && t->pre == DC_WS_RAN_NOT && !t->pre_runs)
+    if (t->wanted == DC_WS_WANT_FROZEN && t->has_pre && t->pre == DC_WS_HOOK_NOT_STARTED &&
+        !t->pre_runs)
         return start_pre(t, now_ms, wake_ms);
     if (!dc_ws_target_is_pending(t))
         return DC_WS_STEP_NONE;
@@ -92,40 +94,41 @@ enum dc_ws_step dc_ws_target_step(struct dc_ws_target *t, int64_t now_ms, bool p
     return DC_WS_STEP_POST;
 }
 
-void dc_ws_target_end_pre(struct dc_ws_target *t, enum dc_ws_ran result)
+void dc_ws_target_end_pre(struct dc_ws_target *t, enum dc_ws_hook_result result)
 {
     t->pre_runs = false;
-    if (t->pre == DC_WS_RUNNING)
+    if (t->pre == DC_WS_HOOK_RUNNING)
         t->pre = result;
     need_thaw(t);
 }
 
-static int64_t find_patience(const struct dc_ws_target *t, enum dc_ws_ran result)
+static int64_t get_retry_timeout(const struct dc_ws_target *t, enum dc_ws_hook_result result)
 {
-    if (result == DC_WS_RAN_LOST)
-        return PATIENCE_LOST_MS;
+    if (result == DC_WS_HOOK_LOST)
+        return RETRY_LOST_MS;
     if (!t->has_pre)
-        return result == DC_WS_RAN_DENIED ? 0 : PATIENCE_UNFROZEN_MS;
-    return t->post_may_fail || t->pre == DC_WS_RAN_FAILED ? PATIENCE_UNFROZEN_MS
-                                                          : PATIENCE_FROZEN_MS;
+        return result == DC_WS_HOOK_DENIED ? 0 : RETRY_UNFROZEN_MS;
+    return t->post_may_fail || t->pre == DC_WS_HOOK_FAILED ? RETRY_UNFROZEN_MS
+                                                           : RETRY_FROZEN_MS;
 }
 
-static void retry_post(struct dc_ws_target *t, enum dc_ws_ran result, int64_t now_ms)
+static void retry_post(struct dc_ws_target *t, enum dc_ws_hook_result result, int64_t now_ms)
 {
     if (t->failures == 0)
         t->failing_since_ms = t->post_began_ms;
     t->post_due_ms = now_ms + DC_MIN(SECOND_MS << DC_MIN(t->failures, 8u), RETRY_MAX_MS);
     t->failures++;
-    t->needs_thaw = now_ms - t->failing_since_ms < find_patience(t, result);
+    t->needs_thaw = now_ms - t->failing_since_ms < get_retry_timeout(t, result);
     t->is_stuck = now_ms - t->failing_since_ms >= STUCK_MS || !t->needs_thaw;
 }
 
-void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_ran result, int64_t now_ms)
+void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_hook_result result,
+                           int64_t now_ms)
 {
     t->post_runs = false;
     if (!t->post_counts)
         return;
-    if (result == DC_WS_RAN) {
+    if (result == DC_WS_HOOK_SUCCEEDED) {
         t->needs_thaw = t->is_stuck = false;
         t->failures = 0;
     }
@@ -133,7 +136,7 @@ void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_ran result, int64_
      * A precautionary repeat of the post hook is allowed to fail, because usually nothing is
      * frozen.
      */
-    if (t->needs_thaw || result == DC_WS_RAN_LOST)
+    if (t->needs_thaw || result == DC_WS_HOOK_LOST)
         retry_post(t, result, now_ms);
     else
         t->post_due_ms =

@@ -15,14 +15,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The result of a hook. DC_WS_RAN_DENIED and all later values are failures. */
-enum dc_ws_ran {
-    DC_WS_RAN_NOT, /* This process has not started the hook. */
-    DC_WS_RUNNING,
-    DC_WS_RAN,        /* The hook succeeded. */
-    DC_WS_RAN_DENIED, /* The controller lacks permission to run the hook. */
-    DC_WS_RAN_FAILED, /* The command failed. */
-    DC_WS_RAN_LOST,   /* No response came in time; the node may be down. */
+/* The result of a hook. DC_WS_HOOK_DENIED and all later values are failures. */
+enum dc_ws_hook_result {
+    DC_WS_HOOK_NOT_STARTED, /* This process has not started the hook. */
+    DC_WS_HOOK_RUNNING,
+    DC_WS_HOOK_SUCCEEDED, /* The hook succeeded. */
+    DC_WS_HOOK_DENIED,    /* The controller lacks permission to run the hook. */
+    DC_WS_HOOK_FAILED,    /* The command failed. */
+    DC_WS_HOOK_LOST,      /* No response came in time; the node may be down. */
 };
 
 enum dc_ws_wanted { DC_WS_WANT_NOTHING, DC_WS_WANT_FROZEN, DC_WS_WANT_THAWED };
@@ -35,8 +35,8 @@ struct dc_ws_target {
     int64_t limit_ms; /* The longest time that the target may stay frozen. */
 
     enum dc_ws_wanted wanted;
-    /* Becomes DC_WS_RAN_LOST at the timeout, even if the hook is still running. */
-    enum dc_ws_ran pre;
+    /* Becomes DC_WS_HOOK_LOST at the timeout, even if the hook is still running. */
+    enum dc_ws_hook_result pre;
     bool pre_runs; /* The pre hook is running, and we will be notified when it ends. */
     int64_t pre_deadline_ms; /* When the latest pre hook times out. */
     /* A pre hook that we lost track of may be running until this time. */
@@ -60,12 +60,13 @@ enum dc_ws_step { DC_WS_STEP_NONE, DC_WS_STEP_PRE, DC_WS_STEP_POST };
  * Sets the desired state. DC_WS_WANT_NOTHING prepares for another freeze, but keeps track of
  * hooks that may still be running.
  */
-void dc_ws_target_want(struct dc_ws_target *t, enum dc_ws_wanted wanted);
+void dc_ws_target_set_desired_state(struct dc_ws_target *t, enum dc_ws_wanted wanted);
 /*
  * Records that a pre hook with this deadline may be running, and that its end cannot be
  * observed.
  */
-void dc_ws_target_doubt(struct dc_ws_target *t, int64_t pre_deadline_ms, int64_t now_ms);
+void dc_ws_target_record_lost_hook(struct dc_ws_target *t, int64_t pre_deadline_ms,
+                                   int64_t now_ms);
 
 /*
  * Returns the hook to start, and records it as started. `paused` delays the post hook because
@@ -73,8 +74,9 @@ void dc_ws_target_doubt(struct dc_ws_target *t, int64_t pre_deadline_ms, int64_t
  */
 enum dc_ws_step dc_ws_target_step(struct dc_ws_target *t, int64_t now_ms, bool paused,
                                   int64_t *wake_ms);
-void dc_ws_target_end_pre(struct dc_ws_target *t, enum dc_ws_ran result);
-void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_ran result, int64_t now_ms);
+void dc_ws_target_end_pre(struct dc_ws_target *t, enum dc_ws_hook_result result);
+void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_hook_result result,
+                           int64_t now_ms);
 
 /*
  * Returns true if a pre hook may still freeze the target, or may have since the last post hook

@@ -17,8 +17,8 @@
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/workload.h"
 
-#define NOTE_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
-#define NOTE_DEFAULT_GROUP_CLASS "groupsnapshot.storage.kubernetes.io/is-default-class"
+#define ANNOTATION_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
+#define ANNOTATION_DEFAULT_GROUP_CLASS "groupsnapshot.storage.kubernetes.io/is-default-class"
 
 #define PENDING_S 600
 
@@ -32,9 +32,9 @@ const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim
     return ret;
 }
 
-__attribute__((format(printf, 3, 4))) static bool refuse(struct dc_ws_refusal *r,
-                                                         const char *reason, const char *fmt,
-                                                         ...)
+__attribute__((format(printf, 3, 4))) static bool set_refusal(struct dc_ws_refusal *r,
+                                                              const char *reason,
+                                                              const char *fmt, ...)
 {
     va_list args;
 
@@ -47,18 +47,19 @@ __attribute__((format(printf, 3, 4))) static bool refuse(struct dc_ws_refusal *r
 
 /* --- Choosing snapshot classes and group snapshots --- */
 
-static bool is_default(const json_t *class, const char *note)
+static bool is_default(const json_t *class, const char *annotation)
 {
-    const char *value = dc_json_annotation(class, note);
+    const char *value = dc_json_annotation(class, annotation);
 
     return value && strcmp(value, "true") == 0;
 }
 
 /*
  * Returns the name of the driver's only snapshot class, or else of its only default class
- * (annotation `note` is "true"), or NULL. *ret_count is the number of classes for the driver.
+ * (annotation `annotation` is "true"), or NULL. *ret_count is the number of classes for the
+ * driver.
  */
-static const char *find_class(const json_t *classes, const char *driver, const char *note,
+static const char *find_class(const json_t *classes, const char *driver, const char *annotation,
                               size_t *ret_count)
 {
     const char *any = NULL, *chosen = NULL;
@@ -70,7 +71,7 @@ static const char *find_class(const json_t *classes, const char *driver, const c
             continue;
         any = dc_json_str(class, "metadata.name");
         count++;
-        if (is_default(class, note)) {
+        if (is_default(class, annotation)) {
             chosen = any;
             defaults++;
         }
@@ -118,7 +119,7 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
     if (!driver)
         return make_no_group("SeveralDrivers",
                              json_string("the volumes belong to several drivers"));
-    class = find_class(f->group_classes, driver, NOTE_DEFAULT_GROUP_CLASS, &count);
+    class = find_class(f->group_classes, driver, ANNOTATION_DEFAULT_GROUP_CLASS, &count);
     if (!class && count == 0)
         return make_no_group("NoGroupSnapshotClass",
                              json_sprintf("there is no VolumeGroupSnapshotClass for the driver "
@@ -128,7 +129,8 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
         return make_no_group(
             "SeveralGroupSnapshotClasses",
             json_sprintf("the driver %s has %zu VolumeGroupSnapshotClasses; set the "
-                         "annotation " NOTE_DEFAULT_GROUP_CLASS ": \"true\" on one of them",
+                         "annotation " ANNOTATION_DEFAULT_GROUP_CLASS
+                         ": \"true\" on one of them",
                          driver, count));
     return json_pack("{sb so ss}", "used", true, "name",
                      json_sprintf("workloadsnapshot-%s", dc_uid(snapshot)),
@@ -140,16 +142,17 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
 static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refusal *r)
 {
     if (!claim)
-        return refuse(r, "ClaimNotFound",
-                      "PVC %s does not exist; create it, then create the snapshot again", name);
+        return set_refusal(r, "ClaimNotFound",
+                           "PVC %s does not exist; create it, then create the snapshot again",
+                           name);
     if (dc_json_is_deleting(claim))
-        return refuse(r, "ClaimNotReady",
-                      "PVC %s is being deleted; create the snapshot again when it is gone",
-                      name);
+        return set_refusal(r, "ClaimNotReady",
+                           "PVC %s is being deleted; create the snapshot again when it is gone",
+                           name);
     if (!dc_json_text_is(claim, "status.phase", "Bound"))
-        return refuse(r, "ClaimNotReady",
-                      "PVC %s has no volume yet; create the snapshot again when it is Bound",
-                      name);
+        return set_refusal(
+            r, "ClaimNotReady",
+            "PVC %s has no volume yet; create the snapshot again when it is Bound", name);
     return true;
 }
 
@@ -157,12 +160,12 @@ static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refu
  * Returns the annotations worth restoring, or NULL if there are none. Omits those about how the
  * original was bound, applied or populated.
  */
-static json_t *record_notes(const json_t *object)
+static json_t *record_annotations(const json_t *object)
 {
     static const char *const prefixes[] = {
         "pv.kubernetes.io/", "volume.kubernetes.io/", "volume.beta.kubernetes.io/",
-        DC_PREFIX,           "cdi.kubevirt.io/",      DC_NOTE_MANIFEST};
-    dc_autojson json_t *notes = json_object();
+        DC_PREFIX,           "cdi.kubevirt.io/",      DC_ANNOTATION_MANIFEST};
+    dc_autojson json_t *annotations = json_object();
     const char *key;
     json_t *value;
 
@@ -171,10 +174,10 @@ static json_t *record_notes(const json_t *object)
 
         for (size_t i = 0; i < DC_LEN(prefixes); i++)
             is_kept = is_kept && strncmp(key, prefixes[i], strlen(prefixes[i])) != 0;
-        if (is_kept || strcmp(key, DC_NOTE_CDI_CONTENT) == 0)
-            (void)json_object_set(notes, key, value);
+        if (is_kept || strcmp(key, DC_ANNOTATION_CDI_CONTENT) == 0)
+            (void)json_object_set(annotations, key, value);
     }
-    return json_object_size(notes) > 0 ? dc_steal(notes) : NULL;
+    return json_object_size(annotations) > 0 ? dc_steal(annotations) : NULL;
 }
 
 /*
@@ -198,18 +201,19 @@ static json_t *record_lineage(const json_t *claim, const json_t *volume)
  * Returns the PVC's annotations plus its lineage. If a DataVolume owns the PVC, adds the
  * annotation that makes it adopt the restored PVC instead of populating it again.
  */
-static json_t *record_claim_notes(const json_t *claim, const json_t *volume)
+static json_t *record_pvc_annotations(const json_t *claim, const json_t *volume)
 {
     const json_t *owner = dc_find_owner(claim, "DataVolume");
-    json_t *notes = record_notes(claim), *lineage = record_lineage(claim, volume);
+    json_t *annotations = record_annotations(claim), *lineage = record_lineage(claim, volume);
 
-    if ((owner || lineage) && !notes)
-        notes = json_object();
+    if ((owner || lineage) && !annotations)
+        annotations = json_object();
     if (lineage)
-        (void)dc_json_put(notes, DC_NOTE_LINEAGE, lineage);
+        (void)dc_json_put(annotations, DC_NOTE_LINEAGE, lineage);
     if (owner)
-        (void)json_object_set(notes, DC_NOTE_CDI_POPULATED_FOR, json_object_get(owner, "name"));
-    return notes;
+        (void)json_object_set(annotations, DC_ANNOTATION_CDI_POPULATED_FOR,
+                              json_object_get(owner, "name"));
+    return annotations;
 }
 
 /*
@@ -238,12 +242,13 @@ static json_t *record_claim(const json_t *claim, const json_t *volume)
     if (!dc_ws_declared_source(claim))
         (void)json_object_del(spec, "dataSourceRef");
     return json_pack("{s{so* so*} sO}", "metadata", "labels", record_claim_labels(claim),
-                     "annotations", record_claim_notes(claim, volume), "spec", spec);
+                     "annotations", record_pvc_annotations(claim, volume), "spec", spec);
 }
 
-__attribute__((format(printf, 4, 5))) static bool exclude(json_t *status, const char *name,
-                                                          const char *reason, const char *fmt,
-                                                          ...)
+__attribute__((format(printf, 4, 5))) static bool add_excluded_volume(json_t *status,
+                                                                      const char *name,
+                                                                      const char *reason,
+                                                                      const char *fmt, ...)
 {
     char message[DC_WS_TEXT_SIZE];
     va_list args;
@@ -266,21 +271,23 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
     size_t count;
 
     if (!driver)
-        return exclude(status, name, "NoCSIDriver",
-                       "volume %s has no CSI driver, so it does not support snapshots",
-                       dc_json_text_or_empty(claim, "spec.volumeName"));
-    class = find_class(classes, driver, NOTE_DEFAULT_CLASS, &count);
+        return add_excluded_volume(
+            status, name, "NoCSIDriver",
+            "volume %s has no CSI driver, so it does not support snapshots",
+            dc_json_text_or_empty(claim, "spec.volumeName"));
+    class = find_class(classes, driver, ANNOTATION_DEFAULT_CLASS, &count);
     if (!class && count == 0)
-        return exclude(status, name, "NoSnapshotClass",
-                       "there is no VolumeSnapshotClass for the driver %s; if the driver "
-                       "supports snapshots, create one",
-                       driver);
+        return add_excluded_volume(
+            status, name, "NoSnapshotClass",
+            "there is no VolumeSnapshotClass for the driver %s; if the driver "
+            "supports snapshots, create one",
+            driver);
     if (!class)
-        return refuse(r, "SeveralSnapshotClasses",
-                      "the driver %s has %zu VolumeSnapshotClasses; set the "
-                      "annotation " NOTE_DEFAULT_CLASS
-                      ": \"true\" on one of them, and create the snapshot again",
-                      driver, count);
+        return set_refusal(r, "SeveralSnapshotClasses",
+                           "the driver %s has %zu VolumeSnapshotClasses; set the "
+                           "annotation " ANNOTATION_DEFAULT_CLASS
+                           ": \"true\" on one of them, and create the snapshot again",
+                           driver, count);
     return dc_json_append(status, "volumes",
                           json_pack("{ss ss ss sb so}", "claimName", name, "volumeSnapshotName",
                                     dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
@@ -311,8 +318,9 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
         const json_t *claim = dc_json_find(f->claims, "metadata.name", claim_name);
 
         if (is_stuck(status, snapshot, claim)) {
-            if (!exclude(status, claim_name, "ClaimNotReady",
-                         "the PVC has never been bound. Check its events, or delete it"))
+            if (!add_excluded_volume(
+                    status, claim_name, "ClaimNotReady",
+                    "the PVC has never been bound. Check its events, or delete it"))
                 return false;
             continue;
         }
@@ -333,14 +341,15 @@ static json_t *record_workload(const json_t *workload)
                      json_object_get(workload, "kind"), "metadata", "name",
                      dc_json_at(workload, "metadata.name"), "labels",
                      dc_json_at(workload, "metadata.labels"), "annotations",
-                     record_notes(workload), "spec", json_object_get(workload, "spec"));
+                     record_annotations(workload), "spec", json_object_get(workload, "spec"));
 }
 
 /*
  * Counts the pods that use any of the volumes but have no pre hook. *ret_name is the name of
  * one of them.
  */
-static size_t count_users(const json_t *status, const json_t *pods, const char **ret_name)
+static size_t count_pods_without_hooks(const json_t *status, const json_t *pods,
+                                       const char **ret_name)
 {
     const json_t *pod, *volume;
     size_t i, j, count = 0;
@@ -350,7 +359,7 @@ static size_t count_users(const json_t *status, const json_t *pods, const char *
         bool uses = false;
 
         json_array_foreach (json_object_get(status, "volumes"), j, volume)
-            uses = uses || dc_ws_pod_uses(pod, dc_json_text_or_empty(volume, "claimName"));
+            uses = uses || dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName"));
         if (!uses || dc_json_find(json_object_get(status, "preHooks"), "podName", name))
             continue;
         *ret_name = name;
@@ -381,7 +390,7 @@ static bool add_indications(json_t *status, const json_t *pods)
     size_t hooks = json_array_size(json_object_get(status, "preHooks"));
     size_t excluded = json_array_size(json_object_get(status, "excludedVolumes"));
     const char *name = "";
-    size_t users = count_users(status, pods, &name);
+    size_t users = count_pods_without_hooks(status, pods, &name);
 
     if (users > 0 &&
         !add_indication(
@@ -412,16 +421,17 @@ static bool check_volumes(const json_t *status, const char *source, size_t found
     const json_t *excluded = json_array_get(json_object_get(status, "excludedVolumes"), 0);
 
     if (found > DC_WS_VOLUMES)
-        return refuse(r, "TooManyVolumes",
-                      "%s has more than %d PVCs; take several snapshots, each with a selector",
-                      source, DC_WS_VOLUMES);
+        return set_refusal(
+            r, "TooManyVolumes",
+            "%s has more than %d PVCs; take several snapshots, each with a selector", source,
+            DC_WS_VOLUMES);
     if (json_array_size(json_object_get(status, "volumes")) > 0)
         return true;
     if (excluded)
-        return refuse(r, "NoVolumes", "no volume of %s can be snapshotted; %s: %s", source,
-                      dc_json_text_or_empty(excluded, "name"),
-                      dc_json_text_or_empty(excluded, "message"));
-    return refuse(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
+        return set_refusal(r, "NoVolumes", "no volume of %s can be snapshotted; %s: %s", source,
+                           dc_json_text_or_empty(excluded, "name"),
+                           dc_json_text_or_empty(excluded, "message"));
+    return set_refusal(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
 }
 
 /*
@@ -446,24 +456,25 @@ static bool add_references(json_t *status, const json_t *workload)
  * Records the hooks that quiesce the pods or VM, and indications of how consistent the snapshot
  * is.
  */
-static bool add_users(json_t *status, const json_t *snapshot, const struct dc_ws_findings *f)
+static bool add_hooks_and_indications(json_t *status, const json_t *snapshot,
+                                      const struct dc_ws_findings *f)
 {
-    bool is_machine =
+    bool is_vm =
         dc_json_text_is(f->workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
-    dc_autojson json_t *pods = dc_ws_pods_beside(f->pods, is_machine ? f->workload : NULL);
+    dc_autojson json_t *pods = dc_ws_exclude_vm_pods(f->pods, is_vm ? f->workload : NULL);
 
-    if (is_machine)
+    if (is_vm)
         return pods && add_indications(status, pods) &&
-               dc_ws_add_machine(status, f->workload, f->instance,
-                                 dc_json_int(snapshot, "spec.freezeTimeoutSeconds")) &&
+               dc_ws_add_vm_hooks(status, f->workload, f->instance,
+                                  dc_json_int(snapshot, "spec.freezeTimeoutSeconds")) &&
                dc_ws_add_revisions(status, f->workload, f->revisions);
     return pods && add_hooks(status, pods, "pre", "preHooks") &&
            add_hooks(status, pods, "post", "postHooks") && add_indications(status, pods);
 }
 
-json_t *dc_ws_begin(const json_t *snapshot, const struct dc_ws_volumes *found,
-                    const struct dc_ws_findings *f, const char *now,
-                    struct dc_ws_refusal *refusal)
+json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_volumes *found,
+                                   const struct dc_ws_findings *f, const char *now,
+                                   struct dc_ws_refusal *refusal)
 {
     dc_autojson json_t *status =
         json_pack("{ss sb ss}", "phase", "InProgress", "readyToUse", false, "startTime", now);
@@ -479,7 +490,7 @@ json_t *dc_ws_begin(const json_t *snapshot, const struct dc_ws_volumes *found,
         !check_volumes(status, source, n, refusal) ||
         !dc_json_put(status, "volumeGroupSnapshot",
                      dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f)) ||
-        !add_users(status, snapshot, f))
+        !add_hooks_and_indications(status, snapshot, f))
         return NULL;
     if (!add_references(status, f->workload))
         return NULL;

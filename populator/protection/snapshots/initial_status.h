@@ -42,9 +42,9 @@ struct dc_ws_refusal {
  * f->workload, and `now` is an RFC 3339 time. Returns NULL if the snapshot is refused
  * (refusal->reason is set) or if out of memory.
  */
-json_t *dc_ws_begin(const json_t *snapshot, const struct dc_ws_volumes *found,
-                    const struct dc_ws_findings *f, const char *now,
-                    struct dc_ws_refusal *refusal);
+json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_volumes *found,
+                                   const struct dc_ws_findings *f, const char *now,
+                                   struct dc_ws_refusal *refusal);
 
 /* A PVC's VolumeSnapshot is named "workloadsnapshot-UID-PVC". */
 #define DC_WS_NAME_SIZE 160
@@ -80,7 +80,7 @@ bool dc_ws_share_hooks(const json_t *status, const json_t *other);
  * Parses a Go duration such as "1m30s" or "500ms" into seconds, rounding up. Returns 0 if it is
  * invalid.
  */
-int64_t dc_ws_hook_seconds(const char *text);
+int64_t dc_ws_parse_hook_timeout(const char *text);
 
 /* --- find_hooks.c: freezing a VM --- */
 
@@ -89,5 +89,5 @@ int64_t dc_ws_hook_seconds(const char *text);
  * `instance` is the VirtualMachineInstance, or NULL if the VM is stopped. Returns false if out
  * of memory.
  */
-bool dc_ws_add_machine(json_t *status, const json_t *machine, const json_t *instance,
-                       int64_t timeout_s);
+bool dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance,
+                        int64_t timeout_s);

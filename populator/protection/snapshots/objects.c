@@ -29,7 +29,7 @@ json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name)
                      "apiVersion", r->api_version, "kind", r->kind, "name", owner, "uid", uid);
 }
 
-json_t *dc_ws_volume_snapshot_make(const json_t *snapshot, const json_t *volume)
+json_t *dc_ws_build_volume_snapshot(const json_t *snapshot, const json_t *volume)
 {
     return json_pack(
         "{ss ss so s{ss s{ss}}}", "apiVersion", dc_kube_resource(DC_KUBE_SNAPSHOT)->api_version,
@@ -81,8 +81,8 @@ static const char *find_last_cut(const json_t *volumes)
     return last;
 }
 
-json_t *dc_ws_status_make(const json_t *snapshot, const json_t *const *volumes,
-                          const struct dc_ws_plan *plan)
+json_t *dc_ws_build_status(const json_t *snapshot, const json_t *const *volumes,
+                           const struct dc_ws_plan *plan)
 {
     dc_autojson json_t *status = json_deep_copy(json_object_get(snapshot, "status"));
     json_t *all = json_object_get(status, "volumes"), *volume;
@@ -104,7 +104,7 @@ static json_t *make_group_failed(const json_t *group, const struct dc_ws_plan *p
                      "reason", plan->group_reason, "message", plan->group_text);
 }
 
-bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms)
+bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms)
 {
     int64_t since_ms = now_ms;
     char text[DC_RFC3339_SIZE];
@@ -143,7 +143,7 @@ const char *dc_ws_group_label(const json_t *snapshot, char ret[DC_WS_GROUP_LABEL
     return ret;
 }
 
-json_t *dc_ws_group_make(const json_t *snapshot)
+json_t *dc_ws_build_group_snapshot(const json_t *snapshot)
 {
     const json_t *group = dc_json_at(snapshot, "status.volumeGroupSnapshot");
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_GROUPSNAPSHOT);
@@ -198,7 +198,7 @@ void dc_ws_group_find_members(json_t *volumes, const json_t *group, const json_t
     }
 }
 
-bool dc_ws_group_is_named(const json_t *volumes)
+bool dc_ws_group_has_all_members(const json_t *volumes)
 {
     const json_t *volume;
     size_t i;

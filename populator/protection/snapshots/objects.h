@@ -28,20 +28,20 @@
  */
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name);
 /* Builds the VolumeSnapshot for an entry of status.volumes. Returns NULL if out of memory. */
-json_t *dc_ws_volume_snapshot_make(const json_t *snapshot, const json_t *volume);
+json_t *dc_ws_build_volume_snapshot(const json_t *snapshot, const json_t *volume);
 
 /*
  * Builds the status for a plan, except for the condition. `volumes` has the VolumeSnapshot (or
  * NULL) for each entry of status.volumes. For a group, each element is the VolumeGroupSnapshot,
  * which has the same fields.
  */
-json_t *dc_ws_status_make(const json_t *snapshot, const json_t *const *volumes,
-                          const struct dc_ws_plan *plan);
+json_t *dc_ws_build_status(const json_t *snapshot, const json_t *const *volumes,
+                           const struct dc_ws_plan *plan);
 /*
  * Records the plan's indication, group fallback and freeze state in the status. Returns false
  * if out of memory.
  */
-bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms);
+bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms);
 
 /* --- The VolumeGroupSnapshot --- */
 
@@ -55,7 +55,7 @@ bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t no
 const char *dc_ws_group_label(const json_t *snapshot, char ret[DC_WS_GROUP_LABEL_SIZE]);
 
 /* Builds the VolumeGroupSnapshot. Returns NULL if out of memory. */
-json_t *dc_ws_group_make(const json_t *snapshot);
+json_t *dc_ws_build_group_snapshot(const json_t *snapshot);
 /*
  * Builds a merge patch that adds or removes a PVC's group label. Returns NULL if out of memory.
  */
@@ -70,4 +70,4 @@ void dc_ws_group_find_members(json_t *volumes, const json_t *group, const json_t
  * Returns true if dc_ws_group_find_members() has found every member. It removes the snapshot
  * class from each entry that it finds.
  */
-bool dc_ws_group_is_named(const json_t *volumes);
+bool dc_ws_group_has_all_members(const json_t *volumes);

@@ -23,7 +23,7 @@ const char *dc_ws_phase_name(enum dc_ws_phase phase)
     return phases[phase];
 }
 
-enum dc_ws_phase dc_ws_phase_of(const char *name)
+enum dc_ws_phase dc_ws_parse_phase(const char *name)
 {
     for (size_t i = 0; i < DC_LEN(phases); i++)
         if (strcmp(phases[i], name) == 0)
@@ -52,7 +52,7 @@ enum dc_ws_phase dc_ws_phase_of(const char *name)
 /* Returns true if the post hooks succeeded, or have failed for too long to wait for. */
 static bool is_thawed(const struct dc_ws_freeze *f)
 {
-    return f->ran.post >= DC_WS_RAN;
+    return f->ran.post >= DC_WS_HOOK_SUCCEEDED;
 }
 
 static bool has_begun(const struct dc_ws_observed *o)
@@ -65,12 +65,12 @@ static bool has_begun(const struct dc_ws_observed *o)
 
 bool dc_ws_is_freeze_unknown(const struct dc_ws_observed *o)
 {
-    return !o->freeze.own && !has_begun(o);
+    return !o->freeze.frozen_by_this_process && !has_begun(o);
 }
 
-__attribute__((format(printf, 3, 4))) static void indicate(struct dc_ws_plan *p,
-                                                           const char *indication,
-                                                           const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static void add_source_indication(struct dc_ws_plan *p,
+                                                                        const char *indication,
+                                                                        const char *fmt, ...)
 {
     va_list args;
 
@@ -107,13 +107,13 @@ static void plan_start(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     const struct dc_ws_freeze *f = &o->freeze;
 
     if (waits_for_others(o, p)) {
-        p->action = DC_WS_REST;
+        p->action = DC_WS_NO_ACTION;
         if (!f->holder[0])
             p->wait_s = o->deadline_s / 2 - o->age_s;
         return;
     }
-    p->action = f->held ? DC_WS_REST : DC_WS_HOLD;
-    if (f->held)
+    p->action = f->has_finalizer ? DC_WS_NO_ACTION : DC_WS_ADD_FINALIZER;
+    if (f->has_finalizer)
         p->mark = DC_WS_MARK_FROZEN;
 }
 
@@ -124,18 +124,19 @@ static void fail_hook(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
     p->reason = "HookFailed";
     (void)snprintf(
         p->message, sizeof p->message, "%s: %s; %s, and create the snapshot again",
-        f->machine ? "the file systems could not be frozen" : "a pre-snapshot hook failed",
+        f->is_vm ? "the file systems could not be frozen" : "a pre-snapshot hook failed",
         f->ran.pre_text,
-        f->machine ? "solve that" : "correct the annotations of the pod or the command");
+        f->is_vm ? "solve that" : "correct the annotations of the pod or the command");
 }
 
 /*
  * Returns true if a volume snapshot may have been taken after the thaw. KubeVirt or a previous
  * controller process may have thawed at the time limit.
  */
-static bool is_taken_thawed(const struct dc_ws_freeze *f)
+static bool was_taken_after_thaw(const struct dc_ws_freeze *f)
 {
-    return f->ran.expired || ((f->machine || !f->own) && f->cut_s > f->limit_s);
+    return f->ran.expired ||
+           ((f->is_vm || !f->frozen_by_this_process) && f->cut_s > f->limit_s);
 }
 
 static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
@@ -143,29 +144,32 @@ static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     const struct dc_ws_freeze *f = &o->freeze;
 
     p->mark = DC_WS_MARK_THAWED;
-    if (f->ran.pre == DC_WS_RAN_DENIED) {
+    if (f->ran.pre == DC_WS_HOOK_DENIED) {
         p->mark = DC_WS_MARK_WITHOUT;
-        indicate(p, "HooksNotAllowed",
-                 "the hooks of the pods were not run: %.300s. To allow it in this namespace: "
-                 "kubectl create rolebinding decant-hooks -n %s --clusterrole=decant-hooks "
-                 "--serviceaccount=%s:decant-controller",
-                 f->ran.pre_text, o->ns, o->controller_ns);
-    } else if (f->ran.pre > DC_WS_RAN) {
+        add_source_indication(
+            p, "HooksNotAllowed",
+            "the hooks of the pods were not run: %.300s. To allow it in this namespace: "
+            "kubectl create rolebinding decant-hooks -n %s --clusterrole=decant-hooks "
+            "--serviceaccount=%s:decant-controller",
+            f->ran.pre_text, o->ns, o->controller_ns);
+    } else if (f->ran.pre > DC_WS_HOOK_SUCCEEDED) {
         fail_hook(f, p);
-    } else if (f->ran.pre == DC_WS_RUNNING && p->phase == DC_WS_FAILED) {
+    } else if (f->ran.pre == DC_WS_HOOK_RUNNING && p->phase == DC_WS_FAILED) {
         (void)snprintf(p->message, sizeof p->message,
                        "no volume snapshot was taken within %lld s: %s",
                        (long long)o->deadline_s, f->ran.pre_text);
-    } else if (p->phase == DC_WS_FAILED || !is_taken_thawed(f)) {
+    } else if (p->phase == DC_WS_FAILED || !was_taken_after_thaw(f)) {
         return;
-    } else if (f->machine) {
-        indicate(p, "QuiesceTimeout",
-                 "the guest was writing again before all volume snapshots were taken");
+    } else if (f->is_vm) {
+        add_source_indication(
+            p, "QuiesceTimeout",
+            "the guest was writing again before all volume snapshots were taken");
     } else {
-        indicate(p, "QuiesceTimeout",
-                 "the hooks froze the pods for %lld s, which is the limit, and not all volume "
-                 "snapshots were taken by then",
-                 (long long)f->limit_s);
+        add_source_indication(
+            p, "QuiesceTimeout",
+            "the hooks froze the pods for %lld s, which is the limit, and not all volume "
+            "snapshots were taken by then",
+            (long long)f->limit_s);
     }
 }
 
@@ -179,17 +183,17 @@ static void wait_for_hooks(enum dc_ws_action action, const char *text, struct dc
     (void)snprintf(p->message, sizeof p->message, "%s", text);
 }
 
-static bool has_untold_failure(const struct dc_ws_freeze *f)
+static bool has_unreported_failure(const struct dc_ws_freeze *f)
 {
-    return f->ran.post_text[0] && !f->post_indicated && f->ran.pre != DC_WS_RAN_DENIED;
+    return f->ran.post_text[0] && !f->post_indicated && f->ran.pre != DC_WS_HOOK_DENIED;
 }
 
 static void indicate_failed_thaw(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
 {
-    indicate(
+    add_source_indication(
         p, "PostHookFailed",
         "%s: %s. It is retried while status.pendingThaws lists it; check that it is thawed",
-        f->machine ? "the file systems could not be thawed" : "a post-snapshot hook failed",
+        f->is_vm ? "the file systems could not be thawed" : "a post-snapshot hook failed",
         f->ran.post_text);
 }
 
@@ -207,9 +211,9 @@ static void plan_thaw(const struct dc_ws_observed *o, bool over, bool unknown,
         wait_for_hooks(DC_WS_THAW, thawing, p);
     } else if (unknown && !over) {
         p->mark = DC_WS_MARK_AGAIN;
-    } else if (f->ran.pre == DC_WS_RUNNING && !over) {
-        wait_for_hooks(DC_WS_REST, f->ran.pre_text, p);
-    } else if (has_untold_failure(f)) {
+    } else if (f->ran.pre == DC_WS_HOOK_RUNNING && !over) {
+        wait_for_hooks(DC_WS_NO_ACTION, f->ran.pre_text, p);
+    } else if (has_unreported_failure(f)) {
         wait_for_hooks(DC_WS_THAW, thawing, p);
         indicate_failed_thaw(f, p);
     } else {
@@ -223,21 +227,22 @@ static void plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     const struct dc_ws_freeze *f = &o->freeze;
     bool over = p->phase != DC_WS_IN_PROGRESS || p->cut, begun = has_begun(o);
     bool unknown = dc_ws_is_freeze_unknown(o);
-    bool late = f->frozen_s >= f->limit_s || f->ran.post != DC_WS_RAN_NOT;
+    bool late = f->frozen_s >= f->limit_s || f->ran.post != DC_WS_HOOK_NOT_STARTED;
 
-    if (!f->hooked || f->thawed || (!f->frozen && over))
+    if (!f->has_hooks || f->thawed || (!f->frozen && over))
         return;
     if (!f->frozen) {
         plan_start(o, p);
     } else if (f->ran.ignored_text[0] && !f->pre_indicated) {
-        wait_for_hooks(DC_WS_REST, f->ran.ignored_text, p);
-        indicate(p, "PreHookFailed",
-                 "a pre-snapshot hook failed, and its on-error is Continue: %s",
-                 f->ran.ignored_text);
-    } else if (over || late || unknown || f->ran.pre > DC_WS_RAN) {
+        wait_for_hooks(DC_WS_NO_ACTION, f->ran.ignored_text, p);
+        add_source_indication(p, "PreHookFailed",
+                              "a pre-snapshot hook failed, and its on-error is Continue: %s",
+                              f->ran.ignored_text);
+    } else if (over || late || unknown || f->ran.pre > DC_WS_HOOK_SUCCEEDED) {
         plan_thaw(o, over, unknown, p);
-    } else if (f->ran.pre == DC_WS_RUNNING || (f->ran.pre == DC_WS_RAN_NOT && !begun)) {
-        p->action = f->ran.pre == DC_WS_RUNNING ? DC_WS_REST : DC_WS_FREEZE;
+    } else if (f->ran.pre == DC_WS_HOOK_RUNNING ||
+               (f->ran.pre == DC_WS_HOOK_NOT_STARTED && !begun)) {
+        p->action = f->ran.pre == DC_WS_HOOK_RUNNING ? DC_WS_NO_ACTION : DC_WS_FREEZE;
     } else {
         p->wait_s = DC_MIN(p->wait_s, f->limit_s - f->frozen_s);
     }
@@ -246,7 +251,7 @@ static void plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 /* Reports a failing thaw in any phase, unless the plan already has another indication. */
 static void plan_failed_thaw(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
-    if (o->freeze.thawed && !p->indication && has_untold_failure(&o->freeze))
+    if (o->freeze.thawed && !p->indication && has_unreported_failure(&o->freeze))
         indicate_failed_thaw(&o->freeze, p);
 }
 
@@ -279,7 +284,7 @@ static bool is_group_labelled(const struct dc_ws_group *g)
  */
 static int64_t find_time_left(const struct dc_ws_observed *o)
 {
-    int64_t limit_s = o->freeze.hooked ? o->freeze.limit_s : o->deadline_s;
+    int64_t limit_s = o->freeze.has_hooks ? o->freeze.limit_s : o->deadline_s;
     int64_t left_s = (limit_s + 1) / 2 - o->group.age_s;
 
     return o->group.error[0] ? DC_MIN(left_s, ERROR_S - o->group.error_s) : left_s;
@@ -289,7 +294,7 @@ static void fall_back(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const char *error = o->group.exists ? o->group.error : o->refusal;
 
-    p->action = DC_WS_REST;
+    p->action = DC_WS_NO_ACTION;
     p->group_reason = "GroupSnapshotFailed";
     if (error[0])
         (void)snprintf(p->group_text, sizeof p->group_text,
@@ -309,17 +314,17 @@ static void fall_back(const struct dc_ws_observed *o, struct dc_ws_plan *p)
  */
 static void plan_label(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
-    if (o->freeze.held && o->group.labelled)
+    if (o->freeze.has_finalizer && o->group.labelled)
         return;
-    p->action = o->freeze.held ? DC_WS_GROUP_LABEL : DC_WS_HOLD;
+    p->action = o->freeze.has_finalizer ? DC_WS_GROUP_LABEL : DC_WS_ADD_FINALIZER;
     p->mark = DC_WS_MARK_NOTHING;
 }
 
-static void plan_uncut(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+static void plan_pending_group(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const struct dc_ws_group *g = &o->group;
-    bool starts =
-        p->action == DC_WS_CREATE || p->action == DC_WS_HOLD || p->mark == DC_WS_MARK_FROZEN;
+    bool starts = p->action == DC_WS_CREATE || p->action == DC_WS_ADD_FINALIZER ||
+                  p->mark == DC_WS_MARK_FROZEN;
 
     if (!g->exists) {
         if (p->action == DC_WS_CREATE)
@@ -328,7 +333,7 @@ static void plan_uncut(const struct dc_ws_observed *o, struct dc_ws_plan *p)
             fall_back(o, p);
         else if (starts)
             plan_label(o, p);
-    } else if (p->action == DC_WS_REST && p->mark == DC_WS_MARK_NOTHING && !g->deleting) {
+    } else if (p->action == DC_WS_NO_ACTION && p->mark == DC_WS_MARK_NOTHING && !g->deleting) {
         const int64_t left_s = find_time_left(o);
 
         if (left_s <= 0)
@@ -342,7 +347,7 @@ static void plan_uncut(const struct dc_ws_observed *o, struct dc_ws_plan *p)
  * Waits for the group's VolumeSnapshots, up to the deadline. One never appears if its PVC had
  * lost the label.
  */
-static void plan_names(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+static void plan_member_lookup(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     p->action = DC_WS_GROUP_NAME;
     if (o->age_s < o->deadline_s)
@@ -364,20 +369,20 @@ static void plan_group(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     if (!g->tried)
         return;
     if (is_uncut && p->action != DC_WS_THAW)
-        plan_uncut(o, p);
+        plan_pending_group(o, p);
     else if (p->action == DC_WS_DELETE && g->used)
         p->action = DC_WS_GROUP_DELETE;
     if (p->mark != DC_WS_MARK_NOTHING || p->group_reason)
         return;
     if (!g->used && g->exists && !g->deleting &&
-        (p->action == DC_WS_REST || p->action == DC_WS_CREATE))
+        (p->action == DC_WS_NO_ACTION || p->action == DC_WS_CREATE))
         p->action = DC_WS_GROUP_DELETE;
-    if (p->action != DC_WS_REST || is_uncut)
+    if (p->action != DC_WS_NO_ACTION || is_uncut)
         return;
-    if (o->freeze.held && !o->freeze.frozen && !g->cleaned)
+    if (o->freeze.has_finalizer && !o->freeze.frozen && !g->cleaned)
         p->action = DC_WS_GROUP_CLEAN;
     else if (g->used && g->ready && !g->named && p->phase == DC_WS_IN_PROGRESS)
-        plan_names(o, p);
+        plan_member_lookup(o, p);
 }
 
 /* --- Entry points --- */
@@ -389,9 +394,10 @@ void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
         plan_freeze(o, ret);
     plan_failed_thaw(o, ret);
     plan_group(o, ret);
-    if (ret->action == DC_WS_REST && ret->mark == DC_WS_MARK_NOTHING && o->freeze.held &&
-        !o->freeze.frozen && !o->freeze.ran.pending && !is_group_labelled(&o->group))
-        ret->action = DC_WS_RELEASE;
+    if (ret->action == DC_WS_NO_ACTION && ret->mark == DC_WS_MARK_NOTHING &&
+        o->freeze.has_finalizer && !o->freeze.frozen && !o->freeze.ran.pending &&
+        !is_group_labelled(&o->group))
+        ret->action = DC_WS_REMOVE_FINALIZER;
 }
 
 void dc_ws_plan_deleted(const struct dc_ws_observed *o, struct dc_ws_plan *p)
@@ -401,11 +407,11 @@ void dc_ws_plan_deleted(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     *p = (struct dc_ws_plan){.phase = o->phase, .reason = o->reason};
     if (f->frozen && !is_thawed(f))
         p->action = DC_WS_THAW;
-    else if (f->hooked && has_untold_failure(f))
+    else if (f->has_hooks && has_unreported_failure(f))
         indicate_failed_thaw(f, p);
     else if (f->frozen && f->ran.pending)
         /* Clear frozenSince, so that other snapshots do not wait for this one. */
         p->mark = DC_WS_MARK_THAWED;
-    else if (f->held && !f->ran.pending)
-        p->action = is_group_labelled(&o->group) ? DC_WS_GROUP_CLEAN : DC_WS_RELEASE;
+    else if (f->has_finalizer && !f->ran.pending)
+        p->action = is_group_labelled(&o->group) ? DC_WS_GROUP_CLEAN : DC_WS_REMOVE_FINALIZER;
 }

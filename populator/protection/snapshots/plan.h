@@ -47,19 +47,19 @@ struct dc_ws_group {
 
 /* The state of the freeze and thaw hooks. */
 struct dc_ws_freeze {
-    bool hooked;        /* The snapshot has hooks. */
-    bool machine;       /* The hooks freeze a VM through its guest agent. */
+    bool has_hooks;     /* The snapshot has hooks. */
+    bool is_vm;         /* The hooks freeze a VM through its guest agent. */
     const char *holder; /* Another snapshot that is freezing the same pods or VM, or "". */
     /* The number of other snapshots in the namespace that are freezing a workload. */
     unsigned others;
-    bool held;   /* The snapshot has our finalizer. */
-    bool frozen; /* status.frozenSince is set. */
-    bool own;    /* This process wrote status.frozenSince. */
-    bool thawed; /* status.frozenSeconds is set. */
+    bool has_finalizer;          /* The snapshot has our finalizer. */
+    bool frozen;                 /* status.frozenSince is set. */
+    bool frozen_by_this_process; /* This process wrote status.frozenSince. */
+    bool thawed;                 /* status.frozenSeconds is set. */
     int64_t frozen_s, limit_s;
     /* Seconds from the freeze to the latest volume snapshot, or 0 if there is none. */
     int64_t cut_s;
-    struct dc_ws_ran_all ran; /* The results of the hooks that this process ran. */
+    struct dc_ws_hook_summary ran; /* The results of the hooks that this process ran. */
     /* Whether the status already reports PreHookFailed and PostHookFailed. */
     bool pre_indicated, post_indicated;
 };
@@ -80,15 +80,15 @@ struct dc_ws_observed {
 };
 
 enum dc_ws_action {
-    DC_WS_REST,
-    DC_WS_BEGIN,  /* Read the source. */
-    DC_WS_REFUSE, /* Fail, because the source could not be read in time. */
-    DC_WS_CREATE, /* Create the missing VolumeSnapshots. */
-    DC_WS_DELETE, /* Delete the existing VolumeSnapshots. */
-    DC_WS_HOLD,   /* Add our finalizer. */
-    DC_WS_FREEZE, /* Run the pre hooks. */
-    DC_WS_THAW,   /* Run the post hooks. */
-    DC_WS_RELEASE,
+    DC_WS_NO_ACTION,
+    DC_WS_BEGIN,         /* Read the source. */
+    DC_WS_REFUSE,        /* Fail, because the source could not be read in time. */
+    DC_WS_CREATE,        /* Create the missing VolumeSnapshots. */
+    DC_WS_DELETE,        /* Delete the existing VolumeSnapshots. */
+    DC_WS_ADD_FINALIZER, /* Add our finalizer. */
+    DC_WS_FREEZE,        /* Run the pre hooks. */
+    DC_WS_THAW,          /* Run the post hooks. */
+    DC_WS_REMOVE_FINALIZER,
     DC_WS_GROUP_LABEL,  /* Add the group label to the PVCs. */
     DC_WS_GROUP_CREATE, /* Create the VolumeGroupSnapshot. */
     DC_WS_GROUP_DELETE,
@@ -133,4 +133,4 @@ bool dc_ws_is_freeze_unknown(const struct dc_ws_observed *o);
 
 /* Returns the value for status.phase, such as "InProgress", or "" for a new snapshot. */
 const char *dc_ws_phase_name(enum dc_ws_phase phase);
-enum dc_ws_phase dc_ws_phase_of(const char *name);
+enum dc_ws_phase dc_ws_parse_phase(const char *name);

@@ -30,7 +30,7 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out)
     char field[DC_WS_SOURCE_SIZE];
     enum dc_kube_kind kind = DC_KUBE_PVC;
 
-    (void)dc_ws_kind(source, &kind);
+    (void)dc_ws_parse_source_kind(source, &kind);
     if (!dc_ws_selector_text(json_object_get(source, "selector"), &labels) ||
         /* Exclude our temporary PVCs, which --copy-label may give the workload's labels. */
         (labels.len > 0 && !dc_buf_adds(&labels, ",!" DC_LABEL_TEMPORARY))) {
@@ -63,14 +63,14 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out)
 }
 
 /* Returns false if the list has further pages. */
-static bool is_whole(const json_t *list)
+static bool is_last_page(const json_t *list)
 {
     return !dc_json_text_or_empty(list, "metadata.continue")[0];
 }
 
 /* Sets a refusal for errors that the user can fix. */
-static void check_answers(const struct dc_answer *answers, size_t n, const json_t *snapshot,
-                          struct dc_ws_refusal *ret)
+static void check_responses(const struct dc_answer *answers, size_t n, const json_t *snapshot,
+                            struct dc_ws_refusal *ret)
 {
     char source[DC_WS_SOURCE_SIZE];
 
@@ -89,7 +89,7 @@ static void check_answers(const struct dc_answer *answers, size_t n, const json_
             "the cluster has no VolumeSnapshots; install the CRDs and the controller of "
             "kubernetes-csi/external-snapshotter. This helps only if the volumes have a CSI "
             "driver with snapshots, which local-path does not");
-    } else if (!is_whole(answers[CLAIMS].body) || !is_whole(answers[PODS].body)) {
+    } else if (!is_last_page(answers[CLAIMS].body) || !is_last_page(answers[PODS].body)) {
         ret->reason = "TooManyObjects";
         (void)snprintf(ret->message, sizeof ret->message,
                        "the namespace has more than %d PVCs or pods; expected fewer",
@@ -118,7 +118,7 @@ static bool has_failed(const struct dc_view *v)
  * Returns an array with each response's items or object (JSON null if not found), or NULL if
  * out of memory.
  */
-static json_t *keep_answers(const struct dc_view *v)
+static json_t *store_responses(const struct dc_view *v)
 {
     dc_autojson json_t *kept = json_array();
 
@@ -132,7 +132,7 @@ static json_t *keep_answers(const struct dc_view *v)
     return dc_steal(kept);
 }
 
-static const json_t *get_kept(const json_t *kept, size_t read)
+static const json_t *get_stored_response(const json_t *kept, size_t read)
 {
     const json_t *value = json_array_get(kept, read);
 
@@ -143,13 +143,13 @@ static const json_t *get_kept(const json_t *kept, size_t read)
 
 static void read_volumes(const json_t *kept, const json_t *names, struct dc_outcome *out)
 {
-    const json_t *workload = get_kept(kept, WORKLOAD), *name;
+    const json_t *workload = get_stored_response(kept, WORKLOAD), *name;
     size_t i;
 
     json_array_foreach (names, i, name) {
-        const char *volume = dc_json_str(
-            dc_json_find(get_kept(kept, CLAIMS), "metadata.name", json_string_value(name)),
-            "spec.volumeName");
+        const char *volume = dc_json_str(dc_json_find(get_stored_response(kept, CLAIMS),
+                                                      "metadata.name", json_string_value(name)),
+                                         "spec.volumeName");
 
         if (volume)
             dc_read(out, DC_KUBE_PV, NULL, volume);
@@ -167,7 +167,8 @@ static void read_volumes(const json_t *kept, const json_t *names, struct dc_outc
  * Returns the objects of this kind from read_volumes(), keyed by the string at `path`, or NULL
  * if out of memory.
  */
-static json_t *map_answers(const struct dc_view *v, enum dc_kube_kind kind, const char *path)
+static json_t *index_responses(const struct dc_view *v, enum dc_kube_kind kind,
+                               const char *path)
 {
     dc_autojson json_t *map = json_object();
 
@@ -185,18 +186,21 @@ static void make_first_status(const struct dc_view *v, const json_t *snapshot,
                               const json_t *kept, const struct dc_ws_volumes *found,
                               struct dc_ws_refusal *refusal, struct dc_outcome *out)
 {
-    dc_autojson json_t *volumes = map_answers(v, DC_KUBE_PV, "spec.claimRef.name");
-    dc_autojson json_t *revisions = map_answers(v, DC_KUBE_REVISION, "metadata.name");
-    const struct dc_ws_findings findings = {.workload = get_kept(kept, WORKLOAD),
-                                            .claims = get_kept(kept, CLAIMS),
-                                            .pods = get_kept(kept, PODS),
+    dc_autojson json_t *volumes = index_responses(v, DC_KUBE_PV, "spec.claimRef.name");
+    dc_autojson json_t *revisions = index_responses(v, DC_KUBE_REVISION, "metadata.name");
+    const struct dc_ws_findings findings = {.workload = get_stored_response(kept, WORKLOAD),
+                                            .claims = get_stored_response(kept, CLAIMS),
+                                            .pods = get_stored_response(kept, PODS),
                                             .volumes = volumes,
-                                            .classes = get_kept(kept, CLASSES),
-                                            .instance = get_kept(kept, INSTANCE),
-                                            .group_classes = get_kept(kept, GROUP_CLASSES),
+                                            .classes = get_stored_response(kept, CLASSES),
+                                            .instance = get_stored_response(kept, INSTANCE),
+                                            .group_classes =
+                                                get_stored_response(kept, GROUP_CLASSES),
                                             .revisions = revisions};
     json_t *status =
-        volumes && revisions ? dc_ws_begin(snapshot, found, &findings, v->now, refusal) : NULL;
+        volumes && revisions
+            ? dc_ws_build_initial_status(snapshot, found, &findings, v->now, refusal)
+            : NULL;
 
     if (!refusal->reason)
         dc_set_status(out, status);
@@ -210,18 +214,18 @@ bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, jso
     DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes found = {0};
 
     if (is_first)
-        check_answers(v->answers, v->n_answers, snapshot, refusal);
+        check_responses(v->answers, v->n_answers, snapshot, refusal);
     if (refusal->reason)
         return true;
     if ((!is_first && (v->step != DC_WS_READING_VOLUMES || !source)) || has_failed(v))
         return false;
     if (is_first) {
         json_decref(source);
-        source = keep_answers(v);
+        source = store_responses(v);
     }
-    if (!source ||
-        !dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"), get_kept(source, WORKLOAD),
-                            get_kept(source, CLAIMS), &found)) {
+    if (!source || !dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"),
+                                       get_stored_response(source, WORKLOAD),
+                                       get_stored_response(source, CLAIMS), &found)) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "PVCs of the source");
         return true;
     }

@@ -26,8 +26,8 @@ static bool is_ephemeral(const json_t *snapshot, const char *claim)
 }
 
 /* A PVC that was deleted and recreated empty has the same name, but none of the data (I20). */
-static bool continues_claim(const struct dc_ws_taken *later, const struct dc_ws_taken *earlier,
-                            const char *claim)
+static bool continues_claim(const struct dc_ws_member *later,
+                            const struct dc_ws_member *earlier, const char *claim)
 {
     const json_t *volume = dc_json_find(later->volumes, "claimName", claim);
 
@@ -44,7 +44,7 @@ static bool continues_claim(const struct dc_ws_taken *later, const struct dc_ws_
 }
 
 /* An unready snapshot does not count as a later copy of a ready one. */
-static bool has_later_copy(const struct dc_ws_taken *taken, size_t n, size_t i,
+static bool has_later_copy(const struct dc_ws_member *taken, size_t n, size_t i,
                            const char *claim)
 {
     for (size_t j = i + 1; j < n; j++)
@@ -54,7 +54,7 @@ static bool has_later_copy(const struct dc_ws_taken *taken, size_t n, size_t i,
     return false;
 }
 
-const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size_t i)
+const char *dc_ws_find_last_copy(const struct dc_ws_member *taken, size_t n, size_t i)
 {
     const json_t *volume;
     size_t v;
@@ -68,7 +68,7 @@ const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size
     return NULL;
 }
 
-static bool is_last_whole(const struct dc_ws_taken *taken, size_t n, size_t i)
+static bool is_last_complete_snapshot(const struct dc_ws_member *taken, size_t n, size_t i)
 {
     for (size_t j = i + 1; j < n; j++)
         if (taken[j].whole)
@@ -76,23 +76,24 @@ static bool is_last_whole(const struct dc_ws_taken *taken, size_t n, size_t i)
     return taken[i].whole;
 }
 
-bool dc_ws_is_pinned(const struct dc_ws_taken *t)
+bool dc_ws_is_pinned(const struct dc_ws_member *t)
 {
     return !t->ended || (t->succeeded && t->in_use) || t->held;
 }
 
-bool dc_ws_must_stay(const struct dc_ws_taken *taken, size_t n, size_t i)
+bool dc_ws_must_keep_snapshot(const struct dc_ws_member *taken, size_t n, size_t i)
 {
-    return dc_ws_is_pinned(&taken[i]) || is_last_whole(taken, n, i) ||
+    return dc_ws_is_pinned(&taken[i]) || is_last_complete_snapshot(taken, n, i) ||
            dc_ws_find_last_copy(taken, n, i);
 }
 
-const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, size_t n,
-                                            const struct dc_retention *keep,
-                                            const struct dc_ws_taken **ret_spared)
+const struct dc_ws_member *dc_ws_find_snapshot_to_delete(const struct dc_ws_member *taken,
+                                                         size_t n,
+                                                         const struct dc_retention *keep,
+                                                         const struct dc_ws_member **ret_spared)
 {
     dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
-    const struct dc_ws_taken *victim = NULL;
+    const struct dc_ws_member *victim = NULL;
     /* `ended` counts the finished snapshots that are newer than the current one. */
     size_t succeeded = 0, ended = 0;
 
@@ -101,14 +102,15 @@ const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, siz
         return NULL;
     for (size_t i = 0; i < n; i++)
         if (taken[i].succeeded)
-            series[succeeded++] = (struct dc_retained){
-                .time_s = dc_retention_time_of(taken[i].name), .partial = !taken[i].whole};
+            series[succeeded++] =
+                (struct dc_retained){.time_s = dc_retention_parse_name_time(taken[i].name),
+                                     .partial = !taken[i].whole};
     dc_retention_apply(keep, series, succeeded);
     for (size_t i = n; i-- > 0;) {
-        const struct dc_ws_taken *t = &taken[i];
+        const struct dc_ws_member *t = &taken[i];
         const bool is_beyond = t->succeeded ? !series[--succeeded].kept : ended > 0;
 
-        if (is_beyond && !dc_ws_must_stay(taken, n, i)) {
+        if (is_beyond && !dc_ws_must_keep_snapshot(taken, n, i)) {
             if (!victim || victim->was_tried || !t->was_tried)
                 victim = t;
         } else if (is_beyond && dc_ws_find_last_copy(taken, n, i)) {

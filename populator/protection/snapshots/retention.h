@@ -13,7 +13,7 @@
  * A scheduled snapshot. Arrays of these are sorted oldest first, and omit snapshots that are
  * being deleted.
  */
-struct dc_ws_taken {
+struct dc_ws_member {
     const json_t *object;
     const char *name;
     bool ended, succeeded;
@@ -30,17 +30,17 @@ struct dc_ws_taken {
 };
 
 /* Returns the name of a PVC for which taken[i] is the last copy (borrowed), or NULL. */
-const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size_t i);
+const char *dc_ws_find_last_copy(const struct dc_ws_member *taken, size_t n, size_t i);
 /* Returns true if the snapshot is unfinished, being read or on hold. */
-bool dc_ws_is_pinned(const struct dc_ws_taken *t);
+bool dc_ws_is_pinned(const struct dc_ws_member *t);
 
 /* Returns true if neither retention nor ttlSeconds may delete taken[i]. */
-bool dc_ws_must_stay(const struct dc_ws_taken *taken, size_t n, size_t i);
+bool dc_ws_must_keep_snapshot(const struct dc_ws_member *taken, size_t n, size_t i);
 
 /*
  * Returns a snapshot to delete, or NULL. A failed snapshot is kept until a later one ends.
  * *ret_spared is an expired snapshot that is kept as the last copy of a PVC, or NULL.
  */
-const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, size_t n,
-                                            const struct dc_retention *keep,
-                                            const struct dc_ws_taken **ret_spared);
+const struct dc_ws_member *dc_ws_find_snapshot_to_delete(
+    const struct dc_ws_member *taken, size_t n, const struct dc_retention *keep,
+    const struct dc_ws_member **ret_spared);

@@ -34,7 +34,7 @@ struct run {
 struct target {
     struct dc_ws_runs *all;
     const char *name;
-    bool is_machine;
+    bool is_vm;
     struct dc_ws_target state;
     struct run pre, post;
 };
@@ -75,33 +75,34 @@ static bool may_fail(const json_t *hook)
     return dc_json_text_is(hook, "onError", "Continue");
 }
 
-static void note_text(struct run *run, const char *text)
+static void record_hook_message(struct run *run, const char *text)
 {
     const struct target *t = run->target;
 
     (void)snprintf(run->text, sizeof run->text, "%s %.63s: %.300s",
-                   t->is_machine ? "virtual machine" : "pod", t->name, text);
+                   t->is_vm ? "virtual machine" : "pod", t->name, text);
 }
 
 /*
  * Records a hook's result. `text` is its error, and `may_go_on` means that the command may
  * still be running.
  */
-static void end_run(struct run *run, enum dc_ws_ran result, const char *text, bool may_go_on)
+static void end_run(struct run *run, enum dc_ws_hook_result result, const char *text,
+                    bool may_go_on)
 {
     struct target *t = run->target;
     const int64_t now_ms = get_now(t->all);
 
     run->exec = NULL;
     run->call = NULL;
-    if (result != DC_WS_RAN)
-        note_text(run, text);
+    if (result != DC_WS_HOOK_SUCCEEDED)
+        record_hook_message(run, text);
     if (run == &t->post) {
         dc_ws_target_end_post(&t->state, result, now_ms);
     } else {
         dc_ws_target_end_pre(&t->state, result);
         if (may_go_on)
-            dc_ws_target_doubt(&t->state, t->state.pre_deadline_ms, now_ms);
+            dc_ws_target_record_lost_hook(&t->state, t->state.pre_deadline_ms, now_ms);
     }
     advance_soon(t->all);
 }
@@ -109,13 +110,13 @@ static void end_run(struct run *run, enum dc_ws_ran result, const char *text, bo
 /* --- Pod hooks --- */
 
 /* A pod that is gone needs no hook. */
-static enum dc_ws_ran judge_exec(int exit_code, const struct dc_err *err)
+static enum dc_ws_hook_result classify_exec_result(int exit_code, const struct dc_err *err)
 {
     if (err->kind == DC_NOT_FOUND || (err->kind == DC_OK && exit_code == 0))
-        return DC_WS_RAN;
+        return DC_WS_HOOK_SUCCEEDED;
     if (err->kind == DC_DENIED)
-        return DC_WS_RAN_DENIED;
-    return exit_code > 0 || err->kind == DC_BAD_INPUT ? DC_WS_RAN_FAILED : DC_WS_RAN_LOST;
+        return DC_WS_HOOK_DENIED;
+    return exit_code > 0 || err->kind == DC_BAD_INPUT ? DC_WS_HOOK_FAILED : DC_WS_HOOK_LOST;
 }
 
 static void on_exec(void *arg, int exit_code, const char *output, const struct dc_err *err)
@@ -125,7 +126,7 @@ static void on_exec(void *arg, int exit_code, const char *output, const struct d
 
     (void)snprintf(text, sizeof text, "exit code %d%s%s", exit_code, line ? ": " : "",
                    dc_json_text_or_empty(line, "message"));
-    end_run(arg, judge_exec(exit_code, err), err->kind == DC_OK ? text : err->msg,
+    end_run(arg, classify_exec_result(exit_code, err), err->kind == DC_OK ? text : err->msg,
             exit_code == DC_KUBE_EXEC_MAY_RUN);
 }
 
@@ -155,21 +156,22 @@ static int start_exec(struct run *run, struct dc_err *err)
 /* --- VM hooks --- */
 
 /* virt-api returns 409 if the VM is not running, and 500 for a guest agent error. */
-static enum dc_ws_ran judge_machine(const struct dc_kube_reply *reply, bool before)
+static enum dc_ws_hook_result classify_vm_response(const struct dc_kube_reply *reply,
+                                                   bool before)
 {
     if (reply->answer == DC_KUBE_DONE)
-        return DC_WS_RAN;
+        return DC_WS_HOOK_SUCCEEDED;
     if (!before && (reply->answer == DC_KUBE_NOT_FOUND || reply->answer == DC_KUBE_CONFLICT))
-        return DC_WS_RAN;
-    return reply->answer == DC_KUBE_UNKNOWN && reply->status != 500 ? DC_WS_RAN_LOST
-                                                                    : DC_WS_RAN_FAILED;
+        return DC_WS_HOOK_SUCCEEDED;
+    return reply->answer == DC_KUBE_UNKNOWN && reply->status != 500 ? DC_WS_HOOK_LOST
+                                                                    : DC_WS_HOOK_FAILED;
 }
 
 /*
  * Handles a freeze or thaw response. A late freeze needs no repeated thaw, because KubeVirt's
  * own timer ends it.
  */
-static void on_machine(void *arg, const struct dc_kube_reply *reply)
+static void on_vm_response(void *arg, const struct dc_kube_reply *reply)
 {
     struct run *run = arg;
     const bool before = run == &run->target->pre;
@@ -180,7 +182,8 @@ static void on_machine(void *arg, const struct dc_kube_reply *reply)
 
     if (by_guest)
         run->target->all->expired = true;
-    end_run(run, by_guest ? DC_WS_RAN : judge_machine(reply, before), reply->err.msg, false);
+    end_run(run, by_guest ? DC_WS_HOOK_SUCCEEDED : classify_vm_response(reply, before),
+            reply->err.msg, false);
 }
 
 /* KubeVirt thaws the VM by itself after unfreezeTimeout. */
@@ -190,7 +193,7 @@ static json_t *make_freeze_body(const json_t *hook)
                      json_sprintf("%llds", (long long)dc_json_int(hook, "timeoutSeconds")));
 }
 
-static int start_machine(struct run *run, struct dc_err *err)
+static int start_vm_hook(struct run *run, struct dc_err *err)
 {
     const struct target *t = run->target;
     const bool before = run == &t->pre;
@@ -200,7 +203,7 @@ static int start_machine(struct run *run, struct dc_err *err)
                                                     t->name, before ? "freeze" : "unfreeze"},
                                             .body = body};
 
-    return dc_kube_start(t->all->runner->kube, &request, on_machine, run, &run->call, err);
+    return dc_kube_start(t->all->runner->kube, &request, on_vm_response, run, &run->call, err);
 }
 
 /* --- Scheduling the hooks --- */
@@ -209,8 +212,8 @@ static void start_run(struct run *run)
 {
     struct dc_err err = {0};
 
-    if ((run->target->is_machine ? start_machine(run, &err) : start_exec(run, &err)) != 0)
-        end_run(run, err.kind == DC_BAD_INPUT ? DC_WS_RAN_FAILED : DC_WS_RAN_LOST, err.msg,
+    if ((run->target->is_vm ? start_vm_hook(run, &err) : start_exec(run, &err)) != 0)
+        end_run(run, err.kind == DC_BAD_INPUT ? DC_WS_HOOK_FAILED : DC_WS_HOOK_LOST, err.msg,
                 false);
 }
 
@@ -235,7 +238,7 @@ static bool is_held_by_other(const struct target *t)
         if (o == t->all || !holds || strcmp(get_ns(o), get_ns(t->all)) != 0)
             continue;
         const struct target *same = find_target(o, t->name);
-        if (same && same->is_machine == t->is_machine)
+        if (same && same->is_vm == t->is_vm)
             return true;
     }
     return false;
@@ -245,20 +248,20 @@ static void set_wanted(struct dc_ws_runs *all, enum dc_ws_wanted wanted)
 {
     all->wanted = wanted;
     for (size_t i = 0; i < all->n; i++)
-        dc_ws_target_want(&all->targets[i].state, wanted);
+        dc_ws_target_set_desired_state(&all->targets[i].state, wanted);
     advance_soon(all);
 }
 
 static void advance_target(struct target *t, int64_t now_ms, int64_t *wake_ms)
 {
     const bool paused = dc_ws_target_is_pending(&t->state) && is_held_by_other(t);
-    const enum dc_ws_ran before = t->state.pre;
+    const enum dc_ws_hook_result before = t->state.pre;
     const enum dc_ws_step step = dc_ws_target_step(&t->state, now_ms, paused, wake_ms);
 
-    if (before == DC_WS_RUNNING && t->state.pre == DC_WS_RAN_LOST)
-        note_text(&t->pre, "it did not finish within its timeout");
+    if (before == DC_WS_HOOK_RUNNING && t->state.pre == DC_WS_HOOK_LOST)
+        record_hook_message(&t->pre, "it did not finish within its timeout");
     if (step == DC_WS_STEP_PRE)
-        note_text(&t->pre, "the pre-snapshot hook has not finished");
+        record_hook_message(&t->pre, "the pre-snapshot hook has not finished");
     if (step != DC_WS_STEP_NONE)
         start_run(step == DC_WS_STEP_PRE ? &t->pre : &t->post);
 }
@@ -289,7 +292,7 @@ static void free_runs(struct dc_ws_runs *all)
     free(all);
 }
 
-static void on_time(struct dc_loop_timer *timer)
+static void on_timer(struct dc_loop_timer *timer)
 {
     struct dc_ws_runs *all = dc_container_of(timer, struct dc_ws_runs, timer);
     const int64_t now_ms = get_now(all);
@@ -314,13 +317,13 @@ static void add_hooks(struct dc_ws_runs *all, const json_t *hooks, bool before)
     size_t i;
 
     json_array_foreach (hooks, i, hook) {
-        const char *machine = dc_json_str(hook, "virtualMachineName");
-        const char *name = machine ? machine : dc_json_text_or_empty(hook, "podName");
+        const char *vm = dc_json_str(hook, "virtualMachineName");
+        const char *name = vm ? vm : dc_json_text_or_empty(hook, "podName");
         struct target *t = find_target(all, name);
 
         if (!t) {
             t = &all->targets[all->n++];
-            *t = (struct target){.all = all, .name = name, .is_machine = machine != NULL};
+            *t = (struct target){.all = all, .name = name, .is_vm = vm != NULL};
             t->pre.target = t->post.target = t;
         }
         (before ? &t->pre : &t->post)->hook = hook;
@@ -346,9 +349,9 @@ static void take_over_thaws(struct dc_ws_runs *all)
         if (!t)
             continue;
         if (dc_clock_parse(dc_json_text_or_empty(pending, "preHookDeadline"), &deadline_ms))
-            dc_ws_target_doubt(&t->state, deadline_ms, get_now(all));
+            dc_ws_target_record_lost_hook(&t->state, deadline_ms, get_now(all));
         if (!is_frozen)
-            dc_ws_target_want(&t->state, DC_WS_WANT_THAWED);
+            dc_ws_target_set_desired_state(&t->state, DC_WS_WANT_THAWED);
     }
 }
 
@@ -367,7 +370,7 @@ int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct d
     all->next = runner->first;
     runner->first = all;
     all->snapshot = dc_steal(own);
-    all->timer.fire = on_time;
+    all->timer.fire = on_timer;
     all->offset_ms = dc_clock_wall_ms() - (int64_t)dc_clock_ms();
     add_hooks(all, pre, true);
     add_hooks(all, post, false);
@@ -377,7 +380,7 @@ int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct d
     return 0;
 }
 
-void dc_ws_runs_follow(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt)
+void dc_ws_runs_sync_with_status(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt)
 {
     const char *since = dc_json_str(snapshot, "status.frozenSince");
     const int64_t now_ms = get_now(all);
@@ -392,8 +395,9 @@ void dc_ws_runs_follow(struct dc_ws_runs *all, const json_t *snapshot, bool in_d
     all->expired = false;
     set_wanted(all, DC_WS_WANT_NOTHING);
     for (struct target *t = all->targets; in_doubt && t < all->targets + all->n; t++)
-        if (t->state.has_pre && !t->is_machine)
-            dc_ws_target_doubt(&t->state, since_ms + t->state.pre_timeout_ms, now_ms);
+        if (t->state.has_pre && !t->is_vm)
+            dc_ws_target_record_lost_hook(&t->state, since_ms + t->state.pre_timeout_ms,
+                                          now_ms);
 }
 
 void dc_ws_runs_reserve(struct dc_ws_runs *all, bool reserved)
@@ -437,20 +441,22 @@ void dc_ws_runner_done(struct dc_ws_runner *runner)
 /* --- Reporting the results --- */
 
 /* Returns true if result `a` should replace `b` in the summary of all pre hooks. */
-static bool outweighs(enum dc_ws_ran a, enum dc_ws_ran b)
+static bool is_worse_result(enum dc_ws_hook_result a, enum dc_ws_hook_result b)
 {
-    return a > DC_WS_RAN ? a > b : a == DC_WS_RUNNING && b == DC_WS_RAN;
+    return a > DC_WS_HOOK_SUCCEEDED ? a > b
+                                    : a == DC_WS_HOOK_RUNNING && b == DC_WS_HOOK_SUCCEEDED;
 }
 
-static void sum_up_pre(const struct target *t, struct dc_ws_ran_all *sum)
+static void summarize_pre_hook(const struct target *t, struct dc_ws_hook_summary *sum)
 {
-    enum dc_ws_ran result = t->state.pre;
+    enum dc_ws_hook_result result = t->state.pre;
 
-    if (result == DC_WS_RAN_NOT && t->state.has_pre && t->all->wanted == DC_WS_WANT_FROZEN)
-        result = DC_WS_RUNNING;
-    if (result > DC_WS_RAN_DENIED && may_fail(t->pre.hook)) {
+    if (result == DC_WS_HOOK_NOT_STARTED && t->state.has_pre &&
+        t->all->wanted == DC_WS_WANT_FROZEN)
+        result = DC_WS_HOOK_RUNNING;
+    if (result > DC_WS_HOOK_DENIED && may_fail(t->pre.hook)) {
         sum->ignored_text = t->pre.text;
-    } else if (outweighs(result, sum->pre)) {
+    } else if (is_worse_result(result, sum->pre)) {
         sum->pre = result;
         sum->pre_text = t->pre.text;
     }
@@ -460,33 +466,35 @@ static void sum_up_pre(const struct target *t, struct dc_ws_ran_all *sum)
  * A failed thaw is not reported while the pre hook is running, because nothing may be frozen
  * yet.
  */
-static void sum_up_post(const struct target *t, struct dc_ws_ran_all *sum)
+static void summarize_post_hook(const struct target *t, struct dc_ws_hook_summary *sum)
 {
     const struct dc_ws_target *s = &t->state;
 
     if (s->wanted != DC_WS_WANT_THAWED)
         return;
     if (s->needs_thaw && !s->is_stuck)
-        sum->post = DC_WS_RUNNING;
+        sum->post = DC_WS_HOOK_RUNNING;
     if (!s->is_stuck || s->pre_runs)
         return;
     sum->post_text = t->post.text;
-    if (sum->post != DC_WS_RUNNING)
-        sum->post = DC_WS_RAN_FAILED;
+    if (sum->post != DC_WS_HOOK_RUNNING)
+        sum->post = DC_WS_HOOK_FAILED;
 }
 
-void dc_ws_runs_sum_up(const struct dc_ws_runs *all, struct dc_ws_ran_all *ret)
+void dc_ws_summarize_hooks(const struct dc_ws_runs *all, struct dc_ws_hook_summary *ret)
 {
-    *ret = (struct dc_ws_ran_all){.pre_text = "", .post_text = "", .ignored_text = ""};
+    *ret = (struct dc_ws_hook_summary){.pre_text = "", .post_text = "", .ignored_text = ""};
     if (!all)
         return;
-    ret->pre = all->wanted == DC_WS_WANT_NOTHING ? DC_WS_RAN_NOT : DC_WS_RAN;
-    ret->post = all->wanted == DC_WS_WANT_THAWED ? DC_WS_RAN : DC_WS_RAN_NOT;
+    ret->pre =
+        all->wanted == DC_WS_WANT_NOTHING ? DC_WS_HOOK_NOT_STARTED : DC_WS_HOOK_SUCCEEDED;
+    ret->post =
+        all->wanted == DC_WS_WANT_THAWED ? DC_WS_HOOK_SUCCEEDED : DC_WS_HOOK_NOT_STARTED;
     ret->expired = all->expired;
     ret->pending = is_pending(all);
     for (size_t i = 0; i < all->n; i++) {
-        sum_up_pre(&all->targets[i], ret);
-        sum_up_post(&all->targets[i], ret);
+        summarize_pre_hook(&all->targets[i], ret);
+        summarize_post_hook(&all->targets[i], ret);
     }
 }
 
@@ -524,7 +532,7 @@ json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns
  */
 static bool is_reported(const struct dc_ws_target *s, bool is_frozen)
 {
-    const bool in_time = s->pre == DC_WS_RUNNING && s->wanted == DC_WS_WANT_FROZEN;
+    const bool in_time = s->pre == DC_WS_HOOK_RUNNING && s->wanted == DC_WS_WANT_FROZEN;
 
     if (s->has_post && dc_ws_target_may_freeze(s) && (!in_time || s->doubt_until_ms > 0))
         return true;
@@ -546,7 +554,7 @@ static json_t *make_pending(const struct target *t)
                                        : "the post-snapshot hook is running");
 }
 
-bool dc_ws_runs_report(const struct dc_ws_runs *all, json_t *status)
+bool dc_ws_report_pending_thaws(const struct dc_ws_runs *all, json_t *status)
 {
     const bool is_frozen = json_object_get(status, "frozenSince") != NULL;
 

@@ -32,10 +32,10 @@ struct dc_ws_runner {
  * A summary of one snapshot's hooks. Strings are "" when absent, and valid until the event loop
  * runs again.
  */
-struct dc_ws_ran_all {
-    enum dc_ws_ran pre; /* The worst result among the pre hooks that must succeed. */
-    /* DC_WS_RAN_FAILED means that some thaws keep failing and the rest are done. */
-    enum dc_ws_ran post;
+struct dc_ws_hook_summary {
+    enum dc_ws_hook_result pre; /* The worst result among the pre hooks that must succeed. */
+    /* DC_WS_HOOK_FAILED means that some thaws keep failing and the rest are done. */
+    enum dc_ws_hook_result post;
     bool expired; /* The thaw began before all volume snapshots were taken. */
     bool pending; /* A post hook is running or still has to run. */
     /* Describe the hook that failed or is still running. */
@@ -54,7 +54,7 @@ int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct d
  * freezeTimeoutSeconds at the latest. `in_doubt` means that pre hooks from a previous
  * controller process may still be running.
  */
-void dc_ws_runs_follow(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt);
+void dc_ws_runs_sync_with_status(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt);
 /*
  * Reserves the workload while frozenSince is being written, so that no other snapshot starts to
  * freeze or thaw it.
@@ -68,13 +68,13 @@ void dc_ws_runs_freeze(struct dc_ws_runs *all);
 void dc_ws_runs_thaw(struct dc_ws_runs *all, bool early);
 
 /* This function and the next four accept NULL for `all`. */
-void dc_ws_runs_sum_up(const struct dc_ws_runs *all, struct dc_ws_ran_all *ret);
+void dc_ws_summarize_hooks(const struct dc_ws_runs *all, struct dc_ws_hook_summary *ret);
 /* Returns true if `all` is up to date with the snapshot's frozenSince and pendingThaws. */
 bool dc_ws_runs_are_current(const struct dc_ws_runs *all, const json_t *snapshot);
 /* Returns true if a post hook is running. */
 bool dc_ws_runs_are_thawing(const struct dc_ws_runs *all);
 /* Sets or removes status.pendingThaws. Returns false if out of memory. */
-bool dc_ws_runs_report(const struct dc_ws_runs *all, json_t *status);
+bool dc_ws_report_pending_thaws(const struct dc_ws_runs *all, json_t *status);
 /*
  * Finishes any outstanding thaws in the background, and then frees `all`. This works even if
  * the snapshot is gone because its finalizer was removed.

@@ -36,7 +36,8 @@ struct memory {
 
 /* --- The snapshot that is starting --- */
 
-static const json_t *find_beside(struct dc_view *v, const json_t *schedule, const char *name)
+static const json_t *get_snapshot_by_name(struct dc_view *v, const json_t *schedule,
+                                          const char *name)
 {
     return dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(schedule), name);
 }
@@ -62,14 +63,14 @@ static enum dc_ws_starting observe_starting(struct dc_view *v, struct memory *m,
                        dc_json_text_or_empty(schedule, "status.startingSnapshot"));
     if (!m->starting[0])
         return DC_WS_STARTING_NONE;
-    const json_t *snapshot = find_beside(v, schedule, m->starting);
+    const json_t *snapshot = get_snapshot_by_name(v, schedule, m->starting);
     if (!snapshot)
         return DC_WS_STARTING_ABSENT;
     /*
      * A snapshot requested in the second that the schedule was created looks like an adopted
      * member, but still needs status.schedule.
      */
-    return dc_scheduled_is_alike(schedule, snapshot) &&
+    return dc_scheduled_resembles_member(schedule, snapshot) &&
                    !dc_json_at(snapshot, "status.schedule") &&
                    (find_request(schedule, m->starting) ||
                     !dc_scheduled_is_member(schedule, snapshot))
@@ -82,11 +83,12 @@ static void choose_name(struct dc_view *v, struct memory *m, const json_t *sched
                         int64_t due_s)
 {
     m->due_s = due_s;
-    while (find_beside(v, schedule, dc_scheduled_name(dc_name(schedule), due_s, m->starting)))
+    while (get_snapshot_by_name(v, schedule,
+                                dc_scheduled_name(dc_name(schedule), due_s, m->starting)))
         due_s++;
 }
 
-json_t *dc_ws_scheduled_make(const json_t *schedule, const char *name)
+json_t *dc_ws_build_scheduled_snapshot(const json_t *schedule, const char *name)
 {
     static const char *const own[] = {"schedule",        "timeZone",  "suspend",
                                       "snapshotsToKeep", "retention", "backupRequest"};
@@ -105,8 +107,8 @@ json_t *dc_ws_scheduled_make(const json_t *schedule, const char *name)
  * Records the schedule in the snapshot's status.schedule. The snapshot's own reconciler may be
  * writing its initial status at the same time.
  */
-static void mark_snapshot(const json_t *schedule, const json_t *members, const json_t *snapshot,
-                          struct dc_outcome *out)
+static void record_membership(const json_t *schedule, const json_t *members,
+                              const json_t *snapshot, struct dc_outcome *out)
 {
     const json_t *last = json_array_get(members, json_array_size(members) - 1);
     const json_int_t number = dc_json_int(last, "status.schedule.number") + 1;
@@ -132,7 +134,7 @@ static void mark_snapshot(const json_t *schedule, const json_t *members, const j
  * Records the last response. A failed deletion clears the creation error, so that creation is
  * retried next.
  */
-static void note_answer(const struct dc_view *v, struct memory *m)
+static void record_response(const struct dc_view *v, struct memory *m)
 {
     if (v->n_answers == 0 || v->step < STARTING)
         return;
@@ -147,7 +149,7 @@ static void note_answer(const struct dc_view *v, struct memory *m)
 
 /* --- Rejected deletions --- */
 
-static void note_refused_delete(const struct dc_view *v, struct memory *m)
+static void record_rejected_deletion(const struct dc_view *v, struct memory *m)
 {
     if (v->n_answers == 0 || v->step != REMOVING || !dc_is_refusal(v, v->answers))
         return;
@@ -162,7 +164,7 @@ static void note_refused_delete(const struct dc_view *v, struct memory *m)
  * Keeps reporting the same undeletable snapshot until it is gone, so that the status does not
  * change with every attempt.
  */
-static void observe_refused(struct memory *m, struct dc_ws_taken *taken,
+static void observe_refused(struct memory *m, struct dc_ws_member *taken,
                             struct dc_ws_scheduled *o)
 {
     bool was_tried = false;
@@ -193,7 +195,7 @@ static const char *find_new_request(const json_t *schedule)
  * A schedule that is created suspended may have been restored from a backup. Its backupRequest
  * is then stale, and its PVCs may not have their data yet.
  */
-static bool is_inherited(const json_t *schedule)
+static bool may_be_from_backup(const json_t *schedule)
 {
     return dc_json_int(schedule, "metadata.generation") == 1 &&
            dc_json_bool(schedule, "spec.suspend");
@@ -207,7 +209,7 @@ static json_t *make_request(const json_t *schedule, const char *taken)
 {
     const char *request = find_new_request(schedule);
 
-    if (request && (taken || is_inherited(schedule)))
+    if (request && (taken || may_be_from_backup(schedule)))
         return json_pack("{ss ss*}", "name", request, "snapshotName", taken);
     return json_incref(dc_json_at(schedule, "status.lastRequest"));
 }
@@ -286,7 +288,8 @@ static bool make_room(struct dc_view *v, const json_t *schedule,
         .starting = action == DC_WS_SCHEDULE_CREATE ? m->starting : NULL,
         .is_default_confirmed = &m->is_default_limit_confirmed};
 
-    return (check.starting || action == DC_WS_SCHEDULE_REST) && dc_ws_make_room(v, &check, out);
+    return (check.starting || action == DC_WS_SCHEDULE_NO_ACTION) &&
+           dc_ws_evict_if_at_limit(v, &check, out);
 }
 
 static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
@@ -297,9 +300,11 @@ static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *
         (void)snprintf(m->removing, sizeof m->removing, "%s", plan->victim->name);
     out->step = plan->action == DC_WS_SCHEDULE_REMOVE ? REMOVING : STARTING;
     if (plan->action == DC_WS_SCHEDULE_CREATE)
-        dc_create(out, DC_KUBE_WORKLOADSNAPSHOT, dc_ws_scheduled_make(schedule, m->starting));
+        dc_create(out, DC_KUBE_WORKLOADSNAPSHOT,
+                  dc_ws_build_scheduled_snapshot(schedule, m->starting));
     else if (plan->action == DC_WS_SCHEDULE_MARK)
-        mark_snapshot(schedule, members, find_beside(v, schedule, m->starting), out);
+        record_membership(schedule, members, get_snapshot_by_name(v, schedule, m->starting),
+                          out);
     else if (plan->action == DC_WS_SCHEDULE_REMOVE)
         dc_ws_delete_member(out, schedule, plan->victim->object);
     else if (plan->wake_s != DC_SCHEDULE_NEVER)
@@ -310,7 +315,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
                                struct dc_outcome *out)
 {
     const json_t *members = dc_scheduled_members(v, schedule);
-    dc_autofree struct dc_ws_taken *taken =
+    dc_autofree struct dc_ws_member *taken =
         dc_ws_observe_members(v, dc_namespace(schedule), members);
     const int64_t created_s = dc_time_s(schedule, "metadata.creationTimestamp");
     const int64_t last_s = dc_time_s(schedule, "status.lastScheduleTime");
@@ -326,7 +331,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
                                 .n_taken = json_array_size(members),
                                 .keep = dc_schedule_retention(schedule, &o.schedule.zone),
                                 .requested =
-                                    find_new_request(schedule) && !is_inherited(schedule),
+                                    find_new_request(schedule) && !may_be_from_backup(schedule),
                                 .refusal = m->refusal};
     struct dc_ws_schedule_plan plan;
 
@@ -340,8 +345,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     if (dc_schedule_read(schedule, o.now_s, &o.schedule, &problem) != 0 &&
         dc_json_at(schedule, "spec.retention"))
         o.keep = (struct dc_retention){0};
-    note_answer(v, m);
-    note_refused_delete(v, m);
+    record_response(v, m);
+    record_rejected_deletion(v, m);
     observe_refused(m, taken, &o);
     o.starting = observe_starting(v, m, schedule, o.last_s);
     o.starts_request =
@@ -355,7 +360,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     report_plan(v, schedule, members, m, &plan, out);
     if (!make_room(v, schedule, &o, m, plan.action, out))
         apply_plan(v, schedule, members, m, &plan, out);
-    if (is_untried && plan.action == DC_WS_SCHEDULE_REST)
+    if (is_untried && plan.action == DC_WS_SCHEDULE_NO_ACTION)
         dc_ws_check_start(v, schedule, &m->check, out);
 }
 

@@ -65,5 +65,5 @@ void dc_ws_check_start(const struct dc_view *v, const json_t *schedule,
     check->due_ms = v->now_ms + (RETRY_MS << DC_MIN(check->tries, DOUBLINGS_MAX));
     check->tries++;
     dc_ws_read_source(schedule, out);
-    out->tolerant = true;
+    out->tolerates_4xx = true;
 }

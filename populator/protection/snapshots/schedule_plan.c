@@ -20,8 +20,9 @@
 /* A summary of the schedule's snapshots. Pointers are NULL if no snapshot matches. */
 struct sum {
     /* The latest finished snapshot and the latest complete one. */
-    const struct dc_ws_taken *ended, *whole;
-    const struct dc_ws_taken *unready; /* The oldest snapshot that is late in becoming ready. */
+    const struct dc_ws_member *ended, *whole;
+    /* The oldest snapshot that is late in becoming ready. */
+    const struct dc_ws_member *unready;
     size_t n_unready;
     /*
      * A snapshot in progress delays the next until this time. DC_SCHEDULE_NEVER means until its
@@ -30,12 +31,12 @@ struct sum {
     int64_t busy_until_s;
 };
 
-static struct sum sum_up(const struct dc_ws_scheduled *o)
+static struct sum summarize_snapshots(const struct dc_ws_scheduled *o)
 {
     struct sum s = {0};
 
     for (size_t i = 0; i < o->n_taken; i++) {
-        const struct dc_ws_taken *t = &o->taken[i];
+        const struct dc_ws_member *t = &o->taken[i];
 
         if (t->whole && t->time_s <= o->now_s + DC_SCHEDULE_SKEW_S)
             s.whole = t;
@@ -120,7 +121,7 @@ static void describe_health(const struct dc_ws_scheduled *o, const struct sum *s
         set_health(p, true, "OnSchedule", "no snapshot was due yet");
 }
 
-static void describe_spared(const struct dc_ws_scheduled *o, const struct dc_ws_taken *spared,
+static void describe_spared(const struct dc_ws_scheduled *o, const struct dc_ws_member *spared,
                             struct dc_ws_schedule_plan *p)
 {
     const size_t len = strlen(p->message);
@@ -159,10 +160,10 @@ static void plan_time(const struct dc_ws_scheduled *o, const struct sum *s,
 
 void dc_ws_plan_schedule(const struct dc_ws_scheduled *o, struct dc_ws_schedule_plan *ret)
 {
-    const struct dc_ws_taken *spared;
-    const struct dc_ws_taken *victim =
-        dc_ws_find_victim(o->taken, o->n_taken, &o->keep, &spared);
-    const struct sum s = sum_up(o);
+    const struct dc_ws_member *spared;
+    const struct dc_ws_member *victim =
+        dc_ws_find_snapshot_to_delete(o->taken, o->n_taken, &o->keep, &spared);
+    const struct sum s = summarize_snapshots(o);
 
     *ret = (struct dc_ws_schedule_plan){.wake_s = DC_SCHEDULE_NEVER,
                                         .success_s = s.whole ? s.whole->time_s : 0};
@@ -187,7 +188,7 @@ void dc_ws_plan_schedule(const struct dc_ws_scheduled *o, struct dc_ws_schedule_
     if (ret->overdue_s > o->now_s)
         ret->wake_s = DC_MIN(ret->wake_s, ret->overdue_s);
     /* A quota may reject the next snapshot until an old one is deleted. */
-    if (victim && (ret->action == DC_WS_SCHEDULE_REST || o->refusal[0])) {
+    if (victim && (ret->action == DC_WS_SCHEDULE_NO_ACTION || o->refusal[0])) {
         ret->action = DC_WS_SCHEDULE_REMOVE;
         ret->victim = victim;
     }

@@ -37,7 +37,7 @@ struct dc_ws_scheduled {
     const char *problem;  /* Why the schedule is invalid, or "". */
     const char *obstacle; /* Why the first snapshot would fail or be incomplete, or NULL. */
     bool suspended;
-    const struct dc_ws_taken *taken;
+    const struct dc_ws_member *taken;
     size_t n_taken;
     struct dc_retention keep;
     bool requested;      /* spec.backupRequest has no snapshot yet. */
@@ -49,7 +49,7 @@ struct dc_ws_scheduled {
 };
 
 enum dc_ws_schedule_action {
-    DC_WS_SCHEDULE_REST,
+    DC_WS_SCHEDULE_NO_ACTION,
     DC_WS_SCHEDULE_TAKE,   /* Record the next snapshot's time and name in the status. */
     DC_WS_SCHEDULE_CREATE, /* Create the recorded snapshot. */
     DC_WS_SCHEDULE_MARK,   /* Set the snapshot's status.schedule. */
@@ -60,7 +60,7 @@ struct dc_ws_schedule_plan {
     enum dc_ws_schedule_action action;
     int64_t due_s; /* For DC_WS_SCHEDULE_TAKE, the snapshot's nominal time. */
     bool is_due;   /* False if the snapshot is taken only on request. */
-    const struct dc_ws_taken *victim; /* The snapshot to delete, for DC_WS_SCHEDULE_REMOVE. */
+    const struct dc_ws_member *victim; /* The snapshot to delete, for DC_WS_SCHEDULE_REMOVE. */
     int64_t wake_s;    /* When to reconcile again, or DC_SCHEDULE_NEVER to wait for an event. */
     bool is_starting;  /* Keep status.startingSnapshot. */
     int64_t success_s; /* The time of the latest complete snapshot, or 0. */

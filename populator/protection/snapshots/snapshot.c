@@ -88,7 +88,7 @@ static const struct dc_err *find_failure(const struct dc_view *v, bool final)
     return found;
 }
 
-static void note_refusal(struct memory *m, const struct dc_err *err)
+static void record_rejection(struct memory *m, const struct dc_err *err)
 {
     (void)snprintf(m->refusal, sizeof m->refusal, "%s", err ? err->msg : "");
 }
@@ -97,14 +97,14 @@ static void note_refusal(struct memory *m, const struct dc_err *err)
  * Records the responses. If the group snapshot or its label is rejected, the plan falls back to
  * VolumeSnapshots.
  */
-static void note_answers(const struct dc_view *v, struct memory *m)
+static void record_responses(const struct dc_view *v, struct memory *m)
 {
     const struct dc_err *passing = find_failure(v, false), *final = find_failure(v, true);
 
     if (v->step == DC_WS_CHANGING_VOLUMES || v->step == DC_WS_CREATING_GROUP) {
-        note_refusal(m, final ? final : passing);
+        record_rejection(m, final ? final : passing);
     } else if (v->step == DC_WS_LABELLING && !passing) {
-        note_refusal(m, final);
+        record_rejection(m, final);
         m->labelled = !final;
     } else if (v->step == DC_WS_UNLABELLING && !passing) {
         m->cleaned = true; /* Even if a PVC is gone or the patch was denied. */
@@ -131,7 +131,7 @@ static void observe_volume(const json_t *volume, const json_t *snapshot,
  * Returns the seconds from the freeze to the latest volume snapshot. This shows whether
  * KubeVirt's timer thawed the VM first, even while the controller was down.
  */
-static int64_t find_cut_s(const struct observation *s, int64_t since_ms)
+static int64_t get_seconds_until_last_cut(const struct observation *s, int64_t since_ms)
 {
     int64_t last_s = 0, cut_ms;
 
@@ -151,15 +151,15 @@ static void observe_freeze(const json_t *snapshot, int64_t now_ms, const struct 
     int64_t since_ms;
 
     *ret = (struct dc_ws_freeze){
-        .hooked = json_array_size(json_object_get(status, "preHooks")) +
-                      json_array_size(json_object_get(status, "postHooks")) >
-                  0,
-        .machine = json_object_get(json_array_get(json_object_get(status, "preHooks"), 0),
-                                   "virtualMachineName") != NULL,
+        .has_hooks = json_array_size(json_object_get(status, "preHooks")) +
+                         json_array_size(json_object_get(status, "postHooks")) >
+                     0,
+        .is_vm = json_object_get(json_array_get(json_object_get(status, "preHooks"), 0),
+                                 "virtualMachineName") != NULL,
         .holder = "",
-        .held = dc_kube_has_finalizer(snapshot, DC_WS_FINALIZER),
+        .has_finalizer = dc_kube_has_finalizer(snapshot, DC_WS_FINALIZER),
         .frozen = since[0] != '\0',
-        .own = since[0] && m->marked,
+        .frozen_by_this_process = since[0] && m->marked,
         .thawed = json_object_get(status, "frozenSeconds") != NULL,
         .limit_s = dc_json_int(snapshot, "spec.freezeTimeoutSeconds"),
         .pre_indicated = dc_json_find(indications, "indication", "PreHookFailed") != NULL,
@@ -183,7 +183,7 @@ static void observe_group(const json_t *snapshot, const json_t *group, int64_t n
         .exists = group != NULL,
         .deleting = dc_json_is_deleting(group),
         .ready = dc_json_bool(group, "status.readyToUse"),
-        .named = dc_ws_group_is_named(dc_json_at(snapshot, "status.volumes")),
+        .named = dc_ws_group_has_all_members(dc_json_at(snapshot, "status.volumes")),
         .error = dc_json_text_or_empty(group, "status.error.message"),
     };
     if (dc_clock_parse(dc_json_text_or_empty(group, "metadata.creationTimestamp"), &since_ms))
@@ -192,7 +192,8 @@ static void observe_group(const json_t *snapshot, const json_t *group, int64_t n
         ret->error_s = (now_ms - since_ms) / 1000;
 }
 
-bool dc_ws_is_own(const json_t *snapshot, const json_t *volume, const json_t *object)
+bool dc_ws_is_own_volume_snapshot(const json_t *snapshot, const json_t *volume,
+                                  const json_t *object)
 {
     const char *was_cut = dc_json_str(volume, "creationTime");
     const char *claim = dc_json_str(object, "spec.source.persistentVolumeClaimName");
@@ -231,8 +232,9 @@ static void observe_volumes(struct dc_view *v, const json_t *snapshot, struct ob
                                                  dc_json_str(volume, "volumeSnapshotName"));
 
         ret->is_name_taken[i] = object != NULL;
-        ret->volume_snapshots[i] =
-            dc_ws_is_own(snapshot, volume, object) ? keep_labelled(object) : NULL;
+        ret->volume_snapshots[i] = dc_ws_is_own_volume_snapshot(snapshot, volume, object)
+                                       ? keep_labelled(object)
+                                       : NULL;
         observe_volume(volume, ret->volume_snapshots[i], &ret->volumes[i]);
         if (object && !ret->volume_snapshots[i])
             ret->volumes[i].error = "an unrelated object has the name of its snapshot";
@@ -254,25 +256,25 @@ static void observe_members(struct dc_view *v, struct observation *s, struct dc_
     (void)dc_view_hold(v, volumes);
     dc_ws_group_find_members(volumes, s->group, dc_view_owned(v, DC_KUBE_SNAPSHOT, s->group));
     s->observed.refusal = "";
-    if (dc_ws_group_is_named(volumes))
+    if (dc_ws_group_has_all_members(volumes))
         s->named = volumes;
     else if (dc_is_overdue(out, v, "the VolumeSnapshots of the group", MEMBERS_MS))
         s->observed.refusal = "the VolumeGroupSnapshot lacks a VolumeSnapshot that can be read";
 }
 
-static void key_frozen(const json_t *snapshot, struct dc_keys *ret)
+static void index_if_frozen(const json_t *snapshot, struct dc_keys *ret)
 {
     if (dc_json_str(snapshot, "status.frozenSince"))
         dc_keys_add(ret, dc_namespace(snapshot), "frozen");
 }
 
-static const struct dc_index frozen_snapshots = {DC_KUBE_WORKLOADSNAPSHOT, key_frozen};
+static const struct dc_index frozen_snapshots = {DC_KUBE_WORKLOADSNAPSHOT, index_if_frozen};
 
 static bool is_about_to_freeze(const struct observation *s)
 {
     const struct dc_ws_freeze *f = &s->observed.freeze;
 
-    return s->observed.phase == DC_WS_IN_PROGRESS && f->hooked && !f->frozen && !f->thawed &&
+    return s->observed.phase == DC_WS_IN_PROGRESS && f->has_hooks && !f->frozen && !f->thawed &&
            !dc_json_is_deleting(s->snapshot);
 }
 
@@ -304,7 +306,7 @@ static void observe_holders(struct dc_view *v, struct observation *s)
         if (!dc_json_find(frozen, "metadata.uid", dc_uid(other)))
             add_holder(other, s);
     if (json_array_size(busy) > 0)
-        dc_view_follow(v, DC_WS_TOPIC_HOOKS);
+        dc_view_subscribe(v, DC_WS_TOPIC_HOOKS);
 }
 
 static const json_t *find_condition(const json_t *snapshot)
@@ -321,7 +323,7 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot, const st
     ret->snapshot = snapshot;
     o->ns = dc_namespace(snapshot);
     o->controller_ns = v->config->ns;
-    o->phase = dc_ws_phase_of(dc_json_text_or_empty(snapshot, "status.phase"));
+    o->phase = dc_ws_parse_phase(dc_json_text_or_empty(snapshot, "status.phase"));
     ret->group =
         keep_labelled(dc_view_get(v, DC_KUBE_GROUPSNAPSHOT, dc_namespace(snapshot),
                                   dc_json_str(snapshot, "status.volumeGroupSnapshot.name")));
@@ -338,8 +340,8 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot, const st
     o->message = dc_json_text_or_empty(find_condition(snapshot), "message");
     observe_freeze(snapshot, v->wall_ms, m, &o->freeze);
     if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.frozenSince"), &since_ms))
-        o->freeze.cut_s = find_cut_s(ret, since_ms);
-    dc_ws_runs_sum_up(m->runs, &o->freeze.ran);
+        o->freeze.cut_s = get_seconds_until_last_cut(ret, since_ms);
+    dc_ws_summarize_hooks(m->runs, &o->freeze.ran);
     /*
      * Once we have tried to write frozenSince, it may be stored and other snapshots wait for
      * this one, so this one must not wait for them.
@@ -367,7 +369,7 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
     }
     dc_add_event(out, is_ready ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
                  is_ready ? "SnapshotReady" : reason, "%s", message);
-    out->counted = dc_series_of(c->finished, is_ready ? "succeeded" : "failed");
+    out->status_counter = dc_series_of(c->finished, is_ready ? "succeeded" : "failed");
 }
 
 static bool may_be_lost_with_volume(struct dc_view *v, const json_t *item,
@@ -381,8 +383,8 @@ static bool may_be_lost_with_volume(struct dc_view *v, const json_t *item,
     const struct dc_storage_traits *driver =
         dc_driver_traits(dc_json_text_or_empty(content, "spec.driver"));
 
-    return !dc_declared_or(class, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME,
-                           driver->snapshots_outlive_volume) &&
+    return !dc_get_bool_annotation(class, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME,
+                                   driver->snapshots_outlive_volume) &&
            dc_is_snapshot_source_deleted(v, content);
 }
 
@@ -423,7 +425,7 @@ static void begin_snapshot(const struct dc_view *v, const json_t *snapshot, stru
         const struct dc_ws_observed o = {.age_s = (v->wall_ms - m->began_ms) / 1000,
                                          .deadline_s =
                                              dc_json_int(snapshot, "spec.deadlineSeconds"),
-                                         .refusal = v->trouble ? v->trouble->msg : ""};
+                                         .refusal = v->last_error ? v->last_error->msg : ""};
         struct dc_ws_plan plan;
 
         dc_ws_plan_next(&o, &plan);
@@ -455,9 +457,9 @@ static void set_status(const struct dc_view *v, const struct observation *s,
     const bool is_deleting = dc_json_is_deleting(s->snapshot);
     dc_autojson json_t *status =
         is_deleting ? json_deep_copy(json_object_get(s->snapshot, "status"))
-                    : dc_ws_status_make(s->snapshot, s->volume_snapshots, plan);
-    const bool is_made = status && dc_ws_status_mark(status, plan, v->wall_ms) &&
-                         dc_ws_runs_report(runs, status) &&
+                    : dc_ws_build_status(s->snapshot, s->volume_snapshots, plan);
+    const bool is_made = status && dc_ws_record_plan_in_status(status, plan, v->wall_ms) &&
+                         dc_ws_report_pending_thaws(runs, status) &&
                          (plan->action != DC_WS_GROUP_NAME || !s->named ||
                           dc_json_put(status, "volumes", json_deep_copy(s->named)));
 
@@ -483,7 +485,7 @@ static void delete_part(const json_t *snapshot, enum dc_kube_kind kind, const js
 
     dc_destroy(
         out, kind, part,
-        dc_retention(snapshot, DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), name)));
+        dc_labelled_by(snapshot, DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), name)));
 }
 
 static void change_volumes(const struct observation *s, bool create, struct dc_outcome *out)
@@ -496,7 +498,7 @@ static void change_volumes(const struct observation *s, bool create, struct dc_o
 
         if (create && !s->is_name_taken[i])
             dc_create(out, DC_KUBE_SNAPSHOT,
-                      dc_ws_volume_snapshot_make(s->snapshot, json_array_get(volumes, i)));
+                      dc_ws_build_volume_snapshot(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
             delete_part(s->snapshot, DC_KUBE_SNAPSHOT, own, out);
     }
@@ -522,7 +524,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
                          enum dc_ws_action action, struct dc_outcome *out)
 {
     switch (action) {
-    case DC_WS_REST:
+    case DC_WS_NO_ACTION:
         if (s->observed.phase != DC_WS_IN_PROGRESS)
             dc_ws_delete_if_expired(v, s->snapshot, out);
         break;
@@ -530,9 +532,9 @@ static void apply_action(struct dc_view *v, const struct observation *s,
     case DC_WS_DELETE:
         change_volumes(s, action == DC_WS_CREATE, out);
         break;
-    case DC_WS_HOLD:
-    case DC_WS_RELEASE:
-        out->finalizer = action == DC_WS_HOLD ? DC_FINALIZER_ADD : DC_FINALIZER_REMOVE;
+    case DC_WS_ADD_FINALIZER:
+    case DC_WS_REMOVE_FINALIZER:
+        out->finalizer = action == DC_WS_ADD_FINALIZER ? DC_FINALIZER_ADD : DC_FINALIZER_REMOVE;
         break;
     case DC_WS_GROUP_LABEL:
     case DC_WS_GROUP_CLEAN:
@@ -540,7 +542,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         break;
     case DC_WS_GROUP_CREATE:
         out->step = DC_WS_CREATING_GROUP;
-        dc_create(out, DC_KUBE_GROUPSNAPSHOT, dc_ws_group_make(s->snapshot));
+        dc_create(out, DC_KUBE_GROUPSNAPSHOT, dc_ws_build_group_snapshot(s->snapshot));
         break;
     case DC_WS_GROUP_DELETE:
         delete_part(s->snapshot, DC_KUBE_GROUPSNAPSHOT, s->group, out);
@@ -556,8 +558,8 @@ static void apply_action(struct dc_view *v, const struct observation *s,
 
 /* --- The reconciler --- */
 
-static enum order choose_order(const struct observation *s, const struct memory *m,
-                               const struct dc_ws_plan *plan)
+static enum order choose_hook_command(const struct observation *s, const struct memory *m,
+                                      const struct dc_ws_plan *plan)
 {
     const struct dc_ws_freeze *f = &s->observed.freeze;
 
@@ -567,7 +569,7 @@ static enum order choose_order(const struct observation *s, const struct memory 
         return ORDER_FREEZE;
     if (m->marked && is_about_to_freeze(s))
         return ORDER_RESERVE;
-    return f->frozen || f->held || f->ran.pending ? ORDER_NONE : ORDER_END;
+    return f->frozen || f->has_finalizer || f->ran.pending ? ORDER_NONE : ORDER_END;
 }
 
 static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *state,
@@ -582,7 +584,7 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
             begin_snapshot(v, snapshot, m, out);
         return;
     }
-    note_answers(v, m);
+    record_responses(v, m);
     observe_snapshot(v, snapshot, m, &s);
     if (!dc_ws_runs_are_current(m->runs, snapshot)) {
         m->order = dc_ws_is_freeze_unknown(&s.observed) ? ORDER_FOLLOW_IN_DOUBT : ORDER_FOLLOW;
@@ -597,7 +599,7 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
     if (plan.ready)
         warn_of_deleted_volume(v, snapshot, &plan, out);
     m->marked = m->marked || plan.mark == DC_WS_MARK_FROZEN;
-    m->order = choose_order(&s, m, &plan);
+    m->order = choose_hook_command(&s, m, &plan);
     set_status(v, &s, m->runs, &plan, out);
     dc_wake_in(out, (uint64_t)DC_MAX(plan.wait_s, 0) * 1000);
     /* These status changes affect the next plan, so store them before acting. */
@@ -609,7 +611,7 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
  * Passes the reconciler's command to the hook runner, even if the status cannot be written. The
  * runner triggers a reconcile when hooks progress.
  */
-static void direct_hooks(void *context, const json_t *snapshot, void *state)
+static void send_hook_command(void *context, const json_t *snapshot, void *state)
 {
     struct dc_ws_context *c = context;
     struct memory *m = state;
@@ -624,7 +626,7 @@ static void direct_hooks(void *context, const json_t *snapshot, void *state)
         return;
     dc_ws_runs_reserve(m->runs, m->order == ORDER_RESERVE);
     if (m->order == ORDER_FOLLOW || m->order == ORDER_FOLLOW_IN_DOUBT)
-        dc_ws_runs_follow(m->runs, snapshot, m->order == ORDER_FOLLOW_IN_DOUBT);
+        dc_ws_runs_sync_with_status(m->runs, snapshot, m->order == ORDER_FOLLOW_IN_DOUBT);
     else if (m->order == ORDER_FREEZE)
         dc_ws_runs_freeze(m->runs);
     else if (m->order == ORDER_THAW || m->order == ORDER_THAW_EARLY)
@@ -640,7 +642,7 @@ static void clear_memory(void *context, void *state)
     json_decref(m->source);
 }
 
-static bool is_taken_once(const struct dc_runtime_config *config, const json_t *snapshot)
+static bool is_single_snapshot(const struct dc_runtime_config *config, const json_t *snapshot)
 {
     (void)config;
     return !dc_json_str(snapshot, "spec.schedule");
@@ -648,11 +650,11 @@ static bool is_taken_once(const struct dc_runtime_config *config, const json_t *
 
 const struct dc_reconciler dc_ws_snapshot_reconciler = {
     .kind = DC_KUBE_WORKLOADSNAPSHOT,
-    .selects = is_taken_once,
+    .selects = is_single_snapshot,
     .finalizer = DC_WS_FINALIZER,
     .log_key = "snapshot",
     .state_size = sizeof(struct memory),
     .clear = clear_memory,
     .reconcile = reconcile_snapshot,
-    .act = direct_hooks,
+    .act = send_hook_command,
 };

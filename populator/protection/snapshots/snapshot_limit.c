@@ -61,7 +61,7 @@ static bool is_at_limit(struct dc_view *v, const struct dc_ws_limit_check *c,
 static const char *find_full_volume(struct dc_view *v, const struct dc_ws_limit_check *c,
                                     struct full_volume *ret)
 {
-    const struct dc_ws_taken *latest = NULL;
+    const struct dc_ws_member *latest = NULL;
     const json_t *item;
     size_t i;
 
@@ -108,8 +108,8 @@ static const json_t *find_pending_deletion(struct dc_view *v, const struct full_
  * Skips snapshots of the PVC's previous PV and those with deletionPolicy Retain, because
  * deleting them makes no room.
  */
-static const struct dc_ws_taken *find_oldest_evictable(const struct dc_ws_limit_check *c,
-                                                       const struct full_volume *full)
+static const struct dc_ws_member *find_oldest_evictable(const struct dc_ws_limit_check *c,
+                                                        const struct full_volume *full)
 {
     for (size_t i = 0; i < c->n_taken; i++) {
         const json_t *item = dc_json_find(c->taken[i].volumes, "claimName", full->claim);
@@ -118,19 +118,19 @@ static const struct dc_ws_taken *find_oldest_evictable(const struct dc_ws_limit_
 
         if (c->taken[i].succeeded &&
             dc_json_text_is(content, "spec.deletionPolicy", "Delete") &&
-            !dc_ws_must_stay(c->taken, c->n_taken, i))
+            !dc_ws_must_keep_snapshot(c->taken, c->n_taken, i))
             return &c->taken[i];
     }
     return NULL;
 }
 
-static void evict_snapshot(const json_t *schedule, const struct dc_ws_taken *victim,
+static void evict_snapshot(const json_t *schedule, const struct dc_ws_member *victim,
                            const struct full_volume *full, struct dc_outcome *out)
 {
     dc_add_event(out, DC_KUBE_WARNING, "SnapshotEvicted",
                  "PVC %s has reached its limit of %u snapshots, so %s is deleted to make room. "
                  "Keep fewer snapshots, "
-                 "or raise the driver's limit and set " DC_NOTE_MAX_SNAPSHOTS
+                 "or raise the driver's limit and set " DC_ANNOTATION_MAX_SNAPSHOTS
                  " on the StorageClass",
                  full->claim, full->count, victim->name);
     dc_ws_delete_member(out, schedule, victim->object);
@@ -152,13 +152,14 @@ static bool was_eviction_futile(const struct dc_ws_limit_check *c,
             return false;
     json_array_foreach (full->contents, i, content)
         if (dc_json_str(content, "status.snapshotHandle") &&
-            dc_time_s(content, "metadata.creationTimestamp") >= dc_retention_time_of(needed_by))
+            dc_time_s(content, "metadata.creationTimestamp") >=
+                dc_retention_parse_name_time(needed_by))
             return false;
     return dc_json_str(record, "snapshotName") != NULL;
 }
 
-bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
-                     struct dc_outcome *out)
+bool dc_ws_evict_if_at_limit(struct dc_view *v, const struct dc_ws_limit_check *check,
+                             struct dc_outcome *out)
 {
     const json_t *record = dc_json_at(check->schedule, "status.lastEviction");
     struct full_volume full = {0};
@@ -169,7 +170,7 @@ bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
         return false;
 
     const json_t *pending = find_pending_deletion(v, &full);
-    const struct dc_ws_taken *victim = pending ? NULL : find_oldest_evictable(check, &full);
+    const struct dc_ws_member *victim = pending ? NULL : find_oldest_evictable(check, &full);
     if (dc_json_text_is(record, "neededBy", needed_by)) {
         if (victim && dc_json_text_is(record, "snapshotName", victim->name))
             evict_snapshot(check->schedule, victim, &full, out);

@@ -16,7 +16,7 @@
 
 struct dc_ws_limit_check {
     const json_t *schedule;
-    const struct dc_ws_taken *taken;
+    const struct dc_ws_member *taken;
     size_t n_taken;
     /* The name of the snapshot that is about to be created, or NULL. */
     const char *starting;
@@ -28,5 +28,5 @@ struct dc_ws_limit_check {
  * Evicts a snapshot if a volume is at its limit. `out` must already have a status. Returns true
  * while the starting snapshot has to wait.
  */
-bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
-                     struct dc_outcome *out);
+bool dc_ws_evict_if_at_limit(struct dc_view *v, const struct dc_ws_limit_check *check,
+                             struct dc_outcome *out);

@@ -5,8 +5,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-__attribute__((format(printf, 3, 4))) static void say(struct dc_ws_plan *p, const char *reason,
-                                                      const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static void set_condition_message(struct dc_ws_plan *p,
+                                                                        const char *reason,
+                                                                        const char *fmt, ...)
 {
     va_list args;
 
@@ -23,7 +24,7 @@ struct sum {
     const char *error; /* The error of an unready VolumeSnapshot or of the last request. */
 };
 
-static struct sum sum_up(const struct dc_ws_observed *o)
+static struct sum summarize_snapshots(const struct dc_ws_observed *o)
 {
     struct sum s = {.lost = "", .error = o->refusal};
 
@@ -43,7 +44,7 @@ static struct sum sum_up(const struct dc_ws_observed *o)
     return s;
 }
 
-static const char *name_kind(const struct dc_ws_observed *o)
+static const char *get_kind_name(const struct dc_ws_observed *o)
 {
     return o->group.used ? "VolumeGroupSnapshot" : "VolumeSnapshot";
 }
@@ -55,7 +56,7 @@ static void plan_failed(const struct dc_ws_observed *o, const struct sum *s,
     if (s->present > 0)
         p->action = DC_WS_DELETE;
     if (o->phase == DC_WS_FAILED)
-        say(p, o->reason, "%s", o->message);
+        set_condition_message(p, o->reason, "%s", o->message);
 }
 
 static void plan_new(const struct dc_ws_observed *o, struct dc_ws_plan *p)
@@ -64,8 +65,9 @@ static void plan_new(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     if (!o->refusal[0] || o->age_s < o->deadline_s)
         return;
     p->action = DC_WS_REFUSE;
-    say(p, "DeadlineExceeded", "the snapshot could not begin within %lld s; latest error: %s",
-        (long long)o->deadline_s, o->refusal);
+    set_condition_message(p, "DeadlineExceeded",
+                          "the snapshot could not begin within %lld s; latest error: %s",
+                          (long long)o->deadline_s, o->refusal);
 }
 
 static void plan_progress(const struct dc_ws_observed *o, const struct sum *s,
@@ -73,32 +75,37 @@ static void plan_progress(const struct dc_ws_observed *o, const struct sum *s,
 {
     p->cut = s->cut == o->n_volumes;
     if (s->lost[0]) {
-        say(p, "VolumeSnapshotMissing", "%s %s was deleted; create the snapshot again",
-            name_kind(o), s->lost);
+        set_condition_message(p, "VolumeSnapshotMissing",
+                              "%s %s was deleted; create the snapshot again", get_kind_name(o),
+                              s->lost);
         plan_failed(o, s, p);
     } else if (s->ready == o->n_volumes) {
         p->phase = DC_WS_SUCCEEDED;
         p->ready = true;
-        say(p, "Ready", "the snapshot is complete");
+        set_condition_message(p, "Ready", "the snapshot is complete");
     } else if (p->cut && o->age_s >= o->ready_deadline_s) {
-        say(p, "DeadlineExceeded", "%zu of %zu volume snapshots became ready within %lld s%s%s",
+        set_condition_message(
+            p, "DeadlineExceeded", "%zu of %zu volume snapshots became ready within %lld s%s%s",
             s->ready, o->n_volumes, (long long)o->ready_deadline_s,
             s->error[0] ? "; latest error: " : "; check the logs of csi-snapshotter", s->error);
         plan_failed(o, s, p);
     } else if (p->cut) {
         p->wait_s = o->ready_deadline_s - o->age_s;
-        say(p, "NotReadyYet", "%zu of %zu volume snapshots are ready; all have been taken%s%s",
+        set_condition_message(
+            p, "NotReadyYet", "%zu of %zu volume snapshots are ready; all have been taken%s%s",
             s->ready, o->n_volumes, s->error[0] ? "; latest error: " : "", s->error);
     } else if (o->age_s >= o->deadline_s) {
-        say(p, "DeadlineExceeded", "%zu of %zu volume snapshots were taken within %lld s%s%s",
+        set_condition_message(
+            p, "DeadlineExceeded", "%zu of %zu volume snapshots were taken within %lld s%s%s",
             s->cut, o->n_volumes, (long long)o->deadline_s,
             s->error[0] ? "; latest error: " : "; check the logs of csi-snapshotter", s->error);
         plan_failed(o, s, p);
     } else {
-        p->action = s->missing > 0 ? DC_WS_CREATE : DC_WS_REST;
+        p->action = s->missing > 0 ? DC_WS_CREATE : DC_WS_NO_ACTION;
         p->wait_s = o->deadline_s - o->age_s;
-        say(p, "InProgress", "%zu of %zu volume snapshots are taken%s%s", s->cut, o->n_volumes,
-            s->error[0] ? "; latest error: " : "", s->error);
+        set_condition_message(p, "InProgress", "%zu of %zu volume snapshots are taken%s%s",
+                              s->cut, o->n_volumes, s->error[0] ? "; latest error: " : "",
+                              s->error);
     }
 }
 
@@ -109,16 +116,18 @@ static void plan_succeeded(const struct dc_ws_observed *o, const struct sum *s,
     p->cut = true;
     p->ready = s->ready == o->n_volumes;
     if (p->ready)
-        say(p, "Ready", "the snapshot is complete");
+        set_condition_message(p, "Ready", "the snapshot is complete");
     else
-        say(p, "VolumeSnapshotMissing",
-            "a %s %s: %s; without it the snapshot cannot be restored as a whole", name_kind(o),
-            s->lost[0] ? "was deleted" : "cannot be read", s->lost[0] ? s->lost : s->error);
+        set_condition_message(
+            p, "VolumeSnapshotMissing",
+            "a %s %s: %s; without it the snapshot cannot be restored as a whole",
+            get_kind_name(o), s->lost[0] ? "was deleted" : "cannot be read",
+            s->lost[0] ? s->lost : s->error);
 }
 
 void dc_ws_plan_volumes(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
 {
-    const struct sum s = sum_up(o);
+    const struct sum s = summarize_snapshots(o);
 
     *ret = (struct dc_ws_plan){.phase = o->phase, .reason = ""};
     switch (o->phase) {

@@ -14,7 +14,7 @@
 #include "kube/object.h"
 #include "runtime/names.h"
 
-bool dc_ws_kind(const json_t *source, enum dc_kube_kind *ret)
+bool dc_ws_parse_source_kind(const json_t *source, enum dc_kube_kind *ret)
 {
     static const enum dc_kube_kind kinds[] = {DC_KUBE_PVC, DC_KUBE_POD, DC_KUBE_DEPLOYMENT,
                                               DC_KUBE_STATEFULSET, DC_KUBE_VIRTUALMACHINE};
@@ -191,7 +191,7 @@ static bool add_pod_volumes(struct dc_ws_volumes *v, const json_t *volumes, cons
  * Returns true if the name has the form "TEMPLATE-SET-ORDINAL". This includes PVCs left over
  * from scaling down.
  */
-static bool is_of_template(const char *name, const char *template, const char *set)
+static bool is_statefulset_pvc(const char *name, const char *template, const char *set)
 {
     char prefix[512];
     size_t len;
@@ -218,7 +218,7 @@ static bool add_template_claims(struct dc_ws_volumes *v, const json_t *set,
             return false;
     }
     json_array_foreach (claims, i, claim)
-        if (is_of_template(dc_name(claim), template, name) && !add_claim(v, dc_name(claim)))
+        if (is_statefulset_pvc(dc_name(claim), template, name) && !add_claim(v, dc_name(claim)))
             return false;
     return true;
 }
@@ -238,10 +238,9 @@ static bool add_set_claims(struct dc_ws_volumes *v, const json_t *set, const jso
  * Adds the PVCs in which KubeVirt stores the VM's TPM and UEFI state
  * (pkg/storage/backend-storage).
  */
-static bool add_machine_state(struct dc_ws_volumes *v, const json_t *machine,
-                              const json_t *claims)
+static bool add_vm_state_pvcs(struct dc_ws_volumes *v, const json_t *vm, const json_t *claims)
 {
-    const char *name = dc_name(machine);
+    const char *name = dc_name(vm);
     const json_t *claim;
     size_t i;
 
@@ -296,14 +295,14 @@ static bool add_volumes(struct dc_ws_volumes *v, const json_t *source, const jso
         return false;
     if (json_object_get(source, "names") && !workload)
         return true;
-    if (json_object_get(source, "selector") || !dc_ws_kind(source, &kind))
+    if (json_object_get(source, "selector") || !dc_ws_parse_source_kind(source, &kind))
         return add_all(v, claims);
     if (kind == DC_KUBE_PVC)
         return add_claim(v, dc_json_text_or_empty(source, "name"));
     if (kind == DC_KUBE_POD)
         return add_pod_volumes(v, dc_json_at(workload, "spec.volumes"), dc_name(workload));
     return (kind != DC_KUBE_STATEFULSET || add_set_claims(v, workload, claims)) &&
-           (kind != DC_KUBE_VIRTUALMACHINE || add_machine_state(v, workload, claims)) &&
+           (kind != DC_KUBE_VIRTUALMACHINE || add_vm_state_pvcs(v, workload, claims)) &&
            add_pod_volumes(v, dc_json_at(workload, "spec.template.spec.volumes"), NULL);
 }
 
@@ -336,7 +335,7 @@ json_t *dc_ws_declared_source(const json_t *claim)
 
 /* --- Pods --- */
 
-bool dc_ws_pod_uses(const json_t *pod, const char *claim)
+bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim)
 {
     const char *phase = dc_json_text_or_empty(pod, "status.phase");
     struct dc_ws_volumes v = {json_array(), json_array()};
@@ -352,27 +351,27 @@ bool dc_ws_pod_uses(const json_t *pod, const char *claim)
     return uses;
 }
 
-#define NOTE_DOMAIN  "kubevirt.io/domain" /* The VM's name, on its launcher pod. */
-#define LABEL_APP    "kubevirt.io"
-#define HOTPLUG_PODS "hotplug-disk" /* Pods that attach volumes to a running VM. */
+#define ANNOTATION_DOMAIN "kubevirt.io/domain" /* The VM's name, on its launcher pod. */
+#define LABEL_APP         "kubevirt.io"
+#define HOTPLUG_PODS      "hotplug-disk" /* Pods that attach volumes to a running VM. */
 
-static bool is_of_machine(const json_t *pod, const char *machine)
+static bool belongs_to_vm(const json_t *pod, const char *vm)
 {
-    const char *domain = dc_json_annotation(pod, NOTE_DOMAIN);
+    const char *domain = dc_json_annotation(pod, ANNOTATION_DOMAIN);
     const char *app = dc_json_label(pod, LABEL_APP);
 
-    return (domain && strcmp(domain, machine) == 0) || (app && strcmp(app, HOTPLUG_PODS) == 0);
+    return (domain && strcmp(domain, vm) == 0) || (app && strcmp(app, HOTPLUG_PODS) == 0);
 }
 
-json_t *dc_ws_pods_beside(const json_t *pods, const json_t *machine)
+json_t *dc_ws_exclude_vm_pods(const json_t *pods, const json_t *vm)
 {
-    const char *name = dc_name(machine);
+    const char *name = dc_name(vm);
     dc_autojson json_t *others = json_array();
     json_t *pod;
     size_t i;
 
     json_array_foreach (pods, i, pod)
-        if ((!machine || !is_of_machine(pod, name)) && json_array_append(others, pod) != 0)
+        if ((!vm || !belongs_to_vm(pod, name)) && json_array_append(others, pod) != 0)
             return NULL;
     return dc_steal(others);
 }
@@ -517,15 +516,15 @@ const char *dc_ws_matcher(size_t i)
  * Up to 1.4, KubeVirt stores the revision's name in the spec. Later versions use the status,
  * unless the spec pins a revision.
  */
-const char *dc_ws_revision_name(const json_t *machine, const char *matcher)
+const char *dc_ws_revision_name(const json_t *vm, const char *matcher)
 {
-    const json_t *wanted = json_object_get(json_object_get(machine, "spec"), matcher);
+    const json_t *wanted = json_object_get(json_object_get(vm, "spec"), matcher);
     const char *name = dc_json_text_or_empty(wanted, "revisionName");
     char path[64];
 
     (void)snprintf(path, sizeof path, "status.%sRef.controllerRevisionRef.name", matcher);
     if (!name[0])
-        name = dc_json_text_or_empty(machine, path);
+        name = dc_json_text_or_empty(vm, path);
     return wanted && name[0] ? name : NULL;
 }
 
@@ -533,7 +532,7 @@ const char *dc_ws_revision_name(const json_t *machine, const char *matcher)
  * A VM can reference any ControllerRevision. Record only KubeVirt's, so that a snapshot cannot
  * expose, say, a DaemonSet's spec.
  */
-static bool is_of_kubevirt(const json_t *revision)
+static bool is_kubevirt_revision(const json_t *revision)
 {
     return strncmp(dc_json_text_or_empty(revision, "data.apiVersion"), GROUP, strlen(GROUP)) ==
            0;
@@ -548,17 +547,17 @@ static bool add_revision(json_t *status, const char *matcher, const json_t *revi
                                     json_object_get(revision, "data")));
 }
 
-bool dc_ws_add_revisions(json_t *status, const json_t *machine, const json_t *found)
+bool dc_ws_add_revisions(json_t *status, const json_t *vm, const json_t *found)
 {
     const char *missing = NULL;
 
     for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
-        const char *matcher = dc_ws_matcher(i), *name = dc_ws_revision_name(machine, matcher);
+        const char *matcher = dc_ws_matcher(i), *name = dc_ws_revision_name(vm, matcher);
         const json_t *revision = name ? json_object_get(found, name) : NULL;
 
-        if (!json_object_get(json_object_get(machine, "spec"), matcher))
+        if (!json_object_get(json_object_get(vm, "spec"), matcher))
             continue;
-        if (!is_of_kubevirt(revision))
+        if (!is_kubevirt_revision(revision))
             missing = missing ? "instancetype and the preference" : matcher;
         else if (!add_revision(status, matcher, revision))
             return false;

@@ -15,7 +15,7 @@
 #define DC_WS_LABEL_STATE_OF "persistent-state-for"
 
 /* Parses the kind in a WorkloadSnapshot's spec.source. Returns false if it is unsupported. */
-bool dc_ws_kind(const json_t *source, enum dc_kube_kind *ret);
+bool dc_ws_parse_source_kind(const json_t *source, enum dc_kube_kind *ret);
 #define DC_WS_SOURCE_SIZE 320
 /* Describes the source for messages, as in "StatefulSet db" or "the selector". */
 const char *dc_ws_source_text(const json_t *source, char ret[DC_WS_SOURCE_SIZE]);
@@ -49,14 +49,14 @@ void dc_ws_volumes_done(struct dc_ws_volumes *v);
 json_t *dc_ws_declared_source(const json_t *claim);
 
 /* Returns true if the pod uses the named PVC and has not finished. */
-bool dc_ws_pod_uses(const json_t *pod, const char *claim);
+bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim);
 
 /*
  * Returns a new array of the pods without the VM's launcher pods and any hotplug pods, since a
- * VM is not frozen through pod hooks. Keeps all pods if `machine` is NULL. Returns NULL if out
+ * VM is not frozen through pod hooks. Keeps all pods if `vm` is NULL. Returns NULL if out
  * of memory.
  */
-json_t *dc_ws_pods_beside(const json_t *pods, const json_t *machine);
+json_t *dc_ws_exclude_vm_pods(const json_t *pods, const json_t *vm);
 
 /* --- Secrets, ConfigMaps and ServiceAccounts --- */
 
@@ -89,10 +89,10 @@ const char *dc_ws_matcher(size_t i);
  * Returns the name of the ControllerRevision that the VM uses for this matcher (borrowed), or
  * NULL.
  */
-const char *dc_ws_revision_name(const json_t *machine, const char *matcher);
+const char *dc_ws_revision_name(const json_t *vm, const char *matcher);
 
 /*
  * Records the VM's ControllerRevisions in status.revisions, and adds an indication if one is
  * missing. `found` maps names to ControllerRevisions. Returns false if out of memory.
  */
-bool dc_ws_add_revisions(json_t *status, const json_t *machine, const json_t *found);
+bool dc_ws_add_revisions(json_t *status, const json_t *vm, const json_t *found);

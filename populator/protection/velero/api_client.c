@@ -112,8 +112,8 @@ static int read_token(const struct dc_velero_account *a, char **ret, struct dc_e
 }
 
 /* Uses HTTP/1.0, so the response is not chunked and ends when the connection closes. */
-static int exchange(const struct dc_velero_account *a, BIO *bio, const char *path,
-                    struct dc_buf *answer, struct dc_err *err)
+static int send_get_request(const struct dc_velero_account *a, BIO *bio, const char *path,
+                            struct dc_buf *answer, struct dc_err *err)
 {
     dc_autofree char *token = NULL;
     char bytes[16384];
@@ -142,7 +142,7 @@ static int read_list(const struct dc_velero_account *a, const char *path, json_t
     dc_autobuf struct dc_buf answer = DC_BUF(ANSWER_MAX);
 
     if (make_context(a, &ctx, err) != 0 || connect_to(a, ctx, &bio, err) != 0 ||
-        exchange(a, bio, path, &answer, err) != 0)
+        send_get_request(a, bio, path, &answer, err) != 0)
         return -1;
     const char *body = strstr(answer.data, "\r\n\r\n");
     const char *status = strchr(answer.data, ' ');
@@ -234,8 +234,9 @@ int dc_velero_read_volume(const struct dc_velero_account *account, const json_t 
     return 0;
 }
 
-int dc_velero_ask_cluster(const struct dc_velero_account *account, const json_t *from_backup,
-                          const json_t *restore, enum dc_velero_data *ret, struct dc_err *err)
+int dc_velero_find_data_origin(const struct dc_velero_account *account,
+                               const json_t *from_backup, const json_t *restore,
+                               enum dc_velero_data *ret, struct dc_err *err)
 {
     dc_autojson json_t *files = NULL, *volumes = NULL;
 

@@ -25,8 +25,9 @@ struct dc_velero_account dc_velero_account_of_pod(void);
  * Finds where a restored PVC's data comes from: DC_VELERO_FILES, DC_VELERO_VOLUME or
  * DC_VELERO_NO_DATA. On failure, *ret is unchanged.
  */
-int dc_velero_ask_cluster(const struct dc_velero_account *account, const json_t *from_backup,
-                          const json_t *restore, enum dc_velero_data *ret, struct dc_err *err);
+int dc_velero_find_data_origin(const struct dc_velero_account *account,
+                               const json_t *from_backup, const json_t *restore,
+                               enum dc_velero_data *ret, struct dc_err *err);
 
 /* Reads the live PVC. *ret is NULL if it does not exist. */
 int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *claim,

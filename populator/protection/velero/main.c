@@ -198,7 +198,7 @@ int main(int argc, char **argv)
      */
     if (cookie && strcmp(cookie, "hello") == 0)
         return run_plugin(argv);
-    enum dc_opts_answer answer = dc_opts_parse(&program, argc, argv);
+    enum dc_opts_result answer = dc_opts_parse(&program, argc, argv);
     if (answer != DC_OPTS_RUN)
         return answer == DC_OPTS_EXIT_OK ? 0 : 2;
     if (dir)

@@ -28,7 +28,7 @@ static const char *ns_of(const json_t *object)
 
 /* --- PVCs --- */
 
-bool dc_velero_is_passing_source(const char *name)
+bool dc_velero_is_temporary_source(const char *name)
 {
     const size_t prefix = strlen(DC_DATAVOLUME_SOURCE_PREFIX), uid = 36;
 
@@ -61,7 +61,7 @@ json_t *dc_velero_source_of(const json_t *claim)
     return NULL;
 }
 
-static bool add_of_claim(const json_t *claim, json_t *list)
+static bool add_pvc_dependencies(const json_t *claim, json_t *list)
 {
     json_t *source = dc_velero_source_of(claim);
 
@@ -70,14 +70,14 @@ static bool add_of_claim(const json_t *claim, json_t *list)
     if (!add_object(list, "cdi.kubevirt.io", "datavolumes", ns_of(claim),
                     dc_velero_datavolume_of(claim)))
         return false;
-    if (dc_velero_is_passing_source(dc_json_text_or_empty(source, "name"))) {
+    if (dc_velero_is_temporary_source(dc_json_text_or_empty(source, "name"))) {
         json_decref(source);
         return true;
     }
     return json_array_append_new(list, source) == 0;
 }
 
-static bool add_of_datavolume(const json_t *dv, json_t *list)
+static bool add_datavolume_dependencies(const json_t *dv, json_t *list)
 {
     return add_object(list, "", "persistentvolumeclaims", ns_of(dv),
                       dc_json_str(dv, "metadata.name"));
@@ -85,7 +85,7 @@ static bool add_of_datavolume(const json_t *dv, json_t *list)
 
 /* --- Sources --- */
 
-static bool add_of_sources(const json_t *spec, const char *ns, json_t *list)
+static bool add_source_dependencies(const json_t *spec, const char *ns, json_t *list)
 {
     const char *kind;
     const json_t *source, *name;
@@ -105,18 +105,18 @@ static bool add_of_sources(const json_t *spec, const char *ns, json_t *list)
     return true;
 }
 
-static bool add_of_import(const json_t *import, json_t *list)
+static bool add_import_dependencies(const json_t *import, json_t *list)
 {
-    const json_t *folder;
+    const json_t *directory;
     size_t i;
 
-    json_array_foreach (dc_json_at(import, "spec.folders"), i, folder)
-        if (!add_of_sources(folder, ns_of(import), list))
+    json_array_foreach (dc_json_at(import, "spec.folders"), i, directory)
+        if (!add_source_dependencies(directory, ns_of(import), list))
             return false;
-    return add_of_sources(dc_json_at(import, "spec"), ns_of(import), list);
+    return add_source_dependencies(dc_json_at(import, "spec"), ns_of(import), list);
 }
 
-static bool add_of_clone(const json_t *clone, json_t *list)
+static bool add_clone_dependencies(const json_t *clone, json_t *list)
 {
     bool snapshot = dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot");
     const char *ns = dc_json_str(clone, "spec.source.namespace");
@@ -126,16 +126,16 @@ static bool add_of_clone(const json_t *clone, json_t *list)
                       ns ? ns : ns_of(clone), dc_json_str(clone, "spec.source.name"));
 }
 
-json_t *dc_velero_related(const json_t *object)
+json_t *dc_velero_list_related(const json_t *object)
 {
     static const struct {
         const char *group, *kind;
         bool (*add)(const json_t *object, json_t *list);
     } kinds[] = {
-        {"", "PersistentVolumeClaim", add_of_claim},
-        {"cdi.kubevirt.io/", "DataVolume", add_of_datavolume},
-        {DC_KUBE_GROUP "/", "Import", add_of_import},
-        {DC_KUBE_GROUP "/", "Clone", add_of_clone},
+        {"", "PersistentVolumeClaim", add_pvc_dependencies},
+        {"cdi.kubevirt.io/", "DataVolume", add_datavolume_dependencies},
+        {DC_KUBE_GROUP "/", "Import", add_import_dependencies},
+        {DC_KUBE_GROUP "/", "Clone", add_clone_dependencies},
     };
     const char *version = dc_json_text_or_empty(object, "apiVersion");
     json_t *list = json_array();

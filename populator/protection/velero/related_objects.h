@@ -13,7 +13,7 @@
  * Secrets, as {"group", "resource", "namespace", "name"}. The array is empty for objects
  * unrelated to Decant. Returns NULL if out of memory.
  */
-json_t *dc_velero_related(const json_t *object);
+json_t *dc_velero_list_related(const json_t *object);
 /*
  * Returns a PVC's dataSourceRef as {"group", "resource", "namespace", "name"}, or NULL if it is
  * not a Decant source or if out of memory.
@@ -24,6 +24,6 @@ json_t *dc_velero_source_of(const json_t *claim);
  * Returns true for the name of a temporary source that exists only while a DataVolume is being
  * populated.
  */
-bool dc_velero_is_passing_source(const char *name);
+bool dc_velero_is_temporary_source(const char *name);
 /* Returns the name of the DataVolume that owns the PVC (borrowed), or NULL. */
 const char *dc_velero_datavolume_of(const json_t *claim);

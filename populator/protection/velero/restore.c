@@ -21,9 +21,9 @@
 #define POPULATED_FOR "cdi.kubevirt.io/storage.populatedFor"
 
 /* The annotation that saves a backed-up PVC's dataSourceRef as JSON. */
-#define SOURCE_NOTE DC_PREFIX "source-in-backup"
+#define SOURCE_ANNOTATION DC_PREFIX "source-in-backup"
 /* The annotation on a backed-up PVC whose PV was not populated from its source. */
-#define UNFILLED_NOTE DC_PREFIX "unfilled-in-backup"
+#define UNPOPULATED_ANNOTATION DC_PREFIX "unfilled-in-backup"
 
 /* --- PVCs --- */
 
@@ -52,29 +52,29 @@ static bool annotate(json_t *claim, const char *key, const char *value)
     return dc_json_put(json_object_get(metadata, "annotations"), key, json_string(value));
 }
 
-bool dc_velero_note_source(json_t *claim, const json_t *live)
+bool dc_velero_save_source(json_t *claim, const json_t *live)
 {
     dc_autofree char *text = dc_json_text(dc_json_at(live, "spec.dataSourceRef"));
 
-    return text && annotate(claim, SOURCE_NOTE, text);
+    return text && annotate(claim, SOURCE_ANNOTATION, text);
 }
 
-bool dc_velero_note_unfilled(json_t *claim)
+bool dc_velero_annotate_unpopulated(json_t *claim)
 {
-    return annotate(claim, UNFILLED_NOTE, "true");
+    return annotate(claim, UNPOPULATED_ANNOTATION, "true");
 }
 
-void dc_velero_recall_source(json_t *claim, json_t *from_backup)
+void dc_velero_restore_source(json_t *claim, json_t *from_backup)
 {
-    const char *text = dc_json_annotation(from_backup, SOURCE_NOTE);
+    const char *text = dc_json_annotation(from_backup, SOURCE_ANNOTATION);
     struct dc_err ignored = {0};
     json_t *source = NULL;
 
     if (text && dc_json_parse(text, strlen(text), &source, &ignored) == 0)
         (void)json_object_set_new(json_object_get(from_backup, "spec"), "dataSourceRef",
                                   source);
-    (void)json_object_del(dc_json_at(claim, "metadata.annotations"), SOURCE_NOTE);
-    (void)json_object_del(dc_json_at(claim, "metadata.annotations"), UNFILLED_NOTE);
+    (void)json_object_del(dc_json_at(claim, "metadata.annotations"), SOURCE_ANNOTATION);
+    (void)json_object_del(dc_json_at(claim, "metadata.annotations"), UNPOPULATED_ANNOTATION);
 }
 
 bool dc_velero_is_ours(const json_t *from_backup)
@@ -128,7 +128,7 @@ struct dc_velero_plan dc_velero_plan_claim(const json_t *from_backup, enum dc_ve
  * Velero restores managedFields. A leftover entry would make Decant think that the API server
  * had dropped the PVC's source.
  */
-static void forget_owners_of(json_t *claim, const char *field)
+static void remove_managed_field(json_t *claim, const char *field)
 {
     json_t *entry;
     size_t i;
@@ -144,8 +144,8 @@ static void drop_source(json_t *claim)
 
     (void)json_object_del(spec, "dataSource");
     (void)json_object_del(spec, "dataSourceRef");
-    forget_owners_of(claim, "f:dataSource");
-    forget_owners_of(claim, "f:dataSourceRef");
+    remove_managed_field(claim, "f:dataSource");
+    remove_managed_field(claim, "f:dataSourceRef");
 }
 
 /*
@@ -192,7 +192,7 @@ bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
     if ((verdict == DC_VELERO_FILL || verdict == DC_VELERO_KEEP) &&
         !put_source(claim, from_backup))
         return false;
-    return !datavolume || dc_json_annotation(from_backup, UNFILLED_NOTE) ||
+    return !datavolume || dc_json_annotation(from_backup, UNPOPULATED_ANNOTATION) ||
            annotate(claim, POPULATED_FOR, datavolume);
 }
 
@@ -212,7 +212,7 @@ bool dc_velero_change_datavolume(json_t *datavolume)
     bool released = drop_finalizer(datavolume, DC_DATAVOLUME_FINALIZER);
     bool fills = is_served_by_decant(datavolume) &&
                  json_object_del(dc_json_at(datavolume, "metadata.annotations"),
-                                 DC_NOTE_CDI_PRE_POPULATED) == 0;
+                                 DC_ANNOTATION_CDI_PRE_POPULATED) == 0;
 
     return released || fills;
 }
@@ -230,7 +230,7 @@ struct dc_velero_plan dc_velero_plan_object(const json_t *from_backup)
     };
     const char *version = dc_json_text_or_empty(from_backup, "apiVersion");
 
-    if (dc_velero_is_passing_source(dc_json_text_or_empty(from_backup, "metadata.name")) &&
+    if (dc_velero_is_temporary_source(dc_json_text_or_empty(from_backup, "metadata.name")) &&
         strncmp(version, DC_KUBE_GROUP, strlen(DC_KUBE_GROUP)) == 0)
         return (struct dc_velero_plan){DC_VELERO_SKIP, "Decant creates it for the DataVolume"};
     for (size_t i = 0; i < DC_LEN(skipped); i++)

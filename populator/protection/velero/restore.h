@@ -40,17 +40,17 @@ struct dc_velero_plan {
  * restore, and returns false if out of memory.
  */
 bool dc_velero_lacks_source(const json_t *claim);
-bool dc_velero_note_source(json_t *claim, const json_t *live);
+bool dc_velero_save_source(json_t *claim, const json_t *live);
 /*
  * Annotates a PVC that is bound to an unpopulated PV, so that no DataVolume adopts it after a
  * restore.
  */
-bool dc_velero_note_unfilled(json_t *claim);
+bool dc_velero_annotate_unpopulated(json_t *claim);
 /*
  * Puts the saved dataSourceRef back into `from_backup`, and removes the plugin's annotations
  * from `claim`.
  */
-void dc_velero_recall_source(json_t *claim, json_t *from_backup);
+void dc_velero_restore_source(json_t *claim, json_t *from_backup);
 
 /* Returns true if the backed-up object is a PVC with a Decant data source. */
 bool dc_velero_is_ours(const json_t *from_backup);

@@ -127,7 +127,9 @@ static int add_identifier(const json_t *object, Generated__ResourceIdentifier **
     return dc_msg_text(&(*ret)->name, dc_json_str(object, "name"), err);
 }
 
-/* Converts the result of dc_velero_related() to protobuf. A NULL list means out of memory. */
+/*
+ * Converts the result of dc_velero_list_related() to protobuf. A NULL list means out of memory.
+ */
 static int put_identifiers(const json_t *list, size_t *n, Generated__ResourceIdentifier ***ret,
                            struct dc_err *err)
 {
@@ -182,7 +184,7 @@ static int find_source(const struct dc_velero_plugin *p, json_t *object, json_t 
         dc_log_err(DC_LOG_WARN, "velero", "cannot ask for the source of a claim", &why, NULL);
         return 0;
     }
-    if (*ret && dc_velero_is_ours(*ret) && !dc_velero_note_source(object, *ret))
+    if (*ret && dc_velero_is_ours(*ret) && !dc_velero_save_source(object, *ret))
         return dc_fail(err, DC_NO_MEMORY, 0, "claim");
     return 0;
 }
@@ -200,7 +202,7 @@ static bool is_unfilled(const struct dc_velero_plugin *p, const json_t *claim)
         return false;
     if (dc_velero_read_volume(&p->account, claim, &volume, &why) != 0)
         dc_log_err(DC_LOG_WARN, "velero", "cannot ask whether a claim was filled", &why, NULL);
-    return dc_claim_data_of(claim, volume) == DC_DATA_MISSING;
+    return dc_judge_claim_data(claim, volume) == DC_DATA_MISSING;
 }
 
 static int backup_object(void *service, struct dc_rpc_call *call, const ProtobufCMessage *req,
@@ -221,9 +223,9 @@ static int backup_object(void *service, struct dc_rpc_call *call, const Protobuf
     if (unfilled)
         log_object(DC_LOG_WARN, "backed up without the data of its source", object,
                    "it is bound to a volume that was not filled");
-    if (unfilled && !dc_velero_note_unfilled(object))
+    if (unfilled && !dc_velero_annotate_unpopulated(object))
         return dc_fail(err, DC_NO_MEMORY, 0, "claim");
-    dc_autojson json_t *related = dc_velero_related(live ? live : object);
+    dc_autojson json_t *related = dc_velero_list_related(live ? live : object);
     if (put_identifiers(related, &r->n_additionalitems, &r->additionalitems, err) != 0)
         return -1;
     return live || unfilled ? put_object(object, &r->item, err)
@@ -253,7 +255,7 @@ static int get_related_items(void *service, struct dc_rpc_call *call,
     (void)service, (void)call;
     if (parse_object(&q->item, "item", &object, err) != 0)
         return -1;
-    dc_autojson json_t *related = dc_velero_related(object);
+    dc_autojson json_t *related = dc_velero_list_related(object);
     return put_identifiers(related, &r->n_relateditems, &r->relateditems, err);
 }
 
@@ -281,7 +283,7 @@ static struct dc_velero_plan plan_claim(const struct dc_velero_plugin *p, const 
     struct dc_err err = {0};
 
     if (data == DC_VELERO_UNKNOWN &&
-        dc_velero_ask_cluster(&p->account, from_backup, restore, &data, &err) != 0)
+        dc_velero_find_data_origin(&p->account, from_backup, restore, &data, &err) != 0)
         dc_log_err(DC_LOG_WARN, "velero", "cannot ask where the data of a claim is", &err,
                    NULL);
     return dc_velero_plan_claim(from_backup, data);
@@ -299,7 +301,7 @@ static int restore_claim(const struct dc_velero_plugin *p, json_t *claim,
     if (!dc_velero_change_claim(claim, from_backup, plan.verdict))
         return dc_fail(err, DC_NO_MEMORY, 0, "claim");
     if (plan.verdict == DC_VELERO_FILL) {
-        dc_autojson json_t *needed = dc_velero_related(from_backup);
+        dc_autojson json_t *needed = dc_velero_list_related(from_backup);
 
         if (put_identifiers(needed, &r->n_additionalitems, &r->additionalitems, err) != 0)
             return -1;
@@ -321,7 +323,7 @@ static int restore_object(void *service, struct dc_rpc_call *call, const Protobu
         parse_object(&q->itemfrombackup, "itemFromBackup", &from_backup, err) != 0 ||
         parse_object(&q->restore, "restore", &restore, err) != 0)
         return -1;
-    dc_velero_recall_source(object, from_backup);
+    dc_velero_restore_source(object, from_backup);
     if (dc_velero_is_ours(from_backup))
         return restore_claim(service, object, from_backup, restore, r, err);
     if (dc_velero_change_datavolume(object))

@@ -37,7 +37,7 @@ static json_t *make_export(const json_t *vmexport, const char *name)
 }
 
 /* Copies the status fields that both kinds have. */
-static json_t *repeat_status(const json_t *export)
+static json_t *copy_status(const json_t *export)
 {
     const json_t *status = json_object_get(export, "status");
 
@@ -65,7 +65,7 @@ static bool is_foreign(const json_t *vmexport, const json_t *export)
 }
 
 /* A deleted VolumeExport is not recreated, because that would restart its TTL. */
-static bool is_over(const json_t *vmexport, const json_t *export)
+static bool has_expired(const json_t *vmexport, const json_t *export)
 {
     return export ? dc_json_text_is(export, "status.phase", "Terminated")
                   : dc_json_str(vmexport, "status.ttlExpirationTime") != NULL;
@@ -101,10 +101,10 @@ static void reconcile_vmexport(struct dc_view *v, const json_t *vmexport, void *
             "somebody else has created a VolumeExport with the name that this export "
             "needs, vmexport- and its UID; delete that one",
             out);
-    } else if (is_over(vmexport, export)) {
+    } else if (has_expired(vmexport, export)) {
         dc_delete(out, DC_KUBE_VMEXPORT, vmexport);
     } else if (export) {
-        dc_set_status(out, repeat_status(export));
+        dc_set_status(out, copy_status(export));
     } else {
         if (s->refusal[0])
             report_refusal(v, vmexport, s->refusal, out);

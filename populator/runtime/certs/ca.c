@@ -45,7 +45,7 @@ static int fail_openssl(struct dc_err *err, const char *what)
 
 /* --- Inspecting certificates --- */
 
-static bool seconds_of(const ASN1_TIME *time, int64_t *ret)
+static bool asn1_time_to_seconds(const ASN1_TIME *time, int64_t *ret)
 {
     struct tm tm;
 
@@ -68,11 +68,11 @@ bool dc_cert_inspect(const char *crt, const char *key, struct dc_cert_facts *ret
     DC_AUTO(dc_pkey_free_at) EVP_PKEY *k = key ? dc_pem_read_key(key) : NULL;
     struct dc_cert_facts f = {0};
     bool ok = x && (!key || (k && X509_check_private_key(x, k) == 1)) &&
-              seconds_of(X509_get0_notBefore(x), &f.from_s) &&
-              seconds_of(X509_get0_notAfter(x), &f.until_s);
+              asn1_time_to_seconds(X509_get0_notBefore(x), &f.from_s) &&
+              asn1_time_to_seconds(X509_get0_notAfter(x), &f.until_s);
 
     if (ok) {
-        f.authority = X509_check_ca(x) == 1;
+        f.is_ca = X509_check_ca(x) == 1;
         f.server = X509_check_purpose(x, X509_PURPOSE_SSL_SERVER, 0) == 1;
         f.client = X509_check_purpose(x, X509_PURPOSE_SSL_CLIENT, 0) == 1;
         common_name(X509_get_subject_name(x), f.name);
@@ -127,7 +127,7 @@ bool dc_cert_has_names(const char *crt, const char *names)
     return has;
 }
 
-bool dc_ca_signed(const char *ca_crt, const char *crt)
+bool dc_ca_has_signed(const char *ca_crt, const char *crt)
 {
     DC_AUTO(dc_x509_free_at) X509 *ca = dc_pem_read_cert(ca_crt);
     DC_AUTO(dc_x509_free_at) X509 *x = dc_pem_read_cert(crt);
@@ -141,7 +141,7 @@ bool dc_ca_signed(const char *ca_crt, const char *crt)
 /* --- Creating certificates --- */
 
 /* A certificate under construction, with its key and its issuer. */
-struct making {
+struct cert_builder {
     X509 *x;
     EVP_PKEY *key;
     X509 *issuer; /* The same as `x` for a self-signed CA. */
@@ -172,7 +172,7 @@ static int set_name(X509 *x, const char *name)
                                       (const unsigned char *)name, -1, -1, 0);
 }
 
-static int add_extension(const struct making *m, int nid, const char *value)
+static int add_extension(const struct cert_builder *m, int nid, const char *value)
 {
     X509V3_CTX ctx;
     X509_EXTENSION *e;
@@ -186,7 +186,7 @@ static int add_extension(const struct making *m, int nid, const char *value)
     return ok;
 }
 
-static int begin_certificate(struct making *m, const char *name, struct dc_err *err)
+static int begin_certificate(struct cert_builder *m, const char *name, struct dc_err *err)
 {
     m->x = X509_new();
     m->key = EVP_EC_gen("P-256");
@@ -198,7 +198,7 @@ static int begin_certificate(struct making *m, const char *name, struct dc_err *
     return 0;
 }
 
-static char *pem_of(BIO *b)
+static char *copy_pem_from_bio(BIO *b)
 {
     char *data = NULL;
     long len = BIO_get_mem_data(b, &data);
@@ -206,7 +206,8 @@ static char *pem_of(BIO *b)
     return len > 0 && len < PEM_MAX ? strndup(data, (size_t)len) : NULL;
 }
 
-static int sign_certificate(const struct making *m, struct dc_key_pair *ret, struct dc_err *err)
+static int sign_certificate(const struct cert_builder *m, struct dc_key_pair *ret,
+                            struct dc_err *err)
 {
     DC_AUTO(dc_bio_free_at) BIO *crt = BIO_new(BIO_s_mem());
     DC_AUTO(dc_bio_free_at) BIO *key = BIO_new(BIO_s_secmem()); /* Wiped when freed. */
@@ -216,7 +217,7 @@ static int sign_certificate(const struct making *m, struct dc_key_pair *ret, str
         X509_sign(m->x, m->signer, EVP_sha256()) == 0 || PEM_write_bio_X509(crt, m->x) != 1 ||
         PEM_write_bio_PrivateKey(key, m->key, NULL, NULL, 0, NULL, NULL) != 1)
         return fail_openssl(err, "signing a certificate");
-    p = (struct dc_key_pair){pem_of(crt), pem_of(key)};
+    p = (struct dc_key_pair){copy_pem_from_bio(crt), copy_pem_from_bio(key)};
     if (!p.crt || !p.key)
         return dc_fail(err, DC_NO_MEMORY, 0, "certificate");
     *ret = p;
@@ -233,8 +234,8 @@ int dc_ca_make(int64_t now_s, uint64_t life_s, struct dc_key_pair *ret, struct d
 {
     DC_AUTO(dc_x509_free_at) X509 *x = NULL;
     DC_AUTO(dc_pkey_free_at) EVP_PKEY *key = NULL;
-    struct making m = {.from_s = backdate_start(now_s, life_s),
-                       .until_s = now_s + (int64_t)life_s};
+    struct cert_builder m = {.from_s = backdate_start(now_s, life_s),
+                             .until_s = now_s + (int64_t)life_s};
     uint32_t tag = 0;
     char name[32];
 
@@ -258,7 +259,7 @@ int dc_ca_make(int64_t now_s, uint64_t life_s, struct dc_key_pair *ret, struct d
     return sign_certificate(&m, ret, err);
 }
 
-static int extend_leaf(const struct making *m, const struct dc_leaf_spec *spec)
+static int add_leaf_extensions(const struct cert_builder *m, const struct dc_leaf_spec *spec)
 {
     char dns[80];
 
@@ -279,12 +280,12 @@ int dc_ca_issue(const struct dc_key_pair *ca, const struct dc_leaf_spec *spec, i
     DC_AUTO(dc_pkey_free_at) EVP_PKEY *signer = dc_pem_read_key(ca->key), *key = NULL;
     struct dc_cert_facts facts;
 
-    if (!issuer || !signer || !dc_cert_inspect(ca->crt, ca->key, &facts) || !facts.authority)
+    if (!issuer || !signer || !dc_cert_inspect(ca->crt, ca->key, &facts) || !facts.is_ca)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected the certificate of an authority and its key");
     if (facts.until_s <= now_s)
         return dc_fail(err, DC_BAD_INPUT, 0, "the authority's certificate has expired");
-    struct making m = {
+    struct cert_builder m = {
         .issuer = issuer,
         .signer = signer,
         .from_s = backdate_start(now_s, spec->life_s),
@@ -295,7 +296,7 @@ int dc_ca_issue(const struct dc_key_pair *ca, const struct dc_leaf_spec *spec, i
     key = m.key;
     if (rc != 0)
         return -1;
-    if (!extend_leaf(&m, spec))
+    if (!add_leaf_extensions(&m, spec))
         return fail_openssl(err, "extensions of a certificate");
     return sign_certificate(&m, ret, err);
 }

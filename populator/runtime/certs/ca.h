@@ -42,7 +42,7 @@ int dc_ca_issue(const struct dc_key_pair *ca, const struct dc_leaf_spec *spec, i
 /* Properties read from a certificate. */
 struct dc_cert_facts {
     int64_t from_s, until_s; /* The validity period, inclusive. */
-    bool authority;          /* The certificate is a CA. */
+    bool is_ca;              /* The certificate is a CA. */
     bool server, client;     /* Permitted uses in TLS. */
     char name[64];           /* The common name, or "" if it is missing or too long. */
 };
@@ -59,4 +59,4 @@ bool dc_cert_inspect(const char *crt, const char *key, struct dc_cert_facts *ret
 bool dc_cert_has_names(const char *crt, const char *names);
 
 /* Whether `crt` is signed by the CA `ca_crt`. */
-bool dc_ca_signed(const char *ca_crt, const char *crt);
+bool dc_ca_has_signed(const char *ca_crt, const char *crt);

@@ -15,7 +15,7 @@
  */
 #define SETTLE_MAX_S 3600
 /* Tolerated clock skew between controllers. */
-#define CLOCK_S 300
+#define CLOCK_SKEW_S 300
 
 /* Maximum lifetime: a hundred years. */
 #define TIME_MAX_S (36500ull * 86400)
@@ -30,7 +30,7 @@ static const struct {
     [DC_LEAF_CONTROLLER] = {"decant-controller", false},
     [DC_LEAF_NODE] = {"decant-node", true},
     [DC_LEAF_GATEWAY] = {"decant-gateway", false},
-    [DC_LEAF_EDGE] = {"decant-upload", true},
+    [DC_LEAF_PUBLIC] = {"decant-upload", true},
 };
 
 static int parse_time(const char *option, const char *text, uint64_t *ret_s, struct dc_err *err)
@@ -103,7 +103,7 @@ const char *dc_rotation_name(enum dc_rotation_step step)
         [DC_ROTATION_LEAF_CONTROLLER] = "LEAF_CONTROLLER",
         [DC_ROTATION_LEAF_NODE] = "LEAF_NODE",
         [DC_ROTATION_LEAF_GATEWAY] = "LEAF_GATEWAY",
-        [DC_ROTATION_LEAF_EDGE] = "LEAF_EDGE",
+        [DC_ROTATION_LEAF_PUBLIC] = "LEAF_PUBLIC",
     };
     return names[step];
 }
@@ -112,17 +112,17 @@ const char *dc_rotation_name(enum dc_rotation_step step)
  * Return when to renew a certificate: after two thirds of its lifetime, or immediately if it
  * would outlast the configured lifetime.
  */
-static int64_t due_s(const struct dc_cert_facts *f, uint64_t life_s, int64_t now_s)
+static int64_t get_renewal_time_s(const struct dc_cert_facts *f, uint64_t life_s, int64_t now_s)
 {
-    if (f->until_s > now_s + (int64_t)life_s + CLOCK_S)
+    if (f->until_s > now_s + (int64_t)life_s + CLOCK_SKEW_S)
         return now_s;
     return f->until_s - (f->until_s - f->from_s) / 3;
 }
 
 static bool usable_ca(const struct dc_key_pair *ca, int64_t now_s, struct dc_cert_facts *ret)
 {
-    return ca->crt && ca->key && dc_cert_inspect(ca->crt, ca->key, ret) && ret->authority &&
-           ret->from_s <= now_s + CLOCK_S && ret->until_s > now_s;
+    return ca->crt && ca->key && dc_cert_inspect(ca->crt, ca->key, ret) && ret->is_ca &&
+           ret->from_s <= now_s + CLOCK_SKEW_S && ret->until_s > now_s;
 }
 
 char *dc_rotation_bundle(const struct dc_rotation *r)
@@ -147,28 +147,31 @@ static int64_t leaf_due_s(const struct dc_rotation *r, enum dc_leaf i,
     struct dc_cert_facts f;
 
     if (r->leaf[i].owner == DC_OWNER_NOBODY || !pair->key ||
-        !dc_cert_inspect(pair->crt, pair->key, &f) || !dc_ca_signed(r->ca.now.crt, pair->crt))
+        !dc_cert_inspect(pair->crt, pair->key, &f) ||
+        !dc_ca_has_signed(r->ca.now.crt, pair->crt))
         return 0;
     if (strcmp(f.name, wanted[i].name) != 0 || !(wanted[i].server ? f.server : f.client) ||
         !has || !bundle || strcmp(has, bundle) != 0)
         return 0;
     /* Reissue the gateway's certificate if its host name has changed. */
-    if (i == DC_LEAF_EDGE && r->edge_names && !dc_cert_has_names(pair->crt, r->edge_names))
+    if (i == DC_LEAF_PUBLIC && r->public_names &&
+        !dc_cert_has_names(pair->crt, r->public_names))
         return 0;
     /*
      * Without a plausible write time we cannot tell when the Secret has propagated, so write it
      * again.
      */
-    if (r->leaf[i].written_s <= 0 || r->leaf[i].written_s > now_s + CLOCK_S)
+    if (r->leaf[i].written_s <= 0 || r->leaf[i].written_s > now_s + CLOCK_SKEW_S)
         return 0;
     /* Renewing is pointless if the certificate already lasts as long as the CA. */
     if (f.until_s >= ca->until_s && f.until_s > now_s)
         return f.until_s;
-    return due_s(&f, lifetimes->leaf_s, now_s);
+    return get_renewal_time_s(&f, lifetimes->leaf_s, now_s);
 }
 
 /* Return the time by which all current leaf certificates have propagated. */
-static int64_t settled_s(const struct dc_rotation *r, const struct dc_lifetimes *lifetimes)
+static int64_t get_propagation_time_s(const struct dc_rotation *r,
+                                      const struct dc_lifetimes *lifetimes)
 {
     int64_t latest = 0;
 
@@ -181,12 +184,12 @@ static int64_t settled_s(const struct dc_rotation *r, const struct dc_lifetimes 
 /*
  * Return the CA's next rotation step and its due time, assuming that all leaves are up to date.
  */
-static enum dc_rotation_step ca_step(const struct dc_rotation *r,
-                                     const struct dc_lifetimes *lifetimes,
-                                     const struct dc_cert_facts *ca, int64_t now_s,
-                                     int64_t *ret_at_s)
+static enum dc_rotation_step choose_ca_step(const struct dc_rotation *r,
+                                            const struct dc_lifetimes *lifetimes,
+                                            const struct dc_cert_facts *ca, int64_t now_s,
+                                            int64_t *ret_at_s)
 {
-    int64_t settled = settled_s(r, lifetimes);
+    int64_t settled = get_propagation_time_s(r, lifetimes);
     struct dc_cert_facts next;
 
     if (r->ca.owner != DC_OWNER_US) {
@@ -203,7 +206,7 @@ static enum dc_rotation_step ca_step(const struct dc_rotation *r,
         *ret_at_s = good ? settled : now_s;
         return good ? DC_ROTATION_SWITCH : DC_ROTATION_ANNOUNCE;
     }
-    *ret_at_s = due_s(ca, lifetimes->ca_s, now_s);
+    *ret_at_s = get_renewal_time_s(ca, lifetimes->ca_s, now_s);
     return DC_ROTATION_ANNOUNCE;
 }
 
@@ -213,7 +216,7 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
 {
     static const enum dc_rotation_step leaf_steps[DC_LEAVES] = {
         DC_ROTATION_LEAF_CONTROLLER, DC_ROTATION_LEAF_NODE, DC_ROTATION_LEAF_GATEWAY,
-        DC_ROTATION_LEAF_EDGE};
+        DC_ROTATION_LEAF_PUBLIC};
     struct dc_cert_facts ca;
     int64_t due = INT64_MAX, at;
 
@@ -237,7 +240,7 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
             return leaf_steps[i];
         due = DC_MIN(due, at);
     }
-    enum dc_rotation_step step = ca_step(r, lifetimes, &ca, now_s, &at);
+    enum dc_rotation_step step = choose_ca_step(r, lifetimes, &ca, now_s, &at);
     if (step != DC_ROTATION_REST && at <= now_s)
         return step;
     *ret_due_s = DC_MIN(due, at);
@@ -248,15 +251,15 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
  * Create a CA in place of a missing or unusable one. The old certificate stays in the trust
  * bundle if it is still valid.
  */
-static int do_make(struct dc_rotation *r, const struct dc_lifetimes *lifetimes, int64_t now_s,
-                   struct dc_err *err)
+static int create_ca(struct dc_rotation *r, const struct dc_lifetimes *lifetimes, int64_t now_s,
+                     struct dc_err *err)
 {
     struct dc_key_pair fresh = {0};
     struct dc_cert_facts f;
 
     if (dc_ca_make(now_s, lifetimes->ca_s, &fresh, err) != 0)
         return -1;
-    bool keep = dc_cert_inspect(r->ca.now.crt, NULL, &f) && f.authority && f.until_s > now_s;
+    bool keep = dc_cert_inspect(r->ca.now.crt, NULL, &f) && f.is_ca && f.until_s > now_s;
     free(r->ca.previous);
     r->ca.previous = keep ? dc_steal(r->ca.now.crt) : NULL;
     dc_key_pair_done(&r->ca.now);
@@ -266,7 +269,7 @@ static int do_make(struct dc_rotation *r, const struct dc_lifetimes *lifetimes, 
     return 0;
 }
 
-static int do_announce(struct dc_rotation *r, const struct dc_lifetimes *lifetimes,
+static int add_next_ca(struct dc_rotation *r, const struct dc_lifetimes *lifetimes,
                        int64_t now_s, struct dc_err *err)
 {
     struct dc_key_pair fresh = {0};
@@ -278,7 +281,7 @@ static int do_announce(struct dc_rotation *r, const struct dc_lifetimes *lifetim
     return 0;
 }
 
-static void do_switch(struct dc_rotation *r)
+static void switch_to_next_ca(struct dc_rotation *r)
 {
     free(r->ca.previous);
     r->ca.previous = dc_steal(r->ca.now.crt);
@@ -287,11 +290,11 @@ static void do_switch(struct dc_rotation *r)
     r->ca.next = (struct dc_key_pair){0};
 }
 
-static int do_leaf(struct dc_rotation *r, enum dc_leaf i, const struct dc_lifetimes *lifetimes,
-                   int64_t now_s, struct dc_err *err)
+static int issue_leaf(struct dc_rotation *r, enum dc_leaf i,
+                      const struct dc_lifetimes *lifetimes, int64_t now_s, struct dc_err *err)
 {
     const struct dc_leaf_spec spec = {wanted[i].name, wanted[i].server, lifetimes->leaf_s,
-                                      i == DC_LEAF_EDGE ? r->edge_names : NULL};
+                                      i == DC_LEAF_PUBLIC ? r->public_names : NULL};
     dc_autofree char *bundle = dc_rotation_bundle(r);
     struct dc_key_pair fresh = {0};
 
@@ -308,8 +311,9 @@ static int do_leaf(struct dc_rotation *r, enum dc_leaf i, const struct dc_lifeti
     return 0;
 }
 
-int dc_rotation_do(struct dc_rotation *r, enum dc_rotation_step step,
-                   const struct dc_lifetimes *lifetimes, int64_t now_s, struct dc_err *err)
+int dc_rotation_apply_step(struct dc_rotation *r, enum dc_rotation_step step,
+                           const struct dc_lifetimes *lifetimes, int64_t now_s,
+                           struct dc_err *err)
 {
     switch (step) {
     case DC_ROTATION_REST:
@@ -319,24 +323,24 @@ int dc_rotation_do(struct dc_rotation *r, enum dc_rotation_step step,
                        "it was not created by Decant and has no valid CA certificate and key "
                        "in tls.crt and tls.key: fix it, or delete it");
     case DC_ROTATION_MAKE:
-        return do_make(r, lifetimes, now_s, err);
+        return create_ca(r, lifetimes, now_s, err);
     case DC_ROTATION_ANNOUNCE:
-        return do_announce(r, lifetimes, now_s, err);
+        return add_next_ca(r, lifetimes, now_s, err);
     case DC_ROTATION_SWITCH:
-        do_switch(r);
+        switch_to_next_ca(r);
         return 0;
     case DC_ROTATION_RETIRE:
         free(r->ca.previous);
         r->ca.previous = NULL;
         return 0;
     case DC_ROTATION_LEAF_CONTROLLER:
-        return do_leaf(r, DC_LEAF_CONTROLLER, lifetimes, now_s, err);
+        return issue_leaf(r, DC_LEAF_CONTROLLER, lifetimes, now_s, err);
     case DC_ROTATION_LEAF_NODE:
-        return do_leaf(r, DC_LEAF_NODE, lifetimes, now_s, err);
+        return issue_leaf(r, DC_LEAF_NODE, lifetimes, now_s, err);
     case DC_ROTATION_LEAF_GATEWAY:
-        return do_leaf(r, DC_LEAF_GATEWAY, lifetimes, now_s, err);
-    case DC_ROTATION_LEAF_EDGE:
-        return do_leaf(r, DC_LEAF_EDGE, lifetimes, now_s, err);
+        return issue_leaf(r, DC_LEAF_GATEWAY, lifetimes, now_s, err);
+    case DC_ROTATION_LEAF_PUBLIC:
+        return issue_leaf(r, DC_LEAF_PUBLIC, lifetimes, now_s, err);
     }
     return dc_fail(err, DC_INTERNAL, 0, "step %d", (int)step);
 }

@@ -27,10 +27,10 @@
 enum dc_owner { DC_OWNER_NOBODY, DC_OWNER_US, DC_OWNER_OTHER };
 
 /*
- * The leaf certificates. DC_LEAF_EDGE is the one that decant-gateway presents to users'
+ * The leaf certificates. DC_LEAF_PUBLIC is the one that decant-gateway presents to users'
  * clients, unless an administrator supplies another.
  */
-enum dc_leaf { DC_LEAF_CONTROLLER, DC_LEAF_NODE, DC_LEAF_GATEWAY, DC_LEAF_EDGE, DC_LEAVES };
+enum dc_leaf { DC_LEAF_CONTROLLER, DC_LEAF_NODE, DC_LEAF_GATEWAY, DC_LEAF_PUBLIC, DC_LEAVES };
 
 /* The contents of the certificate Secrets. Strings are owned, and NULL if missing. */
 struct dc_rotation {
@@ -47,7 +47,7 @@ struct dc_rotation {
         int64_t written_s; /* When the Secret was written, or 0 if unknown. */
     } leaf[DC_LEAVES];
     /* Subject alternative names of the gateway's public certificate; borrowed. */
-    const char *edge_names;
+    const char *public_names;
 };
 /* Wipe the keys, free all strings and zero the struct. */
 void dc_rotation_done(struct dc_rotation *r);
@@ -79,7 +79,7 @@ enum dc_rotation_step {
     DC_ROTATION_LEAF_CONTROLLER,
     DC_ROTATION_LEAF_NODE,
     DC_ROTATION_LEAF_GATEWAY,
-    DC_ROTATION_LEAF_EDGE,
+    DC_ROTATION_LEAF_PUBLIC,
 };
 /* Return the step's name, such as "ANNOUNCE". */
 const char *dc_rotation_name(enum dc_rotation_step step);
@@ -96,5 +96,6 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
  * Apply a step to *r, generating keys as needed. The caller then writes the one Secret that
  * changed: the leaf's or the CA's. On failure, *r is unchanged.
  */
-int dc_rotation_do(struct dc_rotation *r, enum dc_rotation_step step,
-                   const struct dc_lifetimes *lifetimes, int64_t now_s, struct dc_err *err);
+int dc_rotation_apply_step(struct dc_rotation *r, enum dc_rotation_step step,
+                           const struct dc_lifetimes *lifetimes, int64_t now_s,
+                           struct dc_err *err);

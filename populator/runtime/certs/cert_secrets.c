@@ -16,7 +16,7 @@
  * Annotation with the Secret's write time in seconds since the epoch, which shows whether it
  * has had time to propagate.
  */
-#define NOTE_WRITTEN DC_PREFIX "written"
+#define ANNOTATION_WRITTEN DC_PREFIX "written"
 
 /* --- Reading --- */
 
@@ -53,7 +53,7 @@ void dc_secret_read_ca(struct dc_rotation *r, const json_t *object)
 
 void dc_secret_read_leaf(struct dc_rotation *r, enum dc_leaf i, const json_t *object)
 {
-    const char *written = dc_json_annotation(object, NOTE_WRITTEN);
+    const char *written = dc_json_annotation(object, ANNOTATION_WRITTEN);
 
     r->leaf[i].owner = owner_of(object);
     decode_member(object, "ca.crt", &r->leaf[i].bundle);
@@ -64,7 +64,7 @@ void dc_secret_read_leaf(struct dc_rotation *r, enum dc_leaf i, const json_t *ob
 
 /* --- Writing --- */
 
-json_t *dc_secret_of_ca(const struct dc_rotation *r)
+json_t *dc_make_ca_secret(const struct dc_rotation *r)
 {
     return json_pack("{s:s, s:s, s:s, s:{s:s, s:s, s:s*, s:s*, s:s*}}", "apiVersion", "v1",
                      "kind", "Secret", "type", "Opaque", "stringData", "tls.crt", r->ca.now.crt,
@@ -72,14 +72,14 @@ json_t *dc_secret_of_ca(const struct dc_rotation *r)
                      r->ca.next.key, "previous.crt", r->ca.previous);
 }
 
-json_t *dc_secret_of_leaf(const struct dc_rotation *r, enum dc_leaf i)
+json_t *dc_make_leaf_secret(const struct dc_rotation *r, enum dc_leaf i)
 {
     char written[24];
 
     (void)snprintf(written, sizeof written, "%" PRId64, r->leaf[i].written_s);
     return json_pack("{s:s, s:s, s:s, s:{s:{s:s}}, s:{s:s, s:s, s:s}}", "apiVersion", "v1",
                      "kind", "Secret", "type", "kubernetes.io/tls", "metadata", "annotations",
-                     NOTE_WRITTEN, written, "stringData", "ca.crt", r->leaf[i].bundle,
+                     ANNOTATION_WRITTEN, written, "stringData", "ca.crt", r->leaf[i].bundle,
                      "tls.crt", r->leaf[i].pair.crt, "tls.key", r->leaf[i].pair.key);
 }
 
@@ -96,21 +96,22 @@ static int merge_metadata(json_t *metadata, const char *key, const json_t *their
     return rc == 0 ? json_object_set_new(metadata, key, all) : (json_decref(all), -1);
 }
 
-int dc_secret_name(json_t *body, const char *ns, const char *name, const json_t *current)
+int dc_secret_set_metadata(json_t *body, const char *ns, const char *name,
+                           const json_t *current)
 {
     const json_t *was = json_object_get(current, "metadata");
     const char *type = dc_json_str(current, "type");
     dc_autojson json_t *labels =
         json_pack("{s:s, s:s, s:s}", DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP,
                   "true", "app.kubernetes.io/part-of", "decant");
-    json_t *notes = json_object_get(json_object_get(body, "metadata"), "annotations");
+    json_t *annotations = json_object_get(json_object_get(body, "metadata"), "annotations");
     json_t *metadata = json_pack("{s:s, s:s, s:s*}", "name", name, "namespace", ns,
                                  "resourceVersion", dc_json_str(was, "resourceVersion"));
 
     if (!labels || !metadata ||
         merge_metadata(metadata, "labels", json_object_get(was, "labels"), labels) != 0 ||
-        merge_metadata(metadata, "annotations", json_object_get(was, "annotations"), notes) !=
-            0) {
+        merge_metadata(metadata, "annotations", json_object_get(was, "annotations"),
+                       annotations) != 0) {
         json_decref(metadata);
         return -1;
     }

@@ -17,16 +17,16 @@
 #include "runtime/names.h"
 
 /* Polling interval while the Secrets cannot be watched. */
-#define LOOK_S 60
+#define POLL_S 60
 /*
  * Polling interval while the Secrets are watched. Certificates follow the wall clock, which may
  * jump, and timers do not.
  */
-#define WATCHED_LOOK_S 3600
+#define WATCHED_POLL_S 3600
 /* Retry delay after a failure, such as an API server outage. */
-#define AGAIN_MS 5000
+#define RETRY_MS 5000
 
-enum { CA, CONTROLLER, NODE, GATEWAY, EDGE, SECRETS };
+enum { CA, CONTROLLER, NODE, GATEWAY, PUBLIC, SECRETS };
 
 static const char *const names[SECRETS] = {DC_CA_SECRET, "decant-controller-tls",
                                            DC_AGENT_SECRET, "decant-gateway-tls",
@@ -45,7 +45,7 @@ struct dc_certs {
     struct dc_rotation state; /* The Secrets' contents. Empty between rounds. */
     char used[64]; /* resourceVersion of the Secret from which the identity was loaded. */
     char *own_crt, *own_key; /* The controller's current certificate and key, or NULL. */
-    char *edge_ca;           /* The CA bundle of the gateway's public certificate. */
+    char *public_ca;         /* The CA bundle of the gateway's public certificate. */
     /*
      * Properties of each certificate as last read. `until_s` is 0 if it is invalid or not read
      * yet.
@@ -62,17 +62,17 @@ static int64_t now_s(void)
 
 static void read_secrets(struct dc_certs *c);
 
-static enum dc_leaf leaf_at(const struct dc_certs *c)
+static enum dc_leaf get_current_leaf(const struct dc_certs *c)
 {
     return c->at == NODE      ? DC_LEAF_NODE
            : c->at == GATEWAY ? DC_LEAF_GATEWAY
-           : c->at == EDGE    ? DC_LEAF_EDGE
+           : c->at == PUBLIC  ? DC_LEAF_PUBLIC
                               : DC_LEAF_CONTROLLER;
 }
 
 /* --- Finishing a round --- */
 
-static void forget_own(struct dc_certs *c)
+static void free_identity(struct dc_certs *c)
 {
     dc_secret_free(&c->own_key);
     free(c->own_crt);
@@ -83,22 +83,22 @@ static void forget_own(struct dc_certs *c)
  * Copy the controller's certificate and key. Returns false if out of memory; the next round
  * retries.
  */
-static bool keep_own(struct dc_certs *c, const struct dc_key_pair *pair)
+static bool copy_identity(struct dc_certs *c, const struct dc_key_pair *pair)
 {
-    forget_own(c);
+    free_identity(c);
     c->own_crt = strdup(pair->crt);
     c->own_key = strdup(pair->key);
     return c->own_crt && c->own_key;
 }
 
-bool dc_certs_own(const struct dc_certs *c, const char **ret_crt, const char **ret_key)
+bool dc_certs_get_identity(const struct dc_certs *c, const char **ret_crt, const char **ret_key)
 {
     *ret_crt = c->own_crt;
     *ret_key = c->own_key;
     return c->own_crt && c->own_key;
 }
 
-static void use_own(struct dc_certs *c)
+static void load_identity(struct dc_certs *c)
 {
     const char *bundle = c->state.leaf[DC_LEAF_CONTROLLER].bundle;
     const struct dc_key_pair *pair = &c->state.leaf[DC_LEAF_CONTROLLER].pair;
@@ -114,7 +114,7 @@ static void use_own(struct dc_certs *c)
             "Secret %s/%s was not created by Decant and lacks one of ca.crt, tls.crt, tls.key",
             c->spec.ns, names[CONTROLLER]);
     else if (dc_rpc_identity_set(c->spec.identity, bundle, pair->crt, pair->key, &err) == 0 &&
-             keep_own(c, pair))
+             copy_identity(c, pair))
         (void)snprintf(c->used, sizeof c->used, "%s", version);
     if (err.kind != DC_OK)
         dc_log_err(DC_LOG_ERROR, "control", "this controller's certificate cannot be used",
@@ -125,7 +125,7 @@ static void use_own(struct dc_certs *c)
  * Warn if an administrator has supplied only one of the controller's and agents' certificates.
  * They are then unlikely to trust each other.
  */
-static void warn_foreign(struct dc_certs *c)
+static void warn_of_mixed_owners(struct dc_certs *c)
 {
     bool one = (c->state.leaf[DC_LEAF_CONTROLLER].owner == DC_OWNER_OTHER) !=
                (c->state.leaf[DC_LEAF_NODE].owner == DC_OWNER_OTHER);
@@ -143,25 +143,25 @@ static void warn_foreign(struct dc_certs *c)
  * Update the saved CA bundle of the gateway's public certificate. Keep the old one if its
  * Secret was not read or memory runs out.
  */
-static void keep_edge(struct dc_certs *c)
+static void update_public_ca(struct dc_certs *c)
 {
-    const char *bundle = c->state.leaf[DC_LEAF_EDGE].bundle;
-    bool ours = c->state.leaf[DC_LEAF_EDGE].owner == DC_OWNER_US;
+    const char *bundle = c->state.leaf[DC_LEAF_PUBLIC].bundle;
+    bool ours = c->state.leaf[DC_LEAF_PUBLIC].owner == DC_OWNER_US;
 
-    if (c->state.leaf[DC_LEAF_EDGE].owner == DC_OWNER_NOBODY)
+    if (c->state.leaf[DC_LEAF_PUBLIC].owner == DC_OWNER_NOBODY)
         return;
     char *copy = ours && bundle ? strdup(bundle) : NULL;
     if (ours && !copy)
         return;
-    free(c->edge_ca);
-    c->edge_ca = copy;
-    if (c->spec.edge_ca)
-        c->spec.edge_ca(c->spec.arg, copy);
+    free(c->public_ca);
+    c->public_ca = copy;
+    if (c->spec.on_public_ca)
+        c->spec.on_public_ca(c->spec.arg, copy);
 }
 
-const char *dc_certs_edge_ca(const struct dc_certs *c)
+const char *dc_certs_get_public_ca(const struct dc_certs *c)
 {
-    return c->edge_ca;
+    return c->public_ca;
 }
 
 static bool is_watched(const struct dc_certs *c)
@@ -178,14 +178,14 @@ static bool is_watched(const struct dc_certs *c)
     return true;
 }
 
-static uint64_t rest_ms(const struct dc_certs *c, int64_t due_in_s)
+static uint64_t get_poll_delay_ms(const struct dc_certs *c, int64_t due_in_s)
 {
-    int64_t most = c->outdated ? 1 : is_watched(c) ? WATCHED_LOOK_S : LOOK_S;
+    int64_t most = c->outdated ? 1 : is_watched(c) ? WATCHED_POLL_S : POLL_S;
 
     return (uint64_t)DC_MIN(DC_MAX(due_in_s, 1), most) * 1000;
 }
 
-static void keep_facts(struct dc_certs *c)
+static void inspect_certificates(struct dc_certs *c)
 {
     for (size_t i = 0; i < DC_LEAVES; i++)
         if (c->state.leaf[i].owner != DC_OWNER_NOBODY &&
@@ -193,9 +193,9 @@ static void keep_facts(struct dc_certs *c)
             c->facts[i].until_s = 0;
 }
 
-struct dc_cert_counts dc_certs_count(const struct dc_certs *c)
+struct dc_cert_counts dc_certs_count_unhealthy(const struct dc_certs *c)
 {
-    const size_t leaves = c->spec.edge_names ? DC_LEAVES : DC_LEAF_EDGE;
+    const size_t leaves = c->spec.public_names ? DC_LEAVES : DC_LEAF_PUBLIC;
     struct dc_cert_counts n = {0};
 
     for (const struct dc_cert_facts *f = c->facts; c->settled && f < c->facts + leaves; f++) {
@@ -209,9 +209,9 @@ struct dc_cert_counts dc_certs_count(const struct dc_certs *c)
 
 static void end_round(struct dc_certs *c, uint64_t wait_ms)
 {
-    use_own(c);
-    keep_edge(c);
-    keep_facts(c);
+    load_identity(c);
+    update_public_ca(c);
+    inspect_certificates(c);
     dc_rotation_done(&c->state);
     for (size_t i = 0; i < SECRETS; i++) {
         json_decref(c->object[i]);
@@ -232,7 +232,7 @@ static void report_failure(struct dc_certs *c, const struct dc_err *why)
     (void)dc_wrap(&err, "Secret %s/%s", c->spec.ns, names[c->at]);
     dc_log_err(DC_LOG_ERROR, "control", "certificates cannot be kept; trying again", &err,
                NULL);
-    end_round(c, AGAIN_MS);
+    end_round(c, RETRY_MS);
 }
 
 /* --- Writing --- */
@@ -272,11 +272,11 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
     }
 }
 
-static void write_one(struct dc_certs *c)
+static void write_secret(struct dc_certs *c)
 {
     const json_t *current = c->object[c->at];
-    json_t *body =
-        c->at == CA ? dc_secret_of_ca(&c->state) : dc_secret_of_leaf(&c->state, leaf_at(c));
+    json_t *body = c->at == CA ? dc_make_ca_secret(&c->state)
+                               : dc_make_leaf_secret(&c->state, get_current_leaf(c));
     const struct dc_kube_request request = {
         .verb = current ? DC_KUBE_REPLACE : DC_KUBE_CREATE,
         .ref = {DC_KUBE_SECRET, c->spec.ns, current ? names[c->at] : NULL, NULL},
@@ -284,7 +284,7 @@ static void write_one(struct dc_certs *c)
     };
     struct dc_err err = {0};
 
-    if (!body || dc_secret_name(body, c->spec.ns, names[c->at], current) != 0)
+    if (!body || dc_secret_set_metadata(body, c->spec.ns, names[c->at], current) != 0)
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "its content");
     else
         (void)dc_kube_start(c->spec.kube, &request, on_written, c, &c->call, &err);
@@ -299,27 +299,27 @@ static void decide_step(struct dc_certs *c)
     int64_t now = now_s(), due = 0;
     struct dc_err err = {0};
 
-    c->state.edge_names = c->spec.edge_names;
+    c->state.public_names = c->spec.public_names;
     c->step = dc_rotation_next(&c->state, &c->spec.lifetimes, now, &due);
     if (c->step == DC_ROTATION_REST) {
-        warn_foreign(c);
-        end_round(c, rest_ms(c, due - now));
+        warn_of_mixed_owners(c);
+        end_round(c, get_poll_delay_ms(c, due - now));
         return;
     }
     c->at = c->step == DC_ROTATION_LEAF_CONTROLLER ? CONTROLLER
             : c->step == DC_ROTATION_LEAF_NODE     ? NODE
             : c->step == DC_ROTATION_LEAF_GATEWAY  ? GATEWAY
-            : c->step == DC_ROTATION_LEAF_EDGE     ? EDGE
+            : c->step == DC_ROTATION_LEAF_PUBLIC   ? PUBLIC
                                                    : CA;
-    if (dc_rotation_do(&c->state, c->step, &c->spec.lifetimes, now, &err) != 0)
+    if (dc_rotation_apply_step(&c->state, c->step, &c->spec.lifetimes, now, &err) != 0)
         report_failure(c, &err);
     else
-        write_one(c);
+        write_secret(c);
 }
 
 /* --- Reading --- */
 
-static void read_one(struct dc_certs *c);
+static void read_secret(struct dc_certs *c);
 
 static void on_read(void *arg, const struct dc_kube_reply *reply)
 {
@@ -334,18 +334,18 @@ static void on_read(void *arg, const struct dc_kube_reply *reply)
         if (c->at == CA)
             dc_secret_read_ca(&c->state, reply->body);
         else
-            dc_secret_read_leaf(&c->state, leaf_at(c), reply->body);
+            dc_secret_read_leaf(&c->state, get_current_leaf(c), reply->body);
         dc_secret_wipe(reply->body);
         keep_object(c, reply->body);
     }
     c->at++;
     if (c->at < SECRETS)
-        read_one(c);
+        read_secret(c);
     else
         decide_step(c);
 }
 
-static void read_one(struct dc_certs *c)
+static void read_secret(struct dc_certs *c)
 {
     const struct dc_kube_request request = {
         .verb = DC_KUBE_GET,
@@ -366,10 +366,10 @@ static void read_secrets(struct dc_certs *c)
     }
     c->at = CA;
     c->outdated = false;
-    read_one(c);
+    read_secret(c);
 }
 
-static void on_time(struct dc_loop_timer *t)
+static void on_poll_timer(struct dc_loop_timer *t)
 {
     read_secrets(dc_container_of(t, struct dc_certs, timer));
 }
@@ -388,14 +388,14 @@ static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_
         dc_loop_timer_arm(c->spec.loop, &c->timer, 0);
 }
 
-static void on_trouble(void *arg, const struct dc_err *err)
+static void on_watch_error(void *arg, const struct dc_err *err)
 {
     struct dc_certs *c = arg;
 
     dc_log_err(DC_LOG_WARN, "control", "ignoring: a watch failed and is tried again", err,
                NULL);
-    if (!c->call && c->timer.at_ns > dc_clock_ns() + LOOK_S * DC_NS_PER_S)
-        dc_loop_timer_arm(c->spec.loop, &c->timer, LOOK_S * 1000);
+    if (!c->call && c->timer.at_ns > dc_clock_ns() + POLL_S * DC_NS_PER_S)
+        dc_loop_timer_arm(c->spec.loop, &c->timer, POLL_S * 1000);
 }
 
 /*
@@ -405,7 +405,7 @@ static void on_trouble(void *arg, const struct dc_err *err)
 static void watch_secret(struct dc_certs *c, size_t i)
 {
     const struct dc_kube_watch_events events = {
-        .changed = on_changed, .trouble = on_trouble, .arg = c};
+        .changed = on_changed, .on_error = on_watch_error, .arg = c};
     char selector[64];
     struct dc_err err = {0};
 
@@ -427,12 +427,12 @@ int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct
     if (!c)
         return dc_fail(err, DC_NO_MEMORY, 0, "certificates");
     c->spec = *spec;
-    c->timer.fire = on_time;
+    c->timer.fire = on_poll_timer;
     *ret = c;
     return 0;
 }
 
-void dc_certs_lead(struct dc_certs *c)
+void dc_certs_start_rotation(struct dc_certs *c)
 {
     for (size_t i = 0; c->spec.watches && i < SECRETS; i++)
         if (!c->watch[i])
@@ -457,7 +457,7 @@ void dc_certs_free(struct dc_certs *c)
         dc_kube_watch_stop(c->watch[i]);
         json_decref(c->object[i]);
     }
-    forget_own(c);
-    free(c->edge_ca);
+    free_identity(c);
+    free(c->public_ca);
     free(c);
 }

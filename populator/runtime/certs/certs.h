@@ -41,31 +41,32 @@ struct dc_certs_spec {
      * Subject alternative names ("DNS:...") of the gateway's public certificate; borrowed, or
      * NULL.
      */
-    const char *edge_names;
+    const char *public_names;
     struct dc_rpc_identity *identity; /* Receives the controller's certificate and key. */
     /*
      * Optional. Called once, when the identity has been loaded or the failure has been logged.
      */
     void (*settled)(void *arg);
-    /* Optional. Called when the result of dc_certs_edge_ca() may have changed. */
-    void (*edge_ca)(void *arg, const char *ca);
+    /* Optional. Called when the result of dc_certs_get_public_ca() may have changed. */
+    void (*on_public_ca)(void *arg, const char *ca);
     void *arg;
 };
 
 int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct dc_err *err);
 /* Start maintaining the Secrets. Call when this controller becomes the leader. */
-void dc_certs_lead(struct dc_certs *certs);
+void dc_certs_start_rotation(struct dc_certs *certs);
 bool dc_certs_settled(const struct dc_certs *certs);
 /*
  * Get the controller's PEM certificate and key, which are valid until the event loop runs
  * again. Returns false if they are not available yet.
  */
-bool dc_certs_own(const struct dc_certs *certs, const char **ret_crt, const char **ret_key);
+bool dc_certs_get_identity(const struct dc_certs *certs, const char **ret_crt,
+                           const char **ret_key);
 /*
  * Return the PEM CA bundle of decant-upload-tls, or NULL if that Secret is not ours or not
  * available yet.
  */
-const char *dc_certs_edge_ca(const struct dc_certs *certs);
+const char *dc_certs_get_public_ca(const struct dc_certs *certs);
 /*
  * Numbers of unhealthy certificates. An expiring one has less than a sixth of its lifetime
  * left, so its renewal is overdue.
@@ -73,6 +74,6 @@ const char *dc_certs_edge_ca(const struct dc_certs *certs);
 struct dc_cert_counts {
     unsigned invalid, expiring;
 };
-struct dc_cert_counts dc_certs_count(const struct dc_certs *certs);
+struct dc_cert_counts dc_certs_count_unhealthy(const struct dc_certs *certs);
 /* Stop maintaining the Secrets, and free `certs`, which may be NULL. */
 void dc_certs_free(struct dc_certs *certs);

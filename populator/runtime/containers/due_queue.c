@@ -20,7 +20,7 @@ static void put_at(struct dc_due_queue *q, struct dc_due *item, size_t place)
 }
 
 /* Sift the item up or down from the vacant heap position `place`. */
-static void settle_from(struct dc_due_queue *q, struct dc_due *item, size_t place)
+static void sift_item(struct dc_due_queue *q, struct dc_due *item, size_t place)
 {
     for (; place > 1 && is_before(item, q->heap[place / 2]); place /= 2)
         put_at(q, q->heap[place / 2], place);
@@ -52,7 +52,7 @@ void dc_due_set(struct dc_due_queue *q, struct dc_due *item, uint64_t ms)
     assert(item->place || q->n < q->room);
     item->ms = ms;
     item->serial = q->serial++;
-    settle_from(q, item, item->place ? item->place : ++q->n);
+    sift_item(q, item, item->place ? item->place : ++q->n);
 }
 
 void dc_due_remove(struct dc_due_queue *q, struct dc_due *item)
@@ -62,7 +62,7 @@ void dc_due_remove(struct dc_due_queue *q, struct dc_due *item)
 
     struct dc_due *last = q->heap[q->n--];
     if (last != item)
-        settle_from(q, last, item->place);
+        sift_item(q, last, item->place);
     item->place = 0;
 }
 

@@ -29,7 +29,7 @@
 
 static const struct dc_backoff after_failure = {.base_ms = 50, .cap_ms = 30000};
 /* Backoff after a conflict. The first delay exceeds the lag of any healthy watch. */
-static const struct dc_backoff after_overtaking = {.base_ms = 1000, .cap_ms = 30000};
+static const struct dc_backoff after_conflict = {.base_ms = 1000, .cap_ms = 30000};
 
 enum stage { ADD_FINALIZER, WRITE_STATUS, SEND_REQUESTS, REMOVE_FINALIZER, ENDED };
 
@@ -51,7 +51,7 @@ struct dc_turn {
     bool job_runs;
     bool progressed; /* A request or job completed, so reconcile again immediately. */
     bool changed;    /* A write has changed an object. */
-    bool overtaken;  /* Another writer came first, or a write changed nothing. */
+    bool conflicted; /* Another writer came first, or a write changed nothing. */
     bool stopped;    /* Skip the remaining stages. */
     struct dc_err failure;
 };
@@ -106,9 +106,9 @@ static void send_event(const struct dc_turn *t, bool warns, const char *reason,
     struct dc_err ignored = {0};
 
     if (t->object)
-        (void)dc_kube_event(work_of(t)->runtime->events, t->object,
-                            warns ? DC_KUBE_WARNING : DC_KUBE_NORMAL, reason, message,
-                            &ignored);
+        (void)dc_kube_record_event(work_of(t)->runtime->events, t->object,
+                                   warns ? DC_KUBE_WARNING : DC_KUBE_NORMAL, reason, message,
+                                   &ignored);
 }
 
 static void report_failure(const struct dc_turn *t)
@@ -126,10 +126,10 @@ static void report_failure(const struct dc_turn *t)
                "a step has failed and is tried again later", &t->failure, fields);
     if (r->failure_event)
         send_event(t, true, r->failure_event, t->failure.msg);
-    if (!e->trouble)
-        e->trouble = malloc(sizeof *e->trouble);
-    if (e->trouble)
-        *e->trouble = t->failure;
+    if (!e->last_error)
+        e->last_error = malloc(sizeof *e->last_error);
+    if (e->last_error)
+        *e->last_error = t->failure;
     e->entries->retries++;
 }
 
@@ -143,7 +143,7 @@ static uint64_t back_off(const struct dc_backoff *backoff, uint16_t *in_a_row)
 }
 
 /* Return the delay until the next reconcile, or UINT64_MAX to wait for a change. */
-static uint64_t choose_wait(const struct dc_turn *t)
+static uint64_t choose_requeue_delay(const struct dc_turn *t)
 {
     struct dc_entry_head *e = t->entry;
     uint64_t wait_ms = t->out.finished ? UINT64_MAX : RESYNC_MS;
@@ -151,10 +151,10 @@ static uint64_t choose_wait(const struct dc_turn *t)
     /* Back off after a failure even if a change arrived in the meantime. */
     if (t->failure.kind != DC_OK)
         wait_ms = back_off(&after_failure, &e->failures);
-    else if (e->again || (t->progressed && !t->overtaken) || e->forgotten)
+    else if (e->again || (t->progressed && !t->conflicted) || e->forgotten)
         return 0;
-    else if (t->overtaken)
-        wait_ms = back_off(&after_overtaking, &e->overtaken);
+    else if (t->conflicted)
+        wait_ms = back_off(&after_conflict, &e->conflicts);
     return t->out.wake_ms ? DC_MIN(wait_ms, t->out.wake_ms) : wait_ms;
 }
 
@@ -168,13 +168,13 @@ static void end_turn(struct dc_turn *t)
         e->paced_ms = DC_MAX(e->paced_ms, dc_clock_ms()) + PACE_MS;
     if (t->failure.kind != DC_OK) {
         report_failure(t);
-    } else if ((t->changed && !t->overtaken) || rests) {
-        e->failures = e->overtaken = 0;
-        free(dc_steal(e->trouble));
+    } else if ((t->changed && !t->conflicted) || rests) {
+        e->failures = e->conflicts = 0;
+        free(dc_steal(e->last_error));
     }
     e->forgotten = t->out.forget && !t->stopped && !e->again;
 
-    const uint64_t wait_ms = choose_wait(t);
+    const uint64_t wait_ms = choose_requeue_delay(t);
     e->busy = e->again = false;
     if (wait_ms == UINT64_MAX)
         dc_due_remove(&e->entries->queue, &e->due);
@@ -197,8 +197,8 @@ static void fail_turn(struct dc_turn *t, const struct dc_err *err)
  * Whether the error means that another writer came first. A 404 without a name on a create
  * means instead that the kind is not served.
  */
-static bool is_overtaken(const struct dc_kube_request *request,
-                         const struct dc_kube_reply *reply)
+static bool is_write_conflict(const struct dc_kube_request *request,
+                              const struct dc_kube_reply *reply)
 {
     return reply->answer == DC_KUBE_EXISTS || reply->answer == DC_KUBE_CONFLICT ||
            (reply->answer == DC_KUBE_NOT_FOUND &&
@@ -209,14 +209,14 @@ static bool is_overtaken(const struct dc_kube_request *request,
  * Record a response in the cache and in the turn's flags. Returns whether the request changed
  * an object.
  */
-static bool sort_answer(const struct call *call, const struct dc_kube_request *request,
-                        const struct dc_kube_reply *reply)
+static bool record_response(const struct call *call, const struct dc_kube_request *request,
+                            const struct dc_kube_reply *reply)
 {
     struct dc_turn *t = call->turn;
     const bool reads = request->verb == DC_KUBE_GET || request->verb == DC_KUBE_LIST;
     const bool changed =
-        dc_caches_learn(work_of(t)->runtime->caches, request, call->version, reply) && !reads &&
-        !request->dry_run &&
+        dc_caches_apply_response(work_of(t)->runtime->caches, request, call->version, reply) &&
+        !reads && !request->dry_run &&
         !(call->version[0] &&
           dc_json_text_is(reply->body, "metadata.resourceVersion", call->version));
 
@@ -226,12 +226,12 @@ static bool sort_answer(const struct call *call, const struct dc_kube_request *r
         (reply->answer == DC_KUBE_NOT_FOUND && reads)) {
         t->progressed = true;
     } else if (reply->answer == DC_KUBE_DONE) {
-        t->overtaken = true;
-    } else if (t->stage == SEND_REQUESTS && t->out.tolerant &&
+        t->conflicted = true;
+    } else if (t->stage == SEND_REQUESTS && t->out.tolerates_4xx &&
                reply->answer != DC_KUBE_UNKNOWN) {
         t->progressed = t->stopped = true;
-    } else if (is_overtaken(request, reply)) {
-        t->overtaken = t->stopped = true;
+    } else if (is_write_conflict(request, reply)) {
+        t->conflicted = t->stopped = true;
     } else {
         fail_turn(t, &reply->err);
     }
@@ -239,7 +239,7 @@ static bool sort_answer(const struct call *call, const struct dc_kube_request *r
     return changed;
 }
 
-static void take_stages(struct dc_turn *t);
+static void run_stages(struct dc_turn *t);
 
 static void on_own_write(void *arg, const struct dc_kube_reply *reply)
 {
@@ -248,25 +248,26 @@ static void on_own_write(void *arg, const struct dc_kube_reply *reply)
 
     call->call = NULL;
     work_of(t)->calls--;
-    if (sort_answer(call, &t->own, reply) && t->stage == WRITE_STATUS && t->out.counted)
-        dc_series_add(t->out.counted, 1);
+    if (record_response(call, &t->own, reply) && t->stage == WRITE_STATUS &&
+        t->out.status_counter)
+        dc_series_add(t->out.status_counter, 1);
     if (reply->answer == DC_KUBE_DONE && reply->body) {
         json_decref(t->object);
         t->object = json_incref(reply->body);
     }
     t->stage++;
-    take_stages(t);
+    run_stages(t);
 }
 
-static void end_one(struct dc_turn *t)
+static void finish_operation(struct dc_turn *t)
 {
     if (--t->waiting > 0)
         return;
     t->stage++;
-    take_stages(t);
+    run_stages(t);
 }
 
-static void on_answer(void *arg, const struct dc_kube_reply *reply)
+static void on_response(void *arg, const struct dc_kube_reply *reply)
 {
     struct call *call = arg;
     struct dc_turn *t = call->turn;
@@ -275,8 +276,8 @@ static void on_answer(void *arg, const struct dc_kube_reply *reply)
     call->call = NULL;
     work_of(t)->calls--;
     t->answers[i] = (struct dc_answer){reply->answer, json_incref(reply->body), reply->err};
-    (void)sort_answer(call, &t->out.requests[i], reply);
-    end_one(t);
+    (void)record_response(call, &t->out.requests[i], reply);
+    finish_operation(t);
 }
 
 /* --- Jobs --- */
@@ -291,7 +292,7 @@ void dc_job_done(struct dc_side_job *job, const struct dc_err *failure)
         fail_turn(t, failure);
     else
         t->progressed = true;
-    end_one(t);
+    finish_operation(t);
 }
 
 static void drop_job(struct dc_turn *t)
@@ -316,7 +317,7 @@ void dc_turn_expire(struct dc_turn *t)
                   job_timeout_ms(t->out.job) / 1000);
     fail_turn(t, &err);
     drop_job(t);
-    end_one(t);
+    finish_operation(t);
 }
 
 void dc_turn_interrupt(struct dc_turn *t, bool always)
@@ -325,7 +326,7 @@ void dc_turn_interrupt(struct dc_turn *t, bool always)
         return;
     t->progressed = true;
     drop_job(t);
-    end_one(t);
+    finish_operation(t);
 }
 
 static void start_job(struct dc_turn *t)
@@ -447,7 +448,7 @@ static bool send_requests(struct dc_turn *t)
     }
     for (size_t i = 0; i < n; i++) {
         t->answers[i].answer = DC_KUBE_INVALID;
-        t->waiting += start_call(t, &t->calls[i], &t->out.requests[i], on_answer,
+        t->waiting += start_call(t, &t->calls[i], &t->out.requests[i], on_response,
                                  &t->answers[i].err) == 0;
     }
     if (t->out.job)
@@ -464,7 +465,7 @@ static bool begin_stage(struct dc_turn *t)
     return change_finalizer(t, t->stage == ADD_FINALIZER);
 }
 
-static void take_stages(struct dc_turn *t)
+static void run_stages(struct dc_turn *t)
 {
     for (; !t->stopped && t->stage != ENDED; t->stage++)
         if (begin_stage(t))
@@ -493,10 +494,10 @@ void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outc
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "outcome of a reconcile");
         fail_turn(t, &err);
     }
-    take_stages(t);
+    run_stages(t);
 }
 
-void dc_turn_show(const struct dc_turn *t, struct dc_view *view)
+void dc_turn_get_results(const struct dc_turn *t, struct dc_view *view)
 {
     if (!t)
         return;

@@ -30,7 +30,8 @@
 static void trim_claim(json_t *claim)
 {
     if (dc_dropped_source(claim) == DC_DROPPED_NOTHING) {
-        (void)json_object_del(dc_json_at(claim, "metadata.annotations"), DC_NOTE_MANIFEST);
+        (void)json_object_del(dc_json_at(claim, "metadata.annotations"),
+                              DC_ANNOTATION_MANIFEST);
         (void)json_object_del(json_object_get(claim, "metadata"), "managedFields");
     }
     (void)json_object_del(json_object_get(claim, "status"), "conditions");

@@ -96,7 +96,7 @@ static json_t *read_volumes(struct reading *r)
  * Set "reads" or "writes" on each volume in a list of volumeMounts or volumeDevices. Devices
  * have no readOnly field, so they count as written.
  */
-static void note_uses(struct reading *r, json_t *volumes, struct dc_span uses)
+static void record_volume_access(struct reading *r, json_t *volumes, struct dc_span uses)
 {
     for (struct dc_span use = {0}; dc_span_next(uses, &use);) {
         const struct dc_span name = dc_span_member(use, "name");
@@ -109,7 +109,7 @@ static void note_uses(struct reading *r, json_t *volumes, struct dc_span uses)
     }
 }
 
-static void note_containers(struct reading *r, json_t *volumes)
+static void record_container_access(struct reading *r, json_t *volumes)
 {
     static const char *const lists[] = {"containers", "initContainers", "ephemeralContainers"};
 
@@ -117,8 +117,8 @@ static void note_containers(struct reading *r, json_t *volumes)
         const struct dc_span all = dc_span_member(r->spec, lists[i]);
 
         for (struct dc_span container = {0}; dc_span_next(all, &container);) {
-            note_uses(r, volumes, dc_span_member(container, "volumeMounts"));
-            note_uses(r, volumes, dc_span_member(container, "volumeDevices"));
+            record_volume_access(r, volumes, dc_span_member(container, "volumeMounts"));
+            record_volume_access(r, volumes, dc_span_member(container, "volumeDevices"));
         }
     }
 }
@@ -137,7 +137,7 @@ static void put_claims(struct reading *r, json_t *spec, json_t *volumes)
     const char *name;
 
     if (json_object_size(volumes) > 0)
-        note_containers(r, volumes);
+        record_container_access(r, volumes);
     json_object_foreach (volumes, name, volume) {
         json_t *claim = json_object_get(volume, "claim");
 
@@ -161,7 +161,7 @@ const struct dc_index dc_pods_by_claim = {DC_KUBE_POD, add_claim_keys};
 
 /* --- Other fields --- */
 
-static json_t *read_outline(struct reading *r)
+static json_t *read_basic_fields(struct reading *r)
 {
     static const char *const keys[] = {"name", "namespace", "uid", "resourceVersion",
                                        "deletionTimestamp"};
@@ -193,18 +193,19 @@ static void add_agent(struct reading *r, json_t *pod)
                       json_pack("[{ss ss}]", "type", "Ready", "status", "True"));
 }
 
-static void copy_mark(struct reading *r, json_t *pod, const char *list, const char *key)
+static void copy_label_or_annotation(struct reading *r, json_t *pod, const char *list,
+                                     const char *key)
 {
     copy_member(r, dc_json_object_at(json_object_get(pod, "metadata"), list),
                 dc_span_member(r->metadata, list), key);
 }
 
-static void add_own_server(struct reading *r, json_t *pod)
+static void add_server_fields(struct reading *r, json_t *pod)
 {
     const struct dc_span containers = dc_span_member(r->spec, "containers");
 
     add_agent(r, pod);
-    copy_mark(r, pod, "labels", "app.kubernetes.io/name");
+    copy_label_or_annotation(r, pod, "labels", "app.kubernetes.io/name");
     for (struct dc_span each = {0}; dc_span_next(containers, &each);) {
         json_t *container = json_object();
 
@@ -215,12 +216,12 @@ static void add_own_server(struct reading *r, json_t *pod)
 
 static void add_bundled_agent(struct reading *r, json_t *pod)
 {
-    const struct dc_span notes = dc_span_member(r->metadata, "annotations");
+    const struct dc_span annotations = dc_span_member(r->metadata, "annotations");
 
     add_agent(r, pod);
-    copy_mark(r, pod, "labels", DC_LABEL_BUNDLE);
-    if (dc_span_member(notes, DC_NOTE_AGENT_PORT).len < sizeof "\"65535\"")
-        copy_mark(r, pod, "annotations", DC_NOTE_AGENT_PORT);
+    copy_label_or_annotation(r, pod, "labels", DC_LABEL_BUNDLE);
+    if (dc_span_member(annotations, DC_ANNOTATION_AGENT_PORT).len < sizeof "\"65535\"")
+        copy_label_or_annotation(r, pod, "annotations", DC_ANNOTATION_AGENT_PORT);
 }
 
 /*
@@ -280,9 +281,9 @@ int dc_read_pod(const void *arg, struct dc_span text, json_t **ret, struct dc_er
         r.failed |= !r.spec.at && !dc_json_put(pod, "spec", json_object());
     } else if (is_ours || is_bundled || !volumes || json_object_size(volumes) > 0) {
         r.status = dc_span_member(text, "status");
-        pod = read_outline(&r);
+        pod = read_basic_fields(&r);
         if (is_agent_or_gateway(labels))
-            add_own_server(&r, pod);
+            add_server_fields(&r, pod);
         if (is_bundled)
             add_bundled_agent(&r, pod);
     }

@@ -54,7 +54,7 @@ struct dc_caches {
     json_t *bundled; /* The set of UIDs of pods that are labelled as bundled agents. */
     char *gateway_ca;
     json_t *unreachable_nodes;
-    void (*gone_back)(void *arg, const struct dc_err *err);
+    void (*etcd_restored)(void *arg, const struct dc_err *err);
     void *arg;
 };
 
@@ -92,7 +92,7 @@ static const struct dc_runtime_config *get_namespaces(const struct dc_caches *c,
  * Remember a pod with a bundled agent. It stays in the set until it is deleted, even without
  * the label, because the indexes contain it.
  */
-static void note_bundled(struct dc_caches *c, const json_t *pod)
+static void record_bundled_pod(struct dc_caches *c, const json_t *pod)
 {
     if (!dc_json_label(pod, DC_LABEL_BUNDLE))
         return;
@@ -113,11 +113,11 @@ static bool is_users_pod(const struct cached_kind *k, const json_t *object)
 void *dc_caches_next(struct dc_caches *c, enum dc_kube_kind kind, void *it)
 {
     const struct dc_runtime_config *ours = get_namespaces(c, kind);
-    const struct dc_kube_cache *cache = dc_caches_of(c, kind);
+    const struct dc_kube_cache *cache = dc_caches_get_cache(c, kind);
 
     it = it ? dc_kube_cache_next(cache, it) : dc_kube_cache_first(cache);
-    while (it && ours && !dc_kube_cache_is_in(it, ours->ns) &&
-           !dc_kube_cache_is_in(it, ours->volumes_ns) &&
+    while (it && ours && !dc_kube_cache_is_in_namespace(it, ours->ns) &&
+           !dc_kube_cache_is_in_namespace(it, ours->volumes_ns) &&
            !json_object_get(c->bundled, dc_kube_cache_uid(it)))
         it = dc_kube_cache_next(cache, it);
     return it;
@@ -130,15 +130,15 @@ static uint64_t hash_key(uint64_t seed, const char *ns, const char *text)
     return dc_hash_add_field(dc_hash_add_field(seed, or_empty(ns)), or_empty(text));
 }
 
-uint64_t dc_read_mark(enum dc_read how, enum dc_kube_kind kind, const char *ns,
-                      const char *text)
+uint64_t dc_dependency_hash(enum dc_read how, enum dc_kube_kind kind, const char *ns,
+                            const char *text)
 {
     const uint64_t seed = dc_hash_add_byte(dc_hash_text(""), (unsigned char)how);
 
     return hash_key(dc_hash_add_byte(seed, (unsigned char)kind), ns, text);
 }
 
-static void add_mark(struct dc_caches *c, uint64_t mark)
+static void add_dependency_hash(struct dc_caches *c, uint64_t mark)
 {
     if (c->n_marks == c->marks_max) {
         c->marks_max = 2 * c->marks_max + 16;
@@ -162,7 +162,8 @@ static bool has_key(const struct row *row, const char *ns, const char *text)
 }
 
 /* Return the object's next index row after `row`, or its first if `row` is NULL. */
-static struct row *row_of(const struct index *index, const struct row *row, const char *uid)
+static struct row *next_row_for_uid(const struct index *index, const struct row *row,
+                                    const char *uid)
 {
     const uint64_t hash = dc_hash_text(uid);
 
@@ -192,7 +193,7 @@ static void add_row(struct dc_keys *keys, const char *ns, const char *text)
     struct row *row = NULL;
     size_t size = sizeof *row;
 
-    while ((row = row_of(in->index, row, in->uid)))
+    while ((row = next_row_for_uid(in->index, row, in->uid)))
         if (has_key(row, ns, text))
             return;
     for (size_t i = 0; i < DC_LEN(texts); i++)
@@ -230,17 +231,17 @@ static void update_index(struct dc_caches *c, struct index *index, const char *u
 {
     struct row *row;
 
-    while ((row = row_of(index, NULL, uid))) {
-        add_mark(c, row->by_key.hash);
+    while ((row = next_row_for_uid(index, NULL, uid))) {
+        add_dependency_hash(c, row->by_key.hash);
         remove_row(index, row);
     }
     if (now)
         add_rows(index, now);
-    while ((row = row_of(index, row, uid)))
-        add_mark(c, row->by_key.hash);
+    while ((row = next_row_for_uid(index, row, uid)))
+        add_dependency_hash(c, row->by_key.hash);
 }
 
-static struct index *need_index(struct dc_caches *c, const struct dc_lookup *lookup)
+static struct index *ensure_index(struct dc_caches *c, const struct dc_lookup *lookup)
 {
     struct cached_kind *k = &c->kinds[lookup->index.kind];
     struct index *index;
@@ -253,7 +254,7 @@ static struct index *need_index(struct dc_caches *c, const struct dc_lookup *loo
     *index = (struct index){
         .keys = lookup->index.keys,
         .label = lookup->label,
-        .seed = dc_hash_add_byte(dc_read_mark(DC_READ_INDEX, k->kind, NULL, NULL),
+        .seed = dc_hash_add_byte(dc_dependency_hash(DC_READ_INDEX, k->kind, NULL, NULL),
                                  (unsigned char)++c->n_indexes),
         .next = k->indexes,
     };
@@ -265,8 +266,8 @@ static struct index *need_index(struct dc_caches *c, const struct dc_lookup *loo
 size_t dc_caches_find(struct dc_caches *c, const struct dc_lookup *lookup, json_t *ret,
                       uint64_t *ret_mark)
 {
-    const struct dc_kube_cache *cache = dc_caches_of(c, lookup->index.kind);
-    const struct index *index = need_index(c, lookup);
+    const struct dc_kube_cache *cache = dc_caches_get_cache(c, lookup->index.kind);
+    const struct index *index = ensure_index(c, lookup);
     size_t n = 0;
 
     *ret_mark = hash_key(index->seed, lookup->ns, lookup->text);
@@ -300,7 +301,7 @@ static void free_index(struct index *index)
 
 /* --- Changes --- */
 
-static void tell_listeners(const struct cached_kind *k, const json_t *old, const json_t *now)
+static void notify_listeners(const struct cached_kind *k, const json_t *old, const json_t *now)
 {
     struct dc_caches *c = k->all;
     const struct dc_change change = {k->kind, old, now, c->marks, c->n_marks};
@@ -310,28 +311,28 @@ static void tell_listeners(const struct cached_kind *k, const json_t *old, const
     c->n_marks = 0;
 }
 
-bool dc_caches_await_crd(const struct dc_caches *c, enum dc_kube_kind kind)
+bool dc_caches_is_crd_missing(const struct dc_caches *c, enum dc_kube_kind kind)
 {
     const struct dc_kube_watch *crds = c->kinds[DC_KUBE_CRD].watch;
     char name[DC_CRD_NAME_SIZE];
 
     return crds && dc_kube_watch_synced(crds) &&
-           !dc_kube_cache_version_of(dc_kube_watch_cache(crds), NULL,
-                                     dc_kube_crd_name(kind, name));
+           !dc_kube_cache_version_by_name(dc_kube_watch_cache(crds), NULL,
+                                          dc_kube_crd_name(kind, name));
 }
 
 static bool is_announced(void *arg)
 {
     const struct cached_kind *k = arg;
 
-    return dc_caches_await_crd(k->all, k->kind);
+    return dc_caches_is_crd_missing(k->all, k->kind);
 }
 
 /*
  * Tell a kind's watch that its CRD has changed. A new CRD is served only once it is
  * established, which causes another call.
  */
-static void announce_crd(const struct dc_caches *c, const json_t *crd, bool deleted)
+static void notify_crd_change(const struct dc_caches *c, const json_t *crd, bool deleted)
 {
     char name[DC_CRD_NAME_SIZE];
 
@@ -339,9 +340,9 @@ static void announce_crd(const struct dc_caches *c, const json_t *crd, bool dele
         if (!k->watch || strcmp(dc_kube_crd_name(k->kind, name), dc_name(crd)) != 0)
             continue;
         if (deleted)
-            dc_kube_watch_withdraw(k->watch);
+            dc_kube_watch_mark_crd_deleted(k->watch);
         else
-            dc_kube_watch_ask_again(k->watch, false);
+            dc_kube_watch_retry_missing_kind(k->watch, false);
     }
 }
 
@@ -351,30 +352,30 @@ static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_
     const json_t *object = change == DC_KUBE_DELETED ? old : now;
 
     if (k->kind == DC_KUBE_POD)
-        note_bundled(k->all, object);
+        record_bundled_pod(k->all, object);
     const bool is_users = is_users_pod(k, object);
     if (change == DC_KUBE_DELETED)
         (void)json_object_del(k->all->bundled, dc_uid(object));
 
     json_decref(dc_steal(k->sorted));
     if (k->kind == DC_KUBE_CRD)
-        announce_crd(k->all, object, change == DC_KUBE_DELETED);
-    add_mark(k->all,
-             dc_read_mark(DC_READ_NAME, k->kind, dc_namespace(object), dc_name(object)));
-    add_mark(k->all, dc_read_mark(DC_READ_UID, k->kind, NULL, dc_uid(object)));
-    add_mark(k->all, dc_read_mark(DC_READ_ALL, k->kind, NULL, NULL));
+        notify_crd_change(k->all, object, change == DC_KUBE_DELETED);
+    add_dependency_hash(k->all, dc_dependency_hash(DC_READ_NAME, k->kind, dc_namespace(object),
+                                                   dc_name(object)));
+    add_dependency_hash(k->all, dc_dependency_hash(DC_READ_UID, k->kind, NULL, dc_uid(object)));
+    add_dependency_hash(k->all, dc_dependency_hash(DC_READ_ALL, k->kind, NULL, NULL));
     for (struct index *index = k->indexes; index; index = index->next)
         if (!is_users || index->keys == dc_pods_by_claim.keys)
             update_index(k->all, index, dc_uid(object), now);
-    tell_listeners(k, old, now);
+    notify_listeners(k, old, now);
 }
 
-static void on_known(void *arg)
+static void on_kind_served_change(void *arg)
 {
     const struct cached_kind *k = arg;
 
-    add_mark(k->all, dc_read_mark(DC_READ_KIND, k->kind, NULL, NULL));
-    tell_listeners(k, NULL, NULL);
+    add_dependency_hash(k->all, dc_dependency_hash(DC_READ_KIND, k->kind, NULL, NULL));
+    notify_listeners(k, NULL, NULL);
 }
 
 void dc_caches_set_gateway_ca(struct dc_caches *c, const char *ca)
@@ -383,8 +384,8 @@ void dc_caches_set_gateway_ca(struct dc_caches *c, const char *ca)
         return;
     free(c->gateway_ca);
     c->gateway_ca = ca ? require_memory(strdup(ca)) : NULL;
-    add_mark(c, dc_read_mark(DC_READ_CA, 0, NULL, NULL));
-    tell_listeners(&c->kinds[DC_KUBE_SECRET], NULL, NULL);
+    add_dependency_hash(c, dc_dependency_hash(DC_READ_CA, 0, NULL, NULL));
+    notify_listeners(&c->kinds[DC_KUBE_SECRET], NULL, NULL);
 }
 
 json_t *dc_caches_unreachable_nodes(struct dc_caches *c)
@@ -399,25 +400,26 @@ const char *dc_caches_gateway_ca(const struct dc_caches *c)
     return c->gateway_ca;
 }
 
-static void on_trouble(void *arg, const struct dc_err *err)
+static void on_watch_error(void *arg, const struct dc_err *err)
 {
     (void)arg;
     dc_log_err(DC_LOG_WARN, "control", "ignoring: a watch failed and is tried again", err,
                NULL);
 }
 
-void dc_caches_on_gone_back(struct dc_caches *c,
-                            void (*gone_back)(void *arg, const struct dc_err *err), void *arg)
+void dc_caches_on_etcd_restore(struct dc_caches *c,
+                               void (*gone_back)(void *arg, const struct dc_err *err),
+                               void *arg)
 {
-    c->gone_back = gone_back;
+    c->etcd_restored = gone_back;
     c->arg = arg;
 }
 
-static void on_gone_back(void *arg, const struct dc_err *err)
+static void on_etcd_restore(void *arg, const struct dc_err *err)
 {
     const struct cached_kind *k = arg;
 
-    k->all->gone_back(k->all->arg, err);
+    k->all->etcd_restored(k->all->arg, err);
 }
 
 void dc_caches_listen(struct dc_caches *c, struct dc_listener *listener)
@@ -442,25 +444,26 @@ void dc_caches_unlisten(struct dc_caches *c, struct dc_listener *listener)
  * Whether finalizers or a grace period delay the object's deletion (apiserver,
  * registry/generic/registry/store.go).
  */
-static bool is_held(const json_t *object)
+static bool is_deletion_delayed(const json_t *object)
 {
     return json_array_size(dc_json_at(object, "metadata.finalizers")) > 0 ||
            dc_json_int(object, "metadata.deletionGracePeriodSeconds") > 0;
 }
 
 /* Return the UID of the object that the response shows to be deleted, or NULL. */
-static const char *find_gone(const struct dc_kube_request *request,
-                             const struct dc_kube_reply *reply)
+static const char *find_deleted_uid(const struct dc_kube_request *request,
+                                    const struct dc_kube_reply *reply)
 {
     const bool done = reply->answer == DC_KUBE_DONE;
 
     if (request->verb == DC_KUBE_DELETE)
-        return (done && !is_held(reply->body)) || (reply->answer == DC_KUBE_NOT_FOUND &&
-                                                   dc_json_str(reply->body, "details.name"))
+        return (done && !is_deletion_delayed(reply->body)) ||
+                       (reply->answer == DC_KUBE_NOT_FOUND &&
+                        dc_json_str(reply->body, "details.name"))
                    ? request->uid
                    : NULL;
     return done && request->verb != DC_KUBE_GET && dc_json_is_deleting(reply->body) &&
-                   !is_held(reply->body)
+                   !is_deletion_delayed(reply->body)
                ? dc_uid(reply->body)
                : NULL;
 }
@@ -469,34 +472,35 @@ static const char *find_gone(const struct dc_kube_request *request,
  * After a GET returned 404, drop the cached object unless it has changed since the request was
  * sent.
  */
-static void learn_missing(struct dc_kube_watch *watch, const struct dc_kube_ref *ref,
-                          const char *version)
+static void drop_missing_object(struct dc_kube_watch *watch, const struct dc_kube_ref *ref,
+                                const char *version)
 {
     dc_autojson json_t *cached =
         json_incref(dc_kube_cache_get(dc_kube_watch_cache(watch), ref->ns, ref->name));
 
     if (cached && dc_json_text_is(cached, "metadata.resourceVersion", version))
-        (void)dc_kube_watch_learn_gone(watch, dc_uid(cached));
+        (void)dc_kube_watch_apply_deletion(watch, dc_uid(cached));
 }
 
-bool dc_caches_learn(struct dc_caches *c, const struct dc_kube_request *request,
-                     const char *version, const struct dc_kube_reply *reply)
+bool dc_caches_apply_response(struct dc_caches *c, const struct dc_kube_request *request,
+                              const char *version, const struct dc_kube_reply *reply)
 {
     struct dc_kube_watch *watch = c->kinds[request->ref.kind].watch;
-    const char *subresource = request->ref.subresource, *gone = find_gone(request, reply);
+    const char *subresource = request->ref.subresource,
+               *gone = find_deleted_uid(request, reply);
     const bool done = reply->answer == DC_KUBE_DONE;
 
     if (!watch || request->dry_run || request->verb == DC_KUBE_LIST || request->metadata_only ||
         (subresource && strcmp(subresource, "status") != 0))
         return done;
     if (gone)
-        return dc_kube_watch_learn_gone(watch, gone);
+        return dc_kube_watch_apply_deletion(watch, gone);
     if (request->verb == DC_KUBE_GET && reply->answer == DC_KUBE_NOT_FOUND &&
         dc_json_str(reply->body, "details.name"))
-        learn_missing(watch, &request->ref, version);
+        drop_missing_object(watch, &request->ref, version);
     if (!done || !dc_json_str(reply->body, "metadata.resourceVersion"))
         return false;
-    dc_kube_watch_learn(watch, reply->body);
+    dc_kube_watch_apply_response(watch, reply->body);
     return true;
 }
 
@@ -504,8 +508,8 @@ const char *dc_caches_version(const struct dc_caches *c, const struct dc_kube_re
 {
     const struct dc_kube_watch *watch = c->kinds[ref->kind].watch;
 
-    return or_empty(watch && ref->name ? dc_kube_cache_version_of(dc_kube_watch_cache(watch),
-                                                                  ref->ns, ref->name)
+    return or_empty(watch && ref->name ? dc_kube_cache_version_by_name(
+                                             dc_kube_watch_cache(watch), ref->ns, ref->name)
                                        : NULL);
 }
 
@@ -552,22 +556,22 @@ static int make_unwatched(struct cached_kind *k, struct dc_err *err)
     return spec.packed ? dc_kube_cache_pack(k->unwatched, spec.packed, err) : 0;
 }
 
-int dc_caches_need(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *err)
+int dc_caches_watch_kind(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *err)
 {
     struct cached_kind *k = &c->kinds[kind];
 
     if (!c->runtime || k->lacking)
         return k->unwatched ? 0 : make_unwatched(k, err);
     if (k->watch) {
-        dc_kube_watch_ask_again(k->watch, true);
+        dc_kube_watch_retry_missing_kind(k->watch, true);
         return 0;
     }
 
     const struct dc_kube_watch_spec spec = dc_kind_spec(kind, c->runtime->config);
     const struct dc_kube_watch_events events = {.changed = on_changed,
-                                                .trouble = on_trouble,
-                                                .gone_back = on_gone_back,
-                                                .known = on_known,
+                                                .on_error = on_watch_error,
+                                                .on_etcd_restore = on_etcd_restore,
+                                                .on_served_change = on_kind_served_change,
                                                 .is_announced = is_announced,
                                                 .arg = k};
     if (dc_kube_watch_start(c->runtime->kube, &spec, &events, &k->watch, err) != 0)
@@ -577,11 +581,11 @@ int dc_caches_need(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *e
      * later.
      */
     if (kind == DC_KUBE_POD)
-        (void)need_index(c, &(struct dc_lookup){.index = dc_pods_by_claim});
+        (void)ensure_index(c, &(struct dc_lookup){.index = dc_pods_by_claim});
     return 0;
 }
 
-bool dc_caches_are_filled(const struct dc_caches *c, enum dc_kube_kind kind)
+bool dc_caches_are_synced(const struct dc_caches *c, enum dc_kube_kind kind)
 {
     return !c->kinds[kind].watch || dc_kube_watch_synced(c->kinds[kind].watch);
 }
@@ -590,10 +594,10 @@ bool dc_caches_have_kind(const struct dc_caches *c, enum dc_kube_kind kind)
 {
     const struct cached_kind *k = &c->kinds[kind];
 
-    return k->watch ? dc_kube_watch_known(k->watch) : !k->lacking;
+    return k->watch ? dc_kube_watch_is_kind_served(k->watch) : !k->lacking;
 }
 
-const struct dc_kube_cache *dc_caches_of(struct dc_caches *c, enum dc_kube_kind kind)
+const struct dc_kube_cache *dc_caches_get_cache(struct dc_caches *c, enum dc_kube_kind kind)
 {
     struct cached_kind *k = &c->kinds[kind];
     struct dc_err err = {0};
@@ -602,7 +606,7 @@ const struct dc_kube_cache *dc_caches_of(struct dc_caches *c, enum dc_kube_kind 
         return dc_kube_watch_cache(k->watch);
     /* Fails if no controller has declared this kind in its table. */
     assert(!c->runtime || k->lacking);
-    return require_memory(dc_caches_need(c, kind, &err) == 0 ? k->unwatched : NULL);
+    return require_memory(dc_caches_watch_kind(c, kind, &err) == 0 ? k->unwatched : NULL);
 }
 
 json_t *dc_caches_sorted(const struct dc_caches *c, enum dc_kube_kind kind)
@@ -635,14 +639,14 @@ int dc_caches_put(struct dc_caches *c, enum dc_kube_kind kind, json_t *object, b
     const struct dc_kube_reader reader = dc_kind_spec(kind, NULL).reader;
     dc_autojson json_t *read = NULL;
 
-    if (dc_caches_need(c, kind, err) != 0 ||
+    if (dc_caches_watch_kind(c, kind, err) != 0 ||
         (reader.read && dc_kube_reader_apply(&reader, object, &read, err) != 0))
         return -1;
     return (deleted ? dc_kube_cache_drop : dc_kube_cache_put)(c->kinds[kind].unwatched,
                                                               read ? read : object, err);
 }
 
-void dc_caches_lack(struct dc_caches *c, enum dc_kube_kind kind)
+void dc_caches_disable_kind(struct dc_caches *c, enum dc_kube_kind kind)
 {
     c->kinds[kind].lacking = true;
 }

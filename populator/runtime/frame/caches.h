@@ -62,8 +62,8 @@ enum dc_read {
     DC_READ_CA,
     DC_READ_INDEX
 };
-uint64_t dc_read_mark(enum dc_read how, enum dc_kube_kind kind, const char *ns,
-                      const char *text);
+uint64_t dc_dependency_hash(enum dc_read how, enum dc_kube_kind kind, const char *ns,
+                            const char *text);
 
 struct dc_change {
     enum dc_kube_kind kind;
@@ -88,24 +88,26 @@ void dc_caches_free(struct dc_caches *caches);
 /*
  * Set the callback for a detected etcd restore, after which in-memory state cannot be trusted.
  */
-void dc_caches_on_gone_back(struct dc_caches *caches,
-                            void (*gone_back)(void *arg, const struct dc_err *err), void *arg);
+void dc_caches_on_etcd_restore(struct dc_caches *caches,
+                               void (*gone_back)(void *arg, const struct dc_err *err),
+                               void *arg);
 
 /*
  * Watch the kind for the rest of the process's life. If its CRD was missing, check again
  * immediately.
  */
-int dc_caches_need(struct dc_caches *caches, enum dc_kube_kind kind, struct dc_err *err);
+int dc_caches_watch_kind(struct dc_caches *caches, enum dc_kube_kind kind, struct dc_err *err);
 /* Whether the kind's first list has been loaded, or the cluster is known not to serve it. */
-bool dc_caches_are_filled(const struct dc_caches *caches, enum dc_kube_kind kind);
+bool dc_caches_are_synced(const struct dc_caches *caches, enum dc_kube_kind kind);
 bool dc_caches_have_kind(const struct dc_caches *caches, enum dc_kube_kind kind);
 /*
  * Whether the CRD watch shows that this kind is not installed. If so, listeners are notified
  * when it appears.
  */
-bool dc_caches_await_crd(const struct dc_caches *caches, enum dc_kube_kind kind);
-/* Return the cache of a kind for which dc_caches_need() has been called. */
-const struct dc_kube_cache *dc_caches_of(struct dc_caches *caches, enum dc_kube_kind kind);
+bool dc_caches_is_crd_missing(const struct dc_caches *caches, enum dc_kube_kind kind);
+/* Return the cache of a kind for which dc_caches_watch_kind() has been called. */
+const struct dc_kube_cache *dc_caches_get_cache(struct dc_caches *caches,
+                                                enum dc_kube_kind kind);
 
 /*
  * Advance a cache iterator, or start one if `it` is NULL. Skips users' pods; see
@@ -125,8 +127,8 @@ void dc_caches_unlisten(struct dc_caches *caches, struct dc_listener *listener);
  * the request was sent. Returns false if the request failed, or deleted nothing that was
  * cached.
  */
-bool dc_caches_learn(struct dc_caches *caches, const struct dc_kube_request *request,
-                     const char *version, const struct dc_kube_reply *reply);
+bool dc_caches_apply_response(struct dc_caches *caches, const struct dc_kube_request *request,
+                              const char *version, const struct dc_kube_reply *reply);
 
 /*
  * Return the cached object's resourceVersion, or "" if it is not cached. The string is valid
@@ -177,6 +179,6 @@ int dc_caches_put(struct dc_caches *caches, enum dc_kube_kind kind, json_t *obje
                   bool deleted, struct dc_err *err);
 /*
  * Treat the kind as not installed, and never watch it. With a runtime, call this before
- * dc_caches_need().
+ * dc_caches_watch_kind().
  */
-void dc_caches_lack(struct dc_caches *caches, enum dc_kube_kind kind);
+void dc_caches_disable_kind(struct dc_caches *caches, enum dc_kube_kind kind);

@@ -170,8 +170,8 @@ static struct verdict apply_rules(const struct rule *r, const json_t *status, bo
     return (struct verdict){.health = CURRENT};
 }
 
-static struct verdict judge_status(enum dc_kube_kind kind, const json_t *object,
-                                   const json_t *status, bool is_failing)
+static struct verdict evaluate_health(enum dc_kube_kind kind, const json_t *object,
+                                      const json_t *status, bool is_failing)
 {
     /*
      * The cache controller may write an Import's status before the source is probed. Blank and
@@ -224,7 +224,7 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
      */
     json_t *generation =
         kind == DC_KUBE_DATAVOLUME ? NULL : dc_json_at(object, "metadata.generation");
-    const struct verdict verdict = judge_status(kind, object, status, is_failing);
+    const struct verdict verdict = evaluate_health(kind, object, status, is_failing);
 
     if (!whole || (generation && json_object_set(whole, GENERATION, generation) != 0))
         return NULL;
@@ -283,7 +283,7 @@ bool dc_health_is_stale(enum dc_kube_kind kind, const json_t *object)
         return false;
     if (observed)
         return !json_equal(observed, dc_json_at(object, "metadata.generation"));
-    return judge_status(kind, object, status, false).health == FAILED &&
+    return evaluate_health(kind, object, status, false).health == FAILED &&
            !find_condition(status, STALLED);
 }
 

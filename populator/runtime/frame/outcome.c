@@ -92,9 +92,14 @@ void dc_add_event(struct dc_outcome *out, enum dc_kube_event_type type, const ch
 void dc_add_request(struct dc_outcome *out, const struct dc_kube_request *request, json_t *body)
 {
     struct dc_kube_request r = *request;
-    const char **const texts[] = {
-        &r.ref.ns, &r.ref.name, &r.ref.subresource, &r.label_selector, &r.field_selector,
-        &r.page,   &r.uid,      &r.resource_version};
+    const char **const texts[] = {&r.ref.ns,
+                                  &r.ref.name,
+                                  &r.ref.subresource,
+                                  &r.label_selector,
+                                  &r.field_selector,
+                                  &r.continue_token,
+                                  &r.uid,
+                                  &r.resource_version};
     const bool has_body =
         r.verb != DC_KUBE_GET && r.verb != DC_KUBE_LIST && r.verb != DC_KUBE_DELETE;
 

@@ -76,10 +76,12 @@ struct dc_outcome {
     json_t *status;
     /* Tells health.c that this is a failure, where waiting has the same reason. */
     bool is_failing;
-    struct dc_series *counted; /* Optional counter to increment when the status changes. */
+    /* Optional counter to increment when the status changes. */
+    struct dc_series *status_counter;
 
-    int step;      /* A tag that is passed back as view->step with the responses. */
-    bool tolerant; /* Treat 4xx responses as ordinary results, without logging or backoff. */
+    int step; /* A tag that is passed back as view->step with the responses. */
+    /* Treat 4xx responses as ordinary results, without logging or backoff. */
+    bool tolerates_4xx;
     struct dc_side_job *job; /* Set with dc_start_job(). */
 
     /*
@@ -170,7 +172,7 @@ struct dc_watch {
      * Start without waiting for this cache to sync, because RBAC may deny it or it only
      * improves messages.
      */
-    bool incidental;
+    bool sync_optional;
     /*
      * Optional. Return false for updates that should trigger no reconcile, such as a Node's
      * heartbeat.
@@ -252,7 +254,7 @@ void dc_interrupt_job(struct dc_work *work, const struct dc_reconciler *r, const
 void *dc_wake_or_add(struct dc_work *work, const struct dc_reconciler *r, const char *key);
 /*
  * Queue a reconcile for every object of this controller that has subscribed to `topic` with
- * dc_view_follow().
+ * dc_view_subscribe().
  */
 void dc_wake_topic(struct dc_work *work, const char *topic);
 

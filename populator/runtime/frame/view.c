@@ -48,7 +48,7 @@ const json_t *dc_view_hold(struct dc_view *v, json_t *value)
     return NULL;
 }
 
-static void note_read(struct dc_view *v, uint64_t mark)
+static void record_dependency(struct dc_view *v, uint64_t mark)
 {
     if (v->n_reads == v->reads_max) {
         const size_t max = 2 * v->reads_max + 32;
@@ -70,7 +70,7 @@ static void note_read(struct dc_view *v, uint64_t mark)
 static const struct dc_kube_cache *cache_of(const struct dc_view *v, enum dc_kube_kind kind)
 {
     assert(v->kinds & DC_KIND_BIT(kind));
-    return dc_caches_of(v->caches, kind);
+    return dc_caches_get_cache(v->caches, kind);
 }
 
 static const json_t *hold_object(struct dc_view *v, json_t *object)
@@ -85,7 +85,7 @@ const json_t *dc_view_get(struct dc_view *v, enum dc_kube_kind kind, const char 
 {
     if (!name || !name[0])
         return NULL;
-    note_read(v, dc_read_mark(DC_READ_NAME, kind, ns, name));
+    record_dependency(v, dc_dependency_hash(DC_READ_NAME, kind, ns, name));
     return hold_object(v, dc_kube_cache_get(cache_of(v, kind), ns, name));
 }
 
@@ -93,25 +93,25 @@ const json_t *dc_view_by_uid(struct dc_view *v, enum dc_kube_kind kind, const ch
 {
     if (!uid || !uid[0])
         return NULL;
-    note_read(v, dc_read_mark(DC_READ_UID, kind, NULL, uid));
+    record_dependency(v, dc_dependency_hash(DC_READ_UID, kind, NULL, uid));
     return hold_object(v, dc_kube_cache_by_uid(cache_of(v, kind), uid));
 }
 
 bool dc_view_has_kind(struct dc_view *v, enum dc_kube_kind kind)
 {
     (void)cache_of(v, kind);
-    note_read(v, dc_read_mark(DC_READ_KIND, kind, NULL, NULL));
+    record_dependency(v, dc_dependency_hash(DC_READ_KIND, kind, NULL, NULL));
     return dc_caches_have_kind(v->caches, kind);
 }
 
-void dc_view_follow(struct dc_view *v, const char *topic)
+void dc_view_subscribe(struct dc_view *v, const char *topic)
 {
-    note_read(v, dc_read_mark(DC_READ_TOPIC, 0, NULL, topic));
+    record_dependency(v, dc_dependency_hash(DC_READ_TOPIC, 0, NULL, topic));
 }
 
 const char *dc_view_gateway_ca(struct dc_view *v)
 {
-    note_read(v, dc_read_mark(DC_READ_CA, 0, NULL, NULL));
+    record_dependency(v, dc_dependency_hash(DC_READ_CA, 0, NULL, NULL));
     return dc_caches_gateway_ca(v->caches);
 }
 
@@ -161,7 +161,7 @@ static size_t look_up(struct dc_view *v, const struct dc_lookup *lookup, json_t 
         return 0;
 
     const size_t n = dc_caches_find(v->caches, lookup, ret, &mark);
-    note_read(v, mark);
+    record_dependency(v, mark);
     v->incomplete |= n == SIZE_MAX;
     return n;
 }
@@ -186,7 +186,7 @@ size_t dc_view_count(struct dc_view *v, const struct dc_index *index, const char
     return look_up(v, &(struct dc_lookup){*index, NULL, ns, key}, NULL);
 }
 
-static void key_owners(const json_t *object, struct dc_keys *ret)
+static void add_owner_keys(const json_t *object, struct dc_keys *ret)
 {
     const json_t *owner;
     size_t i;
@@ -197,7 +197,7 @@ static void key_owners(const json_t *object, struct dc_keys *ret)
 
 const json_t *dc_view_owned(struct dc_view *v, enum dc_kube_kind kind, const json_t *owner)
 {
-    return dc_view_find(v, &(struct dc_index){kind, key_owners}, dc_namespace(owner),
+    return dc_view_find(v, &(struct dc_index){kind, add_owner_keys}, dc_namespace(owner),
                         dc_json_str(owner, "metadata.uid"));
 }
 
@@ -208,14 +208,14 @@ const json_t *dc_view_labelled(struct dc_view *v, enum dc_kube_kind kind, const 
                     &(struct dc_lookup){{kind, NULL}, label, ns, value ? value : DC_ANY_VALUE});
 }
 
-static void key_namespace(const json_t *object, struct dc_keys *ret)
+static void add_namespace_key(const json_t *object, struct dc_keys *ret)
 {
     dc_keys_add(ret, dc_namespace(object), "");
 }
 
 const json_t *dc_view_in_namespace(struct dc_view *v, enum dc_kube_kind kind, const char *ns)
 {
-    return dc_view_find(v, &(struct dc_index){kind, key_namespace}, ns, "");
+    return dc_view_find(v, &(struct dc_index){kind, add_namespace_key}, ns, "");
 }
 
 void dc_view_each(struct dc_view *v, enum dc_kube_kind kind,
@@ -235,7 +235,7 @@ const json_t *dc_view_all(struct dc_view *v, enum dc_kube_kind kind)
     const struct dc_kube_cache *cache = cache_of(v, kind);
     json_t *objects = dc_caches_sorted(v->caches, kind);
 
-    note_read(v, dc_read_mark(DC_READ_ALL, kind, NULL, NULL));
+    record_dependency(v, dc_dependency_hash(DC_READ_ALL, kind, NULL, NULL));
     if (objects)
         return hold_object(v, objects);
     objects = json_array();

@@ -55,7 +55,7 @@ struct dc_view {
      * The last error of a request or job, or NULL. Cleared by a successful change, or by a
      * reconcile that has no requests or job.
      */
-    const struct dc_err *trouble;
+    const struct dc_err *last_error;
     unsigned failures;  /* Number of consecutive failures. */
     uint64_t queued_ms; /* How long this reconcile waited in the queue after it was due. */
 
@@ -136,7 +136,7 @@ const char *dc_view_gateway_ca(struct dc_view *v);
  * Subscribe to a change that is not an API object, such as free capacity on a node. See
  * dc_wake_topic().
  */
-void dc_view_follow(struct dc_view *v, const char *topic);
+void dc_view_subscribe(struct dc_view *v, const char *topic);
 
 /* Take ownership of `value` until the view is closed, and return it. */
 const json_t *dc_view_hold(struct dc_view *v, json_t *value);

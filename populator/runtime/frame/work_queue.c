@@ -81,7 +81,7 @@ static struct dc_entry_head *wake_or_add(struct dc_entries *all, const char *key
     return e;
 }
 
-static void drop_reads(struct dc_entry_head *e)
+static void clear_dependencies(struct dc_entry_head *e)
 {
     for (size_t i = 0; i < e->n_reads; i++)
         dc_map_remove(&e->entries->work->readers, &e->reads[i].by_mark);
@@ -97,15 +97,15 @@ static void free_entry(struct dc_entry_head *e)
     e->busy = true; /* Keep the clear() callback from requeueing this entry. */
     dc_due_remove(&all->queue, &e->due);
     dc_map_remove(&all->by_key, &e->by_key);
-    drop_reads(e);
+    clear_dependencies(e);
     if (all->reconciler->clear)
         all->reconciler->clear(all->work->context, e->state);
     json_decref(e->gone);
-    free(e->trouble);
+    free(e->last_error);
     free(e);
 }
 
-static int compare_marks(const void *a, const void *b)
+static int compare_hashes(const void *a, const void *b)
 {
     const uint64_t one = *(const uint64_t *)a, other = *(const uint64_t *)b;
 
@@ -116,14 +116,14 @@ static int compare_marks(const void *a, const void *b)
  * Replace the entry's dependencies with the lookups that the view recorded. Returns false if
  * out of memory.
  */
-static bool keep_reads(struct dc_entry_head *e, struct dc_view *v)
+static bool store_dependencies(struct dc_entry_head *e, struct dc_view *v)
 {
     size_t n = 0;
 
-    drop_reads(e);
+    clear_dependencies(e);
     if (v->n_reads == 0)
         return true;
-    qsort(v->reads, v->n_reads, sizeof *v->reads, compare_marks);
+    qsort(v->reads, v->n_reads, sizeof *v->reads, compare_hashes);
     for (size_t i = 0; i < v->n_reads; i++)
         if (n == 0 || v->reads[n - 1] != v->reads[i])
             v->reads[n++] = v->reads[i];
@@ -151,7 +151,7 @@ static bool is_selected(const struct dc_entries *all, const json_t *object)
     return object && (!r->selects || r->selects(all->work->runtime->config, object));
 }
 
-static void follow_object(struct dc_entries *all, const json_t *old, const json_t *now)
+static void queue_changed_object(struct dc_entries *all, const json_t *old, const json_t *now)
 {
     const char *uid = dc_uid(now ? now : old);
     struct dc_entry_head *e =
@@ -188,13 +188,13 @@ static void wake_owner(struct dc_keys *keys, const char *ns, const char *key)
  * Queue the changed object and its owners. A previous owner is woken only if it still has an
  * entry.
  */
-static void follow_change(struct dc_entries *all, const struct dc_change *c)
+static void queue_affected_entries(struct dc_entries *all, const struct dc_change *c)
 {
     const struct dc_runtime_config *config = all->work->runtime->config;
     const struct dc_reconciler *r = all->reconciler;
 
     if (!r->single && r->kind == c->kind)
-        follow_object(all, c->old, c->now);
+        queue_changed_object(all, c->old, c->now);
     for (const struct dc_owned *o = r->owned; o && o < r->owned + r->n_owned; o++) {
         if (o->kind == c->kind && c->old)
             o->owners(config, c->old, &(struct owners){{wake_owner}, all, false}.keys);
@@ -221,7 +221,7 @@ static void on_change(struct dc_listener *listener, const struct dc_change *c)
     }
     if (of_object && w->begun)
         FOR_ENTRIES(all, w)
-    follow_change(all, c);
+    queue_affected_entries(all, c);
     for (size_t i = 0; matters && i < c->n_marks; i++)
         wake_readers(w, c->marks[i]);
 }
@@ -238,12 +238,12 @@ static void reconcile_entry(struct dc_entry_head *e, const json_t *object, uint6
     v.key = dc_entry_key(e);
     v.gone = object ? NULL : e->gone;
     v.jitter = (uint8_t)arc4random();
-    v.trouble = e->trouble;
+    v.last_error = e->last_error;
     v.failures = e->failures;
     v.queued_ms = v.now_ms - DC_MIN(v.now_ms, due_ms);
     v.awaited = e->awaited;
     v.awaited_since_ms = e->awaited_since_ms;
-    dc_turn_show(e->turn, &v);
+    dc_turn_get_results(e->turn, &v);
 
     e->busy = true;
     r->reconcile(&v, object, e->state, &out);
@@ -254,12 +254,12 @@ static void reconcile_entry(struct dc_entry_head *e, const json_t *object, uint6
     dc_turn_free(dc_steal(e->turn));
     e->awaited = out.awaited;
     e->awaited_since_ms = out.awaited_since_ms;
-    out.incomplete |= !keep_reads(e, &v) || v.incomplete;
+    out.incomplete |= !store_dependencies(e, &v) || v.incomplete;
     out.forget &= r->outlives;
     dc_turn_begin(e, object, &out);
 }
 
-static void take_turn(struct dc_entry_head *e)
+static void process_entry(struct dc_entry_head *e)
 {
     struct dc_entries *all = e->entries;
     const struct dc_reconciler *r = all->reconciler;
@@ -272,7 +272,7 @@ static void take_turn(struct dc_entry_head *e)
     }
     if (!r->single && !e->forgotten)
         object = json_incref(dc_kube_cache_by_uid(
-            dc_caches_of(all->work->runtime->caches, r->kind), dc_entry_key(e)));
+            dc_caches_get_cache(all->work->runtime->caches, r->kind), dc_entry_key(e)));
     if (e->forgotten || (!r->single && !r->outlives && !is_selected(all, object)))
         free_entry(e);
     else
@@ -334,7 +334,7 @@ static void *resume_visit(struct dc_work *w)
 {
     struct dc_caches *caches = w->runtime->caches;
 
-    return w->paused ? dc_kube_cache_resume(dc_caches_of(caches, get_visited_kind(w)),
+    return w->paused ? dc_kube_cache_resume(dc_caches_get_cache(caches, get_visited_kind(w)),
                                             dc_steal(w->paused))
                      : dc_caches_next(caches, get_visited_kind(w), NULL);
 }
@@ -351,7 +351,7 @@ static bool add_entries(struct dc_work *w)
             const struct dc_change change = {.kind = kind, .now = dc_kube_cache_object(it)};
 
             FOR_ENTRIES(all, w)
-            follow_change(all, &change);
+            queue_affected_entries(all, &change);
             it = dc_caches_next(w->runtime->caches, kind, it);
             if (it && ++n >= BATCH) {
                 w->paused = dc_kube_cache_pause(it);
@@ -367,22 +367,22 @@ static unsigned count_kinds(const struct dc_work *w)
     return (unsigned)__builtin_popcountll(w->needed);
 }
 
-static void count_filled(struct dc_work *w)
+static void count_synced_caches(struct dc_work *w)
 {
     unsigned n = 0;
 
-    if (w->filled == count_kinds(w))
+    if (w->synced == count_kinds(w))
         return;
     for (enum dc_kube_kind kind = 0; kind < DC_KUBE_KINDS; kind++)
-        n += (w->needed & DC_KIND_BIT(kind)) && dc_caches_are_filled(w->runtime->caches, kind);
-    w->filled = n;
+        n += (w->needed & DC_KIND_BIT(kind)) && dc_caches_are_synced(w->runtime->caches, kind);
+    w->synced = n;
     if (n == count_kinds(w))
         dc_log(DC_LOG_INFO, w->controller->name, "all watches have their first list; working");
 }
 
 bool dc_work_is_active(const struct dc_work *w)
 {
-    return w->filled == count_kinds(w) && dc_runtime_leads(w->runtime);
+    return w->synced == count_kinds(w) && dc_runtime_is_leader(w->runtime);
 }
 
 static void before_sleep(struct dc_loop_hook *hook)
@@ -391,7 +391,7 @@ static void before_sleep(struct dc_loop_hook *hook)
     struct dc_entry_head *e;
     uint64_t due_ms;
 
-    count_filled(w);
+    count_synced_caches(w);
     if (!dc_work_is_active(w) ||
         (w->controller->is_ready && !w->controller->is_ready(w->context)))
         return;
@@ -407,7 +407,7 @@ static void before_sleep(struct dc_loop_hook *hook)
     for (int i = 0; (e = find_due(w, now_ms, &due_ms)) && i < BATCH && w->calls < CALLS_MAX &&
                     (i == 0 || dc_clock_ms() - now_ms < BATCH_MS);
          i++)
-        take_turn(e);
+        process_entry(e);
 
     /* No timer is needed at the request limit, since a response wakes the loop. */
     if (w->calls >= CALLS_MAX || due_ms == UINT64_MAX) {
@@ -419,7 +419,7 @@ static void before_sleep(struct dc_loop_hook *hook)
 }
 
 /* The timer only wakes the event loop. before_sleep() does the work. */
-static void on_time(struct dc_loop_timer *t)
+static void on_wake_timer(struct dc_loop_timer *t)
 {
     (void)t;
 }
@@ -453,7 +453,7 @@ static int open_work(struct dc_work *w, const void *settings, struct dc_err *err
 
     for (enum dc_kube_kind kind = 0; kind < DC_KUBE_KINDS; kind++)
         if ((w->kinds & DC_KIND_BIT(kind)) &&
-            dc_caches_need(w->runtime->caches, kind, err) != 0)
+            dc_caches_watch_kind(w->runtime->caches, kind, err) != 0)
             return -1;
     w->context = c->context_size > 0 ? calloc(1, c->context_size) : NULL;
     if (c->context_size > 0 && !w->context)
@@ -480,11 +480,11 @@ int dc_work_start(struct dc_runtime *rt, const struct dc_controller *c, const vo
     w->runtime = rt;
     w->needed = w->kinds = kinds_of(c);
     for (size_t i = 0; i < c->n_watches; i++)
-        if (c->watches[i].incidental)
+        if (c->watches[i].sync_optional)
             w->needed &= ~DC_KIND_BIT(c->watches[i].kind);
     w->listener.changed = on_change;
     w->hook.before_sleep = before_sleep;
-    w->timer.fire = on_time;
+    w->timer.fire = on_wake_timer;
     for (size_t i = 0; i < c->n_reconcilers; i++)
         w->entries[i] = (struct dc_entries){.work = w, .reconciler = c->reconcilers[i]};
     if (dc_loop_hook_add(rt->loop, &w->hook, err) != 0)
@@ -525,7 +525,7 @@ void dc_work_stop(struct dc_work *w)
 
 void dc_work_report_unready(const struct dc_work *w, struct dc_buf *ret)
 {
-    const unsigned filled = w->filled;
+    const unsigned filled = w->synced;
 
     if (filled < count_kinds(w))
         dc_buf_addf(ret, "%s: %u of %u watches have their first list\n", w->controller->name,
@@ -585,7 +585,7 @@ void *dc_wake_or_add(struct dc_work *w, const struct dc_reconciler *r, const cha
 
 void dc_wake_topic(struct dc_work *w, const char *topic)
 {
-    wake_readers(w, dc_read_mark(DC_READ_TOPIC, 0, NULL, topic));
+    wake_readers(w, dc_dependency_hash(DC_READ_TOPIC, 0, NULL, topic));
 }
 
 void *dc_work_state(const struct dc_work *w, const struct dc_reconciler *r, const char *key)

@@ -36,7 +36,7 @@ struct dc_entry_head {
     struct dc_dependency *reads;
     /* The outcome being applied, and afterwards its responses; otherwise NULL. */
     struct dc_turn *turn;
-    struct dc_err *trouble;
+    struct dc_err *last_error;
     json_t *gone;
     const char *awaited;
     uint64_t awaited_since_ms;
@@ -44,7 +44,7 @@ struct dc_entry_head {
     uint64_t paced_ms;
     uint64_t events_hash; /* Hash of the Events that were last sent. */
     uint32_t n_reads;
-    uint16_t failures, overtaken; /* Consecutive failures, and consecutive conflicts. */
+    uint16_t failures, conflicts; /* Consecutive failures, and consecutive conflicts. */
     bool busy;                    /* A reconcile or its outcome is in progress. */
     bool again;     /* The entry was woken while busy, and needs another reconcile. */
     bool forgotten; /* Free the entry when it is next due, unless it is woken first. */
@@ -63,7 +63,7 @@ struct dc_work {
     struct dc_loop_timer timer;
     uint64_t timer_ms;
     unsigned calls;          /* Number of API requests in flight. */
-    _Atomic unsigned filled; /* Number of synced caches. May be read from any thread. */
+    _Atomic unsigned synced; /* Number of synced caches. May be read from any thread. */
     bool begun;              /* Reconciling has started, so changes create queue entries. */
     uint64_t unvisited;      /* Kinds whose already cached objects have yet to be queued. */
     void *paused; /* Position in the first `unvisited` kind, from dc_kube_cache_pause(). */
@@ -91,7 +91,7 @@ void dc_entry_wake(struct dc_entry_head *e);
  */
 void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outcome *out);
 /* Pass the responses and job of a finished turn to the view. `turn` may be NULL. */
-void dc_turn_show(const struct dc_turn *turn, struct dc_view *view);
+void dc_turn_get_results(const struct dc_turn *turn, struct dc_view *view);
 /* Cancel and fail the turn's job, because it has timed out. */
 void dc_turn_expire(struct dc_turn *turn);
 /* Cancel the turn's job if it is interruptible or `always` is set. `turn` may be NULL. */

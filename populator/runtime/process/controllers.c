@@ -19,10 +19,10 @@
 #define ANNOUNCED_MS 3600000
 
 enum state {
-    ASKING,  /* The controller's CRDs are being checked. */
-    MISSING, /* A CRD is not installed. */
-    FOREIGN, /* A CRD belongs to another project. */
-    BARRED,  /* The controller's RBAC roles are missing. */
+    CHECKING,  /* The controller's CRDs are being checked. */
+    MISSING,   /* A CRD is not installed. */
+    FOREIGN,   /* A CRD belongs to another project. */
+    FORBIDDEN, /* The controller's RBAC roles are missing. */
     RUNNING,
 };
 
@@ -63,12 +63,12 @@ static void start_or_fail(struct slot *s)
 
 /* --- Checking CRDs and roles --- */
 
-static void keep_off(struct slot *s, enum state state)
+static void keep_controller_off(struct slot *s, enum state state)
 {
     static const char *const why[] = {
         [MISSING] = "a controller is off: the cluster does not have its kind",
         [FOREIGN] = "a controller is off: its kind belongs to somebody else",
-        [BARRED] = "a controller is off: the roles for its kind are not installed",
+        [FORBIDDEN] = "a controller is off: the roles for its kind are not installed",
     };
     char name[DC_CRD_NAME_SIZE];
 
@@ -79,7 +79,7 @@ static void keep_off(struct slot *s, enum state state)
     s->state = (int)state;
 }
 
-static void ask_next_kind(struct slot *s);
+static void check_next_crd(struct slot *s);
 
 /* Whether the response shows that the controller may serve this kind. */
 static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
@@ -89,7 +89,7 @@ static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
         return true;
     if (reply->answer == DC_KUBE_DENIED && s->controller->optional) {
         /* The permission to read the CRD is installed together with it. */
-        keep_off(s, MISSING);
+        keep_controller_off(s, MISSING);
         return false;
     }
     if (reply->answer == DC_KUBE_DENIED) {
@@ -103,12 +103,12 @@ static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
     }
     /* Any other result is an API server failure, which leader election already logs. */
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND)
-        keep_off(s, reply->answer == DC_KUBE_DONE ? FOREIGN : MISSING);
+        keep_controller_off(s, reply->answer == DC_KUBE_DONE ? FOREIGN : MISSING);
     return false;
 }
 
 /* Whether the CRD cache agrees with the response, so that the watch will report any change. */
-static bool is_announced(const struct slot *s, const struct dc_kube_reply *reply)
+static bool will_watch_report_change(const struct slot *s, const struct dc_kube_reply *reply)
 {
     const struct dc_kube_ref crd = {DC_KUBE_CRD, NULL, dc_name(reply->body), NULL};
 
@@ -117,7 +117,7 @@ static bool is_announced(const struct slot *s, const struct dc_kube_reply *reply
                dc_json_text_is(reply->body, "metadata.resourceVersion",
                                dc_caches_version(s->runtime->caches, &crd));
     return reply->answer != DC_KUBE_UNKNOWN &&
-           dc_caches_await_crd(s->runtime->caches, s->controller->kinds[s->kind]);
+           dc_caches_is_crd_missing(s->runtime->caches, s->controller->kinds[s->kind]);
 }
 
 static void on_crd(void *arg, const struct dc_kube_reply *reply)
@@ -127,11 +127,12 @@ static void on_crd(void *arg, const struct dc_kube_reply *reply)
     s->call = NULL;
     if (!check_crd(s, reply)) {
         dc_loop_timer_arm(s->runtime->loop, &s->timer,
-                          is_announced(s, reply) ? ANNOUNCED_MS : DC_CONTROLLERS_LOOK_MS);
+                          will_watch_report_change(s, reply) ? ANNOUNCED_MS
+                                                             : DC_CONTROLLERS_POLL_MS);
         return;
     }
     s->kind++;
-    ask_next_kind(s);
+    check_next_crd(s);
 }
 
 static void on_list(void *arg, const struct dc_kube_reply *reply)
@@ -145,15 +146,15 @@ static void on_list(void *arg, const struct dc_kube_reply *reply)
     }
     s->kind = 0;
     if (reply->answer == DC_KUBE_DENIED)
-        keep_off(s, BARRED);
-    dc_loop_timer_arm(s->runtime->loop, &s->timer, DC_CONTROLLERS_LOOK_MS);
+        keep_controller_off(s, FORBIDDEN);
+    dc_loop_timer_arm(s->runtime->loop, &s->timer, DC_CONTROLLERS_POLL_MS);
 }
 
 /*
  * Check that the controller's roles exist. Uninstalling a Helm release removes them, but leaves
  * its CRDs.
  */
-static void ask_rights(struct slot *s)
+static void check_permissions(struct slot *s)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_LIST,
                                             .ref = {.kind = s->controller->role_kind},
@@ -165,14 +166,14 @@ static void ask_rights(struct slot *s)
         dc_runtime_fail(s->runtime, &err);
 }
 
-static void ask_next_kind(struct slot *s)
+static void check_next_crd(struct slot *s)
 {
     char name[DC_CRD_NAME_SIZE];
     struct dc_err err = {0};
 
     if (s->kind >= s->controller->n_kinds) {
         if (s->controller->optional)
-            ask_rights(s);
+            check_permissions(s);
         else
             start_or_fail(s);
         return;
@@ -186,12 +187,12 @@ static void ask_next_kind(struct slot *s)
         dc_runtime_fail(s->runtime, &err);
 }
 
-static void on_look(struct dc_loop_timer *t)
+static void on_poll_timer(struct dc_loop_timer *t)
 {
     struct slot *s = dc_container_of(t, struct slot, timer);
 
     s->kind = 0;
-    ask_next_kind(s);
+    check_next_crd(s);
 }
 
 /*
@@ -261,7 +262,7 @@ static int start_slot(struct slot *s, struct dc_err *err)
 
     if (s->runtime->config->release || s->controller->n_kinds == 0 || is_populator_only)
         return start_controller(s, err);
-    ask_next_kind(s);
+    check_next_crd(s);
     return 0;
 }
 
@@ -280,7 +281,7 @@ int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry
     all->runtime = rt;
     all->listener.changed = on_change;
     dc_caches_listen(rt->caches, &all->listener);
-    if (!rt->config->release && dc_caches_need(rt->caches, DC_KUBE_CRD, err) != 0) {
+    if (!rt->config->release && dc_caches_watch_kind(rt->caches, DC_KUBE_CRD, err) != 0) {
         dc_controllers_stop(all);
         return -1;
     }
@@ -293,7 +294,7 @@ int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry
         s->runtime = rt;
         s->controller = e->controller;
         s->settings = e->settings;
-        s->timer.fire = on_look;
+        s->timer.fire = on_poll_timer;
         if (start_slot(s, err) != 0) {
             dc_controllers_stop(all);
             return -1;
@@ -339,7 +340,7 @@ static void report_off(const struct slot *s, struct dc_buf *ret)
     size_t kind = s->kind;
     char name[DC_CRD_NAME_SIZE];
 
-    if (state != MISSING && state != FOREIGN && state != BARRED)
+    if (state != MISSING && state != FOREIGN && state != FORBIDDEN)
         dc_buf_addf(ret, "%s: starting\n", s->controller->name);
     else if (kind < s->controller->n_kinds)
         dc_buf_addf(ret, "%s: %s %s\n", s->controller->name,

@@ -13,7 +13,7 @@
 struct dc_controllers;
 
 /* Polling interval for missing roles, and for missing CRDs if those cannot be watched. */
-#define DC_CONTROLLERS_LOOK_MS 2000
+#define DC_CONTROLLERS_POLL_MS 2000
 
 /*
  * Start each enabled controller as soon as its CRDs and roles are available. All arguments are

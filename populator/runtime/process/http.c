@@ -66,7 +66,7 @@ static bool is_hanging(const struct dc_runtime_http *h)
 }
 
 /* Have the event loop update the metrics. Returns false on timeout or shutdown. */
-static bool ask_loop(struct dc_runtime_http *h)
+static bool request_metrics_update(struct dc_runtime_http *h)
 {
     const uint64_t until_ns = dc_clock_ns() + HANG_MS * DC_NS_PER_MS;
 
@@ -82,7 +82,7 @@ static bool ask_loop(struct dc_runtime_http *h)
     return heard;
 }
 
-static int answer_health(struct dc_buf *ret)
+static int finish_health_response(struct dc_buf *ret)
 {
     if (ret->len > 0)
         return UNAVAILABLE;
@@ -90,25 +90,25 @@ static int answer_health(struct dc_buf *ret)
     return OK;
 }
 
-static int answer_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
+static int serve_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     struct dc_runtime_http *h = arg;
 
-    if (is_hanging(h) || !ask_loop(h))
+    if (is_hanging(h) || !request_metrics_update(h))
         return dc_fail(err, DC_TIMEOUT, 0, "the loop has not answered within %u ms", HANG_MS);
     dc_runtime_metrics_write(h->runtime->metrics, ret);
     return OK;
 }
 
-static int answer_healthz(void *arg, struct dc_buf *ret, struct dc_err *err)
+static int serve_healthz(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     (void)err;
     if (is_hanging(arg))
         dc_buf_addf(ret, "the loop has not answered within %u ms\n", HANG_MS);
-    return answer_health(ret);
+    return finish_health_response(ret);
 }
 
-static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
+static int serve_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     const struct dc_runtime_http *h = arg;
 
@@ -119,7 +119,7 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
         dc_buf_adds(ret, "the controller is ending\n");
     else
         dc_controllers_report_unready(h->controllers, ret);
-    return answer_health(ret);
+    return finish_health_response(ret);
 }
 
 /* --- Starting and stopping --- */
@@ -142,11 +142,11 @@ int dc_runtime_http_start(const char *endpoint, struct dc_runtime *rt,
         .runtime = rt,
         .controllers = controllers,
         .work.run = update_state,
-        .routes = {{"/metrics", "numbers for Prometheus", DC_METRICS_TYPE, answer_metrics, h,
-                    .waits = true},
-                   {"/healthz", "200 unless a restart would help", NULL, answer_healthz, h,
+        .routes = {{"/metrics", "numbers for Prometheus", DC_METRICS_TYPE, serve_metrics, h,
+                    .may_block = true},
+                   {"/healthz", "200 unless a restart would help", NULL, serve_healthz, h,
                     false},
-                   {"/readyz", "200 while it leads or could", NULL, answer_readyz, h, false},
+                   {"/readyz", "200 while it leads or could", NULL, serve_readyz, h, false},
                    {0}},
     };
     dc_monitor_init(&h->lock);

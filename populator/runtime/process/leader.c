@@ -66,14 +66,14 @@ static void on_lost(void *arg, const struct dc_err *err)
     l->spec.ended(l->spec.arg, err);
 }
 
-static void on_trouble(void *arg, const struct dc_err *err)
+static void on_lease_error(void *arg, const struct dc_err *err)
 {
     (void)arg;
     dc_log_err(DC_LOG_WARN, "control",
                "no controller can hold the Lease while this lasts; trying again", err, NULL);
 }
 
-static void on_follows(void *arg, const char *holder)
+static void on_other_leader(void *arg, const char *holder)
 {
     const struct dc_leader *l = arg;
 
@@ -92,8 +92,8 @@ int dc_leader_start(struct dc_leader *l, struct dc_kube *kube,
         .takes_over = spec->takes_over,
         .acquired = on_acquired,
         .lost = on_lost,
-        .follows = on_follows,
-        .trouble = on_trouble,
+        .on_other_leader = on_other_leader,
+        .on_error = on_lease_error,
         .arg = l,
     };
 

@@ -82,7 +82,7 @@ void dc_runtime_metrics_api(void *arg, const struct dc_kube_exchange *exchange)
                    exchange->ref->subresource ? exchange->ref->subresource : "");
     dc_series_add(dc_series_of(m->family[DC_RUNTIME_API], exchange->verb, resource, code), 1);
     dc_series_observe(dc_series_of(m->family[DC_RUNTIME_API_SECONDS], exchange->verb, resource),
-                      exchange->ns);
+                      exchange->duration_ns);
 }
 
 /* --- Values collected at scrape time --- */

@@ -56,7 +56,7 @@ static int run_loop(struct dc_runtime *rt, const sigset_t *stop, struct dc_err *
         return -1;
     int rc = dc_loop_run(rt->loop, err);
     dc_loop_fd_remove(rt->loop, &signals.watch);
-    return rc == 0 ? dc_runtime_why(rt, err) : -1;
+    return rc == 0 ? dc_runtime_get_exit_error(rt, err) : -1;
 }
 
 static int run_controllers(const struct dc_settings *s, struct dc_runtime *rt,
@@ -68,7 +68,7 @@ static int run_controllers(const struct dc_settings *s, struct dc_runtime *rt,
 
     for (enum dc_kube_kind kind = 0; kind < DC_KUBE_KINDS; kind++)
         if (dc_is_feature_disabled(s, dc_get_feature(kind)))
-            dc_caches_lack(rt->caches, kind);
+            dc_caches_disable_kind(rt->caches, kind);
     int rc = dc_controllers_start(rt, entries, &s->disabled, &controllers, err);
 
     if (rc == 0 && s->http)

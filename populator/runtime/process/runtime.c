@@ -24,7 +24,7 @@ static void trim_heap(struct dc_loop_timer *t)
     struct dc_runtime *rt = dc_container_of(t, struct dc_runtime, trim);
 
     if (!rt->settled)
-        dc_rpc_settle();
+        dc_rpc_release_startup_memory();
     rt->settled = true;
     (void)malloc_trim(0);
     dc_loop_timer_arm(rt->loop, t, TRIM_MS);
@@ -50,7 +50,7 @@ static void event_failed(void *arg, const struct dc_err *err)
  * Return the gateway's subject alternative names: its Services and the host of --upload-url. A
  * host that is neither a DNS name nor an IP address is omitted, and needs a custom certificate.
  */
-static char *edge_names(const struct dc_runtime_config *config)
+static char *make_gateway_dns_names(const struct dc_runtime_config *config)
 {
     const char *host = config->upload_url ? strstr(config->upload_url, "://") : NULL;
     const char *ns = config->ns;
@@ -70,7 +70,7 @@ static char *edge_names(const struct dc_runtime_config *config)
     return dc_asprintf(SERVICE_NAMES ",%s:%s", ns, ns, ns, ns, address ? "IP" : "DNS", name);
 }
 
-static void on_edge_ca(void *arg, const char *ca)
+static void on_public_ca(void *arg, const char *ca)
 {
     dc_caches_set_gateway_ca(arg, ca);
 }
@@ -81,16 +81,16 @@ static int start_certs(struct dc_runtime *rt, struct dc_err *err)
         return 0;
     if (dc_rpc_identity_new(&rt->identity, err) != 0)
         return -1;
-    rt->edge_names = edge_names(rt->config);
+    rt->public_names = make_gateway_dns_names(rt->config);
     const struct dc_certs_spec spec = {
         .loop = rt->loop,
         .kube = rt->kube,
         .ns = rt->config->ns,
         .lifetimes = rt->config->lifetimes,
         .watches = true,
-        .edge_names = rt->edge_names,
+        .public_names = rt->public_names,
         .identity = rt->identity,
-        .edge_ca = on_edge_ca,
+        .on_public_ca = on_public_ca,
         .arg = rt->caches,
     };
     return dc_certs_new(&spec, &rt->certs, err);
@@ -103,12 +103,12 @@ struct dc_rpc_tls dc_runtime_tls(const struct dc_runtime *rt)
 
 /* --- Leader election and shutdown --- */
 
-static void on_leads(void *arg)
+static void on_elected(void *arg)
 {
     struct dc_runtime *rt = arg;
 
     if (rt->certs)
-        dc_certs_lead(rt->certs);
+        dc_certs_start_rotation(rt->certs);
 }
 
 void dc_runtime_fail(struct dc_runtime *rt, const struct dc_err *err)
@@ -130,7 +130,7 @@ static int start_leader(struct dc_runtime *rt, struct dc_err *err)
         .instance = rt->config->instance,
         .duration_ms = (uint32_t)rt->config->lease_s * 1000,
         .takes_over = rt->config->release,
-        .leads = on_leads,
+        .leads = on_elected,
         .ended = end_process,
         .arg = rt,
     };
@@ -138,7 +138,7 @@ static int start_leader(struct dc_runtime *rt, struct dc_err *err)
     return dc_leader_start(&rt->leader, rt->kube, &spec, err);
 }
 
-bool dc_runtime_leads(const struct dc_runtime *rt)
+bool dc_runtime_is_leader(const struct dc_runtime *rt)
 {
     return dc_leader_leads(&rt->leader) && rt->end.kind == DC_OK;
 }
@@ -156,7 +156,7 @@ void dc_runtime_resign(struct dc_runtime *rt)
     dc_leader_resign(&rt->leader, on_resigned, rt);
 }
 
-int dc_runtime_why(const struct dc_runtime *rt, struct dc_err *err)
+int dc_runtime_get_exit_error(const struct dc_runtime *rt, struct dc_err *err)
 {
     if (rt->end.kind == DC_OK)
         return 0;
@@ -177,7 +177,7 @@ static int start_shared(struct dc_runtime *rt, struct dc_err *err)
     rt->caches = dc_caches_new(rt);
     if (!rt->caches)
         return dc_fail(err, DC_NO_MEMORY, 0, "caches");
-    dc_caches_on_gone_back(rt->caches, end_process, rt);
+    dc_caches_on_etcd_restore(rt->caches, end_process, rt);
     if (dc_runtime_metrics_new(&rt->metrics, err) != 0)
         return -1;
     dc_kube_on_exchange(rt->kube, dc_runtime_metrics_api, rt->metrics);
@@ -216,7 +216,7 @@ void dc_runtime_free(struct dc_runtime *rt)
     dc_caches_free(rt->caches);
     dc_leader_end(&rt->leader);
     dc_certs_free(rt->certs);
-    free(rt->edge_names);
+    free(rt->public_names);
     dc_rpc_identity_free(rt->identity);
     dc_kube_events_free(rt->events);
     dc_kube_on_exchange(rt->kube, NULL, NULL);

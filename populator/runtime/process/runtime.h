@@ -45,7 +45,7 @@ struct dc_runtime {
     struct dc_leader leader;
     struct dc_certs *certs; /* NULL if the certificates come from `tls_dir`. */
     struct dc_rpc_identity *identity;
-    char *edge_names; /* Subject alternative names of the gateway's public certificate. */
+    char *public_names; /* Subject alternative names of the gateway's public certificate. */
     struct dc_loop_timer trim; /* Periodically returns free heap memory to the kernel. */
     bool settled;              /* Memory that only startup needed has been released. */
     bool unreleased; /* With --release-claims: some DataVolumes still have our finalizer. */
@@ -67,14 +67,14 @@ void dc_runtime_resign(struct dc_runtime *rt);
 /*
  * After the event loop has stopped, return 0 for a normal shutdown, or -1 with the fatal error.
  */
-int dc_runtime_why(const struct dc_runtime *rt, struct dc_err *err);
+int dc_runtime_get_exit_error(const struct dc_runtime *rt, struct dc_err *err);
 /* Free the runtime, after stopping the event loop and the controllers. `rt` may be NULL. */
 void dc_runtime_free(struct dc_runtime *rt);
 
 /* --- For controllers --- */
 
 /* Whether this process is the leader. Only the leader may make changes. */
-bool dc_runtime_leads(const struct dc_runtime *rt);
+bool dc_runtime_is_leader(const struct dc_runtime *rt);
 /* End the process with a fatal error, so that it restarts with fresh state. */
 void dc_runtime_fail(struct dc_runtime *rt, const struct dc_err *err);
 /* Return the TLS settings for calls to agents. */

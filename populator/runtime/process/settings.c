@@ -17,7 +17,7 @@
 /* Room for the process-wide options and those of four controllers. */
 enum { OPTIONS = 21 + 4 * DC_CONTROLLER_OPTIONS };
 
-static struct dc_opt *add_place(struct dc_opt *o, struct dc_settings *s)
+static struct dc_opt *add_general_options(struct dc_opt *o, struct dc_settings *s)
 {
     *o++ = (struct dc_opt){.name = "kubeconfig",
                            .kind = DC_OPT_STRING,
@@ -66,7 +66,7 @@ static struct dc_opt *add_place(struct dc_opt *o, struct dc_settings *s)
     return o;
 }
 
-static struct dc_opt *add_certificates(struct dc_opt *o, struct dc_settings *s)
+static struct dc_opt *add_certificate_options(struct dc_opt *o, struct dc_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "tls-dir",
@@ -94,7 +94,7 @@ static struct dc_opt *add_certificates(struct dc_opt *o, struct dc_settings *s)
     return o;
 }
 
-static struct dc_opt *add_copied(struct dc_opt *o, struct dc_settings *s)
+static struct dc_opt *add_copy_options(struct dc_opt *o, struct dc_settings *s)
 {
     *o++ = (struct dc_opt){
         .name = "copy-label",
@@ -113,7 +113,8 @@ static struct dc_opt *add_copied(struct dc_opt *o, struct dc_settings *s)
     return o;
 }
 
-static int check_copied(const char *option, const struct dc_opt_list *keys, struct dc_err *err)
+static int check_copied_keys(const char *option, const struct dc_opt_list *keys,
+                             struct dc_err *err)
 {
     for (size_t i = 0; i < keys->n; i++)
         if (dc_check_copied_key(keys->item[i], err) != 0)
@@ -134,8 +135,8 @@ static void list_names(const struct dc_controller_entry *entries, char *ret, siz
                                 e->controller->name);
 }
 
-static struct dc_opt *add_work(struct dc_opt *o, struct dc_settings *s,
-                               const struct dc_controller_entry *entries)
+static struct dc_opt *add_controller_options(struct dc_opt *o, struct dc_settings *s,
+                                             const struct dc_controller_entry *entries)
 {
     char names[NAMES_SIZE];
 
@@ -177,15 +178,16 @@ static struct dc_opt *add_work(struct dc_opt *o, struct dc_settings *s,
     return o;
 }
 
-static enum dc_opts_answer parse_options(struct dc_settings *s, const char *summary,
+static enum dc_opts_result parse_options(struct dc_settings *s, const char *summary,
                                          const struct dc_controller_entry *entries, int argc,
                                          char **argv)
 {
     struct dc_opt opts[OPTIONS + 1] = {0}, *end = opts;
     const struct dc_program program = {.name = DC_CONTROLLER, .summary = summary, .opts = opts};
 
-    end = add_work(add_certificates(add_place(end, s), s), s, entries);
-    end = add_copied(end, s);
+    end = add_controller_options(add_certificate_options(add_general_options(end, s), s), s,
+                                 entries);
+    end = add_copy_options(end, s);
     for (const struct dc_controller_entry *e = entries; e->controller; e++) {
         assert(end + DC_CONTROLLER_OPTIONS <= opts + OPTIONS);
         if (e->controller->add_options)
@@ -215,7 +217,7 @@ static int check_disabled(const struct dc_opt_list *disabled,
 
 bool dc_is_feature_disabled(const struct dc_settings *s, const char *feature)
 {
-    return dc_texts_have(s->disabled_features.item, s->disabled_features.n, feature);
+    return dc_strings_contain(s->disabled_features.item, s->disabled_features.n, feature);
 }
 
 static int check_features(const struct dc_settings *s, struct dc_err *err)
@@ -246,8 +248,8 @@ static int check_options(struct dc_settings *s, const struct dc_controller_entry
     dc_log_set_threshold((enum dc_log_level)level);
     if (dc_lifetimes_parse(s->certificate_life, s->authority_life, &s->config.lifetimes, err) !=
             0 ||
-        check_copied("--copy-label", &s->config.copy_labels, err) != 0 ||
-        check_copied("--copy-annotation", &s->config.copy_annotations, err) != 0 ||
+        check_copied_keys("--copy-label", &s->config.copy_labels, err) != 0 ||
+        check_copied_keys("--copy-annotation", &s->config.copy_annotations, err) != 0 ||
         check_disabled(&s->disabled, entries, err) != 0 || check_features(s, err) != 0)
         return -1;
     for (const struct dc_controller_entry *e = entries; e->controller; e++)
@@ -256,7 +258,7 @@ static int check_options(struct dc_settings *s, const struct dc_controller_entry
     return 0;
 }
 
-enum dc_opts_answer dc_settings_read(struct dc_settings *s, const char *summary,
+enum dc_opts_result dc_settings_read(struct dc_settings *s, const char *summary,
                                      const struct dc_controller_entry *entries, int argc,
                                      char **argv)
 {
@@ -270,7 +272,7 @@ enum dc_opts_answer dc_settings_read(struct dc_settings *s, const char *summary,
                    .instance = getenv("POD_NAME"),
                    .lease_s = 15},
     };
-    enum dc_opts_answer answer = parse_options(s, summary, entries, argc, argv);
+    enum dc_opts_result answer = parse_options(s, summary, entries, argc, argv);
     if (answer != DC_OPTS_RUN)
         return answer;
     if (check_options(s, entries, &err) != 0) {

@@ -20,7 +20,7 @@ struct dc_settings {
  * Parse and validate all options, including the controllers', and set the log level. *s must
  * not be moved afterwards.
  */
-enum dc_opts_answer dc_settings_read(struct dc_settings *s, const char *summary,
+enum dc_opts_result dc_settings_read(struct dc_settings *s, const char *summary,
                                      const struct dc_controller_entry *entries, int argc,
                                      char **argv);
 

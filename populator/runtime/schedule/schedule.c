@@ -150,7 +150,7 @@ static int parse_duration(const char *text, int64_t *ret, struct dc_err *err)
     return 0;
 }
 
-static int parse_word(const char *text, struct dc_schedule *ret, struct dc_err *err)
+static int parse_shorthand(const char *text, struct dc_schedule *ret, struct dc_err *err)
 {
     static const struct {
         const char *word, *fields;
@@ -175,7 +175,7 @@ static int parse_word(const char *text, struct dc_schedule *ret, struct dc_err *
 }
 
 /* Skip a "TZ=UTC " or "CRON_TZ=UTC " prefix, and reject other time zones. */
-static int take_zone(char **text, struct dc_schedule *s, struct dc_err *err)
+static int parse_zone_prefix(char **text, struct dc_schedule *s, struct dc_err *err)
 {
     static const char *const zones[] = {"UTC", "Etc/UTC", "GMT"};
     char *zone = *text, *end;
@@ -213,8 +213,8 @@ int dc_schedule_parse(const char *text, struct dc_schedule *ret, struct dc_err *
         *ret = (struct dc_schedule){0};
         return 0;
     }
-    if (take_zone(&at, &s, err) != 0 ||
-        (*at == '@' ? parse_word(at, &s, err) : parse_fields(at, &s, err)) != 0)
+    if (parse_zone_prefix(&at, &s, err) != 0 ||
+        (*at == '@' ? parse_shorthand(at, &s, err) : parse_fields(at, &s, err)) != 0)
         return -1;
     *ret = s;
     return 0;
@@ -222,28 +222,28 @@ int dc_schedule_parse(const char *text, struct dc_schedule *ret, struct dc_err *
 
 /* --- Finding the next run --- */
 
-static bool has(uint64_t bits, int64_t n)
+static bool has_bit(uint64_t bits, int64_t n)
 {
     return bits >> n & 1;
 }
 
-static bool is_day(const struct dc_schedule *s, int64_t day_s)
+static bool matches_day(const struct dc_schedule *s, int64_t day_s)
 {
     const time_t t = (time_t)day_s;
     struct tm tm;
 
-    if (!gmtime_r(&t, &tm) || !has(s->month, tm.tm_mon + 1))
+    if (!gmtime_r(&t, &tm) || !has_bit(s->month, tm.tm_mon + 1))
         return false;
     if (s->any_day || s->any_weekday)
-        return has(s->day, tm.tm_mday) && has(s->weekday, tm.tm_wday);
-    return has(s->day, tm.tm_mday) || has(s->weekday, tm.tm_wday);
+        return has_bit(s->day, tm.tm_mday) && has_bit(s->weekday, tm.tm_wday);
+    return has_bit(s->day, tm.tm_mday) || has_bit(s->weekday, tm.tm_wday);
 }
 
 /* Return the first matching minute of the day at or after minute `from`, or -1. */
 static int64_t find_minute(const struct dc_schedule *s, int64_t from)
 {
     for (int64_t m = from; m < DAY_S / MINUTE_S; m++)
-        if (has(s->hour, m / 60) && has(s->minute, m % 60))
+        if (has_bit(s->hour, m / 60) && has_bit(s->minute, m % 60))
             return m;
     return -1;
 }
@@ -255,7 +255,7 @@ static int64_t find_clock_time(const struct dc_schedule *s, int64_t after_s)
     int64_t day = first / DAY_S * DAY_S, from = (first - day) / MINUTE_S;
 
     for (int i = 0; i < DAYS_AHEAD; i++, day += DAY_S, from = 0) {
-        int64_t minute = is_day(s, day) ? find_minute(s, from) : -1;
+        int64_t minute = matches_day(s, day) ? find_minute(s, from) : -1;
 
         if (minute >= 0)
             return day + minute * MINUTE_S;

@@ -32,12 +32,12 @@ const char *dc_scheduled_name(const char *schedule, int64_t due_s,
 static int64_t parse_name(const char *schedule, const char *name)
 {
     char expected[DC_SCHEDULED_NAME_SIZE];
-    const int64_t due_s = dc_retention_time_of(name);
+    const int64_t due_s = dc_retention_parse_name_time(name);
 
     return strcmp(dc_scheduled_name(schedule, due_s, expected), name) == 0 ? due_s : 0;
 }
 
-bool dc_scheduled_is_alike(const json_t *schedule, const json_t *snapshot)
+bool dc_scheduled_resembles_member(const json_t *schedule, const json_t *snapshot)
 {
     const char *of = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
     char label[DC_LABEL_SIZE];
@@ -69,7 +69,8 @@ bool dc_scheduled_is_member(const json_t *schedule, const json_t *snapshot)
 {
     const char *uid = dc_json_str(snapshot, "status.schedule.uid");
 
-    if (!dc_json_str(schedule, "spec.schedule") || !dc_scheduled_is_alike(schedule, snapshot))
+    if (!dc_json_str(schedule, "spec.schedule") ||
+        !dc_scheduled_resembles_member(schedule, snapshot))
         return false;
     return uid ? dc_json_text_is(schedule, "metadata.uid", uid)
                : is_adopted(schedule, snapshot);
@@ -143,7 +144,7 @@ static bool comes_after(const json_t *snapshot, const json_t *place)
            dc_json_int(snapshot, "status.schedule.number") > dc_json_int(place, "number");
 }
 
-bool dc_scheduled_is_after_all(const json_t *snapshot, const json_t *backups)
+bool dc_scheduled_is_newer_than_backups(const json_t *snapshot, const json_t *backups)
 {
     const json_t *entry;
     size_t i;
@@ -168,7 +169,7 @@ bool dc_scheduled_is_awaited(const json_t *export, const json_t *snapshot)
                                      label)) == 0 &&
            dc_json_compare_creation(snapshot, export) >= 0 &&
            comes_after(snapshot, dc_json_at(export, "status.givenUp")) &&
-           dc_scheduled_is_after_all(snapshot, list);
+           dc_scheduled_is_newer_than_backups(snapshot, list);
 }
 
 bool dc_snapshot_excludes_claim(const json_t *excluded)
@@ -188,7 +189,7 @@ const char *dc_snapshot_missing_claim(const json_t *snapshot)
     return NULL;
 }
 
-bool dc_snapshot_is_whole(const json_t *snapshot)
+bool dc_snapshot_is_complete(const json_t *snapshot)
 {
     return dc_json_text_is(snapshot, "status.phase", "Succeeded") &&
            dc_json_bool(snapshot, "status.readyToUse") && !dc_json_is_deleting(snapshot) &&

@@ -26,7 +26,7 @@ const char *dc_scheduled_name(const char *schedule, int64_t due_s,
  * Whether the snapshot has the namespace, source and label of this schedule's snapshots. That
  * alone does not show membership.
  */
-bool dc_scheduled_is_alike(const json_t *schedule, const json_t *snapshot);
+bool dc_scheduled_resembles_member(const json_t *schedule, const json_t *snapshot);
 /*
  * Whether the snapshot was taken by this schedule, and not by an earlier one of the same name.
  * False if `schedule` is NULL.
@@ -62,10 +62,10 @@ const char *dc_snapshot_missing_claim(const json_t *snapshot);
 /* Whether an item of status.excludedVolumes is a PVC that the snapshot should have included. */
 bool dc_snapshot_excludes_claim(const json_t *excluded);
 /* Whether the snapshot is ready to be restored, and includes all PVCs of its workload. */
-bool dc_snapshot_is_whole(const json_t *snapshot);
+bool dc_snapshot_is_complete(const json_t *snapshot);
 
 /*
  * Whether the snapshot is newer than every entry in `backups`, the status.snapshots of a
  * VolumeExport.
  */
-bool dc_scheduled_is_after_all(const json_t *snapshot, const json_t *backups);
+bool dc_scheduled_is_newer_than_backups(const json_t *snapshot, const json_t *backups);

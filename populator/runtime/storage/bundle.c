@@ -20,7 +20,7 @@ static bool is_word(const char *text, const char *letters, char end)
 
 const char *dc_driver_bundle(const json_t *driver)
 {
-    const char *bundle = dc_json_annotation(driver, DC_NOTE_BUNDLE);
+    const char *bundle = dc_json_annotation(driver, DC_ANNOTATION_BUNDLE);
 
     return bundle && is_word(bundle, NAMESPACE_LETTERS, '/') &&
                    is_word(strchr(bundle, '/') + 1, LABEL_LETTERS, '\0')
@@ -40,7 +40,7 @@ const char *dc_pod_bundle(const json_t *pod, char ret[DC_BUNDLE_SIZE])
 
 int dc_bundle_port(const json_t *pod)
 {
-    const char *text = dc_json_annotation(pod, DC_NOTE_AGENT_PORT);
+    const char *text = dc_json_annotation(pod, DC_ANNOTATION_AGENT_PORT);
     uint64_t port;
 
     return text && dc_parse_u64(text, &port) && port <= UINT16_MAX ? (int)port : 0;

@@ -12,8 +12,8 @@
  */
 bool dc_volume_is_filled(const json_t *volume)
 {
-    return dc_json_annotation(volume, DC_NOTE_POPULATED_FROM) &&
-           !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER);
+    return dc_json_annotation(volume, DC_ANNOTATION_POPULATED_FROM) &&
+           !dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER);
 }
 
 /*
@@ -22,18 +22,18 @@ bool dc_volume_is_filled(const json_t *volume)
  */
 static bool is_restored(const json_t *claim, const json_t *volume)
 {
-    const char *from = dc_json_annotation(volume, DC_NOTE_POPULATED_FROM);
+    const char *from = dc_json_annotation(volume, DC_ANNOTATION_POPULATED_FROM);
     const char *slash = from ? strchr(from, '/') : NULL;
 
-    if (dc_json_annotation(claim, DC_NOTE_BOUND_BY_CONTROLLER))
+    if (dc_json_annotation(claim, DC_ANNOTATION_BOUND_BY_CONTROLLER))
         return false;
-    return dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR) ||
+    return dc_json_annotation(claim, DC_ANNOTATION_CDI_POPULATED_FOR) ||
            (slash && dc_json_text_is(claim, "spec.dataSourceRef.name", slash + 1));
 }
 
 static bool is_accepted(const json_t *claim)
 {
-    const char *accepted = dc_json_annotation(claim, DC_NOTE_ACCEPT_VOLUME);
+    const char *accepted = dc_json_annotation(claim, DC_ANNOTATION_ACCEPT_VOLUME);
 
     return accepted && dc_json_text_is(claim, "spec.volumeName", accepted);
 }
@@ -46,7 +46,7 @@ static bool needs_volume(const json_t *claim)
 {
     return dc_is_our_claim(claim) ||
            (dc_json_at(claim, "spec.dataSourceRef") && !dc_json_at(claim, "spec.selector") &&
-            dc_json_annotation(claim, DC_NOTE_BOUND_BY_CONTROLLER));
+            dc_json_annotation(claim, DC_ANNOTATION_BOUND_BY_CONTROLLER));
 }
 
 /*
@@ -54,12 +54,12 @@ static bool needs_volume(const json_t *claim)
  */
 static bool is_populated_by_cdi(const json_t *claim)
 {
-    const char *phase = dc_json_annotation(claim, DC_NOTE_CDI_CLONE_PHASE);
+    const char *phase = dc_json_annotation(claim, DC_ANNOTATION_CDI_CLONE_PHASE);
 
     if (!phase)
-        phase = dc_json_annotation(claim, DC_NOTE_CDI_POD_PHASE);
+        phase = dc_json_annotation(claim, DC_ANNOTATION_CDI_POD_PHASE);
     return (phase && strcmp(phase, "Succeeded") == 0) ||
-           dc_json_annotation(claim, DC_NOTE_CDI_POPULATED_FOR);
+           dc_json_annotation(claim, DC_ANNOTATION_CDI_POPULATED_FOR);
 }
 
 static bool has_data(const json_t *claim, const json_t *volume)
@@ -73,22 +73,22 @@ static bool has_data(const json_t *claim, const json_t *volume)
     if (dc_references_cdi_source(claim) && !dc_json_at(volume, "spec.csi") &&
         !is_populated_by_cdi(claim))
         return dc_volume_is_filled(volume);
-    return !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER);
+    return !dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER);
 }
 
-enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume)
+enum dc_claim_data dc_judge_claim_data(const json_t *claim, const json_t *volume)
 {
     if (!dc_json_text_is(claim, "status.phase", "Bound"))
         return DC_DATA_AWAITED;
     if (!needs_volume(claim))
-        return DC_DATA_THERE;
+        return DC_DATA_PRESENT;
     if (!volume || !dc_json_text_is(volume, "spec.claimRef.uid",
                                     dc_json_text_or_empty(claim, "metadata.uid")))
         return DC_DATA_AWAITED;
-    return has_data(claim, volume) || is_accepted(claim) ? DC_DATA_THERE : DC_DATA_MISSING;
+    return has_data(claim, volume) || is_accepted(claim) ? DC_DATA_PRESENT : DC_DATA_MISSING;
 }
 
-const char *dc_claim_proving_volume(const json_t *claim)
+const char *dc_claim_volume_to_check(const json_t *claim)
 {
     return needs_volume(claim) ? dc_json_str(claim, "spec.volumeName") : NULL;
 }

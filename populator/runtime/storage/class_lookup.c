@@ -13,14 +13,15 @@ bool dc_class_needs_front(struct dc_view *view, const json_t *class)
     char name[DC_CLASS_NAME_SIZE];
 
     return class && (dc_class_lacks_csi(class) ||
-                     dc_class_behind(dc_view_get(view, DC_KUBE_STORAGECLASS, NULL,
-                                                 dc_front_name(dc_name(class), name))));
+                     dc_get_real_class_name(dc_view_get(view, DC_KUBE_STORAGECLASS, NULL,
+                                                        dc_front_name(dc_name(class), name))));
 }
 
 const char *dc_claim_class_name(struct dc_view *view, const json_t *claim)
 {
     const char *name = dc_json_str(claim, "spec.storageClassName");
-    const char *behind = dc_class_behind(dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, name));
+    const char *behind =
+        dc_get_real_class_name(dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, name));
 
     return behind ? behind : name;
 }

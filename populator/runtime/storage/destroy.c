@@ -38,7 +38,7 @@ struct dc_evidence dc_user_order(const json_t *order, const char *uid)
     return (struct dc_evidence){.ground = DC_USER_ORDER, .ns = dc_namespace(order), .uid = uid};
 }
 
-struct dc_evidence dc_retention(const json_t *owner, const char *label, const char *value)
+struct dc_evidence dc_labelled_by(const json_t *owner, const char *label, const char *value)
 {
     return (struct dc_evidence){
         .ground = DC_LABELLED, .ns = dc_namespace(owner), .label = label, .value = value};
@@ -132,11 +132,11 @@ static struct dc_permit validate_permit(struct dc_permit permit, const json_t *v
 void dc_destroy_claim(struct dc_outcome *out, const json_t *claim, const json_t *volume,
                       struct dc_permit permit)
 {
-    const char *owner = dc_json_annotation(claim, DC_NOTE_CLAIM);
+    const char *owner = dc_json_annotation(claim, DC_ANNOTATION_CLAIM);
 
     permit = validate_permit(permit, volume);
     /* If a kept volume has the policy Delete, an administrator has set it. */
-    if (permit.may_release || dc_json_annotation(volume, DC_NOTE_KEPT) ||
+    if (permit.may_release || dc_json_annotation(volume, DC_ANNOTATION_KEPT) ||
         !is_same_id(dc_uid(claim), dc_json_str(volume, "spec.claimRef.uid")))
         add_deletion(out, DC_KUBE_PVC, claim, get_version(claim), true);
     else
@@ -161,7 +161,8 @@ static void set_policy(struct dc_kube_patch *patch, const char *policy)
 bool dc_allow_deletion(struct dc_kube_patch *patch, const json_t *volume,
                        struct dc_permit permit)
 {
-    if (!validate_permit(permit, volume).may_delete || dc_json_annotation(volume, DC_NOTE_KEPT))
+    if (!validate_permit(permit, volume).may_delete ||
+        dc_json_annotation(volume, DC_ANNOTATION_KEPT))
         return false;
     set_policy(patch, "Delete");
     return true;
@@ -179,8 +180,8 @@ static void set_annotation(struct dc_kube_patch *patch, const char *key, const c
 
 void dc_save_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume)
 {
-    if (!dc_json_annotation(volume, DC_NOTE_RECLAIM_POLICY))
-        set_annotation(patch, DC_NOTE_RECLAIM_POLICY,
+    if (!dc_json_annotation(volume, DC_ANNOTATION_RECLAIM_POLICY))
+        set_annotation(patch, DC_ANNOTATION_RECLAIM_POLICY,
                        dc_json_text_or_empty(volume, "spec." POLICY));
 }
 
@@ -192,9 +193,9 @@ void dc_retain_volume(struct dc_kube_patch *patch, const json_t *volume)
 
 void dc_restore_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume)
 {
-    static const char *const keys[] = {DC_NOTE_RECLAIM_POLICY, DC_NOTE_KEPT, DC_NOTE_KEPT_FOR,
-                                       NULL};
-    const char *original = dc_json_annotation(volume, DC_NOTE_RECLAIM_POLICY);
+    static const char *const keys[] = {DC_ANNOTATION_RECLAIM_POLICY, DC_ANNOTATION_KEPT,
+                                       DC_ANNOTATION_KEPT_FOR, NULL};
+    const char *original = dc_json_annotation(volume, DC_ANNOTATION_RECLAIM_POLICY);
 
     if (original)
         set_policy(patch, original);
@@ -206,15 +207,15 @@ void dc_restore_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume
 void dc_mark_volume_kept(struct dc_kube_patch *patch, const json_t *volume,
                          enum dc_kept_reason reason, const char *owner)
 {
-    set_annotation(patch, DC_NOTE_KEPT, dc_kept_reasons[reason].name);
+    set_annotation(patch, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
     if (owner[0])
-        set_annotation(patch, DC_NOTE_KEPT_FOR, owner);
+        set_annotation(patch, DC_ANNOTATION_KEPT_FOR, owner);
     if (reason == DC_KEPT_SHARED || reason == DC_KEPT_NOT_EMPTY)
-        set_annotation(patch, DC_NOTE_PRIVATE, "false");
+        set_annotation(patch, DC_ANNOTATION_PRIVATE, "false");
     /*
      * A static PV has no provisioner to delete it, and its reclaim policy must not change (I3).
      */
-    if (dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY))
+    if (dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY))
         dc_retain_volume(patch, volume);
 }
 

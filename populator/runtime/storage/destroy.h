@@ -26,7 +26,7 @@ struct dc_evidence dc_owned_copy(const json_t *owner);
 /* A user's `order` covers one object in its namespace. Take `uid` from the order itself. */
 struct dc_evidence dc_user_order(const json_t *order, const char *uid);
 /* A schedule, snapshot or restore covers the objects with its label in its namespace. */
-struct dc_evidence dc_retention(const json_t *owner, const char *label, const char *value);
+struct dc_evidence dc_labelled_by(const json_t *owner, const char *label, const char *value);
 
 /*
  * Deletes an object that holds data or owns objects that do. If the evidence does not cover the

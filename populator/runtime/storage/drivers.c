@@ -70,14 +70,14 @@ static const struct dc_storage_traits drivers[] = {
  * flattens it.
  */
     {"rbd.csi.ceph.com", .source = "ceph-csi: internal/rbd", DIRECT, .is_prefixed = true,
-     .was_run = true, .lifetime = DC_OUTLIVES_NODES, .new_space = DC_SPACE_ZEROS,
+     .was_tested = true, .lifetime = DC_OUTLIVES_NODES, .new_space = DC_SPACE_ZEROS,
      .block_modes = ANY_MODE, .filesystem_modes = DC_RWO | DC_ROX, .encrypts_with_luks = true,
      .snapshots_outlive_volume = true, .prefers_volume_clones = true,
      .sources.modes = "ceph-csi: internal/rbd/controllerserver.go",
      .sources.outlive_volume = "ceph-csi: docs/design/proposals/rbd-snap-clone.md",
      .profile = {.modes = "XbObOf", .clone = "csi-clone"}},
     {"cephfs.csi.ceph.com", .source = "ceph-csi: internal/cephfs", DIRECT, .is_prefixed = true,
-     .was_run = true, .lifetime = DC_OUTLIVES_NODES, .filesystem_modes = ANY_MODE,
+     .was_tested = true, .lifetime = DC_OUTLIVES_NODES, .filesystem_modes = ANY_MODE,
      .snapshots_outlive_volume = true, .restores_slowly = true, .restores_lose_metadata = true,
      .sources.outlive_volume = "ceph-csi: RetainSnapshots in internal/cephfs/core/volume.go",
      .profile = {.modes = "XfOf", .clone = "csi-clone"}},
@@ -86,7 +86,7 @@ static const struct dc_storage_traits drivers[] = {
      EBS_SNAPSHOTS, .profile = {.modes = "Ob"}},
     /* EKS Auto Mode has the same disks, but its driver is not public. */
     {"ebs.csi.eks.amazonaws.com", .source = "as for ebs.csi.aws.com", EBS_DISK, EBS_SNAPSHOTS,
-     .isolates_volumes = true, .profile = {.modes = "Ob", .least = "1Gi"}},
+     .isolates_volumes = true, .profile = {.modes = "Ob", .min_size = "1Gi"}},
     /*
      * Devices are found by the volume's ID. Some releases tried to switch the device off in
      * NodeUnstageVolume, which never took effect.
@@ -154,7 +154,7 @@ static const struct dc_storage_traits drivers[] = {
      .sources.restores = "mayastor-control-plane: control-plane/agents"},
     /* Staging does nothing, and publishing binds a directory or a loop device. */
     {"hostpath.csi.k8s.io", .source = "csi-driver-host-path: pkg/hostpath", DIRECT,
-     .was_run = true, .lifetime = DC_LOST_WITH_NODE, .snapshots_outlive_volume = true,
+     .was_tested = true, .lifetime = DC_LOST_WITH_NODE, .snapshots_outlive_volume = true,
      .sources.outlive_volume = "csi-driver-host-path: loadFromSnapshot reads a separate file"},
 
     /* In-tree provisioners, whose calls Kubernetes translates for the CSI drivers. */
@@ -194,7 +194,7 @@ static const struct dc_storage_traits drivers[] = {
     {"cinder.csi.openstack.org", .profile = {.modes = "ObOf"}},
     {"csi.ovirt.org", .profile = {.modes = "ObOf"}},
     {"hspc.csi.hitachi.com",
-     .profile = {.modes = "XbObOf", .clone = "csi-clone", .least = "1Gi"}},
+     .profile = {.modes = "XbObOf", .clone = "csi-clone", .min_size = "1Gi"}},
     {"csi.hpe.com", .profile = {.modes = "XbObOf", .clone = "csi-clone"}},
     {"block.csi.ibm.com", .profile = {.modes = "XbObOf", .clone = "csi-clone"}},
     {"blockvolume.csi.oraclecloud.com", .profile = {.modes = "XbObOf", .clone = "csi-clone"}},

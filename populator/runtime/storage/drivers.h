@@ -36,9 +36,9 @@ struct dc_profile_defaults {
      * ReadOnlyMany, and b or f for Block or Filesystem. NULL if there are no defaults.
      */
     const char *modes;
-    const char *clone; /* The cloneStrategy, or NULL. */
-    bool snapshots;    /* Golden images are better kept as snapshots. */
-    const char *least; /* The size of the smallest volume, or NULL. */
+    const char *clone;    /* The cloneStrategy, or NULL. */
+    bool snapshots;       /* Golden images are better kept as snapshots. */
+    const char *min_size; /* The size of the smallest volume, or NULL. */
     /* Golden images become Compute Engine images, and are ReadWriteOnce until then. */
     bool disk_images;
 };
@@ -58,7 +58,7 @@ struct dc_storage_traits {
     /* Agents can call the driver's node plugin in the same way as kubelet. */
     bool serves_agents;
     /* Direct mode has been tested with this driver. */
-    bool was_run;
+    bool was_tested;
     /* Each volume gets its own disk, subvolume or directory, in any StorageClass. */
     bool isolates_volumes;
     enum dc_volume_lifetime lifetime;

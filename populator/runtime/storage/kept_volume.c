@@ -43,24 +43,25 @@ bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kep
 {
     if (!dc_json_text_is(volume, "status.phase", "Released") ||
         !dc_volume_is_retained(volume) || dc_json_is_deleting(volume) ||
-        dc_json_annotation(volume, DC_NOTE_SECOND_VOLUME_OF))
+        dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF))
         return false;
     for (*ret = 0; *ret < DC_KEPT_VOLUME_REASONS; ++*ret)
-        if (dc_is_declared(volume, DC_NOTE_KEPT, dc_kept_reasons[*ret].name))
+        if (dc_annotation_equals(volume, DC_ANNOTATION_KEPT, dc_kept_reasons[*ret].name))
             return true;
     /* Volumes that keep their own policy, and those of older releases, have no annotation. */
     if (dc_json_label(volume, DC_LABEL_FILLABLE))
         *ret = DC_KEPT_STATIC;
     else
-        *ret = dc_is_declared(volume, DC_NOTE_PRIVATE, "false") ? DC_KEPT_SHARED
-                                                                : DC_KEPT_MAYBE_SHARED;
+        *ret = dc_annotation_equals(volume, DC_ANNOTATION_PRIVATE, "false")
+                   ? DC_KEPT_SHARED
+                   : DC_KEPT_MAYBE_SHARED;
     return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns);
 }
 
 char *dc_kept_volume_command(const json_t *volume, enum dc_kept_reason reason)
 {
     if (dc_kept_reasons[reason].deletes_storage &&
-        dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY))
+        dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY))
         return dc_asprintf("kubectl patch pv %s -p "
                            "'{\"spec\":{\"persistentVolumeReclaimPolicy\":\"Delete\"}}'",
                            dc_name(volume));

@@ -5,10 +5,10 @@
 #include "runtime/names.h"
 
 /* Annotations of a PV: why it is kept, and the "NAMESPACE/NAME" of the PVC concerned. */
-#define DC_NOTE_KEPT     DC_PREFIX "kept-because"
-#define DC_NOTE_KEPT_FOR DC_PREFIX "kept-for"
+#define DC_ANNOTATION_KEPT     DC_PREFIX "kept-because"
+#define DC_ANNOTATION_KEPT_FOR DC_PREFIX "kept-for"
 /* An administrator's annotation on a PVC of ours: its volume may have reached a user. */
-#define DC_NOTE_ETCD_RESTORED DC_PREFIX "etcd-restored"
+#define DC_ANNOTATION_ETCD_RESTORED DC_PREFIX "etcd-restored"
 
 extern const struct dc_kept_description {
     const char *name; /* For the annotation and the metric. */

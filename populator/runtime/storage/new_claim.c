@@ -38,7 +38,8 @@ static bool is_wanted(const struct dc_opt_list *listed, const json_t *class, con
     for (size_t i = 0; i < listed->n; i++)
         if (strcmp(listed->item[i], key) == 0)
             return true;
-    return dc_class_reads(class, where, key) && dc_check_copied_key(key, &ignored) == 0;
+    return dc_class_uses_metadata_key(class, where, key) &&
+           dc_check_copied_key(key, &ignored) == 0;
 }
 
 /*
@@ -85,7 +86,8 @@ static const json_t *find_class(struct dc_view *view, const json_t *claim)
 {
     if (dc_json_str(claim, "spec.storageClassName"))
         return dc_class_of(view, claim);
-    return dc_default_class(dc_view_all(view, DC_KUBE_STORAGECLASS), DC_NOTE_DEFAULT_CLASS);
+    return dc_default_class(dc_view_all(view, DC_KUBE_STORAGECLASS),
+                            DC_ANNOTATION_DEFAULT_CLASS);
 }
 
 static bool fit_to_class(struct dc_view *view, json_t *claim, const json_t *class)
@@ -93,9 +95,9 @@ static bool fit_to_class(struct dc_view *view, json_t *claim, const json_t *clas
     char front[DC_CLASS_NAME_SIZE];
 
     if (!dc_is_our_claim(claim) && !dc_references_cdi_source(claim)) {
-        if (refuses_node(view, class, dc_json_annotation(claim, DC_NOTE_SELECTED_NODE)))
+        if (refuses_node(view, class, dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE)))
             (void)json_object_del(dc_json_at(claim, "metadata.annotations"),
-                                  DC_NOTE_SELECTED_NODE);
+                                  DC_ANNOTATION_SELECTED_NODE);
         return true;
     }
     return dc_json_str(claim, "spec.volumeName") || !dc_class_needs_front(view, class) ||

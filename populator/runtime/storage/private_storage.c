@@ -16,13 +16,13 @@
  * The parameters that select a directory or share. Without its parameter, each driver names the
  * directory after the PV.
  */
-static const struct place {
+static const struct directory_parameter {
     const char *parameter; /* Case-insensitive. */
     const char *driver;
     bool of_any_driver; /* The parameter has the same meaning for other drivers. */
     /* Another parameter, which makes the directories unique unless it is "false". */
     const char *only_if_false;
-} places[] = {
+} directory_parameters[] = {
     {"subDir", "nfs.csi.k8s.io", true, NULL},
     {"subDir", "smb.csi.k8s.io", true, NULL},
     {"pathPattern", "rancher.io/local-path", true, NULL},
@@ -53,12 +53,13 @@ static bool has_claim_name(const char *pattern)
     return has_variable(pattern, "${pvc.metadata.name") || has_variable(pattern, ".PVC.name");
 }
 
-static bool is_of_driver(const struct place *p, const json_t *class)
+static bool is_of_driver(const struct directory_parameter *p, const json_t *class)
 {
     return dc_json_text_is(class, "provisioner", p->driver);
 }
 
-static bool is_shared_place(const struct place *p, const json_t *class, const char *value)
+static bool is_shared_directory(const struct directory_parameter *p, const json_t *class,
+                                const char *value)
 {
     const char *unique = p->only_if_false ? dc_class_parameter(class, p->only_if_false) : NULL;
 
@@ -70,26 +71,26 @@ static bool is_shared_place(const struct place *p, const json_t *class, const ch
 
 static bool is_declared(const json_t *object, const char *word)
 {
-    return dc_is_declared(object, DC_NOTE_PRIVATE, word);
+    return dc_annotation_equals(object, DC_ANNOTATION_PRIVATE, word);
 }
 
 bool dc_class_shares_storage(const json_t *class, char *ret, size_t size)
 {
     (void)snprintf(ret, size, "%s",
-                   is_declared(class, "false") ? DC_NOTE_PRIVATE ": false" : "");
-    for (size_t i = 0; i < DC_LEN(places) && !is_declared(class, "true"); i++) {
-        const char *value = dc_class_parameter(class, places[i].parameter);
+                   is_declared(class, "false") ? DC_ANNOTATION_PRIVATE ": false" : "");
+    for (size_t i = 0; i < DC_LEN(directory_parameters) && !is_declared(class, "true"); i++) {
+        const char *value = dc_class_parameter(class, directory_parameters[i].parameter);
 
-        if (is_shared_place(&places[i], class, value))
-            (void)snprintf(ret, size, "%s: %s", places[i].parameter, value);
+        if (is_shared_directory(&directory_parameters[i], class, value))
+            (void)snprintf(ret, size, "%s: %s", directory_parameters[i].parameter, value);
     }
     return ret[0];
 }
 
 bool dc_class_names_storage_after_claim(const json_t *class)
 {
-    for (size_t i = 0; i < DC_LEN(places); i++) {
-        const char *value = dc_class_parameter(class, places[i].parameter);
+    for (size_t i = 0; i < DC_LEN(directory_parameters); i++) {
+        const char *value = dc_class_parameter(class, directory_parameters[i].parameter);
 
         if (value && has_claim_name(value) && !has_volume_name(value))
             return true;
@@ -102,8 +103,8 @@ bool dc_class_is_private(const json_t *class, bool is_isolated)
     bool is_known = is_isolated || is_declared(class, "true");
     char ignored[64];
 
-    for (size_t i = 0; i < DC_LEN(places); i++)
-        is_known = is_known || is_of_driver(&places[i], class);
+    for (size_t i = 0; i < DC_LEN(directory_parameters); i++)
+        is_known = is_known || is_of_driver(&directory_parameters[i], class);
     return is_known && !dc_class_shares_storage(class, ignored, sizeof ignored);
 }
 
@@ -112,7 +113,7 @@ bool dc_class_mixes_namespaces(const json_t *class)
     char place[512];
 
     return dc_class_shares_storage(class, place, sizeof place) &&
-           !(dc_class_is_per_tenant(class) && dc_names_namespace(place));
+           !(dc_class_is_per_tenant(class) && dc_has_namespace_template(place));
 }
 
 bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver_isolates)

@@ -12,7 +12,7 @@
  * "true" or "false". Administrators set it on a StorageClass to override the detection. Decant
  * sets it on a PV when it rebinds or keeps that PV.
  */
-#define DC_NOTE_PRIVATE DC_PREFIX "private-storage"
+#define DC_ANNOTATION_PRIVATE DC_PREFIX "private-storage"
 
 /*
  * Whether PVs of this StorageClass would share a directory. If so, `ret` gets the responsible

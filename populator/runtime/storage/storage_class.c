@@ -12,13 +12,13 @@
 #include "base/text/json.h"
 #include "kube/object.h"
 
-const json_t *dc_default_class(const json_t *classes, const char *note)
+const json_t *dc_default_class(const json_t *classes, const char *annotation)
 {
     const json_t *class, *newest = NULL;
     size_t i;
 
     json_array_foreach (classes, i, class) {
-        const char *value = dc_json_annotation(class, note);
+        const char *value = dc_json_annotation(class, annotation);
 
         if (value && strcmp(value, "true") == 0 &&
             (!newest || dc_json_compare_creation(class, newest) > 0))
@@ -27,17 +27,17 @@ const json_t *dc_default_class(const json_t *classes, const char *note)
     return newest;
 }
 
-bool dc_is_declared(const json_t *object, const char *note, const char *word)
+bool dc_annotation_equals(const json_t *object, const char *annotation, const char *word)
 {
-    const char *said = dc_json_annotation(object, note);
+    const char *said = dc_json_annotation(object, annotation);
 
     return said && strcasecmp(said, word) == 0;
 }
 
-bool dc_declared_or(const json_t *object, const char *note, bool otherwise)
+bool dc_get_bool_annotation(const json_t *object, const char *note, bool otherwise)
 {
-    return otherwise ? !dc_is_declared(object, note, "false")
-                     : dc_is_declared(object, note, "true");
+    return otherwise ? !dc_annotation_equals(object, note, "false")
+                     : dc_annotation_equals(object, note, "true");
 }
 
 const char *dc_class_parameter(const json_t *class, const char *name)
@@ -59,13 +59,14 @@ bool dc_parameter_is_on(const char *value)
 
 enum dc_fill_mode dc_class_fill_mode(const json_t *class, struct dc_driver_trust driver)
 {
-    if (dc_class_lacks_csi(class) || dc_is_declared(class, DC_NOTE_FILL_MODE, "worker"))
+    if (dc_class_lacks_csi(class) ||
+        dc_annotation_equals(class, DC_ANNOTATION_FILL_MODE, "worker"))
         return DC_MODE_WORKER;
     if (driver.listed)
         return DC_MODE_LISTED;
     if (driver.listed_only)
         return DC_MODE_WORKER;
-    if (driver.bundled || dc_is_declared(class, DC_NOTE_FILL_MODE, "direct"))
+    if (driver.bundled || dc_annotation_equals(class, DC_ANNOTATION_FILL_MODE, "direct"))
         return DC_MODE_LISTED;
     return driver.known ? DC_MODE_KNOWN : DC_MODE_WORKER;
 }
@@ -89,10 +90,11 @@ bool dc_class_is_static(const json_t *class)
 /* A CSI driver's name cannot contain a slash (CSI specification, GetPluginInfoResponse). */
 bool dc_class_lacks_csi(const json_t *class)
 {
-    return strchr(dc_json_text_or_empty(class, "provisioner"), '/') && !dc_class_behind(class);
+    return strchr(dc_json_text_or_empty(class, "provisioner"), '/') &&
+           !dc_get_real_class_name(class);
 }
 
-const char *dc_class_behind(const json_t *class)
+const char *dc_get_real_class_name(const json_t *class)
 {
     return dc_json_text_is(class, "provisioner", DC_FRONT_PROVISIONER)
                ? dc_json_text_or_empty(class, "parameters.storageClassName")
@@ -111,7 +113,7 @@ const char *dc_front_name(const char *class, char ret[DC_CLASS_NAME_SIZE])
  * Matches the template syntax of external-provisioner and local-path, of the NFS driver, and of
  * EBS tags.
  */
-bool dc_names_namespace(const char *value)
+bool dc_has_namespace_template(const char *value)
 {
     return strcasestr(value, "pvc.namespace") || strcasestr(value, "pvc.metadata.namespace") ||
            strstr(value, ".PVCNamespace");
@@ -134,24 +136,26 @@ static const char *find_secret_with(const json_t *class, const char *template)
 /* ceph-csi passes the PVC's namespace to every KMS as the tenant (internal/kms). */
 bool dc_class_has_tenant_keys(const json_t *class)
 {
-    return dc_declared_or(class, DC_NOTE_PER_TENANT,
-                          find_secret_with(class, "${pvc.") ||
-                              dc_class_parameter(class, "encryptionKMSID"));
+    return dc_get_bool_annotation(class, DC_ANNOTATION_PER_TENANT,
+                                  find_secret_with(class, "${pvc.") ||
+                                      dc_class_parameter(class, "encryptionKMSID"));
 }
 
 bool dc_class_is_per_tenant(const json_t *class)
 {
-    bool is =
-        dc_class_has_tenant_keys(class) || dc_is_declared(class, DC_NOTE_PER_TENANT, "tags");
+    bool is = dc_class_has_tenant_keys(class) ||
+              dc_annotation_equals(class, DC_ANNOTATION_PER_TENANT, "tags");
     const char *key;
     json_t *value;
 
     json_object_foreach (json_object_get(class, "parameters"), key, value)
-        is = is || (json_is_string(value) && dc_names_namespace(json_string_value(value)));
-    return !dc_class_is_static(class) && dc_declared_or(class, DC_NOTE_PER_TENANT, is);
+        is = is ||
+             (json_is_string(value) && dc_has_namespace_template(json_string_value(value)));
+    return !dc_class_is_static(class) &&
+           dc_get_bool_annotation(class, DC_ANNOTATION_PER_TENANT, is);
 }
 
-bool dc_class_names_claim(const json_t *class, char *ret, size_t size)
+bool dc_class_has_per_pvc_secret(const json_t *class, char *ret, size_t size)
 {
     const char *key =
         find_secret_with(class, dc_class_is_per_tenant(class) ? "${pvc.name}" : "${pvc.");
@@ -163,7 +167,7 @@ bool dc_class_names_claim(const json_t *class, char *ret, size_t size)
 }
 
 /* Whether a template references `key`, either after a dot or in quotes. */
-static bool names_key(const char *text, const char *key)
+static bool references_key(const char *text, const char *key)
 {
     for (const char *at = text + 1; key[0] && (at = strstr(at, key)) != NULL; at++)
         if (strchr(".'\"", at[-1]) && strchr("}'\" ", at[strlen(key)]))
@@ -171,20 +175,20 @@ static bool names_key(const char *text, const char *key)
     return false;
 }
 
-bool dc_class_reads(const json_t *class, const char *where, const char *key)
+bool dc_class_uses_metadata_key(const json_t *class, const char *where, const char *key)
 {
     const char *name;
     json_t *value;
 
     /* The name of local-path-provisioner depends on how it is installed. */
     if (dc_class_lacks_csi(class) && strcmp(where, "annotations") == 0 &&
-        strcmp(key, DC_NOTE_VOLUME_TYPE) == 0)
+        strcmp(key, DC_ANNOTATION_VOLUME_TYPE) == 0)
         return true;
     json_object_foreach (json_object_get(class, "parameters"), name, value) {
         const char *text =
             json_is_string(value) ? strcasestr(json_string_value(value), where) : NULL;
 
-        if (text && names_key(text, key))
+        if (text && references_key(text, key))
             return true;
     }
     return false;

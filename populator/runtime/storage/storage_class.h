@@ -21,35 +21,35 @@ struct dc_view;
 #define DC_CLASS_NAME_SIZE   (254 + sizeof DC_FRONT_SUFFIX)
 
 /* StorageClass annotations with which an administrator overrides the detected behaviour. */
-#define DC_NOTE_PER_TENANT          DC_PREFIX "provision-in-namespace"
-#define DC_NOTE_ZEROED              DC_PREFIX "reads-as-zeros"
-#define DC_NOTE_ZERO_BEYOND_IMAGE   DC_PREFIX "zero-beyond-image"
-#define DC_NOTE_EXACT_RESTORES      DC_PREFIX "exact-restores"
-#define DC_NOTE_BACKGROUND_RESTORES DC_PREFIX "background-restores"
-#define DC_NOTE_FILL_MODE           DC_PREFIX "fill-mode" /* "direct" or "worker". */
+#define DC_ANNOTATION_PER_TENANT          DC_PREFIX "provision-in-namespace"
+#define DC_ANNOTATION_ZEROED              DC_PREFIX "reads-as-zeros"
+#define DC_ANNOTATION_ZERO_BEYOND_IMAGE   DC_PREFIX "zero-beyond-image"
+#define DC_ANNOTATION_EXACT_RESTORES      DC_PREFIX "exact-restores"
+#define DC_ANNOTATION_BACKGROUND_RESTORES DC_PREFIX "background-restores"
+#define DC_ANNOTATION_FILL_MODE           DC_PREFIX "fill-mode" /* "direct" or "worker". */
 
 /* On a PVC, for local-path-provisioner: "local" requests a PV to which fsGroup applies. */
-#define DC_NOTE_VOLUME_TYPE "volumeType"
+#define DC_ANNOTATION_VOLUME_TYPE "volumeType"
 
-#define DC_NOTE_CLONE_STRATEGY "cdi.kubevirt.io/clone-strategy"
-#define DC_NOTE_DEFAULT_CLASS  "storageclass.kubernetes.io/is-default-class"
+#define DC_ANNOTATION_CLONE_STRATEGY "cdi.kubevirt.io/clone-strategy"
+#define DC_ANNOTATION_DEFAULT_CLASS  "storageclass.kubernetes.io/is-default-class"
 
 /*
  * Returns the default StorageClass, or NULL. Like Kubernetes (GetDefaultClass in
  * pkg/volume/util/storageclass.go), it chooses the newest class with the annotation, and then
  * the first by name.
  */
-const json_t *dc_default_class(const json_t *classes, const char *note);
+const json_t *dc_default_class(const json_t *classes, const char *annotation);
 
 /* Whether the annotation equals `word`, ignoring case. */
-bool dc_is_declared(const json_t *object, const char *note, const char *word);
+bool dc_annotation_equals(const json_t *object, const char *annotation, const char *word);
 /* Returns the value of a "true" or "false" annotation, or `otherwise` if it is neither. */
-bool dc_declared_or(const json_t *object, const char *note, bool otherwise);
+bool dc_get_bool_annotation(const json_t *object, const char *annotation, bool otherwise);
 
 /* Whether an administrator has exempted the space beyond an image from zeroing. */
 static inline bool dc_class_exempts_tail(const json_t *class)
 {
-    return dc_is_declared(class, DC_NOTE_ZERO_BEYOND_IMAGE, "false");
+    return dc_annotation_equals(class, DC_ANNOTATION_ZERO_BEYOND_IMAGE, "false");
 }
 
 /*
@@ -57,7 +57,7 @@ static inline bool dc_class_exempts_tail(const json_t *class)
  * StorageClass's name.
  */
 #define DC_EXEMPT_TAIL_COMMAND \
-    "kubectl annotate --overwrite storageclass %s " DC_NOTE_ZERO_BEYOND_IMAGE "=false"
+    "kubectl annotate --overwrite storageclass %s " DC_ANNOTATION_ZERO_BEYOND_IMAGE "=false"
 
 /* Returns a StorageClass parameter, or NULL. Like drivers, it ignores the case of the name. */
 const char *dc_class_parameter(const json_t *class, const char *name);
@@ -97,7 +97,7 @@ bool dc_class_lacks_csi(const json_t *class);
 /*
  * Returns the name of the real StorageClass behind a front class, or NULL for any other class.
  */
-const char *dc_class_behind(const json_t *class);
+const char *dc_get_real_class_name(const json_t *class);
 const char *dc_front_name(const char *class, char ret[DC_CLASS_NAME_SIZE]);
 
 /*
@@ -116,7 +116,7 @@ const json_t *dc_class_of(struct dc_view *view, const json_t *claim);
 /* --- StorageClasses whose parameters depend on the PVC --- */
 
 /* Whether a parameter's value contains a template for the PVC's namespace. */
-bool dc_names_namespace(const char *value);
+bool dc_has_namespace_template(const char *value);
 /* Whether the driver has to see the user's namespace: for a directory, a tag or a key. */
 bool dc_class_is_per_tenant(const json_t *class);
 /* Whether even a scratch volume needs Secrets or keys from the user's namespace. */
@@ -125,6 +125,6 @@ bool dc_class_has_tenant_keys(const json_t *class);
  * Whether the StorageClass derives a Secret from the PVC in a way that fails for temporary
  * PVCs. If so, `ret` gets the parameter as "KEY: VALUE".
  */
-bool dc_class_names_claim(const json_t *class, char *ret, size_t size);
+bool dc_class_has_per_pvc_secret(const json_t *class, char *ret, size_t size);
 /* Whether the provisioner or a template reads this key of a PVC's "labels" or "annotations". */
-bool dc_class_reads(const json_t *class, const char *where, const char *key);
+bool dc_class_uses_metadata_key(const json_t *class, const char *where, const char *key);

@@ -48,20 +48,21 @@ unsigned dc_parse_access_modes(const char *list)
 static void override_volumes(const json_t *class, struct dc_storage_traits *t)
 {
     const unsigned modes =
-        dc_parse_access_modes(dc_json_annotation(class, DC_NOTE_ACCESS_MODES));
+        dc_parse_access_modes(dc_json_annotation(class, DC_ANNOTATION_ACCESS_MODES));
 
-    t->detach_stops_writes =
-        dc_declared_or(class, DC_NOTE_DETACH_STOPS_WRITES, t->detach_stops_writes);
-    if (dc_is_declared(class, DC_NOTE_OUTLIVES_NODES, "true"))
+    t->detach_stops_writes = dc_get_bool_annotation(class, DC_ANNOTATION_DETACH_STOPS_WRITES,
+                                                    t->detach_stops_writes);
+    if (dc_annotation_equals(class, DC_ANNOTATION_OUTLIVES_NODES, "true"))
         t->lifetime = DC_OUTLIVES_NODES;
-    if (dc_is_declared(class, DC_NOTE_OUTLIVES_NODES, "false"))
+    if (dc_annotation_equals(class, DC_ANNOTATION_OUTLIVES_NODES, "false"))
         t->lifetime = DC_LOST_WITH_NODE;
-    if (dc_is_declared(class, DC_NOTE_ZEROED, "true"))
+    if (dc_annotation_equals(class, DC_ANNOTATION_ZEROED, "true"))
         t->new_space = DC_SPACE_ZEROS;
-    if (dc_is_declared(class, DC_NOTE_ZEROED, "false") && t->new_space == DC_SPACE_ZEROS)
+    if (dc_annotation_equals(class, DC_ANNOTATION_ZEROED, "false") &&
+        t->new_space == DC_SPACE_ZEROS)
         t->new_space = DC_SPACE_UNKNOWN;
     /* oldData is a parameter of decant-csi. */
-    if (dc_is_declared(class, DC_NOTE_ZEROED, "false") ||
+    if (dc_annotation_equals(class, DC_ANNOTATION_ZEROED, "false") ||
         dc_parameter_is_on(dc_class_parameter(class, "oldData")))
         t->clones_end_in_zeros = false;
     if (modes != 0)
@@ -70,7 +71,7 @@ static void override_volumes(const json_t *class, struct dc_storage_traits *t)
 
 bool dc_get_declared_snapshot_limit(const json_t *class, unsigned *ret)
 {
-    const char *limit = dc_json_annotation(class, DC_NOTE_MAX_SNAPSHOTS);
+    const char *limit = dc_json_annotation(class, DC_ANNOTATION_MAX_SNAPSHOTS);
     uint64_t count;
 
     if (!limit || !dc_parse_u64(limit, &count) || count > UINT_MAX)
@@ -82,14 +83,14 @@ bool dc_get_declared_snapshot_limit(const json_t *class, unsigned *ret)
 static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
 {
     (void)dc_get_declared_snapshot_limit(class, &t->max_snapshots);
-    t->snapshots_cross_zones =
-        dc_declared_or(class, DC_NOTE_SNAPSHOTS_CROSS_ZONES, t->snapshots_cross_zones);
-    t->snapshots_outlive_volume =
-        dc_declared_or(class, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME, t->snapshots_outlive_volume);
+    t->snapshots_cross_zones = dc_get_bool_annotation(
+        class, DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, t->snapshots_cross_zones);
+    t->snapshots_outlive_volume = dc_get_bool_annotation(
+        class, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, t->snapshots_outlive_volume);
     t->restores_at_once =
-        !dc_declared_or(class, DC_NOTE_BACKGROUND_RESTORES, !t->restores_at_once);
-    t->restores_lose_metadata =
-        !dc_declared_or(class, DC_NOTE_EXACT_RESTORES, !t->restores_lose_metadata);
+        !dc_get_bool_annotation(class, DC_ANNOTATION_BACKGROUND_RESTORES, !t->restores_at_once);
+    t->restores_lose_metadata = !dc_get_bool_annotation(class, DC_ANNOTATION_EXACT_RESTORES,
+                                                        !t->restores_lose_metadata);
 }
 
 static void apply_sharing_parameters(const json_t *class, struct dc_storage_traits *t)

@@ -8,12 +8,12 @@
 #include "runtime/storage/storage_class.h"
 
 /* storage_class.h has the annotations for zeros and restores. */
-#define DC_NOTE_OUTLIVES_NODES           DC_PREFIX "outlives-nodes"
-#define DC_NOTE_SNAPSHOTS_CROSS_ZONES    DC_PREFIX "snapshots-cross-zones"
-#define DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME DC_PREFIX "snapshots-outlive-volume"
-#define DC_NOTE_DETACH_STOPS_WRITES      DC_PREFIX "detach-stops-writes"
-#define DC_NOTE_MAX_SNAPSHOTS            DC_PREFIX "max-snapshots"
-#define DC_NOTE_ACCESS_MODES             DC_PREFIX "access-modes"
+#define DC_ANNOTATION_OUTLIVES_NODES           DC_PREFIX "outlives-nodes"
+#define DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES    DC_PREFIX "snapshots-cross-zones"
+#define DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME DC_PREFIX "snapshots-outlive-volume"
+#define DC_ANNOTATION_DETACH_STOPS_WRITES      DC_PREFIX "detach-stops-writes"
+#define DC_ANNOTATION_MAX_SNAPSHOTS            DC_PREFIX "max-snapshots"
+#define DC_ANNOTATION_ACCESS_MODES             DC_PREFIX "access-modes"
 
 struct dc_storage_traits dc_class_traits(const json_t *class);
 

@@ -24,12 +24,12 @@ static const json_t *find_drivers(struct dc_view *view, const char *bundle)
     return dc_view_find(view, &by_bundle, NULL, bundle);
 }
 
-const char *dc_bundle_of(struct dc_view *view, const char *driver)
+const char *dc_get_driver_bundle(struct dc_view *view, const char *driver)
 {
     return dc_driver_bundle(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver));
 }
 
-const char *dc_any_bundle(struct dc_view *view)
+const char *dc_choose_any_bundle(struct dc_view *view)
 {
     const json_t *drivers = find_drivers(view, ANY_BUNDLE), *driver;
     size_t i;
@@ -45,7 +45,7 @@ const char *dc_any_bundle(struct dc_view *view)
 
 bool dc_bundle_is_retired(struct dc_view *view, const char *bundle, const char *driver)
 {
-    return strcmp(bundle, dc_bundle_of(view, driver)) != 0 &&
+    return strcmp(bundle, dc_get_driver_bundle(view, driver)) != 0 &&
            dc_count_agents(view, bundle, DC_ANY_NODE, false) == 0;
 }
 

@@ -14,13 +14,13 @@
  * Returns the agent bundle in the CSIDriver's annotation, or DC_OWN_AGENTS. The view owns the
  * string.
  */
-const char *dc_bundle_of(struct dc_view *view, const char *driver);
+const char *dc_get_driver_bundle(struct dc_view *view, const char *driver);
 
 /*
  * Selects agents for work that needs no CSI driver: Decant's own or, if there are none, a
  * vendor's bundle that has a ready agent.
  */
-const char *dc_any_bundle(struct dc_view *view);
+const char *dc_choose_any_bundle(struct dc_view *view);
 
 /* Returns whether the driver has switched to other agents and no pod of `bundle` is left. */
 bool dc_bundle_is_retired(struct dc_view *view, const char *bundle, const char *driver);

@@ -23,9 +23,9 @@
 #define IDLE_MS 10000
 /* Above this number, idle clients are freed immediately. Each uses about 100 KiB. */
 #define KEPT_CLIENTS 64
-/* dc_agents_take_turn() allows a burst of 32 calls, and then 20 per second. */
-#define TURN_MS       50
-#define TURNS_AT_ONCE 32
+/* dc_agents_acquire_call_slot() allows a burst of 32 calls, and then 20 per second. */
+#define CALL_INTERVAL_MS 50
+#define CALL_BURST       32
 
 struct client {
     struct dc_loop_timer idle; /* Must be the first member. */
@@ -50,8 +50,8 @@ struct dc_agents {
 };
 
 /*
- * A call in progress, created and freed on the event loop's thread. gRPC's thread writes `lost`
- * and `end`, posts `ended_work`, and then never touches the call again.
+ * A call in progress, created and freed on the event loop's thread. gRPC's thread writes
+ * `message_dropped` and `result`, posts `ended_work`, and then never touches the call again.
  */
 struct dc_agent_call {
     struct dc_loop_work ended_work; /* Must be the first member. */
@@ -60,8 +60,8 @@ struct dc_agent_call {
     struct dc_rpc_async *rpc;
     uint64_t client_id;
     bool cancelled;
-    bool lost; /* A message was dropped because an allocation failed. */
-    struct dc_err end;
+    bool message_dropped; /* A message was dropped because an allocation failed. */
+    struct dc_err result;
 };
 
 struct message_work {
@@ -106,7 +106,7 @@ static void drop_idle_client(struct dc_loop_timer *t)
     client_free(c);
 }
 
-static void count_end(const struct dc_agent_call *call)
+static void count_finished_call(const struct dc_agent_call *call)
 {
     struct dc_agents *agents = call->agents;
     struct client *idle = NULL;
@@ -138,7 +138,7 @@ void dc_agents_free(struct dc_agents *agents)
     free(agents);
 }
 
-void dc_agent_target(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SIZE])
+void dc_format_agent_address(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SIZE])
 {
     bool v6 = strchr(pod->address, ':') != NULL;
 
@@ -150,39 +150,39 @@ void dc_agent_target(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SI
  * Writes the name that the pod's certificate must have. A worker's certificate is specific to
  * one temporary PVC, so a request cannot reach the worker of another volume.
  */
-static void write_name(const struct dc_agent_pod *pod, char ret[DC_WORKER_NAME_SIZE])
+static void format_peer_name(const struct dc_agent_pod *pod, char ret[DC_WORKER_NAME_SIZE])
 {
-    if (pod->hidden_uid)
-        dc_worker_name(pod->hidden_uid, ret);
+    if (pod->temporary_pvc_uid)
+        dc_worker_name(pod->temporary_pvc_uid, ret);
     else
         (void)snprintf(ret, DC_WORKER_NAME_SIZE, "%s", AGENT_TLS_NAME);
 }
 
-static bool is_of(const struct client *c, const struct dc_agent_pod *pod)
+static bool client_matches_pod(const struct client *c, const struct dc_agent_pod *pod)
 {
     char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
 
-    dc_agent_target(pod, target);
-    write_name(pod, name);
+    dc_format_agent_address(pod, target);
+    format_peer_name(pod, name);
     return strcmp(target, c->target) == 0 && strcmp(name, c->name) == 0;
 }
 
-static struct client *client_of(struct dc_agents *agents, const struct dc_agent_pod *pod,
-                                struct dc_err *err)
+static struct client *get_or_create_client(struct dc_agents *agents,
+                                           const struct dc_agent_pod *pod, struct dc_err *err)
 {
     struct dc_rpc_tls tls = agents->tls;
     struct client *c;
 
     for (c = agents->clients; c; c = c->next)
-        if (is_of(c, pod))
+        if (client_matches_pod(c, pod))
             return c;
     c = calloc(1, sizeof *c);
     if (!c) {
         dc_fail(err, DC_NO_MEMORY, 0, "client of agent %s", pod->address);
         return NULL;
     }
-    dc_agent_target(pod, c->target);
-    write_name(pod, c->name);
+    dc_format_agent_address(pod, c->target);
+    format_peer_name(pod, c->name);
     tls.peer_name = c->name;
     if (dc_rpc_client_new(c->target, &tls, &c->rpc, err) != 0) {
         free(c);
@@ -203,8 +203,8 @@ static void add_client_key(const json_t *pod, struct dc_keys *ret)
 
     if (!dc_worker_pod_runs(pod, &found) && !dc_agent_pod_ready(pod, &found))
         return;
-    dc_agent_target(&found, target);
-    write_name(&found, name);
+    dc_format_agent_address(&found, target);
+    format_peer_name(&found, name);
     dc_keys_add(ret, name, target);
 }
 
@@ -215,7 +215,7 @@ const json_t *dc_find_agent_at(struct dc_view *view, const char *target)
     return json_array_get(dc_view_find(view, &by_client, AGENT_TLS_NAME, target), 0);
 }
 
-void dc_agents_sweep(struct dc_agents *agents, struct dc_view *view)
+void dc_agents_close_stale_clients(struct dc_agents *agents, struct dc_view *view)
 {
     struct client **at = &agents->clients;
 
@@ -231,13 +231,13 @@ void dc_agents_sweep(struct dc_agents *agents, struct dc_view *view)
     }
 }
 
-bool dc_agents_take_turn(struct dc_agents *agents, const struct dc_view *view,
-                         uint64_t *turn_ms, struct dc_outcome *out)
+bool dc_agents_acquire_call_slot(struct dc_agents *agents, const struct dc_view *view,
+                                 uint64_t *turn_ms, struct dc_outcome *out)
 {
-    const uint64_t ahead_ms = (uint64_t)TURNS_AT_ONCE * TURN_MS;
+    const uint64_t ahead_ms = (uint64_t)CALL_BURST * CALL_INTERVAL_MS;
 
     if (*turn_ms == 0)
-        *turn_ms = agents->paced_ms = DC_MAX(agents->paced_ms, view->now_ms) + TURN_MS;
+        *turn_ms = agents->paced_ms = DC_MAX(agents->paced_ms, view->now_ms) + CALL_INTERVAL_MS;
     if (*turn_ms > view->now_ms + ahead_ms) {
         dc_wake_in(out, *turn_ms - view->now_ms - ahead_ms);
         return false;
@@ -248,7 +248,7 @@ bool dc_agents_take_turn(struct dc_agents *agents, const struct dc_view *view,
 
 /* --- On gRPC's thread --- */
 
-static void take_message(struct dc_loop_work *w);
+static void deliver_message(struct dc_loop_work *w);
 
 static void on_message(void *arg, ProtobufCMessage *msg)
 {
@@ -257,10 +257,10 @@ static void on_message(void *arg, ProtobufCMessage *msg)
 
     if (!m) {
         protobuf_c_message_free_unpacked(msg, NULL);
-        call->lost = true;
+        call->message_dropped = true;
         return;
     }
-    *m = (struct message_work){.work.run = take_message, .call = call, .msg = msg};
+    *m = (struct message_work){.work.run = deliver_message, .call = call, .msg = msg};
     dc_loop_post(call->agents->loop, &m->work);
 }
 
@@ -268,15 +268,15 @@ static void on_done(void *arg, const struct dc_err *err)
 {
     struct dc_agent_call *call = arg;
 
-    call->end = *err;
-    if (call->lost && err->kind == DC_OK)
-        dc_fail(&call->end, DC_NO_MEMORY, 0, "an answer of an agent");
+    call->result = *err;
+    if (call->message_dropped && err->kind == DC_OK)
+        dc_fail(&call->result, DC_NO_MEMORY, 0, "an answer of an agent");
     dc_loop_post(call->agents->loop, &call->ended_work);
 }
 
 /* --- On the loop's thread --- */
 
-static void take_message(struct dc_loop_work *w)
+static void deliver_message(struct dc_loop_work *w)
 {
     struct message_work *m = (struct message_work *)w;
 
@@ -295,7 +295,7 @@ static void call_free(struct dc_agent_call *call)
 static void report_failure(const struct dc_agent_call *call)
 {
     const struct dc_agents *agents = call->agents;
-    const enum dc_err_kind kind = call->end.kind;
+    const enum dc_err_kind kind = call->result.kind;
 
     if (!agents->failed || (kind != DC_UNAVAILABLE && kind != DC_TIMEOUT && kind != DC_REMOTE))
         return;
@@ -304,14 +304,14 @@ static void report_failure(const struct dc_agent_call *call)
             agents->failed(agents->failed_arg, c->target);
 }
 
-static void take_end(struct dc_loop_work *w)
+static void deliver_completion(struct dc_loop_work *w)
 {
     struct dc_agent_call *call = (struct dc_agent_call *)w;
 
-    count_end(call);
+    count_finished_call(call);
     report_failure(call);
     if (!call->cancelled && call->events.done)
-        call->events.done(call->events.arg, &call->end);
+        call->events.done(call->events.arg, &call->result);
     call_free(call);
 }
 
@@ -324,13 +324,13 @@ int dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod, con
 
     if (!call)
         return dc_fail(err, DC_NO_MEMORY, 0, "call of an agent");
-    struct client *client = client_of(agents, pod, err);
+    struct client *client = get_or_create_client(agents, pod, err);
     if (!client) {
         free(call);
         return -1;
     }
     call->client_id = client->id;
-    call->ended_work.run = take_end;
+    call->ended_work.run = deliver_completion;
     call->agents = agents;
     call->events = *events;
 
@@ -341,7 +341,7 @@ int dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod, con
     dc_loop_timer_disarm(agents->loop, &client->idle);
     if (dc_rpc_async_start(client->rpc, &decant__v1alpha1__fills__descriptor, method, req,
                            timeout_ms, &rpc, &call->rpc, err) != 0) {
-        count_end(call);
+        count_finished_call(call);
         call_free(call);
         return -1;
     }
@@ -372,7 +372,7 @@ struct call_job {
     struct dc_side_job job; /* Must be the first member. */
     struct dc_agents *agents;
     struct dc_agent_call *call; /* NULL unless the call is in progress. */
-    char address[64], hidden_uid[DC_UID_SIZE];
+    char address[64], temporary_pvc_uid[DC_UID_SIZE];
     int port;
     const char *method;
     uint32_t timeout_ms;
@@ -418,7 +418,7 @@ static void end_job(void *arg, const struct dc_err *err)
  * The job's timeout is this much longer than the call's, so that a gRPC timeout arrives as a
  * normal result.
  */
-#define LATE_MS 60000u
+#define JOB_TIMEOUT_MARGIN_MS 60000u
 
 static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)
 {
@@ -426,7 +426,8 @@ static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)
     const struct dc_agent_events events = {.message = keep_reply, .done = end_job, .arg = j};
     const struct dc_agent_pod pod = {.address = j->address,
                                      .port = j->port,
-                                     .hidden_uid = j->hidden_uid[0] ? j->hidden_uid : NULL};
+                                     .temporary_pvc_uid =
+                                         j->temporary_pvc_uid[0] ? j->temporary_pvc_uid : NULL};
 
     (void)context;
     int rc = dc_agents_call(j->agents, &pod, j->method, j->request, j->timeout_ms, &events,
@@ -459,15 +460,15 @@ void dc_call_agent(struct dc_outcome *out, struct dc_agents *agents,
     }
     *j = (struct call_job){.job = {.start = start_job,
                                    .clear = clear_job,
-                                   .timeout_ms = (uint64_t)timeout_ms + LATE_MS},
+                                   .timeout_ms = (uint64_t)timeout_ms + JOB_TIMEOUT_MARGIN_MS},
                            .agents = agents,
                            .port = pod->port,
                            .method = method,
                            .timeout_ms = timeout_ms,
                            .request = request};
     (void)snprintf(j->address, sizeof j->address, "%s", pod->address);
-    (void)snprintf(j->hidden_uid, sizeof j->hidden_uid, "%s",
-                   pod->hidden_uid ? pod->hidden_uid : "");
+    (void)snprintf(j->temporary_pvc_uid, sizeof j->temporary_pvc_uid, "%s",
+                   pod->temporary_pvc_uid ? pod->temporary_pvc_uid : "");
     dc_start_job(out, &j->job);
 }
 

@@ -36,7 +36,7 @@ void dc_agents_free(struct dc_agents *agents);
  */
 void dc_agents_watch_failures(struct dc_agents *agents,
                               void (*failed)(void *arg, const char *target), void *arg);
-/* Returns the pod of the ready agent at an address from dc_agent_target(), or NULL. */
+/* Returns the pod of the ready agent at an address from dc_format_agent_address(), or NULL. */
 const json_t *dc_find_agent_at(struct dc_view *view, const char *target);
 
 struct dc_agent_events {
@@ -65,7 +65,7 @@ void dc_agents_notify(struct dc_agents *agents, const struct dc_agent_pod *pod,
                       const char *method, const ProtobufCMessage *req, uint32_t timeout_ms);
 /* The buffer size for an agent's address, such as "10.0.0.7:8443" or "[fd00::7]:8443". */
 #define DC_AGENT_TARGET_SIZE 128
-void dc_agent_target(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SIZE]);
+void dc_format_agent_address(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SIZE]);
 /*
  * Cancels a call and suppresses its callbacks. Returns their `arg`, so that the caller can free
  * it.
@@ -76,15 +76,15 @@ void *dc_agent_cancel(struct dc_agent_call *call);
  * Closes the clients of addresses that have no ready agent or worker, which fails their calls.
  * Call this when a pod changes.
  */
-void dc_agents_sweep(struct dc_agents *agents, struct dc_view *view);
+void dc_agents_close_stale_clients(struct dc_agents *agents, struct dc_view *view);
 
 /*
  * Rate-limits calls that go to every agent, since thousands of simultaneous connections would
  * exhaust the controller's memory. Returns false if the caller must wait, and schedules a
  * reconcile for its turn. The caller keeps `*turn_ms` between reconciles, starting at 0.
  */
-bool dc_agents_take_turn(struct dc_agents *agents, const struct dc_view *view,
-                         uint64_t *turn_ms, struct dc_outcome *out);
+bool dc_agents_acquire_call_slot(struct dc_agents *agents, const struct dc_view *view,
+                                 uint64_t *turn_ms, struct dc_outcome *out);
 
 /* --- Calls that run as a background job of a reconcile --- */
 

@@ -19,7 +19,8 @@ struct dc_agent_settings {
 };
 
 /* Whether an administrator has listed the driver as one that agents may call. */
-static inline bool dc_is_listed(const struct dc_agent_settings *settings, const char *driver)
+static inline bool dc_is_direct_driver(const struct dc_agent_settings *settings,
+                                       const char *driver)
 {
     for (size_t i = 0; i < settings->direct_drivers.n; i++)
         if (strcmp(settings->direct_drivers.item[i], driver) == 0)

@@ -15,12 +15,12 @@
  * Most rejections are transient: the agent was just installed, lacks a certificate, or is an
  * old version about to be replaced. Only an invalid request stays invalid.
  */
-bool dc_call_passes(enum dc_err_kind kind)
+bool dc_call_error_is_transient(enum dc_err_kind kind)
 {
     return kind != DC_BAD_INPUT;
 }
 
-struct dc_cause dc_cause_of(const struct dc_err *err)
+struct dc_cause dc_get_error_details(const struct dc_err *err)
 {
     return (struct dc_cause){dc_err_remedy(err), dc_err_http_status(err),
                              dc_err_checksum_differs(err), dc_err_problem(err)};
@@ -30,7 +30,7 @@ json_t *dc_error_make(const char *reason, const char *message, struct dc_cause c
 {
     char visible[DC_REPORT_SIZE];
 
-    (void)dc_visible_copy(message, visible, sizeof visible);
+    (void)dc_escape_unprintable(message, visible, sizeof visible);
     return json_pack("{ss ss ss so* so* ss*}", "reason", reason, "message", visible, "remedy",
                      dc_remedy_code(cause.remedy), "httpStatus",
                      cause.http_status ? json_integer(cause.http_status) : NULL,
@@ -40,10 +40,10 @@ json_t *dc_error_make(const char *reason, const char *message, struct dc_cause c
 
 struct dc_cause dc_error_cause(const json_t *error)
 {
-    return (struct dc_cause){dc_remedy_of(dc_json_text_or_empty(error, "remedy")),
+    return (struct dc_cause){dc_remedy_from_code(dc_json_text_or_empty(error, "remedy")),
                              (int)dc_json_int(error, "httpStatus"),
                              dc_json_bool(error, "checksumDiffers"),
-                             dc_problem_of(dc_json_str(error, "problem"))};
+                             dc_problem_from_code(dc_json_str(error, "problem"))};
 }
 
 json_t *dc_error_of_report(const struct dc_report *report)
@@ -64,7 +64,7 @@ json_t *dc_failure_make(const struct dc_report *report)
  * Recovers the structured fields from a failure that version 0.1 stored as a reason and a
  * message. Returns false if out of memory.
  */
-static bool add_released_fields(json_t *failure)
+static bool recover_legacy_fields(json_t *failure)
 {
     static const char gave_up[] = "given up after ";
     const char *reason = dc_json_text_or_empty(failure, "reason");
@@ -86,12 +86,13 @@ static bool add_released_fields(json_t *failure)
         return false;
     dc_err_from_record(&(struct dc_err_record){.reason = reason, .message = text, .remedy = ""},
                        &err);
-    return dc_json_put(failure, "error", dc_error_make(reason, text, dc_cause_of(&err)));
+    return dc_json_put(failure, "error",
+                       dc_error_make(reason, text, dc_get_error_details(&err)));
 }
 
-json_t *dc_failure_read(const json_t *hidden)
+json_t *dc_failure_read(const json_t *temporary_pvc)
 {
-    const char *text = dc_json_annotation(hidden, DC_NOTE_FAILED);
+    const char *text = dc_json_annotation(temporary_pvc, DC_ANNOTATION_FAILED);
     struct dc_err ignored = {0};
     json_t *failure = NULL;
 
@@ -99,6 +100,6 @@ json_t *dc_failure_read(const json_t *hidden)
         return NULL;
     /* The failure is still valid without the extra fields. */
     if (!json_object_get(failure, "error"))
-        (void)add_released_fields(failure);
+        (void)recover_legacy_fields(failure);
     return failure;
 }

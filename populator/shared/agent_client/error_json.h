@@ -13,9 +13,9 @@
 /*
  * Returns whether an agent or worker that rejected a call with this error may accept it later.
  */
-bool dc_call_passes(enum dc_err_kind kind);
+bool dc_call_error_is_transient(enum dc_err_kind kind);
 /* Returns the structured details of an error, such as its remedy and HTTP status. */
-struct dc_cause dc_cause_of(const struct dc_err *err);
+struct dc_cause dc_get_error_details(const struct dc_err *err);
 
 /*
  * Builds status.error for a Population or an Import. Returns a new reference, or NULL if out of
@@ -36,4 +36,4 @@ json_t *dc_error_of_report(const struct dc_report *report);
  * value.
  */
 json_t *dc_failure_make(const struct dc_report *report);
-json_t *dc_failure_read(const json_t *hidden);
+json_t *dc_failure_read(const json_t *temporary_pvc);

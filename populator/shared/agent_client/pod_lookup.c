@@ -66,11 +66,12 @@ bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret)
         .node = dc_json_text_or_empty(pod, "spec.nodeName"),
         .address = dc_json_text_or_empty(pod, "status.podIP"),
         .port = agent_port(pod),
-        .hidden_uid = dc_json_label(pod, DC_LABEL_HIDDEN_CLAIM_UID),
+        .temporary_pvc_uid = dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID),
         .pod = pod,
     };
 
-    if (!found.address[0] || found.port <= 0 || found.port > UINT16_MAX || !found.hidden_uid)
+    if (!found.address[0] || found.port <= 0 || found.port > UINT16_MAX ||
+        !found.temporary_pvc_uid)
         return false;
     if (dc_json_is_deleting(pod) || !dc_json_at(status, "state.running"))
         return false;
@@ -156,8 +157,8 @@ size_t dc_count_agents(struct dc_view *view, const char *bundle, const char *nod
     return dc_view_count(view, ready ? &ready_agents : &agents, get_group(view, bundle), node);
 }
 
-bool dc_agent_pod_on(struct dc_view *view, const char *bundle, const char *node,
-                     struct dc_agent_pod *ret)
+bool dc_find_agent_on_node(struct dc_view *view, const char *bundle, const char *node,
+                           struct dc_agent_pod *ret)
 {
     const json_t *pods = dc_view_find(view, &ready_agents, get_group(view, bundle), node);
 
@@ -181,7 +182,7 @@ bool dc_pod_runs(const json_t *pod)
            strcmp(phase, "Failed") != 0;
 }
 
-const char *dc_pod_claim(const json_t *pod, size_t *at)
+const char *dc_next_pod_claim(const json_t *pod, size_t *at)
 {
     return json_string_value(json_array_get(dc_json_at(pod, "spec.claims"), (*at)++));
 }
@@ -224,8 +225,8 @@ static const json_t *find_pod(struct dc_view *view, const char *ns, const char *
     return NULL;
 }
 
-const json_t *dc_pod_of_claim(struct dc_view *view, const char *ns, const char *claim,
-                              bool ended)
+const json_t *dc_find_pod_using_claim(struct dc_view *view, const char *ns, const char *claim,
+                                      bool ended)
 {
     return find_pod(view, ns, claim, ended ? has_node : dc_pod_runs, "spec.claims");
 }
@@ -235,7 +236,7 @@ const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const c
     return find_pod(view, ns, claim, dc_pod_runs, "spec.written");
 }
 
-const json_t *dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim)
+const json_t *dc_find_unscheduled_pod(struct dc_view *view, const char *ns, const char *claim)
 {
     return find_pod(view, ns, claim, awaits_node, "spec.claims");
 }
@@ -272,7 +273,7 @@ static const json_t *find_problems(struct dc_view *view, const json_t *object)
     return object ? dc_view_find(view, &by_object, dc_namespace(object), dc_uid(object)) : NULL;
 }
 
-unsigned dc_count_problems(struct dc_view *view, const json_t *object, const char *reason)
+unsigned dc_count_failure_events(struct dc_view *view, const json_t *object, const char *reason)
 {
     const json_t *events = find_problems(view, object), *event;
     unsigned n = 0;
@@ -284,14 +285,14 @@ unsigned dc_count_problems(struct dc_view *view, const json_t *object, const cha
     return n;
 }
 
-const char *dc_latest_problem(struct dc_view *view, const json_t *object)
+const char *dc_latest_failure_message(struct dc_view *view, const json_t *object)
 {
     const json_t *events = find_problems(view, object), *event, *latest = NULL;
     size_t i;
 
     json_array_foreach (events, i, event)
-        if (!latest || dc_kube_is_older(dc_json_str(latest, "metadata.resourceVersion"),
-                                        dc_json_str(event, "metadata.resourceVersion")))
+        if (!latest || dc_kube_is_older_version(dc_json_str(latest, "metadata.resourceVersion"),
+                                                dc_json_str(event, "metadata.resourceVersion")))
             latest = event;
     return dc_json_text_or_empty(latest, "message");
 }

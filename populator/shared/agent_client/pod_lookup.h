@@ -19,7 +19,7 @@ struct dc_agent_pod {
      * For a worker, the UID of the temporary PVC that its certificate is for. NULL for an
      * agent.
      */
-    const char *hidden_uid;
+    const char *temporary_pvc_uid;
     const json_t *pod;
 };
 /*
@@ -52,8 +52,8 @@ const json_t *dc_ready_agents(struct dc_view *view, const char *bundle);
 #define DC_ANY_NODE "*"
 size_t dc_count_agents(struct dc_view *view, const char *bundle, const char *node, bool ready);
 /* Gets the endpoint of the ready agent on `node`. Returns false if there is none. */
-bool dc_agent_pod_on(struct dc_view *view, const char *bundle, const char *node,
-                     struct dc_agent_pod *ret);
+bool dc_find_agent_on_node(struct dc_view *view, const char *bundle, const char *node,
+                           struct dc_agent_pod *ret);
 
 /*
  * Returns whether the pod is scheduled and has not finished, and so may have volumes mounted.
@@ -63,28 +63,29 @@ bool dc_pod_runs(const json_t *pod);
  * Iterates over the names of a pod's PVCs, which may include DC_ANY_CLAIM. Start with `*at` at
  * 0. Returns NULL at the end.
  */
-const char *dc_pod_claim(const json_t *pod, size_t *at);
+const char *dc_next_pod_claim(const json_t *pod, size_t *at);
 /*
  * Returns a scheduled pod that uses the PVC, or NULL. With `ended`, finished pods count too,
  * since the kubelet may not have unmounted their volumes yet.
  */
-const json_t *dc_pod_of_claim(struct dc_view *view, const char *ns, const char *claim,
-                              bool ended);
+const json_t *dc_find_pod_using_claim(struct dc_view *view, const char *ns, const char *claim,
+                                      bool ended);
 /* Returns a scheduled, unfinished pod that can write to the PVC, or NULL. */
 const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const char *claim);
 
 /* Returns an unscheduled pod that uses the PVC, or NULL. */
-const json_t *dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim);
+const json_t *dc_find_unscheduled_pod(struct dc_view *view, const char *ns, const char *claim);
 
 /*
  * Returns the message of the latest failure event about a PVC or pod in the volumes namespace,
  * or "".
  */
-const char *dc_latest_problem(struct dc_view *view, const json_t *object);
+const char *dc_latest_failure_message(struct dc_view *view, const json_t *object);
 /*
  * The event reason for an abnormal CSI VolumeCondition (external-health-monitor,
  * pkg/csi-handler/pv_checker.go).
  */
 #define DC_VOLUME_ABNORMAL "VolumeConditionAbnormal"
 /* Returns how often a failure event with this reason has occurred for the object. */
-unsigned dc_count_problems(struct dc_view *view, const json_t *object, const char *reason);
+unsigned dc_count_failure_events(struct dc_view *view, const json_t *object,
+                                 const char *reason);

@@ -33,7 +33,7 @@ struct map {
 
 /* The number of map fields in the Volume message. */
 #define MAPS 5
-static void maps_of(Decant__V1alpha1__Volume *v, struct map ret[MAPS])
+static void list_map_fields(Decant__V1alpha1__Volume *v, struct map ret[MAPS])
 {
 #define MAP(field)                                                             \
     {                                                                          \
@@ -65,7 +65,7 @@ static int add_entry(const struct map *m, const char *key, const char *value,
     return 0;
 }
 
-static int add_texts(const struct map *m, const json_t *texts, struct dc_err *err)
+static int add_map_entries(const struct map *m, const json_t *texts, struct dc_err *err)
 {
     const char *key;
     json_t *value;
@@ -77,7 +77,7 @@ static int add_texts(const struct map *m, const json_t *texts, struct dc_err *er
 }
 
 /* Adds the podInfoOnMount keys as the kubelet would, using the agent's pod. */
-static int add_pod(const struct map *m, const json_t *pod, struct dc_err *err)
+static int add_pod_info(const struct map *m, const json_t *pod, struct dc_err *err)
 {
     static const struct {
         const char *key, *path;
@@ -94,27 +94,27 @@ static int add_pod(const struct map *m, const json_t *pod, struct dc_err *err)
     return add_entry(m, "csi.storage.k8s.io/ephemeral", "false", err);
 }
 
-static int take_maps(const struct dc_volume_objects *objects, Decant__V1alpha1__Volume *v,
-                     struct dc_err *err)
+static int build_map_fields(const struct dc_volume_objects *objects,
+                            Decant__V1alpha1__Volume *v, struct dc_err *err)
 {
     const json_t *metadata = dc_json_at(objects->attachment, "status.attachmentMetadata");
     enum { CONTEXT, PUBLISH, POD, STAGE_SECRETS, PUBLISH_SECRETS };
     struct map maps[MAPS];
 
-    maps_of(v, maps);
-    if (add_texts(&maps[CONTEXT], dc_json_at(objects->volume, "spec.csi.volumeAttributes"),
-                  err) != 0 ||
-        add_texts(&maps[PUBLISH], metadata, err) != 0)
+    list_map_fields(v, maps);
+    if (add_map_entries(&maps[CONTEXT],
+                        dc_json_at(objects->volume, "spec.csi.volumeAttributes"), err) != 0 ||
+        add_map_entries(&maps[PUBLISH], metadata, err) != 0)
         return -1;
     if (objects->pod && dc_json_bool(objects->driver, "spec.podInfoOnMount") &&
-        add_pod(&maps[POD], objects->pod, err) != 0)
+        add_pod_info(&maps[POD], objects->pod, err) != 0)
         return -1;
-    if (add_texts(&maps[STAGE_SECRETS], objects->stage, err) != 0)
+    if (add_map_entries(&maps[STAGE_SECRETS], objects->stage, err) != 0)
         return -1;
-    return add_texts(&maps[PUBLISH_SECRETS], objects->publish, err);
+    return add_map_entries(&maps[PUBLISH_SECRETS], objects->publish, err);
 }
 
-static int take_mount_options(const json_t *volume, struct dc_volume_message *m,
+static int copy_mount_options(const json_t *volume, struct dc_volume_message *m,
                               struct dc_err *err)
 {
     const json_t *options = dc_json_at(volume, "spec.mountOptions"), *option;
@@ -136,7 +136,7 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
 {
     const json_t *volume = objects->volume, *csi = dc_json_at(volume, "spec.csi");
     const json_t *modes = dc_json_at(volume, "spec.accessModes");
-    const char *disk = dc_json_annotation(objects->claim, DC_NOTE_DISK_SIZE);
+    const char *disk = dc_json_annotation(objects->claim, DC_ANNOTATION_DISK_SIZE);
     uint64_t capacity = 0;
     Decant__V1alpha1__Volume *v = &ret->volume;
 
@@ -161,7 +161,7 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
     if (disk)
         (void)dc_parse_quantity(disk, &v->disk_bytes);
     v->temporary = objects->temporary;
-    if (take_maps(objects, v, err) == 0 && take_mount_options(volume, ret, err) == 0)
+    if (build_map_fields(objects, v, err) == 0 && copy_mount_options(volume, ret, err) == 0)
         return 0;
     dc_volume_message_done(ret);
     return -1;
@@ -171,7 +171,7 @@ void dc_volume_message_done(struct dc_volume_message *m)
 {
     struct map maps[MAPS];
 
-    maps_of(&m->volume, maps);
+    list_map_fields(&m->volume, maps);
     for (size_t i = 0; i < MAPS; i++) {
         for (size_t k = 0; k < *maps[i].n; k++)
             free((*maps[i].entries)[k]);

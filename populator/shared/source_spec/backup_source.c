@@ -17,7 +17,7 @@
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/quota.h"
 
-static char *borrow(const char *text)
+static char *to_protobuf_string(const char *text)
 {
     return (char *)(uintptr_t)(text ? text : "");
 }
@@ -55,29 +55,29 @@ const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const 
  * Parses the temporary PVC's source annotation into a new object. Returns NULL if it is missing
  * or invalid.
  */
-static json_t *parse_source(const json_t *hidden)
+static json_t *parse_source(const json_t *temporary_pvc)
 {
-    const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
+    const char *text = dc_json_annotation(temporary_pvc, DC_ANNOTATION_SOURCE);
     json_t *source = NULL;
 
     return text && dc_json_parse(text, strlen(text), &source, &(struct dc_err){0}) == 0 ? source
                                                                                         : NULL;
 }
 
-json_t *dc_backup_make_lineage(const json_t *claim, const json_t *hidden)
+json_t *dc_backup_make_lineage(const json_t *claim, const json_t *temporary_pvc)
 {
-    dc_autojson json_t *source = parse_source(hidden);
+    dc_autojson json_t *source = parse_source(temporary_pvc);
     const char *origin = dc_json_str(source, "spec.lineage");
 
     return origin ? json_sprintf("%s line=%s", origin, dc_uid(claim)) : NULL;
 }
 
-static const json_t *find_hidden(struct dc_view *v, const json_t *claim)
+static const json_t *find_temporary_pvc(struct dc_view *v, const json_t *claim)
 {
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
     return dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
-                       dc_hidden_claim_name(dc_uid(claim), name));
+                       dc_temporary_pvc_name(dc_uid(claim), name));
 }
 
 /*
@@ -87,17 +87,17 @@ static const json_t *find_hidden(struct dc_view *v, const json_t *claim)
 static const char *find_lineage(struct dc_view *v, const json_t *claim)
 {
     const char *volume = dc_json_str(claim, "spec.volumeName");
-    const json_t *hidden = find_hidden(v, claim);
+    const json_t *temporary_pvc = find_temporary_pvc(v, claim);
 
-    if (!hidden && volume)
+    if (!temporary_pvc && volume)
         return dc_json_annotation(dc_view_get(v, DC_KUBE_PV, NULL, volume), DC_NOTE_LINEAGE);
     /*
      * After the temporary PVC is deleted and until the PVC is bound, only the PVC's own
      * annotation is available.
      */
-    if (!hidden)
+    if (!temporary_pvc)
         return dc_json_annotation(claim, DC_NOTE_LINEAGE);
-    json_t *made = dc_backup_make_lineage(claim, hidden);
+    json_t *made = dc_backup_make_lineage(claim, temporary_pvc);
     return made ? json_string_value(dc_view_hold(v, made)) : NULL;
 }
 
@@ -134,7 +134,7 @@ static void add_siblings(struct dc_view *v, const json_t *claim,
         if (lineage && strcmp(volume, to->volume) != 0 &&
             is_copy == (strcmp(volume, dc_name(other)) != 0) &&
             to->n_siblings < DC_BACKUP_SIBLINGS)
-            to->siblings[to->n_siblings++] = borrow(
+            to->siblings[to->n_siblings++] = to_protobuf_string(
                 json_string_value(dc_view_hold(v, json_sprintf("%s %s", volume, lineage))));
     }
 }
@@ -144,13 +144,14 @@ static void add_siblings(struct dc_view *v, const json_t *claim,
  * NULL if none has chosen. This keeps the PVCs consistent if the original cluster is still
  * storing backups.
  */
-static const char *find_limit(struct dc_view *v, const char *ns, const char *schedule)
+static const char *find_newest_allowed_backup(struct dc_view *v, const char *ns,
+                                              const char *schedule)
 {
     const json_t *claims = dc_backup_waiting_claims(v, ns, schedule), *claim;
     size_t i;
 
     json_array_foreach (claims, i, claim) {
-        json_t *source = parse_source(find_hidden(v, claim));
+        json_t *source = parse_source(find_temporary_pvc(v, claim));
 
         if (source && dc_json_text_or_empty(dc_view_hold(v, source), "spec.latestBackup")[0])
             return dc_json_str(source, "spec.latestBackup");
@@ -172,11 +173,13 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
     const char *ns = dc_namespace(claim);
 
     decant__v1alpha1__find_backup_request__init(ret);
-    ret->schedule = borrow(dc_json_str(spec, "backup.schedule"));
-    ret->volume = borrow(get_volume(claim, spec));
-    ret->chosen = borrow(dc_json_str(spec, "backup.name"));
+    ret->schedule = to_protobuf_string(dc_json_str(spec, "backup.schedule"));
+    ret->volume = to_protobuf_string(get_volume(claim, spec));
+    ret->chosen = to_protobuf_string(dc_json_str(spec, "backup.name"));
     /* Older agents ignore `chosen` and understand only `up_to`. */
-    ret->up_to = ret->chosen[0] ? ret->chosen : borrow(find_limit(v, ns, ret->schedule));
+    ret->up_to = ret->chosen[0]
+                     ? ret->chosen
+                     : to_protobuf_string(find_newest_allowed_backup(v, ns, ret->schedule));
     ret->as_of = dc_time_s(spec, "backup.asOf");
     ret->allows_none = dc_json_text_is(spec, "backup.ifNone", "Empty");
     ret->has_stored = json_array_size(dc_view_find(v, &by_stored, ns, ret->schedule)) > 0;
@@ -187,8 +190,8 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
 
 /* --- Reading the chosen backup --- */
 
-int dc_backup_take_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
-                          struct dc_err *err)
+int dc_backup_parse_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
+                           struct dc_err *err)
 {
     dc_autojson json_t *volumes = NULL;
 

@@ -43,8 +43,8 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
  * Extracts the chosen backup and the PVC's volume from a successful FindBackup response, as a
  * new JSON object. Fails with DC_CORRUPT if the backup's manifests lack the volume.
  */
-int dc_backup_take_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
-                          struct dc_err *err);
+int dc_backup_parse_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
+                           struct dc_err *err);
 /* Returns the name of the chosen backup, or "" if the schedule has never stored one. */
 const char *dc_backup_name(const json_t *choice);
 bool dc_backup_is_block(const json_t *choice);
@@ -64,4 +64,4 @@ json_t *dc_backup_resolve(const json_t *spec, const json_t *choice);
  * Returns a new string for the DC_NOTE_LINEAGE annotation, which records the backup that a PVC
  * and its PV were restored from. Returns NULL if the temporary PVC records no chosen backup.
  */
-json_t *dc_backup_make_lineage(const json_t *claim, const json_t *hidden);
+json_t *dc_backup_make_lineage(const json_t *claim, const json_t *temporary_pvc);

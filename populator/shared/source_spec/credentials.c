@@ -25,59 +25,66 @@
 
 /* --- Listing the referenced Secrets and ConfigMaps --- */
 
-static void add_need(struct dc_need *ret, size_t *n, enum dc_needs_kind kind, const char *name)
+static void add_credential_ref(struct dc_credential_ref *ret, size_t *n,
+                               enum dc_credential_ref_kind kind, const char *name)
 {
-    if (name && name[0] && *n < DC_MAX_NEEDS)
-        ret[(*n)++] = (struct dc_need){.kind = kind, .name = name};
+    if (name && name[0] && *n < DC_MAX_CREDENTIAL_REFS)
+        ret[(*n)++] = (struct dc_credential_ref){.kind = kind, .name = name};
 }
 
-static size_t server_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
+static size_t list_server_refs(const json_t *spec,
+                               struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS])
 {
     const json_t *source = dc_import_source(spec), *item;
     size_t n = 0, i;
 
-    add_need(ret, &n, DC_NEEDS_LOGIN, dc_json_str(source, "secretRef"));
-    add_need(ret, &n, DC_NEEDS_CA, dc_json_str(source, "certConfigMap"));
+    add_credential_ref(ret, &n, DC_NEEDS_CREDENTIALS, dc_json_str(source, "secretRef"));
+    add_credential_ref(ret, &n, DC_NEEDS_CA, dc_json_str(source, "certConfigMap"));
     for (i = 0; i < n; i++) {
-        ret[i].image =
-            dc_import_has(spec, DC_IMPORT_IMAGE) ? dc_json_text_or_empty(source, "url") : NULL;
+        ret[i].image = dc_import_has_trait(spec, DC_IMPORT_IMAGE)
+                           ? dc_json_text_or_empty(source, "url")
+                           : NULL;
         ret[i].field = dc_import_kind(spec)->field;
-        ret[i].is_of_s3 =
-            dc_import_has(spec, DC_IMPORT_BUCKET) && dc_import_kind(spec)->store == DC_STORE_S3;
+        ret[i].is_s3 = dc_import_has_trait(spec, DC_IMPORT_BUCKET) &&
+                       dc_import_kind(spec)->store == DC_STORE_S3;
     }
     json_array_foreach (json_object_get(source, "secretExtraHeaders"), i, item)
-        add_need(ret, &n, DC_NEEDS_HEADERS, json_string_value(item));
+        add_credential_ref(ret, &n, DC_NEEDS_HEADERS, json_string_value(item));
     return n;
 }
 
-static size_t folder_needs(const json_t *folders, struct dc_need ret[DC_MAX_NEEDS])
+static size_t list_directory_refs(const json_t *directories,
+                                  struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS])
 {
-    struct dc_need own[DC_MAX_NEEDS];
+    struct dc_credential_ref own[DC_MAX_CREDENTIAL_REFS];
     size_t n = 0;
 
-    for (size_t i = 0; i < DC_MIN(json_array_size(folders), (size_t)DC_FOLDERS_MAX); i++) {
-        const size_t has = server_needs(json_array_get(folders, i), own);
+    for (size_t i = 0; i < DC_MIN(json_array_size(directories), (size_t)DC_DIRECTORIES_MAX);
+         i++) {
+        const size_t has = list_server_refs(json_array_get(directories, i), own);
 
-        for (size_t k = 0; k < has && n < DC_MAX_NEEDS; k++) {
+        for (size_t k = 0; k < has && n < DC_MAX_CREDENTIAL_REFS; k++) {
             ret[n] = own[k];
-            ret[n++].folder = i + 1;
+            ret[n++].directory = i + 1;
         }
     }
     return n;
 }
 
-size_t dc_source_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
+size_t dc_list_source_credential_refs(const json_t *spec,
+                                      struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS])
 {
     const char *reads = dc_json_str(spec, "decryption.secretRef");
     const char *name = reads ? reads : dc_json_str(spec, "encryption.secretRef");
-    const json_t *folders = json_object_get(spec, "folders");
-    size_t n = folders ? folder_needs(folders, ret) : server_needs(spec, ret);
+    const json_t *directories = json_object_get(spec, "folders");
+    size_t n =
+        directories ? list_directory_refs(directories, ret) : list_server_refs(spec, ret);
 
-    if (name && n < DC_MAX_NEEDS)
-        ret[n++] = (struct dc_need){.kind = DC_NEEDS_KEY,
-                                    .name = name,
-                                    .field = reads ? "spec.decryption"
-                                                   : "spec.destination.encryption"};
+    if (name && n < DC_MAX_CREDENTIAL_REFS)
+        ret[n++] = (struct dc_credential_ref){.kind = DC_NEEDS_KEY,
+                                              .name = name,
+                                              .field = reads ? "spec.decryption"
+                                                             : "spec.destination.encryption"};
     return n;
 }
 
@@ -87,39 +94,42 @@ size_t dc_source_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
  */
 const json_t *dc_import_proxy(const json_t *config, const json_t *spec)
 {
-    const bool by_http = dc_import_has(spec, DC_IMPORT_WEB) || json_object_get(spec, "folders");
+    const bool by_http =
+        dc_import_has_trait(spec, DC_IMPORT_WEB) || json_object_get(spec, "folders");
 
     return by_http && !dc_json_label(config, "cdi.kubevirt.io")
                ? dc_json_at(config, "spec.importProxy")
                : NULL;
 }
 
-size_t dc_proxy_needs(const json_t *proxy, const char *ns, struct dc_need ret[DC_MAX_NEEDS],
-                      size_t n)
+size_t dc_add_proxy_ca_ref(const json_t *proxy, const char *ns,
+                           struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS], size_t n)
 {
     const char *name = dc_json_text_or_empty(proxy, "trustedCAProxy");
 
-    if (name[0] && n < DC_MAX_NEEDS)
-        ret[n++] = (struct dc_need){.kind = DC_NEEDS_PROXY_CA, .name = name, .ns = ns};
+    if (name[0] && n < DC_MAX_CREDENTIAL_REFS)
+        ret[n++] =
+            (struct dc_credential_ref){.kind = DC_NEEDS_PROXY_CA, .name = name, .ns = ns};
     return n;
 }
 
-size_t dc_volume_needs(const json_t *volume, bool copied, struct dc_need ret[DC_MAX_NEEDS],
-                       size_t n)
+size_t dc_add_volume_secret_refs(const json_t *volume, bool copied,
+                                 struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS], size_t n)
 {
     static const struct {
         const char *key;
-        enum dc_needs_kind kind, copied;
+        enum dc_credential_ref_kind kind, copied;
     } refs[] = {{"nodeStageSecretRef", DC_NEEDS_STAGE, DC_NEEDS_COPIED_STAGE},
                 {"nodePublishSecretRef", DC_NEEDS_PUBLISH, DC_NEEDS_COPIED_PUBLISH}};
 
-    for (size_t i = 0; i < DC_LEN(refs) && n < DC_MAX_NEEDS; i++) {
+    for (size_t i = 0; i < DC_LEN(refs) && n < DC_MAX_CREDENTIAL_REFS; i++) {
         const json_t *ref = json_object_get(dc_json_at(volume, "spec.csi"), refs[i].key);
 
         if (dc_json_str(ref, "name") && dc_json_str(ref, "namespace"))
-            ret[n++] = (struct dc_need){.kind = copied ? refs[i].copied : refs[i].kind,
-                                        .name = dc_json_str(ref, "name"),
-                                        .ns = dc_json_str(ref, "namespace")};
+            ret[n++] =
+                (struct dc_credential_ref){.kind = copied ? refs[i].copied : refs[i].kind,
+                                           .name = dc_json_str(ref, "name"),
+                                           .ns = dc_json_str(ref, "namespace")};
     }
     return n;
 }
@@ -134,8 +144,8 @@ void dc_add_secret_version(char versions[DC_VERSIONS_SIZE], const json_t *object
 
 /* --- Docker configurations --- */
 
-int dc_docker_login(const char *config, const char *url, char **ret_user, char **ret_password,
-                    struct dc_err *err)
+int dc_find_docker_credentials(const char *config, const char *url, char **ret_user,
+                               char **ret_password, struct dc_err *err)
 {
     dc_autobuf struct dc_buf others = DC_BUF(200);
     dc_autojson json_t *parsed = NULL;
@@ -156,7 +166,8 @@ int dc_docker_login(const char *config, const char *url, char **ret_user, char *
     if (!found)
         return dc_fail(err, DC_NOT_FOUND, 0, "it has no credentials for %s, only for: %s",
                        image.host, others.len > 0 ? others.data : "none");
-    if (dc_docker_config_pair(json_object_get(auths, found), ret_user, ret_password, err) != 0)
+    if (dc_docker_config_get_credentials(json_object_get(auths, found), ret_user, ret_password,
+                                         err) != 0)
         return dc_wrap(err, "the credentials for %s", found);
     return 0;
 }
@@ -178,7 +189,7 @@ static const char *text_or_empty(const json_t *value)
  * Wipes and frees a JSON string map. Overwriting Jansson's buffers is safe, because nothing
  * else references these strings.
  */
-static void wipe_texts(json_t **texts)
+static void wipe_string_map(json_t **texts)
 {
     const char *key;
     json_t *value;
@@ -191,9 +202,9 @@ static void wipe_texts(json_t **texts)
 
 void dc_credentials_done(struct dc_credentials *c)
 {
-    for (size_t i = 0; c->folders && i < DC_FOLDERS_MAX; i++)
-        dc_credentials_done(&c->folders[i]);
-    free(dc_steal(c->folders));
+    for (size_t i = 0; c->directories && i < DC_DIRECTORIES_MAX; i++)
+        dc_credentials_done(&c->directories[i]);
+    free(dc_steal(c->directories));
     dc_secret_free(&c->user);
     dc_secret_free(&c->password);
     dc_secret_free(&c->key);
@@ -204,17 +215,17 @@ void dc_credentials_done(struct dc_credentials *c)
     c->n_headers = 0;
     c->expires_s = 0;
     c->renew_ms = 0;
-    wipe_texts(&c->stage);
-    wipe_texts(&c->publish);
-    wipe_texts(&c->copied_stage);
-    wipe_texts(&c->copied_publish);
+    wipe_string_map(&c->stage);
+    wipe_string_map(&c->publish);
+    wipe_string_map(&c->copied_stage);
+    wipe_string_map(&c->copied_publish);
 }
 
 /*
  * Decodes a base64 value from Secret.data into a string of at most `max` bytes. On
  * DC_BAD_INPUT, the caller adds the Secret and key to the message.
  */
-static int secret_text(const json_t *coded, size_t max, char **ret, struct dc_err *err)
+static int decode_secret_text(const json_t *coded, size_t max, char **ret, struct dc_err *err)
 {
     char size[DC_SIZE_TEXT], most[DC_SIZE_TEXT];
     DC_AUTO(dc_secret_free) char *text = NULL;
@@ -234,11 +245,11 @@ static int secret_text(const json_t *coded, size_t max, char **ret, struct dc_er
 }
 
 /* Decodes a single-line value from Secret.data, and trims stray whitespace around it. */
-static int secret_line(const json_t *coded, char **ret, struct dc_err *err)
+static int decode_secret_line(const json_t *coded, char **ret, struct dc_err *err)
 {
     DC_AUTO(dc_secret_free) char *text = NULL;
 
-    if (secret_text(coded, LINE_MAX_BYTES, &text, err) != 0)
+    if (decode_secret_text(coded, LINE_MAX_BYTES, &text, err) != 0)
         return -1;
     dc_pasted_trim(text);
     if (dc_pasted_check(text, err) != 0)
@@ -248,19 +259,20 @@ static int secret_line(const json_t *coded, char **ret, struct dc_err *err)
 }
 
 /* Returns the spec field that references the Secret or ConfigMap. */
-static const char *field_of(const struct dc_need *need)
+static const char *get_referencing_field(const struct dc_credential_ref *need)
 {
     return need->field ? need->field : "spec.http";
 }
 
 /* Reads registry credentials from a Secret of type kubernetes.io/dockerconfigjson. */
-static int take_docker_login(struct dc_credentials *c, const struct dc_need *need,
-                             const json_t *coded, struct dc_err *err)
+static int read_docker_credentials(struct dc_credentials *c,
+                                   const struct dc_credential_ref *need, const json_t *coded,
+                                   struct dc_err *err)
 {
     DC_AUTO(dc_secret_free) char *text = NULL;
 
-    if (secret_text(coded, SECRET_MAX_BYTES, &text, err) == 0 &&
-        dc_docker_login(text, need->image, &c->user, &c->password, err) == 0)
+    if (decode_secret_text(coded, SECRET_MAX_BYTES, &text, err) == 0 &&
+        dc_find_docker_credentials(text, need->image, &c->user, &c->password, err) == 0)
         return 0;
     return dc_wrap(err, "Secret %s (spec.registry.secretRef)", need->name);
 }
@@ -286,17 +298,17 @@ static const struct key_names *find_key_names(const json_t *data)
  * Adds the session token of temporary S3 keys as an x-amz-security-token header, which is
  * signed with the request (see the S3 API reference).
  */
-static int take_token(struct dc_credentials *c, const struct dc_need *need, const json_t *data,
-                      const char *key, struct dc_err *err)
+static int read_session_token(struct dc_credentials *c, const struct dc_credential_ref *need,
+                              const json_t *data, const char *key, struct dc_err *err)
 {
     const json_t *coded = json_object_get(data, key);
     DC_AUTO(dc_secret_free) char *token = NULL;
 
-    if (!coded || !need->is_of_s3)
+    if (!coded || !need->is_s3)
         return 0;
-    if (secret_line(coded, &token, err) != 0)
-        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name, field_of(need),
-                       key);
+    if (decode_secret_line(coded, &token, err) != 0)
+        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name,
+                       get_referencing_field(need), key);
     char *line = dc_asprintf("x-amz-security-token: %s", token);
     if (!line)
         return dc_fail(err, DC_NO_MEMORY, 0, "Secret %s", need->name);
@@ -305,7 +317,7 @@ static int take_token(struct dc_credentials *c, const struct dc_need *need, cons
 }
 
 /* Reads the JSON key file of a Google service account. */
-static int take_google_key(struct dc_credentials *c, const struct dc_need *need,
+static int read_google_key(struct dc_credentials *c, const struct dc_credential_ref *need,
                            const json_t *coded, struct dc_err *err)
 {
     if (!json_is_string(coded))
@@ -315,13 +327,13 @@ static int take_google_key(struct dc_credentials *c, const struct dc_need *need,
             "key of a service account",
             need->name);
     dc_secret_free(&c->password);
-    return secret_text(coded, LINE_MAX_BYTES, &c->password, err) == 0
+    return decode_secret_text(coded, LINE_MAX_BYTES, &c->password, err) == 0
                ? 0
                : dc_wrap(err, "Secret %s (spec.gcs.secretRef), key credentials.json",
                          need->name);
 }
 
-static int take_hub_token(struct dc_credentials *c, const struct dc_need *need,
+static int read_hub_token(struct dc_credentials *c, const struct dc_credential_ref *need,
                           const json_t *coded, struct dc_err *err)
 {
     if (!json_is_string(coded))
@@ -329,41 +341,41 @@ static int take_hub_token(struct dc_credentials *c, const struct dc_need *need,
                        "Secret %s (spec.huggingFace.secretRef) needs the key token",
                        need->name);
     dc_secret_free(&c->password);
-    return secret_line(coded, &c->password, err) == 0
+    return decode_secret_line(coded, &c->password, err) == 0
                ? 0
                : dc_wrap(err, "Secret %s (spec.huggingFace.secretRef), key token", need->name);
 }
 
-static int take_login(struct dc_credentials *c, const struct dc_need *need, const json_t *data,
-                      struct dc_err *err)
+static int read_credentials(struct dc_credentials *c, const struct dc_credential_ref *need,
+                            const json_t *data, struct dc_err *err)
 {
     const struct key_names *keys = find_key_names(data);
     const json_t *docker = need->image ? json_object_get(data, DC_DOCKER_KEY) : NULL;
 
-    if (strcmp(field_of(need), "spec.gcs") == 0)
-        return take_google_key(c, need, json_object_get(data, "credentials.json"), err);
-    if (strcmp(field_of(need), "spec.huggingFace") == 0)
-        return take_hub_token(c, need, json_object_get(data, "token"), err);
+    if (strcmp(get_referencing_field(need), "spec.gcs") == 0)
+        return read_google_key(c, need, json_object_get(data, "credentials.json"), err);
+    if (strcmp(get_referencing_field(need), "spec.huggingFace") == 0)
+        return read_hub_token(c, need, json_object_get(data, "token"), err);
     if (!docker && !keys)
         return dc_fail(
             err, DC_NOT_FOUND, 0,
             "Secret %s (%s.secretRef) needs the keys accessKeyId and secretKey, or username "
             "and password, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY%s",
-            need->name, field_of(need), need->image ? ", or " DC_DOCKER_KEY : "");
+            need->name, get_referencing_field(need), need->image ? ", or " DC_DOCKER_KEY : "");
     dc_secret_free(&c->user);
     dc_secret_free(&c->password);
     if (docker)
-        return take_docker_login(c, need, docker, err);
-    if (secret_line(json_object_get(data, keys->user), &c->user, err) != 0)
-        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name, field_of(need),
-                       keys->user);
-    if (secret_line(json_object_get(data, keys->password), &c->password, err) != 0)
-        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name, field_of(need),
-                       keys->password);
-    return take_token(c, need, data, keys->token, err);
+        return read_docker_credentials(c, need, docker, err);
+    if (decode_secret_line(json_object_get(data, keys->user), &c->user, err) != 0)
+        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name,
+                       get_referencing_field(need), keys->user);
+    if (decode_secret_line(json_object_get(data, keys->password), &c->password, err) != 0)
+        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name,
+                       get_referencing_field(need), keys->password);
+    return read_session_token(c, need, data, keys->token, err);
 }
 
-static int take_age_key(struct dc_credentials *c, const struct dc_need *need,
+static int read_age_key(struct dc_credentials *c, const struct dc_credential_ref *need,
                         const json_t *coded, struct dc_err *err)
 {
     DC_AUTO(dc_secret_free) char *text = NULL;
@@ -372,17 +384,19 @@ static int take_age_key(struct dc_credentials *c, const struct dc_need *need,
         return dc_fail(
             err, DC_NOT_FOUND, 0,
             "Secret %s (%s.secretRef) needs the entry \"key\", with the output of age-keygen",
-            need->name, field_of(need));
-    if (secret_text(coded, DC_AGE_KEYS_TEXT, &text, err) != 0 ||
+            need->name, get_referencing_field(need));
+    if (decode_secret_text(coded, DC_AGE_KEYS_TEXT, &text, err) != 0 ||
         dc_age_keys_check(text, err) != 0)
-        return dc_wrap(err, "Secret %s (%s.secretRef)", need->name, field_of(need));
+        return dc_wrap(err, "Secret %s (%s.secretRef)", need->name,
+                       get_referencing_field(need));
     dc_secret_free(&c->key);
     c->key = dc_steal(text);
     return 0;
 }
 
 /* Concatenates the PEM certificates from all keys of a ConfigMap. */
-static int take_ca(char **to, const struct dc_need *need, json_t *data, struct dc_err *err)
+static int read_ca_bundle(char **to, const struct dc_credential_ref *need, json_t *data,
+                          struct dc_err *err)
 {
     const char *name = need->name;
     dc_autobuf struct dc_buf pem = DC_BUF(CA_MAX_BYTES);
@@ -391,7 +405,7 @@ static int take_ca(char **to, const struct dc_need *need, json_t *data, struct d
     json_t *value;
 
     if (need->kind == DC_NEEDS_CA)
-        (void)snprintf(field, sizeof field, "%s.certConfigMap", field_of(need));
+        (void)snprintf(field, sizeof field, "%s.certConfigMap", get_referencing_field(need));
     if (need->kind == DC_NEEDS_TOKEN_SERVICE_CA)
         (void)snprintf(field, sizeof field, "--s3-token-service-ca");
     json_object_foreach (data, key, value)
@@ -409,8 +423,8 @@ static int take_ca(char **to, const struct dc_need *need, json_t *data, struct d
 }
 
 /* Reads HTTP headers from a Secret. As in CDI, each value is a complete header line. */
-static int take_headers(struct dc_credentials *c, const char *name, json_t *data,
-                        struct dc_err *err)
+static int read_secret_headers(struct dc_credentials *c, const char *name, json_t *data,
+                               struct dc_err *err)
 {
     const char *key;
     json_t *value;
@@ -418,7 +432,7 @@ static int take_headers(struct dc_credentials *c, const char *name, json_t *data
     json_object_foreach (data, key, value) {
         DC_AUTO(dc_secret_free) char *line = NULL;
 
-        if (secret_line(value, &line, err) != 0 || dc_header_check(line, err) != 0)
+        if (decode_secret_line(value, &line, err) != 0 || dc_header_check(line, err) != 0)
             return dc_wrap(err, "Secret %s (spec.http.secretExtraHeaders), key %s", name, key);
         if (c->n_headers == DC_MAX_HEADERS)
             return dc_fail(err, DC_BAD_INPUT, 0,
@@ -433,18 +447,18 @@ static int take_headers(struct dc_credentials *c, const char *name, json_t *data
  * Copies all keys of a CSI Secret unchanged, as the kubelet does. The values must be UTF-8,
  * because they are sent as protobuf strings.
  */
-static int take_driver_secret(json_t **texts, const struct dc_need *need, json_t *data,
-                              struct dc_err *err)
+static int read_csi_secret(json_t **texts, const struct dc_credential_ref *need, json_t *data,
+                           struct dc_err *err)
 {
     const char *key;
     json_t *value;
 
-    wipe_texts(texts);
+    wipe_string_map(texts);
     *texts = json_object();
     json_object_foreach (data, key, value) {
         DC_AUTO(dc_secret_free) char *text = NULL;
 
-        if (secret_text(value, SECRET_MAX_BYTES, &text, err) == 0 &&
+        if (decode_secret_text(value, SECRET_MAX_BYTES, &text, err) == 0 &&
             json_object_set_new(*texts, key, json_string(text)) != 0)
             (void)dc_fail(err, DC_BAD_INPUT, 0, "it is not text in UTF-8");
         if (err->kind != DC_OK)
@@ -455,52 +469,54 @@ static int take_driver_secret(json_t **texts, const struct dc_need *need, json_t
 }
 
 /* Returns the credentials for a 1-based entry of spec.folders, or NULL if out of memory. */
-static struct dc_credentials *get_folder(struct dc_credentials *c, size_t folder)
+static struct dc_credentials *get_directory_credentials(struct dc_credentials *c,
+                                                        size_t directory)
 {
-    if (!c->folders)
-        c->folders = calloc(DC_FOLDERS_MAX, sizeof *c->folders);
-    return c->folders ? &c->folders[folder - 1] : NULL;
+    if (!c->directories)
+        c->directories = calloc(DC_DIRECTORIES_MAX, sizeof *c->directories);
+    return c->directories ? &c->directories[directory - 1] : NULL;
 }
 
-static int take_for_folder(struct dc_credentials *c, const struct dc_need *need, json_t *data,
-                           struct dc_err *err)
+static int read_directory_credentials(struct dc_credentials *c,
+                                      const struct dc_credential_ref *need, json_t *data,
+                                      struct dc_err *err)
 {
-    struct dc_credentials *own = get_folder(c, need->folder);
+    struct dc_credentials *own = get_directory_credentials(c, need->directory);
 
     if (!own)
         return dc_fail(err, DC_NO_MEMORY, 0, "credentials");
-    int rc = need->kind == DC_NEEDS_CA ? take_ca(&own->ca_pem, need, data, err)
-                                       : take_login(own, need, data, err);
-    return rc == 0 ? 0 : dc_wrap(err, "spec.folders[%zu]", need->folder - 1);
+    int rc = need->kind == DC_NEEDS_CA ? read_ca_bundle(&own->ca_pem, need, data, err)
+                                       : read_credentials(own, need, data, err);
+    return rc == 0 ? 0 : dc_wrap(err, "spec.folders[%zu]", need->directory - 1);
 }
 
-int dc_credentials_take(struct dc_credentials *c, const struct dc_need *need,
-                        const json_t *object, struct dc_err *err)
+int dc_credentials_read_object(struct dc_credentials *c, const struct dc_credential_ref *need,
+                               const json_t *object, struct dc_err *err)
 {
     json_t *data = json_object_get(object, "data");
 
-    if (need->folder > 0)
-        return take_for_folder(c, need, data, err);
+    if (need->directory > 0)
+        return read_directory_credentials(c, need, data, err);
     switch (need->kind) {
-    case DC_NEEDS_LOGIN:
-        return take_login(c, need, data, err);
+    case DC_NEEDS_CREDENTIALS:
+        return read_credentials(c, need, data, err);
     case DC_NEEDS_CA:
     case DC_NEEDS_TOKEN_SERVICE_CA:
-        return take_ca(&c->ca_pem, need, data, err);
+        return read_ca_bundle(&c->ca_pem, need, data, err);
     case DC_NEEDS_PROXY_CA:
-        return take_ca(&c->proxy_ca_pem, need, data, err);
+        return read_ca_bundle(&c->proxy_ca_pem, need, data, err);
     case DC_NEEDS_HEADERS:
-        return take_headers(c, need->name, data, err);
+        return read_secret_headers(c, need->name, data, err);
     case DC_NEEDS_KEY:
-        return take_age_key(c, need, json_object_get(data, "key"), err);
+        return read_age_key(c, need, json_object_get(data, "key"), err);
     case DC_NEEDS_STAGE:
-        return take_driver_secret(&c->stage, need, data, err);
+        return read_csi_secret(&c->stage, need, data, err);
     case DC_NEEDS_PUBLISH:
-        return take_driver_secret(&c->publish, need, data, err);
+        return read_csi_secret(&c->publish, need, data, err);
     case DC_NEEDS_COPIED_STAGE:
-        return take_driver_secret(&c->copied_stage, need, data, err);
+        return read_csi_secret(&c->copied_stage, need, data, err);
     case DC_NEEDS_COPIED_PUBLISH:
-        return take_driver_secret(&c->copied_publish, need, data, err);
+        return read_csi_secret(&c->copied_publish, need, data, err);
     }
     return dc_fail(err, DC_INTERNAL, 0, "a need of kind %d", (int)need->kind);
 }
@@ -508,21 +524,22 @@ int dc_credentials_take(struct dc_credentials *c, const struct dc_need *need,
 /*
  * A source that uses a ServiceAccount must not also have credentials or headers from a Secret.
  */
-int dc_credentials_take_login(struct dc_credentials *c, size_t folder,
-                              const struct dc_login *login, struct dc_err *err)
+int dc_credentials_set_temporary(struct dc_credentials *c, size_t directory,
+                                 const struct dc_session_credentials *credentials,
+                                 struct dc_err *err)
 {
-    if (folder > 0)
-        c = get_folder(c, folder);
+    if (directory > 0)
+        c = get_directory_credentials(c, directory);
     if (!c)
         return dc_fail(err, DC_NO_MEMORY, 0, "login");
     if (c->user || c->password || c->n_headers > 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "secretRef cannot be combined with serviceAccountName");
-    c->user = login->user ? strdup(login->user) : NULL;
-    c->password = login->user ? strdup(login->password) : NULL;
-    c->header[c->n_headers++] = strdup(login->header);
-    c->expires_s = login->expires_s;
-    if (!c->header[0] || (login->user && (!c->user || !c->password)))
+    c->user = credentials->user ? strdup(credentials->user) : NULL;
+    c->password = credentials->user ? strdup(credentials->password) : NULL;
+    c->header[c->n_headers++] = strdup(credentials->header);
+    c->expires_s = credentials->expires_s;
+    if (!c->header[0] || (credentials->user && (!c->user || !c->password)))
         return dc_fail(err, DC_NO_MEMORY, 0, "login");
     return 0;
 }

@@ -9,19 +9,20 @@
 
 #define MEMBER(name) .member = name, .field = "spec." name
 #define WEB_FILE     (DC_IMPORT_DISK | DC_IMPORT_FILE | DC_IMPORT_WEB)
-#define IN_BUCKET    (WEB_FILE | DC_IMPORT_LISTS | DC_IMPORT_BUCKET)
+#define IN_BUCKET    (WEB_FILE | DC_IMPORT_FILE_TREE | DC_IMPORT_BUCKET)
 
 static const struct dc_import_kind kinds[] = {
-    {MEMBER("http"), .traits = WEB_FILE | DC_IMPORT_LISTS | DC_IMPORT_HEADERS,
+    {MEMBER("http"), .traits = WEB_FILE | DC_IMPORT_FILE_TREE | DC_IMPORT_HEADERS,
      .schemes = {"http://", "https://"}},
     {MEMBER("s3"), .traits = IN_BUCKET, .store = DC_STORE_S3},
     {MEMBER("gcs"), .traits = IN_BUCKET, .store = DC_STORE_GOOGLE},
     {MEMBER("registry"),
-     .traits = DC_IMPORT_DISK | DC_IMPORT_LISTS | DC_IMPORT_WEB | DC_IMPORT_IMAGE},
+     .traits = DC_IMPORT_DISK | DC_IMPORT_FILE_TREE | DC_IMPORT_WEB | DC_IMPORT_IMAGE},
     {MEMBER("nbd"), .traits = DC_IMPORT_DISK, .schemes = {"nbd://", "nbds://"}},
     {MEMBER("blank"), .traits = DC_IMPORT_DISK | DC_IMPORT_ZEROS},
-    {MEMBER("huggingFace"), .traits = DC_IMPORT_LISTS | DC_IMPORT_WEB, .schemes = {"hf://"}},
-    {MEMBER("backup"), .traits = WEB_FILE | DC_IMPORT_BUCKET | DC_IMPORT_CHOOSES,
+    {MEMBER("huggingFace"), .traits = DC_IMPORT_FILE_TREE | DC_IMPORT_WEB,
+     .schemes = {"hf://"}},
+    {MEMBER("backup"), .traits = WEB_FILE | DC_IMPORT_BUCKET | DC_IMPORT_SELECTS_BACKUP,
      .store = DC_STORE_S3},
 };
 
@@ -39,7 +40,7 @@ const struct dc_import_kind *dc_import_kind(const json_t *spec)
     return found;
 }
 
-bool dc_import_has(const json_t *spec, unsigned traits)
+bool dc_import_has_trait(const json_t *spec, unsigned traits)
 {
     const struct dc_import_kind *kind = dc_import_kind(spec);
 
@@ -55,17 +56,17 @@ const json_t *dc_import_source(const json_t *spec)
 
 static bool is_tree(const json_t *source, bool of_image)
 {
-    return dc_import_has(source, DC_IMPORT_LISTS) &&
-           dc_import_has(source, DC_IMPORT_IMAGE) == of_image;
+    return dc_import_has_trait(source, DC_IMPORT_FILE_TREE) &&
+           dc_import_has_trait(source, DC_IMPORT_IMAGE) == of_image;
 }
 
 static bool has_files(const json_t *spec, bool of_image)
 {
-    const json_t *folders = json_object_get(spec, "folders"), *folder;
+    const json_t *directories = json_object_get(spec, "folders"), *directory;
     size_t i;
 
-    json_array_foreach (folders, i, folder)
-        if (is_tree(folder, of_image))
+    json_array_foreach (directories, i, directory)
+        if (is_tree(directory, of_image))
             return true;
     return dc_json_text_is(spec, "contentType", "files") && is_tree(spec, of_image);
 }

@@ -10,16 +10,16 @@
 #include "bucket/object_url.h"
 
 enum dc_import_trait {
-    DC_IMPORT_DISK = 1 << 0,  /* Can provide a disk image. */
-    DC_IMPORT_FILE = 1 << 1,  /* Can provide any single file, such as an archive or a backup. */
-    DC_IMPORT_LISTS = 1 << 2, /* Can provide a tree of files. */
-    DC_IMPORT_WEB = 1 << 3,   /* Uses HTTP, so proxy settings apply. */
-    DC_IMPORT_HEADERS = 1 << 4, /* Accepts extra HTTP headers. */
+    DC_IMPORT_DISK = 1 << 0, /* Can provide a disk image. */
+    DC_IMPORT_FILE = 1 << 1, /* Can provide any single file, such as an archive or a backup. */
+    DC_IMPORT_FILE_TREE = 1 << 2, /* Can provide a tree of files. */
+    DC_IMPORT_WEB = 1 << 3,       /* Uses HTTP, so proxy settings apply. */
+    DC_IMPORT_HEADERS = 1 << 4,   /* Accepts extra HTTP headers. */
     DC_IMPORT_BUCKET = 1 << 5,
     DC_IMPORT_IMAGE = 1 << 6, /* Is a container image in a registry. */
     DC_IMPORT_ZEROS = 1 << 7,
     /* Selects one of the backups at its URL (see backup_source.h). */
-    DC_IMPORT_CHOOSES = 1 << 8,
+    DC_IMPORT_SELECTS_BACKUP = 1 << 8,
 };
 
 struct dc_import_kind {
@@ -38,7 +38,7 @@ struct dc_import_kind {
 const struct dc_import_kind *dc_import_kind(const json_t *spec);
 
 /* Returns whether the Import's type of source has any of these traits. */
-bool dc_import_has(const json_t *spec, unsigned traits);
+bool dc_import_has_trait(const json_t *spec, unsigned traits);
 
 /*
  * Returns the object that describes the source, such as spec.s3, or NULL if the type is

@@ -35,7 +35,7 @@ bool dc_source_is_tree(const json_t *spec)
 }
 
 /* Skips leading whitespace, which agents tolerate in a URL. */
-static const char *without_blanks(const char *url)
+static const char *skip_whitespace(const char *url)
 {
     return url + strspn(url, " \t\r\n");
 }
@@ -52,7 +52,7 @@ static bool has_userinfo(const char *url)
 static int check_scheme(const json_t *spec, const struct dc_import_kind *kind,
                         struct dc_err *err)
 {
-    const char *url = without_blanks(dc_json_text_or_empty(dc_import_source(spec), "url"));
+    const char *url = skip_whitespace(dc_json_text_or_empty(dc_import_source(spec), "url"));
     const char *second = kind->schemes[1];
 
     if (dc_starts_with(url, kind->schemes[0]) || (second && dc_starts_with(url, second)))
@@ -65,7 +65,7 @@ static int check_scheme(const json_t *spec, const struct dc_import_kind *kind,
 
 static int check_http(const json_t *http, struct dc_err *err)
 {
-    const char *url = without_blanks(dc_json_text_or_empty(http, "url"));
+    const char *url = skip_whitespace(dc_json_text_or_empty(http, "url"));
     const json_t *line;
     size_t i;
 
@@ -110,7 +110,7 @@ static int check_content(const json_t *spec, bool block, struct dc_err *err)
     return 0;
 }
 
-static struct dc_image_choice choice_of(const json_t *registry)
+static struct dc_image_choice get_image_choice(const json_t *registry)
 {
     return (struct dc_image_choice){.platform = dc_json_str(registry, "platform.architecture"),
                                     .disk = dc_json_str(registry, "disk")};
@@ -118,7 +118,7 @@ static struct dc_image_choice choice_of(const json_t *registry)
 
 static int check_registry(const json_t *registry, struct dc_err *err)
 {
-    const struct dc_image_choice choice = choice_of(registry);
+    const struct dc_image_choice choice = get_image_choice(registry);
     const char *url = dc_json_text_or_empty(registry, "url");
     char image[DC_REGISTRY_URL];
 
@@ -131,25 +131,25 @@ static int check_registry(const json_t *registry, struct dc_err *err)
     return 0;
 }
 
-static int make_bucket_url(const json_t *spec, char ret[DC_OBJECT_URL], struct dc_err *err)
+static int make_bucket_url(const json_t *spec, char ret[DC_OBJECT_URL_SIZE], struct dc_err *err)
 {
     const char *url = dc_json_text_or_empty(dc_import_source(spec), "url");
 
     /* The agent expects the URL of an arbitrary object directly under the backups' prefix. */
-    if (dc_import_has(spec, DC_IMPORT_CHOOSES)) {
+    if (dc_import_has_trait(spec, DC_IMPORT_SELECTS_BACKUP)) {
         dc_autojson json_t *mark = dc_recovery_join_url(url, "backups");
 
-        return mark ? dc_object_url_of(DC_STORE_S3, json_string_value(mark), ret, err)
+        return mark ? dc_object_url_normalize(DC_STORE_S3, json_string_value(mark), ret, err)
                     : dc_fail(err, DC_NO_MEMORY, 0, "url");
     }
-    return (has_files(spec) ? dc_folder_url_of : dc_object_url_of)(dc_import_kind(spec)->store,
-                                                                   url, ret, err);
+    return (has_files(spec) ? dc_prefix_url_normalize : dc_object_url_normalize)(
+        dc_import_kind(spec)->store, url, ret, err);
 }
 
 static int check_bucket(const json_t *spec, const char *field, struct dc_err *err)
 {
     const json_t *bucket = dc_import_source(spec);
-    char checked[DC_OBJECT_URL];
+    char checked[DC_OBJECT_URL_SIZE];
 
     if (has_userinfo(dc_json_text_or_empty(bucket, "url")))
         return dc_fail(
@@ -223,7 +223,7 @@ static int check_files(const json_t *spec, const struct dc_import_kind *kind, bo
         json_array_size(dc_json_at(spec, "files.exclude")) > DC_MAX_PATTERNS)
         return dc_fail(err, DC_BAD_INPUT, 0, "spec.files has more than %d patterns in a list",
                        DC_MAX_PATTERNS);
-    if ((kind->traits & DC_IMPORT_LISTS) && !dc_source_node_pulls(spec))
+    if ((kind->traits & DC_IMPORT_FILE_TREE) && !dc_source_is_pulled_by_node(spec))
         return check_server(spec, kind, err);
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "spec.%s cannot list files: expected http, s3, gcs, huggingFace with "
@@ -231,42 +231,43 @@ static int check_files(const json_t *spec, const struct dc_import_kind *kind, bo
                    kind->member);
 }
 
-json_t *dc_folder_spec_new(const json_t *folder)
+json_t *dc_directory_spec_new(const json_t *directory)
 {
-    dc_autojson json_t *spec = json_copy((json_t *)(uintptr_t)folder);
+    dc_autojson json_t *spec = json_copy((json_t *)(uintptr_t)directory);
 
     return dc_json_put(spec, "contentType", json_string("files")) ? dc_steal(spec) : NULL;
 }
 
-static int check_folder(const json_t *folders, size_t i, bool block, struct dc_err *err)
+static int check_directory(const json_t *directories, size_t i, bool block, struct dc_err *err)
 {
-    const json_t *folder = json_array_get(folders, i);
-    const char *name = dc_json_text_or_empty(folder, "name");
-    const struct dc_import_kind *kind = dc_import_kind(folder);
+    const json_t *directory = json_array_get(directories, i);
+    const char *name = dc_json_text_or_empty(directory, "name");
+    const struct dc_import_kind *kind = dc_import_kind(directory);
 
-    if (!dc_is_folder_name(name) || dc_json_find(folders, "name", name) != folder || !kind)
+    if (!dc_is_directory_name(name) || dc_json_find(directories, "name", name) != directory ||
+        !kind)
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "each folder needs a unique name without a slash, and exactly one of s3, "
             "gcs, registry, huggingFace");
-    dc_autojson json_t *spec = dc_folder_spec_new(folder);
+    dc_autojson json_t *spec = dc_directory_spec_new(directory);
     return spec ? check_files(spec, kind, block, err)
                 : dc_fail(err, DC_NO_MEMORY, 0, "out of memory");
 }
 
-static int check_folders(const json_t *spec, bool block, struct dc_err *err)
+static int check_directories(const json_t *spec, bool block, struct dc_err *err)
 {
-    const json_t *folders = json_object_get(spec, "folders");
-    const size_t n = json_array_size(folders);
+    const json_t *directories = json_object_get(spec, "folders");
+    const size_t n = json_array_size(directories);
 
-    if (!has_files(spec) || dc_import_kind(spec) || n == 0 || n > DC_FOLDERS_MAX ||
+    if (!has_files(spec) || dc_import_kind(spec) || n == 0 || n > DC_DIRECTORIES_MAX ||
         dc_json_at(spec, "files.include") || dc_json_at(spec, "files.exclude"))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.folders: expected 1 to %d, with contentType files, and no source "
                        "or patterns beside them",
-                       DC_FOLDERS_MAX);
+                       DC_DIRECTORIES_MAX);
     for (size_t i = 0; i < n; i++)
-        if (check_folder(folders, i, block, err) != 0)
+        if (check_directory(directories, i, block, err) != 0)
             return dc_wrap(err, "spec.folders[%zu]", i);
     return 0;
 }
@@ -276,7 +277,7 @@ static int check_import(const json_t *spec, bool block, struct dc_err *err)
     const struct dc_import_kind *kind = dc_import_kind(spec);
 
     if (json_object_get(spec, "folders"))
-        return check_folders(spec, block, err);
+        return check_directories(spec, block, err);
     if (!kind)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec must have exactly one of " DC_IMPORT_MEMBERS);
@@ -332,7 +333,7 @@ int dc_source_check(const char *kind, const json_t *spec, bool block, struct dc_
     return dc_fail(err, DC_UNSUPPORTED, 0, "sources of kind %s are not supported yet", kind);
 }
 
-bool dc_source_node_pulls(const json_t *spec)
+bool dc_source_is_pulled_by_node(const json_t *spec)
 {
     return dc_json_text_is(spec, "registry.pullMethod", "node");
 }
@@ -349,7 +350,7 @@ bool dc_source_is_single_request(const json_t *spec)
  */
 static bool has_short_host(const char *text)
 {
-    const char *url = without_blanks(text), *host = strstr(url, "://");
+    const char *url = skip_whitespace(text), *host = strstr(url, "://");
 
     if (!host)
         return false;
@@ -359,7 +360,7 @@ static bool has_short_host(const char *text)
            dc_host_is_short(host);
 }
 
-static bool names_short_host(const json_t *spec)
+static bool source_has_short_host(const json_t *spec)
 {
     const json_t *source = dc_import_source(spec);
 
@@ -367,15 +368,15 @@ static bool names_short_host(const json_t *spec)
            has_short_host(dc_json_text_or_empty(source, "endpoint"));
 }
 
-bool dc_source_names_service(const json_t *spec)
+bool dc_source_references_service(const json_t *spec)
 {
-    const json_t *folder;
+    const json_t *directory;
     size_t i;
 
-    json_array_foreach (json_object_get(spec, "folders"), i, folder)
-        if (names_short_host(folder))
+    json_array_foreach (json_object_get(spec, "folders"), i, directory)
+        if (source_has_short_host(directory))
             return true;
-    return names_short_host(spec);
+    return source_has_short_host(spec);
 }
 
 static char *empty_if_null(const char *s)
@@ -413,27 +414,27 @@ static bool is_insecure(const struct dc_server_settings *hosts, const char *url)
         return false;
     const json_t *insecure = dc_json_at(hosts->config, "spec.insecureRegistries");
     json_array_foreach (insecure, i, host)
-        if (json_is_string(host) && dc_reference_is_at(&image, json_string_value(host)))
+        if (json_is_string(host) && dc_reference_has_host(&image, json_string_value(host)))
             return true;
     return false;
 }
 
-static bool may_be_plain(const struct dc_server_settings *hosts, const char *url)
+static bool allows_plain_http(const struct dc_server_settings *hosts, const char *url)
 {
     struct dc_reference image;
     struct dc_err ignored = {0};
 
     if (!hosts || dc_reference_parse(url, &image, &ignored) != 0)
         return false;
-    for (size_t i = 0; hosts->given && i < hosts->given->n; i++)
-        if (dc_reference_is_at(&image, hosts->given->item[i]))
+    for (size_t i = 0; hosts->plain_registries && i < hosts->plain_registries->n; i++)
+        if (dc_reference_has_host(&image, hosts->plain_registries->item[i]))
             return true;
     return is_insecure(hosts, url);
 }
 
-static void connection_message(const json_t *spec, const struct dc_credentials *c,
-                               const struct dc_server_settings *hosts,
-                               struct dc_source_message *m)
+static void build_connection_message(const json_t *spec, const struct dc_credentials *c,
+                                     const struct dc_server_settings *hosts,
+                                     struct dc_source_message *m)
 {
     const json_t *proxy = dc_import_proxy(hosts ? hosts->config : NULL, spec);
     const bool skips = dc_json_bool(spec, "http.insecureSkipVerify") ||
@@ -443,7 +444,7 @@ static void connection_message(const json_t *spec, const struct dc_credentials *
      * Send the namespace only if the host name needs it, so that other downloads can be shared
      * between namespaces.
      */
-    const char *ns = hosts && names_short_host(spec) ? hosts->ns : NULL;
+    const char *ns = hosts && source_has_short_host(spec) ? hosts->ns : NULL;
 
     if (!proxy && !skips && !ns)
         return;
@@ -457,27 +458,28 @@ static void connection_message(const json_t *spec, const struct dc_credentials *
     m->connection.proxy_ca_bundle = empty_if_null(c->proxy_ca_pem);
 }
 
-static void registry_message(const json_t *registry, const struct dc_credentials *c,
-                             const struct dc_server_settings *plain,
-                             struct dc_source_message *m)
+static void build_registry_message(const json_t *registry, const struct dc_credentials *c,
+                                   const struct dc_server_settings *plain,
+                                   struct dc_source_message *m)
 {
     const char *url = dc_json_text_or_empty(registry, "url");
-    const struct dc_image_choice choice = choice_of(registry);
+    const struct dc_image_choice choice = get_image_choice(registry);
     /* Ignored: dc_source_check() has validated the URL, and the agent does so again. */
     struct dc_err checked = {0};
 
     decant__v1alpha1__registry_source__init(&m->registry);
     m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY;
     m->source.registry = &m->registry;
-    (void)dc_reference_source_url(url, &choice, may_be_plain(plain, url), m->image, &checked);
+    (void)dc_reference_source_url(url, &choice, allows_plain_http(plain, url), m->image,
+                                  &checked);
     m->registry.image = m->image;
     m->registry.user = empty_if_null(c->user);
     m->registry.password = empty_if_null(c->password);
     m->registry.ca_bundle = empty_if_null(c->ca_pem);
 }
 
-static Decant__V1alpha1__FileStat *stat_message(const json_t *from,
-                                                Decant__V1alpha1__FileStat *to)
+static Decant__V1alpha1__FileStat *build_stat_message(const json_t *from,
+                                                      Decant__V1alpha1__FileStat *to)
 {
     if (!from)
         return NULL;
@@ -494,7 +496,7 @@ static Decant__V1alpha1__FileStat *stat_message(const json_t *from,
  * Converts spec.exact. It has separate content types, so that an older agent rejects the
  * request instead of guessing the format. The agent also rejects invalid combinations.
  */
-static void exact_message(const json_t *exact, struct dc_source_message *m)
+static void build_exact_message(const json_t *exact, struct dc_source_message *m)
 {
     const char *compression = dc_json_str(exact, "compression"),
                *format = dc_json_str(exact, "format");
@@ -509,8 +511,9 @@ static void exact_message(const json_t *exact, struct dc_source_message *m)
     m->exact.size = (uint64_t)dc_json_int(exact, "size");
     m->exact.verify = dc_json_bool(exact, "verify");
     decant__v1alpha1__disk_file__init(&m->disk_file);
-    m->disk_file.file = stat_message(json_object_get(exact, "file"), &m->file);
-    m->disk_file.directory = stat_message(json_object_get(exact, "directory"), &m->directory);
+    m->disk_file.file = build_stat_message(json_object_get(exact, "file"), &m->file);
+    m->disk_file.directory =
+        build_stat_message(json_object_get(exact, "directory"), &m->directory);
     m->exact.disk_file = m->disk_file.file ? &m->disk_file : NULL;
 }
 
@@ -527,7 +530,7 @@ static size_t list_patterns(const json_t *patterns, char *ret[DC_MAX_PATTERNS])
  * Converts spec.files. File trees have a separate content type, so that an older agent rejects
  * the request instead of writing a disk.
  */
-static void files_message(const json_t *spec, struct dc_source_message *m)
+static void build_files_message(const json_t *spec, struct dc_source_message *m)
 {
     const json_t *files = json_object_get(spec, "files");
 
@@ -567,18 +570,18 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                      : DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
     m->device_nodes = dc_json_text_is(spec, "deviceNodes", "create");
     if (json_object_get(spec, "exact"))
-        exact_message(json_object_get(spec, "exact"), m);
+        build_exact_message(json_object_get(spec, "exact"), m);
     if (has_files(spec) || (dc_source_is_tree(spec) && json_object_get(spec, "files")))
-        files_message(spec, m);
+        build_files_message(spec, m);
     /* The caller adds spec.folders or another source. Agents reject a message that has none. */
     if (!source)
         return;
-    connection_message(spec, c, plain, m);
-    if (dc_import_has(spec, DC_IMPORT_IMAGE)) {
-        registry_message(source, c, plain, m);
+    build_connection_message(spec, c, plain, m);
+    if (dc_import_has_trait(spec, DC_IMPORT_IMAGE)) {
+        build_registry_message(source, c, plain, m);
         return;
     }
-    if (dc_import_has(spec, DC_IMPORT_ZEROS)) {
+    if (dc_import_has_trait(spec, DC_IMPORT_ZEROS)) {
         decant__v1alpha1__blank_source__init(&m->blank);
         m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_BLANK;
         m->blank.without_disk = json_object_get(spec, DC_FROM_BACKUP) != NULL;
@@ -590,9 +593,9 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
     m->source.http = &m->http;
     m->http.url = empty_if_null(dc_json_str(source, "url"));
     /* Agents detect the type of source from the URL's first characters. */
-    if (!dc_import_has(spec, DC_IMPORT_FILE))
-        m->http.url = empty_if_null(without_blanks(m->http.url));
-    if (dc_import_has(spec, DC_IMPORT_BUCKET)) {
+    if (!dc_import_has_trait(spec, DC_IMPORT_FILE))
+        m->http.url = empty_if_null(skip_whitespace(m->http.url));
+    if (dc_import_has_trait(spec, DC_IMPORT_BUCKET)) {
         (void)make_bucket_url(spec, m->object, &checked);
         m->http.url = m->object;
     }
@@ -631,25 +634,28 @@ int dc_source_message_check(const struct dc_source_message *m, struct dc_err *er
         bytes >> 10, MESSAGE_MAX >> 10);
 }
 
-void dc_source_message_folders(const json_t *spec, const struct dc_credentials *c,
-                               const struct dc_server_settings *plain,
-                               struct dc_folder_messages *storage, struct dc_source_message *m)
+void dc_source_message_directories(const json_t *spec, const struct dc_credentials *c,
+                                   const struct dc_server_settings *plain,
+                                   struct dc_directory_messages *storage,
+                                   struct dc_source_message *m)
 {
-    const json_t *folders = json_object_get(spec, "folders");
+    const json_t *directories = json_object_get(spec, "folders");
 
-    for (size_t i = 0; i < DC_MIN(json_array_size(folders), (size_t)DC_FOLDERS_MAX); i++) {
-        dc_autojson json_t *own = dc_folder_spec_new(json_array_get(folders, i));
-        struct dc_credentials login = c->folders ? c->folders[i] : (struct dc_credentials){0};
-        Decant__V1alpha1__Folder *folder = &storage->folder[i];
+    for (size_t i = 0; i < DC_MIN(json_array_size(directories), (size_t)DC_DIRECTORIES_MAX);
+         i++) {
+        dc_autojson json_t *own = dc_directory_spec_new(json_array_get(directories, i));
+        struct dc_credentials credentials =
+            c->directories ? c->directories[i] : (struct dc_credentials){0};
+        Decant__V1alpha1__Folder *directory = &storage->directory[i];
 
-        login.proxy_ca_pem = c->proxy_ca_pem;
+        credentials.proxy_ca_pem = c->proxy_ca_pem;
         storage->source[i] = (struct dc_source_message){0};
         /* If `own` is NULL, this builds a message without a source, which agents reject. */
-        dc_source_message(own, &login, plain, &storage->source[i]);
-        decant__v1alpha1__folder__init(folder);
-        folder->name = empty_if_null(dc_json_str(own, "name"));
-        folder->source = &storage->source[i].source;
-        storage->list[i] = folder;
+        dc_source_message(own, &credentials, plain, &storage->source[i]);
+        decant__v1alpha1__folder__init(directory);
+        directory->name = empty_if_null(dc_json_str(own, "name"));
+        directory->source = &storage->source[i].source;
+        storage->list[i] = directory;
         m->files.folders = storage->list;
         m->files.n_folders = i + 1;
     }

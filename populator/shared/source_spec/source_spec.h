@@ -30,7 +30,7 @@ bool dc_source_is_tree(const json_t *spec);
  * Returns whether the node's container runtime pulls the image (pullMethod: node) for a worker
  * pod.
  */
-bool dc_source_node_pulls(const json_t *spec);
+bool dc_source_is_pulled_by_node(const json_t *spec);
 
 /*
  * Returns whether the URL may be a one-time link, which must not be requested before the
@@ -42,13 +42,13 @@ bool dc_source_is_single_request(const json_t *spec);
  * Returns whether the source has a host name without dots, which means a different Service in
  * each namespace.
  */
-bool dc_source_names_service(const json_t *spec);
+bool dc_source_references_service(const json_t *spec);
 
 /*
  * Returns an Import spec that is a shallow copy of an entry in spec.folders, or NULL if out of
  * memory.
  */
-json_t *dc_folder_spec_new(const json_t *folder);
+json_t *dc_directory_spec_new(const json_t *directory);
 
 #define DC_MAX_PATTERNS 32
 
@@ -68,7 +68,7 @@ struct dc_source_message {
     Decant__V1alpha1__BlankSource blank;
     Decant__V1alpha1__RegistrySource registry;
     char image[DC_REGISTRY_URL];
-    char object[DC_OBJECT_URL];
+    char object[DC_OBJECT_URL_SIZE];
     Decant__V1alpha1__VolumeSource volume;
     char *header[2 * DC_MAX_HEADERS];
     Decant__V1alpha1__Files files;
@@ -84,7 +84,7 @@ void dc_source_message_remote(Decant__V1alpha1__RemoteSource *remote,
 /* The administrator's settings for proxies and for registries without TLS. */
 struct dc_server_settings {
     /* The registries without TLS from the command line, as "HOST[:PORT]". */
-    const struct dc_opt_list *given;
+    const struct dc_opt_list *plain_registries;
     /*
      * The CDIConfig, or NULL. It mirrors the CDI object, which only administrators can modify.
      */
@@ -96,16 +96,17 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                        const struct dc_server_settings *plain, struct dc_source_message *m);
 
 /* Storage for the messages of spec.folders. */
-struct dc_folder_messages {
-    struct dc_source_message source[DC_FOLDERS_MAX];
-    Decant__V1alpha1__Folder folder[DC_FOLDERS_MAX], *list[DC_FOLDERS_MAX];
+struct dc_directory_messages {
+    struct dc_source_message source[DC_DIRECTORIES_MAX];
+    Decant__V1alpha1__Folder directory[DC_DIRECTORIES_MAX], *list[DC_DIRECTORIES_MAX];
 };
 /*
  * Adds the entries of spec.folders, if any, to a message that dc_source_message() built from
  * the same spec.
  */
-void dc_source_message_folders(const json_t *spec, const struct dc_credentials *c,
-                               const struct dc_server_settings *plain,
-                               struct dc_folder_messages *storage, struct dc_source_message *m);
+void dc_source_message_directories(const json_t *spec, const struct dc_credentials *c,
+                                   const struct dc_server_settings *plain,
+                                   struct dc_directory_messages *storage,
+                                   struct dc_source_message *m);
 /* Fails with DC_BAD_INPUT if the message is too large for a gRPC call. */
 int dc_source_message_check(const struct dc_source_message *m, struct dc_err *err);

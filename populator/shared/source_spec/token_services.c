@@ -58,7 +58,7 @@ struct dc_opt *dc_token_services_options(struct dc_opt *o, struct dc_token_servi
 
 /* --- The options --- */
 
-static const char *url_of(const char *item)
+static const char *get_service_url(const char *item)
 {
     const char *equals = strchr(item, '=');
 
@@ -66,17 +66,17 @@ static const char *url_of(const char *item)
 }
 
 /* Returns the part of a URL after http:// or https://, or NULL for any other scheme. */
-static const char *host_of(const char *url)
+static const char *skip_http_scheme(const char *url)
 {
     return dc_starts_with(url, "https://") || dc_starts_with(url, "http://")
                ? strstr(url, "://") + 3
                : NULL;
 }
 
-static int check_s3(const char *item, struct dc_err *err)
+static int check_s3_option(const char *item, struct dc_err *err)
 {
     DC_AUTO(dc_url_done) struct dc_url url = {0};
-    const char *service = url_of(item), *store = host_of(item);
+    const char *service = get_service_url(item), *store = skip_http_scheme(item);
 
     if (service != item) {
         store = store && dc_starts_with(store, "*.") ? store + 2 : store;
@@ -87,7 +87,7 @@ static int check_s3(const char *item, struct dc_err *err)
                            "expected STORE as https://HOST[:PORT] or https://*.HOST[:PORT], "
                            "without a path");
     }
-    if (!host_of(service) || strpbrk(service, "@?#"))
+    if (!skip_http_scheme(service) || strpbrk(service, "@?#"))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected URL as https://HOST[:PORT][/PATH], without a user or query");
     return dc_url_parse(service, &url, err);
@@ -119,7 +119,7 @@ int dc_token_services_check(const struct dc_token_services *s, struct dc_err *er
     char audience[DC_AUDIENCE_SIZE];
 
     for (size_t i = 0; i < s->s3.n; i++)
-        if (check_s3(s->s3.item[i], err) != 0)
+        if (check_s3_option(s->s3.item[i], err) != 0)
             return dc_wrap(err, "--s3-token-service");
     if (s->ca && !dc_kube_is_name(s->ca))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -131,18 +131,18 @@ int dc_token_services_check(const struct dc_token_services *s, struct dc_err *er
 
 const char *dc_source_account(const json_t *spec)
 {
-    return dc_import_has(spec, DC_IMPORT_BUCKET)
+    return dc_import_has_trait(spec, DC_IMPORT_BUCKET)
                ? dc_json_str(dc_import_source(spec), "serviceAccountName")
                : NULL;
 }
 
 bool dc_source_has_account(const json_t *spec)
 {
-    const json_t *folder;
+    const json_t *directory;
     size_t i;
 
-    json_array_foreach (json_object_get(spec, "folders"), i, folder)
-        if (dc_source_account(folder))
+    json_array_foreach (json_object_get(spec, "folders"), i, directory)
+        if (dc_source_account(directory))
             return true;
     return dc_source_account(spec) != NULL;
 }
@@ -168,14 +168,14 @@ static bool is_for_store(const char *item, const char *origin)
            strncasecmp(star + 1, origin + scheme + bucket, end) == 0;
 }
 
-static int find_s3(const struct dc_token_services *s, const char *origin,
-                   struct dc_token_service *ret, struct dc_err *err)
+static int find_s3_token_service(const struct dc_token_services *s, const char *origin,
+                                 struct dc_token_service *ret, struct dc_err *err)
 {
     for (size_t i = 0; i < s->s3.n; i++) {
         if (!is_for_store(s->s3.item[i], origin))
             continue;
         *ret = (struct dc_token_service){.store = DC_STORE_S3,
-                                         .url = url_of(s->s3.item[i]),
+                                         .url = get_service_url(s->s3.item[i]),
                                          .ca = origin ? s->ca : NULL,
                                          .audience = AWS_AUDIENCE};
         return 0;
@@ -186,8 +186,8 @@ static int find_s3(const struct dc_token_services *s, const char *origin,
                    origin ? origin : "Amazon S3", origin ? origin : "", origin ? "=" : "");
 }
 
-static int find_google(const struct dc_token_services *s, const char *origin,
-                       struct dc_token_service *ret, struct dc_err *err)
+static int find_google_token_service(const struct dc_token_services *s, const char *origin,
+                                     struct dc_token_service *ret, struct dc_err *err)
 {
     struct dc_token_service found = {
         .store = DC_STORE_GOOGLE, .url = DC_GOOGLE_TOKEN_SERVICE, .provider = s->google};
@@ -213,13 +213,14 @@ int dc_token_service_find(const struct dc_token_services *s, const json_t *spec,
     const char *given = dc_json_text_or_empty(dc_import_source(spec), "url");
     const enum dc_bucket_store store = dc_import_kind(spec)->store;
     const bool is_s3 = store == DC_STORE_S3;
-    const bool is_folder =
-        dc_json_text_is(spec, "contentType", "files") || dc_import_has(spec, DC_IMPORT_CHOOSES);
+    const bool is_directory = dc_json_text_is(spec, "contentType", "files") ||
+                              dc_import_has_trait(spec, DC_IMPORT_SELECTS_BACKUP);
     DC_AUTO(dc_object_url_done) struct dc_object_url url = {0};
-    char text[DC_OBJECT_URL];
+    char text[DC_OBJECT_URL_SIZE];
 
-    if ((is_folder ? dc_folder_url_of : dc_object_url_of)(store, given, text, err) != 0 ||
-        (is_folder ? dc_folder_url_parse : dc_object_url_parse)(text, &url, err) != 0)
+    if ((is_directory ? dc_prefix_url_normalize : dc_object_url_normalize)(store, given, text,
+                                                                           err) != 0 ||
+        (is_directory ? dc_prefix_url_parse : dc_object_url_parse)(text, &url, err) != 0)
         return -1;
-    return (is_s3 ? find_s3 : find_google)(s, url.origin, ret, err);
+    return (is_s3 ? find_s3_token_service : find_google_token_service)(s, url.origin, ret, err);
 }

@@ -78,18 +78,18 @@ static bool hash_json(json_t *stolen, char ret[DC_CACHE_HASH_SIZE])
  */
 static bool may_list_without_reading(const json_t *source)
 {
-    return dc_source_account(source) ||
-           (dc_import_has(source, DC_IMPORT_LISTS) && !dc_import_has(source, DC_IMPORT_IMAGE) &&
-            dc_json_at(dc_import_source(source), "secretRef"));
+    return dc_source_account(source) || (dc_import_has_trait(source, DC_IMPORT_FILE_TREE) &&
+                                         !dc_import_has_trait(source, DC_IMPORT_IMAGE) &&
+                                         dc_json_at(dc_import_source(source), "secretRef"));
 }
 
-static bool has_guarded_files(const json_t *spec)
+static bool may_have_unreadable_files(const json_t *spec)
 {
-    const json_t *folder;
+    const json_t *directory;
     size_t i;
 
-    json_array_foreach (json_object_get(spec, "folders"), i, folder)
-        if (may_list_without_reading(folder))
+    json_array_foreach (json_object_get(spec, "folders"), i, directory)
+        if (may_list_without_reading(directory))
             return true;
     return dc_json_text_is(spec, "contentType", "files") && may_list_without_reading(spec);
 }
@@ -101,8 +101,8 @@ static bool has_guarded_files(const json_t *spec)
 bool dc_cache_is_shared(const json_t *source, const struct dc_opt_list *namespaces)
 {
     if (!dc_json_text_is(source, "kind", "Import") ||
-        has_guarded_files(json_object_get(source, "spec")) ||
-        dc_source_names_service(json_object_get(source, "spec")) ||
+        may_have_unreadable_files(json_object_get(source, "spec")) ||
+        dc_source_references_service(json_object_get(source, "spec")) ||
         json_array_size(dc_json_at(source, "spec.http.secretExtraHeaders")) > 0)
         return false;
     for (size_t i = 0; namespaces && i < namespaces->n; i++)
@@ -127,8 +127,8 @@ bool dc_cache_hash_source(const json_t *source, bool shared, char ret[DC_CACHE_H
     return hash_json(json_pack("[so]", shared ? "" : dc_namespace(source), spec), ret);
 }
 
-bool dc_cache_hash_origin(struct dc_view *view, const json_t *clone,
-                          char ret[DC_CACHE_HASH_SIZE])
+bool dc_cache_hash_clone_source(struct dc_view *view, const json_t *clone,
+                                char ret[DC_CACHE_HASH_SIZE])
 {
     const char *given = dc_json_str(clone, "spec.source.namespace");
     const char *ns = given ? given : dc_namespace(clone);
@@ -139,7 +139,7 @@ bool dc_cache_hash_origin(struct dc_view *view, const json_t *clone,
     if (!origin || dc_json_is_deleting(origin))
         return false;
     bool is_at_rest = snapshot ? dc_json_bool(origin, "status.readyToUse")
-                               : dc_claim_data_see(view, origin) == DC_DATA_THERE &&
+                               : dc_observe_claim_data(view, origin) == DC_DATA_PRESENT &&
                                      !dc_pod_writing_claim(view, ns, dc_name(origin));
     return is_at_rest && dc_cache_hash_version(dc_uid(origin), "", "", ret);
 }
@@ -173,12 +173,12 @@ static bool copy_members(json_t *to, const json_t *from, const struct dc_opt_lis
  * Builds a PVC with only those settings of `claim` that affect the populated volume, except for
  * the size.
  */
-static json_t *make_shape(const json_t *claim, const struct dc_copied_keys *copied)
+static json_t *copy_pvc_settings(const json_t *claim, const struct dc_copied_keys *copied)
 {
     static const struct dc_opt_list fields = {
         .item = {"storageClassName", "volumeMode", "accessModes", "volumeAttributesClassName"},
         .n = 4};
-    const json_t *notes = dc_json_at(claim, "metadata.annotations");
+    const json_t *annotations = dc_json_at(claim, "metadata.annotations");
     dc_autojson json_t *shape =
         json_pack("{ss ss s{s{} s{}} s{}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
                   "metadata", "labels", "annotations", "spec");
@@ -188,51 +188,55 @@ static json_t *make_shape(const json_t *claim, const struct dc_copied_keys *copi
                       &fields) ||
         !copy_members(dc_json_at(shape, "metadata.labels"),
                       dc_json_at(claim, "metadata.labels"), copied->labels) ||
-        !copy_members(dc_json_at(shape, "metadata.annotations"), notes, copied->annotations) ||
-        !copy_member(dc_json_at(shape, "metadata.annotations"), notes, DC_NOTE_DISK_SIZE) ||
-        !copy_member(dc_json_at(shape, "metadata.annotations"), notes, DC_NOTE_VOLUME_TYPE))
+        !copy_members(dc_json_at(shape, "metadata.annotations"), annotations,
+                      copied->annotations) ||
+        !copy_member(dc_json_at(shape, "metadata.annotations"), annotations,
+                     DC_ANNOTATION_DISK_SIZE) ||
+        !copy_member(dc_json_at(shape, "metadata.annotations"), annotations,
+                     DC_ANNOTATION_VOLUME_TYPE))
         return NULL;
     return dc_steal(shape);
 }
 
 /* StorageClass parameters are immutable, so hashing the UID covers them. */
-bool dc_cache_hash_shape(const json_t *claim, const json_t *class,
-                         const struct dc_copied_keys *copied, char ret[DC_CACHE_HASH_SIZE])
+bool dc_cache_hash_pvc_settings(const json_t *claim, const json_t *class,
+                                const struct dc_copied_keys *copied,
+                                char ret[DC_CACHE_HASH_SIZE])
 {
-    return hash_json(json_pack("[so]", dc_uid(class), make_shape(claim, copied)), ret);
+    return hash_json(json_pack("[so]", dc_uid(class), copy_pvc_settings(claim, copied)), ret);
 }
 
 /* --- Inspecting cache PVCs --- */
 
-const json_t *dc_cache_claims(struct dc_view *view, const char *source)
+const json_t *dc_cache_list_pvcs(struct dc_view *view, const char *source)
 {
     return dc_view_labelled(view, DC_KUBE_PVC, view->config->volumes_ns, DC_LABEL_CACHE_SOURCE,
                             source);
 }
 
-int64_t dc_cache_time(const json_t *claim, const char *note)
+int64_t dc_cache_read_timestamp(const json_t *claim, const char *annotation)
 {
-    const char *text = dc_json_annotation(claim, note);
+    const char *text = dc_json_annotation(claim, annotation);
     uint64_t ms;
 
     return text && dc_parse_u64(text, &ms) && ms <= INT64_MAX ? (int64_t)ms : 0;
 }
 
-uint64_t dc_cache_request(const json_t *claim)
+uint64_t dc_cache_requested_bytes(const json_t *claim)
 {
     return dc_json_quantity(claim, "spec.resources.requests.storage");
 }
 
 bool dc_cache_is_outdated(const json_t *claim)
 {
-    const char *reason = dc_json_annotation(claim, DC_NOTE_CACHE_REASON);
+    const char *reason = dc_json_annotation(claim, DC_ANNOTATION_CACHE_REASON);
 
     return reason && strcmp(reason, dc_err_reason(DC_CHANGED)) == 0;
 }
 
-bool dc_cache_is_displaced(const json_t *claim)
+bool dc_cache_is_evicted(const json_t *claim)
 {
-    const char *reason = dc_json_annotation(claim, DC_NOTE_CACHE_REASON);
+    const char *reason = dc_json_annotation(claim, DC_ANNOTATION_CACHE_REASON);
 
     return reason && strcmp(reason, DC_PLAN_NO_ROOM) == 0;
 }
@@ -264,7 +268,7 @@ enum dc_cache_content dc_cache_content_of(struct dc_view *view, const json_t *cl
 
     *ret_volume = volume;
     if (dc_json_text_is(claim, "status.phase", "Lost") || dc_json_is_deleting(volume) ||
-        dc_count_problems(view, claim, DC_VOLUME_ABNORMAL) > 0)
+        dc_count_failure_events(view, claim, DC_VOLUME_ABNORMAL) > 0)
         return DC_CONTENT_GONE;
     if (!volume || !dc_json_text_is(claim, "status.phase", "Bound"))
         return DC_CONTENT_AWAITED;
@@ -272,13 +276,13 @@ enum dc_cache_content dc_cache_content_of(struct dc_view *view, const json_t *cl
         return dc_json_text_is(volume, "spec.claimRef.namespace", dc_namespace(claim))
                    ? DC_CONTENT_AWAITED
                    : DC_CONTENT_GONE;
-    return dc_volume_is_filled(volume) && !dc_volume_stranded(view, volume) &&
+    return dc_volume_is_filled(volume) && !dc_volume_is_lost_with_node(view, volume) &&
                    !dc_pod_writing_claim(view, dc_namespace(claim), dc_name(claim))
                ? DC_CONTENT_FILLED
                : DC_CONTENT_GONE;
 }
 
-bool dc_spare_is_promised(struct dc_view *view, const json_t *spare)
+bool dc_spare_is_reserved(struct dc_view *view, const json_t *spare)
 {
     return json_array_size(dc_view_labelled(view, DC_KUBE_PVC, view->config->volumes_ns,
                                             DC_LABEL_SPARE, dc_uid(spare))) > 0;
@@ -333,21 +337,21 @@ bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t
  * The PVC gets a selector that matches nothing, so that Kubernetes cannot bind it to an
  * Available PV.
  */
-void dc_cache_ask(struct dc_view *view, const struct dc_cache_wish *wish,
-                  struct dc_outcome *out)
+void dc_cache_create_pvc(struct dc_view *view, const struct dc_cache_pvc_spec *wish,
+                         struct dc_outcome *out)
 {
     const struct dc_cache_key *key = wish->key;
-    dc_autojson json_t *claim = make_shape(wish->claim, wish->copied);
+    dc_autojson json_t *claim = copy_pvc_settings(wish->claim, wish->copied);
     char hash[DC_CACHE_HASH_SIZE];
     bool made =
         claim &&
         hash_json(json_pack("[sssI]", key->source, key->version, key->shape,
-                            (json_int_t)dc_cache_request(wish->claim)),
+                            (json_int_t)dc_cache_requested_bytes(wish->claim)),
                   hash) &&
         add_members(claim, "metadata",
                     json_pack("{ss ss+}", "namespace", view->config->volumes_ns, "name",
-                              wish->of ? "" : DC_CACHE_NAME_PREFIX,
-                              wish->of ? wish->copy_name : hash)) &&
+                              wish->copy_of ? "" : DC_CACHE_NAME_PREFIX,
+                              wish->copy_of ? wish->copy_name : hash)) &&
         add_members(claim, "metadata.labels",
                     json_pack("{ss ss ss ss ss ss ss ss*}", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
                               DC_LABEL_NO_BACKUP, "true", DC_LABEL_CLAIM_NS,
@@ -355,10 +359,11 @@ void dc_cache_ask(struct dc_view *view, const struct dc_cache_wish *wish,
                               DC_LABEL_CACHE, "volume", DC_LABEL_CACHE_SOURCE, key->source,
                               DC_LABEL_CACHE_VERSION, key->version, DC_LABEL_CACHE_SHAPE,
                               key->shape, DC_LABEL_COPY_OF,
-                              wish->of ? dc_name(wish->of) : NULL)) &&
+                              wish->copy_of ? dc_name(wish->copy_of) : NULL)) &&
         add_members(claim, "metadata.annotations",
-                    json_pack("{so ss ss*}", DC_NOTE_CACHE_SEEN, format_time(wish->seen_ms),
-                              DC_NOTE_IMMEDIATE, "true", DC_NOTE_SELECTED_NODE,
+                    json_pack("{so ss ss*}", DC_ANNOTATION_CACHE_SEEN,
+                              format_time(wish->seen_ms), DC_ANNOTATION_IMMEDIATE, "true",
+                              DC_ANNOTATION_SELECTED_NODE,
                               wish->node[0] ? wish->node : NULL)) &&
         add_members(claim, "spec",
                     json_pack("{s{s{sO}} s{ss ss ss} s{s{ss}}}", "resources", "requests",
@@ -381,7 +386,7 @@ const char *dc_spare_name(const json_t *cached, unsigned number, char ret[DC_CAC
     return ret;
 }
 
-static bool is_of_binding(const char *key)
+static bool is_binding_annotation(const char *key)
 {
     static const char *const prefixes[] = {"pv.kubernetes.io/", "volume.kubernetes.io/",
                                            "volume.beta.kubernetes.io/"};
@@ -393,17 +398,17 @@ static bool is_of_binding(const char *key)
 }
 
 /* Copies a cache PVC's annotations, except those about its own binding and usage. */
-static json_t *copy_lasting_notes(const json_t *cached)
+static json_t *copy_inherited_annotations(const json_t *cached)
 {
-    json_t *notes = json_deep_copy(dc_json_at(cached, "metadata.annotations")), *value;
+    json_t *annotations = json_deep_copy(dc_json_at(cached, "metadata.annotations")), *value;
     const char *key;
     void *next;
 
-    json_object_foreach_safe (notes, next, key, value)
-        if (is_of_binding(key) || strcmp(key, DC_NOTE_CACHE_USED) == 0 ||
-            strcmp(key, DC_NOTE_ETCD_RESTORED) == 0)
-            (void)json_object_del(notes, key);
-    return notes;
+    json_object_foreach_safe (annotations, next, key, value)
+        if (is_binding_annotation(key) || strcmp(key, DC_ANNOTATION_CACHE_USED) == 0 ||
+            strcmp(key, DC_ANNOTATION_ETCD_RESTORED) == 0)
+            (void)json_object_del(annotations, key);
+    return annotations;
 }
 
 /*
@@ -413,18 +418,19 @@ void dc_spare_create(struct dc_view *view, const json_t *cached, const json_t *s
                      unsigned number, struct dc_outcome *out)
 {
     char name[DC_CACHE_NAME_SIZE];
-    dc_autojson json_t *claim = json_pack(
-        "{ss ss s{ss ss so so} so}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
-        "metadata", "namespace", dc_namespace(cached), "name",
-        dc_spare_name(cached, number, name), "labels",
-        json_deep_copy(dc_json_at(cached, "metadata.labels")), "annotations",
-        copy_lasting_notes(cached), "spec", json_deep_copy(json_object_get(cached, "spec")));
+    dc_autojson json_t *claim =
+        json_pack("{ss ss s{ss ss so so} so}", "apiVersion", "v1", "kind",
+                  "PersistentVolumeClaim", "metadata", "namespace", dc_namespace(cached),
+                  "name", dc_spare_name(cached, number, name), "labels",
+                  json_deep_copy(dc_json_at(cached, "metadata.labels")), "annotations",
+                  copy_inherited_annotations(cached), "spec",
+                  json_deep_copy(json_object_get(cached, "spec")));
     bool made =
         claim &&
         add_members(claim, "metadata.labels",
                     json_pack("{ss ss ss}", DC_LABEL_CACHE, "spare", DC_LABEL_SPARE_OF,
                               dc_name(cached), DC_LABEL_CLAIM_NS, dc_namespace(source))) &&
-        dc_json_put(dc_json_at(claim, "metadata.annotations"), DC_NOTE_PLACEMENT,
+        dc_json_put(dc_json_at(claim, "metadata.annotations"), DC_ANNOTATION_PLACEMENT,
                     json_sprintf("%s/%u", dc_name(cached), number)) &&
         dc_json_put(dc_json_at(claim, "spec.dataSourceRef"), "name",
                     json_string(dc_name(source)));
@@ -434,19 +440,19 @@ void dc_spare_create(struct dc_view *view, const json_t *cached, const json_t *s
     dc_create_claim(view, cached, made ? dc_steal(claim) : NULL, out);
 }
 
-void dc_cache_note_time(const struct dc_view *view, const json_t *claim, const char *note,
-                        struct dc_outcome *out)
-{
-    dc_merge(
-        out, DC_KUBE_PVC, claim,
-        json_pack("{s{s{so}}}", "metadata", "annotations", note, format_time(view->wall_ms)));
-}
-
-void dc_cache_give_up(const struct dc_view *view, const json_t *claim, const char *reason,
-                      const char *message, struct dc_outcome *out)
+void dc_cache_annotate_time(const struct dc_view *view, const json_t *claim,
+                            const char *annotation, struct dc_outcome *out)
 {
     dc_merge(out, DC_KUBE_PVC, claim,
-             json_pack("{s{s{ss ss so}}}", "metadata", "annotations", DC_NOTE_CACHE_REASON,
-                       reason, DC_NOTE_CACHE_MESSAGE, message, DC_NOTE_CACHE_USED,
+             json_pack("{s{s{so}}}", "metadata", "annotations", annotation,
                        format_time(view->wall_ms)));
+}
+
+void dc_cache_mark_unusable(const struct dc_view *view, const json_t *claim, const char *reason,
+                            const char *message, struct dc_outcome *out)
+{
+    dc_merge(out, DC_KUBE_PVC, claim,
+             json_pack("{s{s{ss ss so}}}", "metadata", "annotations",
+                       DC_ANNOTATION_CACHE_REASON, reason, DC_ANNOTATION_CACHE_MESSAGE, message,
+                       DC_ANNOTATION_CACHE_USED, format_time(view->wall_ms)));
 }

@@ -84,25 +84,26 @@ bool dc_cache_hash_version(const char *version, const char *digest, const char *
  * Computes the `version` hash for a Clone. Returns false if its source has no data yet, if a
  * pod can write to the source, or if out of memory.
  */
-bool dc_cache_hash_origin(struct dc_view *view, const json_t *clone,
-                          char ret[DC_CACHE_HASH_SIZE]);
-bool dc_cache_hash_shape(const json_t *claim, const json_t *class,
-                         const struct dc_copied_keys *copied, char ret[DC_CACHE_HASH_SIZE]);
+bool dc_cache_hash_clone_source(struct dc_view *view, const json_t *clone,
+                                char ret[DC_CACHE_HASH_SIZE]);
+bool dc_cache_hash_pvc_settings(const json_t *claim, const json_t *class,
+                                const struct dc_copied_keys *copied,
+                                char ret[DC_CACHE_HASH_SIZE]);
 
 /* Returns the cache PVCs with this source hash, or all cache PVCs if `source` is NULL. */
-const json_t *dc_cache_claims(struct dc_view *view, const char *source);
+const json_t *dc_cache_list_pvcs(struct dc_view *view, const char *source);
 bool dc_cache_label_is(const json_t *claim, const char *label, const char *value);
 /*
  * Returns the time in milliseconds that an annotation holds, or 0 if it is missing or invalid.
  */
-int64_t dc_cache_time(const json_t *claim, const char *note);
-uint64_t dc_cache_request(const json_t *claim);
+int64_t dc_cache_read_timestamp(const json_t *claim, const char *annotation);
+uint64_t dc_cache_requested_bytes(const json_t *claim);
 /* Returns whether the cache PVC was abandoned because its source has changed. */
 bool dc_cache_is_outdated(const json_t *claim);
 /*
  * Returns whether the cache PVC was evicted to free space. Such a PVC is deleted immediately.
  */
-bool dc_cache_is_displaced(const json_t *claim);
+bool dc_cache_is_evicted(const json_t *claim);
 
 enum dc_cache_owner { DC_OWNER_SAME, DC_OWNER_UNKNOWN, DC_OWNER_EARLIER };
 /*
@@ -123,15 +124,15 @@ enum dc_cache_content {
 enum dc_cache_content dc_cache_content_of(struct dc_view *view, const json_t *claim,
                                           const json_t **ret_volume);
 /* Returns whether a temporary PVC has reserved this spare volume. */
-bool dc_spare_is_promised(struct dc_view *view, const json_t *spare);
+bool dc_spare_is_reserved(struct dc_view *view, const json_t *spare);
 
-struct dc_cache_wish {
+struct dc_cache_pvc_spec {
     const json_t *claim; /* The user's PVC, or the spare, that needs the cached volume. */
     const struct dc_cache_key *key;
     const struct dc_copied_keys *copied;
     const char *node; /* The node to provision the volume for, or "" for any. */
     int64_t seen_ms;
-    const json_t *of;      /* The cache PVC of which to make a local copy, or NULL. */
+    const json_t *copy_of; /* The cache PVC of which to make a local copy, or NULL. */
     const char *copy_name; /* The name of the local copy, from dc_cache_name_copy(). */
 };
 /*
@@ -144,8 +145,8 @@ bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t
  * Queues the creation of a cache PVC. Its name is derived from its contents, so duplicates
  * cannot arise.
  */
-void dc_cache_ask(struct dc_view *view, const struct dc_cache_wish *wish,
-                  struct dc_outcome *out);
+void dc_cache_create_pvc(struct dc_view *view, const struct dc_cache_pvc_spec *wish,
+                         struct dc_outcome *out);
 /*
  * Queues the creation of a spare clone of `cached`. It needs no admission by the cache
  * controller.
@@ -153,8 +154,8 @@ void dc_cache_ask(struct dc_view *view, const struct dc_cache_wish *wish,
 void dc_spare_create(struct dc_view *view, const json_t *cached, const json_t *source,
                      unsigned number, struct dc_outcome *out);
 const char *dc_spare_name(const json_t *cached, unsigned number, char ret[DC_CACHE_NAME_SIZE]);
-void dc_cache_note_time(const struct dc_view *view, const json_t *claim, const char *note,
-                        struct dc_outcome *out);
+void dc_cache_annotate_time(const struct dc_view *view, const json_t *claim,
+                            const char *annotation, struct dc_outcome *out);
 /* Annotates a cache PVC as unusable, so that no further PVC is cloned from it. */
-void dc_cache_give_up(const struct dc_view *view, const json_t *claim, const char *reason,
-                      const char *message, struct dc_outcome *out);
+void dc_cache_mark_unusable(const struct dc_view *view, const json_t *claim, const char *reason,
+                            const char *message, struct dc_outcome *out);

@@ -22,9 +22,9 @@ enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
                                   const struct dc_agent_settings *settings, const char *driver,
                                   const json_t *class)
 {
-    const struct dc_driver_trust trust = {.listed = dc_is_listed(settings, driver),
+    const struct dc_driver_trust trust = {.listed = dc_is_direct_driver(settings, driver),
                                           .listed_only = settings->listed_only,
-                                          .bundled = dc_bundle_of(view, driver)[0],
+                                          .bundled = dc_get_driver_bundle(view, driver)[0],
                                           .known = dc_driver_traits(driver)->serves_agents};
 
     return driver[0] ? dc_class_fill_mode(class, trust) : DC_MODE_WORKER;
@@ -33,14 +33,14 @@ enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
 bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver)
 {
     return dc_driver_traits(driver)->isolates_volumes ||
-           dc_is_declared(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver), DC_NOTE_PRIVATE,
-                          "true");
+           dc_annotation_equals(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver),
+                                DC_ANNOTATION_PRIVATE, "true");
 }
 
 bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)
 {
     return dc_json_text_is(volume, "spec.volumeMode", "Block") &&
-           !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) &&
+           !dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER) &&
            dc_volume_traits(volume, class).new_space == DC_SPACE_ZEROS;
 }
 
@@ -66,7 +66,7 @@ bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)
                     "status.cloneStrategyOverride"),
         dc_json_str(dc_view_get(view, DC_KUBE_STORAGEPROFILE, NULL, dc_name(class)),
                     "spec.cloneStrategy"),
-        dc_json_annotation(class, DC_NOTE_CLONE_STRATEGY),
+        dc_json_annotation(class, DC_ANNOTATION_CLONE_STRATEGY),
     };
 
     for (size_t i = 0; i < DC_LEN(asked); i++)

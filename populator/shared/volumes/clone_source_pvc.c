@@ -45,8 +45,8 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
     json_t *meta =
         json_pack("{ss ss s{ss ss} s{ss ss*}}", "name", dc_copy_source_name(spec->uid, name),
                   "namespace", spec->volumes_ns, "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
-                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_NOTE_ORIGIN, spec->origin,
-                  DC_NOTE_SELECTED_NODE, spec->node[0] ? spec->node : NULL);
+                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_ANNOTATION_ORIGIN, spec->origin,
+                  DC_ANNOTATION_SELECTED_NODE, spec->node[0] ? spec->node : NULL);
     json_t *body = json_pack(
         "{s[s] ss ss s{s{so}} s{ss ss ss}}", "accessModes",
         spec->read_only ? "ReadOnlyMany" : "ReadWriteOnce", "storageClassName", spec->class,
@@ -56,9 +56,9 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
     json_t *made = json_pack("{ss ss so so}", "apiVersion", "v1", "kind",
                              "PersistentVolumeClaim", "metadata", meta, "spec", body);
 
-    if (!made ||
-        (spec->provisioner &&
-         !dc_new_volume_mark(dc_json_at(made, "metadata.annotations"), spec->provisioner))) {
+    if (!made || (spec->provisioner &&
+                  !dc_annotate_for_new_volume(dc_json_at(made, "metadata.annotations"),
+                                              spec->provisioner))) {
         json_decref(made);
         return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", name);
     }
@@ -78,7 +78,7 @@ const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAM
 
 const char *dc_second_volume_of(const json_t *volume)
 {
-    const char *of = dc_json_annotation(volume, DC_NOTE_SECOND_VOLUME_OF), *uid;
+    const char *of = dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF), *uid;
 
     return of && dc_is_ours(volume, &uid) ? of : "";
 }
@@ -87,7 +87,7 @@ const char *dc_second_volume_of(const json_t *volume)
  * Copies a PV's access modes. ReadWriteOncePod becomes ReadWriteOnce, since the worker is an
  * additional pod.
  */
-static json_t *modes_of(const json_t *origin)
+static json_t *copy_access_modes(const json_t *origin)
 {
     json_t *modes = json_array();
     const json_t *mode;
@@ -120,10 +120,10 @@ int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret
         /* In-tree types, which Kubernetes hands to CSI drivers. */
         "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "gcePersistentDisk",
         "portworxVolume", "vsphereVolume"};
-    json_t *body = json_pack("{so ss s{ss ss ss ss}}", "accessModes", modes_of(spec->origin),
-                             "persistentVolumeReclaimPolicy", "Retain", "claimRef",
-                             "apiVersion", "v1", "kind", "PersistentVolumeClaim", "namespace",
-                             spec->volumes_ns, "name", spec->claim);
+    json_t *body = json_pack(
+        "{so ss s{ss ss ss ss}}", "accessModes", copy_access_modes(spec->origin),
+        "persistentVolumeReclaimPolicy", "Retain", "claimRef", "apiVersion", "v1", "kind",
+        "PersistentVolumeClaim", "namespace", spec->volumes_ns, "name", spec->claim);
     bool ok = body != NULL;
 
     for (size_t i = 0; ok && i < sizeof same / sizeof *same; i++) {
@@ -140,7 +140,7 @@ int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret
         json_pack("{ss ss s{so s{ss ss ss} s{ss}} so}", "apiVersion", "v1", "kind",
                   "PersistentVolume", "metadata", "name", make_volume_name(spec), "labels",
                   DC_LABEL_MANAGED_BY, DC_CONTROLLER, spec->label, spec->value,
-                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_NOTE_SECOND_VOLUME_OF,
+                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_ANNOTATION_SECOND_VOLUME_OF,
                   dc_json_text_or_empty(spec->origin, "metadata.name"), "spec", body);
     if (!ok || !made) {
         json_decref(made);
@@ -156,7 +156,7 @@ int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t
 {
     const char *mode = dc_json_str(spec->origin, "spec.volumeMode");
     json_t *body =
-        json_pack("{so ss so ss s{s{ss}}}", "accessModes", modes_of(spec->origin),
+        json_pack("{so ss so ss s{s{ss}}}", "accessModes", copy_access_modes(spec->origin),
                   "storageClassName", "", "volumeName", make_volume_name(spec), "volumeMode",
                   mode ? mode : "Filesystem", "resources", "requests", "storage",
                   dc_json_text_or_empty(spec->origin, "spec.capacity.storage"));

@@ -24,16 +24,16 @@
  */
 #define FAILURES_MAX 5
 /* The timeout for a clone, in case the provisioner stays silent or a quota rejects the PVC. */
-#define PATIENCE_MS (10 * 60 * 1000)
+#define CLONE_TIMEOUT_MS (10 * 60 * 1000)
 
 /*
  * After this many seconds, one failure is enough to fall back to a snapshot. csi-provisioner
  * waits for minutes before it retries after INVALID_ARGUMENT.
  */
-#define REFUSAL_S 30
+#define SNAPSHOT_FALLBACK_S 30
 
 /* The suffix of the snapshot, and of the PVC that is restored from it. */
-#define BY_SNAPSHOT "-snapshot"
+#define SNAPSHOT_SUFFIX "-snapshot"
 
 static const char *get_name(const json_t *claim, const char *suffix,
                             char ret[DC_DEVICE_CLONE_NAME_SIZE])
@@ -54,14 +54,14 @@ static const json_t *find_object(struct dc_view *view, enum dc_kube_kind kind,
 
 const json_t *dc_device_clone_find(struct dc_view *view, const json_t *claim)
 {
-    const json_t *restored = find_object(view, DC_KUBE_PVC, claim, BY_SNAPSHOT);
+    const json_t *restored = find_object(view, DC_KUBE_PVC, claim, SNAPSHOT_SUFFIX);
 
     return restored ? restored : find_object(view, DC_KUBE_PVC, claim, "");
 }
 
 const json_t *dc_device_snapshot_find(struct dc_view *view, const json_t *claim)
 {
-    return find_object(view, DC_KUBE_SNAPSHOT, claim, BY_SNAPSHOT);
+    return find_object(view, DC_KUBE_SNAPSHOT, claim, SNAPSHOT_SUFFIX);
 }
 
 static const char *get_driver(const struct dc_device_clone_spec *spec)
@@ -90,8 +90,8 @@ static const json_t *choose_snapshot_class(const struct dc_device_clone_spec *sp
     json_array_foreach (classes, i, class)
         if (dc_json_text_is(class, "driver", get_driver(spec)) &&
             dc_json_text_is(class, "deletionPolicy", "Delete") &&
-            (!best ||
-             dc_is_declared(class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
+            (!best || dc_annotation_equals(
+                          class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
             best = class;
     return best;
 }
@@ -104,7 +104,7 @@ static bool is_overdue(const struct dc_device_clone_spec *spec)
 
     return dc_clock_parse(dc_json_text_or_empty(spec->claim, "metadata.creationTimestamp"),
                           &created_ms) &&
-           spec->view->wall_ms - created_ms > PATIENCE_MS;
+           spec->view->wall_ms - created_ms > CLONE_TIMEOUT_MS;
 }
 
 /* Returns the next step for a clone PVC that already has a volumeName. */
@@ -123,13 +123,14 @@ static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *
 
 static bool is_recent(const struct dc_view *view, const json_t *object)
 {
-    return view->wall_ms / 1000 - dc_time_s(object, "metadata.creationTimestamp") < REFUSAL_S;
+    return view->wall_ms / 1000 - dc_time_s(object, "metadata.creationTimestamp") <
+           SNAPSHOT_FALLBACK_S;
 }
 
 static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec *spec,
                                                const json_t *clone)
 {
-    const unsigned failures = dc_count_problems(spec->view, clone, "ProvisioningFailed");
+    const unsigned failures = dc_count_failure_events(spec->view, clone, "ProvisioningFailed");
     const json_t *snapshot = dc_device_snapshot_find(spec->view, spec->claim);
 
     if (dc_json_text_is(clone, "spec.dataSource.kind", "VolumeSnapshot") ||
@@ -173,7 +174,7 @@ enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec
 const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec)
 {
     const char *problem =
-        dc_latest_problem(spec->view, dc_device_clone_find(spec->view, spec->claim));
+        dc_latest_failure_message(spec->view, dc_device_clone_find(spec->view, spec->claim));
 
     if (!choose_class(spec)[0])
         return "it has no StorageClass for temporary volumes";
@@ -198,7 +199,7 @@ const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
  */
 static const char *choose_node(const struct dc_device_clone_spec *spec, const char *class)
 {
-    const struct dc_node_needs needs = {
+    const struct dc_node_requirements needs = {
         .driver = get_driver(spec),
         .volume = spec->volume,
         .class = dc_view_get(spec->view, DC_KUBE_STORAGECLASS, NULL, class),
@@ -220,7 +221,7 @@ static json_t *make_metadata(const struct dc_device_clone_spec *spec, const char
         dc_json_text_or_empty(claim, "metadata.namespace"), "labels", DC_LABEL_NO_BACKUP,
         "true", DC_LABEL_EXPORT_UID, dc_json_label(claim, DC_LABEL_EXPORT_UID),
         DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation), "annotations",
-        DC_NOTE_SELECTED_NODE, node, "ownerReferences", "apiVersion", "v1", "kind",
+        DC_ANNOTATION_SELECTED_NODE, node, "ownerReferences", "apiVersion", "v1", "kind",
         "PersistentVolumeClaim", "name", dc_json_text_or_empty(claim, "metadata.name"), "uid",
         dc_json_text_or_empty(claim, "metadata.uid"));
 }
@@ -231,7 +232,7 @@ static json_t *make_snapshot(const struct dc_device_clone_spec *spec)
 
     return json_pack("{ss ss so s{ss s{ss}}}", "apiVersion", DC_SNAPSHOT_GROUP "/v1", "kind",
                      "VolumeSnapshot", "metadata",
-                     make_metadata(spec, get_name(spec->claim, BY_SNAPSHOT, name), NULL),
+                     make_metadata(spec, get_name(spec->claim, SNAPSHOT_SUFFIX, name), NULL),
                      "spec", "volumeSnapshotClassName", dc_name(choose_snapshot_class(spec)),
                      "source", "persistentVolumeClaimName", dc_name(spec->claim));
 }
@@ -251,12 +252,13 @@ static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t 
     dc_autojson json_t *clone = json_pack(
         "{ss ss so s{s[s] ss ss sO* so}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
         "metadata",
-        make_metadata(spec, get_name(spec->claim, snapshot ? BY_SNAPSHOT : "", name),
+        make_metadata(spec, get_name(spec->claim, snapshot ? SNAPSHOT_SUFFIX : "", name),
                       choose_node(spec, class)),
         "spec", "accessModes", "ReadWriteOnce", "storageClassName", class, "volumeMode",
         "Block", "resources", dc_json_at(spec->claim, "spec.resources"), "dataSource", source);
 
-    return dc_new_volume_mark(dc_json_at(clone, "metadata.annotations"), get_driver(spec))
+    return dc_annotate_for_new_volume(dc_json_at(clone, "metadata.annotations"),
+                                      get_driver(spec))
                ? dc_steal(clone)
                : NULL;
 }

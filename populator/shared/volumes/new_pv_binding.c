@@ -23,7 +23,7 @@
  * The allowed clock skew between API servers. A PV that predates a PVC by more was not
  * provisioned for it.
  */
-#define CLOCKS_DIFFER_MS 60000
+#define MAX_CLOCK_SKEW_MS 60000
 
 /* --- Binding a PVC only to its own PV --- */
 
@@ -31,9 +31,9 @@
  * Returns a PV's StorageClass. The beta annotation takes precedence, as in Kubernetes'
  * GetPersistentVolumeClass().
  */
-static const char *class_of(const json_t *volume)
+static const char *get_class_name(const json_t *volume)
 {
-    const char *old = dc_json_annotation(volume, DC_NOTE_BETA_CLASS);
+    const char *old = dc_json_annotation(volume, DC_ANNOTATION_BETA_CLASS);
 
     return old ? old : dc_json_text_or_empty(volume, "spec.storageClassName");
 }
@@ -42,12 +42,12 @@ static void add_available_key(const json_t *volume, struct dc_keys *ret)
 {
     if (!dc_json_at(volume, "spec.claimRef") &&
         dc_json_text_is(volume, "status.phase", "Available"))
-        dc_keys_add(ret, NULL, class_of(volume));
+        dc_keys_add(ret, NULL, get_class_name(volume));
 }
 
 static const struct dc_index available = {DC_KUBE_PV, add_available_key};
 
-bool dc_new_volume_at_risk(struct dc_view *view, const char *class)
+bool dc_could_bind_existing_pv(struct dc_view *view, const char *class)
 {
     const json_t *c = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, class);
 
@@ -61,38 +61,40 @@ bool dc_new_volume_is_retained(struct dc_view *view, const char *class)
                             "reclaimPolicy", "Delete");
 }
 
-bool dc_new_volume_announce(json_t *annotations, const char *provisioner)
+bool dc_annotate_provisioner(json_t *annotations, const char *provisioner)
 {
-    return dc_json_put(annotations, DC_NOTE_PROVISIONER, json_string(provisioner)) &&
-           dc_json_put(annotations, DC_NOTE_BETA_PROVISIONER, json_string(provisioner));
+    return dc_json_put(annotations, DC_ANNOTATION_PROVISIONER, json_string(provisioner)) &&
+           dc_json_put(annotations, DC_ANNOTATION_BETA_PROVISIONER, json_string(provisioner));
 }
 
-bool dc_new_volume_mark(json_t *annotations, const char *provisioner)
+bool dc_annotate_for_new_volume(json_t *annotations, const char *provisioner)
 {
-    return dc_json_put(annotations, DC_NOTE_BIND_COMPLETED, json_string("not yet")) &&
-           (!provisioner || dc_new_volume_announce(annotations, provisioner));
+    return dc_json_put(annotations, DC_ANNOTATION_BIND_COMPLETED, json_string("not yet")) &&
+           (!provisioner || dc_annotate_provisioner(annotations, provisioner));
 }
 
 bool dc_new_volume_is_awaited(const json_t *claim)
 {
-    return dc_json_annotation(claim, DC_NOTE_BIND_COMPLETED) &&
+    return dc_json_annotation(claim, DC_ANNOTATION_BIND_COMPLETED) &&
            !dc_json_text_or_empty(claim, "spec.volumeName")[0];
 }
 
 bool dc_new_volume_is_deferred(const json_t *claim)
 {
-    return dc_new_volume_is_awaited(claim) && !dc_json_annotation(claim, DC_NOTE_PROVISIONER) &&
-           !dc_json_annotation(claim, DC_NOTE_MADE_IN);
+    return dc_new_volume_is_awaited(claim) &&
+           !dc_json_annotation(claim, DC_ANNOTATION_PROVISIONER) &&
+           !dc_json_annotation(claim, DC_ANNOTATION_MADE_IN);
 }
 
-void dc_new_volume_ask(const json_t *claim, const char *provisioner, struct dc_outcome *out)
+void dc_request_provisioning(const json_t *claim, const char *provisioner,
+                             struct dc_outcome *out)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     dc_kube_patch_add(&patch, json_string(provisioner), "metadata", "annotations",
-                      DC_NOTE_PROVISIONER);
+                      DC_ANNOTATION_PROVISIONER);
     dc_kube_patch_add(&patch, json_string(provisioner), "metadata", "annotations",
-                      DC_NOTE_BETA_PROVISIONER);
+                      DC_ANNOTATION_BETA_PROVISIONER);
     dc_patch(out, DC_KUBE_PVC, claim, &patch);
 }
 
@@ -122,11 +124,11 @@ const json_t *dc_new_volume_find(struct dc_view *view, const json_t *claim)
 void dc_new_volume_bind(const json_t *claim, const json_t *volume, struct dc_outcome *out)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
-    const char *mark = dc_json_annotation(claim, DC_NOTE_BIND_COMPLETED);
+    const char *mark = dc_json_annotation(claim, DC_ANNOTATION_BIND_COMPLETED);
 
     dc_kube_patch_test(&patch, json_string(mark ? mark : ""), "metadata", "annotations",
-                       DC_NOTE_BIND_COMPLETED);
-    dc_kube_patch_remove(&patch, "metadata", "annotations", DC_NOTE_BIND_COMPLETED);
+                       DC_ANNOTATION_BIND_COMPLETED);
+    dc_kube_patch_remove(&patch, "metadata", "annotations", DC_ANNOTATION_BIND_COMPLETED);
     dc_kube_patch_add(&patch, json_string(dc_json_text_or_empty(volume, "metadata.name")),
                       "spec", "volumeName");
     dc_patch(out, DC_KUBE_PVC, claim, &patch);
@@ -143,7 +145,7 @@ bool dc_is_read_only(const json_t *object)
     return json_array_size(modes) > 0;
 }
 
-json_t *dc_claim_ref(const json_t *claim)
+json_t *dc_make_claim_ref(const json_t *claim)
 {
     return json_pack("{ss ss ss ss ss ss}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
                      "namespace", dc_namespace(claim), "name", dc_name(claim), "uid",
@@ -156,28 +158,28 @@ static void add_claim_name_key(const json_t *volume, struct dc_keys *ret)
     const char *name = dc_json_text_or_empty(volume, "spec.claimRef.name");
 
     if (dc_json_str(volume, "spec.claimRef.uid") &&
-        strncmp(name, DC_HIDDEN_CLAIM_NAME_PREFIX, strlen(DC_HIDDEN_CLAIM_NAME_PREFIX)) == 0)
+        strncmp(name, DC_TEMPORARY_PVC_NAME_PREFIX, strlen(DC_TEMPORARY_PVC_NAME_PREFIX)) == 0)
         dc_keys_add(ret, dc_json_str(volume, "spec.claimRef.namespace"), name);
 }
 
 const json_t *dc_find_earlier_volumes(struct dc_view *view, const char *claim_uid)
 {
     static const struct dc_index by_claim_name = {DC_KUBE_PV, add_claim_name_key};
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
 
     return dc_view_find(view, &by_claim_name, view->config->volumes_ns,
-                        dc_hidden_claim_name(claim_uid, name));
+                        dc_temporary_pvc_name(claim_uid, name));
 }
 
-void dc_volume_move(struct dc_kube_patch *patch, const json_t *volume, const json_t *claim)
+void dc_patch_claim_ref(struct dc_kube_patch *patch, const json_t *volume, const json_t *claim)
 {
     dc_kube_patch_test_identity(patch, volume, true);
-    dc_kube_patch_replace(patch, dc_claim_ref(claim), "spec", "claimRef");
+    dc_kube_patch_replace(patch, dc_make_claim_ref(claim), "spec", "claimRef");
 }
 
 /* --- Static volumes --- */
 
-static bool is_marked(const json_t *volume)
+static bool has_fillable_label(const json_t *volume)
 {
     const char *mark = dc_json_label(volume, DC_LABEL_FILLABLE);
 
@@ -194,9 +196,9 @@ static bool has_access_modes(const json_t *volume, const json_t *claim)
     size_t i;
 
     if (dc_is_read_only(claim))
-        return dc_json_texts_have(offered, "ReadWriteOnce");
+        return dc_json_strings_contain(offered, "ReadWriteOnce");
     json_array_foreach (dc_json_at(claim, "spec.accessModes"), i, mode)
-        if (!dc_json_texts_have(offered, json_string_value(mode)))
+        if (!dc_json_strings_contain(offered, json_string_value(mode)))
             return false;
     return true;
 }
@@ -205,7 +207,7 @@ static bool has_access_modes(const json_t *volume, const json_t *claim)
  * Applies the checks that Kubernetes makes before binding (checkVolumeSatisfyClaim in
  * pv_controller.go).
  */
-static bool can_hold(const json_t *volume, const json_t *claim)
+static bool pv_satisfies_pvc(const json_t *volume, const json_t *claim)
 {
     static const char *const same[] = {"spec.volumeMode", "spec.volumeAttributesClassName"};
 
@@ -223,22 +225,23 @@ static bool can_hold(const json_t *volume, const json_t *claim)
  */
 bool dc_static_volume_is_reusable(const json_t *volume)
 {
-    return is_marked(volume) && dc_volume_is_retained(volume) && !dc_json_is_deleting(volume) &&
-           !dc_json_annotation(volume, DC_NOTE_KEPT);
+    return has_fillable_label(volume) && dc_volume_is_retained(volume) &&
+           !dc_json_is_deleting(volume) && !dc_json_annotation(volume, DC_ANNOTATION_KEPT);
 }
 
-const char *dc_marked_volume_find(struct dc_view *view, const char *class, const json_t *claim)
+const char *dc_find_fillable_static_pv(struct dc_view *view, const char *class,
+                                       const json_t *claim)
 {
     static const char size[] = "spec.capacity.storage";
     const json_t *volumes = dc_view_find(view, &available, NULL, class), *volume, *best = NULL;
     size_t i;
 
     json_array_foreach (dc_find_earlier_volumes(view, dc_uid(claim)), i, volume)
-        if (dc_static_volume_is_reusable(volume) && can_hold(volume, claim) &&
+        if (dc_static_volume_is_reusable(volume) && pv_satisfies_pvc(volume, claim) &&
             !dc_volume_has_no_node(view, volume))
             return dc_name(volume);
     json_array_foreach (volumes, i, volume)
-        if (is_marked(volume) && can_hold(volume, claim) &&
+        if (has_fillable_label(volume) && pv_satisfies_pvc(volume, claim) &&
             (!best || dc_json_quantity(volume, size) < dc_json_quantity(best, size)) &&
             !dc_volume_has_no_node(view, volume))
             best = volume;
@@ -247,13 +250,13 @@ const char *dc_marked_volume_find(struct dc_view *view, const char *class, const
 
 /* --- Existing PVs that were bound by mistake --- */
 
-static bool is_older(const json_t *volume, const json_t *claim)
+static bool pv_predates_pvc(const json_t *volume, const json_t *claim)
 {
     int64_t made, asked;
 
     return dc_clock_parse(dc_json_text_or_empty(volume, "metadata.creationTimestamp"), &made) &&
            dc_clock_parse(dc_json_text_or_empty(claim, "metadata.creationTimestamp"), &asked) &&
-           made + CLOCKS_DIFFER_MS < asked;
+           made + MAX_CLOCK_SKEW_MS < asked;
 }
 
 /*
@@ -268,10 +271,11 @@ bool dc_volume_is_foreign(const json_t *volume, const json_t *claim)
 
     if (!uid[0] || !dc_json_text_is(volume, "spec.claimRef.uid", uid))
         return false;
-    if (dc_json_annotation(claim, DC_NOTE_STATIC))
-        return !is_marked(volume);
-    return dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) ||
-           !dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) || is_older(volume, claim);
+    if (dc_json_annotation(claim, DC_ANNOTATION_STATIC))
+        return !has_fillable_label(volume);
+    return dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER) ||
+           !dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) ||
+           pv_predates_pvc(volume, claim);
 }
 
 bool dc_volume_is_returned(const json_t *volume, const char *volumes_ns, const char **ret_uid)
@@ -286,8 +290,8 @@ bool dc_volume_is_returned(const json_t *volume, const char *volumes_ns, const c
     return true;
 }
 
-void dc_volume_return(const json_t *volume, const json_t *claim, const char *uid,
-                      struct dc_outcome *out)
+void dc_return_foreign_volume(const json_t *volume, const json_t *claim, const char *uid,
+                              struct dc_outcome *out)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
@@ -305,15 +309,16 @@ void dc_volume_return(const json_t *volume, const json_t *claim, const char *uid
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 
-void dc_volume_free(const json_t *volume, struct dc_outcome *out)
+void dc_volume_clear_reservation(const json_t *volume, struct dc_outcome *out)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     dc_kube_patch_test(&patch, json_string(dc_json_text_or_empty(volume, "spec.claimRef.name")),
                        "spec", "claimRef", "name");
     dc_kube_patch_remove(&patch, "spec", "claimRef");
-    if (dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER))
-        dc_kube_patch_remove(&patch, "metadata", "annotations", DC_NOTE_BOUND_BY_CONTROLLER);
+    if (dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER))
+        dc_kube_patch_remove(&patch, "metadata", "annotations",
+                             DC_ANNOTATION_BOUND_BY_CONTROLLER);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 

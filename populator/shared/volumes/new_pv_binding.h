@@ -29,24 +29,25 @@
 #include "runtime/frame/reconciler.h"
 
 /* Returns whether Kubernetes could bind a new PVC of this StorageClass to an existing PV. */
-bool dc_new_volume_at_risk(struct dc_view *view, const char *class);
+bool dc_could_bind_existing_pv(struct dc_view *view, const char *class);
 /* Returns whether an unused PV of this StorageClass would be retained rather than deleted. */
 bool dc_new_volume_is_retained(struct dc_view *view, const char *class);
 
 /*
  * Adds the annotations that keep a new PVC from binding to an existing PV. If `provisioner` is
- * NULL, provisioning waits for dc_new_volume_ask(). Returns false if out of memory.
+ * NULL, provisioning waits for dc_request_provisioning(). Returns false if out of memory.
  */
-bool dc_new_volume_mark(json_t *annotations, const char *provisioner);
+bool dc_annotate_for_new_volume(json_t *annotations, const char *provisioner);
 /*
  * Adds the storage-provisioner annotations, which start provisioning. Returns false if out of
  * memory.
  */
-bool dc_new_volume_announce(json_t *annotations, const char *provisioner);
+bool dc_annotate_provisioner(json_t *annotations, const char *provisioner);
 /* Returns whether provisioning has not been requested for the PVC yet. */
 bool dc_new_volume_is_deferred(const json_t *claim);
 /* Patches a PVC whose provisioning was deferred, so that provisioning starts. */
-void dc_new_volume_ask(const json_t *claim, const char *provisioner, struct dc_outcome *out);
+void dc_request_provisioning(const json_t *claim, const char *provisioner,
+                             struct dc_outcome *out);
 /* Returns whether the PVC has the bind-completed annotation but no volumeName yet. */
 bool dc_new_volume_is_awaited(const json_t *claim);
 /* Returns the PV whose claimRef has this PVC's UID, or NULL if there is none yet. */
@@ -65,7 +66,7 @@ const json_t *dc_find_earlier_volumes(struct dc_view *view, const char *claim_ui
  * Adds operations to `patch` that point the PV's claimRef at `claim`, provided that the PV is
  * unchanged.
  */
-void dc_volume_move(struct dc_kube_patch *patch, const json_t *volume, const json_t *claim);
+void dc_patch_claim_ref(struct dc_kube_patch *patch, const json_t *volume, const json_t *claim);
 
 /*
  * Whether a static PV that an attempt has released can serve the next attempt for the same PVC.
@@ -75,12 +76,13 @@ bool dc_static_volume_is_reusable(const json_t *volume);
  * Chooses a static PV for a PVC: one left by an earlier attempt, or else the smallest Available
  * PV that is labelled as fillable and fits. Returns its name, or "".
  */
-const char *dc_marked_volume_find(struct dc_view *view, const char *class, const json_t *claim);
+const char *dc_find_fillable_static_pv(struct dc_view *view, const char *class,
+                                       const json_t *claim);
 
 /* Returns whether ReadOnlyMany is the only access mode of a PVC or PV. */
 bool dc_is_read_only(const json_t *object);
 /* Returns a new claimRef for the PVC, or NULL if out of memory. */
-json_t *dc_claim_ref(const json_t *claim);
+json_t *dc_make_claim_ref(const json_t *claim);
 
 /*
  * Returns whether the PVC is bound to a PV that was neither provisioned for it nor labelled as
@@ -88,17 +90,17 @@ json_t *dc_claim_ref(const json_t *claim);
  */
 bool dc_volume_is_foreign(const json_t *volume, const json_t *claim);
 /*
- * Returns whether dc_volume_return() has reserved this PV. If so, `*ret_uid` points to the UID
- * of the user's PVC, inside `volume`.
+ * Returns whether dc_return_foreign_volume() has reserved this PV. If so, `*ret_uid` points to
+ * the UID of the user's PVC, inside `volume`.
  */
 bool dc_volume_is_returned(const json_t *volume, const char *volumes_ns, const char **ret_uid);
 /*
  * Unbinds a wrongly bound PV from the temporary PVC, and reserves it under a placeholder name
- * that contains `uid`. dc_volume_free() removes the reservation.
+ * that contains `uid`. dc_volume_clear_reservation() removes the reservation.
  */
-void dc_volume_return(const json_t *volume, const json_t *claim, const char *uid,
-                      struct dc_outcome *out);
-void dc_volume_free(const json_t *volume, struct dc_outcome *out);
+void dc_return_foreign_volume(const json_t *volume, const json_t *claim, const char *uid,
+                              struct dc_outcome *out);
+void dc_volume_clear_reservation(const json_t *volume, struct dc_outcome *out);
 
-/* Returns the PV that dc_volume_return() has reserved under this PVC UID, or NULL. */
+/* Returns the PV that dc_return_foreign_volume() has reserved under this PVC UID, or NULL. */
 const json_t *dc_volume_find_returned(struct dc_view *view, const char *uid);

@@ -49,9 +49,9 @@ static bool matches_expression(const json_t *expression, const char *value)
     const json_t *values = json_object_get(expression, "values");
 
     if (strcmp(op, "In") == 0)
-        return value && dc_json_texts_have(values, value);
+        return value && dc_json_strings_contain(values, value);
     if (strcmp(op, "NotIn") == 0)
-        return !value || !dc_json_texts_have(values, value);
+        return !value || !dc_json_strings_contain(values, value);
     if (strcmp(op, "Exists") == 0)
         return value;
     if (strcmp(op, "DoesNotExist") == 0)
@@ -79,19 +79,19 @@ static bool term_matches(const json_t *term, const json_t *node)
     return true;
 }
 
-bool dc_node_matters(const json_t *old, const json_t *now)
+bool dc_node_change_is_relevant(const json_t *old, const json_t *now)
 {
     return !json_equal(dc_json_at(old, "metadata.labels"),
                        dc_json_at(now, "metadata.labels")) ||
            !json_equal(json_object_get(old, "spec"), json_object_get(now, "spec"));
 }
 
-bool dc_node_gone(const json_t *node)
+bool dc_node_is_gone(const json_t *node)
 {
     return !node || dc_json_find(dc_json_at(node, "spec.taints"), "key", OUT_OF_SERVICE);
 }
 
-bool dc_node_down(const json_t *node)
+bool dc_node_is_down(const json_t *node)
 {
     const json_t *taints = dc_json_at(node, "spec.taints");
 
@@ -128,26 +128,26 @@ static bool is_tolerated(const json_t *taint, const json_t *placement)
     return false;
 }
 
-bool dc_taint_reserves(const json_t *taint)
+bool dc_taint_dedicates_node(const json_t *taint)
 {
     static const char own[] = "node.kubernetes.io/";
 
     return strncmp(dc_json_text_or_empty(taint, "key"), own, sizeof own - 1) != 0;
 }
 
-enum dc_node_standing dc_node_standing(const json_t *node, const json_t *placement)
+enum dc_node_availability dc_node_availability(const json_t *node, const json_t *placement)
 {
     bool cordoned = dc_json_bool(node, "spec.unschedulable");
     const json_t *taint;
     size_t i;
 
-    if (dc_node_down(node))
+    if (dc_node_is_down(node))
         return DC_NODE_DOWN;
     json_array_foreach (dc_json_at(node, "spec.taints"), i, taint) {
         if (dc_json_text_is(taint, "effect", "PreferNoSchedule") ||
             is_tolerated(taint, placement))
             continue;
-        if (dc_taint_reserves(taint))
+        if (dc_taint_dedicates_node(taint))
             return DC_NODE_TAINTED;
         cordoned = true;
     }
@@ -216,7 +216,7 @@ const json_t *dc_foreign_attachments(struct dc_view *view, const char *volume)
     return dc_view_find(view, &by_volume, NULL, volume);
 }
 
-const char *dc_attached_to(struct dc_view *view, const char *volume)
+const char *dc_find_attached_node(struct dc_view *view, const char *volume)
 {
     const json_t *attachment = json_array_get(dc_foreign_attachments(view, volume), 0);
 
@@ -235,14 +235,15 @@ bool dc_attach_needed(struct dc_view *view, const json_t *v)
 /* --- Choosing a node --- */
 
 /* Returns the driver's entry in a CSINode, or NULL if it is not registered on that node. */
-static const json_t *driver_on(const json_t *csinode, const char *driver)
+static const json_t *find_csinode_driver(const json_t *csinode, const char *driver)
 {
     return dc_json_find(dc_json_at(csinode, "spec.drivers"), "name", driver);
 }
 
 bool dc_node_has_driver(struct dc_view *view, const char *node, const char *driver)
 {
-    return !driver[0] || driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver);
+    return !driver[0] ||
+           find_csinode_driver(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver);
 }
 
 static void add_driver_keys(const json_t *csinode, struct dc_keys *ret)
@@ -286,8 +287,9 @@ struct dc_attach_slots dc_count_attach_slots(struct dc_view *view, const char *d
                                              const char *node)
 {
     static const struct dc_index by_own_slot = {DC_KUBE_VOLUMEATTACHMENT, add_own_slot_keys};
-    const int64_t limit = dc_json_int(
-        driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver), "allocatable.count");
+    const int64_t limit =
+        dc_json_int(find_csinode_driver(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver),
+                    "allocatable.count");
 
     if (limit <= 0)
         return (struct dc_attach_slots){0};
@@ -333,18 +335,18 @@ static bool can_reach_volume(struct dc_view *view, const json_t *volume, const c
     const char *driver = dc_json_text_or_empty(volume, "spec.csi.driver");
 
     return dc_volume_fits_node(volume, node) &&
-           driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, name), driver);
+           find_csinode_driver(dc_view_get(view, DC_KUBE_CSINODE, NULL, name), driver);
 }
 
-static bool is_suitable_node(struct dc_view *view, const struct dc_node_needs *needs,
+static bool is_suitable_node(struct dc_view *view, const struct dc_node_requirements *needs,
                              const char *name, const json_t *node)
 {
-    if (dc_node_gone(node) || !dc_class_allows_node(needs->class, node) ||
+    if (dc_node_is_gone(node) || !dc_class_allows_node(needs->class, node) ||
         !dc_placement_allows(needs->placement, node))
         return false;
     if (needs->volume && !dc_volume_fits_node(needs->volume, node))
         return false;
-    if (needs->other && !can_reach_volume(view, needs->other, name, node))
+    if (needs->second_volume && !can_reach_volume(view, needs->second_volume, name, node))
         return false;
     return dc_node_has_driver(view, name, needs->driver) ||
            dc_class_needs_front(view, needs->class);
@@ -375,8 +377,8 @@ struct candidate {
 /*
  * Compares nodes by rank, then round-robin from `needs->after`, and finally by hash or by name.
  */
-static bool is_better(const struct dc_node_needs *needs, const struct candidate *a,
-                      const struct candidate *best)
+static bool is_better_node(const struct dc_node_requirements *needs, const struct candidate *a,
+                           const struct candidate *best)
 {
     bool round = strcmp(a->name, needs->after) <= 0;
     bool best_round = strcmp(best->name, needs->after) <= 0;
@@ -394,18 +396,18 @@ static bool is_better(const struct dc_node_needs *needs, const struct candidate 
 }
 
 static struct dc_node_rank rank_candidate(const struct dc_view *view,
-                                          const struct dc_node_needs *needs, const json_t *node,
-                                          bool has_agent)
+                                          const struct dc_node_requirements *needs,
+                                          const json_t *node, bool has_agent)
 {
     const bool responds = has_agent && !dc_agent_is_unreachable(view, dc_name(node));
 
     if (needs->rank)
         return needs->rank(needs->arg, node, responds);
     return (struct dc_node_rank){
-        {dc_node_standing(node, needs->placement), has_agent && !responds}};
+        {dc_node_availability(node, needs->placement), has_agent && !responds}};
 }
 
-static void add_same_key(const json_t *object, struct dc_keys *ret)
+static void add_any_node_key(const json_t *object, struct dc_keys *ret)
 {
     (void)object;
     dc_keys_add(ret, NULL, DC_ANY_NODE);
@@ -415,10 +417,11 @@ static void add_same_key(const json_t *object, struct dc_keys *ret)
  * Checks for a free attachment slot. Only if the node is full, repeats the check through
  * `view`, so that a change in its attachments triggers a reconcile.
  */
-static bool has_slot_or_follow(struct dc_view *view, struct dc_view *quiet, const char *driver,
-                               const char *node)
+static bool check_or_watch_attach_slot(struct dc_view *view, struct dc_view *quiet,
+                                       const char *driver, const char *node)
 {
-    return dc_node_has_slot(quiet, driver, node) || dc_node_has_slot(view, driver, node);
+    return dc_node_has_attach_slot(quiet, driver, node) ||
+           dc_node_has_attach_slot(view, driver, node);
 }
 
 /*
@@ -426,18 +429,18 @@ static bool has_slot_or_follow(struct dc_view *view, struct dc_view *quiet, cons
  * all agents and CSINodes as a whole. Otherwise, each of thousands of PVCs would track every
  * node.
  */
-const char *dc_choose_node(struct dc_view *view, const struct dc_node_needs *needs)
+const char *dc_choose_node(struct dc_view *view, const struct dc_node_requirements *needs)
 {
-    static const struct dc_index csinodes = {DC_KUBE_CSINODE, add_same_key};
+    static const struct dc_index csinodes = {DC_KUBE_CSINODE, add_any_node_key};
     DC_AUTO(dc_view_close) struct dc_view quiet = dc_view_open(view->caches, view->config);
     const json_t *nodes = dc_view_all(view, DC_KUBE_NODE), *node;
     struct candidate best = {.name = ""};
     size_t i;
 
     if (!needs->agentless &&
-        dc_count_agents(view, needs->bundle, DC_ANY_NODE, !needs->unready) == 0)
+        dc_count_agents(view, needs->bundle, DC_ANY_NODE, !needs->allow_unready_agent) == 0)
         return "";
-    if (needs->driver[0] || needs->other)
+    if (needs->driver[0] || needs->second_volume)
         (void)dc_view_count(view, &csinodes, NULL, DC_ANY_NODE);
     json_array_foreach (nodes, i, node) {
         struct candidate next = {.name = dc_name(node)};
@@ -445,18 +448,20 @@ const char *dc_choose_node(struct dc_view *view, const struct dc_node_needs *nee
             !needs->agentless && dc_count_agents(&quiet, needs->bundle, next.name, true) > 0;
 
         if (!has_agent && !needs->agentless &&
-            !(needs->unready && dc_count_agents(&quiet, needs->bundle, next.name, false) > 0))
+            !(needs->allow_unready_agent &&
+              dc_count_agents(&quiet, needs->bundle, next.name, false) > 0))
             continue;
         next.rank = rank_candidate(view, needs, node, has_agent);
-        if (is_better(needs, &next, &best) &&
+        if (is_better_node(needs, &next, &best) &&
             is_suitable_node(&quiet, needs, next.name, node) &&
-            (!needs->attaches || has_slot_or_follow(view, &quiet, needs->driver, next.name)))
+            (!needs->needs_attach_slot ||
+             check_or_watch_attach_slot(view, &quiet, needs->driver, next.name)))
             best = next;
     }
     return best.name;
 }
 
-bool dc_node_has_slot(struct dc_view *view, const char *driver, const char *node)
+bool dc_node_has_attach_slot(struct dc_view *view, const char *driver, const char *node)
 {
     const struct dc_attach_slots slots = dc_count_attach_slots(view, driver, node);
 

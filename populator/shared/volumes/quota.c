@@ -35,7 +35,7 @@ static bool matches_scope(const json_t *claim, const char *scope, const char *re
         const char *name = dc_json_text_or_empty(claim, paths[i]);
 
         classes += name[0] != '\0';
-        listed += name[0] && dc_json_texts_have(values, name);
+        listed += name[0] && dc_json_strings_contain(values, name);
     }
     if (strcmp(relation, "In") == 0)
         return listed > 0;
@@ -134,14 +134,14 @@ static uint64_t get_request(const json_t *claim)
  */
 static uint64_t find_size(struct dc_view *v, const json_t *claim)
 {
-    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
     const json_t *volume =
         dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
-    const json_t *hidden = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
-                                       dc_hidden_claim_name(dc_uid(claim), name));
+    const json_t *temporary_pvc = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
+                                              dc_temporary_pvc_name(dc_uid(claim), name));
     const uint64_t given = dc_json_annotation(volume, DC_NOTE_LINEAGE)
                                ? dc_json_quantity(volume, "spec.capacity.storage")
-                               : get_request(hidden);
+                               : get_request(temporary_pvc);
 
     return DC_MAX(given, get_request(claim));
 }
@@ -180,8 +180,8 @@ static void charge_claim(struct dc_view *v, struct limits *limits, const json_t 
 }
 
 /* Returns a limit that the PVC would exceed with a PV of this size, or NULL. */
-static const struct limit *find_exceeded(struct dc_view *v, const struct limits *limits,
-                                         const json_t *claim, uint64_t bytes)
+static const struct limit *find_exceeded_limit(struct dc_view *v, const struct limits *limits,
+                                               const json_t *claim, uint64_t bytes)
 {
     for (const struct limit *l = limits->all; l < limits->all + limits->n; l++)
         if (get_usage(v, l, claim, bytes) > l->left)
@@ -208,10 +208,10 @@ static bool fits_quotas(struct dc_view *v, const json_t *claim, uint64_t bytes)
     json_array_foreach (claims, i, other)
         if (!dc_json_is_same_object(other, claim))
             charge_claim(v, &limits, other);
-    return !find_exceeded(v, &limits, claim, bytes);
+    return !find_exceeded_limit(v, &limits, claim, bytes);
 }
 
-static bool fits_range(const json_t *range, uint64_t bytes)
+static bool fits_limit_range(const json_t *range, uint64_t bytes)
 {
     const json_t *limit =
         dc_json_find(dc_json_at(range, "spec.limits"), "type", "PersistentVolumeClaim");
@@ -219,9 +219,9 @@ static bool fits_range(const json_t *range, uint64_t bytes)
     return !dc_json_at(limit, "max.storage") || bytes <= dc_json_quantity(limit, "max.storage");
 }
 
-static bool is_listed(struct dc_view *v, enum dc_kube_kind kind)
+static bool is_cache_synced(struct dc_view *v, enum dc_kube_kind kind)
 {
-    return dc_view_has_kind(v, kind) && dc_caches_are_filled(v->caches, kind);
+    return dc_view_has_kind(v, kind) && dc_caches_are_synced(v->caches, kind);
 }
 
 bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes)
@@ -231,10 +231,10 @@ bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes
     size_t i;
 
     json_array_foreach (ranges, i, item)
-        if (!fits_range(item, bytes))
+        if (!fits_limit_range(item, bytes))
             return false;
-    return fits_quotas(v, claim, bytes) && is_listed(v, DC_KUBE_RESOURCEQUOTA) &&
-           is_listed(v, DC_KUBE_LIMITRANGE);
+    return fits_quotas(v, claim, bytes) && is_cache_synced(v, DC_KUBE_RESOURCEQUOTA) &&
+           is_cache_synced(v, DC_KUBE_LIMITRANGE);
 }
 
 /* --- Front classes, which delegate provisioning to another StorageClass --- */
@@ -282,7 +282,7 @@ static bool charge_earlier_claims(struct dc_view *v, const json_t *claim, const 
     }
     qsort(older, n, sizeof(const json_t *), compare_age);
     for (i = 0; i < n; i++)
-        if (!find_exceeded(v, limits, older[i], get_request(older[i])))
+        if (!find_exceeded_limit(v, limits, older[i], get_request(older[i])))
             charge_claim(v, limits, older[i]);
     free(older);
     return true;
@@ -290,7 +290,7 @@ static bool charge_earlier_claims(struct dc_view *v, const json_t *claim, const 
 
 int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *err)
 {
-    const char *class = dc_class_behind(dc_view_get(
+    const char *class = dc_get_real_class_name(dc_view_get(
         v, DC_KUBE_STORAGECLASS, NULL, dc_json_str(claim, "spec.storageClassName")));
     const struct resource resources[] = {{class, CLAIMS}, {class, BYTES}};
     DC_AUTO(free_limits) struct limits limits = {0};
@@ -301,12 +301,12 @@ int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *
     if (!find_limits(v, claim, resources, DC_LEN(resources), &limits) ||
         (limits.n > 0 && !charge_earlier_claims(v, claim, class, &limits)))
         return dc_fail(err, DC_NO_MEMORY, 0, "quota of StorageClass %s", class);
-    if (!dc_caches_are_filled(v->caches, DC_KUBE_RESOURCEQUOTA))
+    if (!dc_caches_are_synced(v->caches, DC_KUBE_RESOURCEQUOTA))
         return dc_fail(err, DC_UNAVAILABLE, 0,
                        "the controller has not been able to list ResourceQuotas yet. If this "
                        "persists, restore its RBAC rules with helm upgrade or kubectl apply "
                        "-k, as you installed Decant");
-    const struct limit *exceeded = find_exceeded(v, &limits, claim, get_request(claim));
+    const struct limit *exceeded = find_exceeded_limit(v, &limits, claim, get_request(claim));
 
     if (!exceeded)
         return 0;

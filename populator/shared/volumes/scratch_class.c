@@ -23,7 +23,7 @@ static const struct {
      "spec.csi.nodePublishSecretRef.name"},
 };
 
-static bool agree_on(const json_t *a, const json_t *b, const char *parameter)
+static bool have_same_parameter(const json_t *a, const json_t *b, const char *parameter)
 {
     const char *of_a = dc_class_parameter(a, parameter),
                *of_b = dc_class_parameter(b, parameter);
@@ -43,12 +43,13 @@ static bool is_encrypted(const json_t *class)
 static bool have_same_keys(const json_t *a, const json_t *b)
 {
     for (size_t i = 0; i < DC_LEN(node_secrets); i++) {
-        if (!agree_on(a, b, node_secrets[i].name) || !agree_on(a, b, node_secrets[i].ns))
+        if (!have_same_parameter(a, b, node_secrets[i].name) ||
+            !have_same_parameter(a, b, node_secrets[i].ns))
             return false;
         if (dc_class_parameter(a, node_secrets[i].name) && is_encrypted(a) != is_encrypted(b))
             return false;
     }
-    return agree_on(a, b, "encryptionKMSID");
+    return have_same_parameter(a, b, "encryptionKMSID");
 }
 
 /*
@@ -138,7 +139,7 @@ static bool is_usable(struct dc_view *view, const json_t *class,
 
     return dc_json_text_is(class, "provisioner", source->driver) &&
            !dc_class_shares_storage(class, ignored, sizeof ignored) &&
-           !dc_class_names_claim(class, ignored, sizeof ignored) &&
+           !dc_class_has_per_pvc_secret(class, ignored, sizeof ignored) &&
            (source->is_snapshot || !dc_class_has_tenant_keys(class)) &&
            can_read_source(view, class, source);
 }

@@ -23,7 +23,7 @@ static bool identifies_node(const char *label)
     static const char *const names[] = {"host", "hostname", "node", "nodename", "nodeid"};
     const char *slash = strrchr(label, '/');
 
-    return dc_texts_have(names, DC_LEN(names), slash ? slash + 1 : label);
+    return dc_strings_contain(names, DC_LEN(names), slash ? slash + 1 : label);
 }
 
 static bool selects_nodes_by_name(const json_t *volume)
@@ -52,12 +52,12 @@ bool dc_volume_has_no_node(struct dc_view *view, const json_t *volume)
     size_t i;
 
     json_array_foreach (nodes, i, node)
-        if (!dc_node_gone(node) && dc_volume_fits_node(volume, node))
+        if (!dc_node_is_gone(node) && dc_volume_fits_node(volume, node))
             return false;
     return get_terms(volume) != NULL;
 }
 
-bool dc_volume_stranded(struct dc_view *view, const json_t *volume)
+bool dc_volume_is_lost_with_node(struct dc_view *view, const json_t *volume)
 {
     return dc_volume_has_no_node(view, volume) && is_node_local(view, volume);
 }
@@ -71,7 +71,8 @@ bool dc_volume_awaits_node(struct dc_view *view, const json_t *volume)
     size_t i;
 
     json_array_foreach (nodes, i, node)
-        if (!dc_node_gone(node) && !dc_node_down(node) && dc_volume_fits_node(volume, node) &&
+        if (!dc_node_is_gone(node) && !dc_node_is_down(node) &&
+            dc_volume_fits_node(volume, node) &&
             view->wall_ms / 1000 - dc_time_s(node, "metadata.creationTimestamp") > NODE_START_S)
             return false;
     return true;

@@ -12,7 +12,7 @@
 bool dc_volume_has_no_node(struct dc_view *view, const json_t *volume);
 
 /* Returns whether the PV is node-local and its nodes are gone, so that its data is lost. */
-bool dc_volume_stranded(struct dc_view *view, const json_t *volume);
+bool dc_volume_is_lost_with_node(struct dc_view *view, const json_t *volume);
 
 /*
  * Returns whether the PV is zonal, and all nodes that could reach it are gone, down or still

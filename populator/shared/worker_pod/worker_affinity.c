@@ -21,7 +21,7 @@
 #define LABEL_DEVICE DC_PREFIX "device"
 
 /* The constraints that a pod's PVCs place on its node. */
-struct demands {
+struct node_constraints {
     const json_t *volumes[DC_SHARED_WORKER_MAX];
     size_t n;
     bool is_local;        /* At least one PV has a node affinity. */
@@ -30,7 +30,8 @@ struct demands {
     const char *device;
 };
 
-static void list_demands(struct dc_view *view, const json_t *pod, struct demands *d)
+static void collect_node_constraints(struct dc_view *view, const json_t *pod,
+                                     struct node_constraints *d)
 {
     const json_t *item;
     size_t i;
@@ -46,14 +47,14 @@ static void list_demands(struct dc_view *view, const json_t *pod, struct demands
         d->volumes[d->n++] = volume;
         d->is_local = d->is_local || dc_json_at(volume, "spec.nodeAffinity.required");
         if (!d->selected)
-            d->selected = dc_json_annotation(claim, DC_NOTE_SELECTED_NODE);
+            d->selected = dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE);
         if (!d->device && dc_json_text_is(volume, "spec.volumeMode", "Block") &&
             dc_json_at(volume, "spec.csi"))
-            d->device = dc_json_annotation(volume, DC_NOTE_SECOND_VOLUME_OF);
+            d->device = dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF);
     }
 }
 
-static bool fits_all(const struct demands *d, const json_t *node)
+static bool reaches_all_volumes(const struct node_constraints *d, const json_t *node)
 {
     for (size_t i = 0; i < d->n; i++)
         if (!dc_volume_fits_node(d->volumes[i], node))
@@ -61,7 +62,8 @@ static bool fits_all(const struct demands *d, const json_t *node)
     return true;
 }
 
-static bool has_drivers(struct dc_view *view, const struct demands *d, const json_t *node)
+static bool has_drivers(struct dc_view *view, const struct node_constraints *d,
+                        const json_t *node)
 {
     for (size_t i = 0; i < d->n; i++)
         if (!dc_node_has_driver(view, dc_name(node),
@@ -121,7 +123,7 @@ static bool tolerate_node(json_t *spec, const json_t *node)
     size_t i;
 
     json_array_foreach (dc_json_at(node, "spec.taints"), i, taint) {
-        if (dc_taint_reserves(taint) &&
+        if (dc_taint_dedicates_node(taint) &&
             !dc_json_append(spec, "tolerations",
                             json_pack("{ss ss ss}", "key", dc_json_str(taint, "key"), "value",
                                       dc_json_text_or_empty(taint, "value"), "effect",
@@ -152,17 +154,18 @@ static bool place_pod(struct dc_view *view, json_t *pod)
     const json_t *nodes = dc_view_all(view, DC_KUBE_NODE), *node, *best = NULL;
     json_t *spec = json_object_get(pod, "spec");
     dc_autojson json_t *lacking = json_array();
-    struct demands d = {0};
+    struct node_constraints d = {0};
     size_t i;
 
-    list_demands(view, pod, &d);
+    collect_node_constraints(view, pod, &d);
     json_array_foreach (nodes, i, node) {
-        if (!fits_all(&d, node) || !dc_placement_allows(spec, node))
+        if (!reaches_all_volumes(&d, node) || !dc_placement_allows(spec, node))
             continue;
         if (!has_drivers(view, &d, node)) {
             if (json_array_append_new(lacking, exclude_node(dc_name(node))) != 0)
                 return false;
-        } else if (!best || dc_node_standing(node, spec) < dc_node_standing(best, spec)) {
+        } else if (!best ||
+                   dc_node_availability(node, spec) < dc_node_availability(best, spec)) {
             best = node;
         }
     }

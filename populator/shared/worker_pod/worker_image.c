@@ -53,7 +53,7 @@ static bool mounts_images(const json_t *node)
 bool dc_worker_mounts_images(struct dc_view *view, const json_t *template)
 {
     const char *wish =
-        dc_json_annotation(json_object_get(template, "template"), DC_NOTE_IMAGE_VOLUMES);
+        dc_json_annotation(json_object_get(template, "template"), DC_ANNOTATION_IMAGE_VOLUMES);
     const json_t *nodes = dc_view_all(view, DC_KUBE_NODE), *node;
     size_t i;
 

@@ -22,8 +22,8 @@ static int create_secret(struct dc_view *view, const struct dc_worker_spec *spec
 
     if (view->answers->answer == DC_KUBE_DONE)
         dc_secret_read_ca(&ca, view->answers->body);
-    if (dc_worker_secret(spec, &ca, view->config->lifetimes.leaf_s, view->wall_ms / 1000,
-                         &secret, err) != 0)
+    if (dc_worker_make_secret(spec, &ca, view->config->lifetimes.leaf_s, view->wall_ms / 1000,
+                              &secret, err) != 0)
         return -1;
     dc_create(out, DC_KUBE_SECRET, secret);
     return 0;
@@ -39,7 +39,7 @@ static int create_pod(struct dc_view *view, const struct dc_worker_spec *spec,
         *err = secret->err;
         return -1;
     }
-    if (dc_worker_make(spec, &pod, err) != 0)
+    if (dc_worker_make_pod(spec, &pod, err) != 0)
         return -1;
     if (dc_view_get(view, DC_KUBE_POD, dc_namespace(pod), dc_name(pod)))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -92,5 +92,5 @@ void dc_inspect_worker(struct dc_view *view, const json_t *pod, const json_t *te
 {
     const bool waits = dc_worker_state_of(pod) == DC_WORKER_WAITS;
 
-    dc_worker_report(pod, template, waits ? dc_latest_problem(view, pod) : NULL, ret);
+    dc_worker_report(pod, template, waits ? dc_latest_failure_message(view, pod) : NULL, ret);
 }

@@ -36,11 +36,11 @@
 #define BLOCKS_PATH  "/dev/decant-volumes"
 #define VOLUMES_PATH "/volumes"
 
-const char *dc_worker_secret_name(const char *hidden_uid, int64_t generation,
+const char *dc_worker_secret_name(const char *temporary_pvc_uid, int64_t generation,
                                   char ret[DC_WORKER_SECRET_SIZE])
 {
     (void)snprintf(ret, DC_WORKER_SECRET_SIZE, "worker-%.*s-%" PRId64, DC_UID_SIZE - 1,
-                   hidden_uid, generation);
+                   temporary_pvc_uid, generation);
     return ret;
 }
 
@@ -55,7 +55,7 @@ const json_t *dc_worker_template(struct dc_view *view)
     return dc_view_get(view, DC_KUBE_PODTEMPLATE, view->config->ns, DC_WORKER_TEMPLATE);
 }
 
-void dc_worker_hash(const json_t *template, char ret[DC_WORKER_HASH_SIZE])
+void dc_worker_hash_template(const json_t *template, char ret[DC_WORKER_HASH_SIZE])
 {
     dc_autofree char *text = dc_json_text(json_object_get(template, "template"));
     char hex[DC_SHA256_HEX];
@@ -84,16 +84,16 @@ static bool set_default(json_t *object, const char *key, json_t *value)
  * Gets the host name by which decant-gateway finds and authenticates an Upload's worker.
  * Returns false for other sources.
  */
-static bool upload_host(const json_t *hidden, char ret[DC_UPLOAD_HOST_SIZE])
+static bool get_upload_host(const json_t *temporary_pvc, char ret[DC_UPLOAD_HOST_SIZE])
 {
     dc_autojson json_t *used = NULL;
     struct dc_err ignored = {0};
     char upload[512];
 
-    if (dc_hidden_claim_source(hidden, &used, &ignored) != 0 ||
+    if (dc_temporary_pvc_source(temporary_pvc, &used, &ignored) != 0 ||
         !dc_json_text_is(used, "kind", "Upload"))
         return false;
-    const char *ns = dc_json_label(hidden, DC_LABEL_CLAIM_NS);
+    const char *ns = dc_json_label(temporary_pvc, DC_LABEL_CLAIM_NS);
     (void)snprintf(upload, sizeof upload, "%s/%s", ns ? ns : "",
                    dc_json_text_or_empty(used, "name"));
     return dc_upload_host(upload, ret, &ignored) == 0;
@@ -110,13 +110,13 @@ static bool forbids_root(const json_t *context)
     return dc_json_bool(context, "runAsNonRoot") || dc_json_int(context, "runAsUser") > 0;
 }
 
-static bool is_root(const struct dc_worker_spec *spec, const json_t *pod)
+static bool runs_as_root(const struct dc_worker_spec *spec, const json_t *pod)
 {
     return !forbids_root(json_object_get(pod, "securityContext")) &&
-           (spec->block || spec->archive || spec->copied);
+           (spec->block || spec->archive || spec->source_pv);
 }
 
-bool dc_worker_regroups(const json_t *template)
+bool dc_worker_has_fs_group(const json_t *template)
 {
     const json_t *context = dc_json_at(template, "template.spec.securityContext");
 
@@ -134,8 +134,8 @@ static bool is_block(const json_t *volume)
  */
 static bool has_writable_source(const struct dc_worker_spec *spec)
 {
-    return spec->replays && !is_block(spec->copied) &&
-           (spec->exports || !dc_worker_regroups(spec->template));
+    return spec->replays_journal && !is_block(spec->source_pv) &&
+           (spec->serves_source || !dc_worker_has_fs_group(spec->template));
 }
 
 /*
@@ -202,16 +202,17 @@ static const char *get_option(const json_t *container, const char *option, const
 static json_t *make_capabilities(const json_t *container, const struct dc_worker_spec *spec,
                                  bool root)
 {
-    const bool confines = strcmp(get_option(container, "--confinement", "auto"), "off") != 0;
+    const bool uses_sandbox =
+        strcmp(get_option(container, "--confinement", "auto"), "off") != 0;
 
     if (root && spec->image[0]) /* Disks in container images belong to QEMU's user. */
         return json_pack("{s[s] s[s]}", "drop", "ALL", "add", "DAC_OVERRIDE");
-    if (!root || !(spec->archive || spec->copied))
+    if (!root || !(spec->archive || spec->source_pv))
         return json_pack("{s[s]}", "drop", "ALL");
     return json_pack("{s[s] s[ssssss*s*]}", "drop", "ALL", "add", "CHOWN", "DAC_OVERRIDE",
                      "FOWNER", "FSETID", "SETFCAP",
-                     spec->copied || spec->device_nodes ? "MKNOD" : NULL,
-                     confines ? "SYS_CHROOT" : NULL);
+                     spec->source_pv || spec->device_nodes ? "MKNOD" : NULL,
+                     uses_sandbox ? "SYS_CHROOT" : NULL);
 }
 
 /*
@@ -227,7 +228,7 @@ static bool has_state_volume(const json_t *container)
     json_array_foreach (json_object_get(container, "volumeMounts"), i, item) {
         const char *mount = dc_json_text_or_empty(item, "mountPath");
 
-        if (dc_path_in(dir, mount, strlen(mount)))
+        if (dc_path_is_under(dir, mount, strlen(mount)))
             return true;
     }
     return false;
@@ -265,39 +266,40 @@ static bool add_claim(json_t *pod, json_t *container, const char *volume, const 
 
 static const char *claim_uid(const struct dc_worker_spec *spec)
 {
-    const char *of = dc_json_label(spec->hidden, DC_LABEL_CLAIM_UID);
+    const char *of = dc_json_label(spec->temporary_pvc, DC_LABEL_CLAIM_UID);
 
     return of ? of : "";
 }
 
-static const char *hidden_name(const struct dc_worker_spec *spec)
+static const char *temporary_pvc_name(const struct dc_worker_spec *spec)
 {
-    return dc_json_text_or_empty(spec->hidden, "metadata.name");
+    return dc_json_text_or_empty(spec->temporary_pvc, "metadata.name");
 }
 
 /* Adds the volume with index `i` to a worker that populates several PVCs. */
 static bool add_shared_volume(json_t *pod, json_t *container, const struct dc_worker_spec *spec,
-                              const json_t *hidden, size_t i)
+                              const json_t *temporary_pvc, size_t i)
 {
-    const char *uid = dc_json_text_or_empty(hidden, "metadata.uid");
+    const char *uid = dc_json_text_or_empty(temporary_pvc, "metadata.uid");
     char path[sizeof BLOCKS_PATH + DC_UID_SIZE + 1], name[32];
 
     (void)snprintf(name, sizeof name, "decant-volume-%zu", i);
     (void)snprintf(path, sizeof path, "%s/%s", spec->block ? BLOCKS_PATH : VOLUMES_PATH, uid);
-    return add_claim(pod, container, name, dc_json_text_or_empty(hidden, "metadata.name"),
+    return add_claim(pod, container, name,
+                     dc_json_text_or_empty(temporary_pvc, "metadata.name"),
                      spec->block ? path : NULL, path, false);
 }
 
 static bool add_shared_volumes(json_t *pod, json_t *container,
                                const struct dc_worker_spec *spec)
 {
-    const json_t *hidden;
+    const json_t *temporary_pvc;
     size_t i;
 
-    if (!add_shared_volume(pod, container, spec, spec->hidden, 0))
+    if (!add_shared_volume(pod, container, spec, spec->temporary_pvc, 0))
         return false;
-    json_array_foreach (spec->others, i, hidden)
-        if (!add_shared_volume(pod, container, spec, hidden, i + 1))
+    json_array_foreach (spec->additional_pvcs, i, temporary_pvc)
+        if (!add_shared_volume(pod, container, spec, temporary_pvc, i + 1))
             return false;
     return true;
 }
@@ -305,23 +307,25 @@ static bool add_shared_volumes(json_t *pod, json_t *container,
 /* Adds the target volume if this pod writes it, and the source volume if this pod reads it. */
 static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
 {
-    bool reads = spec->copied && (spec->exports || !spec->two_pods);
-    const char *device = reads && is_block(spec->copied) ? SOURCE_BLOCK : NULL;
+    bool reads = spec->source_pv && (spec->serves_source || !spec->two_pods);
+    const char *device = reads && is_block(spec->source_pv) ? SOURCE_BLOCK : NULL;
     char source[DC_SHARED_SNAPSHOT_NAME_SIZE];
     const char *claim = spec->source_claim;
 
     if (!claim)
-        claim =
-            spec->for_people ? hidden_name(spec) : dc_copy_source_name(claim_uid(spec), source);
-    if (spec->others)
+        claim = spec->serves_volume_export ? temporary_pvc_name(spec)
+                                           : dc_copy_source_name(claim_uid(spec), source);
+    if (spec->additional_pvcs)
         return add_shared_volumes(pod, container, spec);
-    if (!spec->exports && !add_claim(pod, container, "decant-volume", hidden_name(spec),
-                                     spec->block ? BLOCK_PATH : NULL, VOLUME_PATH, false))
+    if (!spec->serves_source &&
+        !add_claim(pod, container, "decant-volume", temporary_pvc_name(spec),
+                   spec->block ? BLOCK_PATH : NULL, VOLUME_PATH, false))
         return false;
     if (!reads)
         return true;
     return dc_json_append(container, "args",
-                          json_sprintf("--%s=%s", spec->exports ? "volume" : "source-volume",
+                          json_sprintf("--%s=%s",
+                                       spec->serves_source ? "volume" : "source-volume",
                                        device ? device : SOURCE_PATH)) &&
            add_claim(pod, container, "decant-source", claim, device, SOURCE_PATH,
                      !device && !has_writable_source(spec));
@@ -329,7 +333,7 @@ static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_s
 
 static bool add_tls(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
 {
-    const char *uid = dc_json_text_or_empty(spec->hidden, "metadata.uid");
+    const char *uid = dc_json_text_or_empty(spec->temporary_pvc, "metadata.uid");
     char name[DC_WORKER_SECRET_SIZE];
     /* The files of a Secret volume belong to root and to the fsGroup. */
     bool is_readable = dc_json_at(pod, "securityContext.fsGroup") ||
@@ -347,25 +351,27 @@ static bool add_tls(json_t *pod, json_t *container, const struct dc_worker_spec 
 
 static bool add_args(json_t *container, const struct dc_worker_spec *spec)
 {
-    const char *id = spec->for_people ? hidden_name(spec)
-                                      : dc_json_text_or_empty(spec->hidden, "metadata.uid");
+    const char *id = spec->serves_volume_export
+                         ? temporary_pvc_name(spec)
+                         : dc_json_text_or_empty(spec->temporary_pvc, "metadata.uid");
     const char *volume = spec->block ? "--volume=" BLOCK_PATH : "--volume=" VOLUME_PATH;
 
-    if (spec->others)
+    if (spec->additional_pvcs)
         return dc_json_append(container, "args", json_string("--worker")) &&
                dc_json_append(container, "args",
                               json_string(spec->block ? "--volumes=" BLOCKS_PATH
                                                       : "--volumes=" VOLUMES_PATH)) &&
                dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
     return dc_json_append(container, "args", json_string("--worker")) &&
-           dc_json_append(container, "args", json_string(spec->exports ? "--lend" : volume)) &&
+           dc_json_append(container, "args",
+                          json_string(spec->serves_source ? "--lend" : volume)) &&
            dc_json_append(container, "args", json_sprintf("--fill=%s", id)) &&
            dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
 }
 
-static bool copy_label(json_t *to, const json_t *hidden, const char *key)
+static bool copy_label(json_t *to, const json_t *temporary_pvc, const char *key)
 {
-    const char *value = dc_json_label(hidden, key);
+    const char *value = dc_json_label(temporary_pvc, key);
 
     return !value || dc_json_put(to, key, json_string(value));
 }
@@ -375,11 +381,11 @@ static bool copy_label(json_t *to, const json_t *hidden, const char *key)
  * down. It is a controller reference because an evicted worker is replaced, and kubectl drain
  * needs --force for unmanaged pods (kubectl v0.36, pkg/drain).
  */
-static json_t *make_owners(const json_t *hidden)
+static json_t *make_owners(const json_t *temporary_pvc)
 {
     return json_pack("[{ss ss ss ss sb}]", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
-                     "name", dc_json_text_or_empty(hidden, "metadata.name"), "uid",
-                     dc_json_text_or_empty(hidden, "metadata.uid"), "controller", 1);
+                     "name", dc_json_text_or_empty(temporary_pvc, "metadata.name"), "uid",
+                     dc_json_text_or_empty(temporary_pvc, "metadata.uid"), "controller", 1);
 }
 
 /*
@@ -388,12 +394,12 @@ static json_t *make_owners(const json_t *hidden)
  */
 static json_t *make_all_owners(const struct dc_worker_spec *spec)
 {
-    dc_autojson json_t *owners = make_owners(spec->hidden);
-    const json_t *hidden;
+    dc_autojson json_t *owners = make_owners(spec->temporary_pvc);
+    const json_t *temporary_pvc;
     size_t i;
 
-    json_array_foreach (spec->others, i, hidden) {
-        dc_autojson json_t *more = make_owners(hidden);
+    json_array_foreach (spec->additional_pvcs, i, temporary_pvc) {
+        dc_autojson json_t *more = make_owners(temporary_pvc);
 
         /* Only one owner can be the controller. */
         (void)json_object_del(json_array_get(more, 0), "controller");
@@ -404,22 +410,22 @@ static json_t *make_all_owners(const struct dc_worker_spec *spec)
 }
 
 /* Annotates a shared worker with the space-separated UIDs of the PVCs that it populates. */
-static bool add_members(json_t *notes, const struct dc_worker_spec *spec)
+static bool annotate_shared_pvcs(json_t *annotations, const struct dc_worker_spec *spec)
 {
     char all[DC_SHARED_WORKER_MAX * DC_UID_SIZE];
-    const json_t *hidden;
+    const json_t *temporary_pvc;
     size_t i, used;
 
-    if (!spec->others)
+    if (!spec->additional_pvcs)
         return true;
     used = (size_t)snprintf(all, sizeof all, "%s", claim_uid(spec));
-    json_array_foreach (spec->others, i, hidden) {
-        const char *uid = dc_json_label(hidden, DC_LABEL_CLAIM_UID);
+    json_array_foreach (spec->additional_pvcs, i, temporary_pvc) {
+        const char *uid = dc_json_label(temporary_pvc, DC_LABEL_CLAIM_UID);
 
         if (used < sizeof all)
             used += (size_t)snprintf(all + used, sizeof all - used, " %s", uid ? uid : "");
     }
-    return used < sizeof all && dc_json_put(notes, DC_NOTE_FOR, json_string(all));
+    return used < sizeof all && dc_json_put(annotations, DC_ANNOTATION_FOR, json_string(all));
 }
 
 static bool add_labels(json_t *labels, const struct dc_worker_spec *spec)
@@ -427,27 +433,28 @@ static bool add_labels(json_t *labels, const struct dc_worker_spec *spec)
     return labels &&
            set_default(labels, "app.kubernetes.io/name", json_string(DC_WORKER_TEMPLATE)) &&
            dc_json_put(labels, DC_LABEL_MANAGED_BY, json_string(DC_CONTROLLER)) &&
-           copy_label(labels, spec->hidden, DC_LABEL_CLAIM_NS) &&
-           copy_label(labels, spec->hidden, DC_LABEL_CLAIM_NAME) &&
-           copy_label(labels, spec->hidden, DC_LABEL_CLAIM_UID) &&
-           copy_label(labels, spec->hidden, DC_LABEL_EXPORT_UID) &&
+           copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_NS) &&
+           copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_NAME) &&
+           copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_UID) &&
+           copy_label(labels, spec->temporary_pvc, DC_LABEL_EXPORT_UID) &&
            dc_json_put(labels, DC_LABEL_NO_BACKUP, json_string("true")) &&
-           dc_json_put(labels, DC_LABEL_HIDDEN_CLAIM_UID,
-                       json_string(dc_json_text_or_empty(spec->hidden, "metadata.uid"))) &&
+           dc_json_put(
+               labels, DC_LABEL_TEMPORARY_PVC_UID,
+               json_string(dc_json_text_or_empty(spec->temporary_pvc, "metadata.uid"))) &&
            dc_json_put(labels, DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation));
 }
 
 static json_t *make_metadata(const struct dc_worker_spec *spec)
 {
     const json_t *from = dc_json_at(spec->template, "template.metadata");
-    const char *claim = dc_json_annotation(spec->hidden, DC_NOTE_CLAIM);
+    const char *claim = dc_json_annotation(spec->temporary_pvc, DC_ANNOTATION_CLAIM);
     dc_autojson json_t *meta = json_object();
     char hash[DC_WORKER_HASH_SIZE], export_pod[DC_EXPORT_POD_NAME_SIZE];
-    const char *name = spec->exports && !spec->for_people
+    const char *name = spec->serves_source && !spec->serves_volume_export
                            ? dc_export_pod_name(claim_uid(spec), export_pod)
-                           : hidden_name(spec);
+                           : temporary_pvc_name(spec);
 
-    dc_worker_hash(spec->template, hash);
+    dc_worker_hash_template(spec->template, hash);
     for (size_t i = 0; i < 2; i++) {
         const char *key = i ? "annotations" : "labels";
         const json_t *theirs = json_object_get(from, key);
@@ -455,14 +462,16 @@ static json_t *make_metadata(const struct dc_worker_spec *spec)
         if (!dc_json_put(meta, key, theirs ? json_deep_copy(theirs) : json_object()))
             return NULL;
     }
-    json_t *notes = json_object_get(meta, "annotations");
+    json_t *annotations = json_object_get(meta, "annotations");
     if (!dc_json_put(meta, "name", json_string(name)) ||
-        !dc_json_put(meta, "namespace",
-                     json_string(dc_json_text_or_empty(spec->hidden, "metadata.namespace"))) ||
+        !dc_json_put(
+            meta, "namespace",
+            json_string(dc_json_text_or_empty(spec->temporary_pvc, "metadata.namespace"))) ||
         !dc_json_put(meta, "ownerReferences", make_all_owners(spec)) ||
         !add_labels(json_object_get(meta, "labels"), spec) ||
-        !dc_json_put(notes, DC_NOTE_CLAIM, json_string(claim ? claim : "")) ||
-        !dc_json_put(notes, DC_NOTE_TEMPLATE, json_string(hash)) || !add_members(notes, spec))
+        !dc_json_put(annotations, DC_ANNOTATION_CLAIM, json_string(claim ? claim : "")) ||
+        !dc_json_put(annotations, DC_ANNOTATION_TEMPLATE, json_string(hash)) ||
+        !annotate_shared_pvcs(annotations, spec))
         return NULL;
     return dc_steal(meta);
 }
@@ -471,27 +480,27 @@ static bool add_host(json_t *pod, const struct dc_worker_spec *spec)
 {
     char host[DC_UPLOAD_HOST_SIZE];
 
-    return !upload_host(spec->hidden, host) ||
+    return !get_upload_host(spec->temporary_pvc, host) ||
            (dc_json_put(pod, "hostname", json_string(host)) &&
             dc_json_put(pod, "subdomain", json_string(DC_WORKER_SERVICE)));
 }
 
 static bool add_spec(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
 {
-    bool root = is_root(spec, pod);
+    bool root = runs_as_root(spec, pod);
 
     /* With OnFailure, the kubelet restarts a killed container in the same pod. */
     return dc_json_put(pod, "restartPolicy", json_string("OnFailure")) &&
            dc_json_put(pod, "automountServiceAccountToken", json_false()) &&
            set_default(pod, "enableServiceLinks", json_false()) && secure_pod(pod, root) &&
-           (!spec->exports || !has_writable_source(spec) || drop_fs_group(pod)) &&
+           (!spec->serves_source || !has_writable_source(spec) || drop_fs_group(pod)) &&
            secure_container(container, spec, root) && add_args(container, spec) &&
            add_host(pod, spec) && add_volumes(pod, container, spec) &&
            (!spec->image[0] || dc_worker_add_image(pod, container, spec)) &&
            add_tls(pod, container, spec);
 }
 
-int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err)
+int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err)
 {
     dc_autojson json_t *pod = json_deep_copy(dc_json_at(spec->template, "template.spec"));
     json_t *container = dc_find_worker_container(pod);
@@ -512,16 +521,16 @@ int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_er
     return 0;
 }
 
-int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation *ca,
-                     uint64_t life_s, int64_t now_s, json_t **ret, struct dc_err *err)
+int dc_worker_make_secret(const struct dc_worker_spec *spec, const struct dc_rotation *ca,
+                          uint64_t life_s, int64_t now_s, json_t **ret, struct dc_err *err)
 {
-    const json_t *hidden = spec->hidden;
-    const char *uid = dc_json_text_or_empty(hidden, "metadata.uid");
+    const json_t *temporary_pvc = spec->temporary_pvc;
+    const char *uid = dc_json_text_or_empty(temporary_pvc, "metadata.uid");
     dc_autofree char *bundle = dc_rotation_bundle(ca);
     DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
     char name[DC_WORKER_NAME_SIZE], secret[DC_WORKER_SECRET_SIZE], host[DC_UPLOAD_HOST_SIZE];
     char names[DC_WORKER_NAME_SIZE + DC_UPLOAD_HOST_SIZE + 16];
-    bool upload = upload_host(hidden, host);
+    bool upload = get_upload_host(temporary_pvc, host);
     const struct dc_leaf_spec leaf = {dc_worker_name(uid, name), true, life_s,
                                       upload ? names : NULL};
 
@@ -536,13 +545,14 @@ int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation
     }
     dc_autojson json_t *owner = make_all_owners(spec);
     /* The Secret is immutable, so that the kubelet does not have to watch it (KEP-1412). */
-    json_t *made = json_pack(
-        "{ss ss ss sb s{ss ss s{ss ss} sO} s{ss ss ss}}", "apiVersion", "v1", "kind", "Secret",
-        "type", "kubernetes.io/tls", "immutable", 1, "metadata", "name",
-        dc_worker_secret_name(uid, spec->generation, secret), "namespace",
-        dc_json_text_or_empty(hidden, "metadata.namespace"), "labels", DC_LABEL_MANAGED_BY,
-        DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "ownerReferences", owner, "stringData",
-        "ca.crt", bundle ? bundle : "", "tls.crt", pair.crt, "tls.key", pair.key);
+    json_t *made =
+        json_pack("{ss ss ss sb s{ss ss s{ss ss} sO} s{ss ss ss}}", "apiVersion", "v1", "kind",
+                  "Secret", "type", "kubernetes.io/tls", "immutable", 1, "metadata", "name",
+                  dc_worker_secret_name(uid, spec->generation, secret), "namespace",
+                  dc_json_text_or_empty(temporary_pvc, "metadata.namespace"), "labels",
+                  DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
+                  "ownerReferences", owner, "stringData", "ca.crt", bundle ? bundle : "",
+                  "tls.crt", pair.crt, "tls.key", pair.key);
     if (!bundle || !made) {
         json_decref(made);
         return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a worker pod");
@@ -551,15 +561,16 @@ int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation
     return 0;
 }
 
-int dc_hidden_claim_source(const json_t *hidden, json_t **ret, struct dc_err *err)
+int dc_temporary_pvc_source(const json_t *temporary_pvc, json_t **ret, struct dc_err *err)
 {
-    const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
+    const char *text = dc_json_annotation(temporary_pvc, DC_ANNOTATION_SOURCE);
 
     if (!text)
-        return dc_fail(err, DC_CORRUPT, 0, "temporary PVC %s has no annotation " DC_NOTE_SOURCE,
-                       dc_json_text_or_empty(hidden, "metadata.name"));
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "temporary PVC %s has no annotation " DC_ANNOTATION_SOURCE,
+                       dc_json_text_or_empty(temporary_pvc, "metadata.name"));
     if (dc_json_parse(text, strlen(text), ret, err) != 0)
-        return dc_wrap(err, "annotation " DC_NOTE_SOURCE " of temporary PVC %s",
-                       dc_json_text_or_empty(hidden, "metadata.name"));
+        return dc_wrap(err, "annotation " DC_ANNOTATION_SOURCE " of temporary PVC %s",
+                       dc_json_text_or_empty(temporary_pvc, "metadata.name"));
     return 0;
 }

@@ -33,11 +33,11 @@
  * The buffer size for the name of a worker's Secret, "worker-<temporary PVC UID>-<generation>".
  */
 #define DC_WORKER_SECRET_SIZE (DC_UID_SIZE + 32)
-const char *dc_worker_secret_name(const char *hidden_uid, int64_t generation,
+const char *dc_worker_secret_name(const char *temporary_pvc_uid, int64_t generation,
                                   char ret[DC_WORKER_SECRET_SIZE]);
 
 /* The buffer size for "lend-<PVC UID>", the name of the pod that serves a clone's source. */
-#define DC_EXPORT_POD_NAME_SIZE DC_HIDDEN_CLAIM_NAME_SIZE
+#define DC_EXPORT_POD_NAME_SIZE DC_TEMPORARY_PVC_NAME_SIZE
 const char *dc_export_pod_name(const char *uid, char ret[DC_EXPORT_POD_NAME_SIZE]);
 
 /* Returns the PodTemplate for worker pods, or NULL if it does not exist. */
@@ -59,27 +59,27 @@ const char *dc_worker_priority_class(const json_t *claim);
  * Returns whether clone workers have an fsGroup, which makes the kubelet change the group of
  * all files on writable volumes.
  */
-bool dc_worker_regroups(const json_t *template);
+bool dc_worker_has_fs_group(const json_t *template);
 
 struct dc_worker_spec {
     const json_t *template; /* The PodTemplate decant-worker. */
-    const json_t *hidden;
-    bool block;           /* The volume is a block device. */
-    bool archive;         /* The worker unpacks files and sets their owners. */
-    bool device_nodes;    /* The unpacked files may include device nodes. */
-    int64_t generation;   /* The attempt number of the pod's first fill. */
-    const json_t *copied; /* The source PV of a clone, or NULL. */
+    const json_t *temporary_pvc;
+    bool block;              /* The volume is a block device. */
+    bool archive;            /* The worker unpacks files and sets their owners. */
+    bool device_nodes;       /* The unpacked files may include device nodes. */
+    int64_t generation;      /* The attempt number of the pod's first fill. */
+    const json_t *source_pv; /* The source PV of a clone, or NULL. */
     /* The PVC through which the pod mounts the source, or NULL for the default name. */
     const char *source_claim;
     /*
      * Mount the source writable so that its journal can be replayed, unless the kubelet would
      * then change file ownership.
      */
-    bool replays;
-    bool two_pods; /* The source is read by a separate pod on another node. */
-    bool exports;  /* This pod serves the source instead of writing the target. */
+    bool replays_journal;
+    bool two_pods;      /* The source is read by a separate pod on another node. */
+    bool serves_source; /* This pod serves the source instead of writing the target. */
     /* The pod serves a VolumeExport, and reads the temporary PVC instead of writing it. */
-    bool for_people;
+    bool serves_volume_export;
     /*
      * The image to import through the node's container runtime, as "HOST/NAME@DIGEST", or "".
      */
@@ -88,11 +88,11 @@ struct dc_worker_spec {
     /* Mount `image` as an image volume instead of running it as a sidecar. */
     bool mounts_image;
     /* An array of additional temporary PVCs that the pod populates, or NULL. */
-    const json_t *others;
+    const json_t *additional_pvcs;
     json_t *failed_nodes; /* An object whose values are nodes to avoid, or NULL. */
 };
 /* Builds the worker's Pod object. Fails with DC_BAD_INPUT if the template has no container. */
-int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err);
+int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err);
 /*
  * Asks the scheduler to prefer nodes other than `spec->failed_nodes`. Returns false if out of
  * memory.
@@ -108,20 +108,21 @@ void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome
  * a private key, so release it with dc_secret_wipe(). Fails with DC_BAD_INPUT if the CA cannot
  * sign.
  */
-int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation *ca,
-                     uint64_t life_s, int64_t now_s, json_t **ret, struct dc_err *err);
+int dc_worker_make_secret(const struct dc_worker_spec *spec, const struct dc_rotation *ca,
+                          uint64_t life_s, int64_t now_s, json_t **ret, struct dc_err *err);
 
 /*
- * dc_worker_hash() writes a hash of the PodTemplate as 16 hex digits, or "" if out of memory.
+ * dc_worker_hash_template() writes a hash of the PodTemplate as 16 hex digits, or "" if out of
+ * memory.
  */
 #define DC_WORKER_HASH_SIZE 17
-void dc_worker_hash(const json_t *template, char ret[DC_WORKER_HASH_SIZE]);
+void dc_worker_hash_template(const json_t *template, char ret[DC_WORKER_HASH_SIZE]);
 
 /*
  * Parses the temporary PVC's "source" annotation. Fails if it is missing (DC_CORRUPT) or
  * invalid.
  */
-int dc_hidden_claim_source(const json_t *hidden, json_t **ret, struct dc_err *err);
+int dc_temporary_pvc_source(const json_t *temporary_pvc, json_t **ret, struct dc_err *err);
 
 /* --- A container image that the node pulls --- */
 

@@ -18,7 +18,7 @@
  */
 const char *dc_worker_priority_class(const json_t *claim)
 {
-    const char *name = dc_json_annotation(claim, DC_NOTE_CDI_PRIORITY);
+    const char *name = dc_json_annotation(claim, DC_ANNOTATION_CDI_PRIORITY);
 
     return name && name[0] && strncmp(name, "system-", strlen("system-")) != 0 ? name : NULL;
 }

@@ -14,7 +14,7 @@
 /* A worker in CrashLoopBackOff counts as failed after this many restarts. */
 #define RESTARTS_MAX 5
 
-static bool is_one(const char *s, const char *const *all, size_t n)
+static bool is_one_of(const char *s, const char *const *all, size_t n)
 {
     for (size_t i = 0; i < n; i++)
         if (strcmp(s, all[i]) == 0)
@@ -36,7 +36,7 @@ static const json_t *get_condition(const json_t *pod, const char *type)
 }
 
 /* Returns whether a container's waiting reason is one of the kubelet's image pull errors. */
-static bool is_image(const char *reason)
+static bool is_image_pull_error(const char *reason)
 {
     static const char *const reasons[] = {
         "ErrImagePull",
@@ -48,14 +48,14 @@ static bool is_image(const char *reason)
         "SignatureValidationFailed",
     };
 
-    return is_one(reason, reasons, DC_LEN(reasons));
+    return is_one_of(reason, reasons, DC_LEN(reasons));
 }
 
 static bool is_starting(const char *reason)
 {
     static const char *const good[] = {"", "ContainerCreating", "PodInitializing"};
 
-    return is_one(reason, good, DC_LEN(good));
+    return is_one_of(reason, good, DC_LEN(good));
 }
 
 static void report_waiting(struct dc_worker_report *r, const char *problem, const json_t *pod,
@@ -69,7 +69,7 @@ static void report_waiting(struct dc_worker_report *r, const char *problem, cons
     if (scheduled && dc_json_text_is(scheduled, "status", "False"))
         set_reason(r, "WorkerUnschedulable", dc_json_text_or_empty(scheduled, "reason"),
                    dc_json_text_or_empty(scheduled, "message"));
-    else if (is_image(reason))
+    else if (is_image_pull_error(reason))
         set_reason(r, "WorkerImageNotPulled", reason, message);
     else if (!is_starting(reason))
         set_reason(r, "WorkerNotStarted", reason, message);
@@ -102,7 +102,7 @@ static void report_end(struct dc_worker_report *r, const json_t *pod, const json
  * Returns the status of an init container that cannot start, or else that of the worker's
  * container.
  */
-static const json_t *waiting_status(const json_t *pod)
+static const json_t *find_waiting_container(const json_t *pod)
 {
     const json_t *status;
     size_t i;
@@ -131,12 +131,12 @@ enum dc_worker_state dc_worker_state_of(const json_t *pod)
 
 static bool is_outdated(const json_t *pod, const json_t *template)
 {
-    const char *made = dc_json_annotation(pod, DC_NOTE_TEMPLATE);
+    const char *made = dc_json_annotation(pod, DC_ANNOTATION_TEMPLATE);
     char hash[DC_WORKER_HASH_SIZE];
 
     if (!template || !made)
         return false;
-    dc_worker_hash(template, hash);
+    dc_worker_hash_template(template, hash);
     return hash[0] && strcmp(hash, made) != 0;
 }
 
@@ -146,7 +146,7 @@ void dc_worker_report(const json_t *pod, const json_t *template, const char *pro
     *ret = (struct dc_worker_report){.state = dc_worker_state_of(pod), .reason = ""};
     ret->outdated = ret->state == DC_WORKER_WAITS && is_outdated(pod, template);
     if (ret->state == DC_WORKER_WAITS)
-        report_waiting(ret, problem, pod, waiting_status(pod));
+        report_waiting(ret, problem, pod, find_waiting_container(pod));
     else if (ret->state == DC_WORKER_ENDED)
         report_end(ret, pod, dc_find_worker_status(pod));
 }

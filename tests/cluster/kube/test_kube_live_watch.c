@@ -109,7 +109,7 @@ static void watch(uint32_t page, bool metadata_only)
     char selector[96];
     struct dc_err err = {0};
     const struct dc_kube_watch_events events = {
-        .changed = on_change, .synced = on_synced, .trouble = on_trouble};
+        .changed = on_change, .synced = on_synced, .on_error = on_trouble};
 
     (void)snprintf(selector, sizeof selector, "decant-test=%s", live_run);
     const struct dc_kube_watch_spec spec = {.kind = DC_KUBE_CONFIGMAP,
@@ -286,7 +286,7 @@ static void counts_events(void **state)
     dc_autojson json_t *about = live_create("event");
     struct dc_kube_events_spec spec = {.component = "decant-test",
                                        .instance = "here",
-                                       .again_ms = 100,
+                                       .update_interval_ms = 100,
                                        .failed = event_failed};
     struct dc_kube_events *events = NULL;
     struct dc_err err = {0};
@@ -294,10 +294,11 @@ static void counts_events(void **state)
     (void)state;
     assert_int_equal(dc_kube_events_new(live_kube, &spec, &events, &err), 0);
     for (int i = 0; i < 5; i++)
-        assert_int_equal(
-            dc_kube_event(events, about, DC_KUBE_WARNING, "Waiting", "for a \xff friend", &err),
-            0);
-    assert_int_equal(dc_kube_event(events, about, DC_KUBE_NORMAL, "Done", "done", &err), 0);
+        assert_int_equal(dc_kube_record_event(events, about, DC_KUBE_WARNING, "Waiting",
+                                              "for a \xff friend", &err),
+                         0);
+    assert_int_equal(dc_kube_record_event(events, about, DC_KUBE_NORMAL, "Done", "done", &err),
+                     0);
     dc_autojson json_t *list = events_counted(dc_json_str(about, "metadata.uid"), 2, 5);
     json_t *items = dc_json_at(list, "items"), *item;
     size_t i;

@@ -215,7 +215,7 @@ static void end_process(void)
 {
     struct dc_err err = {0};
 
-    if (dc_runtime_why(process.runtime, &err) == 0) {
+    if (dc_runtime_get_exit_error(process.runtime, &err) == 0) {
         sim_stop_controller();
         return;
     }
@@ -328,7 +328,7 @@ SIM_WRAP(void, arc4random_buf, void *to, size_t len)
 }
 
 /* These two give memory back to the system, which would take a fifth of a run. */
-SIM_WRAP(void, dc_rpc_settle, void)
+SIM_WRAP(void, dc_rpc_release_startup_memory, void)
 {
 }
 

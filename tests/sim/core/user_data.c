@@ -78,7 +78,7 @@ static void check_new_content(const json_t *volume)
     /* After a restore of etcd, users get their own volume back, or one that they accept. */
     if (!claim || !dc_json_text_is(ref, "uid", sim_uid(claim)) ||
         dc_json_text_is(earlier, "uid", sim_uid(claim)) ||
-        dc_json_annotation(claim, DC_NOTE_ACCEPT_VOLUME))
+        dc_json_annotation(claim, DC_ANNOTATION_ACCEPT_VOLUME))
         return;
     const char *source = find_source(claim);
 

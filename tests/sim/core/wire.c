@@ -85,8 +85,8 @@ static void send_json(struct dc_http_req *req, const json_t *value)
 static void finish_exec(const struct dc_http_req *req, struct dc_err *err)
 {
     const struct sim_request *r = &req->request;
-    const struct dc_kube_asked asked = {.verb = "exec",
-                                        .ref = {DC_KUBE_POD, r->ns, r->name, "exec"}};
+    const struct dc_kube_request_summary asked = {.verb = "exec",
+                                                  .ref = {DC_KUBE_POD, r->ns, r->name, "exec"}};
     int code = (int)dc_json_int(req->reply.body, "exitCode");
 
     if (err->kind != DC_OK)

@@ -741,7 +741,7 @@ void sim_create_bundle(const char *ns)
         sim_patch_status(
             sim_create("{kind: Pod, metadata: {namespace: %s, name: plugin-%d, "
                        "labels: {" DC_LABEL_BUNDLE ": plugin}, "
-                       "annotations: {" DC_NOTE_AGENT_PORT ": '9444'}}, "
+                       "annotations: {" DC_ANNOTATION_AGENT_PORT ": '9444'}}, "
                        "spec: {nodeName: node-%d, containers: [{name: agent, image: decant}], "
                        "volumes: [{name: kubelet, hostPath: {path: /var/lib/kubelet}}]}}",
                        ns, i, i),

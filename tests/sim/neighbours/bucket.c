@@ -257,7 +257,7 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
 {
     Decant__V1alpha1__ExportStatus s = DECANT__V1ALPHA1__EXPORT_STATUS__INIT;
     Decant__V1alpha1__VolumeContent content = DECANT__V1ALPHA1__VOLUME_CONTENT__INIT;
-    struct dc_released_status_view released;
+    struct dc_legacy_status_view released;
 
     s.export_id = borrow(j->id);
     s.generation = j->generation;
@@ -273,7 +273,7 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
         s.token_digest = borrow(j->token ? j->token : "");
         s.content = sim_bucket_is.released ? NULL : &content;
     }
-    dc_export_status_to_released(&s, &released);
+    dc_export_status_to_legacy(&s, &released);
     sim_answer(call, as_fill ? &released.status.base : &s.base);
     protobuf_c_message_free_unpacked((ProtobufCMessage *)s.error, NULL);
 }
@@ -311,7 +311,7 @@ static bool serve_start_fill(struct sim_call *call)
         offer_source(req->source, req->checksum);
         return false;
     }
-    if (dc_export_request_from_released(req, &view, &call->err) == 0)
+    if (dc_export_request_from_legacy(req, &view, &call->err) == 0)
         start_export(call, &view.request, true);
     return true;
 }

@@ -75,7 +75,7 @@ struct dc_store *open_watched_store(const struct dc_source_spec *spec, int64_t u
 
     bucket->admit = admit_call;
     assert_int_equal(dc_store_open_as(&memory_store, &access, &store, &(struct dc_err){0}), 0);
-    store->ahead_s = sim_bucket_is.ahead_s;
+    store->clock_skew_s = sim_bucket_is.ahead_s;
     return store;
 }
 

@@ -109,7 +109,7 @@ void put_index(const char *url, json_t *needs, const char *key)
         last = memory_bucket_find(&bucket, needed, "");
         assert_int_equal(dc_chain_add_object(&index, reference, last->object.size, &err), 0);
         assert_int_equal(dc_chain_set_block(&index, block.object, &block, &err), 0);
-        index.objects[block.object].payload.start = key ? DC_AGE_HEADER_MADE : 0;
+        index.objects[block.object].payload.start = key ? DC_AGE_WRITTEN_HEADER_MAX : 0;
     }
     assert(last);
     write_index(&index, key, &text);
@@ -144,7 +144,8 @@ void sim_bucket_hide(const char *prefix)
     assert_true(bucket.has_versions);
     for (const struct memory_version *v = bucket.versions; v; v = v->next)
         if (dc_starts_with(v->object.name, prefix))
-            memory_bucket_put(&bucket, v->object.name, "", 0)->object.kind = DC_OBJECT_MARKER;
+            memory_bucket_put(&bucket, v->object.name, "", 0)->object.kind =
+                DC_OBJECT_DELETE_MARKER;
 }
 
 size_t sim_bucket_count(const char *prefix)

@@ -126,7 +126,7 @@ static void what_age_writes_is_read_but_not_trusted(void **state)
         t_write_file("plain", plain, sizes[i]);
         assert_int_equal(t_run("age -e -i other -i key -o sealed plain"), 0);
         dc_autofree char *file = t_read_file("sealed", &len);
-        assert_int_equal(dc_age_reader_new(key, DC_AGE_FOREIGN, &r, &err), 0);
+        assert_int_equal(dc_age_reader_new(key, DC_AGE_ANY_KIND, &r, &err), 0);
         assert_int_equal(feed(r, file, len, fragments[i], 0), sizes[i]);
         err = try_open(key, DC_AGE_TEXT, file, len);
         assert_int_equal(err.kind, DC_CORRUPT);
@@ -153,11 +153,11 @@ static void any_range_is_read_alone(void **state)
     assert_int_equal(dc_age_file_size(payload.start, size), file.len);
     for (size_t i = 0; i < DC_LEN(sizes); i++)
         assert_int_equal(dc_age_plain_size(200, dc_age_file_size(200, sizes[i])), sizes[i]);
-    assert_int_equal(dc_age_plain_size(200, 200 + DC_AGE_SEALED + DC_AGE_TAG), 0);
+    assert_int_equal(dc_age_plain_size(200, 200 + DC_AGE_ENCRYPTED_CHUNK + DC_AGE_TAG), 0);
     for (size_t i = 0; i < DC_LEN(places); i++)
         for (size_t k = i + 1; k < DC_LEN(places); k++) {
             const struct dc_age_range wanted = {places[i], places[k]};
-            const struct dc_age_range is = dc_age_locate(&payload, file.len, wanted);
+            const struct dc_age_range is = dc_age_ciphertext_range(&payload, file.len, wanted);
             struct dc_age_reader *r;
 
             assert_int_equal(dc_age_reader_new_range(&payload, file.len, wanted, &r, &err), 0);
@@ -181,8 +181,9 @@ static void every_change_is_noticed(void **state)
     assert_int_equal(try_open(key, DC_AGE_TEXT, small.data, small.len + 1).kind, DC_CORRUPT);
     assert_int_equal(try_open(key, DC_AGE_INDEX, small.data, small.len).kind, DC_CORRUPT);
     assert_int_equal(try_open(key, DC_AGE_TEXT, two.data, two.len + 1).kind, DC_CORRUPT);
-    assert_int_equal(try_open(key, DC_AGE_TEXT, two.data, two.len - DC_AGE_SEALED).kind,
-                     DC_CORRUPT);
+    assert_int_equal(
+        try_open(key, DC_AGE_TEXT, two.data, two.len - DC_AGE_ENCRYPTED_CHUNK).kind,
+        DC_CORRUPT);
     assert_non_null(strstr(try_open(key, DC_AGE_TEXT, plain, 100).msg, "not encrypted"));
 }
 
@@ -218,10 +219,11 @@ static void headers_follow_the_grammar(void **state)
         dc_autofree char *file =
             dc_asprintf(DC_AGE_MAGIC "%s--- " ZEROS "\n" FULL, cases[i].stanzas);
 
-        assert_int_equal(try_open(key, DC_AGE_FOREIGN, file, strlen(file)).kind, cases[i].kind);
+        assert_int_equal(try_open(key, DC_AGE_ANY_KIND, file, strlen(file)).kind,
+                         cases[i].kind);
     }
     dc_autofree char *endless = dc_asprintf(DC_AGE_MAGIC "%70000s", "");
-    assert_int_equal(try_open(key, DC_AGE_FOREIGN, endless, strlen(endless)).kind, DC_CORRUPT);
+    assert_int_equal(try_open(key, DC_AGE_ANY_KIND, endless, strlen(endless)).kind, DC_CORRUPT);
 }
 
 static void the_first_identity_seals_and_all_open(void **state)
@@ -275,8 +277,9 @@ static void checksums_depend_on_key_and_data(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(sums); i++) {
         assert_int_equal(dc_age_keys_parse(i == 2 ? other : key, &keys, &err), 0);
-        assert_int_equal(dc_age_sum_key_make(&keys.of[0], &with, &err), 0);
-        assert_int_equal(dc_age_sum(&with, plain, i == 3 ? 252 : 251, sums[i], &err), 0);
+        assert_int_equal(dc_age_sum_key_make(&keys.identities[0], &with, &err), 0);
+        assert_int_equal(dc_age_keyed_checksum(&with, plain, i == 3 ? 252 : 251, sums[i], &err),
+                         0);
     }
     assert_memory_equal(sums[0], sums[1], DC_AGE_KEY);
     assert_memory_not_equal(sums[0], sums[2], DC_AGE_KEY);

@@ -51,7 +51,7 @@ static void all_get_the_last_word(void **state)
 
         fixture_dir(dir);
         assert_int_equal(tree_open(dir, &t, &err), 0);
-        struct deferred_dirs l = {.root = t.root, .most = most[m]};
+        struct deferred_dirs l = {.root = t.root, .max_bytes = most[m]};
         words_add(&l, &t, 0777, 0);
         words_add(&l, &t, 0500, 100000);
         assert_int_equal(l.n_runs > 1, most[m] > 0);
@@ -80,10 +80,11 @@ static void too_many(void **state)
 
     fixture_dir(dir);
     assert_int_equal(tree_open(dir, &t, &err), 0);
-    struct deferred_dirs l = {.root = t.root, .most = 1};
-    while (n <= LATER_RUNS + 1 && deferred_dirs_add(&l, "d", 0700, &mtime, NULL, 0, &err) == 0)
+    struct deferred_dirs l = {.root = t.root, .max_bytes = 1};
+    while (n <= DEFERRED_RUNS_MAX + 1 &&
+           deferred_dirs_add(&l, "d", 0700, &mtime, NULL, 0, &err) == 0)
         n++;
-    assert_int_equal(n, LATER_RUNS + 1);
+    assert_int_equal(n, DEFERRED_RUNS_MAX + 1);
     assert_int_equal(err.kind, DC_UNSUPPORTED);
     assert_non_null(strstr(err.msg, "in parts"));
     deferred_dirs_done(&l);

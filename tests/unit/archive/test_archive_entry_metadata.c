@@ -305,8 +305,8 @@ static void xattrs_refused(void **state)
         assert_int_equal(r.err.kind, rows[i].want);
         if (rows[i].want == DC_OK) {
             archive_holds(r.dir, "f", "x");
-            assert_int_equal(r.counts.attributes_left, 2);
-            assert_string_equal(r.counts.first_left, "user.colour of f");
+            assert_int_equal(r.counts.attributes_skipped, 2);
+            assert_string_equal(r.counts.first_skipped, "user.colour of f");
         } else {
             assert_non_null(strstr(r.err.msg, "entry f: set its attribute user.colour"));
         }

@@ -109,11 +109,11 @@ static void last_parts(void **state)
     size_t parent = 99;
     (void)state;
 
-    assert_string_equal(entry_path_last("a", &parent), "a");
+    assert_string_equal(entry_path_basename("a", &parent), "a");
     assert_int_equal(parent, 0);
-    assert_string_equal(entry_path_last("a/b/c", &parent), "c");
+    assert_string_equal(entry_path_basename("a/b/c", &parent), "c");
     assert_int_equal(parent, 3);
-    assert_string_equal(entry_path_last("", &parent), "");
+    assert_string_equal(entry_path_basename("", &parent), "");
     assert_int_equal(parent, 0);
 }
 

@@ -138,7 +138,7 @@ static bool never(void *arg, struct dc_err *err)
     return false;
 }
 
-static const struct dc_export_watch watch = {never, NULL};
+static const struct dc_export_cancel_hook watch = {never, NULL};
 
 /* From its end to its beginning: each part is made on its own. */
 static char *read_tar_file(const char *dir, size_t *ret_len)

@@ -32,7 +32,7 @@ const struct dc_csi_volume bench_volume = {
     .publish_secrets = {publish_secret, 1},
 };
 
-static int write_step(void *arg, const struct dc_csi_reach *reach, struct dc_err *err)
+static int write_step(void *arg, const struct dc_csi_progress *reach, struct dc_err *err)
 {
     struct bench *b = arg;
     size_t len = strlen(b->steps);

@@ -267,11 +267,11 @@ static void test_same(void **state)
 
     (void)state;
     bench_open(&b);
-    assert_true(dc_csi_node_same(b.node));
+    assert_true(dc_csi_node_is_unchanged(b.node));
     fake_stop(&b.plugin);
-    assert_false(dc_csi_node_same(b.node));
+    assert_false(dc_csi_node_is_unchanged(b.node));
     fake_start(&b.plugin, b.dir);
-    assert_false(dc_csi_node_same(b.node));
+    assert_false(dc_csi_node_is_unchanged(b.node));
     bench_close(&b);
 }
 

@@ -23,7 +23,7 @@ static void test_outcomes(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(want); i++) {
         assert_int_equal(dc_csi_outcome((int)i), want[i]);
-        assert_int_equal(dc_csi_kind((int)i) == DC_OK, i == 0);
+        assert_int_equal(dc_csi_status_to_error_kind((int)i) == DC_OK, i == 0);
     }
     assert_int_equal(dc_csi_outcome(99), DC_CSI_FINAL);
 }
@@ -33,7 +33,7 @@ static void test_kinds_never_blame_the_source(void **state)
 {
     (void)state;
     for (int code = 1; code <= 16; code++) {
-        enum dc_err_kind kind = dc_csi_kind(code);
+        enum dc_err_kind kind = dc_csi_status_to_error_kind(code);
         assert_true(kind != DC_NOT_FOUND && kind != DC_BAD_INPUT && kind != DC_CORRUPT &&
                     kind != DC_REMOTE && kind != DC_FENCED);
     }
@@ -92,7 +92,7 @@ static void test_steps(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         for (int s = DC_CSI_STAGING_UNKNOWN; s <= DC_CSI_STAGING_YES; s++) {
-            const struct dc_csi_reach r = {cases[i].step, (enum dc_csi_staging)s};
+            const struct dc_csi_progress r = {cases[i].step, (enum dc_csi_staging)s};
             bool staged = cases[i].staged && s != DC_CSI_STAGING_NO;
             assert_int_equal(dc_csi_maybe_published(&r), cases[i].published);
             assert_int_equal(dc_csi_maybe_staged(&r), staged);

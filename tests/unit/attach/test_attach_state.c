@@ -73,12 +73,12 @@ static void test_detach_from_each_step(void **state)
         struct bench b = {.plugin.stages = cases[i].stages};
 
         bench_open(&b);
-        b.attach_state.reach = (struct dc_csi_reach){cases[i].step, cases[i].staging};
+        b.attach_state.progress = (struct dc_csi_progress){cases[i].step, cases[i].staging};
         assert_int_equal(dc_paths_make(b.paths.staging, &b.err), 0);
         assert_int_equal(bench_detach(&b), 0);
         assert_string_equal(b.plugin.calls, cases[i].calls);
         assert_string_equal(b.steps, cases[i].steps);
-        assert_int_equal(b.attach_state.reach.step, DC_CSI_UNSTAGED);
+        assert_int_equal(b.attach_state.progress.step, DC_CSI_UNSTAGED);
         bench_assert_clean(&b);
         bench_close(&b);
     }
@@ -179,7 +179,7 @@ static void test_detach_of_a_deleted_volume(void **state)
 
     (void)state;
     bench_open(&b);
-    b.attach_state.reach = (struct dc_csi_reach){DC_CSI_PUBLISHED, DC_CSI_STAGING_YES};
+    b.attach_state.progress = (struct dc_csi_progress){DC_CSI_PUBLISHED, DC_CSI_STAGING_YES};
     assert_int_equal(bench_detach(&b), 0);
     assert_string_equal(b.plugin.calls, "ut");
     bench_close(&b);
@@ -194,13 +194,13 @@ static void test_driver_that_comes_back(void **state)
     bench_open(&b);
     assert_int_equal(bench_attach(&b, &bench_volume), 0);
     fake_stop(&b.plugin);
-    b.node->detach_patience_ms = 0;
+    b.node->detach_backoff_ms = 0;
     assert_int_equal(
         dc_csi_detach(b.node, bench_volume.volume_id, &b.paths, &b.attach_state, &b.err), -1);
     assert_int_equal(b.err.kind, DC_UNAVAILABLE);
     dc_err_clear(&b.err);
     fake_start(&b.plugin, b.dir);
-    b.node->detach_patience_ms = 300; /* a connection that failed waits a second */
+    b.node->detach_backoff_ms = 300; /* a connection that failed waits a second */
     assert_int_equal(bench_detach(&b), 0);
     assert_string_equal(b.plugin.calls, "sput");
     bench_assert_clean(&b);

@@ -30,8 +30,8 @@ static void test_claims(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         assert_int_equal(dc_claim_needed_bytes(rows[i].disk, true), rows[i].block);
-        assert_int_equal(dc_claim_least_bytes(rows[i].disk, true), rows[i].block);
-        assert_int_equal(dc_claim_least_bytes(rows[i].disk, false), rows[i].least);
+        assert_int_equal(dc_claim_min_bytes(rows[i].disk, true), rows[i].block);
+        assert_int_equal(dc_claim_min_bytes(rows[i].disk, false), rows[i].least);
         assert_int_equal(dc_claim_needed_bytes(rows[i].disk, false), rows[i].needed);
     }
 }
@@ -76,7 +76,7 @@ static void test_both_ways(void **state)
 
         assert_true(dc_claim_disk_bytes(claim) >= disk);
         assert_true(dc_claim_disk_bytes(dc_align_up(claim, 4 * DC_MIB)) >= disk);
-        assert_true(claim >= dc_claim_least_bytes(disk, false));
+        assert_true(claim >= dc_claim_min_bytes(disk, false));
         assert_true(claim >= dc_claim_needed_bytes(disk - DC_MIB, false));
     }
 }

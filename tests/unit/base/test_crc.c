@@ -48,7 +48,7 @@ static void any_cut_gives_the_same(void **state)
 
             assert_int_equal(dc_crc_add(&c, head, noise + cut, rest), whole);
             assert_int_equal(
-                dc_crc_place(&c, head, rest) ^ dc_crc_add(&c, 0, noise + cut, rest), whole);
+                dc_crc_shift(&c, head, rest) ^ dc_crc_add(&c, 0, noise + cut, rest), whole);
         }
     }
 }
@@ -61,8 +61,8 @@ static void pieces_may_be_terabytes_apart(void **state)
     (void)state;
     assert_true(dc_crc_init(&c, "crc64nvme"));
     for (unsigned i = 0; i < 5000; i++)
-        in_steps = dc_crc_place(&c, in_steps, DC_GIB);
-    assert_int_equal(dc_crc_place(&c, 12345, 5000 * DC_GIB), in_steps);
+        in_steps = dc_crc_shift(&c, in_steps, DC_GIB);
+    assert_int_equal(dc_crc_shift(&c, 12345, 5000 * DC_GIB), in_steps);
 }
 
 int main(void)

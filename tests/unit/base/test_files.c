@@ -116,10 +116,10 @@ static void erased(void **state)
 static void kinds(void **state)
 {
     (void)state;
-    assert_int_equal(dc_file_kind(ENOSPC), DC_EXHAUSTED);
-    assert_int_equal(dc_file_kind(EDQUOT), DC_EXHAUSTED);
-    assert_int_equal(dc_file_kind(EFBIG), DC_NO_SPACE);
-    assert_int_equal(dc_file_kind(EIO), DC_DEVICE);
+    assert_int_equal(dc_file_error_kind(ENOSPC), DC_EXHAUSTED);
+    assert_int_equal(dc_file_error_kind(EDQUOT), DC_EXHAUSTED);
+    assert_int_equal(dc_file_error_kind(EFBIG), DC_NO_SPACE);
+    assert_int_equal(dc_file_error_kind(EIO), DC_DEVICE);
 }
 
 static void short_at_the_end(void **state)
@@ -161,7 +161,7 @@ static void unnamed(void **state)
     (void)state;
     for (int i = 0; i < 2; i++) {
         nameless = i > 0;
-        dc_autoclose int fd = dc_file_unnamed(dir, "name");
+        dc_autoclose int fd = dc_file_create_anonymous(dir, "name");
         assert_true(fd >= 0);
         assert_int_equal(names(dir), 0);
         assert_int_equal(dc_file_write_at(fd, "abc", 3, 0), 3);

@@ -23,7 +23,7 @@ struct settings {
 };
 
 /* Parse the words (after the program's name) into *s; keeps what was said on stderr in said. */
-static enum dc_opts_answer parse(struct settings *s, char *said, size_t cap, int argc,
+static enum dc_opts_result parse(struct settings *s, char *said, size_t cap, int argc,
                                  char **argv)
 {
     const struct dc_opt opts[] = {
@@ -70,7 +70,7 @@ static enum dc_opts_answer parse(struct settings *s, char *said, size_t cap, int
     *s = (struct settings){.writers = 2};
     assert_int_equal(pipe2(pipe_fds, O_CLOEXEC), 0);
     assert_true(dup2(pipe_fds[1], STDERR_FILENO) >= 0);
-    enum dc_opts_answer answer = dc_opts_parse(&program, argc, argv);
+    enum dc_opts_result answer = dc_opts_parse(&program, argc, argv);
     assert_true(dup2(saved, STDERR_FILENO) >= 0);
     (void)close(pipe_fds[1]);
     ssize_t n = read(pipe_fds[0], said, cap - 1);
@@ -122,12 +122,13 @@ static void optional_words(void **state)
 {
     const char *first = NULL, *second = NULL;
     const struct dc_opt none[] = {{.name = NULL}};
-    const struct dc_word words[] = {
+    const struct dc_positional_arg words[] = {
         {.name = "FIRST", .value = &first, .help = "one"},
         {.name = "SECOND", .value = &second, .help = "two", .optional = true},
         {.name = NULL}};
     const struct dc_program p[] = {
-        {.name = "tool do", .summary = "does things", .opts = none, .words = words}, {0}};
+        {.name = "tool do", .summary = "does things", .opts = none, .positional_args = words},
+        {0}};
     const struct dc_manual_section sections[] = {{0}};
     const struct dc_tool tool = {"tool", "does things", p, sections, NULL};
     char *text = NULL;

@@ -56,12 +56,12 @@ static void tables(void **state)
             if (*c != ' ')
                 series[n++] = (struct dc_retained){
                     .time_s = *c == 'U' ? 0
-                                        : dc_retention_time_of("db-20260129-020000") +
+                                        : dc_retention_parse_name_time("db-20260129-020000") +
                                               (c - rows[r].series) * DAY_S,
                     .partial = strchr("pq", *c),
                     .held = *c == 'H',
                     .pinned = *c == 'P',
-                    .doubtful = *c == 'D',
+                    .maybe_damaged = *c == 'D',
                     .base = !strchr("FDqU", *c)};
         series[n].kept = DC_KEPT_HELD | DC_KEPT_LAST;
         dc_retention_apply(&rows[r].rules, series, n);
@@ -76,9 +76,9 @@ static void tables(void **state)
 
 static void a_month_begins_in_its_zone(void **state)
 {
-    struct dc_retained series[] = {{.time_s = dc_retention_time_of("20260331-213000")},
-                                   {.time_s = dc_retention_time_of("20260331-223000")},
-                                   {.time_s = dc_retention_time_of("20260401-003000")}};
+    struct dc_retained series[] = {{.time_s = dc_retention_parse_name_time("20260331-213000")},
+                                   {.time_s = dc_retention_parse_name_time("20260331-223000")},
+                                   {.time_s = dc_retention_parse_name_time("20260401-003000")}};
     struct dc_retention rules = {.periods = {[DC_MONTHLY] = 1}};
     struct dc_err err = {0};
     struct dc_zone berlin;
@@ -92,8 +92,8 @@ static void a_month_begins_in_its_zone(void **state)
     dc_retention_apply(&rules, series, 3);
     assert_int_equal(series[0].kept, 0);
     assert_int_equal(series[1].kept, DC_KEPT_MONTHLY);
-    assert_true(dc_retention_wants_whole(&rules, series, 1, series[1].time_s));
-    assert_false(dc_retention_wants_whole(&rules, series, 2, series[2].time_s));
+    assert_true(dc_retention_needs_full_backup(&rules, series, 1, series[1].time_s));
+    assert_false(dc_retention_needs_full_backup(&rules, series, 2, series[2].time_s));
 }
 
 /* Backups are a second apart. F is a full one, and a space ends a day. */
@@ -123,7 +123,7 @@ static void a_busy_day_ends_its_chain(void **state)
         for (const char *c = rows[r].series; *c; time_s += *c++ == ' ' ? DAY_S : 1)
             if (*c != ' ')
                 series[n++] = (struct dc_retained){.time_s = time_s, .base = *c == 'i'};
-        if (dc_retention_wants_whole(&rules, series, n, time_s) != rows[r].wants_full)
+        if (dc_retention_needs_full_backup(&rules, series, n, time_s) != rows[r].wants_full)
             fail_msg("'%s'", rows[r].series);
     }
 }
@@ -132,15 +132,17 @@ static void only_a_period_with_a_rule_ends_a_chain(void **state)
 {
     static const struct dc_zone utc;
     const struct dc_retention none = {.zone = &utc}, monthly = {.periods = {[DC_MONTHLY] = 1}};
-    const struct dc_retained december = {.time_s = dc_retention_time_of("20251231-000000")};
+    const struct dc_retained december = {.time_s =
+                                             dc_retention_parse_name_time("20251231-000000")};
 
     (void)state;
     assert_false(dc_retention_has_rule(&none));
-    assert_false(dc_retention_wants_whole(&none, &december, 1, december.time_s + DAY_S));
-    assert_true(dc_retention_wants_whole(&monthly, &december, 1, december.time_s + DAY_S));
+    assert_false(dc_retention_needs_full_backup(&none, &december, 1, december.time_s + DAY_S));
     assert_true(
-        dc_retention_wants_whole(&monthly, &december, 1, december.time_s + 365 * DAY_S));
-    assert_true(dc_retention_wants_whole(&monthly, NULL, 0, december.time_s));
+        dc_retention_needs_full_backup(&monthly, &december, 1, december.time_s + DAY_S));
+    assert_true(
+        dc_retention_needs_full_backup(&monthly, &december, 1, december.time_s + 365 * DAY_S));
+    assert_true(dc_retention_needs_full_backup(&monthly, NULL, 0, december.time_s));
 }
 
 static void each_reason_is_reported(void **state)
@@ -178,8 +180,8 @@ static void pruning_on_the_way_loses_nothing_and_keeps_no_old_chain(void **state
 
     (void)state;
     for (size_t i = 0; i < HOURS; i++) {
-        all[i].time_s = dc_retention_time_of("20261115-000000") + (int64_t)i * HOUR_S;
-        all[i].base = !dc_retention_wants_whole(&rules, pruned, n, all[i].time_s);
+        all[i].time_s = dc_retention_parse_name_time("20261115-000000") + (int64_t)i * HOUR_S;
+        all[i].base = !dc_retention_needs_full_backup(&rules, pruned, n, all[i].time_s);
         pruned[n++] = all[i];
         dc_retention_apply(&rules, pruned, n);
         n = delete_outdated(pruned, n);
@@ -197,14 +199,14 @@ static void pruning_on_the_way_loses_nothing_and_keeps_no_old_chain(void **state
 static void times_in_names(void **state)
 {
     (void)state;
-    assert_int_equal(dc_retention_time_of("db-19700102-000001"), DAY_S + 1);
-    assert_int_equal(dc_retention_time_of("db-20260230-020000"), 0);
-    assert_int_equal(dc_retention_time_of("db-20260131-020000-a"), 0);
-    assert_int_equal(dc_retention_time_of("db"), 0);
-    assert_int_equal(dc_retention_time_of(&"20260131-020000"[1]), 0);
-    assert_int_equal(dc_retention_time_of("a-name-without-a-time"), 0);
-    assert_int_equal(dc_retention_time_of("db-19691231-000000"), 0);
-    assert_int_equal(dc_retention_time_of("db-19700101-000001"), 1);
+    assert_int_equal(dc_retention_parse_name_time("db-19700102-000001"), DAY_S + 1);
+    assert_int_equal(dc_retention_parse_name_time("db-20260230-020000"), 0);
+    assert_int_equal(dc_retention_parse_name_time("db-20260131-020000-a"), 0);
+    assert_int_equal(dc_retention_parse_name_time("db"), 0);
+    assert_int_equal(dc_retention_parse_name_time(&"20260131-020000"[1]), 0);
+    assert_int_equal(dc_retention_parse_name_time("a-name-without-a-time"), 0);
+    assert_int_equal(dc_retention_parse_name_time("db-19691231-000000"), 0);
+    assert_int_equal(dc_retention_parse_name_time("db-19700101-000001"), 1);
 }
 
 int main(void)

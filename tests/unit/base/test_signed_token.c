@@ -63,10 +63,10 @@ static char *make(const char *dir, const char *text)
     struct dc_err err = {0};
     char *pass = NULL;
 
-    if (dc_pass_make_from(dir, text, &pass, &err) != 0)
+    if (dc_signed_token_create_from_dir(dir, text, &pass, &err) != 0)
         fail_msg("%s", err.msg);
-    assert_true(dc_pass_is(pass));
-    assert_true(strlen(pass) < DC_PASS_MAX);
+    assert_true(dc_is_signed_token(pass));
+    assert_true(strlen(pass) < DC_SIGNED_TOKEN_MAX);
     assert_null(strpbrk(pass, "+/= \n"));
     return pass;
 }
@@ -76,7 +76,7 @@ static void refused(const char *dir, const char *name, const char *pass, const c
     struct dc_err err = {0};
     char *said = NULL;
 
-    assert_int_equal(dc_pass_check(dir, name, pass, &said, &err), -1);
+    assert_int_equal(dc_signed_token_verify(dir, name, pass, &said, &err), -1);
     assert_int_equal(err.kind, DC_DENIED);
     assert_null(said);
     if (!strstr(err.msg, text))
@@ -97,7 +97,7 @@ static void says_what_was_signed(void **state)
         char *pass = make(d.maker, texts[i]), *said = NULL;
         struct dc_err err = {0};
 
-        assert_int_equal(dc_pass_check(d.checker, NAME, pass, &said, &err), 0);
+        assert_int_equal(dc_signed_token_verify(d.checker, NAME, pass, &said, &err), 0);
         assert_string_equal(said, texts[i]);
         free(said);
         free(pass);
@@ -121,7 +121,7 @@ static void no_byte_may_change(void **state)
 
         pass[i] = was == 'A' ? 'B' : 'A';
         /* The last character of a part may have bits that are of no byte. */
-        if (dc_pass_check(d.checker, NAME, pass, &said, &err) == 0)
+        if (dc_signed_token_verify(d.checker, NAME, pass, &said, &err) == 0)
             assert_string_equal(said, "{\"fill\":\"1\"}");
         else
             assert_int_equal(err.kind, DC_DENIED);
@@ -137,7 +137,7 @@ static void no_byte_may_change(void **state)
 /* The text of one with the signature of another. */
 static void parts_do_not_mix(void **state)
 {
-    char mixed[DC_PASS_MAX];
+    char mixed[DC_SIGNED_TOKEN_MAX];
     struct dirs d;
 
     (void)state;
@@ -216,10 +216,10 @@ static void no_key(void **state)
     char *pass = NULL;
 
     (void)state;
-    assert_int_equal(dc_pass_make("no", "key", "{}", &pass, &err), -1);
+    assert_int_equal(dc_signed_token_create("no", "key", "{}", &pass, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_err_clear(&err);
-    assert_int_equal(dc_pass_make_from("/nonexistent", "{}", &pass, &err), -1);
+    assert_int_equal(dc_signed_token_create_from_dir("/nonexistent", "{}", &pass, &err), -1);
     assert_int_equal(err.kind, DC_DEVICE);
     assert_null(pass);
 }

@@ -41,7 +41,8 @@ static void test_rows(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
-        assert_string_equal(dc_visible_copy(rows[i].text, shown, sizeof shown), rows[i].shown);
+        assert_string_equal(dc_escape_unprintable(rows[i].text, shown, sizeof shown),
+                            rows[i].shown);
 }
 
 /* Never half a character, nor half an escape. */
@@ -50,10 +51,11 @@ static void test_cut(void **state)
     char shown[8];
 
     (void)state;
-    assert_string_equal(dc_visible_copy("abcdefgh", shown, sizeof shown), "abcdefg");
-    assert_string_equal(dc_visible_copy("abcdef\xc3\xa4", shown, sizeof shown), "abcdef");
-    assert_string_equal(dc_visible_copy("ab\xe2\x80\xae", shown, sizeof shown), "ab");
-    assert_string_equal(dc_visible_copy("a\xe2\x80\xae", shown, sizeof shown), "a\\u202e");
+    assert_string_equal(dc_escape_unprintable("abcdefgh", shown, sizeof shown), "abcdefg");
+    assert_string_equal(dc_escape_unprintable("abcdef\xc3\xa4", shown, sizeof shown), "abcdef");
+    assert_string_equal(dc_escape_unprintable("ab\xe2\x80\xae", shown, sizeof shown), "ab");
+    assert_string_equal(dc_escape_unprintable("a\xe2\x80\xae", shown, sizeof shown),
+                        "a\\u202e");
 }
 
 static void test_errors(void **state)

@@ -51,11 +51,11 @@ static void explained(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
-        struct dc_refusal r;
+        struct dc_bucket_error r;
 
         (void)dc_fail(&err, DC_BAD_INPUT, 0, "by status");
-        dc_refusal_parse(rows[i].body, &r);
-        dc_refusal_explain(&r, "b/k", rows[i].login, &err);
+        dc_bucket_error_parse(rows[i].body, &r);
+        dc_bucket_error_explain(&r, "b/k", rows[i].login, &err);
         assert_int_equal(err.kind, rows[i].kind);
         if (!strstr(err.msg, rows[i].text))
             fail_msg("%s: %s", rows[i].body, err.msg);
@@ -66,11 +66,11 @@ static void explained(void **state)
 static void long_texts_are_cut(void **state)
 {
     char body[1000] = "<Error><Code>C</Code><Message>";
-    struct dc_refusal r;
+    struct dc_bucket_error r;
 
     (void)state;
     memset(body + strlen(body), 'x', 900);
-    dc_refusal_parse(body, &r);
+    dc_bucket_error_parse(body, &r);
     assert_int_equal(strlen(r.message), sizeof r.message - 1);
 }
 

@@ -19,11 +19,11 @@
 #define ERROR(code, message) \
     "<ErrorResponse><Error><Code>" code "</Code><Message>" message "</Message></Error>"
 
-static int parse(enum dc_exchange_step step, int status, const char *body, struct dc_login *ret,
-                 struct dc_err *err)
+static int parse(enum dc_exchange_step step, int status, const char *body,
+                 struct dc_session_credentials *ret, struct dc_err *err)
 {
-    return dc_exchange_parse(&(struct dc_exchange_answer){step, status, body, TOKEN, NOW}, ret,
-                             err);
+    return dc_exchange_parse(&(struct dc_exchange_response){step, status, body, TOKEN, NOW},
+                             ret, err);
 }
 
 static void takes_logins(void **state)
@@ -49,7 +49,7 @@ static void takes_logins(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_login login = {0};
+        struct dc_session_credentials login = {0};
         struct dc_err err = {0};
 
         assert_int_equal(parse(rows[i].step, 200, rows[i].body, &login, &err), 0);
@@ -59,7 +59,7 @@ static void takes_logins(void **state)
             assert_true(strcmp(login.user, "ID") == 0 && strcmp(login.password, "k/+") == 0);
         else
             assert_true(!login.user && !login.password);
-        dc_login_done(&login);
+        dc_session_credentials_done(&login);
     }
 }
 
@@ -95,7 +95,7 @@ static void explains_the_rest(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_login login = {0};
+        struct dc_session_credentials login = {0};
         struct dc_err err = {0};
 
         assert_int_equal(parse(rows[i].step, rows[i].status, rows[i].body, &login, &err), -1);
@@ -108,12 +108,16 @@ static void explains_the_rest(void **state)
 static void renews_after_half_of_the_time(void **state)
 {
     (void)state;
-    assert_int_equal(dc_login_renewal_ms(&(struct dc_login){.expires_s = NOW + 900}, NOW),
+    assert_int_equal(dc_credentials_renewal_ms(
+                         &(struct dc_session_credentials){.expires_s = NOW + 900}, NOW),
                      450000);
     /* With a clock that is wrong. */
-    assert_int_equal(dc_login_renewal_ms(&(struct dc_login){.expires_s = NOW + 90000}, NOW),
+    assert_int_equal(dc_credentials_renewal_ms(
+                         &(struct dc_session_credentials){.expires_s = NOW + 90000}, NOW),
                      1800000);
-    assert_int_equal(dc_login_renewal_ms(&(struct dc_login){.expires_s = NOW - 5}, NOW), 10000);
+    assert_int_equal(
+        dc_credentials_renewal_ms(&(struct dc_session_credentials){.expires_s = NOW - 5}, NOW),
+        10000);
 }
 
 int main(void)

@@ -36,12 +36,12 @@ static char *key_file(const char *type, const char *pem, const char *url)
 
 static void test_ask(void **state)
 {
-    struct dc_google_ask ask = {0};
+    struct dc_google_token_request ask = {0};
     struct dc_err err = {0};
     char *file = key_file("service_account", NULL, "https://t.example/token");
 
     (void)state;
-    assert_int_equal(dc_google_ask_make(file, 1000, &ask, &err), 0);
+    assert_int_equal(dc_google_token_request_build(file, 1000, &ask, &err), 0);
     assert_string_equal(ask.url, "https://t.example/token");
     const char *jwt = strstr(ask.form, "&assertion=");
     assert_non_null(jwt);
@@ -52,7 +52,7 @@ static void test_ask(void **state)
     assert_ptr_not_equal(signature, strchr(jwt, '.'));
     assert_int_equal(strlen(signature + 1), 342);
     assert_null(strpbrk(jwt, "+/="));
-    dc_google_ask_done(&ask);
+    dc_google_token_request_done(&ask);
     free(file);
 }
 
@@ -64,7 +64,7 @@ static void test_wrong_keys(void **state)
         {"authorized_user", NULL, "type \"authorized_user\"; expected the key of a service"},
         {"service_account", "secret", "not a PEM key"},
     };
-    struct dc_google_ask ask = {0};
+    struct dc_google_token_request ask = {0};
     struct dc_err err = {0};
 
     (void)state;
@@ -72,14 +72,15 @@ static void test_wrong_keys(void **state)
         char *file = key_file(rows[i].type, rows[i].pem, "");
 
         dc_err_clear(&err);
-        assert_int_equal(dc_google_ask_make(file, 1000, &ask, &err), -1);
+        assert_int_equal(dc_google_token_request_build(file, 1000, &ask, &err), -1);
         assert_int_equal(err.kind, DC_BAD_INPUT);
         assert_non_null(strstr(err.msg, rows[i].why));
         assert_null(strstr(err.msg, "secret"));
         free(file);
     }
     dc_err_clear(&err);
-    assert_int_equal(dc_google_ask_make("{\"private_key\": secret", 1000, &ask, &err), -1);
+    assert_int_equal(
+        dc_google_token_request_build("{\"private_key\": secret", 1000, &ask, &err), -1);
     assert_null(strstr(err.msg, "secret"));
 }
 
@@ -108,7 +109,8 @@ static void test_answers(void **state)
         char *token = NULL;
         unsigned seconds = 0;
 
-        (void)dc_google_answer_parse(rows[i].status, rows[i].body, &token, &seconds, &err);
+        (void)dc_google_token_response_parse(rows[i].status, rows[i].body, &token, &seconds,
+                                             &err);
         assert_int_equal(err.kind, rows[i].kind);
         assert_int_equal(seconds, rows[i].seconds);
         if (token)

@@ -128,8 +128,8 @@ static void moved(void **state)
     (void)state;
     assert_int_equal(dc_object_url_parse("s3://images/a.img#eu-west-1", &u, &err), 0);
     for (size_t i = 0; i < DC_LEN(none); i++)
-        assert_false(dc_object_url_move(&u, none[i]));
-    assert_true(dc_object_url_move(&u, "us-west-2"));
+        assert_false(dc_object_url_set_region(&u, none[i]));
+    assert_true(dc_object_url_set_region(&u, "us-west-2"));
     char *url = dc_object_request_url(&u);
     assert_string_equal(url, "https://images.s3.us-west-2.amazonaws.com/a.img");
     free(url);
@@ -159,9 +159,9 @@ static void people(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
-        char url[DC_OBJECT_URL];
+        char url[DC_OBJECT_URL_SIZE];
 
-        assert_int_equal(dc_object_url_of(rows[i].store, rows[i].text, url, &err),
+        assert_int_equal(dc_object_url_normalize(rows[i].store, rows[i].text, url, &err),
                          rows[i].want ? 0 : -1);
         if (rows[i].want)
             assert_string_equal(url, rows[i].want);

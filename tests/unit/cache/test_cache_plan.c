@@ -60,10 +60,10 @@ static void compares_each_with_few(void **state)
         items[i] = items[i + 1] = make_filled(names[i], names[i], "v1", 1);
         items[i].spares = 1;
         items[i + 1].spare = true;
-        items[i + 1].of = &items[i];
+        items[i + 1].parent = &items[i];
     }
     comparisons = 0;
-    assert_int_equal(make_plan(items, MANY, 2).step, DC_CACHE_REST);
+    assert_int_equal(make_plan(items, MANY, 2).step, DC_CACHE_IDLE);
     assert_in_range(comparisons, MANY, 64 * MANY);
 }
 
@@ -75,10 +75,10 @@ static void deletes_what_a_later_version_follows(void **state)
 
     (void)state;
     assert_ptr_equal(make_plan(items, DC_LEN(items), 9).item, &items[2]);
-    items[2].going = true;
+    items[2].deleting = true;
     assert_ptr_equal(make_plan(items, DC_LEN(items), 9).item, &items[3]);
-    items[3].going = true;
-    assert_int_equal(make_plan(items, DC_LEN(items), 9).step, DC_CACHE_REST);
+    items[3].deleting = true;
+    assert_int_equal(make_plan(items, DC_LEN(items), 9).step, DC_CACHE_IDLE);
 }
 
 static void evicts_copies_of_the_full_namespace(void **state)
@@ -89,7 +89,7 @@ static void evicts_copies_of_the_full_namespace(void **state)
 
     (void)state;
     items[2].copy = true;
-    items[2].of = &items[1];
+    items[2].parent = &items[1];
     items[2].used_ms = 5;
     assert_ptr_equal(make_plan(items, DC_LEN(items), 1).item, &items[2]);
 }
@@ -100,7 +100,7 @@ static void counts_spares_for_who_wants_them(void **state)
 
     (void)state;
     item.spares = 1;
-    assert_int_equal(make_plan(&item, 1, 1).step, DC_CACHE_REST);
+    assert_int_equal(make_plan(&item, 1, 1).step, DC_CACHE_IDLE);
     item.spares_ns = "b";
     assert_int_equal(make_plan(&item, 1, 1).step, DC_CACHE_ADD_SPARE);
 }

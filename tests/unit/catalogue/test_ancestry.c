@@ -32,7 +32,7 @@ static struct dc_catalogue make_catalogue(const char *const *backups)
         struct dc_backup *b = &c.backups[c.n];
 
         b->name = strstr(text, "web") ? "web-19700101-120000" : names[c.n];
-        b->time_s = dc_retention_time_of(strstr(text, "ahead") ? DAY(9) : b->name);
+        b->time_s = dc_retention_parse_name_time(strstr(text, "ahead") ? DAY(9) : b->name);
         b->has_manifests = !strstr(text, "unfinished");
         b->is_ours = strstr(text, "ours");
         b->volumes = json_pack("[s]", strstr(text, "logs") ? "logs" : "data");
@@ -80,7 +80,8 @@ static void being_later_does_not_continue_a_backup(void **state)
         struct dc_catalogue c =
             make_catalogue((const char *const[]){rows[i].earlier, rows[i].later, NULL});
 
-        if (dc_descent_continues(&c, &c.backups[1], &c.backups[0], "data") != rows[i].continues)
+        if (dc_backup_descends_from(&c, &c.backups[1], &c.backups[0], "data") !=
+            rows[i].continues)
             fail_msg("'%s', then '%s'", rows[i].earlier, rows[i].later);
     }
     assert_false(dc_backup_is_up_to(&(struct dc_catalogue){0},
@@ -115,7 +116,7 @@ static void unrelated_lines_are_offered_as_candidates(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].backups);
         char text[DC_CANDIDATES_SIZE] = "stale";
-        const bool is_split = dc_descent_is_split(&c, &c.backups[c.n - 1], "data", text);
+        const bool is_split = dc_history_has_diverged(&c, &c.backups[c.n - 1], "data", text);
 
         assert_string_equal(text, rows[i].candidates);
         assert_int_equal(is_split, strchr(text, ',') != NULL);
@@ -129,7 +130,7 @@ static void later_backups_are_not_candidates(void **state)
     char text[DC_CANDIDATES_SIZE];
 
     (void)state;
-    assert_false(dc_descent_is_split(&c, c.backups, "data", text));
+    assert_false(dc_history_has_diverged(&c, c.backups, "data", text));
 }
 
 static void a_long_list_of_candidates_is_truncated(void **state)
@@ -144,7 +145,7 @@ static void a_long_list_of_candidates_is_truncated(void **state)
         DC_AUTO(dc_catalogue_done)
         struct dc_catalogue c = make_catalogue((const char *const[]){"line=a", lineage, NULL});
 
-        assert_true(dc_descent_is_split(&c, &c.backups[1], "data", text));
+        assert_true(dc_history_has_diverged(&c, &c.backups[1], "data", text));
         assert_string_equal(text + DC_CANDIDATES_SIZE - 4, len == fits ? "0Z)" : "...");
     }
 }

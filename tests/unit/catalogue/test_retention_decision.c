@@ -27,7 +27,7 @@ enum { MOST = 16, DAY = 86400 };
 static void add_trait(struct dc_backup *b, char trait)
 {
     static const enum dc_backup_state states[128] = {
-        ['!'] = DC_BACKUP_DAMAGED,    ['-'] = DC_BACKUP_PARTIAL, ['#'] = DC_BACKUP_UNOPENED,
+        ['!'] = DC_BACKUP_DAMAGED,    ['-'] = DC_BACKUP_PARTIAL, ['#'] = DC_BACKUP_NEEDS_KEY,
         ['%'] = DC_BACKUP_UNREADABLE, ['/'] = DC_BACKUP_GONE,    ['_'] = DC_BACKUP_UNFINISHED};
 
     if (states[(int)trait] || trait == ':')
@@ -89,19 +89,19 @@ static struct dc_catalogue make_catalogue(const char *stored)
                                         .is_ours = true,
                                         .needs_unknown = true,
                                         .state = DC_BACKUP_COMPLETE,
-                                        .kept = "end"};
+                                        .keep_reason = "end"};
     return c;
 }
 
-static void check_row(const struct dc_keeping *k, const char *stored, const char *expected)
+static void check_row(const struct dc_prune_policy *k, const char *stored, const char *expected)
 {
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(stored);
     char kept[MOST + 1] = "";
     struct dc_err err = {0};
 
-    assert_int_equal(dc_outdated_decide(k, &c, &err), 0);
+    assert_int_equal(dc_catalogue_apply_retention(k, &c, &err), 0);
     dc_catalogue_foreach (&c, b)
-        kept[strlen(kept)] = b->kept ? b->name[0] : '\0';
+        kept[strlen(kept)] = b->keep_reason ? b->name[0] : '\0';
     if (strcmp(kept, expected) != 0)
         fail_msg("of %s, %s stay; expected %s", stored, kept, expected);
 }
@@ -129,7 +129,7 @@ static void owners_and_prune_agree(void **state)
 
     (void)state;
     for (size_t i = 0; i < 2 * DC_LEN(rows); i++)
-        check_row(&(struct dc_keeping){.rules.last = rows[i / 2].last, .is_owner = i % 2},
+        check_row(&(struct dc_prune_policy){.rules.last = rows[i / 2].last, .is_owner = i % 2},
                   rows[i / 2].stored, rows[i / 2].kept);
 }
 
@@ -139,13 +139,15 @@ static void people_can_let_more_go(void **state)
                              *const name[] = {"A", ""};
 
     (void)state;
-    check_row(&(struct dc_keeping){.rules.last = 1, .volumes_to_forget = {data, 1}}, "AbC.d.",
-              "Cd");
-    check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {key, 1}}, "A#b#C", "C");
-    check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {key, 1}}, "AB#", "AB");
-    check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {name, 2}}, "A#B#C",
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .volumes_to_forget = {data, 1}},
+              "AbC.d.", "Cd");
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .keys_to_forget = {key, 1}}, "A#b#C",
+              "C");
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .keys_to_forget = {key, 1}}, "AB#",
+              "AB");
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .keys_to_forget = {name, 2}}, "A#B#C",
               "BC");
-    assert_false(dc_names_have((struct dc_names){name, 2}, ""));
+    assert_false(dc_names_contain((struct dc_names){name, 2}, ""));
 }
 
 static void only_the_owner_knows_what_is_written_or_read(void **state)
@@ -153,11 +155,11 @@ static void only_the_owner_knows_what_is_written_or_read(void **state)
     static const char *const read[] = {"b"};
 
     (void)state;
-    check_row(&(struct dc_keeping){.rules.last = 1}, "Ab_C", "AbC");
-    check_row(&(struct dc_keeping){.rules.last = 1, .is_owner = true}, "Ab_C", "C");
-    check_row(&(struct dc_keeping){.rules.last = 1, .is_owner = true}, "A_b", "Ab");
-    check_row(&(struct dc_keeping){.is_owner = true}, "Ab_C", "AbC");
-    check_row(&(struct dc_keeping){.rules.last = 1, .in_use = {read, 1}}, "AbcD", "AbD");
+    check_row(&(struct dc_prune_policy){.rules.last = 1}, "Ab_C", "AbC");
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .is_owner = true}, "Ab_C", "C");
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .is_owner = true}, "A_b", "Ab");
+    check_row(&(struct dc_prune_policy){.is_owner = true}, "Ab_C", "AbC");
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .in_use = {read, 1}}, "AbcD", "AbD");
 }
 
 static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
@@ -180,9 +182,10 @@ static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
 
         dc_catalogue_find(&c, "A")->stored_s = rows[i].written_s;
         dc_catalogue_find(&c, "B")->stored_s = rows[i].next_s;
-        assert_int_equal(
-            dc_outdated_decide(&(struct dc_keeping){.now_s = rows[i].now_s}, &c, &err), 0);
-        assert_int_equal(dc_catalogue_find(&c, "A")->kept != NULL, rows[i].is_kept);
+        assert_int_equal(dc_catalogue_apply_retention(
+                             &(struct dc_prune_policy){.now_s = rows[i].now_s}, &c, &err),
+                         0);
+        assert_int_equal(dc_catalogue_find(&c, "A")->keep_reason != NULL, rows[i].is_kept);
     }
 }
 
@@ -205,8 +208,8 @@ static void a_base_is_needed_until_its_dependants_are_gone(void **state)
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
         const struct dc_backup *z = dc_catalogue_find(&c, "Z");
 
-        if (dc_outdated_is_needed(&(struct dc_keeping){0}, &c, z) != rows[i].by_prune ||
-            dc_outdated_is_needed(&(struct dc_keeping){.is_owner = true}, &c, z) !=
+        if (dc_backup_has_dependents(&(struct dc_prune_policy){0}, &c, z) != rows[i].by_prune ||
+            dc_backup_has_dependents(&(struct dc_prune_policy){.is_owner = true}, &c, z) !=
                 rows[i].by_owner)
             fail_msg("%s", rows[i].stored);
     }
@@ -226,16 +229,16 @@ static void the_first_backup_reports_why_it_is_kept(void **state)
         {"A@$B", "another owner", 0, 2},
         {"A_", "may be being written", 0, 0},
     };
-    const struct dc_keeping k = {.rules.periods = {[DC_DAILY] = 2, [DC_YEARLY] = 1}};
+    const struct dc_prune_policy k = {.rules.periods = {[DC_DAILY] = 2, [DC_YEARLY] = 1}};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
-        dc_autojson json_t *last_copies = dc_outdated_last_copies(&c, c.backups);
+        dc_autojson json_t *last_copies = dc_backup_list_last_copies(&c, c.backups);
         struct dc_err err = {0};
 
-        assert_int_equal(dc_outdated_decide(&k, &c, &err), 0);
-        assert_string_equal(c.backups->kept, rows[i].reason);
+        assert_int_equal(dc_catalogue_apply_retention(&k, &c, &err), 0);
+        assert_string_equal(c.backups->keep_reason, rows[i].reason);
         assert_int_equal(c.backups->periods, rows[i].periods);
         assert_non_null(last_copies);
         assert_int_equal(json_array_size(last_copies), rows[i].last_copies);
@@ -249,18 +252,18 @@ static void a_failed_allocation_is_reported(void **state)
 
     (void)state;
     t_fault_arm(0);
-    assert_int_equal(dc_outdated_decide(&(struct dc_keeping){0}, &c, &err), -1);
+    assert_int_equal(dc_catalogue_apply_retention(&(struct dc_prune_policy){0}, &c, &err), -1);
     assert_string_equal(err.msg, "list of backups");
     json_set_alloc_funcs(malloc, free);
     t_fault_arm(0);
-    assert_null(dc_outdated_last_copies(&c, c.backups));
+    assert_null(dc_backup_list_last_copies(&c, c.backups));
     assert_true(t_fault_disarm());
 }
 
 static void a_damaged_day_does_not_count(void **state)
 {
     (void)state;
-    check_row(&(struct dc_keeping){.rules.periods[DC_DAILY] = 2}, "ABC!D", "BCD");
+    check_row(&(struct dc_prune_policy){.rules.periods[DC_DAILY] = 2}, "ABC!D", "BCD");
 }
 
 static void a_verdict_that_is_not_understood_is_a_suspicion(void **state)

@@ -61,7 +61,7 @@ static void places(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
-        dc_autofree char *url = dc_chain_locate(rows[i][0], rows[i][1], &err);
+        dc_autofree char *url = dc_chain_object_url(rows[i][0], rows[i][1], &err);
 
         assert_int_equal(err.kind, rows[i][2] ? DC_OK : DC_BAD_INPUT);
         if (rows[i][2])
@@ -83,7 +83,8 @@ static void versions(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_err err = {0};
-        dc_autofree char *url = dc_chain_locate_version(rows[i][0], "d.zst", rows[i][1], &err);
+        dc_autofree char *url =
+            dc_chain_object_version_url(rows[i][0], "d.zst", rows[i][1], &err);
 
         assert_true(dc_chain_is_index(rows[i][0]));
         assert_string_equal(url, rows[i][2]);

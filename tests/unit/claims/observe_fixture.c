@@ -84,7 +84,7 @@ void observe_put(struct observe_world *w, enum dc_kube_kind kind, const char *te
 void observe_merge(struct observe_world *w, enum dc_kube_kind kind, const char *ns,
                    const char *name, const char *text)
 {
-    DC_AUTO(dc_view_close) struct dc_view fresh = dc_quiet_view(w->view);
+    DC_AUTO(dc_view_close) struct dc_view fresh = dc_open_untracked_view(w->view);
     dc_autojson json_t *object = json_deep_copy(dc_view_get(&fresh, kind, ns, name));
     dc_autojson json_t *change = observe_parse(text);
 

@@ -18,21 +18,21 @@ static void note_claims(struct dc_backlog *backlog, struct dc_backlog_claim *cla
     const struct dc_report report = {.phase = phase};
 
     for (unsigned i = 0; i < n; i++)
-        dc_backlog_note(backlog, &claims[i], &report, now_ms);
+        dc_backlog_update(backlog, &claims[i], &report, now_ms);
 }
 
 static void test_few(void **state)
 {
-    struct dc_backlog_claim claims[DC_BACKLOG_MANY] = {0}, bound = {0};
+    struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0}, bound = {0};
     struct dc_backlog backlog = {0};
 
     (void)state;
-    note_claims(&backlog, claims, DC_BACKLOG_MANY - 1, DC_PHASE_Provisioning, NOW_MS);
-    note_claims(&backlog, claims, DC_BACKLOG_MANY - 1, DC_PHASE_Rebinding, NOW_MS);
+    note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD - 1, DC_PHASE_Provisioning, NOW_MS);
+    note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD - 1, DC_PHASE_Rebinding, NOW_MS);
     assert_int_equal(dc_backlog_defer(&backlog, &bound, NOW_MS), 0);
     dc_backlog_forget(&backlog, &claims[0]);
-    note_claims(&backlog, &claims[DC_BACKLOG_MANY - 1], 1, DC_PHASE_Provisioning, NOW_MS);
-    assert_false(dc_backlog_lasts(&backlog, NOW_MS));
+    note_claims(&backlog, &claims[DC_BACKLOG_THRESHOLD - 1], 1, DC_PHASE_Provisioning, NOW_MS);
+    assert_false(dc_backlog_is_active(&backlog, NOW_MS));
     assert_int_equal(dc_backlog_wait_ms(&backlog, NOW_MS), UINT64_MAX);
 }
 
@@ -40,57 +40,59 @@ static void test_few(void **state)
 static void test_not_for_the_cluster(void **state)
 {
     const struct dc_report stuck = {.phase = DC_PHASE_Provisioning, .event = DC_EVENT_WARNING};
-    struct dc_backlog_claim claims[DC_BACKLOG_MANY] = {0};
+    struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0};
     struct dc_backlog backlog = {0};
 
     (void)state;
-    note_claims(&backlog, claims, DC_BACKLOG_MANY, DC_PHASE_Filling, NOW_MS);
-    for (unsigned i = 0; i < DC_BACKLOG_MANY; i++)
-        dc_backlog_note(&backlog, &claims[i], &stuck, NOW_MS);
-    assert_false(dc_backlog_lasts(&backlog, NOW_MS));
+    note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD, DC_PHASE_Filling, NOW_MS);
+    for (unsigned i = 0; i < DC_BACKLOG_THRESHOLD; i++)
+        dc_backlog_update(&backlog, &claims[i], &stuck, NOW_MS);
+    assert_false(dc_backlog_is_active(&backlog, NOW_MS));
 
-    note_claims(&backlog, claims, DC_BACKLOG_MANY, DC_PHASE_Provisioning, NOW_MS);
-    note_claims(&backlog, claims, DC_BACKLOG_MANY, DC_PHASE_Provisioning, OVER_MS - 1);
-    assert_true(dc_backlog_lasts(&backlog, OVER_MS - 1));
-    assert_false(dc_backlog_lasts(&backlog, OVER_MS));
+    note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD, DC_PHASE_Provisioning, NOW_MS);
+    note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD, DC_PHASE_Provisioning, OVER_MS - 1);
+    assert_true(dc_backlog_is_active(&backlog, OVER_MS - 1));
+    assert_false(dc_backlog_is_active(&backlog, OVER_MS));
 }
 
 static void test_in_turn(void **state)
 {
-    struct dc_backlog_claim claims[DC_BACKLOG_MANY] = {0}, bound[DC_BACKLOG_MANY + 1] = {0};
+    struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0},
+                            bound[DC_BACKLOG_THRESHOLD + 1] = {0};
     struct dc_backlog backlog = {0};
 
     (void)state;
-    note_claims(&backlog, claims, DC_BACKLOG_MANY, DC_PHASE_Provisioning, NOW_MS);
-    for (unsigned i = 0; i <= DC_BACKLOG_MANY; i++)
-        assert_int_equal(dc_backlog_defer(&backlog, &bound[i], NOW_MS), DC_BACKLOG_MOST_MS);
+    note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD, DC_PHASE_Provisioning, NOW_MS);
+    for (unsigned i = 0; i <= DC_BACKLOG_THRESHOLD; i++)
+        assert_int_equal(dc_backlog_defer(&backlog, &bound[i], NOW_MS),
+                         DC_BACKLOG_MAX_DELAY_MS);
     assert_null(dc_backlog_take(&backlog, NOW_MS));
     assert_int_equal(dc_backlog_wait_ms(&backlog, NOW_MS), DC_BACKLOG_PAUSE_MS);
 
-    for (unsigned i = 0; i < DC_BACKLOG_MANY; i++) {
+    for (unsigned i = 0; i < DC_BACKLOG_THRESHOLD; i++) {
         assert_ptr_equal(dc_backlog_take(&backlog, OVER_MS), &bound[i]);
         assert_int_equal(dc_backlog_defer(&backlog, &bound[i], OVER_MS), 0);
     }
     assert_int_equal(dc_backlog_deferred_ms(&bound[0], OVER_MS), DC_BACKLOG_PAUSE_MS);
     assert_int_equal(dc_backlog_deferred_ms(&claims[0], OVER_MS), 0);
     assert_null(dc_backlog_take(&backlog, OVER_MS));
-    assert_true(dc_backlog_defer(&backlog, &bound[DC_BACKLOG_MANY], OVER_MS) > 0);
+    assert_true(dc_backlog_defer(&backlog, &bound[DC_BACKLOG_THRESHOLD], OVER_MS) > 0);
     dc_backlog_forget(&backlog, &bound[0]);
-    assert_ptr_equal(dc_backlog_take(&backlog, OVER_MS), &bound[DC_BACKLOG_MANY]);
+    assert_ptr_equal(dc_backlog_take(&backlog, OVER_MS), &bound[DC_BACKLOG_THRESHOLD]);
 }
 
 static void test_endless(void **state)
 {
-    const uint64_t end_ms = NOW_MS + DC_BACKLOG_MOST_MS;
-    struct dc_backlog_claim claims[DC_BACKLOG_MANY] = {0}, bound = {0};
+    const uint64_t end_ms = NOW_MS + DC_BACKLOG_MAX_DELAY_MS;
+    struct dc_backlog_claim claims[DC_BACKLOG_THRESHOLD] = {0}, bound = {0};
     struct dc_backlog backlog = {0};
 
     (void)state;
-    note_claims(&backlog, claims, DC_BACKLOG_MANY, DC_PHASE_Provisioning, NOW_MS);
+    note_claims(&backlog, claims, DC_BACKLOG_THRESHOLD, DC_PHASE_Provisioning, NOW_MS);
     assert_true(dc_backlog_defer(&backlog, &bound, NOW_MS) > 0);
     note_claims(&backlog, claims, 1, DC_PHASE_Rebinding, end_ms - 1);
     assert_int_equal(dc_backlog_defer(&backlog, &bound, end_ms - 1), 1);
-    assert_true(dc_backlog_lasts(&backlog, end_ms));
+    assert_true(dc_backlog_is_active(&backlog, end_ms));
     assert_int_equal(dc_backlog_defer(&backlog, &bound, end_ms), 0);
     dc_backlog_forget(&backlog, &bound);
     assert_null(dc_backlog_take(&backlog, end_ms + DC_BACKLOG_PAUSE_MS));

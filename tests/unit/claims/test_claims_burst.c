@@ -15,7 +15,7 @@
 static void note_claims(struct dc_burst *burst, unsigned n, uint64_t now_ms)
 {
     for (unsigned i = 0; i < n; i++)
-        dc_burst_note(burst, now_ms);
+        dc_burst_add_arrival(burst, now_ms);
 }
 
 static void test_few(void **state)
@@ -29,7 +29,7 @@ static void test_few(void **state)
     assert_false(dc_burst_must_wait(&burst, NOW_MS, MOST_MS, &since));
     /* One now and then makes no row. */
     for (unsigned i = 1; i <= 20; i++)
-        dc_burst_note(&burst, NOW_MS + i * DC_BURST_PAUSE_MS);
+        dc_burst_add_arrival(&burst, NOW_MS + i * DC_BURST_PAUSE_MS);
     assert_false(dc_burst_must_wait(&burst, NOW_MS + 20 * DC_BURST_PAUSE_MS, MOST_MS, &since));
     assert_int_equal(since, 0);
 }
@@ -57,7 +57,7 @@ static void test_endless(void **state)
     while (dc_burst_must_wait(&burst, now, MOST_MS, &since) && waited < 1000) {
         waited++;
         now += DC_BURST_PAUSE_MS / 2;
-        dc_burst_note(&burst, now);
+        dc_burst_add_arrival(&burst, now);
     }
     assert_in_range(waited, 2, 200);
 }

@@ -23,17 +23,17 @@ static void agents_take_turns(void **state)
     assert_int_equal(dc_agents_new(NULL, &(struct dc_rpc_tls){0}, &agents, &err), 0);
     for (size_t i = 0; i < DC_LEN(turns_ms); i++) {
         out.wake_ms = 0;
-        at_once += dc_agents_take_turn(agents, &view, &turns_ms[i], &out);
+        at_once += dc_agents_acquire_call_slot(agents, &view, &turns_ms[i], &out);
     }
     assert_int_equal(at_once, 32);
     assert_in_range(out.wake_ms, 240000, 250000);
 
     /* Woken early, the last keeps its place. */
     view.now_ms += out.wake_ms - 1;
-    assert_false(dc_agents_take_turn(agents, &view, &turns_ms[4999], &out));
+    assert_false(dc_agents_acquire_call_slot(agents, &view, &turns_ms[4999], &out));
     assert_int_equal(out.wake_ms, 1);
     view.now_ms++;
-    assert_true(dc_agents_take_turn(agents, &view, &turns_ms[4999], &out));
+    assert_true(dc_agents_acquire_call_slot(agents, &view, &turns_ms[4999], &out));
     assert_int_equal(turns_ms[4999], 0);
     dc_agents_free(agents);
 }

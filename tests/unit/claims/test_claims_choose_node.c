@@ -124,17 +124,17 @@ static void choose(const struct row *r)
 {
     struct dc_view *view = view_begin();
     dc_autojson json_t *class = parse(r->class), *volume = parse(r->volume);
-    const struct dc_node_needs needs = {.driver = "csi",
-                                        .class = class,
-                                        .volume = volume,
-                                        .attaches = r->attaches,
-                                        .after = r->after ? r->after : ""};
+    const struct dc_node_requirements needs = {.driver = "csi",
+                                               .class = class,
+                                               .volume = volume,
+                                               .needs_attach_slot = r->attaches,
+                                               .after = r->after ? r->after : ""};
 
     fill_up(r, view);
     const char *node = dc_choose_node(view, &needs);
     if (strcmp(node, r->node) != 0)
         fail_msg("%s: '%s', expected '%s'", r->what, node, r->node);
-    assert_int_equal(volume && dc_volume_stranded(view, volume), r->stranded);
+    assert_int_equal(volume && dc_volume_is_lost_with_node(view, volume), r->stranded);
     view_end(view);
 }
 
@@ -156,7 +156,7 @@ static void test_spread(void **state)
     fill_up(&anything, view);
     for (int i = 0; i < 300; i++) {
         char uid[16];
-        const struct dc_node_needs needs = {.driver = "csi", .after = "", .spread = uid};
+        const struct dc_node_requirements needs = {.driver = "csi", .after = "", .spread = uid};
 
         (void)snprintf(uid, sizeof uid, "u-%d", i);
         const char *node = dc_choose_node(view, &needs);

@@ -64,10 +64,10 @@ static void test_tenants(void **state)
         {"", "'tagSpecification_1':'team={{ .PVCNamespace }}'", true, false, false},
         {"", "'encryptionKMSID':'vault'", true, true, false},
         {"", "'subDir':'all','secret-namespace':'${pvc.namespace}'", true, true, true},
-        {"'" DC_NOTE_PER_TENANT "':'True'", "", true, true, false},
-        {"'" DC_NOTE_PER_TENANT "':'tags'", "", true, false, false},
-        {"'" DC_NOTE_PER_TENANT "':'false'", "'subDir':'${pvc.metadata.namespace}'", false,
-         false, true},
+        {"'" DC_ANNOTATION_PER_TENANT "':'True'", "", true, true, false},
+        {"'" DC_ANNOTATION_PER_TENANT "':'tags'", "", true, false, false},
+        {"'" DC_ANNOTATION_PER_TENANT "':'false'", "'subDir':'${pvc.metadata.namespace}'",
+         false, false, true},
     };
 
     (void)state;
@@ -95,15 +95,15 @@ static void test_ceph(void **state)
     (void)state;
     assert_true(dc_class_clones_volumes(view, put_class(RBD, "", "")));
     assert_false(dc_class_clones_volumes(
-        view, put_class(RBD, "'" DC_NOTE_CLONE_STRATEGY "':'snapshot'", "")));
+        view, put_class(RBD, "'" DC_ANNOTATION_CLONE_STRATEGY "':'snapshot'", "")));
     assert_int_equal(dc_class_header_bytes(put_class(RBD, "", "'encrypted':'true'")),
                      16 * DC_MIB);
     assert_int_equal(
         dc_class_header_bytes(put_class("ebs.csi.aws.com", "", "'encrypted':'true'")), 0);
     assert_true(dc_volume_is_zeroed(put_volume("", ""), NULL));
     assert_false(dc_volume_is_zeroed(put_volume("", "'encrypted':'1'"), NULL));
-    assert_false(
-        dc_volume_is_zeroed(put_volume("'" DC_NOTE_BOUND_BY_CONTROLLER "':'yes'", ""), NULL));
+    assert_false(dc_volume_is_zeroed(
+        put_volume("'" DC_ANNOTATION_BOUND_BY_CONTROLLER "':'yes'", ""), NULL));
     assert_true(dc_restores_lose_metadata("cephfs.csi.ceph.com", NULL));
     assert_false(dc_restores_lose_metadata(RBD, NULL));
 }
@@ -112,9 +112,9 @@ static void test_ceph(void **state)
 static void test_copied(void **state)
 {
     /* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): names that are made of two literals */
-    static const char *const refused[] = {DC_LABEL_CLAIM_UID,     DC_NOTE_SELECTED_NODE,
-                                          DC_NOTE_BIND_COMPLETED, DC_NOTE_MANIFEST,
-                                          DC_LABEL_NO_BACKUP,     ""};
+    static const char *const refused[] = {
+        DC_LABEL_CLAIM_UID,     DC_ANNOTATION_SELECTED_NODE, DC_ANNOTATION_BIND_COMPLETED,
+        DC_ANNOTATION_MANIFEST, DC_LABEL_NO_BACKUP,          ""};
     static const struct dc_runtime_config config = {.copy_labels = {{"app", "absent"}, 2},
                                                     .copy_annotations = {{"team"}, 1}};
     dc_autojson json_t *user =
@@ -247,13 +247,13 @@ static void test_worker_nodes(void **state)
         "{'key':'node.kubernetes.io/unschedulable','effect':'NoSchedule'}]}}");
     view_put_text(view, DC_KUBE_PVC,
                   "{'metadata':{'namespace':'hidden','name':'source','annotations':{"
-                  "'" DC_NOTE_SELECTED_NODE "':'gpu'}},'spec':{'volumeName':'pv'}}");
+                  "'" DC_ANNOTATION_SELECTED_NODE "':'gpu'}},'spec':{'volumeName':'pv'}}");
     put_volume("", "");
     assert_null(json_object_get(create_worker(), "affinity"));
 
     view_put_text(view, DC_KUBE_CSINODE,
                   "{'metadata':{'name':'gpu'},'spec':{'drivers':[{'name':'" RBD "'}]}}");
-    put_volume("'" DC_NOTE_SECOND_VOLUME_OF "':'theirs'", "");
+    put_volume("'" DC_ANNOTATION_SECOND_VOLUME_OF "':'theirs'", "");
     const json_t *spec = create_worker();
     dc_autojson json_t *terms =
         json_pack("[{s[{ss ss s[s]}]}]", "matchFields", "key", "metadata.name", "operator",

@@ -67,8 +67,8 @@ static void grants(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_clone_wish wish = {"mine", "copy", "theirs", "golden",
-                                           rows[i].snapshot};
+        const struct dc_clone_access wish = {"mine", "copy", "theirs", "golden",
+                                             rows[i].snapshot};
         struct dc_view *view = view_begin();
         char text[1024];
 
@@ -77,7 +77,7 @@ static void grants(void **state)
                        "'1'},'spec':{'from':[%s],'to':[%s]}}",
                        rows[i].ns, rows[i].from, rows[i].to);
         view_put(view, DC_KUBE_REFERENCEGRANT, parse(text));
-        if ((dc_clone_permit(view, &wish, NULL) != NULL) != rows[i].granted)
+        if ((dc_find_clone_permission(view, &wish, NULL) != NULL) != rows[i].granted)
             fail_msg("row %zu", i);
         view_end(view);
     }
@@ -166,11 +166,11 @@ static void snapshot_names(void **state)
     (void)state;
     assert_string_equal(dc_shared_snapshot_name(uid, "77aa0000-1111", name),
                         "clone-3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b-77aa");
-    assert_true(dc_shared_snapshot_is_named(name, "77aa0000-1111"));
-    assert_false(dc_shared_snapshot_is_named(name, "77ab0000-1111"));
-    assert_false(
-        dc_shared_snapshot_is_named("clone-3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b", "0f4d7e"));
-    assert_false(dc_shared_snapshot_is_named("", "77aa0000-1111"));
+    assert_true(dc_snapshot_name_matches_source(name, "77aa0000-1111"));
+    assert_false(dc_snapshot_name_matches_source(name, "77ab0000-1111"));
+    assert_false(dc_snapshot_name_matches_source("clone-3b1e7c52-0a9d-4c55-9a35-0f4d7e6f1a2b",
+                                                 "0f4d7e"));
+    assert_false(dc_snapshot_name_matches_source("", "77aa0000-1111"));
 }
 
 static void members(void **state)
@@ -211,22 +211,22 @@ static void copy_source(void **state)
     assert_true(dc_copy_source_is_ours(claim, "hidden", &uid));
     assert_string_equal(uid, "u-1");
     assert_false(dc_copy_source_is_ours(claim, "other", &uid));
-    assert_false(dc_is_hidden_claim(claim, "hidden"));
+    assert_false(dc_is_temporary_pvc(claim, "hidden"));
     assert_string_equal(dc_json_str(claim, "metadata.namespace"), "hidden");
     assert_string_equal(dc_json_str(claim, "spec.dataSource.kind"), "VolumeSnapshot");
     assert_string_equal(dc_json_str(claim, "spec.dataSource.name"), "clone-u-1");
     assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "slow");
     assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Block");
     assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "7");
-    assert_string_equal(dc_json_annotation(claim, DC_NOTE_SELECTED_NODE), "node-1");
-    assert_string_equal(dc_json_annotation(claim, DC_NOTE_ORIGIN), "o-1");
+    assert_string_equal(dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE), "node-1");
+    assert_string_equal(dc_json_annotation(claim, DC_ANNOTATION_ORIGIN), "o-1");
     json_decref(claim);
 
     spec.node = "";
     spec.block = false;
     assert_int_equal(dc_copy_source_make(&spec, &claim, &err), 0);
     assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Filesystem");
-    assert_null(dc_json_annotation(claim, DC_NOTE_SELECTED_NODE));
+    assert_null(dc_json_annotation(claim, DC_ANNOTATION_SELECTED_NODE));
     (void)json_object_del(dc_json_at(claim, "metadata.labels"), DC_LABEL_MANAGED_BY);
     assert_false(dc_copy_source_is_ours(claim, "hidden", &uid)); /* a user's name for it */
     assert_false(dc_copy_source_is_ours(NULL, "hidden", &uid));
@@ -257,7 +257,7 @@ static void second_volume(void **state)
     assert_string_equal(uid, "u-1");
     assert_string_equal(dc_second_volume_of(volume), "v");
     assert_string_equal(dc_second_volume_of(origin), "");
-    assert_null(dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY));
+    assert_null(dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY));
     assert_string_equal(dc_json_str(volume, "spec.persistentVolumeReclaimPolicy"), "Retain");
     assert_string_equal(dc_json_str(volume, "spec.csi.volumeHandle"), "h");
     assert_non_null(dc_json_at(volume, "spec.nodeAffinity.required"));
@@ -268,7 +268,7 @@ static void second_volume(void **state)
     assert_int_equal(dc_second_volume_make_claim(&spec, &claim, &err), 0);
     assert_true(dc_copy_source_is_ours(claim, "hidden", &uid));
     assert_string_equal(uid, "u-1");
-    assert_false(dc_is_hidden_claim(claim, "hidden"));
+    assert_false(dc_is_temporary_pvc(claim, "hidden"));
     assert_string_equal(dc_json_str(claim, "spec.volumeName"), "decant-source-u-1");
     assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "");
     assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "7Gi");
@@ -305,10 +305,10 @@ static void secret_templates(void **state)
 
         (void)snprintf(text, sizeof text, "{'parameters':{%s}}", rows[i].parameters);
         dc_autojson json_t *class = parse(text);
-        assert_int_equal(dc_class_names_claim(class, found, sizeof found),
+        assert_int_equal(dc_class_has_per_pvc_secret(class, found, sizeof found),
                          rows[i].claim[0] != '\0');
         assert_string_equal(found, rows[i].claim);
-        assert_int_equal(dc_class_names_snapshot(class), rows[i].snapshot);
+        assert_int_equal(dc_class_has_secret_template(class), rows[i].snapshot);
     }
 }
 
@@ -348,9 +348,9 @@ static void pods(void **state)
         assert_null(dc_json_at(pod, "spec.containers"));
         assert_null(dc_json_at(pod, "metadata.labels"));
         assert_int_equal(dc_pod_runs(pod), rows[i].runs);
-        assert_string_equal(dc_pod_claim(pod, &at), "disk");
-        assert_string_equal(dc_pod_claim(pod, &at), "web-tmp");
-        assert_null(dc_pod_claim(pod, &at));
+        assert_string_equal(dc_next_pod_claim(pod, &at), "disk");
+        assert_string_equal(dc_next_pod_claim(pod, &at), "web-tmp");
+        assert_null(dc_next_pod_claim(pod, &at));
     }
 }
 
@@ -394,8 +394,8 @@ static void pods_with_very_many_claims(void **state)
                        json_pack("{so s{}}", "name", json_sprintf("v%d", i), "ephemeral"));
     view_put(view, DC_KUBE_POD, pod);
     assert_string_equal(dc_name(dc_pod_writing_claim(view, "ns", "web-v299")), "web");
-    assert_string_equal(dc_name(dc_pod_of_claim(view, "ns", "web-v0", false)), "web");
-    assert_null(dc_pod_of_claim(view, "other", "web-v0", false));
+    assert_string_equal(dc_name(dc_find_pod_using_claim(view, "ns", "web-v0", false)), "web");
+    assert_null(dc_find_pod_using_claim(view, "other", "web-v0", false));
     view_end(view);
 }
 

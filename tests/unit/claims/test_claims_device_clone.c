@@ -59,7 +59,7 @@ static void test_steps(void **state)
     dc_device_clone_advance(&f->spec, &out);
     const json_t *clone = out.requests[0].body;
     assert_string_equal(dc_json_str(clone, "spec.dataSource.name"), "source-u-1");
-    assert_string_equal(dc_json_annotation(clone, DC_NOTE_SELECTED_NODE), "node-1");
+    assert_string_equal(dc_json_annotation(clone, DC_ANNOTATION_SELECTED_NODE), "node-1");
     assert_non_null(dc_json_find(dc_json_at(clone, "metadata.ownerReferences"), "uid", "t-1"));
     assert_true(dc_new_volume_is_awaited(clone));
 

@@ -18,16 +18,16 @@ static void test_agents(void **state)
     struct dc_agent_settings agents = listed;
     struct dc_observer observer = {.agents = &agents};
 
-    assert_true(dc_is_direct(&observer, w->view, "csi.example", NULL, ""));
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, NULL, ""));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", NULL, ""));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, ""));
     observe_put(w, DC_KUBE_POD, observed_pod);
-    assert_true(dc_is_direct(&observer, w->view, KNOWN, NULL, ""));
-    assert_true(dc_is_direct(&observer, w->view, KNOWN, NULL, "node-1"));
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, NULL, "node-2"));
-    assert_false(dc_is_direct(&observer, w->view, "csi.unknown", NULL, "node-1"));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, ""));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-1"));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-2"));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, "csi.unknown", NULL, "node-1"));
     agents.listed_only = true;
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, NULL, "node-1"));
-    assert_true(dc_is_direct(&observer, w->view, "csi.example", NULL, "node-1"));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, NULL, "node-1"));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", NULL, "node-1"));
 }
 
 static void test_refusals(void **state)
@@ -39,13 +39,14 @@ static void test_refusals(void **state)
 
     observe_put(w, DC_KUBE_POD, observed_pod);
     dc_refusals_add(&observer.refusals, "own", LATER);
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, class, ""));
-    assert_true(dc_is_direct(&observer, w->view, "csi.example", class, "")); /* it is listed */
-    assert_true(dc_is_direct(&observer, w->view, KNOWN, other, ""));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, ""));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, "csi.example", class,
+                                       "")); /* it is listed */
+    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, other, ""));
     w->view->now_ms = LATER + TEN_MIN - 1;
-    assert_false(dc_is_direct(&observer, w->view, KNOWN, class, ""));
+    assert_false(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, ""));
     w->view->now_ms = LATER + TEN_MIN;
-    assert_true(dc_is_direct(&observer, w->view, KNOWN, class, ""));
+    assert_true(dc_can_use_direct_mode(&observer, w->view, KNOWN, class, ""));
 }
 
 /* The same class has one place; when all are taken, the oldest one's is. */

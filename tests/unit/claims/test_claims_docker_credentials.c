@@ -61,7 +61,7 @@ static void logins(void **state)
         for (char *c = config; *c; c++)
             *c = *c == '\'' ? '"' : *c;
         (void)snprintf(url, sizeof url, "docker://%s", rows[i].image);
-        int rc = dc_docker_login(config, url, &user, &password, &err);
+        int rc = dc_find_docker_credentials(config, url, &user, &password, &err);
         if (rc != (rows[i].user ? 0 : -1) || (rc != 0 && !strstr(err.msg, rows[i].says)))
             fail_msg("row %zu: %s", i, err.msg);
         if (rc == 0)

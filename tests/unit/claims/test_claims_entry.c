@@ -26,7 +26,7 @@ static void test_size(void **state)
     size_t before = mallinfo2().uordblks;
     for (int i = 0; i < MANY; i++) {
         all[i] = calloc(1, sizeof **all);
-        assert_true(dc_entry_learn(all[i], "shop", "data-db-0", "fedora-import"));
+        assert_true(dc_entry_set_names(all[i], "shop", "data-db-0", "fedora-import"));
         assert_true(dc_text_set(&all[i]->probe.validator, "\"5d8c72a5edda8d6a-100000\""));
     }
     size_t each = (mallinfo2().uordblks - before) / MANY; /* 0 under a sanitizer */
@@ -69,13 +69,13 @@ static void test_text(void **state)
 
 static bool live(struct dc_entry *e, const json_t *source)
 {
-    dc_entry_rebase(e, source, "");
-    if (!dc_entry_learn(e, "ns", "disk", "image") ||
+    dc_entry_reset_if_source_changed(e, source, "");
+    if (!dc_entry_set_names(e, "ns", "disk", "image") ||
         !dc_text_set(&e->probe.message, "cannot connect") ||
         !dc_text_set(&e->fill.digest, "sha256:ab"))
         return false;
     dc_fill_forget(&e->fill);
-    dc_entry_rebase(e, source, "again");
+    dc_entry_reset_if_source_changed(e, source, "again");
     return !e->probe.message;
 }
 
@@ -103,25 +103,26 @@ static void idle_tries(void **state)
     struct dc_fill_findings f = {0};
 
     (void)state;
-    assert_int_equal(dc_fill_idle(&f, "p", 1), 0);
-    assert_int_equal(dc_fill_idle(&f, "p", 2), 0); /* another controller's: at once */
-    assert_int_equal(dc_fill_idle(&f, "p", 5), 3); /* pods that never ran */
-    dc_fill_renew(&f, "p", 1);
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 1), 0);
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 2),
+                     0); /* another controller's: at once */
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 5), 3); /* pods that never ran */
+    dc_fill_reset_for_retry(&f, "p", 1);
     for (int64_t g = 1; g < 6; g++) {
-        assert_int_equal(dc_fill_idle(&f, "p", g), g - 1);
-        assert_int_equal(dc_fill_idle(&f, "p", g + 3), g + 1);
-        dc_fill_renew(&f, "p", g + 1);
+        assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", g), g - 1);
+        assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", g + 3), g + 1);
+        dc_fill_reset_for_retry(&f, "p", g + 1);
     }
     f.durable_bytes = 5; /* further than all before */
-    assert_int_equal(dc_fill_idle(&f, "p", 6), 0);
-    dc_fill_renew(&f, "p", 7);
-    assert_int_equal(dc_fill_idle(&f, "p", 7), 1);
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 6), 0);
+    dc_fill_reset_for_retry(&f, "p", 7);
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 7), 1);
     f.durable_bytes = 5; /* as far as the last one */
-    assert_int_equal(dc_fill_idle(&f, "p", 7), 1);
-    dc_fill_renew(&f, "p", 8);
-    assert_int_equal(dc_fill_idle(&f, "p", 8), 2);
-    dc_fill_renew(&f, "q", 1); /* of another volume */
-    assert_int_equal(dc_fill_idle(&f, "q", 1), 0);
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 7), 1);
+    dc_fill_reset_for_retry(&f, "p", 8);
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "p", 8), 2);
+    dc_fill_reset_for_retry(&f, "q", 1); /* of another volume */
+    assert_int_equal(dc_fill_count_fruitless_tries(&f, "q", 1), 0);
     dc_fill_forget(&f);
 }
 

@@ -101,7 +101,7 @@ static void test_order(void **state)
             else if (rows[i].steps[k] == ANSWER)
                 answer(&c, &e);
             else if (rows[i].steps[k] == DONE)
-                dc_fill_started(&e, &ok);
+                dc_fill_handle_start_result(&e, &ok);
             else
                 begin_stream();
         }
@@ -120,7 +120,7 @@ static void test_starts_over(void **state)
     static char kept[] = "decant-journal 1 ...";
     Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
     struct dc_claims c = {0};
-    struct dc_entry e = {.fill = {.hidden_uid = FILL, .generation = 1}};
+    struct dc_entry e = {.fill = {.temporary_pvc_uid = FILL, .generation = 1}};
     struct dc_err err = {0};
 
     (void)state;
@@ -141,7 +141,7 @@ static void test_starts_over(void **state)
     assert_null(e.fill.checkpoint);
     assert_false(e.fill.unsaved);
     assert_true(e.fill.starts_over); /* until there is another try */
-    dc_fill_renew(&e.fill, FILL, 2);
+    dc_fill_reset_for_retry(&e.fill, FILL, 2);
     assert_false(e.fill.starts_over);
     dc_fill_forget(&e.fill);
     dc_claims_metrics_free(c.metrics);

@@ -94,7 +94,8 @@ static void make_change(json_t *object, const struct change *c)
 }
 
 /* What is missing: "" if nothing is, "-" if it is not a matter of the DataVolume. */
-static const char *ask(const struct change *changes, size_t n, const struct dc_clone_wish *wish)
+static const char *ask(const struct change *changes, size_t n,
+                       const struct dc_clone_access *wish)
 {
     static const enum dc_kube_kind kinds[] = {DC_KUBE_DATAVOLUME, DC_KUBE_ADMISSIONPOLICY,
                                               DC_KUBE_ADMISSIONBINDING};
@@ -112,7 +113,7 @@ static const char *ask(const struct change *changes, size_t n, const struct dc_c
     view_put_text(view, DC_KUBE_CRD,
                   "{'metadata':{'name':'volumeimportsources.cdi.kubevirt.io','"
                   "creationTimestamp':'2026-01-01T00:00:00Z'}}");
-    bool permitted = dc_clone_permit(view, wish, &lacks) != NULL;
+    bool permitted = dc_find_clone_permission(view, wish, &lacks) != NULL;
 
     view_end(view);
     if (permitted)
@@ -196,7 +197,7 @@ static void attempts_to_get_around(void **state)
          {{BINDING, "spec", "matchResources", "{'namespaceSelector':{}}"}}},
         {"it is of another policy", RENEW, {{BINDING, "spec", "policyName", "'mild'"}}},
     };
-    const struct dc_clone_wish wish = {"team", "datavolume-d-1", "images", "golden", false};
+    const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden", false};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -210,7 +211,7 @@ static void attempts_to_get_around(void **state)
 /* What users write as they like: the Clone, its owner, its source. */
 static void other_clones(void **state)
 {
-    static const struct dc_clone_wish rows[] = {
+    static const struct dc_clone_access rows[] = {
         {"team", "mine", "images", "golden", false},
         {"team", "datavolume-", "images", "golden", false},
         {"team", "datavolume-d-2", "images", "golden", false},
@@ -229,7 +230,7 @@ static void other_clones(void **state)
 /* An upgrade changes the policy once, and the binding not at all. */
 static void upgraded_policy(void **state)
 {
-    const struct dc_clone_wish wish = {"team", "datavolume-d-1", "images", "golden", false};
+    const struct dc_clone_access wish = {"team", "datavolume-d-1", "images", "golden", false};
     const struct change policy[] = {{POLICY, "metadata", "generation", "2"},
                                     {POLICY, "spec", "failurePolicy", "'Ignore'"}};
     const struct change twice[] = {

@@ -37,7 +37,7 @@ __typeof__(dc_work_state) __wrap_dc_work_state;
 __typeof__(dc_work_key) __wrap_dc_work_key;
 __typeof__(dc_work_runtime) __wrap_dc_work_runtime;
 __typeof__(dc_wake_topic) __wrap_dc_wake_topic;
-__typeof__(dc_agents_take_turn) __wrap_dc_agents_take_turn;
+__typeof__(dc_agents_acquire_call_slot) __wrap_dc_agents_acquire_call_slot;
 __typeof__(dc_call_agent) __wrap_dc_call_agent;
 __typeof__(dc_agent_answer) __wrap_dc_agent_answer;
 __typeof__(dc_agents_notify) __wrap_dc_agents_notify;
@@ -72,8 +72,8 @@ void __wrap_dc_wake_topic(struct dc_work *work, const char *topic)
     (void)work, (void)topic;
 }
 
-bool __wrap_dc_agents_take_turn(struct dc_agents *all, const struct dc_view *view,
-                                uint64_t *turn_ms, struct dc_outcome *out)
+bool __wrap_dc_agents_acquire_call_slot(struct dc_agents *all, const struct dc_view *view,
+                                        uint64_t *turn_ms, struct dc_outcome *out)
 {
     (void)all, (void)view, (void)out;
     *turn_ms = 0;
@@ -113,7 +113,7 @@ static void reconcile_agent(size_t i)
 {
     DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
 
-    dc_witness_reconciler.reconcile(
+    dc_handover_query_reconciler.reconcile(
         w->view, dc_view_by_uid(w->view, DC_KUBE_POD, i ? "a-2" : "a-1"), agents[i], &out);
 }
 
@@ -158,13 +158,13 @@ static void begin_world(void)
     add_second_agent();
     observe_merge(w, DC_KUBE_NODE, NULL, "node-1",
                   "{'metadata':{'name':'node-2','uid':'n-2'}}");
-    claims =
-        (struct dc_claims){.witnesses = {.keys = json_object(), .batch_timer.armed = true}};
+    claims = (struct dc_claims){
+        .handover_queries = {.keys = json_object(), .batch_timer.armed = true}};
     runtime.unused_spares = json_pack("{sb}", "p-1", true);
     w->view->context = &claims;
     asked[0] = recorded[0] = '\0';
     for (size_t i = 0; i < DC_LEN(agents); i++) {
-        agents[i] = calloc(1, dc_witness_reconciler.state_size);
+        agents[i] = calloc(1, dc_handover_query_reconciler.state_size);
         reconcile_agent(i);
     }
 }
@@ -173,7 +173,7 @@ static void end_world(void)
 {
     free(agents[0]);
     free(agents[1]);
-    json_decref(claims.witnesses.keys);
+    json_decref(claims.handover_queries.keys);
     json_decref(runtime.unused_spares);
     observe_teardown(&(void *){w});
 }
@@ -190,8 +190,8 @@ static void end_world(void)
         assert_int_equal(step(), expected);            \
         end_world();                                   \
     } while (0)
-#define RESTORED  EDIT_TEMPORARY(WITH_ANNOTATION(DC_NOTE_ETCD_RESTORED, "true"))
-#define POPULATED EDIT_TEMPORARY(WITH_ANNOTATION(DC_NOTE_POPULATED, "sum"))
+#define RESTORED  EDIT_TEMPORARY(WITH_ANNOTATION(DC_ANNOTATION_ETCD_RESTORED, "true"))
+#define POPULATED EDIT_TEMPORARY(WITH_ANNOTATION(DC_ANNOTATION_POPULATED, "sum"))
 
 /* --- The PV of a temporary PVC --- */
 
@@ -225,9 +225,9 @@ static void the_agents_decide_the_history(void **state)
     HISTORY(MAYBE_USED, NO_RECORD, NO_RECORD, 0, RESTORED);
     HISTORY(UNKNOWN, NO_RECORD, NO_RECORD, 0,
             EDIT_VOLUME("{'spec':{'claimRef':{'uid':'u-0'}}}"));
-    HISTORY(UNUSED, SILENCE, SILENCE, 0, dc_trust_key(&claims, "p-1"));
-    HISTORY(PENDING, SILENCE, SILENCE, 0, dc_trust_key(&claims, "p-1"),
-            dc_forget_key(&claims, "p-1"));
+    HISTORY(UNUSED, SILENCE, SILENCE, 0, dc_trust_handover_key(&claims, "p-1"));
+    HISTORY(PENDING, SILENCE, SILENCE, 0, dc_trust_handover_key(&claims, "p-1"),
+            dc_forget_handover_key(&claims, "p-1"));
 }
 
 static void an_interrupted_call_is_not_an_answer(void **state)
@@ -241,7 +241,7 @@ static void take_spare(void)
     observe_put(w, DC_KUBE_PVC,
                 "{'metadata':{'namespace':'hidden','name':'spare','uid':'sp'}}");
     EDIT_TEMPORARY(WITH_LABEL(DC_LABEL_SPARE, "sp"));
-    EDIT_TEMPORARY(WITH_ANNOTATION(DC_NOTE_SPARE_VOLUME, "v"));
+    EDIT_TEMPORARY(WITH_ANNOTATION(DC_ANNOTATION_SPARE_VOLUME, "v"));
     EDIT_VOLUME("{'spec':{'claimRef':{'uid':'sp'}}}");
 }
 
@@ -253,11 +253,11 @@ static void spares_and_static_volumes_have_their_own_keys(void **state)
     HISTORY(GIVEN_TO_OTHER, NO_RECORD, FAILURE, 0, take_spare());
     HISTORY(GIVEN_TO_OTHER, NO_RECORD, NO_RECORD, 0, take_spare(),
             observe_merge(w, DC_KUBE_PVC, "hidden", "spare",
-                          WITH_ANNOTATION(DC_NOTE_ETCD_RESTORED, "true")));
+                          WITH_ANNOTATION(DC_ANNOTATION_ETCD_RESTORED, "true")));
     HISTORY(UNUSED, NO_RECORD, NO_RECORD, 0,
-            EDIT_TEMPORARY(WITH_ANNOTATION(DC_NOTE_STATIC, "true")),
+            EDIT_TEMPORARY(WITH_ANNOTATION(DC_ANNOTATION_STATIC, "true")),
             EDIT_VOLUME(WITH_LABEL(DC_LABEL_FILLABLE, "true")),
-            EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_LAST_ATTEMPT, "p-0")));
+            EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_LAST_ATTEMPT, "p-0")));
     assert_string_equal(asked, "v-1/p-0");
 }
 
@@ -313,7 +313,7 @@ static void an_agent_that_appears_later_must_answer_too(void **state)
     reconcile_agent(1);
     assert_int_equal(observe_history(), DC_HISTORY_PENDING);
     respond(0, NO_RECORD);
-    assert_true(dc_ask_witnesses(&claims, w->view, "p-1", NULL).verdict.all_have_answered);
+    assert_true(dc_query_handover(&claims, w->view, "p-1", NULL).verdict.all_have_answered);
     add_second_agent();
     reconcile_agent(1);
     assert_int_equal(observe_history(), DC_HISTORY_PENDING);
@@ -330,12 +330,12 @@ static void an_answer_covers_only_its_batch(void **state)
     begin_world();
     for (int i = 0; i < 1000; i++) {
         (void)snprintf(key, sizeof key, "%d", i);
-        (void)dc_ask_witnesses(&claims, w->view, key, NULL);
+        (void)dc_query_handover(&claims, w->view, key, NULL);
     }
     (void)observe_history();
     respond(0, NO_RECORD);
     respond(1, NO_RECORD);
-    assert_true(dc_ask_witnesses(&claims, w->view, key, NULL).verdict.all_have_answered);
+    assert_true(dc_query_handover(&claims, w->view, key, NULL).verdict.all_have_answered);
     assert_int_equal(observe_history(), DC_HISTORY_PENDING);
     assert_string_equal(asked, "p-1");
     end_world();
@@ -348,15 +348,15 @@ static void only_a_new_attempt_is_trusted(void **state)
     observe_entry(w, &s);
     struct dc_action_run run = {.claims = &claims, .view = w->view, .entry = w->e, .s = &s};
 
-    dc_note_new_attempt(&run, s.hidden);
+    dc_trust_new_attempt(&run, s.temporary_pvc);
     dc_finish_handover(&run);
-    assert_int_equal(json_object_size(claims.witnesses.keys), 1);
+    assert_int_equal(json_object_size(claims.handover_queries.keys), 1);
     assert_int_equal(observe_history(), DC_HISTORY_UNUSED);
     /* A static PV outlives its attempt, so its old answer must not be used again. */
-    s.observed.hidden.route.supply = DC_SUPPLY_STATIC;
-    dc_trust_key(&claims, "v-1/");
+    s.observed.temporary_pvc.route.supply = DC_SUPPLY_STATIC;
+    dc_trust_handover_key(&claims, "v-1/");
     dc_finish_handover(&run);
-    assert_null(json_object_get(claims.witnesses.keys, "v-1/"));
+    assert_null(json_object_get(claims.handover_queries.keys, "v-1/"));
     end_world();
 }
 
@@ -431,12 +431,12 @@ static void other_released_volumes_survive(void **state)
     SURVIVES("{'metadata':{'annotations':null}}");
     SURVIVES(WITH_DELETION);
     SURVIVES(WITH_LABEL(DC_LABEL_FILLABLE, "true"));
-    SURVIVES(WITH_ANNOTATION(DC_NOTE_KEPT, "MaybeShared"));
-    SURVIVES(WITH_ANNOTATION(DC_NOTE_RECLAIM_POLICY, "Retain"));
-    SURVIVES(WITH_ANNOTATION(DC_NOTE_POPULATED, "sum"));
-    SURVIVES(WITH_ANNOTATION(DC_NOTE_BOUND_BY_CONTROLLER, "yes"));
-    SURVIVES(WITH_ANNOTATION(DC_NOTE_PRIVATE, "false"));
-    SURVIVES(WITH_ANNOTATION(DC_NOTE_SECOND_VOLUME_OF, "users"));
+    SURVIVES(WITH_ANNOTATION(DC_ANNOTATION_KEPT, "MaybeShared"));
+    SURVIVES(WITH_ANNOTATION(DC_ANNOTATION_RECLAIM_POLICY, "Retain"));
+    SURVIVES(WITH_ANNOTATION(DC_ANNOTATION_POPULATED, "sum"));
+    SURVIVES(WITH_ANNOTATION(DC_ANNOTATION_BOUND_BY_CONTROLLER, "yes"));
+    SURVIVES(WITH_ANNOTATION(DC_ANNOTATION_PRIVATE, "false"));
+    SURVIVES(WITH_ANNOTATION(DC_ANNOTATION_SECOND_VOLUME_OF, "users"));
 }
 
 /* --- Spares, for which the fixture's temporary PVC stands in --- */
@@ -457,7 +457,7 @@ static enum fate reconcile_spare(void)
 }
 
 #define SPARE(...) EXPECT(reconcile_spare, __VA_ARGS__)
-#define MARKED     EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_KEPT, "MaybeUsed"))
+#define MARKED     EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_KEPT, "MaybeUsed"))
 
 static void a_used_spare_leaves_the_cache_and_keeps_its_volume(void **state)
 {

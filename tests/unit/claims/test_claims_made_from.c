@@ -98,7 +98,7 @@ static void assert_origin(struct observe_world *w, const char *expected)
     struct dc_observation s = {0};
 
     observe_entry(w, &s);
-    assert_string_equal(s.observed.hidden.origin, expected);
+    assert_string_equal(s.observed.temporary_pvc.origin, expected);
 }
 
 static void noted(void **state)
@@ -162,14 +162,14 @@ static void covered(void **state)
 
     hidden(w, NOTE("way", "csi"), "");
     observe_entry(w, &s);
-    assert_false(s.observed.origin.granted || s.observed.origin.covered);
+    assert_false(s.observed.origin.granted || s.observed.origin.was_granted_before);
     assert_string_equal(s.observed.origin.uid, "g-2");
     grant(w, "late", "2026-01-01T00:00:06Z");
     observe_entry(w, &s);
-    assert_true(s.observed.origin.granted && !s.observed.origin.covered);
+    assert_true(s.observed.origin.granted && !s.observed.origin.was_granted_before);
     grant(w, "early", "2026-01-01T00:00:05Z");
     observe_entry(w, &s);
-    assert_true(s.observed.origin.granted && s.observed.origin.covered);
+    assert_true(s.observed.origin.granted && s.observed.origin.was_granted_before);
     assert_string_equal(dc_json_str(s.grant, "metadata.name"), "early");
 }
 
@@ -183,20 +183,20 @@ static void of_earlier_source(void **state)
     snapshot(w, "old", "g-1", true);
     (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "old");
     observe_entry(w, &s);
-    assert_true(s.observed.shared_snapshot.exists && s.observed.shared_snapshot.other &&
+    assert_true(s.observed.shared_snapshot.exists && s.observed.shared_snapshot.is_outdated &&
                 !s.observed.shared_snapshot.shared);
 
     /* While the driver takes it, it cannot be deleted: the claim goes on with its own. */
     snapshot(w, "slow", "g-1", false);
     (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "slow");
     observe_entry(w, &s);
-    assert_false(s.observed.shared_snapshot.exists || s.observed.shared_snapshot.other);
+    assert_false(s.observed.shared_snapshot.exists || s.observed.shared_snapshot.is_outdated);
     assert_string_equal(w->e->snapshot.name, "");
     snapshot(w, "new", "g-2", false);
     (void)snprintf(w->e->snapshot.name, sizeof w->e->snapshot.name, "slow");
     observe_entry(w, &s);
     assert_string_equal(w->e->snapshot.name, "new");
-    assert_true(s.observed.shared_snapshot.exists && !s.observed.shared_snapshot.other);
+    assert_true(s.observed.shared_snapshot.exists && !s.observed.shared_snapshot.is_outdated);
 }
 
 /* Others need a snapshot as long as their Clone names what it is of, and may. */
@@ -288,8 +288,8 @@ static void snapshot_classes(void **state)
         observe_put(w, DC_KUBE_SNAPSHOTCLASS, text);
         observe_entry(w, &s);
         assert_string_equal(s.observed.origin.snapshot_class, rows[i].chosen);
-        if (!strstr(s.observed.origin.classless, rows[i].classless))
-            fail_msg("row %zu: %s", i, s.observed.origin.classless);
+        if (!strstr(s.observed.origin.snapshot_class_problem, rows[i].classless))
+            fail_msg("row %zu: %s", i, s.observed.origin.snapshot_class_problem);
     }
 }
 

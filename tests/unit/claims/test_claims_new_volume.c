@@ -41,11 +41,11 @@ static void test_at_risk(void **state)
     put_volume(w, "a", "'storageClassName':'other'", "Available");
     put_volume(w, "b", "'storageClassName':'now','claimRef':{'name':'x'}", "Available");
     put_volume(w, "c", "'storageClassName':'now','claimRef':{'name':'x','uid':'y'}", "Bound");
-    assert_false(dc_new_volume_at_risk(w->view, "now"));
+    assert_false(dc_could_bind_existing_pv(w->view, "now"));
     put_volume(w, "d", "'storageClassName':'fast'", "Available");
-    assert_false(dc_new_volume_at_risk(w->view, "fast")); /* waits for a consumer */
+    assert_false(dc_could_bind_existing_pv(w->view, "fast")); /* waits for a consumer */
     put_volume(w, "e", "'storageClassName':'now'", "Available");
-    assert_true(dc_new_volume_at_risk(w->view, "now"));
+    assert_true(dc_could_bind_existing_pv(w->view, "now"));
 }
 
 /* Who makes the volume is named at once; only where another one could be taken does the hidden claim look bound as well. */
@@ -66,21 +66,22 @@ static void test_provisioner(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_hidden_claim_spec spec = {
+        const struct dc_temporary_pvc_spec spec = {
             .claim = claim,
             .source = source,
             .volumes_ns = "hidden",
             .node = "",
             .validator = "",
             .provisioner = rows[i].provisioner,
-            .at_risk = rows[i].at_risk,
+            .may_bind_existing_volume = rows[i].at_risk,
             .route.supply = rows[i].defers ? DC_SUPPLY_DEFERRED : DC_SUPPLY_PROVISIONED};
         dc_autojson json_t *p = NULL;
         struct dc_err err = {0};
 
-        assert_int_equal(dc_hidden_claim_make(&spec, &p, &err), 0);
-        assert_int_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER) != NULL, rows[i].named);
-        assert_int_equal(dc_json_annotation(p, DC_NOTE_BIND_COMPLETED) != NULL,
+        assert_int_equal(dc_temporary_pvc_make(&spec, &p, &err), 0);
+        assert_int_equal(dc_json_annotation(p, DC_ANNOTATION_PROVISIONER) != NULL,
+                         rows[i].named);
+        assert_int_equal(dc_json_annotation(p, DC_ANNOTATION_BIND_COMPLETED) != NULL,
                          rows[i].looks_bound);
     }
 }
@@ -109,14 +110,14 @@ static void test_awaits(void **state)
     observed_fill(w);
     json_object_del(json_object_get(p, "spec"), "volumeName");
     json_object_set_new(json_object_get(p, "status"), "phase", json_string("Lost"));
-    assert_true(dc_new_volume_mark(notes, "csi.example"));
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER), "csi.example");
+    assert_true(dc_annotate_for_new_volume(notes, "csi.example"));
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_PROVISIONER), "csi.example");
     observe_set(w, DC_KUBE_PVC, p);
     json_object_set_new(dc_json_at(v, "spec.claimRef"), "uid", json_string("another"));
     observe_set(w, DC_KUBE_PV, v);
     observe_entry(w, &before);
-    assert_true(before.observed.hidden.awaits);
-    assert_int_equal(before.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
+    assert_true(before.observed.temporary_pvc.awaits_volume_name);
+    assert_int_equal(before.observed.temporary_pvc.phase, DC_TEMPORARY_PVC_PENDING);
     assert_false(before.observed.volume.exists);
 
     json_object_set_new(dc_json_at(v, "spec.claimRef"), "uid",
@@ -124,7 +125,7 @@ static void test_awaits(void **state)
     observe_set(w, DC_KUBE_PV, v);
     observe_entry(w, &after);
     assert_true(after.observed.volume.exists && !after.observed.volume.foreign);
-    dc_new_volume_bind(after.hidden, after.volume, &out);
+    dc_new_volume_bind(after.temporary_pvc, after.volume, &out);
     const json_t *ops = patch_of(&out);
     assert_string_equal(dc_json_text_or_empty(json_array_get(ops, 3), "path"),
                         "/spec/volumeName");
@@ -132,20 +133,20 @@ static void test_awaits(void **state)
 
     /* Kubernetes has yet to find that it is not Lost. */
     json_object_set_new(json_object_get(p, "spec"), "volumeName", json_string("v"));
-    json_object_del(dc_json_at(p, "metadata.annotations"), DC_NOTE_BIND_COMPLETED);
+    json_object_del(dc_json_at(p, "metadata.annotations"), DC_ANNOTATION_BIND_COMPLETED);
     observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &bound);
-    assert_false(bound.observed.hidden.awaits);
-    assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
+    assert_false(bound.observed.temporary_pvc.awaits_volume_name);
+    assert_int_equal(bound.observed.temporary_pvc.phase, DC_TEMPORARY_PVC_PENDING);
 
     /* It writes the binding, and then the phase. */
-    json_object_set_new(notes, DC_NOTE_BIND_COMPLETED, json_string("yes"));
+    json_object_set_new(notes, DC_ANNOTATION_BIND_COMPLETED, json_string("yes"));
     observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &bound);
-    assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
+    assert_int_equal(bound.observed.temporary_pvc.phase, DC_TEMPORARY_PVC_PENDING);
     observe_drop(w, DC_KUBE_PV, v);
     observe_entry(w, &bound);
-    assert_int_equal(bound.observed.hidden.phase, DC_HIDDEN_CLAIM_LOST);
+    assert_int_equal(bound.observed.temporary_pvc.phase, DC_TEMPORARY_PVC_LOST);
 }
 
 /* For who sends an upload a volume is made, and for nobody before. */
@@ -161,28 +162,31 @@ static void test_deferred(void **state)
     observed_fill(w);
     json_object_del(json_object_get(p, "spec"), "volumeName");
     json_object_set_new(json_object_get(p, "status"), "phase", json_string("Lost"));
-    assert_true(dc_new_volume_mark(notes, NULL));
-    assert_null(dc_json_annotation(p, DC_NOTE_PROVISIONER));
+    assert_true(dc_annotate_for_new_volume(notes, NULL));
+    assert_null(dc_json_annotation(p, DC_ANNOTATION_PROVISIONER));
     observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &before);
-    assert_true(before.observed.hidden.awaits && before.observed.hidden.deferred);
-    assert_int_equal(before.observed.hidden.phase, DC_HIDDEN_CLAIM_PENDING);
+    assert_true(before.observed.temporary_pvc.awaits_volume_name &&
+                before.observed.temporary_pvc.deferred);
+    assert_int_equal(before.observed.temporary_pvc.phase, DC_TEMPORARY_PVC_PENDING);
 
-    dc_new_volume_ask(before.hidden, "csi.example", &out);
+    dc_request_provisioning(before.temporary_pvc, "csi.example", &out);
     const json_t *ops = patch_of(&out);
     json_array_foreach (ops, i, op) {
         const char *path = dc_json_text_or_empty(op, "path");
 
         if (dc_json_text_is(op, "op", "add") && strstr(path, "storage-provisioner"))
-            json_object_set(
-                notes, strstr(path, "beta") ? DC_NOTE_BETA_PROVISIONER : DC_NOTE_PROVISIONER,
-                json_object_get(op, "value"));
+            json_object_set(notes,
+                            strstr(path, "beta") ? DC_ANNOTATION_BETA_PROVISIONER
+                                                 : DC_ANNOTATION_PROVISIONER,
+                            json_object_get(op, "value"));
     }
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_PROVISIONER), "csi.example");
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_BETA_PROVISIONER), "csi.example");
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_PROVISIONER), "csi.example");
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_BETA_PROVISIONER), "csi.example");
     observe_set(w, DC_KUBE_PVC, p);
     observe_entry(w, &after);
-    assert_true(after.observed.hidden.awaits && !after.observed.hidden.deferred);
+    assert_true(after.observed.temporary_pvc.awaits_volume_name &&
+                !after.observed.temporary_pvc.deferred);
 }
 
 static void test_foreign(void **state)
@@ -228,12 +232,12 @@ static void test_returned(void **state)
     dc_autojson json_t *v = observe_parse(observed_volume);
 
     observed_fill(w);
-    json_object_set_new(dc_json_at(v, "metadata.annotations"), DC_NOTE_BOUND_BY_CONTROLLER,
-                        json_string("yes"));
+    json_object_set_new(dc_json_at(v, "metadata.annotations"),
+                        DC_ANNOTATION_BOUND_BY_CONTROLLER, json_string("yes"));
     observe_set(w, DC_KUBE_PV, v);
     observe_entry(w, &s);
     assert_true(s.observed.volume.foreign);
-    dc_volume_return(s.volume, s.hidden, "u-1", &out);
+    dc_return_foreign_volume(s.volume, s.temporary_pvc, "u-1", &out);
     const json_t *ops = patch_of(&out);
     json_t *ref = json_object_get(json_array_get(ops, 2), "value");
     assert_string_equal(dc_json_text_or_empty(ref, "name"), "returned-u-1");
@@ -254,7 +258,7 @@ static void test_returned(void **state)
     observe_entry(w, &unheld);
     assert_string_equal(unheld.observed.returned.volume, "v");
     assert_int_equal(unheld.observed.returned.unheld_ms, 1000);
-    dc_volume_free(unheld.returned, &more);
+    dc_volume_clear_reservation(unheld.returned, &more);
     assert_int_equal(json_array_size(patch_of(&more)), 4);
 
     json_object_del(json_object_get(v, "spec"), "claimRef");

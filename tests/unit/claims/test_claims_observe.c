@@ -10,7 +10,7 @@ static void test_all(void **state)
     observed_fill(*state);
     observe_entry(*state, &s);
     assert_true(o->claim.exists && o->claim.finalizer && o->claim.block && !o->claim.deleting);
-    assert_true(o->claim.announced);
+    assert_true(o->claim.has_provisioner_annotation);
     assert_int_equal(o->claim.request_bytes, DC_GIB);
     assert_string_equal(o->claim.selected_node, "node-1");
     assert_string_equal(o->claim.class_name, "fast");
@@ -19,19 +19,19 @@ static void test_all(void **state)
     assert_false(o->attachment.needed || o->attachment.exists);
     assert_true(o->source.exists);
     assert_int_equal(o->source.generation, 5);
-    assert_true(o->hidden.exists && o->hidden.ours && o->hidden.finalizer);
-    assert_int_equal(o->hidden.phase, DC_HIDDEN_CLAIM_BOUND);
-    assert_int_equal(o->hidden.generation, 3);
-    assert_int_equal(o->hidden.attempt, 2);
-    assert_int_equal(o->hidden.source_generation, 4);
+    assert_true(o->temporary_pvc.exists && o->temporary_pvc.ours && o->temporary_pvc.finalizer);
+    assert_int_equal(o->temporary_pvc.phase, DC_TEMPORARY_PVC_BOUND);
+    assert_int_equal(o->temporary_pvc.generation, 3);
+    assert_int_equal(o->temporary_pvc.attempt, 2);
+    assert_int_equal(o->temporary_pvc.source_generation, 4);
     assert_true(o->volume.exists && !o->volume.foreign && o->volume.block);
     assert_false(o->volume.retain || o->volume.attached || o->volume.populated);
     assert_int_equal(o->volume.capacity_bytes, 2 * DC_GIB);
     assert_string_equal(o->volume.claim_uid, OBSERVED_HIDDEN_UID);
     assert_string_equal(o->agents.any_node, "node-1");
-    assert_string_equal(o->agents.fit_node, "node-1");
+    assert_string_equal(o->agents.suitable_node, "node-1");
     assert_true(o->agents.on_selected && o->agents.on_fill_node && !o->agents.fill_node_gone);
-    assert_string_equal(o->any_direct, "other, csi.example");
+    assert_string_equal(o->direct_drivers, "other, csi.example");
     /* The hidden claim's note of the source counts, not the source as it is now: that one names a Secret. */
     assert_int_equal(o->secrets.state, DC_SECRETS_UNREAD);
 }
@@ -41,7 +41,7 @@ static void test_nothing(void **state)
     struct dc_observation s = {0};
 
     observe_entry(*state, &s);
-    assert_false(s.observed.claim.exists || s.observed.hidden.exists ||
+    assert_false(s.observed.claim.exists || s.observed.temporary_pvc.exists ||
                  s.observed.volume.exists);
     assert_null(s.observed.claim.class_name);
     assert_string_equal(s.observed.agents.any_node, "");
@@ -57,7 +57,7 @@ static void test_orphan(void **state)
     observe_put(w, DC_KUBE_PVC, observed_hidden);
     observe_entry(w, &s);
     assert_false(s.observed.claim.exists);
-    assert_true(s.observed.hidden.ours);
+    assert_true(s.observed.temporary_pvc.ours);
     assert_string_equal(w->e->ns, "ns");
     assert_string_equal(w->e->name, "disk");
     assert_true(s.observed.agents.fill_node_gone);
@@ -72,8 +72,8 @@ static void test_foreign_hidden_claim(void **state)
                 "{'metadata':{'namespace':'hidden','name':'prime-u-1','uid':'x',"
                 "'resourceVersion':'1'}}");
     observe_entry(w, &s);
-    assert_true(s.observed.hidden.exists);
-    assert_false(s.observed.hidden.ours);
+    assert_true(s.observed.temporary_pvc.exists);
+    assert_false(s.observed.temporary_pvc.ours);
 }
 
 static void delete_claim(struct observe_world *w, const char *text)
@@ -119,7 +119,7 @@ static void test_used(void **state)
         }
         observe_entry(w, &s);
         assert_int_equal(s.observed.claim.used, rows[i].claim);
-        assert_int_equal(s.observed.hidden.used, rows[i].hidden);
+        assert_int_equal(s.observed.temporary_pvc.used, rows[i].hidden);
     }
 }
 
@@ -186,10 +186,10 @@ static void test_problem(void **state)
     observe_set(w, DC_KUBE_PVC, hidden);
     observe_problem(w, "p-0", "of an earlier one");
     observe_entry(w, &s);
-    assert_string_equal(s.observed.hidden.problem, "");
+    assert_string_equal(s.observed.temporary_pvc.problem, "");
     observe_problem(w, OBSERVED_HIDDEN_UID, "no room");
     observe_entry(w, &s);
-    assert_string_equal(s.observed.hidden.problem, "no room");
+    assert_string_equal(s.observed.temporary_pvc.problem, "no room");
 }
 
 /* A fill counts for its hidden claim and its generation only. */
@@ -200,7 +200,7 @@ static void test_fill_state(void **state)
 
     observed_fill(w);
     w->e->fill = (struct dc_fill_findings){.state = DC_FILL_FAILED,
-                                           .hidden_uid = OBSERVED_HIDDEN_UID,
+                                           .temporary_pvc_uid = OBSERVED_HIDDEN_UID,
                                            .generation = 3,
                                            .reason = "SourceChanged"};
     observe_entry(w, &s);
@@ -313,8 +313,8 @@ static void test_kept_volume(void **state)
         struct dc_observation s = {0};
         dc_autojson json_t *volume = observe_parse(observed_volume);
 
-        json_object_set_new(dc_json_at(volume, "metadata.annotations"), DC_NOTE_POPULATED_FROM,
-                            json_string(sources[i]));
+        json_object_set_new(dc_json_at(volume, "metadata.annotations"),
+                            DC_ANNOTATION_POPULATED_FROM, json_string(sources[i]));
         observe_set(w, DC_KUBE_PV, volume);
         observe_entry(w, &s);
         assert_int_equal(s.observed.volume.populated, i == 0);

@@ -33,7 +33,7 @@ static void test_nodes(void **state)
     observe_put(w, DC_KUBE_CSINODE, csinode);
     observe_put(w, DC_KUBE_POD, pod);
     observe_entry(w, &s);
-    assert_string_equal(s.observed.agents.fit_node, "node-1"); /* node-0 is cordoned */
+    assert_string_equal(s.observed.agents.suitable_node, "node-1"); /* node-0 is cordoned */
     assert_false(s.observed.agents.fill_node_gone || s.observed.agents.selected_node_gone);
     assert_false(s.observed.agents.fill_node_down);
     observe_put(w, DC_KUBE_NODE, down);
@@ -41,7 +41,7 @@ static void test_nodes(void **state)
     assert_true(s.observed.agents.fill_node_down && !s.observed.agents.fill_node_gone);
     observe_put(w, DC_KUBE_NODE, out);
     observe_entry(w, &s);
-    assert_string_equal(s.observed.agents.fit_node, "node-0"); /* there is no other */
+    assert_string_equal(s.observed.agents.suitable_node, "node-0"); /* there is no other */
     assert_string_equal(s.observed.agents.any_node, "node-0");
     assert_true(s.observed.agents.fill_node_gone && s.observed.agents.selected_node_gone);
 }
@@ -53,9 +53,11 @@ static void test_new_node(void **state)
         const char *note, *value;
         bool hidden, chosen;
     } rows[] = {
-        {DC_NOTE_IMMEDIATE, "true", false, true},   {DC_NOTE_CDI_IMMEDIATE, "", false, true},
-        {DC_NOTE_IMMEDIATE, "false", false, false}, {DC_NOTE_RETRY, "true", false, false},
-        {DC_NOTE_IMMEDIATE, "true", true, false},
+        {DC_ANNOTATION_IMMEDIATE, "true", false, true},
+        {DC_ANNOTATION_CDI_IMMEDIATE, "", false, true},
+        {DC_ANNOTATION_IMMEDIATE, "false", false, false},
+        {DC_ANNOTATION_RETRY, "true", false, false},
+        {DC_ANNOTATION_IMMEDIATE, "true", true, false},
     };
     struct observe_world *w = *state;
 
@@ -93,14 +95,14 @@ static void test_full_node(void **state)
     observed_fill(w);
     observe_put(w, DC_KUBE_CSIDRIVER, attaches);
     observe_put(w, DC_KUBE_CSINODE, limited);
-    json_object_del(dc_json_at(hidden, "metadata.annotations"), DC_NOTE_NODE);
+    json_object_del(dc_json_at(hidden, "metadata.annotations"), DC_ANNOTATION_NODE);
     observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
-    assert_string_equal(s.observed.agents.fit_node, "node-1");
+    assert_string_equal(s.observed.agents.suitable_node, "node-1");
     assert_string_equal(s.observed.agents.full_node, "");
     observe_put(w, DC_KUBE_VOLUMEATTACHMENT, taken);
     observe_entry(w, &s);
-    assert_string_equal(s.observed.agents.fit_node, "");
+    assert_string_equal(s.observed.agents.suitable_node, "");
     assert_string_equal(s.observed.agents.full_node, "node-1");
 }
 
@@ -124,21 +126,24 @@ static void test_upload(void **state)
     observe_put(w, DC_KUBE_CSIDRIVER, attaches);
     observe_put(w, DC_KUBE_CSINODE, limited);
     observe_put(w, DC_KUBE_VOLUMEATTACHMENT, taken);
-    json_object_set_new(notes, DC_NOTE_SOURCE, json_string("{\"kind\":\"Upload\"}"));
+    json_object_set_new(notes, DC_ANNOTATION_SOURCE, json_string("{\"kind\":\"Upload\"}"));
     observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
-    assert_true(s.observed.attachment.needed && s.observed.attachment.later);
-    assert_string_equal(s.observed.agents.fit_node, "node-1");
+    assert_true(s.observed.attachment.needed && s.observed.attachment.awaits_upload);
+    assert_string_equal(s.observed.agents.suitable_node, "node-1");
     assert_string_equal(s.observed.agents.full_node, "");
-    json_object_set(notes, DC_NOTE_SENDS, json_object_get(notes, DC_NOTE_GENERATION));
+    json_object_set(notes, DC_ANNOTATION_SENDS,
+                    json_object_get(notes, DC_ANNOTATION_GENERATION));
     observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
-    assert_true(s.observed.hidden.sends && !s.observed.attachment.later);
+    assert_true(s.observed.temporary_pvc.upload_in_progress &&
+                !s.observed.attachment.awaits_upload);
     assert_string_equal(s.observed.agents.full_node, "node-1");
-    json_object_set_new(notes, DC_NOTE_GENERATION, json_string("9"));
+    json_object_set_new(notes, DC_ANNOTATION_GENERATION, json_string("9"));
     observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);
-    assert_true(!s.observed.hidden.sends && s.observed.attachment.later);
+    assert_true(!s.observed.temporary_pvc.upload_in_progress &&
+                s.observed.attachment.awaits_upload);
 }
 
 /* An agent waits for an upload where its volume can be made; the volume may come elsewhere. */
@@ -165,7 +170,7 @@ static void test_upload_node(void **state)
     observe_entry(w, &s);
     assert_string_equal(s.observed.agents.new_node, "node-1");
 
-    json_object_set_new(dc_json_at(hidden, "metadata.annotations"), DC_NOTE_SOURCE,
+    json_object_set_new(dc_json_at(hidden, "metadata.annotations"), DC_ANNOTATION_SOURCE,
                         json_string("{\"kind\":\"Upload\"}"));
     observe_set(w, DC_KUBE_PVC, hidden);
     observe_entry(w, &s);

@@ -106,7 +106,7 @@ static void test_seen(void **state)
         assert_string_equal(o->reason, pods[i].reason);
         assert_string_equal(o->message, pods[i].message);
         assert_int_equal(o->started, pods[i].started);
-        assert_true(o->current && !o->deleting && !o->possible);
+        assert_true(o->current && !o->deleting && !o->has_template);
         assert_int_equal(o->generation, 2);
         assert_string_equal(o->node, "node-1");
     }
@@ -168,13 +168,13 @@ static void test_pair(void **state)
         set_pod(w, pairs[i].worker, "prime-u-1", i + 1);
         set_pod(w, pairs[i].export_pod, "lend-u-1", i + 1);
         observe_entry(w, &s);
-        s.observed.hidden.route.writer = DC_WRITER_TWO_WORKERS;
+        s.observed.temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS;
         dc_observe_worker(w->view, w->e, &s);
         const struct dc_obs_worker *o = &s.observed.worker;
         print_message("%s\n", pairs[i].name);
         assert_int_equal(o->state, pairs[i].state);
         assert_string_equal(o->reason, pairs[i].reason);
-        assert_int_equal(o->half, pairs[i].half);
+        assert_int_equal(o->lacks_source_pod, pairs[i].half);
         assert_int_equal(o->deleting, pairs[i].deleting);
     }
 }
@@ -189,7 +189,7 @@ static void test_none(void **state)
     w->e->worker.ended_ms = 77;
     observe_entry(w, &s);
     assert_int_equal(s.observed.worker.state, DC_WORKER_NONE);
-    assert_true(s.observed.worker.possible);
+    assert_true(s.observed.worker.has_template);
     assert_int_equal(s.observed.worker.ended_ms, 77);
 }
 
@@ -240,8 +240,9 @@ static void test_outdated(void **state)
     dc_autojson json_t *from = observe_parse(template), *pod = NULL;
     dc_autojson json_t *hidden =
         observe_parse("{'metadata':{'namespace':'hidden','name':'prime-u-1'}}");
-    const struct dc_worker_spec spec = {.template = from, .hidden = hidden, .generation = 1};
-    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    const struct dc_worker_spec spec = {
+        .template = from, .temporary_pvc = hidden, .generation = 1};
+    assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
     json_object_set_new(json_object_get(pod, "metadata"), "uid", json_string("w-1"));
     json_object_set_new(json_object_get(pod, "metadata"), "resourceVersion", json_string("1"));
     observe_set(w, DC_KUBE_POD, pod);

@@ -56,7 +56,7 @@ static void put_claim(struct observe_world *w, const char *name, const char *kin
 {
     put(w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'ns','name':'%s','uid':'%s','annotations':{"
-        "'" DC_NOTE_IMMEDIATE
+        "'" DC_ANNOTATION_IMMEDIATE
         "':'true'}%s},'spec':{'storageClassName':'fast','dataSourceRef':{'apiGroup':"
         "'populator.cdi.kubevirt.io','kind':'%s','name':'it'}%s},'status':{'phase':'Bound'}}",
         name, name, metadata, kind, spec);
@@ -171,7 +171,7 @@ static const char *place_noted(struct observe_world *w, const char *name, const 
 {
     put(w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'ns','name':'%s','uid':'%s','annotations':{"
-        "'" DC_NOTE_IMMEDIATE "':'true','%s':'%s'}},'spec':{'storageClassName':'fast'}}",
+        "'" DC_ANNOTATION_IMMEDIATE "':'true','%s':'%s'}},'spec':{'storageClassName':'fast'}}",
         name, name, key, value);
     return observe(w, name).new_node;
 }
@@ -180,14 +180,14 @@ static void test_annotations(void **state)
 {
     struct observe_world *w = *state;
 
-    assert_string_equal(place_noted(w, "w", DC_NOTE_PLACEMENT, "db/0"), "a1");
-    assert_string_equal(place_noted(w, "x", DC_NOTE_PLACEMENT, "db/0"), "a1");
-    assert_string_equal(place_noted(w, "y", DC_NOTE_PLACEMENT, "db/1"), "b1");
+    assert_string_equal(place_noted(w, "w", DC_ANNOTATION_PLACEMENT, "db/0"), "a1");
+    assert_string_equal(place_noted(w, "x", DC_ANNOTATION_PLACEMENT, "db/0"), "a1");
+    assert_string_equal(place_noted(w, "y", DC_ANNOTATION_PLACEMENT, "db/1"), "b1");
     put_node(w, "a3", CONTROL_PLANE);
     put_bound(w, "old", "host", "a3");
-    assert_string_equal(place_noted(w, "z", DC_NOTE_NEAR_CLAIM, "old"), "a3");
+    assert_string_equal(place_noted(w, "z", DC_ANNOTATION_NEAR_CLAIM, "old"), "a3");
     assert_false(observe(w, "z").new_unusable);
-    assert_string_equal(place_noted(w, "lone", DC_NOTE_NEAR_CLAIM, "missing"), "a2");
+    assert_string_equal(place_noted(w, "lone", DC_ANNOTATION_NEAR_CLAIM, "missing"), "a2");
 }
 
 /* One is bound, one is being filled, and the scheduler has placed one. */
@@ -199,14 +199,15 @@ static void test_restart(void **state)
     put_claim(w, "data-db-1", "Import", "", "");
     put(w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'hidden','name':'prime-data-db-1','uid':'p','"
-        "labels':{'" DC_LABEL_CLAIM_UID "':'data-db-1'},'annotations':{'" DC_NOTE_SELECTED_NODE
-        "':'b1'}}}");
+        "labels':{'" DC_LABEL_CLAIM_UID
+        "':'data-db-1'},'annotations':{'" DC_ANNOTATION_SELECTED_NODE "':'b1'}}}");
     put(w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'ns','name':'data-db-2','uid':'u','annotations':{"
-        "'" DC_NOTE_SELECTED_NODE "':'a2'}}}");
+        "'" DC_ANNOTATION_SELECTED_NODE "':'a2'}}}");
     dc_placements_load(&w->observer, w->view);
     assert_string_equal(place(w, "data-db-3"), "a3");
-    dc_placements_note(&w->observer, w->view, dc_view_by_uid(w->view, DC_KUBE_PVC, "u"), true);
+    dc_placements_update(&w->observer, w->view, dc_view_by_uid(w->view, DC_KUBE_PVC, "u"),
+                         true);
     assert_string_equal(place(w, "data-db-4"), "a2");
 }
 
@@ -228,7 +229,7 @@ static void test_rejections(void **state)
     assert_string_equal(place(w, "data-db-0"), "a1");
     for (size_t i = 0; i < DC_LEN(nodes); i++) {
         assert_string_equal(place(w, "data-db-1"), nodes[i]);
-        dc_entry_reject(w->e, nodes[i], 1);
+        dc_entry_reject_node(w->e, nodes[i], 1);
     }
 }
 
@@ -291,12 +292,12 @@ static const char *place_fill(struct observe_world *w, unsigned n, const char *u
     put(w, DC_KUBE_PVC,
         "{'metadata':{'namespace':'hidden','name':'prime-%s','uid':'p%s','labels':{"
         "'" DC_LABEL_MANAGED_BY "':'" DC_CONTROLLER "','" DC_LABEL_CLAIM_UID
-        "':'%s'},'annotations':{%s'" DC_NOTE_SOURCE
+        "':'%s'},'annotations':{%s'" DC_ANNOTATION_SOURCE
         "':'{\\'spec\\':{\\'http\\':{\\'url\\':\\'%s\\'}}}'}},'spec':{'volumeName':'v'}}",
         name, name, name, notes, url);
     put(w, DC_KUBE_PV,
         "{'metadata':{'name':'v','uid':'v'},'spec':{'csi':{'driver':'csi.example'}}}");
-    return observe(w, name).fit_node;
+    return observe(w, name).suitable_node;
 }
 
 static void test_fills_take_turns(void **state)
@@ -308,9 +309,10 @@ static void test_fills_take_turns(void **state)
     for (unsigned i = 0; i < DC_LEN(nodes); i++) {
         assert_string_equal(place_fill(w, i, "x", ""), nodes[i]);
         assert_string_equal(place_fill(w, i, "x", ""), nodes[i]);
-        (void)place_fill(w, i, "x", "'" DC_NOTE_NODE "':'a2','" DC_NOTE_POPULATED "':'yes',");
+        (void)place_fill(w, i, "x",
+                         "'" DC_ANNOTATION_NODE "':'a2','" DC_ANNOTATION_POPULATED "':'yes',");
     }
-    (void)place_fill(w, 8, "x", "'" DC_NOTE_NODE "':'a3',");
+    (void)place_fill(w, 8, "x", "'" DC_ANNOTATION_NODE "':'a3',");
     assert_string_equal(place_fill(w, 9, "x", ""), "b1"); /* a3 is busy */
 }
 

@@ -75,7 +75,7 @@ static void folders_need_room(void **state)
                                             .format = "files",
                                             .virtual_bytes = 1500,
                                             .files = 1500,
-                                            .folders = 75000};
+                                            .directories = 75000};
     dc_autojson json_t *import = import_of(3);
     dc_autojson json_t *after = with_status(import, &probe, NOW);
 
@@ -215,7 +215,7 @@ static void known_ones(void **state)
                        rows[i].rest);
         dc_autojson json_t *import = observe_parse(text);
 
-        if (dc_import_is_due(import) != rows[i].probed)
+        if (dc_import_needs_probe(import) != rows[i].probed)
             fail_msg("row %zu", i);
     }
 }
@@ -232,24 +232,24 @@ static void nobody_is_kept_out(void **state)
     dc_probes_init(&probes, DC_PROBES_MAX);
     for (size_t i = 0; i < GREEDY; i++) {
         greedy[i].ns = a;
-        assert_int_equal(dc_probes_enter(&probes, &greedy[i]), i < HALF);
+        assert_int_equal(dc_probes_acquire_slot(&probes, &greedy[i]), i < HALF);
     }
     for (size_t i = 0; i < OTHERS; i++) {
         others[i].ns = b;
-        assert_true(dc_probes_enter(&probes, &others[i]));
+        assert_true(dc_probes_acquire_slot(&probes, &others[i]));
     }
     assert_null(dc_probes_next(&probes));
 
     /* Each that ends makes room for the next in line, and one that waits may go as well. */
-    dc_probes_leave(&probes, &greedy[HALF + 1]);
+    dc_probes_release_slot(&probes, &greedy[HALF + 1]);
     for (size_t i = 0; i < HALF; i++)
-        dc_probes_leave(&probes, &greedy[i]);
+        dc_probes_release_slot(&probes, &greedy[i]);
     assert_ptr_equal(dc_probes_next(&probes), &greedy[HALF]);
     assert_ptr_equal(dc_probes_next(&probes), &greedy[HALF + 2]);
     while (dc_probes_next(&probes))
         continue;
-    assert_true(dc_probes_enter(&probes, &greedy[HALF]));
-    assert_false(dc_probes_enter(&probes, &greedy[GREEDY - 1]));
+    assert_true(dc_probes_acquire_slot(&probes, &greedy[HALF]));
+    assert_false(dc_probes_acquire_slot(&probes, &greedy[GREEDY - 1]));
 }
 
 static void the_version_that_a_fill_has_to_find(void **state)

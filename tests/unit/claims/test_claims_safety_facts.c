@@ -29,9 +29,9 @@
 #define NODE_DELETED view_drop(w->view, DC_KUBE_NODE, NULL, "node-1")
 #define ATTACHES \
     observe_merge(w, DC_KUBE_CSIDRIVER, NULL, "csi.example", "{'spec':{'attachRequired':true}}")
-#define DETACH_FENCES EDIT_CLASS(WITH_ANNOTATION(DC_NOTE_DETACH_STOPS_WRITES, "true"))
-#define BY_POD        RECORD(DC_NOTE_MODE, "worker")
-#define POD_RAN       BY_POD, RECORD(DC_NOTE_WRITER_NODE, "node-1")
+#define DETACH_FENCES EDIT_CLASS(WITH_ANNOTATION(DC_ANNOTATION_DETACH_STOPS_WRITES, "true"))
+#define BY_POD        RECORD(DC_ANNOTATION_MODE, "worker")
+#define POD_RAN       BY_POD, RECORD(DC_ANNOTATION_WRITER_NODE, "node-1")
 
 static void a_lost_writer_is_fenced_only_by_an_exclusive_disk(void **state)
 {
@@ -41,8 +41,8 @@ static void a_lost_writer_is_fenced_only_by_an_exclusive_disk(void **state)
     EXPECT(!o->writer.lost, POD_RAN);
     EXPECT(o->writer.lost, POD_RAN, TAINT("unreachable"));
     EXPECT(!o->writer.lost, BY_POD, TAINT("unreachable"));
-    EXPECT(o->writer.lost, BY_POD, RECORD(DC_NOTE_WRITER_NODE, "deleted-node"));
-    EXPECT(!o->writer.lost, BY_POD, RECORD(DC_NOTE_WRITER_NODE, ""), NODE_DELETED);
+    EXPECT(o->writer.lost, BY_POD, RECORD(DC_ANNOTATION_WRITER_NODE, "deleted-node"));
+    EXPECT(!o->writer.lost, BY_POD, RECORD(DC_ANNOTATION_WRITER_NODE, ""), NODE_DELETED);
     EXPECT(o->writer.can_be_fenced, NODE_DELETED, ATTACHES, DETACH_FENCES);
     EXPECT(!o->writer.can_be_fenced, ATTACHES, DETACH_FENCES);
     EXPECT(!o->writer.can_be_fenced, NODE_DELETED, ATTACHES);
@@ -57,7 +57,7 @@ static void put_worker(struct observe_world *w, const char *phase, const char *c
                   "{'metadata':{'namespace':'hidden','name':'prime-u-1','labels':{'app."
                   "kubernetes.io/name':'decant-worker','" DC_LABEL_MANAGED_BY
                   "':'" DC_CONTROLLER "','" DC_LABEL_CLAIM_UID
-                  "':'u-1','" DC_LABEL_HIDDEN_CLAIM_UID
+                  "':'u-1','" DC_LABEL_TEMPORARY_PVC_UID
                   "':'p-1'}},'spec':{'nodeName':'node-1','containers':[{'name':'worker','ports'"
                   ":[{'name':'fills','containerPort':7000}]}]},'status':{'phase':'%s','podIP':'"
                   "10.0.0.2','containerStatuses':[{'name':'worker','state':{'%s':{}}}]}}",
@@ -65,7 +65,7 @@ static void put_worker(struct observe_world *w, const char *phase, const char *c
 }
 
 #define FILL(status, uid, generation) \
-    dc_fill_renew(&w->e->fill, uid, generation), w->e->fill.state = DC_FILL_##status
+    dc_fill_reset_for_retry(&w->e->fill, uid, generation), w->e->fill.state = DC_FILL_##status
 
 static void only_current_reports_count(void **state)
 {
@@ -75,40 +75,47 @@ static void only_current_reports_count(void **state)
     EXPECT(!o->writer.exited, POD_RAN, put_worker(w, "Running", "terminated"));
     EXPECT(o->writer.unrecorded, BY_POD, put_worker(w, "Running", "running"));
     EXPECT(!o->writer.unrecorded, POD_RAN, put_worker(w, "Running", "running"));
-    EXPECT(o->writer.given_up, RECORD(DC_NOTE_GIVEN_UP, "true"));
+    EXPECT(o->writer.given_up, RECORD(DC_ANNOTATION_GIVEN_UP, "true"));
     EXPECT(o->fill.state == DC_FILL_SUCCEEDED, FILL(SUCCEEDED, "p-1", 3));
     EXPECT(o->fill.state == DC_FILL_UNKNOWN, FILL(SUCCEEDED, "p-1", 2));
     EXPECT(o->fill.state == DC_FILL_UNKNOWN, FILL(SUCCEEDED, "p-0", 3));
     EXPECT(!o->writer.nothing_stored && !o->writer.unreachable, FILL(FAILED, "p-1", 3));
     EXPECT(!o->writer.nothing_stored, FILL(FAILED, "p-1", 3),
-           RECORD(DC_NOTE_EMPTY_BEFORE, "2"));
-    EXPECT(o->writer.nothing_stored, FILL(FAILED, "p-1", 3), RECORD(DC_NOTE_EMPTY_BEFORE, "3"));
-    EXPECT(o->writer.nothing_stored, FILL(FAILED, "p-1", 1), RECORD(DC_NOTE_GENERATION, "1"));
+           RECORD(DC_ANNOTATION_EMPTY_BEFORE, "2"));
+    EXPECT(o->writer.nothing_stored, FILL(FAILED, "p-1", 3),
+           RECORD(DC_ANNOTATION_EMPTY_BEFORE, "3"));
+    EXPECT(o->writer.nothing_stored, FILL(FAILED, "p-1", 1),
+           RECORD(DC_ANNOTATION_GENERATION, "1"));
 }
 
-#define ROUTE(s, w, st)                                                                    \
-    (o->hidden.route.supply == DC_SUPPLY_##s && o->hidden.route.writer == DC_WRITER_##w && \
-     o->hidden.route.storage == DC_STORAGE_##st)
+#define ROUTE(s, w, st)                                \
+    (o->temporary_pvc.route.supply == DC_SUPPLY_##s && \
+     o->temporary_pvc.route.writer == DC_WRITER_##w && \
+     o->temporary_pvc.route.storage == DC_STORAGE_##st)
 #define FILESYSTEM EDIT_VOLUME("{'spec':{'volumeMode':'Filesystem'}}")
 
 static void storage_is_private_only_on_evidence(void **state)
 {
     (void)state;
-    EXPECT(ROUTE(PROXY, TWO_WORKERS, SHARED), RECORD(DC_NOTE_ROUTE, "proxy/workers/shared"));
-    EXPECT(ROUTE(DEFERRED, WORKER, UNKNOWN), RECORD(DC_NOTE_ROUTE, "deferred/worker/unknown"));
+    EXPECT(ROUTE(PROXY, TWO_WORKERS, SHARED),
+           RECORD(DC_ANNOTATION_ROUTE, "proxy/workers/shared"));
+    EXPECT(ROUTE(DEFERRED, WORKER, UNKNOWN),
+           RECORD(DC_ANNOTATION_ROUTE, "deferred/worker/unknown"));
     EXPECT(ROUTE(PROVISIONED, DRIVER, SHARED),
-           RECORD(DC_NOTE_ROUTE, "provisioned/driver/private"),
+           RECORD(DC_ANNOTATION_ROUTE, "provisioned/driver/private"),
            EDIT_CLASS("{'parameters':{'subDir':'all'}}"),
            EDIT_TEMPORARY("{'spec':{'storageClassName':'fast'}}"));
-    EXPECT(ROUTE(SPARE, NONE, UNKNOWN), RECORD(DC_NOTE_ROUTE, "spare/none/private"),
-           EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_PRIVATE, "false")));
-    EXPECT(ROUTE(PROVISIONED, AGENT, PRIVATE), RECORD(DC_NOTE_ROUTE, "unknown/worker/shared"));
-    EXPECT(ROUTE(PROVISIONED, AGENT, PRIVATE), RECORD(DC_NOTE_ROUTE, "proxy/unknown/shared"));
-    EXPECT(ROUTE(PROVISIONED, AGENT, UNKNOWN), RECORD(DC_NOTE_ROUTE, "proxy/none/private"),
-           FILESYSTEM);
-    EXPECT(ROUTE(STATIC, AGENT, UNKNOWN), RECORD(DC_NOTE_STATIC, "true"),
+    EXPECT(ROUTE(SPARE, NONE, UNKNOWN), RECORD(DC_ANNOTATION_ROUTE, "spare/none/private"),
+           EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_PRIVATE, "false")));
+    EXPECT(ROUTE(PROVISIONED, AGENT, PRIVATE),
+           RECORD(DC_ANNOTATION_ROUTE, "unknown/worker/shared"));
+    EXPECT(ROUTE(PROVISIONED, AGENT, PRIVATE),
+           RECORD(DC_ANNOTATION_ROUTE, "proxy/unknown/shared"));
+    EXPECT(ROUTE(PROVISIONED, AGENT, UNKNOWN),
+           RECORD(DC_ANNOTATION_ROUTE, "proxy/none/private"), FILESYSTEM);
+    EXPECT(ROUTE(STATIC, AGENT, UNKNOWN), RECORD(DC_ANNOTATION_STATIC, "true"),
            EDIT_VOLUME(WITH_LABEL(DC_LABEL_FILLABLE, "true")));
-    EXPECT(ROUTE(PROXY, AGENT, SHARED), RECORD(DC_NOTE_MADE_IN, "ns"), FILESYSTEM,
+    EXPECT(ROUTE(PROXY, AGENT, SHARED), RECORD(DC_ANNOTATION_MADE_IN, "ns"), FILESYSTEM,
            view_drop(w->view, DC_KUBE_STORAGECLASS, NULL, "fast"));
     EXPECT(o->class.storage == DC_STORAGE_PRIVATE, (void)0);
     EXPECT(o->class.storage == DC_STORAGE_UNKNOWN,
@@ -122,16 +129,17 @@ static void a_volume_is_ours_and_populated_only_on_evidence(void **state)
     (void)state;
     EXPECT(!o->volume.foreign && !o->volume.kept && !o->volume.retain && !o->volume.populated,
            (void)0);
-    EXPECT(!o->hidden.ours, EDIT_TEMPORARY(WITH_LABEL(DC_LABEL_CLAIM_UID, "u-2")));
-    EXPECT(o->volume.foreign, EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_BOUND_BY_CONTROLLER, "yes")));
-    EXPECT(o->volume.foreign, RECORD(DC_NOTE_STATIC, "true"));
-    EXPECT(o->volume.kept, EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_KEPT, "MaybeUsed")));
+    EXPECT(!o->temporary_pvc.ours, EDIT_TEMPORARY(WITH_LABEL(DC_LABEL_CLAIM_UID, "u-2")));
+    EXPECT(o->volume.foreign,
+           EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_BOUND_BY_CONTROLLER, "yes")));
+    EXPECT(o->volume.foreign, RECORD(DC_ANNOTATION_STATIC, "true"));
+    EXPECT(o->volume.kept, EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_KEPT, "MaybeUsed")));
     EXPECT(o->volume.deleting, EDIT_VOLUME(WITH_DELETION));
     EXPECT(o->volume.populated,
-           EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_POPULATED_FROM, "ns/image")));
+           EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_POPULATED_FROM, "ns/image")));
     EXPECT(!o->volume.populated,
-           EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_POPULATED_FROM, "ns/other")));
-    EXPECT(!o->hidden.reuses_volume, RECORD(DC_NOTE_STATIC, "true"));
+           EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_POPULATED_FROM, "ns/other")));
+    EXPECT(!o->temporary_pvc.reuses_volume, RECORD(DC_ANNOTATION_STATIC, "true"));
     EXPECT(o->attachment.awaits_copy, ATTACHES);
 }
 

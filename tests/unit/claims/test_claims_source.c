@@ -226,10 +226,10 @@ static void test_registry(void **state)
               "\"certConfigMap\":\"c\",\"platform\":{\"architecture\":\"arm64\"}}}");
     const struct dc_credentials login = {.user = (char[]){"me"}, .password = (char[]){"pw"}};
     struct dc_source_message m = {0};
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
     (void)state;
-    assert_int_equal(dc_source_needs(spec, needs), 2);
+    assert_int_equal(dc_list_source_credential_refs(spec, needs), 2);
     assert_string_equal(needs[0].name, "s");
     assert_string_equal(needs[0].image, "docker://r.example:5000/a:1");
     assert_int_equal(needs[1].kind, DC_NEEDS_CA);
@@ -263,13 +263,13 @@ static void test_proxy(void **state)
     const struct dc_opt_list none = {0};
     const struct dc_server_settings hosts = {&none, config, NULL};
     struct dc_source_message m = {0};
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
     (void)state;
-    assert_int_equal(dc_proxy_needs(dc_import_proxy(config, web), "ours", needs, 0), 1);
+    assert_int_equal(dc_add_proxy_ca_ref(dc_import_proxy(config, web), "ours", needs, 0), 1);
     assert_string_equal(needs[0].name, "ca");
     assert_string_equal(needs[0].ns, "ours");
-    assert_true(dc_need_is_config_map(&needs[0]));
+    assert_true(dc_ref_is_config_map(&needs[0]));
     dc_source_message(web, &read, &hosts, &m);
     assert_string_equal(m.source.connection->http_proxy, "http://p:1");
     assert_string_equal(m.source.connection->https_proxy, "http://p:2");
@@ -289,12 +289,12 @@ static void test_temporary_keys_of_backups(void **state)
               "\"sessionToken\":\"VA==\"}}");
     struct dc_credentials c = {0};
     struct dc_source_message m = {0};
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_source_needs(spec, needs), 1);
-    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), 0);
+    assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
+    assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
     dc_source_message(spec, &c, NULL, &m);
     assert_int_equal(m.http.n_headers, 1);
     assert_string_equal(m.http.headers[0], "x-amz-security-token: T");
@@ -306,7 +306,8 @@ static void test_other_key_names(void **state)
     static const char *const names[][3] = {
         {"username", "password", "sessionToken"},
         {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"}};
-    const struct dc_need need = {.kind = DC_NEEDS_LOGIN, .name = "s", .is_of_s3 = true};
+    const struct dc_credential_ref need = {
+        .kind = DC_NEEDS_CREDENTIALS, .name = "s", .is_s3 = true};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(names); i++) {
@@ -316,7 +317,7 @@ static void test_other_key_names(void **state)
         struct dc_credentials c = {0};
         struct dc_err err = {0};
 
-        assert_int_equal(dc_credentials_take(&c, &need, secret, &err), 0);
+        assert_int_equal(dc_credentials_read_object(&c, &need, secret, &err), 0);
         assert_string_equal(c.user, "me");
         assert_string_equal(c.password, "pw");
         assert_string_equal(c.header[0], "x-amz-security-token: T");
@@ -335,13 +336,13 @@ static void test_s3(void **state)
               "\"sessionToken\":\"VA==\"}}");
     struct dc_credentials c = {0};
     struct dc_source_message m = {0};
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_source_needs(spec, needs), 2);
+    assert_int_equal(dc_list_source_credential_refs(spec, needs), 2);
     assert_int_equal(needs[1].kind, DC_NEEDS_CA);
-    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), 0);
+    assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
     dc_source_message(spec, &c, NULL, &m);
     assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_HTTP);
     assert_string_equal(m.http.url, "s3+http://h:9000/b/k");
@@ -351,7 +352,7 @@ static void test_s3(void **state)
     assert_string_equal(m.http.headers[0], "x-amz-security-token: T");
     dc_credentials_done(&c);
     json_object_del(json_object_get(secret, "data"), "secretKey");
-    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), -1);
+    assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), -1);
     assert_non_null(strstr(err.msg, "spec.s3.secretRef"));
 }
 
@@ -366,13 +367,13 @@ static void test_hub(void **state)
     dc_autojson json_t *secret = parse("{\"data\":{\"token\":\"aGZfeAo=\"}}");
     struct dc_credentials c = {0};
     struct dc_source_message m = {0};
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
     (void)state;
     assert_int_equal(dc_source_check("Import", spec, false, &err), 0);
-    assert_int_equal(dc_source_needs(spec, needs), 1);
-    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), 0);
+    assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
+    assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
     dc_source_message(spec, &c, NULL, &m);
     assert_int_equal(m.content, DECANT__V1ALPHA1__CONTENT_TYPE__FILES);
     assert_string_equal(m.source.http->url, "hf://o/n");
@@ -396,18 +397,18 @@ static void test_gcs(void **state)
     dc_autojson json_t *login = parse("{\"data\":{\"secretKey\":\"e30=\"}}");
     struct dc_credentials c = {0};
     struct dc_source_message m = {0};
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_source_needs(spec, needs), 1);
-    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), 0);
+    assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
+    assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
     dc_source_message(spec, &c, NULL, &m);
     assert_string_equal(m.http.url, "gs://b/o");
     assert_string_equal(m.http.user, "");
     assert_string_equal(m.http.password, "{}");
     dc_credentials_done(&c);
-    assert_int_equal(dc_credentials_take(&c, &needs[0], login, &err), -1);
+    assert_int_equal(dc_credentials_read_object(&c, &needs[0], login, &err), -1);
     assert_non_null(strstr(err.msg, "credentials.json"));
 }
 
@@ -420,12 +421,12 @@ static void test_needs(void **state)
 {
     dc_autojson json_t *spec = parse(full_spec);
     dc_autojson json_t *plain = parse("{\"http\":{\"url\":\"http://h/a\"}}");
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
     (void)state;
-    assert_int_equal(dc_source_needs(plain, needs), 0);
-    assert_int_equal(dc_source_needs(spec, needs), 4);
-    assert_int_equal(needs[0].kind, DC_NEEDS_LOGIN);
+    assert_int_equal(dc_list_source_credential_refs(plain, needs), 0);
+    assert_int_equal(dc_list_source_credential_refs(spec, needs), 4);
+    assert_int_equal(needs[0].kind, DC_NEEDS_CREDENTIALS);
     assert_string_equal(needs[0].name, "login");
     assert_int_equal(needs[1].kind, DC_NEEDS_CA);
     assert_string_equal(needs[3].name, "h2");
@@ -433,8 +434,8 @@ static void test_needs(void **state)
     dc_autojson json_t *volume =
         parse("{\"spec\":{\"csi\":{\"nodeStageSecretRef\":{\"name\":\"s\",\"namespace\":\"n\"},"
               "\"nodePublishSecretRef\":{\"name\":\"p\"}}}}");
-    assert_int_equal(dc_volume_needs(NULL, false, needs, 4), 4);
-    assert_int_equal(dc_volume_needs(volume, false, needs, 4),
+    assert_int_equal(dc_add_volume_secret_refs(NULL, false, needs, 4), 4);
+    assert_int_equal(dc_add_volume_secret_refs(volume, false, needs, 4),
                      5); /* the second has no namespace */
     assert_int_equal(needs[4].kind, DC_NEEDS_STAGE);
     assert_string_equal(needs[4].ns, "n");
@@ -445,22 +446,23 @@ static void test_needs(void **state)
 static void test_take(void **state)
 {
     static const struct {
-        enum dc_needs_kind need;
+        enum dc_credential_ref_kind need;
         const char *object;
         enum dc_err_kind kind;
         const char *says;
     } rows[] = {
-        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cHc=\"}}", DC_OK,
-         ""},
-        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"bWU=\"}}", DC_NOT_FOUND, "secretKey"},
-        {DC_NEEDS_LOGIN, "{}", DC_NOT_FOUND, "accessKeyId"},
-        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"!\",\"secretKey\":\"cHc=\"}}",
+        {DC_NEEDS_CREDENTIALS, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cHc=\"}}",
+         DC_OK, ""},
+        {DC_NEEDS_CREDENTIALS, "{\"data\":{\"accessKeyId\":\"bWU=\"}}", DC_NOT_FOUND,
+         "secretKey"},
+        {DC_NEEDS_CREDENTIALS, "{}", DC_NOT_FOUND, "accessKeyId"},
+        {DC_NEEDS_CREDENTIALS, "{\"data\":{\"accessKeyId\":\"!\",\"secretKey\":\"cHc=\"}}",
          DC_BAD_INPUT, "key accessKeyId: not base64"},
-        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cAB3\"}}",
+        {DC_NEEDS_CREDENTIALS, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cAB3\"}}",
          DC_BAD_INPUT, "key secretKey: it is not text: byte 2 is NUL"},
-        {DC_NEEDS_LOGIN, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cAp3\"}}",
+        {DC_NEEDS_CREDENTIALS, "{\"data\":{\"accessKeyId\":\"bWU=\",\"secretKey\":\"cAp3\"}}",
          DC_BAD_INPUT, "key secretKey: character 2 is a line break"},
-        {DC_NEEDS_LOGIN, "{\"data\":{\".dockerconfigjson\":\"e30=\"}}", DC_NOT_FOUND,
+        {DC_NEEDS_CREDENTIALS, "{\"data\":{\".dockerconfigjson\":\"e30=\"}}", DC_NOT_FOUND,
          "spec.http.secretRef"},
         {DC_NEEDS_CA, "{\"data\":{\"x.crt\":\"" PEM "\",\"readme\":\"hello\"}}", DC_OK, ""},
         {DC_NEEDS_CA, "{\"data\":{\"readme\":\"hello\"}}", DC_NOT_FOUND, "no PEM"},
@@ -477,11 +479,11 @@ static void test_take(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_need need = {.kind = rows[i].need, .name = "obj", .ns = "ns"};
+        const struct dc_credential_ref need = {.kind = rows[i].need, .name = "obj", .ns = "ns"};
         dc_autojson json_t *object = parse(rows[i].object);
         struct dc_credentials c = {0};
         struct dc_err err = {0};
-        int rc = dc_credentials_take(&c, &need, object, &err);
+        int rc = dc_credentials_read_object(&c, &need, object, &err);
 
         if (err.kind != rows[i].kind || !strstr(err.msg, rows[i].says) ||
             (rc == 0) != (err.kind == DC_OK))
@@ -495,19 +497,19 @@ static void test_take(void **state)
 static void test_large(void **state)
 {
     static const struct {
-        enum dc_needs_kind need;
+        enum dc_credential_ref_kind need;
         size_t bytes;
         const char *says; /* NULL: taken */
     } rows[] = {
         {DC_NEEDS_STAGE, 512 << 10, NULL},
         {DC_NEEDS_STAGE, 1 << 20, "key secretKey: it has 1.00 MiB; limit: 512.0 KiB"},
-        {DC_NEEDS_LOGIN, 64 << 10, NULL},
-        {DC_NEEDS_LOGIN, 1 << 20, "key secretKey: it has 1.00 MiB; limit: 64.0 KiB"},
+        {DC_NEEDS_CREDENTIALS, 64 << 10, NULL},
+        {DC_NEEDS_CREDENTIALS, 1 << 20, "key secretKey: it has 1.00 MiB; limit: 64.0 KiB"},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_need need = {.kind = rows[i].need, .name = "obj", .ns = "ns"};
+        const struct dc_credential_ref need = {.kind = rows[i].need, .name = "obj", .ns = "ns"};
         size_t digits = (rows[i].bytes + 2) / 3 * 4, pad = (3 - rows[i].bytes % 3) % 3;
         struct dc_credentials c = {0};
         struct dc_err err = {0};
@@ -520,7 +522,7 @@ static void test_large(void **state)
         coded[digits] = '\0';
         dc_autojson json_t *object =
             json_pack("{s{ss ss}}", "data", "accessKeyId", "bWU=", "secretKey", coded);
-        int rc = dc_credentials_take(&c, &need, object, &err);
+        int rc = dc_credentials_read_object(&c, &need, object, &err);
         if (rc != (rows[i].says ? -1 : 0) || (rows[i].says && !strstr(err.msg, rows[i].says)))
             fail_msg("row %zu: %s", i, err.msg);
         dc_credentials_done(&c);
@@ -539,14 +541,15 @@ static void test_message(void **state)
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_credentials_take(&c,
-                                         &(struct dc_need){.kind = DC_NEEDS_LOGIN, .name = "l"},
-                                         login, &err),
+    assert_int_equal(dc_credentials_read_object(
+                         &c,
+                         &(struct dc_credential_ref){.kind = DC_NEEDS_CREDENTIALS, .name = "l"},
+                         login, &err),
                      0);
-    assert_int_equal(
-        dc_credentials_take(&c, &(struct dc_need){.kind = DC_NEEDS_HEADERS, .name = "h"},
-                            headers, &err),
-        0);
+    assert_int_equal(dc_credentials_read_object(
+                         &c, &(struct dc_credential_ref){.kind = DC_NEEDS_HEADERS, .name = "h"},
+                         headers, &err),
+                     0);
     dc_source_message(spec, &c, NULL, &m);
     assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND_HTTP);
     assert_string_equal(m.http.url, "https://h/a");
@@ -571,16 +574,16 @@ static void test_folders(void **state)
         "n\",\"secretRef\":\"s\"}}]}");
     dc_autojson json_t *secret = parse("{\"data\":{\"token\":\"YWJj\"}}");
     DC_AUTO(dc_credentials_done) struct dc_credentials c = {0};
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_source_message m = {0};
-    struct dc_folder_messages storage;
+    struct dc_directory_messages storage;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_source_needs(spec, needs), 1);
-    assert_int_equal(dc_credentials_take(&c, &needs[0], secret, &err), 0);
+    assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
+    assert_int_equal(dc_credentials_read_object(&c, &needs[0], secret, &err), 0);
     dc_source_message(spec, &c, NULL, &m);
-    dc_source_message_folders(spec, &c, NULL, &storage, &m);
+    dc_source_message_directories(spec, &c, NULL, &storage, &m);
     assert_int_equal(m.source.kind_case, DECANT__V1ALPHA1__SOURCE__KIND__NOT_SET);
     assert_int_equal(m.files.n_folders, 2);
     assert_string_equal(m.files.folders[0]->source->http->password, "");
@@ -594,11 +597,11 @@ static void test_nbd(void **state)
     dc_autojson json_t *spec =
         parse("{\"nbd\":{\"url\":\" nbds://h/a\",\"certConfigMap\":\"ca\"}}");
     struct dc_credentials c = {.ca_pem = (char *)(uintptr_t) "PEM"};
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_source_message m = {0};
 
     (void)state;
-    assert_int_equal(dc_source_needs(spec, needs), 1);
+    assert_int_equal(dc_list_source_credential_refs(spec, needs), 1);
     assert_int_equal(needs[0].kind, DC_NEEDS_CA);
     assert_string_equal(needs[0].field, "spec.nbd");
     dc_source_message(spec, &c, NULL, &m);
@@ -625,10 +628,10 @@ static void test_large_ca(void **state)
         while (all.len < rows[i].kib << 10)
             (void)dc_buf_adds(&all, pem);
         dc_autojson json_t *object = json_pack("{s{ss}}", "data", "ca.crt", all.data);
-        assert_int_equal(
-            dc_credentials_take(&c, &(struct dc_need){.kind = DC_NEEDS_CA, .name = "ca"},
-                                object, &err),
-            rows[i].rc);
+        assert_int_equal(dc_credentials_read_object(
+                             &c, &(struct dc_credential_ref){.kind = DC_NEEDS_CA, .name = "ca"},
+                             object, &err),
+                         rows[i].rc);
         assert_true(rows[i].rc == 0 || strstr(err.msg, "limit: 512 KiB"));
         dc_credentials_done(&c);
     }

@@ -42,7 +42,7 @@ static json_t *make_for(json_t *stolen, const char *node)
 {
     dc_autojson json_t *claim = stolen;
     dc_autojson json_t *source = parse(source_text);
-    const struct dc_hidden_claim_spec spec = {
+    const struct dc_temporary_pvc_spec spec = {
         .claim = claim,
         .route = {.supply = DC_SUPPLY_PROVISIONED, .writer = DC_WRITER_AGENT},
         .source = source,
@@ -54,7 +54,7 @@ static json_t *make_for(json_t *stolen, const char *node)
     struct dc_err err = {0};
     json_t *hidden = NULL;
 
-    assert_int_equal(dc_hidden_claim_make(&spec, &hidden, &err), 0);
+    assert_int_equal(dc_temporary_pvc_make(&spec, &hidden, &err), 0);
     return hidden;
 }
 
@@ -70,18 +70,18 @@ static void test_make(void **state)
     (void)state;
     assert_string_equal(dc_json_str(p, "metadata.name"), "prime-u-1");
     assert_string_equal(dc_json_str(p, "metadata.namespace"), "hidden");
-    assert_true(dc_is_hidden_claim(p, "hidden"));
-    assert_false(dc_is_hidden_claim(p, "ns"));
+    assert_true(dc_is_temporary_pvc(p, "hidden"));
+    assert_false(dc_is_temporary_pvc(p, "ns"));
     assert_string_equal(dc_json_label(p, "velero.io/exclude-from-backup"), "true");
     assert_string_equal(dc_json_label(p, DC_LABEL_CLAIM_UID), "u-1");
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_CLAIM), "ns/disk");
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_ATTEMPT), "2");
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_RETRY), "2");
-    assert_null(dc_json_annotation(p, DC_NOTE_SELECTED_NODE));
-    assert_null(dc_json_annotation(p, DC_NOTE_NODE));
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_CLAIM), "ns/disk");
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_ATTEMPT), "2");
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_RETRY), "2");
+    assert_null(dc_json_annotation(p, DC_ANNOTATION_SELECTED_NODE));
+    assert_null(dc_json_annotation(p, DC_ANNOTATION_NODE));
     assert_string_equal(
         json_string_value(json_array_get(dc_json_at(p, "metadata.finalizers"), 0)),
-        DC_HIDDEN_CLAIM_FINALIZER);
+        DC_TEMPORARY_PVC_FINALIZER);
     assert_string_equal(dc_json_str(p, "spec.volumeAttributesClassName"), "gold");
     assert_string_equal(dc_json_str(p, "spec.resources.requests.storage"), "1Gi");
     assert_null(dc_json_at(p, "spec.dataSourceRef")); /* or it would wait for itself */
@@ -128,30 +128,30 @@ static void test_node(void **state)
     dc_autojson json_t *p = make("node-1");
 
     (void)state;
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_SELECTED_NODE), "node-1");
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_NODE), "node-1");
-    assert_string_equal(dc_json_annotation(p, DC_NOTE_GENERATION), "1");
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_SELECTED_NODE), "node-1");
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_NODE), "node-1");
+    assert_string_equal(dc_json_annotation(p, DC_ANNOTATION_GENERATION), "1");
 }
 
 static void test_source(void **state)
 {
     dc_autojson json_t *p = make("");
     dc_autojson json_t *bad =
-        parse("{\"metadata\":{\"annotations\":{\"" DC_NOTE_SOURCE "\":\"{\"}}}");
+        parse("{\"metadata\":{\"annotations\":{\"" DC_ANNOTATION_SOURCE "\":\"{\"}}}");
     dc_autojson json_t *none = parse("{}");
     dc_autojson json_t *used = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_hidden_claim_source(p, &used, &err), 0);
+    assert_int_equal(dc_temporary_pvc_source(p, &used, &err), 0);
     assert_string_equal(dc_json_str(used, "uid"), "s-1");
     assert_int_equal(dc_json_int(used, "generation"), 3);
     assert_string_equal(dc_json_str(used, "validator"), "\"etag\"");
     assert_string_equal(dc_json_str(used, "spec.http.secretRef"), "login");
-    assert_int_equal(dc_hidden_claim_source(none, &used, &err), -1);
+    assert_int_equal(dc_temporary_pvc_source(none, &used, &err), -1);
     assert_int_equal(err.kind, DC_CORRUPT);
     dc_err_clear(&err);
-    assert_int_equal(dc_hidden_claim_source(bad, &used, &err), -1);
+    assert_int_equal(dc_temporary_pvc_source(bad, &used, &err), -1);
 }
 
 /* The operation on path; NULL: there is none. */
@@ -174,7 +174,7 @@ static void test_rebind(void **state)
     dc_autojson json_t *claim = parse(claim_text);
     dc_autojson json_t *hidden =
         parse("{\"metadata\":{\"namespace\":\"hidden\",\"uid\":\"p-1\",\"annotations\":{"
-              "\"" DC_NOTE_POPULATED "\":\"sha256:ab\"}}}");
+              "\"" DC_ANNOTATION_POPULATED "\":\"sha256:ab\"}}}");
     dc_autojson json_t *volume = parse("{\"metadata\":{\"name\":\"v\",\"uid\":\"v-1\","
                                        "\"resourceVersion\":\"7\",\"annotations\":{}},"
                                        "\"spec\":{\"claimRef\":{\"uid\":\"p-1\"}}}");
@@ -238,64 +238,69 @@ static void test_records(void **state)
     dc_autojson json_t *unfilled = make("");
 
     json_object_set_new(json_object_get(p, "metadata"), "uid", json_string("p-1"));
-    assert_int_equal(dc_hidden_claim_record_fill(
-                         p, &(struct dc_action){.node = "node-1", .from = "", .generation = 2},
-                         "", false, &fill, &err),
-                     0);
+    assert_int_equal(
+        dc_temporary_pvc_record_fill(
+            p, &(struct dc_action){.node = "node-1", .source_node = "", .generation = 2}, "",
+            false, &fill, &err),
+        0);
     assert_string_equal(dc_json_str(op(fill, "test", "/metadata/uid"), "value"), "p-1");
     assert_string_equal(dc_json_str(op(fill, "test", NOTE("generation")), "value"), "1");
     assert_string_equal(dc_json_str(op(fill, "add", NOTE("generation")), "value"), "2");
     assert_null(op(fill, "add", NOTE("from")));
     assert_null(op(fill, "add", NOTE("sends")));
     dc_autojson json_t *exported = NULL, *local = NULL;
-    assert_int_equal(dc_hidden_claim_record_fill(p,
-                                                 &(struct dc_action){.node = "node-1",
-                                                                     .from = "node-2",
-                                                                     .generation = 2,
-                                                                     .sends = true},
-                                                 "", false, &exported, &err),
-                     0);
+    assert_int_equal(
+        dc_temporary_pvc_record_fill(p,
+                                     &(struct dc_action){.node = "node-1",
+                                                         .source_node = "node-2",
+                                                         .generation = 2,
+                                                         .upload_in_progress = true},
+                                     "", false, &exported, &err),
+        0);
     assert_string_equal(dc_json_str(op(exported, "add", NOTE("from")), "value"), "node-2");
     assert_string_equal(dc_json_str(op(exported, "add", NOTE("sends")), "value"), "2");
-    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_FROM,
+    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_ANNOTATION_FROM,
                         json_string("node-2"));
-    assert_int_equal(dc_hidden_claim_record_fill(
-                         p, &(struct dc_action){.node = "node-1", .from = "", .generation = 3},
-                         "", false, &local, &err),
-                     0);
+    assert_int_equal(
+        dc_temporary_pvc_record_fill(
+            p, &(struct dc_action){.node = "node-1", .source_node = "", .generation = 3}, "",
+            false, &local, &err),
+        0);
     assert_string_equal(dc_json_str(op(local, "add", NOTE("from")), "value"), "");
     /* What has begun over must not go on from what was there before. */
     dc_autojson json_t *over = NULL, *kept = NULL;
-    assert_int_equal(dc_hidden_claim_record_fill(
-                         p, &(struct dc_action){.node = "node-1", .from = "", .generation = 3},
-                         "", true, &kept, &err),
-                     0);
+    assert_int_equal(
+        dc_temporary_pvc_record_fill(
+            p, &(struct dc_action){.node = "node-1", .source_node = "", .generation = 3}, "",
+            true, &kept, &err),
+        0);
     assert_null(op(kept, "add", NOTE("checkpoint")));
-    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_CHECKPOINT,
+    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_ANNOTATION_CHECKPOINT,
                         json_string("so far"));
-    assert_int_equal(dc_hidden_claim_record_fill(
-                         p, &(struct dc_action){.node = "node-1", .from = "", .generation = 3},
-                         "", true, &over, &err),
-                     0);
+    assert_int_equal(
+        dc_temporary_pvc_record_fill(
+            p, &(struct dc_action){.node = "node-1", .source_node = "", .generation = 3}, "",
+            true, &over, &err),
+        0);
     assert_string_equal(dc_json_str(op(over, "add", NOTE("checkpoint")), "value"), "");
     const struct dc_fill_result result = {"sha256:ab", "", NULL};
-    assert_int_equal(dc_hidden_claim_record_done(p, &result, false, &done, &err), 0);
+    assert_int_equal(dc_temporary_pvc_record_done(p, &result, false, &done, &err), 0);
     assert_null(op(done, "remove", "/metadata/finalizers/0"));
     assert_string_equal(dc_json_str(op(done, "test", NOTE("generation")), "value"), "1");
     assert_string_equal(dc_json_str(op(done, "add", NOTE("populated")), "value"), "sha256:ab");
-    assert_int_equal(dc_hidden_claim_record_done(p, &result, true, &freed, &err), 0);
+    assert_int_equal(dc_temporary_pvc_record_done(p, &result, true, &freed, &err), 0);
     assert_string_equal(dc_json_str(op(freed, "test", NOTE("generation")), "value"), "1");
     assert_non_null(op(freed, "remove", "/metadata/finalizers/0"));
     const struct dc_report report = {.reason = "Why", .message = "so \"it\" is"};
-    assert_int_equal(dc_hidden_claim_record_failed(p, &report, &failed, &err), 0);
+    assert_int_equal(dc_temporary_pvc_record_failed(p, &report, &failed, &err), 0);
     assert_string_equal(dc_json_str(op(failed, "test", NOTE("generation")), "value"), "1");
-    assert_int_equal(dc_hidden_claim_release(p, false, &release, &err), 0);
+    assert_int_equal(dc_temporary_pvc_release(p, false, &release, &err), 0);
     assert_string_equal(dc_json_str(op(release, "test", NOTE("generation")), "value"), "1");
     assert_non_null(op(release, "remove", "/metadata/finalizers/0"));
     /* Before the first attempt there is nothing but the version to hold on to. */
     json_object_update_new(json_object_get(unfilled, "metadata"),
                            json_pack("{ss ss}", "uid", "p-1", "resourceVersion", "5"));
-    assert_int_equal(dc_hidden_claim_release(unfilled, false, &early, &err), 0);
+    assert_int_equal(dc_temporary_pvc_release(unfilled, false, &early, &err), 0);
     assert_string_equal(dc_json_str(op(early, "test", "/metadata/resourceVersion"), "value"),
                         "5");
     assert_null(op(release, "test", "/metadata/resourceVersion"));
@@ -328,9 +333,9 @@ static bool apply_to_finalizers(const json_t *patch, json_t *finalizers)
 static void test_release_unused(void **state)
 {
     static const char *const rows[][3] = {
-        {DC_PROTECTION_FINALIZER, DC_HIDDEN_CLAIM_FINALIZER, "x/y"},
-        {DC_HIDDEN_CLAIM_FINALIZER, "x/y", DC_PROTECTION_FINALIZER},
-        {"x/y", DC_HIDDEN_CLAIM_FINALIZER},
+        {DC_PROTECTION_FINALIZER, DC_TEMPORARY_PVC_FINALIZER, "x/y"},
+        {DC_TEMPORARY_PVC_FINALIZER, "x/y", DC_PROTECTION_FINALIZER},
+        {"x/y", DC_TEMPORARY_PVC_FINALIZER},
     };
 
     (void)state;
@@ -343,7 +348,7 @@ static void test_release_unused(void **state)
             json_array_append_new(list, json_string(rows[i][k]));
         json_object_update_new(json_object_get(p, "metadata"),
                                json_pack("{ss so}", "uid", "p-1", "finalizers", list));
-        assert_int_equal(dc_hidden_claim_release(p, true, &patch, &err), 0);
+        assert_int_equal(dc_temporary_pvc_release(p, true, &patch, &err), 0);
         dc_autojson json_t *left = json_deep_copy(list);
         assert_true(apply_to_finalizers(patch, left));
         assert_int_equal(json_array_size(left), 1);
@@ -386,7 +391,7 @@ static void test_dropped(void **state)
         {NULL, ABROAD("snapshot.storage.k8s.io", "other"), DC_DROPPED_NOTHING},
         {"image", ABROAD("populator.cdi.kubevirt.io", "other"), DC_DROPPED_NOTHING},
         {NULL, NAMED("snapshot.storage.k8s.io"), DC_DROPPED_NOTHING},
-        {NULL, "{\"metadata\":{\"annotations\":{\"" DC_NOTE_RETRY "\":\"1\"}}}",
+        {NULL, "{\"metadata\":{\"annotations\":{\"" DC_ANNOTATION_RETRY "\":\"1\"}}}",
          DC_DROPPED_NOTHING},
         {NULL, "{\"populator.cdi.kubevirt.io", DC_DROPPED_NOTHING},
         {"image", NAMED("populator.cdi.kubevirt.io"), DC_DROPPED_NOTHING},
@@ -400,8 +405,8 @@ static void test_dropped(void **state)
             json_object_set_new(json_object_get(claim, "spec"), "dataSourceRef",
                                 json_pack("{ss}", "name", rows[i].ref));
         if (rows[i].manifest)
-            json_object_set_new(dc_json_at(claim, "metadata.annotations"), DC_NOTE_MANIFEST,
-                                json_string(rows[i].manifest));
+            json_object_set_new(dc_json_at(claim, "metadata.annotations"),
+                                DC_ANNOTATION_MANIFEST, json_string(rows[i].manifest));
         assert_int_equal(dc_dropped_source(claim), rows[i].dropped);
     }
 }
@@ -429,8 +434,8 @@ static void test_dropped_of_managed_fields(void **state)
                       parse(rows[i].fields), "spec", parse(rows[i].spec));
 
         if (rows[i].manifest)
-            json_object_set_new(dc_json_at(claim, "metadata.annotations"), DC_NOTE_MANIFEST,
-                                json_string(rows[i].manifest));
+            json_object_set_new(dc_json_at(claim, "metadata.annotations"),
+                                DC_ANNOTATION_MANIFEST, json_string(rows[i].manifest));
         assert_int_equal(dc_dropped_source(claim), rows[i].dropped);
     }
 }
@@ -442,7 +447,7 @@ static void test_claim_finalizer(void **state)
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(dc_claim_mark(claim, &on, &err), 0);
+    assert_int_equal(dc_claim_add_finalizer(claim, &on, &err), 0);
     assert_string_equal(dc_json_str(op(on, "test", "/metadata/uid"), "value"), "u-1");
     json_object_set_new(json_object_get(claim, "metadata"), "finalizers",
                         json_pack("[ss]", DC_CLAIM_FINALIZER, DC_PROTECTION_FINALIZER));

@@ -128,8 +128,8 @@ static void refuses_wrong_options(void **state)
 
 static bool is_for_aws(const char *token)
 {
-    return dc_kube_token_is_for(&(struct dc_kube_token){.text = (char *)(uintptr_t)token},
-                                "sts.amazonaws.com");
+    return dc_kube_token_has_audience(&(struct dc_kube_token){.text = (char *)(uintptr_t)token},
+                                      "sts.amazonaws.com");
 }
 
 static void knows_the_audiences_of_the_api_server(void **state)

@@ -72,10 +72,11 @@ static void all_that_drivers_ask(void **state)
     struct dc_volume_message m;
 
     (void)state;
-    assert_int_equal(dc_credentials_take(
-                         &c, &(struct dc_need){.kind = DC_NEEDS_STAGE, .name = "s", .ns = "n"},
-                         secret, &err),
-                     0);
+    assert_int_equal(
+        dc_credentials_read_object(
+            &c, &(struct dc_credential_ref){.kind = DC_NEEDS_STAGE, .name = "s", .ns = "n"},
+            secret, &err),
+        0);
     struct dc_volume_objects objects = {.volume = volume,
                                         .attachment = attachment,
                                         .driver = driver,

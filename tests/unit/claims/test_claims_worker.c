@@ -32,11 +32,11 @@ static json_t *make(const char *from, bool block, bool archive)
 {
     dc_autojson json_t *t = observe_parse(from), *p = observe_parse(hidden);
     const struct dc_worker_spec spec = {
-        .template = t, .hidden = p, .block = block, .archive = archive, .generation = 2};
+        .template = t, .temporary_pvc = p, .block = block, .archive = archive, .generation = 2};
     struct dc_err err = {0};
     json_t *pod = NULL;
 
-    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
     return pod;
 }
 
@@ -80,11 +80,11 @@ static void test_pod(void **state)
     assert_true(dc_is_ours(pod, &of));
     assert_string_equal(of, "u-1");
     assert_string_equal(dc_json_label(pod, "team"), "storage");
-    assert_string_equal(dc_json_label(pod, DC_LABEL_HIDDEN_CLAIM_UID), "p-1");
+    assert_string_equal(dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID), "p-1");
     assert_string_equal(dc_json_label(pod, DC_LABEL_GENERATION), "2");
     assert_string_equal(dc_json_label(pod, "app.kubernetes.io/name"), "decant-worker");
     assert_string_equal(dc_json_annotation(pod, "a"), "b");
-    assert_string_equal(dc_json_annotation(pod, DC_NOTE_CLAIM), "ns/disk");
+    assert_string_equal(dc_json_annotation(pod, DC_ANNOTATION_CLAIM), "ns/disk");
     assert_string_equal(
         dc_json_str(json_array_get(dc_json_at(pod, "metadata.ownerReferences"), 0), "uid"),
         "p-1");
@@ -126,7 +126,7 @@ static void test_security(void **state)
     for (size_t i = 0; i < DC_LEN(runs); i++) {
         dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
         const struct dc_worker_spec spec = {.template = t,
-                                            .hidden = p,
+                                            .temporary_pvc = p,
                                             .block = runs[i].block,
                                             .archive = runs[i].archive,
                                             .generation = 1};
@@ -136,7 +136,7 @@ static void test_security(void **state)
         if (runs[i].context)
             json_object_set_new(dc_json_at(t, "template.spec"), "securityContext",
                                 observe_parse(runs[i].context));
-        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
         const json_t *whole = dc_json_at(pod, "spec.securityContext");
         const json_t *own = json_object_get(container(pod), "securityContext");
         print_message("%s\n", runs[i].name);
@@ -168,17 +168,17 @@ static void test_writable_source(void **state)
         dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
         dc_autojson json_t *files = observe_parse("{'spec':{'volumeMode':'Filesystem'}}");
         const struct dc_worker_spec spec = {.template = t,
-                                            .hidden = p,
-                                            .copied = files,
-                                            .replays = rows[i].replays,
-                                            .exports = rows[i].exports};
+                                            .temporary_pvc = p,
+                                            .source_pv = files,
+                                            .replays_journal = rows[i].replays,
+                                            .serves_source = rows[i].exports};
         dc_autojson json_t *pod = NULL;
         struct dc_err err = {0};
 
         if (rows[i].non_root)
             json_object_set_new(dc_json_at(t, "template.spec"), "securityContext",
                                 observe_parse("{'runAsNonRoot':true}"));
-        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
         const json_t *volumes = dc_json_at(pod, "spec.volumes");
         assert_int_equal(
             dc_json_bool(named(volumes, "decant-source"), "persistentVolumeClaim.readOnly"),
@@ -239,11 +239,14 @@ static void test_copy(void **state)
     for (int block = 0; block < 2; block++) {
         dc_autojson json_t *from = observe_parse(
             block ? "{'spec':{'volumeMode':'Block'}}" : "{'spec':{'volumeMode':'Filesystem'}}");
-        const struct dc_worker_spec spec = {
-            .template = t, .hidden = p, .block = true, .generation = 1, .copied = from};
+        const struct dc_worker_spec spec = {.template = t,
+                                            .temporary_pvc = p,
+                                            .block = true,
+                                            .generation = 1,
+                                            .source_pv = from};
         dc_autojson json_t *pod = NULL;
 
-        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
         const json_t *args = json_object_get(container(pod), "args");
         const json_t *volume = named(dc_json_at(pod, "spec.volumes"), "decant-source");
         assert_true(has(args, "--volume=/dev/decant-volume"));
@@ -270,19 +273,19 @@ static void test_apart(void **state)
     (void)state;
     for (int exports = 0; exports < 2; exports++) {
         const struct dc_worker_spec spec = {.template = t,
-                                            .hidden = p,
+                                            .temporary_pvc = p,
                                             .generation = 1,
-                                            .copied = from,
+                                            .source_pv = from,
                                             .two_pods = true,
-                                            .exports = exports};
+                                            .serves_source = exports};
         dc_autojson json_t *pod = NULL;
 
-        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
         const json_t *args = json_object_get(container(pod), "args");
         const json_t *volumes = dc_json_at(pod, "spec.volumes");
         assert_string_equal(dc_json_str(pod, "metadata.name"),
                             exports ? "lend-u-1" : "prime-u-1");
-        assert_string_equal(dc_json_label(pod, DC_LABEL_HIDDEN_CLAIM_UID), "p-1");
+        assert_string_equal(dc_json_label(pod, DC_LABEL_TEMPORARY_PVC_UID), "p-1");
         assert_int_equal(has(args, "--lend"), exports);
         assert_true(has(args, exports ? "--volume=/dev/decant-source" : "--volume=/volume"));
         assert_int_equal(named(volumes, "decant-source") != NULL, exports);
@@ -302,16 +305,19 @@ static void test_shared(void **state)
 
     (void)state;
     for (int block = 0; block < 2; block++) {
-        const struct dc_worker_spec spec = {
-            .template = t, .hidden = p, .block = block, .generation = 1, .others = others};
+        const struct dc_worker_spec spec = {.template = t,
+                                            .temporary_pvc = p,
+                                            .block = block,
+                                            .generation = 1,
+                                            .additional_pvcs = others};
         dc_autojson json_t *pod = NULL;
 
-        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
         const json_t *args = json_object_get(container(pod), "args");
         const json_t *second = named(dc_json_at(pod, "spec.volumes"), "decant-volume-1");
         const json_t *owners = dc_json_at(pod, "metadata.ownerReferences");
         assert_string_equal(dc_json_str(pod, "metadata.name"), "prime-u-1");
-        assert_string_equal(dc_json_annotation(pod, DC_NOTE_FOR), "u-1 u-2");
+        assert_string_equal(dc_json_annotation(pod, DC_ANNOTATION_FOR), "u-1 u-2");
         assert_true(has(args, block ? "--volumes=/dev/decant-volumes" : "--volumes=/volumes"));
         assert_false(has(args, "--fill=p-1"));
         assert_string_equal(dc_json_str(second, "persistentVolumeClaim.claimName"),
@@ -332,7 +338,7 @@ static json_t *make_with_image(bool mounts)
 {
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden);
     const struct dc_worker_spec spec = {.template = t,
-                                        .hidden = p,
+                                        .temporary_pvc = p,
                                         .block = true,
                                         .generation = 1,
                                         .image = PULLED,
@@ -341,7 +347,7 @@ static json_t *make_with_image(bool mounts)
     struct dc_err err = {0};
     json_t *pod = NULL;
 
-    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
     assert_string_equal(json_string_value(json_object_get(dc_json_at(pod, "spec.nodeSelector"),
                                                           "kubernetes.io/arch")),
                         "arm64");
@@ -365,12 +371,12 @@ static void test_confined_archive(void **state)
         dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden),
                            *pod = NULL;
         const struct dc_worker_spec spec = {
-            .template = t, .hidden = p, .archive = true, .generation = 1};
+            .template = t, .temporary_pvc = p, .archive = true, .generation = 1};
         json_t *first = json_array_get(dc_json_at(t, "template.spec.containers"), 0);
         struct dc_err err = {0};
 
         assert_true(dc_json_append(first, "args", json_string(cases[i].option)));
-        assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+        assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
         assert_int_equal(
             has(dc_json_at(container(pod), "securityContext.capabilities.add"), "SYS_CHROOT"),
             cases[i].changes_root);
@@ -436,7 +442,7 @@ static void test_mounts_images(void **state)
 
         if (rows[i].wish)
             json_object_set_new(dc_json_at(t, "template.metadata.annotations"),
-                                DC_NOTE_IMAGE_VOLUMES, json_string(rows[i].wish));
+                                DC_ANNOTATION_IMAGE_VOLUMES, json_string(rows[i].wish));
         put_node(nodes, "a", "v1.36.0", "containerd://2.1.0");
         put_node(nodes, "b", rows[i].kubelet, rows[i].runtime);
         if (dc_worker_mounts_images(nodes, t) != rows[i].mounts)
@@ -450,12 +456,12 @@ static void test_no_container(void **state)
     dc_autojson json_t *t = observe_parse("{'template':{'spec':{'containers':[]}}}");
     dc_autojson json_t *p = observe_parse(hidden);
     const struct dc_worker_spec spec = {
-        .template = t, .hidden = p, .block = true, .generation = 1};
+        .template = t, .temporary_pvc = p, .block = true, .generation = 1};
     struct dc_err err = {0};
     json_t *pod = NULL;
 
     (void)state;
-    assert_int_equal(dc_worker_make(&spec, &pod, &err), -1);
+    assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_null(pod);
 }
@@ -464,7 +470,7 @@ static void test_no_container(void **state)
 static void test_secret(void **state)
 {
     dc_autojson json_t *p = observe_parse(hidden);
-    const struct dc_worker_spec spec = {.hidden = p, .block = true, .generation = 2};
+    const struct dc_worker_spec spec = {.temporary_pvc = p, .block = true, .generation = 2};
     struct dc_rotation ca = {0};
     struct dc_cert_facts facts;
     struct dc_err err = {0};
@@ -472,23 +478,23 @@ static void test_secret(void **state)
     int64_t now = dc_clock_wall_ms() / 1000;
 
     (void)state;
-    assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now, &secret, &err), -1);
+    assert_int_equal(dc_worker_make_secret(&spec, &ca, 3600, now, &secret, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     assert_non_null(strstr(err.msg, "decant-ca"));
     err = (struct dc_err){0};
     assert_int_equal(dc_ca_make(now, 7200, &ca.ca.now, &err), 0);
     /* An expired CA is an error, not a crash. */
-    assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now + 7201, &secret, &err), -1);
+    assert_int_equal(dc_worker_make_secret(&spec, &ca, 3600, now + 7201, &secret, &err), -1);
     assert_non_null(strstr(err.msg, "decant-ca"));
     dc_err_clear(&err);
-    assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now, &secret, &err), 0);
+    assert_int_equal(dc_worker_make_secret(&spec, &ca, 3600, now, &secret, &err), 0);
     const json_t *data = json_object_get(secret, "stringData");
     const char *crt = json_string_value(json_object_get(data, "tls.crt"));
     assert_true(
         dc_cert_inspect(crt, json_string_value(json_object_get(data, "tls.key")), &facts));
-    assert_true(facts.server && !facts.client && !facts.authority);
+    assert_true(facts.server && !facts.client && !facts.is_ca);
     assert_string_equal(facts.name, "decant-worker-p-1");
-    assert_true(dc_ca_signed(ca.ca.now.crt, crt));
+    assert_true(dc_ca_has_signed(ca.ca.now.crt, crt));
     assert_string_equal(json_string_value(json_object_get(data, "ca.crt")), ca.ca.now.crt);
     assert_string_equal(dc_json_str(secret, "metadata.name"), "worker-p-1-2");
     assert_true(dc_json_bool(secret, "immutable")); /* else kubelet watches it */
@@ -517,7 +523,7 @@ static void test_upload(void **state)
     dc_autojson json_t *t = observe_parse(template), *p = observe_parse(hidden), *pod = NULL;
     dc_autojson json_t *secret = NULL;
     const struct dc_worker_spec spec = {
-        .template = t, .hidden = p, .block = true, .generation = 2};
+        .template = t, .temporary_pvc = p, .block = true, .generation = 2};
     char expected[DC_UPLOAD_HOST_SIZE];
     struct dc_rotation ca = {0};
     struct dc_err err = {0};
@@ -525,22 +531,22 @@ static void test_upload(void **state)
 
     (void)state;
     json_object_set_new(dc_json_at(p, "metadata.labels"), DC_LABEL_CLAIM_NS, json_string("ns"));
-    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_SOURCE,
+    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_ANNOTATION_SOURCE,
                         json_string("{\"kind\":\"Import\",\"name\":\"disk\",\"spec\":{}}"));
-    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
     assert_null(dc_json_at(pod, "spec.hostname"));
     json_decref(pod);
     pod = NULL;
-    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_SOURCE,
+    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_ANNOTATION_SOURCE,
                         json_string("{\"kind\":\"Upload\",\"name\":\"disk\",\"spec\":{}}"));
     assert_int_equal(dc_upload_host("ns/disk", expected, &err), 0);
     assert_int_equal(strncmp(expected, host, strlen(host)), 0);
     assert_int_equal(strlen(expected), DC_UPLOAD_HOST_SIZE - 2);
-    assert_int_equal(dc_worker_make(&spec, &pod, &err), 0);
+    assert_int_equal(dc_worker_make_pod(&spec, &pod, &err), 0);
     assert_string_equal(dc_json_str(pod, "spec.hostname"), expected);
     assert_string_equal(dc_json_str(pod, "spec.subdomain"), "decant-workers");
     assert_int_equal(dc_ca_make(now, 7200, &ca.ca.now, &err), 0);
-    assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now, &secret, &err), 0);
+    assert_int_equal(dc_worker_make_secret(&spec, &ca, 3600, now, &secret, &err), 0);
     const char *crt =
         json_string_value(json_object_get(json_object_get(secret, "stringData"), "tls.crt"));
     assert_true(is_for(crt, expected));

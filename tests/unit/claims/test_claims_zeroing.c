@@ -15,7 +15,7 @@
 static json_t *make_class(const char *zeroes)
 {
     return json_pack("{s{ss s{ss*}}}", "metadata", "name", "gp3", "annotations",
-                     DC_NOTE_ZERO_BEYOND_IMAGE, zeroes);
+                     DC_ANNOTATION_ZERO_BEYOND_IMAGE, zeroes);
 }
 
 static void exempt_unless_data_may_be_left(void **state)
@@ -37,19 +37,20 @@ static void exempt_unless_data_may_be_left(void **state)
         dc_autojson json_t *class = make_class(rows[i].zeroes);
         dc_autojson json_t *used = json_loads(rows[i].source, 0, NULL);
         dc_autojson json_t *hidden = json_pack("{s{ss}}", "metadata", "uid", "u");
-        dc_autojson json_t *volume = json_pack("{s{s{ss*}}}", "metadata", "annotations",
-                                               DC_NOTE_BOUND_BY_CONTROLLER, rows[i].existing);
+        dc_autojson json_t *volume =
+            json_pack("{s{s{ss*}}}", "metadata", "annotations",
+                      DC_ANNOTATION_BOUND_BY_CONTROLLER, rows[i].existing);
         const struct dc_observation s = {.class = class,
-                                         .used = used,
-                                         .hidden = hidden,
+                                         .recorded_source = used,
+                                         .temporary_pvc = hidden,
                                          .volume = volume,
                                          .observed.claim.block = true};
         struct dc_entry e = {.unwritten = "u"};
         const struct dc_action_run run = {.entry = &e, .s = &s};
 
-        assert_int_equal(dc_take_zeroing(&run).tail_is_exempt, rows[i].first);
+        assert_int_equal(dc_choose_zeroing(&run).tail_is_exempt, rows[i].first);
         e.unwritten[0] = '\0';
-        assert_int_equal(dc_take_zeroing(&run).tail_is_exempt, rows[i].retry);
+        assert_int_equal(dc_choose_zeroing(&run).tail_is_exempt, rows[i].retry);
     }
 }
 
@@ -83,7 +84,8 @@ static void report_once_if_it_takes_over_a_minute(void **state)
     (void)state;
     assert_int_equal(json_array_size(events), 1);
     assert_non_null(strstr(message, "about 14 minutes"));
-    assert_non_null(strstr(message, "storageclass gp3 " DC_NOTE_ZERO_BEYOND_IMAGE "=false"));
+    assert_non_null(
+        strstr(message, "storageclass gp3 " DC_ANNOTATION_ZERO_BEYOND_IMAGE "=false"));
     assert_null(collect_events(7 * DC_GIB));
 }
 

@@ -16,7 +16,7 @@ foreach(module claims_made_from claims_new_volume claims_observe claims_observe_
     decant_test(unit ${module} LINK decant_claims
         SOURCES ${CMAKE_CURRENT_LIST_DIR}/observe_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
 endforeach()
-foreach(function dc_work_next dc_work_state dc_work_key dc_work_runtime dc_wake_topic dc_agents_take_turn
+foreach(function dc_work_next dc_work_state dc_work_key dc_work_runtime dc_wake_topic dc_agents_acquire_call_slot
         dc_call_agent dc_agent_answer dc_agents_notify)
     target_link_options(test_claims_handovers PRIVATE -Wl,--wrap=${function})
 endforeach()

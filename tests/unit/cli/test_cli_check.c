@@ -83,16 +83,16 @@ static json_t *secret(const char *cn, const struct authority *signer,
                      coded("tls.crt"), "tls.key", coded("tls.key"));
 }
 
-static void put(struct cli_question *q, json_t *body)
+static void put(struct cli_api_call *q, json_t *body)
 {
     json_decref(q->body);
-    *q = (struct cli_question){.answer = DC_KUBE_DONE, .body = body};
+    *q = (struct cli_api_call){.answer = DC_KUBE_DONE, .body = body};
 }
 
-static void take(struct cli_question *q, enum dc_kube_answer answer, enum dc_err_kind kind)
+static void take(struct cli_api_call *q, enum dc_kube_answer answer, enum dc_err_kind kind)
 {
     json_decref(q->body);
-    *q = (struct cli_question){.answer = answer};
+    *q = (struct cli_api_call){.answer = answer};
     (void)dc_fail(&q->err, kind, 0, "the server's word");
 }
 
@@ -100,11 +100,12 @@ static void rights_put(struct cli_observation *s)
 {
     struct dc_err err = {0};
 
-    assert_int_equal(cli_rights_read(s->ns, s->volumes_ns, NULL, &s->rights, &err), 0);
-    s->right = calloc(s->rights.n, sizeof *s->right);
-    for (size_t i = 0; i < s->rights.n; i++)
-        put(&s->right[i],
-            json_pack("{s{sb}}", "status", "allowed", (int)s->rights.right[i].needed));
+    assert_int_equal(cli_permissions_read(s->ns, s->volumes_ns, NULL, &s->permissions, &err),
+                     0);
+    s->access_reviews = calloc(s->permissions.n, sizeof *s->access_reviews);
+    for (size_t i = 0; i < s->permissions.n; i++)
+        put(&s->access_reviews[i],
+            json_pack("{s{sb}}", "status", "allowed", (int)s->permissions.item[i].needed));
 }
 
 #define ALLOWED(is) from("{\"status\":{\"allowed\":" is "}}")
@@ -125,8 +126,8 @@ static void kinds_put(struct cli_observation *s)
             n++;
         }
     assert_int_equal(n, json_array_size(manifests));
-    for (size_t i = 0; i < CLI_PARTS; i++)
-        put(&s->part_right[i], ALLOWED("true"));
+    for (size_t i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++)
+        put(&s->controller_reviews[i], ALLOWED("true"));
     put(&s->object[CLI_WEBHOOKS],
         from("{\"webhooks\":[{\"clientConfig\":{\"caBundle\":\"eA==\"}}]}"));
     take(&s->object[CLI_UPLOAD_API], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
@@ -137,7 +138,7 @@ static void begin(struct cli_observation *s)
     *s = (struct cli_observation){.ns = "decant-system",
                                   .volumes_ns = "decant-volumes",
                                   .now_ms = dc_clock_wall_ms(),
-                                  .patience_s = 300};
+                                  .stuck_after_s = 300};
     kinds_put(s);
     put(&s->object[CLI_NS_SYSTEM], json_object());
     put(&s->object[CLI_NS_VOLUMES], json_object());
@@ -166,17 +167,17 @@ static void begin(struct cli_observation *s)
 static void end(struct cli_observation *s)
 {
     for (size_t i = 0; i < DC_KUBE_KINDS; i++)
-        cli_question_done(&s->crd[i]);
-    for (size_t i = 0; i < CLI_PARTS; i++)
-        cli_question_done(&s->part_right[i]);
+        cli_api_call_done(&s->crd[i]);
+    for (size_t i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++)
+        cli_api_call_done(&s->controller_reviews[i]);
     for (size_t i = 0; i < CLI_OBJECTS; i++)
-        cli_question_done(&s->object[i]);
+        cli_api_call_done(&s->object[i]);
     for (size_t i = 0; i < CLI_LISTS; i++)
-        cli_question_done(&s->list[i]);
-    for (size_t i = 0; i < s->rights.n; i++)
-        cli_question_done(&s->right[i]);
-    free(s->right);
-    cli_rights_done(&s->rights);
+        cli_api_call_done(&s->list[i]);
+    for (size_t i = 0; i < s->permissions.n; i++)
+        cli_api_call_done(&s->access_reviews[i]);
+    free(s->access_reviews);
+    cli_permissions_done(&s->permissions);
 }
 
 /* --- What may be wrong, and what is then said --- */
@@ -274,8 +275,8 @@ static void remove_field(struct cli_observation *s, enum dc_kube_kind kind, cons
 
 static void remove_roles(struct cli_observation *s)
 {
-    for (size_t i = 0; i < CLI_PARTS; i++)
-        put(&s->part_right[i], ALLOWED("false"));
+    for (size_t i = 0; i < CLI_OPTIONAL_CONTROLLERS; i++)
+        put(&s->controller_reviews[i], ALLOWED("false"));
 }
 
 /* The CRD of the kind CDI has our label, and CDI's fields. */
@@ -368,14 +369,14 @@ static void break_api(struct cli_observation *s, enum fault what)
         put(&s->object[CLI_NS_SYSTEM], from("{\"metadata\":{\"deletionTimestamp\":\"now\"}}"));
         break;
     case RIGHT_MISSING:
-        put(&s->right[0], from("{\"status\":{\"allowed\":false}}"));
+        put(&s->access_reviews[0], from("{\"status\":{\"allowed\":false}}"));
         break;
     case RIGHT_TOO_MUCH:
-        put(&s->right[s->rights.n - 1], from("{\"status\":{\"allowed\":true}}"));
+        put(&s->access_reviews[s->permissions.n - 1], from("{\"status\":{\"allowed\":true}}"));
         break;
     case RIGHTS_HIDDEN:
-        for (size_t i = 0; i < s->rights.n; i++)
-            take(&s->right[i], DC_KUBE_DENIED, DC_DENIED);
+        for (size_t i = 0; i < s->permissions.n; i++)
+            take(&s->access_reviews[i], DC_KUBE_DENIED, DC_DENIED);
         break;
     case SERVER_SAYS_500:
         take(&s->crd[DC_KUBE_CLONE], DC_KUBE_UNKNOWN, DC_UNAVAILABLE);
@@ -578,10 +579,10 @@ static const struct {
 static void check_all(const struct cli_observation *s, struct cli_findings *f)
 {
     cli_check_crds(s, f);
-    cli_check_parts(s, f);
+    cli_check_optional_controllers(s, f);
     cli_check_webhooks(s, f);
     cli_check_namespaces(s, f);
-    cli_check_rights(s, f);
+    cli_check_permissions(s, f);
     cli_check_controller(s, f);
     cli_check_gateways(s, f);
     cli_check_agents(s, f);
@@ -683,8 +684,8 @@ static void confinement_is_told(void **state)
         {AGENT("e", "--confinement=required", "True"), NULL, 9808},
         {AGENT("f", "--confinement=auto", "False"), NULL, 0},
     };
-    struct cli_question answers[DC_LEN(agents)] = {0};
-    struct cli_observation s = {.confinement = answers};
+    struct cli_api_call answers[DC_LEN(agents)] = {0};
+    struct cli_observation s = {.sandboxing = answers};
     struct cli_findings f = {0};
 
     (void)state;
@@ -692,7 +693,7 @@ static void confinement_is_told(void **state)
     for (size_t i = 0; i < DC_LEN(agents); i++) {
         json_t *pod = from(agents[i].pod);
 
-        assert_int_equal(cli_confinement_port(pod), agents[i].port);
+        assert_int_equal(cli_sandboxing_port(pod), agents[i].port);
         assert_int_equal(json_array_append_new(s.list[CLI_PODS].body, pod), 0);
         if (agents[i].answer && !agents[i].answer[0])
             take(&answers[i], DC_KUBE_NOT_FOUND, DC_NOT_FOUND);
@@ -701,7 +702,7 @@ static void confinement_is_told(void **state)
         else if (agents[i].port != 0)
             take(&answers[i], DC_KUBE_DENIED, DC_DENIED);
     }
-    cli_check_confinement(&s, &f);
+    cli_check_sandboxing(&s, &f);
     assert_int_equal(f.n, 4);
     assert_int_equal(cli_findings_count(&f, CLI_WRONG), 0);
     assert_string_equal(f.item[0].text, "1 of 5 agents use the complete sandbox");
@@ -713,8 +714,8 @@ static void confinement_is_told(void **state)
                         "1 of 5 agents could not be asked; on node e: the server's word");
     cli_findings_done(&f);
     for (size_t i = 0; i < DC_LEN(answers); i++)
-        cli_question_done(&answers[i]);
-    cli_question_done(&s.list[CLI_PODS]);
+        cli_api_call_done(&answers[i]);
+    cli_api_call_done(&s.list[CLI_PODS]);
 }
 
 static int make_dir(void **state)

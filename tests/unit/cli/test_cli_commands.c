@@ -68,12 +68,12 @@ static void log_step(const char *step)
     assert_true(dc_buf_adds(&steps, step));
 }
 
-__typeof__(cli_ask_one) __real_cli_ask_one, __wrap_cli_ask_one;
-enum dc_kube_answer __wrap_cli_ask_one(struct cli_session *s,
-                                       const struct dc_kube_request *request, json_t **ret,
-                                       struct dc_err *err)
+__typeof__(cli_send_request) __real_cli_send_request, __wrap_cli_send_request;
+enum dc_kube_answer __wrap_cli_send_request(struct cli_session *s,
+                                            const struct dc_kube_request *request, json_t **ret,
+                                            struct dc_err *err)
 {
-    static char stored[CLI_UPLOAD_MARK];
+    static char stored[CLI_UPLOAD_FINGERPRINT_SIZE];
 
     if (request->verb == DC_KUBE_MERGE_PATCH) {
         if (upload.patch_denied) {
@@ -86,7 +86,7 @@ enum dc_kube_answer __wrap_cli_ask_one(struct cli_session *s,
         log_step("annotate ");
         return DC_KUBE_DONE;
     }
-    const enum dc_kube_answer answer = __real_cli_ask_one(s, request, ret, err);
+    const enum dc_kube_answer answer = __real_cli_send_request(s, request, ret, err);
     if (answer == DC_KUBE_DONE)
         (void)json_object_set_new(json_object_get(*ret, "metadata"), "annotations",
                                   json_pack("{ss*}", FINGERPRINT, upload.fingerprint));
@@ -152,7 +152,7 @@ static void upload_never_mixes_files(void **state)
                                        .claim = "d",
                                        .url = t_server_url(gateway, ""),
                                        .content = CLI_CONTENT_IMAGE,
-                                       .patience_s = 60};
+                                       .stall_timeout_s = 60};
         assert_int_not_equal(cli_upload(&s), COPY_EXIT_OK);
         log_step("end");
         assert_string_equal(steps.data, cases[i].expected);
@@ -246,6 +246,6 @@ int main(void)
         cmocka_unit_test(doctor_does_not_blame_unlisted_pods),
     };
 
-    copy_stop_block();
+    copy_block_signals();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

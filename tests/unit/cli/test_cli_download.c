@@ -162,7 +162,7 @@ static void keeps_file_created_meanwhile(void **state)
         assert_int_equal(unlink(path), 0);
         assert_int_equal(cli_target_finish(&t, &err), 0);
         assert_true(stat(path, &st) == 0 && st.st_size == 3);
-        assert_int_equal(access(t.part, F_OK), -1);
+        assert_int_equal(access(t.temporary_path, F_OK), -1);
         cli_target_close(&t);
         fixture_remove(dir);
     }

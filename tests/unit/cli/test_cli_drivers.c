@@ -94,7 +94,7 @@ static const struct {
 
 static void list(struct cli_observation *s, enum cli_listed which, const char *text)
 {
-    s->list[which] = (struct cli_question){.answer = DC_KUBE_DONE, .body = from(text)};
+    s->list[which] = (struct cli_api_call){.answer = DC_KUBE_DONE, .body = from(text)};
 }
 
 static bool found(const struct cli_findings *f, enum cli_level level, const char *says)
@@ -129,9 +129,9 @@ static void drivers_are_judged(void **state)
             fail_msg("case %zu: not \"%s\" and %zu wrong", i, cases[i].says, cases[i].wrong);
         cli_findings_done(f);
         for (size_t k = 0; k < CLI_LISTS; k++)
-            cli_question_done(&s.list[k]);
+            cli_api_call_done(&s.list[k]);
         for (size_t k = 0; k < CLI_OBJECTS; k++)
-            cli_question_done(&s.object[k]);
+            cli_api_call_done(&s.object[k]);
     }
 }
 
@@ -163,9 +163,9 @@ static void known_drivers_are_direct(void **state)
         assert_string_equal(f->item[0].text, options[i].says);
         cli_findings_done(f);
         for (size_t k = 0; k < CLI_LISTS; k++)
-            cli_question_done(&s.list[k]);
+            cli_api_call_done(&s.list[k]);
         for (size_t k = 0; k < CLI_OBJECTS; k++)
-            cli_question_done(&s.object[k]);
+            cli_api_call_done(&s.object[k]);
     }
 }
 
@@ -185,7 +185,7 @@ static void misspelt_settings_are_named(void **state)
     assert_null(strstr(f->item[1].text, "reads-as-zeros"));
     cli_findings_done(f);
     for (size_t k = 0; k < CLI_LISTS; k++)
-        cli_question_done(&s.list[k]);
+        cli_api_call_done(&s.list[k]);
 }
 
 static void exemption_is_recommended_until_somebody_decides(void **state)
@@ -211,7 +211,7 @@ static void exemption_is_recommended_until_somebody_decides(void **state)
                                            "populator.cdi.kubevirt.io/zero-beyond-image=false");
     cli_findings_done(f);
     for (size_t k = 0; k < CLI_LISTS; k++)
-        cli_question_done(&s.list[k]);
+        cli_api_call_done(&s.list[k]);
 }
 
 #define RUNTIME(version) \
@@ -262,8 +262,8 @@ static void devices_need_the_runtimes_option(void **state)
             assert_string_equal(f->item[0].advice, rows[i].advice);
         cli_findings_done(f);
         for (size_t k = 0; k < CLI_LISTS; k++)
-            cli_question_done(&s.list[k]);
-        cli_question_done(&s.object[CLI_WORKER_TEMPLATE]);
+            cli_api_call_done(&s.list[k]);
+        cli_api_call_done(&s.object[CLI_WORKER_TEMPLATE]);
     }
 }
 
@@ -290,7 +290,7 @@ static void advice_is_for_the_installer(void **state)
     for (size_t i = 0; i < f->n; i++)
         assert_null(strstr(f->item[i].advice, "build/registry"));
     cli_findings_done(f);
-    cli_question_done(&s.object[CLI_DEPLOYMENT]);
+    cli_api_call_done(&s.object[CLI_DEPLOYMENT]);
 }
 
 /* --- Installations --- */
@@ -343,14 +343,14 @@ static void installations_are_found(void **state)
                 (void)json_array_append(leases, l);
             json_decref(l);
         }
-        cli_installs_of(&(struct cli_traces){.deployments = deployments,
-                                             .pods = pods,
-                                             .leases = leases,
-                                             .now_ms = dc_clock_wall_ms()},
-                        &found);
+        cli_installs_from_objects(&(struct cli_install_objects){.deployments = deployments,
+                                                                .pods = pods,
+                                                                .leases = leases,
+                                                                .now_ms = dc_clock_wall_ms()},
+                                  &found);
         dc_autofree char *text = cli_installs_text(&found);
         assert_string_equal(text ? text : "", places[i].found);
-        assert_int_equal(found.unsure, places[i].unsure);
+        assert_int_equal(found.search_incomplete, places[i].unsure);
         cli_installs_done(&found);
     }
 }
@@ -369,10 +369,10 @@ static void expect_trait(const json_t *class, const char *name, const char *valu
 
 static void traits_are_validated_and_attributed(void **state)
 {
-    dc_autojson json_t *class =
-        json_pack("{ss s{s{ss ss ss}}}", "provisioner", "csi.vsphere.vmware.com", "metadata",
-                  "annotations", DC_NOTE_MAX_SNAPSHOTS, "many", DC_NOTE_ACCESS_MODES, "ROX,RWO",
-                  DC_NOTE_SNAPSHOTS_CROSS_ZONES, "yes");
+    dc_autojson json_t *class = json_pack(
+        "{ss s{s{ss ss ss}}}", "provisioner", "csi.vsphere.vmware.com", "metadata",
+        "annotations", DC_ANNOTATION_MAX_SNAPSHOTS, "many", DC_ANNOTATION_ACCESS_MODES,
+        "ROX,RWO", DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, "yes");
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
 
     (void)state;
@@ -382,7 +382,7 @@ static void traits_are_validated_and_attributed(void **state)
     assert_true(found(f, CLI_NOTE, "is \"yes\"; expected true or false"));
     cli_findings_done(f);
     expect_trait(class, "max-snapshots", "3", "DefaultGlobalMaxSnapshotsPerBlockVolume");
-    expect_trait(class, "block-access-modes", "RWO,ROX", DC_NOTE_ACCESS_MODES);
+    expect_trait(class, "block-access-modes", "RWO,ROX", DC_ANNOTATION_ACCESS_MODES);
     expect_trait(class, "snapshots-cross-zones", "false", "default");
 }
 

@@ -55,7 +55,7 @@ static void by_hand(void **state)
         "\"snapshot\":{\"name\":\"w-1\"}},\"conditions\":[{\"type\":\"Ready\",\"status\":"
         "\"False\",\"reason\":\"NotFound\",\"message\":\"gone\"}]}}]",
         0, NULL);
-    dc_autojson json_t *made = cli_images_by_hand(all, datasources);
+    dc_autojson json_t *made = cli_find_unmanaged_datasources(all, datasources);
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
 
     (void)state;

@@ -19,7 +19,7 @@ static bool is(const char *a, const char *b)
 
 static void the_manifests_rights(void **state)
 {
-    static const struct cli_right wanted[] = {
+    static const struct cli_permission wanted[] = {
         {"decant-controller", NULL, "", "persistentvolumes", NULL, "patch", true},
         {"decant-controller", NULL, "populator.cdi.kubevirt.io", "imports/status", NULL,
          "patch", true},
@@ -31,18 +31,18 @@ static void the_manifests_rights(void **state)
         {"decant-gateway", NULL, "authentication.k8s.io", "tokenreviews", NULL, "create", true},
         {"decant-node", NULL, "", "secrets", NULL, "get", false},
     };
-    static struct cli_rights rights;
+    static struct cli_permissions rights;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(cli_rights_read("system", "volumes", NULL, &rights, &err), 0);
-    assert_true(rights.n > 40 && rights.n < CLI_RIGHTS_MAX); /* none was cut off */
+    assert_int_equal(cli_permissions_read("system", "volumes", NULL, &rights, &err), 0);
+    assert_true(rights.n > 40 && rights.n < CLI_PERMISSIONS_MAX); /* none was cut off */
     for (size_t i = 0; i < DC_LEN(wanted); i++) {
-        const struct cli_right *w = &wanted[i];
+        const struct cli_permission *w = &wanted[i];
         size_t n = 0;
 
         for (size_t k = 0; k < rights.n; k++) {
-            const struct cli_right *r = &rights.right[k];
+            const struct cli_permission *r = &rights.item[k];
 
             n += is(r->account, w->account) && is(r->ns, w->ns) && is(r->group, w->group) &&
                  is(r->resource, w->resource) && is(r->name, w->name) && is(r->verb, w->verb) &&
@@ -52,12 +52,12 @@ static void the_manifests_rights(void **state)
             fail_msg("%s %s: %zu times", w->verb, w->resource, n);
     }
     for (size_t k = 0; k < rights.n; k++) {
-        const struct cli_right *r = &rights.right[k];
+        const struct cli_permission *r = &rights.item[k];
 
         assert_true(r->account[0] && r->group && r->resource && r->resource[0] && r->verb);
         assert_true(!r->ns || is(r->ns, "system") || is(r->ns, "volumes"));
     }
-    cli_rights_done(&rights);
+    cli_permissions_done(&rights);
 }
 
 static void unused_roles_are_not_required(void **state)
@@ -65,32 +65,33 @@ static void unused_roles_are_not_required(void **state)
     dc_autojson json_t *deployment =
         json_pack("{s{s{s{s[{s[s]}]}}}}", "spec", "template", "spec", "containers", "args",
                   "--disable-feature=cdi");
-    static struct cli_rights rights;
+    static struct cli_permissions rights;
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(cli_rights_read("system", "volumes", deployment, &rights, &err), 0);
+    assert_int_equal(cli_permissions_read("system", "volumes", deployment, &rights, &err), 0);
     assert_true(rights.n > 40);
     for (size_t i = 0; i < rights.n; i++) {
-        assert_string_not_equal(rights.right[i].account, "decant-gateway");
-        assert_string_not_equal(rights.right[i].group, "cdi.kubevirt.io");
+        assert_string_not_equal(rights.item[i].account, "decant-gateway");
+        assert_string_not_equal(rights.item[i].group, "cdi.kubevirt.io");
     }
-    cli_rights_done(&rights);
+    cli_permissions_done(&rights);
 }
 
 static void a_review(void **state)
 {
-    const struct cli_right right = {.account = "decant-controller",
-                                    .group = "storage.k8s.io",
-                                    .resource = "csinodes",
-                                    .verb = "get"};
-    const struct cli_right below = {.account = "decant-controller",
-                                    .ns = "v",
-                                    .group = "",
-                                    .resource = "imports/status",
-                                    .name = "x",
-                                    .verb = "patch"};
-    dc_autojson json_t *a = cli_right_review(&right, "s"), *b = cli_right_review(&below, "s");
+    const struct cli_permission right = {.account = "decant-controller",
+                                         .group = "storage.k8s.io",
+                                         .resource = "csinodes",
+                                         .verb = "get"};
+    const struct cli_permission below = {.account = "decant-controller",
+                                         .ns = "v",
+                                         .group = "",
+                                         .resource = "imports/status",
+                                         .name = "x",
+                                         .verb = "patch"};
+    dc_autojson json_t *a = cli_make_access_review(&right, "s"),
+                       *b = cli_make_access_review(&below, "s");
 
     (void)state;
     assert_string_equal(dc_json_str(a, "spec.user"),

@@ -18,13 +18,13 @@ static bool report_contains(const char *expected)
     dc_autojson json_t *none = json_array();
     dc_autojson json_t *class =
         json_pack("{s{ss} ss}", "metadata", "name", "fast", "provisioner", "example");
-    struct proof p = {
-        .settings = &settings, .class = class, .lines = none, .advice = none, .kept = none};
+    struct class_test p = {
+        .settings = &settings, .class = class, .lines = none, .advice = none, .retained = none};
     dc_autoclose int saved = dup(STDOUT_FILENO), output = memfd_create("output", 0);
     char text[4096] = "";
 
     assert_int_equal(dup2(output, STDOUT_FILENO), STDOUT_FILENO);
-    const int rc = proof_print(&p, &(struct dc_err){0});
+    const int rc = class_test_print_report(&p, &(struct dc_err){0});
     assert_int_equal(dup2(saved, STDOUT_FILENO), STDOUT_FILENO);
     return rc == 0 && pread(output, text, sizeof text - 1, 0) > 0 && strstr(text, expected);
 }

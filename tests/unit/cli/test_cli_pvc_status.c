@@ -76,7 +76,7 @@ static void rates(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
-        assert_true(cli_rate_of(cases[i].text) == cases[i].rate);
+        assert_true(cli_parse_rate(cases[i].text) == cases[i].rate);
 }
 
 static void one_claim(void **state)
@@ -96,14 +96,14 @@ static void one_claim(void **state)
     assert_int_equal(c.waiting_s, 120);
     assert_true(cli_claim_eta(&c, &eta));
     assert_int_equal(eta, 10); /* 602 MiB at 64 a second */
-    assert_false(cli_claim_waits(&c));
-    assert_true(cli_claim_moves(&c));
+    assert_false(cli_claim_is_waiting(&c));
+    assert_true(cli_claim_is_copying(&c));
 
     /* Its agent is away: nothing moves, whatever the rate was. */
     dc_autojson json_t *alone = from(POPULATION("b", "u1", LOST));
     assert_true(cli_claim_read(claim, alone, NOW_MS, &c));
-    assert_false(cli_claim_moves(&c) || cli_claim_eta(&c, &eta));
-    assert_true(cli_claim_waits(&c));
+    assert_false(cli_claim_is_copying(&c) || cli_claim_eta(&c, &eta));
+    assert_true(cli_claim_is_waiting(&c));
     dc_autojson json_t *told = cli_claim_json(&c);
     assert_true(json_is_null(json_object_get(told, "rate")));
     assert_true(json_is_null(json_object_get(told, "eta_seconds")));
@@ -112,7 +112,7 @@ static void one_claim(void **state)
     assert_true(cli_claim_read(claim, older, NOW_MS, &c));
     assert_string_equal(c.phase, "Waiting");
     assert_string_equal(c.reason, "NotSeen");
-    assert_true(cli_claim_waits(&c));
+    assert_true(cli_claim_is_waiting(&c));
     assert_false(cli_claim_eta(&c, &eta));
 
     /* A claim that is a second old sends nobody to the doctor. */
@@ -120,7 +120,7 @@ static void one_claim(void **state)
     assert_string_equal(c.message, "waiting for the controller");
 
     assert_true(cli_claim_read(NULL, older, NOW_MS, &c)); /* its claim is not to be seen */
-    assert_true(cli_claim_done(&c));
+    assert_true(cli_claim_is_done(&c));
     assert_false(cli_claim_read(foreign, NULL, NOW_MS, &c));
 }
 
@@ -132,7 +132,7 @@ static void bound_without_a_population(void **state)
     (void)state;
     assert_true(cli_claim_read(claim, NULL, NOW_MS, &c));
     assert_string_equal(c.phase, "Bound");
-    assert_true(cli_claim_done(&c));
+    assert_true(cli_claim_is_done(&c));
 }
 
 static void bound_is_no_proof(void **state)
@@ -143,13 +143,13 @@ static void bound_is_no_proof(void **state)
     dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "claimRef", "uid", "u1");
 
     (void)state;
-    assert_false(cli_claim_is_unfilled(claim, NULL, done));
-    assert_true(cli_claim_is_unfilled(claim, NULL, failed));
-    assert_true(cli_claim_is_unfilled(claim, volume, NULL));
+    assert_false(cli_claim_is_unpopulated(claim, NULL, done));
+    assert_true(cli_claim_is_unpopulated(claim, NULL, failed));
+    assert_true(cli_claim_is_unpopulated(claim, volume, NULL));
     assert_true(dc_json_put(volume, "metadata",
                             json_pack("{s{ss}}", "annotations",
                                       "populator.cdi.kubevirt.io/populated-from", "n/i")));
-    assert_false(cli_claim_is_unfilled(claim, volume, NULL));
+    assert_false(cli_claim_is_unpopulated(claim, volume, NULL));
 }
 
 static void make(struct cli_claim_list *ret, json_t *of_claims, json_t *of_populations)
@@ -184,7 +184,7 @@ static void a_table(void **state)
     (void)state;
     make(&shown, c, p);
     assert_int_equal(shown.n, 4);
-    cli_text_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
+    cli_format_status_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     assert_string_equal(page.data, wanted);
 }
 
@@ -197,8 +197,8 @@ static void a_small_terminal(void **state)
 
     (void)state;
     make(&shown, c, p);
-    cli_text_table(&(struct cli_text){.namespaces = true, .columns = 40, .lines = 8},
-                   shown.claims, shown.n, &page);
+    cli_format_status_table(&(struct cli_text){.namespaces = true, .columns = 40, .lines = 8},
+                            shown.claims, shown.n, &page);
     for (const char *at = page.data; *at; at++)
         lines += *at == '\n';
     assert_true(lines < 8);
@@ -217,7 +217,8 @@ static void lines(void **state)
     (void)state;
     make(&shown, c, p);
     for (size_t i = 0; i < shown.n; i++)
-        cli_text_line(&(struct cli_text){.namespaces = i == 0}, &shown.claims[i], &page);
+        cli_format_status_line(&(struct cli_text){.namespaces = i == 0}, &shown.claims[i],
+                               &page);
     says(page.data, "n/b-fills  Filling       42.2%  64.0 MiB/s  ETA 0:10  node-1\n");
     says(page.data, "\nc-waits  Resolving     -      ImportNotFound: there is no Import");
     says(page.data, "\na-done  Succeeded     100%   node-2\n");
@@ -236,7 +237,7 @@ static void no_control_characters(void **state)
 
     (void)state;
     make(&shown, none, p);
-    cli_text_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
+    cli_format_status_table(&(struct cli_text){0}, shown.claims, shown.n, &page);
     says(page.data, "    R: a?[2Jb?2Jc?d\u00fc\n");
 }
 
@@ -271,8 +272,8 @@ static void table_fits_80_columns(void **state)
     dc_autobuf struct dc_buf page = DC_BUF(4096);
 
     (void)state;
-    cli_text_table(&(struct cli_text){.namespaces = true, .columns = 80, .color = true}, &c, 1,
-                   &page);
+    cli_format_status_table(
+        &(struct cli_text){.namespaces = true, .columns = 80, .color = true}, &c, 1, &page);
     assert_int_equal(cli_count_rows(page.data, 80), 3);
     assert_non_null(strstr(page.data, "\033[32mSucceeded"));
     assert_non_null(strstr(page.data, "100%"));

@@ -36,7 +36,7 @@ static void stalled_updates_are_reported(void **state)
         {ROLLING("maxUnavailable: 1"), "set", READY("False", "09"), 1, 0, 0},
         {ROLLING("maxUnavailable: 1"), "set", READY("True", "01"), 1, 0, 0},
     };
-    static struct cli_observation s = {.now_ms = 600000, .patience_s = 300};
+    static struct cli_observation s = {.now_ms = 600000, .stuck_after_s = 300};
     static struct cli_findings f;
 
     (void)state;

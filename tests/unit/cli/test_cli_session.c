@@ -51,20 +51,20 @@ static const struct dc_kube_request get = {.verb = DC_KUBE_GET,
 static void several_at_once(void **state)
 {
     static const struct t_reply script[] = {{BODY("{\"kind\":\"Namespace\"}")}};
-    struct cli_question q[3] = {{.request = get}, {.request = get}, {.request = get}};
+    struct cli_api_call q[3] = {{.request = get}, {.request = get}, {.request = get}};
     struct cli_session s;
 
     (void)state;
     q[1].request.ref.name = "../x"; /* refused here, and the others are asked */
     struct t_server *server = begin(&s, script, DC_LEN(script));
-    cli_ask(&s, q, DC_LEN(q));
+    cli_send_requests(&s, q, DC_LEN(q));
     assert_int_equal(q[0].answer, DC_KUBE_DONE);
     assert_string_equal(dc_json_str(q[2].body, "kind"), "Namespace");
     assert_int_equal(q[1].answer, DC_KUBE_UNKNOWN);
     assert_int_equal(q[1].err.kind, DC_BAD_INPUT);
     assert_null(q[1].body);
     for (size_t i = 0; i < DC_LEN(q); i++)
-        cli_question_done(&q[i]);
+        cli_api_call_done(&q[i]);
     end(&s, server);
 }
 
@@ -90,7 +90,7 @@ static void pages(void **state)
     assert_int_equal(cli_list(&s, &list, &none, &err), DC_KUBE_DENIED);
     assert_null(none);
     assert_non_null(strstr(err.msg, "you may not"));
-    assert_int_equal(cli_exit_of(&err), COPY_EXIT_CLUSTER);
+    assert_int_equal(cli_exit_code_for_error(&err), COPY_EXIT_CLUSTER);
     end(&s, server);
 }
 
@@ -98,17 +98,17 @@ static void pages(void **state)
 static void interrupted(void **state)
 {
     static const struct t_reply script[] = {{BODY("{}"), .stall = true}};
-    struct cli_question q = {.request = get};
+    struct cli_api_call q = {.request = get};
     struct cli_session s;
 
     (void)state;
     struct t_server *server = begin(&s, script, DC_LEN(script));
     uint64_t begun = dc_clock_ns();
     s.interrupted = true;
-    cli_ask(&s, &q, 1);
+    cli_send_requests(&s, &q, 1);
     assert_true(dc_clock_ns() - begun < 10 * DC_NS_PER_S);
     assert_int_equal(q.answer, DC_KUBE_UNKNOWN);
-    assert_int_equal(cli_exit_of(&q.err), COPY_EXIT_INTERRUPTED);
+    assert_int_equal(cli_exit_code_for_error(&q.err), COPY_EXIT_INTERRUPTED);
     end(&s, server);
 }
 
@@ -128,14 +128,14 @@ static void exits(void **state)
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         const struct dc_err err = {.kind = cases[i].kind};
 
-        assert_int_equal(cli_exit_of(&err), cases[i].code);
+        assert_int_equal(cli_exit_code_for_error(&err), cases[i].code);
     }
 }
 
 static int make_path(void **state)
 {
     (void)state;
-    copy_stop_block();
+    copy_block_signals();
     int fd = mkstemp(path);
     return fd >= 0 ? close(fd) : -1;
 }

@@ -22,8 +22,8 @@ static size_t count_wrong(struct cli_observation *s)
 
     s->ns = "decant-system";
     s->now_ms = NOW_MS;
-    s->patience_s = 300;
-    cli_check_stuck(s, &f);
+    s->stuck_after_s = 300;
+    cli_check_stuck_objects(s, &f);
     const size_t n = cli_findings_count(&f, CLI_WRONG);
     cli_findings_done(&f);
     return n;
@@ -63,7 +63,7 @@ static void sorts_objects(void **state)
         const struct dc_activity a = dc_activity_of(json_array_get(list, 0));
 
         assert_string_equal(dc_state_name(dc_state_at(&a, NOW_MS, DC_STUCK_MS)), rows[i].state);
-        assert_int_equal(count_wrong(&(struct cli_observation){.work[0].body = list}),
+        assert_int_equal(count_wrong(&(struct cli_observation){.active_objects[0].body = list}),
                          strcmp(rows[i].state, "stuck") == 0);
     }
 }
@@ -74,7 +74,7 @@ static size_t count_notes(const char *type, const char *reason)
         json_pack("[{s{s[{ss ss}]}}]", "status", "conditions", "type", type, "reason", reason);
     struct cli_findings f = {0};
 
-    cli_check_stuck(&(struct cli_observation){.work[0].body = list}, &f);
+    cli_check_stuck_objects(&(struct cli_observation){.active_objects[0].body = list}, &f);
     const size_t n = cli_findings_count(&f, CLI_NOTE);
     assert_int_equal(cli_findings_count(&f, CLI_WRONG), 0);
     cli_findings_done(&f);

@@ -48,7 +48,7 @@ static void ports(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
-        assert_int_equal(cli_forward_port(cases[i].line), cases[i].port);
+        assert_int_equal(cli_forward_parse_port(cases[i].line), cases[i].port);
 }
 
 static void replies(void **state)
@@ -90,7 +90,7 @@ static void images(void **state)
 {
     struct cli_upload_file a, b;
     struct dc_err err = {0};
-    char digest[DC_DIGEST_TEXT], part[64], mark[CLI_UPLOAD_MARK];
+    char digest[DC_DIGEST_TEXT], part[64], mark[CLI_UPLOAD_FINGERPRINT_SIZE];
     uint64_t done = 0;
 
     (void)state;
@@ -114,14 +114,14 @@ static void images(void **state)
 
     /* The same again, and another one. */
     assert_int_equal(cli_upload_file_open(path, &b, &err), 0);
-    assert_string_equal(a.mark, b.mark);
-    memcpy(mark, a.mark, sizeof mark);
+    assert_string_equal(a.fingerprint, b.fingerprint);
+    memcpy(mark, a.fingerprint, sizeof mark);
     cli_upload_file_close(&b);
     write_file("hello, Volume");
     const struct timespec same[2] = {{.tv_sec = 1}, {.tv_sec = 1}};
     assert_int_equal(utimensat(AT_FDCWD, path, same, 0), 0);
     assert_int_equal(cli_upload_file_open(path, &b, &err), 0);
-    assert_string_not_equal(mark, b.mark);
+    assert_string_not_equal(mark, b.fingerprint);
     /* It ends before its end. */
     assert_int_equal(truncate(path, 3), 0);
     assert_int_equal(cli_upload_file_read(&b, 3, part, sizeof part, &err), -1);
@@ -169,7 +169,7 @@ static void objects(void **state)
     assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Block");
     assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "fast");
     assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "1Mi");
-    assert_string_equal(dc_json_annotation(claim, DC_NOTE_IMMEDIATE), "true");
+    assert_string_equal(dc_json_annotation(claim, DC_ANNOTATION_IMMEDIATE), "true");
     dc_autojson json_t *upload = cli_upload_make_source(&a);
     assert_null(dc_json_str(upload, "spec.checksum"));
     assert_string_equal(dc_json_str(upload, "spec.contentType"), "kubevirt");
@@ -192,8 +192,8 @@ static void objects(void **state)
     assert_string_equal(dc_json_str(archive, "spec.checksum"), "md5:x");
     a.observed = json_pack("{s{s{ss}}}", "metadata", "annotations",
                            "populator.cdi.kubevirt.io/upload-file", "13 1");
-    assert_true(cli_upload_claim_begun(&a, "13 1"));
-    assert_false(cli_upload_claim_begun(&a, "13 2"));
+    assert_true(cli_upload_has_fingerprint(&a, "13 1"));
+    assert_false(cli_upload_has_fingerprint(&a, "13 2"));
     json_decref(a.observed);
 }
 
@@ -306,7 +306,7 @@ static void forward(void **state)
         int rc = cli_forward_open(&s, &settings, "ns", &f, &err);
         assert_int_equal(rc, cases[i].to ? 0 : -1);
         if (cases[i].to)
-            assert_string_equal(cli_forward_to(f), cases[i].to);
+            assert_string_equal(cli_forward_get_address(f), cases[i].to);
         else
             assert_non_null(strstr(err.msg, cases[i].reported));
         cli_forward_close(f);

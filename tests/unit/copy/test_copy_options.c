@@ -20,12 +20,12 @@
 static void bytes_without_padding(void **state)
 {
     struct dc_fill_progress p = {.image = 5000, .written = 8192, .durable = 8192, .zero = 1000};
-    struct copy_bytes b = copy_bytes_of(&p, DC_TARGET_FILE);
+    struct copy_bytes b = copy_count_bytes(&p, DC_TARGET_FILE);
 
     (void)state;
     assert_int_equal(b.durable, 5000);
     assert_int_equal(b.data, 4000);
-    assert_int_equal(copy_bytes_of(&p, DC_TARGET_DEVICE).durable, 8192);
+    assert_int_equal(copy_count_bytes(&p, DC_TARGET_DEVICE).durable, 8192);
 }
 
 /* What a file is called neither moves the cursor nor makes a line of its own. */
@@ -51,7 +51,7 @@ static void lines_have_no_controls(void **state)
         size_t len = 0;
         FILE *out = open_memstream(&text, &len);
 
-        copy_line(out, "<%s>", rows[i].name);
+        copy_print_line(out, "<%s>", rows[i].name);
         assert_int_equal(fclose(out), 0);
         assert_string_equal(text, rows[i].shown);
         free(text);
@@ -115,7 +115,7 @@ static void each_failure_has_its_code(void **state)
     for (size_t i = 0; i < DC_LEN(cases); i++) {
         struct dc_err err = {.kind = cases[i].kind};
 
-        assert_int_equal(copy_exit_of(&err, cases[i].format), cases[i].code);
+        assert_int_equal(copy_exit_code_for_error(&err, cases[i].format), cases[i].code);
     }
     assert_string_equal(copy_exit_name(COPY_EXIT_TARGET), "target");
 }
@@ -196,7 +196,7 @@ static void line_parse(struct line *l, const char *words)
     copy_tables_init(&l->t, &l->s);
     assert_int_equal(dc_tool_parse(&l->t.tool, argc, argv, &program), DC_OPTS_RUN);
     size_t command = (size_t)(program - l->t.commands);
-    copy_chosen(&l->t, &l->s, command);
+    copy_select_command(&l->t, &l->s, command);
     assert_int_equal(command,
                      strncmp(words, "copy", 4) == 0 ? COPY_COMMAND_COPY : COPY_COMMAND_INSPECT);
 }
@@ -212,12 +212,12 @@ static void words_and_choices(void **state)
     assert_int_equal(l.s.progress, COPY_PROGRESS_JSON);
     assert_int_equal(l.s.tail, COPY_TAIL_KEEP);
     assert_int_equal(l.s.connections, 3);
-    assert_true(l.s.insecure && copy_given(&l.s, "insecure"));
-    assert_true(copy_given(&l.s, "tail"));
-    assert_false(copy_given(&l.s, "verify"));
+    assert_true(l.s.insecure && copy_option_was_given(&l.s, "insecure"));
+    assert_true(copy_option_was_given(&l.s, "tail"));
+    assert_false(copy_option_was_given(&l.s, "verify"));
     line_parse(&l, "inspect --deny-address ::1 -");
-    assert_true(copy_given(&l.s, "deny-address"));
-    assert_false(copy_given(&l.s, "journal")); /* not of this command */
+    assert_true(copy_option_was_given(&l.s, "deny-address"));
+    assert_false(copy_option_was_given(&l.s, "journal")); /* not of this command */
 }
 
 static void sources_by_their_words(void **state)
@@ -250,7 +250,7 @@ static void sources_by_their_words(void **state)
         struct copy_settings s = {.source = cases[i].word};
         struct copy_source source;
         struct dc_err err = {0};
-        int rc = copy_source_take(&s, &source, &err);
+        int rc = copy_source_parse(&s, &source, &err);
 
         assert_int_equal(rc, cases[i].url ? 0 : -1);
         if (rc != 0) {
@@ -271,7 +271,7 @@ static void request_options_reach_the_spec(void **state)
 
     (void)state;
     line_parse(&l, "copy --single-request --stall-timeout 90 http://example.org/a t");
-    assert_int_equal(copy_source_take(&l.s, &source, &err), 0);
+    assert_int_equal(copy_source_parse(&l.s, &source, &err), 0);
     assert_true(source.spec.single_request);
     assert_int_equal(source.spec.stall_timeout_s, 90);
     copy_source_done(&source);
@@ -355,7 +355,7 @@ static void rules_are_about_options(void **state)
     s.opts = t.opts[COPY_COMMAND_COPY];
     s.seen = UINT64_MAX;
     for (size_t i = 0; (name = copy_rules_option(i)) != NULL; i++)
-        assert_true(copy_given(&s, name));
+        assert_true(copy_option_was_given(&s, name));
 }
 
 static void interruptions_say_how_to_go_on(void **state)
@@ -363,10 +363,10 @@ static void interruptions_say_how_to_go_on(void **state)
     char text[512];
 
     (void)state;
-    copy_report_last_words("/dev/vdb", true, text, sizeof text);
+    copy_format_interrupt_message("/dev/vdb", true, text, sizeof text);
     assert_non_null(strstr(text, "/dev/vdb"));
     assert_non_null(strstr(text, "same command"));
-    copy_report_last_words("/dev/vdb", false, text, sizeof text);
+    copy_format_interrupt_message("/dev/vdb", false, text, sizeof text);
     assert_non_null(strstr(text, "incomplete"));
     assert_null(strstr(text, "same command"));
 }

@@ -23,7 +23,7 @@ static void hang_until_stopped(void)
 
     /* The loop never runs, so it needs no callback. */
     if (dc_loop_new(&loop, &err) != 0 ||
-        copy_stop_start(loop, NULL, NULL, "", &stop, &err) != 0)
+        copy_start_signal_thread(loop, NULL, NULL, "", &stop, &err) != 0)
         _exit(1);
     for (;;)
         (void)pause();
@@ -35,7 +35,7 @@ static void more_signals_do_not_delay_exit(void **state)
     int status = 0;
 
     (void)state;
-    copy_stop_block();
+    copy_block_signals();
     const pid_t child = fork();
     assert_true(child >= 0);
     if (child == 0)

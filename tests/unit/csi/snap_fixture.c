@@ -43,7 +43,7 @@ void snap_volume(struct snap_bench *b, const char *name, const char *text,
     (void)snprintf(v.name, sizeof v.name, "%s", name);
     assert_int_equal(dc_volume_id(name, v.id, &b->err), 0);
     assert_int_equal(dc_store_create(b->store, &v, &b->err), 0);
-    assert_int_equal(dc_store_image(b->store, v.id, &fd, &b->err), 0);
+    assert_int_equal(dc_store_open_image(b->store, v.id, &fd, &b->err), 0);
     assert_int_equal(pwrite(fd, text, strlen(text), 0), strlen(text));
     assert_int_equal(close(fd), 0);
     memcpy(ret, v.id, sizeof v.id);
@@ -56,7 +56,7 @@ void snap_assert_image(struct snap_bench *b, const struct dc_object_dir *objects
     struct stat st;
     int fd;
 
-    assert_int_equal(dc_object_dir_image(objects, id, O_RDONLY, &fd, &b->err), 0);
+    assert_int_equal(dc_object_dir_open_image(objects, id, O_RDONLY, &fd, &b->err), 0);
     assert_int_equal(fstat(fd, &st), 0);
     assert_int_equal(st.st_size, size);
     assert_true(pread(fd, got, sizeof got - 1, 0) > 0);
@@ -72,7 +72,7 @@ static bool is_gone(const void *arg)
 }
 
 static int run(struct snap_bench *b, const char *id, const char *args,
-               const struct dc_copy_item *items, size_t n, struct dc_copied *was,
+               const struct dc_copy_item *items, size_t n, struct dc_copy_source_info *was,
                int64_t *ret_taken_ns)
 {
     const struct dc_copy_caller caller = {is_gone, b};
@@ -89,7 +89,7 @@ int snap_take(struct snap_bench *b, const char *name, const char *volume,
     struct dc_copy_item item = {.objects = dc_store_snapshots(b->store), .size = SNAP_SIZE};
     struct dc_err absent = {0};
     struct dc_snapshot s = {0};
-    struct dc_copied was;
+    struct dc_copy_source_info was;
 
     assert_int_equal(dc_snapshot_id(name, s.id, &b->err), 0);
     memcpy(ret, s.id, sizeof s.id);
@@ -113,7 +113,7 @@ int snap_clone(struct snap_bench *b, const char *name, const char *source, uint6
     struct dc_copy_item item = {.objects = dc_store_volumes(b->store), .size = size};
     struct dc_volume v = {.size = size, .capacity = size};
     struct dc_err absent = {0};
-    struct dc_copied was;
+    struct dc_copy_source_info was;
     int64_t taken_ns;
 
     assert_int_equal(dc_volume_id(name, v.id, &b->err), 0);
@@ -135,7 +135,7 @@ int snap_group(struct snap_bench *b, const char *name, const char *const *volume
 {
     struct dc_copy_item items[4] = {0};
     struct dc_snapshot members[4] = {0};
-    struct dc_copied was[4];
+    struct dc_copy_source_info was[4];
     struct dc_err absent = {0};
 
     *ret = (struct dc_group){.n = n};

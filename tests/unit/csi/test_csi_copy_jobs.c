@@ -87,7 +87,7 @@ static int bench_open(void **state)
     snap_volume(&t.b, "v", text, t.volume);
 
     int fd;
-    assert_int_equal(dc_store_image(t.b.store, t.volume, &fd, &t.b.err), 0);
+    assert_int_equal(dc_store_open_image(t.b.store, t.volume, &fd, &t.b.err), 0);
     assert_int_equal(pwrite(fd, text, sizeof text, 0), sizeof text);
     assert_int_equal(close(fd), 0);
     *state = &t;
@@ -124,7 +124,7 @@ static void *call_thread(void *arg)
     const struct dc_copy_caller caller = {call_gone, c};
     struct dc_copy_item item = {.objects = dc_store_snapshots(c->t->b.store),
                                 .size = SNAP_SIZE};
-    struct dc_copied was;
+    struct dc_copy_source_info was;
     int64_t taken_ns;
 
     memcpy(item.id, c->id, sizeof item.id);

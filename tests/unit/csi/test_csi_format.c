@@ -36,7 +36,7 @@ static int bench_open(void **state)
     assert_int_equal(dc_volume_id(b.v.name, b.v.id, &b.err), 0);
     assert_int_equal(dc_store_open(b.dir, &b.store, &b.err), 0);
     assert_int_equal(dc_store_create(b.store, &b.v, &b.err), 0);
-    assert_int_equal(dc_store_image(b.store, b.v.id, &b.image, &b.err), 0);
+    assert_int_equal(dc_store_open_image(b.store, b.v.id, &b.image, &b.err), 0);
     (void)snprintf(b.device, sizeof b.device, "/proc/%d/fd/%d", (int)getpid(), b.image);
     *state = &b;
     return 0;

@@ -26,7 +26,7 @@ static enum dc_err_kind begin_freeze(struct dc_freeze *f)
     *f = (struct dc_freeze){
         .store = bench.store, .device = -1, .mount = open(bench.dir, O_RDONLY | O_CLOEXEC)};
     memcpy(f->id, id, sizeof id);
-    assert_int_equal(dc_store_image(bench.store, id, &f->image, &err), 0);
+    assert_int_equal(dc_store_open_image(bench.store, id, &f->image, &err), 0);
     if (dc_freeze_begin(f, &err) != 0)
         dc_freeze_done(f);
     return err.kind;

@@ -56,14 +56,15 @@ static void test_lines_of_mountinfo(void **state)
     dev_t dev = 0;
 
     (void)state;
-    assert_true(dc_super_options_of(line, makedev(7, 5), got, sizeof got));
+    assert_true(dc_parse_superblock_options(line, makedev(7, 5), got, sizeof got));
     assert_string_equal(got, "rw,emergency_ro,errors=remount-ro");
-    assert_false(dc_super_options_of(line, makedev(7, 6), got, sizeof got));
-    assert_true(dc_super_options_of(plain, makedev(0, 50), got, sizeof got));
+    assert_false(dc_parse_superblock_options(line, makedev(7, 6), got, sizeof got));
+    assert_true(dc_parse_superblock_options(plain, makedev(0, 50), got, sizeof got));
     assert_string_equal(got, "ro");
-    assert_false(dc_super_options_of("36 35 7:5 / /x rw", makedev(7, 5), got, sizeof got));
     assert_false(
-        dc_super_options_of("36 35 7:5 / /x rw - ext4", makedev(7, 5), got, sizeof got));
+        dc_parse_superblock_options("36 35 7:5 / /x rw", makedev(7, 5), got, sizeof got));
+    assert_false(dc_parse_superblock_options("36 35 7:5 / /x rw - ext4", makedev(7, 5), got,
+                                             sizeof got));
 
     assert_true(dc_mount_point_of(line, "/a b/c", &dev));
     assert_true(dev == makedev(7, 5));
@@ -75,10 +76,10 @@ static void test_lines_of_mountinfo(void **state)
     assert_false(dc_mount_point_of("nonsense", "/srv", &dev));
     assert_false(dc_mount_point_of("37 35 0:50 /", "/", &dev));
 
-    assert_true(dc_option_in("rw,emergency_ro,errors=remount-ro", "emergency_ro"));
-    assert_true(dc_option_in("ro", "ro"));
-    assert_false(dc_option_in("rw,emergency_ro,errors=remount-ro", "ro"));
-    assert_false(dc_option_in("", "ro"));
+    assert_true(dc_has_mount_option("rw,emergency_ro,errors=remount-ro", "emergency_ro"));
+    assert_true(dc_has_mount_option("ro", "ro"));
+    assert_false(dc_has_mount_option("rw,emergency_ro,errors=remount-ro", "ro"));
+    assert_false(dc_has_mount_option("", "ro"));
 }
 
 static void test_options_are_bounded(void **state)

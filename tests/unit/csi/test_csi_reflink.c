@@ -141,7 +141,7 @@ static uint64_t allocated(struct bench *b, int fd)
 {
     uint64_t bytes;
 
-    assert_int_equal(dc_copy_allocated(fd, &bytes, &b->err), 0);
+    assert_int_equal(dc_copy_get_allocated_bytes(fd, &bytes, &b->err), 0);
     return bytes;
 }
 

@@ -78,7 +78,7 @@ static void test_create_load_remove(void **state)
     assert_string_equal(got.name, "../a/b");
     assert_int_equal(got.size, 1ull << 40);
 
-    assert_int_equal(dc_store_image(b->store, v.id, &fd, &b->err), 0);
+    assert_int_equal(dc_store_open_image(b->store, v.id, &fd, &b->err), 0);
     assert_int_equal(fstat(fd, &st), 0);
     assert_int_equal(st.st_size, 1ull << 40);
     assert_int_equal(st.st_blocks, 0);
@@ -191,11 +191,11 @@ static void test_places_are_kept(void **state)
     dc_autolocations struct dc_locations got = {0};
 
     assert_int_equal(dc_store_create(b->store, &v, &b->err), 0);
-    assert_int_equal(dc_store_locations(b->store, v.id, &got, &b->err), 0);
+    assert_int_equal(dc_store_load_locations(b->store, v.id, &got, &b->err), 0);
     assert_null(got.staged.path);
     assert_int_equal(dc_locations_stage(&p, &place, &b->err), 0);
     assert_int_equal(dc_store_save_locations(b->store, v.id, &p, &b->err), 0);
-    assert_int_equal(dc_store_locations(b->store, v.id, &got, &b->err), 0);
+    assert_int_equal(dc_store_load_locations(b->store, v.id, &got, &b->err), 0);
     assert_string_equal(got.staged.path, "/stage");
 }
 
@@ -210,7 +210,7 @@ static void test_empty_places(void **state)
     assert_int_equal(dc_store_create(b->store, &v, &b->err), 0);
     (void)snprintf(path, sizeof path, "%s/volumes/%s/places.json", b->dir, v.id);
     assert_int_equal(close(creat(path, 0600)), 0);
-    assert_int_equal(dc_store_locations(b->store, v.id, &got, &b->err), 0);
+    assert_int_equal(dc_store_load_locations(b->store, v.id, &got, &b->err), 0);
     assert_true(!got.staged.path && got.n == 0);
 }
 

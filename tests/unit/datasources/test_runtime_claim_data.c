@@ -21,9 +21,9 @@
 #define VOLUME(claim, notes)                                                               \
     "{\"metadata\":{\"annotations\":{" notes "}},\"spec\":{\"claimRef\":{\"uid\":\"" claim \
     "\"}}}"
-#define CHOSEN       NOTE(DC_NOTE_BOUND_BY_CONTROLLER, "yes")
-#define FROM(source) NOTE(DC_NOTE_POPULATED_FROM, "n/" source)
-#define RESTORED     NOTE(DC_NOTE_CDI_POPULATED_FOR, "d")
+#define CHOSEN       NOTE(DC_ANNOTATION_BOUND_BY_CONTROLLER, "yes")
+#define FROM(source) NOTE(DC_ANNOTATION_POPULATED_FROM, "n/" source)
+#define RESTORED     NOTE(DC_ANNOTATION_CDI_POPULATED_FOR, "d")
 
 #define WITH_SPEC(spec)                                            \
     "{\"metadata\":{\"annotations\":{" CHOSEN "}},\"spec\":{" spec \
@@ -39,24 +39,28 @@ static void proofs(void **state)
         {"not bound yet", CLAIM(DC_KUBE_GROUP, "Pending", ""), VOLUME("c", FROM("i")),
          DC_DATA_AWAITED},
         {"of a snapshot", CLAIM(DC_SNAPSHOT_GROUP, "Bound", CHOSEN), VOLUME("c", ""),
-         DC_DATA_THERE},
+         DC_DATA_PRESENT},
         {"... with an Available volume", CLAIM(DC_SNAPSHOT_GROUP, "Bound", CHOSEN),
          VOLUME("c", CHOSEN), DC_DATA_MISSING},
         {"... with one that it has named", CLAIM(DC_SNAPSHOT_GROUP, "Bound", ""), NULL,
-         DC_DATA_THERE},
+         DC_DATA_PRESENT},
         {"a source of CDI without CSI", OF_CDI(CHOSEN), VOLUME("c", ""), DC_DATA_MISSING},
-        {"... populated by CDI", OF_CDI(CHOSEN "," NOTE(DC_NOTE_CDI_POD_PHASE, "Succeeded")),
-         VOLUME("c", ""), DC_DATA_THERE},
-        {"... cloned by CDI", OF_CDI(CHOSEN "," NOTE(DC_NOTE_CDI_CLONE_PHASE, "Succeeded")),
-         VOLUME("c", ""), DC_DATA_THERE},
-        {"... unfinished by CDI", OF_CDI(CHOSEN "," NOTE(DC_NOTE_CDI_POD_PHASE, "Running")),
-         VOLUME("c", ""), DC_DATA_MISSING},
-        {"... restored", OF_CDI(CHOSEN "," RESTORED), VOLUME("c", ""), DC_DATA_THERE},
+        {"... populated by CDI",
+         OF_CDI(CHOSEN "," NOTE(DC_ANNOTATION_CDI_POD_PHASE, "Succeeded")), VOLUME("c", ""),
+         DC_DATA_PRESENT},
+        {"... cloned by CDI",
+         OF_CDI(CHOSEN "," NOTE(DC_ANNOTATION_CDI_CLONE_PHASE, "Succeeded")), VOLUME("c", ""),
+         DC_DATA_PRESENT},
+        {"... unfinished by CDI",
+         OF_CDI(CHOSEN "," NOTE(DC_ANNOTATION_CDI_POD_PHASE, "Running")), VOLUME("c", ""),
+         DC_DATA_MISSING},
+        {"... restored", OF_CDI(CHOSEN "," RESTORED), VOLUME("c", ""), DC_DATA_PRESENT},
         {"... with CSI", OF_CDI(CHOSEN), "{\"spec\":{\"csi\":{},\"claimRef\":{\"uid\":\"c\"}}}",
-         DC_DATA_THERE},
-        {"no source", WITH_SPEC(""), NULL, DC_DATA_THERE},
-        {"a selector", WITH_SPEC("\"dataSourceRef\":{},\"selector\":{}"), NULL, DC_DATA_THERE},
-        {"filled", OURS(CHOSEN), VOLUME("c", FROM("i")), DC_DATA_THERE},
+         DC_DATA_PRESENT},
+        {"no source", WITH_SPEC(""), NULL, DC_DATA_PRESENT},
+        {"a selector", WITH_SPEC("\"dataSourceRef\":{},\"selector\":{}"), NULL,
+         DC_DATA_PRESENT},
+        {"filled", OURS(CHOSEN), VOLUME("c", FROM("i")), DC_DATA_PRESENT},
         {"the volume is not seen yet", OURS(CHOSEN), NULL, DC_DATA_AWAITED},
         {"... or still as the hidden claim's", OURS(CHOSEN), VOLUME("hidden", ""),
          DC_DATA_AWAITED},
@@ -71,12 +75,13 @@ static void proofs(void **state)
         {"the claim names an empty volume", OURS(""), VOLUME("c", CHOSEN), DC_DATA_MISSING},
         {"... that of another source", OURS(""), VOLUME("c", CHOSEN "," FROM("j")),
          DC_DATA_MISSING},
-        {"... that of its source", OURS(""), VOLUME("c", CHOSEN "," FROM("i")), DC_DATA_THERE},
+        {"... that of its source", OURS(""), VOLUME("c", CHOSEN "," FROM("i")),
+         DC_DATA_PRESENT},
         {"... one that was restored with it", OURS(RESTORED), VOLUME("c", CHOSEN),
-         DC_DATA_THERE},
-        {"accepted", OURS(CHOSEN "," NOTE(DC_NOTE_ACCEPT_VOLUME, "v")), VOLUME("c", CHOSEN),
-         DC_DATA_THERE},
-        {"... for another volume", OURS(CHOSEN "," NOTE(DC_NOTE_ACCEPT_VOLUME, "w")),
+         DC_DATA_PRESENT},
+        {"accepted", OURS(CHOSEN "," NOTE(DC_ANNOTATION_ACCEPT_VOLUME, "v")),
+         VOLUME("c", CHOSEN), DC_DATA_PRESENT},
+        {"... for another volume", OURS(CHOSEN "," NOTE(DC_ANNOTATION_ACCEPT_VOLUME, "w")),
          VOLUME("c", CHOSEN), DC_DATA_MISSING},
     };
 
@@ -88,10 +93,10 @@ static void proofs(void **state)
 
         assert_true(!claim == !rows[i].claim && !volume == !rows[i].volume);
         /* A caller that is told to read no PV must get the same result without it. */
-        if (!dc_claim_proving_volume(claim))
-            assert_int_equal(dc_claim_data_of(claim, NULL), rows[i].data);
-        if (dc_claim_data_of(claim, volume) != rows[i].data)
-            fail_msg("%s: %d", rows[i].rule, (int)dc_claim_data_of(claim, volume));
+        if (!dc_claim_volume_to_check(claim))
+            assert_int_equal(dc_judge_claim_data(claim, NULL), rows[i].data);
+        if (dc_judge_claim_data(claim, volume) != rows[i].data)
+            fail_msg("%s: %d", rows[i].rule, (int)dc_judge_claim_data(claim, volume));
     }
 }
 

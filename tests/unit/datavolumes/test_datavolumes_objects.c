@@ -185,7 +185,7 @@ static void disk_sizes(void **state)
 
         defaults.storage.class_name = "";
         dc_autojson json_t *made = dc_dv_claim_make(dv, &defaults);
-        const char *disk = dc_json_annotation(made, DC_NOTE_DISK_SIZE);
+        const char *disk = dc_json_annotation(made, DC_ANNOTATION_DISK_SIZE);
         assert_non_null(made);
         assert_string_equal(disk ? disk : "", rows[i].disk);
     }
@@ -205,9 +205,10 @@ static void ignored_settings(void **state)
         {"{\"spec\":{\"pvc\":{\"dataSourceRef\":{}}}}", "preallocation of the CDI object"},
         {"{\"spec\":{\"priorityClassName\":\"system-node-critical\"}}",
          "spec.priorityClassName"},
-        {"{" NOTE(DC_NOTE_CHECKSUM, "md5:0") "\"spec\":{\"source\":{\"upload\":{}}}}", ""},
-        {"{" NOTE(DC_NOTE_CHECKSUM, "md5:0") "\"spec\":{\"sourceRef\":{}}}",
-         "the annotation " DC_NOTE_CHECKSUM},
+        {"{" NOTE(DC_ANNOTATION_CHECKSUM, "md5:0") "\"spec\":{\"source\":{\"upload\":{}}}}",
+         ""},
+        {"{" NOTE(DC_ANNOTATION_CHECKSUM, "md5:0") "\"spec\":{\"sourceRef\":{}}}",
+         "the annotation " DC_ANNOTATION_CHECKSUM},
         {"{" NOTE("k8s.v1.cni.cncf.io/networks", "n") "\"spec\":{}}",
          "the annotation k8s.v1.cni"},
         {"{" NOTE("sidecar.istio.io/inject", "false") "\"spec\":{}}", ""},
@@ -235,7 +236,7 @@ static void claim_for_upload(void **state)
 
     (void)state;
     assert_string_equal(dc_json_label(made, DC_LABEL_UPLOAD_TARGET), "true");
-    assert_string_equal(dc_json_annotation(made, DC_NOTE_CDI_TARGET), "");
+    assert_string_equal(dc_json_annotation(made, DC_ANNOTATION_CDI_TARGET), "");
 }
 
 /* The class says which file system it is. */
@@ -365,16 +366,16 @@ static void times_of_conditions(void **state)
 static void retries_are_kept_on_the_claim(void **state)
 {
     static const char *const others[] = {
-        "{}", "{\"metadata\": {\"annotations\": {\"" DC_NOTE_RETRY "\": \"7\"}}}"};
+        "{}", "{\"metadata\": {\"annotations\": {\"" DC_ANNOTATION_RETRY "\": \"7\"}}}"};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(others); i++) {
         dc_autojson json_t *claim = json_loads(others[i], 0, NULL);
-        dc_autojson json_t *patch = dc_dv_retry_make(3);
+        dc_autojson json_t *patch = dc_dv_make_retry_patch(3);
 
         assert_int_equal(dc_dv_retries(claim), 0);
         assert_int_equal(dc_dv_retries(patch), 3);
-        assert_string_equal(dc_json_annotation(patch, DC_DV_NOTE_RESTARTS), "3");
+        assert_string_equal(dc_json_annotation(patch, DC_DV_ANNOTATION_RESTARTS), "3");
     }
 }
 
@@ -412,7 +413,7 @@ static void notes_for_clients(void **state)
             parse(all[i].dv), "spec", all[i].spec ? parse(all[i].spec) : json_object());
         dc_autojson json_t *claim =
             json_pack("{s{so}}", "metadata", "annotations", parse(all[i].claim));
-        dc_autojson json_t *notes = dc_dv_notes_make(dv, claim, all[i].clone_type);
+        dc_autojson json_t *notes = dc_dv_annotations_make(dv, claim, all[i].clone_type);
 
         if (all[i].notes)
             expect_json("notes", notes, all[i].notes);
@@ -459,7 +460,7 @@ static void finalizers(void **state)
     } rows[] = {
         {"", "[" HELD "]", false, false},
         {"\"finalizers\":[\"orphan\"]", "[\"orphan\"," HELD "]", false, false},
-        {"\"finalizers\":[\"a/b\",\"orphan\"],\"annotations\":{\"" DC_DV_NOTE_ORPHAN
+        {"\"finalizers\":[\"a/b\",\"orphan\"],\"annotations\":{\"" DC_DV_ANNOTATION_ORPHAN
          "\":\"true\"}",
          "[\"a/b\"," HELD "]", false, true},
         {"\"finalizers\":[" HELD ",\"a/b\"]", "[\"a/b\",\"orphan\"]", true, true},
@@ -472,7 +473,8 @@ static void finalizers(void **state)
 
         (void)snprintf(text, sizeof text, "{\"metadata\":{%s}}", rows[i].metadata);
         dc_autojson json_t *dv = json_loads(text, 0, NULL);
-        dc_autojson json_t *patch = rows[i].leaves ? dc_dv_leave_make(dv) : dc_dv_hold_make(dv);
+        dc_autojson json_t *patch =
+            rows[i].leaves ? dc_dv_make_orphan_patch(dv) : dc_dv_make_finalizer_patch(dv);
         dc_autofree char *list =
             json_dumps(dc_json_at(patch, "metadata.finalizers"), JSON_COMPACT);
         assert_string_equal(list, rows[i].finalizers);

@@ -96,9 +96,9 @@ static void size_of_an_image(void **state)
         enum dc_dv_size size;
         uint64_t bytes;
     } rows[] = {
-        {NULL, DC_DV_SIZE_ASKED, 0},
-        {IMPORT("\"status\":{}"), DC_DV_SIZE_ASKED, 0},
-        {IMPORT("\"status\":{" PROBED "}"), DC_DV_SIZE_UNTOLD, 0},
+        {NULL, DC_DV_SIZE_PROBING, 0},
+        {IMPORT("\"status\":{}"), DC_DV_SIZE_PROBING, 0},
+        {IMPORT("\"status\":{" PROBED "}"), DC_DV_SIZE_UNREPORTED, 0},
         {IMPORT("\"status\":{\"virtualSize\":4096," PROBED "}"), DC_DV_SIZE_KNOWN, 4096},
     };
 
@@ -124,7 +124,7 @@ static void size_of_a_snapshot(void **state)
     "{\"metadata\":{\"name\":\"c\",\"namespace\":\"n\",\"uid\":\"c\",\"creationTimestamp\":" \
     "\"" since "\"},\"status\":{\"capacity\":{\"storage\":\"2Ki\"}}}"
 #define READY "\"readyToUse\":true"
-#define NOTED "\"" DC_DV_NOTE_SOURCE_SIZE "\":\"1Ki\""
+#define NOTED "\"" DC_DV_ANNOTATION_SOURCE_SIZE "\":\"1Ki\""
     static const struct {
         const char *snapshot;
         enum dc_dv_size size;
@@ -140,8 +140,8 @@ static void size_of_a_snapshot(void **state)
         {SNAPSHOT("", READY), DC_DV_SIZE_KNOWN, 2048, TAKEN_OF("2026-01-01T00:00:00Z")},
         {SNAPSHOT(NOTED, READY), DC_DV_SIZE_KNOWN, 1024, TAKEN_OF("2026-01-01T00:00:00Z")},
         /* Another claim of that name. */
-        {SNAPSHOT("", READY), DC_DV_SIZE_UNTOLD, 0, TAKEN_OF("2026-01-03T00:00:00Z")},
-        {SNAPSHOT("", READY), DC_DV_SIZE_UNTOLD, 0, NULL},
+        {SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, TAKEN_OF("2026-01-03T00:00:00Z")},
+        {SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, NULL},
     };
 
     (void)state;
@@ -158,9 +158,9 @@ static void size_of_a_snapshot(void **state)
             fail_msg("row %zu: %d, %llu", i, w.seen.observed.size,
                      (unsigned long long)w.seen.defaults.bytes);
         dc_dv_plan_next(&w.seen.observed, &plan);
-        assert_int_equal(plan.step == DC_DV_FAILED, rows[i].size == DC_DV_SIZE_UNTOLD);
+        assert_int_equal(plan.step == DC_DV_FAILED, rows[i].size == DC_DV_SIZE_UNREPORTED);
         assert_int_equal(strstr(plan.bound.message, "VolumeSnapshot does not report") != NULL,
-                         rows[i].size == DC_DV_SIZE_UNTOLD);
+                         rows[i].size == DC_DV_SIZE_UNREPORTED);
         view_end(w.view);
     }
 }

@@ -40,12 +40,12 @@ static int free_packed(void **state)
 }
 
 /* Into got, until nothing moves any more. */
-static enum dc_codec_at unpack(const uint8_t *in, size_t len, size_t fragment, size_t room,
-                               size_t *ret)
+static enum dc_codec_status unpack(const uint8_t *in, size_t len, size_t fragment, size_t room,
+                                   size_t *ret)
 {
-    const struct dc_codec_room memory = {.memory = DC_MIB};
+    const struct dc_codec_limits memory = {.memory = DC_MIB};
     struct dc_codec_io io = {.in = in, .out = got};
-    enum dc_codec_at at = DC_CODEC_INSIDE;
+    enum dc_codec_status at = DC_CODEC_INSIDE;
     struct dc_err err = {0};
     void *codec = NULL;
 
@@ -72,7 +72,7 @@ static void any_pieces(void **state)
     for (size_t i = 0; i < 9; i++) {
         assert_int_equal(unpack(packed.data + GZIP_HEAD, packed.len - GZIP_HEAD - GZIP_TAIL,
                                 sizes[i / 3], sizes[i % 3], &made),
-                         DC_CODEC_BEHIND);
+                         DC_CODEC_TRAILING);
         assert_int_equal(made, BYTES);
         assert_memory_equal(got, text, BYTES);
     }

@@ -38,7 +38,7 @@ static void versions_that_fit(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        if (dc_version_fits(rows[i].built_for, rows[i].at_hand) != rows[i].fits)
+        if (dc_version_is_compatible(rows[i].built_for, rows[i].at_hand) != rows[i].fits)
             fail_msg("row %zu", i);
     }
 }

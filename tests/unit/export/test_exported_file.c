@@ -40,7 +40,7 @@ static bool never(void *arg, struct dc_err *err)
     return false;
 }
 
-static const struct dc_export_watch watch = {never, NULL};
+static const struct dc_export_cancel_hook watch = {never, NULL};
 
 /* --- Disks --- */
 
@@ -126,7 +126,7 @@ static void check_packed(struct dc_exported_disk *e, enum dc_export_format forma
     char command[512];
 
     assert_false(dc_exported_ready(e, format));
-    for (uint64_t i = 0; i < dc_exported_pieces(e, format); i++) {
+    for (uint64_t i = 0; i < dc_exported_piece_count(e, format); i++) {
         size_t len;
 
         assert_int_equal(dc_exported_read_piece(e, format, i, piece, &len, &err), 0);
@@ -265,7 +265,7 @@ static void tree(void **state)
     assert_int_equal(symlink("/etc/passwd", path_of("disk.img")), 0);
     if (dc_exported_open(dir, NULL, &watch, &e, &err) != 0)
         fail_msg("%s", err.msg);
-    assert_int_equal(dc_export_format_of("tar.gz", &is_tree), DC_EXPORT_GZIP);
+    assert_int_equal(dc_export_format_parse("tar.gz", &is_tree), DC_EXPORT_GZIP);
     assert_true(is_tree);
     assert_int_equal(dc_exported_digest(&e, DC_EXPORT_GZIP, &watch, digest, &err), 0);
     (void)snprintf(copy, sizeof copy, "%s.gz", dir); /* not in the tree */
@@ -377,7 +377,7 @@ static void changes(void **state)
     struct dc_err err = {0};
     char digest[DC_DIGEST_TEXT];
     int calls = 0;
-    const struct dc_export_watch one = {after_one, &calls};
+    const struct dc_export_cancel_hook one = {after_one, &calls};
 
     (void)state;
     make_disk(&shapes[4], path_of("disk.img"));
@@ -386,9 +386,9 @@ static void changes(void **state)
     assert_int_equal(err.kind, DC_CANCELLED);
     assert_false(dc_exported_ready(&e, DC_EXPORT_QCOW2));
     dc_err_clear(&err);
-    assert_int_equal(dc_export_disk_check(&e.disk, &err), 0);
+    assert_int_equal(dc_export_disk_check_unchanged(&e.disk, &err), 0);
     assert_int_equal(truncate(path_of("disk.img"), DC_MIB), 0);
-    assert_int_equal(dc_export_disk_check(&e.disk, &err), -1);
+    assert_int_equal(dc_export_disk_check_unchanged(&e.disk, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
     dc_exported_close(&e);
 }

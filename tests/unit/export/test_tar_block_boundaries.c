@@ -37,7 +37,7 @@ static void check_pieces(const struct dc_tree_cuts *c, uint64_t size)
 static void blocks_grow_to_fit(void **state)
 {
     static char content[700000];
-    const struct dc_export_watch watch = {.stopped = never};
+    const struct dc_export_cancel_hook watch = {.stopped = never};
     char dir[] = "/tmp/decant-cuts.XXXXXX", path[64];
     struct dc_export_disk tree;
     struct dc_err err = {0};
@@ -60,7 +60,7 @@ static void blocks_grow_to_fit(void **state)
         assert_in_range(c.blocks, 1, max);
         assert_true(max > 16 ? c.block_pieces == 1 : c.block_pieces > 1);
         check_pieces(&c, tree.size);
-        assert_true(dc_tree_cuts_are_sound(&c, tree.size));
+        assert_true(dc_tree_cuts_are_valid(&c, tree.size));
         dc_tree_cuts_done(&c);
     }
     dc_export_disk_close(&tree);

@@ -53,7 +53,7 @@ static inline json_t *report_push(json_t *export, const json_t *snapshot,
                                   struct dc_ex_volume *volumes, unsigned n, int64_t complete_s)
 {
     const struct dc_ex_pushing pushing = {.expires_s = DC_EX_NEVER,
-                                          .of_several = dc_ex_stores_workload(export),
+                                          .is_workload = dc_ex_stores_workload(export),
                                           .complete_s = complete_s};
     const struct dc_ex_export x = {.snapshot = snapshot, .volumes = volumes, .n = n};
 

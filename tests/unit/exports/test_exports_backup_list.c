@@ -60,8 +60,8 @@ static void owner_references_prove_nothing(void **state)
         {"spec.destination", "encryption", "{'secretRef':'other'}"},
         {"spec.destination", "changesSince", "'other'"}};
     dc_autojson json_t *export = make_export(), *older = make_export();
-    dc_autojson json_t *child = dc_ex_scheduled_make(export, SNAPSHOT);
-    dc_autojson json_t *unasked = dc_ex_scheduled_make(export, "db-20990101-000000");
+    dc_autojson json_t *child = dc_ex_build_child_export(export, SNAPSHOT);
+    dc_autojson json_t *unasked = dc_ex_build_child_export(export, "db-20990101-000000");
 
     (void)state;
     set(older, "status", "backupDeadline", "null"); /* of the release without status.storing */
@@ -83,11 +83,11 @@ static void owner_references_prove_nothing(void **state)
 static void a_plain_export_is_no_child_of_an_encrypted_one(void **state)
 {
     dc_autojson json_t *export = make_export();
-    dc_autojson json_t *plain = dc_ex_scheduled_make(export, SNAPSHOT);
+    dc_autojson json_t *plain = dc_ex_build_child_export(export, SNAPSHOT);
 
     (void)state;
     set(export, "spec.destination", "encryption", "{'secretRef':'key'}");
-    dc_autojson json_t *child = dc_ex_scheduled_make(export, SNAPSHOT);
+    dc_autojson json_t *child = dc_ex_build_child_export(export, SNAPSHOT);
     assert_false(dc_ex_is_child(export, plain));
     assert_true(dc_ex_is_child(export, child));
 }
@@ -118,9 +118,9 @@ static void order_is_not_by_name(void **state)
             "{s{so ss} so}", "metadata", "name", parse(rows[i].name), "creationTimestamp",
             "1970-01-02T00:00:00Z", "status", parse(rows[i].status));
 
-        if (dc_ex_is_later(list, snapshot) != rows[i].later)
+        if (dc_ex_is_newer_than_backups(list, snapshot) != rows[i].later)
             fail_msg("row %zu", i);
-        assert_false(dc_ex_is_later(list, NULL));
+        assert_false(dc_ex_is_newer_than_backups(list, NULL));
     }
 }
 

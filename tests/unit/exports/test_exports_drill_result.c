@@ -16,7 +16,7 @@
     OWNED("pvc", "Import", "i") "pvc.kind=PersistentVolumeClaim pvc#" DC_LABEL_DRILL_OF "=e " \
     "pvc.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Import','name':'" NAME "'} " \
     "pvc.spec.volumeName=pv pvc.status.phase=Bound pv.kind=PersistentVolume " \
-    "pv.spec.claimRef.uid=pvc pv@" DC_NOTE_POPULATED_FROM "=n/x "
+    "pv.spec.claimRef.uid=pvc pv@" DC_ANNOTATION_POPULATED_FROM "=n/x "
 // clang-format on
 // clang-format off
 #define PENDING \

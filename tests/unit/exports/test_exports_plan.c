@@ -82,7 +82,7 @@ static void check(const char *what, const struct world *o, const struct expected
         fail_msg("%s: action %d, phase %d, %s, node \"%s\", generation %d, unknown %d", what,
                  (int)p.action, (int)p.phase, p.reason, p.node, (int)p.generation, p.unknown);
     assert_true(p.message[0]);
-    assert_true(p.wake_s > o->volume.now_s || p.action != DC_EX_REST);
+    assert_true(p.wake_s > o->volume.now_s || p.action != DC_EX_NO_ACTION);
 }
 
 #define CHECK(o, ...) check(#o ": " #__VA_ARGS__, &(o), &(struct expected){__VA_ARGS__})
@@ -96,11 +96,11 @@ static void begins(void **state)
     o.volume.generation = 4; /* it was served before */
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 5, false);
     o.volume.choice = "";
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "NoAgent", "", 4, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "NoAgent", "", 4, false);
     o.volume.failure = "DeviceError";
     o.volume.failure_text = "it is broken";
     o.volume.retry_s = o.volume.now_s + 5;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "DeviceError", "", 4, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "DeviceError", "", 4, false);
 }
 
 static void waits(void **state)
@@ -113,20 +113,20 @@ static void waits(void **state)
     o.serving.token = DC_EX_TOKEN_MISSING;
     CHECK(o, DC_EX_MAKE_TOKEN, DC_EX_PENDING, "Starting", "", 0, false);
     o.serving.makes_token = false;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "TokenNotFound", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "TokenNotFound", "", 0, false);
     o.serving.token = DC_EX_TOKEN_EMPTY;
     o.serving.token_s = o.volume.now_s;
     CHECK(o, DC_EX_READ_TOKEN, DC_EX_PENDING, "TokenEmpty", "", 0, false);
     o.volume.user = "vm";
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceInUse", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceInUse", "", 0, false);
     o.volume.unsupported = "it is on tape";
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "Unsupported", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Unsupported", "", 0, false);
     o.volume.bound = false;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceNotBound", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceNotBound", "", 0, false);
     o.volume.exists = false;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceNotFound", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceNotFound", "", 0, false);
     o.serving.url = NULL;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "NoGateway", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "NoGateway", "", 0, false);
 }
 
 /* The claim is made first, and is then like any other. */
@@ -138,21 +138,21 @@ static void copies_snapshot(void **state)
     o.volume.snapshot = "before";
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 1, false);
     o.volume.bound = false;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "Copying", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Copying", "", 0, false);
     o.volume.exists = false;
     CHECK(o, DC_EX_COPY, DC_EX_PENDING, "Copying", "", 0, false);
     o.volume.obstacle = "SourceNotReady";
     o.volume.obstacle_text = "it is being taken";
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceNotReady", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceNotReady", "", 0, false);
     o.volume.obstacle = "";
     o.volume.failure = "SourceNotFound";
     o.volume.failure_text = "it is gone";
     o.volume.retry_s = o.volume.now_s + 5;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceNotFound", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceNotFound", "", 0, false);
     o.volume.now_s = o.volume.retry_s;
     CHECK(o, DC_EX_COPY, DC_EX_PENDING, "Copying", "", 0, false);
     o.volume.now_s = o.serving.expires_s;
-    CHECK(o, DC_EX_REST, DC_EX_TERMINATED, "Expired", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_TERMINATED, "Expired", "", 0, false);
 }
 
 /* The agent stores it elsewhere: no token, no gateway, and an end. */
@@ -164,16 +164,16 @@ static void pushes(void **state)
     o.pushes = true;
     o.serving.url = NULL;
     o.serving.token = DC_EX_TOKEN_UNREAD;
-    CHECK(o, DC_EX_READ_LOGIN, DC_EX_PENDING, "Starting", "", 0, true);
+    CHECK(o, DC_EX_READ_CREDENTIALS, DC_EX_PENDING, "Starting", "", 0, true);
     o.volume.failure = "SecretNotFound";
     o.volume.failure_text = "it does not exist";
     o.volume.retry_s = o.volume.now_s + 5;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SecretNotFound", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SecretNotFound", "", 0, false);
     o.volume.failure = "";
-    o.pushing.has_login = true;
+    o.pushing.has_credentials = true;
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-2", 1, false);
     o = served();
-    o.pushes = o.pushing.has_login = true;
+    o.pushes = o.pushing.has_credentials = true;
     CHECK(o, DC_EX_START, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
     o.volume.user = "vm";
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "SourceInUse", "node-1", 3, false);
@@ -181,7 +181,7 @@ static void pushes(void **state)
     o.volume.served = DC_EX_STOPPED;
     o.volume.stored_s = o.volume.now_s;
     o.pushing.expires_s = o.volume.now_s + 60;
-    CHECK(o, DC_EX_REST, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
     o.volume.now_s = o.pushing.expires_s;
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
@@ -192,25 +192,25 @@ static void pushes_several(void **state)
     struct world o = served();
 
     (void)state;
-    o.pushes = o.pushing.has_login = o.pushing.of_several = true;
+    o.pushes = o.pushing.has_credentials = o.pushing.is_workload = true;
     o.volume.verifies = true;
     CHECK(o, DC_EX_START, DC_EX_RUNNING, "Verifying", "node-1", 3, false);
     o.volume.verifies = false;
     o.volume.stored_s = o.volume.now_s;
     o.volume.served = DC_EX_STOPPED;
-    CHECK(o, DC_EX_REST, DC_EX_RUNNING, "Pushing", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_RUNNING, "Pushing", "", 3, false);
     o.volume.node = "";
     o.pushing.all_stored = true;
     CHECK(o, DC_EX_STORE_MANIFESTS, DC_EX_RUNNING, "Pushing", "", 3, false);
-    o.pushing.has_login = false; /* another controller goes on */
-    CHECK(o, DC_EX_READ_LOGIN, DC_EX_RUNNING, "Pushing", "", 3, true);
+    o.pushing.has_credentials = false; /* another controller goes on */
+    CHECK(o, DC_EX_READ_CREDENTIALS, DC_EX_RUNNING, "Pushing", "", 3, true);
     o.volume.failure = "AccessDenied";
     o.volume.failure_text = "it may not write";
     o.volume.retry_s = o.volume.now_s + 5;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "AccessDenied", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "AccessDenied", "", 3, false);
     o.pushing.complete_s = o.volume.now_s;
     o.pushing.expires_s = o.volume.now_s + 60;
-    CHECK(o, DC_EX_REST, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
     o.volume.now_s = o.pushing.expires_s;
     CHECK(o, DC_EX_DELETE, DC_EX_SUCCEEDED, "Pushed", "", 3, false);
 }
@@ -221,25 +221,26 @@ static void reserves_folder(void **state)
     struct world o = served();
 
     (void)state;
-    o.pushes = o.pushing.has_login = o.pushing.of_several = o.pushing.needs_folder = true;
-    CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
+    o.pushes = o.pushing.has_credentials = o.pushing.is_workload = o.pushing.needs_directory =
+        true;
+    CHECK(o, DC_EX_RESERVE_DIRECTORY, DC_EX_RUNNING, "Pushing", "node-1", 3, false);
     o.volume.failure = "FolderTaken";
     o.volume.failure_text = "it has a complete backup";
     o.volume.retry_s = o.volume.now_s + 5;
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "FolderTaken", "node-1", 3, false);
     o.volume.node = "";
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "FolderTaken", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "FolderTaken", "", 3, false);
     o.volume.now_s = o.volume.retry_s;
-    CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_PENDING, "FolderTaken", "", 3, false);
+    CHECK(o, DC_EX_RESERVE_DIRECTORY, DC_EX_PENDING, "FolderTaken", "", 3, false);
     o.volume.failure = "";
     o.volume.stored_s = o.volume.now_s;
     o.pushing.all_stored = true;
-    CHECK(o, DC_EX_RESERVE_FOLDER, DC_EX_RUNNING, "Pushing", "", 3, false);
+    CHECK(o, DC_EX_RESERVE_DIRECTORY, DC_EX_RUNNING, "Pushing", "", 3, false);
     o.volume.stored_s = 0;
     o.volume.snapshot = "WorkloadSnapshot db";
     o.volume.bound = false;
     o.volume.copy_is_late = true;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "CopyStalled", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "CopyStalled", "", 3, false);
 }
 
 static void goes_on(void **state)
@@ -249,7 +250,7 @@ static void goes_on(void **state)
     (void)state;
     CHECK(o, DC_EX_START, DC_EX_READY, "Ready", "node-1", 3, false);
     o.volume.asked_s = o.volume.now_s - 9;
-    CHECK(o, DC_EX_REST, DC_EX_READY, "Ready", "node-1", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_READY, "Ready", "node-1", 3, false);
     o.volume.asked_s = o.volume.now_s + 3600; /* the clock was set back */
     CHECK(o, DC_EX_START, DC_EX_READY, "Ready", "node-1", 3, false);
     o.serving.token_s = o.volume.now_s;
@@ -260,9 +261,9 @@ static void goes_on(void **state)
     o.volume.served = DC_EX_UNKNOWN;
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-1", 3, true);
     o.volume.agent_ready = false;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "AgentLost", "node-1", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "AgentLost", "node-1", 3, false);
     o.volume.node_gone = true;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
 }
 
 /* The agent lets go first, and only then the node is forgotten. */
@@ -277,7 +278,7 @@ static void lets_go(void **state)
     o.volume.user = "vm";
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "SourceInUse", "node-1", 3, false);
     o.volume.served = DC_EX_STOPPED;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceInUse", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceInUse", "", 3, false);
     o = served();
     o.serving.token = DC_EX_TOKEN_EMPTY;
     CHECK(o, DC_EX_STOP, DC_EX_PENDING, "TokenEmpty", "node-1", 3, false);
@@ -307,19 +308,19 @@ static void starts_a_worker(void **state)
     o.volume.failure = "WorkerRefused";
     o.volume.failure_text = "a quota";
     o.volume.retry_s = o.volume.now_s + 5;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "WorkerRefused", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "WorkerRefused", "", 0, false);
     o = by_worker(fresh(), DC_WORKER_WAITS, 1);
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 0, false);
     o.volume.worker.reason = "WorkerImageNotPulled";
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "WorkerImageNotPulled", "", 0, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "WorkerImageNotPulled", "", 0, false);
     o.volume.worker.outdated = true;
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "", 0, false);
     o = by_worker(fresh(), DC_WORKER_RUNS, 1);
     CHECK(o, DC_EX_START, DC_EX_PENDING, "Starting", "node-3", 1, false);
     o.volume.generation = 1; /* it has served what somebody may have written since */
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "", 1, false);
-    o.volume.worker.going = true;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 1, false);
+    o.volume.worker.deleting = true;
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 1, false);
 }
 
 static void replaces_a_worker(void **state)
@@ -329,13 +330,13 @@ static void replaces_a_worker(void **state)
     (void)state;
     CHECK(o, DC_EX_START, DC_EX_READY, "Ready", "node-3", 3, false);
     o.volume.outdated = true;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
     o = by_worker(served(), DC_WORKER_ENDED, 3);
     CHECK(o, DC_EX_REPLACE_POD, DC_EX_PENDING, "Starting", "node-1", 3, false);
     o = by_worker(served(), DC_WORKER_NONE, 0);
     CHECK(o, DC_EX_CREATE_WORKER, DC_EX_PENDING, "Starting", "node-1", 3, false);
     o.volume.served = DC_EX_UNKNOWN; /* nobody has watched who used the claim */
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "Starting", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "Starting", "", 3, false);
 }
 
 static void removes_a_worker(void **state)
@@ -349,7 +350,7 @@ static void removes_a_worker(void **state)
     o.volume.user = "vm";
     CHECK(o, DC_EX_REMOVE_WORKER, DC_EX_PENDING, "SourceInUse", "", 3, false);
     o.volume.worker.removable = false;
-    CHECK(o, DC_EX_REST, DC_EX_PENDING, "SourceInUse", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_PENDING, "SourceInUse", "", 3, false);
     o.volume.worker.removable = true;
     o.volume.now_s = o.serving.expires_s + 3600;
     CHECK(o, DC_EX_REMOVE_WORKER, DC_EX_TERMINATED, "Expired", "", 3, false);
@@ -363,10 +364,10 @@ static void expires(void **state)
     o.volume.now_s = o.serving.expires_s;
     CHECK(o, DC_EX_STOP, DC_EX_TERMINATED, "Expired", "node-1", 3, false);
     o.volume.served = DC_EX_STOPPED;
-    CHECK(o, DC_EX_REST, DC_EX_TERMINATED, "Expired", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_TERMINATED, "Expired", "", 3, false);
     o.volume.node = "";
     o.volume.now_s += 3599;
-    CHECK(o, DC_EX_REST, DC_EX_TERMINATED, "Expired", "", 3, false);
+    CHECK(o, DC_EX_NO_ACTION, DC_EX_TERMINATED, "Expired", "", 3, false);
     o.volume.now_s++;
     CHECK(o, DC_EX_DELETE, DC_EX_TERMINATED, "Expired", "", 3, false);
 }

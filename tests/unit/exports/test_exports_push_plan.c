@@ -23,8 +23,8 @@ static void plan_push(struct scene *s)
                                           [DC_EX_STOP] = "stop",
                                           [DC_EX_DELETE_COPY] = "delete-copy",
                                           [DC_EX_DELETE] = "delete-export",
-                                          [DC_EX_READ_LOGIN] = "credentials",
-                                          [DC_EX_RESERVE_FOLDER] = "reserve",
+                                          [DC_EX_READ_CREDENTIALS] = "credentials",
+                                          [DC_EX_RESERVE_DIRECTORY] = "reserve",
                                           [DC_EX_STORE_MANIFESTS] = "manifests"};
     struct dc_ex_memory memory = {
         .transfer = {.verifies = IS("verifies"), .done_s = dc_json_int(s->objects, "done")}};
@@ -49,10 +49,10 @@ static void plan_push(struct scene *s)
                      .failure_text = "",
                      .retry_s = dc_json_int(s->objects, "retry")},
     };
-    const struct dc_ex_pushing pushing = {.has_login = !IS("anonymous"),
+    const struct dc_ex_pushing pushing = {.has_credentials = !IS("anonymous"),
                                           .expires_s = IS("expired") ? 1 : DC_EX_NEVER,
-                                          .of_several = IS("workload"),
-                                          .needs_folder = IS("unreserved"),
+                                          .is_workload = IS("workload"),
+                                          .needs_directory = IS("unreserved"),
                                           .all_stored = IS("all"),
                                           .missing = dc_json_str(s->objects, "missing"),
                                           .complete_s = IS("manifests")};
@@ -130,7 +130,7 @@ static void a_temporary_pvc_is_deleted_after_its_last_reader(void **state)
     "c.metadata={'name':'export-e','ownerReferences':[{'uid':'e'}]} "                         \
     "c#" DC_LABEL_TEMPORARY "=x "                                                             \
     "c.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'export-e'} " \
-    "pv.kind=PersistentVolume pv.spec.claimRef.uid=c pv@" DC_NOTE_POPULATED_FROM "=n/x "
+    "pv.kind=PersistentVolume pv.spec.claimRef.uid=c pv@" DC_ANNOTATION_POPULATED_FROM "=n/x "
 
 static void observe_copy(struct scene *s)
 {

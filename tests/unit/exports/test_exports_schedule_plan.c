@@ -57,7 +57,7 @@ static void stores(void **state)
     struct dc_ex_scheduled o = calm();
 
     (void)state;
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
     o.next = "db-5"; /* db-4 was complete while db-3 was being stored */
     CHECK(o, DC_EX_SCHEDULE_STORE, true, "OnSchedule");
     assert_string_equal(storing(&o), "db-5");
@@ -74,11 +74,11 @@ static void reserves(void **state)
 
     (void)state;
     o.url = DC_EX_URL_UNKNOWN;
-    CHECK(o, DC_EX_SCHEDULE_LOGIN, true, "OnSchedule");
-    o.has_login = true;
+    CHECK(o, DC_EX_SCHEDULE_CREDENTIALS, true, "OnSchedule");
+    o.has_credentials = true;
     CHECK(o, DC_EX_SCHEDULE_RESERVE, true, "OnSchedule");
     o.url = DC_EX_URL_STALE;
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
     o.next = "db-4";
     CHECK(o, DC_EX_SCHEDULE_RESERVE, true, "OnSchedule");
     o.url = DC_EX_URL_UNKNOWN;
@@ -97,14 +97,14 @@ static void follows(void **state)
     (void)state;
     o.next = o.storing = "db-4";
     o.child = DC_EX_CHILD_WORKS;
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
     o.child = DC_EX_CHILD_FAILS;
     o.message = "the store denies access";
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "Waiting");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Waiting");
     o.child = DC_EX_CHILD_ORPHANED; /* with nothing in its place */
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "Waiting");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Waiting");
     o.child = DC_EX_CHILD_REFUSED;
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "FolderTaken");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "FolderTaken");
     o.next = "db-5";
     CHECK(o, DC_EX_SCHEDULE_END, false, "FolderTaken");
     o.child = DC_EX_CHILD_ORPHANED;
@@ -123,15 +123,15 @@ static void gives_up(void **state)
     o.storing = "db-4";
     o.next = "db-5";
     o.child = DC_EX_CHILD_FAILS;
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "Waiting");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Waiting");
     o.now_s += 3601;
     CHECK(o, DC_EX_SCHEDULE_END, false, "Waiting");
     o.child = DC_EX_CHILD_WORKS;
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
     o.now_s += 23 * 3600;
     CHECK(o, DC_EX_SCHEDULE_END, true, "OnSchedule");
     o.next = "db-4";
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
 }
 
 static void is_ready_after_a_recent_backup(void **state)
@@ -140,14 +140,14 @@ static void is_ready_after_a_recent_backup(void **state)
 
     (void)state;
     o.now_s = o.deadline_s + 1;
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "Overdue");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Overdue");
     o.next = o.storing = "db-4";
     o.child = DC_EX_CHILD_WORKS;
     o.progress_s = o.now_s;
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "Overdue");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Overdue");
     o = calm();
     o.missing = "data";
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "Incomplete");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "Incomplete");
     o.problem = "SourceNotReady";
     o.problem_text = "the latest snapshot failed";
     o.next = "db-4"; /* which is stored all the same */
@@ -155,10 +155,10 @@ static void is_ready_after_a_recent_backup(void **state)
     o = calm();
     o.last = "";
     o.has_backup = false;
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "OnSchedule");
     o.next = o.storing = "db-1";
     o.child = DC_EX_CHILD_WORKS;
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "OnSchedule");
 }
 
 static void reads_the_bucket_first(void **state)
@@ -168,7 +168,7 @@ static void reads_the_bucket_first(void **state)
     (void)state;
     o.next = "db-4";
     o.awaits_sync = true;
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
     assert_string_equal(storing(&o), "");
     o.awaits_sync = false;
     o.problem = "AccessDenied";
@@ -185,11 +185,11 @@ static void fails(void **state)
     o.failure = "CopyFailed";
     o.failure_text = "there is a quota";
     o.retry_s = o.now_s + 5;
-    CHECK(o, DC_EX_SCHEDULE_REST, false, "CopyFailed");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, false, "CopyFailed");
     o.now_s = o.retry_s;
     CHECK(o, DC_EX_SCHEDULE_STORE, false, "CopyFailed");
     o.next = ""; /* what has failed is not wanted any more */
-    CHECK(o, DC_EX_SCHEDULE_REST, true, "OnSchedule");
+    CHECK(o, DC_EX_SCHEDULE_NO_ACTION, true, "OnSchedule");
 }
 
 int main(void)

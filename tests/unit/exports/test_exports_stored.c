@@ -166,7 +166,7 @@ static void schedule(void **state)
 {
     dc_autojson json_t *export = parse(EXPORT(
         "\"phase\":\"Scheduled\",\"snapshots\":[{\"name\":\"a-1\"},{\"name\":\"a-2\"}]"));
-    dc_autojson json_t *child = dc_ex_scheduled_make(export, "a-20260131-020000");
+    dc_autojson json_t *child = dc_ex_build_child_export(export, "a-20260131-020000");
 
     (void)state;
     assert_true(dc_ex_is_scheduled(export));
@@ -177,15 +177,15 @@ static void schedule(void **state)
     assert_non_null(dc_json_find(dc_json_at(child, "metadata.ownerReferences"), "uid", "u-1"));
 
     json_t *list = dc_json_at(export, "status.snapshots");
-    assert_true(dc_ex_list_stored(export, child, list));
+    assert_true(dc_ex_add_stored_backup(export, child, list));
     assert_int_equal(json_array_size(list), 2);
     assert_int_equal(json_object_set_new(child, "status",
                                          json_pack("{ss s{si}}", "phase", "Succeeded", "push",
                                                    "storedBytes", 7)),
                      0);
     assert_int_equal(json_array_remove(list, 0), 0);
-    assert_true(dc_ex_list_stored(export, child, list) &&
-                dc_ex_list_stored(export, child, list));
+    assert_true(dc_ex_add_stored_backup(export, child, list) &&
+                dc_ex_add_stored_backup(export, child, list));
     assert_int_equal(json_array_size(list), 2);
     assert_string_equal(dc_json_str(json_array_get(list, 0), "name"), "a-2");
     assert_int_equal(dc_json_int(json_array_get(list, 1), "storedBytes"), 7);
@@ -237,7 +237,7 @@ static void chains(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         dc_autojson json_t *export =
             with_chains(rows[i].stored, rows[i].keep, rows[i].full_every);
-        dc_autojson json_t *child = dc_ex_scheduled_make(export, "next");
+        dc_autojson json_t *child = dc_ex_build_child_export(export, "next");
         dc_autojson json_t *disk = json_pack("{ss}", "name", "disk");
         dc_autojson json_t *from = dc_ex_volume_destination(child, disk);
 

@@ -167,9 +167,9 @@ static void many(void **state)
 static void copies(void **state)
 {
     static const char *const rows[][2] = {
-        {"export-u-1.0", "'" DC_NOTE_POPULATED_FROM "':'Clone/export-u-1.0'"},
-        {"export-u-1.1", "'" DC_NOTE_BOUND_BY_CONTROLLER "':'yes'"},
-        {"other", "'" DC_NOTE_POPULATED_FROM "':'Clone/other'"}};
+        {"export-u-1.0", "'" DC_ANNOTATION_POPULATED_FROM "':'Clone/export-u-1.0'"},
+        {"export-u-1.1", "'" DC_ANNOTATION_BOUND_BY_CONTROLLER "':'yes'"},
+        {"other", "'" DC_ANNOTATION_POPULATED_FROM "':'Clone/other'"}};
     struct world *w = *state;
 
     name_volumes(w, DC_LEN(rows));
@@ -193,17 +193,17 @@ static void turns(void **state)
     struct dc_outcome out = {0};
 
     (void)state;
-    assert_ptr_equal(dc_ex_speaker(&x), &all[0]);
+    assert_ptr_equal(dc_ex_get_representative_volume(&x), &all[0]);
     x.n = 3;
-    assert_ptr_equal(dc_ex_speaker(&x), &all[1]);
-    assert_false(dc_ex_is_unknown(&x));
-    assert_ptr_equal(dc_ex_take_turn(&x, &out), &all[1]);
-    assert_ptr_equal(dc_ex_take_turn(&x, &out), &all[2]);
+    assert_ptr_equal(dc_ex_get_representative_volume(&x), &all[1]);
+    assert_false(dc_ex_has_unknown_volume(&x));
+    assert_ptr_equal(dc_ex_pick_next_volume(&x, &out), &all[1]);
+    assert_ptr_equal(dc_ex_pick_next_volume(&x, &out), &all[2]);
     all[2].plan.unknown = true;
-    assert_true(dc_ex_is_unknown(&x));
-    assert_ptr_equal(dc_ex_take_turn(&x, &out), &all[2]);
-    all[1].plan.action = all[2].plan.action = DC_EX_REST;
-    assert_null(dc_ex_take_turn(&x, &out));
+    assert_true(dc_ex_has_unknown_volume(&x));
+    assert_ptr_equal(dc_ex_pick_next_volume(&x, &out), &all[2]);
+    all[1].plan.action = all[2].plan.action = DC_EX_NO_ACTION;
+    assert_null(dc_ex_pick_next_volume(&x, &out));
     assert_int_equal(out.wake_ms, 5000);
 }
 
@@ -243,7 +243,7 @@ static void status(void **state)
 
 static void claims(void **state)
 {
-    json_t *snapshot = load_snapshot(NULL), *all = dc_ex_workload_define(snapshot);
+    json_t *snapshot = load_snapshot(NULL), *all = dc_ex_build_workload_manifests(snapshot);
     json_t *wanted =
         load("{\"apiVersion\":\"v1\",\"kind\":\"PersistentVolumeClaim\",\"metadata\":{"
              "\"name\":\"data-0\",\"labels\":{\"app\":\"db\"},\"annotations\":{\"a\":\"b\","
@@ -303,7 +303,7 @@ static void workloads(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         json_t *snapshot = load_snapshot(rows[i].before), *after = load(rows[i].after);
-        json_t *all = dc_ex_workload_define(snapshot);
+        json_t *all = dc_ex_build_workload_manifests(snapshot);
 
         if (!json_equal(json_array_get(all, 2), after))
             fail_msg("%s", json_dumps(json_array_get(all, 2), 0));

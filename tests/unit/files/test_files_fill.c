@@ -476,7 +476,7 @@ static void long_lists_are_kept_in_a_file(void **state)
         (void)snprintf(name, sizeof name, "%u/%u", i % 1000, i);
         add_name(&l, name);
     }
-    assert_true(l.held.cap <= 8 * DC_MIB && l.spool >= 0);
+    assert_true(l.records.cap <= 8 * DC_MIB && l.spool >= 0);
     assert_int_equal(file_list_end(&l, name, &err), 0);
     assert_int_equal(name_conflicts_check(&l, &never, &err), -1);
     assert_non_null(strstr(err.msg, "\"7/1007\" is both"));
@@ -517,7 +517,7 @@ static void folders_end_with_a_slash(void **state)
         DC_AUTO(dc_object_url_done) struct dc_object_url u = {0};
         struct dc_err err = {0};
 
-        assert_int_equal(dc_folder_url_parse(rows[i][0], &u, &err), 0);
+        assert_int_equal(dc_prefix_url_parse(rows[i][0], &u, &err), 0);
         dc_autofree char *url = dc_object_request_url(&u);
         assert_string_equal(url, rows[i][1]);
     }

@@ -66,7 +66,7 @@ static void test_first(void **state)
     scene_open(&s, 10 * G);
     joins(&s);
     assert_int_equal(s.m.left, 0);
-    catchup_settle(&s.m, &s.c, true);
+    catchup_mark_ready(&s.m, &s.c, true);
     takes_none(&s, 0);
     scene_close(&s);
 }
@@ -84,20 +84,20 @@ static void test_late(void **state)
     joins(&s);
     assert_int_equal(s.m.left, 4);
     takes_none(&s, 0); /* it may still be in flight */
-    catchup_settle(&s.m, &s.c, false);
+    catchup_mark_ready(&s.m, &s.c, false);
     assert_int_equal(s.m.ready, 3);
     takes(&s, 0, 0, 2 * G);
     takes(&s, 2 * G, 7 * G, G);
     takes_none(&s, 8 * G);
     assert_int_equal(s.m.left, 4);
-    catchup_copied(&s.m);
+    catchup_mark_copied(&s.m);
     assert_int_equal(s.m.left, 1);
 
     written_add(&s.c, 4 * G + G / 2, G / 2);
     takes_none(&s, 0);
-    catchup_settle(&s.m, &s.c, false);
+    catchup_mark_ready(&s.m, &s.c, false);
     takes(&s, 0, 4 * G, G);
-    catchup_copied(&s.m);
+    catchup_mark_copied(&s.m);
     assert_int_equal(s.m.left, 0);
     scene_close(&s);
 }
@@ -109,19 +109,19 @@ static void test_passed_over(void **state)
     (void)state;
     scene_open(&s, 10 * G + 512);
     joins(&s);
-    catchup_add(&s.m, 3 * G + 4096, G); /* parts of two granules */
-    catchup_add(&s.m, 3 * G + 4096, 4096);
+    catchup_mark_missed(&s.m, 3 * G + 4096, G); /* parts of two granules */
+    catchup_mark_missed(&s.m, 3 * G + 4096, 4096);
     written_add(&s.c, 3 * G + 4096, G);
     assert_int_equal(s.m.left, 2);
-    catchup_settle(&s.m, &s.c, false);
+    catchup_mark_ready(&s.m, &s.c, false);
     takes_none(&s, 0);
-    catchup_add(&s.m, 10 * G, 512); /* the last one is short */
+    catchup_mark_missed(&s.m, 10 * G, 512); /* the last one is short */
     written_add(&s.c, 10 * G, 512);
-    catchup_settle(&s.m, &s.c, false);
+    catchup_mark_ready(&s.m, &s.c, false);
     takes(&s, 0, 10 * G, G);
-    catchup_settle(&s.m, &s.c, true); /* the end: what is missing is behind the image */
+    catchup_mark_ready(&s.m, &s.c, true); /* the end: what is missing is behind the image */
     takes(&s, 0, 3 * G, 2 * G);
-    catchup_copied(&s.m);
+    catchup_mark_copied(&s.m);
     assert_int_equal(s.m.left, 0);
     assert_int_equal(s.m.ready, 0);
     scene_close(&s);
@@ -142,23 +142,24 @@ static void test_own(void **state)
     assert_true(catchup_has(&s.m, 4096, 3 * G - 4096));
     assert_false(catchup_has(&s.m, 0, 3 * G + 1));
     assert_false(catchup_has(&s.m, 9 * G, 2 * G));
-    catchup_add(&s.m, 2 * G, 2 * G); /* one it has, and one that passed by */
+    catchup_mark_missed(&s.m, 2 * G, 2 * G); /* one it has, and one that passed by */
     assert_int_equal(s.m.left, 2);
 
     written_add(&s.c, 2 * G, 2 * G);
     written_add(&s.c, 6 * G, 4 * G);
-    catchup_keep(&s.m, &s.c, 9 * G + 4096, &s.own); /* the image ends within a granule */
-    char *text = written_text(&s.own, 10);
+    catchup_record_written(&s.m, &s.c, 9 * G + 4096,
+                           &s.own); /* the image ends within a granule */
+    char *text = written_format_ranges(&s.own, 10);
     assert_string_equal(text, "0+30000 60000+30000");
     free(text);
-    catchup_settle(&s.m, &s.c, false);
+    catchup_mark_ready(&s.m, &s.c, false);
     takes(&s, 0, 3 * G, G);
     takes(&s, 4 * G, 5 * G, G);
-    catchup_keep(&s.m, &s.c, 10 * G, &s.own); /* not while it is being copied */
-    assert_int_equal(s.own.there, 7 * G);
-    catchup_copied(&s.m);
-    catchup_keep(&s.m, &s.c, 10 * G, &s.own);
-    assert_int_equal(s.own.there, 9 * G);
+    catchup_record_written(&s.m, &s.c, 10 * G, &s.own); /* not while it is being copied */
+    assert_int_equal(s.own.complete_bytes, 7 * G);
+    catchup_mark_copied(&s.m);
+    catchup_record_written(&s.m, &s.c, 10 * G, &s.own);
+    assert_int_equal(s.own.complete_bytes, 9 * G);
     scene_close(&s);
 }
 

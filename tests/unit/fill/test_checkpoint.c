@@ -54,7 +54,7 @@ static void pull_span(struct dc_fill *f)
 
 static uint64_t note_digest(struct dc_fill *f)
 {
-    checkpoint_note_digest(f);
+    checkpoint_capture_digest(f);
     return f->checkpoint.digest.at;
 }
 

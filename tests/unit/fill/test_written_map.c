@@ -25,7 +25,7 @@ static struct written_map open_of(uint64_t size)
 
 static void assert_text(const struct written_map *c, size_t most, const char *want)
 {
-    char *text = written_text(c, most);
+    char *text = written_format_ranges(c, most);
 
     assert_string_equal(text, want);
     free(text);
@@ -43,15 +43,15 @@ static void granules_are_there_once_all_bytes_are(void **state)
     written_add(&c, G - 1, 1);
     assert_true(written_has(&c, 0, G));
     assert_false(written_has(&c, 0, G + 1));
-    assert_int_equal(c.there, G);
+    assert_int_equal(c.complete_bytes, G);
     written_add(&c, 2 * G, G + 100); /* to the odd end */
-    assert_int_equal(c.there, 2 * G + 100);
+    assert_int_equal(c.complete_bytes, 2 * G + 100);
     assert_true(written_has(&c, 2 * G, G + 100));
     assert_false(written_has(&c, 2 * G, G + 101)); /* behind the volume */
     assert_text(&c, 9, "0+10000 20000+10064");
     assert_text(&c, 1, "0+10000");
     written_add(&c, 0, 3 * G + 100); /* again, and the rest */
-    assert_int_equal(c.there, 3 * G + 100);
+    assert_int_equal(c.complete_bytes, 3 * G + 100);
     written_add(&c, 3 * G, UINT64_MAX); /* behind the end nothing is remembered */
     written_add(&c, UINT64_MAX, 1);
     assert_text(&c, 9, "0+30064");
@@ -64,24 +64,24 @@ static void gaps_are_found(void **state)
     uint64_t off = 0, len = 0;
 
     (void)state;
-    assert_true(written_gap(&c, 0, &off, &len));
+    assert_true(written_find_gap(&c, 0, &off, &len));
     assert_int_equal(off, 0);
     assert_int_equal(len, 5 * G + 7);
     written_add(&c, G, G);
     written_add(&c, 3 * G, 2 * G);
-    assert_true(written_gap(&c, 0, &off, &len));
+    assert_true(written_find_gap(&c, 0, &off, &len));
     assert_int_equal(len, G);
-    assert_true(written_gap(&c, off + len, &off, &len));
+    assert_true(written_find_gap(&c, off + len, &off, &len));
     assert_int_equal(off, 2 * G);
     assert_int_equal(len, G);
-    assert_true(written_gap(&c, 2 * G + 5, &off, &len));
+    assert_true(written_find_gap(&c, 2 * G + 5, &off, &len));
     assert_int_equal(off, 2 * G + 5);
-    assert_true(written_gap(&c, 3 * G, &off, &len));
+    assert_true(written_find_gap(&c, 3 * G, &off, &len));
     assert_int_equal(off, 5 * G);
     assert_int_equal(len, 7);
     written_add(&c, 5 * G, 7);
-    assert_false(written_gap(&c, 3 * G, &off, &len));
-    assert_false(written_gap(&c, 5 * G + 7, &off, &len));
+    assert_false(written_find_gap(&c, 3 * G, &off, &len));
+    assert_false(written_find_gap(&c, 5 * G + 7, &off, &len));
     written_close(&c);
 }
 
@@ -105,9 +105,9 @@ static void text_comes_back(void **state)
 
     (void)state;
     written_add(&c, G, G);
-    char *text = written_text(&c, 9);
-    assert_true(written_read(&back, text));
-    assert_int_equal(back.there, G);
+    char *text = written_format_ranges(&c, 9);
+    assert_true(written_parse_ranges(&back, text));
+    assert_int_equal(back.complete_bytes, G);
     assert_true(written_has(&back, G, G));
     assert_false(written_has(&back, 0, 1));
     free(text);
@@ -115,7 +115,7 @@ static void text_comes_back(void **state)
     written_close(&c);
     for (size_t i = 0; i < DC_LEN(wrong); i++) {
         struct written_map bad = open_of(2 * G);
-        assert_false(written_read(&bad, wrong[i]));
+        assert_false(written_parse_ranges(&bad, wrong[i]));
         written_close(&bad);
     }
 }
@@ -142,11 +142,11 @@ static void sizes_of_any_kind(void **state)
 
         assert_int_equal(c.size, rows[i].covered);
         assert_int_equal(c.granule, rows[i].granule);
-        assert_int_equal(written_gap(&c, 0, &off, &len), rows[i].size > 0);
+        assert_int_equal(written_find_gap(&c, 0, &off, &len), rows[i].size > 0);
         if (rows[i].size > 0)
             assert_int_equal(len, c.size);
         written_add(&c, 0, UINT64_MAX);
-        assert_int_equal(c.there, c.size);
+        assert_int_equal(c.complete_bytes, c.size);
         written_close(&c);
     }
 }
@@ -161,16 +161,16 @@ static void as_far_as_asked(void **state)
     for (uint64_t off = 0; off < c.size; off += c.granule, looks++) {
         uint64_t len = 4096;
 
-        assert_false(written_alike(&c, off, &len));
+        assert_false(written_get_status(&c, off, &len));
         assert_int_equal(len, 4096);
     }
     assert_int_equal(looks, c.n); /* 400,000: hours, if each went on to the end */
     written_add(&c, c.granule, c.granule);
     uint64_t len = 3 * c.granule;
-    assert_false(written_alike(&c, 5, &len));
+    assert_false(written_get_status(&c, 5, &len));
     assert_int_equal(len, c.granule - 5);
     len = 3 * c.granule;
-    assert_true(written_alike(&c, c.granule, &len));
+    assert_true(written_get_status(&c, c.granule, &len));
     assert_int_equal(len, c.granule);
     written_close(&c);
 }
@@ -183,16 +183,16 @@ static void bits_come_back(void **state)
     (void)state;
     written_add(&c, G, G);
     written_add(&c, 4 * G, G + 7);
-    assert_int_equal(written_ranges(&c), 2);
-    char *bits = written_bits(&c);
+    assert_int_equal(written_count_ranges(&c), 2);
+    char *bits = written_format_bitmap(&c);
     assert_string_equal(bits, "23");
-    assert_true(written_read_bits(&back, bits));
+    assert_true(written_parse_bitmap(&back, bits));
     assert_text(&back, 9, "10000+10000 40000+10007");
-    assert_int_equal(back.there, c.there);
+    assert_int_equal(back.complete_bytes, c.complete_bytes);
     free(bits);
     for (size_t i = 0; i < DC_LEN(wrong); i++)
-        assert_false(written_read_bits(&back, wrong[i]));
-    assert_false(written_read_bits(&back, "04")); /* a seventh granule */
+        assert_false(written_parse_bitmap(&back, wrong[i]));
+    assert_false(written_parse_bitmap(&back, "04")); /* a seventh granule */
     written_close(&back);
     written_close(&c);
 }

@@ -104,7 +104,7 @@ static void pieces_of_any_size(void **state)
         for (size_t at = 0; at < len; at += piece[i]) {
             const struct dc_span span = span_of(at, DC_MIN(piece[i], len - at));
 
-            if (digest_thread_room(h) == 0)
+            if (digest_thread_count_free_slots(h) == 0)
                 taken += (size_t)take(h).len;
             digest_thread_add(h, &span);
         }
@@ -115,7 +115,7 @@ static void pieces_of_any_size(void **state)
             is_of(h, "sha256", taken); /* of this one, not of those behind it */
         }
         assert_int_equal(taken, len);
-        assert_int_equal(digest_thread_room(h), SLOTS);
+        assert_int_equal(digest_thread_count_free_slots(h), SLOTS);
         digest_thread_free(h);
     }
 }
@@ -140,7 +140,7 @@ static void only_what_continues(void **state)
         digest_thread_add(h, &span);
         assert_int_equal(take(h).off, rows[i].off);
         is_of(h, "md5", (size_t)rows[i].then);
-        assert_int_equal(digest_thread_pass(now, &span, &err), 0);
+        assert_int_equal(digest_thread_hash_inline(now, &span, &err), 0);
         is_of(now, "md5", (size_t)rows[i].then);
     }
     digest_thread_free(h);

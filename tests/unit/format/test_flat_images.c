@@ -242,7 +242,7 @@ static void last_part_of_a_zip(void **state)
         {2, 5, 22, DC_OK}, /* the comment is longer than the file */
         {0, 0, 22, DC_OK}, /* a disk that ends with a zip */
     };
-    const struct dc_image_format *format = dc_image_format_by_end(100001, true);
+    const struct dc_image_format *format = dc_image_format_guess_by_size(100001, true);
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
@@ -289,7 +289,7 @@ static void footers_are_found(void **state)
         t_flat_new(&f, &layout);
         t_flat_put(&f, f.len - 512 + cases[i].at, cases[i].value, cases[i].bytes);
         t_flat_sign(&f);
-        assert_ptr_equal(dc_image_format_by_end(f.len, false), head.format);
+        assert_ptr_equal(dc_image_format_guess_by_size(f.len, false), head.format);
         assert_int_equal(head.format->parse_more(f.file + f.len - DC_IMAGE_TAIL_BYTES,
                                                  DC_IMAGE_TAIL_BYTES, f.len, &head, &info,
                                                  &err),

@@ -17,7 +17,7 @@
 static int check(const struct t_vhdx *v, struct dc_vhdx *x, struct dc_err *err)
 {
     *err = (struct dc_err){0};
-    if (dc_vhdx_parse_front(v->file, DC_VHDX_FRONT_BYTES, x, err) != 0 ||
+    if (dc_vhdx_parse_headers(v->file, DC_VHDX_FRONT_BYTES, x, err) != 0 ||
         x->metadata.off + DC_VHDX_METADATA_BYTES > v->len ||
         dc_vhdx_parse_metadata(v->file + x->metadata.off, DC_VHDX_METADATA_BYTES, x, err) != 0)
         return -1;
@@ -44,7 +44,7 @@ static void good_heads(void **state)
             assert_int_equal(x.block_bytes, block);
             assert_int_equal(x.sector_bytes, sector);
             assert_int_equal(x.bat.off, v.bat);
-            assert_int_equal(dc_vhdx_blocks(&x), 3);
+            assert_int_equal(dc_vhdx_count_blocks(&x), 3);
             t_vhdx_free(&v);
         }
     }
@@ -226,7 +226,7 @@ static void blocks(void **state)
 
         err = (struct dc_err){0};
         t_vhdx_put(&v, v.bat, rows[i].entry, 8);
-        if (dc_vhdx_block(&x, v.len, v.file + v.bat, 0, &off, &err) != rows[i].want)
+        if (dc_vhdx_decode_bat_entry(&x, v.len, v.file + v.bat, 0, &off, &err) != rows[i].want)
             fail_msg("entry %zu: %s", i, err.msg);
         if (rows[i].want == 0)
             assert_int_equal(off, rows[i].off);

@@ -102,12 +102,12 @@ static void each_is_refused(void **state)
 
 static void as_many_as_the_limit(void **state)
 {
-    dc_autobuf struct dc_buf text = DC_BUF(DC_VMDK_DESCRIPTOR_MOST);
+    dc_autobuf struct dc_buf text = DC_BUF(DC_VMDK_DESCRIPTOR_MAX);
     struct dc_vmdk_layout *layout = NULL;
     struct dc_err err = {0};
 
     (void)state;
-    for (unsigned i = 0; i < DC_VMDK_EXTENTS_MOST; i++)
+    for (unsigned i = 0; i < DC_VMDK_EXTENTS_MAX; i++)
         assert_true(dc_buf_adds(&text, "RW 2 ZERO\n"));
     assert_int_equal(dc_vmdk_layout_parse(text.data, text.len, &layout, &err), 0);
     for (uint64_t off = 0; off < layout->bytes; off += 512)

@@ -34,14 +34,14 @@ static void good_heads(void **state)
         assert_int_equal(check(v.file, v.len, &h, &err), 0);
         assert_int_equal(h.virtual_bytes, 5 * 65536 - 512);
         assert_int_equal(h.grain_bytes, 65536);
-        assert_int_equal(dc_vmdk_tables(&h), 1);
-        assert_int_equal(dc_vmdk_is_packed(&h), layout != T_VMDK_SPARSE);
+        assert_int_equal(dc_vmdk_count_tables(&h), 1);
+        assert_int_equal(dc_vmdk_is_compressed(&h), layout != T_VMDK_SPARSE);
         assert_string_equal(h.create_type,
                             layout == T_VMDK_SPARSE ? "monolithicSparse" : "streamOptimized");
         if (layout == T_VMDK_FOOTER) {
             assert_true(h.dir_off == DC_VMDK_DIR_IN_END);
             assert_int_equal(
-                dc_vmdk_footer(v.file + v.len - DC_VMDK_END_BYTES, &h, v.len, &err), 0);
+                dc_vmdk_parse_footer(v.file + v.len - DC_VMDK_END_BYTES, &h, v.len, &err), 0);
         }
         assert_int_equal(h.dir_off, v.dir);
         t_vmdk_free(&v);
@@ -186,7 +186,7 @@ static void footers(void **state)
         assert_int_equal(check(v.file, v.len, &h, &err), 0);
         uint64_t end = v.len - DC_VMDK_END_BYTES;
         t_vmdk_put(&v, end + rows[i].at, rows[i].value, 4);
-        assert_int_equal(dc_vmdk_footer(v.file + end, &h, v.len, &err), -1);
+        assert_int_equal(dc_vmdk_parse_footer(v.file + end, &h, v.len, &err), -1);
         assert_int_equal(err.kind, DC_CORRUPT);
         if (!strstr(err.msg, rows[i].text))
             fail_msg("footer %zu: %s", i, err.msg);
@@ -221,7 +221,8 @@ static void entries(void **state)
         uint8_t e[4] = {(uint8_t)rows[i].sector, (uint8_t)(rows[i].sector >> 8),
                         (uint8_t)(rows[i].sector >> 16), (uint8_t)(rows[i].sector >> 24)};
 
-        assert_int_equal(dc_vmdk_grain(&h, v.len, e, rows[i].guest, &off, &err), rows[i].want);
+        assert_int_equal(dc_vmdk_locate_grain(&h, v.len, e, rows[i].guest, &off, &err),
+                         rows[i].want);
         if (rows[i].want == 0)
             assert_int_equal(off, rows[i].off);
     }
@@ -229,12 +230,12 @@ static void entries(void **state)
     const uint8_t two[4] = {2}, none[4] = {0}, one[4] = {1};
     uint64_t cut = 1024 + 65536 - 1024;
     err = (struct dc_err){0};
-    assert_int_equal(dc_vmdk_grain(&h, cut, two, 131072, &off, &err), 0);
-    assert_int_equal(dc_vmdk_grain(&h, cut, two, 65536, &off, &err), -1);
+    assert_int_equal(dc_vmdk_locate_grain(&h, cut, two, 131072, &off, &err), 0);
+    assert_int_equal(dc_vmdk_locate_grain(&h, cut, two, 65536, &off, &err), -1);
     err = (struct dc_err){0};
-    assert_int_equal(dc_vmdk_table(&h, v.len, none, 0, &off, &err), 0);
+    assert_int_equal(dc_vmdk_locate_table(&h, v.len, none, 0, &off, &err), 0);
     assert_int_equal(off, 0);
-    assert_int_equal(dc_vmdk_table(&h, v.len, one, 0, &off, &err), -1);
+    assert_int_equal(dc_vmdk_locate_table(&h, v.len, one, 0, &off, &err), -1);
     t_vmdk_free(&v);
 }
 

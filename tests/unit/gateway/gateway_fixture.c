@@ -182,7 +182,8 @@ void stack_token_for(struct stack *s, const char *upload, const char *fill, long
     (void)snprintf(claims, sizeof claims,
                    "{\"use\":\"upload\",\"upload\":\"%s\",\"fill\":\"%s\",\"expires\":%ld%s}",
                    upload, fill, (long)(dc_clock_wall_ms() / 1000) + expires_s, place);
-    assert_int_equal(dc_pass_make_from(stack_path("controller"), claims, &pass, &err), 0);
+    assert_int_equal(
+        dc_signed_token_create_from_dir(stack_path("controller"), claims, &pass, &err), 0);
     (void)snprintf(s->token, sizeof s->token, "%s", pass);
     free(pass);
 }
@@ -198,7 +199,7 @@ void stack_token(struct stack *s, const char *upload, const char *fill, long exp
 /* curl with these arguments; the status, and in s->said what came with it. */
 int stack_curl(struct stack *s, const char *arguments, const char *path)
 {
-    char command[DC_PASS_MAX + 1024];
+    char command[DC_SIGNED_TOKEN_MAX + 1024];
     size_t n;
 
     (void)snprintf(

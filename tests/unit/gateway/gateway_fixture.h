@@ -23,7 +23,7 @@ struct stack {
     int node_port, gateway_port;
     struct dc_rpc_client *client;
     Decant__V1alpha1__ContentType content; /* of the fill; an image unless a test says so */
-    char token[DC_PASS_MAX], said[4096];
+    char token[DC_SIGNED_TOKEN_MAX], said[4096];
 };
 
 extern char stack_dir[FIXTURE_DIR];

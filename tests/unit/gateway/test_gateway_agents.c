@@ -85,7 +85,7 @@ static void unused_connections_expire(void **state)
     assert_int_equal(find_upload(all, NULL, "ns/a"), 2);
     assert_int_equal(find_upload(all, &worker, "ns/b"), 1);
     assert_int_equal(find_upload(all, &node, "ns/c"), 1);
-    assert_int_equal(dc_gw_agents_at(all, "127.0.0.1:4", "", &held, &err), 0);
+    assert_int_equal(dc_gw_agents_get_by_address(all, "127.0.0.1:4", "", &held, &err), 0);
     assert_int_equal(connections, 5);
 
     /* The node agent from DNS, the held connection and the new worker pod remain. */

@@ -237,7 +237,7 @@ static void sign(struct api *a, long expires_s)
     (void)snprintf(claims, sizeof claims,
                    "{\"use\":\"claim\",\"claim\":\"ns/claim\",\"expires\":%ld}",
                    (long)(dc_clock_wall_ms() / 1000) + expires_s);
-    assert_int_equal(dc_pass_make_from(dirs[1], claims, &pass, &err), 0);
+    assert_int_equal(dc_signed_token_create_from_dir(dirs[1], claims, &pass, &err), 0);
     (void)snprintf(a->people.token, sizeof a->people.token, "%s", pass);
     free(pass);
 }

@@ -87,9 +87,9 @@ static void ranges(void **state)
         {"bytes=0-18446744073709551615", 100, DC_GW_PART, 0, 100},
         {"bytes=-30", 100, DC_GW_PART, 70, 100},
         {"bytes=-300", 100, DC_GW_PART, 0, 100},
-        {"bytes=100-", 100, DC_GW_BEYOND, 0, 100},
-        {"bytes=-0", 100, DC_GW_BEYOND, 0, 100},
-        {"bytes=0-", 0, DC_GW_BEYOND, 0, 0},
+        {"bytes=100-", 100, DC_GW_RANGE_UNSATISFIABLE, 0, 100},
+        {"bytes=-0", 100, DC_GW_RANGE_UNSATISFIABLE, 0, 100},
+        {"bytes=0-", 0, DC_GW_RANGE_UNSATISFIABLE, 0, 0},
         /* Ignored. */
         {"bytes=0-1,5-6", 100, DC_GW_WHOLE, 0, 100},
         {"bytes=5-2", 100, DC_GW_WHOLE, 0, 100},

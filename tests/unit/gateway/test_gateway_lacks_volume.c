@@ -19,17 +19,17 @@ static void test_lacks_volume(void **state)
 
     (void)state;
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__IN_USE;
-    assert_false(dc_gw_lacks_volume(&s, NOW_NS, &since));
+    assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS, &since));
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__WANTED;
-    assert_false(dc_gw_lacks_volume(&s, NOW_NS, &since));
-    assert_false(dc_gw_lacks_volume(&s, NOW_NS + 299 * DC_NS_PER_S, &since));
-    assert_true(dc_gw_lacks_volume(&s, NOW_NS + 300 * DC_NS_PER_S, &since));
+    assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS, &since));
+    assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS + 299 * DC_NS_PER_S, &since));
+    assert_true(dc_gw_has_volume_timed_out(&s, NOW_NS + 300 * DC_NS_PER_S, &since));
 
     /* It has come, and is away again later: another wait. */
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__IN_USE;
-    assert_false(dc_gw_lacks_volume(&s, NOW_NS + 301 * DC_NS_PER_S, &since));
+    assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS + 301 * DC_NS_PER_S, &since));
     s.volume = DECANT__V1ALPHA1__VOLUME_USE__WANTED;
-    assert_false(dc_gw_lacks_volume(&s, NOW_NS + 700 * DC_NS_PER_S, &since));
+    assert_false(dc_gw_has_volume_timed_out(&s, NOW_NS + 700 * DC_NS_PER_S, &since));
 }
 
 int main(void)

@@ -18,7 +18,7 @@
     "pvc.metadata.ownerReferences=[{'kind':'DataVolume'}] " \
     "pvc.spec={'volumeName':'pv','storageClassName':'class'} " \
     "pv.kind=PersistentVolume pv.spec={'csi':{'driver':'d'},'claimRef':{'uid':'pvc'}} " \
-    "class.kind=StorageClass class@" DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME "='true' "
+    "class.kind=StorageClass class@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME "='true' "
 // clang-format on
 // clang-format off
 #define SNAPSHOT \
@@ -30,8 +30,8 @@
 #define LONE        "dv=null pvc.metadata.ownerReferences=null "
 #define REASON \
     "dv.status.conditions=[{'type':'Running','message':'why'}] dv.status.conditions.0.reason="
-#define ORIGIN "@" DC_IC_NOTE_CLONED_FROM "="
-#define USED   "@" DC_IC_NOTE_USED "="
+#define ORIGIN "@" DC_IC_ANNOTATION_CLONED_FROM "="
+#define USED   "@" DC_IC_ANNOTATION_LAST_USE "="
 #define LATER  ".metadata.creationTimestamp=2026-01-01T00:00:00Z "
 #define READS(kind, member) \
     "u.kind=" kind " u.spec.source." member "={'namespace':'n','name':'" NAME "'} "
@@ -75,12 +75,12 @@ static void an_import_is_complete_only_with_its_data(void **state)
         {"dv=null", "absent"},
         {UNPOPULATED, "waiting may_have_data"},
         {PENDING, "waiting"},
-        {PENDING "dv@" DC_NOTE_CDI_PRE_POPULATED "=x", "waiting may_have_data"},
+        {PENDING "dv@" DC_ANNOTATION_CDI_PRE_POPULATED "=x", "waiting may_have_data"},
         {PENDING "dv.status.phase=ImportInProgress", "running"},
         {PENDING "dv" LATER "dv.status.phase=Failed", "failed"},
-        {PENDING "dv" LATER "dv@" DC_NOTE_CHECKSUM "=x dv.status.phase=Failed",
+        {PENDING "dv" LATER "dv@" DC_ANNOTATION_CHECKSUM "=x dv.status.phase=Failed",
          "failed rejected"},
-        {PENDING "dv" LATER "dv@" DC_NOTE_CHECKSUM "=x " REASON "Error", "failed (why)"},
+        {PENDING "dv" LATER "dv@" DC_ANNOTATION_CHECKSUM "=x " REASON "Error", "failed (why)"},
         {PENDING REASON "ImagePullFailed", "failed (why)"},
         {PENDING REASON "CloneWithoutSource", "waiting"},
         {PENDING REASON "CloneWithoutSource dv" ORIGIN "gone", "waiting origin_deleted"},
@@ -197,7 +197,7 @@ static void an_image_in_another_storage_class_gets_another_name(void **state)
         {"default=class", NAME},
         {"default=fast", FAST},
         {"default=fast pvc=null", NAME},
-        {"default=fast " SNAPSHOT "vs@" DC_IC_NOTE_CLASS "=fast", NAME},
+        {"default=fast " SNAPSHOT "vs@" DC_IC_ANNOTATION_CLASS "=fast", NAME},
         {"default=fast dv=null", NAME},
         {"default=fast dv.metadata.name=" FAST, FAST},
     };
@@ -221,7 +221,7 @@ static void check_ownership(struct scene *s)
 }
 
 #define NAMED       "dv.metadata.name="
-#define DIGEST      "dv@" DC_IC_NOTE_DIGEST "=sha256:0123456789abcdef "
+#define DIGEST      "dv@" DC_IC_ANNOTATION_DIGEST "=sha256:0123456789abcdef "
 #define HANDED_OVER NAMED "mine dv.spec.source.persistentVolumeClaimName=disk "
 
 static void the_label_does_not_make_a_copy_an_image(void **state)
@@ -240,10 +240,10 @@ static void the_label_does_not_make_a_copy_an_image(void **state)
         {DIGEST NAMED "os-aaaaaaaaaaaa-123456", ""},
         {HANDED_OVER "as=snapshot dv.spec.source.persistentVolumeClaimName=osdisk", "own"},
         {HANDED_OVER "as=snapshot dv.spec.source.persistentVolumeClaimName=my-disk", "own"},
-        {HANDED_OVER "as=snapshot dv@" DC_DV_NOTE_SOURCE_SIZE "=1Gi", ""},
+        {HANDED_OVER "as=snapshot dv@" DC_DV_ANNOTATION_SOURCE_SIZE "=1Gi", ""},
         {HANDED_OVER "as=pvc", "own"},
         {HANDED_OVER "as=pvc dv.spec.dataSourceRef={}", ""},
-        {HANDED_OVER "as=pvc dv@" DC_DV_NOTE_CREATED_FOR "=x", ""},
+        {HANDED_OVER "as=pvc dv@" DC_DV_ANNOTATION_CREATED_FOR "=x", ""},
     };
 
     (void)state;

@@ -49,7 +49,7 @@ static void an_image(void **state)
         (void)snprintf(source, sizeof source,
                        "{\"registry\":{\"url\":\"%s\",\"secretRef\":\"s\"}}", rows[i].url);
         dc_autojson json_t *cron = make_cron(source, "{}");
-        dc_autojson json_t *image = dc_ic_image_make(cron, "os-0123456789ab", DIGEST, NOW);
+        dc_autojson json_t *image = dc_ic_build_image(cron, "os-0123456789ab", DIGEST, NOW);
 
         assert_string_equal(dc_json_str(image, "metadata.name"), "os-0123456789ab");
         assert_string_equal(dc_json_str(image, "metadata.namespace"), "n");
@@ -60,9 +60,9 @@ static void an_image(void **state)
                             "os");
         assert_string_equal(dc_json_label(image, "a"), "b");
         assert_null(dc_json_label(image, "app"));
-        assert_string_equal(dc_json_annotation(image, DC_NOTE_CDI_IMMEDIATE), "true");
-        assert_string_equal(dc_json_annotation(image, DC_DV_NOTE_ADOPTION), "true");
-        assert_string_equal(dc_json_annotation(image, DC_IC_NOTE_USED), NOW);
+        assert_string_equal(dc_json_annotation(image, DC_ANNOTATION_CDI_IMMEDIATE), "true");
+        assert_string_equal(dc_json_annotation(image, DC_DV_ANNOTATION_ADOPTION), "true");
+        assert_string_equal(dc_json_annotation(image, DC_IC_ANNOTATION_LAST_USE), NOW);
         assert_null(dc_json_at(image, "metadata.ownerReferences"));
         /* The template stays as it is. */
         assert_string_equal(dc_json_str(cron, "spec.template.spec.source.registry.url"),
@@ -75,8 +75,8 @@ static void what_goes_with_the_cron(void **state)
     static const struct dc_ic_image nothing = {.name = ""};
     dc_autojson json_t *cron =
         make_cron("{\"http\":{\"url\":\"http://h/a\"}}", "{\"retentionPolicy\":\"None\"}");
-    dc_autojson json_t *image = dc_ic_image_make(cron, "os-0123456789ab", DIGEST, NOW);
-    dc_autojson json_t *datasource = dc_ic_datasource_make(cron, &nothing);
+    dc_autojson json_t *image = dc_ic_build_image(cron, "os-0123456789ab", DIGEST, NOW);
+    dc_autojson json_t *datasource = dc_ic_build_datasource(cron, &nothing);
 
     (void)state;
     assert_string_equal(dc_json_str(image, "spec.source.http.url"), "http://h/a");
@@ -90,7 +90,7 @@ static void a_poll(void **state)
 {
     dc_autojson json_t *cron =
         make_cron("{\"registry\":{\"url\":\"docker://h/a:1\",\"pullMethod\":\"node\"}}", "{}");
-    dc_autojson json_t *import = dc_ic_poll_make(cron);
+    dc_autojson json_t *import = dc_ic_build_poll(cron);
 
     (void)state;
     assert_string_equal(dc_json_str(import, "kind"), "Import");
@@ -132,7 +132,7 @@ static void a_status(void **state)
     struct dc_ic_observed o = {
         .digest = DIGEST, .has_image = true, .image = {.name = "os-1", .step = DC_IC_RUNNING}};
     dc_autojson json_t *cron = make_cron("{}", "{}");
-    dc_autojson json_t *running = dc_ic_status_make(&o, &plan, cron, NOW);
+    dc_autojson json_t *running = dc_ic_build_status(&o, &plan, cron, NOW);
 
     (void)state;
     assert_string_equal(dc_json_str(running, "lastExecutionTimestamp"), "1970-01-02T00:00:00Z");
@@ -141,15 +141,15 @@ static void a_status(void **state)
         "os-1");
     assert_null(dc_json_at(running, "lastImportedPVC"));
     o.image.step = DC_IC_COMPLETE;
-    dc_autojson json_t *complete = dc_ic_status_make(&o, &plan, cron, NOW);
+    dc_autojson json_t *complete = dc_ic_build_status(&o, &plan, cron, NOW);
     assert_string_equal(dc_json_str(complete, "lastImportedPVC.name"), "os-1");
     assert_string_equal(dc_json_str(complete, "lastImportTimestamp"), NOW);
     /* Later nothing has changed, and the next import is none until it is complete. */
     (void)json_object_set(cron, "status", complete);
-    dc_autojson json_t *later = dc_ic_status_make(&o, &plan, cron, "2027-01-01T00:00:00Z");
+    dc_autojson json_t *later = dc_ic_build_status(&o, &plan, cron, "2027-01-01T00:00:00Z");
     assert_true(json_equal(later, complete));
     o.image = (struct dc_ic_image){.name = "os-2", .step = DC_IC_RUNNING};
-    dc_autojson json_t *next = dc_ic_status_make(&o, &plan, cron, "2027-01-01T00:00:00Z");
+    dc_autojson json_t *next = dc_ic_build_status(&o, &plan, cron, "2027-01-01T00:00:00Z");
     assert_string_equal(dc_json_str(next, "lastImportedPVC.name"), "os-1");
     assert_string_equal(dc_json_str(next, "lastImportTimestamp"), NOW);
 }
@@ -157,8 +157,8 @@ static void a_status(void **state)
 static void patches(void **state)
 {
     dc_autojson json_t *cron = make_cron("{}", "{}");
-    dc_autojson json_t *noted = dc_ic_note_patch(DIGEST, 86400);
-    dc_autojson json_t *never = dc_ic_note_patch(DIGEST, DC_SCHEDULE_NEVER);
+    dc_autojson json_t *noted = dc_ic_build_digest_patch(DIGEST, 86400);
+    dc_autojson json_t *never = dc_ic_build_digest_patch(DIGEST, DC_SCHEDULE_NEVER);
     dc_autojson json_t *datasource =
         json_loads("{\"metadata\":{\"resourceVersion\":\"7\"}}", 0, NULL);
     struct dc_ic_image image = {.name = "os-1"};
@@ -168,10 +168,11 @@ static void patches(void **state)
     dc_autojson json_t *to_snapshot = dc_ic_datasource_patch(cron, datasource, &image);
 
     (void)state;
-    assert_string_equal(dc_json_annotation(noted, DC_IC_NOTE_DIGEST), DIGEST);
-    assert_string_equal(dc_json_annotation(noted, DC_IC_NOTE_NEXT), "1970-01-02T00:00:00Z");
-    assert_true(json_is_null(
-        json_object_get(dc_json_at(never, "metadata.annotations"), DC_IC_NOTE_NEXT)));
+    assert_string_equal(dc_json_annotation(noted, DC_IC_ANNOTATION_DIGEST), DIGEST);
+    assert_string_equal(dc_json_annotation(noted, DC_IC_ANNOTATION_NEXT_POLL),
+                        "1970-01-02T00:00:00Z");
+    assert_true(json_is_null(json_object_get(dc_json_at(never, "metadata.annotations"),
+                                             DC_IC_ANNOTATION_NEXT_POLL)));
     assert_string_equal(dc_json_str(moved, "metadata.resourceVersion"), "7");
     assert_string_equal(dc_json_str(moved, "spec.source.pvc.name"), "os-1");
     assert_true(json_is_null(dc_json_at(moved, "spec.source.snapshot")));
@@ -188,7 +189,7 @@ static void a_snapshot(void **state)
         "default-preference\":\"p\",\"a\":\"b\"}},\"spec\":{\"volumeMode\":\"Block\","
         "\"storageClassName\":\"fast\"},\"status\":{\"capacity\":{\"storage\":\"1Gi\"}}}",
         0, NULL);
-    dc_autojson json_t *made = dc_ic_snapshot_make(cron, "os-1", claim, "class", NOW);
+    dc_autojson json_t *made = dc_ic_build_snapshot(cron, "os-1", claim, "class", NOW);
 
     (void)state;
     assert_string_equal(dc_json_str(made, "spec.source.persistentVolumeClaimName"), "os-1");
@@ -197,10 +198,10 @@ static void a_snapshot(void **state)
     assert_string_equal(dc_json_label(made, "instancetype.kubevirt.io/default-preference"),
                         "p");
     assert_null(dc_json_label(made, "a"));
-    assert_string_equal(dc_json_annotation(made, DC_DV_NOTE_SOURCE_MODE), "Block");
-    assert_string_equal(dc_json_annotation(made, DC_DV_NOTE_SOURCE_SIZE), "1Gi");
-    assert_string_equal(dc_json_annotation(made, DC_IC_NOTE_CLASS), "fast");
-    assert_string_equal(dc_json_annotation(made, DC_IC_NOTE_USED), NOW);
+    assert_string_equal(dc_json_annotation(made, DC_DV_ANNOTATION_SOURCE_MODE), "Block");
+    assert_string_equal(dc_json_annotation(made, DC_DV_ANNOTATION_SOURCE_SIZE), "1Gi");
+    assert_string_equal(dc_json_annotation(made, DC_IC_ANNOTATION_CLASS), "fast");
+    assert_string_equal(dc_json_annotation(made, DC_IC_ANNOTATION_LAST_USE), NOW);
 }
 
 static json_t *make_cron_of_account(const char *source, const char *account)
@@ -239,7 +240,7 @@ static void who_is_asked_for_what(void **state)
 {
     static const struct {
         const char *account, *expected;
-        enum dc_ic_right right;
+        enum dc_ic_permission right;
     } rows[] = {
         {NULL,
          "{\"groups\":[\"system:serviceaccounts\",\"system:serviceaccounts:n\",\"system:"
@@ -262,7 +263,7 @@ static void who_is_asked_for_what(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *cron = make_cron_of_account(
             "{\"pvc\":{\"name\":\"a\",\"namespace\":\"o\"}}", rows[i].account);
-        dc_autojson json_t *review = dc_ic_right_make(cron, rows[i].right);
+        dc_autojson json_t *review = dc_ic_build_access_review(cron, rows[i].right);
         dc_autojson json_t *expected = json_loads(rows[i].expected, 0, NULL);
 
         assert_non_null(expected);

@@ -21,7 +21,7 @@
                          "\"template\":{\"spec\":{"                                          \
                          "\"source\":{" source "},\"storage\":{}}}},\"status\":{" status "}}"
 #define LATER    ",\"resourceVersion\":\"2\""
-#define WANTS    ",\"annotations\":{\"" DC_IC_NOTE_DIGEST "\":\"" DIGEST "\"}"
+#define WANTS    ",\"annotations\":{\"" DC_IC_ANNOTATION_DIGEST "\":\"" DIGEST "\"}"
 #define REGISTRY "\"registry\":{\"url\":\"docker://h/a:1\"}"
 
 struct world {
@@ -183,9 +183,10 @@ static void claims_alone(void **state)
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON, CRON("cron", WANTS, REGISTRY, ""));
     put_object(&w, DC_KUBE_PVC,
-               "{" META("os-0123456789ab", LABEL("cron") ",\"annotations\":{\"" DC_IC_NOTE_USED
-                                                         "\":\"t\"}") ",\"status\":{\"phase\":"
-                                                                      "\"Bound\"}}");
+               "{" META("os-0123456789ab",
+                        LABEL("cron") ",\"annotations\":{\"" DC_IC_ANNOTATION_LAST_USE
+                                      "\":\"t\"}") ",\"status\":{\"phase\":"
+                                                   "\"Bound\"}}");
     put_object(&w, DC_KUBE_PVC, "{" META("pending", LABEL("cron")) "}");
     put_object(&w, DC_KUBE_PVC, "{" META("other", LABEL("other")) "}");
     put_object(&w, DC_KUBE_PVC,
@@ -454,7 +455,8 @@ static void times(void **state)
     begin_world(&w);
     put_object(&w, DC_KUBE_IMPORTCRON,
                CRON("cron",
-                    ",\"annotations\":{\"" DC_IC_NOTE_NEXT "\":\"1970-01-03T00:00:00Z\"}",
+                    ",\"annotations\":{\"" DC_IC_ANNOTATION_NEXT_POLL
+                    "\":\"1970-01-03T00:00:00Z\"}",
                     REGISTRY, "\"lastExecutionTimestamp\":\"1970-01-02T00:00:00Z\""));
     observe_cron(&w, &s);
     assert_int_equal(s.observed.last_poll_s, 86400);

@@ -11,9 +11,9 @@
 #include "importcrons/images.h"
 
 #define IMAGE     "os-0123456789ab"
-#define NOTED     "\"annotations\":{\"" DC_IC_NOTE_DIGEST "\":\"sha256:0123456789abcdef\"}"
-#define NAMED(as) "\"annotations\":{\"" DC_NOTE_IMAGE_NAME "\":\"" as "\"}"
-#define RESTORED  "\"annotations\":{\"" DC_NOTE_CDI_PRE_POPULATED "\":\"mine\"}"
+#define NOTED     "\"annotations\":{\"" DC_IC_ANNOTATION_DIGEST "\":\"sha256:0123456789abcdef\"}"
+#define NAMED(as) "\"annotations\":{\"" DC_ANNOTATION_IMAGE_NAME "\":\"" as "\"}"
+#define RESTORED  "\"annotations\":{\"" DC_ANNOTATION_CDI_PRE_POPULATED "\":\"mine\"}"
 #define FROM(url) "\"source\":{\"http\":{\"url\":\"" url "\"}}"
 #define OWNER(of) "\"ownerReferences\":[{\"kind\":\"" of "\"}]"
 #define CLONED    "\"dataSource\":{\"name\":\"" IMAGE "\"}"

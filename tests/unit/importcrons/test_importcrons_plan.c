@@ -21,7 +21,7 @@
     }
 
 static const char *const actions[] = {
-    [DC_IC_REST] = "rest",
+    [DC_IC_NO_ACTION] = "rest",
     [DC_IC_START_POLL] = "start poll",
     [DC_IC_WRITE_DIGEST] = "write digest",
     [DC_IC_END_POLL] = "end poll",
@@ -406,7 +406,7 @@ static void what_goes(void **state)
         o.keep = rows[i].keep;
         o.keeps_all = rows[i].keeps_all;
         dc_ic_plan_next(&o, &p);
-        assert_int_equal(p.action, rows[i].victim ? DC_IC_REMOVE_IMAGE : DC_IC_REST);
+        assert_int_equal(p.action, rows[i].victim ? DC_IC_REMOVE_IMAGE : DC_IC_NO_ACTION);
         if (rows[i].victim)
             assert_string_equal(p.victim, rows[i].victim);
     }

@@ -72,7 +72,7 @@ static void check_row(const struct row *r, const char *beyond_the_end)
     images[o.n_images] = parse_image(beyond_the_end);
     const enum dc_ic_action action = dc_ic_plan_removal(&o, &plan);
 
-    if (action != DC_IC_REST)
+    if (action != DC_IC_NO_ACTION)
         (void)snprintf(result, sizeof result, "%s%s",
                        action == DC_IC_REMOVE_CLAIM ? "PVC " : "", plan.victim);
     if (strcmp(result, r->expected) != 0)

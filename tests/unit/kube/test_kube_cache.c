@@ -204,11 +204,11 @@ static void test_shown_pages(void **state)
     (void)state;
     dc_kube_cache_list_begin(cache);
     page(json_pack("[o, o]", object("a", "u1", "1"), object("b", "u2", "2")));
-    dc_kube_cache_list_show(cache);
+    dc_kube_cache_list_publish(cache);
     is_told("+n/a.1 +n/b.2 ");
     dc_kube_cache_list_begin(cache); /* it has failed */
     page(json_pack("[o, o]", object("b", "u3", "3"), object("c", "u4", "9")));
-    dc_kube_cache_list_show(cache);
+    dc_kube_cache_list_publish(cache);
     is_told("-n/b.2 +n/b.3 +n/c.9 ");
     change("c", "u4", "8", false); /* the page was of a newer state */
     change("c", "u4", "9", false);
@@ -222,8 +222,9 @@ static void test_paused_walk(void **state)
     put("a", "u1", "1");
     put("b", "u2", "2");
     void *second = dc_kube_cache_next(cache, dc_kube_cache_first(cache));
-    assert_true(dc_kube_cache_is_in(second, "n"));
-    assert_false(dc_kube_cache_is_in(second, "") || dc_kube_cache_is_in(second, "n/b"));
+    assert_true(dc_kube_cache_is_in_namespace(second, "n"));
+    assert_false(dc_kube_cache_is_in_namespace(second, "") ||
+                 dc_kube_cache_is_in_namespace(second, "n/b"));
     assert_ptr_equal(dc_kube_cache_resume(cache, dc_kube_cache_pause(second)), second);
 
     void *paused = dc_kube_cache_pause(second);
@@ -237,7 +238,7 @@ static void test_distrust(void **state)
     put("a", "u1", "5");
     put("b", "u2", "9");
     dc_kube_cache_list_begin(cache);
-    dc_kube_cache_distrust(cache);
+    dc_kube_cache_invalidate_versions(cache);
     page(json_pack("[o, o]", object("a", "u1", "5"), object("b", "u2", "3")));
     told[0] = '\0';
     dc_kube_cache_list_commit(cache);
@@ -368,8 +369,8 @@ static void test_watch_behind_answers(void **state)
 {
     (void)state;
     put_version("first", "1", false);
-    assert_true(dc_kube_cache_bury(cache, "first"));
-    assert_false(dc_kube_cache_bury(cache, "unknown"));
+    assert_true(dc_kube_cache_mark_deleted(cache, "first"));
+    assert_false(dc_kube_cache_mark_deleted(cache, "unknown"));
     put_version("first", "2", false);
     is_told("+n/a.1 -n/a.1 ");
     put_version("third", "6", false);

@@ -131,7 +131,7 @@ static void on_told(void *arg, const struct dc_kube_exchange *x)
     assert_true(t->n < DC_LEN(t->status));
     t->status[t->n++] = x->status;
     t->same = strcmp(x->verb, "get") == 0 && x->ref->kind == DC_KUBE_PVC &&
-              strcmp(x->ref->name, "c") == 0 && x->ns > 0;
+              strcmp(x->ref->name, "c") == 0 && x->duration_ns > 0;
 }
 
 /* Each try, and the one that got no answer. */

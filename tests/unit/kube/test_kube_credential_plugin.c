@@ -31,7 +31,7 @@ static int get(json_t *exec, const char *dir, struct dc_kube_config *ret, struct
         "{ss ss ss s[{ss ss} {ss s{ss}}]}", "server", "https://s", "certificate-authority-data",
         "Q0E=", "secret", "no", "extensions", "name", "other", "extension", "no", "name",
         "client.authentication.k8s.io/exec", "extension", "audience", "them");
-    int rc = dc_kube_exec(dir, exec, cluster, ret, err);
+    int rc = dc_kube_run_credential_plugin(dir, exec, cluster, ret, err);
 
     json_decref(exec);
     return rc;

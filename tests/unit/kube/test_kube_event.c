@@ -32,7 +32,7 @@ static struct dc_kube_events *recorder(uint32_t remembered)
 {
     const struct dc_kube_events_spec spec = {.component = "decant-controller",
                                              .instance = "pod-1",
-                                             .again_ms = 30,
+                                             .update_interval_ms = 30,
                                              .remembered = remembered,
                                              .failed = failed};
     struct dc_kube_events *events = NULL;
@@ -54,7 +54,7 @@ static int tell(struct dc_kube_events *events, const char *message)
     dc_autojson json_t *about = object("n", "c");
     struct dc_err err = {0};
 
-    int rc = dc_kube_event(events, about, DC_KUBE_NORMAL, "Told", message, &err);
+    int rc = dc_kube_record_event(events, about, DC_KUBE_NORMAL, "Told", message, &err);
     assert_int_equal(rc != 0, err.kind == DC_BUSY);
     return rc;
 }
@@ -223,9 +223,11 @@ static void cuts_and_cleans(void **state)
     memcpy(name + 195, "-.-.-", 5);
     name[sizeof name - 1] = '\0';
     dc_autojson json_t *about = object(NULL, name);
-    assert_int_equal(dc_kube_event(events, about, DC_KUBE_NORMAL, "Told", message, &err), 0);
+    assert_int_equal(dc_kube_record_event(events, about, DC_KUBE_NORMAL, "Told", message, &err),
+                     0);
     run_until(1);
-    assert_int_equal(dc_kube_event(events, about, DC_KUBE_NORMAL, "Told", message, &err), 0);
+    assert_int_equal(dc_kube_record_event(events, about, DC_KUBE_NORMAL, "Told", message, &err),
+                     0);
     run_until(2);
     assert_true(asked(0, "POST /api/v1/namespaces/default/events?")); /* cluster-scoped */
     assert_true(asked(1, "mmm...\""));
@@ -252,12 +254,13 @@ static void refuses_what_cannot_be_told(void **state)
     memset(reason, 'R', DC_KUBE_EVENT_REASON);
     kube_begin(&fx, script, 1);
     struct dc_kube_events *events = recorder(0);
-    assert_int_equal(dc_kube_event(events, no_kind, DC_KUBE_NORMAL, "R", "m", &err), -1);
+    assert_int_equal(dc_kube_record_event(events, no_kind, DC_KUBE_NORMAL, "R", "m", &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_err_clear(&err);
-    assert_int_equal(dc_kube_event(events, about, DC_KUBE_NORMAL, "", "m", &err), -1);
+    assert_int_equal(dc_kube_record_event(events, about, DC_KUBE_NORMAL, "", "m", &err), -1);
     dc_err_clear(&err);
-    assert_int_equal(dc_kube_event(events, about, DC_KUBE_NORMAL, reason, "m", &err), -1);
+    assert_int_equal(dc_kube_record_event(events, about, DC_KUBE_NORMAL, reason, "m", &err),
+                     -1);
     dc_kube_events_free(events);
     kube_end(&fx);
 }

@@ -85,8 +85,8 @@ static struct dc_kube_lease *begin_as(const struct t_reply *script, size_t n, bo
                                             .takes_over = takes_over,
                                             .acquired = on_acquired,
                                             .lost = on_lost,
-                                            .follows = on_follows,
-                                            .trouble = on_trouble};
+                                            .on_other_leader = on_follows,
+                                            .on_error = on_trouble};
     struct dc_kube_lease *lease = NULL;
     struct dc_err err = {0};
 

@@ -45,7 +45,7 @@ static void test_wire(void **state)
         {{.verb = DC_KUBE_LIST,
           .ref = all,
           .limit = 3,
-          .page = "a+b=",
+          .continue_token = "a+b=",
           .label_selector = "x in (y)",
           .field_selector = "metadata.name=z"},
          "GET",

@@ -73,13 +73,13 @@ static void test_answers(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         const struct row *r = &rows[i];
-        struct dc_kube_asked asked = {
+        struct dc_kube_request_summary asked = {
             .verb = "patch", .ref = {DC_KUBE_PVC, "n", "c", NULL}, .json_patch = r->json_patch};
         dc_autojson json_t *body = r->body ? json_loads(r->body, 0, NULL) : NULL;
         struct dc_err err = {0};
 
         assert_true(!r->body == !body);
-        assert_int_equal(dc_kube_status_answer(&asked, r->http, body), r->answer);
+        assert_int_equal(dc_kube_classify_response(&asked, r->http, body), r->answer);
         if (r->answer == DC_KUBE_DONE)
             continue;
         assert_int_equal(dc_kube_status_fail(&asked, r->http, body, &err), -1);
@@ -91,7 +91,7 @@ static void test_answers(void **state)
 
 static void test_crd_hint(void **state)
 {
-    struct dc_kube_asked asked = {.verb = "list", .ref = {.kind = DC_KUBE_IMPORT}};
+    struct dc_kube_request_summary asked = {.verb = "list", .ref = {.kind = DC_KUBE_IMPORT}};
     struct dc_err err = {0};
     (void)state;
 
@@ -103,11 +103,11 @@ static void test_crd_hint(void **state)
 static void test_again(void **state)
 {
     (void)state;
-    assert_true(dc_kube_status_again(429, 0));
-    assert_true(dc_kube_status_again(503, 1));
-    assert_false(dc_kube_status_again(503, 0));
-    assert_false(dc_kube_status_again(500, 1));
-    assert_false(dc_kube_status_again(200, 1));
+    assert_true(dc_kube_status_is_retryable(429, 0));
+    assert_true(dc_kube_status_is_retryable(503, 1));
+    assert_false(dc_kube_status_is_retryable(503, 0));
+    assert_false(dc_kube_status_is_retryable(500, 1));
+    assert_false(dc_kube_status_is_retryable(200, 1));
 }
 
 int main(void)

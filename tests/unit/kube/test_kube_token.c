@@ -92,7 +92,7 @@ static void test_distrust(void **state)
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
     assert_ptr_equal(t.text, before); /* not read again */
     assert_int_equal(t.file.st_size, 4);
-    dc_kube_token_distrust(&t);
+    dc_kube_token_invalidate(&t);
     assert_int_equal(t.file.st_size, 0);
     assert_int_equal(dc_kube_token_refresh(&t, &err), 0);
     assert_int_equal(t.file.st_size, 4);

@@ -120,8 +120,8 @@ static void start_with(struct seen *s, const struct t_reply *script, size_t n,
 {
     const struct dc_kube_watch_events events = {.changed = changed,
                                                 .synced = synced,
-                                                .trouble = trouble,
-                                                .gone_back = gone_back,
+                                                .on_error = trouble,
+                                                .on_etcd_restore = gone_back,
                                                 .arg = s};
     struct dc_err err = {0};
 

@@ -86,7 +86,7 @@ static void denied_unless_allowed(void **state)
             fail_msg("row %zu: %s, %s", i, rows[i].at, rule ? rule : "allowed");
         if (rows[i].rule)
             assert_string_equal(rule, rows[i].rule);
-        assert_int_equal(dc_addresses_matter(a), rows[i].deny[0] != NULL);
+        assert_int_equal(dc_addresses_has_deny_rules(a), rows[i].deny[0] != NULL);
         dc_addresses_free(a);
     }
 }

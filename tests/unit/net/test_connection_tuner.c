@@ -21,7 +21,7 @@ struct network {
 };
 
 struct run {
-    struct dc_width width;
+    struct dc_connection_tuner width;
     uint64_t now_ms, bytes;
     unsigned widest, trials;
 };
@@ -38,11 +38,12 @@ static void run_for(struct run *r, const struct network *n, unsigned most, unsig
 
         r->bytes += rate * LOOK_MS / 1000;
         r->now_ms += LOOK_MS;
-        const struct dc_width_look look = {.now_ms = r->now_ms,
-                                           .rate = rate,
-                                           .parts = (unsigned)(r->bytes / PART - before / PART),
-                                           .is_held_back = n->is_held_back};
-        dc_width_judge(&r->width, &look, most);
+        const struct dc_throughput_sample look = {
+            .now_ms = r->now_ms,
+            .rate = rate,
+            .parts = (unsigned)(r->bytes / PART - before / PART),
+            .has_local_bottleneck = n->is_held_back};
+        dc_connection_tuner_update(&r->width, &look, most);
         r->widest = DC_MAX(r->widest, r->width.connections);
         r->trials += r->width.is_trial && !was_trial;
     }
@@ -99,7 +100,7 @@ static void follows_refusals_and_its_share(void **state)
 
     (void)state;
     run_for(&r, &throttled, 32, 2);
-    dc_width_shrink(&r.width, r.now_ms);
+    dc_connection_tuner_shrink(&r.width, r.now_ms);
     run_for(&r, &throttled, 32, 10);
     assert_int_equal(r.width.connections, 16);
     run_for(&r, &throttled, 32, 30);

@@ -50,7 +50,7 @@ static void what_lasts(void **state)
     http_err_set(&unknown, CURLE_COULDNT_RESOLVE_HOST, "a.example/x", "", false);
     http_err_set(&down, CURLE_COULDNT_CONNECT, "a.example/x", "", false);
     assert_int_equal(unknown.kind, DC_REMOTE);
-    assert_int_equal(unknown.sys, DC_HTTP_LASTING);
+    assert_int_equal(unknown.sys, DC_HTTP_PERSISTENT_ERROR);
     assert_int_equal(down.sys, 0);
 }
 

@@ -16,7 +16,7 @@ static void feed(struct http_head *h, const char *text)
     while (*text) {
         size_t n = strcspn(text, "\n") + 1;
 
-        http_head_line(h, text, n);
+        http_head_parse_line(h, text, n);
         text += n;
     }
 }
@@ -33,21 +33,21 @@ static void reads_fields(void **state)
              "Content-Encoding: identity\r\nRetry-After: 7\r\nLocation: /x\r\n"
              "Range: 0-99\r\n\r\n");
     assert_true(h.complete);
-    assert_int_equal(h.say.status, 206);
-    assert_int_equal(h.say.content_length, 5);
-    assert_true(h.say.has_range && h.say.accept_ranges);
-    assert_int_equal(h.say.range_first, 5);
-    assert_int_equal(h.say.range_last, 9);
-    assert_int_equal(h.say.range_total, 10);
-    assert_string_equal(h.say.etag, "\"abc\"");
-    assert_string_equal(h.say.last_modified, "Mon, 01 Jan 2024 00:00:00 GMT");
-    assert_null(h.say.content_encoding);
-    assert_false(h.say.settled); /* no Date */
-    assert_string_equal(h.say.location, "/x");
-    assert_string_equal(h.say.range, "0-99");
-    assert_int_equal(h.say.retry_after_s, 7);
+    assert_int_equal(h.parsed.status, 206);
+    assert_int_equal(h.parsed.content_length, 5);
+    assert_true(h.parsed.has_range && h.parsed.accept_ranges);
+    assert_int_equal(h.parsed.range_first, 5);
+    assert_int_equal(h.parsed.range_last, 9);
+    assert_int_equal(h.parsed.range_total, 10);
+    assert_string_equal(h.parsed.etag, "\"abc\"");
+    assert_string_equal(h.parsed.last_modified, "Mon, 01 Jan 2024 00:00:00 GMT");
+    assert_null(h.parsed.content_encoding);
+    assert_false(h.parsed.last_modified_is_strong); /* no Date */
+    assert_string_equal(h.parsed.location, "/x");
+    assert_string_equal(h.parsed.range, "0-99");
+    assert_int_equal(h.parsed.retry_after_s, 7);
     feed(&h, "ETag: \"trailer\"\r\n");
-    assert_string_equal(h.say.etag, "\"abc\"");
+    assert_string_equal(h.parsed.etag, "\"abc\"");
     http_head_done(&h);
 }
 
@@ -63,13 +63,13 @@ static void bad_values_are_no_values(void **state)
              "Retry-After: soon\r\nno colon here\r\nAccept-Ranges: none\r\n");
     feed(&h, line);
     feed(&h, where);
-    assert_int_equal(h.say.content_length, -1);
-    assert_false(h.say.has_range || h.say.accept_ranges);
-    assert_int_equal(h.say.retry_after_s, 0);
-    assert_null(h.say.etag);
+    assert_int_equal(h.parsed.content_length, -1);
+    assert_false(h.parsed.has_range || h.parsed.accept_ranges);
+    assert_int_equal(h.parsed.retry_after_s, 0);
+    assert_null(h.parsed.etag);
     assert_int_equal(h.location_state, HTTP_LOCATION_TOO_LONG);
     feed(&h, "HTTP/1.1 abc\r\n\r\n");
-    assert_int_equal(h.say.status, 0);
+    assert_int_equal(h.parsed.status, 0);
     assert_false(h.complete);
 }
 
@@ -79,12 +79,13 @@ static void encodings_are_told(void **state)
 
     (void)state;
     feed(&h, "HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nContent-Encoding: identity\r\n\r\n");
-    assert_string_equal(h.say.content_encoding, "gzip");
+    assert_string_equal(h.parsed.content_encoding, "gzip");
     feed(&h,
          "HTTP/1.1 200 OK\r\nContent-Encoding: br, br, br, br, br, br, br, br, br, br\r\n\r\n");
-    assert_true(strncmp(h.say.content_encoding, "br, br", 6) == 0); /* too long is not none */
+    assert_true(strncmp(h.parsed.content_encoding, "br, br", 6) ==
+                0); /* too long is not none */
     feed(&h, "HTTP/1.1 200 OK\r\nContent-Encoding: \r\n\r\n");
-    assert_null(h.say.content_encoding);
+    assert_null(h.parsed.content_encoding);
 }
 
 /* A Last-Modified stands for one version once nobody can make another in its second. */
@@ -119,7 +120,7 @@ static void dates_settle(void **state)
         feed(&h, "HTTP/1.1 200 OK\r\n");
         feed(&h, rows[i].lines);
         feed(&h, "\r\n");
-        assert_int_equal(h.say.settled, rows[i].want);
+        assert_int_equal(h.parsed.last_modified_is_strong, rows[i].want);
     }
 }
 
@@ -171,10 +172,10 @@ static void no_such_byte(void **state)
 
     (void)state;
     feed(&h, "HTTP/1.1 416 No\r\nContent-Range: bytes */77\r\n\r\n");
-    assert_false(h.say.has_range);
-    assert_int_equal(h.say.range_total, 77);
+    assert_false(h.parsed.has_range);
+    assert_int_equal(h.parsed.range_total, 77);
     feed(&h, "HTTP/1.1 206 Part\r\nContent-Range: bytes 1-2/3\r\nContent-Range: x\r\n\r\n");
-    assert_false(h.say.has_range); /* two that differ are none */
+    assert_false(h.parsed.has_range); /* two that differ are none */
 }
 
 static void status_203_is_200(void **state)
@@ -183,9 +184,9 @@ static void status_203_is_200(void **state)
 
     (void)state;
     feed(&h, "HTTP/1.1 203 Non-Authoritative Information\r\n\r\n");
-    assert_int_equal(h.say.status, 200);
+    assert_int_equal(h.parsed.status, 200);
     feed(&h, "HTTP/2 203\r\nContent-Range: bytes 1-2/3\r\n\r\n");
-    assert_int_equal(h.say.status, 206);
+    assert_int_equal(h.parsed.status, 206);
 }
 
 int main(void)

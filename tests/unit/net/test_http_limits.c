@@ -94,7 +94,7 @@ static void rules(struct client *c, const char *allow, const char *deny)
 {
     const char *const a[] = {allow, NULL}, *const d[] = {deny, NULL};
 
-    if (dc_http_restrict(c->http, a, d, &c->err) != 0)
+    if (dc_http_restrict_addresses(c->http, a, d, &c->err) != 0)
         fail_msg("%s", c->err.msg);
 }
 
@@ -186,8 +186,8 @@ static void lists_do_not_change(void **state)
         fetch_start(c, t_server_url(s, "/x"), &f);
         fetch_wait(c, &f);
         assert_int_equal(f.err.kind, DC_OK);
-        assert_int_equal(dc_http_restrict(c->http, NULL, deny, &c->err), 0);
-        assert_int_equal(dc_http_restrict(c->http, NULL, other, &c->err), -1);
+        assert_int_equal(dc_http_restrict_addresses(c->http, NULL, deny, &c->err), 0);
+        assert_int_equal(dc_http_restrict_addresses(c->http, NULL, other, &c->err), -1);
         assert_int_equal(c->err.kind, DC_BAD_INPUT);
         dc_err_clear(&c->err);
     }
@@ -333,7 +333,7 @@ static void the_limit_is_shared(void **state)
     size_t before[3], least = sizeof big, most = 0;
     uint64_t begin = dc_clock_ns(), all = 0;
 
-    dc_http_limit(c->http, 1000000);
+    dc_http_set_rate_limit(c->http, 1000000);
     for (size_t i = 0; i < 3; i++)
         fetch_start(c, t_server_url(s, "/x"), &f[i]);
     while (!all || dc_clock_ns() - all < 200 * DC_NS_PER_MS) {
@@ -346,7 +346,7 @@ static void the_limit_is_shared(void **state)
     }
     /* A busy machine looks later: what has come by then may be more. */
     uint64_t looked = (dc_clock_ns() - all) / DC_NS_PER_MS;
-    dc_http_limit(c->http, 1000000); /* the same again forgives nothing */
+    dc_http_set_rate_limit(c->http, 1000000); /* the same again forgives nothing */
     for (size_t i = 0; i < 3; i++) {
         least = DC_MIN(least, f[i].len - before[i]);
         most = DC_MAX(most, f[i].len - before[i]);
@@ -372,7 +372,7 @@ static void a_held_request_can_be_cancelled(void **state)
     struct client *c = *state;
     struct fetch f[2];
 
-    dc_http_limit(c->http, 1000);
+    dc_http_set_rate_limit(c->http, 1000);
     for (size_t i = 0; i < 2; i++)
         fetch_start(c, t_server_url(s, "/x"), &f[i]);
     while (f[0].len == 0)
@@ -383,7 +383,7 @@ static void a_held_request_can_be_cancelled(void **state)
         assert_int_equal(dc_loop_step(c->loop, 1, &c->err), 0);
     assert_int_equal(f[0].len, len);
     dc_http_cancel(f[0].req);
-    dc_http_limit(c->http, 0);
+    dc_http_set_rate_limit(c->http, 0);
     dc_http_resume(f[1].req);
     fetch_start(c, t_server_url(s, "/x"), &f[0]);
     fetch_wait(c, &f[0]);

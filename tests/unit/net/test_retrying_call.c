@@ -50,8 +50,8 @@ static struct result run_call(const struct t_reply *script, size_t n,
     struct t_server *server = t_server_start(script, n);
     struct dc_call_server s = {.max_tries = MAX_TRIES,
                                .backoff = {1, 1},
-                               .address = address_call,
-                               .refused = explain_refusal,
+                               .prepare_request = address_call,
+                               .on_error_status = explain_refusal,
                                .stopped = is_stopped,
                                .arg = server};
     struct dc_call c = {.server = &s, .method = "GET", .read = range};

@@ -85,7 +85,7 @@ void agent_start(struct agent_fixture *f)
                                            .stop_ms = f->stop_ms ? f->stop_ms : 20000};
     struct dc_err err = {0};
 
-    must(f->confinement ? dc_agent_start_confined(&config, *f->confinement, &f->agent, &err)
+    must(f->confinement ? dc_agent_start_sandboxed(&config, *f->confinement, &f->agent, &err)
                         : dc_agent_start(&config, &f->agent, &err),
          &err);
     must(dc_rpc_client_new(f->endpoint, NULL, &f->client, &err), &err);

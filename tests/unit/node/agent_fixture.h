@@ -48,7 +48,7 @@ struct agent_fixture {
     bool local_lends, local_many;
     unsigned writers; /* 0: 2 */
     bool no_loopback; /* sources on this machine are refused, as by default */
-    const enum dc_confinement *confinement; /* NULL: started as by libdecant */
+    const enum dc_sandboxing *confinement; /* NULL: started as by libdecant */
     const char *confined_program;
     bool in_process; /* without those two: no child, as is libdecant's default */
     struct plugin plugin;

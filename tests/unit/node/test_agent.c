@@ -293,7 +293,8 @@ static void too_large_for_a_file(void **state)
     begin_fill(&f, &r);
     watch_to_end(&f, "fill-1", &w);
     assert_string_equal(w.last->error->reason, "VolumeTooSmall");
-    uint64_t bytes = dc_image_claim_needed(IMAGE_BYTES + ((uint64_t)1 << 50), false, 0, 0);
+    uint64_t bytes =
+        dc_image_get_required_pvc_size(IMAGE_BYTES + ((uint64_t)1 << 50), false, 0, 0);
     snprintf(needed, sizeof needed, "at least %llu bytes", (unsigned long long)bytes);
     assert_non_null(strstr(w.last->error->message, needed));
     assert_int_equal(w.last->durable_bytes, 0);
@@ -336,12 +337,13 @@ static void after_a_crash(void **state)
     struct fill_request r;
     struct dc_err err = {0};
     struct dc_csi_volume volume = {.driver = "fake.example", .volume_id = "vol-1"};
-    struct dc_journal_record record = {.fill_id = "fill-1",
-                                       .generation = 1,
-                                       .claim = "ns/claim",
-                                       .driver = "fake.example",
-                                       .volume_id = "vol-1",
-                                       .reach = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
+    struct dc_journal_record record = {
+        .fill_id = "fill-1",
+        .generation = 1,
+        .claim = "ns/claim",
+        .driver = "fake.example",
+        .volume_id = "vol-1",
+        .attach_progress = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
     int lock;
 
     (void)state;

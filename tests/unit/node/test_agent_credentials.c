@@ -24,7 +24,7 @@ struct login_fixture {
 };
 
 static void start_agent(struct login_fixture *l, const struct t_reply *script, size_t n,
-                        enum dc_confinement mode)
+                        enum dc_sandboxing mode)
 {
     struct resume_fixture *w = &l->w;
 
@@ -70,7 +70,7 @@ static const char *await_request(struct t_server *web, const char *text)
 }
 
 /* Each answer ends after a small part, so that requests keep coming until one has the new login. */
-static void renew(const char *scheme, enum dc_confinement mode)
+static void renew(const char *scheme, enum dc_sandboxing mode)
 {
     const struct t_reply slow = {.body = image,
                                  .len = IMAGE_BYTES,
@@ -99,25 +99,25 @@ static void renew(const char *scheme, enum dc_confinement mode)
 static void renews_keys(void **state)
 {
     (void)state;
-    renew("s3", DC_CONFINEMENT_OFF);
+    renew("s3", DC_SANDBOXING_OFF);
 }
 
 static void renews_a_bearer_token(void **state)
 {
     (void)state;
-    renew("gs", DC_CONFINEMENT_OFF);
+    renew("gs", DC_SANDBOXING_OFF);
 }
 
 /* With REQUIRED, a fill that cannot go to a child fails. */
-static enum dc_confinement find_strictest_mode(void)
+static enum dc_sandboxing find_strictest_mode(void)
 {
     struct dc_err err = {0};
     unsigned missing;
 
-    return dc_confine_check(&(struct dc_confine_options){.mode = DC_CONFINEMENT_REQUIRED},
+    return dc_sandbox_check(&(struct dc_sandbox_options){.mode = DC_SANDBOXING_REQUIRED},
                             &missing, &err) == 0
-               ? DC_CONFINEMENT_REQUIRED
-               : DC_CONFINEMENT_AUTO;
+               ? DC_SANDBOXING_REQUIRED
+               : DC_SANDBOXING_AUTO;
 }
 
 static void renews_in_a_child(void **state)
@@ -131,7 +131,7 @@ static void expect_refusal(int64_t seconds, const char *reason, bool retryable)
     const struct t_reply refusal = {.status = 403, .body = REFUSAL, .len = strlen(REFUSAL)};
     struct login_fixture l = {.scheme = "s3"};
 
-    start_agent(&l, &refusal, 1, DC_CONFINEMENT_AUTO);
+    start_agent(&l, &refusal, 1, DC_SANDBOXING_AUTO);
     send_login(&l, "FIRST", seconds);
     expect_end(&l.w.f, "fill-1", reason);
     send_login(&l, "SECOND", 3600); /* too late, and no harm */
@@ -218,7 +218,7 @@ static bool has_login(const char *request, const char *name, int folder)
 }
 
 /* SECOND comes before the folders with logins are listed, THIRD while the last one is tried again and again. */
-static void renew_folders(enum dc_confinement mode)
+static void renew_folders(enum dc_sandboxing mode)
 {
     const struct t_reply held = {.body = LISTING, .len = sizeof LISTING - 1, .hold_after = 1};
     const struct t_reply first[] = {held, listing, file, listing},
@@ -254,7 +254,7 @@ static void renew_folders(enum dc_confinement mode)
 static void renews_each_folder(void **state)
 {
     (void)state;
-    renew_folders(DC_CONFINEMENT_OFF);
+    renew_folders(DC_SANDBOXING_OFF);
     renew_folders(find_strictest_mode());
 }
 
@@ -266,7 +266,7 @@ static void expect_folder_refusal(size_t answers, int64_t seconds, enum dc_err_k
     struct login_fixture l = {.scheme = "s3"};
 
     script[answers] = (struct t_reply){.status = 403, .body = REFUSAL, .len = strlen(REFUSAL)};
-    start_agent(&l, script, answers + 1, DC_CONFINEMENT_AUTO);
+    start_agent(&l, script, answers + 1, DC_SANDBOXING_AUTO);
     l.w.f.plugin.has_tree = true;
     send_folders(&l, (struct t_server *[]){l.w.web, l.w.web, l.w.web}, "FIRST", seconds);
     expect_end(&l.w.f, "fill-1", dc_err_reason(kind));
@@ -295,7 +295,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(only_a_folder_with_an_ended_login_is_tried_again),
     };
 
-    dc_confined_main(argc, argv, dc_agent_tasks);
+    dc_sandboxed_main(argc, argv, dc_agent_tasks);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
     dc_rpc_init();

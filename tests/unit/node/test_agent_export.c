@@ -149,17 +149,17 @@ static void expect_refusal(struct agent_fixture *f, struct request *r, enum dc_e
 static Decant__V1alpha1__FillStatus *ask_as_released(struct agent_fixture *f, struct request *r,
                                                      const export_status *expected)
 {
-    struct dc_released_request_view view;
+    struct dc_legacy_request_view view;
     struct dc_err err = {0};
     struct fill_request fill;
     export_status back;
     uint8_t one[2048], other[2048];
 
-    dc_export_request_to_released(&r->msg, &view);
+    dc_export_request_to_legacy(&r->msg, &view);
     fill.msg = view.request;
     Decant__V1alpha1__FillStatus *s = call_start(f, &fill, &err);
     assert_non_null(s);
-    dc_export_status_from_released(s, !view.push.to, &back);
+    dc_export_status_from_legacy(s, !view.push.to, &back);
     size_t len = protobuf_c_message_pack(&expected->base, one);
     assert_int_equal(protobuf_c_message_pack(&back.base, other), len);
     assert_memory_equal(one, other, len);

@@ -71,12 +71,13 @@ static void restarted_before_its_driver(void **state)
 {
     struct dc_csi_volume volume = {
         .driver = "fake.example", .volume_id = "vol-1", .pv_name = "pv-1"};
-    struct dc_journal_record record = {.fill_id = "fill-1",
-                                       .generation = 1,
-                                       .claim = "ns/claim",
-                                       .driver = "fake.example",
-                                       .volume_id = "vol-1",
-                                       .reach = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
+    struct dc_journal_record record = {
+        .fill_id = "fill-1",
+        .generation = 1,
+        .claim = "ns/claim",
+        .driver = "fake.example",
+        .volume_id = "vol-1",
+        .attach_progress = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
     struct t_reply reply = {0};
     struct t_server *web = serve(&reply);
     struct agent_fixture f;
@@ -109,13 +110,14 @@ static void restarted_before_its_driver(void **state)
 /* A driver that never comes does not keep the agent from stopping; its record stays. */
 static void stopped_before_its_driver(void **state)
 {
-    struct dc_journal_record record = {.fill_id = "fill-1",
-                                       .generation = 1,
-                                       .claim = "ns/claim",
-                                       .driver = "fake.example",
-                                       .volume_id = "vol-1",
-                                       .paths = {"/x/decant-1", "/x/decant-1/f"},
-                                       .reach = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
+    struct dc_journal_record record = {
+        .fill_id = "fill-1",
+        .generation = 1,
+        .claim = "ns/claim",
+        .driver = "fake.example",
+        .volume_id = "vol-1",
+        .paths = {"/x/decant-1", "/x/decant-1/f"},
+        .attach_progress = {DC_CSI_PUBLISHED, DC_CSI_STAGING_YES}};
     struct agent_fixture f;
     struct dc_err err = {0};
     int lock;

@@ -109,10 +109,10 @@ static void begin_elsewhere(const char *volume)
     struct stat st;
 
     assert_int_equal(fstat(dir, &st), 0);
-    struct dc_work_folder work = DC_NO_WORK_FOLDER;
-    assert_int_equal(dc_work_folder_open(&work, volume, "/elsewhere", "fill-1", &err), 0);
+    struct dc_work_directory work = DC_NO_WORK_DIRECTORY;
+    assert_int_equal(dc_work_directory_open(&work, volume, "/elsewhere", "fill-1", &err), 0);
     assert_int_equal(mkdir(work.path, 0700), 0);
-    dc_work_folder_close(&work);
+    dc_work_directory_close(&work);
     assert_int_equal(futimens(dir, (struct timespec[]){st.st_atim, st.st_mtim}), 0);
 }
 

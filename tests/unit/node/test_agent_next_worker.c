@@ -261,8 +261,8 @@ static char *largest_journal(void)
     memset(j.source, 'a', sizeof j.source - 1);
     memset(j.target, '\n', sizeof j.target - 1); /* is written as two */
     memset(j.validator, '"', sizeof j.validator - 1);
-    j.durable = written_text(&c, 0);
-    j.bits = written_bits(&c);
+    j.durable = written_format_ranges(&c, 0);
+    j.bits = written_format_bitmap(&c);
     char *journal = journal_print(&j, &err);
     journal_done(&j);
     written_close(&c);

@@ -49,7 +49,7 @@ static unsigned count_children(pid_t *ret)
     return n;
 }
 
-static void start_confined(struct resume_fixture *w, enum dc_confinement mode)
+static void start_confined(struct resume_fixture *w, enum dc_sandboxing mode)
 {
     resume_serve(w);
     w->f.confinement = &mode;
@@ -91,7 +91,7 @@ static void killed_child_ends_its_fill_which_resumes(void **state)
     resume_setup(&w, image, IMAGE_BYTES);
     w.reply[0].stall = true;
     w.reply[0].stall_after = 2 << 20;
-    start_confined(&w, DC_CONFINEMENT_AUTO);
+    start_confined(&w, DC_SANDBOXING_AUTO);
     expect_metric(&w.f, "decant_node_confinement{part=\"seccomp\"} 1\n");
     resume_begin(&w, 1, false);
     await_checkpoint(&w);
@@ -117,7 +117,7 @@ static void stop_leaves_no_child(void **state)
     resume_setup(&w, image, IMAGE_BYTES);
     w.reply[0].stall = true;
     w.reply[0].stall_after = 2 << 20;
-    start_confined(&w, DC_CONFINEMENT_AUTO);
+    start_confined(&w, DC_SANDBOXING_AUTO);
     resume_begin(&w, 1, false);
     await_checkpoint(&w);
     agent_stop(&w.f);
@@ -137,7 +137,7 @@ static void keeps_the_address_policy(void **state)
     (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     w.f.no_loopback = true;
-    start_confined(&w, DC_CONFINEMENT_AUTO);
+    start_confined(&w, DC_SANDBOXING_AUTO);
     resume_begin(&w, 1, false);
     expect_end(&w.f, "fill-1", "AccessDenied");
     assert_int_equal(t_server_connections(w.web), 0);
@@ -159,7 +159,7 @@ static bool shows_connections(const struct agent_fixture *f, unsigned n)
 static void keeps_the_budget_of_connections(void **state)
 {
     enum { BYTES = 200 << 20, BUDGET = 3 };
-    static const enum dc_confinement confined = DC_CONFINEMENT_AUTO;
+    static const enum dc_sandboxing confined = DC_SANDBOXING_AUTO;
     dc_autofree char *zeros = calloc(1, BYTES);
     const struct t_reply slow = {
         .body = zeros, .len = BYTES, .etag = "\"one\"", .fragment = 16384, .pace_ms = 8};
@@ -198,7 +198,7 @@ static void probes(void **state)
 
     (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
-    start_confined(&w, DC_CONFINEMENT_AUTO);
+    start_confined(&w, DC_SANDBOXING_AUTO);
     fill_request(&w.r, "fill-1", 1, false, w.url);
     req.source = &w.r.source;
     req.asks_version = true;
@@ -223,7 +223,7 @@ static void reads_a_checksum_file_in_a_child(void **state)
     (void)state;
     resume_setup(&w, image, IMAGE_BYTES);
     w.reply[0] = (struct t_reply){.body = list, .len = strlen(list), .hold_after = 1};
-    start_confined(&w, DC_CONFINEMENT_AUTO);
+    start_confined(&w, DC_SANDBOXING_AUTO);
     fill_request(&w.r, "fill-1", 1, false, w.url);
     w.r.msg.checksum = checksum;
     begin_fill(&w.f, &w.r);
@@ -251,13 +251,13 @@ static void unpacks_an_archive_in_a_child(void **state)
     w.reply[0].hold_after = 2 << 20;
     (void)snprintf(volume, sizeof volume, "%s/volume", w.f.dir);
     assert_int_equal(mkdir(volume, 0755), 0);
-    struct dc_work_folder work = DC_NO_WORK_FOLDER;
+    struct dc_work_directory work = DC_NO_WORK_DIRECTORY;
     assert_int_equal(
-        dc_work_folder_open(&work, volume, w.f.state, "fill-1", &(struct dc_err){0}), 0);
+        dc_work_directory_open(&work, volume, w.f.state, "fill-1", &(struct dc_err){0}), 0);
     (void)snprintf(file, sizeof file, "%s/a/file", work.path);
-    dc_work_folder_close(&work);
+    dc_work_directory_close(&work);
     w.f.local = volume;
-    start_confined(&w, DC_CONFINEMENT_AUTO);
+    start_confined(&w, DC_SANDBOXING_AUTO);
     fill_request(&w.r, "fill-1", 1, false, w.url);
     w.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE;
     begin_fill(&w.f, &w.r);
@@ -318,7 +318,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(unpacks_an_archive_in_a_child),
     };
 
-    dc_confined_main(argc, argv, dc_agent_tasks);
+    dc_sandboxed_main(argc, argv, dc_agent_tasks);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
     dc_rpc_init();

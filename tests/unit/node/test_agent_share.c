@@ -22,7 +22,7 @@
 enum { CLAIMS = 16 };
 
 static char *image; /* made once */
-static const enum dc_confinement *confinement;
+static const enum dc_sandboxing *confinement;
 
 struct scene {
     struct agent_fixture f;
@@ -275,7 +275,7 @@ static void namespaces_share_no_child(void **state)
 
 int main(int argc, char **argv)
 {
-    static const enum dc_confinement mode = DC_CONFINEMENT_AUTO;
+    static const enum dc_sandboxing mode = DC_SANDBOXING_AUTO;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(together_and_staggered),
         cmocka_unit_test(reader_is_cancelled),
@@ -285,7 +285,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(namespaces_share_no_child),
     };
 
-    dc_confined_main(argc, argv, dc_agent_tasks);
+    dc_sandboxed_main(argc, argv, dc_agent_tasks);
     image = t_image_new(IMAGE_BYTES, true);
     dc_rpc_init();
     int failed = cmocka_run_group_tests_name("agent_share", tests, NULL, NULL);

@@ -27,7 +27,7 @@ enum { FIRST = 8192, PIECE = 300000, SIZE = FIRST + 3 * PIECE };
 typedef Decant__V1alpha1__UploadState upload_state;
 
 static char image[SIZE];
-static const enum dc_confinement *confinement;
+static const enum dc_sandboxing *confinement;
 
 static char *text(const char *s)
 {
@@ -423,7 +423,7 @@ static void stopped_meanwhile(void **state)
 /* This program is the child of these. */
 static int confine(void **state)
 {
-    static const enum dc_confinement mode = DC_CONFINEMENT_AUTO;
+    static const enum dc_sandboxing mode = DC_SANDBOXING_AUTO;
 
     (void)state;
     confinement = &mode;
@@ -452,7 +452,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(volume_goes_meanwhile),
     };
 
-    dc_confined_main(argc, argv, dc_agent_tasks);
+    dc_sandboxed_main(argc, argv, dc_agent_tasks);
     dc_rpc_init();
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     rc += cmocka_run_group_tests(confined, confine, NULL);

@@ -36,7 +36,8 @@ static void levels(void **state)
 {
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        uint64_t level = dc_bandwidth_level(cases[i].total, cases[i].own, cases[i].n);
+        uint64_t level =
+            dc_bandwidth_compute_fair_share(cases[i].total, cases[i].own, cases[i].n);
 
         if (level != cases[i].level)
             fail_msg("case %zu: %llu", i, (unsigned long long)level);
@@ -45,7 +46,7 @@ static void levels(void **state)
 
 static void come_and_go(void **state)
 {
-    struct dc_bandwidth_share a = {0}, b = {.own = 10}, c = {0};
+    struct dc_bandwidth_share a = {0}, b = {.own_limit = 10}, c = {0};
     struct dc_bandwidth l;
 
     (void)state;
@@ -70,7 +71,7 @@ static void come_and_go(void **state)
 
 static void without_a_limit(void **state)
 {
-    struct dc_bandwidth_share a = {0}, b = {.own = 10};
+    struct dc_bandwidth_share a = {0}, b = {.own_limit = 10};
     struct dc_bandwidth l;
 
     (void)state;

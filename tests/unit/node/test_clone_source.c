@@ -85,13 +85,13 @@ static void users(void **state)
 
     (void)state;
     dc_source_volumes_init(&agent.source_volumes);
-    b.record.source_volume.reach.step = DC_CSI_PUBLISHED; /* of before a crash */
+    b.record.source_volume.attach_progress.step = DC_CSI_PUBLISHED; /* of before a crash */
     assert_int_equal(dc_source_volume_begin(&x, &agent, &a, &err), 0);
     assert_int_equal(dc_source_volume_begin(&y, &agent, &b, &err), 0);
     assert_int_equal(dc_source_volume_begin(&z, &agent, &none, &err), 0);
     assert_ptr_equal(x.use, y.use);
-    assert_false(x.up);
-    assert_true(y.up);
+    assert_false(x.may_be_staged);
+    assert_true(y.may_be_staged);
     assert_null(z.use);
     assert_int_equal(dc_source_volume_detach(&z, &err), 0); /* it has none */
     dc_source_volume_end(&x);
@@ -106,14 +106,14 @@ static void users(void **state)
 static void written(void **state)
 {
     struct dc_job job = {.record.source_volume = {.driver = "d", .volume_id = "v"}};
-    struct dc_source_volume o = {.job = &job, .device = -1, .written = UINT64_MAX};
+    struct dc_source_volume o = {.job = &job, .device = -1, .sectors_written = UINT64_MAX};
     struct dc_err err = {0};
 
     (void)state;
     assert_int_equal(dc_source_volume_check(&o, &err), 0);
     o.use = (struct dc_source_volume_use *)&o; /* any: it is not looked into */
     assert_int_equal(dc_source_volume_check(&o, &err), 0);
-    o.written = 7;
+    o.sectors_written = 7;
     assert_int_equal(dc_source_volume_check(&o, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
     assert_non_null(strstr(err.msg, "volume v was modified"));

@@ -59,8 +59,9 @@ static void needs(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++)
-        assert_true(dc_image_claim_needed(cases[i].image, cases[i].block, cases[i].capacity,
-                                          cases[i].max) == cases[i].needed);
+        assert_true(dc_image_get_required_pvc_size(cases[i].image, cases[i].block,
+                                                   cases[i].capacity,
+                                                   cases[i].max) == cases[i].needed);
 }
 
 int main(void)

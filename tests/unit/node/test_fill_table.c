@@ -309,7 +309,7 @@ static void released_is_not_shown(void **state)
     for (int told = 0; told < 2; told++) {
         assert_int_equal(dc_table_new(&t, &err), 0);
         if (!told) /* the ledger has it, and does not call it open */
-            dc_table_remember(t, "a", 2, 0);
+            dc_table_restore_fence(t, "a", 2, 0);
         take_step(t, &(struct step){RECOVER, "a", 2, "v", 0, DC_OK});
         if (told) /* now */
             take_step(t, &(struct step){RELEASE, "a", 0, NULL, 0, DC_OK});
@@ -337,7 +337,7 @@ static void restarted_is_shown(void **state)
         static const char *const names[] = {"detached", "attached", "ended"};
         struct dc_job *left = job(names[i], 2, names[i]);
 
-        dc_table_remember(t, names[i], 2, 0);
+        dc_table_restore_fence(t, names[i], 2, 0);
         dc_table_restore(t, left, i == 2 ? &ended : NULL);
         dc_job_unref(t, left);
     }
@@ -395,10 +395,10 @@ static void fences_are_bounded(void **state)
 
     (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
-    dc_table_remember(t, "kept", 7, 0);
+    dc_table_restore_fence(t, "kept", 7, 0);
     for (int i = 0; i < DC_FENCES_MAX + 10; i++) {
         snprintf(name, sizeof name, "f%d", i);
-        dc_table_remember(t, name, 1, 0);
+        dc_table_restore_fence(t, name, 1, 0);
         assert_int_equal(dc_table_last_generation(t, name), 1);
         assert_int_equal(dc_table_cancel(t, "kept", 1, &none, &err), 0);
         assert_int_equal(dc_table_last_generation(t, "kept"), 7); /* used, so not forgotten */
@@ -420,7 +420,7 @@ static void views(void **state)
     take_step(t, &(struct step){START, "a", 1, "v", DC_ADMIT_NEW, DC_OK});
     struct dc_job *a = dc_table_find(t, "a");
     dc_job_wait(t, a, 0, 10); /* nothing changes: comes back all the same */
-    dc_job_progress(t, a, &p);
+    dc_job_set_progress(t, a, &p);
     dc_job_get_status(t, a, &v);
     assert_int_equal(v.phase, DECANT__V1ALPHA1__FILL_PHASE__FLUSHING);
     assert_int_equal(v.progress.durable, 5);

@@ -61,7 +61,7 @@ static const struct dc_journal_record sample = {
     .driver = "driver.example",
     .volume_id = "vol/1",
     .paths = {"/k/decant-pv", "/k/decant-pv/f"},
-    .reach = {DC_CSI_PUBLISHING, DC_CSI_STAGING_YES},
+    .attach_progress = {DC_CSI_PUBLISHING, DC_CSI_STAGING_YES},
 };
 
 static void write_text(const char *dir, const char *name, const char *text)
@@ -120,10 +120,11 @@ static void copied(void **state)
     struct dc_err err = {0};
     struct found f = {0};
 
-    r.source_volume = (struct dc_journal_source){.driver = "other.example",
-                                                 .volume_id = "vol/0",
-                                                 .paths = {"/k/decant-o", "/k/decant-o/f"},
-                                                 .reach = {DC_CSI_STAGED, DC_CSI_STAGING_NO}};
+    r.source_volume =
+        (struct dc_journal_source){.driver = "other.example",
+                                   .volume_id = "vol/0",
+                                   .paths = {"/k/decant-o", "/k/decant-o/f"},
+                                   .attach_progress = {DC_CSI_STAGED, DC_CSI_STAGING_NO}};
     assert_int_equal(dc_journal_save(*state, &r, &err), 0);
     assert_int_equal(dc_journal_load(*state, take, &f, &err), 0);
     assert_int_equal(f.n, 1);
@@ -198,8 +199,8 @@ static void steps(void **state)
 
     for (int step = DC_CSI_OPENED; step <= DC_CSI_UNSTAGED; step++) {
         for (int staging = DC_CSI_STAGING_UNKNOWN; staging <= DC_CSI_STAGING_YES; staging++) {
-            r.reach =
-                (struct dc_csi_reach){(enum dc_csi_step)step, (enum dc_csi_staging)staging};
+            r.attach_progress =
+                (struct dc_csi_progress){(enum dc_csi_step)step, (enum dc_csi_staging)staging};
             assert_int_equal(dc_journal_save(*state, &r, &err), 0);
             assert_int_equal(dc_journal_load(*state, take, &f, &err), 0);
             assert_memory_equal(&f.last, &r, sizeof r);
@@ -209,8 +210,8 @@ static void steps(void **state)
     f.n = 0;
     assert_int_equal(dc_journal_load(*state, take, &f, &err), 0);
     assert_int_equal(f.n, 1);
-    assert_int_equal(f.last.reach.step, DC_CSI_PUBLISHED);
-    assert_int_equal(f.last.reach.staging, DC_CSI_STAGING_UNKNOWN);
+    assert_int_equal(f.last.attach_progress.step, DC_CSI_PUBLISHED);
+    assert_int_equal(f.last.attach_progress.staging, DC_CSI_STAGING_UNKNOWN);
 }
 
 /* A pipe or a directory where a record should be does not hold up the start. */
@@ -260,7 +261,7 @@ static void full_disk(void **state)
     assert_int_equal(f.n, 0);
 
     assert_int_equal(dc_journal_save(*state, &sample, &err), 0);
-    next.reach.step = DC_CSI_UNPUBLISHING;
+    next.attach_progress.step = DC_CSI_UNPUBLISHING;
     assert_int_equal(save_on_full_disk(*state, &next, &err), -1);
     dc_err_clear(&err);
     assert_int_equal(dc_journal_load(*state, take, &f, &err), 0);

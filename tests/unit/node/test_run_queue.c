@@ -53,12 +53,12 @@ static void finish(struct dc_table *t, const char *fill)
     dc_job_end(t, dc_table_find(t, fill), &err);
 }
 
-static void expect_turn(struct dc_table *t, enum dc_turn_kind turn, const char *fill)
+static void expect_turn(struct dc_table *t, enum dc_queue_action turn, const char *fill)
 {
     struct dc_job *next = NULL;
 
-    assert_int_equal(dc_table_turn(t, &next), turn);
-    if (turn != DC_TURN_NONE) {
+    assert_int_equal(dc_table_dequeue_job(t, &next), turn);
+    if (turn != DC_QUEUE_ACTION_NONE) {
         assert_string_equal(next->record.fill_id, fill);
         assert_false(next->status.waiting);
     }
@@ -80,12 +80,12 @@ static void in_their_order(void **state)
     t->running_max = 2;
     for (size_t i = 0; i < DC_LEN(names); i++)
         admit(t, names[i], DC_ADMIT_NEW);
-    expect_turn(t, DC_TURN_NONE, NULL); /* nothing has a request yet */
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL); /* nothing has a request yet */
     for (size_t i = 0; i < DC_LEN(queued); i++)
         queue(t, queued[i]);
-    expect_turn(t, DC_TURN_RUN, "a");
-    expect_turn(t, DC_TURN_RUN, "b");
-    expect_turn(t, DC_TURN_NONE, NULL);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b");
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
     assert_int_equal(t->n_running, 2);
     assert_int_equal(t->n_waiting, 3);
     next = dc_table_find(t, "c");
@@ -96,14 +96,14 @@ static void in_their_order(void **state)
     assert_non_null(strstr(err.msg, "waits for its turn"));
 
     cancel(t, "c");
-    expect_turn(t, DC_TURN_END, "c"); /* although nothing is free */
+    expect_turn(t, DC_QUEUE_ACTION_END, "c"); /* although nothing is free */
     finish(t, "c");
     finish(t, "a"); /* by somebody who takes no next one */
-    expect_turn(t, DC_TURN_RUN, "d");
-    next = dc_job_end_next(t, dc_table_find(t, "b"), &ok);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "d");
+    next = dc_job_end_and_get_next(t, dc_table_find(t, "b"), &ok);
     assert_string_equal(next->record.fill_id, "e");
     dc_job_unref(t, next);
-    next = dc_job_end_next(t, dc_table_find(t, "d"), &ok);
+    next = dc_job_end_and_get_next(t, dc_table_find(t, "d"), &ok);
     assert_null(next);
     assert_int_equal(t->n_running, 1);
     assert_int_equal(t->n_waiting, 0);
@@ -128,14 +128,14 @@ static void fair_between_namespaces(void **state)
         queue(t, come[i]);
     }
     for (size_t i = 0; i < DC_LEN(go); i++) {
-        expect_turn(t, DC_TURN_RUN, go[i]);
+        expect_turn(t, DC_QUEUE_ACTION_RUN, go[i]);
         dc_job_end(t, dc_table_find(t, go[i]), &ok);
     }
     admit(t, "d/1",
           DC_ADMIT_NEW); /* comes late, and not behind those that have had their turns */
     queue(t, "d/1");
     for (size_t i = 0; i < DC_LEN(rest); i++) {
-        expect_turn(t, DC_TURN_RUN, rest[i]);
+        expect_turn(t, DC_QUEUE_ACTION_RUN, rest[i]);
         dc_job_end(t, dc_table_find(t, rest[i]), &ok);
     }
     dc_table_free(t);
@@ -157,14 +157,14 @@ static void cancelled_had_no_turn(void **state)
         admit(t, name, DC_ADMIT_NEW);
         queue(t, name);
         if (i == 0)
-            expect_turn(t, DC_TURN_RUN, name);
+            expect_turn(t, DC_QUEUE_ACTION_RUN, name);
         else
             cancel(t, name);
     }
     for (int i = 1; i < 5; i++) {
         struct dc_job *next = NULL;
 
-        assert_int_equal(dc_table_turn(t, &next), DC_TURN_END);
+        assert_int_equal(dc_table_dequeue_job(t, &next), DC_QUEUE_ACTION_END);
         dc_job_end(t, next, &(struct dc_err){.kind = DC_CANCELLED});
     }
     admit(t, "a/5", DC_ADMIT_NEW);
@@ -174,11 +174,11 @@ static void cancelled_had_no_turn(void **state)
     queue(t, "b/2");
     queue(t, "a/5");
     finish(t, "a/0");
-    expect_turn(t, DC_TURN_RUN, "b/1");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b/1");
     finish(t, "b/1");
-    expect_turn(t, DC_TURN_RUN, "a/5");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/5");
     finish(t, "a/5");
-    expect_turn(t, DC_TURN_RUN, "b/2");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b/2");
     dc_table_free(t);
 }
 
@@ -197,34 +197,34 @@ static void parked(void **state)
     up = dc_table_find(t, "up");
     assert_true(dc_table_park(t, up, req));
     assert_int_equal(t->n_waiting, 0);
-    expect_turn(t, DC_TURN_NONE, NULL);
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
     admit(t, "a", DC_ADMIT_NEW);
     queue(t, "a");
-    expect_turn(t, DC_TURN_RUN, "a");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a");
     assert_true(dc_table_unpark(t, up));
     assert_false(dc_table_unpark(t, up));
-    expect_turn(t, DC_TURN_NONE, NULL);
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
     finish(t, "a");
-    expect_turn(t, DC_TURN_RUN, "up");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "up");
 
     /* A pause gives the turn to others; who goes on waits for one again. */
     admit(t, "b", DC_ADMIT_NEW);
     queue(t, "b");
-    dc_table_rest(t, up);
-    expect_turn(t, DC_TURN_RUN, "b");
-    assert_int_equal(dc_table_resume(t, up, 1, &err), -1);
+    dc_table_release_run_slot(t, up);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b");
+    assert_int_equal(dc_table_reacquire_run_slot(t, up, 1, &err), -1);
     assert_int_equal(err.kind, DC_EXHAUSTED);
     admit(t, "c", DC_ADMIT_NEW);
     queue(t, "c");
     finish(t, "b");
-    expect_turn(t, DC_TURN_NONE, NULL); /* it had kept its place, and has its thread */
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL); /* it had kept its place, and has its thread */
     dc_err_clear(&err);
-    assert_int_equal(dc_table_resume(t, up, 0, &err), 0);
+    assert_int_equal(dc_table_reacquire_run_slot(t, up, 0, &err), 0);
 
     assert_true(dc_table_park(t, up, req));
-    expect_turn(t, DC_TURN_RUN, "c");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "c");
     cancel(t, "up");
-    expect_turn(t, DC_TURN_END, "up");
+    expect_turn(t, DC_QUEUE_ACTION_END, "up");
     finish(t, "up");
     assert_false(dc_table_unpark(t, up));
     dc_job_unref(t, up);
@@ -243,20 +243,20 @@ static void turns_to_spare(void **state)
     admit(t, "up", DC_ADMIT_NEW);
     queue(t, "up");
     struct dc_job *up = dc_table_find(t, "up");
-    assert_false(dc_table_lacks_turn(t, up));
-    expect_turn(t, DC_TURN_RUN, "up");
-    dc_table_rest(t, up);
+    assert_false(dc_table_lacks_run_slot(t, up));
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "up");
+    dc_table_release_run_slot(t, up);
     admit(t, "a", DC_ADMIT_NEW);
     queue(t, "a");
-    assert_int_equal(dc_table_resume(t, up, 0, &err), 0);
-    expect_turn(t, DC_TURN_RUN, "a");
+    assert_int_equal(dc_table_reacquire_run_slot(t, up, 0, &err), 0);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a");
 
     admit(t, "b", DC_ADMIT_NEW);
     queue(t, "b");
     struct dc_job *b = dc_table_find(t, "b");
-    assert_true(dc_table_lacks_turn(t, b));
+    assert_true(dc_table_lacks_run_slot(t, b));
     finish(t, "up");
-    expect_turn(t, DC_TURN_RUN, "b");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b");
     finish(t, "a");
     finish(t, "b");
     dc_job_unref(t, b);
@@ -274,10 +274,10 @@ static void cancelled_on_its_way(void **state)
     assert_int_equal(dc_table_new(&t, &err), 0);
     admit(t, "a", DC_ADMIT_NEW);
     cancel(t, "a");
-    expect_turn(t, DC_TURN_NONE, NULL);
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
     queue(t, "a");
-    expect_turn(t, DC_TURN_END, "a");
-    expect_turn(t, DC_TURN_NONE, NULL); /* once */
+    expect_turn(t, DC_QUEUE_ACTION_END, "a");
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL); /* once */
     finish(t, "a");
     assert_int_equal(t->n_waiting, 0);
     dc_table_free(t);
@@ -297,11 +297,11 @@ static void stopped_before_their_turn(void **state)
     queue(t, "a");
     queue(t, "b");
     dc_table_stop(t);
-    expect_turn(t, DC_TURN_END, "a");
+    expect_turn(t, DC_QUEUE_ACTION_END, "a");
     finish(t, "a");
-    expect_turn(t, DC_TURN_END, "b");
+    expect_turn(t, DC_QUEUE_ACTION_END, "b");
     finish(t, "b");
-    expect_turn(t, DC_TURN_NONE, NULL);
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
     assert_true(dc_table_wait_idle(t, 0));
     dc_table_free(t);
 }
@@ -314,16 +314,16 @@ static void single(void **state)
 
     (void)state;
     assert_int_equal(dc_table_new(&t, &err), 0);
-    t->single = true;
-    assert_false(dc_table_over(t));
+    t->single_fill = true;
+    assert_false(dc_table_is_finished(t));
     admit(t, "a", DC_ADMIT_NEW);
     admit(t, "b", DC_ADMIT_FAIL);
     finish(t, "a");
     admit(t, "b", DC_ADMIT_FAIL);
     admit(t, "a", DC_ADMIT_KNOWN);
-    assert_false(dc_table_over(t));
+    assert_false(dc_table_is_finished(t));
     assert_int_equal(dc_table_release(t, "a", &err), 0);
-    assert_true(dc_table_over(t));
+    assert_true(dc_table_is_finished(t));
     dc_table_free(t);
 }
 
@@ -345,7 +345,7 @@ static struct dc_job *queue_wanting(struct dc_table *t, const char *fill, uint64
     admit(t, fill, DC_ADMIT_NEW);
     struct dc_job *job = dc_table_find(t, fill);
 
-    dc_hold_init(&job->memory, &t->memory, 0, bytes);
+    dc_job_reservation_init(&job->memory, &t->memory, 0, bytes);
     job->memory.claim = job->record.claim;
     queue(t, fill);
     dc_job_unref(t, job);
@@ -360,17 +360,17 @@ static void one_namespace_leaves_memory_for_another(void **state)
     queue_wanting(t, "a/1", 60);
     const struct dc_job *second = queue_wanting(t, "a/2", 30);
     queue_wanting(t, "a/3", 1);
-    expect_turn(t, DC_TURN_RUN, "a/1");
-    expect_turn(t, DC_TURN_NONE, NULL);
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
     assert_int_equal(second->status.progress.waits_for, DC_WAIT_MEMORY);
     queue_wanting(t, "b/1", 40);
-    expect_turn(t, DC_TURN_RUN, "b/1");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b/1");
     queue_wanting(t, "c/1", 1);
-    expect_turn(t, DC_TURN_NONE, NULL);
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
     finish(t, "a/1");
-    expect_turn(t, DC_TURN_RUN, "c/1");
-    expect_turn(t, DC_TURN_RUN, "a/2");
-    expect_turn(t, DC_TURN_RUN, "a/3");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "c/1");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/2");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/3");
     assert_string_equal(second->status.progress.waits, "");
     assert_int_equal(t->memory.held, 72);
     dc_table_free(t);
@@ -380,19 +380,19 @@ static void refused_fill_waits_without_memory(void **state)
 {
     struct dc_table *t = new_table_with_memory();
     struct dc_job *job = queue_wanting(t, "a/1", 10);
-    struct dc_memory_part window = {.account = dc_hold_account(&job->memory)};
+    struct dc_memory_charge window = {.account = dc_job_reservation_get_account(&job->memory)};
 
     (void)state;
     queue_wanting(t, "b/1", 50);
-    expect_turn(t, DC_TURN_RUN, "a/1");
-    expect_turn(t, DC_TURN_RUN, "b/1");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "a/1");
+    expect_turn(t, DC_QUEUE_ACTION_RUN, "b/1");
     assert_int_equal(dc_memory_grow(&window, 70, &(struct dc_err){0}), -1);
     assert_true(dc_table_requeue(t, job));
-    expect_turn(t, DC_TURN_NONE, NULL);
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL);
     assert_int_equal(t->memory.held, 50);
     finish(t, "b/1");
-    expect_turn(t, DC_TURN_NONE, NULL); /* the job has its thread */
-    assert_true(job->turn);
+    expect_turn(t, DC_QUEUE_ACTION_NONE, NULL); /* the job has its thread */
+    assert_true(job->has_run_slot);
     assert_int_equal(t->memory.held, 70);
     assert_int_equal(dc_memory_grow(&window, 70, &(struct dc_err){0}), 0);
 
@@ -405,13 +405,13 @@ static void refused_fill_waits_without_memory(void **state)
 static void reservation_leaves_half_of_the_budget(void **state)
 {
     struct dc_budget budget = {.bytes = 100};
-    struct dc_hold hold;
+    struct dc_job_reservation hold;
 
     (void)state;
-    dc_hold_init(&hold, &budget, 5, 10);
-    dc_hold_reserve(&hold, 30);
+    dc_job_reservation_init(&hold, &budget, 5, 10);
+    dc_job_reservation_raise_estimate(&hold, 30);
     assert_int_equal(hold.wanted, 35);
-    dc_hold_reserve(&hold, 200);
+    dc_job_reservation_raise_estimate(&hold, 200);
     assert_int_equal(hold.wanted, 50);
 }
 

@@ -17,7 +17,7 @@
 
 static char volume[FIXTURE_DIR], records[FIXTURE_DIR];
 static int top = -1;
-static struct dc_work_folder w;
+static struct dc_work_directory w;
 static struct dc_err err;
 
 static bool has(int dir, const char *name)
@@ -36,15 +36,15 @@ static void make_file(int dir, const char *name, off_t size)
 static void open_try(const char *fill, enum dc_work_content content)
 {
     dc_err_clear(&err);
-    dc_work_folder_close(&w);
+    dc_work_directory_close(&w);
     w.content = content;
-    assert_int_equal(dc_work_folder_open(&w, volume, records, fill, &err), 0);
+    assert_int_equal(dc_work_directory_open(&w, volume, records, fill, &err), 0);
 }
 
 static int begin_try(const char *fill, enum dc_work_content content)
 {
     open_try(fill, content);
-    return dc_work_folder_begin(&w, false, &err);
+    return dc_work_directory_begin(&w, false, &err);
 }
 
 static void expect_refusal(int rc, const char *name)
@@ -52,9 +52,9 @@ static void expect_refusal(int rc, const char *name)
     assert_int_equal(rc, -1);
     assert_int_equal(err.kind, DC_NOT_EMPTY);
     assert_non_null(strstr(err.msg, name));
-    assert_int_equal(dc_work_folder_discard(&w, &(struct dc_err){0}), 0);
+    assert_int_equal(dc_work_directory_discard(&w, &(struct dc_err){0}), 0);
     assert_true(has(top, name));
-    assert_false(dc_work_folder_exists(&w));
+    assert_false(dc_work_directory_exists(&w));
 }
 
 static void content_is_refused_by_name(void **state)
@@ -69,7 +69,7 @@ static void second_fill_of_one_directory_is_refused(void **state)
 {
     (void)state;
     assert_int_equal(begin_try("one", DC_WORK_FILES), 0);
-    const struct dc_work_folder first = w;
+    const struct dc_work_directory first = w;
     expect_refusal(begin_try("two", DC_WORK_DISK), first.name);
 }
 
@@ -81,7 +81,7 @@ static void name_that_comes_meanwhile_stays(void **state)
     assert_int_equal(begin_try("one", DC_WORK_ARCHIVE), 0);
     make_file(w.fd, "both", 1);
     make_file(top, "both", 2);
-    expect_refusal(dc_work_folder_end(&w, &err), "both");
+    expect_refusal(dc_work_directory_end(&w, &err), "both");
     assert_int_equal(fstatat(top, "both", &st, 0), 0);
     assert_int_equal(st.st_size, 2);
 }
@@ -95,13 +95,13 @@ static void next_try_removes_only_its_own(void **state)
     assert_int_equal(mkdirat(w.fd, "a", 0700) | mkdirat(w.fd, "a/lost+found", 0700), 0);
     assert_int_equal(symlinkat(volume, w.fd, "link") | symlinkat("nowhere", w.fd, "a/broken"),
                      0);
-    assert_int_equal(dc_work_folder_end(&w, &err), 0);
-    assert_true(has(top, "a/broken") && has(top, "link") && !dc_work_folder_exists(&w));
+    assert_int_equal(dc_work_directory_end(&w, &err), 0);
+    assert_true(has(top, "a/broken") && has(top, "link") && !dc_work_directory_exists(&w));
 
     assert_int_equal(begin_try("one", DC_WORK_ARCHIVE), 0);
     assert_false(has(top, "a") || has(top, "link") || has(w.fd, "a"));
     make_file(w.fd, "ours", 1);
-    assert_int_equal(dc_work_folder_end(&w, &err), 0);
+    assert_int_equal(dc_work_directory_end(&w, &err), 0);
     make_file(top, "theirs", 1);
     expect_refusal(begin_try("one", DC_WORK_ARCHIVE), "theirs");
     assert_true(!has(top, "ours") && has(top, "lost+found/kept") && has(top, ".snapshot"));
@@ -127,7 +127,7 @@ static void deep_and_wide(void **state)
         snprintf(name, sizeof name, "f%d", i);
         make_file(w.fd, name, 0);
     }
-    assert_int_equal(dc_work_folder_end(&w, &err), 0);
+    assert_int_equal(dc_work_directory_end(&w, &err), 0);
     assert_true(has(top, "down") && has(top, "f0") && has(top, "f1499"));
     assert_int_equal(begin_try("one", DC_WORK_ARCHIVE), 0);
     assert_false(has(w.fd, "down") || has(w.fd, "f0") || has(w.fd, "f1499"));
@@ -138,7 +138,7 @@ static void link_in_its_place_is_not_followed(void **state)
     (void)state;
     open_try("one", DC_WORK_ARCHIVE);
     assert_int_equal(symlinkat(records, top, w.name), 0);
-    assert_int_equal(dc_work_folder_begin(&w, false, &err), -1);
+    assert_int_equal(dc_work_directory_begin(&w, false, &err), -1);
     assert_int_equal(w.fd, -1);
 }
 
@@ -151,8 +151,8 @@ static void files_of_a_released_version_are_adopted(void **state)
     assert_int_equal(mkdirat(top, names[0], 0700), 0);
     make_file(top, ".decant-files/journal", 1);
     open_try("one", DC_WORK_FILES);
-    assert_int_equal(dc_work_folder_adopt(&w, names, &err), 0);
-    assert_int_equal(dc_work_folder_begin(&w, false, &err), 0);
+    assert_int_equal(dc_work_directory_adopt(&w, names, &err), 0);
+    assert_int_equal(dc_work_directory_begin(&w, false, &err), 0);
     assert_true(has(w.fd, ".decant-files/journal") && !has(top, ".decant-unpacking"));
 }
 
@@ -161,7 +161,7 @@ static int setup(void **state)
     (void)state;
     fixture_dir(volume);
     fixture_dir(records);
-    w = DC_NO_WORK_FOLDER;
+    w = DC_NO_WORK_DIRECTORY;
     top = open(volume, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return top >= 0 ? 0 : -1;
 }
@@ -169,7 +169,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    dc_work_folder_close(&w);
+    dc_work_directory_close(&w);
     fixture_remove(volume);
     fixture_remove(records);
     return close(top);

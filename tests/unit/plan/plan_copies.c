@@ -15,12 +15,12 @@ void copies_see(const struct world *w, const struct objects *s, struct dc_observ
     o->claim.source_kind = "Clone";
     o->origin = (struct dc_obs_origin){.clone = true,
                                        .granted = true,
-                                       .covered = true,
+                                       .was_granted_before = true,
                                        .exists = true,
                                        .ready = true,
                                        .block = true,
                                        .direct = !w->works,
-                                       .pinned = DC_STRATEGY_COPY,
+                                       .requested_strategy = DC_STRATEGY_COPY,
                                        .ns = "ns",
                                        .name = "golden",
                                        .uid = "g-1",
@@ -28,16 +28,16 @@ void copies_see(const struct world *w, const struct objects *s, struct dc_observ
                                        .driver = "csi.example",
                                        .volume = "v-0",
                                        .snapshot_class = "",
-                                       .classless = "",
+                                       .snapshot_class_problem = "",
                                        .node = "",
                                        .user = s->used ? "pod web-0" : ""};
-    o->hidden.strategy = s->p.exists ? DC_STRATEGY_COPY : DC_STRATEGY_NONE;
-    o->hidden.origin = "g-1";
-    o->hidden.copied = w->works ? "twin" : "v-0";
+    o->temporary_pvc.strategy = s->p.exists ? DC_STRATEGY_COPY : DC_STRATEGY_NONE;
+    o->temporary_pvc.origin = "g-1";
+    o->temporary_pvc.copied = w->works ? "twin" : "v-0";
     o->copy_source =
         (struct dc_obs_copy_source){.exists = t->claim || t->volume == 1,
                                     .deleting = t->claim == 2 || t->volume == 2,
-                                    .half = !t->claim,
+                                    .lacks_pvc = !t->claim,
                                     .ready = t->bound,
                                     .volume = t->bound ? "twin" : "",
                                     .second_volume_of = t->claim || t->volume == 1 ? "v-0" : "",

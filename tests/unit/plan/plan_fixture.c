@@ -12,10 +12,10 @@ void at_resolve(struct dc_observed *o)
     *o = (struct dc_observed){
         .now_ms = AT_MS,
         .jitter = 128,
-        .any_direct = "csi.example",
+        .direct_drivers = "csi.example",
         .claim = {.exists = true,
                   .finalizer = true,
-                  .announced = true,
+                  .has_provisioner_annotation = true,
                   .block = true,
                   .ns = "ns",
                   .name = "disk",
@@ -45,20 +45,20 @@ void at_resolve(struct dc_observed *o)
                   .virtual_bytes = 64 * DC_MIB,
                   .reason = "",
                   .message = ""},
-        .hidden = {.uid = "",
-                   .route = {.supply = DC_SUPPLY_PROVISIONED, .writer = DC_WRITER_AGENT},
-                   .volume_name = "",
-                   .selected_node = "",
-                   .node = "",
-                   .source_uid = "",
-                   .why = "",
-                   .copied = "",
-                   .origin = "",
-                   .retry = "",
-                   .populated = "",
-                   .failed_reason = "",
-                   .problem = "",
-                   .failed_message = "no such file"},
+        .temporary_pvc = {.uid = "",
+                          .route = {.supply = DC_SUPPLY_PROVISIONED, .writer = DC_WRITER_AGENT},
+                          .volume_name = "",
+                          .selected_node = "",
+                          .node = "",
+                          .source_uid = "",
+                          .why = "",
+                          .copied = "",
+                          .origin = "",
+                          .retry = "",
+                          .populated = "",
+                          .failed_reason = "",
+                          .problem = "",
+                          .failed_message = "no such file"},
         .volume = {.attributes = "", .claim_uid = ""},
         .origin = {.ns = "",
                    .name = "",
@@ -67,7 +67,8 @@ void at_resolve(struct dc_observed *o)
                    .driver = "",
                    .volume = "",
                    .snapshot_class = "",
-                   .classless = "there is no VolumeSnapshotClass for the source's driver",
+                   .snapshot_class_problem =
+                       "there is no VolumeSnapshotClass for the source's driver",
                    .node = "",
                    .user = ""},
         .shared_snapshot = {.error = ""},
@@ -78,7 +79,7 @@ void at_resolve(struct dc_observed *o)
         .agents = {.name = "the decant-node DaemonSet",
                    .any_node = "node-1",
                    .new_node = "node-1",
-                   .fit_node = "",
+                   .suitable_node = "",
                    .full_node = "",
                    .volume_only_node = "",
                    .source_node = ""},
@@ -100,24 +101,24 @@ void at_consumer(struct dc_observed *o)
 void at_pending(struct dc_observed *o)
 {
     at_resolve(o);
-    o->hidden.exists = o->hidden.ours = o->hidden.finalizer = true;
-    o->hidden.uid = "p-1";
-    o->hidden.attempt = 1;
-    o->hidden.source_uid = "s-1";
-    o->hidden.source_generation = 1;
+    o->temporary_pvc.exists = o->temporary_pvc.ours = o->temporary_pvc.finalizer = true;
+    o->temporary_pvc.uid = "p-1";
+    o->temporary_pvc.attempt = 1;
+    o->temporary_pvc.source_uid = "s-1";
+    o->temporary_pvc.source_generation = 1;
 }
 
 /* The hidden claim of a class that waits: made for node-1. */
 void at_pending_node(struct dc_observed *o)
 {
     at_consumer(o);
-    o->hidden.exists = o->hidden.ours = o->hidden.finalizer = true;
-    o->hidden.uid = "p-1";
-    o->hidden.attempt = 1;
-    o->hidden.source_uid = "s-1";
-    o->hidden.source_generation = 1;
-    o->hidden.selected_node = o->hidden.node = "node-1";
-    o->hidden.generation = 1;
+    o->temporary_pvc.exists = o->temporary_pvc.ours = o->temporary_pvc.finalizer = true;
+    o->temporary_pvc.uid = "p-1";
+    o->temporary_pvc.attempt = 1;
+    o->temporary_pvc.source_uid = "s-1";
+    o->temporary_pvc.source_generation = 1;
+    o->temporary_pvc.selected_node = o->temporary_pvc.node = "node-1";
+    o->temporary_pvc.generation = 1;
     o->agents.on_fill_node = true;
 }
 
@@ -126,33 +127,33 @@ void at_deferred(struct dc_observed *o)
 {
     at_pending(o);
     o->claim.source_kind = "Upload";
-    o->hidden.awaits = o->hidden.deferred = true;
-    o->hidden.route.supply = DC_SUPPLY_DEFERRED;
-    o->hidden.selected_node = o->hidden.node = "node-1";
-    o->hidden.generation = 1;
+    o->temporary_pvc.awaits_volume_name = o->temporary_pvc.deferred = true;
+    o->temporary_pvc.route.supply = DC_SUPPLY_DEFERRED;
+    o->temporary_pvc.selected_node = o->temporary_pvc.node = "node-1";
+    o->temporary_pvc.generation = 1;
     o->agents.on_fill_node = true;
 }
 
 void at_bound(struct dc_observed *o)
 {
     at_pending(o);
-    o->hidden.phase = DC_HIDDEN_CLAIM_BOUND;
-    o->hidden.volume_name = "v-1";
+    o->temporary_pvc.phase = DC_TEMPORARY_PVC_BOUND;
+    o->temporary_pvc.volume_name = "v-1";
     o->volume = (struct dc_obs_volume){.exists = true,
                                        .history = DC_HISTORY_UNUSED,
                                        .block = true,
                                        .attributes = "",
                                        .claim_uid = "p-1",
                                        .capacity_bytes = 64 * DC_MIB};
-    o->agents.fit_node = "node-1";
+    o->agents.suitable_node = "node-1";
 }
 
 /* The node is chosen and recorded. */
 void at_fill(struct dc_observed *o)
 {
     at_bound(o);
-    o->hidden.node = "node-1";
-    o->hidden.generation = 1;
+    o->temporary_pvc.node = "node-1";
+    o->temporary_pvc.generation = 1;
     o->agents.on_fill_node = true;
 }
 
@@ -161,10 +162,10 @@ void at_worker(struct dc_observed *o)
 {
     at_bound(o);
     o->class.direct = false;
-    o->hidden.route.writer = DC_WRITER_WORKER;
-    o->hidden.generation = 1;
-    o->agents.fit_node = "";
-    o->worker = (struct dc_obs_worker){.possible = true,
+    o->temporary_pvc.route.writer = DC_WRITER_WORKER;
+    o->temporary_pvc.generation = 1;
+    o->agents.suitable_node = "";
+    o->worker = (struct dc_obs_worker){.has_template = true,
                                        .state = DC_WORKER_RUNS,
                                        .current = true,
                                        .started = true,
@@ -187,7 +188,7 @@ void at_working(struct dc_observed *o)
 void at_worked(struct dc_observed *o)
 {
     at_worker(o);
-    o->hidden.populated = "sha256:ab";
+    o->temporary_pvc.populated = "sha256:ab";
 }
 
 /* The claim's class is of a driver that nobody listed. */
@@ -195,7 +196,7 @@ void at_unlisted(struct dc_observed *o)
 {
     at_resolve(o);
     o->class.direct = false;
-    o->worker.possible = true;
+    o->worker.has_template = true;
 }
 
 /* The same with a driver that attaches, and the volume is. */
@@ -235,7 +236,7 @@ void at_succeeded(struct dc_observed *o)
 void at_populated(struct dc_observed *o)
 {
     at_fill(o);
-    o->hidden.populated = "sha256:ab";
+    o->temporary_pvc.populated = "sha256:ab";
 }
 
 void at_rebound(struct dc_observed *o)
@@ -280,17 +281,17 @@ static void write_row(FILE *out, const struct plan_case *c, const struct dc_acti
     fprintf(out, "%s: %s", c->name, dc_action_name(a->kind));
     if (a->node[0])
         fprintf(out, " node=%s", a->node);
-    if (a->from[0])
-        fprintf(out, " from=%s", a->from);
+    if (a->source_node[0])
+        fprintf(out, " from=%s", a->source_node);
     if (a->generation)
         fprintf(out, " generation=%" PRId64, a->generation);
     if (a->wait_ms)
         fprintf(out, " wait=%" PRIu64, a->wait_ms);
-    if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && dc_writer_is_pod(a->route.writer))
+    if (a->kind == DC_ACT_CREATE_TEMPORARY_PVC && dc_writer_is_pod(a->route.writer))
         fprintf(out, a->route.writer == DC_WRITER_TWO_WORKERS ? " by two pods" : " by a pod");
-    if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->bytes)
+    if (a->kind == DC_ACT_CREATE_TEMPORARY_PVC && a->bytes)
         fprintf(out, " bytes=%" PRIu64, a->bytes);
-    if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->route.supply > DC_SUPPLY_DEFERRED)
+    if (a->kind == DC_ACT_CREATE_TEMPORARY_PVC && a->route.supply > DC_SUPPLY_DEFERRED)
         fprintf(out, " supply=%s", supplies[a->route.supply]);
     if (a->kind == DC_ACT_RECLAIM_RETAIN)
         fprintf(out, " kept=%s", kept_reasons[a->permit.keep_reason]);
@@ -298,13 +299,14 @@ static void write_row(FILE *out, const struct plan_case *c, const struct dc_acti
         fprintf(out, " refused=%d", (int)a->refused);
     if (a->next_class)
         fprintf(out, " next class");
-    if (a->by_pod)
+    if (a->needs_worker_pod)
         fprintf(out, " next by a pod");
     if (a->route.supply == DC_SUPPLY_DEFERRED)
         fprintf(out, " defers");
-    fprintf(out, "%s%s%s%s%s%s\n", a->discards ? " discards" : "", a->rejects ? " rejects" : "",
-            a->releases ? " releases" : "", a->unused ? " unused" : "",
-            a->later ? " later" : "", a->sends ? " sends" : "");
+    fprintf(out, "%s%s%s%s%s%s\n", a->discards ? " discards" : "",
+            a->rejects_node ? " rejects" : "", a->removes_finalizer ? " releases" : "",
+            a->unused ? " unused" : "", a->without_volume ? " later" : "",
+            a->upload_in_progress ? " sends" : "");
     if (a->report.phase != DC_PHASE_NONE)
         fprintf(out, "    %s %s %s: %s\n", dc_phase_name(a->report.phase),
                 events[a->report.event], a->report.reason, a->report.message);

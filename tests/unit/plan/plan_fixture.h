@@ -19,9 +19,9 @@
 
 #define AT_MS 1000000u /* the present of all observations */
 
-#define PRIVATE o->hidden.route.storage = DC_STORAGE_PRIVATE
-#define SHARED  o->hidden.route.storage = DC_STORAGE_SHARED
-#define STATIC  o->hidden.route.supply = DC_SUPPLY_STATIC
+#define PRIVATE o->temporary_pvc.route.storage = DC_STORAGE_PRIVATE
+#define SHARED  o->temporary_pvc.route.storage = DC_STORAGE_SHARED
+#define STATIC  o->temporary_pvc.route.supply = DC_SUPPLY_STATIC
 
 void at_resolve(
     struct dc_observed *o); /* The claim with everything that it needs, and no hidden claim */

@@ -10,10 +10,10 @@ static bool provision(struct world *w)
 {
     struct hidden_state *p = &w->api.p;
 
-    if (!p->exists || p->deleting || p->phase != DC_HIDDEN_CLAIM_PENDING || p->deferred ||
+    if (!p->exists || p->deleting || p->phase != DC_TEMPORARY_PVC_PENDING || p->deferred ||
         w->api.v.exists)
         return false;
-    p->phase = DC_HIDDEN_CLAIM_BOUND;
+    p->phase = DC_TEMPORARY_PVC_BOUND;
     w->api.v = (struct volume_state){.exists = 1, .epoch = p->epoch, .owner = HIDDEN};
     if (w->local)
         w->api.v.node = w->api.gone ? 2 : 1;
@@ -95,9 +95,9 @@ static bool lose_hidden(struct world *w)
     const struct volume_state *v = &w->api.v;
     bool held = v->exists && v->owner == HIDDEN && v->epoch == p->epoch;
 
-    if (!p->exists || p->phase != DC_HIDDEN_CLAIM_BOUND || held)
+    if (!p->exists || p->phase != DC_TEMPORARY_PVC_BOUND || held)
         return false;
-    p->phase = DC_HIDDEN_CLAIM_LOST;
+    p->phase = DC_TEMPORARY_PVC_LOST;
     return true;
 }
 

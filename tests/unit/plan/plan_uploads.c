@@ -8,17 +8,17 @@ void uploads_see(const struct world *w, const struct mind *m, struct dc_observed
     bool known = m->fill.epoch == p->epoch && m->fill.generation == p->generation;
 
     o->claim.source_kind = "Upload";
-    o->hidden.awaits = p->exists && p->phase == DC_HIDDEN_CLAIM_PENDING;
+    o->temporary_pvc.awaits_volume_name = p->exists && p->phase == DC_TEMPORARY_PVC_PENDING;
     o->agents.unreachable_from_upload_node =
         !w->works && p->node && m->observed.v.node && m->observed.v.node != p->node;
-    o->attachment.later = w->attaches && !p->sends;
+    o->attachment.awaits_upload = w->attaches && !p->sends;
     o->fill.use = known ? m->fill.use : DC_USE_WRITES;
     if (!w->works)
         return;
     o->agents.any_node = "node-2";
     o->export.node = p->from ? "node-2" : "";
     o->export.agent = p->from;
-    o->export.over = known && m->fill.over;
+    o->export.has_ended = known && m->fill.over;
 }
 
 void uploads_ask(struct world *w, struct mind *m)

@@ -14,8 +14,8 @@ void works_see(const struct objects *s, struct dc_observed *o)
     const struct pod_state *w = &s->w;
 
     o->class.direct = false;
-    o->hidden.route.writer = s->p.exists ? DC_WRITER_WORKER : DC_WRITER_AGENT;
-    o->worker = (struct dc_obs_worker){.possible = true,
+    o->temporary_pvc.route.writer = s->p.exists ? DC_WRITER_WORKER : DC_WRITER_AGENT;
+    o->worker = (struct dc_obs_worker){.has_template = true,
                                        .state = w->exists ? w->state : DC_WORKER_NONE,
                                        .current = w->epoch == s->p.epoch,
                                        .deleting = w->deleting,

@@ -19,17 +19,17 @@ static const char *hidden_uid(uint8_t epoch)
 
 /* --- What a controller sees --- */
 
-static void see_hidden(const struct hidden_state *p, struct dc_obs_hidden_claim *ret)
+static void see_hidden(const struct hidden_state *p, struct dc_obs_temporary_pvc *ret)
 {
     ret->exists = ret->ours = p->exists;
     ret->deleting = p->deleting;
     ret->finalizer = p->finalizer;
     ret->phase = p->phase;
     ret->uid = hidden_uid(p->epoch);
-    ret->volume_name = p->phase == DC_HIDDEN_CLAIM_PENDING ? "" : "v";
+    ret->volume_name = p->phase == DC_TEMPORARY_PVC_PENDING ? "" : "v";
     ret->node = nodes[p->node];
     ret->generation = p->generation;
-    ret->sends = p->sends;
+    ret->upload_in_progress = p->sends;
     ret->deferred = p->deferred;
     ret->route.supply = p->deferred ? DC_SUPPLY_DEFERRED : DC_SUPPLY_PROVISIONED;
     ret->populated = p->populated ? "sha256:ab" : "";
@@ -59,9 +59,9 @@ static void see_rest(const struct world *w, const struct objects *s, struct dc_o
         copies_see(w, s, o);
     o->agents.any_node = s->gone || s->away ? "node-2" : "node-1";
     o->agents.new_node = o->agents.any_node;
-    o->agents.fit_node = s->v.node == 0                           ? o->agents.any_node
-                         : s->v.node == 1 && (s->gone || s->away) ? ""
-                                                                  : nodes[s->v.node];
+    o->agents.suitable_node = s->v.node == 0                           ? o->agents.any_node
+                              : s->v.node == 1 && (s->gone || s->away) ? ""
+                                                                       : nodes[s->v.node];
     o->agents.stranded = s->v.node == 1 && s->gone;
     o->agents.fill_node_gone = s->gone && s->p.node == 1;
     /* Here a node that is gone writes nothing, so a volume that outlives it can be reused. */
@@ -79,7 +79,7 @@ static void see(const struct world *w, const struct mind *m, struct dc_observed 
     o->claim.finalizer = s->u.finalizer;
     o->claim.volume_name = s->u.bound ? "v" : "";
     o->claim.bind_completed = s->u.bound;
-    see_hidden(&s->p, &o->hidden);
+    see_hidden(&s->p, &o->temporary_pvc);
     see_rest(w, s, o);
     if (m->fill.epoch == s->p.epoch && m->fill.generation == s->p.generation)
         o->fill = (struct dc_obs_fill){
@@ -92,8 +92,8 @@ static void see(const struct world *w, const struct mind *m, struct dc_observed 
             .changed = m->fill.why == CHANGED,
             .restarted = m->fill.why == RESTARTED};
     if (m->fill.why == REFUSED) {
-        o->worker.possible = true;
-        o->idle = 2;
+        o->worker.has_template = true;
+        o->fruitless_tries = 2;
     }
     if (w->uploads)
         uploads_see(w, m, o);
@@ -158,7 +158,7 @@ static void create_hidden(struct world *w, struct mind *m, const struct dc_actio
                                          .finalizer = 1,
                                          .node = node_number(a->node),
                                          .generation = w->works || a->node[0],
-                                         .from = a->from[0] != '\0',
+                                         .from = a->source_node[0] != '\0',
                                          .deferred = a->route.supply == DC_SUPPLY_DEFERRED,
                                          .source = m->observed.source};
     m->observed.p = w->api.p;
@@ -173,8 +173,8 @@ static void record_fill(struct world *w, struct mind *m, const struct dc_action 
     if (!w->works)
         w->api.p.node = node_number(a->node);
     w->api.p.generation = (uint8_t)a->generation;
-    w->api.p.sends = a->sends;
-    w->api.p.from = a->from[0] != '\0';
+    w->api.p.sends = a->upload_in_progress;
+    w->api.p.from = a->source_node[0] != '\0';
     m->observed.p = w->api.p;
 }
 
@@ -186,7 +186,7 @@ static void mark_hidden(struct world *w, struct mind *m, const struct dc_action 
         w->api.p.populated = 1;
     else
         w->api.p.failed = 1;
-    if (a->releases)
+    if (a->removes_finalizer)
         w->api.p.finalizer = 0;
     world_settle(w);
     m->observed.p = w->api.p;
@@ -206,7 +206,7 @@ static struct agent_state *agent_of(struct world *w, const struct mind *m)
 static void start_fill(struct world *w, struct mind *m, const struct dc_action *a)
 {
     uint8_t epoch = m->observed.p.epoch, generation = (uint8_t)a->generation;
-    bool waits = w->works && a->later; /* an agent, in place of a pod */
+    bool waits = w->works && a->without_volume; /* an agent, in place of a pod */
     struct agent_state *f = waits ? &w->agent[1] : agent_of(w, m);
 
     m->fill = (struct view_state){.epoch = epoch, .generation = generation, .waits = waits};
@@ -224,13 +224,13 @@ static void start_fill(struct world *w, struct mind *m, const struct dc_action *
         bool volume = w->api.v.exists && w->api.v.epoch == epoch;
 
         f->started[epoch - 1] = generation;
-        if (!volume && !a->later)
+        if (!volume && !a->without_volume)
             return;
         f->epoch = epoch;
         f->state = DC_FILL_RUNNING;
         f->why = NO_WHY;
         f->torn = w->api.used;
-        f->use = a->later ? DC_USE_NOT_YET : DC_USE_WRITES;
+        f->use = a->without_volume ? DC_USE_NOT_YET : DC_USE_WRITES;
     }
     if (f->epoch == epoch) {
         m->fill.state = f->state;
@@ -344,7 +344,7 @@ static void check_end_of_hidden(struct world *w)
 /* Holds only for the hidden claim that was seen, unchanged. What refuses agents is left to pods from then on. */
 static void delete_hidden(struct world *w, struct mind *m, const struct dc_action *a)
 {
-    w->refused = w->refused || a->by_pod;
+    w->refused = w->refused || a->needs_worker_pod;
     if (!m->observed.p.finalizer)
         release_fill(w, m);
     if (same_hidden(w, m) && memcmp(&w->api.p, &m->observed.p, sizeof w->api.p) == 0) {
@@ -382,7 +382,7 @@ static bool act(struct world *w, struct mind *m)
     case DC_ACT_DROP_FINALIZER:
         write_claim(w, m, a.kind == DC_ACT_ADD_FINALIZER);
         return true;
-    case DC_ACT_CREATE_HIDDEN_CLAIM:
+    case DC_ACT_CREATE_TEMPORARY_PVC:
         create_hidden(w, m, &a);
         return true;
     case DC_ACT_ASK_VOLUME:
@@ -426,10 +426,10 @@ static bool act(struct world *w, struct mind *m)
     case DC_ACT_DETACH:
         detach(w, m);
         return true;
-    case DC_ACT_DELETE_HIDDEN_CLAIM:
+    case DC_ACT_DELETE_TEMPORARY_PVC:
         delete_hidden(w, m, &a);
         return true;
-    case DC_ACT_RELEASE_HIDDEN_CLAIM:
+    case DC_ACT_RELEASE_TEMPORARY_PVC:
         release_hidden(w, m);
         return true;
     default:

@@ -115,20 +115,21 @@ static void a_spare_needs_every_agent(void **state)
         assert_int_equal(dc_needs_history_query(&o, &f), asks);                    \
     } while (0)
 #define HANDED_OVER f.agents.history = DC_HISTORY_GIVEN_TO_OTHER
-#define TAKES_SPARE f.is_spare = true, o.hidden.route.supply = DC_SUPPLY_SPARE
+#define TAKES_SPARE f.is_spare = true, o.temporary_pvc.route.supply = DC_SUPPLY_SPARE
 
 static void only_our_own_volume_can_be_unused(void **state)
 {
     (void)state;
     ATTEMPT(bound, UNUSED, true, (void)0);
-    ATTEMPT(bound, UNKNOWN, false, o.hidden.ours = false);
+    ATTEMPT(bound, UNKNOWN, false, o.temporary_pvc.ours = false);
     ATTEMPT(bound, UNKNOWN, false, o.volume.foreign = true);
-    ATTEMPT(rebound, UNKNOWN, false, o.cache.own = true);
+    ATTEMPT(rebound, UNKNOWN, false, o.cache.is_cache_pvc = true);
     ATTEMPT(bound, UNKNOWN, false, o.volume.claim_uid = f.holder_uid = "");
     ATTEMPT(bound, UNKNOWN, true, f.agents.history = DC_HISTORY_UNKNOWN);
     ATTEMPT(bound, UNVERIFIED, true, f.agents.history = DC_HISTORY_UNVERIFIED);
-    ATTEMPT(bound, UNUSED, false, o.cache.own = true, f.agents.history = DC_HISTORY_UNKNOWN);
-    ATTEMPT(bound, UNUSED, true, o.cache.own = f.is_spare = true);
+    ATTEMPT(bound, UNUSED, false, o.cache.is_cache_pvc = true,
+            f.agents.history = DC_HISTORY_UNKNOWN);
+    ATTEMPT(bound, UNUSED, true, o.cache.is_cache_pvc = f.is_spare = true);
     ATTEMPT(bound, UNUSED, true, TAKES_SPARE, f.agents.all_have_answered = true);
     ATTEMPT(bound, GIVEN_TO_OTHER, true, TAKES_SPARE);
 }
@@ -141,7 +142,7 @@ static void only_the_recorded_volume_counts_as_populated(void **state)
     ATTEMPT(bound, GIVEN_TO_OTHER, true, HANDED_OVER, f.recorded_claim_uid = "u-2");
     ATTEMPT(pending, MAYBE_USED, true, HANDED_OVER, f.recorded_volume_uid = "");
     ATTEMPT(pending, UNKNOWN, true, HANDED_OVER, f.is_spare = true);
-    ATTEMPT(pending, UNKNOWN, true, HANDED_OVER, o.hidden.phase = DC_HIDDEN_CLAIM_LOST);
+    ATTEMPT(pending, UNKNOWN, true, HANDED_OVER, o.temporary_pvc.phase = DC_TEMPORARY_PVC_LOST);
     ATTEMPT(deferred, UNKNOWN, true, HANDED_OVER);
     ATTEMPT(bound, MAYBE_USED, true, f.etcd_was_restored = true);
     ATTEMPT(bound, GIVEN_TO_OTHER, true, f.etcd_was_restored = f.is_spare = true);

@@ -24,7 +24,7 @@ static void at_empty(struct dc_observed *o)
 static void at_own(struct dc_observed *o)
 {
     at_empty(o);
-    o->cache.own = o->cache.admitted = true;
+    o->cache.is_cache_pvc = o->cache.admitted = true;
 }
 
 static void find_cached(struct dc_observed *o)
@@ -51,69 +51,70 @@ static void at_cloned(struct dc_observed *o)
 {
     at_bound(o);
     find_cached(o);
-    o->hidden.origin = "c-1";
-    o->hidden.strategy = DC_STRATEGY_CSI;
-    o->hidden.route.writer = DC_WRITER_DRIVER;
+    o->temporary_pvc.origin = "c-1";
+    o->temporary_pvc.strategy = DC_STRATEGY_CSI;
+    o->temporary_pvc.route.writer = DC_WRITER_DRIVER;
 }
 
 static void at_taking(struct dc_observed *o)
 {
     at_bound(o);
     want_cache(o, DC_CACHED_UNVERSIONED);
-    o->hidden.populated = "sha256:ab";
+    o->temporary_pvc.populated = "sha256:ab";
     o->volume.claim_uid = "spare-1";
-    o->hidden.route = (struct dc_route){.supply = DC_SUPPLY_SPARE, .writer = DC_WRITER_NONE};
-    o->cache.offered = true;
+    o->temporary_pvc.route =
+        (struct dc_route){.supply = DC_SUPPLY_SPARE, .writer = DC_WRITER_NONE};
+    o->cache.spare_is_available = true;
 }
 
 #define STATE(name) o->cache.state = DC_CACHED_##name
-#define NO_AGENT    o->class.direct = false, o->worker.possible = true, o->agents.any_node = ""
+#define NO_AGENT    o->class.direct = false, o->worker.has_template = true, o->agents.any_node = ""
 #define OF_CLONE \
     o->cache.of_clone = true, o->claim.source_kind = "Clone", o->probe.state = DC_PROBE_NONE
-#define DONE o->hidden.populated = "sha256:ab"
+#define DONE o->temporary_pvc.populated = "sha256:ab"
 
 // clang-format off
 #define CASES(X) \
     X(asks, empty, ASK_CACHE, Provisioning, "WaitingForCache", ) \
     X(asks_source_first, empty, PROBE, Resolving, "Probing", o->cache.stale = true) \
-    X(asked_enough, empty, CREATE_HIDDEN_CLAIM, Provisioning, "NotCached", o->cache.may_ask = false) \
-    X(waits, empty, REST, Provisioning, "WaitingForCache", STATE(COMING); o->cache.stale = true; o->cache.wait_ms = 7) \
-    X(waits_beside_refusal, empty, REST, Provisioning, "WaitingForCache", STATE(COMING); o->cache.refusal = "exceeded quota") \
+    X(asked_enough, empty, CREATE_TEMPORARY_PVC, Provisioning, "NotCached", o->cache.may_ask = false) \
+    X(waits, empty, REST, Provisioning, "WaitingForCache", STATE(PENDING); o->cache.stale = true; o->cache.wait_ms = 7) \
+    X(waits_beside_refusal, empty, REST, Provisioning, "WaitingForCache", STATE(PENDING); o->cache.refusal = "exceeded quota") \
     X(lists_source_first, empty, PROBE, Resolving, "Probing", o->cache.stale = o->source.lists = true) \
-    X(unusable, empty, CREATE_HIDDEN_CLAIM, Provisioning, "NotCached", STATE(UNUSABLE)) \
+    X(unusable, empty, CREATE_TEMPORARY_PVC, Provisioning, "NotCached", STATE(UNUSABLE)) \
     X(unusable_after_copy, empty, DELETE_COPY_SOURCE, NONE, "", STATE(UNUSABLE); o->copy_source.exists = true) \
-    X(unversioned, empty, CREATE_HIDDEN_CLAIM, Provisioning, "NotCached", STATE(UNVERSIONED)) \
-    X(encrypted, empty, CREATE_HIDDEN_CLAIM, Provisioning, "NotCached", STATE(UNVERSIONED); o->cache.encrypted = true) \
-    X(unprobed, empty, CREATE_HIDDEN_CLAIM, Provisioning, "NotCached", STATE(UNVERSIONED); NO_AGENT; o->probe.state = DC_PROBE_NONE) \
-    X(other_warning, empty, CREATE_HIDDEN_CLAIM, Provisioning, "NodeTainted", STATE(UNUSABLE); o->agents.new_unusable = true) \
+    X(unversioned, empty, CREATE_TEMPORARY_PVC, Provisioning, "NotCached", STATE(UNVERSIONED)) \
+    X(encrypted, empty, CREATE_TEMPORARY_PVC, Provisioning, "NotCached", STATE(UNVERSIONED); o->cache.encrypted = true) \
+    X(unprobed, empty, CREATE_TEMPORARY_PVC, Provisioning, "NotCached", STATE(UNVERSIONED); NO_AGENT; o->probe.state = DC_PROBE_NONE) \
+    X(other_warning, empty, CREATE_TEMPORARY_PVC, Provisioning, "NodeTainted", STATE(UNUSABLE); o->agents.new_unusable = true) \
     X(snapshots, ready, SHARE_SNAPSHOT, Provisioning, "Snapshotting", ) \
     X(waits_for_pod, ready, REST, Pending, "WaitForFirstConsumer", o->class.wait_for_consumer = true) \
     X(on_node, ready, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->class.wait_for_consumer = o->agents.on_selected = o->origin.on_selected = true; o->claim.selected_node = "node-1") \
-    X(copies_smaller, ready, CREATE_HIDDEN_CLAIM, Provisioning, "FromCache", o->origin.pinned = DC_STRATEGY_COPY) \
-    X(spare, ready, CREATE_HIDDEN_CLAIM, Provisioning, "FromCache", o->cache.spare = true) \
+    X(copies_smaller, ready, CREATE_TEMPORARY_PVC, Provisioning, "FromCache", o->origin.requested_strategy = DC_STRATEGY_COPY) \
+    X(spare, ready, CREATE_TEMPORARY_PVC, Provisioning, "FromCache", o->cache.spare = true) \
     X(spare_after_source, ready, PROBE, Resolving, "Probing", o->cache.spare = o->cache.stale = true) \
     X(asks_for_local_copy, empty, ASK_CACHE, Provisioning, "WaitingForCache", o->cache.local = true) \
-    X(spare_awaits_local_copy, own, REST, Provisioning, "WaitingForCache", o->cache.local = true; STATE(COMING)) \
+    X(spare_awaits_local_copy, own, REST, Provisioning, "WaitingForCache", o->cache.local = true; STATE(PENDING)) \
     X(clone_asks, empty, ASK_CACHE, Provisioning, "WaitingForCache", OF_CLONE; o->class.direct = false; o->agents.any_node = "") \
     X(clone_waits_for_pod, empty, REST, Pending, "WaitForFirstConsumer", OF_CLONE; o->class.wait_for_consumer = true) \
-    X(clone_takes_spare, ready, CREATE_HIDDEN_CLAIM, Provisioning, "FromCache", OF_CLONE; o->cache.spare = true) \
-    X(clone_without_cache, ready, CREATE_HIDDEN_CLAIM, Provisioning, "NotCached", OF_CLONE; STATE(UNUSABLE); o->origin.pinned = DC_STRATEGY_COPY) \
+    X(clone_takes_spare, ready, CREATE_TEMPORARY_PVC, Provisioning, "FromCache", OF_CLONE; o->cache.spare = true) \
+    X(clone_without_cache, ready, CREATE_TEMPORARY_PVC, Provisioning, "NotCached", OF_CLONE; STATE(UNUSABLE); o->origin.requested_strategy = DC_STRATEGY_COPY) \
     X(clone_outdated, own, GIVE_UP_CACHE, Failed, "SourceChanged", OF_CLONE; o->cache.outdated = true) \
     X(takes, taking, REBIND, Rebinding, "Rebinding", ) \
-    X(has_taken, taking, REST, Rebinding, "Rebinding", o->volume.claim_uid = "u-1"; o->cache.offered = false) \
-    X(spare_gone, taking, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", o->cache.offered = false) \
-    X(record_going, taking, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver", o->hidden.deleting = true) \
-    X(import_edited, taking, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", o->source.generation = 2) \
+    X(has_taken, taking, REST, Rebinding, "Rebinding", o->volume.claim_uid = "u-1"; o->cache.spare_is_available = false) \
+    X(spare_gone, taking, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->cache.spare_is_available = false) \
+    X(record_going, taking, RELEASE_TEMPORARY_PVC, Pending, "StartingOver", o->temporary_pvc.deleting = true) \
+    X(import_edited, taking, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->source.generation = 2) \
     X(cloned, cloned, RECORD_DONE, Rebinding, "Cloned", ) \
-    X(cached_gone, cloned, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", o->cache.gone = true) \
-    X(cached_given_up, cloned, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", STATE(UNUSABLE)) \
+    X(cached_gone, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->cache.gone = true) \
+    X(cached_given_up, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", STATE(UNUSABLE)) \
     X(done, cloned, REBIND, Rebinding, "Rebinding", DONE) \
     X(gone_after_clone, cloned, REBIND, Rebinding, "Rebinding", DONE; o->cache.gone = true) \
-    X(gone_after_copy, cloned, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", DONE; o->cache.gone = true; o->hidden.strategy = DC_STRATEGY_COPY) \
-    X(own_filled, own, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
+    X(gone_after_copy, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", DONE; o->cache.gone = true; o->temporary_pvc.strategy = DC_STRATEGY_COPY) \
+    X(own_filled, own, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", ) \
     X(own_without_room, own, REST, Pending, "WaitingForCache", o->cache.admitted = false) \
     X(own_given_up, own, REST, Failed, "NotCached", o->cache.given_up = "no room") \
-    X(own_discarded, pending, DELETE_HIDDEN_CLAIM, Failed, "NotCached", want_cache(o, DC_CACHED_NONE); o->cache.own = true; o->cache.given_up = "it has failed") \
+    X(own_discarded, pending, DELETE_TEMPORARY_PVC, Failed, "NotCached", want_cache(o, DC_CACHED_NONE); o->cache.is_cache_pvc = true; o->cache.given_up = "it has failed") \
     X(own_outdated, own, GIVE_UP_CACHE, Failed, "SourceChanged", o->cache.outdated = true) \
     X(own_agent_gone, own, GIVE_UP_CACHE, Failed, "NotCached", o->cache.outdated = true; NO_AGENT) \
     X(own_unprobed, own, GIVE_UP_CACHE, Failed, "NotCached", o->cache.outdated = true; NO_AGENT; o->probe.state = DC_PROBE_NONE)
@@ -136,7 +137,7 @@ static enum dc_action_kind check(struct dc_cache_trouble *trouble, const struct 
 {
     struct dc_action a = {.kind = DC_ACT_REST, .report = {.phase = phase, .event = event}};
 
-    dc_cache_check(trouble, o, &a);
+    dc_plan_cache_eviction(trouble, o, &a);
     return a.kind;
 }
 
@@ -193,7 +194,7 @@ static void bears_warnings_while_it_gets_on(void **state)
     o.fill.durable_bytes = DC_MIB;
     assert_int_equal(check(&trouble, &o, DC_PHASE_Filling, DC_EVENT_WARNING), DC_ACT_REST);
     o.now_ms += TROUBLE_MS;
-    dc_cache_check(&trouble, &o, &busy);
+    dc_plan_cache_eviction(&trouble, &o, &busy);
     assert_int_equal(busy.kind, DC_ACT_PROBE);
     assert_int_equal(check(&trouble, &o, DC_PHASE_Filling, DC_EVENT_WARNING),
                      DC_ACT_GIVE_UP_CACHE);
@@ -205,7 +206,7 @@ static struct dc_action check_shortage(struct dc_cache_trouble *trouble, struct 
     struct dc_action a = {.kind = DC_ACT_REST};
 
     o->now_ms += later_ms;
-    dc_cache_check(trouble, o, &a);
+    dc_plan_cache_eviction(trouble, o, &a);
     return a;
 }
 
@@ -217,13 +218,14 @@ static void spares_yield_to_a_quota(void **state)
     (void)state;
     at_own(&o);
     o.cache.is_spare = true;
-    o.shortage = (struct dc_obs_shortage){.lacks = DC_LACKS_STORAGE, .rival = DC_RIVAL_IDLE};
+    o.shortage =
+        (struct dc_obs_shortage){.lacks = DC_LACKS_STORAGE, .evictable = DC_EVICTABLE_IDLE};
     assert_int_equal(check_shortage(&trouble, &o, 0).kind, DC_ACT_REST);
     assert_int_equal(check_shortage(&trouble, &o, TROUBLE_MS).kind, DC_ACT_REST);
     o.shortage.lacks = DC_LACKS_QUOTA;
     const struct dc_action a = check_shortage(&trouble, &o, 0);
     assert_int_equal(a.kind, DC_ACT_GIVE_UP_CACHE);
-    assert_false(a.displaces);
+    assert_false(a.evicts_other);
     assert_string_equal(a.report.reason, DC_PLAN_NO_ROOM);
 }
 
@@ -235,16 +237,16 @@ static void idle_rivals_go_one_at_a_time(void **state)
     (void)state;
     at_resolve(&o);
     o.shortage = (struct dc_obs_shortage){.lacks = DC_LACKS_QUOTA};
-    assert_false(check_shortage(&trouble, &o, 0).displaces);
-    assert_false(check_shortage(&trouble, &o, CALM_MS).displaces);
-    o.shortage.rival = DC_RIVAL_IDLE;
-    assert_true(check_shortage(&trouble, &o, 0).displaces);
-    o.shortage.is_easing = true;
-    assert_false(check_shortage(&trouble, &o, CALM_MS).displaces);
-    o.shortage.is_easing = false;
+    assert_false(check_shortage(&trouble, &o, 0).evicts_other);
+    assert_false(check_shortage(&trouble, &o, CALM_MS).evicts_other);
+    o.shortage.evictable = DC_EVICTABLE_IDLE;
+    assert_true(check_shortage(&trouble, &o, 0).evicts_other);
+    o.shortage.eviction_in_progress = true;
+    assert_false(check_shortage(&trouble, &o, CALM_MS).evicts_other);
+    o.shortage.eviction_in_progress = false;
     assert_int_equal(check_shortage(&trouble, &o, CALM_MS).wait_ms, CALM_MS);
-    assert_false(check_shortage(&trouble, &o, CALM_MS - 1).displaces);
-    assert_true(check_shortage(&trouble, &o, 1).displaces);
+    assert_false(check_shortage(&trouble, &o, CALM_MS - 1).evicts_other);
+    assert_true(check_shortage(&trouble, &o, 1).evicts_other);
 }
 
 static void cached_volumes_go_late_and_not_for_another_cache(void **state)
@@ -256,10 +258,10 @@ static void cached_volumes_go_late_and_not_for_another_cache(void **state)
 
         (is_own ? at_own : at_resolve)(&o);
         o.shortage =
-            (struct dc_obs_shortage){.lacks = DC_LACKS_QUOTA, .rival = DC_RIVAL_VOLUME};
-        assert_false(check_shortage(&trouble, &o, 0).displaces);
-        assert_false(check_shortage(&trouble, &o, TROUBLE_MS - 1).displaces);
-        assert_int_equal(check_shortage(&trouble, &o, 1).displaces, !is_own);
+            (struct dc_obs_shortage){.lacks = DC_LACKS_QUOTA, .evictable = DC_EVICTABLE_VOLUME};
+        assert_false(check_shortage(&trouble, &o, 0).evicts_other);
+        assert_false(check_shortage(&trouble, &o, TROUBLE_MS - 1).evicts_other);
+        assert_int_equal(check_shortage(&trouble, &o, 1).evicts_other, !is_own);
     }
 }
 

@@ -41,12 +41,13 @@ static void at_cloned(struct dc_observed *o)
 {
     at_bound(o);
     o->claim.source_kind = "Clone";
-    o->origin.clone = o->origin.granted = o->origin.covered = o->origin.exists = true;
-    o->origin.uid = o->hidden.origin = "g-1";
+    o->origin.clone = o->origin.granted = o->origin.was_granted_before = o->origin.exists =
+        true;
+    o->origin.uid = o->temporary_pvc.origin = "g-1";
     o->origin.ns = "theirs";
     o->origin.name = "golden";
-    o->hidden.strategy = DC_STRATEGY_CSI;
-    o->hidden.route.writer = DC_WRITER_DRIVER;
+    o->temporary_pvc.strategy = DC_STRATEGY_CSI;
+    o->temporary_pvc.route.writer = DC_WRITER_DRIVER;
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
@@ -63,20 +64,20 @@ static void at_copied(struct dc_observed *o)
     at_bound(o);
     o->claim.source_kind = "Clone";
     o->origin.clone = o->origin.granted = o->origin.exists = o->origin.ready = true;
-    o->origin.volume = o->hidden.copied = "v-0";
+    o->origin.volume = o->temporary_pvc.copied = "v-0";
     o->origin.ns = "theirs";
     o->origin.name = "golden";
-    o->origin.uid = o->hidden.origin = "g-1";
-    o->origin.covered = o->origin.grants_known = true;
-    o->hidden.strategy = DC_STRATEGY_COPY;
-    o->hidden.why = "because";
+    o->origin.uid = o->temporary_pvc.origin = "g-1";
+    o->origin.was_granted_before = o->origin.grants_known = true;
+    o->temporary_pvc.strategy = DC_STRATEGY_COPY;
+    o->temporary_pvc.why = "because";
 }
 
 static void at_copying(struct dc_observed *o)
 {
     at_copied(o);
-    o->hidden.node = "node-1";
-    o->hidden.generation = 1;
+    o->temporary_pvc.node = "node-1";
+    o->temporary_pvc.generation = 1;
     o->agents.on_fill_node = true;
     o->fill.state = DC_FILL_RUNNING;
 }
@@ -94,7 +95,7 @@ static void at_pod_copy(struct dc_observed *o)
 {
     at_copy(o);
     o->class.direct = false;
-    o->worker.possible = true;
+    o->worker.has_template = true;
 }
 
 /* The source has a second name for the pod. */
@@ -112,7 +113,7 @@ static void at_by_volume(struct dc_observed *o)
     o->origin.by_volume = true;
     o->origin.block = o->claim.block;
     o->origin.driver = o->class.provisioner;
-    o->origin.pinned = DC_STRATEGY_CSI;
+    o->origin.requested_strategy = DC_STRATEGY_CSI;
 }
 
 /* ... and the pod copies. */
@@ -124,11 +125,11 @@ static void at_twinned(struct dc_observed *o)
     o->origin.volume = "v-0";
     o->origin.ns = "theirs";
     o->origin.name = "golden";
-    o->origin.uid = o->hidden.origin = "g-1";
-    o->origin.covered = o->origin.grants_known = true;
-    o->hidden.strategy = DC_STRATEGY_COPY;
-    o->hidden.why = "because";
-    o->hidden.copied = o->copy_source.volume = "twin";
+    o->origin.uid = o->temporary_pvc.origin = "g-1";
+    o->origin.was_granted_before = o->origin.grants_known = true;
+    o->temporary_pvc.strategy = DC_STRATEGY_COPY;
+    o->temporary_pvc.why = "because";
+    o->temporary_pvc.copied = o->copy_source.volume = "twin";
     o->copy_source.exists = o->copy_source.ready = true;
     o->copy_source.second_volume_of = "v-0";
 }
@@ -147,7 +148,7 @@ static void at_over(struct dc_observed *o)
 {
     at_done(o);
     o->claim.finalizer = false;
-    o->hidden.exists = o->hidden.ours = false;
+    o->temporary_pvc.exists = o->temporary_pvc.ours = false;
 }
 
 static void at_gone(struct dc_observed *o)
@@ -163,7 +164,7 @@ static void at_gone(struct dc_observed *o)
     X(no_grants, clone, REST, Pending, "CloneNotGranted", \
       (o->origin.granted = o->origin.grants_known = false)) \
     X(not_asked, clone, REST, Pending, "CloneNotGranted", \
-      (o->origin.granted = false, o->origin.ungranted = "create the DataVolume again")) \
+      (o->origin.granted = false, o->origin.grant_advice = "create the DataVolume again")) \
     X(no_source, clone, REST, Pending, "CloneSourceNotFound", o->origin.exists = false) \
     X(not_bound, clone, REST, Pending, "CloneSourceNotBound", o->origin.ready = false) \
     X(unfilled, clone, REST, Pending, "CloneSourceNotBound", o->origin.unfilled = true) \
@@ -174,9 +175,9 @@ static void at_gone(struct dc_observed *o)
     X(written_no_consumer, clone, REST, Pending, "WaitForFirstConsumer", \
       (o->origin.user = "pod vm", o->origin.written = o->class.wait_for_consumer = true)) \
     X(written_meanwhile, handed, DELETE_SNAPSHOT, Pending, "CloneSourceInUse", \
-      (o->origin.user = "pod vm", o->origin.written = o->shared_snapshot.spoilt = true)) \
+      (o->origin.user = "pod vm", o->origin.written = o->shared_snapshot.is_inconsistent = true)) \
     X(was_written, handed, DELETE_SNAPSHOT, Provisioning, "StartingOver", \
-      o->shared_snapshot.spoilt = true) \
+      o->shared_snapshot.is_inconsistent = true) \
     X(not_ready, snapshot, REST, Pending, "SnapshotNotReady", o->origin.ready = false) \
     X(no_kinds, snapshot, REST, Pending, "NoSnapshots", o->origin.snapshots_known = false) \
     X(begin, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", ) \
@@ -193,34 +194,34 @@ static void at_gone(struct dc_observed *o)
       (o->shared_snapshot.ready = false, o->shared_snapshot.error = "full")) \
     X(snap_error_on_node, handed, REST, Provisioning, "SnapshotFailed", \
       (o->shared_snapshot.ready = false, o->shared_snapshot.error = "full", o->origin.node = "node-1")) \
-    X(ready, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
-    X(exact, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(ready, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", ) \
+    X(exact, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->origin.bytes = o->claim.request_bytes) \
     X(larger, handed, REST, Failed, "ClaimTooSmall", \
       o->origin.bytes = o->claim.request_bytes + 1) \
-    X(no_size, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.bytes = 0) \
+    X(no_size, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.bytes = 0) \
     X(consumer, clone, REST, Pending, "WaitForFirstConsumer", o->class.wait_for_consumer = true) \
     X(elsewhere, clone, REST, Pending, "CloneSourceElsewhere", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-2")) \
     X(other_zone, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       o->origin.outside_class = o->origin.crosses_zones = true) \
-    X(other_zone_copied, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(other_zone_copied, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->origin.outside_class = true, o->agents.source_node = "node-1")) \
     X(elsewhere_on, clone, REST, Pending, "CloneSourceElsewhere", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-2", \
        o->origin.node = "node-1")) \
     X(immediate, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->claim.immediate = true)) \
-    X(no_class, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(no_class, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->origin.snapshot_class = "") \
-    X(other_mode, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
-    X(other_driver, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(other_mode, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", ) \
+    X(other_driver, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->origin.driver = "csi.other") \
     X(pin_csi, clone, REST, Failed, "CloneRefused", \
-      (o->origin.snapshot_class = "", o->origin.pinned = DC_STRATEGY_CSI)) \
-    X(pin_copy, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
-      o->origin.pinned = DC_STRATEGY_COPY) \
-    X(pin_copy_snap, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_COPY) \
+      (o->origin.snapshot_class = "", o->origin.requested_strategy = DC_STRATEGY_CSI)) \
+    X(pin_copy, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+      o->origin.requested_strategy = DC_STRATEGY_COPY) \
+    X(pin_copy_snap, snapshot, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_COPY) \
     X(snap_other, snapshot, REST, Failed, "CloneRefused", o->origin.driver = "csi.other") \
     X(copy_source_snapshot, copy_source, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       o->shared_snapshot.exists = false) \
@@ -228,10 +229,10 @@ static void at_gone(struct dc_observed *o)
       o->shared_snapshot.ready = false) \
     X(copy_source_begin, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", ) \
     X(copy_source_made, copy_source, REST, Provisioning, "Restoring", o->copy_source.exists = true) \
-    X(copy_source_awaits, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
-      o->copy_source.exists = o->copy_source.made = true) \
-    X(copy_source_after_use, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
-      (o->origin.snapshot = false, o->copy_source.exists = o->copy_source.made = true)) \
+    X(copy_source_awaits, copy_source, BIND_TEMPORARY_PVC, Provisioning, "Restoring", \
+      o->copy_source.exists = o->copy_source.awaits_binding = true) \
+    X(copy_source_after_use, copy_source, BIND_TEMPORARY_PVC, Provisioning, "Restoring", \
+      (o->origin.snapshot = false, o->copy_source.exists = o->copy_source.awaits_binding = true)) \
     X(copy_source_late, copy_source, REST, Failed, "ClaimDeleted", \
       (o->claim.deleting = o->copy_source.exists = true, o->claim.deleting_ms = AT_MS, \
        o->proxy.state = DC_PROXY_PENDING)) \
@@ -247,9 +248,9 @@ static void at_gone(struct dc_observed *o)
       o->copy_source.exists = o->copy_source.returned = true) \
     X(copy_source_problem, copy_source, REST, Provisioning, "ProvisioningFailed", \
       (o->copy_source.exists = true, o->copy_source.problem = "full")) \
-    X(copy_source_ready, copy_source, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_source_ready, copy_source, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->copy_source.exists = o->copy_source.ready = true) \
-    X(copy_source_ready_alone, copy_source, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_source_ready_alone, copy_source, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->copy_source.exists = o->copy_source.ready = true, o->shared_snapshot.exists = false)) \
     X(copy_source_going, copy_source, REST, Provisioning, "Restoring", \
       o->copy_source.exists = o->copy_source.ready = o->copy_source.deleting = true) \
@@ -274,27 +275,27 @@ static void at_gone(struct dc_observed *o)
       o->copy_source.exists = o->copy_source.deleting = true) \
     X(copy_attaches, copy, REST, Pending, "DriverNotDirect", o->origin.attaches = true) \
     X(pod_attaches, copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
-      o->origin.attaches = o->worker.possible = true) \
+      o->origin.attaches = o->worker.has_template = true) \
     X(pod_of_closed, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       (o->class.direct = true, o->origin.direct = false, o->agents.any_node = "")) \
     X(pod_begin, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", ) \
     X(pod_half, second_volume, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
-      (o->copy_source.ready = false, o->copy_source.half = true)) \
+      (o->copy_source.ready = false, o->copy_source.lacks_pvc = true)) \
     X(pod_waits, second_volume, REST, Provisioning, "Provisioning", o->copy_source.ready = false) \
     X(pod_second_volume_going, second_volume, REST, Provisioning, "Provisioning", o->copy_source.deleting = true) \
-    X(pod_ready, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
-    X(pod_there, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(pod_ready, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", ) \
+    X(pod_there, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1")) \
     X(pod_elsewhere, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-1")) \
-    X(pods_apart, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(pods_apart, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-1")) \
     X(pods_apart_snapshot, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", \
-      (o->class.direct = false, o->worker.possible = o->class.wait_for_consumer = true, \
+      (o->class.direct = false, o->worker.has_template = o->class.wait_for_consumer = true, \
        o->claim.selected_node = "node-2")) \
     X(pods_start, twinned, START_FILL, Filling, "Filling", \
-      (o->fill.state = DC_FILL_UNKNOWN, o->hidden.route.writer = DC_WRITER_TWO_WORKERS)) \
+      (o->fill.state = DC_FILL_UNKNOWN, o->temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS)) \
     X(pod_in_use, pod_copy, REST, Pending, "CloneSourceInUse", o->origin.user = "pod web-0") \
     X(pod_in_use_snap, pod_copy, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->origin.user = "pod web-0", o->copy_source.class = "slow")) \
@@ -315,40 +316,40 @@ static void at_gone(struct dc_observed *o)
     X(copy_no_agent_there, copy, REST, Pending, "NoAgent", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(copy_there, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_there, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->origin.on_selected = o->agents.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(copy_immediate, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_immediate, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->claim.immediate = true, o->origin.node = "node-2")) \
-    X(copy_elsewhere, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_elsewhere, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->agents.on_selected = true, \
        o->claim.selected_node = "node-2", o->agents.source_node = "node-1")) \
     X(copy_source_elsewhere, copy_source, CREATE_COPY_SOURCE, Provisioning, "Restoring", \
       (o->class.wait_for_consumer = o->agents.on_selected = true, \
        o->claim.selected_node = "node-2", o->agents.source_node = "node-1")) \
-    X(copy_selected_for_nothing, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_selected_for_nothing, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->claim.selected_node = "node-2") \
     X(copy_small, copy, REST, Failed, "ClaimTooSmall", o->claim.request_bytes = 68 * DC_MIB) \
-    X(copy_exact, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_exact, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->claim.request_bytes = 69 * DC_MIB) \
-    X(copy_to_block, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(copy_to_block, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->origin.block = false, o->claim.request_bytes = DC_MIB)) \
     X(copy_same_small, clone, REST, Failed, "ClaimTooSmall", \
-      (o->origin.pinned = DC_STRATEGY_COPY, o->claim.request_bytes = 63 * DC_MIB)) \
+      (o->origin.requested_strategy = DC_STRATEGY_COPY, o->claim.request_bytes = 63 * DC_MIB)) \
     X(copied, copied, RECORD_FILL, NONE, "", ) \
     X(copy_apart, copied, REST, Filling, "CloneSourceElsewhere", \
-      (o->agents.fit_node = "", o->agents.volume_only_node = "node-1")) \
+      (o->agents.suitable_node = "", o->agents.volume_only_node = "node-1")) \
     X(copy_apart_exported, copied, RECORD_FILL, NONE, "", \
-      (o->agents.fit_node = "", o->agents.volume_only_node = "node-1", \
+      (o->agents.suitable_node = "", o->agents.volume_only_node = "node-1", \
        o->agents.source_node = "node-2")) \
     X(export_starts, exported, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
     X(export_runs, exported, REST, Filling, "Filling", ) \
     X(export_done, exported, END_EXPORT, Rebinding, "Filled", o->fill.state = DC_FILL_SUCCEEDED) \
     X(export_ended, exported, RECORD_DONE, Rebinding, "Filled", \
-      (o->fill.state = DC_FILL_SUCCEEDED, o->export.over = true)) \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->export.has_ended = true)) \
     X(export_failed, exported, END_EXPORT, NONE, "", o->fill.state = DC_FILL_FAILED) \
     X(export_again, exported, RECORD_FILL, Filling, "Unavailable", \
-      (o->fill.state = DC_FILL_FAILED, o->fill.retryable = o->export.over = true, \
+      (o->fill.state = DC_FILL_FAILED, o->fill.retryable = o->export.has_ended = true, \
        o->fill.reason = "Unavailable", o->fill.message = "no route")) \
     X(export_cancelled, exported, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED) \
     X(export_no_agent, exported, REST, Filling, "AgentLost", \
@@ -363,25 +364,25 @@ static void at_gone(struct dc_observed *o)
     X(export_end_gone, exported, RECORD_DONE, Rebinding, "Filled", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->export.agent = false, o->export.gone = true)) \
     X(export_end_lost, exported, REST, Rebinding, "AgentUnreachable", \
-      (o->fill.state = DC_FILL_SUCCEEDED, o->export.lost = 1, o->export.at_ms = AT_MS, \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->export.contact_failures = 1, o->export.at_ms = AT_MS, \
        o->export.message = "no route")) \
     X(export_end_tried, exported, END_EXPORT, Rebinding, "AgentUnreachable", \
-      (o->fill.state = DC_FILL_SUCCEEDED, o->export.lost = 1, o->export.message = "no route")) \
+      (o->fill.state = DC_FILL_SUCCEEDED, o->export.contact_failures = 1, o->export.message = "no route")) \
     X(export_deleted, exported, CANCEL_FILL, Failed, "ClaimDeleted", o->claim.deleting = true) \
     X(export_deleted_next, exported, END_EXPORT, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED)) \
-    X(export_deleted_last, exported, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
-      (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED, o->export.over = true)) \
-    X(export_deleted_done, exported, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
+    X(export_deleted_last, exported, DELETE_TEMPORARY_PVC, Failed, "ClaimDeleted", \
+      (o->claim.deleting = true, o->fill.state = DC_FILL_CANCELLED, o->export.has_ended = true)) \
+    X(export_deleted_done, exported, DELETE_TEMPORARY_PVC, Failed, "ClaimDeleted", \
       (o->claim.deleting = true, o->fill.state = DC_FILL_SUCCEEDED, \
-       o->hidden.populated = "none asked")) \
-    X(export_rebind, exported, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
+       o->temporary_pvc.populated = "none asked")) \
+    X(export_rebind, exported, REBIND, Rebinding, "Rebinding", o->temporary_pvc.populated = "none asked") \
     X(export_node_gone, exported, END_EXPORT, Pending, "NodeGone", \
       (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, \
        o->agents.fill_node_gone = true)) \
-    X(export_node_moves, exported, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", \
-      (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, o->export.over = true, \
-       o->agents.fill_node_gone = true, o->agents.fit_node = "", \
+    X(export_node_moves, exported, DELETE_TEMPORARY_PVC, Pending, "NodeGone", \
+      (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, o->export.has_ended = true, \
+       o->agents.fill_node_gone = true, o->agents.suitable_node = "", \
        o->agents.volume_only_node = "node-3")) \
     X(copy_starts, copying, START_FILL, Filling, "Filling", o->fill.state = DC_FILL_UNKNOWN) \
     X(copy_runs, copying, REST, Filling, "Filling", ) \
@@ -390,31 +391,31 @@ static void at_gone(struct dc_observed *o)
     X(copy_other, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.volume = "v-9") \
     X(copy_used, copying, CANCEL_FILL, Pending, "CloneSourceInUse", \
       o->origin.user = "pod web-0") \
-    X(copy_used_before, copied, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceInUse", \
+    X(copy_used_before, copied, DELETE_TEMPORARY_PVC, Pending, "CloneSourceInUse", \
       o->origin.user = "pod web-0") \
     X(copy_used_too_late, copying, RECORD_DONE, Rebinding, "Filled", \
       (o->origin.user = "pod web-0", o->fill.state = DC_FILL_SUCCEEDED)) \
     X(copy_revoked, copying, REST, Rebinding, "CloneNotGranted", \
-      (o->hidden.populated = "none asked", o->origin.granted = false)) \
-    X(copy_done, copying, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
+      (o->temporary_pvc.populated = "none asked", o->origin.granted = false)) \
+    X(copy_done, copying, REBIND, Rebinding, "Rebinding", o->temporary_pvc.populated = "none asked") \
     X(cloned, cloned, RECORD_DONE, Rebinding, "Cloned", ) \
     X(revoked, cloned, DELETE_SNAPSHOT, Rebinding, "CloneNotGranted", \
-      (o->hidden.populated = "none asked", o->origin.granted = false)) \
+      (o->temporary_pvc.populated = "none asked", o->origin.granted = false)) \
     X(revoked_let_go, cloned, REST, Rebinding, "CloneNotGranted", \
-      (o->hidden.populated = "none asked", o->origin.granted = o->shared_snapshot.exists = false)) \
+      (o->temporary_pvc.populated = "none asked", o->origin.granted = o->shared_snapshot.exists = false)) \
     X(revoked_shared, cloned, REST, Rebinding, "CloneNotGranted", \
-      (o->hidden.populated = "none asked", o->origin.granted = false, o->shared_snapshot.shared = true)) \
+      (o->temporary_pvc.populated = "none asked", o->origin.granted = false, o->shared_snapshot.shared = true)) \
     X(revoked_pod, twinned, DELETE_WORKER, Rebinding, "WaitingForWorker", \
-      (o->hidden.populated = "none asked", o->origin.granted = false)) \
+      (o->temporary_pvc.populated = "none asked", o->origin.granted = false)) \
     X(revoked_no_pod, twinned, DELETE_COPY_SOURCE, Rebinding, "CloneNotGranted", \
-      (o->hidden.populated = "none asked", o->origin.granted = false, \
+      (o->temporary_pvc.populated = "none asked", o->origin.granted = false, \
        o->worker.state = DC_WORKER_NONE)) \
     X(revoked_midway, copying, CANCEL_FILL, Pending, "CloneNotGranted", \
       o->origin.granted = false) \
     X(revoked_midway_pod, twinned, DELETE_WORKER, Pending, "CloneNotGranted", \
       o->origin.granted = false) \
-    X(revoked_pending, copied, DELETE_HIDDEN_CLAIM, Pending, "CloneNotGranted", \
-      (o->hidden.phase = DC_HIDDEN_CLAIM_PENDING, o->volume.exists = o->origin.granted = false)) \
+    X(revoked_pending, copied, DELETE_TEMPORARY_PVC, Pending, "CloneNotGranted", \
+      (o->temporary_pvc.phase = DC_TEMPORARY_PVC_PENDING, o->volume.exists = o->origin.granted = false)) \
     X(revoked_copied, copying, RECORD_DONE, Rebinding, "Filled", \
       (o->fill.state = DC_FILL_SUCCEEDED, o->origin.granted = false)) \
     X(revoked_midway_kind, copying, REST, Filling, "Filling", \
@@ -425,36 +426,36 @@ static void at_gone(struct dc_observed *o)
       (o->origin.granted = false, o->copy_source.exists = true)) \
     X(gone_before, handed, DELETE_SNAPSHOT, Pending, "CloneSourceNotFound", \
       o->origin.exists = false) \
-    X(again, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceGone", \
-      (o->hidden.populated = "none asked", o->origin.uid = "g-2")) \
-    X(again_revoked, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneNotGranted", \
-      (o->hidden.populated = "none asked", o->origin.uid = "g-2", o->origin.granted = false)) \
-    X(again_copied, copying, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceGone", \
-      (o->hidden.populated = "none asked", o->origin.uid = "g-2")) \
+    X(again, cloned, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", \
+      (o->temporary_pvc.populated = "none asked", o->origin.uid = "g-2")) \
+    X(again_revoked, cloned, DELETE_TEMPORARY_PVC, Pending, "CloneNotGranted", \
+      (o->temporary_pvc.populated = "none asked", o->origin.uid = "g-2", o->origin.granted = false)) \
+    X(again_copied, copying, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", \
+      (o->temporary_pvc.populated = "none asked", o->origin.uid = "g-2")) \
     X(again_copying, copying, CANCEL_FILL, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
     X(again_pod, twinned, DELETE_WORKER, Pending, "CloneSourceGone", o->origin.uid = "g-2") \
     X(again_given, cloned, REST, Rebinding, "Rebinding", \
-      (o->hidden.populated = "none asked", o->origin.uid = "g-2", o->volume.claim_uid = "u-1")) \
-    X(of_unknown, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceGone", o->hidden.origin = "") \
+      (o->temporary_pvc.populated = "none asked", o->origin.uid = "g-2", o->volume.claim_uid = "u-1")) \
+    X(of_unknown, cloned, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", o->temporary_pvc.origin = "") \
     X(gone_covered, cloned, REBIND, Rebinding, "Rebinding", \
-      (o->hidden.populated = "none asked", o->origin.uid = "", o->origin.exists = false)) \
-    X(gone_uncovered, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneSourceGone", \
-      (o->hidden.populated = "none asked", o->origin.uid = "", \
-       o->origin.exists = o->origin.covered = false)) \
-    X(gone_revoked, cloned, DELETE_HIDDEN_CLAIM, Pending, "CloneNotGranted", \
-      (o->hidden.populated = "none asked", o->origin.uid = "", \
-       o->origin.granted = o->origin.exists = o->origin.covered = false)) \
-    X(edited, cloned, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", \
-      (o->hidden.populated = "none asked", o->source.generation = 2)) \
+      (o->temporary_pvc.populated = "none asked", o->origin.uid = "", o->origin.exists = false)) \
+    X(gone_uncovered, cloned, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", \
+      (o->temporary_pvc.populated = "none asked", o->origin.uid = "", \
+       o->origin.exists = o->origin.was_granted_before = false)) \
+    X(gone_revoked, cloned, DELETE_TEMPORARY_PVC, Pending, "CloneNotGranted", \
+      (o->temporary_pvc.populated = "none asked", o->origin.uid = "", \
+       o->origin.granted = o->origin.exists = o->origin.was_granted_before = false)) \
+    X(edited, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", \
+      (o->temporary_pvc.populated = "none asked", o->source.generation = 2)) \
     X(edited_handed, handed, DELETE_SNAPSHOT, Provisioning, "StartingOver", \
-      o->shared_snapshot.other = true) \
+      o->shared_snapshot.is_outdated = true) \
     X(edited_handed_shared, handed, REST, Provisioning, "StartingOver", \
-      o->shared_snapshot.other = o->shared_snapshot.shared = true) \
+      o->shared_snapshot.is_outdated = o->shared_snapshot.shared = true) \
     X(edited_copy_source, copy_source, DELETE_COPY_SOURCE, Provisioning, "StartingOver", \
-      o->copy_source.exists = o->copy_source.ready = o->copy_source.other = true) \
-    X(rebind, cloned, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
-    X(discarded, cloned, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted", \
-      (o->claim.deleting = true, o->hidden.node = "node-1")) \
+      o->copy_source.exists = o->copy_source.ready = o->copy_source.is_outdated = true) \
+    X(rebind, cloned, REBIND, Rebinding, "Rebinding", o->temporary_pvc.populated = "none asked") \
+    X(discarded, cloned, DELETE_TEMPORARY_PVC, Failed, "ClaimDeleted", \
+      (o->claim.deleting = true, o->temporary_pvc.node = "node-1")) \
     X(over, over, FORGET, NONE, "", ) \
     X(late_copy_source, over, DELETE_COPY_SOURCE, NONE, "", o->copy_source.exists = true) \
     X(late_snapshot, over, DELETE_SNAPSHOT, NONE, "", o->shared_snapshot.exists = true) \
@@ -464,15 +465,15 @@ static void at_gone(struct dc_observed *o)
     X(drop_wait, gone, REST, Failed, "ClaimDeleted", o->shared_snapshot.deleting = true) \
     X(not_ready_why, snapshot, REST, Pending, "SnapshotNotReady", \
       (o->origin.ready = false, o->origin.problem = "full")) \
-    X(no_kinds_for_claim, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(no_kinds_for_claim, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->origin.snapshots_known = false) \
     X(consumer_there, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->origin.on_selected = true, \
        o->claim.selected_node = "node-1")) \
-    X(pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.pinned = DC_STRATEGY_CSI) \
+    X(pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.requested_strategy = DC_STRATEGY_CSI) \
     X(immediate_there, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       (o->class.wait_for_consumer = o->claim.immediate = true, o->origin.node = "node-2")) \
-    X(immediate_elsewhere, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(immediate_elsewhere, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->class.wait_for_consumer = o->claim.immediate = o->agents.new_elsewhere = true, \
        o->origin.node = o->agents.source_node = "node-2")) \
     X(immediate_no_node, clone, REST, Pending, "NoNode", \
@@ -481,17 +482,17 @@ static void at_gone(struct dc_observed *o)
       o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
     X(device_awaited, second_volume, REST, Provisioning, "CloningDevice", \
       o->copy_source.device = DC_DEVICE_CLONE_WAIT) \
-    X(device_cloned, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(device_cloned, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->copy_source.device = DC_DEVICE_CLONE_READY) \
-    X(device_shared, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "DeviceShared", \
+    X(device_shared, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "DeviceShared", \
       o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
     X(journal_skipped, twinned, DELETE_WORKER, Pending, "JournalNotReplayed", \
       (o->origin.skips_journal = true, o->origin.driver = "csi.other")) \
     X(journal_replayed, twinned, REST, Filling, "Filling", \
-      o->origin.skips_journal = o->hidden.replays = true) \
-    X(journal_with_group, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
-      o->origin.skips_journal = o->worker.regroups = true) \
-    X(journal_without_group, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+      o->origin.skips_journal = o->temporary_pvc.replays_journal = true) \
+    X(journal_with_group, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+      o->origin.skips_journal = o->worker.sets_fs_group = true) \
+    X(journal_without_group, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->origin.skips_journal = true) \
     X(half_going, handed, REST, Provisioning, "Snapshotting", \
       (o->shared_snapshot.complete = false, o->shared_snapshot.deleting = true)) \
@@ -500,40 +501,40 @@ static void at_gone(struct dc_observed *o)
        o->claim.selected_node = "node-1", o->origin.node = "node-2")) \
     X(chosen_for_nothing, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
       o->claim.selected_node = "node-2") \
-    X(ready_and_busy, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(ready_and_busy, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       o->shared_snapshot.busy = true) \
     X(dropped, gone, DROP_FINALIZER, Failed, "ClaimDeleted", o->shared_snapshot.exists = false) \
-    X(without_csi, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.driver = "") \
-    X(other_fs, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.other_fs = true) \
-    X(other_keys, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->origin.other_keys = true) \
+    X(without_csi, clone, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->origin.driver = "") \
+    X(other_fs, clone, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->origin.other_fs = true) \
+    X(other_keys, clone, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->origin.other_keys = true) \
     X(lazy, cloned, RECORD_FILL, NONE, "", LAZY) \
-    X(lazy_attaches, cloned, ATTACH, Filling, "Attaching", LAZY; o->hidden.node = "node-1") \
-    X(lazy_complete, cloned, RECORD_DONE, Rebinding, "Cloned", LAZY; o->attachment.node = o->hidden.node = "node-1"; o->attachment.exists = o->attachment.attached = true) \
-    X(lazy_retried, cloned, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", LAZY; o->claim.retry = "2"; o->writer.given_up = true) \
-    X(lazy_node_gone, cloned, RECORD_FILL, NONE, "", LAZY; o->hidden.node = "node-2"; o->agents.fill_node_gone = true) \
-    X(lazy_no_node, cloned, REST, Filling, "NoNode", LAZY; o->agents.fit_node = "") \
-    X(lazy_stranded, cloned, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", LAZY; o->agents.fit_node = ""; o->agents.stranded = true) \
+    X(lazy_attaches, cloned, ATTACH, Filling, "Attaching", LAZY; o->temporary_pvc.node = "node-1") \
+    X(lazy_complete, cloned, RECORD_DONE, Rebinding, "Cloned", LAZY; o->attachment.node = o->temporary_pvc.node = "node-1"; o->attachment.exists = o->attachment.attached = true) \
+    X(lazy_retried, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", LAZY; o->claim.retry = "2"; o->writer.given_up = true) \
+    X(lazy_node_gone, cloned, RECORD_FILL, NONE, "", LAZY; o->temporary_pvc.node = "node-2"; o->agents.fill_node_gone = true) \
+    X(lazy_no_node, cloned, REST, Filling, "NoNode", LAZY; o->agents.suitable_node = "") \
+    X(lazy_stranded, cloned, DELETE_TEMPORARY_PVC, Pending, "NodeGone", LAZY; o->agents.suitable_node = ""; o->agents.stranded = true) \
     X(journal_not_needed, twinned, RECORD_DONE, Rebinding, "Filled", o->origin.skips_journal = true; o->fill.state = DC_FILL_SUCCEEDED) \
-    X(two_pods_done, twinned, REBIND, Rebinding, "Rebinding", o->hidden.route.writer = DC_WRITER_TWO_WORKERS; o->hidden.populated = "x"; o->worker.state = DC_WORKER_NONE; o->volume.attached = true) \
+    X(two_pods_done, twinned, REBIND, Rebinding, "Rebinding", o->temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS; o->temporary_pvc.populated = "x"; o->worker.state = DC_WORKER_NONE; o->volume.attached = true) \
     X(scratch_stranded, twinned, DELETE_WORKER, Pending, "NodeGone", o->copy_source.stranded = true) \
     X(selected_node_deleted, clone, STRIP_NODE, Pending, "NodeGone", o->class.wait_for_consumer = o->agents.selected_node_gone = true; o->claim.selected_node = "node-9") \
-    X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.directory_per_namespace = true) \
-    X(tenant_of_other, snapshot, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = "other") \
-    X(tenant_of_claim, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
-    X(tenant_of_snapshot, snapshot, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
-    X(tenant_of_volume, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.per_tenant = o->origin.by_volume = true; o->origin.ns = o->claim.ns) \
+    X(one_directory, clone, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.directory_per_namespace = true) \
+    X(tenant_of_other, snapshot, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = "other") \
+    X(tenant_of_claim, clone, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
+    X(tenant_of_snapshot, snapshot, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
+    X(tenant_of_volume, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.per_tenant = o->origin.by_volume = true; o->origin.ns = o->claim.ns) \
     X(tenant_copy_source, copy_source, CREATE_PROXY, Provisioning, "Provisioning", o->proxy.state = DC_PROXY_MISSING) \
-    X(encrypted_larger, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes - 1) \
-    X(unknown_tail_pinned, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.pinned = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN; o->origin.bytes = o->claim.request_bytes - 1) \
-    X(unknown_tail, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.pinned = DC_STRATEGY_NONE; o->origin.driver = o->class.provisioner; o->origin.block = o->claim.block; o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN; o->origin.bytes = o->claim.request_bytes - 1) \
-    X(encrypted_alike, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes) \
-    X(encrypted_copy, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes; o->claim.block = true; o->origin.pinned = DC_STRATEGY_COPY) \
-    X(lossy, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.lossy = o->origin.direct = true) \
+    X(encrypted_larger, clone, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(unknown_tail_pinned, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(unknown_tail, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.requested_strategy = DC_STRATEGY_NONE; o->origin.driver = o->class.provisioner; o->origin.block = o->claim.block; o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(encrypted_alike, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.header_bytes = 1; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes) \
+    X(encrypted_copy, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes; o->claim.block = true; o->origin.requested_strategy = DC_STRATEGY_COPY) \
+    X(lossy, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.lossy = o->origin.direct = true) \
     X(lossy_view, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = o->claim.read_only = true) \
-    X(lossy_pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true; o->origin.pinned = DC_STRATEGY_CSI) \
-    X(static_copy, second_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.is_static = true; o->class.marked = "disk-7") \
+    X(lossy_pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true; o->origin.requested_strategy = DC_STRATEGY_CSI) \
+    X(static_copy, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.is_static = true; o->class.fillable_volume = "disk-7") \
     X(volume_begin, clone, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", o->origin.by_volume = true; o->origin.snapshots_known = false) \
-    X(volume_ready, by_volume, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
+    X(volume_ready, by_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
     X(volume_going, by_volume, REST, NONE, "", o->copy_source.deleting = true) \
     X(volume_other, by_volume, DELETE_COPY_SOURCE, NONE, "", o->copy_source.second_volume_of = "other")
 /* clang-format on */
@@ -562,7 +563,7 @@ static void names_its_strategy(void **state)
     assert_int_equal(a.strategy, DC_STRATEGY_COPY);
     assert_string_equal(a.why, "the source has a different volumeMode");
     at_clone(&o);
-    o.origin.pinned = DC_STRATEGY_COPY;
+    o.origin.requested_strategy = DC_STRATEGY_COPY;
     dc_plan_next(&o, &a);
     assert_int_equal(a.strategy, DC_STRATEGY_COPY);
     assert_string_equal(a.why, "spec.strategy requests it");

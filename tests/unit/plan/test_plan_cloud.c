@@ -2,13 +2,14 @@
 /* unit/plan/test_plan_cloud.c - disks that live in a zone and have to be attached. */
 #include "plan_fixture.h"
 
-#define EMPTY_ZONE (o->agents.zone_is_empty = true, o->agents.fit_node = "")
+#define EMPTY_ZONE (o->agents.zone_is_empty = true, o->agents.suitable_node = "")
 #define NO_DEVICE \
-    (o->fill.refused_by = "csi.example", o->attachment.needed = o->worker.possible = true)
+    (o->fill.refused_by = "csi.example", o->attachment.needed = o->worker.has_template = true)
 #define POD_DUE                                                                           \
     (o->attachment.exists = o->attachment.pod_is_due = o->attachment.may_be_taken = true, \
      o->attachment.offered_ms = AT_MS)
-#define UNTESTED (o->class.read_only = DC_READ_ONLY_UNTESTED, o->hidden.populated = "none")
+#define UNTESTED \
+    (o->class.read_only = DC_READ_ONLY_UNTESTED, o->temporary_pvc.populated = "none")
 #define NODE_LOST                    \
     (o->agents.on_fill_node = false, \
      o->agents.fill_node_gone = o->writer.lost = o->writer.can_be_fenced = true)
@@ -19,10 +20,10 @@
       o->agents.on_fill_node = false;                                                         \
       o->agents.fill_node_gone = o->writer.can_be_fenced = true)                              \
     X(empty_zone_of_clone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE;                \
-      o->hidden.route.writer = DC_WRITER_DRIVER; o->attachment.awaits_copy = true)            \
+      o->temporary_pvc.route.writer = DC_WRITER_DRIVER; o->attachment.awaits_copy = true)     \
     X(many_lost, resolve, REST, Pending, "TooManyVolumes", o->restarts = 10;                  \
       o->now_ms = 3599999)                                                                    \
-    X(many_lost_an_hour_ago, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",      \
+    X(many_lost_an_hour_ago, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",     \
       o->restarts = 10;                                                                       \
       o->now_ms = 3600000)                                                                    \
     X(queued, fill, REST, Filling, "WaitingForSlot",                                          \
@@ -30,18 +31,19 @@
     X(queued_worker, worker, REST, Filling, "WaitingForSlot",                                 \
       o->worker.state = DC_WORKER_NONE;                                                       \
       o->attachment.is_queued = true)                                                         \
-    X(late_device, failed, REST, Filling, "SourceUnreachable", NO_DEVICE; o->idle = 6)        \
-    X(missing_device, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed", NO_DEVICE;    \
-      o->idle = 7)                                                                            \
+    X(late_device, failed, REST, Filling, "SourceUnreachable", NO_DEVICE;                     \
+      o->fruitless_tries = 6)                                                                 \
+    X(missing_device, failed, DELETE_TEMPORARY_PVC, Pending, "DirectModeFailed", NO_DEVICE;   \
+      o->fruitless_tries = 7)                                                                 \
     X(kept_for_pod, populated, REBIND, Rebinding, "Rebinding", POD_DUE)                       \
     X(pod_too_late, populated, REST, Rebinding, "WaitingForDetach", POD_DUE;                  \
       o->attachment.deleting = true)                                                          \
     X(read_only_pod, populated, DETACH, Rebinding, "WaitingForDetach", POD_DUE;               \
       o->claim.read_only = true)                                                              \
     X(pod_of_clone, populated, REBIND, Rebinding, "Rebinding", POD_DUE;                       \
-      o->origin.clone = o->origin.covered = o->origin.granted = true)                         \
+      o->origin.clone = o->origin.was_granted_before = o->origin.granted = true)              \
     X(pod_without_grant, populated, DETACH, Rebinding, "WaitingForDetach", POD_DUE;           \
-      o->origin.clone = o->origin.covered = true)                                             \
+      o->origin.clone = o->origin.was_granted_before = true)                                  \
     X(offered, done, REST, Succeeded, "Populated", POD_DUE)                                   \
     X(not_taken, done, DETACH, Succeeded, "Populated", POD_DUE; o->now_ms += 60000)           \
     X(slowly_taken, done, REST, Succeeded, "Populated", POD_DUE; o->now_ms += 60000;          \
@@ -66,29 +68,31 @@
     X(mode_fails, attached, RECORD_FAILED, Failed, "AccessModeUnsupported", UNTESTED;         \
       o->volume.read_only = true; o->attachment.error = "rpc error: code = InvalidArgument")  \
     X(mode_failed, attached, DETACH, Failed, "AccessModeUnsupported", UNTESTED;               \
-      o->hidden.failed_reason = "AccessModeUnsupported")                                      \
+      o->temporary_pvc.failed_reason = "AccessModeUnsupported")                               \
     X(fence, attached, DETACH, Filling, "NodeGone", NODE_LOST)                                \
     X(fencing, attached, REST, Filling, "NodeGone", NODE_LOST; o->attachment.deleting = true) \
     X(fenced_copy, fill, END_EXPORT, Filling, "NodeGone", NODE_LOST;                          \
       o->export.node = "node-3"; o->export.agent = true)                                      \
     X(fenced, fill, RECORD_FILL, Filling, "NodeGone", NODE_LOST;                              \
-      o->agents.fit_node = "node-2")                                                          \
+      o->agents.suitable_node = "node-2")                                                     \
     X(fenced_worker, worker, CREATE_WORKER, Filling, "WorkerStarting", NODE_LOST;             \
       o->worker.state = DC_WORKER_NONE)                                                       \
-    X(mode_failed_uninstall, populated, DELETE_HIDDEN_CLAIM, Pending, "Uninstalling",         \
+    X(mode_failed_uninstall, populated, DELETE_TEMPORARY_PVC, Pending, "Uninstalling",        \
       o->releasing = true;                                                                    \
-      o->hidden.failed_reason = "AccessModeUnsupported")                                      \
-    X(drained, worker, RECORD_WRITER, Filling, "WaitingForWorker", o->hidden.generation = 2;  \
+      o->temporary_pvc.failed_reason = "AccessModeUnsupported")                               \
+    X(drained, worker, RECORD_WRITER, Filling, "WaitingForWorker",                            \
+      o->temporary_pvc.generation = 2;                                                        \
       o->worker.deleting = o->writer.exited = true; o->writer.node = "node-1")                \
-    X(drain_recorded, worker, REST, Filling, "WaitingForWorker", o->hidden.generation = 2;    \
+    X(drain_recorded, worker, REST, Filling, "WaitingForWorker",                              \
+      o->temporary_pvc.generation = 2;                                                        \
       o->worker.deleting = o->writer.exited = true; o->writer.node = "";                      \
       o->worker.overdue_ms = AT_MS)                                                           \
     X(many_writers_asked, pending, REST, Provisioning, "Provisioning",                        \
       o->class.lacks_many_writers = true;                                                     \
-      o->hidden.problem = "")                                                                 \
+      o->temporary_pvc.problem = "")                                                          \
     X(many_writers_refused, pending, REST, Provisioning, "ProvisioningFailed",                \
       o->class.lacks_many_writers = true;                                                     \
-      o->hidden.problem = "code = InvalidArgument")
+      o->temporary_pvc.problem = "code = InvalidArgument")
 
 CASES(PLAN_CHANGE)
 

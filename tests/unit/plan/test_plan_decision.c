@@ -23,10 +23,10 @@ static void unknown_facts_permit_nothing(void **state)
     EXPECT(fill, START_FILL, o.volume.uid = "pv");
     assert_true(last.action.permit.may_write);
     assert_string_equal(last.action.permit.uid, "pv");
-    EXPECT(fill, REST, o.hidden.route.supply = 0);
-    EXPECT(fill, REST, o.hidden.route.writer = 0, o.claim.deleting = true);
+    EXPECT(fill, REST, o.temporary_pvc.route.supply = 0);
+    EXPECT(fill, REST, o.temporary_pvc.route.writer = 0, o.claim.deleting = true);
     assert_false(last.action.permit.may_release);
-    EXPECT(resolve, CREATE_HIDDEN_CLAIM, o.hidden.route = (struct dc_route){0});
+    EXPECT(resolve, CREATE_TEMPORARY_PVC, o.temporary_pvc.route = (struct dc_route){0});
     EXPECT(bound, RECLAIM_RETAIN, o.volume.history = 0, o.claim.deleting = true);
     EXPECT(fill, START_FILL, o.fill.reason = dc_err_reason(DC_NOT_EMPTY));
     assert_true(last.action.permit.may_release);
@@ -68,7 +68,7 @@ static void a_rejected_action_is_reported_and_retried(void **state)
     const struct dc_report *report = &last.action.report;
 
     (void)state;
-    EXPECT(resolve, CREATE_HIDDEN_CLAIM, REJECTED(CREATE_HIDDEN_CLAIM));
+    EXPECT(resolve, CREATE_TEMPORARY_PVC, REJECTED(CREATE_TEMPORARY_PVC));
     assert_string_equal(report->reason, "HiddenClaimRefused");
     assert_string_equal(report->message, "exceeded quota");
     assert_true(report->phase == DC_PHASE_Provisioning && report->event == DC_EVENT_WARNING);
@@ -80,9 +80,9 @@ static void a_rejected_action_is_reported_and_retried(void **state)
     assert_int_equal(report->phase, DC_PHASE_Pending);
     EXPECT(pending, CREATE_PROXY, o.proxy.state = DC_PROXY_MISSING, REJECTED(CREATE_PROXY));
     assert_non_null(strstr(report->message, "second PVC"));
-    EXPECT(resolve, CREATE_HIDDEN_CLAIM, REJECTED(ADD_FINALIZER));
+    EXPECT(resolve, CREATE_TEMPORARY_PVC, REJECTED(ADD_FINALIZER));
     assert_string_equal(report->reason, "Provisioning");
-    EXPECT(resolve, CREATE_HIDDEN_CLAIM, REJECTED(CREATE_HIDDEN_CLAIM), m.rejection = NULL);
+    EXPECT(resolve, CREATE_TEMPORARY_PVC, REJECTED(CREATE_TEMPORARY_PVC), m.rejection = NULL);
     assert_string_equal(report->reason, "Provisioning");
     EXPECT(resolve, GIVE_UP_CACHE, o.cache.wanted = o.cache.outdated = true,
            REJECTED(GIVE_UP_CACHE));

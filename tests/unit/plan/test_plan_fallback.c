@@ -5,7 +5,7 @@
 #define NOW_MS     100000000u
 #define AGO(s)     (o->now_ms = NOW_MS, o->driver_wait.since_ms = NOW_MS - (s)*1000u)
 #define FAILED(n)  (o->driver_wait.failures = (n))
-#define PINNED     (o->origin.pinned = DC_STRATEGY_CSI)
+#define PINNED     (o->origin.requested_strategy = DC_STRATEGY_CSI)
 #define IN_USE     (o->origin.user = "pod web")
 #define OF_SNAP    (o->origin.snapshot = true)
 #define SAME_SIZE  (o->origin.bytes = 64 * DC_MIB)
@@ -20,7 +20,7 @@ static void add_clone(struct dc_observed *o)
         true;
     o->origin.ns = "theirs";
     o->origin.name = "golden";
-    o->origin.uid = o->hidden.origin = "g-1";
+    o->origin.uid = o->temporary_pvc.origin = "g-1";
     o->origin.driver = "csi.example";
     o->origin.snapshot_class = "snap";
     o->origin.bytes = 32 * DC_MIB;
@@ -60,9 +60,9 @@ static void at_restoring(struct dc_observed *o)
     at_pending(o);
     add_clone(o);
     add_wait(o);
-    o->hidden.strategy = DC_STRATEGY_CSI;
-    o->hidden.route.writer = DC_WRITER_DRIVER;
-    o->hidden.request_bytes = 64 * DC_MIB;
+    o->temporary_pvc.strategy = DC_STRATEGY_CSI;
+    o->temporary_pvc.route.writer = DC_WRITER_DRIVER;
+    o->temporary_pvc.request_bytes = 64 * DC_MIB;
 }
 
 static void at_temporary(struct dc_observed *o)
@@ -70,7 +70,7 @@ static void at_temporary(struct dc_observed *o)
     at_ready(o);
     add_wait(o);
     o->origin.snapshot = o->copy_source.exists = true;
-    o->origin.pinned = DC_STRATEGY_COPY;
+    o->origin.requested_strategy = DC_STRATEGY_COPY;
 }
 
 static void at_restored(struct dc_observed *o)
@@ -78,37 +78,37 @@ static void at_restored(struct dc_observed *o)
     at_bound(o);
     add_clone(o);
     add_wait(o);
-    o->hidden.strategy = DC_STRATEGY_CSI;
-    o->hidden.route.writer = DC_WRITER_DRIVER;
-    o->hidden.expands = o->class.expands = true;
-    o->hidden.request_bytes = o->volume.capacity_bytes = 32 * DC_MIB;
+    o->temporary_pvc.strategy = DC_STRATEGY_CSI;
+    o->temporary_pvc.route.writer = DC_WRITER_DRIVER;
+    o->temporary_pvc.expands = o->class.expands = true;
+    o->temporary_pvc.request_bytes = o->volume.capacity_bytes = 32 * DC_MIB;
 }
 
 static void at_expanding(struct dc_observed *o)
 {
     at_restored(o);
-    o->hidden.request_bytes = 64 * DC_MIB;
+    o->temporary_pvc.request_bytes = 64 * DC_MIB;
 }
 
 /* The claim is bound, and nothing is left but our snapshot, which others hold. */
 static void at_lingering(struct dc_observed *o)
 {
     at_done(o);
-    o->hidden.exists = o->hidden.ours = false;
+    o->temporary_pvc.exists = o->temporary_pvc.ours = false;
     o->shared_snapshot.exists = o->shared_snapshot.deleting = o->shared_snapshot.lingers = true;
 }
 
 /* clang-format off */
 #define CASES(X) \
-    X(rounded, rounded, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
+    X(rounded, rounded, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", ) \
     X(rounded_less, rounded, REST, Failed, "ClaimTooSmall", o->claim.request_bytes--) \
-    X(rounded_to_files, rounded, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+    X(rounded_to_files, rounded, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
       (o->claim.block = false, o->claim.request_bytes = 69 * DC_MIB)) \
     X(rounded_to_few_files, rounded, REST, Failed, "ClaimTooSmall", o->claim.block = false) \
-    X(rounded_exact, rounded, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", REFUSED(SIZE)) \
-    X(exact, ready, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", (REFUSED(SIZE), o->class.expands = true)) \
-    X(exact_same, ready, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", (REFUSED(SIZE), SAME_SIZE)) \
-    X(exact_fixed, ready, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", REFUSED(SIZE)) \
+    X(rounded_exact, rounded, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", REFUSED(SIZE)) \
+    X(exact, ready, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", (REFUSED(SIZE), o->class.expands = true)) \
+    X(exact_same, ready, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", (REFUSED(SIZE), SAME_SIZE)) \
+    X(exact_fixed, ready, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", REFUSED(SIZE)) \
     X(exact_fixed_pinned, ready, REST, Failed, "CloneRefused", (REFUSED(SIZE), PINNED)) \
     X(after_restore, ready, CREATE_COPY_SOURCE, Provisioning, "Restoring", (REFUSED(RESTORE), OF_SNAP)) \
     X(after_expansion, ready, CREATE_COPY_SOURCE, Provisioning, "Restoring", (REFUSED(EXPANSION), OF_SNAP)) \
@@ -126,19 +126,19 @@ static void at_lingering(struct dc_observed *o)
     X(taking_snapshot, taking, REST, Failed, "CloneRefused", (AGO(600), OF_SNAP)) \
     X(restoring, restoring, REST, Provisioning, "Provisioning", AGO(90000)) \
     X(restore_fails, restoring, REST, Provisioning, "Provisioning", FAILED(4)) \
-    X(restore_failed, restoring, DELETE_HIDDEN_CLAIM, Provisioning, "CloneFallback", FAILED(5)) \
-    X(restore_expands, restoring, DELETE_HIDDEN_CLAIM, Provisioning, "CloneFallback", \
+    X(restore_failed, restoring, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", FAILED(5)) \
+    X(restore_expands, restoring, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", \
       (FAILED(1), AGO(30), o->class.expands = true, PINNED)) \
     X(restore_slow, restoring, REST, Provisioning, "Provisioning", (FAILED(5), o->driver_wait.slow = true)) \
     X(restore_plain, restoring, REST, Provisioning, "Provisioning", (FAILED(5), SAME_SIZE)) \
     X(restore_no_size, restoring, REST, Provisioning, "Provisioning", (FAILED(5), o->origin.bytes = 0)) \
-    X(restore_plain_long, restoring, DELETE_HIDDEN_CLAIM, Provisioning, "CloneFallback", \
+    X(restore_plain_long, restoring, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", \
       (FAILED(5), SAME_SIZE, AGO(600), o->class.expands = true)) \
-    X(restore_other_class, restoring, DELETE_HIDDEN_CLAIM, Provisioning, "CloneFallback", \
+    X(restore_other_class, restoring, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", \
       (FAILED(5), SAME_SIZE, OF_SNAP, o->origin.same_class = false, o->copy_source.class = "theirs")) \
-    X(restore_unknown_class, restoring, DELETE_HIDDEN_CLAIM, Provisioning, "CloneFallback", \
+    X(restore_unknown_class, restoring, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", \
       (FAILED(5), SAME_SIZE, OF_SNAP, o->origin.same_class = false, o->copy_source.other_class = true)) \
-    X(restore_snapshot, restoring, DELETE_HIDDEN_CLAIM, Provisioning, "CloneFallback", (FAILED(5), OF_SNAP)) \
+    X(restore_snapshot, restoring, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", (FAILED(5), OF_SNAP)) \
     X(restore_same_again, restoring, REST, Failed, "CloneRefused", (FAILED(5), SAME_SIZE, OF_SNAP, AGO(600))) \
     X(restore_in_use, restoring, REST, Provisioning, "CloneSourceInUse", (FAILED(5), SAME_SIZE, IN_USE, AGO(600))) \
     X(restore_pinned, restoring, REST, Failed, "CloneRefused", (FAILED(5), PINNED, AGO(600))) \
@@ -153,17 +153,17 @@ static void at_lingering(struct dc_observed *o)
     X(temporary_unneeded, temporary, DELETE_COPY_SOURCE, NONE, "", \
       (o->origin.snapshot = false, o->copy_source.problem = "no")) \
     X(expand, restored, EXPAND_VOLUME, Provisioning, "Expanding", ) \
-    X(expand_not_allowed, restored, DELETE_HIDDEN_CLAIM, Provisioning, "CloneFallback", AGO(120)) \
+    X(expand_not_allowed, restored, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", AGO(120)) \
     X(expanding, expanding, REST, Provisioning, "Expanding", AGO(119)) \
     X(expanding_fails, expanding, REST, Provisioning, "Expanding", FAILED(4)) \
-    X(expanding_failed, expanding, DELETE_HIDDEN_CLAIM, Provisioning, "CloneFallback", (FAILED(5), OF_SNAP)) \
+    X(expanding_failed, expanding, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", (FAILED(5), OF_SNAP)) \
     X(expanding_pinned, expanding, REST, Failed, "CloneRefused", (PINNED, AGO(600))) \
     X(expanded, expanding, RECORD_DONE, Rebinding, "Cloned", o->volume.capacity_bytes = 64 * DC_MIB) \
     X(lingers, lingering, DROP_FINALIZER, Succeeded, "Populated", ) \
     X(lingers_deleted, lingering, DROP_FINALIZER, Failed, "ClaimDeleted", o->claim.deleting = true) \
     X(lingers_on, lingering, REST, Failed, "ClaimDeleted", o->claim.exists = o->claim.finalizer = false) \
-    X(placed, resolve, REST, Pending, "NoAgent", (o->placed = true, o->agents.any_node = "")) \
-    X(placed_well, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->placed = true)
+    X(placed, resolve, REST, Pending, "NoAgent", (o->has_node_restrictions = true, o->agents.any_node = "")) \
+    X(placed_well, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->has_node_restrictions = true)
 /* clang-format on */
 
 CASES(PLAN_CHANGE)

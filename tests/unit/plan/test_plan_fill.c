@@ -11,7 +11,7 @@
 
 static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
 {
-    o->worker.possible = true;
+    o->worker.has_template = true;
     o->secrets = (struct dc_obs_secrets){.state = DC_SECRETS_MISSING,
                                          .problem = "no such Secret",
                                          .of_volume = of_volume,
@@ -21,8 +21,8 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
 
 #define CASES(X)                                                                               \
     X(choose, bound, RECORD_FILL, NONE, "", )                                                  \
-    X(no_generation, fill, RECORD_FILL, NONE, "", o->hidden.generation = 0)                    \
-    X(no_node, fill, RECORD_FILL, NONE, "", o->hidden.node = "")                               \
+    X(no_generation, fill, RECORD_FILL, NONE, "", o->temporary_pvc.generation = 0)             \
+    X(no_node, fill, RECORD_FILL, NONE, "", o->temporary_pvc.node = "")                        \
     X(node_gone_but_answers, fill, START_FILL, Filling, "Filling",                             \
       o->agents.fill_node_gone = true)                                                         \
     X(detached_agent_away, attached, REST, Filling, "Filling",                                 \
@@ -30,81 +30,88 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->attachment.exists = o->agents.on_fill_node = false)                                   \
     X(running_one_byte, running, REST, Filling, "Filling",                                     \
       o->fill.total_bytes = o->fill.durable_bytes = 1)                                         \
-    X(changed_for_long, failed, DELETE_HIDDEN_CLAIM, Pending, "SourceChanged",                 \
+    X(changed_for_long, failed, DELETE_TEMPORARY_PVC, Pending, "SourceChanged",                \
       o->fill.changed = true;                                                                  \
       o->restarts = 1000)                                                                      \
-    X(stranded, bound, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", o->agents.fit_node = "";      \
+    X(stranded, bound, DELETE_TEMPORARY_PVC, Pending, "NodeGone",                              \
+      o->agents.suitable_node = "";                                                            \
       o->agents.stranded = true)                                                               \
-    X(no_node_fits, bound, REST, Filling, "NoAgent", o->agents.fit_node = "")                  \
-    X(no_node_fits_listed, bound, REST, Filling, "NoAgent", o->agents.fit_node = "";           \
-      o->class.listed = o->worker.possible = true)                                             \
-    X(no_node_fits_a_pod_does, bound, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed",        \
-      o->agents.fit_node = "";                                                                 \
-      o->worker.possible = true)                                                               \
-    X(refused_once, failed, REST, Filling, "SourceUnreachable", o->worker.possible = true;     \
-      o->fill.refused_by = "csi.example"; o->idle = 1)                                         \
-    X(refused_often, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed",                 \
-      o->worker.possible = true;                                                               \
-      o->fill.refused_by = "csi.example"; o->idle = 2)                                         \
-    X(refused_others_too, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed",            \
-      o->worker.possible = true;                                                               \
+    X(no_node_fits, bound, REST, Filling, "NoAgent", o->agents.suitable_node = "")             \
+    X(no_node_fits_listed, bound, REST, Filling, "NoAgent", o->agents.suitable_node = "";      \
+      o->class.listed = o->worker.has_template = true)                                         \
+    X(no_node_fits_a_pod_does, bound, DELETE_TEMPORARY_PVC, Pending, "DirectModeFailed",       \
+      o->agents.suitable_node = "";                                                            \
+      o->worker.has_template = true)                                                           \
+    X(refused_once, failed, REST, Filling, "SourceUnreachable", o->worker.has_template = true; \
+      o->fill.refused_by = "csi.example"; o->fruitless_tries = 1)                              \
+    X(refused_often, failed, DELETE_TEMPORARY_PVC, Pending, "DirectModeFailed",                \
+      o->worker.has_template = true;                                                           \
+      o->fill.refused_by = "csi.example"; o->fruitless_tries = 2)                              \
+    X(refused_others_too, failed, DELETE_TEMPORARY_PVC, Pending, "DirectModeFailed",           \
+      o->worker.has_template = true;                                                           \
       o->fill.refused_by = "csi.example"; o->class.direct = false)                             \
     X(refused_attached, attached, DETACH, Pending, "DirectModeFailed",                         \
       o->fill.state = DC_FILL_FAILED;                                                          \
-      o->fill.refused_by = "csi.example"; o->worker.possible = true; o->idle = 7)              \
-    X(refused_listed, failed, REST, Filling, "SourceUnreachable", o->worker.possible = true;   \
-      o->fill.refused_by = "csi.example"; o->class.listed = true; o->idle = 2)                 \
+      o->fill.refused_by = "csi.example"; o->worker.has_template = true;                       \
+      o->fruitless_tries = 7)                                                                  \
+    X(refused_listed, failed, REST, Filling, "SourceUnreachable",                              \
+      o->worker.has_template = true;                                                           \
+      o->fill.refused_by = "csi.example"; o->class.listed = true; o->fruitless_tries = 2)      \
     X(refused_no_pods, failed, REST, Filling, "SourceUnreachable",                             \
       o->fill.refused_by = "csi.example";                                                      \
-      o->idle = 2)                                                                             \
+      o->fruitless_tries = 2)                                                                  \
     X(volume_secret_once, fill, REST, Filling, "SecretNotFound", miss_secret(o, true, 2))      \
-    X(failed_unrefused, failed, REST, Filling, "SourceUnreachable", o->worker.possible = true) \
+    X(failed_unrefused, failed, REST, Filling, "SourceUnreachable",                            \
+      o->worker.has_template = true)                                                           \
     X(volume_secret_others_too, fill, CANCEL_FILL, Pending, "DirectModeFailed",                \
       miss_secret(o, true, 1);                                                                 \
       o->class.direct = false)                                                                 \
     X(volume_secret_often, fill, CANCEL_FILL, Pending, "DirectModeFailed",                     \
       miss_secret(o, true, 3))                                                                 \
-    X(volume_secret_cancelled, fill, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed",         \
+    X(volume_secret_cancelled, fill, DELETE_TEMPORARY_PVC, Pending, "DirectModeFailed",        \
       miss_secret(o, true, 3);                                                                 \
       o->fill.state = DC_FILL_CANCELLED)                                                       \
     X(source_secret_often, fill, REST, Filling, "SecretNotFound", miss_secret(o, false, 3))    \
     X(no_place_for_one_more, bound, REST, Filling, "VolumeLimitReached",                       \
-      o->agents.fit_node = "";                                                                 \
+      o->agents.suitable_node = "";                                                            \
       o->agents.full_node = "node-1")                                                          \
     X(start, fill, START_FILL, Filling, "Filling", )                                           \
     X(upload_without_volume, fill, START_FILL, Filling, "Filling",                             \
-      o->attachment.needed = o->attachment.later = true)                                       \
+      o->attachment.needed = o->attachment.awaits_upload = true)                               \
     X(upload_unsent, running, REST, Filling, "WaitingForUpload",                               \
-      o->attachment.needed = o->attachment.later = true;                                       \
+      o->attachment.needed = o->attachment.awaits_upload = true;                               \
       o->fill.use = DC_USE_NOT_YET)                                                            \
     X(upload_unsent_attached, attached, DETACH, Filling, "WaitingForUpload",                   \
       o->fill.state = DC_FILL_RUNNING;                                                         \
       o->fill.use = DC_USE_NOT_YET)                                                            \
     X(upload_begins, running, RECORD_FILL, NONE, "",                                           \
-      o->attachment.needed = o->attachment.later = true;                                       \
+      o->attachment.needed = o->attachment.awaits_upload = true;                               \
       o->fill.use = DC_USE_WANTS)                                                              \
     X(upload_begun, fill, ATTACH, Filling, "Attaching",                                        \
-      o->attachment.needed = o->hidden.sends = true)                                           \
+      o->attachment.needed = o->temporary_pvc.upload_in_progress = true)                       \
     X(upload_begun_no_place, fill, REST, Filling, "VolumeLimitReached",                        \
-      o->attachment.needed = o->hidden.sends = true;                                           \
+      o->attachment.needed = o->temporary_pvc.upload_in_progress = true;                       \
       o->agents.full_node = "node-1")                                                          \
-    X(upload_fails, failed, RECORD_FILL, Filling, "SourceUnreachable", o->hidden.sends = true; \
+    X(upload_fails, failed, RECORD_FILL, Filling, "SourceUnreachable",                         \
+      o->temporary_pvc.upload_in_progress = true;                                              \
       o->fill.at_ms = 0)                                                                       \
     X(upload_pauses, attached, RECORD_FILL, Filling, "WaitingForUpload",                       \
       o->fill.state = DC_FILL_FAILED;                                                          \
-      o->hidden.sends = true; o->fill.use = DC_USE_IDLE)                                       \
-    X(upload_unattached, running, REST, Filling, "WaitingForUpload", o->fill.waits = true)     \
-    X(upload_sender_pauses, running, REST, Filling, "Filling", o->hidden.sends = true;         \
-      o->fill.waits = true)                                                                    \
+      o->temporary_pvc.upload_in_progress = true; o->fill.use = DC_USE_IDLE)                   \
+    X(upload_unattached, running, REST, Filling, "WaitingForUpload",                           \
+      o->fill.awaits_upload = true)                                                            \
+    X(upload_sender_pauses, running, REST, Filling, "Filling",                                 \
+      o->temporary_pvc.upload_in_progress = true;                                              \
+      o->fill.awaits_upload = true)                                                            \
     X(upload_agent_away, running, REST, Filling, "WaitingForUpload",                           \
       o->agents.on_fill_node = false;                                                          \
-      o->fill.use = DC_USE_WANTS; o->fill.waits = true)                                        \
+      o->fill.use = DC_USE_WANTS; o->fill.awaits_upload = true)                                \
     X(upload_older_agent, failed, RECORD_FILL, NONE, "", o->fill.use = DC_USE_WANTS;           \
       o->fill.retryable = false)                                                               \
     X(deferred, deferred, START_FILL, Filling, "Filling", )                                    \
     X(deferred_agent_away, deferred, REST, Filling, "AgentLost",                               \
       o->agents.on_fill_node = false)                                                          \
-    X(deferred_node_gone, deferred, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                  \
+    X(deferred_node_gone, deferred, DELETE_TEMPORARY_PVC, Pending, "NodeGone",                 \
       o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = true)                                                         \
     X(deferred_unsent, deferred, REST, Filling, "WaitingForUpload",                            \
@@ -117,38 +124,39 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(astray_node_gone, fill, RECORD_FILL, Filling, "NodeChanged",                             \
       o->agents.unreachable_from_upload_node = true;                                           \
       o->agents.on_fill_node = false; o->agents.fill_node_gone = true;                         \
-      o->agents.fit_node = "node-2")                                                           \
+      o->agents.suitable_node = "node-2")                                                      \
     X(astray_cancelled, fill, RECORD_FILL, Filling, "NodeChanged",                             \
       o->agents.unreachable_from_upload_node = true;                                           \
-      o->fill.state = DC_FILL_CANCELLED; o->agents.fit_node = "node-2")                        \
+      o->fill.state = DC_FILL_CANCELLED; o->agents.suitable_node = "node-2")                   \
     X(astray_running, running, REST, Filling, "Filling",                                       \
       o->agents.unreachable_from_upload_node = true)                                           \
     X(start_without_source, fill, START_FILL, Filling, "Filling", o->source.exists = false)    \
     X(agent_away, fill, REST, Filling, "AgentLost", o->agents.on_fill_node = false)            \
     X(agent_away_with_node, fill, REST, Filling, "AgentLost", o->agents.on_fill_node = false;  \
       o->agents.fill_node_down = true)                                                         \
-    X(agent_silent, fill, REST, Filling, "AgentUnreachable", o->fill.lost = 1;                 \
+    X(agent_silent, fill, REST, Filling, "AgentUnreachable", o->fill.contact_failures = 1;     \
       o->fill.at_ms = AT_MS)                                                                   \
-    X(agent_again, fill, START_FILL, Filling, "AgentUnreachable", o->fill.lost = 1;            \
+    X(agent_again, fill, START_FILL, Filling, "AgentUnreachable",                              \
+      o->fill.contact_failures = 1;                                                            \
       o->fill.at_ms = AT_MS - 1000)                                                            \
-    X(node_gone, fill, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                               \
+    X(node_gone, fill, DELETE_TEMPORARY_PVC, Pending, "NodeGone",                              \
       o->agents.on_fill_node = false;                                                          \
-      o->agents.fill_node_gone = true; o->agents.fit_node = "node-2")                          \
+      o->agents.fill_node_gone = true; o->agents.suitable_node = "node-2")                     \
     X(node_gone_attached, attached, DETACH, Pending, "NodeGone",                               \
       o->agents.on_fill_node = false;                                                          \
-      o->agents.fill_node_gone = true; o->agents.fit_node = "node-2")                          \
-    X(node_gone_with_volume, fill, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                   \
+      o->agents.fill_node_gone = true; o->agents.suitable_node = "node-2")                     \
+    X(node_gone_with_volume, fill, DELETE_TEMPORARY_PVC, Pending, "NodeGone",                  \
       o->agents.on_fill_node = false;                                                          \
-      o->agents.fill_node_gone = true; o->agents.fit_node = "")                                \
-    X(agents_retired, fill, DELETE_HIDDEN_CLAIM, Pending, "AgentLost",                         \
+      o->agents.fill_node_gone = true; o->agents.suitable_node = "")                           \
+    X(agents_retired, fill, DELETE_TEMPORARY_PVC, Pending, "AgentLost",                        \
       o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = o->agents.retired = true)                                     \
     X(agents_retired_when_done, fill, RECORD_DONE, Rebinding, "Filled",                        \
       o->fill.state = DC_FILL_SUCCEEDED;                                                       \
       o->agents.fill_node_gone = o->agents.retired = true)                                     \
-    X(node_gone_others_full, fill, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                   \
+    X(node_gone_others_full, fill, DELETE_TEMPORARY_PVC, Pending, "NodeGone",                  \
       o->agents.on_fill_node = false;                                                          \
-      o->agents.fill_node_gone = true; o->agents.fit_node = "";                                \
+      o->agents.fill_node_gone = true; o->agents.suitable_node = "";                           \
       o->agents.full_node = "node-2")                                                          \
     X(attach, attached, ATTACH, Filling, "Attaching", o->attachment.exists = false)            \
     X(attaching, attached, REST, Filling, "Attaching", o->attachment.attached = false)         \
@@ -170,13 +178,13 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->attachment.deleting = true)                                                           \
     X(running_attached, attached, REST, Filling, "Filling", o->fill.state = DC_FILL_RUNNING)   \
     X(failed_detaches, attached, DETACH, Failed, "SourceNotFound",                             \
-      o->hidden.failed_reason = "SourceNotFound")                                              \
+      o->temporary_pvc.failed_reason = "SourceNotFound")                                       \
     X(secrets, fill, READ_SECRETS, NONE, "", o->secrets.state = DC_SECRETS_UNREAD)             \
     X(secret_gone, fill, REST, Filling, "SecretNotFound",                                      \
       o->secrets.state = DC_SECRETS_MISSING;                                                   \
       o->secrets.tries = 1; o->secrets.at_ms = AT_MS)                                          \
     X(login_refused, fill, REST, Filling, "LoginFailed", miss_secret(o, false, 1);             \
-      o->secrets.of_login = true)                                                              \
+      o->secrets.of_credentials = true)                                                        \
     X(running, running, REST, Filling, "Filling", )                                            \
     X(running_checkpoint, running, REST, Filling, "Filling", o->worker.unsaved = true)         \
     X(running_agent_away, running, REST, Filling, "Filling", o->agents.on_fill_node = false)   \
@@ -214,12 +222,13 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(failed_by_the_driver, failed, REST, Filling, "AccessDenied",                             \
       o->fill.reason = "AccessDenied")                                                         \
     X(failed_for_long, failed, REST, Filling, "SourceUnreachable",                             \
-      o->hidden.generation = 1000;                                                             \
-      o->idle = 999)                                                                           \
+      o->temporary_pvc.generation = 1000;                                                      \
+      o->fruitless_tries = 999)                                                                \
     X(failed_after_progress, failed, RECORD_FILL, Filling, "SourceUnreachable",                \
-      o->hidden.generation = 1000;                                                             \
+      o->temporary_pvc.generation = 1000;                                                      \
       o->fill.at_ms = AT_MS - 1000)                                                            \
-    X(upload_awaited, running, REST, Filling, "WaitingForUpload", o->fill.waits = true)        \
+    X(upload_awaited, running, REST, Filling, "WaitingForUpload",                              \
+      o->fill.awaits_upload = true)                                                            \
     X(source_silent, running, REST, Filling, "WaitingForSource",                               \
       o->fill.download_waits = "the server has sent nothing for 2 s")                          \
     X(lacks_memory, running, REST, Filling, "WaitingForMemory",                                \
@@ -228,10 +237,10 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(volume_hangs, running, REST, Filling, "WaitingForStorage",                               \
       o->fill.download_waits = "no write completes";                                           \
       o->fill.waits_for = DC_WAIT_TARGET)                                                      \
-    X(content_of_lost_pod, failed, DELETE_HIDDEN_CLAIM, Pending, "VolumeNotEmpty",             \
+    X(content_of_lost_pod, failed, DELETE_TEMPORARY_PVC, Pending, "VolumeNotEmpty",            \
       o->fill.reason = "VolumeNotEmpty";                                                       \
-      PRIVATE; o->hidden.generation = 2)                                                       \
-    X(upload_rejected, running, REST, Filling, "UploadRejected", o->fill.waits = true;         \
+      PRIVATE; o->temporary_pvc.generation = 2)                                                \
+    X(upload_rejected, running, REST, Filling, "UploadRejected", o->fill.awaits_upload = true; \
       o->fill.rejected = "damaged")                                                            \
     X(upload_failed, failed, RECORD_FAILED, Failed, "VolumeTooSmall",                          \
       o->claim.source_kind = "Upload";                                                         \
@@ -240,12 +249,13 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->claim.source_kind = "Upload")                                                         \
     X(restarted_often, failed, RECORD_FILL, Filling, "AgentRestarted",                         \
       o->fill.restarted = true;                                                                \
-      o->fill.reason = "AgentRestarted"; o->hidden.generation = 1000;                          \
+      o->fill.reason = "AgentRestarted"; o->temporary_pvc.generation = 1000;                   \
       o->fill.at_ms = AT_MS - 1000)                                                            \
     X(upload_cut, failed, RECORD_FILL, Filling, "SourceUnreachable",                           \
       o->claim.source_kind = "Upload";                                                         \
-      o->fill.restarted = true; o->hidden.generation = 16; o->fill.at_ms = AT_MS - 100000)     \
-    X(changed, failed, DELETE_HIDDEN_CLAIM, Pending, "SourceChanged", o->fill.changed = true)  \
+      o->fill.restarted = true; o->temporary_pvc.generation = 16;                              \
+      o->fill.at_ms = AT_MS - 100000)                                                          \
+    X(changed, failed, DELETE_TEMPORARY_PVC, Pending, "SourceChanged", o->fill.changed = true) \
     X(cancelled_in_vain, fill, RECORD_FILL, NONE, "", o->fill.state = DC_FILL_CANCELLED)       \
     X(zeroing, running, REST, Filling, "Filling", o->fill.total_bytes = 1;                     \
       o->fill.durable_bytes = 2)                                                               \
@@ -255,10 +265,10 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->fill.durable_bytes = 2; o->claim.block = o->volume.block = false)                     \
     X(static_not_empty, failed, RECORD_FAILED, Failed, "VolumeNotEmpty",                       \
       o->fill.reason = "VolumeNotEmpty";                                                       \
-      o->fill.retryable = false; o->hidden.generation = 2; STATIC)                             \
+      o->fill.retryable = false; o->temporary_pvc.generation = 2; STATIC)                      \
     X(directory_not_empty, failed, RECORD_FAILED, Failed, "VolumeNotEmpty",                    \
       o->fill.reason = "VolumeNotEmpty";                                                       \
-      o->fill.retryable = false; o->hidden.generation = 2; SHARED)
+      o->fill.retryable = false; o->temporary_pvc.generation = 2; SHARED)
 
 CASES(PLAN_CHANGE)
 
@@ -284,8 +294,8 @@ static void test_generation(void **state)
 
     at_failed(&o);
     o.fill.at_ms = 0;
-    o.hidden.generation = 3;
-    o.agents.fit_node = "node-0";
+    o.temporary_pvc.generation = 3;
+    o.agents.suitable_node = "node-0";
     o.agents.any_node = "node-0";
     dc_plan_next(&o, &a);
     assert_int_equal(a.kind, DC_ACT_RECORD_FILL);
@@ -322,8 +332,8 @@ static void test_pauses(void **state)
     at_failed(&o);
     o.jitter = 255;
     for (unsigned idle = 0; idle < 100000; idle = idle * 3 + 1) {
-        o.idle = idle;
-        o.hidden.generation = idle + 7;
+        o.fruitless_tries = idle;
+        o.temporary_pvc.generation = idle + 7;
         dc_plan_next(&o, &a);
         assert_int_equal(a.kind, DC_ACT_REST);
         assert_int_equal(a.report.phase, DC_PHASE_Filling);
@@ -371,7 +381,7 @@ static void check_decision(const struct dc_observed *o, const char *correct)
     if (ends != (correct != NULL) || (ends && !strstr(a.report.message, correct)))
         fail_msg("%s: %s, %s", a.report.reason, dc_phase_name(a.report.phase),
                  a.report.message);
-    assert_true(ends || a.wait_ms > 0 || a.kind == DC_ACT_DELETE_HIDDEN_CLAIM);
+    assert_true(ends || a.wait_ms > 0 || a.kind == DC_ACT_DELETE_TEMPORARY_PVC);
     assert_null(strstr(a.report.message, "given up"));
 }
 
@@ -388,7 +398,7 @@ static void test_decisions(void **state)
 
         assert_int_equal(kind, i + 1);
         at_failed(&o);
-        o.idle = 1000;
+        o.fruitless_tries = 1000;
         o.fill.reason = dc_err_reason(kind);
         o.fill.retryable = dc_err_retryable(kind);
         o.fill.changed = kind == DC_CHANGED;
@@ -425,7 +435,7 @@ static void test_one_remedy(void **state)
     o.claim.source_name = "datavolume-b7909d61-0000-4000-8000-000000000000";
     plan_report_remedy(&o, "SourceNotFound", "404", cause, &a);
     assert_non_null(strstr(a.report.message, "Fix the URL by recreating the DataVolume"));
-    o.cache.own = true;
+    o.cache.is_cache_pvc = true;
     plan_report_remedy(&o, "Unsupported", "convert it", (struct dc_cause){0}, &a);
     assert_string_equal(a.report.message, "convert it");
 }

@@ -12,13 +12,13 @@
     o->volume.kept = true; \
     o->claim.accepted_volume = ""
 #define GOING o->claim.deleting = true
-#define SPARE                                 \
-    o->hidden.route.supply = DC_SUPPLY_SPARE; \
-    o->cache.offered = true
+#define SPARE                                        \
+    o->temporary_pvc.route.supply = DC_SUPPLY_SPARE; \
+    o->cache.spare_is_available = true
 #define NOT_EMPTY                      \
     PRIVATE;                           \
     o->fill.reason = "VolumeNotEmpty"; \
-    o->hidden.generation = 2
+    o->temporary_pvc.generation = 2
 
 #define CASES(X)                                                                              \
     X(no_write_unasked, fill, REST, Filling, "Filling", ASKING(1999))                         \
@@ -36,17 +36,17 @@
       o->source.generation = 2)                                                               \
     X(given_unbound, pending, REST, Provisioning, "Provisioning", HISTORY(GIVEN_TO_CLAIM);    \
       o->source.generation = 2)                                                               \
-    X(given_unnamed, pending, BIND_HIDDEN, Provisioning, "Provisioning",                      \
+    X(given_unnamed, pending, BIND_TEMPORARY_PVC, Provisioning, "Provisioning",               \
       HISTORY(GIVEN_TO_CLAIM);                                                                \
-      o->hidden.awaits = true)                                                                \
+      o->temporary_pvc.awaits_volume_name = true)                                             \
     X(given_uninstalled, fill, RECORD_DONE, Rebinding, "VolumeRecovered",                     \
       HISTORY(GIVEN_TO_CLAIM);                                                                \
       o->releasing = true)                                                                    \
-    X(given_keeps_policy, populated, DELETE_HIDDEN_CLAIM, Failed, "ClaimDeleted",             \
+    X(given_keeps_policy, populated, DELETE_TEMPORARY_PVC, Failed, "ClaimDeleted",            \
       HISTORY(GIVEN_TO_CLAIM);                                                                \
       GOING; PRIVATE; o->volume.retain = true)                                                \
     X(own_spare, populated, REBIND, Rebinding, "Rebinding", HISTORY(GIVEN_TO_CLAIM); SPARE)   \
-    X(used_spare, populated, DELETE_HIDDEN_CLAIM, Pending, "VolumeKept",                      \
+    X(used_spare, populated, DELETE_TEMPORARY_PVC, Pending, "VolumeKept",                     \
       HISTORY(GIVEN_TO_OTHER);                                                                \
       SPARE; o->volume.claim_uid = "spare")                                                   \
     X(of_another, populated, RECLAIM_RETAIN, Pending, "VolumeKept", HISTORY(GIVEN_TO_OTHER);  \
@@ -62,19 +62,19 @@
       o->releasing = true)                                                                    \
     X(doubt_uninstalled, bound, RECLAIM_RETAIN, Pending, "Uninstalling", HISTORY(MAYBE_USED); \
       PRIVATE; o->releasing = true)                                                           \
-    X(doubt_deleted_early, pending, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver",            \
+    X(doubt_deleted_early, pending, RELEASE_TEMPORARY_PVC, Pending, "StartingOver",           \
       HISTORY(MAYBE_USED);                                                                    \
-      o->hidden.deleting = true)                                                              \
+      o->temporary_pvc.deleting = true)                                                       \
     X(doubt_protects, fill, RECLAIM_RETAIN, Failed, "VolumeMayBeUsed", IN_DOUBT;              \
       o->volume.kept = false)                                                                 \
     X(doubt_stops_writer, fill, CANCEL_FILL, Failed, "VolumeMayBeUsed", IN_DOUBT)             \
     X(doubt_asks, bound, REST, Failed, "VolumeMayBeUsed", IN_DOUBT; o->source.generation = 2) \
     X(doubt_accepted, bound, RECORD_DONE, Rebinding, "VolumeRecovered", IN_DOUBT;             \
       o->claim.accepted_volume = "v-1")                                                       \
-    X(doubt_retried, bound, DELETE_HIDDEN_CLAIM, Pending, "VolumeKept", IN_DOUBT;             \
+    X(doubt_retried, bound, DELETE_TEMPORARY_PVC, Pending, "VolumeKept", IN_DOUBT;            \
       o->claim.retry = "1")                                                                   \
-    X(doubt_discarded, bound, RELEASE_HIDDEN_CLAIM, Pending, "VolumeKept", IN_DOUBT;          \
-      o->hidden.deleting = true)                                                              \
+    X(doubt_discarded, bound, RELEASE_TEMPORARY_PVC, Pending, "VolumeKept", IN_DOUBT;         \
+      o->temporary_pvc.deleting = true)                                                       \
     X(doubt_complete, populated, REBIND, Rebinding, "Rebinding", IN_DOUBT)                    \
     X(doubt_deleted, bound, RECLAIM_RETAIN, Failed, "ClaimDeleted", HISTORY(MAYBE_USED);      \
       GOING; PRIVATE)                                                                         \

@@ -19,13 +19,13 @@ static void test_only_new_storage_waits(void **state)
     assert_string_equal(a.report.reason, "WaitingForQuota");
     assert_string_equal(a.report.message, "no room");
     for (a.kind = 0; a.kind < DC_ACT_COUNT; a.kind++) {
-        o.hidden.exists = false;
+        o.temporary_pvc.exists = false;
         assert_int_equal(
             dc_plan_needs_quota(&o, &a),
-            a.kind == DC_ACT_CREATE_HIDDEN_CLAIM || a.kind == DC_ACT_ASK_CACHE ||
+            a.kind == DC_ACT_CREATE_TEMPORARY_PVC || a.kind == DC_ACT_ASK_CACHE ||
                 a.kind == DC_ACT_SHARE_SNAPSHOT || a.kind == DC_ACT_CREATE_COPY_SOURCE ||
                 a.kind == DC_ACT_CREATE_SECOND_VOLUME || a.kind == DC_ACT_CLONE_DEVICE);
-        o.hidden.exists = true;
+        o.temporary_pvc.exists = true;
         assert_false(dc_plan_needs_quota(&o, &a));
     }
 }

@@ -7,66 +7,72 @@
     X(populated_all_gone, populated, REBIND, Rebinding, "Rebinding", o->source.exists = false; \
       o->class.exists = false; o->agents.on_fill_node = false; o->agents.any_node = "")        \
     X(populated_deleting, populated, REBIND, Rebinding, "Rebinding",                           \
-      o->hidden.deleting = true)                                                               \
-    X(populated_edited, populated, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",               \
+      o->temporary_pvc.deleting = true)                                                        \
+    X(populated_edited, populated, DELETE_TEMPORARY_PVC, Pending, "StartingOver",              \
       o->source.generation = 2)                                                                \
-    X(populated_edited_going, populated, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver",        \
+    X(populated_edited_going, populated, RELEASE_TEMPORARY_PVC, Pending, "StartingOver",       \
       o->source.generation = 2;                                                                \
-      o->hidden.deleting = true)                                                               \
-    X(populated_made_again, populated, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",           \
+      o->temporary_pvc.deleting = true)                                                        \
+    X(populated_made_again, populated, DELETE_TEMPORARY_PVC, Pending, "StartingOver",          \
       o->source.uid = "s-2")                                                                   \
     X(rebound_edited, rebound, REST, Rebinding, "Rebinding", o->source.generation = 2)         \
-    X(done_edited, done, RELEASE_HIDDEN_CLAIM, Succeeded, "Populated",                         \
+    X(done_edited, done, RELEASE_TEMPORARY_PVC, Succeeded, "Populated",                        \
       o->source.generation = 2)                                                                \
     X(attached, populated, REST, Rebinding, "WaitingForDetach", o->volume.attached = true)     \
-    X(detach, attached, DETACH, Rebinding, "WaitingForDetach", o->hidden.populated = "none")   \
-    X(detaching, attached, REST, Rebinding, "WaitingForDetach", o->hidden.populated = "none";  \
+    X(detach, attached, DETACH, Rebinding, "WaitingForDetach",                                 \
+      o->temporary_pvc.populated = "none")                                                     \
+    X(detaching, attached, REST, Rebinding, "WaitingForDetach",                                \
+      o->temporary_pvc.populated = "none";                                                     \
       o->attachment.deleting = true)                                                           \
-    X(detach_stuck, attached, REST, Rebinding, "DetachFailed", o->hidden.populated = "none";   \
+    X(detach_stuck, attached, REST, Rebinding, "DetachFailed",                                 \
+      o->temporary_pvc.populated = "none";                                                     \
       o->attachment.deleting = true; o->attachment.error = "busy")                             \
     X(populated_taken, populated, REST, Failed, "VolumeTaken", o->volume.claim_uid = "x")      \
-    X(populated_dying, populated, DELETE_HIDDEN_CLAIM, Pending, "VolumeDeleted",               \
+    X(populated_dying, populated, DELETE_TEMPORARY_PVC, Pending, "VolumeDeleted",              \
       o->volume.deleting = true)                                                               \
-    X(populated_lost, populated, DELETE_HIDDEN_CLAIM, Pending, "VolumeLost",                   \
+    X(populated_lost, populated, DELETE_TEMPORARY_PVC, Pending, "VolumeLost",                  \
       o->volume.exists = false;                                                                \
-      o->hidden.phase = DC_HIDDEN_CLAIM_LOST)                                                  \
+      o->temporary_pvc.phase = DC_TEMPORARY_PVC_LOST)                                          \
     X(rebound, rebound, REST, Rebinding, "Rebinding", )                                        \
-    X(rebound_no_marker, rebound, REST, Rebinding, "Rebinding", o->hidden.populated = "")      \
+    X(rebound_no_marker, rebound, REST, Rebinding, "Rebinding",                                \
+      o->temporary_pvc.populated = "")                                                         \
     X(rebound_lost, rebound, REST, Rebinding, "Rebinding",                                     \
-      o->hidden.phase = DC_HIDDEN_CLAIM_LOST)                                                  \
+      o->temporary_pvc.phase = DC_TEMPORARY_PVC_LOST)                                          \
     X(half_bound, done, REST, Rebinding, "Rebinding", o->claim.bind_completed = false)         \
-    X(done, done, RELEASE_HIDDEN_CLAIM, Succeeded, "Populated", )                              \
+    X(done, done, RELEASE_TEMPORARY_PVC, Succeeded, "Populated", )                             \
     X(done_stale, done, REBIND, Rebinding, "Rebinding", o->volume.claim_uid = "p-1")           \
     X(done_no_volume, done, REST, Rebinding, "Rebinding", o->volume.exists = false;            \
       o->volume.claim_uid = "")                                                                \
-    X(done_foreign, done, DROP_FINALIZER, Succeeded, "Populated", o->hidden.ours = false)      \
+    X(done_foreign, done, DROP_FINALIZER, Succeeded, "Populated",                              \
+      o->temporary_pvc.ours = false)                                                           \
     X(populated_foreign, populated, REST, Failed, "HiddenClaimForeign",                        \
-      o->hidden.ours = false)                                                                  \
+      o->temporary_pvc.ours = false)                                                           \
     X(done_taken, done, REST, Failed, "VolumeTaken", o->volume.claim_uid = "x")                \
     X(forged, running, REST, Filling, "Filling", o->claim.volume_name = "v-1";                 \
       o->claim.bind_completed = true)                                                          \
-    X(done_released, done, DELETE_HIDDEN_CLAIM, Succeeded, "Populated",                        \
-      o->hidden.finalizer = false)                                                             \
-    X(done_lost, done, DELETE_HIDDEN_CLAIM, Succeeded, "Populated",                            \
-      o->hidden.finalizer = false;                                                             \
-      o->hidden.phase = DC_HIDDEN_CLAIM_LOST)                                                  \
-    X(done_deleting, done, REST, Succeeded, "Populated", o->hidden.finalizer = false;          \
-      o->hidden.phase = DC_HIDDEN_CLAIM_LOST; o->hidden.deleting = true)                       \
+    X(done_released, done, DELETE_TEMPORARY_PVC, Succeeded, "Populated",                       \
+      o->temporary_pvc.finalizer = false)                                                      \
+    X(done_lost, done, DELETE_TEMPORARY_PVC, Succeeded, "Populated",                           \
+      o->temporary_pvc.finalizer = false;                                                      \
+      o->temporary_pvc.phase = DC_TEMPORARY_PVC_LOST)                                          \
+    X(done_deleting, done, REST, Succeeded, "Populated", o->temporary_pvc.finalizer = false;   \
+      o->temporary_pvc.phase = DC_TEMPORARY_PVC_LOST; o->temporary_pvc.deleting = true)        \
     X(done_gone, done, DROP_FINALIZER, Succeeded, "Populated",                                 \
-      o->hidden.exists = o->hidden.ours = false)                                               \
-    X(done_clean, done, FORGET, NONE, "", o->hidden.exists = o->hidden.ours = false;           \
+      o->temporary_pvc.exists = o->temporary_pvc.ours = false)                                 \
+    X(done_clean, done, FORGET, NONE, "",                                                      \
+      o->temporary_pvc.exists = o->temporary_pvc.ours = false;                                 \
       o->claim.finalizer = false)                                                              \
     X(done_late_attachment, done, DETACH, Succeeded, "Populated", o->attachment.exists = true) \
     X(clean_late_attachment, done, DETACH, NONE, "", o->attachment.exists = true;              \
-      o->hidden.exists = o->hidden.ours = false; o->claim.finalizer = false)                   \
+      o->temporary_pvc.exists = o->temporary_pvc.ours = false; o->claim.finalizer = false)     \
     X(clean_late_in_use, done, REST, NONE, "", o->attachment.exists = true;                    \
       o->attachment.successor = DC_SUCCESSOR_PENDING;                                          \
-      o->hidden.exists = o->hidden.ours = false; o->claim.finalizer = false)                   \
+      o->temporary_pvc.exists = o->temporary_pvc.ours = false; o->claim.finalizer = false)     \
     X(clean_late_going, done, REST, NONE, "",                                                  \
       o->attachment.exists = o->attachment.deleting = true;                                    \
-      o->hidden.exists = o->hidden.ours = false; o->claim.finalizer = false)                   \
+      o->temporary_pvc.exists = o->temporary_pvc.ours = false; o->claim.finalizer = false)     \
     X(detach_beside_others, attached, DETACH, Rebinding, "WaitingForDetach",                   \
-      o->hidden.populated = "none";                                                            \
+      o->temporary_pvc.populated = "none";                                                     \
       o->volume.attached = true)                                                               \
     X(bound_before, resolve, FORGET, NONE, "", o->claim.volume_name = "old";                   \
       o->claim.finalizer = false)                                                              \
@@ -86,7 +92,7 @@
     X(elsewhere, running, CANCEL_FILL, Failed, "ClaimBoundElsewhere",                          \
       o->claim.volume_name = "old";                                                            \
       o->claim.bind_completed = true)                                                          \
-    X(elsewhere_stopped, failed, DELETE_HIDDEN_CLAIM, Failed, "ClaimBoundElsewhere",           \
+    X(elsewhere_stopped, failed, DELETE_TEMPORARY_PVC, Failed, "ClaimBoundElsewhere",          \
       o->claim.volume_name = "old";                                                            \
       o->claim.bind_completed = true)                                                          \
     X(elsewhere_not_filled, resolve, DROP_FINALIZER, Failed, "ClaimBoundElsewhere",            \
@@ -98,7 +104,7 @@
     X(lost_claim, resolve, DROP_FINALIZER, Failed, "ClaimLost", o->claim.lost = true)          \
     X(lost_running, running, CANCEL_FILL, Failed, "ClaimLost", o->claim.lost = true;           \
       o->claim.volume_name = "v-1")                                                            \
-    X(lost_done, done, DELETE_HIDDEN_CLAIM, Failed, "ClaimLost", o->claim.lost = true)         \
+    X(lost_done, done, DELETE_TEMPORARY_PVC, Failed, "ClaimLost", o->claim.lost = true)        \
     X(lost_claim_foreign, resolve, FORGET, NONE, "", o->claim.lost = true;                     \
       o->claim.finalizer = false)
 

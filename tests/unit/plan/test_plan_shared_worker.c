@@ -34,8 +34,8 @@ static void gathers(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_worker_crowd crowd = {NOW, NOW - rows[i].first, NOW - rows[i].last,
-                                              rows[i].n, rows[i].more};
+        const struct dc_worker_candidates crowd = {NOW, NOW - rows[i].first, NOW - rows[i].last,
+                                                   rows[i].n, rows[i].more};
 
         print_message("%s\n", rows[i].name);
         assert_int_equal(dc_shared_worker_gather_ms(&crowd), rows[i].wait);
@@ -89,8 +89,8 @@ static void starts(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++)
         assert_int_equal(dc_shared_worker_start_ms(NOW, NOW - rows[i].since, rows[i].reason),
                          rows[i].wait);
-    assert_int_equal(dc_shared_worker_turn_ms(NOW, NOW - 1000), 9000);
-    assert_int_equal(dc_shared_worker_turn_ms(NOW, NOW - 10000), 0);
+    assert_int_equal(dc_shared_worker_progress_timeout_ms(NOW, NOW - 1000), 9000);
+    assert_int_equal(dc_shared_worker_progress_timeout_ms(NOW, NOW - 10000), 0);
 }
 
 int main(void)

@@ -12,32 +12,32 @@ static void at_backup(struct dc_observed *o)
 }
 
 #define CASES(X)                                                                               \
-    X(all_there, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                 \
+    X(all_there, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", )                \
     X(finalizer_first, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false)           \
     X(finalizer_before_source, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false;   \
       o->source.exists = false)                                                                \
     X(not_announced, resolve, REST, Pending, "WaitForCluster",                                 \
-      o->claim.finalizer = o->claim.announced = false)                                         \
+      o->claim.finalizer = o->claim.has_provisioner_annotation = false)                        \
     X(not_announced_node, consumer, REST, Pending, "WaitForCluster",                           \
-      o->claim.finalizer = o->claim.announced = false)                                         \
+      o->claim.finalizer = o->claim.has_provisioner_annotation = false)                        \
     X(not_announced_no_node, consumer, ADD_FINALIZER, NONE, "",                                \
-      o->claim.finalizer = o->claim.announced = false;                                         \
+      o->claim.finalizer = o->claim.has_provisioner_annotation = false;                        \
       o->claim.selected_node = "")                                                             \
-    X(announcement_gone, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",           \
-      o->claim.announced = false)                                                              \
+    X(announcement_gone, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",          \
+      o->claim.has_provisioner_annotation = false)                                             \
     X(clone, resolve, REST, Failed, "Unsupported", o->claim.source_kind = "Copy")              \
-    X(clone_of_ours, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",               \
+    X(clone_of_ours, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",              \
       o->claim.source_kind = "Clone")                                                          \
-    X(upload, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                      \
+    X(upload, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",                     \
       o->claim.source_kind = "Upload")                                                         \
-    X(upload_no_node, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
+    X(upload_no_node, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",             \
       o->claim.source_kind = "Upload";                                                         \
       o->agents.new_node = "")                                                                 \
-    X(upload_consumer, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",            \
+    X(upload_consumer, consumer, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",           \
       o->claim.source_kind = "Upload")                                                         \
     X(other_namespace, resolve, REST, Failed, "CrossNamespaceSource",                          \
       o->claim.source_ns = "elsewhere")                                                        \
-    X(own_namespace, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",               \
+    X(own_namespace, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",              \
       o->claim.source_ns = "ns")                                                               \
     X(selector, resolve, REST, Failed, "SelectorUnsupported", o->claim.selector = true)        \
     X(empty_class, resolve, REST, Failed, "NoDynamicProvisioning", o->claim.class_name = "")   \
@@ -57,10 +57,10 @@ static void at_backup(struct dc_observed *o)
     X(no_agent, resolve, REST, Pending, "NoAgent", o->agents.any_node = "")                    \
     X(no_pod_yet, consumer, REST, Pending, "WaitForFirstConsumer",                             \
       o->claim.selected_node = "")                                                             \
-    X(no_pod_wished, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
+    X(no_pod_wished, consumer, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",             \
       o->claim.selected_node = "";                                                             \
       o->claim.immediate = true; o->agents.on_selected = false)                                \
-    X(no_pod_tainted, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "NodeTainted",              \
+    X(no_pod_tainted, consumer, CREATE_TEMPORARY_PVC, Provisioning, "NodeTainted",             \
       o->claim.selected_node = "";                                                             \
       o->claim.immediate = o->agents.new_unusable = true)                                      \
     X(no_pod_agent_away, consumer, REST, Pending, "NoAgent", o->claim.selected_node = "";      \
@@ -72,23 +72,25 @@ static void at_backup(struct dc_observed *o)
       o->claim.immediate = true; o->agents.new_node = "")                                      \
     X(rejected, consumer, REST, Provisioning, "NodeRejected", o->claim.selected_node = "";     \
       o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS)                    \
-    X(rejected_before, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "NodeRejected",            \
+    X(rejected_before, consumer, CREATE_TEMPORARY_PVC, Provisioning, "NodeRejected",           \
       o->claim.selected_node = "";                                                             \
       o->claim.immediate = true; o->rejections = 1; o->rejected_ms = AT_MS - 1000)             \
-    X(rejected_then_chosen, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",       \
+    X(rejected_then_chosen, consumer, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",      \
       o->claim.immediate = true;                                                               \
       o->rejections = 1; o->rejected_ms = AT_MS)                                               \
     X(chosen_counts, consumer, REST, Pending, "NoAgent", o->claim.immediate = true;            \
       o->agents.on_selected = false)                                                           \
-    X(misnamed, resolve, REST, Failed, "DataSourceIgnored", o->claim.misnamed = true;          \
+    X(misnamed, resolve, REST, Failed, "DataSourceIgnored",                                    \
+      o->claim.source_was_dropped = true;                                                      \
       o->claim.finalizer = false; o->claim.source_kind = "")                                   \
     X(cross_namespace, resolve, REST, Failed, "DataSourceIgnored",                             \
-      o->claim.misnamed = o->claim.cross_namespace = true;                                     \
+      o->claim.source_was_dropped = o->claim.cross_namespace = true;                           \
       o->claim.finalizer = false)                                                              \
-    X(misnamed_bound, resolve, FORGET, Failed, "DataSourceIgnored", o->claim.misnamed = true;  \
+    X(misnamed_bound, resolve, FORGET, Failed, "DataSourceIgnored",                            \
+      o->claim.source_was_dropped = true;                                                      \
       o->claim.finalizer = false; o->claim.volume_name = "v")                                  \
     X(no_agent_there, consumer, REST, Pending, "NoAgent", o->agents.on_selected = false)       \
-    X(consumer, consumer, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", )                 \
+    X(consumer, consumer, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", )                \
     X(secrets, resolve, READ_SECRETS, NONE, "", o->secrets.state = DC_SECRETS_UNREAD)          \
     X(missing_secret, resolve, REST, Resolving, "SecretNotFound",                              \
       o->secrets.state = DC_SECRETS_MISSING;                                                   \
@@ -96,7 +98,7 @@ static void at_backup(struct dc_observed *o)
     X(secret_again, resolve, READ_SECRETS, Resolving, "SecretNotFound",                        \
       o->secrets.state = DC_SECRETS_MISSING;                                                   \
       o->secrets.tries = 1; o->secrets.at_ms = AT_MS - 1000)                                   \
-    X(one_time_link, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",               \
+    X(one_time_link, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",              \
       o->source.single_request = true;                                                         \
       o->probe.state = DC_PROBE_NONE)                                                          \
     X(not_probed, resolve, PROBE, Resolving, "Probing", o->probe.state = DC_PROBE_NONE)        \
@@ -111,8 +113,8 @@ static void at_backup(struct dc_observed *o)
     X(probe_for_long, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;  \
       o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1000;           \
       o->probe.at_ms = 0)                                                                      \
-    X(backup, backup, CREATE_HIDDEN_CLAIM, Provisioning, "BackupChosen", )                     \
-    X(backup_none, backup, CREATE_HIDDEN_CLAIM, Provisioning, "StartsEmpty",                   \
+    X(backup, backup, CREATE_TEMPORARY_PVC, Provisioning, "BackupChosen", )                    \
+    X(backup_none, backup, CREATE_TEMPORARY_PVC, Provisioning, "StartsEmpty",                  \
       o->source.backup.name = "";                                                              \
       o->source.backup.block = false)                                                          \
     X(backup_of_files, backup, REST, Failed, "InvalidSource", o->source.backup.block = false)  \
@@ -122,7 +124,7 @@ static void at_backup(struct dc_observed *o)
     X(backup_after_a_loss, backup, REST, Provisioning, "Provisioning", o->restarts = 1;        \
       o->discarded_ms = AT_MS)                                                                 \
     X(backup_needs_an_agent, backup, REST, Pending, "NoAgent", o->class.direct = false;        \
-      o->worker.possible = true; o->agents.any_node = "")                                      \
+      o->worker.has_template = true; o->agents.any_node = "")                                  \
     X(backup_unusable, backup, REST, Resolving, "NoUsableBackup",                              \
       o->probe.state = DC_PROBE_FAILED;                                                        \
       o->probe.reason = "NoUsableBackup"; o->probe.retryable = true; o->probe.tries = 1;       \
@@ -131,43 +133,43 @@ static void at_backup(struct dc_observed *o)
     X(too_small_for_files, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false)     \
     X(too_small_for_tree, resolve, REST, Failed, "ClaimTooSmall", o->claim.block = false;      \
       o->probe.files = 2)                                                                      \
-    X(fits_with_overhead, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",          \
+    X(fits_with_overhead, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",         \
       o->claim.block = false;                                                                  \
       o->claim.request_bytes = 69 * DC_MIB)                                                    \
-    X(size_unknown, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                \
+    X(size_unknown, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",               \
       o->probe.virtual_bytes = 0)                                                              \
     X(lost_one, resolve, REST, Provisioning, "Provisioning", o->restarts = 1;                  \
       o->discarded_ms = AT_MS)                                                                 \
-    X(lost_one_before, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",             \
+    X(lost_one_before, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",            \
       o->restarts = 1;                                                                         \
       o->discarded_ms = AT_MS - 1000)                                                          \
-    X(forgiven, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                    \
+    X(forgiven, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",                   \
       o->discarded_ms = AT_MS)                                                                 \
     X(lost_many, resolve, REST, Provisioning, "Provisioning", o->restarts = 9;                 \
       o->discarded_ms = AT_MS)                                                                 \
-    X(fronted, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                     \
+    X(fronted, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",                    \
       o->class.csi = false;                                                                    \
-      o->class.fronted = true)                                                                 \
-    X(directory_of_tenant, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",         \
+      o->class.uses_front_class = true)                                                        \
+    X(directory_of_tenant, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",        \
       o->class.shared = "subDir: namespace";                                                   \
       o->class.directory_per_namespace = true)                                                 \
-    X(upload_of_tenant, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",            \
+    X(upload_of_tenant, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",           \
       o->claim.source_kind = "Upload";                                                         \
       o->class.per_tenant = true; o->agents.new_node = "node-1")                               \
-    X(upload_fronted, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",              \
+    X(upload_fronted, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",             \
       o->claim.source_kind = "Upload";                                                         \
-      o->class.fronted = true; o->agents.new_node = "node-1")                                  \
-    X(unique_name, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                 \
+      o->class.uses_front_class = true; o->agents.new_node = "node-1")                         \
+    X(unique_name, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",                \
       o->class.needs_unique_name = true)                                                       \
     X(none_marked, resolve, REST, Pending, "NoMarkedVolume", o->class.is_static = true;        \
-      o->class.marked = "")                                                                    \
-    X(marked, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                      \
+      o->class.fillable_volume = "")                                                           \
+    X(marked, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",                     \
       o->class.is_static = true;                                                               \
-      o->class.marked = "disk-7")                                                              \
-    X(header_fits, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                 \
+      o->class.fillable_volume = "disk-7")                                                     \
+    X(header_fits, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",                \
       o->class.header_bytes = 1;                                                               \
       o->probe.virtual_bytes = o->claim.request_bytes - 1)                                     \
-    X(header_added, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                \
+    X(header_added, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning",               \
       o->class.header_bytes = 1;                                                               \
       o->probe.virtual_bytes = o->claim.request_bytes)
 

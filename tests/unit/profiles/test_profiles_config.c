@@ -84,9 +84,9 @@ static void which_one_counts(void **state)
         for (size_t k = 0; k < DC_LEN(in_order); k++) {
             dc_autojson json_t *a = parse(in_order[i]), *b = parse(in_order[k]);
 
-            assert_true(dc_cdi_prefers(a, NULL));
+            assert_true(dc_cdi_takes_precedence(a, NULL));
             if (i != k)
-                assert_int_equal(dc_cdi_prefers(a, b), i < k);
+                assert_int_equal(dc_cdi_takes_precedence(a, b), i < k);
         }
 }
 

@@ -102,7 +102,7 @@ static void choices(void **state)
         {"Block", "ReadOnlyMany", -1},
     };
     dc_autojson json_t *class = parse(CLASS("rbd.csi.ceph.com", ""));
-    dc_autojson json_t *sets = dc_profile_sets(class, NULL);
+    dc_autojson json_t *sets = dc_profile_get_property_sets(class, NULL);
 
     (void)state;
     assert_int_equal(json_array_size(sets), 3);
@@ -118,12 +118,12 @@ static void smallest_volume(void **state)
 {
     dc_autojson json_t *class = parse(CLASS("hspc.csi.hitachi.com", ""));
     dc_autojson json_t *profile =
-        parse("{\"metadata\":{\"annotations\":{\"" DC_CDI_NOTE_LEAST "\":\"2Gi\"}}}");
+        parse("{\"metadata\":{\"annotations\":{\"" DC_CDI_ANNOTATION_MIN_SIZE "\":\"2Gi\"}}}");
 
     (void)state;
-    assert_int_equal(dc_profile_least_bytes(NULL, NULL), 0);
-    assert_int_equal(dc_profile_least_bytes(class, NULL), DC_GIB);
-    assert_int_equal(dc_profile_least_bytes(class, profile), 2 * DC_GIB);
+    assert_int_equal(dc_profile_min_bytes(NULL, NULL), 0);
+    assert_int_equal(dc_profile_min_bytes(class, NULL), DC_GIB);
+    assert_int_equal(dc_profile_min_bytes(class, profile), 2 * DC_GIB);
 }
 
 int main(void)

@@ -47,41 +47,49 @@ static void unknown_storage_gets_safe_values(void **state)
 static void valid_annotations_override(void **state)
 {
     (void)state;
-    assert_int_equal(with_annotation(UNKNOWN, DC_NOTE_OUTLIVES_NODES, "True").lifetime,
+    assert_int_equal(with_annotation(UNKNOWN, DC_ANNOTATION_OUTLIVES_NODES, "True").lifetime,
                      DC_OUTLIVES_NODES);
-    assert_int_equal(with_annotation(EBS, DC_NOTE_OUTLIVES_NODES, "false").lifetime,
+    assert_int_equal(with_annotation(EBS, DC_ANNOTATION_OUTLIVES_NODES, "false").lifetime,
                      DC_LOST_WITH_NODE);
-    assert_int_equal(with_annotation(EBS, DC_NOTE_ZEROED, "true").new_space, DC_SPACE_ZEROS);
-    assert_int_equal(with_annotation(EBS, DC_NOTE_ZEROED, "false").new_space, DC_SPACE_ERASED);
-    assert_int_equal(with_annotation(RBD, DC_NOTE_ZEROED, "false").new_space, DC_SPACE_UNKNOWN);
+    assert_int_equal(with_annotation(EBS, DC_ANNOTATION_ZEROED, "true").new_space,
+                     DC_SPACE_ZEROS);
+    assert_int_equal(with_annotation(EBS, DC_ANNOTATION_ZEROED, "false").new_space,
+                     DC_SPACE_ERASED);
+    assert_int_equal(with_annotation(RBD, DC_ANNOTATION_ZEROED, "false").new_space,
+                     DC_SPACE_UNKNOWN);
     assert_int_equal(
-        with_annotation(EBS, DC_NOTE_ACCESS_MODES, "[rwop, ReadOnlyMany]").block_modes,
+        with_annotation(EBS, DC_ANNOTATION_ACCESS_MODES, "[rwop, ReadOnlyMany]").block_modes,
         DC_RWO | DC_ROX);
-    assert_int_equal(with_annotation(VSPHERE, DC_NOTE_MAX_SNAPSHOTS, "32").max_snapshots, 32);
-    assert_int_equal(with_annotation(VSPHERE, DC_NOTE_MAX_SNAPSHOTS, "0").max_snapshots, 0);
-    assert_int_equal(
-        with_annotation(EBS, DC_NOTE_SNAPSHOTS_CROSS_ZONES, "false").snapshots_cross_zones,
-        false);
-    assert_int_equal(with_annotation(UNKNOWN, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME, "true")
+    assert_int_equal(with_annotation(VSPHERE, DC_ANNOTATION_MAX_SNAPSHOTS, "32").max_snapshots,
+                     32);
+    assert_int_equal(with_annotation(VSPHERE, DC_ANNOTATION_MAX_SNAPSHOTS, "0").max_snapshots,
+                     0);
+    assert_int_equal(with_annotation(EBS, DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, "false")
+                         .snapshots_cross_zones,
+                     false);
+    assert_int_equal(with_annotation(UNKNOWN, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, "true")
                          .snapshots_outlive_volume,
                      true);
-    assert_int_equal(with_annotation(EBS, DC_NOTE_BACKGROUND_RESTORES, "true").restores_at_once,
-                     false);
     assert_int_equal(
-        with_annotation(EBS, DC_NOTE_EXACT_RESTORES, "false").restores_lose_metadata, true);
+        with_annotation(EBS, DC_ANNOTATION_BACKGROUND_RESTORES, "true").restores_at_once,
+        false);
+    assert_int_equal(
+        with_annotation(EBS, DC_ANNOTATION_EXACT_RESTORES, "false").restores_lose_metadata,
+        true);
 }
 
 static void invalid_annotations_are_ignored(void **state)
 {
     (void)state;
-    assert_int_equal(with_annotation(EBS, DC_NOTE_OUTLIVES_NODES, "no").lifetime,
+    assert_int_equal(with_annotation(EBS, DC_ANNOTATION_OUTLIVES_NODES, "no").lifetime,
                      DC_OUTLIVES_NODES);
-    assert_int_equal(with_annotation(EBS, DC_NOTE_ACCESS_MODES, "ROX,Read").filesystem_modes,
-                     DC_RWO);
-    assert_int_equal(with_annotation(VSPHERE, DC_NOTE_MAX_SNAPSHOTS, "-1").max_snapshots, 3);
     assert_int_equal(
-        with_annotation(VSPHERE, DC_NOTE_MAX_SNAPSHOTS, "4294967297").max_snapshots, 3);
-    assert_int_equal(with_annotation(UNKNOWN, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME, "yes")
+        with_annotation(EBS, DC_ANNOTATION_ACCESS_MODES, "ROX,Read").filesystem_modes, DC_RWO);
+    assert_int_equal(with_annotation(VSPHERE, DC_ANNOTATION_MAX_SNAPSHOTS, "-1").max_snapshots,
+                     3);
+    assert_int_equal(
+        with_annotation(VSPHERE, DC_ANNOTATION_MAX_SNAPSHOTS, "4294967297").max_snapshots, 3);
+    assert_int_equal(with_annotation(UNKNOWN, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, "yes")
                          .snapshots_outlive_volume,
                      false);
 }

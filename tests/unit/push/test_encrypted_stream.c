@@ -21,7 +21,7 @@
 struct fixture {
     char path[32];
     struct dc_disk_file disk;
-    struct dc_sealed_file sealed;
+    struct dc_encrypted_stream sealed;
     struct dc_part *parts[PARTS_MAX];
     unsigned n_parts;
     size_t part_bytes;
@@ -38,7 +38,7 @@ static bool never_stops(void *arg, struct dc_err *err)
 /* As the reader of parts does it. part_bytes 0: the first part ends where a chunk does. */
 static struct fixture *measure(size_t part_bytes)
 {
-    const struct dc_export_watch watch = {.stopped = never_stops};
+    const struct dc_export_cancel_hook watch = {.stopped = never_stops};
     struct fixture *f = calloc(1, sizeof *f);
     struct dc_age_identity id = {.secret = {9}, .name = "age1aaaaaaaa"};
     struct dc_err err = {0};
@@ -52,16 +52,17 @@ static struct fixture *measure(size_t part_bytes)
     assert_int_equal(dc_age_x25519(id.secret, NULL, id.recipient, &err), 0);
     assert_int_equal(
         dc_disk_file_open(f->path, DC_EXPORT_ZSTD, DC_PUSH_DISK, &watch, &f->disk, &err), 0);
-    assert_int_equal(dc_sealed_file_init(&f->sealed, &id, &err), 0);
-    f->part_bytes = part_bytes ? part_bytes : f->sealed.payload.start + DC_AGE_SEALED;
+    assert_int_equal(dc_encrypted_stream_init(&f->sealed, &id, &err), 0);
+    f->part_bytes = part_bytes ? part_bytes : f->sealed.payload.start + DC_AGE_ENCRYPTED_CHUNK;
     const struct dc_part_file plain = {
-        .read = dc_disk_file_read, .arg = &f->disk, .place = dc_disk_file_place};
-    const struct dc_part_file file = dc_sealed_file_wrap(&f->sealed, &plain, f->part_bytes);
+        .read = dc_disk_file_read, .arg = &f->disk, .get_position = dc_disk_file_position};
+    const struct dc_part_file file =
+        dc_encrypted_stream_wrap(&f->sealed, &plain, f->part_bytes);
     while (got > 0) {
-        struct dc_part *p = f->parts[f->n_parts++] = calloc(1, sizeof *p + file.notes_bytes);
+        struct dc_part *p = f->parts[f->n_parts++] = calloc(1, sizeof *p + file.metadata_bytes);
 
-        p->place = file.place(file.arg);
-        file.begin_notes(file.arg, p->data);
+        p->position = file.get_position(file.arg);
+        file.begin_metadata(file.arg, p->data);
         for (; p->len < f->part_bytes && got > 0; p->len += got, len += got)
             assert_int_equal(
                 file.read(file.arg, &watch, f->file + len, f->part_bytes - p->len, &got, &err),
@@ -74,7 +75,7 @@ static void finish(struct fixture *f)
 {
     for (unsigned i = 0; i < f->n_parts; i++)
         free(f->parts[i]);
-    dc_sealed_file_done(&f->sealed);
+    dc_encrypted_stream_done(&f->sealed);
     dc_disk_file_close(&f->disk);
     (void)unlink(f->path);
     free(f);
@@ -83,8 +84,9 @@ static void finish(struct fixture *f)
 /* The last part first. Whatever comes is what was measured. Returns how many parts have failed. */
 static unsigned read_again(struct fixture *f)
 {
-    DC_AUTO(dc_rereading_done) struct dc_rereading plain = {.file = &f->disk};
-    DC_AUTO(dc_resealing_done) struct dc_resealing r = {.file = &f->sealed, .plain = &plain};
+    DC_AUTO(dc_part_rereader_done) struct dc_part_rereader plain = {.file = &f->disk};
+    DC_AUTO(dc_part_reencryptor_done)
+    struct dc_part_reencryptor r = {.file = &f->sealed, .plain = &plain};
     unsigned failed = 0;
     char bytes[5000];
 
@@ -93,9 +95,10 @@ static unsigned read_again(struct fixture *f)
         struct dc_err err = {0};
         size_t got;
 
-        for (size_t at = 0; at < p->len && dc_resealing_read(&r, p, at, bytes,
-                                                             DC_MIN(sizeof bytes, p->len - at),
-                                                             &got, &err) == 0;
+        for (size_t at = 0;
+             at < p->len &&
+             dc_part_reencryptor_read(&r, p, at, bytes, DC_MIN(sizeof bytes, p->len - at), &got,
+                                      &err) == 0;
              at += got)
             assert_true(got > 0 && memcmp(bytes, f->file + i * f->part_bytes + at, got) == 0);
         assert_true(err.kind == DC_OK || err.kind == DC_CHANGED);
@@ -106,7 +109,7 @@ static unsigned read_again(struct fixture *f)
 
 static void no_other_bytes_leave_under_the_same_nonce(void **state)
 {
-    static const size_t sizes[] = {0, 100000, 4 * DC_AGE_SEALED, 2 * DISK_BYTES};
+    static const size_t sizes[] = {0, 100000, 4 * DC_AGE_ENCRYPTED_CHUNK, 2 * DISK_BYTES};
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(sizes); i++) {

@@ -37,12 +37,12 @@ static void read_object(const struct t_reply *script, size_t n, struct dc_err *e
     struct dc_store_access s = {.spec = &spec, .stopped = never, .max_tries = 3};
     struct dc_store *store = NULL;
     uint64_t seen = 0;
-    struct dc_written what = {.name = "key",
-                              .reads_back = true,
-                              .bytes = SIZE,
-                              .digest = "sha256:",
-                              .progress = count,
-                              .arg = &seen};
+    struct dc_written_object what = {.name = "key",
+                                     .reads_back = true,
+                                     .bytes = SIZE,
+                                     .digest = "sha256:",
+                                     .progress = count,
+                                     .arg = &seen};
 
     for (size_t i = 0; i < SIZE; i++)
         body[i] = (char)(i * i >> 7);
@@ -50,8 +50,8 @@ static void read_object(const struct t_reply *script, size_t n, struct dc_err *e
     (void)snprintf(url, sizeof url, "s3+%s", t_server_url(server, "/bucket/key"));
     assert_int_equal(dc_loop_new(&s.loop, err), 0);
     assert_int_equal(dc_store_open(&s, &store, err), 0);
-    const struct dc_store_folder folder = dc_folder_of(store);
-    int rc = dc_written_check(&folder, &what, err);
+    const struct dc_store_directory folder = dc_store_get_directory(store);
+    int rc = dc_verify_written_object(&folder, &what, err);
     assert_int_equal(rc, err->kind == DC_OK ? 0 : -1);
     assert_int_equal(seen, rc == 0 ? SIZE : seen);
     *ret_requests = t_server_requests(server);

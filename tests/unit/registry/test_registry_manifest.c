@@ -70,7 +70,7 @@ static void platforms(void **state)
 
         (void)snprintf(text, sizeof text, "{\"manifests\":[%s]}", rows[i].manifests);
         json_t *index = parse(text);
-        int rc = dc_oci_choose(index, rows[i].platform, &got, &err);
+        int rc = dc_oci_choose_by_platform(index, rows[i].platform, &got, &err);
         json_decref(index);
         if (rc != (rows[i].want ? 0 : -1))
             fail_msg("row %zu: %s", i, err.msg);
@@ -94,11 +94,11 @@ static void one_of_several_images(void **state)
     size_t at = 9;
 
     (void)state;
-    assert_int_equal(dc_oci_choose_among(&choices, "b.raw", &at, &err), 0);
+    assert_int_equal(dc_oci_choose_by_disk_name(&choices, "b.raw", &at, &err), 0);
     assert_int_equal(at, 1);
     for (size_t i = 0; i < DC_LEN(refused); i++) {
         dc_err_clear(&err);
-        assert_int_equal(dc_oci_choose_among(&choices, refused[i], &at, &err), -1);
+        assert_int_equal(dc_oci_choose_by_disk_name(&choices, refused[i], &at, &err), -1);
         assert_non_null(strstr(err.msg, "@sha256:1, b.raw, @sha256:3, @sha256:4"));
     }
 }
@@ -150,7 +150,7 @@ static void documents(void **state)
         enum dc_oci_kind kind = DC_OCI_INDEX;
         struct dc_err err = {0};
         json_t *document = parse(rows[i].text);
-        int rc = dc_oci_recognise(document, &kind, &err);
+        int rc = dc_oci_detect_document_kind(document, &kind, &err);
 
         json_decref(document);
         assert_int_equal(rc, rows[i].refused ? -1 : 0);

@@ -28,9 +28,10 @@
     "copy#" DC_WR_LABEL_UID "=r copy.spec.dataSourceRef.kind=Clone "                        \
     "clone.kind=Clone clone.metadata.name=copy "                                            \
     "clone.spec.source={'kind':'VolumeSnapshot','name':'vs'} "                              \
-    "old.kind=PersistentVolume old.spec." POLICY "Delete old@" DC_NOTE_PROVISIONED_BY "=d " \
+    "old.kind=PersistentVolume old.spec." POLICY "Delete old@" DC_ANNOTATION_PROVISIONED_BY \
+    "=d "                                                                                   \
     "old.spec.claimRef={'namespace':'n','name':'data','uid':'data'} "                       \
-    "new.kind=PersistentVolume new.spec." POLICY "Retain new@" DC_NOTE_POPULATED_FROM       \
+    "new.kind=PersistentVolume new.spec." POLICY "Retain new@" DC_ANNOTATION_POPULATED_FROM \
     "=n/copy "                                                                              \
     "new.spec.claimRef={'namespace':'n','name':'copy','uid':'copy'} "
 

@@ -13,9 +13,9 @@ static void describe_rival(struct scene *s)
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen = {0};
 
     observe_restore(s, &seen);
-    scene_add(s, true, "%s", seen.observed.rival.name);
-    SCENE_FLAG(s, seen.observed.rival, is_first);
-    assert_false(dc_wr_comes_first(seen.restore, seen.restore));
+    scene_add(s, true, "%s", seen.observed.conflict.name);
+    SCENE_FLAG(s, seen.observed.conflict, is_first);
+    assert_false(dc_wr_has_precedence(seen.restore, seen.restore));
 }
 
 static void the_restore_that_is_furthest_along_has_precedence(void **state)
@@ -47,8 +47,8 @@ static void describe_pod(struct scene *s)
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen = {0};
 
     observe_restore(s, &seen);
-    scene_add(s, seen.observed.user[0], "blocks");
-    scene_add(s, seen.observed.stranger[0], "stays");
+    scene_add(s, seen.observed.blocking_pod[0], "blocks");
+    scene_add(s, seen.observed.unrelated_pod[0], "stays");
 }
 
 #define MOUNTS "pod.spec.volumes.0.persistentVolumeClaim.claimName="
@@ -91,8 +91,8 @@ static void store_response(struct scene *s)
             dc_json_int(s->objects, "code") == 403 ? DC_KUBE_DENIED : DC_KUBE_UNKNOWN;
     s->view->answers = &response;
     s->view->n_answers = 1;
-    scene_add(s, dc_wr_keep_namespace(found, s->view, &first) == 0, "list");
-    scene_add(s, dc_wr_keep_named(found, s->view, &second) == 0, "get");
+    scene_add(s, dc_wr_store_namespace_responses(found, s->view, &first) == 0, "list");
+    scene_add(s, dc_wr_store_referenced_responses(found, s->view, &second) == 0, "get");
 }
 
 #define NO_ITEMS "items=[] "

@@ -39,7 +39,7 @@ static struct dc_wr_volume make_volume(char is, const char *name)
                                            : DC_WR_OLD,
                   .deleting = is == 'o',
                   .bound = is != 'a'},
-        .noted = !strchr("npwebFX", is),
+        .is_pv_recorded = !strchr("npwebFX", is),
         .volume = {.exists = is != 'l',
                    .kept = is != 'k',
                    .reserved = strchr("road", is),
@@ -68,7 +68,7 @@ static struct dc_wr_memory make_memory(const char *facts)
                                         : IS("denied")  ? DC_WR_DENIED
                                         : IS("invalid") ? DC_WR_INVALID
                                                         : DC_WR_UNTRIED,
-                             .stops = IS("restarted") ? DC_WR_STOPS : 0};
+                             .stops = IS("restarted") ? DC_WR_STOPS_MAX : 0};
 
     (void)snprintf(m.refusal, sizeof m.refusal, "%s", TEXT("error"));
     (void)snprintf(m.undo_refusal, sizeof m.undo_refusal, "%s", TEXT("undo-refused"));
@@ -78,17 +78,17 @@ static struct dc_wr_memory make_memory(const char *facts)
 static struct dc_wr_observed make_facts(const char *facts)
 {
     return (struct dc_wr_observed){
-        .phase = dc_wr_phase_of(IS("new")         ? dc_wr_phase_name(DC_WR_NEW)
-                                : IS("failed")    ? "Failed"
-                                : IS("succeeded") ? "Succeeded"
-                                                  : dc_wr_phase_name(DC_WR_IN_PROGRESS)),
-        .held = !IS("no-finalizer"),
+        .phase = dc_wr_parse_phase(IS("new")         ? dc_wr_phase_name(DC_WR_NEW)
+                                   : IS("failed")    ? "Failed"
+                                   : IS("succeeded") ? "Succeeded"
+                                                     : dc_wr_phase_name(DC_WR_IN_PROGRESS)),
+        .has_finalizer = !IS("no-finalizer"),
         .deleting = IS("deleting"),
-        .abandoned = IS("terminating"),
+        .namespace_deleting = IS("terminating"),
         .replacing = IS("replacing"),
-        .rival = {TEXT("rival"), IS("first")},
-        .user = TEXT("pod"),
-        .stranger = TEXT("unrelated"),
+        .conflict = {TEXT("rival"), IS("first")},
+        .blocking_pod = TEXT("pod"),
+        .unrelated_pod = TEXT("unrelated"),
         .workload = IS("absent")      ? DC_WR_MISSING
                     : IS("going")     ? DC_WR_DELETING
                     : IS("foreign")   ? DC_WR_FOREIGN
@@ -98,14 +98,14 @@ static struct dc_wr_observed make_facts(const char *facts)
                      : IS("foreign-revision") ? DC_WR_REVISIONS_FOREIGN
                      : IS("unowned-revision") ? DC_WR_REVISIONS_UNOWNED
                                               : DC_WR_REVISIONS_DONE,
-        .machine = {IS("old-state"), IS("unowned-state"), IS("no-dv")},
+        .vm = {IS("old-state"), IS("unowned-state"), IS("no-dv")},
         .warning = IS("warning") ? "warning" : NULL,
         .missing = TEXT("secret"),
         .not_restored = TEXT("extra"),
         .replicas = IS("runs") || IS("scaled"),
         .wanted = IS("ran"),
         .runs = IS("runs"),
-        .stops = !IS("may-not-stop"),
+        .may_stop = !IS("may-not-stop"),
         .stopped = IS("stopped"),
         .deletes_claims = {IS("scale-deletes"), IS("scale-deleted")},
         .undo = {.phase = IS("taking")    ? DC_WR_UNDO_TAKING
@@ -126,11 +126,11 @@ static struct dc_wr_observed make_facts(const char *facts)
 static bool check_row(const struct row *row)
 {
     static const char *const actions[] = {
-        [DC_WR_REST] = "",
+        [DC_WR_NO_ACTION] = "",
         [DC_WR_BEGIN] = " begin",
         [DC_WR_STEP] = " step",
-        [DC_WR_HOLD] = " hold",
-        [DC_WR_TRY] = " try",
+        [DC_WR_ADD_FINALIZER] = " hold",
+        [DC_WR_DRY_RUN] = " try",
         [DC_WR_STOP] = " stop",
         [DC_WR_TAKE_UNDO] = " take",
         [DC_WR_DROP_UNDO] = " drop",
@@ -143,7 +143,7 @@ static bool check_row(const struct row *row)
         [DC_WR_OWN_REVISIONS] = " own-revisions",
         [DC_WR_OWN_STATE] = " own-state",
         [DC_WR_DISCARD] = " discard",
-        [DC_WR_RELEASE] = " release",
+        [DC_WR_REMOVE_FINALIZER] = " release",
     };
     static const char *const phases[] = {" new", " resumes", " SUCCEEDS", " FAILS"};
     static const char *const undos[] = {" no-undo", " taking", " ready", " skipped"};

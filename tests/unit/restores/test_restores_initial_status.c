@@ -69,7 +69,7 @@ static json_t *begin(const struct row *r, struct dc_ws_refusal *refusal)
 
     if (more)
         assert_int_equal(json_object_update(json_object_get(restore, "spec"), more), 0);
-    return dc_wr_begin(restore, &f, "2026-01-31T12:00:00Z", refusal);
+    return dc_wr_build_initial_status(restore, &f, "2026-01-31T12:00:00Z", refusal);
 }
 
 static void names_and_refusals(void **state)
@@ -170,14 +170,15 @@ static void where_the_volumes_go(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(expected); i++) {
-        dc_autojson json_t *copy =
-            dc_wr_copy_make(restore, json_array_get(json_object_get(status, "volumes"), i));
+        dc_autojson json_t *copy = dc_wr_build_temporary_pvc(
+            restore, json_array_get(json_object_get(status, "volumes"), i));
 
-        assert_string_equal(dc_json_annotation(copy, DC_NOTE_PLACEMENT), expected[i][0]);
+        assert_string_equal(dc_json_annotation(copy, DC_ANNOTATION_PLACEMENT), expected[i][0]);
         if (expected[i][1])
-            assert_string_equal(dc_json_annotation(copy, DC_NOTE_NEAR_CLAIM), expected[i][1]);
+            assert_string_equal(dc_json_annotation(copy, DC_ANNOTATION_NEAR_CLAIM),
+                                expected[i][1]);
         else
-            assert_null(dc_json_annotation(copy, DC_NOTE_NEAR_CLAIM));
+            assert_null(dc_json_annotation(copy, DC_ANNOTATION_NEAR_CLAIM));
     }
 }
 

@@ -48,8 +48,8 @@ static void each_step_is_seen(void **state)
         {"", "", CLAIM("a", "Bound", "x"), "{}", DC_WR_COPY},
         {"", "", CLAIM("a", "Bound", "x") "," CLAIM("copy", "Pending", ""), "{}",
          DC_WR_WAIT_FOR_COPY},
-        {"", "", CLAIM("copy", "Bound", "pv"), PV("Delete", "copy"), DC_WR_NOTE},
-        {NOTED, "", CLAIM("copy", "Bound", "pv"), PV("Delete", "copy"), DC_WR_KEEP},
+        {"", "", CLAIM("copy", "Bound", "pv"), PV("Delete", "copy"), DC_WR_RECORD_PV},
+        {NOTED, "", CLAIM("copy", "Bound", "pv"), PV("Delete", "copy"), DC_WR_RETAIN_NEW_PV},
         {NOTED, "", CLAIM("copy", "Bound", "pv"), PV("Retain", "copy"), DC_WR_COMPLETE},
 #define GOES ",\"replacing\":true"
         {NOTED, GOES, CLAIM("a", "Bound", "x") "," CLAIM("copy", "Bound", "pv"),
@@ -62,7 +62,7 @@ static void each_step_is_seen(void **state)
         {NOTED, GOES, CLAIM("z", "Bound", "z"), PV("Retain", "copy"), DC_WR_RESERVE},
         {NOTED, GOES, CLAIM("z", "Bound", "z"), PV("Retain", "a"), DC_WR_CREATE},
         {NOTED, GOES, CLAIM("a", "Pending", "pv"), PV("Retain", "a"), DC_WR_WAIT_FOR_CLAIM},
-        {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Retain", "a"), DC_WR_SETTLE},
+        {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Retain", "a"), DC_WR_RESET_POLICY},
         {NOTED, GOES, CLAIM("a", "Bound", "pv"), PV("Delete", "a"), DC_WR_DONE},
         /* In the status of an earlier release, every claim with another volume is the old one. */
         {NOTED, GOES, CLAIM("a", "Bound", "y"), PV("Retain", "a"), DC_WR_DELETE_OLD},
@@ -89,9 +89,9 @@ static void the_objects_of_a_volume(void **state)
 {
     dc_autojson json_t *restore = parse(RESTORE(NOTED, ""));
     const json_t *volume = json_array_get(dc_json_at(restore, "status.volumes"), 0);
-    dc_autojson json_t *copy = dc_wr_copy_make(restore, volume);
-    dc_autojson json_t *claim = dc_wr_claim_make(restore, volume);
-    dc_autojson json_t *clone = dc_wr_clone_make(restore, volume);
+    dc_autojson json_t *copy = dc_wr_build_temporary_pvc(restore, volume);
+    dc_autojson json_t *claim = dc_wr_build_final_pvc(restore, volume);
+    dc_autojson json_t *clone = dc_wr_build_clone(restore, volume);
 
     (void)state;
     /* A copy goes with the restore; a restored claim must not, or deleting the restore would delete the data. */

@@ -7,9 +7,10 @@
 #define CSI "old.spec.csi={'driver':'d','volumeHandle':'h'} "
 #define INDEPENDENT                                                                \
     "class.kind=StorageClass class.provisioner=d old.spec.storageClassName=class " \
-    "class@" DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME "='true' "
-#define KEPT                                                                                 \
-    "old.spec." POLICY "Retain old.status.phase=Released old@" DC_NOTE_KEPT "=HasSnapshots " \
+    "class@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME "='true' "
+#define KEPT                                                                      \
+    "old.spec." POLICY "Retain old.status.phase=Released old@" DC_ANNOTATION_KEPT \
+    "=HasSnapshots "                                                              \
     "old@" DC_PREFIX "replaced-claim-uid=data old@" DC_PREFIX "reclaim-policy=Delete "
 #define CONTENT(handle) "{'spec':{'driver':'d','source':{'volumeHandle':'" handle "'}}}"
 #define FREES                                                          \
@@ -67,7 +68,7 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
     scene_check(RESTORE REPLACING, rows, DC_LEN(rows), keep_volume);
 }
 
-/* If the scene has a `page`, that is the response to the reconciler's first request. */
+/* If the scene has a `continue_token`, that is the response to the reconciler's first request. */
 static void reconcile_volume(struct scene *s)
 {
     const struct dc_reconciler *r = &dc_wr_old_volume_reconciler;
@@ -104,7 +105,7 @@ static void a_pv_is_freed_only_after_a_complete_list_without_its_snapshots(void 
         {"old.status.phase=Bound", ""},
         {"old.spec." POLICY "Delete", ""},
         {"old" DELETING, ""},
-        {"old@" DC_NOTE_KEPT "=MaybeUsed", ""},
+        {"old@" DC_ANNOTATION_KEPT "=MaybeUsed", ""},
         {"old.spec.claimRef.uid=other", ""},
     };
 

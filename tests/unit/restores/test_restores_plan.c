@@ -63,7 +63,7 @@ static void observe_volume(const struct world *w, const struct volume *v, size_t
                                  : DC_WR_NO_CLAIM,
                   .deleting = v->old_deleting,
                   .bound = v->claim ? v->claim_bound : v->old},
-        .noted = v->noted,
+        .is_pv_recorded = v->noted,
         .volume = {.exists = v->pv,
                    .kept = v->kept,
                    .reserved = v->reserved,
@@ -82,22 +82,22 @@ static void observe(const struct world *w, struct dc_wr_volume volumes[VOLUMES],
         .phase = w->phase,
         .volumes = volumes,
         .n_volumes = VOLUMES,
-        .held = w->held,
+        .has_finalizer = w->held,
         .deleting = w->deleted,
         .replacing = w->replacing,
-        .user = w->replicas > 0 ? "pod" : "",
+        .blocking_pod = w->replicas > 0 ? "pod" : "",
         .workload = w->template_restored ? DC_WR_RESTORED : DC_WR_DIFFERENT,
         .revisions = DC_WR_REVISIONS_DONE,
         .replicas = w->replicas,
         .wanted = w->wanted,
-        .stops = true,
+        .may_stop = true,
         .runs = w->replicas > 0,
         .stopped = w->stopped,
         .deletes_claims = {w->deletes_claims, w->lifted},
-        .abandoned = w->abandoned,
+        .namespace_deleting = w->abandoned,
         .memory = &w->memory,
-        .rival = {.name = ""},
-        .stranger = "",
+        .conflict = {.name = ""},
+        .unrelated_pod = "",
         .not_restored = "",
         .missing = "",
         .reason = "",
@@ -133,7 +133,7 @@ static void step_volume(struct world *w, struct volume *v, enum dc_wr_step step)
 {
     if (step == DC_WR_COPY)
         v->copy = true;
-    else if (step == DC_WR_KEEP)
+    else if (step == DC_WR_RETAIN_NEW_PV)
         v->kept = true;
     else if (step == DC_WR_DELETE_OLD) {
         assert_int_equal(w->replicas, 0);
@@ -147,20 +147,20 @@ static void step_volume(struct world *w, struct volume *v, enum dc_wr_step step)
         v->reserved = true;
     else if (step == DC_WR_CREATE)
         v->claim = true;
-    else if (step == DC_WR_SETTLE)
+    else if (step == DC_WR_RESET_POLICY)
         v->kept = false;
-    else if (step == DC_WR_DROP)
+    else if (step == DC_WR_DELETE_NEW_PV)
         v->kept = v->reserved = false;
 }
 
 static void act_on_workload(struct world *w, const struct dc_wr_plan *p)
 {
-    bool refused =
-        w->refuses_template && (p->action == DC_WR_TRY || p->action == DC_WR_UPDATE_WORKLOAD);
+    bool refused = w->refuses_template &&
+                   (p->action == DC_WR_DRY_RUN || p->action == DC_WR_UPDATE_WORKLOAD);
 
-    w->memory.verdict = refused                  ? DC_WR_INVALID
-                        : p->action == DC_WR_TRY ? DC_WR_PASSED
-                                                 : DC_WR_UNTRIED;
+    w->memory.verdict = refused                      ? DC_WR_INVALID
+                        : p->action == DC_WR_DRY_RUN ? DC_WR_PASSED
+                                                     : DC_WR_UNTRIED;
     if (p->action == DC_WR_STOP) {
         assert_true(w->stopped); /* or a controller that dies now would not start it again */
         w->replicas = 0;
@@ -182,8 +182,8 @@ static void act(struct world *w, const struct dc_wr_plan *p, size_t most)
 
     /* Nothing can be created there, and the RoleBinding is gone. */
     if (w->abandoned)
-        assert_true(p->action == DC_WR_REST || p->action == DC_WR_RELEASE ||
-                    (p->action == DC_WR_STEP && p->step >= DC_WR_SETTLE));
+        assert_true(p->action == DC_WR_NO_ACTION || p->action == DC_WR_REMOVE_FINALIZER ||
+                    (p->action == DC_WR_STEP && p->step >= DC_WR_RESET_POLICY));
     observe(w, volumes, &o);
     for (size_t i = 0; i < VOLUMES && done < most; i++) {
         struct volume *v = &w->volumes[i];
@@ -196,8 +196,8 @@ static void act(struct world *w, const struct dc_wr_plan *p, size_t most)
             done++;
         }
     }
-    if (p->action == DC_WR_HOLD || p->action == DC_WR_RELEASE)
-        w->held = p->action == DC_WR_HOLD;
+    if (p->action == DC_WR_ADD_FINALIZER || p->action == DC_WR_REMOVE_FINALIZER)
+        w->held = p->action == DC_WR_ADD_FINALIZER;
     else
         act_on_workload(w, p);
 }
@@ -340,7 +340,7 @@ static void an_operator_that_starts_it_again_wins(void **state)
     w.restarts = true;
     run_world(&w, STEPS, -1, 0);
     assert_int_equal(w.phase, DC_WR_FAILED);
-    assert_int_equal(w.memory.stops, DC_WR_STOPS);
+    assert_int_equal(w.memory.stops, DC_WR_STOPS_MAX);
     expect_end(&w, false);
 }
 
@@ -381,9 +381,9 @@ static void waits_for_pods(void **state)
                                        .kept = true,
                                        .noted = true};
     observe(&w, volumes, &o);
-    o.stops = false;
+    o.may_stop = false;
     dc_wr_plan_next(&o, &p);
-    assert_int_equal(p.action, DC_WR_REST);
+    assert_int_equal(p.action, DC_WR_NO_ACTION);
     assert_true(p.polls);
     assert_string_equal(p.reason, "InUse");
     assert_non_null(strstr(p.message, "pod pod"));

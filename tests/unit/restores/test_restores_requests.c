@@ -163,7 +163,7 @@ static void look(enum dc_wr_verdict verdict, const char *const *changes)
     (void)free_result(NULL);
     dc_wr_observe(json_object_get(found, "restore"), found, &memory, &s);
     dc_wr_plan_next(&s.observed, &plan);
-    result.status = dc_wr_status_make(&s, &plan, "now");
+    result.status = dc_wr_build_status(&s, &plan, "now");
     s.view = view_begin();
     (void)dc_wr_add_requests(&out, &s, &plan);
     view_end(s.view);

@@ -103,7 +103,7 @@ static void describe_plan(struct scene *s)
 
     observe_restore(s, &seen);
     dc_wr_plan_next(&seen.observed, &plan);
-    dc_autojson json_t *status = dc_wr_status_make(&seen, &plan, "now");
+    dc_autojson json_t *status = dc_wr_build_status(&seen, &plan, "now");
 
     assert_non_null(status);
     scene_add(s, plan.phase == DC_WR_FAILED, "fails");
@@ -156,7 +156,7 @@ static void describe_source(struct scene *s)
     size_t i;
 
     observe_restore(s, &seen);
-    dc_autojson json_t *undo = dc_wr_undo_make(&seen);
+    dc_autojson json_t *undo = dc_wr_build_undo_snapshot(&seen);
 
     assert_null(dc_json_at(undo, "metadata.ownerReferences"));
     assert_int_equal(dc_json_int(undo, "spec.ttlSeconds"), 9);
@@ -190,10 +190,11 @@ static void build_without_memory(struct scene *s)
     observe_restore(s, &seen);
     for (long nth = 0; has_failed; nth++) {
         t_fault_arm(nth);
-        dc_autojson json_t *undo = dc_wr_undo_make(&seen);
+        dc_autojson json_t *undo = dc_wr_build_undo_snapshot(&seen);
 
         has_failed = t_fault_disarm();
-        assert_true(!undo || dc_json_texts_have(dc_json_at(undo, "spec.source.names"), "data"));
+        assert_true(!undo ||
+                    dc_json_strings_contain(dc_json_at(undo, "spec.source.names"), "data"));
     }
 }
 

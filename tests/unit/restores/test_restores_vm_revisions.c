@@ -55,10 +55,10 @@ static void restores_what_is_gone(void **state)
     assert_null(dc_json_at(snapshot, "status.sourceIndications"));
     for (size_t i = 0; i < 2; i++) {
         dc_autojson json_t *restore = begin_restore(snapshot, machine, targets[i]);
-        dc_autojson json_t *made = dc_wr_revision_make(
+        dc_autojson json_t *made = dc_wr_build_revision(
             restore, json_array_get(dc_json_at(restore, "status.revisions"), 0));
         dc_autojson json_t *found = json_pack("{sO}", find_wanted(restore), made);
-        dc_autojson json_t *patch = dc_wr_machine_owner_patch(machine, made);
+        dc_autojson json_t *patch = dc_wr_build_vm_owner_patch(machine, made);
 
         assert_string_equal(find_wanted(restore), "vm1-instancetype-s");
         assert_true(dc_json_text_is(made, "metadata.name", find_wanted(restore)));

@@ -48,7 +48,7 @@ static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
         {REBOUND "new.spec.claimRef.uid=other", "-old -bound -copy.exists +new"},
         {DATAVOLUME, "+refilled"},
         {DATAVOLUME "dv" DELETING, ""},
-        {DATAVOLUME "dv@" DC_NOTE_CDI_PRE_POPULATED "=data", ""},
+        {DATAVOLUME "dv@" DC_ANNOTATION_CDI_PRE_POPULATED "=data", ""},
         {"old.spec.csi={}", "+endangers_snapshots"},
         {POD, "+endangers_writes"},
         {POD "old.spec.claimRef.uid=other", ""},
@@ -86,13 +86,13 @@ static void a_new_pv_is_disposable_only_if_no_user_can_have_had_it(void **state)
         {RESERVED, "+reserved"},
         {RESERVED "new.status.phase=Released", "+reserved"},
         {RESERVED "new.spec." POLICY "Delete", "-kept +reserved +settled"},
-        {RESERVED "r@" DC_NOTE_ETCD_RESTORED "=x", "-disposable +reserved +set_aside"},
+        {RESERVED "r@" DC_ANNOTATION_ETCD_RESTORED "=x", "-disposable +reserved +set_aside"},
         {REBOUND, "-disposable +reserved +handed_over"},
         {REBOUND "new.status.phase=Released", "-disposable +handed_over"},
-        {"r@" DC_NOTE_ETCD_RESTORED "=x", "-disposable"},
-        {"new@" DC_NOTE_KEPT "=x", "-disposable +set_aside"},
+        {"r@" DC_ANNOTATION_ETCD_RESTORED "=x", "-disposable"},
+        {"new@" DC_ANNOTATION_KEPT "=x", "-disposable +set_aside"},
         {"new.metadata=null", "-disposable"},
-        {"new@" DC_NOTE_POPULATED_FROM "=m/copy", "-disposable"},
+        {"new@" DC_ANNOTATION_POPULATED_FROM "=m/copy", "-disposable"},
         {VOLUME "reclaimPolicy=Retain", "-disposable +settled"},
         {VOLUME "reclaimPolicy=Retain new.spec.volumeMode=Block", "+settled"},
         {"new.spec." POLICY "Delete", "-kept +settled +dropped"},
@@ -160,12 +160,12 @@ static void describe_step(struct scene *s)
         [DC_WR_STEP_UNKNOWN] = "unknown",
         [DC_WR_COPY] = "copy",
         [DC_WR_WAIT_FOR_COPY] = "await copy",
-        [DC_WR_NOTE] = "record",
-        [DC_WR_KEEP] = "retain",
+        [DC_WR_RECORD_PV] = "record",
+        [DC_WR_RETAIN_NEW_PV] = "retain",
         [DC_WR_COMPLETE] = "copied",
         [DC_WR_KEEP_WRITTEN] = "keep written",
         [DC_WR_KEEP_OLD] = "keep old",
-        [DC_WR_MARK_DATA_VOLUME] = "annotate",
+        [DC_WR_ANNOTATE_DATA_VOLUME] = "annotate",
         [DC_WR_DELETE_COPY] = "delete copy",
         [DC_WR_WAIT_FOR_VOLUME] = "await PV",
         [DC_WR_RESERVE] = "reserve",
@@ -174,16 +174,16 @@ static void describe_step(struct scene *s)
         [DC_WR_WAIT_FOR_OLD] = "await old",
         [DC_WR_WAIT_FOR_FOREIGN] = "await foreign",
         [DC_WR_WAIT_FOR_CLAIM] = "await PVC",
-        [DC_WR_SETTLE] = "reset policy",
-        [DC_WR_SET_ASIDE] = "keep new",
-        [DC_WR_DROP] = "delete new",
+        [DC_WR_RESET_POLICY] = "reset policy",
+        [DC_WR_KEEP_NEW_PV] = "keep new",
+        [DC_WR_DELETE_NEW_PV] = "delete new",
         [DC_WR_DONE] = "done",
     };
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen = {0};
 
     observe_restore(s, &seen);
     /* The entry behind the last volume must not be read. */
-    seen.volumes[seen.observed.n_volumes].noted = true;
+    seen.volumes[seen.observed.n_volumes].is_pv_recorded = true;
     scene_add(s, true, "%s",
               steps[dc_wr_next_step(&seen.observed, (size_t)dc_json_int(s->objects, "index"))]);
 }
@@ -249,8 +249,8 @@ static void a_rollback_deletes_only_disposable_pvs(void **state)
         {FAILED "new.spec." POLICY "Delete", "done"},
         {FAILED UNRECORDED, "done"},
         {FAILED "new=null", "done"},
-        {FAILED "r@" DC_NOTE_ETCD_RESTORED "=x", "keep new"},
-        {FAILED "new@" DC_NOTE_KEPT "=x", "done"},
+        {FAILED "r@" DC_ANNOTATION_ETCD_RESTORED "=x", "keep new"},
+        {FAILED "new@" DC_ANNOTATION_KEPT "=x", "done"},
         {FAILED REBOUND, "reset policy"},
         {FAILED REBOUND VOLUME "reclaimPolicy=Retain", "done"},
     };
@@ -291,8 +291,9 @@ static void requests_cover_only_what_the_restore_has_recorded(void **state)
          "patch:new ?uid ?resourceVersion kept-because=MaybeShared"},
         {FAILED RESERVED VOLUME "reclaimPolicy=Retain",
          "patch:new ?uid ?resourceVersion kept-because=MaybeShared claimRef="},
-        {FAILED "r@" DC_NOTE_ETCD_RESTORED "=x", "patch:new ?uid ?uid kept-because=MaybeUsed"},
-        {FAILED "new@" DC_NOTE_KEPT "=x", "delete:copy"},
+        {FAILED "r@" DC_ANNOTATION_ETCD_RESTORED "=x",
+         "patch:new ?uid ?uid kept-because=MaybeUsed"},
+        {FAILED "new@" DC_ANNOTATION_KEPT "=x", "delete:copy"},
         {FAILED "new=null copy.metadata=null", ""},
     };
 
@@ -313,7 +314,7 @@ static void plan_with_unknown_fact(struct scene *s)
     if (dc_json_text_is(s->objects, "unknown", "revisions"))
         seen.observed.revisions = 0;
     dc_wr_plan_next(&seen.observed, &plan);
-    scene_add(s, plan.replacing || plan.action != DC_WR_REST, "proceeds");
+    scene_add(s, plan.replacing || plan.action != DC_WR_NO_ACTION, "proceeds");
 }
 
 static void a_zeroed_enum_permits_nothing(void **state)

@@ -47,7 +47,7 @@ static json_t *define(const char *status, const char *name, const char *labels)
                     json_pack("[{ss ss s{s{so} so}}]", "claimName", name, "restoreSize", "1Gi",
                               "claim", "metadata", "labels", load(labels), "spec",
                               load("{'resources':{'requests':{'storage':'1G'}}}"))));
-    json_t *all = dc_ex_workload_define(snapshot);
+    json_t *all = dc_ex_build_workload_manifests(snapshot);
     assert_non_null(all);
     return all;
 }
@@ -94,9 +94,9 @@ static void placement(void **state)
             rows[i].status, rows[i].claim,
             strcmp(rows[i].claim, "state") == 0 ? "{'persistent-state-for':'db'}" : "{}");
         const json_t *claim = json_array_get(all, 0);
-        const char *where = dc_json_annotation(claim, DC_NOTE_PLACEMENT);
+        const char *where = dc_json_annotation(claim, DC_ANNOTATION_PLACEMENT);
 
-        if (!dc_json_annotation(claim, DC_NOTE_IMMEDIATE) != !rows[i].placement ||
+        if (!dc_json_annotation(claim, DC_ANNOTATION_IMMEDIATE) != !rows[i].placement ||
             strcmp(where ? where : "", rows[i].placement ? rows[i].placement : "") != 0)
             fail_msg("row %zu: %s", i, json_dumps(claim, 0));
     }
@@ -117,7 +117,7 @@ static void machine(void **state)
 
     (void)state;
     assert_int_equal(json_array_size(all), 3);
-    assert_string_equal(dc_json_annotation(json_array_get(all, 2), DC_NOTE_NOT_EXPORTED),
+    assert_string_equal(dc_json_annotation(json_array_get(all, 2), DC_ANNOTATION_NOT_EXPORTED),
                         "preference");
     assert_json(json_array_get(all, 1),
                 "{'apiVersion':'apps/"
@@ -202,7 +202,7 @@ static void left_out(void **state)
         dc_json_str(json_array_get(dc_json_at(export, "status.conditions"), 0), "message"),
         "sockets (1): s"));
     json_t *all = define("{'excludedVolumes':[{'name':'logs'},{'name':'nfs'}]}", "data", "{}");
-    assert_string_equal(dc_json_annotation(json_array_get(all, 0), DC_NOTE_NOT_EXPORTED),
+    assert_string_equal(dc_json_annotation(json_array_get(all, 0), DC_ANNOTATION_NOT_EXPORTED),
                         "logs, nfs");
     assert_true(dc_json_put(dc_json_at(export, "status"), "definitions", all));
     dc_autofree char *whole = dc_ex_manifests_make(export, &err);

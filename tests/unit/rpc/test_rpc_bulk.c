@@ -77,8 +77,9 @@ static void there_and_back(void **state)
             struct dc_rpc_range range;
             struct dc_err err = {0};
 
-            assert_int_equal(dc_rpc_unpack_but(desc, DATA, bytes, &range,
-                                               (ProtobufCMessage **)(void *)&got, &err),
+            assert_int_equal(dc_rpc_unpack_except_field(desc, DATA, bytes, &range,
+                                                        (ProtobufCMessage **)(void *)&got,
+                                                        &err),
                              0);
             assert_string_equal(got->upload, upload);
             assert_int_equal(got->offset, 77);
@@ -147,8 +148,8 @@ static void other_orders(void **state)
         Decant__V1alpha1__PutUploadRequest *got = NULL;
         struct dc_rpc_range range;
         struct dc_err err = {0};
-        int rc = dc_rpc_unpack_but(desc, DATA, bytes, &range, (ProtobufCMessage **)(void *)&got,
-                                   &err);
+        int rc = dc_rpc_unpack_except_field(desc, DATA, bytes, &range,
+                                            (ProtobufCMessage **)(void *)&got, &err);
 
         if (cases[i].wrong) {
             assert_int_equal(rc, -1);

@@ -55,7 +55,7 @@ static struct answer raw_call(const char *target, const void *bytes, size_t len,
         {.op = GRPC_OP_RECV_STATUS_ON_CLIENT,
          .data.recv_status_on_client = {&trailing, &status, &text, NULL}},
     };
-    dc_rpc_batch(call, ops, 6, &tag);
+    dc_rpc_start_batch(call, ops, 6, &tag);
     grpc_completion_queue_pluck(cq, &tag, gpr_inf_future(GPR_CLOCK_REALTIME), NULL);
     a.status = (int)status;
     memcpy(a.text, GRPC_SLICE_START_PTR(text),
@@ -194,7 +194,7 @@ static void *foreign_main(void *arg)
                                           .status_details = &text}},
         {.op = GRPC_OP_RECV_CLOSE_ON_SERVER, .data.recv_close_on_server.cancelled = &cancelled},
     };
-    dc_rpc_batch(call, ops, 5, &tag);
+    dc_rpc_start_batch(call, ops, 5, &tag);
     grpc_completion_queue_next(x->cq, never, NULL);
     grpc_call_unref(call);
     grpc_byte_buffer_destroy(out);

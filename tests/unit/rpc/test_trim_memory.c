@@ -56,7 +56,7 @@ static void clean_pages_go(void **state)
     (void)state;
     read_only(p);
     long before = file_kib();
-    dc_rpc_settle();
+    dc_rpc_release_startup_memory();
     assert_true(file_kib() < before - (long)(LEN >> 10) / 2);
     assert_memory_equal(p, "file", 4);
     munmap(p, LEN);
@@ -73,7 +73,7 @@ static void written_pages_stay(void **state)
     memcpy(closed, "mine", 4);
     memcpy(open + LEN / 2, "mine", 4);
     read_only(closed);
-    dc_rpc_settle();
+    dc_rpc_release_startup_memory();
     assert_memory_equal(closed, "mine", 4);
     assert_memory_equal(open + LEN / 2, "mine", 4);
     assert_memory_equal(open, "file", 4);

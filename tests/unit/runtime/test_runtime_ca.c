@@ -93,12 +93,12 @@ static void facts(void **state)
 
     (void)state;
     assert_true(dc_cert_inspect(ca.crt, ca.key, &f));
-    assert_true(f.authority && !f.server && !f.client);
+    assert_true(f.is_ca && !f.server && !f.client);
     assert_memory_equal(f.name, "decant-ca-", 10);
     assert_int_equal(f.from_s, NOW - 300);
     assert_int_equal(f.until_s, NOW + 100 * DAY);
     assert_true(dc_cert_inspect(node.crt, node.key, &f));
-    assert_true(!f.authority && f.server && !f.client);
+    assert_true(!f.is_ca && f.server && !f.client);
     assert_string_equal(f.name, "decant-node");
     assert_int_equal(f.until_s, NOW + 100 * DAY); /* not longer than the authority */
     assert_true(dc_cert_inspect(short_one.crt, NULL, &f));
@@ -106,11 +106,11 @@ static void facts(void **state)
     assert_int_equal(f.from_s, NOW - 6);
     assert_int_equal(f.until_s, NOW + 60);
 
-    assert_true(dc_ca_signed(ca.crt, node.crt));
-    assert_true(dc_ca_signed(ca.crt, ca.crt));
-    assert_false(dc_ca_signed(node.crt, ca.crt));
-    assert_false(dc_ca_signed(ca.crt, "no certificate"));
-    assert_false(dc_ca_signed(NULL, node.crt));
+    assert_true(dc_ca_has_signed(ca.crt, node.crt));
+    assert_true(dc_ca_has_signed(ca.crt, ca.crt));
+    assert_false(dc_ca_has_signed(node.crt, ca.crt));
+    assert_false(dc_ca_has_signed(ca.crt, "no certificate"));
+    assert_false(dc_ca_has_signed(NULL, node.crt));
     dc_key_pair_done(&ca), dc_key_pair_done(&node), dc_key_pair_done(&short_one);
 }
 

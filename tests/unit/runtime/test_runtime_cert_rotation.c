@@ -35,7 +35,7 @@ static void must_do(struct dc_rotation *r, enum dc_rotation_step step, int64_t n
 {
     struct dc_err err = {0};
 
-    if (dc_rotation_do(r, step, &lives, now_s, &err) != 0)
+    if (dc_rotation_apply_step(r, step, &lives, now_s, &err) != 0)
         fail_msg("%s: %s", dc_rotation_name(step), err.msg);
 }
 
@@ -64,7 +64,7 @@ static void first(void **state)
     (void)state;
     run(&r, START, &steps);
     assert_int_equal(steps, BIT(MAKE) | BIT(LEAF_CONTROLLER) | BIT(LEAF_NODE) |
-                                BIT(LEAF_GATEWAY) | BIT(LEAF_EDGE));
+                                BIT(LEAF_GATEWAY) | BIT(LEAF_PUBLIC));
     assert_true(ca_verified(r.leaf[DC_LEAF_CONTROLLER].bundle, r.leaf[DC_LEAF_NODE].pair.crt,
                             CA_SERVER, START));
     assert_true(ca_verified(r.leaf[DC_LEAF_NODE].bundle, r.leaf[DC_LEAF_CONTROLLER].pair.crt,
@@ -85,7 +85,7 @@ static void leaves_at_two_thirds(void **state)
     assert_int_equal(step_at(&r, START + 60 * DAY - 3600), DC_ROTATION_REST);
     run(&r, START + 60 * DAY, &steps);
     assert_int_equal(steps, BIT(LEAF_CONTROLLER) | BIT(LEAF_NODE) | BIT(LEAF_GATEWAY) |
-                                BIT(LEAF_EDGE));
+                                BIT(LEAF_PUBLIC));
     assert_string_not_equal(before, r.leaf[DC_LEAF_NODE].pair.crt);
     free(before);
     dc_rotation_done(&r);
@@ -184,7 +184,7 @@ static void through_the_years(uint32_t seed)
         now += pause_s;
     }
     assert_int_equal(seen, BIT(ANNOUNCE) | BIT(SWITCH) | BIT(RETIRE) | BIT(LEAF_CONTROLLER) |
-                               BIT(LEAF_NODE) | BIT(LEAF_GATEWAY) | BIT(LEAF_EDGE));
+                               BIT(LEAF_NODE) | BIT(LEAF_GATEWAY) | BIT(LEAF_PUBLIC));
     assert_int_equal(authorities, 1);
     forget(v, n);
     dc_rotation_done(&r);
@@ -242,13 +242,13 @@ static void ca_from_the_future(struct dc_rotation *r)
 {
     struct dc_err err = {0};
 
-    assert_int_equal(dc_rotation_do(r, DC_ROTATION_MAKE, &lives, START + DAY, &err), 0);
+    assert_int_equal(dc_rotation_apply_step(r, DC_ROTATION_MAKE, &lives, START + DAY, &err), 0);
 }
 static void broken_next(struct dc_rotation *r)
 {
     struct dc_err err = {0};
 
-    assert_int_equal(dc_rotation_do(r, DC_ROTATION_ANNOUNCE, &lives, START, &err), 0);
+    assert_int_equal(dc_rotation_apply_step(r, DC_ROTATION_ANNOUNCE, &lives, START, &err), 0);
     free(r->ca.next.key);
     r->ca.next.key = NULL;
 }
@@ -256,7 +256,7 @@ static void only_next(struct dc_rotation *r)
 {
     struct dc_err err = {0};
 
-    assert_int_equal(dc_rotation_do(r, DC_ROTATION_ANNOUNCE, &lives, START, &err), 0);
+    assert_int_equal(dc_rotation_apply_step(r, DC_ROTATION_ANNOUNCE, &lives, START, &err), 0);
     broken_ca_key(r);
 }
 static void foreign_ca(struct dc_rotation *r)
@@ -313,7 +313,8 @@ static void found(void **state)
         if (step_at(&r, START + 1) != rows[i].want)
             fail_msg("row %zu: %s", i, dc_rotation_name(step_at(&r, START + 1)));
         if (rows[i].want == DC_ROTATION_STUCK)
-            assert_int_equal(dc_rotation_do(&r, DC_ROTATION_STUCK, &lives, START, &err), -1);
+            assert_int_equal(dc_rotation_apply_step(&r, DC_ROTATION_STUCK, &lives, START, &err),
+                             -1);
         else
             run(&r, START + 1, NULL);
         dc_rotation_done(&r);
@@ -349,7 +350,7 @@ static void asleep(void **state)
     run(&r, START, NULL);
     run(&r, START + 1000 * DAY, &steps);
     assert_int_equal(steps, BIT(MAKE) | BIT(LEAF_CONTROLLER) | BIT(LEAF_NODE) |
-                                BIT(LEAF_GATEWAY) | BIT(LEAF_EDGE));
+                                BIT(LEAF_GATEWAY) | BIT(LEAF_PUBLIC));
     assert_null(r.ca.previous); /* it has expired */
     dc_rotation_done(&r);
 }
@@ -366,7 +367,7 @@ static void foreign_end(void **state)
     r.ca.owner = DC_OWNER_OTHER;
     run(&r, START + 850 * DAY, &steps); /* cut to 50 days */
     assert_int_equal(steps, BIT(LEAF_CONTROLLER) | BIT(LEAF_NODE) | BIT(LEAF_GATEWAY) |
-                                BIT(LEAF_EDGE));
+                                BIT(LEAF_PUBLIC));
     assert_int_equal(dc_rotation_next(&r, &lives, START + 890 * DAY, &due), DC_ROTATION_REST);
     assert_int_equal(due, START + 900 * DAY);
     assert_int_equal(step_at(&r, START + 900 * DAY), DC_ROTATION_STUCK);
@@ -386,13 +387,14 @@ static void shortened(void **state)
                      DC_ROTATION_LEAF_CONTROLLER);
     struct dc_err err = {0};
     assert_int_equal(
-        dc_rotation_do(&r, DC_ROTATION_LEAF_CONTROLLER, &short_lives, START + 1, &err), 0);
-    assert_int_equal(dc_rotation_do(&r, DC_ROTATION_LEAF_NODE, &short_lives, START + 1, &err),
-                     0);
+        dc_rotation_apply_step(&r, DC_ROTATION_LEAF_CONTROLLER, &short_lives, START + 1, &err),
+        0);
     assert_int_equal(
-        dc_rotation_do(&r, DC_ROTATION_LEAF_GATEWAY, &short_lives, START + 1, &err), 0);
-    assert_int_equal(dc_rotation_do(&r, DC_ROTATION_LEAF_EDGE, &short_lives, START + 1, &err),
-                     0);
+        dc_rotation_apply_step(&r, DC_ROTATION_LEAF_NODE, &short_lives, START + 1, &err), 0);
+    assert_int_equal(
+        dc_rotation_apply_step(&r, DC_ROTATION_LEAF_GATEWAY, &short_lives, START + 1, &err), 0);
+    assert_int_equal(
+        dc_rotation_apply_step(&r, DC_ROTATION_LEAF_PUBLIC, &short_lives, START + 1, &err), 0);
     assert_int_equal(dc_rotation_next(&r, &short_lives, START + 1, &due), DC_ROTATION_ANNOUNCE);
     dc_rotation_done(&r);
 }
@@ -400,17 +402,19 @@ static void shortened(void **state)
 /* Another URL of the gateway: only its certificate for people is made anew, and once. */
 static void renamed(void **state)
 {
-    struct dc_rotation r = {.edge_names = "DNS:a.example,IP:10.0.0.1"};
+    struct dc_rotation r = {.public_names = "DNS:a.example,IP:10.0.0.1"};
     unsigned steps;
 
     (void)state;
     run(&r, START, NULL);
-    assert_true(dc_cert_has_names(r.leaf[DC_LEAF_EDGE].pair.crt, "IP:10.0.0.1,DNS:a.example"));
-    assert_false(dc_cert_has_names(r.leaf[DC_LEAF_EDGE].pair.crt, "DNS:a.example,IP:10.0.0.2"));
-    r.edge_names = "DNS:a.example,DNS:b.example,IP:::1";
+    assert_true(
+        dc_cert_has_names(r.leaf[DC_LEAF_PUBLIC].pair.crt, "IP:10.0.0.1,DNS:a.example"));
+    assert_false(
+        dc_cert_has_names(r.leaf[DC_LEAF_PUBLIC].pair.crt, "DNS:a.example,IP:10.0.0.2"));
+    r.public_names = "DNS:a.example,DNS:b.example,IP:::1";
     run(&r, START + 1, &steps);
-    assert_int_equal(steps, BIT(LEAF_EDGE));
-    r.edge_names = "DNS:b.example";
+    assert_int_equal(steps, BIT(LEAF_PUBLIC));
+    r.public_names = "DNS:b.example";
     assert_int_equal(step_at(&r, START + 2), DC_ROTATION_REST);
     dc_rotation_done(&r);
 }

@@ -68,7 +68,7 @@ static void begin(struct begun *b, const struct t_reply *script, size_t n)
     assert_int_equal(dc_certs_new(&spec, &b->certs, &err), 0);
     assert_false(dc_certs_settled(b->certs));
     assert_int_equal(t_server_requests(b->kube.server), 0); /* not before it leads */
-    dc_certs_lead(b->certs);
+    dc_certs_start_rotation(b->certs);
 }
 
 static void end(struct begun *b)
@@ -118,7 +118,7 @@ static void installed(void **state)
         assert_true(asked(&b, i, "POST /api/v1/namespaces/n/secrets?"));
     assert_true(asked(&b, 6, "populator.cdi.kubevirt.io/managed-by\":\"decant-controller"));
     assert_int_equal(t_server_requests(b.kube.server), 10);
-    assert_non_null(strstr(dc_certs_edge_ca(b.certs), "BEGIN CERTIFICATE"));
+    assert_non_null(strstr(dc_certs_get_public_ca(b.certs), "BEGIN CERTIFICATE"));
     assert_int_equal(dc_rpc_identity_pems(b.identity, &pems, &err), 0);
     assert_true(ca_verified(pems.text[0], pems.text[1], CA_CLIENT, dc_clock_wall_ms() / 1000));
     dc_rpc_pems_done(&pems);
@@ -262,7 +262,7 @@ static void brought(void **state)
     begin(&b, script, DC_LEN(script));
     assert_true(kube_reaches(&b.kube, &b.settled, 1, 60000));
     assert_int_equal(t_server_requests(b.kube.server), 5);
-    assert_null(dc_certs_edge_ca(b.certs));
+    assert_null(dc_certs_get_public_ca(b.certs));
     assert_true(has_identity(&b));
     end(&b);
     free(text);

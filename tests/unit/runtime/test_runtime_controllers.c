@@ -46,7 +46,7 @@ void __real_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uin
 
 void __wrap_dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t delay_ms)
 {
-    if (delay_ms == DC_CONTROLLERS_LOOK_MS)
+    if (delay_ms == DC_CONTROLLERS_POLL_MS)
         held = t;
     else
         __real_dc_loop_timer_arm(loop, t, delay_ms);

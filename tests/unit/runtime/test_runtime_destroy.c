@@ -25,7 +25,7 @@
     "{'metadata':{'uid':'pv'" metadata "},'spec':{'" POLICY \
     "':'Recycle','claimRef':{'uid':'x'}}}"
 #define ANNOTATED(key, value) ",'annotations':{'" key "':'" value "'}"
-#define PROVISIONED           ANNOTATED(DC_NOTE_PROVISIONED_BY, "driver")
+#define PROVISIONED           ANNOTATED(DC_ANNOTATION_PROVISIONED_BY, "driver")
 
 static json_t *parse(const char *text)
 {
@@ -90,9 +90,9 @@ static void evidence_must_identify_the_object(void **state)
         {BOUND_TO("claimRef", "shop"), dc_user_order(order, "x"), true},
         {BOUND_TO("claimRef", "bank"), dc_user_order(order, "x"), false},
         {BOUND_TO("volumeSnapshotRef", "shop"), dc_user_order(order, "x"), true},
-        {IN("shop", LABEL("of", "daily")), dc_retention(order, "of", "daily"), true},
-        {IN("shop", LABEL("of", "weekly")), dc_retention(order, "of", "daily"), false},
-        {IN("bank", LABEL("of", "daily")), dc_retention(order, "of", "daily"), false},
+        {IN("shop", LABEL("of", "daily")), dc_labelled_by(order, "of", "daily"), true},
+        {IN("shop", LABEL("of", "weekly")), dc_labelled_by(order, "of", "daily"), false},
+        {IN("bank", LABEL("of", "daily")), dc_labelled_by(order, "of", "daily"), false},
     };
 
     (void)state;
@@ -148,15 +148,18 @@ static void a_refused_release_is_recorded_on_the_volume(void **state)
         enum dc_kept_reason reason;
         const char *patch;
     } rows[] = {
-        {IN("ours", ANNOTATED(DC_NOTE_CLAIM, "shop/db")), PV(PROVISIONED), DC_KEPT_MAYBE_USED,
+        {IN("ours", ANNOTATED(DC_ANNOTATION_CLAIM, "shop/db")), PV(PROVISIONED),
+         DC_KEPT_MAYBE_USED,
          "test:uid=x add:kept-because=MaybeUsed add:kept-for=shop/db "
          "add:reclaim-policy=Recycle replace:" POLICY "=Retain"},
         {IN("ours", ""), PV(""), DC_KEPT_SHARED,
          "test:uid=x add:annotations= add:kept-because=SharedStorage "
          "add:private-storage=false"},
-        {IN("ours", ANNOTATED(DC_NOTE_CLAIM, "/")), PV(ANNOTATED("a", "b")), DC_KEPT_NOT_EMPTY,
+        {IN("ours", ANNOTATED(DC_ANNOTATION_CLAIM, "/")), PV(ANNOTATED("a", "b")),
+         DC_KEPT_NOT_EMPTY,
          "test:uid=x add:kept-because=NotEmpty add:kept-for=/ add:private-storage=false"},
-        {IN("ours", ""), PV(ANNOTATED(DC_NOTE_KEPT, "MaybeUsed")), DC_KEPT_MAYBE_USED, NULL},
+        {IN("ours", ""), PV(ANNOTATED(DC_ANNOTATION_KEPT, "MaybeUsed")), DC_KEPT_MAYBE_USED,
+         NULL},
         {"{'metadata':{'uid':'y','resourceVersion':'7'}}", PV(""), DC_KEPT_MAYBE_USED, NULL},
     };
 
@@ -190,15 +193,15 @@ static void the_original_policy_survives(void **state)
     const struct dc_permit permit = {.uid = "pv", .may_delete = true};
 
     (void)state;
-    EXPECT_PATCH(ANNOTATED(DC_NOTE_KEPT, "MaybeUsed"), dc_allow_deletion(&patch, pv, permit),
-                 "");
-    EXPECT_PATCH(ANNOTATED(DC_NOTE_RECLAIM_POLICY, "Delete"), dc_retain_volume(&patch, pv),
-                 "replace:" POLICY "=Retain");
-    EXPECT_PATCH(ANNOTATED(DC_NOTE_RECLAIM_POLICY, "Retain"),
+    EXPECT_PATCH(ANNOTATED(DC_ANNOTATION_KEPT, "MaybeUsed"),
+                 dc_allow_deletion(&patch, pv, permit), "");
+    EXPECT_PATCH(ANNOTATED(DC_ANNOTATION_RECLAIM_POLICY, "Delete"),
+                 dc_retain_volume(&patch, pv), "replace:" POLICY "=Retain");
+    EXPECT_PATCH(ANNOTATED(DC_ANNOTATION_RECLAIM_POLICY, "Retain"),
                  dc_restore_reclaim_policy(&patch, pv),
                  "replace:" POLICY "=Retain remove:reclaim-policy=");
-    EXPECT_PATCH(ANNOTATED(DC_NOTE_KEPT, "MaybeUsed"), dc_restore_reclaim_policy(&patch, pv),
-                 "remove:kept-because=");
+    EXPECT_PATCH(ANNOTATED(DC_ANNOTATION_KEPT, "MaybeUsed"),
+                 dc_restore_reclaim_policy(&patch, pv), "remove:kept-because=");
     EXPECT_PATCH("", dc_set_original_policy(&patch, "Delete"), "replace:" POLICY "=Delete");
 }
 

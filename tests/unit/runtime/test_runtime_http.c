@@ -94,11 +94,11 @@ static void a_cluster_that_goes_back(void **state)
         script[i] =
             i < DC_LEN(script) - 1 ? (struct t_reply)EMPTY("20") : (struct t_reply)EMPTY("10");
     begin_with(&r, script, DC_LEN(script));
-    while (dc_runtime_why(r.runtime, &err) == 0 && dc_clock_ns() < until)
+    while (dc_runtime_get_exit_error(r.runtime, &err) == 0 && dc_clock_ns() < until)
         assert_int_equal(dc_loop_step(r.fx.loop, 5, &err), 0);
     assert_int_equal(err.kind, DC_CHANGED);
     assert_non_null(strstr(err.msg, "restored from a backup"));
-    assert_false(dc_runtime_leads(r.runtime));
+    assert_false(dc_runtime_is_leader(r.runtime));
     end(&r);
 }
 

@@ -57,7 +57,7 @@ static void parameters_decide(void **state)
 
 static json_t *new_declared(const char *word)
 {
-    return json_pack("{s:{s:{s:s}}}", "metadata", "annotations", DC_NOTE_PRIVATE, word);
+    return json_pack("{s:{s:{s:s}}}", "metadata", "annotations", DC_ANNOTATION_PRIVATE, word);
 }
 
 static void other_proofs(void **state)

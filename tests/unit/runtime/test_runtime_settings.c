@@ -36,7 +36,7 @@ static void read_options(void **state)
 {
     static const struct {
         const char *argv[3];
-        enum dc_opts_answer answer;
+        enum dc_opts_result answer;
         size_t disabled;
         const char *own;
     } rows[] = {
@@ -63,7 +63,7 @@ static void read_options(void **state)
 
         for (; argc < 4 && rows[i].argv[argc - 1]; argc++)
             argv[argc] = strdup(rows[i].argv[argc - 1]);
-        enum dc_opts_answer answer = dc_settings_read(&s, "does", entries, argc, argv);
+        enum dc_opts_result answer = dc_settings_read(&s, "does", entries, argc, argv);
         if (answer != rows[i].answer || s.disabled.n != rows[i].disabled)
             fail_msg("row %zu: answer %d, %zu disabled", i, (int)answer, s.disabled.n);
         if (rows[i].own)

@@ -150,7 +150,7 @@ static int reach_process(const char *number)
     REFUSED(raise(SIGSTOP)); /* the time of a stopped child is not counted */
     REFUSED(syscall(SYS_pidfd_open, pid, 0));
     REFUSED(syscall(SYS_process_vm_readv, pid, &at, 1, &at, 1, 0));
-    REFUSED(fcntl(CONFINE_FD_ORDERS, F_SETOWN, (int)pid));
+    REFUSED(fcntl(SANDBOX_FD_COMMANDS, F_SETOWN, (int)pid));
     REFUSED(syscall(SYS_execve, "", NULL, NULL));
     REFUSED(prctl(PR_SET_PDEATHSIG, 0L, 0L, 0L, 0L));
     const long child = syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0);
@@ -266,25 +266,25 @@ static int write_in_inspection(const char *nothing)
 /* A message, and after it a proper end, which the parent must not get to. */
 static int send_message(const char *what)
 {
-    struct confine_message m = {.type = CONFINE_DONE}; /* success, without a target */
+    struct sandbox_message m = {.type = SANDBOX_DONE}; /* success, without a target */
     size_t len = sizeof m;
 
     if (strcmp(what, "success") != 0)
-        m.type = CONFINE_PROGRESS;
+        m.type = SANDBOX_PROGRESS;
     if (strcmp(what, "short") == 0)
         len--;
     else if (strcmp(what, "type") == 0)
-        m.type = CONFINE_TYPES;
+        m.type = SANDBOX_TYPES;
     else if (strcmp(what, "ready") == 0)
-        m.type = CONFINE_READY;
+        m.type = SANDBOX_READY;
     else if (strcmp(what, "journal") == 0)
-        m.type = CONFINE_REMOVE_JOURNAL;
+        m.type = SANDBOX_REMOVE_JOURNAL;
     else if (strcmp(what, "pull") == 0)
-        m = (struct confine_message){.type = CONFINE_PULL, .range.len = 1};
+        m = (struct sandbox_message){.type = SANDBOX_PULL, .range.len = 1};
     else if (strcmp(what, "attribute") == 0)
-        m.type = CONFINE_SET_ATTRIBUTE;
+        m.type = SANDBOX_SET_ATTRIBUTE;
     else if (strcmp(what, "disk") == 0)
-        m.type = CONFINE_FIND_DISK;
+        m.type = SANDBOX_FIND_DISK;
     else if (strcmp(what, "job") == 0)
         m.job = 2;
     else if (strcmp(what, "endless") == 0)
@@ -293,7 +293,7 @@ static int send_message(const char *what)
         m.number = 4;
     else if (strcmp(what, "kind") == 0)
         m.report.error.kind = DC_FENCED;
-    return send(CONFINE_FD_REQUESTS, &m, len, 0) == (ssize_t)len ? 0 : __LINE__;
+    return send(SANDBOX_FD_REQUESTS, &m, len, 0) == (ssize_t)len ? 0 : __LINE__;
 }
 
 /* Of an upload that has failed: what the parent's stage must not be asked, it asserts. */
@@ -363,10 +363,10 @@ void __wrap_dc_fill_cancel(struct dc_fill *fill)
         __real_dc_fill_cancel(fill);
 }
 
-bool __real_confine_filter_syscalls(const struct confine_job *job);
-bool __wrap_confine_filter_syscalls(const struct confine_job *job);
+bool __real_sandbox_filter_syscalls(const struct sandbox_job *job);
+bool __wrap_sandbox_filter_syscalls(const struct sandbox_job *job);
 
-bool __wrap_confine_filter_syscalls(const struct confine_job *job)
+bool __wrap_sandbox_filter_syscalls(const struct sandbox_job *job)
 {
-    return !getenv(FAULT_NO_SECCOMP) && __real_confine_filter_syscalls(job);
+    return !getenv(FAULT_NO_SECCOMP) && __real_sandbox_filter_syscalls(job);
 }

@@ -91,21 +91,21 @@ void on_probed(void *arg, const struct dc_source_info *info, const struct dc_err
 }
 
 void start_fill_on(struct run *r, struct dc_loop *loop,
-                   const struct dc_confine_options *options, const struct dc_fill_spec *spec)
+                   const struct dc_sandbox_options *options, const struct dc_fill_spec *spec)
 {
     const struct dc_fill_events events = {on_progress, on_done, r};
 
     *r = (struct run){.loop = loop};
-    r->ended = dc_confined_fill_start(loop, options, spec, &events, &r->job, &r->err) != 0;
+    r->ended = dc_sandboxed_fill_start(loop, options, spec, &events, &r->job, &r->err) != 0;
 }
 
-void start_fill(struct run *r, enum dc_confinement mode, const struct dc_fill_spec *spec)
+void start_fill(struct run *r, enum dc_sandboxing mode, const struct dc_fill_spec *spec)
 {
     struct dc_err err = {0};
     struct dc_loop *loop;
 
     assert_int_equal(dc_loop_new(&loop, &err), 0);
-    start_fill_on(r, loop, &(struct dc_confine_options){.mode = mode}, spec);
+    start_fill_on(r, loop, &(struct dc_sandbox_options){.mode = mode}, spec);
 }
 
 void step_loop(struct run *r)
@@ -123,7 +123,7 @@ void await_end(struct run *r)
     assert_true(last_child == 0 || (waitpid(last_child, NULL, WNOHANG) < 0 && errno == ECHILD));
 }
 
-struct run run_fill(enum dc_confinement mode, const struct dc_fill_spec *spec)
+struct run run_fill(enum dc_sandboxing mode, const struct dc_fill_spec *spec)
 {
     struct run r;
 

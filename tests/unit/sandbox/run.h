@@ -14,7 +14,7 @@ extern const char *ca_bundle, *ca_folder; /* in place of libcurl's; NULL: its ow
 
 struct run {
     struct dc_loop *loop;
-    struct dc_confined *job;
+    struct dc_sandboxed *job;
     bool ended;
     struct dc_fill_progress progress;
     struct dc_source_info info;
@@ -23,10 +23,10 @@ struct run {
 
 void on_probed(void *arg, const struct dc_source_info *info, const struct dc_err *err);
 void start_fill_on(struct run *r, struct dc_loop *loop,
-                   const struct dc_confine_options *options, const struct dc_fill_spec *spec);
+                   const struct dc_sandbox_options *options, const struct dc_fill_spec *spec);
 /* On a loop of its own. */
-void start_fill(struct run *r, enum dc_confinement mode, const struct dc_fill_spec *spec);
+void start_fill(struct run *r, enum dc_sandboxing mode, const struct dc_fill_spec *spec);
 void step_loop(struct run *r);
 /* It also checks that the child is gone. */
 void await_end(struct run *r);
-struct run run_fill(enum dc_confinement mode, const struct dc_fill_spec *spec);
+struct run run_fill(enum dc_sandboxing mode, const struct dc_fill_spec *spec);

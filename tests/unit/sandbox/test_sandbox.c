@@ -40,7 +40,7 @@
 
 static char dir[FIXTURE_DIR], source[PATH_BYTES], target[PATH_BYTES], other[PATH_BYTES];
 static char image[IMAGE_BYTES], logged[16384];
-static const struct dc_confine_options usual = {.mode = DC_CONFINEMENT_AUTO};
+static const struct dc_sandbox_options usual = {.mode = DC_SANDBOXING_AUTO};
 static unsigned missing; /* on this machine */
 
 static void keep_line(void *arg, enum dc_log_level level, const char *text, size_t len)
@@ -127,7 +127,7 @@ static void assert_ends(const struct run *r, enum dc_err_kind kind, const char *
                  dc_err_name(kind), text, logged);
 }
 
-static void assert_fills(enum dc_confinement mode, const struct dc_fill_spec *spec)
+static void assert_fills(enum dc_sandboxing mode, const struct dc_fill_spec *spec)
 {
     const struct run r = run_fill(mode, spec);
 
@@ -138,13 +138,13 @@ static void assert_fills(enum dc_confinement mode, const struct dc_fill_spec *sp
 
 static void assert_stopped(struct dc_fill_spec spec)
 {
-    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
 
     assert_ends(&r, DC_DENIED, FAULT_STOPPED);
     assert_holds(other, "theirs", 6);
 }
 
-static bool lacks(enum dc_confine_part part)
+static bool lacks(enum dc_sandbox_part part)
 {
     return missing & 1u << part;
 }
@@ -177,10 +177,10 @@ static void fills_with_each_engine(void **state)
     (void)state;
     spec.verify = true;
     spec.checksum = "sha256";
-    assert_fills(DC_CONFINEMENT_AUTO, &spec);
+    assert_fills(DC_SANDBOXING_AUTO, &spec);
     assert_int_not_equal(last_child, 0);
     spec.engine = DC_ENGINE_THREADS;
-    assert_fills(DC_CONFINEMENT_AUTO, &spec);
+    assert_fills(DC_SANDBOXING_AUTO, &spec);
 }
 
 static void probes(void **state)
@@ -193,9 +193,9 @@ static void probes(void **state)
     assert_int_equal(dc_loop_new(&r.loop, &r.err), 0);
     for (int i = 0; i < 2; i++) {
         assert_int_equal(
-            dc_confined_probe_start(r.loop, &usual, &spec, &events, NULL, &r.job, &r.err), 0);
+            dc_sandboxed_probe_start(r.loop, &usual, &spec, &events, NULL, &r.job, &r.err), 0);
         if (i == 0)
-            dc_confined_cancel(r.job);
+            dc_sandboxed_cancel(r.job);
     }
     await_end(&r);
     assert_ends(&r, DC_OK, "");
@@ -212,7 +212,7 @@ static void an_inspection_cannot_write(void **state)
     (void)state;
     assert_int_equal(dc_loop_new(&r.loop, &r.err), 0);
     assert_int_equal(
-        dc_confined_probe_start(r.loop, &usual, &spec, &events, NULL, &r.job, &r.err), 0);
+        dc_sandboxed_probe_start(r.loop, &usual, &spec, &events, NULL, &r.job, &r.err), 0);
     await_end(&r);
     assert_ends(&r, DC_DENIED, FAULT_STOPPED);
 }
@@ -228,9 +228,9 @@ static void downloads_by_the_parent(void **state)
 
     (void)state;
     (void)snprintf(url, sizeof url, "%s", t_server_url(server, "/disk"));
-    assert_fills(DC_CONFINEMENT_AUTO, &spec);
+    assert_fills(DC_SANDBOXING_AUTO, &spec);
     spec.source.deny = machine;
-    const struct run refused = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    const struct run refused = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&refused, DC_DENIED, DC_ADDRESSES_MACHINE);
 
     /* A proxy is reached at an address that is denied. */
@@ -242,7 +242,7 @@ static void downloads_by_the_parent(void **state)
     for (size_t i = 0; i < DC_LEN(hosts); i++) {
         (void)snprintf(proxy, sizeof proxy, "http://%s%s", hosts[i],
                        strrchr(t_server_url(server, ""), ':'));
-        assert_fills(DC_CONFINEMENT_AUTO, &spec);
+        assert_fills(DC_SANDBOXING_AUTO, &spec);
     }
     t_server_stop(server);
 }
@@ -257,7 +257,7 @@ static void gathers_authorities(void **state)
     put_file(path_of("0123abcd.1", path), "three\n", 6);
     ca_bundle = bundle;
     ca_folder = dir;
-    dc_autoclose int fd = confine_authorities_open(true);
+    dc_autoclose int fd = sandbox_open_ca_bundle(true);
     (void)dc_file_read_at(fd, text, sizeof text - 1, 0);
     assert_string_equal(text, "one\ntwo\n\nthree\n\n");
 }
@@ -271,11 +271,11 @@ static void reads_what_the_node_has_pulled(void **state)
     (void)state;
     spec.source.fd = root;
     assert_int_equal(mkdir(path_of("disk", path), 0700), 0);
-    const struct run empty = run_fill(DC_CONFINEMENT_AUTO, &spec);
-    assert_ends(&empty, run_fill(DC_CONFINEMENT_OFF, &spec).err.kind, "registry.test/a:1");
+    const struct run empty = run_fill(DC_SANDBOXING_AUTO, &spec);
+    assert_ends(&empty, run_fill(DC_SANDBOXING_OFF, &spec).err.kind, "registry.test/a:1");
     put_file(path_of("disk/disk.img", path), image, sizeof image);
     last_child = 0;
-    assert_fills(DC_CONFINEMENT_AUTO, &spec);
+    assert_fills(DC_SANDBOXING_AUTO, &spec);
     assert_int_not_equal(last_child, 0);
     spec.source.user = "file";
     spec.source.password = other;
@@ -325,7 +325,7 @@ static void killed_upload_resumes(void **state)
     (void)state;
     spec.journal_path = path_of("journal", journal);
     spec.source.inlet = new_inlet();
-    start_fill(&r, DC_CONFINEMENT_AUTO, &spec);
+    start_fill(&r, DC_SANDBOXING_AUTO, &spec);
     assert_int_equal(send_up_to(&r, spec.source.inlet, 5 * DC_MIB / 2),
                      DC_PUSH_SOURCE_HEAD_BYTES);
     while (!r.ended && !(r.progress.durable > 0 && r.progress.resumable))
@@ -339,7 +339,7 @@ static void killed_upload_resumes(void **state)
     dc_push_source_free(spec.source.inlet);
 
     spec.source.inlet = new_inlet();
-    start_fill(&r, DC_CONFINEMENT_AUTO, &spec);
+    start_fill(&r, DC_SANDBOXING_AUTO, &spec);
     assert_true(send_up_to(&r, spec.source.inlet, sizeof image) > DC_PUSH_SOURCE_HEAD_BYTES);
     assert_int_equal(dc_push_source_end(spec.source.inlet, &err), 0);
     await_end(&r);
@@ -357,7 +357,7 @@ static struct run run_failed_upload(struct dc_fill_spec spec, enum dc_err_kind k
     spec.source.kind = DC_SOURCE_INLET;
     spec.source.inlet = new_inlet();
     dc_push_source_fail(spec.source.inlet, &why);
-    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
     dc_push_source_free(spec.source.inlet);
     return r;
 }
@@ -426,7 +426,7 @@ static void unpacks_a_backup_as_it_was(void **state)
     spec.source.compression = "none";
     spec.device_nodes = spec.verify = true;
     last_child = 0;
-    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_OK, "");
     assert_int_not_equal(last_child, 0);
     assert_string_equal(r.progress.engine, "archive");
@@ -447,7 +447,7 @@ static void missing_directory_is_told(void **state)
 
     (void)state;
     spec.target = DC_TARGET_DIRECTORY;
-    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_NOT_FOUND, target);
 }
 
@@ -457,11 +457,11 @@ static void reaches_nothing_outside_its_directory(void **state)
     struct stat before, after;
 
     (void)state;
-    if (geteuid() != 0 || lacks(DC_CONFINE_DIRECTORY))
+    if (geteuid() != 0 || lacks(DC_SANDBOX_DIRECTORY))
         skip_without("root");
     assert_int_equal(stat(other, &before), 0);
     assert_stopped(into_directory(fault_of("leave", other)));
-    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec); /* only backups have them */
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec); /* only backups have them */
     assert_ends(&r, DC_INTERNAL, "a message that is not allowed");
     spec.source.compression = "none";
     assert_stopped(spec);
@@ -542,7 +542,7 @@ static void reaches_no_process(void **state)
     assert_int_equal(read(ready[0], number, 1), 1);
     (void)snprintf(number, sizeof number, "%d", (int)pid);
     const struct dc_fill_spec spec = fault_of("process", number);
-    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
     const pid_t ended = waitpid(pid, NULL, WNOHANG);
     assert_int_equal(ended, 0);
     assert_true(kill(pid, SIGKILL) == 0 && waitpid(pid, NULL, 0) == pid);
@@ -561,7 +561,7 @@ static void memory_and_descriptors_end(void **state)
     (void)state;
     assert_stopped(fault_of("much", ""));
     /* The limit of addresses would not count what a child adds to a file in memory. */
-    dc_autoclose int fd = confine_memory_file("job", 3);
+    dc_autoclose int fd = sandbox_create_memfd("job", 3);
     assert_true(pwrite(fd, "x", 1, 3) < 0 && errno == EPERM);
     assert_true(ftruncate(fd, DC_MIB) < 0 && errno == EPERM);
 }
@@ -572,7 +572,7 @@ static void has_no_rights_and_inherits_nothing(void **state)
     char number[16];
 
     (void)state;
-    if (lacks(DC_CONFINE_USER))
+    if (lacks(DC_SANDBOX_USER))
         skip_without("root");
     (void)snprintf(number, sizeof number, "%d", inherited);
     assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
@@ -588,7 +588,7 @@ static void strict_filter_ends_the_child(void **state)
     snprintf(number, sizeof number, "%d", (int)getpid());
     const struct dc_fill_spec spec = fault_of("process", number);
     assert_int_equal(setenv("DECANT_STRICT_FILTER", "1", 1), 0);
-    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_int_equal(unsetenv("DECANT_STRICT_FILTER"), 0);
     assert_ends(&r, DC_INTERNAL, "no result");
     assert_non_null(strstr(logged, "the filter has refused system call"));
@@ -604,14 +604,14 @@ static void without_seccomp_landlock_holds(void **state)
 
     (void)state;
     assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
-    assert_int_equal(dc_confine_check(&usual, &now, &err), 0);
-    assert_int_equal(now, missing | 1u << DC_CONFINE_SECCOMP);
+    assert_int_equal(dc_sandbox_check(&usual, &now, &err), 0);
+    assert_int_equal(now, missing | 1u << DC_SANDBOX_SECCOMP);
     assert_non_null(strstr(logged, "seccomp"));
-    assert_fills(DC_CONFINEMENT_AUTO, &spec);
-    const struct run r = run_fill(DC_CONFINEMENT_REQUIRED, &spec);
+    assert_fills(DC_SANDBOXING_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_REQUIRED, &spec);
     assert_ends(&r, DC_INTERNAL, "seccomp");
     assert_int_equal(access(target, F_OK), -1);
-    if (!lacks(DC_CONFINE_LANDLOCK))
+    if (!lacks(DC_SANDBOX_LANDLOCK))
         assert_stopped(fault_of("open", other));
 }
 
@@ -621,26 +621,26 @@ static void without_a_process_it_runs_here(void **state)
 
     (void)state;
     spawn_fails = ENOENT;
-    assert_fills(DC_CONFINEMENT_AUTO, &spec);
+    assert_fills(DC_SANDBOXING_AUTO, &spec);
     assert_non_null(strstr(logged, "missing=process,"));
-    struct run r = run_fill(DC_CONFINEMENT_REQUIRED, &spec);
+    struct run r = run_fill(DC_SANDBOXING_REQUIRED, &spec);
     assert_ends(&r, DC_INTERNAL, "process");
 
     spawn_fails = EAGAIN; /* may pass, and a full machine is no reason to do without */
-    r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_INTERNAL, "as a confined process");
-    assert_fills(DC_CONFINEMENT_OFF, &spec);
+    assert_fills(DC_SANDBOXING_OFF, &spec);
 
     /* No kind and no field of a source lets its parsers run in this process. */
     spec.source.service_namespace = "team";
-    for (spec.source.kind = 0; dc_source_has(&spec.source, ~0u); spec.source.kind++) {
-        if (dc_source_has(&spec.source, DC_TRAIT_ZEROS | DC_TRAIT_VOLUME))
+    for (spec.source.kind = 0; dc_source_has_trait(&spec.source, ~0u); spec.source.kind++) {
+        if (dc_source_has_trait(&spec.source, DC_TRAIT_ZEROS | DC_TRAIT_VOLUME))
             continue;
-        r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+        r = run_fill(DC_SANDBOXING_AUTO, &spec);
         assert_ends(&r, DC_INTERNAL, "as a confined process");
     }
     assert_true(spec.source.kind > DC_SOURCE_FILES);
-    r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_UNSUPPORTED, "not known");
 }
 
@@ -648,17 +648,17 @@ static void without_a_process_it_runs_here(void **state)
 
 static void job_of_another_version_is_refused(void **state)
 {
-    struct confine_job job = {.spec = spec_of(DC_SOURCE_FILE, source)}, taken = {0};
+    struct sandbox_job job = {.spec = spec_of(DC_SOURCE_FILE, source)}, taken = {0};
     struct dc_err err = {0};
     char *bytes;
     size_t len;
 
     (void)state;
-    assert_int_equal(confine_job_pack(&job, &bytes, &len, &err), 0);
+    assert_int_equal(sandbox_job_pack(&job, &bytes, &len, &err), 0);
     bytes[0]++;
-    assert_int_equal(confine_job_unpack(bytes, len, &taken, &err), -1);
+    assert_int_equal(sandbox_job_unpack(bytes, len, &taken, &err), -1);
     assert_non_null(strstr(err.msg, "version"));
-    confine_job_done(&taken);
+    sandbox_job_done(&taken);
 }
 
 static void wrong_messages_end_it(void **state)
@@ -671,7 +671,7 @@ static void wrong_messages_end_it(void **state)
     assert_stopped(fault_of("message", "right"));
     for (size_t i = 0; i < DC_LEN(wrong); i++) {
         const struct dc_fill_spec spec = fault_of("message", wrong[i]);
-        const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+        const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
 
         assert_ends(&r, DC_INTERNAL, "a message that is not allowed");
     }
@@ -680,7 +680,7 @@ static void wrong_messages_end_it(void **state)
 static void crash_is_told(void **state)
 {
     const struct dc_fill_spec spec = fault_of("crash", "last\x1b words\nlevel=error");
-    const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    const struct run r = run_fill(DC_SANDBOXING_AUTO, &spec);
 
     (void)state;
     assert_ends(&r, DC_INTERNAL, "has crashed (Aborted)");
@@ -696,10 +696,10 @@ static void hang_ends(void **state)
 
     (void)state;
     hurries = true;
-    r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_INTERNAL, "has not answered");
-    start_fill(&r, DC_CONFINEMENT_AUTO, &spec);
-    dc_confined_cancel(r.job);
+    start_fill(&r, DC_SANDBOXING_AUTO, &spec);
+    dc_sandboxed_cancel(r.job);
     await_end(&r);
     assert_ends(&r, DC_CANCELLED, "");
 }
@@ -716,20 +716,20 @@ static void resumes_after(bool kills)
 
     spec.journal_path = path_of("journal", journal);
     spec.connections = 1;
-    start_fill(&r, DC_CONFINEMENT_AUTO, &spec);
+    start_fill(&r, DC_SANDBOXING_AUTO, &spec);
     while (!r.ended && !(r.progress.durable > 0 && r.progress.resumable))
         step_loop(&r);
     assert_false(r.ended);
     if (kills)
         assert_int_equal(kill(last_child, SIGKILL), 0);
     else
-        dc_confined_cancel(r.job);
+        dc_sandboxed_cancel(r.job);
     await_end(&r);
     assert_ends(&r, kills ? DC_INTERNAL : DC_CANCELLED, kills ? "was killed" : "");
     assert_true(r.progress.touched && r.progress.resumable);
 
     t_server_go(server);
-    r = run_fill(DC_CONFINEMENT_AUTO, &spec);
+    r = run_fill(DC_SANDBOXING_AUTO, &spec);
     assert_ends(&r, DC_OK, "");
     assert_true(r.progress.resumed > 0);
     assert_holds(target, image, sizeof image);
@@ -786,12 +786,12 @@ int main(int argc, char **argv)
     };
     struct dc_err err = {0};
 
-    dc_confined_main(argc, argv, NULL);
+    dc_sandboxed_main(argc, argv, NULL);
     (void)umask(0);
     (void)setenv("no_proxy", "127.0.0.1", 1);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);
-    if (dc_confine_check(&usual, &missing, &err) != 0 || lacks(DC_CONFINE_SECCOMP)) {
+    if (dc_sandbox_check(&usual, &missing, &err) != 0 || lacks(DC_SANDBOX_SECCOMP)) {
         (void)fprintf(stderr, "no process with a seccomp filter: %s\n", err.msg);
         return 1;
     }

@@ -33,7 +33,7 @@
 #define PATH_BYTES (FIXTURE_DIR + 32)
 
 static char dir[FIXTURE_DIR], volume[PATH_BYTES];
-static struct dc_confine_options options;
+static struct dc_sandbox_options options;
 static struct dc_tree_opener confined;
 static unsigned missing; /* on this machine */
 static bool hurries;
@@ -104,7 +104,7 @@ static int set_up(void **state)
                 symlink("..", path_of("volume/up")) == 0);
     assert_int_equal(mkfifo(path_of("volume/fifo"), 0600), 0);
     assert_int_equal(mknod(path_of("volume/socket"), S_IFSOCK | 0600, 0), 0);
-    options.mode = DC_CONFINEMENT_AUTO;
+    options.mode = DC_SANDBOXING_AUTO;
     child = 0;
     return setenv(TREE_OUTSIDE, other, 1);
 }
@@ -126,7 +126,7 @@ static bool is_never_stopped(void *arg, struct dc_err *err)
     return false;
 }
 
-static const struct dc_export_watch watch = {is_never_stopped, NULL};
+static const struct dc_export_cancel_hook watch = {is_never_stopped, NULL};
 
 static struct dc_export_disk open_volume(const struct dc_tree_opener *opener)
 {
@@ -271,7 +271,7 @@ static void assert_fault(const char *name, enum dc_err_kind kind, const char *te
                 d.tree->ops->cut(d.tree, 64, &cuts, &err) != 0);
     hurries = false;
     assert_error(&err, kind, text);
-    assert_int_equal(dc_export_disk_check(&d, &later), kind == DC_INTERNAL ? -1 : 0);
+    assert_int_equal(dc_export_disk_check_unchanged(&d, &later), kind == DC_INTERNAL ? -1 : 0);
     assert_true(kind != DC_INTERNAL || (strcmp(later.msg, err.msg) == 0 && kill(child, 0) < 0));
     dc_export_disk_close(&d);
 }
@@ -281,7 +281,7 @@ static void reads_nothing_else_and_writes_nothing(void **state)
     (void)state;
     assert_fault("write", DC_DENIED, TREE_STOPPED);
     assert_fault("more", DC_DENIED, TREE_STOPPED);
-    if (missing & 1u << DC_CONFINE_LANDLOCK)
+    if (missing & 1u << DC_SANDBOX_LANDLOCK)
         skip_as_not_applicable("the kernel has no Landlock");
     assert_fault("leave", DC_DENIED, TREE_STOPPED);
     assert_int_equal(setenv(TREE_NO_SECCOMP, "1", 1), 0);
@@ -344,7 +344,7 @@ static void missing_parts_are_refused_if_all_are_required(void **state)
     spawn_fails = ENOENT;
     d = open_volume(&confined);
     dc_export_disk_close(&d);
-    options.mode = DC_CONFINEMENT_REQUIRED;
+    options.mode = DC_SANDBOXING_REQUIRED;
     assert_int_equal(dc_export_disk_open(volume, &confined, &watch, &d, &err), -1);
     assert_error(&err, DC_INTERNAL, "process");
     spawn_fails = 0;
@@ -371,9 +371,9 @@ int main(int argc, char **argv)
     };
     struct dc_err err = {0};
 
-    dc_confined_main(argc, argv, NULL);
-    confined = dc_confined_trees(&options);
-    if (dc_confine_check(&options, &missing, &err) != 0) {
+    dc_sandboxed_main(argc, argv, NULL);
+    confined = dc_sandbox_get_tree_opener(&options);
+    if (dc_sandbox_check(&options, &missing, &err) != 0) {
         (void)fprintf(stderr, "no child: %s\n", err.msg);
         return 1;
     }

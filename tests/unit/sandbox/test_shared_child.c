@@ -27,14 +27,14 @@
 #include "unit/sandbox/run.h"
 
 #define IMAGE_BYTES (3 * DC_MIB)
-#define FILLS_MOST  (CONFINE_JOBS_MOST + 1)
+#define FILLS_MOST  (SANDBOX_JOBS_MAX + 1)
 
 static char image[IMAGE_BYTES], dir[FIXTURE_DIR], url[64];
 static const struct t_reply reply = {
     .body = image, .len = sizeof image, .etag = "\"1\"", .hold_after = 5 * DC_MIB / 2};
 static struct t_server *server;
 static struct dc_loop *loop;
-static struct dc_confined_group group;
+static struct dc_sandboxed_group group;
 static struct {
     struct run run;
     char id[16], target[FIXTURE_DIR + 32], journal[FIXTURE_DIR + 32];
@@ -81,7 +81,7 @@ static struct dc_fill_spec spec_of(unsigned i)
 
 static void start_one(unsigned i, struct dc_fill_spec spec)
 {
-    start_fill_on(&fills[i].run, loop, &(struct dc_confine_options){.group = &group}, &spec);
+    start_fill_on(&fills[i].run, loop, &(struct dc_sandbox_options){.group = &group}, &spec);
 }
 
 /* The server holds back the end of the image. */
@@ -143,9 +143,9 @@ static void one_child_downloads_once(void **state)
 static void full_child_takes_no_more(void **state)
 {
     (void)state;
-    start_and_hold(CONFINE_JOBS_MOST);
+    start_and_hold(SANDBOX_JOBS_MAX);
     /* Not earlier: it could take all that the server sends before it holds back. */
-    start_one(CONFINE_JOBS_MOST, spec_of(CONFINE_JOBS_MOST));
+    start_one(SANDBOX_JOBS_MAX, spec_of(SANDBOX_JOBS_MAX));
     assert_filled(0, FILLS_MOST);
     assert_int_equal(children, 2);
 }
@@ -176,7 +176,7 @@ static void fills_end_alone(void **state)
     start_one(4, wrong);
     assert_ends(4, DC_BAD_INPUT, "none");
     for (unsigned i = 0; i < 2; i++) { /* the one that reads, and the next */
-        dc_confined_cancel(fills[i].run.job);
+        dc_sandboxed_cancel(fills[i].run.job);
         assert_ends(i, DC_CANCELLED, "");
     }
     assert_false(fills[2].run.ended);
@@ -208,7 +208,7 @@ static void child_that_keeps_a_target_is_killed(void **state)
     assert_int_equal(setenv(FAULT_KEEPS_TARGET, "1", 1), 0);
     start_and_hold(2);
     const pid_t child = last_child;
-    dc_confined_cancel(fills[1].run.job);
+    dc_sandboxed_cancel(fills[1].run.job);
     assert_ends(1, DC_INTERNAL, "has kept a volume");
     assert_true(kill(child, 0) != 0 && errno == ESRCH);
     assert_ends(0, DC_INTERNAL, "has kept a volume");
@@ -219,7 +219,7 @@ static void broken_target_ends_one_fill(void **state)
     (void)state;
     start_and_hold(2);
     assert_true(unlink(fills[1].target) == 0 && mkdir(fills[1].target, 0700) == 0);
-    dc_confined_cancel(fills[1].run.job);
+    dc_sandboxed_cancel(fills[1].run.job);
     assert_ends(1, DC_CANCELLED, "");
     assert_filled(0, 1);
 }
@@ -229,7 +229,7 @@ static void cancel_and_wait(unsigned i)
 {
     assert_int_equal(setenv(FAULT_IGNORES_CANCEL, "1", 1), 0);
     start_and_hold(2);
-    dc_confined_cancel(fills[i].run.job);
+    dc_sandboxed_cancel(fills[i].run.job);
     hurries = true;
     for (unsigned k = 0; k < 100 && !fills[i].run.ended; k++)
         step_loop(&fills[i].run);
@@ -270,7 +270,7 @@ static void hanging_fills_end_once_none_is_wanted(void **state)
 {
     (void)state;
     cancel_and_wait(1);
-    dc_confined_cancel(fills[0].run.job);
+    dc_sandboxed_cancel(fills[0].run.job);
     hurries = true;
     assert_ends(0, DC_CANCELLED, "");
     assert_ends(1, DC_CANCELLED, "");
@@ -302,7 +302,7 @@ static void cancel_fill_of_device(enum dc_err_kind kind, const char *text)
     start_one(0, spec_of(0));
     start_one(1, spec);
     await_checkpoint(1);
-    dc_confined_cancel(fills[1].run.job);
+    dc_sandboxed_cancel(fills[1].run.job);
     assert_ends(1, kind, text);
     dc_autoclose int alone = open(device.path, O_RDONLY | O_EXCL | O_CLOEXEC);
     assert_true(alone >= 0);
@@ -344,7 +344,7 @@ int main(int argc, char **argv)
         TEST(child_that_keeps_a_device_is_killed),
     };
 
-    dc_confined_main(argc, argv, NULL);
+    dc_sandboxed_main(argc, argv, NULL);
     (void)setenv("no_proxy", "127.0.0.1", 1);
     for (size_t i = 0; i < sizeof image; i++)
         image[i] = (char)(i * 2654435761u >> 13);

@@ -34,7 +34,7 @@
 static char image[IMAGE_BYTES], dir[FIXTURE_DIR], source[FIXTURE_DIR + 16],
     target[FIXTURE_DIR + 16];
 static struct dc_loop *loop;
-static struct dc_confine_options options;
+static struct dc_sandbox_options options;
 static struct run first; /* that has led to the spare */
 
 static struct dc_fill_spec spec_of(enum dc_source_kind kind, const char *url)
@@ -84,7 +84,7 @@ static int set_up(void **state)
     assert_int_equal(dc_file_write_at(fd, image, sizeof image, 0), sizeof image);
     assert_int_equal(dc_loop_new(&loop, &err), 0);
     children = 0;
-    options.spare = dc_confined_spare_new(NULL);
+    options.spare = dc_sandboxed_spare_new(NULL);
     const struct dc_fill_spec spec = spec_of(DC_SOURCE_FILE, source);
     start_fill_on(&first, loop, &options, &spec);
     assert_int_equal(children, 1);
@@ -97,7 +97,7 @@ static int tear_down(void **state)
 {
     (void)state;
     dc_loop_free(loop);
-    dc_confined_spare_free(options.spare);
+    dc_sandboxed_spare_free(options.spare);
     assert_true(waitpid(-1, NULL, WNOHANG) < 0 && errno == ECHILD);
     fixture_remove(dir);
     return 0;
@@ -189,7 +189,7 @@ static bool has_ring(pid_t pid)
 {
     char path[32], text[64] = "";
 
-    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)pid, CONFINE_FD_RING);
+    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)pid, SANDBOX_FD_RING);
     assert_true(readlink(path, text, sizeof text - 1) > 0);
     return strstr(text, "io_uring");
 }
@@ -223,16 +223,16 @@ static void keeps_nothing_that_its_job_does_not_need(void **state)
 
 static void ends_with_its_parent(void **state)
 {
-    struct confine_process p = CONFINE_NO_PROCESS;
+    struct sandbox_process p = SANDBOX_NO_PROCESS;
     struct dc_err err = {0};
     siginfo_t ended;
 
     (void)state;
-    assert_int_equal(confine_process_start(&p, NULL, NULL, -1, &err), 0);
-    dc_close_at(&p.orders);
+    assert_int_equal(sandbox_process_start(&p, NULL, NULL, -1, &err), 0);
+    dc_close_at(&p.commands);
     assert_int_equal(waitid(P_PID, (id_t)p.pid, &ended, WEXITED | WNOWAIT), 0);
     assert_int_equal(ended.si_code, CLD_EXITED);
-    confine_process_done(&p);
+    sandbox_process_done(&p);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -249,7 +249,7 @@ int main(int argc, char **argv)
         TEST(ends_with_its_parent),
     };
 
-    dc_confined_main(argc, argv, NULL);
+    dc_sandboxed_main(argc, argv, NULL);
     (void)setenv("no_proxy", "127.0.0.1", 1);
     (void)setenv("https_proxy", PROXY, 1);
     for (size_t i = 0; i < sizeof image; i++)

@@ -5,12 +5,12 @@ foreach(module sandbox shared_child spare)
         LINK decant_sandbox sandboxed_child)
     # The fault stage, a clock that hurries, a kernel that lacks a part, and CAs and names of the test.
     target_link_options(test_${module} PRIVATE -Wl,--wrap=dc_source_open -Wl,--wrap=dc_target_close -Wl,--wrap=dc_fill_cancel -Wl,--wrap=dc_loop_timer_arm
-        -Wl,--wrap=confine_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=curl_version_info -Wl,--wrap=getaddrinfo)
+        -Wl,--wrap=sandbox_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=curl_version_info -Wl,--wrap=getaddrinfo)
 endforeach()
 
 decant_test(unit sandboxed_tree SOURCES tree_faults.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_sandbox sandboxed_child)
 target_link_options(test_sandboxed_tree PRIVATE -Wl,--wrap=dc_tar_file_read -Wl,--wrap=dc_tree_file_read -Wl,--wrap=dc_tree_cuts_make
-    -Wl,--wrap=dc_pack_write -Wl,--wrap=confine_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=poll)
+    -Wl,--wrap=dc_pack_write -Wl,--wrap=sandbox_filter_syscalls -Wl,--wrap=posix_spawn -Wl,--wrap=poll)
 
 # Their children make forbidden calls on purpose, and check the errors.
 set_tests_properties(unit/sandbox unit/shared_child unit/spare unit/sandboxed_tree PROPERTIES ENVIRONMENT DECANT_STRICT_FILTER=)

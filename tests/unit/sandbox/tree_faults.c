@@ -79,7 +79,7 @@ static int hang(void)
 {
     char byte;
 
-    return (int)read(CONFINE_FD_REQUESTS, &byte, 1);
+    return (int)read(SANDBOX_FD_REQUESTS, &byte, 1);
 }
 
 static int ask_without_end(void)
@@ -98,14 +98,14 @@ static int ask_as_a_fill(void)
 
 static int put_out(void)
 {
-    confine_tell_parent(&(struct confine_message){.type = CONFINE_OUTPUT, .number = 1});
+    sandbox_notify_parent(&(struct sandbox_message){.type = SANDBOX_OUTPUT, .number = 1});
     return hang();
 }
 
 static int claim_cancel(void)
 {
-    confine_tell_parent(
-        &(struct confine_message){.type = CONFINE_RESULT, .result.error.kind = DC_CANCELLED});
+    sandbox_notify_parent(
+        &(struct sandbox_message){.type = SANDBOX_RESULT, .result.error.kind = DC_CANCELLED});
     return hang();
 }
 
@@ -141,8 +141,8 @@ __typeof__(dc_tar_file_read) __real_dc_tar_file_read, __wrap_dc_tar_file_read;
 __typeof__(dc_pack_write) __real_dc_pack_write, __wrap_dc_pack_write;
 __typeof__(dc_tree_file_read) __real_dc_tree_file_read, __wrap_dc_tree_file_read;
 __typeof__(dc_tree_cuts_make) __real_dc_tree_cuts_make, __wrap_dc_tree_cuts_make;
-__typeof__(confine_filter_syscalls) __real_confine_filter_syscalls,
-    __wrap_confine_filter_syscalls;
+__typeof__(sandbox_filter_syscalls) __real_sandbox_filter_syscalls,
+    __wrap_sandbox_filter_syscalls;
 
 int __wrap_dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
                             struct dc_err *err)
@@ -182,7 +182,7 @@ int __wrap_dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
     return rc;
 }
 
-bool __wrap_confine_filter_syscalls(const struct confine_job *job)
+bool __wrap_sandbox_filter_syscalls(const struct sandbox_job *job)
 {
-    return !getenv(TREE_NO_SECCOMP) && __real_confine_filter_syscalls(job);
+    return !getenv(TREE_NO_SECCOMP) && __real_sandbox_filter_syscalls(job);
 }

@@ -16,7 +16,7 @@
 static void results(void **state)
 {
     static const struct {
-        enum io_request_how how;
+        enum io_request_op how;
         int res;
         enum io_request_next want;
         uint64_t done;
@@ -46,7 +46,7 @@ static void results(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct io_request s = {.how = rows[i].how, .off = 8192, .len = 4096};
+        struct io_request s = {.op = rows[i].how, .off = 8192, .len = 4096};
         struct dc_err err = {0};
 
         assert_int_equal(io_request_advance(&s, rows[i].res, 4096, &err), rows[i].want);
@@ -57,7 +57,7 @@ static void results(void **state)
 
 static void requests_are_bounded(void **state)
 {
-    struct io_request s = {.how = IO_PUNCH, .len = 1 * DC_GIB, .zero_most = IO_ZERO_FIRST};
+    struct io_request s = {.op = IO_PUNCH, .len = 1 * DC_GIB, .zero_max = IO_ZERO_FIRST};
     struct dc_err err = {0};
 
     (void)state;
@@ -65,7 +65,7 @@ static void requests_are_bounded(void **state)
     assert_int_equal(io_request_advance(&s, 0, 64 * DC_MIB, &err), IO_RESUBMIT);
     s.done = s.len - 512;
     assert_int_equal(io_request_bytes(&s, DC_MIB), 512);
-    s = (struct io_request){.how = IO_WRITE_ZEROS, .len = 1 * DC_GIB};
+    s = (struct io_request){.op = IO_WRITE_ZEROS, .len = 1 * DC_GIB};
     assert_int_equal(io_request_bytes(&s, DC_MIB), DC_MIB);
 }
 
@@ -76,11 +76,11 @@ static void zeros_go_as_fast_as_they_can(void **state)
 
     (void)state;
     for (uint64_t done = 0; done < 10240 * DC_GIB; done += most, requests++)
-        most = io_request_zero_pace(most, 1000000);
-    assert_true(most == IO_ZERO_MOST && requests < 3000);
-    assert_int_equal(io_request_zero_pace(most, DC_NS_PER_S), most / 2);
-    assert_int_equal(io_request_zero_pace(IO_ZERO_FIRST, DC_NS_PER_S), IO_ZERO_FIRST);
-    assert_int_equal(io_request_zero_pace(most, DC_NS_PER_S / 20), most);
+        most = io_request_next_zero_size(most, 1000000);
+    assert_true(most == IO_ZERO_MAX && requests < 3000);
+    assert_int_equal(io_request_next_zero_size(most, DC_NS_PER_S), most / 2);
+    assert_int_equal(io_request_next_zero_size(IO_ZERO_FIRST, DC_NS_PER_S), IO_ZERO_FIRST);
+    assert_int_equal(io_request_next_zero_size(most, DC_NS_PER_S / 20), most);
 }
 
 /* A thin pool that does not clear its chunks: the first write into one shows what was there before. */
@@ -105,28 +105,29 @@ static void pool_write(uint64_t off, const void *data, uint64_t len)
 static void pool_zero(uint64_t off, uint64_t len, uint64_t buf_bytes)
 {
     static char buf[4 * GRANULE];
-    struct io_request s = {.how = IO_PUNCH, .buf = buf, .chunk = CHUNK, .off = off, .len = len};
+    struct io_request s = {.op = IO_PUNCH, .buf = buf, .chunk = CHUNK, .off = off, .len = len};
     enum io_request_next next = IO_RESUBMIT;
     struct dc_err err = {0};
 
-    s.survey = &(struct io_survey){0};
+    s.stats = &(struct io_zeroing_stats){0};
     memset(buf, 'd', sizeof buf);
-    s.how = io_request_next_way(&s);
+    s.op = io_request_next_zero_method(&s);
     for (int i = 0; i < 100000 && next == IO_RESUBMIT; i++) {
         io_request_plan_zeros(&s, buf_bytes);
         uint64_t n = io_request_bytes(&s, buf_bytes);
         int res = (int)n;
 
-        assert_true(n > 0 && (char *)io_request_from(&s) + n <= buf + buf_bytes);
+        assert_true(n > 0 && (char *)io_request_get_buffer(&s) + n <= buf + buf_bytes);
         if (i % 5 == 4)
             res = -EINTR;
-        else if (s.how == IO_READ && pool.unreadable)
+        else if (s.op == IO_READ && pool.unreadable)
             res = -EILSEQ;
-        else if (s.how == IO_READ)
-            memcpy(io_request_from(&s), pool.bytes + off + s.done, n);
+        else if (s.op == IO_READ)
+            memcpy(io_request_get_buffer(&s), pool.bytes + off + s.done, n);
         else
-            pool_write(off + s.done, io_request_from(&s), (uint64_t)(res = DC_MIN(res, 20480)));
-        pool.read += s.how == IO_READ && res > 0 ? n : 0;
+            pool_write(off + s.done, io_request_get_buffer(&s),
+                       (uint64_t)(res = DC_MIN(res, 20480)));
+        pool.read += s.op == IO_READ && res > 0 ? n : 0;
         next = io_request_advance(&s, res, n, &err);
     }
     assert_int_equal(next, IO_DONE);

@@ -14,7 +14,7 @@
 #include "sink/write_buffers.h"
 #include "sink_fixture.h"
 
-#define DUE (WINDOW_AHEAD_BYTES / SLOT)
+#define DUE (EARLY_FLUSH_BYTES / SLOT)
 
 static uint64_t now_ns = 1;
 

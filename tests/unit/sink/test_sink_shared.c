@@ -71,7 +71,7 @@ static void guest_open(struct scene *s, unsigned i, enum dc_engine engine)
     const struct dc_sink_options options = {.engine = engine,
                                             .slots = 4,
                                             .slot_bytes = SLOT,
-                                            .block_least = BLOCK,
+                                            .min_block = BLOCK,
                                             .buffer_owner = s->p[0].sink};
     struct dc_err err = {0};
 
@@ -241,7 +241,7 @@ static void test_zeros(void **state)
 static void test_odd_end(void **state)
 {
     const struct dc_sink_options options = {
-        .engine = engine_of(state), .slots = 1, .slot_bytes = SLOT, .block_least = BLOCK};
+        .engine = engine_of(state), .slots = 1, .slot_bytes = SLOT, .min_block = BLOCK};
     struct dc_span span = {0};
     struct dc_err err = {0};
     struct place p;

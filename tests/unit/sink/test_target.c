@@ -126,7 +126,7 @@ static void what_is_there_stays_until_it_is_emptied(void **state)
     assert_int_equal(dc_target_reopen_file(p.path, PLACE_SLOTS * SLOT, &t, &err), 0);
     assert_false(t.reads_zero);
     check(&p, 0, PLACE_SLOTS * SLOT, (char)0xa5);
-    assert_int_equal(dc_target_empty(&t, &err), 0);
+    assert_int_equal(dc_target_truncate(&t, &err), 0);
     assert_true(t.reads_zero);
     dc_target_close(&t);
     assert_int_equal(dc_target_reopen_file(p.path, PLACE_SLOTS * SLOT, &t, &err), 0);

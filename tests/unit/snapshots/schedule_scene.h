@@ -20,17 +20,17 @@
  * The caller frees the result. The entry behind the last one looks like a complete snapshot, to
  * catch a loop that reads it.
  */
-static inline struct dc_ws_taken *observe_schedule(struct scene *s, size_t *ret_n)
+static inline struct dc_ws_member *observe_schedule(struct scene *s, size_t *ret_n)
 {
     const json_t *members = dc_scheduled_members(s->view, scene_get(s, "db"));
-    struct dc_ws_taken *taken = dc_ws_observe_members(s->view, "n", members);
+    struct dc_ws_member *taken = dc_ws_observe_members(s->view, "n", members);
 
     *ret_n = json_array_size(members);
-    taken[*ret_n] = (struct dc_ws_taken){.name = "z",
-                                         .ended = true,
-                                         .succeeded = true,
-                                         .ready = true,
-                                         .whole = true,
-                                         .volumes = taken[0].volumes};
+    taken[*ret_n] = (struct dc_ws_member){.name = "z",
+                                          .ended = true,
+                                          .succeeded = true,
+                                          .ready = true,
+                                          .whole = true,
+                                          .volumes = taken[0].volumes};
     return taken;
 }

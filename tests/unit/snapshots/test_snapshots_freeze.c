@@ -34,11 +34,11 @@ struct world {
     bool post_indicated;
     /* In the controller. */
     int marked_id, ran_for;
-    enum dc_ws_ran pre, post;
+    enum dc_ws_hook_result pre, post;
     bool expired, pending;
     const char *ignored_text;
     /* What will happen. */
-    enum dc_ws_ran pre_result, post_result;
+    enum dc_ws_hook_result pre_result, post_result;
     bool thaws_itself; /* the guest */
     int64_t now_s;
     int next_id, pre_runs, post_runs;
@@ -52,15 +52,15 @@ static struct world make_world(void)
                           .text = "",
                           .ignored_text = "",
                           .holder = "",
-                          .pre_result = DC_WS_RAN,
-                          .post_result = DC_WS_RAN};
+                          .pre_result = DC_WS_HOOK_SUCCEEDED,
+                          .post_result = DC_WS_HOOK_SUCCEEDED};
 }
 
 static void observe(struct world *w, struct dc_ws_observed *o)
 {
     if (w->ran_for != w->frozen_id) {
         w->ran_for = w->frozen_id;
-        w->pre = w->post = DC_WS_RAN_NOT;
+        w->pre = w->post = DC_WS_HOOK_NOT_STARTED;
         w->expired = false;
     }
     *o = (struct dc_ws_observed){
@@ -75,13 +75,13 @@ static void observe(struct world *w, struct dc_ws_observed *o)
         .refusal = "",
         .reason = "",
         .message = "",
-        .freeze = {.hooked = w->hooked,
-                   .machine = w->machine,
+        .freeze = {.has_hooks = w->hooked,
+                   .is_vm = w->machine,
                    .holder = w->holder,
                    .others = w->others,
-                   .held = w->held,
+                   .has_finalizer = w->held,
                    .frozen = w->frozen_id > 0,
-                   .own = w->frozen_id > 0 && w->marked_id == w->frozen_id,
+                   .frozen_by_this_process = w->frozen_id > 0 && w->marked_id == w->frozen_id,
                    .thawed = w->thawed,
                    .frozen_s = w->now_s - w->frozen_at_s,
                    .limit_s = 20,
@@ -92,7 +92,7 @@ static void observe(struct world *w, struct dc_ws_observed *o)
                            .expired = w->expired,
                            .pending = w->pending,
                            .pre_text = w->text,
-                           .post_text = w->post > DC_WS_RAN ? "stuck" : "",
+                           .post_text = w->post > DC_WS_HOOK_SUCCEEDED ? "stuck" : "",
                            .ignored_text = w->ignored_text}},
     };
 }
@@ -126,7 +126,7 @@ static void run_hooks(struct world *w, bool freeze)
         assert_true(w->frozen_id > 0);
         assert_false(w->pods_frozen); /* twice is an error to fsfreeze */
         w->pre = w->pre_result;
-        w->pods_frozen = w->pre_result != DC_WS_RAN_DENIED;
+        w->pods_frozen = w->pre_result != DC_WS_HOOK_DENIED;
         w->pre_runs++;
         return;
     }
@@ -139,10 +139,10 @@ static void run_hooks(struct world *w, bool freeze)
 static void act(struct world *w, enum dc_ws_action action)
 {
     switch (action) {
-    case DC_WS_HOLD:
+    case DC_WS_ADD_FINALIZER:
         w->held = true;
         break;
-    case DC_WS_RELEASE:
+    case DC_WS_REMOVE_FINALIZER:
         assert_int_equal(w->pods_frozen, false);
         w->held = false;
         break;
@@ -155,7 +155,7 @@ static void act(struct world *w, enum dc_ws_action action)
         for (size_t i = 0; i < VOLUMES; i++)
             w->volumes[i].exists = action == DC_WS_CREATE;
         break;
-    case DC_WS_REST:
+    case DC_WS_NO_ACTION:
     case DC_WS_BEGIN:
     case DC_WS_REFUSE:
         break;
@@ -196,7 +196,7 @@ static void run_world(struct world *w, int dies, bool after)
             act(w, p.action);
         if (step == dies) {
             w->marked_id = w->ran_for = 0;
-            w->pre = w->post = DC_WS_RAN_NOT;
+            w->pre = w->post = DC_WS_HOOK_NOT_STARTED;
         }
         w->gone = w->deleted && !w->held;
         drive(w);
@@ -244,21 +244,26 @@ static void whenever_it_is_deleted(void **state)
 static void when_hooks_go_wrong(void **state)
 {
     static const struct {
-        enum dc_ws_ran pre, post;
+        enum dc_ws_hook_result pre, post;
         bool driver_away;
         enum dc_ws_phase phase;
         const char *indication;
         const char *text; /* of a virtual machine; NULL: of pods */
     } rows[] = {
-        {DC_WS_RAN_FAILED, DC_WS_RAN, false, DC_WS_FAILED, "", NULL},
-        {DC_WS_RAN_LOST, DC_WS_RAN, false, DC_WS_FAILED, "", NULL},
-        {DC_WS_RAN_DENIED, DC_WS_RAN_DENIED, false, DC_WS_SUCCEEDED, "HooksNotAllowed", NULL},
-        {DC_WS_RAN, DC_WS_RAN_FAILED, false, DC_WS_SUCCEEDED, "PostHookFailed", NULL},
-        {DC_WS_RAN, DC_WS_RAN, true, DC_WS_IN_PROGRESS, "QuiesceTimeout", NULL},
-        {DC_WS_RAN_FAILED, DC_WS_RAN, false, DC_WS_FAILED, "", "no answer"},
-        {DC_WS_RAN, DC_WS_RAN_FAILED, false, DC_WS_SUCCEEDED, "PostHookFailed", "no answer"},
-        {DC_WS_RAN, DC_WS_RAN, false, DC_WS_SUCCEEDED, "QuiesceTimeout", "thaws itself"},
-        {DC_WS_RAN, DC_WS_RAN, true, DC_WS_IN_PROGRESS, "QuiesceTimeout", ""},
+        {DC_WS_HOOK_FAILED, DC_WS_HOOK_SUCCEEDED, false, DC_WS_FAILED, "", NULL},
+        {DC_WS_HOOK_LOST, DC_WS_HOOK_SUCCEEDED, false, DC_WS_FAILED, "", NULL},
+        {DC_WS_HOOK_DENIED, DC_WS_HOOK_DENIED, false, DC_WS_SUCCEEDED, "HooksNotAllowed", NULL},
+        {DC_WS_HOOK_SUCCEEDED, DC_WS_HOOK_FAILED, false, DC_WS_SUCCEEDED, "PostHookFailed",
+         NULL},
+        {DC_WS_HOOK_SUCCEEDED, DC_WS_HOOK_SUCCEEDED, true, DC_WS_IN_PROGRESS, "QuiesceTimeout",
+         NULL},
+        {DC_WS_HOOK_FAILED, DC_WS_HOOK_SUCCEEDED, false, DC_WS_FAILED, "", "no answer"},
+        {DC_WS_HOOK_SUCCEEDED, DC_WS_HOOK_FAILED, false, DC_WS_SUCCEEDED, "PostHookFailed",
+         "no answer"},
+        {DC_WS_HOOK_SUCCEEDED, DC_WS_HOOK_SUCCEEDED, false, DC_WS_SUCCEEDED, "QuiesceTimeout",
+         "thaws itself"},
+        {DC_WS_HOOK_SUCCEEDED, DC_WS_HOOK_SUCCEEDED, true, DC_WS_IN_PROGRESS, "QuiesceTimeout",
+         ""},
     };
 
     (void)state;
@@ -287,7 +292,7 @@ static void thawed_in_the_end(void **state)
     for (int deleted = 0; deleted < 2; deleted++) {
         struct world w = make_world();
 
-        w.post_result = DC_WS_RAN_FAILED;
+        w.post_result = DC_WS_HOOK_FAILED;
         w.pending = true;
         run_world(&w, -1, false);
         assert_int_equal(w.phase, DC_WS_SUCCEEDED);
@@ -308,11 +313,11 @@ static void a_pre_hook_that_takes_long(void **state)
     for (int ends = 0; ends < 2; ends++) {
         struct world w = make_world();
 
-        w.pre_result = DC_WS_RUNNING;
+        w.pre_result = DC_WS_HOOK_RUNNING;
         run_world(&w, -1, false);
         assert_int_equal(w.phase, DC_WS_IN_PROGRESS);
         assert_false(w.pods_frozen || w.volumes[0].exists);
-        w.pre = ends ? DC_WS_RAN : DC_WS_RUNNING;
+        w.pre = ends ? DC_WS_HOOK_SUCCEEDED : DC_WS_HOOK_RUNNING;
         while (w.now_s <= 300)
             run_world(&w, -1, false);
         assert_int_equal(w.phase, ends ? DC_WS_SUCCEEDED : DC_WS_FAILED);
@@ -326,7 +331,7 @@ static void deleted_while_a_pre_hook_runs(void **state)
     struct world w = make_world();
 
     (void)state;
-    w.pre_result = DC_WS_RUNNING;
+    w.pre_result = DC_WS_HOOK_RUNNING;
     run_world(&w, -1, false);
     w.deleted = w.pending = true;
     run_world(&w, -1, false);

@@ -85,7 +85,7 @@ static void the_claims_are_found_by_label(void **state)
         parse("{\"metadata\":{\"labels\":{\"protection.decant.dev/group-u\":\"true\"}}}");
     dc_autojson json_t *off =
         parse("{\"metadata\":{\"labels\":{\"protection.decant.dev/group-u\":null}}}");
-    dc_autojson json_t *group = dc_ws_group_make(snapshot);
+    dc_autojson json_t *group = dc_ws_build_group_snapshot(snapshot);
     dc_autojson json_t *add = dc_ws_group_label_patch(snapshot, true);
     dc_autojson json_t *remove = dc_ws_group_label_patch(snapshot, false);
 
@@ -116,9 +116,9 @@ static void its_snapshots_are_found_by_owner(void **state)
 
     (void)state;
     dc_ws_group_find_members(volumes, group, first);
-    assert_false(dc_ws_group_is_named(volumes));
+    assert_false(dc_ws_group_has_all_members(volumes));
     dc_ws_group_find_members(volumes, group, second);
-    assert_true(dc_ws_group_is_named(volumes));
+    assert_true(dc_ws_group_has_all_members(volumes));
     assert_true(json_equal(volumes, expected));
 }
 

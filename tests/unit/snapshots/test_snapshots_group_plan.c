@@ -26,7 +26,7 @@ struct world {
     char reason[32];
     /* In the controller. */
     bool own, labelled, cleaned;
-    enum dc_ws_ran pre, post;
+    enum dc_ws_hook_result pre, post;
     const char *refusal;
     /* What will happen. */
     bool is_refused, is_away, loses_a_member;
@@ -74,11 +74,11 @@ static void observe(const struct world *w, struct dc_ws_volume volumes[VOLUMES],
                   .age_s = w->now_s - w->created_at_s,
                   .error = w->error,
                   .error_s = w->now_s - w->created_at_s},
-        .freeze = {.hooked = w->hooked,
+        .freeze = {.has_hooks = w->hooked,
                    .holder = "",
-                   .held = w->held,
+                   .has_finalizer = w->held,
                    .frozen = w->frozen,
-                   .own = w->own,
+                   .frozen_by_this_process = w->own,
                    .thawed = w->thawed,
                    .frozen_s = w->now_s - w->frozen_at_s,
                    .limit_s = 40,
@@ -105,7 +105,7 @@ static bool write_status(struct world *w, const struct dc_ws_plan *p)
     w->frozen = w->own = p->mark == DC_WS_MARK_FROZEN;
     w->frozen_at_s = w->now_s;
     w->thawed = p->mark == DC_WS_MARK_THAWED;
-    w->pre = w->post = DC_WS_RAN_NOT;
+    w->pre = w->post = DC_WS_HOOK_NOT_STARTED;
     return true;
 }
 
@@ -124,19 +124,19 @@ static void create_group(struct world *w)
 static void act(struct world *w, enum dc_ws_action action)
 {
     switch (action) {
-    case DC_WS_HOLD:
-    case DC_WS_RELEASE:
-        w->held = action == DC_WS_HOLD;
+    case DC_WS_ADD_FINALIZER:
+    case DC_WS_REMOVE_FINALIZER:
+        w->held = action == DC_WS_ADD_FINALIZER;
         assert_false(!w->held && (w->labels || w->pods_frozen)); /* nobody would know of it */
         break;
     case DC_WS_FREEZE:
         assert_false(w->pods_frozen);
         w->pods_frozen = true;
-        w->pre = DC_WS_RAN;
+        w->pre = DC_WS_HOOK_SUCCEEDED;
         break;
     case DC_WS_THAW:
         w->pods_frozen = false;
-        w->post = DC_WS_RAN;
+        w->post = DC_WS_HOOK_SUCCEEDED;
         break;
     case DC_WS_CREATE:
     case DC_WS_DELETE:
@@ -162,7 +162,7 @@ static void act(struct world *w, enum dc_ws_action action)
         w->named = !w->loses_a_member;
         w->refusal = w->named ? "" : "one is missing";
         break;
-    case DC_WS_REST:
+    case DC_WS_NO_ACTION:
     case DC_WS_BEGIN:
     case DC_WS_REFUSE:
         break;
@@ -201,7 +201,7 @@ static void run_world(struct world *w, int dies, bool after)
             act(w, p.action);
         if (step == dies) {
             w->own = w->labelled = w->cleaned = false;
-            w->pre = w->post = DC_WS_RAN_NOT;
+            w->pre = w->post = DC_WS_HOOK_NOT_STARTED;
         }
         w->gone = w->deleted && !w->held;
         drive(w);
@@ -327,7 +327,7 @@ static void a_group_that_is_deleted(void **state)
     dc_ws_plan_next(&o, &p);
     assert_string_equal(p.reason, "VolumeSnapshotMissing");
     assert_non_null(strstr(p.message, "a VolumeGroupSnapshot was deleted: group"));
-    assert_int_equal(p.action, DC_WS_REST);
+    assert_int_equal(p.action, DC_WS_NO_ACTION);
 }
 
 int main(void)

@@ -72,7 +72,7 @@ static void times_as_go_writes_them(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++)
-        assert_int_equal(dc_ws_hook_seconds(rows[i].text), rows[i].s);
+        assert_int_equal(dc_ws_parse_hook_timeout(rows[i].text), rows[i].s);
 }
 
 static void shared_by_two_snapshots(void **state)

@@ -53,7 +53,7 @@ static json_t *begin(const char *named, const char *claims, const char *classes,
     const struct dc_ws_findings findings = {workload,  all,  users, volumes,
                                             of_driver, NULL, NULL,  NULL};
     struct dc_ws_volumes found = {parse(named), json_array()};
-    json_t *status = dc_ws_begin(snapshot, &found, &findings, NOW, refusal);
+    json_t *status = dc_ws_build_initial_status(snapshot, &found, &findings, NOW, refusal);
 
     dc_ws_volumes_done(&found);
     return status;
@@ -183,7 +183,8 @@ static void how_a_machine_is_frozen(void **state)
                                          classes, instance, NULL, NULL};
         struct dc_ws_volumes found = {json_pack("[s]", "a"), json_array()};
         struct dc_ws_refusal refusal;
-        dc_autojson json_t *status = dc_ws_begin(snapshot, &found, &f, NOW, &refusal);
+        dc_autojson json_t *status =
+            dc_ws_build_initial_status(snapshot, &found, &f, NOW, &refusal);
         const json_t *said = json_object_get(status, "sourceIndications");
         const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
 

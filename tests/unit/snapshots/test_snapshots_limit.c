@@ -18,7 +18,7 @@
     "pv.kind=PersistentVolume pv.spec.csi={" DRIVER ",'volumeHandle':'h'} " \
     "class.kind=StorageClass pv.spec.storageClassName=class "
 // clang-format on
-#define LIMIT "starting=s4 class@" DC_NOTE_MAX_SNAPSHOTS "="
+#define LIMIT "starting=s4 class@" DC_ANNOTATION_MAX_SNAPSHOTS "="
 // clang-format off
 #define REJECTED \
     SNAPSHOT(4) "s4.status.phase=InProgress v4.kind=VolumeSnapshot " \
@@ -34,7 +34,7 @@
 static void make_room(struct scene *s)
 {
     size_t n;
-    dc_autofree struct dc_ws_taken *taken = observe_schedule(s, &n);
+    dc_autofree struct dc_ws_member *taken = observe_schedule(s, &n);
     bool is_confirmed = dc_json_bool(s->objects, "confirmed");
     const struct dc_ws_limit_check check = {.schedule = scene_get(s, "db"),
                                             .taken = taken,
@@ -45,7 +45,7 @@ static void make_room(struct scene *s)
     s->view->awaited = "room for a snapshot";
     s->view->now_ms = (uint64_t)dc_json_int(s->objects, "waited");
     dc_set_status(&s->out, json_object());
-    scene_add(s, dc_ws_make_room(s->view, &check, &s->out), "waits");
+    scene_add(s, dc_ws_evict_if_at_limit(s->view, &check, &s->out), "waits");
     const json_t *record = dc_json_at(s->out.status, "lastEviction");
     scene_add(s, record, "record:%s,%s", dc_json_text_or_empty(record, "neededBy"),
               dc_json_text_or_empty(record, "snapshotName"));

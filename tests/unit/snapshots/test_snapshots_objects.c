@@ -37,7 +37,7 @@ static json_t *make_snapshot(void)
 static void a_volume_snapshot_goes_with_its_owner(void **state)
 {
     dc_autojson json_t *snapshot = make_snapshot();
-    dc_autojson json_t *vs = dc_ws_volume_snapshot_make(
+    dc_autojson json_t *vs = dc_ws_build_volume_snapshot(
         snapshot, json_array_get(dc_json_at(snapshot, "status.volumes"), 0));
     dc_autojson json_t *expected = parse(
         "{\"apiVersion\":\"snapshot.storage.k8s.io/v1\",\"kind\":\"VolumeSnapshot\","
@@ -61,7 +61,7 @@ static void the_status_follows_the_volumes(void **state)
               "\",\"error\":{\"message\":\"away\"}}}");
     const json_t *volumes[] = {ready, broken};
     const struct dc_ws_plan plan = {.phase = DC_WS_IN_PROGRESS, .cut = true};
-    dc_autojson json_t *status = dc_ws_status_make(snapshot, volumes, &plan);
+    dc_autojson json_t *status = dc_ws_build_status(snapshot, volumes, &plan);
     dc_autojson json_t *expected =
         parse("{\"phase\":\"InProgress\",\"readyToUse\":false,\"creationTime\":\"" CUT
               "\",\"volumes\":[{\"claimName\":\"a\",\"volumeSnapshotName\":\"vs-a\","
@@ -76,7 +76,7 @@ static void the_status_follows_the_volumes(void **state)
     /* What it was is left as it was, and is the same again the next time. */
     assert_string_equal(dc_json_text_or_empty(snapshot, "status.creationTime"), "");
     (void)json_object_set(snapshot, "status", status);
-    dc_autojson json_t *again = dc_ws_status_make(snapshot, volumes, &plan);
+    dc_autojson json_t *again = dc_ws_build_status(snapshot, volumes, &plan);
     assert_true(json_equal(again, status));
 }
 
@@ -89,7 +89,7 @@ static void a_volume_that_is_gone_cannot_be_read(void **state)
     const json_t *volumes[] = {NULL};
     const struct dc_ws_plan plan = {
         .phase = DC_WS_SUCCEEDED, .cut = true, .reason = "VolumeSnapshotMissing"};
-    dc_autojson json_t *status = dc_ws_status_make(snapshot, volumes, &plan);
+    dc_autojson json_t *status = dc_ws_build_status(snapshot, volumes, &plan);
     const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
 
     (void)state;
@@ -109,7 +109,7 @@ static void there_is_no_group_after_all(void **state)
     const struct dc_ws_plan plan = {.group_reason = "GroupSnapshotFailed", .group_text = "why"};
 
     (void)state;
-    assert_true(dc_ws_status_mark(status, &plan, 0));
+    assert_true(dc_ws_record_plan_in_status(status, &plan, 0));
     assert_true(json_equal(status, expected));
 }
 

@@ -131,19 +131,19 @@ static void time_to_live_spares_the_last_whole_one(void **state)
 
     (void)state;
     (void)add_snapshot("other", DAY(4), "b", "another", 1);
-    assert_true(dc_ws_is_spared(view, old));
+    assert_true(dc_ws_is_exempt_from_ttl(view, old));
     const json_t *first = add_snapshot("first", DAY(4), "a", "this", 1);
     json_t *second = add_snapshot("second", DAY(5), "a", "this", 2);
     json_t *status = json_object_get(second, "status");
-    assert_false(dc_ws_is_spared(view, old) || dc_ws_is_spared(view, first));
+    assert_false(dc_ws_is_exempt_from_ttl(view, old) || dc_ws_is_exempt_from_ttl(view, first));
     assert_true(
         dc_json_append(status, "excludedVolumes", json_pack("{ss}", "reason", "NotAClaim")));
     (void)put_object(DC_KUBE_WORKLOADSNAPSHOT, second);
-    assert_false(dc_ws_is_spared(view, first));
+    assert_false(dc_ws_is_exempt_from_ttl(view, first));
     assert_true(dc_json_append(status, "excludedVolumes",
                                json_pack("{ss}", "reason", "NoSnapshotClass")));
     (void)put_object(DC_KUBE_WORKLOADSNAPSHOT, second);
-    assert_true(dc_ws_is_spared(view, first));
+    assert_true(dc_ws_is_exempt_from_ttl(view, first));
 }
 
 static void what_is_being_read_is_spared(void **state)
@@ -155,13 +155,13 @@ static void what_is_being_read_is_spared(void **state)
     (void)put_object(DC_KUBE_WORKLOADSNAPSHOT, one);
     add_reader(DC_KUBE_WORKLOADRESTORE, "theirs", json_pack("{ss}", "snapshotName", "one"),
                "InProgress");
-    assert_false(dc_ws_is_spared(view, one));
+    assert_false(dc_ws_is_exempt_from_ttl(view, one));
     add_reader(DC_KUBE_WORKLOADRESTORE, "n", json_pack("{ss}", "snapshotName", "one"),
                "InProgress");
-    assert_true(dc_ws_is_spared(view, one));
+    assert_true(dc_ws_is_exempt_from_ttl(view, one));
     add_reader(DC_KUBE_WORKLOADRESTORE, "n", json_pack("{ss}", "snapshotName", "one"),
                "Failed");
-    assert_false(dc_ws_is_spared(view, one));
+    assert_false(dc_ws_is_exempt_from_ttl(view, one));
     for (int i = 0; i < 3; i++) {
         static const char *const kinds[] = {"WorkloadSnapshot", "VolumeSnapshot",
                                             "PersistentVolumeClaim"};
@@ -169,7 +169,7 @@ static void what_is_being_read_is_spared(void **state)
         add_reader(DC_KUBE_VOLUMEEXPORT, "n",
                    json_pack("{s{ss ss}}", "source", "kind", kinds[i], "name", "one"),
                    "Running");
-        assert_int_equal(dc_ws_is_spared(view, one), i < 2);
+        assert_int_equal(dc_ws_is_exempt_from_ttl(view, one), i < 2);
     }
 }
 
@@ -196,7 +196,8 @@ static void a_volume_snapshot_is_not_known_by_its_name(void **state)
                       rows[i].owner, "spec", "source", "persistentVolumeClaimName",
                       rows[i].claim, "status", "creationTime", rows[i].cut);
 
-        assert_int_equal(dc_ws_is_own(snapshot, volume, object), rows[i].is_own);
+        assert_int_equal(dc_ws_is_own_volume_snapshot(snapshot, volume, object),
+                         rows[i].is_own);
     }
 }
 
@@ -212,7 +213,7 @@ static void a_member_of_a_group_is_not_known_by_its_owner(void **state)
 
     (void)state;
     dc_ws_group_find_members(volumes, group, all);
-    assert_false(dc_ws_group_is_named(volumes));
+    assert_false(dc_ws_group_has_all_members(volumes));
 }
 
 #define WITH_VIEW(test) cmocka_unit_test_setup_teardown(test, begin_view, end_view)

@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "snapshots/plan.h"
 
-static const char *const actions[] = {[DC_WS_REST] = "rest",
+static const char *const actions[] = {[DC_WS_NO_ACTION] = "rest",
                                       [DC_WS_BEGIN] = "begin",
                                       [DC_WS_CREATE] = "create",
                                       [DC_WS_DELETE] = "delete"};
@@ -74,7 +74,7 @@ static void each_step(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_ws_volume volumes[4];
-        const struct dc_ws_observed o = {.phase = dc_ws_phase_of(rows[i].phase),
+        const struct dc_ws_observed o = {.phase = dc_ws_parse_phase(rows[i].phase),
                                          .volumes = volumes,
                                          .n_volumes = make_volumes(rows[i].volumes, volumes),
                                          .age_s = rows[i].age_s,

@@ -23,15 +23,16 @@
 static void apply_retention(struct scene *s)
 {
     size_t n;
-    dc_autofree struct dc_ws_taken *taken = observe_schedule(s, &n);
+    dc_autofree struct dc_ws_member *taken = observe_schedule(s, &n);
     const struct dc_retention rules = {.last = (size_t)dc_json_int(s->objects, "keep")};
-    const struct dc_ws_taken *spared = taken;
+    const struct dc_ws_member *spared = taken;
 
     for (size_t i = 0; i < n; i++)
         taken[i].was_tried = dc_json_int(s->objects, "tried") >> i & 1;
     if (dc_json_bool(s->objects, "out_of_memory"))
         t_fault_arm(0);
-    const struct dc_ws_taken *victim = dc_ws_find_victim(taken, n, &rules, &spared);
+    const struct dc_ws_member *victim =
+        dc_ws_find_snapshot_to_delete(taken, n, &rules, &spared);
 
     (void)t_fault_disarm();
     if (victim)
@@ -160,10 +161,10 @@ static void expire_without_memory(struct scene *s)
     bool has_failed = true;
 
     /* The first call builds the indexes, whose allocations must not fail. */
-    assert_true(dc_ws_is_spared(s->view, scene_get(s, "s3")));
+    assert_true(dc_ws_is_exempt_from_ttl(s->view, scene_get(s, "s3")));
     for (long nth = 0; has_failed; nth++) {
         t_fault_arm(nth);
-        assert_true(dc_ws_is_spared(s->view, scene_get(s, "s3")));
+        assert_true(dc_ws_is_exempt_from_ttl(s->view, scene_get(s, "s3")));
         has_failed = t_fault_disarm();
     }
 }
@@ -181,7 +182,7 @@ static void a_failed_allocation_deletes_nothing(void **state)
 static void describe_times(struct scene *s)
 {
     size_t n;
-    dc_autofree struct dc_ws_taken *taken = observe_schedule(s, &n);
+    dc_autofree struct dc_ws_member *taken = observe_schedule(s, &n);
 
     scene_add(s, true, "%d until %d", (int)taken->time_s, (int)taken->deadline_s);
 }

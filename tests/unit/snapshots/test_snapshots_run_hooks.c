@@ -231,17 +231,17 @@ static struct dc_ws_runs *start_runs(const json_t *snapshot, bool is_own)
     struct dc_err err = {0};
 
     assert_int_equal(dc_ws_runs_new(&w.runner, snapshot, &runs, &err), 0);
-    dc_ws_runs_follow(runs, snapshot, !is_own);
+    dc_ws_runs_sync_with_status(runs, snapshot, !is_own);
     if (is_own)
         dc_ws_runs_freeze(runs);
     return runs;
 }
 
-static struct dc_ws_ran_all sum_up(const struct dc_ws_runs *runs)
+static struct dc_ws_hook_summary sum_up(const struct dc_ws_runs *runs)
 {
-    struct dc_ws_ran_all sum;
+    struct dc_ws_hook_summary sum;
 
-    dc_ws_runs_sum_up(runs, &sum);
+    dc_ws_summarize_hooks(runs, &sum);
     return sum;
 }
 
@@ -262,7 +262,7 @@ static void check_thawed(struct pod slow, enum event event, int event_s)
     if (event == RESTART_THAWED)
         (void)json_object_del(status, "frozenSince");
     if (event == RESTART || event == RESTART_THAWED) {
-        assert_true(dc_ws_runs_report(runs, status));
+        assert_true(dc_ws_report_pending_thaws(runs, status));
         dc_ws_runner_done(&w.runner);
         runs = start_runs(snapshot, false);
     }
@@ -300,11 +300,11 @@ static void a_pre_hook_fails_at_its_timeout_and_is_followed_further(void **state
     const struct dc_ws_runs *runs = start_runs(snapshot, true);
 
     run_until(TIMEOUT_S - 1);
-    assert_int_equal(sum_up(runs).pre, DC_WS_RUNNING);
+    assert_int_equal(sum_up(runs).pre, DC_WS_HOOK_RUNNING);
     assert_true(sum_up(runs).expired);
     run_until(TIMEOUT_S);
-    assert_int_equal(sum_up(runs).pre, DC_WS_RAN_LOST);
-    assert_int_equal(sum_up(runs).post, DC_WS_RAN);
+    assert_int_equal(sum_up(runs).pre, DC_WS_HOOK_LOST);
+    assert_int_equal(sum_up(runs).post, DC_WS_HOOK_SUCCEEDED);
     assert_non_null(strstr(sum_up(runs).pre_text, "pod 1: it did not finish"));
     run_until(3000);
     assert_true(w.pods[1].frozen && sum_up(runs).pending);
@@ -335,7 +335,8 @@ static void a_failed_thaw_is_repeated(void **state)
         run_until(2);
         dc_ws_runs_thaw(runs, false);
         run_until(20);
-        assert_int_equal(sum_up(runs).post, rows[i].stuck ? DC_WS_RAN_FAILED : DC_WS_RAN);
+        assert_int_equal(sum_up(runs).post,
+                         rows[i].stuck ? DC_WS_HOOK_FAILED : DC_WS_HOOK_SUCCEEDED);
         assert_int_equal(sum_up(runs).pending, rows[i].stuck);
         assert_false(sum_up(runs).expired);
         run_until(8000);
@@ -403,7 +404,7 @@ static void a_machine_is_thawed_again(void **state)
 
     runs = freeze_machine(200);
     answer_machine(500, "fsfreeze is limited up to 10 seconds");
-    assert_int_equal(sum_up(runs).post, DC_WS_RAN);
+    assert_int_equal(sum_up(runs).post, DC_WS_HOOK_SUCCEEDED);
     assert_true(sum_up(runs).expired);
 }
 

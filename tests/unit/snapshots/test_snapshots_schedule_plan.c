@@ -27,28 +27,28 @@ static json_t *both, *only_a;
  * "g1 f2 r3", the oldest first, with their names: good, failed, running; cut and not ready, in time or late; partial; damaged;
  * of a workload that has shrunk; in use.
  */
-static size_t make_taken(const char *text, struct dc_ws_taken *ret)
+static size_t make_taken(const char *text, struct dc_ws_member *ret)
 {
     static const char *const names[] = {"0", "1", "2", "3", "4", "5"};
     size_t n = 0;
 
     for (; *text; text += text[2] ? 3 : 2)
         ret[n++] =
-            (struct dc_ws_taken){.name = names[text[1] - '0'],
-                                 .ended = !strchr("rcl", text[0]),
-                                 .succeeded = strchr("gpdsu", text[0]),
-                                 .ready = strchr("gpsu", text[0]),
-                                 .whole = strchr("gsu", text[0]),
-                                 .in_use = text[0] == 'u',
-                                 .missing = text[0] == 'p' ? "b" : NULL,
-                                 .volumes = strchr("ps", text[0]) ? only_a : both,
-                                 .time_s = strchr("rf", text[0]) ? 0 : NOON,
-                                 .deadline_s = NOON + (text[0] == 'c' ? HOUR + 30 : 300)};
+            (struct dc_ws_member){.name = names[text[1] - '0'],
+                                  .ended = !strchr("rcl", text[0]),
+                                  .succeeded = strchr("gpdsu", text[0]),
+                                  .ready = strchr("gpsu", text[0]),
+                                  .whole = strchr("gsu", text[0]),
+                                  .in_use = text[0] == 'u',
+                                  .missing = text[0] == 'p' ? "b" : NULL,
+                                  .volumes = strchr("ps", text[0]) ? only_a : both,
+                                  .time_s = strchr("rf", text[0]) ? 0 : NOON,
+                                  .deadline_s = NOON + (text[0] == 'c' ? HOUR + 30 : 300)};
     return n;
 }
 
 static struct dc_ws_scheduled make_schedule(const char *schedule, const char *text,
-                                            struct dc_ws_taken *taken)
+                                            struct dc_ws_member *taken)
 {
     struct dc_ws_scheduled o = {.now_s = NOON + 60,
                                 .created_s = NOON,
@@ -114,7 +114,7 @@ static void when_and_which(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_ws_taken taken[TAKEN_MAX];
+        struct dc_ws_member taken[TAKEN_MAX];
         struct dc_ws_scheduled o = make_schedule(rows[i].schedule, rows[i].taken, taken);
         struct dc_ws_schedule_plan p;
 
@@ -144,12 +144,12 @@ static void what_keeps_it_from_working(void **state)
     assert_int_equal(dc_schedule_parse("@hourly", &o.schedule, &err), 0);
     o.suspended = true;
     dc_ws_plan_schedule(&o, &p);
-    assert_int_equal(p.action, DC_WS_SCHEDULE_REST);
+    assert_int_equal(p.action, DC_WS_SCHEDULE_NO_ACTION);
     assert_string_equal(p.reason, "Suspended");
     o.suspended = false;
     o.problem = "five fields";
     dc_ws_plan_schedule(&o, &p);
-    assert_int_equal(p.action, DC_WS_SCHEDULE_REST);
+    assert_int_equal(p.action, DC_WS_SCHEDULE_NO_ACTION);
     assert_string_equal(p.reason, "InvalidSchedule");
     o.problem = "";
     o.refusal = "quota";
@@ -171,7 +171,7 @@ static void when_one_is_overdue(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        struct dc_ws_taken taken[TAKEN_MAX];
+        struct dc_ws_member taken[TAKEN_MAX];
         const struct dc_ws_scheduled o = make_schedule(rows[i].schedule, rows[i].taken, taken);
         struct dc_ws_schedule_plan p;
 
@@ -183,7 +183,7 @@ static void when_one_is_overdue(void **state)
 
 static void the_last_copy_is_named(void **state)
 {
-    struct dc_ws_taken taken[TAKEN_MAX];
+    struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 s2", taken);
     struct dc_ws_schedule_plan p;
 
@@ -195,7 +195,7 @@ static void the_last_copy_is_named(void **state)
 
 static void a_snapshot_that_is_starting(void **state)
 {
-    struct dc_ws_taken taken[TAKEN_MAX];
+    struct dc_ws_member taken[TAKEN_MAX];
     struct dc_ws_scheduled o = make_schedule("@hourly", "g1 g2", taken);
     struct dc_ws_schedule_plan p;
 
@@ -222,8 +222,8 @@ static void what_a_schedule_creates(void **state)
                   "n", "spec", "source", "kind", "StatefulSet", "schedule", "@daily",
                   "snapshotsToKeep", 7, "ttlSeconds", 9, "suspend", 0);
     char name[DC_SCHEDULED_NAME_SIZE];
-    dc_autojson json_t *made =
-        dc_ws_scheduled_make(schedule, dc_scheduled_name("nightly", 1767225600, name));
+    dc_autojson json_t *made = dc_ws_build_scheduled_snapshot(
+        schedule, dc_scheduled_name("nightly", 1767225600, name));
     dc_autojson json_t *spec =
         json_pack("{s{ss} si}", "source", "kind", "StatefulSet", "ttlSeconds", 9);
 
@@ -262,14 +262,14 @@ static void a_recreated_claim_is_no_copy(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *before = make_volumes(rows[i].claim, rows[i].before);
         dc_autojson json_t *after = make_volumes(rows[i].claim, rows[i].after);
-        struct dc_ws_taken taken[TAKEN_MAX];
+        struct dc_ws_member taken[TAKEN_MAX];
         const size_t n = make_taken("g1 g2", taken);
 
         taken[0].name = "db-20260105-010000";
         taken[0].object = of_pod;
         taken[0].volumes = before;
         taken[1].volumes = after;
-        assert_int_equal(dc_ws_must_stay(taken, n, 0), rows[i].stays);
+        assert_int_equal(dc_ws_must_keep_snapshot(taken, n, 0), rows[i].stays);
     }
 }
 

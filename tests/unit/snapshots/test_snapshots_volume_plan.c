@@ -41,7 +41,7 @@ static struct dc_ws_volume make_volume(char letter)
 
 static bool check_row(const struct row *row)
 {
-    static const char *const actions[] = {[DC_WS_REST] = "",
+    static const char *const actions[] = {[DC_WS_NO_ACTION] = "",
                                           [DC_WS_BEGIN] = " begin",
                                           [DC_WS_REFUSE] = " refuse",
                                           [DC_WS_CREATE] = " create",

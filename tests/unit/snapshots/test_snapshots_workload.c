@@ -132,9 +132,9 @@ static void who_uses_a_claim(void **state)
     dc_autojson json_t *running = parse(POD("Running")), *over = parse(POD("Succeeded"));
 
     (void)state;
-    assert_true(dc_ws_pod_uses(running, "a"));
-    assert_false(dc_ws_pod_uses(running, "b"));
-    assert_false(dc_ws_pod_uses(over, "a"));
+    assert_true(dc_ws_pod_uses_pvc(running, "a"));
+    assert_false(dc_ws_pod_uses_pvc(running, "b"));
+    assert_false(dc_ws_pod_uses_pvc(over, "a"));
 }
 
 int main(void)

@@ -16,7 +16,7 @@
 static const struct row {
     const char *about;
     struct dc_http_head head;
-    struct http_wish wish;
+    struct http_expectation wish;
     enum dc_err_kind want;
     uint64_t skip;
 } rows[] = {
@@ -47,17 +47,17 @@ static const struct row {
       .range_last = 7,
       .range_total = 9,
       .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_OK,
      0},
     {"rest, tag left out",
      {.status = 206, .has_range = true, .range_first = 5, .range_last = 7, .range_total = 9},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_CHANGED,
      0},
     {"rest, date left out",
      {.status = 206, .has_range = true, .range_first = 5, .range_last = 7, .range_total = 9},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = DATE},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = DATE},
      DC_OK,
      0},
     {"head, date left out",
@@ -72,17 +72,17 @@ static const struct row {
       .range_last = 7,
       .range_total = 9,
       .last_modified = "x"},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = DATE},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = DATE},
      DC_CHANGED,
      0},
     {"rest, total not told again",
      {.status = 206, .has_range = true, .range_first = 5, .range_last = 7, .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_OK,
      0},
     {"rest, total never told",
      {.status = 206, .has_range = true, .range_first = 5, .range_last = 7, .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .validator = V1},
      DC_REMOTE,
      0},
     {"rest, total told at last",
@@ -92,7 +92,7 @@ static const struct row {
       .range_last = 7,
       .range_total = 9,
       .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .validator = V1},
      DC_OK,
      0},
     {"packed", {.status = 200, .content_encoding = "br"}, {.validator = ""}, DC_BAD_INPUT, 0},
@@ -129,7 +129,7 @@ static const struct row {
      0},
     {"rest of another",
      {.status = 206, .has_range = true, .range_first = 5, .range_last = 7, .etag = "\"v2\""},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_CHANGED,
      0},
     {"rest, other total",
@@ -139,7 +139,7 @@ static const struct row {
       .range_last = 7,
       .range_total = 8,
       .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_CHANGED,
      0},
     {"other rest",
@@ -149,22 +149,22 @@ static const struct row {
       .range_last = 7,
       .range_total = 9,
       .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_REMOTE,
      0},
     {"rest without saying which",
      {.status = 206, .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_REMOTE,
      0},
     {"range ignored",
      {.status = 200, .content_length = 9, .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_OK,
      5},
     {"range ignored, other size",
      {.status = 200, .content_length = 8, .etag = V1},
-     {.got = 5, .ranged = true, .vouched = true, .total = 9, .validator = V1},
+     {.got = 5, .ranged = true, .conditional = true, .total = 9, .validator = V1},
      DC_CHANGED,
      0},
     {"shorter now",
@@ -244,7 +244,7 @@ static void answers(void **state)
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct dc_http_head head = rows[i].head;
-        struct http_wish wish = rows[i].wish;
+        struct http_expectation wish = rows[i].wish;
         struct dc_err err = {0};
         uint64_t skip = 77;
 
@@ -266,23 +266,23 @@ static void learns(void **state)
     struct dc_source_info info;
 
     (void)state;
-    http_response_learn(&(struct dc_http_head){.status = 200,
-                                               .content_length = 9,
-                                               .etag = V1,
-                                               .last_modified = DATE,
-                                               .accept_ranges = true},
-                        "", &info);
+    http_response_get_info(&(struct dc_http_head){.status = 200,
+                                                  .content_length = 9,
+                                                  .etag = V1,
+                                                  .last_modified = DATE,
+                                                  .accept_ranges = true},
+                           "", &info);
     assert_int_equal(info.served_bytes, 9);
     assert_string_equal(info.validator, V1);
     assert_true(info.seekable);
-    http_response_learn(
+    http_response_get_info(
         &(struct dc_http_head){
             .status = 200, .content_length = -1, .etag = "W/\"v1\"", .last_modified = DATE},
         "", &info);
     assert_int_equal(info.served_bytes, 0);
     assert_string_equal(info.validator, DATE); /* weak tags join nothing */
     assert_false(info.seekable);
-    http_response_learn(
+    http_response_get_info(
         &(struct dc_http_head){
             .status = 206, .accept_ranges = true, .range_total = 99, .etag = "W/\"v1\""},
         "", &info);
@@ -291,16 +291,16 @@ static void learns(void **state)
     assert_string_equal(info.validator, "");
 
     struct dc_http_head mirror = {
-        .status = 200, .etag = V1, .last_modified = DATE, .settled = true};
-    http_response_learn(&mirror, "", &info);
+        .status = 200, .etag = V1, .last_modified = DATE, .last_modified_is_strong = true};
+    http_response_get_info(&mirror, "", &info);
     assert_string_equal(info.validator, DATE); /* each mirror has a tag of its own */
     const struct dc_version version = http_response_get_version(&mirror);
     assert_string_equal(version.etag, V1);
     assert_string_equal(version.date, DATE);
-    http_response_learn(&mirror, V1, &info);
+    http_response_get_info(&mirror, V1, &info);
     assert_string_equal(info.validator, V1); /* but that is what the caller knows it by */
-    mirror.settled = false;
-    http_response_learn(&mirror, "", &info);
+    mirror.last_modified_is_strong = false;
+    http_response_get_info(&mirror, "", &info);
     assert_string_equal(info.validator, V1);
 }
 
@@ -312,15 +312,15 @@ static void joins(void **state)
     } heads[] = {
         {{.etag = V1}, true},
         {{.etag = "W/\"v1\""}, false},
-        {{.etag = "W/\"v1\"", .last_modified = DATE, .settled = true}, true},
-        {{.last_modified = DATE, .settled = true}, true},
+        {{.etag = "W/\"v1\"", .last_modified = DATE, .last_modified_is_strong = true}, true},
+        {{.last_modified = DATE, .last_modified_is_strong = true}, true},
         {{.last_modified = DATE}, false},
         {{0}, false},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(heads); i++)
-        assert_int_equal(http_response_joins(&heads[i].head), heads[i].want);
+        assert_int_equal(http_has_strong_validator(&heads[i].head), heads[i].want);
 }
 
 int main(void)

@@ -24,7 +24,7 @@ static char body[BYTES], other_body[BYTES];
 struct scene {
     struct t_server *server;
     struct t_pull t;
-    struct dc_source_ahead ahead;
+    struct dc_parallel_ranges ahead;
     struct dc_memory_account account;
     uint64_t covered, peak;
 };
@@ -48,18 +48,18 @@ static bool cover(struct dc_memory_account *account, uint64_t bytes)
 static void begin(struct scene *s, const struct t_reply *script, size_t n)
 {
     *s = (struct scene){.server = t_server_start(script, n),
-                        .ahead = {.most = WIDTH + 1,
+                        .ahead = {.max_connections = WIDTH + 1,
                                   .part_bytes = PART,
                                   .window_bytes = 6 * PART,
                                   .account = &s->account,
                                   .account_limit = UINT64_MAX,
-                                  .width = {.connections = WIDTH, .pause_ms = UINT64_MAX}},
-                        .account.covers = cover,
+                                  .tuner = {.connections = WIDTH, .pause_ms = UINT64_MAX}},
+                        .account.may_use = cover,
                         .covered = UINT64_MAX};
     t_pull_init(&s->t, BYTES);
     s->t.spec =
         (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = t_server_url(s->server, "/x")};
-    s->t.options.ahead = &s->ahead;
+    s->t.options.parallel_ranges = &s->ahead;
 }
 
 static void pull_whole(struct scene *s)
@@ -76,7 +76,7 @@ static void end(struct scene *s)
     t_server_stop(s->server);
     assert_int_equal(s->account.used, 0);
     assert_int_equal(s->ahead.running, 0);
-    assert_null(s->ahead.user);
+    assert_null(s->ahead.active_source);
 }
 
 /* Requests for the rest of the file, which only a stream makes. */
@@ -103,7 +103,7 @@ static void parts_are_handed_on_in_order(void **state)
 
         begin(&s, script, DC_LEN(script));
         s.t.keep = i % 2;
-        s.t.options.keeps = i % 2 * 3;
+        s.t.options.max_kept_buffers = i % 2 * 3;
         pull_whole(&s);
         assert_true(t_server_requests(s.server) > (BYTES - STREAMED) / PART);
         for (size_t k = 1; t_server_request(s.server, k); k++)
@@ -131,7 +131,7 @@ static void a_bad_part_is_asked_again(void **state)
         begin(&s, script, DC_LEN(script));
         pull_whole(&s);
         assert_int_equal(count_later_streams(&s), 0);
-        assert_int_equal(s.ahead.width.connections, WIDTH);
+        assert_int_equal(s.ahead.tuner.connections, WIDTH);
         end(&s);
     }
 }
@@ -150,7 +150,7 @@ static void too_many_requests_are_obeyed(void **state)
     begin(&s, script, DC_LEN(script));
     pull_whole(&s);
     assert_true(dc_clock_ms() - begun_ms >= 1000);
-    assert_true(s.ahead.width.connections <= WIDTH / 2);
+    assert_true(s.ahead.tuner.connections <= WIDTH / 2);
     assert_int_equal(count_later_streams(&s), 0);
     end(&s);
 }
@@ -197,7 +197,7 @@ static void a_new_version_is_not_mixed_in(void **state)
     t_pull_open(&s.t);
     t_pull_all(&s.t, DC_CHANGED);
     assert_memory_equal(s.t.out, body, s.t.bytes);
-    assert_int_equal(s.ahead.width.connections, 1);
+    assert_int_equal(s.ahead.tuner.connections, 1);
     end(&s);
 }
 
@@ -216,7 +216,7 @@ static void an_expired_login_keeps_the_width(void **state)
     begin(&s, script, DC_LEN(script));
     pull_whole(&s);
     assert_int_equal(count_later_streams(&s), 1);
-    assert_int_equal(s.ahead.width.connections, WIDTH);
+    assert_int_equal(s.ahead.tuner.connections, WIDTH);
     end(&s);
 }
 
@@ -244,7 +244,7 @@ static void pull_until_in_parts(struct scene *s)
     t_pull_open(&s->t);
     while (s->t.bytes < STREAMED + 2 * PART)
         assert_int_equal(t_pull_one(&s->t), DC_PULL_SPAN);
-    assert_non_null(s->ahead.user);
+    assert_non_null(s->ahead.active_source);
 }
 
 static void a_seek_or_the_end_drops_all_parts(void **state)
@@ -277,7 +277,7 @@ static void a_share_of_one_is_one_stream(void **state)
     begin(&s, script, DC_LEN(script));
     s.t.options.buffer_bytes = 0; /* the rest of the file must not fit */
     pull_until_in_parts(&s);
-    s.ahead.most = 1;
+    s.ahead.max_connections = 1;
     for (int i = 0; i < 10000 && s.ahead.running > 0; i++)
         assert_int_equal(dc_loop_step(s.t.loop, 100, &s.t.err), 0);
     t_pull_all(&s.t, DC_OK);

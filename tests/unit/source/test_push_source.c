@@ -103,7 +103,7 @@ static void all_comes_in_order(void **state)
 
         begin_plain(&t, 0);
         s.in = t.in;
-        assert_int_equal(dc_push_source_total(t.in, TOTAL, &err), 0);
+        assert_int_equal(dc_push_source_set_total(t.in, TOTAL, &err), 0);
         pthread_t thread = send_start(&s);
         t_pull_all(&t.pull, DC_OK);
         pthread_join(thread, NULL);
@@ -158,8 +158,8 @@ static void what_is_wrong_is_refused(void **state)
             "100 bytes");
     refused(dc_push_source_put(t.in, UINT64_MAX, data, 2, 0, &s, &err), &err, DC_PRECONDITION,
             "");
-    refused(dc_push_source_total(t.in, 99, &err), &err, DC_PRECONDITION, "100");
-    assert_int_equal(dc_push_source_total(t.in, 100, &err), 0);
+    refused(dc_push_source_set_total(t.in, 99, &err), &err, DC_PRECONDITION, "100");
+    assert_int_equal(dc_push_source_set_total(t.in, 100, &err), 0);
     refused(dc_push_source_end(t.in, &err), &err, DC_BAD_INPUT, "byte 0");
     assert_int_equal(dc_push_source_put(t.in, 0, data, 100, 0, &s, &err), 0);
     assert_int_equal(s.wanted, 100);
@@ -212,7 +212,7 @@ static void goes_on(void **state)
     pthread_join(thread, NULL);
     assert_int_equal(s.rc, 0);
     assert_memory_equal(t.pull.out + FROM, data + FROM, TOTAL - FROM);
-    assert_int_equal(dc_push_source_head(t.in, head, sizeof head), sizeof head);
+    assert_int_equal(dc_push_source_copy_head(t.in, head, sizeof head), sizeof head);
     assert_memory_equal(head, data, sizeof head);
     end(&t);
 }
@@ -228,7 +228,7 @@ static void zeros(void **state)
     (void)state;
     begin_plain(&t, TOTAL);
     assert_int_equal(dc_push_source_put(t.in, 0, data, FIRST, 0, &s, &err), 0);
-    assert_int_equal(dc_push_source_zeros(t.in, FIRST, HOLE, &err), 0);
+    assert_int_equal(dc_push_source_put_zeros(t.in, FIRST, HOLE, &err), 0);
     assert_int_equal(state_of(&t).wanted, FIRST + HOLE);
     assert_int_equal(dc_push_source_put(t.in, FIRST + HOLE, data, 1, 0, &s, &err), 0);
     assert_int_equal(s.wanted, FIRST + HOLE); /* not before the zeros are taken */
@@ -244,13 +244,13 @@ static void zeros(void **state)
         assert_int_equal(t_pull_one(&t.pull), DC_PULL_SPAN);
     assert_int_equal(dc_push_source_put(t.in, FIRST + HOLE, data, FIRST, 0, &s, &err), 0);
     assert_int_equal(s.wanted, FIRST + HOLE + FIRST);
-    assert_int_equal(dc_push_source_zeros(t.in, FIRST, 1, &err), -1);
+    assert_int_equal(dc_push_source_put_zeros(t.in, FIRST, 1, &err), -1);
     assert_int_equal(err.kind, DC_PRECONDITION);
     dc_err_clear(&err);
-    assert_int_equal(dc_push_source_zeros(t.in, s.wanted, TOTAL, &err), -1);
+    assert_int_equal(dc_push_source_put_zeros(t.in, s.wanted, TOTAL, &err), -1);
     assert_int_equal(err.kind, DC_BAD_INPUT);
     dc_err_clear(&err);
-    assert_int_equal(dc_push_source_zeros(t.in, s.wanted, TOTAL - s.wanted, &err), 0);
+    assert_int_equal(dc_push_source_put_zeros(t.in, s.wanted, TOTAL - s.wanted, &err), 0);
     assert_int_equal(dc_push_source_end(t.in, &err), 0);
     t_pull_all(&t.pull, DC_OK);
     assert_int_equal(t.pull.bytes, TOTAL - SOUGHT);

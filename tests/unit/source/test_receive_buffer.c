@@ -43,7 +43,7 @@ static void lent_buffers_come_from_the_ring(void **state)
     (void)state;
     assert_int_equal(receive_buffer_init(&in, RING, 0), 0);
     assert_true(receive_buffer_empty(&in));
-    assert_int_equal(receive_buffer_enough(&in, &span), RING / 2);
+    assert_int_equal(receive_buffer_min_pull_bytes(&in, &span), RING / 2);
     assert_int_equal(put(&in, 0, 5), 5);
     assert_false(receive_buffer_ready(&in, 8));
     assert_false(receive_buffer_pull(&in, &span, false));

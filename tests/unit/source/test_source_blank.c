@@ -13,11 +13,11 @@ static void zeros_to_the_end(void **state)
 
         t_pull_init(&t, 5 * T_CAP);
         t.spec = (struct dc_source_spec){.kind = DC_SOURCE_BLANK, .blank_bytes = sizes[i]};
-        t.options.keeps = 3; /* it needs none */
+        t.options.max_kept_buffers = 3; /* it needs none */
         t.keep = true;
         t_pull_open(&t);
         assert_int_equal(t.src->st.keeps, 0);
-        assert_true(t.src->known && t.src->info.seekable);
+        assert_true(t.src->has_info && t.src->info.seekable);
         assert_int_equal(t.src->info.served_bytes, sizes[i]);
         t_pull_all(&t, DC_OK);
         assert_int_equal(t.zeros, sizes[i]);

@@ -20,7 +20,7 @@ struct network {
 };
 
 struct download {
-    struct ahead_width width;
+    struct connection_tuner width;
     unsigned widest;
     uint64_t parallel_ms;
 };
@@ -32,14 +32,14 @@ static void take_sample(struct download *d, const struct network *n, unsigned on
     const uint64_t receiving_ms =
         connections == 1 ? SAMPLE_MS
                          : UINT64_C(1000) * SAMPLE_MS * connections / (1000 + n->wait_ms);
-    const struct ahead_sample sample = {.ms = SAMPLE_MS,
-                                        .bytes = DC_MIN(n->each, n->link / on_link) *
-                                                 receiving_ms / 1000,
-                                        .receiving_ms = receiving_ms,
-                                        .blocked_ms = n->is_blocked ? SAMPLE_MS : 0,
-                                        .parts = 1};
+    const struct throughput_sample sample = {.ms = SAMPLE_MS,
+                                             .bytes = DC_MIN(n->each, n->link / on_link) *
+                                                      receiving_ms / 1000,
+                                             .receiving_ms = receiving_ms,
+                                             .blocked_ms = n->is_blocked ? SAMPLE_MS : 0,
+                                             .parts = 1};
 
-    ahead_width_update(&d->width, &sample, connections, MOST);
+    connection_tuner_update(&d->width, &sample, connections, MOST);
     d->widest = DC_MAX(d->widest, d->width.connections);
     d->parallel_ms += connections > 1 ? SAMPLE_MS : 0;
 }
@@ -150,21 +150,21 @@ static void a_burst_is_not_the_rate_of_the_stream(void **state)
 /* Parts in TCP's slow start gain nothing either, but they leave the stream its rate. */
 static void a_trial_that_slows_the_stream_ends_at_once(void **state)
 {
-    const struct ahead_sample alone = {.ms = 1000, .bytes = MB, .receiving_ms = 1000};
+    const struct throughput_sample alone = {.ms = 1000, .bytes = MB, .receiving_ms = 1000};
 
     (void)state;
     for (unsigned is_slowed = 0; is_slowed < 2; is_slowed++) {
-        const struct ahead_sample beside = {.ms = 1000,
-                                            .bytes = MB,
-                                            .receiving_ms = 4000,
-                                            .stream_ms = 1000,
-                                            .stream_bytes = is_slowed ? MB / 4 : MB};
-        struct ahead_width width = {.connections = 1};
+        const struct throughput_sample beside = {.ms = 1000,
+                                                 .bytes = MB,
+                                                 .receiving_ms = 4000,
+                                                 .stream_ms = 1000,
+                                                 .stream_bytes = is_slowed ? MB / 4 : MB};
+        struct connection_tuner width = {.connections = 1};
 
-        ahead_width_update(&width, &alone, 1, MOST);
-        ahead_width_update(&width, &alone, 1, MOST);
+        connection_tuner_update(&width, &alone, 1, MOST);
+        connection_tuner_update(&width, &alone, 1, MOST);
         assert_int_equal(width.connections, 4);
-        ahead_width_update(&width, &beside, 4, MOST);
+        connection_tuner_update(&width, &beside, 4, MOST);
         assert_int_equal(width.connections, is_slowed ? 1 : 4);
     }
 }
@@ -187,10 +187,10 @@ static void refusals_are_obeyed(void **state)
 
     (void)state;
     run_for(&d, throttled, 5);
-    ahead_width_halve(&d.width);
+    connection_tuner_halve(&d.width);
     assert_int_equal(run_for(&d, throttled, 10), MOST / 2);
     assert_int_equal(run_for(&d, throttled, 120), MOST);
-    ahead_width_end(&d.width);
+    connection_tuner_disable(&d.width);
     assert_int_equal(run_for(&d, throttled, 3600), 1);
 }
 

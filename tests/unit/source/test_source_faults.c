@@ -72,7 +72,7 @@ static void no_allocation_is_taken_for_granted(void **state)
             t.spec = rows[i].spec;
             t.spec.url = t_server_url(s, "/x");
             t.spec.fd = t.empty;
-            t.options.keeps = 2;
+            t.options.max_kept_buffers = 2;
             t.keep = true;
             t_fault_arm(nth);
             int rc = read_all(&t, rows[i].seeks);
@@ -100,7 +100,7 @@ static void a_silent_server_is_asked_again(void **state)
     (void)state;
     t_pull_init(&t, BYTES);
     t.spec = (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = t_server_url(s, "/x")};
-    t.options.keeps = 3;
+    t.options.max_kept_buffers = 3;
     t.options.stall_timeout_s = 1;
     t.keep = true;
     t_pull_open(&t);

@@ -74,7 +74,7 @@ static void reads_all_or_the_head(void **state)
         struct dc_err err = {0};
 
         assert_int_equal(source_open(*state, head[i], NULL, &s, &err), 0);
-        assert_true(s->known);
+        assert_true(s->has_info);
         assert_int_equal(s->info.served_bytes, BYTES);
         assert_int_equal(pull_all(s, &err), head[i] ? DC_MIN(head[i], (uint64_t)BYTES) : BYTES);
         assert_int_equal(err.kind, DC_OK);

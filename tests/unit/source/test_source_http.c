@@ -57,9 +57,9 @@ static void kept_buffers_are_filled(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.options.keeps = keeps[i % DC_LEN(keeps)];
+        t.options.max_kept_buffers = keeps[i % DC_LEN(keeps)];
         t_pull_open(&t);
-        assert_int_equal(t.src->st.keeps, t.options.keeps);
+        assert_int_equal(t.src->st.keeps, t.options.max_kept_buffers);
         for (int looks = 0; looks < 3; looks++) {
             t.cap = 500;
             assert_int_equal(t_pull_one(&t), DC_PULL_SPAN);
@@ -70,7 +70,7 @@ static void kept_buffers_are_filled(void **state)
         t.shorts = 0;
         t_pull_all(&t, DC_OK);
         same(&t, 0, BYTES);
-        if (t.options.keeps > 0) {
+        if (t.options.max_kept_buffers > 0) {
             assert_int_equal(t.shorts, 1);
             assert_int_equal(t.spans, 3 + (BYTES - 1500) / T_CAP + 1);
         }
@@ -90,7 +90,7 @@ static void who_keeps_none_is_served_as_well(void **state)
     (void)state;
     for (unsigned keeps = 0; keeps < 4; keeps += 3) {
         begin(&t, s);
-        t.options.keeps = keeps;
+        t.options.max_kept_buffers = keeps;
         t.cap = 100000; /* more than the ring for looks at a head holds */
         t.borrowed[0] = t.all[0] = realloc(t.all[0], t.cap);
         t_pull_open(&t);
@@ -126,14 +126,14 @@ static void windows_of_one_file(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.options.keeps = (unsigned)keeps;
+        t.options.max_kept_buffers = (unsigned)keeps;
         t.keep = true;
         t_pull_open(&t);
         for (size_t i = 0; i < DC_LEN(rows); i++) {
             t_pull_seek(&t, rows[i].off, rows[i].len);
             t_pull_all(&t, DC_OK);
             same(&t, rows[i].off, rows[i].want);
-            assert_true(t.src->known && t.src->info.seekable);
+            assert_true(t.src->has_info && t.src->info.seekable);
             assert_int_equal(t.src->info.served_bytes, BYTES);
             const char *asked = t_server_request(s, i);
             if (rows[i].range)
@@ -165,7 +165,7 @@ static void a_seek_may_come_at_any_time(void **state)
 
     (void)state;
     begin(&t, s);
-    t.options.keeps = 3;
+    t.options.max_kept_buffers = 3;
     t_pull_open(&t);
     t.cap = 512;
     assert_int_equal(t_pull_one(&t), DC_PULL_SPAN);
@@ -276,7 +276,7 @@ static void a_broken_window_goes_on(void **state)
 
     (void)state;
     begin(&t, s);
-    t.options.keeps = 2;
+    t.options.max_kept_buffers = 2;
     t.options.validator = V1;
     t.keep = true;
     t_pull_open(&t);
@@ -321,12 +321,12 @@ static void what_is_held_is_told(void **state)
 
     (void)state;
     begin(&t, s);
-    t.options.keeps = 2;
+    t.options.max_kept_buffers = 2;
     t.keep = true;
     t_pull_open(&t);
-    while (t.src->held < 3000 && dc_clock_ns() < until)
+    while (t.src->buffered < 3000 && dc_clock_ns() < until)
         assert_int_equal(dc_loop_step(t.loop, 100, &err), 0);
-    assert_int_equal(t.src->held, 3000);
+    assert_int_equal(t.src->buffered, 3000);
     assert_int_equal(t.src->pulled, 0);
     t_pull_close(&t);
     t_server_stop(s);
@@ -353,7 +353,7 @@ static void the_end_of_a_body_without_length(void **state)
         struct t_pull t;
 
         begin(&t, s);
-        t.options.keeps = 2;
+        t.options.max_kept_buffers = 2;
         t.keep = true;
         t_pull_open(&t);
         t_pull_all(&t, rows[i].want);
@@ -380,7 +380,7 @@ static void connections_are_shared(void **state)
     b.loop = a.loop;
     assert_int_equal(dc_http_new(a.loop, &http, &a.err), 0);
     a.options.http = b.options.http = http;
-    a.options.keeps = b.options.keeps = 2;
+    a.options.max_kept_buffers = b.options.max_kept_buffers = 2;
     a.keep = b.keep = true;
     t_pull_open(&a);
     t_pull_open(&b);

@@ -76,7 +76,7 @@ static void comes_in_every_way(void **state)
             {T_OCI_LAYER(i, 0)}};
         struct t_server *s = t_server_start(script, DC_LEN(script));
         begin(&t, s, url);
-        t.options.keeps = way >= 6 ? 4 : 0;
+        t.options.max_kept_buffers = way >= 6 ? 4 : 0;
         t_pull_open(&t);
         t_pull_all(&t, DC_OK);
         same(&t);

@@ -81,7 +81,7 @@ static void without_a_validator_it_starts_over(void **state)
         begin(&t, s);
         t.options.max_tries = 2;
         t.keep = i % 2;
-        t.options.keeps = i % 2 ? 2 : 0;
+        t.options.max_kept_buffers = i % 2 ? 2 : 0;
         t_pull_open(&t);
         t_pull_all(&t, rows[i / 2].want);
         if (rows[i / 2].want == DC_OK)
@@ -177,10 +177,10 @@ static void long_waits_are_told(void **state)
         s = t_server_start(waits[i], 1);
         begin(&t, s);
         t_pull_open(&t);
-        while (!t.src->waits[0] && dc_clock_ns() < until)
+        while (!t.src->wait_reason[0] && dc_clock_ns() < until)
             assert_int_equal(dc_loop_step(t.loop, 100, &err), 0);
-        assert_non_null(strstr(t.src->waits, says[i]));
-        assert_non_null(strstr(t.src->waits, i == 0 ? " at 2" : "times out after"));
+        assert_non_null(strstr(t.src->wait_reason, says[i]));
+        assert_non_null(strstr(t.src->wait_reason, i == 0 ? " at 2" : "times out after"));
         t_pull_close(&t);
         t_server_stop(s);
     }

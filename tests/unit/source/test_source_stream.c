@@ -86,10 +86,10 @@ static void streams_come_whole(void **state)
             assert_int_equal(pipe2(fd, O_CLOEXEC), 0);
         w.fd = fd[1];
         begin(&t, fd[0]);
-        t.options.keeps = keep ? 5 : 0;
+        t.options.max_kept_buffers = keep ? 5 : 0;
         t_pull_open(&t);
         assert_int_equal(t.src->st.keeps, keep);
-        assert_true(t.src->known && !t.src->info.seekable);
+        assert_true(t.src->has_info && !t.src->info.seekable);
         assert_true(fcntl(fd[0], F_GETFL) & O_NONBLOCK);
         assert_int_equal(pthread_create(&w.thread, NULL, writer_run, &w), 0);
         unwatchable = way == UNWATCHED;
@@ -125,7 +125,7 @@ static void a_file_tells_what_is_left(void **state)
         for (unsigned keeps = 0; keeps < 2; keeps++) {
             assert_int_equal(lseek(fd, (off_t)from, SEEK_SET), from);
             begin(&t, fd);
-            t.options.keeps = keeps;
+            t.options.max_kept_buffers = keeps;
             t.keep = true;
             t_pull_open(&t);
             assert_int_equal(t.src->info.served_bytes, BYTES - from);
@@ -204,7 +204,7 @@ static void a_read_error_is_told(void **state)
         struct t_pull t;
 
         begin(&t, fd);
-        t.options.keeps = keeps;
+        t.options.max_kept_buffers = keeps;
         t.keep = true;
         t_pull_open(&t);
         t_pull_all(&t, DC_REMOTE);

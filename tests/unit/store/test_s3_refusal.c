@@ -26,7 +26,7 @@ static void quoted_key_is_explained(void **state)
     const struct dc_source_spec spec = {
         .kind = DC_SOURCE_HTTP, .url = url, .user = "me", .password = "'hunter2'"};
     struct dc_store_access access = {.spec = &spec, .stopped = is_never_stopped};
-    struct dc_store_call call = {.op = DC_STORE_LOOK, .name = "object"};
+    struct dc_store_call call = {.op = DC_STORE_STAT, .name = "object"};
     struct dc_store *store;
     struct dc_err err = {0};
 

@@ -112,19 +112,19 @@ static const char *list_data(struct dc_store_call *c)
 static void objects_come_back_and_go(void **state)
 {
     (void)state;
-    assert_int_equal(run_call(CALL(LOOK, "a")), DC_NOT_FOUND);
+    assert_int_equal(run_call(CALL(STAT, "a")), DC_NOT_FOUND);
     assert_int_equal(run_call(CALL(READ, "a", .range = &(struct dc_call_range){.end = 1})),
                      DC_NOT_FOUND);
     must_run(CALL(DELETE, "never"));
     put_text("a", "first");
-    const struct dc_object first = must_run(CALL(LOOK, "a"))->object;
+    const struct dc_object first = must_run(CALL(STAT, "a"))->object;
     assert_int_equal(first.size, 5);
     assert_true(llabs(first.modified_ms - dc_clock_wall_ms()) < 600000);
     put_text("a", "other");
-    assert_false(dc_etag_is_same(first.etag, must_run(CALL(LOOK, "a"))->object.etag));
+    assert_false(dc_etag_is_same(first.etag, must_run(CALL(STAT, "a"))->object.etag));
     assert_string_equal(read_text("a", NULL), "other");
     must_run(CALL(DELETE, "a"));
-    assert_int_equal(run_call(CALL(LOOK, "a")), DC_NOT_FOUND);
+    assert_int_equal(run_call(CALL(STAT, "a")), DC_NOT_FOUND);
     assert_string_equal(list_data(CALL(LIST, "")), "");
 }
 
@@ -162,13 +162,13 @@ static void lists_keep_names_and_folders(void **state)
     assert_string_equal(list_data(CALL(LIST, "", .deep = true)), "");
     put_text("a b+c%20&<\xc3\xa4>", "1");
     put_text("ab", "22");
-    must_run(CALL(WRITE, "x", .folder = "sub/", .body = make_body("333", 3)));
-    must_run(CALL(WRITE, "y", .folder = "../beside/", .body = make_body("4444", 4)));
+    must_run(CALL(WRITE, "x", .directory = "sub/", .body = make_body("333", 3)));
+    must_run(CALL(WRITE, "y", .directory = "../beside/", .body = make_body("4444", 4)));
     assert_string_equal(list_data(CALL(LIST, "")), "a b+c%20&<\xc3\xa4>=1;ab=2;");
     assert_string_equal(list_data(CALL(LIST, "ab")), "ab=2;");
     assert_string_equal(list_data(CALL(LIST, "s", .deep = true)), "sub/x=3;");
-    assert_string_equal(list_data(CALL(LIST, "", .folder = "sub/")), "x=3;");
-    assert_string_equal(list_data(CALL(LIST, "", .folder = "../beside/")), "y=4;");
+    assert_string_equal(list_data(CALL(LIST, "", .directory = "sub/")), "x=3;");
+    assert_string_equal(list_data(CALL(LIST, "", .directory = "../beside/")), "y=4;");
 }
 
 static void long_lists_are_whole(void **state)
@@ -227,7 +227,7 @@ static void parts_become_one_object(void **state)
 
     const struct dc_object made =
         must_run(CALL(COMPLETE, "a", .upload = &u, .part = 2))->object;
-    const struct dc_object shown = must_run(CALL(LOOK, "a"))->object;
+    const struct dc_object shown = must_run(CALL(STAT, "a"))->object;
     assert_true(!made.etag[0] || dc_etag_is_same(made.etag, shown.etag));
     assert_string_equal(made.version, shown.version);
     assert_int_equal(shown.size, sizeof bytes);
@@ -245,7 +245,7 @@ static void an_aborted_upload_leaves_nothing(void **state)
     assert_string_equal(list_data(CALL(LIST_UPLOADS, "a")), "");
     must_run(CALL(ABORT, "ab", .upload = &u));
     assert_string_equal(list_data(CALL(LIST_UPLOADS, "ab")), "");
-    assert_int_equal(run_call(CALL(LOOK, "ab")), DC_NOT_FOUND);
+    assert_int_equal(run_call(CALL(STAT, "ab")), DC_NOT_FOUND);
 }
 
 /* --- Versions and locks --- */
@@ -265,8 +265,8 @@ static void versions_outlast_a_delete(void **state)
     put_text("sub/b", "x");
     must_run(CALL(DELETE, "a"));
     assert_string_equal(list_data(CALL(LIST_VERSIONS, "")), "a=3;a=2;a=1;");
-    assert_string_equal(list_kind(CALL(LIST_VERSIONS, ""), DC_OBJECT_MARKER), "a=0;");
-    assert_string_equal(list_kind(CALL(LIST_VERSIONS, ""), DC_OBJECT_FOLDER), "sub/=0;");
+    assert_string_equal(list_kind(CALL(LIST_VERSIONS, ""), DC_OBJECT_DELETE_MARKER), "a=0;");
+    assert_string_equal(list_kind(CALL(LIST_VERSIONS, ""), DC_OBJECT_DIRECTORY), "sub/=0;");
     assert_string_equal(read_text("a", first.version), "1");
     must_run(CALL(DELETE, "a", .version = second.version));
     assert_string_equal(list_data(CALL(LIST_VERSIONS, "a")), "a=3;a=1;");
@@ -291,7 +291,7 @@ static void a_lock_keeps_its_version(void **state)
         must_run(CALL(GET_LOCK, "a", .version = plain.version))->lock;
     assert_true(is.until_s == lock.until_s && is.compliance);
     assert_int_not_equal(run_call(CALL(DELETE, "a", .version = plain.version)), DC_OK);
-    assert_string_equal(must_run(CALL(LOOK, "a"))->object.version, locked.version);
+    assert_string_equal(must_run(CALL(STAT, "a"))->object.version, locked.version);
     assert_string_equal(list_data(CALL(LIST_VERSIONS, "a")), "a=2;a=1;");
 }
 

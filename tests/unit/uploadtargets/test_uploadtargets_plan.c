@@ -60,7 +60,7 @@ static enum action reconcile(json_t *claim, const char *source, enum dc_claim_da
         view_put_text(v, DC_KUBE_PV,
                       "{'metadata':{'name':'pv','annotations':{'%s':'ns/"
                       "x'}},'spec':{'claimRef':{'uid':'u1'}}}",
-                      data == DC_DATA_THERE ? DC_NOTE_POPULATED_FROM : "other");
+                      data == DC_DATA_PRESENT ? DC_ANNOTATION_POPULATED_FROM : "other");
     }
     dc_upload_targets.reconcile(v, claim, NULL, &out);
     view_end(v);
@@ -121,14 +121,16 @@ static void plan(void **state)
         dc_autojson json_t *claim = parse(rows[i].claim), *body = NULL;
         enum action action =
             reconcile(claim, rows[i].upload,
-                      dc_json_at(claim, "status") ? DC_DATA_THERE : DC_DATA_AWAITED, &body);
+                      dc_json_at(claim, "status") ? DC_DATA_PRESENT : DC_DATA_AWAITED, &body);
 
         if (action != rows[i].action)
             fail_msg("row %zu: action %d", i, (int)action);
         if (action != ANNOTATE)
             continue;
-        assert_string_equal(dc_json_annotation(body, DC_NOTE_CDI_POD_READY), rows[i].ready);
-        assert_string_equal(dc_json_annotation(body, DC_NOTE_CDI_POD_PHASE), rows[i].phase);
+        assert_string_equal(dc_json_annotation(body, DC_ANNOTATION_CDI_POD_READY),
+                            rows[i].ready);
+        assert_string_equal(dc_json_annotation(body, DC_ANNOTATION_CDI_POD_PHASE),
+                            rows[i].phase);
     }
 }
 
@@ -141,24 +143,24 @@ static void bound_is_not_filled(void **state)
     (void)state;
     assert_int_equal(reconcile(claim, NULL, DC_DATA_AWAITED, &patch), REST);
     assert_int_equal(reconcile(claim, NULL, DC_DATA_MISSING, &patch), ANNOTATE);
-    assert_string_equal(dc_json_annotation(patch, DC_NOTE_CDI_POD_PHASE), "Failed");
-    assert_true(json_is_null(
-        json_object_get(dc_json_at(patch, "metadata.annotations"), DC_NOTE_CDI_CLONE_DONE)));
+    assert_string_equal(dc_json_annotation(patch, DC_ANNOTATION_CDI_POD_PHASE), "Failed");
+    assert_true(json_is_null(json_object_get(dc_json_at(patch, "metadata.annotations"),
+                                             DC_ANNOTATION_CDI_CLONE_DONE)));
 }
 
 static void end_of_a_clone_by_cdis_source(void **state)
 {
-    dc_autojson json_t *claim = parse("{" META(",\"annotations\":{\"" DC_NOTE_TRANSLATED
+    dc_autojson json_t *claim = parse("{" META(",\"annotations\":{\"" DC_ANNOTATION_TRANSLATED
                                                "\":\"claim-u1\"}") "," CDI_CLONE "," BOUND "}");
     dc_autojson json_t *filled = NULL, *empty = NULL;
 
     (void)state;
-    assert_int_equal(reconcile(claim, NULL, DC_DATA_THERE, &filled), ANNOTATE);
-    assert_string_equal(dc_json_annotation(filled, DC_NOTE_CDI_CLONE_PHASE), "Succeeded");
-    assert_string_equal(dc_json_annotation(filled, DC_NOTE_CDI_PROGRESS), "100.0%");
+    assert_int_equal(reconcile(claim, NULL, DC_DATA_PRESENT, &filled), ANNOTATE);
+    assert_string_equal(dc_json_annotation(filled, DC_ANNOTATION_CDI_CLONE_PHASE), "Succeeded");
+    assert_string_equal(dc_json_annotation(filled, DC_ANNOTATION_CDI_PROGRESS), "100.0%");
     assert_int_equal(reconcile(claim, NULL, DC_DATA_MISSING, &empty), ANNOTATE);
-    assert_null(dc_json_annotation(empty, DC_NOTE_CDI_CLONE_PHASE));
-    assert_null(dc_json_annotation(empty, DC_NOTE_CDI_PROGRESS));
+    assert_null(dc_json_annotation(empty, DC_ANNOTATION_CDI_CLONE_PHASE));
+    assert_null(dc_json_annotation(empty, DC_ANNOTATION_CDI_PROGRESS));
 }
 
 static void upload_of_the_claim(void **state)
@@ -242,9 +244,9 @@ static void clones_of_annotations(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *claim =
             json_pack("{s{ss s{ss} s{ss}} s{s{ss ss ss}}}", "metadata", "namespace", "ns",
-                      "labels", DC_LABEL_ANNOTATED, "true", "annotations", DC_NOTE_CDI_CLONE,
-                      rows[i].source, "spec", "dataSourceRef", "apiGroup", DC_KUBE_GROUP,
-                      "kind", "Clone", "name", "claim-r1");
+                      "labels", DC_LABEL_ANNOTATED, "true", "annotations",
+                      DC_ANNOTATION_CDI_CLONE, rows[i].source, "spec", "dataSourceRef",
+                      "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name", "claim-r1");
         dc_autojson json_t *clone = make_source(claim);
         dc_autofree char *spec =
             json_dumps(dc_json_at(clone, "spec"), JSON_COMPACT | JSON_SORT_KEYS);
@@ -252,10 +254,10 @@ static void clones_of_annotations(void **state)
 
         assert_true(dc_json_put(claim, "status", json_pack("{ss}", "phase", "Bound")));
         assert_true(dc_json_put(dc_json_at(claim, "metadata"), "uid", json_string("u1")));
-        assert_int_equal(reconcile(claim, NULL, DC_DATA_THERE, &notes), ANNOTATE);
+        assert_int_equal(reconcile(claim, NULL, DC_DATA_PRESENT, &notes), ANNOTATE);
         assert_true(dc_json_text_is(clone, "kind", "Clone"));
         assert_string_equal(spec, rows[i].spec);
-        assert_string_equal(dc_json_annotation(notes, DC_NOTE_CDI_CLONE_DONE), "true");
+        assert_string_equal(dc_json_annotation(notes, DC_ANNOTATION_CDI_CLONE_DONE), "true");
     }
 }
 

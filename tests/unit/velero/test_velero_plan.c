@@ -46,7 +46,7 @@ static json_t *parse(const char *text)
 /* "secrets n/a, imports.populator.cdi.kubevirt.io n/i" */
 static void assert_related(const char *object, const char *want)
 {
-    dc_autojson json_t *o = parse(object), *list = dc_velero_related(o);
+    dc_autojson json_t *o = parse(object), *list = dc_velero_list_related(o);
     const json_t *item;
     char got[512] = "";
     size_t i;
@@ -126,10 +126,10 @@ static void source_of_bound_claims(void **state)
     }
 
     dc_autojson json_t *stored = parse(cases[0].claim);
-    assert_true(dc_velero_note_source(stored, live));
+    assert_true(dc_velero_save_source(stored, live));
     assert_false(dc_velero_is_ours(stored));
     dc_autojson json_t *claim = json_deep_copy(stored);
-    dc_velero_recall_source(claim, stored);
+    dc_velero_restore_source(claim, stored);
     assert_true(dc_velero_is_ours(stored));
     assert_int_equal(json_object_size(dc_json_at(claim, "metadata.annotations")), 0);
     assert_null(dc_json_at(claim, "spec.dataSourceRef"));
@@ -284,9 +284,9 @@ static void claim_that_was_not_filled(void **state)
     dc_autojson json_t *stored = parse(CLAIM(OF_DV, PASSING, "Bound"));
 
     (void)state;
-    assert_true(dc_velero_note_unfilled(stored));
+    assert_true(dc_velero_annotate_unpopulated(stored));
     dc_autojson json_t *claim = json_deep_copy(stored);
-    dc_velero_recall_source(claim, stored);
+    dc_velero_restore_source(claim, stored);
     assert_true(dc_velero_change_claim(claim, stored, DC_VELERO_WITHOUT_SOURCE));
     assert_int_equal(json_object_size(dc_json_at(claim, "metadata.annotations")), 0);
 }

@@ -176,9 +176,9 @@ static void cleared(void **state)
     for (int round = 0; round < 2; round++) {
         dc_series_set(dc_series_of(f, "gone"), 1);
         dc_series_set(dc_series_of(f, "too many"), 2);
-        assert_true(dc_metrics_cut(m));
+        assert_true(dc_metrics_has_overflowed(m));
         dc_family_clear(f);
-        assert_false(dc_metrics_cut(m));
+        assert_false(dc_metrics_has_overflowed(m));
         expect_page(m, "");
     }
     dc_series_set(dc_series_of(f, "new"), 3);
@@ -197,11 +197,11 @@ static void no_memory(void **state)
 
     (void)state;
     dc_series_add(dc_series_of(f, "Get", "OK"), 1);
-    assert_false(dc_metrics_cut(m));
+    assert_false(dc_metrics_has_overflowed(m));
     t_fault_arm(0);
     dc_series_add(dc_series_of(f, "Put", "OK"), 2);
     assert_true(t_fault_disarm());
-    assert_true(dc_metrics_cut(m));
+    assert_true(dc_metrics_has_overflowed(m));
     dc_series_add(dc_series_of(f, "Put", "OK"), 4);
     dc_metrics_write(m, &out);
     assert_non_null(strstr(out.data, "{method=\"Get\",code=\"OK\"} 1\n"));

@@ -71,10 +71,10 @@ static void values(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        dc_text_value(cases[i].given, got);
+        dc_text_sanitize_label_value(cases[i].given, got);
         assert_string_equal(got, cases[i].want);
         char again[DC_TEXT_VALUE_MAX + 1];
-        dc_text_value(got, again); /* what is fit stays as it is */
+        dc_text_sanitize_label_value(got, again); /* what is fit stays as it is */
         assert_string_equal(again, got);
     }
 }
@@ -86,12 +86,12 @@ static void long_values(void **state)
     (void)state;
     memset(given, 'x', sizeof given);
     given[sizeof given - 1] = '\0';
-    dc_text_value(given, got);
+    dc_text_sanitize_label_value(given, got);
     assert_int_equal(strlen(got), DC_TEXT_VALUE_MAX);
     /* Not within a character: 2 + 83 * 3 is 251, and the next has three bytes. */
     for (size_t i = 2; i + 3 < sizeof given; i += 3)
         memcpy(given + i, "\xe2\x82\xac", 3);
-    dc_text_value(given, got);
+    dc_text_sanitize_label_value(given, got);
     assert_int_equal(strlen(got), 251);
 }
 

@@ -177,13 +177,13 @@ static struct dc_stage *begin(const struct t_tar *t, const struct way *way, cons
                                                .memory_bytes = DC_MIB,
                                                .loop = ears->loop,
                                                .waker = t_ears_waker(ears)};
-    struct dc_wrapped *found = NULL;
+    struct dc_archive_member *found = NULL;
     struct dc_stage *top = NULL;
     enum dc_pull got;
 
     assert_int_equal(dc_source_memory_open(ears->loop, &memory, options.waker, ret, err), 0);
     assert_int_equal(dc_wrapper_open(&(*ret)->st, &options, &top, err), 0);
-    while ((got = dc_wrapper_find(top, &found, err)) == DC_PULL_WAIT)
+    while ((got = dc_wrapper_find_disk(top, &found, err)) == DC_PULL_WAIT)
         assert_int_equal(dc_loop_step(ears->loop, 1000, &(struct dc_err){0}), 0);
     if (got == DC_PULL_FAIL)
         return top;

@@ -44,7 +44,7 @@ static void chooses(void **state)
 
     (void)state;
     for (size_t r = 0; r < DC_LEN(rows); r++) {
-        struct wrapper_choice c = {.wanted = rows[r].wanted};
+        struct disk_selection c = {.wanted = rows[r].wanted};
         char files[200], disk[100] = "", *at = files, *name;
         struct dc_err err = {0};
 
@@ -53,12 +53,12 @@ static void chooses(void **state)
             bool is = false;
 
             if (*name)
-                assert_int_equal(choice_add(&c, name, 0, &is, &err), 0);
+                assert_int_equal(disk_selection_add_file(&c, name, 0, &is, &err), 0);
             if (is)
                 (void)snprintf(disk, sizeof disk, "%s",
                                name + 2 * (strncmp(name, "./", 2) == 0));
         }
-        int rc = choice_check(&c, "tar", &err);
+        int rc = disk_selection_check(&c, "tar", &err);
         if (rows[r].disk)
             assert_string_equal(disk, rows[r].disk);
         if (rc != (rows[r].disk ? 0 : -1))
@@ -92,15 +92,16 @@ static void chooses_descriptors(void **state)
 
     (void)state;
     for (size_t r = 0; r < DC_LEN(rows); r++) {
-        struct wrapper_choice c = {.reads = CHOICE_LISTED};
+        struct disk_selection c = {.extent_mode = CHOICE_LISTED};
         char files[200], *at = files, *name;
         const char *disk = NULL;
         struct dc_err err = {0};
 
         (void)snprintf(files, sizeof files, "%s", rows[r].files);
         for (bool is = false; (name = strsep(&at, " ")); disk = is ? name : disk)
-            assert_int_equal(choice_add(&c, name, *name == 'L' ? DC_GIB : 500, &is, &err), 0);
-        if (choice_check(&c, "tar", &err) == 0
+            assert_int_equal(
+                disk_selection_add_file(&c, name, *name == 'L' ? DC_GIB : 500, &is, &err), 0);
+        if (disk_selection_check(&c, "tar", &err) == 0
                 ? !rows[r].disk || !disk || strcmp(disk, rows[r].disk) != 0
                 : !rows[r].says || !strstr(err.msg, rows[r].says))
             fail_msg("%s: %s", rows[r].files, err.msg);
@@ -122,21 +123,21 @@ static void pieces_by_name(void **state)
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(pieces); i++) {
-        if (!dc_name_is_piece(pieces[i], &piece))
+        if (!dc_name_is_split_piece(pieces[i], &piece))
             fail_msg("%s", pieces[i]);
     }
     for (size_t i = 0; i < DC_LEN(wholes); i++) {
-        if (dc_name_is_piece(wholes[i], &piece))
+        if (dc_name_is_split_piece(wholes[i], &piece))
             fail_msg("%s", wholes[i]);
     }
-    assert_true(dc_name_is_sibling("x/a.img.001", "x/a.img.002"));
-    assert_false(dc_name_is_sibling("x/a.img.001", "y/a.img.002"));
+    assert_true(dc_names_share_split_file("x/a.img.001", "x/a.img.002"));
+    assert_false(dc_names_share_split_file("x/a.img.001", "y/a.img.002"));
 }
 
 /* A root file system is refused before all of it has come, and its names do not fill the message. */
 static void many_files_are_no_disk(void **state)
 {
-    struct wrapper_choice c = {0};
+    struct disk_selection c = {0};
     struct dc_err err = {0};
     unsigned n = 0;
     bool is = false;
@@ -144,7 +145,7 @@ static void many_files_are_no_disk(void **state)
     (void)state;
     for (char name[32]; err.kind == DC_OK && n < 100000; n++) {
         (void)snprintf(name, sizeof name, "usr/share/file%u", n);
-        (void)choice_add(&c, name, 0, &is, &err);
+        (void)disk_selection_add_file(&c, name, 0, &is, &err);
     }
     assert_in_range(n, 100, 1000);
     assert_non_null(strstr(err.msg, "usr/share/file1, "));

@@ -16,11 +16,11 @@ void source_object_free(struct source_object *o)
 {
     if (!o)
         return;
-    dc_store_end(&o->question);
+    dc_store_end(&o->query);
     dc_store_close(&o->store);
     dc_bucket_request_done(&o->request);
     dc_bucket_close(&o->bucket);
-    dc_buf_free(&o->refusal);
+    dc_buf_free(&o->error_body);
     free(o);
 }
 
@@ -33,14 +33,14 @@ int source_object_open(const struct dc_store_access *access, bool wants_checksum
                        struct source_object **ret, struct dc_err *err)
 {
     *ret = NULL;
-    if (!dc_object_url_is(access->spec->url))
+    if (!dc_is_object_url(access->spec->url))
         return 0;
     DC_AUTO(free_at) struct source_object *o = calloc(1, sizeof *o);
     if (!o)
         return dc_fail(err, DC_NO_MEMORY, 0, "http source");
-    o->refusal = DC_BUF(DC_REFUSAL_MAX);
+    o->error_body = DC_BUF(DC_BUCKET_ERROR_MAX);
     if (dc_bucket_open(access->spec, false, access->http, &o->bucket, err) != 0 ||
-        source_object_ask(o, &(struct dc_http_spec){0}, err) != 0)
+        source_object_prepare_request(o, &(struct dc_http_spec){0}, err) != 0)
         return -1;
     const bool is_s3 = o->bucket.url.store == DC_STORE_S3;
     o->needs_oldest = is_s3 && dc_is_same_text(o->bucket.url.query, DC_VERSION_OLDEST);
@@ -73,12 +73,13 @@ bool source_object_is_prepared(const struct source_object *o)
     return !o || !(o->needs_oldest || o->needs_checksum || dc_bucket_needs_token(&o->bucket));
 }
 
-int source_object_ask_store(struct source_object *o, struct dc_waker waker, struct dc_err *err)
+int source_object_start_query(struct source_object *o, struct dc_waker waker,
+                              struct dc_err *err)
 {
-    struct dc_store_call *c = &o->question;
+    struct dc_store_call *c = &o->query;
 
     c->store = o->store;
-    c->op = o->needs_oldest ? DC_STORE_LIST_VERSIONS : DC_STORE_LOOK;
+    c->op = o->needs_oldest ? DC_STORE_LIST_VERSIONS : DC_STORE_STAT;
     c->name = o->store->name;
     c->version = o->oldest.version;
     c->wants_checksum = !o->needs_oldest;
@@ -86,17 +87,17 @@ int source_object_ask_store(struct source_object *o, struct dc_waker waker, stru
     dc_store_start(c);
     *err = c->err;
     /* Bucket calls are asynchronous, so one that is already over has failed to start. */
-    return c->over ? -1 : 0;
+    return c->finished ? -1 : 0;
 }
 
-static int take_versions(struct source_object *o, struct dc_err *err)
+static int handle_version_list(struct source_object *o, struct dc_err *err)
 {
-    *err = o->question.err;
+    *err = o->query.err;
     if (err->kind != DC_OK)
         return -1;
-    if (!dc_store_note_oldest(&o->question, &o->oldest))
+    if (!dc_store_track_oldest_version(&o->query, &o->oldest))
         return 0;
-    dc_store_end(&o->question);
+    dc_store_end(&o->query);
     if (!o->oldest.version[0])
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "%s: the bucket has no version of it; check the url", o->store->name);
@@ -104,20 +105,20 @@ static int take_versions(struct source_object *o, struct dc_err *err)
     return set_query(o, dc_asprintf("versionId=%s", o->oldest.version), err);
 }
 
-int source_object_take_answer(struct source_object *o, struct dc_err *err)
+int source_object_finish_query(struct source_object *o, struct dc_err *err)
 {
     if (o->needs_oldest)
-        return take_versions(o, err);
+        return handle_version_list(o, err);
     /* Ignore errors. If the object is inaccessible, the download will report why. */
-    if (o->question.object.algorithm)
-        (void)dc_sha256_from_base64(o->question.object.checksum, o->digest);
+    if (o->query.object.algorithm)
+        (void)dc_sha256_from_base64(o->query.object.checksum, o->digest);
     o->needs_checksum = false;
     return 0;
 }
 
 /* --- Downloading the object --- */
 
-bool source_object_asks_checksum(struct source_object *o, bool is_wanted)
+bool source_object_wants_checksum(struct source_object *o, bool is_wanted)
 {
     const bool can_ask =
         o->bucket.url.store == DC_STORE_S3 && !o->bucket.session->refuses_checksums;
@@ -127,38 +128,39 @@ bool source_object_asks_checksum(struct source_object *o, bool is_wanted)
     return o->get == GET_WITH_CHECKSUM;
 }
 
-int source_object_ask(struct source_object *o, struct dc_http_spec *ask, struct dc_err *err)
+int source_object_prepare_request(struct source_object *o, struct dc_http_spec *ask,
+                                  struct dc_err *err)
 {
-    dc_buf_reset(&o->refusal);
-    return dc_bucket_address(&o->bucket, o->bucket.url, &o->request, ask, err);
+    dc_buf_reset(&o->error_body);
+    return dc_bucket_prepare_request(&o->bucket, o->bucket.url, &o->request, ask, err);
 }
 
-void source_object_served(const struct source_object *o)
+void source_object_record_success(const struct source_object *o)
 {
-    o->bucket.session->served = true;
+    o->bucket.session->token_was_accepted = true;
     o->bucket.session->refuses_checksums |= o->get == GET_AGAIN_PLAIN;
 }
 
-bool source_object_refused(struct source_object *o, const struct dc_http_head *head)
+bool source_object_record_error(struct source_object *o, const struct dc_http_head *head)
 {
-    (void)snprintf(o->said_region, sizeof o->said_region, "%s",
+    (void)snprintf(o->reported_region, sizeof o->reported_region, "%s",
                    head->bucket_region ? head->bucket_region : "");
     o->status = head->status;
     return head->status >= 300;
 }
 
-enum dc_http_take source_object_read_refusal(struct source_object *o, const void *data,
-                                             size_t len)
+enum dc_http_take source_object_read_error_body(struct source_object *o, const void *data,
+                                                size_t len)
 {
-    return dc_buf_add(&o->refusal, data, len) ? DC_HTTP_TAKEN : DC_HTTP_STOP;
+    return dc_buf_add(&o->error_body, data, len) ? DC_HTTP_TAKEN : DC_HTTP_STOP;
 }
 
-bool source_object_explain(struct source_object *o, const char *name, struct dc_err *err)
+bool source_object_handle_error(struct source_object *o, const char *name, struct dc_err *err)
 {
-    struct dc_refusal why;
+    struct dc_bucket_error why;
 
-    dc_refusal_parse(o->refusal.data ? o->refusal.data : "", &why);
-    if (dc_bucket_asks_again(&o->bucket, &o->request, o->status, o->said_region, &why))
+    dc_bucket_error_parse(o->error_body.data ? o->error_body.data : "", &why);
+    if (dc_bucket_should_retry(&o->bucket, &o->request, o->status, o->reported_region, &why))
         return true;
     /* Backblaze B2 returns 400 for unknown headers, and Cloudflare R2 returns 501. */
     if (o->get == GET_WITH_CHECKSUM && (o->status == 400 || o->status == 501)) {
@@ -166,6 +168,6 @@ bool source_object_explain(struct source_object *o, const char *name, struct dc_
         return true;
     }
     o->get = GET_PLAIN;
-    dc_refusal_explain(&why, name, dc_bucket_has_login(&o->bucket), err);
+    dc_bucket_error_explain(&why, name, dc_bucket_has_credentials(&o->bucket), err);
     return false;
 }

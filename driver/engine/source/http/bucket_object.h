@@ -31,12 +31,12 @@ struct source_object {
 
     /* Status, bucket region and body of the last error response. */
     int status;
-    char said_region[DC_REGION];
-    struct dc_buf refusal;
+    char reported_region[DC_REGION_SIZE];
+    struct dc_buf error_body;
 
     bool needs_oldest, needs_checksum;
     struct dc_store *store; /* NULL unless a version or checksum query is needed. */
-    struct dc_store_call question;
+    struct dc_store_call query;
     struct dc_object oldest;
 };
 
@@ -54,31 +54,33 @@ int source_object_choose_part(struct source_object *o, unsigned number, struct d
 /* Returns true if no token or metadata has to be fetched before the download. Accepts NULL. */
 bool source_object_is_prepared(const struct source_object *o);
 /*
- * Starts the next metadata query. When the waker runs, call source_object_take_answer(). Repeat
- * until the object is prepared.
+ * Starts the next metadata query. When the waker runs, call source_object_finish_query().
+ * Repeat until the object is prepared.
  */
-int source_object_ask_store(struct source_object *o, struct dc_waker waker, struct dc_err *err);
-int source_object_take_answer(struct source_object *o, struct dc_err *err);
+int source_object_start_query(struct source_object *o, struct dc_waker waker,
+                              struct dc_err *err);
+int source_object_finish_query(struct source_object *o, struct dc_err *err);
 
 /*
- * Decides whether the next GET includes DC_BUCKET_ASK_CHECKSUM. Set `is_wanted` if the GET
- * covers the whole object and the caller uses the response headers.
+ * Decides whether the next GET includes DC_BUCKET_CHECKSUM_MODE_HEADER. Set `is_wanted` if the
+ * GET covers the whole object and the caller uses the response headers.
  */
-bool source_object_asks_checksum(struct source_object *o, bool is_wanted);
+bool source_object_wants_checksum(struct source_object *o, bool is_wanted);
 
 /* Sets the URL and credentials in `ask`. Call before each request. */
-int source_object_ask(struct source_object *o, struct dc_http_spec *ask, struct dc_err *err);
+int source_object_prepare_request(struct source_object *o, struct dc_http_spec *ask,
+                                  struct dc_err *err);
 
 /* Records that the store accepted the request. */
-void source_object_served(const struct source_object *o);
+void source_object_record_success(const struct source_object *o);
 
 /* Returns true for an error response, whose body should be read for the reason. */
-bool source_object_refused(struct source_object *o, const struct dc_http_head *head);
-enum dc_http_take source_object_read_refusal(struct source_object *o, const void *data,
-                                             size_t len);
+bool source_object_record_error(struct source_object *o, const struct dc_http_head *head);
+enum dc_http_take source_object_read_error_body(struct source_object *o, const void *data,
+                                                size_t len);
 
 /*
  * Interprets a complete error response. Returns true if the request should be repeated
  * immediately. Otherwise puts the reason in `err`.
  */
-bool source_object_explain(struct source_object *o, const char *name, struct dc_err *err);
+bool source_object_handle_error(struct source_object *o, const char *name, struct dc_err *err);

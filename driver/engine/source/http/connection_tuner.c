@@ -8,16 +8,16 @@
 #include "base/num.h"
 
 enum {
-    CHECK_LEAST_MS = 40,
-    CHECK_SURE_MS = 200,
-    CHECK_MOST_MS = 2000,
+    CHECK_MIN_MS = 40,
+    CHECK_RELIABLE_MS = 200,
+    CHECK_MAX_MS = 2000,
     /*
      * Length of a round, in short measurements. New connections need several round trips for
      * TLS and slow start.
      */
     ROUND_CHECKS = 10,
-    ROUND_LEAST_MS = 1000,
-    ROUND_MOST_MS = 5000,
+    ROUND_MIN_MS = 1000,
+    ROUND_MAX_MS = 5000,
     STREAM_PAUSE_MS = 3000,
     /*
      * Extra pause between trials, in measurement intervals. Each trial wastes the paused
@@ -25,12 +25,13 @@ enum {
      */
     STREAM_PAUSE_CHECKS = 60,
     PAUSE_MS = 15000,
-    DOUBLINGS_MOST = 6, /* The pause doubles up to about 15 minutes. */
+    MAX_DOUBLINGS = 6, /* The pause doubles up to about 15 minutes. */
     GROWTH = 4,
     /*
-     * The link counts as saturated this many percentage points below get_uncrowded_percent().
+     * The link counts as saturated this many percentage points below
+     * get_required_rate_percent().
      */
-    CROWDED_MARGIN = 16,
+    SATURATION_MARGIN = 16,
 };
 #define CHECK_BYTES (512 * DC_KIB)
 /* A connection this fast (bytes/s) is assumed not to be throttled. */
@@ -39,7 +40,7 @@ enum {
 /* Below this rate, measuring more connections would take minutes. */
 #define STREAM_SLOW (64 * DC_KIB)
 
-static void add_sample(struct ahead_sample *sum, const struct ahead_sample *sample)
+static void add_sample(struct throughput_sample *sum, const struct throughput_sample *sample)
 {
     sum->ms += sample->ms;
     sum->bytes += sample->bytes;
@@ -50,12 +51,12 @@ static void add_sample(struct ahead_sample *sum, const struct ahead_sample *samp
     sum->parts += sample->parts;
 }
 
-static uint64_t get_rate(const struct ahead_sample *sample)
+static uint64_t get_rate(const struct throughput_sample *sample)
 {
     return sample->bytes * 1000 / DC_MAX(sample->ms, UINT64_C(1));
 }
 
-static bool is_blocked(const struct ahead_sample *sample)
+static bool is_blocked(const struct throughput_sample *sample)
 {
     return sample->blocked_ms > sample->ms / 2;
 }
@@ -65,8 +66,8 @@ static bool is_gain(uint64_t rate, uint64_t before)
     return rate > before + before / 8;
 }
 
-static uint64_t get_percent_of_stream(const struct ahead_width *w,
-                                      const struct ahead_sample *sample)
+static uint64_t get_percent_of_stream(const struct connection_tuner *w,
+                                      const struct throughput_sample *sample)
 {
     const uint64_t expected = w->stream_rate * sample->receiving_ms / 1000;
 
@@ -78,46 +79,46 @@ static uint64_t get_percent_of_stream(const struct ahead_width *w,
  * connections vary randomly, so they get more slack. A slow one is either throttled to an exact
  * rate, or shares the link with so many others that a few more barely slow it.
  */
-static uint64_t get_uncrowded_percent(const struct ahead_width *w)
+static uint64_t get_required_rate_percent(const struct connection_tuner *w)
 {
     return w->stream_rate < STREAM_MODEST ? 92 : 75;
 }
 
-static bool can_grow(const struct ahead_width *w, const struct ahead_sample *sample,
+static bool can_grow(const struct connection_tuner *w, const struct throughput_sample *sample,
                      unsigned most)
 {
     return w->connections < most && !is_blocked(sample) &&
-           get_percent_of_stream(w, sample) >= get_uncrowded_percent(w);
+           get_percent_of_stream(w, sample) >= get_required_rate_percent(w);
 }
 
-static uint64_t get_round_ms(const struct ahead_width *w)
+static uint64_t get_round_ms(const struct connection_tuner *w)
 {
-    return DC_MIN(DC_MAX(ROUND_CHECKS * w->check_ms, (uint64_t)ROUND_LEAST_MS),
-                  (uint64_t)ROUND_MOST_MS);
+    return DC_MIN(DC_MAX(ROUND_CHECKS * w->check_ms, (uint64_t)ROUND_MIN_MS),
+                  (uint64_t)ROUND_MAX_MS);
 }
 
-static void begin_trial(struct ahead_width *w, unsigned connections, uint64_t rate)
+static void begin_trial(struct connection_tuner *w, unsigned connections, uint64_t rate)
 {
-    w->phase = connections > w->connections ? WIDTH_TRYING_MORE : WIDTH_TRYING_FEWER;
+    w->phase = connections > w->connections ? TUNER_TRYING_MORE : TUNER_TRYING_FEWER;
     w->connections_before = w->connections;
     w->rate_before = rate;
     w->connections = connections;
-    w->check = w->round = (struct ahead_sample){0};
+    w->check = w->round = (struct throughput_sample){0};
 }
 
-static void settle(struct ahead_width *w, unsigned connections)
+static void hold_connection_count(struct connection_tuner *w, unsigned connections)
 {
     const uint64_t pause_ms =
         connections > 1 ? PAUSE_MS : STREAM_PAUSE_MS + STREAM_PAUSE_CHECKS * w->check_ms;
 
-    w->phase = WIDTH_STEADY;
+    w->phase = TUNER_STEADY;
     w->connections = DC_MAX(connections, 1u);
-    w->pause_ms = pause_ms << DC_MIN(w->pauses, (unsigned)DOUBLINGS_MOST);
+    w->pause_ms = pause_ms << DC_MIN(w->pauses, (unsigned)MAX_DOUBLINGS);
     w->pauses++;
-    w->check = w->round = (struct ahead_sample){0};
+    w->check = w->round = (struct throughput_sample){0};
 }
 
-bool ahead_width_wants_more(const struct ahead_width *w)
+bool connection_tuner_wants_more(const struct connection_tuner *w)
 {
     return w->pause_ms == 0 && w->stream_rate >= STREAM_SLOW && w->stream_rate < STREAM_FAST;
 }
@@ -127,23 +128,23 @@ bool ahead_width_wants_more(const struct ahead_width *w)
  * samples are unreliable because of TCP slow start, the burst after a pause, and servers that
  * send in bursts.
  */
-static void measure_stream(struct ahead_width *w, unsigned most)
+static void measure_stream(struct connection_tuner *w, unsigned most)
 {
-    const struct ahead_sample check = w->check;
+    const struct throughput_sample check = w->check;
     const uint64_t rate = get_rate(&check), last = w->last_rate;
 
-    if (check.ms < CHECK_MOST_MS && (check.ms < CHECK_LEAST_MS + w->extra_check_ms ||
-                                     check.ms < w->latency_ms / 2 || check.bytes < CHECK_BYTES))
+    if (check.ms < CHECK_MAX_MS && (check.ms < CHECK_MIN_MS + w->extra_check_ms ||
+                                    check.ms < w->latency_ms / 2 || check.bytes < CHECK_BYTES))
         return;
     const bool is_steady = rate <= last + last / 4 && last <= rate + rate / 4;
-    w->check = (struct ahead_sample){0};
+    w->check = (struct throughput_sample){0};
     w->check_ms = check.ms;
     w->extra_check_ms = is_steady || last == 0 ? w->extra_check_ms / 2 : check.ms;
     w->last_rate = is_blocked(&check) ? 0 : rate;
     w->stream_rate = is_steady ? DC_MIN(w->last_rate, last) : w->last_rate;
     if (DC_MIN(w->last_rate, last) < STREAM_MODEST)
         w->best_stream_rate = DC_MAX(w->best_stream_rate, DC_MIN(w->last_rate, last));
-    if (!is_steady || most == 1 || !ahead_width_wants_more(w))
+    if (!is_steady || most == 1 || !connection_tuner_wants_more(w))
         return;
     /*
      * If a slow stream was faster earlier, competing traffic is a likelier cause than
@@ -151,7 +152,7 @@ static void measure_stream(struct ahead_width *w, unsigned most)
      */
     if (w->stream_rate < STREAM_MODEST && is_gain(w->best_stream_rate, DC_MAX(rate, last))) {
         w->best_stream_rate -= (w->best_stream_rate - w->stream_rate) / 4;
-        settle(w, 1);
+        hold_connection_count(w, 1);
         return;
     }
     begin_trial(w, DC_MIN((unsigned)GROWTH, most), w->stream_rate);
@@ -161,91 +162,92 @@ static void measure_stream(struct ahead_width *w, unsigned most)
  * Returns true if the parts merely take bandwidth from the main stream. Short samples are too
  * noisy and are ignored.
  */
-static bool slows_stream(const struct ahead_width *w, const struct ahead_sample *check)
+static bool slows_stream(const struct connection_tuner *w,
+                         const struct throughput_sample *check)
 {
-    return check->stream_ms >= CHECK_SURE_MS && get_rate(check) < 2 * w->stream_rate &&
+    return check->stream_ms >= CHECK_RELIABLE_MS && get_rate(check) < 2 * w->stream_rate &&
            check->stream_bytes * 1000 / check->stream_ms < w->stream_rate / 2;
 }
 
-static void check_growth(struct ahead_width *w, unsigned most)
+static void check_growth(struct connection_tuner *w, unsigned most)
 {
-    const struct ahead_sample check = w->check;
+    const struct throughput_sample check = w->check;
     const unsigned growth = w->stream_rate < STREAM_MODEST ? 2 : GROWTH;
     const bool has_begun = w->round.ms > w->latency_ms;
 
     if (has_begun && check.ms < w->check_ms)
         return;
-    w->check = (struct ahead_sample){0};
+    w->check = (struct throughput_sample){0};
     if (slows_stream(w, &check))
-        settle(w, 1);
+        hold_connection_count(w, 1);
     else if (has_begun && 2 * get_rate(&check) >= 3 * w->rate_before &&
              can_grow(w, &check, most))
         begin_trial(w, DC_MIN(growth * w->connections, most), get_rate(&check));
 }
 
-static void try_fewer(struct ahead_width *w, uint64_t rate)
+static void try_fewer_connections(struct connection_tuner *w, uint64_t rate)
 {
     if (w->connections >= 4)
         begin_trial(w, w->connections / 2, rate);
-    else if (w->phase == WIDTH_TRYING_FEWER)
-        settle(w, 1); /* Measure the single stream again. */
+    else if (w->phase == TUNER_TRYING_FEWER)
+        hold_connection_count(w, 1); /* Measure the single stream again. */
     else
-        settle(w, w->connections);
+        hold_connection_count(w, w->connections);
 }
 
-static void end_round(struct ahead_width *w, unsigned most)
+static void end_round(struct connection_tuner *w, unsigned most)
 {
-    const struct ahead_sample round = w->round;
+    const struct throughput_sample round = w->round;
     const uint64_t rate = get_rate(&round), percent = get_percent_of_stream(w, &round);
-    const bool is_due = w->phase == WIDTH_STEADY && w->pause_ms == 0;
-    const bool has_lost = w->phase == WIDTH_TRYING_FEWER && is_gain(w->rate_before, rate);
-    const bool has_gained = w->phase == WIDTH_TRYING_MORE && is_gain(rate, w->rate_before);
+    const bool is_due = w->phase == TUNER_STEADY && w->pause_ms == 0;
+    const bool has_lost = w->phase == TUNER_TRYING_FEWER && is_gain(w->rate_before, rate);
+    const bool has_gained = w->phase == TUNER_TRYING_MORE && is_gain(rate, w->rate_before);
     const bool is_slow_and_few = w->stream_rate < STREAM_MODEST && w->connections <= GROWTH;
 
-    w->round = (struct ahead_sample){0};
+    w->round = (struct throughput_sample){0};
     /*
      * Range responses may be slower than the first response was. The next stream will be a
      * range response too, so forget the best rate.
      */
-    if (w->phase == WIDTH_TRYING_MORE && rate < w->stream_rate)
+    if (w->phase == TUNER_TRYING_MORE && rate < w->stream_rate)
         w->best_stream_rate = 0;
     if (!has_lost && !is_gain(rate, w->stream_rate))
-        settle(w, 1);
-    else if (has_lost || (w->phase == WIDTH_TRYING_MORE && !has_gained))
-        settle(w, DC_MIN(w->connections_before, most));
-    else if (is_slow_and_few && percent < get_uncrowded_percent(w))
+        hold_connection_count(w, 1);
+    else if (has_lost || (w->phase == TUNER_TRYING_MORE && !has_gained))
+        hold_connection_count(w, DC_MIN(w->connections_before, most));
+    else if (is_slow_and_few && percent < get_required_rate_percent(w))
         /* Reduce the connections until they stop slowing each other down. */
-        settle(w, (unsigned)(w->connections * percent / 100));
-    else if (percent + CROWDED_MARGIN < get_uncrowded_percent(w))
+        hold_connection_count(w, (unsigned)(w->connections * percent / 100));
+    else if (percent + SATURATION_MARGIN < get_required_rate_percent(w))
         /* Keep just enough connections to saturate the link. */
-        settle(w, (unsigned)(w->connections * percent / 100 + 1));
+        hold_connection_count(w, (unsigned)(w->connections * percent / 100 + 1));
     else if ((has_gained || (is_due && w->pauses % 2)) && can_grow(w, &round, most))
         begin_trial(w, DC_MIN(2 * w->connections, most), rate);
     else if (has_gained)
-        settle(w, w->connections);
-    else if (is_due || w->phase == WIDTH_TRYING_FEWER)
-        try_fewer(w, rate);
+        hold_connection_count(w, w->connections);
+    else if (is_due || w->phase == TUNER_TRYING_FEWER)
+        try_fewer_connections(w, rate);
 }
 
 /*
  * Returns true once enough has been measured. A blocked round is extended, because its rate
  * reflects the slow consumer and not the network.
  */
-static bool is_round_over(const struct ahead_width *w, unsigned running)
+static bool is_round_over(const struct connection_tuner *w, unsigned running)
 {
-    if (w->round.ms >= ROUND_MOST_MS + w->latency_ms)
+    if (w->round.ms >= ROUND_MAX_MS + w->latency_ms)
         return true;
     return w->round.ms >= get_round_ms(w) && !is_blocked(&w->round) &&
            (w->round.parts >= running || get_rate(&w->round) < w->stream_rate);
 }
 
-void ahead_width_update(struct ahead_width *w, const struct ahead_sample *sample,
-                        unsigned running, unsigned most)
+void connection_tuner_update(struct connection_tuner *w, const struct throughput_sample *sample,
+                             unsigned running, unsigned most)
 {
     w->pause_ms -= DC_MIN(w->pause_ms, sample->ms);
     if (w->connections > most) {
         w->pauses = 0;
-        settle(w, most);
+        hold_connection_count(w, most);
     }
     if (running > w->connections) /* Wait for surplus connections to finish their parts. */
         return;
@@ -255,24 +257,24 @@ void ahead_width_update(struct ahead_width *w, const struct ahead_sample *sample
         return;
     }
     add_sample(&w->round, sample);
-    if (w->phase == WIDTH_TRYING_MORE)
+    if (w->phase == TUNER_TRYING_MORE)
         check_growth(w, most);
     if (is_round_over(w, running))
         end_round(w, most);
 }
 
-void ahead_width_halve(struct ahead_width *w)
+void connection_tuner_halve(struct connection_tuner *w)
 {
-    settle(w, w->connections / 2);
+    hold_connection_count(w, w->connections / 2);
 }
 
-void ahead_width_reset(struct ahead_width *w)
+void connection_tuner_reset(struct connection_tuner *w)
 {
     if (w->connections > 1)
-        settle(w, 1);
+        hold_connection_count(w, 1);
 }
 
-void ahead_width_end(struct ahead_width *w)
+void connection_tuner_disable(struct connection_tuner *w)
 {
-    *w = (struct ahead_width){.connections = 1, .pause_ms = UINT64_MAX};
+    *w = (struct connection_tuner){.connections = 1, .pause_ms = UINT64_MAX};
 }

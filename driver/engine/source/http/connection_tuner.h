@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 /* Download statistics for one time interval. */
-struct ahead_sample {
+struct throughput_sample {
     uint64_t ms, bytes;
     uint64_t stream_ms, stream_bytes; /* Running time and bytes of the main stream alone. */
     /* Time spent receiving, summed over all connections. Excludes the time to first byte. */
@@ -26,9 +26,9 @@ struct ahead_sample {
 };
 
 /* Initialize to zero, except for `connections`. Rates are in bytes per second. */
-struct ahead_width {
+struct connection_tuner {
     unsigned connections; /* 1 means a single stream, without parallel ranges. */
-    enum { WIDTH_STEADY, WIDTH_TRYING_MORE, WIDTH_TRYING_FEWER } phase;
+    enum { TUNER_STEADY, TUNER_TRYING_MORE, TUNER_TRYING_FEWER } phase;
     uint64_t latency_ms;  /* Time to first byte. Set by the caller. */
     uint64_t stream_rate; /* Network-limited rate of a single connection, or 0 if unknown. */
     /* Best rate that a slow stream has sustained for two measurements. Decays over time. */
@@ -45,7 +45,7 @@ struct ahead_width {
      * Two measurement intervals. The short `check` is enough to add connections. Most other
      * decisions wait for `round`, which covers complete parts.
      */
-    struct ahead_sample check, round;
+    struct throughput_sample check, round;
     uint64_t pause_ms; /* Time left until another connection count is tried. */
     unsigned pauses;   /* Number of pauses so far. Each doubles the next one. */
 };
@@ -54,18 +54,18 @@ struct ahead_width {
  * Adds a sample and adjusts `w->connections`. `running` is the number of connections in use,
  * and `most` is the limit (at least 1).
  */
-void ahead_width_update(struct ahead_width *w, const struct ahead_sample *sample,
-                        unsigned running, unsigned most);
+void connection_tuner_update(struct connection_tuner *w, const struct throughput_sample *sample,
+                             unsigned running, unsigned most);
 /*
  * Returns true if it is time to try parallel connections and the stream's rate makes that
  * worthwhile.
  */
-bool ahead_width_wants_more(const struct ahead_width *w);
+bool connection_tuner_wants_more(const struct connection_tuner *w);
 /*
  * Halves the connection count after a rejected request, which may mean "too many connections".
  */
-void ahead_width_halve(struct ahead_width *w);
+void connection_tuner_halve(struct connection_tuner *w);
 /* Returns to a single stream until the next attempt to add connections. */
-void ahead_width_reset(struct ahead_width *w);
+void connection_tuner_reset(struct connection_tuner *w);
 /* Switches to a single stream permanently, because the server's range support is unusable. */
-void ahead_width_end(struct ahead_width *w);
+void connection_tuner_disable(struct connection_tuner *w);

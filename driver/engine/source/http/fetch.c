@@ -20,7 +20,7 @@
 
 enum {
     /* Cap on the failure count, and thus the backoff, while other connections make progress. */
-    PATIENT_TRIES = 3,
+    BUSY_SERVER_TRIES = 3,
     FIRST_MIRRORS = 3, /* Mirrors to try before reporting a file as missing. */
     /* Retries of a range request before resuming the paused standby response. */
     STANDBY_TRIES = 2,
@@ -35,26 +35,26 @@ enum {
      * fallback.
      */
     TABLE_STALL_S = 5,
-    SLOW_HEADS_MOST = 2,
+    MAX_HEADER_TIMEOUTS = 2,
 };
 /* Reading through a gap of this size is cheaper than a new request. */
 #define READ_THROUGH (128 * DC_KIB)
 /* Smaller files skip the range test, since a caching proxy fetches them quickly. */
-#define TESTED_LEAST (16 * DC_MIB)
+#define RANGE_TEST_MIN_BYTES (16 * DC_MIB)
 
-uint64_t source_http_end(const struct source_http *s)
+uint64_t source_http_range_end(const struct source_http *s)
 {
     return s->total > 0 ? DC_MIN(s->to, s->total) : s->to;
 }
 
-bool source_http_all_in(const struct source_http *s)
+bool source_http_received_all(const struct source_http *s)
 {
     return s->state == HTTP_ENDED || s->got == s->to;
 }
 
 void source_http_wake(struct source_http *s)
 {
-    bool over = s->state == HTTP_FAILED || source_http_all_in(s);
+    bool over = s->state == HTTP_FAILED || source_http_received_all(s);
 
     if (s->wanted == 0 || (!over && !receive_buffer_ready(&s->buffer, s->wanted)))
         return;
@@ -79,14 +79,14 @@ static bool can_start_over(const struct source_http *s)
 /* Returns true if this source or an earlier attempt has seen the file. */
 static bool has_existed(const struct source_http *s)
 {
-    return s->src.known || s->expected[0];
+    return s->src.has_info || s->expected[0];
 }
 
 static void http_fail(struct source_http *s, const struct dc_err *err)
 {
     /* A server that sends Retry-After would reject a plain GET too. */
     if (s->ranged && s->retry_after_s == 0) {
-        source_http_note_ranges(s, DC_RANGES_FAILED);
+        source_http_set_range_outcome(s, DC_RANGES_FAILED);
         s->src.failed_at_range = err->kind != DC_NOT_FOUND && dc_err_http_status(err) != 401;
     }
     s->state = HTTP_FAILED;
@@ -106,13 +106,13 @@ static void fail_for_plain_get(struct source_http *s)
 
     (void)dc_fail(&err, DC_REMOTE, 0, "%s refuses range requests, or is slow to answer them",
                   s->name);
-    source_http_note_ranges(s, DC_RANGES_FAILED);
+    source_http_set_range_outcome(s, DC_RANGES_FAILED);
     http_fail(s, &err);
 }
 
 /* --- Retries --- */
 
-void source_http_again(struct dc_loop_timer *t)
+void source_http_on_retry_timer(struct dc_loop_timer *t)
 {
     struct source_http *s = dc_container_of(t, struct source_http, retry);
     struct dc_err err = {0};
@@ -120,7 +120,7 @@ void source_http_again(struct dc_loop_timer *t)
     if (s->state == HTTP_TESTING && s->range_test.state == RANGE_TEST_RUNNING) {
         if (!source_http_fall_back(s))
             fail_for_plain_get(s);
-    } else if (source_http_ask(s, &err) != 0) {
+    } else if (source_http_fetch(s, &err) != 0) {
         http_fail(s, &err);
     }
     source_http_wake(s);
@@ -134,16 +134,16 @@ static void check_other_connections(struct source_http *s)
 {
     uint64_t others = dc_http_received(s->http) - s->taken;
 
-    if (others > s->others)
-        s->tries = DC_MIN(s->tries, (unsigned)PATIENT_TRIES);
-    s->others = others;
+    if (others > s->others_received)
+        s->tries = DC_MIN(s->tries, (unsigned)BUSY_SERVER_TRIES);
+    s->others_received = others;
 }
 
-static void http_wait(struct source_http *s, unsigned attempt, const struct dc_err *why)
+static void schedule_retry(struct source_http *s, unsigned attempt, const struct dc_err *why)
 {
     uint64_t ms = dc_retry_wait_ms(&s->options.backoff, attempt, s->retry_after_s);
 
-    dc_retry_describe("the source", ms, why, s->src.waits, sizeof s->src.waits);
+    dc_retry_describe("the source", ms, why, s->src.wait_reason, sizeof s->src.wait_reason);
     dc_loop_timer_arm(s->loop, &s->retry, ms);
     s->state = HTTP_WAITING;
     s->tries++;
@@ -158,39 +158,40 @@ static void give_up_request(struct source_http *s, const struct dc_err *err)
 {
     if (source_http_fall_back(s))
         return;
-    if (!s->ranged || !s->joins || s->from > 0 || s->src.other_tag != DC_OTHER_TAG_COMPARED ||
+    if (!s->ranged || !s->can_resume || s->from > 0 ||
+        s->src.on_etag_change != DC_ETAG_CHANGE_COMPARE ||
         (err->kind == DC_CHANGED && dc_err_http_status(err) != 412)) {
         http_fail(s, err);
         return;
     }
-    s->joins = false;
-    http_wait(s, 0, err);
+    s->can_resume = false;
+    schedule_retry(s, 0, err);
 }
 
 /*
  * Retries after a mirror lacked the file or this version, since the URL may lead to another
  * mirror.
  */
-static void http_refused(struct source_http *s, struct dc_err *err)
+static void try_next_mirror(struct source_http *s, struct dc_err *err)
 {
     unsigned most = has_existed(s) ? s->options.max_tries
                                    : DC_MIN(s->options.max_tries, FIRST_MIRRORS - 1u);
 
     if (s->tries < most)
-        http_wait(s, 0, err);
+        schedule_retry(s, 0, err);
     else
         give_up_request(s, err);
 }
 
 /* Returns true if Retry-After is too long to wait for, and adds the retry time to `err`. */
-static bool comes_much_later(const struct source_http *s, struct dc_err *err)
+static bool is_retry_after_too_long(const struct source_http *s, struct dc_err *err)
 {
     char at[DC_RFC3339_SIZE];
 
     if (s->retry_after_s <= DC_RETRY_AFTER_MAX_S)
         return false;
     (void)dc_wrap(err, "the server wants to be asked again at %s, not before",
-                  source_http_time(s->retry_after_s * 1000ull, at));
+                  source_http_format_time(s->retry_after_s * 1000ull, at));
     return true;
 }
 
@@ -202,19 +203,20 @@ static void http_retry(struct source_http *s, struct dc_err *err)
      */
     if (s->got > s->got_before)
         s->tries = 0;
-    unsigned most = err->sys == DC_HTTP_LASTING && !has_existed(s) ? 1 : s->options.max_tries;
+    unsigned most =
+        err->sys == DC_HTTP_PERSISTENT_ERROR && !has_existed(s) ? 1 : s->options.max_tries;
 
     /*
      * This plain GET follows a full series of retries, so the server is probably down. Give up
      * sooner.
      */
-    if (s->options.ranges == DC_RANGES_TO_RESUME && !s->src.known && s->retry_after_s == 0)
+    if (s->options.ranges == DC_RANGES_TO_RESUME && !s->src.has_info && s->retry_after_s == 0)
         most = DC_MIN(most, (unsigned)STANDBY_TRIES);
 
     if ((s->tries >= STANDBY_TRIES || s->retry_after_s > 0 || err->kind == DC_TIMEOUT) &&
         source_http_fall_back(s))
         return;
-    if (comes_much_later(s, err)) {
+    if (is_retry_after_too_long(s, err)) {
         http_fail(s, err);
         return;
     }
@@ -224,7 +226,7 @@ static void http_retry(struct source_http *s, struct dc_err *err)
         give_up_request(s, err);
         return;
     }
-    if (s->got > s->from && s->from > 0 && !s->joins) {
+    if (s->got > s->from && s->from > 0 && !s->can_resume) {
         (void)dc_wrap(err,
                       "the download broke at byte %" PRIu64
                       " and cannot be resumed, because the server "
@@ -233,40 +235,42 @@ static void http_retry(struct source_http *s, struct dc_err *err)
         http_fail(s, err);
         return;
     }
-    http_wait(s, s->tries, err);
+    schedule_retry(s, s->tries, err);
 }
 
 /* --- Response callbacks --- */
 
 /* Returns true if received bytes must be hashed for comparison after a restart. */
-static bool is_remembered(const struct source_http *s)
+static bool needs_prefix_hash(const struct source_http *s)
 {
-    return s->from == 0 && (!s->joins || s->src.other_tag != DC_OTHER_TAG_REFUSED);
+    return s->from == 0 && (!s->can_resume || s->src.on_etag_change != DC_ETAG_CHANGE_FAIL);
 }
 
 /*
  * Returns true if the download must restart at byte 0 and compare content, because no validator
  * can show that the file is unchanged.
  */
-static bool starts_over(const struct source_http *s)
+static bool must_restart(const struct source_http *s)
 {
-    return s->src.known && !s->joins && s->from == 0 && s->got > 0;
+    return s->src.has_info && !s->can_resume && s->from == 0 && s->got > 0;
 }
 
 /*
  * Returns true if the request uses If-Range or If-Match. Before the first response, that needs
  * an ETag, because an expected date may be a weak validator.
  */
-static bool http_vouched(const struct source_http *s)
+static bool is_conditional_request(const struct source_http *s)
 {
-    return s->ranged && !s->src.moved && (s->src.known ? s->joins : s->expected[0] == '"');
+    return s->ranged && !s->src.switched_mirror &&
+           (s->src.has_info ? s->can_resume : s->expected[0] == '"');
 }
 
 /*
  * Returns true if the response has the right size but a different ETag or date, which can mean
  * another mirror or a new version.
  */
-static bool is_renamed(const struct source_http *s, const struct dc_http_head *head)
+static bool differs_only_in_validator(const struct source_http *s,
+                                      const struct dc_http_head *head)
 {
     return s->err.kind == DC_CHANGED && s->total > 0 &&
            http_response_get_version(head).bytes == s->total;
@@ -276,16 +280,19 @@ static bool is_renamed(const struct source_http *s, const struct dc_http_head *h
  * Returns true if the download may continue despite a changed validator, because a checksum or
  * content comparison will detect a different file.
  */
-static bool can_move(const struct source_http *s)
+static bool can_switch_mirror(const struct source_http *s)
 {
-    return s->src.renamed && s->src.known && s->joins && !s->src.moved &&
-           (s->src.other_tag == DC_OTHER_TAG_CHECKED ||
-            (s->src.other_tag == DC_OTHER_TAG_COMPARED && s->from == 0));
+    return s->src.validator_differs && s->src.has_info && s->can_resume &&
+           !s->src.switched_mirror &&
+           (s->src.on_etag_change == DC_ETAG_CHANGE_CONTINUE ||
+            (s->src.on_etag_change == DC_ETAG_CHANGE_COMPARE && s->from == 0));
 }
 
 static const char *wanted_version(const struct source_http *s)
 {
-    return s->src.moved ? "" : s->over ? s->expected : source_http_get_validators(s);
+    return s->src.switched_mirror ? ""
+           : s->restarted         ? s->expected
+                                  : source_http_get_validators(s);
 }
 
 static bool may_seek(const struct source_http *s)
@@ -293,74 +300,75 @@ static bool may_seek(const struct source_http *s)
     return s->options.ranges == DC_RANGES_TRUSTED || s->options.ranges == DC_RANGES_TESTED;
 }
 
-static void learn_file(struct source_http *s, const struct dc_http_head *head,
-                       const char *expected)
+static void record_file_info(struct source_http *s, const struct dc_http_head *head,
+                             const char *expected)
 {
     const struct dc_version version = http_response_get_version(head);
 
     dc_version_print(&version, s->src.validators);
     /* Objects in a bucket have no mirrors, so always prefer their ETag. */
-    http_response_learn(head, s->object ? "\"" : expected, &s->src.info);
+    http_response_get_info(head, s->object ? "\"" : expected, &s->src.info);
     if (s->object)
         (void)snprintf(s->src.info.digest, sizeof s->src.info.digest, "%s", s->object->digest);
-    s->src.known = true;
-    s->src.mirror = head->redirected && s->src.info.validator[0] == '"';
-    s->src.has_weak_version = !http_response_joins(head);
-    s->joins = !s->src.has_weak_version && s->options.ranges != DC_RANGES_NEVER;
+    s->src.has_info = true;
+    s->src.has_mirror_etag = head->redirected && s->src.info.validator[0] == '"';
+    s->src.has_weak_version = !http_has_strong_validator(head);
+    s->can_resume = !s->src.has_weak_version && s->options.ranges != DC_RANGES_NEVER;
     s->src.info.seekable &= may_seek(s);
-    http_response_version(head, s->object != NULL, s->src.version);
+    http_response_get_content_id(head, s->object != NULL, s->src.version);
     s->total = DC_MAX(s->total, s->src.info.served_bytes);
 }
 
 static bool on_head(void *arg, const struct dc_http_head *head)
 {
     struct source_http *s = arg;
-    const struct http_wish wish = {.name = s->name,
-                                   .from = s->from,
-                                   .to = s->to,
-                                   .got = s->got,
-                                   .ranged = s->ranged,
-                                   .vouched = http_vouched(s),
-                                   .skips = s->options.skips,
-                                   .only_head = s->options.only_head,
-                                   .any_encoding = s->options.any_encoding,
-                                   .total = s->total,
-                                   .validator = wanted_version(s)};
+    const struct http_expectation wish = {.name = s->name,
+                                          .from = s->from,
+                                          .to = s->to,
+                                          .got = s->got,
+                                          .ranged = s->ranged,
+                                          .conditional = is_conditional_request(s),
+                                          .accepts_whole_file = s->options.accepts_whole_file,
+                                          .only_head = s->options.only_head,
+                                          .any_encoding = s->options.any_encoding,
+                                          .total = s->total,
+                                          .validator = wanted_version(s)};
 
-    dc_blob_auth_take_head(&s->auth, head);
+    dc_blob_auth_handle_headers(&s->auth, head);
     s->retry_after_s = head->retry_after_s;
     s->redirected = head->redirected;
     /* A signed URL may be valid for only one range, one use or a short time. */
-    s->link_is_stale = head->remembered && head->status / 100 == 4 && head->status != 429;
+    s->link_is_stale =
+        head->used_cached_redirect && head->status / 100 == 4 && head->status != 429;
     if (http_response_check(head, &wish, &s->skip, &s->err) != 0) {
-        s->src.renamed = is_renamed(s, head);
-        s->moves = can_move(s);
-        s->src.whole_only =
+        s->src.validator_differs = differs_only_in_validator(s, head);
+        s->switches_mirror = can_switch_mirror(s);
+        s->src.ignores_ranges =
             s->from > 0 && (s->err.kind == DC_UNSUPPORTED || s->err.kind == DC_BAD_INPUT);
-        return s->object && source_object_refused(s->object, head);
+        return s->object && source_object_record_error(s->object, head);
     }
     if (s->object)
-        source_object_served(s->object);
+        source_object_record_success(s->object);
     if (s->options.on_head)
         s->options.on_head(s->options.arg, head);
-    if (!s->src.known)
-        learn_file(s, head, wish.validator);
+    if (!s->src.has_info)
+        record_file_info(s, head, wish.validator);
     /* The first response had no length, so use Content-Range. */
     if (s->total == 0 && head->status != 200)
         s->total = head->range_total;
-    s->part = head->status == 206;
+    s->is_partial = head->status == 206;
     s->response_end =
-        s->part && head->range_last + 1 != s->total ? head->range_last + 1 : UINT64_MAX;
+        s->is_partial && head->range_last + 1 != s->total ? head->range_last + 1 : UINT64_MAX;
     if (s->response_end == UINT64_MAX && source_http_reads_forward(s))
         http_standby_close(s);
     if (s->ranged && s->got > 0)
-        source_http_note_ranges(s, DC_RANGES_JOINED);
-    const uint64_t waited_ms = dc_clock_ms() - s->asked_ms + 1;
+        source_http_set_range_outcome(s, DC_RANGES_JOINED);
+    const uint64_t waited_ms = dc_clock_ms() - s->requested_ms + 1;
     s->latency_ms = s->latency_ms > 0 ? DC_MIN(s->latency_ms, waited_ms) : waited_ms;
-    s->comparing = s->over && s->skip > 0;
+    s->comparing = s->restarted && s->skip > 0;
     if (s->comparing)
         source_prefix_restart(s->prefix);
-    s->state = HTTP_FLOWING;
+    s->state = HTTP_RECEIVING;
     return head->status != 416; /* The body of a 416 is not file data. */
 }
 
@@ -387,14 +395,14 @@ size_t source_http_put(struct source_http *s, const char *data, size_t len)
 {
     const size_t took = receive_buffer_put(&s->buffer, data, len);
 
-    if (is_remembered(s))
+    if (needs_prefix_hash(s))
         source_prefix_add(s->prefix, data, took);
     s->got += took;
-    s->src.held = s->got - s->out;
+    s->src.buffered = s->got - s->out;
     if (took < len)
-        s->pace.was_full = true;
-    if (s->pace.trickles == 0)
-        s->src.waits[0] = '\0';
+        s->rate.was_full = true;
+    if (s->rate.trickles == 0)
+        s->src.wait_reason[0] = '\0';
     return took;
 }
 
@@ -418,7 +426,7 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
     size_t skip = DC_MIN(s->skip, len);
 
     if (s->err.kind != DC_OK)
-        return source_object_read_refusal(s->object, data, len);
+        return source_object_read_error_body(s->object, data, len);
     if (s->comparing && !compare_prefix(s, data, skip))
         return DC_HTTP_STOP;
     if (!s->comparing)
@@ -439,7 +447,7 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
     const bool has_more = s->to < DC_MIN(s->response_end, s->total > 0 ? s->total : UINT64_MAX);
     if (s->got == s->to && has_more && pause_after_window(s, skip + took))
         return DC_HTTP_FULL;
-    if (s->got == s->to && (has_more || skip + want < len || !s->part))
+    if (s->got == s->to && (has_more || skip + want < len || !s->is_partial))
         return DC_HTTP_STOP;
     s->taken += len;
     return DC_HTTP_TAKEN;
@@ -448,9 +456,9 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 /* Handles the end of the body, and retries if it was truncated. */
 static void http_finish(struct source_http *s)
 {
-    uint64_t end = source_http_end(s);
+    uint64_t end = source_http_range_end(s);
     /* Truncation cannot be detected in a 200 response of unknown length. */
-    bool known = s->total > 0 || s->part;
+    bool known = s->total > 0 || s->is_partial;
 
     if (s->skip > 0 || (known && s->got < end && !s->options.only_head)) {
         struct dc_err err = {0};
@@ -465,12 +473,12 @@ static void http_finish(struct source_http *s)
 }
 
 /* Clears the error and sends a new request immediately. */
-static void ask_elsewhere(struct source_http *s)
+static void retry_immediately(struct source_http *s)
 {
     struct dc_err err = {0};
 
     dc_err_clear(&s->err);
-    if (source_http_ask(s, &err) != 0)
+    if (source_http_fetch(s, &err) != 0)
         http_fail(s, &err);
 }
 
@@ -478,76 +486,78 @@ static void ask_elsewhere(struct source_http *s)
  * Requests the original URL for a fresh redirect. There is no delay, during which another
  * connection could cache its own redirect target.
  */
-static void ask_for_new_link(struct source_http *s)
+static void request_new_redirect(struct source_http *s)
 {
     s->src.retries++;
-    ask_elsewhere(s);
+    retry_immediately(s);
 }
 
 /* Switches to the mirror that has just responded with a different validator. */
-static void http_move(struct source_http *s)
+static void switch_mirror(struct source_http *s)
 {
-    s->src.moved = true;
-    s->joins = s->src.other_tag == DC_OTHER_TAG_CHECKED;
+    s->src.switched_mirror = true;
+    s->can_resume = s->src.on_etag_change == DC_ETAG_CHANGE_CONTINUE;
     s->src.retries++;
-    ask_elsewhere(s);
+    retry_immediately(s);
 }
 
 static void on_done(void *arg, int status, const struct dc_err *err)
 {
     struct source_http *s = arg;
-    bool again =
-        s->object && s->err.kind != DC_OK && source_object_explain(s->object, s->name, &s->err);
+    bool again = s->object && s->err.kind != DC_OK &&
+                 source_object_handle_error(s->object, s->name, &s->err);
     struct dc_err why = s->err.kind != DC_OK ? s->err : *err;
     /* Errors after the last required byte are ignored. */
-    bool complete = s->state == HTTP_FLOWING && s->skip == 0 && s->got == source_http_end(s);
+    bool complete =
+        s->state == HTTP_RECEIVING && s->skip == 0 && s->got == source_http_range_end(s);
 
     if (err->kind == DC_TIMEOUT && status == 0 && s->spec.spec.stall_timeout_s == 0 &&
-        s->state == HTTP_ASKING && !s->src.known)
-        s->slow_heads = DC_MIN(s->slow_heads + 1, (unsigned)SLOW_HEADS_MOST);
+        s->state == HTTP_REQUESTING && !s->src.has_info)
+        s->header_timeouts = DC_MIN(s->header_timeouts + 1, (unsigned)MAX_HEADER_TIMEOUTS);
     s->req = NULL;
-    s->src.waits[0] = '\0';
+    s->src.wait_reason[0] = '\0';
     if (again) {
-        ask_elsewhere(s);
+        retry_immediately(s);
         return;
     }
     dc_explain_pasted_key(s->spec.spec.user, s->spec.spec.password, &why);
-    if (s->src.renamed && source_http_fall_back(s))
+    if (s->src.validator_differs && source_http_fall_back(s))
         return;
-    if (s->moves && can_move(s)) {
-        http_move(s);
+    if (s->switches_mirror && can_switch_mirror(s)) {
+        switch_mirror(s);
         return;
     }
     if (s->err.kind != DC_OK || err->kind == DC_TIMEOUT || s->got == s->got_before)
-        dc_http_leave_mirror(s->http);
+        dc_http_forget_redirect(s->http);
 
     bool refused = s->redirected && s->err.kind != DC_OK;
     check_other_connections(s);
     /* Some servers deny access when there are too many connections. */
-    bool busy = (s->others > 0 || s->src.known) && !s->object && !s->options.denial_is_final &&
-                s->err.kind == DC_DENIED;
+    bool busy = (s->others_received > 0 || s->src.has_info) && !s->object &&
+                !s->options.denial_is_final && s->err.kind == DC_DENIED;
     dc_err_clear(&s->err);
     if (why.kind == DC_OK || complete)
         http_finish(s);
     else if (dc_blob_auth_renew(&s->auth))
-        s->state = HTTP_ASKING; /* on_prepared() will send the request. */
+        s->state = HTTP_REQUESTING; /* on_prepared() will send the request. */
     else if (refused && s->link_is_stale)
-        ask_for_new_link(s);
+        request_new_redirect(s);
     else if (why.kind == DC_REMOTE || why.kind == DC_TIMEOUT || busy)
         http_retry(s, &why);
     else if (refused ||
-             (why.kind == DC_CHANGED && !s->src.known && !s->object && s->options.outcome))
-        http_refused(s, &why); /* Servers behind a load balancer may report different dates. */
+             (why.kind == DC_CHANGED && !s->src.has_info && !s->object && s->options.outcome))
+        /* Servers behind a load balancer may report different dates. */
+        try_next_mirror(s, &why);
     else
         give_up_request(s, &why);
 }
 
-void source_http_quiet(struct dc_loop_timer *t)
+void source_http_on_rate_timer(struct dc_loop_timer *t)
 {
-    struct source_http *s = dc_container_of(t, struct source_http, quiet);
+    struct source_http *s = dc_container_of(t, struct source_http, rate_timer);
     struct dc_err err = {0};
 
-    if (source_http_check_pace(s, &err) == 0)
+    if (source_http_check_rate(s, &err) == 0)
         return;
     dc_http_cancel(s->req);
     on_done(s, 0, &err);
@@ -560,31 +570,33 @@ static void on_prepared(void *arg, const struct dc_err *err)
     struct source_http *s = arg;
     struct dc_err why = *err;
 
-    s->login = NULL;
+    s->token_request = NULL;
     if (why.kind == DC_REMOTE || why.kind == DC_TIMEOUT)
         http_retry(s, &why);
-    else if (why.kind != DC_OK || source_http_ask(s, &why) != 0)
+    else if (why.kind != DC_OK || source_http_fetch(s, &why) != 0)
         give_up_request(s, &why);
 }
 
-static void on_store_answer(void *arg)
+static void on_store_response(void *arg)
 {
     struct source_http *s = arg;
     struct dc_err err = {0};
 
-    (void)source_object_take_answer(s->object, &err);
+    (void)source_object_finish_query(s->object, &err);
     on_prepared(s, &err);
 }
 
 /* Fetches the access token or the metadata needed before a bucket object can be requested. */
 static int prepare_object(struct source_http *s, struct dc_err *err)
 {
-    s->state = HTTP_ASKING;
+    s->state = HTTP_REQUESTING;
     s->retry_after_s = 0;
     s->got_before = s->got;
     if (!dc_bucket_needs_token(&s->object->bucket))
-        return source_object_ask_store(s->object, (struct dc_waker){on_store_answer, s}, err);
-    return dc_google_login_start(s->http, &s->spec.spec, on_prepared, s, &s->login, err);
+        return source_object_start_query(s->object, (struct dc_waker){on_store_response, s},
+                                         err);
+    return dc_google_token_fetch_start(s->http, &s->spec.spec, on_prepared, s,
+                                       &s->token_request, err);
 }
 
 static struct dc_http_events get_stream_events(struct source_http *s)
@@ -595,14 +607,14 @@ static struct dc_http_events get_stream_events(struct source_http *s)
 static void begin_response(struct source_http *s, enum http_state state)
 {
     s->state = state;
-    s->part = s->redirected = s->moves = s->comparing = s->src.renamed = s->is_on_standby =
-        false;
+    s->is_partial = s->redirected = s->switches_mirror = s->comparing =
+        s->src.validator_differs = s->is_on_standby = false;
     s->skip = 0;
     s->retry_after_s = 0;
     s->got_before = s->got;
-    s->pace = (struct http_pace){0};
-    s->src.waits[0] = '\0';
-    source_http_watch_pace(s);
+    s->rate = (struct http_rate_check){0};
+    s->src.wait_reason[0] = '\0';
+    source_http_arm_rate_timer(s);
 }
 
 static void resume_standby(struct source_http *s)
@@ -610,7 +622,7 @@ static void resume_standby(struct source_http *s)
     const struct http_paused paused = http_standby_take(s);
     const struct dc_http_events ev = get_stream_events(s);
 
-    begin_response(s, HTTP_FLOWING);
+    begin_response(s, HTTP_RECEIVING);
     dc_err_clear(&s->err);
     s->is_on_standby = true;
     s->req = paused.req;
@@ -627,7 +639,7 @@ bool source_http_fall_back(struct source_http *s)
         fail_for_plain_get(s);
         return true;
     }
-    if (!http_standby_covers(s, s->got, source_http_end(s)))
+    if (!http_standby_covers(s, s->got, source_http_range_end(s)))
         return false;
     dc_debug("source", "%s: continues on its standby", s->name);
     if (s->req)
@@ -647,7 +659,7 @@ static bool prefers_standby(const struct source_http *s)
 {
     const uint64_t gap = s->got - s->standby.current.at;
 
-    if (!http_standby_covers(s, s->got, source_http_end(s)))
+    if (!http_standby_covers(s, s->got, source_http_range_end(s)))
         return false;
     if (!s->src.info.seekable || s->got <= s->head_cache.len)
         return true;
@@ -667,14 +679,14 @@ static bool replay_head(struct source_http *s)
     if (s->got >= end)
         return false;
     (void)source_http_put(s, s->head_cache.data + s->got, (size_t)(end - s->got));
-    s->state = s->got == source_http_end(s) ? HTTP_ENDED : HTTP_REPLAYING;
+    s->state = s->got == source_http_range_end(s) ? HTTP_ENDED : HTTP_REPLAYING;
     return s->state == HTTP_ENDED || s->got < end;
 }
 
 static bool wait_for_range_test(struct source_http *s)
 {
     if (s->options.ranges != DC_RANGES_TESTED || !s->src.info.seekable || s->from == 0 ||
-        s->got > s->from || s->total < TESTED_LEAST)
+        s->got > s->from || s->total < RANGE_TEST_MIN_BYTES)
         return false;
     http_range_test_start(s);
     if (s->range_test.state != RANGE_TEST_RUNNING)
@@ -690,34 +702,34 @@ static int request_rest(struct source_http *s, struct dc_err *err)
 {
     const struct dc_http_events ev = get_stream_events(s);
 
-    s->over = starts_over(s);
-    s->ranged = !s->over && !s->options.plain_get &&
+    s->restarted = must_restart(s);
+    s->ranged = !s->restarted && !s->options.plain_get &&
                 (s->got > 0 || (s->to != UINT64_MAX && may_seek(s)));
-    s->asked_ms = dc_clock_ms();
-    begin_response(s, HTTP_ASKING);
+    s->requested_ms = dc_clock_ms();
+    begin_response(s, HTTP_REQUESTING);
     const uint32_t timeout_s = can_start_over(s)
                                    ? TABLE_STALL_S + (uint32_t)(4 * s->latency_ms / 1000)
                                    : source_http_get_stall_timeout(s);
-    const struct http_wanted_range range = {s->ranged, http_vouched(s), s->got, s->to,
+    const struct http_wanted_range range = {s->ranged, is_conditional_request(s), s->got, s->to,
                                             timeout_s};
     return source_http_start_request(s, &range, &ev, &s->req, err);
 }
 
-int source_http_ask(struct source_http *s, struct dc_err *err)
+int source_http_fetch(struct source_http *s, struct dc_err *err)
 {
-    s->state = HTTP_ASKING;
+    s->state = HTTP_REQUESTING;
     if (replay_head(s))
         return 0;
     if (prefers_standby(s)) {
         resume_standby(s);
         return 0;
     }
-    if (s->options.ahead && s->options.ahead->most == 1)
+    if (s->options.parallel_ranges && s->options.parallel_ranges->max_connections == 1)
         http_standby_close(s);
     s->auth.client = s->options.registry;
     s->auth.done = on_prepared;
     s->auth.arg = s;
-    s->auth.waits = &s->src.waits;
+    s->auth.waits = &s->src.wait_reason;
     if (!source_object_is_prepared(s->object))
         return prepare_object(s, err);
     return wait_for_range_test(s) ? 0 : request_rest(s, err);
@@ -726,16 +738,16 @@ int source_http_ask(struct source_http *s, struct dc_err *err)
 void source_http_stop(struct source_http *s)
 {
     dc_loop_timer_disarm(s->loop, &s->retry);
-    dc_loop_timer_disarm(s->loop, &s->quiet);
-    s->src.waits[0] = '\0';
+    dc_loop_timer_disarm(s->loop, &s->rate_timer);
+    s->src.wait_reason[0] = '\0';
     if (s->req)
         dc_http_cancel(s->req);
-    dc_google_login_cancel(s->login);
+    dc_google_token_fetch_cancel(s->token_request);
     dc_blob_auth_cancel(&s->auth);
     if (s->object)
-        dc_store_end(&s->object->question);
+        dc_store_end(&s->object->query);
     s->req = NULL;
-    s->login = NULL;
+    s->token_request = NULL;
     s->wanted = 0;
 }
 
@@ -748,7 +760,8 @@ void source_http_pause_stream(struct source_http *s)
     s->state = HTTP_IN_PARTS;
 }
 
-void source_http_go_on(struct source_http *s, struct dc_err *why, uint32_t retry_after_s)
+void source_http_resume_stream(struct source_http *s, struct dc_err *why,
+                               uint32_t retry_after_s)
 {
     s->tries = 0;
     s->retry_after_s = retry_after_s;

@@ -19,9 +19,9 @@
  *
  * After a redirect, all connections use the mirror that responded. If that mirror fails, the
  * original URL is requested again, since it may redirect elsewhere. Mirrors share a file's date
- * but may have different ETags. If a validator differs, `other_tag` in source.h decides whether
- * a final checksum or a comparison of the received bytes may establish that the file is the
- * same.
+ * but may have different ETags. If a validator differs, `on_etag_change` in source.h decides
+ * whether a final checksum or a comparison of the received bytes may establish that the file is
+ * the same.
  *
  * The download fails on an error status (408, 429 and most 5xx are retried), after too many
  * broken or stalled connections, if the file changes, or if a seek finds that the server
@@ -44,7 +44,7 @@ enum { SINGLE_REQUEST_STALL_S = 600 };
  * Enlarges the ring buffer for a consumer, such as a decoder, that reads beyond the header but
  * does not lend buffers to receive into.
  */
-static void http_widen(struct source_http *s, const struct dc_span *span)
+static void grow_receive_ring(struct source_http *s, const struct dc_span *span)
 {
     if (span->keep || s->src.pulled < RING_BYTES ||
         s->buffer.ring.cap >= s->options.buffer_bytes)
@@ -60,7 +60,7 @@ static void http_widen(struct source_http *s, const struct dc_span *span)
 static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct source_http *s = (struct source_http *)st;
-    bool last = source_http_all_in(s);
+    bool last = source_http_received_all(s);
 
     if (s->state == HTTP_FAILED) {
         *err = s->err;
@@ -75,25 +75,25 @@ static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct 
         receive_buffer_reset(&s->buffer); /* Borrowed buffers revert to the caller. */
         return DC_PULL_END;
     }
-    http_widen(s, span);
+    grow_receive_ring(s, span);
     bool served = receive_buffer_pull(&s->buffer, span, last);
     if (s->req && receive_buffer_has_room(&s->buffer))
         dc_http_resume(s->req);
     if (s->state == HTTP_REPLAYING && receive_buffer_has_room(&s->buffer))
         dc_loop_timer_arm(s->loop, &s->retry, 0);
-    source_ahead_pulled(s);
+    parallel_ranges_on_pull(s);
     if (!served) {
         /*
          * If the buffer was kept, wake when it is full, so any nonzero value will do. Otherwise
          * wake when the ring holds enough for this pull.
          */
-        s->wanted = span->buf ? receive_buffer_enough(&s->buffer, span) : 1;
+        s->wanted = span->buf ? receive_buffer_min_pull_bytes(&s->buffer, span) : 1;
         return DC_PULL_WAIT;
     }
     span->off = s->out;
     s->out += span->len;
     s->src.pulled += span->len;
-    s->src.held = s->got - s->out;
+    s->src.buffered = s->got - s->out;
     return DC_PULL_SPAN;
 }
 
@@ -102,9 +102,9 @@ static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct 
  */
 static int seek_check(const struct source_http *s, uint64_t off, struct dc_err *err)
 {
-    if (!s->src.known || off == 0)
+    if (!s->src.has_info || off == 0)
         return 0;
-    if (!s->src.info.seekable && !s->options.skips)
+    if (!s->src.info.seekable && !s->options.accepts_whole_file)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "%s cannot be read from the middle: the server does not offer ranges, or "
@@ -123,7 +123,7 @@ static int http_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_
     if (seek_check(s, off, err) != 0)
         return -1;
     s->has_sought = true;
-    source_ahead_stop(s);
+    parallel_ranges_stop(s);
     if (s->options.ranges == DC_RANGES_TRUSTED)
         http_standby_close(s);
     else
@@ -133,7 +133,7 @@ static int http_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_
     dc_err_clear(&s->err);
     s->from = s->got = s->out = off;
     source_prefix_reset(s->prefix);
-    s->src.held = 0;
+    s->src.buffered = 0;
     if (!dc_add(off, len, &s->to))
         s->to = UINT64_MAX;
     if (s->to != UINT64_MAX && s->total > 0)
@@ -143,14 +143,14 @@ static int http_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_
         s->state = HTTP_ENDED;
         return 0;
     }
-    return source_http_ask(s, err);
+    return source_http_fetch(s, err);
 }
 
 static void http_close(struct dc_stage *st)
 {
     struct source_http *s = (struct source_http *)st;
 
-    source_ahead_stop(s);
+    parallel_ranges_stop(s);
     source_http_stop(s);
     http_standby_close(s);
     http_range_test_cancel(s);
@@ -181,7 +181,7 @@ bool dc_source_http_rewind(struct dc_source *src)
     memcpy(info.validator, src->info.validator, sizeof info.validator);
     src->info = info;
     src->st.last = DC_PULL_WAIT;
-    src->other_tag = DC_OTHER_TAG_UNDECIDED;
+    src->on_etag_change = DC_ETAG_CHANGE_UNDECIDED;
     s->options.ranges = DC_RANGES_TO_RESUME;
     http_range_test_cancel(s);
     return dc_stage_seek(&src->st, 0, UINT64_MAX, &(struct dc_err){0}) == 0;
@@ -192,13 +192,13 @@ bool dc_source_http_rewind(struct dc_source *src)
  * later ones would be rejected too, and by then the server may have closed the old standby
  * response.
  */
-static void leave_ranges(struct source_http *s)
+static void stop_using_ranges(struct source_http *s)
 {
     /* The main stream will renew its credentials or resume the paused response. */
     if (s->state == HTTP_IN_PARTS) {
-        source_ahead_stop(s);
-        source_http_go_on(s, NULL, 0);
-    } else if (s->state == HTTP_FLOWING && source_http_reads_forward(s)) {
+        parallel_ranges_stop(s);
+        source_http_resume_stream(s, NULL, 0);
+    } else if (s->state == HTTP_RECEIVING && source_http_reads_forward(s)) {
         (void)source_http_fall_back(s);
     }
 }
@@ -220,8 +220,8 @@ static int http_connect(struct source_http *s, struct dc_err *err)
     s->owns_http = !s->http;
     if (s->owns_http && dc_http_new(s->loop, &s->http, err) != 0)
         return -1;
-    dc_http_limit(s->http, spec->bytes_per_s);
-    if (dc_http_route(s->http, spec, err) != 0)
+    dc_http_set_rate_limit(s->http, spec->bytes_per_s);
+    if (dc_http_apply_network_settings(s->http, spec, err) != 0)
         return -1;
     /* Store requests are not retried by the store, since the source does the retrying. */
     const struct dc_store_access access = {
@@ -235,20 +235,20 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
 {
     DC_AUTO(http_close_at) struct source_http *s = calloc(1, sizeof *s);
     DC_AUTO(dc_url_done) struct dc_url url = {0};
-    size_t ring = options->keeps > 0 ? 0 : options->buffer_bytes;
+    size_t ring = options->max_kept_buffers > 0 ? 0 : options->buffer_bytes;
 
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "http source");
     *s = (struct source_http){.src.st.ops = &http_ops,
-                              .src.st.keeps = options->keeps,
+                              .src.st.keeps = options->max_kept_buffers,
                               .loop = loop,
                               .waker = waker,
                               .options = *options,
                               .http = options->http,
                               .total = options->total_bytes,
-                              .retry.fire = source_http_again,
-                              .quiet.fire = source_http_quiet,
-                              .standby.on_refused = leave_ranges,
+                              .retry.fire = source_http_on_retry_timer,
+                              .rate_timer.fire = source_http_on_rate_timer,
+                              .standby.on_refused = stop_using_ranges,
                               .to = options->head_bytes ? options->head_bytes : UINT64_MAX};
     if (spec->stall_timeout_s > 0)
         s->options.stall_timeout_s = spec->stall_timeout_s;
@@ -269,10 +269,10 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         return -1;
     memcpy(s->name, url.name, sizeof s->name);
     s->prefix = source_prefix_new();
-    if (!s->prefix ||
-        receive_buffer_init(&s->buffer, DC_MAX(ring, (size_t)RING_BYTES), options->keeps) != 0)
+    if (!s->prefix || receive_buffer_init(&s->buffer, DC_MAX(ring, (size_t)RING_BYTES),
+                                          options->max_kept_buffers) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "receive buffer");
-    if (source_http_ask(s, err) != 0)
+    if (source_http_fetch(s, err) != 0)
         return -1;
     *ret = &dc_steal(s)->src;
     return 0;

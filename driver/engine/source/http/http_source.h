@@ -25,8 +25,8 @@
 enum http_state {
     HTTP_REPLAYING, /* Delivering data from the cached start of the file. */
     HTTP_TESTING,   /* A seek is waiting for the range test. */
-    HTTP_ASKING,
-    HTTP_FLOWING,
+    HTTP_REQUESTING,
+    HTTP_RECEIVING,
     HTTP_IN_PARTS,
     HTTP_WAITING,
     HTTP_ENDED,
@@ -34,12 +34,12 @@ enum http_state {
 };
 
 /* State of the check for slow downloads, which runs every two seconds. */
-struct http_pace {
+struct http_rate_check {
     /* Bytes received by this source, and by the whole HTTP client, at the last check. */
     uint64_t taken, received;
-    bool was_full;       /* The receive buffer has been full since the last check. */
-    unsigned slow_looks; /* Consecutive checks below the minimum rate. */
-    unsigned trickles;   /* Slow checks in which at least some data arrived. */
+    bool was_full;        /* The receive buffer has been full since the last check. */
+    unsigned slow_checks; /* Consecutive checks below the minimum rate. */
+    unsigned trickles;    /* Slow checks in which at least some data arrived. */
 };
 
 struct source_http {
@@ -50,9 +50,9 @@ struct source_http {
     struct dc_source_options options;
     char expected[DC_VERSION_TEXT]; /* Copy of `options.validator`, or "" for any version. */
     char name[DC_URL_NAME];
-    struct source_object *object;  /* NULL unless the source is a bucket object. */
-    struct dc_google_login *login; /* Token request in progress, or NULL. */
-    struct dc_blob_auth auth;      /* Used if `options.registry` is set. */
+    struct source_object *object; /* NULL unless the source is a bucket object. */
+    struct dc_google_token_fetch *token_request; /* Token request in progress, or NULL. */
+    struct dc_blob_auth auth;                    /* Used if `options.registry` is set. */
 
     struct dc_http *http;
     bool owns_http;
@@ -72,24 +72,25 @@ struct source_http {
     uint64_t out;      /* Offset of the next byte to deliver. */
     uint64_t total;    /* File size, or 0 if unknown. */
     /* The file's version can be verified, so the download may resume with a range request. */
-    bool joins;
+    bool can_resume;
     bool ranged;         /* The request had a Range header. */
     bool redirected;     /* The response came through a redirect. */
     bool link_is_stale;  /* The server rejected a cached redirect target. */
-    bool part;           /* The response is a 206. */
+    bool is_partial;     /* The response is a 206. */
     uint64_t skip;       /* Body bytes to discard before offset `got` is reached. */
     uint64_t got_before; /* Value of `got` when the current response began. */
     unsigned tries;      /* Consecutive failures. */
     /* Hash of the bytes received from offset 0, for comparison after a restart. */
     struct source_prefix *prefix;
-    bool over;  /* The current request restarts the download at byte 0. */
-    bool moves; /* Switch to the mirror that has just responded with a different validator. */
+    bool restarted; /* The current request restarts the download at byte 0. */
+    /* Switch to the mirror that has just responded with a different validator. */
+    bool switches_mirror;
     bool comparing; /* Skipped bytes are being compared with those received earlier. */
     uint64_t taken; /* Total body bytes consumed, including skipped ones. */
     /* Bytes that other users of the HTTP client had received at the last failure. */
-    uint64_t others;
-    struct dc_loop_timer quiet;
-    struct http_pace pace;
+    uint64_t others_received;
+    struct dc_loop_timer rate_timer;
+    struct http_rate_check rate;
     /* Parallel download state (source/http/parallel_ranges.h), or NULL if not started. */
     struct source_parts *parts;
     struct http_head_cache head_cache;
@@ -100,37 +101,37 @@ struct source_http {
     /* End offset of the current response, or UINT64_MAX for the end of the file. */
     uint64_t response_end;
     /* Start time of the last request, and the shortest wait for response headers so far. */
-    uint64_t asked_ms, latency_ms;
+    uint64_t requested_ms, latency_ms;
     /* After a rejected range request, prefer the standby response until this time. */
     uint64_t refused_until_ms;
     /* Timeouts while waiting for the first response. Each doubles the stall timeout. */
-    unsigned slow_heads;
+    unsigned header_timeouts;
     /* Wake the consumer once this many bytes are buffered. 0 if it is not waiting. */
     size_t wanted;
 };
 
 /* Starts fetching the rest of the current range. */
-int source_http_ask(struct source_http *s, struct dc_err *err);
+int source_http_fetch(struct source_http *s, struct dc_err *err);
 /*
  * Cancels the main request, its timers and any authentication, without running their callbacks.
  */
 void source_http_stop(struct source_http *s);
 /* Returns the end offset of the range being read, or UINT64_MAX if unknown. */
-uint64_t source_http_end(const struct source_http *s);
+uint64_t source_http_range_end(const struct source_http *s);
 /* Returns true if the whole range has been received. */
-bool source_http_all_in(const struct source_http *s);
+bool source_http_received_all(const struct source_http *s);
 /* Formats the time `in_ms` from now as RFC 3339, and returns `ret`. */
-const char *source_http_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE]);
+const char *source_http_format_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE]);
 /* Fails with DC_TIMEOUT if the request is too slow. The caller must then cancel it. */
-int source_http_check_pace(struct source_http *s, struct dc_err *err);
+int source_http_check_rate(struct source_http *s, struct dc_err *err);
 /* Returns how many seconds the server may send nothing before the request times out. */
 uint32_t source_http_get_stall_timeout(const struct source_http *s);
 /* Schedules the next check of the download rate. */
-void source_http_watch_pace(struct source_http *s);
+void source_http_arm_rate_timer(struct source_http *s);
 /* Timer callback that aborts a request that is too slow. */
-void source_http_quiet(struct dc_loop_timer *t);
+void source_http_on_rate_timer(struct dc_loop_timer *t);
 /* Timer callback that retries or continues the download. */
-void source_http_again(struct dc_loop_timer *t);
+void source_http_on_retry_timer(struct dc_loop_timer *t);
 
 /* Returns true if data before the current position is unlikely to be needed again. */
 bool source_http_reads_forward(const struct source_http *s);
@@ -145,7 +146,7 @@ bool source_http_can_rewind(const struct source_http *s);
  * standby.
  */
 bool source_http_fall_back(struct source_http *s);
-void source_http_note_ranges(struct source_http *s, enum dc_range_outcome outcome);
+void source_http_set_range_outcome(struct source_http *s, enum dc_range_outcome outcome);
 
 /* --- Requests: request.c --- */
 
@@ -153,7 +154,7 @@ void source_http_note_ranges(struct source_http *s, enum dc_range_outcome outcom
  * Describes a request for the range [from, to), or for the whole file if `is_ranged` is false.
  */
 struct http_wanted_range {
-    bool is_ranged, is_vouched;
+    bool is_ranged, is_conditional;
     uint64_t from, to;
     uint32_t stall_timeout_s;
 };
@@ -170,10 +171,10 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
  * Requests [from, to) with the main stream's credentials and file version. Fails with DC_DENIED
  * if the token must be renewed first.
  */
-int source_http_ask_range(struct source_http *s, uint64_t from, uint64_t to,
-                          const struct dc_http_events *events, struct dc_http_req **ret,
-                          struct dc_err *err);
-/* Checks that `head` is a valid response to source_http_ask_range(). */
+int source_http_request_range(struct source_http *s, uint64_t from, uint64_t to,
+                              const struct dc_http_events *events, struct dc_http_req **ret,
+                              struct dc_err *err);
+/* Checks that `head` is a valid response to source_http_request_range(). */
 int source_http_check_range(const struct source_http *s, const struct dc_http_head *head,
                             uint64_t from, uint64_t to, struct dc_err *err);
 
@@ -185,7 +186,8 @@ void source_http_pause_stream(struct source_http *s);
  * Returns from parallel ranges to the main stream. If `why` is not NULL, handles it as an error
  * of the stream, with the usual retry delay.
  */
-void source_http_go_on(struct source_http *s, struct dc_err *why, uint32_t retry_after_s);
+void source_http_resume_stream(struct source_http *s, struct dc_err *why,
+                               uint32_t retry_after_s);
 /* Appends data to the receive buffer. Returns the number of bytes that fit. */
 size_t source_http_put(struct source_http *s, const char *data, size_t len);
 /* Wakes the consumer if its data is ready. Must not be called inside a pull. */

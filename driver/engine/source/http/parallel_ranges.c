@@ -23,46 +23,46 @@ enum {
      * Maximum duration of a part at the single-stream rate. Parts are kept short because the
      * connection count can only drop when one ends.
      */
-    PART_MOST_MS = 1500,
+    PART_MAX_MS = 1500,
     /* Minimum duration of a part, which matters near the end of the download. */
-    PART_LEAST_MS = 200,
+    PART_MIN_MS = 200,
     /* A part lags if it takes this many times as long as the slowest recent part. */
-    LAG_TIMES = 4,
+    LAG_FACTOR = 4,
     /*
      * Tolerate this much lag, since recovering from packet loss is cheaper than reconnecting.
      */
-    LAG_LEAST_MS = 1000,
+    LAG_MIN_MS = 1000,
     SILENT_MS = 5000,
     /* Round trips that a new connection needs for TLS and TCP slow start. */
     WARM_UP_TRIPS = 10,
     /*
      * When parts are slow, resume the paused response only if it can catch up within this time.
      */
-    REREAD_MOST_S = 10,
+    REREAD_MAX_S = 10,
     /* Delay after a failed part, unless Retry-After specifies a longer one. */
     REFUSED_MS = 1000,
     /*
      * After this many completed parts per connection, assume that the server allows that many
      * connections.
      */
-    ROUNDS_PROVEN = 4,
+    ROUNDS_TO_CONFIRM = 4,
 };
-#define PART_LEAST (256 * DC_KIB)
+#define PART_MIN_BYTES (256 * DC_KIB)
 /* With fewer bytes left, trying parallel connections does not pay off. */
-#define REST_LEAST (16 * DC_MIB)
+#define REMAINING_MIN_BYTES (16 * DC_MIB)
 
 struct part {
     TAILQ_ENTRY(part) link;
-    struct source_parts *of;
+    struct source_parts *parts;
     struct dc_http_req *req; /* NULL once the response has ended, whether complete or not. */
     uint64_t from, got, to;  /* File offsets: start, next byte to receive, end. */
-    bool is_asked_again;
+    bool was_retried;
 
     /* State of the part's latest request. */
-    uint64_t asked_at; /* Value of `got` when the request started. */
-    uint64_t asked_ms;
+    uint64_t request_offset; /* Value of `got` when the request started. */
+    uint64_t requested_ms;
     /* When data last arrived, or 0 if none has since the request started or resumed. */
-    uint64_t heard_ms;
+    uint64_t last_data_ms;
     /* The request is paused until the window reaches this offset. 0 if not paused. */
     uint64_t waits_for;
     uint32_t retry_after_s;
@@ -71,21 +71,21 @@ struct part {
 
 struct source_parts {
     struct source_http *owner;
-    struct dc_source_ahead *shared;
-    struct dc_loop_timer measure, turn;
+    struct dc_parallel_ranges *shared;
+    struct dc_loop_timer measure, queue_timer;
     /* Time and byte counters at the start of the current sample. */
     uint64_t sampled_ms, received, taken;
     uint64_t recent_rate;
-    struct ahead_sample sample;
+    struct throughput_sample sample;
 
     /* The remaining fields are valid only while has_window() is true. */
     TAILQ_HEAD(, part) queue;
-    struct ahead_window window;
+    struct reorder_window window;
     /* Memory reserved for the reorder window, which limits its size. */
-    struct dc_memory_part memory;
-    uint64_t memory_most;
-    uint64_t asked;   /* Offset of the first byte not yet requested. */
-    uint64_t part_ms; /* Duration of the slowest recent part, or 0 if none has completed. */
+    struct dc_memory_charge memory;
+    uint64_t memory_limit;
+    uint64_t next_offset; /* Offset of the first byte not yet requested. */
+    uint64_t part_ms;     /* Duration of the slowest recent part, or 0 if none has completed. */
     uint64_t completed;
     /* How long the parts' combined rate has been below half the single-stream rate. */
     uint64_t starved_ms;
@@ -94,7 +94,7 @@ struct source_parts {
 
 static bool has_window(const struct source_parts *p)
 {
-    return p->shared->user == p->owner;
+    return p->shared->active_source == p->owner;
 }
 
 /*
@@ -103,8 +103,8 @@ static bool has_window(const struct source_parts *p)
  */
 static void wake_parts(struct source_parts *p)
 {
-    if (!p->turn.armed)
-        dc_loop_timer_arm(p->owner->loop, &p->turn, 0);
+    if (!p->queue_timer.armed)
+        dc_loop_timer_arm(p->owner->loop, &p->queue_timer, 0);
 }
 
 /* --- A single range request --- */
@@ -114,15 +114,16 @@ static bool on_part_head(void *arg, const struct dc_http_head *head)
     struct part *part = arg;
 
     part->retry_after_s = head->retry_after_s;
-    return source_http_check_range(part->of->owner, head, part->got, part->to, &part->err) == 0;
+    return source_http_check_range(part->parts->owner, head, part->got, part->to, &part->err) ==
+           0;
 }
 
-static size_t deliver(struct source_http *s, const char *data, size_t len)
+static size_t deliver_bytes(struct source_http *s, const char *data, size_t len)
 {
     const size_t took = source_http_put(s, data, len);
 
     s->taken += took;
-    source_http_note_ranges(s, DC_RANGES_JOINED);
+    source_http_set_range_outcome(s, DC_RANGES_JOINED);
     return took;
 }
 
@@ -132,16 +133,16 @@ static void store_bytes(struct source_parts *p, uint64_t off, const char *data, 
     struct source_http *s = p->owner;
 
     if (s->state == HTTP_IN_PARTS && off == s->got)
-        (void)deliver(s, data, len);
+        (void)deliver_bytes(s, data, len);
     const size_t done = (size_t)DC_MIN(s->got - DC_MIN(s->got, off), (uint64_t)len);
-    ahead_window_advance(&p->window, s->got);
-    ahead_window_write(&p->window, off + done, data + done, len - done);
+    reorder_window_advance(&p->window, s->got);
+    reorder_window_write(&p->window, off + done, data + done, len - done);
 }
 
 static enum dc_http_take on_part_body(void *arg, const void *data, size_t len)
 {
     struct part *part = arg;
-    struct source_parts *p = part->of;
+    struct source_parts *p = part->parts;
     const uint64_t now_ms = dc_clock_ms();
 
     if (len > part->to - part->got) {
@@ -150,13 +151,13 @@ static enum dc_http_take on_part_body(void *arg, const void *data, size_t len)
         return DC_HTTP_STOP;
     }
     if (part->got + len > p->owner->got + p->memory.bytes) {
-        part->waits_for = DC_MIN(part->to, part->got + len + PART_LEAST);
+        part->waits_for = DC_MIN(part->to, part->got + len + PART_MIN_BYTES);
         return DC_HTTP_FULL;
     }
     store_bytes(p, part->got, data, len);
     part->got += len;
-    p->sample.receiving_ms += part->heard_ms > 0 ? now_ms - part->heard_ms : 0;
-    part->heard_ms = now_ms;
+    p->sample.receiving_ms += part->last_data_ms > 0 ? now_ms - part->last_data_ms : 0;
+    part->last_data_ms = now_ms;
     if (part == TAILQ_FIRST(&p->queue))
         wake_parts(p);
     return DC_HTTP_TAKEN;
@@ -165,13 +166,14 @@ static enum dc_http_take on_part_body(void *arg, const void *data, size_t len)
 static void on_part_done(void *arg, int status, const struct dc_err *err)
 {
     struct part *part = arg;
-    struct source_parts *p = part->of;
+    struct source_parts *p = part->parts;
 
     (void)status;
     part->req = NULL;
     p->shared->running--;
     if (part->got == part->to) {
-        p->part_ms = DC_MAX(dc_clock_ms() - part->asked_ms + 1, p->part_ms - p->part_ms / 8);
+        p->part_ms =
+            DC_MAX(dc_clock_ms() - part->requested_ms + 1, p->part_ms - p->part_ms / 8);
         p->sample.parts++;
         p->completed++;
     } else if (part->err.kind == DC_OK) {
@@ -185,7 +187,7 @@ static void cancel_part(struct part *part)
     if (!part->req)
         return;
     dc_http_cancel(dc_steal(part->req));
-    part->of->shared->running--;
+    part->parts->shared->running--;
 }
 
 /* Cancels and frees a part. Returns the next part in the queue. */
@@ -201,28 +203,28 @@ static struct part *free_part(struct source_parts *p, struct part *part)
 
 static void restart_clock(struct part *part)
 {
-    part->asked_ms = dc_clock_ms();
-    part->heard_ms = part->waits_for = 0;
+    part->requested_ms = dc_clock_ms();
+    part->last_data_ms = part->waits_for = 0;
 }
 
 /* Requests the part's missing bytes. Errors are stored in `part->err`. */
-static void ask_part(struct part *part)
+static void request_part(struct part *part)
 {
     const struct dc_http_events ev = {
         .head = on_part_head, .body = on_part_body, .done = on_part_done, .arg = part};
 
     dc_err_clear(&part->err);
     part->retry_after_s = 0;
-    part->asked_at = part->got;
+    part->request_offset = part->got;
     restart_clock(part);
-    if (source_http_ask_range(part->of->owner, part->got, part->to, &ev, &part->req,
-                              &part->err) == 0)
-        part->of->shared->running++;
+    if (source_http_request_range(part->parts->owner, part->got, part->to, &ev, &part->req,
+                                  &part->err) == 0)
+        part->parts->shared->running++;
     else
-        wake_parts(part->of);
+        wake_parts(part->parts);
 }
 
-static bool is_told_to_slow_down(const struct dc_err *err)
+static bool is_throttling_error(const struct dc_err *err)
 {
     return dc_err_http_status(err) == 429 || dc_err_http_status(err) == 503;
 }
@@ -231,16 +233,16 @@ static bool is_told_to_slow_down(const struct dc_err *err)
  * Decides whether to request the rest of an incomplete part. Servers may return less than was
  * requested, and among thousands of requests an occasional reset or 500 is normal.
  */
-static bool deserves_again(struct part *part)
+static bool should_retry_part(struct part *part)
 {
     const enum dc_err_kind kind = part->err.kind;
 
-    if (kind == DC_OK && part->got > part->asked_at)
+    if (kind == DC_OK && part->got > part->request_offset)
         return true;
-    if (part->is_asked_again || is_told_to_slow_down(&part->err) ||
+    if (part->was_retried || is_throttling_error(&part->err) ||
         (kind != DC_REMOTE && kind != DC_TIMEOUT))
         return false;
-    part->is_asked_again = true;
+    part->was_retried = true;
     return true;
 }
 
@@ -248,14 +250,15 @@ static bool deserves_again(struct part *part)
 
 static bool can_have_parts(const struct source_http *s)
 {
-    const struct dc_source_ahead *a = s->options.ahead;
-    const uint64_t least = a->width.connections > 1
-                               ? DC_MIN((uint64_t)4 * a->part_bytes, REST_LEAST / 4)
-                               : REST_LEAST;
+    const struct dc_parallel_ranges *a = s->options.parallel_ranges;
+    const uint64_t least = a->tuner.connections > 1
+                               ? DC_MIN((uint64_t)4 * a->part_bytes, REMAINING_MIN_BYTES / 4)
+                               : REMAINING_MIN_BYTES;
 
-    return s->state == HTTP_FLOWING && s->joins && s->src.info.seekable && !s->src.moved &&
-           !s->options.skips && s->total > 0 && source_http_end(s) - s->got >= least &&
-           !a->user && a->most > 2;
+    return s->state == HTTP_RECEIVING && s->can_resume && s->src.info.seekable &&
+           !s->src.switched_mirror && !s->options.accepts_whole_file && s->total > 0 &&
+           source_http_range_end(s) - s->got >= least && !a->active_source &&
+           a->max_connections > 2;
 }
 
 /*
@@ -264,21 +267,23 @@ static bool can_have_parts(const struct source_http *s)
  */
 static void open_window(struct source_parts *p)
 {
-    struct dc_source_ahead *a = p->shared;
+    struct dc_parallel_ranges *a = p->shared;
     const struct source_http *s = p->owner;
     const uint64_t lead =
-        a->width.stream_rate * (a->width.latency_ms + 2 * a->width.check_ms) / 1000;
+        a->tuner.stream_rate * (a->tuner.latency_ms + 2 * a->tuner.check_ms) / 1000;
     const uint64_t used = a->account->used;
 
-    if (a->width.connections == 1 || !can_have_parts(s) || dc_clock_ms() < a->not_before_ms ||
-        !ahead_window_init(&p->window, s->got, a->window_bytes))
+    if (a->tuner.connections == 1 || !can_have_parts(s) || dc_clock_ms() < a->not_before_ms ||
+        !reorder_window_init(&p->window, s->got, a->window_bytes))
         return;
-    a->user = s;
-    p->memory_most = DC_MIN(a->window_bytes, a->account_limit - DC_MIN(used, a->account_limit));
-    p->asked =
-        s->got + (s->skip > 0
-                      ? 0
-                      : DC_MIN(lead, DC_MIN(p->memory_most, source_http_end(s) - s->got) / 4));
+    a->active_source = s;
+    p->memory_limit =
+        DC_MIN(a->window_bytes, a->account_limit - DC_MIN(used, a->account_limit));
+    p->next_offset =
+        s->got +
+        (s->skip > 0
+             ? 0
+             : DC_MIN(lead, DC_MIN(p->memory_limit, source_http_range_end(s) - s->got) / 4));
     p->part_ms = p->completed = p->starved_ms = 0;
     wake_parts(p);
 }
@@ -289,10 +294,10 @@ static void close_window(struct source_parts *p)
         return;
     for (struct part *part = TAILQ_FIRST(&p->queue); part;)
         part = free_part(p, part);
-    ahead_window_done(&p->window);
+    reorder_window_done(&p->window);
     dc_memory_release(&p->memory);
     dc_http_keep_connections(p->owner->http, 0);
-    p->shared->user = NULL;
+    p->shared->active_source = NULL;
 }
 
 static void return_to_stream(struct source_parts *p)
@@ -305,8 +310,8 @@ static void return_to_stream(struct source_parts *p)
     close_window(p);
     p->shared->not_before_ms = DC_MAX(until_ms, now_ms + REFUSED_MS);
     if (s->state == HTTP_IN_PARTS)
-        source_http_go_on(s, waits ? &p->slow_down : NULL,
-                          waits ? (uint32_t)((until_ms - now_ms + 999) / 1000) : 0);
+        source_http_resume_stream(s, waits ? &p->slow_down : NULL,
+                                  waits ? (uint32_t)((until_ms - now_ms + 999) / 1000) : 0);
 }
 
 /*
@@ -317,18 +322,18 @@ static void return_to_stream(struct source_parts *p)
  */
 static void back_off(struct source_parts *p, const struct dc_err *why, uint32_t retry_after_s)
 {
-    struct dc_source_ahead *a = p->shared;
+    struct dc_parallel_ranges *a = p->shared;
     const uint64_t now_ms = dc_clock_ms();
-    const bool is_proven = p->completed >= (uint64_t)ROUNDS_PROVEN * a->width.connections;
+    const bool is_proven = p->completed >= (uint64_t)ROUNDS_TO_CONFIRM * a->tuner.connections;
     const bool may_pass =
         why->kind == DC_REMOTE || why->kind == DC_TIMEOUT || why->kind == DC_DENIED;
 
     dc_debug("source", "a range has failed: %s", why->msg);
     if (!is_proven && !may_pass)
-        ahead_width_end(&a->width);
-    else if ((!is_proven || is_told_to_slow_down(why)) && now_ms >= a->not_before_ms)
-        ahead_width_halve(&a->width);
-    p->slow_down = is_told_to_slow_down(why) ? *why : (struct dc_err){0};
+        connection_tuner_disable(&a->tuner);
+    else if ((!is_proven || is_throttling_error(why)) && now_ms >= a->not_before_ms)
+        connection_tuner_halve(&a->tuner);
+    p->slow_down = is_throttling_error(why) ? *why : (struct dc_err){0};
     a->not_before_ms = DC_MAX(a->not_before_ms, now_ms + DC_MAX(retry_after_s * UINT64_C(1000),
                                                                 (uint64_t)REFUSED_MS));
 }
@@ -350,14 +355,14 @@ static void continue_parts(struct source_parts *p)
         }
         if (part->req || part->got == part->to)
             continue;
-        if (!deserves_again(part))
+        if (!should_retry_part(part))
             break;
-        ask_part(part);
+        request_part(part);
     }
     if (!part)
         return;
     back_off(p, &part->err, part->retry_after_s);
-    p->asked = part->from;
+    p->next_offset = part->from;
     while (part)
         part = free_part(p, part);
 }
@@ -368,15 +373,15 @@ static void continue_parts(struct source_parts *p)
  */
 static uint64_t choose_part_bytes(const struct source_parts *p)
 {
-    const struct dc_source_ahead *a = p->shared;
-    const uint64_t rest = source_http_end(p->owner) - p->asked, rate = a->width.stream_rate;
-    uint64_t bytes = DC_MAX(rest / a->width.connections, rate * PART_LEAST_MS / 1000);
+    const struct dc_parallel_ranges *a = p->shared;
+    const uint64_t rest = source_http_range_end(p->owner) - p->next_offset,
+                   rate = a->tuner.stream_rate;
+    uint64_t bytes = DC_MAX(rest / a->tuner.connections, rate * PART_MIN_MS / 1000);
 
     if (rate > 0) /* Keep the first parts short, so that an unsuccessful trial ends quickly. */
-        bytes =
-            DC_MIN(bytes, rate * (p->completed > 0 ? PART_MOST_MS : PART_MOST_MS / 2) / 1000);
-    bytes = DC_MIN(bytes, a->part_bytes * p->memory_most / a->window_bytes);
-    return DC_MIN(DC_MIN(DC_MAX(bytes, PART_LEAST), (uint64_t)a->part_bytes), rest);
+        bytes = DC_MIN(bytes, rate * (p->completed > 0 ? PART_MAX_MS : PART_MAX_MS / 2) / 1000);
+    bytes = DC_MIN(bytes, a->part_bytes * p->memory_limit / a->window_bytes);
+    return DC_MIN(DC_MIN(DC_MAX(bytes, PART_MIN_BYTES), (uint64_t)a->part_bytes), rest);
 }
 
 /*
@@ -386,43 +391,46 @@ static uint64_t choose_part_bytes(const struct source_parts *p)
  */
 static bool reserve_window(struct source_parts *p, uint64_t bytes)
 {
-    const struct dc_source_ahead *a = p->shared;
-    const uint64_t wanted = p->asked + bytes - p->owner->got;
-    const uint64_t early = p->recent_rate * a->width.latency_ms / 1000;
+    const struct dc_parallel_ranges *a = p->shared;
+    const uint64_t wanted = p->next_offset + bytes - p->owner->got;
+    const uint64_t early = p->recent_rate * a->tuner.latency_ms / 1000;
 
-    if (wanted > 2ull * a->width.connections * a->part_bytes && !TAILQ_EMPTY(&p->queue))
+    if (wanted > 2ull * a->tuner.connections * a->part_bytes && !TAILQ_EMPTY(&p->queue))
         return false;
-    if (dc_memory_grow(&p->memory, DC_MIN(wanted, p->memory_most), &(struct dc_err){0}) != 0)
-        p->memory_most = p->memory.bytes;
+    if (dc_memory_grow(&p->memory, DC_MIN(wanted, p->memory_limit), &(struct dc_err){0}) != 0)
+        p->memory_limit = p->memory.bytes;
     return bytes <= p->memory.bytes &&
            wanted <= p->memory.bytes + DC_MIN(early, p->memory.bytes / 4);
 }
 
 static unsigned count_receiving(const struct source_parts *p)
 {
-    return p->shared->running + (p->owner->state == HTTP_FLOWING);
+    return p->shared->running + (p->owner->state == HTTP_RECEIVING);
 }
 
-static void ask_for_parts(struct source_parts *p)
+static void request_parts(struct source_parts *p)
 {
     const struct source_http *s = p->owner;
-    const struct dc_source_ahead *a = p->shared;
+    const struct dc_parallel_ranges *a = p->shared;
 
-    if (a->width.connections == 1 || dc_clock_ms() < a->not_before_ms)
+    if (a->tuner.connections == 1 || dc_clock_ms() < a->not_before_ms)
         return;
-    p->asked = DC_MAX(p->asked, s->got);
-    while (p->asked < source_http_end(s) && count_receiving(p) < a->width.connections &&
-           count_receiving(p) + http_standby_count_connections(s) < a->most) {
+    p->next_offset = DC_MAX(p->next_offset, s->got);
+    while (p->next_offset < source_http_range_end(s) &&
+           count_receiving(p) < a->tuner.connections &&
+           count_receiving(p) + http_standby_count_connections(s) < a->max_connections) {
         const uint64_t bytes = choose_part_bytes(p);
         struct part *part = reserve_window(p, bytes) ? malloc(sizeof *part) : NULL;
 
         if (!part)
             return;
-        *part =
-            (struct part){.of = p, .from = p->asked, .got = p->asked, .to = p->asked + bytes};
+        *part = (struct part){.parts = p,
+                              .from = p->next_offset,
+                              .got = p->next_offset,
+                              .to = p->next_offset + bytes};
         TAILQ_INSERT_TAIL(&p->queue, part, link);
-        p->asked = part->to;
-        ask_part(part);
+        p->next_offset = part->to;
+        request_part(part);
     }
 }
 
@@ -435,13 +443,13 @@ static void deliver_window(struct source_parts *p)
     struct source_http *s = p->owner;
 
     for (struct part *part = TAILQ_FIRST(&p->queue); part; part = free_part(p, part)) {
-        if (s->state == HTTP_FLOWING && part->from <= s->got && s->got < part->got)
+        if (s->state == HTTP_RECEIVING && part->from <= s->got && s->got < part->got)
             source_http_pause_stream(s);
         while (s->state == HTTP_IN_PARTS && s->got < part->got) {
             size_t len = (size_t)(part->got - s->got);
-            const char *data = ahead_window_read(&p->window, s->got, &len);
+            const char *data = reorder_window_read(&p->window, s->got, &len);
 
-            if (deliver(s, data, len) < len)
+            if (deliver_bytes(s, data, len) < len)
                 return;
         }
         /* Let a fully received response finish, so that its connection can be reused. */
@@ -450,23 +458,23 @@ static void deliver_window(struct source_parts *p)
     }
 }
 
-static void on_turn(struct dc_loop_timer *t)
+static void process_queue(struct dc_loop_timer *t)
 {
-    struct source_parts *p = dc_container_of(t, struct source_parts, turn);
+    struct source_parts *p = dc_container_of(t, struct source_parts, queue_timer);
     struct source_http *s = p->owner;
 
     if (!has_window(p))
         return;
-    const bool is_same_stream = s->joins && !s->src.moved;
+    const bool is_same_stream = s->can_resume && !s->src.switched_mirror;
     if (is_same_stream)
         deliver_window(p);
-    if (s->state == HTTP_IN_PARTS && s->got == source_http_end(s))
+    if (s->state == HTTP_IN_PARTS && s->got == source_http_range_end(s))
         s->state = HTTP_ENDED;
-    if (is_same_stream && (s->state == HTTP_IN_PARTS || s->state == HTTP_FLOWING)) {
+    if (is_same_stream && (s->state == HTTP_IN_PARTS || s->state == HTTP_RECEIVING)) {
         continue_parts(p);
-        ask_for_parts(p);
+        request_parts(p);
         if (TAILQ_EMPTY(&p->queue) ||
-            (s->state == HTTP_FLOWING && p->shared->width.connections == 1))
+            (s->state == HTTP_RECEIVING && p->shared->tuner.connections == 1))
             return_to_stream(p);
     } else {
         /* Also reached if the stream ended or failed before the parts took over. */
@@ -484,22 +492,23 @@ static void cancel_lagging(struct part *part)
 }
 
 /* Cancels the oldest part if it is stalled or slow, because it holds up all later parts. */
-static void end_lagging(struct source_parts *p, uint64_t now_ms)
+static void check_oldest_part(struct source_parts *p, uint64_t now_ms)
 {
     struct part *part = TAILQ_FIRST(&p->queue);
 
     if (!part || !part->req || part->waits_for > 0 ||
         dc_http_is_limited(p->owner->http, p->recent_rate))
         return;
-    const uint64_t taken_ms = now_ms - part->asked_ms;
-    const uint64_t silent_ms = SILENT_MS + p->shared->width.latency_ms;
-    const bool is_late = !part->is_asked_again && p->part_ms > 0 &&
-                         taken_ms > LAG_TIMES * p->part_ms && taken_ms > LAG_LEAST_MS;
+    const uint64_t taken_ms = now_ms - part->requested_ms;
+    const uint64_t silent_ms = SILENT_MS + p->shared->tuner.latency_ms;
+    const bool is_late = !part->was_retried && p->part_ms > 0 &&
+                         taken_ms > LAG_FACTOR * p->part_ms && taken_ms > LAG_MIN_MS;
     /*
      * If the server sends everything very slowly, there is no completed part to compare with.
      */
-    const bool trickles = taken_ms > silent_ms && part->got - part->asked_at < taken_ms;
-    if (!is_late && !trickles && now_ms - DC_MAX(part->heard_ms, part->asked_ms) <= silent_ms)
+    const bool trickles = taken_ms > silent_ms && part->got - part->request_offset < taken_ms;
+    if (!is_late && !trickles &&
+        now_ms - DC_MAX(part->last_data_ms, part->requested_ms) <= silent_ms)
         return;
     cancel_lagging(part);
 }
@@ -508,25 +517,25 @@ static void end_lagging(struct source_parts *p, uint64_t now_ms)
  * Handles parts that together are much slower than the single stream was. If others have
  * completed, retries the oldest part on a new connection. Otherwise returns to a single stream.
  */
-static void end_starvation(struct source_parts *p)
+static void handle_slow_parts(struct source_parts *p)
 {
     struct source_http *s = p->owner;
-    struct ahead_width *width = &p->shared->width;
+    struct connection_tuner *width = &p->shared->tuner;
     struct part *first = TAILQ_FIRST(&p->queue);
     const bool is_starved = s->state == HTTP_IN_PARTS && p->sample.blocked_ms == 0 &&
                             p->recent_rate < width->stream_rate / 2;
 
     p->starved_ms = is_starved ? p->starved_ms + p->sample.ms : 0;
     if (!first || !first->req ||
-        p->starved_ms < LAG_LEAST_MS + WARM_UP_TRIPS * width->latency_ms + 2 * width->check_ms)
+        p->starved_ms < LAG_MIN_MS + WARM_UP_TRIPS * width->latency_ms + 2 * width->check_ms)
         return;
     p->starved_ms = 0;
-    if (p->completed > 0 && !first->is_asked_again) {
+    if (p->completed > 0 && !first->was_retried) {
         cancel_lagging(first);
         return;
     }
-    ahead_width_reset(width);
-    if (s->got - s->standby.current.at <= width->stream_rate * REREAD_MOST_S)
+    connection_tuner_reset(width);
+    if (s->got - s->standby.current.at <= width->stream_rate * REREAD_MAX_S)
         (void)source_http_fall_back(s);
     return_to_stream(p);
 }
@@ -536,18 +545,18 @@ static void begin_sample(struct source_parts *p, uint64_t now_ms)
     p->sampled_ms = now_ms;
     p->received = dc_http_received(p->owner->http);
     p->taken = p->owner->taken;
-    p->sample = (struct ahead_sample){0};
+    p->sample = (struct throughput_sample){0};
     dc_loop_timer_arm(p->owner->loop, &p->measure, SAMPLE_MS);
 }
 
 static void end_sample(struct source_parts *p, uint64_t now_ms)
 {
     struct source_http *s = p->owner;
-    struct ahead_sample *sample = &p->sample;
+    struct throughput_sample *sample = &p->sample;
 
     sample->ms = DC_MAX(now_ms - p->sampled_ms, UINT64_C(1));
     sample->bytes = dc_http_received(s->http) - p->received;
-    if (s->state == HTTP_FLOWING) {
+    if (s->state == HTTP_RECEIVING) {
         sample->stream_ms = sample->ms;
         sample->stream_bytes = s->taken - p->taken;
         sample->receiving_ms += sample->ms;
@@ -567,26 +576,26 @@ static bool test_ranges(struct source_parts *p)
     struct source_http *s = p->owner;
     struct http_range_test *test = &s->range_test;
 
-    if (p->shared->width.connections > 1 && s->options.ranges == DC_RANGES_TRUSTED)
+    if (p->shared->tuner.connections > 1 && s->options.ranges == DC_RANGES_TRUSTED)
         return true;
     if (test->state == RANGE_TEST_FAILED) {
         back_off(p, &test->err, test->retry_after_s);
         test->state = RANGE_TEST_DUE;
     } else if (dc_clock_ms() >= p->shared->not_before_ms &&
-               (p->shared->width.connections > 1 ||
-                ahead_width_wants_more(&p->shared->width))) {
+               (p->shared->tuner.connections > 1 ||
+                connection_tuner_wants_more(&p->shared->tuner))) {
         http_range_test_start(s);
     }
     return test->state == RANGE_TEST_PASSED;
 }
 
-static void update_width(struct source_parts *p, unsigned most)
+static void update_connection_count(struct source_parts *p, unsigned most)
 {
-    struct ahead_width *width = &p->shared->width;
+    struct connection_tuner *width = &p->shared->tuner;
     const unsigned before = width->connections;
 
     width->latency_ms = p->owner->latency_ms;
-    ahead_width_update(width, &p->sample, count_receiving(p), most);
+    connection_tuner_update(width, &p->sample, count_receiving(p), most);
     if (width->connections != before)
         dc_debug("source", "%s: %u connections; one delivered %llu KiB/s, and %u deliver %llu",
                  p->owner->name, width->connections,
@@ -598,20 +607,21 @@ static void on_measure(struct dc_loop_timer *t)
 {
     struct source_parts *p = dc_container_of(t, struct source_parts, measure);
     struct source_http *s = p->owner;
-    const struct dc_source_ahead *a = p->shared;
+    const struct dc_parallel_ranges *a = p->shared;
     const uint64_t now_ms = dc_clock_ms();
 
     end_sample(p, now_ms);
     if (has_window(p)) {
-        if (p->asked < source_http_end(s) && a->width.connections > 1)
-            update_width(p, a->most);
-        dc_http_keep_connections(s->http, a->width.connections + 1);
-        end_lagging(p, now_ms);
-        end_starvation(p);
+        if (p->next_offset < source_http_range_end(s) && a->tuner.connections > 1)
+            update_connection_count(p, a->max_connections);
+        dc_http_keep_connections(s->http, a->tuner.connections + 1);
+        check_oldest_part(p, now_ms);
+        handle_slow_parts(p);
         wake_parts(p);
     } else if (can_have_parts(s)) {
-        if (a->width.connections == 1)
-            update_width(p, s->range_test.state == RANGE_TEST_PASSED ? a->most : 1);
+        if (a->tuner.connections == 1)
+            update_connection_count(
+                p, s->range_test.state == RANGE_TEST_PASSED ? a->max_connections : 1);
         if (test_ranges(p))
             open_window(p);
     }
@@ -628,10 +638,10 @@ static void begin_parts(struct source_http *s)
     if (!p) /* Not fatal: the download continues on one connection. */
         return;
     *p = (struct source_parts){.owner = s,
-                               .shared = s->options.ahead,
+                               .shared = s->options.parallel_ranges,
                                .measure.fire = on_measure,
-                               .turn.fire = on_turn,
-                               .memory.account = s->options.ahead->account};
+                               .queue_timer.fire = process_queue,
+                               .memory.account = s->options.parallel_ranges->account};
     TAILQ_INIT(&p->queue);
     s->parts = p;
     (void)receive_buffer_take_full_ms(&s->buffer);
@@ -641,9 +651,9 @@ static void begin_parts(struct source_http *s)
         open_window(p);
 }
 
-void source_ahead_pulled(struct source_http *s)
+void parallel_ranges_on_pull(struct source_http *s)
 {
-    if (!s->parts && s->options.ahead && can_have_parts(s))
+    if (!s->parts && s->options.parallel_ranges && can_have_parts(s))
         begin_parts(s);
     if (!s->parts || !receive_buffer_has_room(&s->buffer))
         return;
@@ -652,7 +662,7 @@ void source_ahead_pulled(struct source_http *s)
         wake_parts(s->parts);
 }
 
-void source_ahead_stop(struct source_http *s)
+void parallel_ranges_stop(struct source_http *s)
 {
     struct source_parts *p = dc_steal(s->parts);
 
@@ -660,6 +670,6 @@ void source_ahead_stop(struct source_http *s)
         return;
     close_window(p);
     dc_loop_timer_disarm(s->loop, &p->measure);
-    dc_loop_timer_disarm(s->loop, &p->turn);
+    dc_loop_timer_disarm(s->loop, &p->queue_timer);
     free(p);
 }

@@ -25,9 +25,9 @@ struct source_http;
  * State for parallel downloads. The sources of a fill take turns using it, and it must outlive
  * them.
  */
-struct dc_source_ahead {
+struct dc_parallel_ranges {
     /* Maximum connections, including the paused standby response. May change at any time. */
-    unsigned most;
+    unsigned max_connections;
     size_t part_bytes;     /* Maximum size of one range request. */
     uint64_t window_bytes; /* Maximum bytes buffered for parts that arrive out of order. */
     /*
@@ -37,16 +37,17 @@ struct dc_source_ahead {
     struct dc_memory_account *account;
     uint64_t account_limit;
 
-    /* --- Managed by the sources. Initialize to zero, with `width.connections` set to 1. --- */
-    struct ahead_width width;
+    /* --- Managed by the sources. Initialize to zero, with `tuner.connections` set to 1. --- */
+    struct connection_tuner tuner;
     uint64_t not_before_ms; /* After a failed part, no parts are requested before this time. */
-    const struct source_http *user; /* The source that is downloading in parallel, or NULL. */
-    unsigned running;               /* Number of range requests in flight. */
+    /* The source that is downloading in parallel, or NULL. */
+    const struct source_http *active_source;
+    unsigned running; /* Number of range requests in flight. */
 };
 
 /* --- Called by the HTTP source. These functions never invoke a waker. --- */
 
 /* Call after each pull, which may have freed space in the receive buffer. */
-void source_ahead_pulled(struct source_http *s);
+void parallel_ranges_on_pull(struct source_http *s);
 /* Cancels all parallel range requests and discards their data. */
-void source_ahead_stop(struct source_http *s);
+void parallel_ranges_stop(struct source_http *s);

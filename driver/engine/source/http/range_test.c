@@ -52,7 +52,7 @@ void http_range_test_start(struct source_http *s)
     if (test->state != RANGE_TEST_DUE)
         return;
     *test = (struct http_range_test){.state = RANGE_TEST_RUNNING};
-    if (source_http_ask_range(s, s->total - 1, s->total, &ev, &test->req, &test->err) != 0)
+    if (source_http_request_range(s, s->total - 1, s->total, &ev, &test->req, &test->err) != 0)
         test->state = RANGE_TEST_FAILED;
 }
 

@@ -17,11 +17,11 @@ union window_page {
     char data[PAGE_BYTES];
 };
 
-bool ahead_window_init(struct ahead_window *w, uint64_t start, uint64_t bytes)
+bool reorder_window_init(struct reorder_window *w, uint64_t start, uint64_t bytes)
 {
     /* Add two pages, because neither end has to be page-aligned. */
-    *w = (struct ahead_window){.count = (size_t)(bytes / PAGE_BYTES + 2),
-                               .first = start / PAGE_BYTES};
+    *w = (struct reorder_window){.count = (size_t)(bytes / PAGE_BYTES + 2),
+                                 .first = start / PAGE_BYTES};
     void *memory = mmap(NULL, w->count * PAGE_BYTES, PROT_READ | PROT_WRITE,
                         MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED)
@@ -31,24 +31,24 @@ bool ahead_window_init(struct ahead_window *w, uint64_t start, uint64_t bytes)
     w->memory = memory;
     w->pages = calloc(w->count, sizeof(void *));
     if (!w->pages)
-        ahead_window_done(w);
+        reorder_window_done(w);
     return w->pages != NULL;
 }
 
-void ahead_window_done(struct ahead_window *w)
+void reorder_window_done(struct reorder_window *w)
 {
     (void)munmap(w->memory, w->count * PAGE_BYTES);
     free(w->pages);
-    *w = (struct ahead_window){0};
+    *w = (struct reorder_window){0};
 }
 
-static union window_page **find_page(const struct ahead_window *w, uint64_t off)
+static union window_page **find_page(const struct reorder_window *w, uint64_t off)
 {
     assert(off / PAGE_BYTES - w->first < w->count);
     return &w->pages[off / PAGE_BYTES % w->count];
 }
 
-static union window_page *take_page(struct ahead_window *w)
+static union window_page *take_page(struct reorder_window *w)
 {
     union window_page *page = w->unused;
 
@@ -58,7 +58,7 @@ static union window_page *take_page(struct ahead_window *w)
     return page;
 }
 
-void ahead_window_write(struct ahead_window *w, uint64_t off, const char *data, size_t len)
+void reorder_window_write(struct reorder_window *w, uint64_t off, const char *data, size_t len)
 {
     for (size_t n; len > 0; off += n, data += n, len -= n) {
         union window_page **page = find_page(w, off);
@@ -70,13 +70,13 @@ void ahead_window_write(struct ahead_window *w, uint64_t off, const char *data, 
     }
 }
 
-const char *ahead_window_read(const struct ahead_window *w, uint64_t off, size_t *len)
+const char *reorder_window_read(const struct reorder_window *w, uint64_t off, size_t *len)
 {
     *len = DC_MIN(*len, (size_t)(PAGE_BYTES - off % PAGE_BYTES));
     return (*find_page(w, off))->data + off % PAGE_BYTES;
 }
 
-void ahead_window_advance(struct ahead_window *w, uint64_t start)
+void reorder_window_advance(struct reorder_window *w, uint64_t start)
 {
     for (; w->first < start / PAGE_BYTES; w->first++) {
         union window_page *page = dc_steal(w->pages[w->first % w->count]);

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct ahead_window {
+struct reorder_window {
     union window_page **pages; /* Ring of pages. Entries without data are NULL. */
     union window_page *unused; /* Free list. */
     union window_page *memory; /* The mapping that backs all pages. */
@@ -20,15 +20,15 @@ struct ahead_window {
 };
 
 /* Creates a window of `bytes` bytes at file offset `start`. Returns false if out of memory. */
-bool ahead_window_init(struct ahead_window *w, uint64_t start, uint64_t bytes);
-void ahead_window_done(struct ahead_window *w);
+bool reorder_window_init(struct reorder_window *w, uint64_t start, uint64_t bytes);
+void reorder_window_done(struct reorder_window *w);
 
 /* Stores data at file offset `off`. The range must lie within the window. */
-void ahead_window_write(struct ahead_window *w, uint64_t off, const char *data, size_t len);
+void reorder_window_write(struct reorder_window *w, uint64_t off, const char *data, size_t len);
 /*
  * Returns the data stored at `off`, and reduces `*len` to the length that is contiguous in
  * memory.
  */
-const char *ahead_window_read(const struct ahead_window *w, uint64_t off, size_t *len);
+const char *reorder_window_read(const struct reorder_window *w, uint64_t off, size_t *len);
 /* Moves the window forward and discards the data before `start`. */
-void ahead_window_advance(struct ahead_window *w, uint64_t start);
+void reorder_window_advance(struct reorder_window *w, uint64_t start);

@@ -10,10 +10,10 @@ enum { MAX_REDIRECTS = 10 };
 
 const char *source_http_get_validators(const struct source_http *s)
 {
-    return s->src.known ? s->src.validators : s->expected;
+    return s->src.has_info ? s->src.validators : s->expected;
 }
 
-void source_http_note_ranges(struct source_http *s, enum dc_range_outcome outcome)
+void source_http_set_range_outcome(struct source_http *s, enum dc_range_outcome outcome)
 {
     if (s->options.outcome && *s->options.outcome < outcome)
         *s->options.outcome = outcome;
@@ -41,9 +41,9 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
     if (r->is_ranged)
         plain[n++] = range;
     if (s->options.only_head ||
-        (s->object && source_object_asks_checksum(s->object, s->options.on_head && is_all)))
-        plain[n++] = DC_BUCKET_ASK_CHECKSUM;
-    if (r->is_vouched) {
+        (s->object && source_object_wants_checksum(s->object, s->options.on_head && is_all)))
+        plain[n++] = DC_BUCKET_CHECKSUM_MODE_HEADER;
+    if (r->is_conditional) {
         const struct dc_version version = dc_version_parse(source_http_get_validators(s), 0);
         const char *condition = dc_version_get_condition(&version);
         const bool match = s->object && condition[0] == '"';
@@ -57,7 +57,7 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
                                .plain_headers = plain,
                                .user = spec->user,
                                .password = spec->password,
-                               .login = spec->login,
+                               .credentials = spec->login,
                                .ca_pem = spec->ca_pem,
                                .insecure = spec->insecure,
                                .stall_timeout_s = r->stall_timeout_s,
@@ -67,17 +67,17 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
                                .large_body = true};
 
     dc_blob_auth_apply(&s->auth, &ask);
-    if (s->object && source_object_ask(s->object, &ask, err) != 0)
+    if (s->object && source_object_prepare_request(s->object, &ask, err) != 0)
         return -1;
     return dc_http_start(s->http, &ask, events, ret, err);
 }
 
-int source_http_ask_range(struct source_http *s, uint64_t from, uint64_t to,
-                          const struct dc_http_events *events, struct dc_http_req **ret,
-                          struct dc_err *err)
+int source_http_request_range(struct source_http *s, uint64_t from, uint64_t to,
+                              const struct dc_http_events *events, struct dc_http_req **ret,
+                              struct dc_err *err)
 {
     const struct http_wanted_range range = {
-        .is_ranged = true, .is_vouched = true, .from = from, .to = to};
+        .is_ranged = true, .is_conditional = true, .from = from, .to = to};
 
     if (!source_object_is_prepared(s->object))
         return dc_fail(err, DC_DENIED, 0, "the token for %s has expired", s->name);
@@ -87,15 +87,15 @@ int source_http_ask_range(struct source_http *s, uint64_t from, uint64_t to,
 int source_http_check_range(const struct source_http *s, const struct dc_http_head *head,
                             uint64_t from, uint64_t to, struct dc_err *err)
 {
-    const struct http_wish wish = {.name = s->name,
-                                   .from = from,
-                                   .to = to,
-                                   .got = from,
-                                   .ranged = true,
-                                   .vouched = true,
-                                   .any_encoding = s->options.any_encoding,
-                                   .total = s->total,
-                                   .validator = s->src.validators};
+    const struct http_expectation wish = {.name = s->name,
+                                          .from = from,
+                                          .to = to,
+                                          .got = from,
+                                          .ranged = true,
+                                          .conditional = true,
+                                          .any_encoding = s->options.any_encoding,
+                                          .total = s->total,
+                                          .validator = s->src.validators};
     uint64_t skip;
 
     if (http_response_check(head, &wish, &skip, err) != 0)

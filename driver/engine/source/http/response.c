@@ -33,7 +33,7 @@ struct dc_version http_response_get_version(const struct dc_http_head *head)
     return v;
 }
 
-static int fail_changed(const struct http_wish *wish, const struct dc_version *seen,
+static int fail_changed(const struct http_expectation *wish, const struct dc_version *seen,
                         struct dc_err *err)
 {
     char now[DC_VERSION_TEXT];
@@ -43,13 +43,13 @@ static int fail_changed(const struct http_wish *wish, const struct dc_version *s
                    wish->name, wish->validator, now[0] ? now : "without a validator");
 }
 
-static int fail_resized(const struct http_wish *wish, uint64_t now, struct dc_err *err)
+static int fail_resized(const struct http_expectation *wish, uint64_t now, struct dc_err *err)
 {
     return dc_fail(err, DC_CHANGED, 0, "%s had %" PRIu64 " bytes and has %" PRIu64 " now",
                    wish->name, wish->total, now);
 }
 
-static int status_check(const struct dc_http_head *head, const struct http_wish *wish,
+static int status_check(const struct dc_http_head *head, const struct http_expectation *wish,
                         struct dc_err *err)
 {
     int status = head->status;
@@ -80,13 +80,13 @@ static int status_check(const struct dc_http_head *head, const struct http_wish 
  * Checks that the response is for the expected file version. A 206 must repeat the ETag, but
  * may omit the date after If-Range (RFC 9110, section 15.3.7). A 416 may omit both.
  */
-static int version_check(const struct dc_http_head *head, const struct http_wish *wish,
+static int version_check(const struct dc_http_head *head, const struct http_expectation *wish,
                          struct dc_err *err)
 {
     const struct dc_version known =
         dc_version_parse(wish->validator, wish->only_head ? 0 : wish->total);
     struct dc_version seen = http_response_get_version(head);
-    const bool may_omit = head->status == 416 || (head->status == 206 && wish->vouched);
+    const bool may_omit = head->status == 416 || (head->status == 206 && wish->conditional);
 
     if (!seen.etag[0] && may_omit && (head->status == 416 || known.etag[0] != '"'))
         memcpy(seen.etag, known.etag, sizeof seen.etag);
@@ -102,8 +102,8 @@ static int version_check(const struct dc_http_head *head, const struct http_wish
  * Checks a 416 response. It is not an error if a download of unknown length resumed exactly at
  * the end of the file. Content-Range gives the length (RFC 9110, section 15.5.17).
  */
-static int nothing_check(const struct dc_http_head *head, const struct http_wish *wish,
-                         struct dc_err *err)
+static int check_unsatisfiable_range(const struct dc_http_head *head,
+                                     const struct http_expectation *wish, struct dc_err *err)
 {
     uint64_t now = head->range_total;
 
@@ -126,7 +126,7 @@ static int nothing_check(const struct dc_http_head *head, const struct http_wish
                    wish->got);
 }
 
-static bool is_wanted_part(const struct dc_http_head *head, const struct http_wish *wish)
+static bool is_wanted_part(const struct dc_http_head *head, const struct http_expectation *wish)
 {
     uint64_t len = head->range_last - head->range_first + 1;
 
@@ -138,8 +138,8 @@ static bool is_wanted_part(const struct dc_http_head *head, const struct http_wi
  * Checks that a 206 response starts at the first missing byte. It may be shorter than
  * requested.
  */
-static int part_check(const struct dc_http_head *head, const struct http_wish *wish,
-                      struct dc_err *err)
+static int check_partial_response(const struct dc_http_head *head,
+                                  const struct http_expectation *wish, struct dc_err *err)
 {
     if (!wish->ranged)
         return dc_fail(err, DC_REMOTE, 0, "%s answers with a part, the whole was asked for",
@@ -166,10 +166,10 @@ static int part_check(const struct dc_http_head *head, const struct http_wish *w
 /*
  * Checks a 200 response, which means that no range was requested or that the server ignored it.
  */
-static int whole_check(const struct dc_http_head *head, const struct http_wish *wish,
-                       struct dc_err *err)
+static int check_full_response(const struct dc_http_head *head,
+                               const struct http_expectation *wish, struct dc_err *err)
 {
-    if (wish->from > 0 && !wish->skips)
+    if (wish->from > 0 && !wish->accepts_whole_file)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "%s does not honour ranges: it answers 200 with the whole file where "
                        "the part from byte %" PRIu64
@@ -185,7 +185,7 @@ static int whole_check(const struct dc_http_head *head, const struct http_wish *
  * alter the data: object stores echo whatever the uploader set, and S3 clients upload with
  * aws-chunked.
  */
-static bool is_taken_here(const char *encoding, size_t len)
+static bool is_supported_encoding(const char *encoding, size_t len)
 {
     static const char *const known[] = {"gzip", "x-gzip", "bzip2",    "x-bzip2",     "xz",
                                         "x-xz", "zstd",   "identity", "aws-chunked", "none",
@@ -199,60 +199,61 @@ static bool is_taken_here(const char *encoding, size_t len)
 }
 
 /* Returns true if every entry in a Content-Encoding list is acceptable. */
-static bool are_taken_here(const char *encodings)
+static bool are_supported_encodings(const char *encodings)
 {
     static const char between[] = ", \t";
 
     for (const char *at = encodings; *at; at += strspn(at, between)) {
         size_t len = strcspn(at, between);
 
-        if (!is_taken_here(at, len))
+        if (!is_supported_encoding(at, len))
             return false;
         at += len;
     }
     return true;
 }
 
-int http_response_check(const struct dc_http_head *head, const struct http_wish *wish,
+int http_response_check(const struct dc_http_head *head, const struct http_expectation *wish,
                         uint64_t *ret_skip, struct dc_err *err)
 {
     bool nothing = head->status == 416 && wish->ranged, part = head->status == 206;
 
-    if (nothing && nothing_check(head, wish, err) != 0)
+    if (nothing && check_unsatisfiable_range(head, wish, err) != 0)
         return -1;
     if (!nothing && status_check(head, wish, err) != 0)
         return -1;
     if (!nothing && !wish->any_encoding && head->content_encoding &&
-        !are_taken_here(head->content_encoding))
+        !are_supported_encodings(head->content_encoding))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s comes with Content-Encoding: %s, though it was asked for as it is; "
                        "have the server send the file unchanged",
                        wish->name, head->content_encoding);
     if (!nothing && version_check(head, wish, err) != 0)
         return -1;
-    if (!nothing && !wish->only_head && (part ? part_check : whole_check)(head, wish, err) != 0)
+    if (!nothing && !wish->only_head &&
+        (part ? check_partial_response : check_full_response)(head, wish, err) != 0)
         return -1;
     *ret_skip = part || nothing ? 0 : wish->got;
     return 0;
 }
 
-void http_response_learn(const struct dc_http_head *head, const char *expected,
-                         struct dc_source_info *ret)
+void http_response_get_info(const struct dc_http_head *head, const char *expected,
+                            struct dc_source_info *ret)
 {
-    bool dated = head->last_modified && head->settled && expected[0] != '"';
+    bool dated = head->last_modified && head->last_modified_is_strong && expected[0] != '"';
     const char *validator = has_strong_tag(head) && !dated ? head->etag : head->last_modified;
 
     /* Without a strong validator, ranges could come from different versions of the file. */
-    *ret =
-        (struct dc_source_info){.seekable = head->accept_ranges && http_response_joins(head)};
+    *ret = (struct dc_source_info){.seekable =
+                                       head->accept_ranges && http_has_strong_validator(head)};
     ret->served_bytes = http_response_get_version(head).bytes;
     if (validator)
         snprintf(ret->validator, sizeof ret->validator, "%s", validator);
 }
 
-bool http_response_joins(const struct dc_http_head *head)
+bool http_has_strong_validator(const struct dc_http_head *head)
 {
-    return has_strong_tag(head) || (head->last_modified && head->settled);
+    return has_strong_tag(head) || (head->last_modified && head->last_modified_is_strong);
 }
 
 /*
@@ -274,11 +275,11 @@ static uint64_t hash_variant(const struct dc_http_head *head)
  * Prefers the ETag, since different files can share a date. After a redirect the ETag alone is
  * not enough, because it is unique only for one target URL.
  */
-void http_response_version(const struct dc_http_head *head, bool object, char ret[256])
+void http_response_get_content_id(const struct dc_http_head *head, bool object, char ret[256])
 {
     if (has_strong_tag(head) && (object || !head->redirected))
         (void)snprintf(ret, 256, "%s", head->etag);
-    else if (!head->last_modified || !head->settled)
+    else if (!head->last_modified || !head->last_modified_is_strong)
         ret[0] = '\0';
     else if (head->etag || head->redirected)
         (void)snprintf(ret, 256, "%016" PRIx64 "\n%s", hash_variant(head), head->last_modified);

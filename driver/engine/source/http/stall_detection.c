@@ -6,36 +6,36 @@
 #include "source/http/http_source.h"
 
 enum {
-    LOOK_S = 2,
+    CHECK_INTERVAL_S = 2,
     /* Minimum bytes per second over all connections. At this rate, 1 GiB takes 12 days. */
     SLOW_BYTES = 1024,
     /*
      * A probe fails after this many slow intervals, because it cannot report that it is
      * waiting.
      */
-    HEAD_TRICKLES = 3,
+    PROBE_MAX_SLOW_CHECKS = 3,
 };
 
-const char *source_http_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE])
+const char *source_http_format_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE])
 {
     dc_clock_rfc3339(dc_clock_wall_ms() + (int64_t)in_ms, false, ret);
     return ret;
 }
 
-void source_http_watch_pace(struct source_http *s)
+void source_http_arm_rate_timer(struct source_http *s)
 {
-    s->pace.taken = s->taken;
-    s->pace.received = dc_http_received(s->http);
-    s->pace.was_full = !receive_buffer_has_room(&s->buffer);
-    dc_loop_timer_arm(s->loop, &s->quiet, LOOK_S * 1000);
+    s->rate.taken = s->taken;
+    s->rate.received = dc_http_received(s->http);
+    s->rate.was_full = !receive_buffer_has_room(&s->buffer);
+    dc_loop_timer_arm(s->loop, &s->rate_timer, CHECK_INTERVAL_S * 1000);
 }
 
 /* Returns true if our own full buffer or rate limit is slowing the download. */
-static bool is_held_back(const struct source_http *s)
+static bool is_locally_throttled(const struct source_http *s)
 {
     const uint64_t limit = s->spec.spec.bytes_per_s;
 
-    return s->pace.was_full || !receive_buffer_has_room(&s->buffer) ||
+    return s->rate.was_full || !receive_buffer_has_room(&s->buffer) ||
            dc_http_wait_ms(s->http) > 0 || (limit > 0 && limit < 2 * SLOW_BYTES);
 }
 
@@ -45,7 +45,7 @@ static bool is_held_back(const struct source_http *s)
  */
 static int give_up_connection(struct source_http *s, struct dc_err *err)
 {
-    const unsigned seconds = s->pace.slow_looks * LOOK_S;
+    const unsigned seconds = s->rate.slow_checks * CHECK_INTERVAL_S;
 
     (void)dc_fail(err, DC_TIMEOUT, 0,
                   "%s has sent less than 1 KiB a second for %u s; check the server and the "
@@ -58,16 +58,16 @@ static int give_up_connection(struct source_http *s, struct dc_err *err)
 
 uint32_t source_http_get_stall_timeout(const struct source_http *s)
 {
-    return s->options.stall_timeout_s << s->slow_heads;
+    return s->options.stall_timeout_s << s->header_timeouts;
 }
 
 /*
  * Sets the wait message. It has no absolute deadline, because events and a PVC's last error
  * outlive the connection.
  */
-static void tell_wait(struct source_http *s, const char *what)
+static void set_wait_reason(struct source_http *s, const char *what)
 {
-    (void)snprintf(s->src.waits, sizeof s->src.waits,
+    (void)snprintf(s->src.wait_reason, sizeof s->src.wait_reason,
                    "%s %s; the connection times out after %u s", s->name, what,
                    source_http_get_stall_timeout(s));
 }
@@ -78,31 +78,32 @@ static void tell_wait(struct source_http *s, const char *what)
  */
 static bool is_too_slow(const struct source_http *s)
 {
-    return (s->options.head_bytes > 0 && s->pace.trickles >= HEAD_TRICKLES) ||
-           ((s->pace.trickles > 0 || s->is_on_standby) && s->options.stall_timeout_s > 0 &&
-            s->pace.slow_looks * LOOK_S >= s->options.stall_timeout_s);
+    return (s->options.head_bytes > 0 && s->rate.trickles >= PROBE_MAX_SLOW_CHECKS) ||
+           ((s->rate.trickles > 0 || s->is_on_standby) && s->options.stall_timeout_s > 0 &&
+            s->rate.slow_checks * CHECK_INTERVAL_S >= s->options.stall_timeout_s);
 }
 
-int source_http_check_pace(struct source_http *s, struct dc_err *err)
+int source_http_check_rate(struct source_http *s, struct dc_err *err)
 {
-    const bool silent = s->taken == s->pace.taken;
+    const bool silent = s->taken == s->rate.taken;
 
     if (!s->req && s->state != HTTP_IN_PARTS)
         return 0;
-    const bool held = is_held_back(s);
-    if (held || dc_http_received(s->http) - s->pace.received >= (uint64_t)SLOW_BYTES * LOOK_S) {
-        if (s->pace.trickles > 0)
-            s->src.waits[0] = '\0';
-        s->pace.slow_looks = s->pace.trickles = 0;
+    const bool held = is_locally_throttled(s);
+    if (held || dc_http_received(s->http) - s->rate.received >=
+                    (uint64_t)SLOW_BYTES * CHECK_INTERVAL_S) {
+        if (s->rate.trickles > 0)
+            s->src.wait_reason[0] = '\0';
+        s->rate.slow_checks = s->rate.trickles = 0;
     } else {
-        s->pace.slow_looks++;
-        if (!silent && s->pace.trickles++ == 0)
-            tell_wait(s, "sends less than 1 KiB a second");
+        s->rate.slow_checks++;
+        if (!silent && s->rate.trickles++ == 0)
+            set_wait_reason(s, "sends less than 1 KiB a second");
     }
-    if (silent && !held && !s->src.waits[0])
-        tell_wait(s, "has sent nothing for 2 s");
+    if (silent && !held && !s->src.wait_reason[0])
+        set_wait_reason(s, "has sent nothing for 2 s");
     if (s->req && is_too_slow(s))
         return give_up_connection(s, err);
-    source_http_watch_pace(s);
+    source_http_arm_rate_timer(s);
     return 0;
 }

@@ -67,7 +67,7 @@ static enum dc_http_take on_replacement_body(void *arg, const void *data, size_t
 
     set_current(&s->standby, s->standby.replacement);
     s->standby.replacement.req = NULL;
-    source_http_note_ranges(s, DC_RANGES_JOINED);
+    source_http_set_range_outcome(s, DC_RANGES_JOINED);
     return refuse_body(arg, data, len);
 }
 
@@ -89,7 +89,7 @@ static void replace_standby(struct dc_loop_timer *t)
                                       .body = on_replacement_body,
                                       .done = on_replacement_failed,
                                       .arg = s};
-    const struct dc_source_ahead *ahead = s->options.ahead;
+    const struct dc_parallel_ranges *ahead = s->options.parallel_ranges;
     struct http_standby *standby = &s->standby;
     struct http_paused *next = &standby->replacement;
 
@@ -103,7 +103,8 @@ static void replace_standby(struct dc_loop_timer *t)
      */
     if (s->options.ranges == DC_RANGES_TESTED && s->total > 0)
         http_range_test_start(s);
-    standby->needs_connection = ahead && ahead->running > 0 && ahead->running + 2 > ahead->most;
+    standby->needs_connection =
+        ahead && ahead->running > 0 && ahead->running + 2 > ahead->max_connections;
     const bool waits = standby->needs_connection || s->range_test.state == RANGE_TEST_RUNNING;
     dc_loop_timer_arm(s->loop, t, waits ? WAIT_MS : s->options.standby_ms);
     if (waits || next->req)
@@ -112,8 +113,8 @@ static void replace_standby(struct dc_loop_timer *t)
                                             : standby->current.at;
     next->end = standby->current.end;
     if (next->at < DC_MIN(next->end, s->total))
-        (void)source_http_ask_range(s, next->at, next->end, &ev, &next->req,
-                                    &(struct dc_err){0});
+        (void)source_http_request_range(s, next->at, next->end, &ev, &next->req,
+                                        &(struct dc_err){0});
 }
 
 /* --- Called by the HTTP source --- */
@@ -123,7 +124,7 @@ bool http_standby_keep(struct source_http *s)
     const struct http_paused *current = &s->standby.current;
     const uint64_t at = s->got - s->skip;
 
-    if (!s->req || s->state != HTTP_FLOWING || s->comparing || s->err.kind != DC_OK ||
+    if (!s->req || s->state != HTTP_RECEIVING || s->comparing || s->err.kind != DC_OK ||
         (s->total > 0 && at >= DC_MIN(s->response_end, s->total)))
         return false;
     if (current->req && (current->end > s->response_end || !source_http_reads_forward(s)))

@@ -22,13 +22,13 @@
 
 #define PIECE ((size_t)DC_MIB)
 
-bool dc_directory_is_named(const char *word)
+bool dc_is_explicit_path(const char *word)
 {
     return word[0] == '/' || dc_starts_with(word, "file:") || dc_starts_with(word, "./") ||
            dc_starts_with(word, "../");
 }
 
-static int pass_range(const struct dc_store_call *c, int fd, struct dc_err *err)
+static int read_range(const struct dc_store_call *c, int fd, struct dc_err *err)
 {
     struct dc_call_range *r = c->range;
     dc_autofree char *piece = malloc(PIECE);
@@ -57,7 +57,7 @@ static int pass_range(const struct dc_store_call *c, int fd, struct dc_err *err)
 static int read_file(struct dc_store_call *c, struct dc_err *err)
 {
     const char *name;
-    dc_autoclose int dir = directory_open_folder(c, false, &name);
+    dc_autoclose int dir = directory_open_directory(c, false, &name);
     dc_autoclose int fd = dir >= 0 ? openat(dir, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
     struct stat st;
 
@@ -66,7 +66,7 @@ static int read_file(struct dc_store_call *c, struct dc_err *err)
     if (!S_ISREG(st.st_mode))
         return dc_fail(err, DC_NOT_FOUND, 0, "%s is not a file", dc_store_show(c));
     directory_describe(&st, &c->object);
-    return c->range ? pass_range(c, fd, err) : 0;
+    return c->range ? read_range(c, fd, err) : 0;
 }
 
 /*
@@ -75,47 +75,48 @@ static int read_file(struct dc_store_call *c, struct dc_err *err)
  */
 static int delete_file(struct dc_store_call *c, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf folder = DC_BUF(PATH_MAX);
+    dc_autobuf struct dc_buf directory = DC_BUF(PATH_MAX);
     const char *name;
-    dc_autoclose int dir = directory_open_folder(c, false, &name);
+    dc_autoclose int dir = directory_open_directory(c, false, &name);
 
     if (dir < 0 || unlinkat(dir, name, 0) != 0 || dc_dir_sync(dir, &(struct dc_err){0}) != 0)
         return errno == ENOENT ? 0 : directory_fail(c, "delete", err);
     /* Like a bucket prefix, the directory disappears with its last object. */
-    if (c->folder[0] && dc_store_add_folder(c, &folder) && folder.data)
-        (void)rmdir(folder.data);
+    if (c->directory[0] && dc_store_add_directory(c, &directory) && directory.data)
+        (void)rmdir(directory.data);
     return 0;
 }
 
 /* --- The store type --- */
 
 /* Decide by the source kind, never by the URL, which an agent receives from untrusted users. */
-static bool names_path(const struct dc_source_spec *spec)
+static bool is_path_spec(const struct dc_source_spec *spec)
 {
-    return dc_source_has(spec, DC_TRAIT_PATH);
+    return dc_source_has_trait(spec, DC_TRAIT_PATH);
 }
 
 /* Like realpath(3), but the last components need not exist. The result ends with a slash. */
-static char *resolve_folder(char *path)
+static char *resolve_directory(char *path)
 {
     dc_autofree char *real = realpath(path, NULL);
 
     if (real || errno != ENOENT || strcmp(path, ".") == 0)
         return real ? dc_asprintf("%s/", real + (real[1] == '\0')) : NULL;
-    dc_autofree char *copy = strdup(path), *above = copy ? resolve_folder(dirname(copy)) : NULL;
+    dc_autofree char *copy = strdup(path),
+                     *above = copy ? resolve_directory(dirname(copy)) : NULL;
     return above ? dc_asprintf("%s%s/", above, basename(path)) : NULL;
 }
 
 static int open_store(struct dc_store *s, struct dc_err *err)
 {
     const char *url = s->access.spec->url, *slash = strrchr(url, '/');
-    const char *name = s->access.is_folder ? url + strlen(url) : slash ? slash + 1 : url;
-    dc_autofree char *folder = name > url ? strndup(url, (size_t)(name - url)) : strdup(".");
+    const char *name = s->access.is_directory ? url + strlen(url) : slash ? slash + 1 : url;
+    dc_autofree char *directory = name > url ? strndup(url, (size_t)(name - url)) : strdup(".");
 
     dc_container_of(s, struct directory_store, base)->upload = -1;
     s->name = strdup(name);
-    s->top = strlen("/");
-    s->path = folder ? resolve_folder(folder) : NULL;
+    s->bucket_len = strlen("/");
+    s->path = directory ? resolve_directory(directory) : NULL;
     return s->path ? 0 : dc_fail(err, DC_NOT_FOUND, errno, "cannot find the folder of %s", url);
 }
 
@@ -127,10 +128,10 @@ static void close_store(struct dc_store *s)
 const struct dc_store_type dc_store_directory = {
     .name = "a directory",
     .size = sizeof(struct directory_store),
-    .is_meant = names_path,
+    .handles_spec = is_path_spec,
     .open = open_store,
     .close = close_store,
-    .run = {[DC_STORE_LOOK] = read_file,
+    .run = {[DC_STORE_STAT] = read_file,
             [DC_STORE_READ] = read_file,
             [DC_STORE_WRITE] = directory_write,
             [DC_STORE_DELETE] = delete_file,

@@ -17,7 +17,7 @@
 extern const struct dc_store_type dc_store_directory;
 
 /* Returns whether a command-line argument is clearly a path rather than a mistyped URL. */
-bool dc_directory_is_named(const char *word);
+bool dc_is_explicit_path(const char *word);
 
 /* --- Internal to this store --- */
 
@@ -37,7 +37,8 @@ int directory_fail(const struct dc_store_call *c, const char *doing, struct dc_e
  * Opens the directory that contains the call's object, and sets *ret_name to its file name.
  * Returns the descriptor, or -1 with errno set.
  */
-int directory_open_folder(const struct dc_store_call *c, bool creates, const char **ret_name);
+int directory_open_directory(const struct dc_store_call *c, bool creates,
+                             const char **ret_name);
 void directory_describe(const struct stat *st, struct dc_object *ret);
 
 /* Implemented in list.c. */

@@ -31,11 +31,11 @@ struct level {
     char path[]; /* Relative to the directory that the call lists. */
 };
 
-static void leave_folder(struct dc_store_call *c)
+static void leave_directory(struct dc_store_call *c)
 {
-    struct level *l = c->own;
+    struct level *l = c->private_data;
 
-    c->own = l->above;
+    c->private_data = l->above;
     for (int i = 0; i < l->n; i++)
         free(l->names[i]);
     free(l->names);
@@ -45,8 +45,8 @@ static void leave_folder(struct dc_store_call *c)
 
 void directory_end_list(struct dc_store_call *c)
 {
-    while (c->own)
-        leave_folder(c);
+    while (c->private_data)
+        leave_directory(c);
 }
 
 static int may_be_object(const struct dirent *e)
@@ -58,7 +58,8 @@ static int may_be_object(const struct dirent *e)
 
 static int fail_to_list(const struct dc_store_call *c, const char *path, struct dc_err *err)
 {
-    const struct dc_store_call part = {.store = c->store, .folder = c->folder, .name = path};
+    const struct dc_store_call part = {
+        .store = c->store, .directory = c->directory, .name = path};
 
     return directory_fail(&part, "list all of", err);
 }
@@ -67,8 +68,8 @@ static int fail_to_list(const struct dc_store_call *c, const char *path, struct 
  * Pushes a directory onto the stack, taking ownership of fd. If fd is -1, reports errno, except
  * that a missing directory counts as empty.
  */
-static int enter_folder(struct dc_store_call *c, int fd, const char *path, size_t len,
-                        struct dc_err *err)
+static int enter_directory(struct dc_store_call *c, int fd, const char *path, size_t len,
+                           struct dc_err *err)
 {
     if (fd < 0)
         return errno == ENOENT ? 0 : fail_to_list(c, path, err);
@@ -77,10 +78,10 @@ static int enter_folder(struct dc_store_call *c, int fd, const char *path, size_
         (void)close(fd);
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     }
-    l->above = c->own;
+    l->above = c->private_data;
     l->fd = fd;
     memcpy(l->path, path, len);
-    c->own = l;
+    c->private_data = l;
     l->n =
         fstat(fd, &l->st) == 0 ? scandirat(fd, ".", &l->names, may_be_object, alphasort) : -1;
     return l->n >= 0 ? 0 : fail_to_list(c, path, err);
@@ -94,18 +95,18 @@ static bool is_being_read(const struct level *l, const struct stat *st)
     return l != NULL;
 }
 
-static bool wants_folder(const struct dc_store_call *c, const char *name)
+static bool wants_directory(const struct dc_store_call *c, const char *name)
 {
     unsigned depth = 0;
 
-    for (const struct level *l = c->own; l; l = l->above)
+    for (const struct level *l = c->private_data; l; l = l->above)
         depth++;
     return c->deep && (c->levels == 0 || (name[0] != '.' && depth <= c->levels));
 }
 
-static int take_name(struct dc_store_call *c, const char *name, struct dc_err *err)
+static int list_entry(struct dc_store_call *c, const char *name, struct dc_err *err)
 {
-    const struct level *l = c->own;
+    const struct level *l = c->private_data;
     dc_autofree char *path = dc_asprintf("%s%s/", l->path, name);
     struct stat st;
 
@@ -115,9 +116,9 @@ static int take_name(struct dc_store_call *c, const char *name, struct dc_err *e
         return 0;
     if (fstatat(l->fd, name, &st, 0) != 0)
         return errno == ENOENT ? 0 : fail_to_list(c, path, err);
-    if (S_ISDIR(st.st_mode) && wants_folder(c, name) && !is_being_read(l, &st))
-        return enter_folder(c, openat(l->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC), path,
-                            strlen(path), err);
+    if (S_ISDIR(st.st_mode) && wants_directory(c, name) && !is_being_read(l, &st))
+        return enter_directory(c, openat(l->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC), path,
+                               strlen(path), err);
     if (!S_ISREG(st.st_mode))
         return 0;
     path[strlen(path) - 1] = '\0';
@@ -130,21 +131,21 @@ static int take_name(struct dc_store_call *c, const char *name, struct dc_err *e
 
 int directory_list(struct dc_store_call *c, struct dc_err *err)
 {
-    if (!c->own) {
+    if (!c->private_data) {
         const char *rest;
-        const int fd = directory_open_folder(c, false, &rest);
+        const int fd = directory_open_directory(c, false, &rest);
 
-        if (enter_folder(c, fd, c->name, (size_t)(rest - c->name), err) != 0)
+        if (enter_directory(c, fd, c->name, (size_t)(rest - c->name), err) != 0)
             return -1;
     }
-    for (unsigned i = 0; c->own && i < PAGE_NAMES; i++) {
-        struct level *l = c->own;
+    for (unsigned i = 0; c->private_data && i < PAGE_NAMES; i++) {
+        struct level *l = c->private_data;
 
         if (l->next == l->n)
-            leave_folder(c);
-        else if (take_name(c, l->names[l->next++]->d_name, err) != 0)
+            leave_directory(c);
+        else if (list_entry(c, l->names[l->next++]->d_name, err) != 0)
             return -1;
     }
-    c->more = c->own != NULL;
+    c->more = c->private_data != NULL;
     return 0;
 }

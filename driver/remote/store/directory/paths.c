@@ -39,7 +39,7 @@ int directory_fail(const struct dc_store_call *c, const char *doing, struct dc_e
  * Opens a directory, creating it and its parents durably if needed. path must end with a slash,
  * and is modified temporarily.
  */
-static int make_folder(char *path)
+static int make_directory(char *path)
 {
     const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char *slash = memrchr(path, '/', strlen(path) - 1);
@@ -48,7 +48,7 @@ static int make_folder(char *path)
         return fd;
     const char first = slash[1];
     slash[1] = '\0';
-    dc_autoclose int above = make_folder(path);
+    dc_autoclose int above = make_directory(path);
     slash[1] = first;
     if (above < 0 || (mkdir(path, 0700) != 0 && errno != EEXIST) ||
         dc_dir_sync(above, &(struct dc_err){0}) != 0)
@@ -56,18 +56,18 @@ static int make_folder(char *path)
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-int directory_open_folder(const struct dc_store_call *c, bool creates, const char **ret_name)
+int directory_open_directory(const struct dc_store_call *c, bool creates, const char **ret_name)
 {
     dc_autobuf struct dc_buf path = DC_BUF(PATH_MAX);
     const char *slash = strrchr(c->name, '/');
 
     *ret_name = slash ? slash + 1 : c->name;
-    if (!dc_store_add_folder(c, &path) ||
+    if (!dc_store_add_directory(c, &path) ||
         !dc_buf_add(&path, c->name, (size_t)(*ret_name - c->name))) {
         errno = path.failed ? ENAMETOOLONG : ENOENT;
         return -1;
     }
-    return creates ? make_folder(path.data)
+    return creates ? make_directory(path.data)
                    : open(path.data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 

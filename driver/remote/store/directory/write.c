@@ -49,10 +49,10 @@ static int make_prefix(const char *name, char ret[PREFIX_SIZE], struct dc_err *e
 }
 
 /* Creates and locks a temporary file. Returns its descriptor, or -1. */
-static int create_unfinished(const struct dc_store_call *c, char ret_id[64], struct dc_err *err)
+static int create_temp_file(const struct dc_store_call *c, char ret_id[64], struct dc_err *err)
 {
     const char *name;
-    dc_autoclose int dir = directory_open_folder(c, true, &name);
+    dc_autoclose int dir = directory_open_directory(c, true, &name);
     char prefix[PREFIX_SIZE];
     struct stat st;
 
@@ -77,7 +77,7 @@ static int create_unfinished(const struct dc_store_call *c, char ret_id[64], str
  * Opens and locks a temporary file that is not in use. Returns the descriptor, or -1 with errno
  * set.
  */
-static int lock_unfinished(int dir, const char *id)
+static int lock_temp_file(int dir, const char *id)
 {
     dc_autoclose int fd = openat(dir, id, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
 
@@ -91,7 +91,7 @@ struct search {
     char prefix[PREFIX_SIZE];
 };
 
-static int visit_unfinished(void *arg, const char *id, struct dc_err *err)
+static int visit_temp_file(void *arg, const char *id, struct dc_err *err)
 {
     const struct search *s = arg;
     struct stat st;
@@ -99,7 +99,7 @@ static int visit_unfinished(void *arg, const char *id, struct dc_err *err)
     if (!dc_starts_with(id, s->prefix) || fstatat(s->dir, id, &st, 0) != 0)
         return 0;
     if (!s->call) {
-        dc_autoclose int left = lock_unfinished(s->dir, id);
+        dc_autoclose int left = lock_temp_file(s->dir, id);
 
         return left >= 0 ? unlinkat(s->dir, id, 0) : 0;
     }
@@ -109,11 +109,10 @@ static int visit_unfinished(void *arg, const char *id, struct dc_err *err)
     return entry ? 0 : -1;
 }
 
-static int search_unfinished(struct search *s, const char *name, struct dc_err *err)
+static int scan_temp_files(struct search *s, const char *name, struct dc_err *err)
 {
-    return make_prefix(name, s->prefix, err) == 0
-               ? dc_dir_each(s->dir, visit_unfinished, s, err)
-               : -1;
+    return make_prefix(name, s->prefix, err) == 0 ? dc_dir_each(s->dir, visit_temp_file, s, err)
+                                                  : -1;
 }
 
 /* Tries two methods, because NFS lacks RENAME_NOREPLACE and FAT lacks hard links. */
@@ -134,7 +133,7 @@ static int rename_if_absent(const struct dc_store_call *c, int dir, const char *
 static int publish_file(struct dc_store_call *c, int *fd, const char *id, struct dc_err *err)
 {
     const char *name;
-    dc_autoclose int dir = directory_open_folder(c, false, &name);
+    dc_autoclose int dir = directory_open_directory(c, false, &name);
     struct stat st;
 
     if (err->kind == DC_OK &&
@@ -152,14 +151,14 @@ static int publish_file(struct dc_store_call *c, int *fd, const char *id, struct
         return directory_fail(c, "flush", err);
     directory_describe(&st, &c->object);
     if (c->upload)
-        (void)search_unfinished(&(struct search){.dir = dir}, name, &(struct dc_err){0});
+        (void)scan_temp_files(&(struct search){.dir = dir}, name, &(struct dc_err){0});
     return 0;
 }
 
 int directory_write(struct dc_store_call *c, struct dc_err *err)
 {
     char id[64];
-    dc_autoclose int fd = create_unfinished(c, id, err);
+    dc_autoclose int fd = create_temp_file(c, id, err);
 
     if (fd < 0)
         return -1;
@@ -173,11 +172,11 @@ int directory_write(struct dc_store_call *c, struct dc_err *err)
 int directory_list_uploads(struct dc_store_call *c, struct dc_err *err)
 {
     const char *name;
-    dc_autoclose int dir = directory_open_folder(c, false, &name);
+    dc_autoclose int dir = directory_open_directory(c, false, &name);
 
     if (dir < 0)
         return errno == ENOENT ? 0 : directory_fail(c, "list the folder of", err);
-    return search_unfinished(&(struct search){.call = c, .dir = dir}, name, err);
+    return scan_temp_files(&(struct search){.call = c, .dir = dir}, name, err);
 }
 
 int directory_begin(struct dc_store_call *c, struct dc_err *err)
@@ -185,7 +184,7 @@ int directory_begin(struct dc_store_call *c, struct dc_err *err)
     struct directory_store *s = store_of(c);
 
     dc_fd_close(&s->upload);
-    s->upload = create_unfinished(c, s->upload_id, err);
+    s->upload = create_temp_file(c, s->upload_id, err);
     if (s->upload < 0)
         return -1;
     s->is_blank = true;
@@ -196,7 +195,7 @@ int directory_begin(struct dc_store_call *c, struct dc_err *err)
 }
 
 /* Returns the descriptor of the upload's file, which the store owns, or -1. */
-static int take_upload(const struct dc_store_call *c, struct dc_err *err)
+static int open_upload_file(const struct dc_store_call *c, struct dc_err *err)
 {
     struct directory_store *s = store_of(c);
     const char *name;
@@ -204,10 +203,10 @@ static int take_upload(const struct dc_store_call *c, struct dc_err *err)
     if (s->upload >= 0 && strcmp(s->upload_id, c->upload->id) == 0)
         return s->upload;
     dc_fd_close(&s->upload);
-    dc_autoclose int dir = directory_open_folder(c, false, &name);
+    dc_autoclose int dir = directory_open_directory(c, false, &name);
     (void)snprintf(s->upload_id, sizeof s->upload_id, "%s", c->upload->id);
     s->is_blank = false;
-    s->upload = dir >= 0 ? lock_unfinished(dir, s->upload_id) : -1;
+    s->upload = dir >= 0 ? lock_temp_file(dir, s->upload_id) : -1;
     return s->upload >= 0
                ? s->upload
                : dc_fail(err, DC_EXISTS, errno, "another push writes %s", dc_store_show(c));
@@ -231,7 +230,7 @@ int directory_list_parts(struct dc_store_call *c, struct dc_err *err)
 
     if (!piece)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffer");
-    const int fd = take_upload(c, err);
+    const int fd = open_upload_file(c, err);
     if (fd < 0 || dc_digest_new("sha256", &digest, err) != 0)
         return -1;
     for (size_t got = 1; got > 0 && len < whole; len += got) {
@@ -255,7 +254,7 @@ int directory_write_part(struct dc_store_call *c, struct dc_err *err)
 
     if (body->stream && !made)
         return dc_fail(err, DC_NO_MEMORY, 0, "buffer");
-    const int fd = take_upload(c, err);
+    const int fd = open_upload_file(c, err);
     if (fd < 0)
         return -1;
     for (size_t at = 0, len; at < body->len; at += len) {
@@ -280,7 +279,7 @@ int directory_complete(struct dc_store_call *c, struct dc_err *err)
 {
     const struct dc_multipart *u = c->upload;
 
-    if (take_upload(c, err) < 0)
+    if (open_upload_file(c, err) < 0)
         return -1;
     dc_autoclose int fd = dc_steal_fd(&store_of(c)->upload);
     if (ftruncate(fd, (off_t)((c->part - 1) * u->part_bytes + u->parts[c->part - 1].bytes)) !=
@@ -294,7 +293,7 @@ int directory_abort(struct dc_store_call *c, struct dc_err *err)
     const char *name;
 
     dc_fd_close(&store_of(c)->upload);
-    dc_autoclose int dir = directory_open_folder(c, false, &name);
+    dc_autoclose int dir = directory_open_directory(c, false, &name);
     return dir >= 0 && unlinkat(dir, c->upload->id, 0) == 0
                ? 0
                : directory_fail(c, "remove the unfinished copy of", err);

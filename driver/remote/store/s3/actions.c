@@ -28,11 +28,11 @@ static void add_version(const struct s3_call *s, struct dc_buf *query)
         (void)dc_buf_addf(query, "%s=%s",
                           url->store == DC_STORE_S3 ? "versionId" : "generation",
                           s->call->version);
-    else if (url->query && !s->store->base.sees_oldest)
+    else if (url->query && !s->store->base.reads_oldest_version)
         (void)dc_buf_adds(query, url->query);
 }
 
-static void excuse_condition(struct s3_call *s, struct dc_err *err)
+static void handle_conditional_put_error(struct s3_call *s, struct dc_err *err)
 {
     const int status = s->call->if_absent ? s->http.status : 0;
 
@@ -42,39 +42,39 @@ static void excuse_condition(struct s3_call *s, struct dc_err *err)
         err->kind = DC_UNSUPPORTED;
 }
 
-static void excuse_absence(struct s3_call *s, struct dc_err *err)
+static void ignore_not_found(struct s3_call *s, struct dc_err *err)
 {
     if (s3_has_code(s, "NoSuchKey") || s3_has_code(s, "NoSuchVersion"))
         dc_err_clear(err);
 }
 
-static const struct s3_action look = {
+static const struct s3_action head_object = {
     .method = "HEAD",
     .permission = "s3:GetObject",
     .add_query = add_version,
-    .take = s3_take_head,
+    .on_success = s3_parse_object_headers,
 };
 
 static const struct s3_action get = {
     .method = "GET",
     .permission = "s3:GetObject",
     .add_query = add_version,
-    .take = s3_take_head,
+    .on_success = s3_parse_object_headers,
 };
 
 static const struct s3_action put = {
     .method = "PUT",
     .flags = S3_CREATES | S3_CHECKED,
     .permission = "s3:PutObject",
-    .take = s3_take_head,
-    .excuse = excuse_condition,
+    .on_success = s3_parse_object_headers,
+    .on_error = handle_conditional_put_error,
 };
 
 static const struct s3_action erase = {
     .method = "DELETE",
     .permission = "s3:DeleteObject",
     .add_query = add_version,
-    .excuse = excuse_absence,
+    .on_error = ignore_not_found,
 };
 
 /* --- Locks --- */
@@ -94,23 +94,23 @@ static int fail_without_locks(const struct s3_call *s, struct dc_err *err)
                    dc_store_show(s->call));
 }
 
-static int take_configuration(struct s3_call *s, struct dc_err *err)
+static int parse_lock_config(struct s3_call *s, struct dc_err *err)
 {
-    const char *state = dc_xml_text(s->answer.root, "ObjectLockEnabled");
+    const char *state = dc_xml_text(s->response.root, "ObjectLockEnabled");
 
     return strcmp(state, "Enabled") == 0 ? 0 : fail_without_locks(s, err);
 }
 
-static bool knows_no_lock(const struct s3_call *s)
+static bool is_no_lock_error(const struct s3_call *s)
 {
     return s3_has_code(s, "ObjectLockConfigurationNotFoundError") ||
            s3_has_code(s, "NoSuchObjectLockConfiguration") ||
            s->http.status == S3_NOT_IMPLEMENTED;
 }
 
-static void excuse_configuration(struct s3_call *s, struct dc_err *err)
+static void handle_lock_config_error(struct s3_call *s, struct dc_err *err)
 {
-    if (knows_no_lock(s))
+    if (is_no_lock_error(s))
         (void)fail_without_locks(s, err);
 }
 
@@ -119,9 +119,9 @@ static void add_retention_query(const struct s3_call *s, struct dc_buf *query)
     (void)dc_buf_addf(query, "retention=&versionId=%s", s->call->version);
 }
 
-static int take_retention(struct s3_call *s, struct dc_err *err)
+static int parse_retention(struct s3_call *s, struct dc_err *err)
 {
-    const char *date = dc_xml_text(s->answer.root, "RetainUntilDate");
+    const char *date = dc_xml_text(s->response.root, "RetainUntilDate");
     int64_t until_ms = 0;
 
     if (date[0] && !dc_clock_parse(date, &until_ms))
@@ -130,7 +130,7 @@ static int take_retention(struct s3_call *s, struct dc_err *err)
                        dc_store_show(s->call), date);
     s->call->lock = (struct dc_object_lock){
         .until_s = until_ms > 0 ? (until_ms + 999) / 1000 : 0,
-        .compliance = strcmp(dc_xml_text(s->answer.root, "Mode"), "COMPLIANCE") == 0};
+        .compliance = strcmp(dc_xml_text(s->response.root, "Mode"), "COMPLIANCE") == 0};
     return 0;
 }
 
@@ -139,10 +139,10 @@ static int take_retention(struct s3_call *s, struct dc_err *err)
  * error that AWS uses for a bucket without Object Lock. AWS returns InvalidRequest for any
  * version in such a bucket.
  */
-static void excuse_retention(struct s3_call *s, struct dc_err *err)
+static void ignore_missing_retention(struct s3_call *s, struct dc_err *err)
 {
     s->call->lock = (struct dc_object_lock){0};
-    if (knows_no_lock(s) || s3_has_code(s, "InvalidRequest"))
+    if (is_no_lock_error(s) || s3_has_code(s, "InvalidRequest"))
         dc_err_clear(err);
 }
 
@@ -162,35 +162,35 @@ static void add_hold_query(const struct s3_call *s, struct dc_buf *query)
     (void)dc_buf_addf(query, "legal-hold=&versionId=%s", s->call->version);
 }
 
-static int take_hold(struct s3_call *s, struct dc_err *err)
+static int parse_legal_hold(struct s3_call *s, struct dc_err *err)
 {
     (void)err;
-    s->call->has_legal_hold = strcmp(dc_xml_text(s->answer.root, "Status"), "ON") == 0;
+    s->call->has_legal_hold = strcmp(dc_xml_text(s->response.root, "Status"), "ON") == 0;
     return 0;
 }
 
-static void excuse_hold(struct s3_call *s, struct dc_err *err)
+static void ignore_missing_legal_hold(struct s3_call *s, struct dc_err *err)
 {
-    excuse_retention(s, err);
+    ignore_missing_retention(s, err);
     if (s3_has_code(s, "NoSuchObjectLegalHold")) /* SeaweedFS uses this code. */
         dc_err_clear(err);
 }
 
 static const struct s3_action check_locks = {
     .method = "GET",
-    .flags = S3_OF_BUCKET,
+    .flags = S3_BUCKET_LEVEL,
     .permission = "s3:GetBucketObjectLockConfiguration",
     .add_query = add_configuration_query,
-    .take = take_configuration,
-    .excuse = excuse_configuration,
+    .on_success = parse_lock_config,
+    .on_error = handle_lock_config_error,
 };
 
 static const struct s3_action get_lock = {
     .method = "GET",
     .permission = "s3:GetObjectRetention",
     .add_query = add_retention_query,
-    .take = take_retention,
-    .excuse = excuse_retention,
+    .on_success = parse_retention,
+    .on_error = ignore_missing_retention,
 };
 
 static const struct s3_action set_lock = {
@@ -205,8 +205,8 @@ static const struct s3_action get_hold = {
     .method = "GET",
     .permission = "s3:GetObjectLegalHold",
     .add_query = add_hold_query,
-    .take = take_hold,
-    .excuse = excuse_hold,
+    .on_success = parse_legal_hold,
+    .on_error = ignore_missing_legal_hold,
 };
 
 /* --- Mapping operations to actions --- */
@@ -214,7 +214,7 @@ static const struct s3_action get_hold = {
 const struct s3_action *s3_choose_action(const struct s3_call *s)
 {
     static const struct s3_action *const actions[DC_STORE_OPS] = {
-        [DC_STORE_LOOK] = &look,
+        [DC_STORE_STAT] = &head_object,
         [DC_STORE_READ] = &get,
         [DC_STORE_WRITE] = &put,
         [DC_STORE_DELETE] = &erase,

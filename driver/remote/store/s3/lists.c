@@ -30,11 +30,11 @@
 
 static void add_prefix(const struct s3_call *s, struct dc_buf *query)
 {
-    s3_add_parameter(query, "prefix", s3_folder_key(s));
+    s3_add_parameter(query, "prefix", s3_directory_key(s));
     (void)dc_buf_add_escaped(query, s->call->name, "");
 }
 
-static int refuse_list(const struct s3_call *s, struct dc_err *err)
+static int fail_invalid_listing(const struct s3_call *s, struct dc_err *err)
 {
     return dc_fail(err, DC_BAD_INPUT, 0,
                    "%s: the server's answer is not the list of the folder; expected a url like "
@@ -45,29 +45,29 @@ static int refuse_list(const struct s3_call *s, struct dc_err *err)
 /* Adds a listed key to the call's entries. Returns NULL and sets *err on failure. */
 static struct dc_object *add_key(struct s3_call *s, const char *key, struct dc_err *err)
 {
-    const char *folder = s3_folder_key(s);
+    const char *directory = s3_directory_key(s);
 
-    if (key && key[0] && dc_starts_with(key, folder) && s->call->n_entries < ENTRIES_MAX)
-        return dc_store_add_entry(s->call, key + strlen(folder), err);
-    (void)refuse_list(s, err);
+    if (key && key[0] && dc_starts_with(key, directory) && s->call->n_entries < ENTRIES_MAX)
+        return dc_store_add_entry(s->call, key + strlen(directory), err);
+    (void)fail_invalid_listing(s, err);
     return NULL;
 }
 
 /* Copies text, or "" if it does not fit, because a truncated value would be wrong. */
-static void copy_whole(char *to, size_t size, const char *text)
+static void copy_if_fits(char *to, size_t size, const char *text)
 {
     (void)snprintf(to, size, "%s", strlen(text) < size ? text : "");
 }
 
-static void take_time(struct dc_object *o, const char *text)
+static void parse_modified_time(struct dc_object *o, const char *text)
 {
-    copy_whole(o->modified, sizeof o->modified, text);
+    copy_if_fits(o->modified, sizeof o->modified, text);
     if (!dc_clock_parse(text, &o->modified_ms))
         o->modified_ms = 0;
 }
 
-static int turn_page(struct s3_call *s, const char *marker, const char *version,
-                     struct dc_err *err)
+static int advance_page(struct s3_call *s, const char *marker, const char *version,
+                        struct dc_err *err)
 {
     const bool stays =
         s->marker && strcmp(marker, s->marker) == 0 && strcmp(version, s->version_marker) == 0;
@@ -85,7 +85,7 @@ static int turn_page(struct s3_call *s, const char *marker, const char *version,
 
 static bool is_last_page(const struct s3_call *s)
 {
-    return strcmp(dc_xml_text(s->answer.root, "IsTruncated"), "false") == 0;
+    return strcmp(dc_xml_text(s->response.root, "IsTruncated"), "false") == 0;
 }
 
 /* --- Objects and versions --- */
@@ -109,17 +109,18 @@ static bool is_repeated(const struct s3_call *s, const struct dc_xml_element *e)
            strcmp(dc_xml_text(e, "VersionId"), s->version_marker) == 0;
 }
 
-static int take_entries(struct s3_call *s, const char *element, enum dc_object_kind kind,
-                        struct dc_err *err)
+static int parse_entries(struct s3_call *s, const char *element, enum dc_object_kind kind,
+                         struct dc_err *err)
 {
-    const bool is_escaped = strcmp(dc_xml_text(s->answer.root, "EncodingType"), "url") == 0;
-    const bool has_version = s->call->op == DC_STORE_LIST_VERSIONS && kind != DC_OBJECT_FOLDER;
+    const bool is_escaped = strcmp(dc_xml_text(s->response.root, "EncodingType"), "url") == 0;
+    const bool has_version =
+        s->call->op == DC_STORE_LIST_VERSIONS && kind != DC_OBJECT_DIRECTORY;
 
-    dc_xml_foreach (s->answer.root, element, e) {
+    dc_xml_foreach (s->response.root, element, e) {
         if (has_version && is_repeated(s, e))
             continue;
-        dc_autofree char *key =
-            decode_key(dc_xml_text(e, kind == DC_OBJECT_FOLDER ? "Prefix" : "Key"), is_escaped);
+        dc_autofree char *key = decode_key(
+            dc_xml_text(e, kind == DC_OBJECT_DIRECTORY ? "Prefix" : "Key"), is_escaped);
         struct dc_object *o = add_key(s, key, err);
 
         if (!o)
@@ -127,11 +128,11 @@ static int take_entries(struct s3_call *s, const char *element, enum dc_object_k
         o->kind = kind;
         o->is_archived = strcmp(dc_xml_text(e, "StorageClass"), "GLACIER") == 0 ||
                          strcmp(dc_xml_text(e, "StorageClass"), "DEEP_ARCHIVE") == 0;
-        take_time(o, dc_xml_text(e, "LastModified"));
-        copy_whole(o->etag, sizeof o->etag, dc_xml_text(e, "ETag"));
+        parse_modified_time(o, dc_xml_text(e, "LastModified"));
+        copy_if_fits(o->etag, sizeof o->etag, dc_xml_text(e, "ETag"));
         if ((kind == DC_OBJECT_DATA && !dc_parse_u64(dc_xml_text(e, "Size"), &o->size)) ||
             (has_version && !s3_escape_version(dc_xml_text(e, "VersionId"), o->version)))
-            return refuse_list(s, err);
+            return fail_invalid_listing(s, err);
     }
     return 0;
 }
@@ -145,11 +146,11 @@ static void add_objects_query(const struct s3_call *s, struct dc_buf *query)
     add_prefix(s, query);
 }
 
-static int take_objects(struct s3_call *s, struct dc_err *err)
+static int parse_object_list(struct s3_call *s, struct dc_err *err)
 {
-    const char *token = dc_xml_text(s->answer.root, "NextContinuationToken");
+    const char *token = dc_xml_text(s->response.root, "NextContinuationToken");
 
-    if (take_entries(s, "Contents", DC_OBJECT_DATA, err) != 0)
+    if (parse_entries(s, "Contents", DC_OBJECT_DATA, err) != 0)
         return -1;
     if (is_last_page(s))
         return 0;
@@ -158,16 +159,16 @@ static int take_objects(struct s3_call *s, struct dc_err *err)
                        "%s: the store's list neither ends nor continues; expected a store that "
                        "knows ListObjectsV2",
                        dc_store_show(s->call));
-    return turn_page(s, token, "", err);
+    return advance_page(s, token, "", err);
 }
 
 const struct s3_action s3_list = {
     .method = "GET",
-    .flags = S3_OF_BUCKET,
+    .flags = S3_BUCKET_LEVEL,
     .permission = "s3:ListBucket",
     .document = "ListBucketResult",
     .add_query = add_objects_query,
-    .take = take_objects,
+    .on_success = parse_object_list,
 };
 
 static void add_versions_query(const struct s3_call *s, struct dc_buf *query)
@@ -181,33 +182,33 @@ static void add_versions_query(const struct s3_call *s, struct dc_buf *query)
     s3_add_parameter(query, "versions", "");
 }
 
-static int take_versions(struct s3_call *s, struct dc_err *err)
+static int parse_version_list(struct s3_call *s, struct dc_err *err)
 {
-    if (take_entries(s, "Version", DC_OBJECT_DATA, err) != 0 ||
-        take_entries(s, "DeleteMarker", DC_OBJECT_MARKER, err) != 0 ||
-        take_entries(s, "CommonPrefixes", DC_OBJECT_FOLDER, err) != 0)
+    if (parse_entries(s, "Version", DC_OBJECT_DATA, err) != 0 ||
+        parse_entries(s, "DeleteMarker", DC_OBJECT_DELETE_MARKER, err) != 0 ||
+        parse_entries(s, "CommonPrefixes", DC_OBJECT_DIRECTORY, err) != 0)
         return -1;
     if (is_last_page(s))
         return 0;
-    return turn_page(s, dc_xml_text(s->answer.root, "NextKeyMarker"),
-                     dc_xml_text(s->answer.root, "NextVersionIdMarker"), err);
+    return advance_page(s, dc_xml_text(s->response.root, "NextKeyMarker"),
+                        dc_xml_text(s->response.root, "NextVersionIdMarker"), err);
 }
 
 /* Cloudflare R2 and Garage do not support versioning. */
-static void excuse_versions(struct s3_call *s, struct dc_err *err)
+static void handle_versioning_error(struct s3_call *s, struct dc_err *err)
 {
     if (s->http.status == S3_NOT_IMPLEMENTED)
         err->kind = DC_UNSUPPORTED;
 }
 
 const struct s3_action s3_list_versions = {
-    .excuse = excuse_versions,
+    .on_error = handle_versioning_error,
     .method = "GET",
-    .flags = S3_OF_BUCKET,
+    .flags = S3_BUCKET_LEVEL,
     .permission = "s3:ListBucketVersions",
     .document = "ListVersionsResult",
     .add_query = add_versions_query,
-    .take = take_versions,
+    .on_success = parse_version_list,
 };
 
 /* --- Uploads. Those for the exact key sort first, so one page is enough. --- */
@@ -218,31 +219,31 @@ static void add_uploads_query(const struct s3_call *s, struct dc_buf *query)
     s3_add_parameter(query, "uploads", "");
 }
 
-static int take_uploads(struct s3_call *s, struct dc_err *err)
+static int parse_upload_list(struct s3_call *s, struct dc_err *err)
 {
-    const char *folder = s3_folder_key(s);
+    const char *directory = s3_directory_key(s);
 
-    dc_xml_foreach (s->answer.root, "Upload", e) {
+    dc_xml_foreach (s->response.root, "Upload", e) {
         const char *key = dc_xml_text(e, "Key"), *id = dc_xml_text(e, "UploadId");
 
-        if (!id[0] || !dc_starts_with(key, folder) ||
-            strcmp(key + strlen(folder), s->call->name) != 0)
+        if (!id[0] || !dc_starts_with(key, directory) ||
+            strcmp(key + strlen(directory), s->call->name) != 0)
             continue;
         struct dc_object *o = dc_store_add_entry(s->call, id, err);
         if (!o)
             return -1;
-        take_time(o, dc_xml_text(e, "Initiated"));
+        parse_modified_time(o, dc_xml_text(e, "Initiated"));
     }
     return 0;
 }
 
 const struct s3_action s3_list_uploads = {
     .method = "GET",
-    .flags = S3_OF_BUCKET,
+    .flags = S3_BUCKET_LEVEL,
     .permission = "s3:ListBucketMultipartUploads",
     .document = "ListMultipartUploadsResult",
     .add_query = add_uploads_query,
-    .take = take_uploads,
+    .on_success = parse_upload_list,
 };
 
 /* --- Google --- */
@@ -258,7 +259,7 @@ static void add_google_query(const struct s3_call *s, struct dc_buf *query)
 }
 
 /* Composite objects have no MD5, but all have a CRC-32C. */
-static int take_google_object(struct s3_call *s, const json_t *item, struct dc_err *err)
+static int parse_google_object(struct s3_call *s, const json_t *item, struct dc_err *err)
 {
     struct dc_object *o = add_key(s, dc_json_str(item, "name"), err);
     const char *md5 = dc_json_text_or_empty(item, "md5Hash");
@@ -266,18 +267,18 @@ static int take_google_object(struct s3_call *s, const json_t *item, struct dc_e
 
     if (!o)
         return -1;
-    copy_whole(o->version, sizeof o->version, dc_json_text_or_empty(item, "generation"));
-    copy_whole(o->checksum, sizeof o->checksum,
-               md5[0] ? md5 : dc_json_text_or_empty(item, "crc32c"));
+    copy_if_fits(o->version, sizeof o->version, dc_json_text_or_empty(item, "generation"));
+    copy_if_fits(o->checksum, sizeof o->checksum,
+                 md5[0] ? md5 : dc_json_text_or_empty(item, "crc32c"));
     o->algorithm = md5[0] ? "md5" : "crc32c";
     o->is_transcoded = dc_json_text_is(item, "contentEncoding", "gzip");
     if (!dc_parse_u64(dc_json_text_or_empty(item, "size"), &o->size) ||
         !dc_parse_u64(o->version, &generation))
-        return refuse_list(s, err);
+        return fail_invalid_listing(s, err);
     return 0;
 }
 
-static int take_google_page(struct s3_call *s, struct dc_err *err)
+static int parse_google_page(struct s3_call *s, struct dc_err *err)
 {
     dc_autojson json_t *list = NULL;
     struct dc_err ignored = {0};
@@ -286,18 +287,18 @@ static int take_google_page(struct s3_call *s, struct dc_err *err)
 
     if (dc_json_parse(dc_call_text(&s->http), s->http.text.len, &list, &ignored) != 0 ||
         !json_is_object(list))
-        return refuse_list(s, err);
+        return fail_invalid_listing(s, err);
     json_array_foreach (json_object_get(list, "items"), i, item)
-        if (take_google_object(s, item, err) != 0)
+        if (parse_google_object(s, item, err) != 0)
             return -1;
     const char *token = dc_json_text_or_empty(list, "nextPageToken");
-    return token[0] ? turn_page(s, token, "", err) : 0;
+    return token[0] ? advance_page(s, token, "", err) : 0;
 }
 
 const struct s3_action s3_list_google = {
     .method = "GET",
-    .flags = S3_OF_BUCKET | S3_GOOGLE_API,
+    .flags = S3_BUCKET_LEVEL | S3_GOOGLE_API,
     .permission = "storage.objects.list",
     .add_query = add_google_query,
-    .take = take_google_page,
+    .on_success = parse_google_page,
 };

@@ -44,9 +44,9 @@ void s3_add_parameter(struct dc_buf *query, const char *name, const char *value)
     (void)dc_buf_add_escaped(query, value, "");
 }
 
-const char *s3_folder_key(const struct s3_call *s)
+const char *s3_directory_key(const struct s3_call *s)
 {
-    return s->folder.data + s->store->base.top;
+    return s->directory.data + s->store->base.bucket_len;
 }
 
 bool s3_has_code(const struct s3_call *s, const char *code)
@@ -70,11 +70,12 @@ bool s3_escape_version(const char *id, char ret[DC_VERSION_SIZE])
 
 static void add_path(const struct s3_call *s, struct dc_buf *path)
 {
-    const size_t top = s->store->base.top, in_host = s->store->bucket.url.bucket ? top : 0;
+    const size_t top = s->store->base.bucket_len,
+                 in_host = s->store->bucket.url.bucket ? top : 0;
 
     (void)dc_buf_adds(path, s->action->flags & S3_GOOGLE_API ? "/storage/v1/b/" : "/");
-    if (!(s->action->flags & S3_OF_BUCKET)) {
-        (void)dc_buf_add_escaped(path, s->folder.data + in_host, "/");
+    if (!(s->action->flags & S3_BUCKET_LEVEL)) {
+        (void)dc_buf_add_escaped(path, s->directory.data + in_host, "/");
         (void)dc_buf_add_escaped(path, s->call->name, "/");
     } else if (top > in_host) {
         const char *bucket = s->store->bucket.url.path + 1;
@@ -149,7 +150,7 @@ static int make_checksum_header(struct s3_call *s, struct dc_err *err)
  * Matches the server-side encryption headers, other than SSE-C, which stores reject unless the
  * request creates an object.
  */
-static bool is_for_creating(const char *header)
+static bool is_create_only_header(const char *header)
 {
     return strncasecmp(header, ENCRYPTION, strlen(ENCRYPTION)) == 0 &&
            strncasecmp(header, ENCRYPTION "-customer", strlen(ENCRYPTION "-customer")) != 0;
@@ -163,7 +164,7 @@ static void add_own_headers(struct s3_call *s, const char **next)
     if (c->if_absent)
         *next++ = "If-None-Match: *";
     if (c->wants_checksum)
-        *next++ = DC_BUCKET_ASK_CHECKSUM;
+        *next++ = DC_BUCKET_CHECKSUM_MODE_HEADER;
     if (s->action->add_body)
         *next++ = "Content-Type: application/xml";
     if (s->checksum[0])
@@ -187,10 +188,11 @@ static int set_headers(struct s3_call *s, struct dc_err *err)
 {
     size_t n = 0;
 
-    for (const char *const *given = s->store->bucket.login->headers; given && *given; given++) {
+    for (const char *const *given = s->store->bucket.credentials->headers; given && *given;
+         given++) {
         if (n == S3_HEADERS_MAX - OWN_HEADERS)
             return dc_fail(err, DC_BAD_INPUT, 0, "too many headers; limit: %zu", n);
-        if ((s->action->flags & S3_CREATES) || !is_for_creating(*given))
+        if ((s->action->flags & S3_CREATES) || !is_create_only_header(*given))
             s->headers[n++] = *given;
     }
     if (make_checksum_header(s, err) != 0)
@@ -199,20 +201,20 @@ static int set_headers(struct s3_call *s, struct dc_err *err)
     return 0;
 }
 
-int s3_address(struct dc_call *http, struct dc_http_spec *ask, struct dc_err *err)
+int s3_prepare_request(struct dc_call *http, struct dc_http_spec *ask, struct dc_err *err)
 {
     struct s3_call *s = call_of(http);
     dc_autobuf struct dc_buf path = DC_BUF(URL_MAX), query = DC_BUF(URL_MAX);
     struct dc_object_url to = s->store->bucket.url;
 
-    s->refusal = (struct dc_refusal){0};
-    dc_buf_reset(&s->folder);
-    s->folder.max = URL_MAX;
-    if (!dc_store_add_folder(s->call, &s->folder))
+    s->refusal = (struct dc_bucket_error){0};
+    dc_buf_reset(&s->directory);
+    s->directory.max = URL_MAX;
+    if (!dc_store_add_directory(s->call, &s->directory))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s is needed beside the folder of the url, which is in no folder",
                        dc_store_show(s->call));
-    if (s->folder.failed)
+    if (s->directory.failed)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
     add_path(s, &path);
     if (s->action->add_query)
@@ -228,13 +230,13 @@ int s3_address(struct dc_call *http, struct dc_http_spec *ask, struct dc_err *er
     ask->headers = s->headers;
     to.path = path.data;
     to.query = query.data;
-    return dc_bucket_address(&s->store->bucket, to, &s->request, ask, err);
+    return dc_bucket_prepare_request(&s->store->bucket, to, &s->request, ask, err);
 }
 
 /* --- Responses --- */
 
 /* Returns whether the body was corrupted in transit, in which case it is sent again. */
-static bool is_damage(const struct s3_call *s)
+static bool is_checksum_mismatch(const struct s3_call *s)
 {
     return s3_has_code(s, "BadDigest") || s3_has_code(s, "XAmzContentSHA256Mismatch") ||
            s3_has_code(s, "XAmzContentChecksumMismatch");
@@ -250,7 +252,7 @@ static bool refuses_sha256(const struct s3_call *s)
     /* Not our text: stores have no error code for this, so match their message. */
     const bool names_it = strcasestr(s->refusal.message, "checksum");
 
-    if (!s->has_sha256 || is_damage(s))
+    if (!s->has_sha256 || is_checksum_mismatch(s))
         return false;
     if (s->http.status == S3_NOT_IMPLEMENTED)
         return names_it || !s->call->if_absent;
@@ -263,12 +265,12 @@ static void explain_denial(const struct s3_call *s, struct dc_err *err)
     const bool locks = (s->action->flags & S3_CREATES) && c->lock.until_s > 0;
     const bool of_version = c->version[0] && c->op <= DC_STORE_DELETE;
 
-    (void)dc_fail(err, DC_DENIED, 0, "%s: the store denies access; %s %s%s%s%s",
-                  dc_store_show(c),
-                  dc_bucket_has_login(&s->store->bucket) ? "allow" : "give credentials with",
-                  s->action->permission, of_version ? "Version" : "",
-                  locks ? " and s3:PutObjectRetention" : "",
-                  dc_bucket_has_login(&s->store->bucket) ? " to these credentials" : "");
+    (void)dc_fail(
+        err, DC_DENIED, 0, "%s: the store denies access; %s %s%s%s%s", dc_store_show(c),
+        dc_bucket_has_credentials(&s->store->bucket) ? "allow" : "give credentials with",
+        s->action->permission, of_version ? "Version" : "",
+        locks ? " and s3:PutObjectRetention" : "",
+        dc_bucket_has_credentials(&s->store->bucket) ? " to these credentials" : "");
     if (s->refusal.code[0])
         dc_err_append(err, " (%s: %s)", s->refusal.code, s->refusal.message);
 }
@@ -280,7 +282,7 @@ static void explain_status(const struct s3_call *s, struct dc_err *err)
 
     if (status == 401 || status == 403)
         explain_denial(s, err);
-    else if (status == 404 && s->call->op == DC_STORE_LOOK) /* HEAD has no error body. */
+    else if (status == 404 && s->call->op == DC_STORE_STAT) /* HEAD has no error body. */
         (void)dc_fail(err, DC_NOT_FOUND, 0, "%s: the bucket has no such object",
                       dc_store_show(s->call));
     else if (passes)
@@ -295,14 +297,14 @@ static void explain_status(const struct s3_call *s, struct dc_err *err)
                                                        : "expected an S3 store");
 }
 
-bool s3_explain_refusal(struct dc_call *http, struct dc_err *err)
+bool s3_handle_error_status(struct dc_call *http, struct dc_err *err)
 {
     struct s3_call *s = call_of(http);
     struct dc_bucket *bucket = &s->store->bucket;
     const char *name = dc_store_show(s->call);
 
-    dc_refusal_parse(dc_call_text(http), &s->refusal);
-    if (dc_bucket_asks_again(bucket, &s->request, http->status, http->region, &s->refusal)) {
+    dc_bucket_error_parse(dc_call_text(http), &s->refusal);
+    if (dc_bucket_should_retry(bucket, &s->request, http->status, http->region, &s->refusal)) {
         s->wants_token = dc_bucket_needs_token(bucket);
         if (!s->wants_token)
             return true;
@@ -311,7 +313,7 @@ bool s3_explain_refusal(struct dc_call *http, struct dc_err *err)
         s->store->base.wants_md5 = true;
         return true;
     }
-    if (is_damage(s)) {
+    if (is_checksum_mismatch(s)) {
         (void)dc_fail(err, DC_REMOTE, 0, "%s: the store received damaged data (%s)", name,
                       s->refusal.code);
     } else if (s3_has_code(s, "ConditionalRequestConflict")) {
@@ -321,47 +323,47 @@ bool s3_explain_refusal(struct dc_call *http, struct dc_err *err)
         explain_denial(s, err);
     } else {
         explain_status(s, err);
-        dc_refusal_explain(&s->refusal, name, dc_bucket_has_login(bucket), err);
+        dc_bucket_error_explain(&s->refusal, name, dc_bucket_has_credentials(bucket), err);
     }
     (void)dc_err_set_http_status(err, http->status);
-    dc_explain_pasted_key(bucket->login->user, bucket->login->password, err);
+    dc_explain_pasted_key(bucket->credentials->user, bucket->credentials->password, err);
     if (http->status == S3_NOT_IMPLEMENTED)
-        err->sys = DC_HTTP_LASTING;
+        err->sys = DC_HTTP_PERSISTENT_ERROR;
     return false;
 }
 
-static bool proves_success(const struct s3_call *s)
+static bool response_confirms_success(const struct s3_call *s)
 {
     const struct s3_action *a = s->action;
     const struct dc_xml_element *enough =
-        a->enough ? dc_xml_child(s->answer.root, a->enough) : NULL;
+        a->sufficient_element ? dc_xml_child(s->response.root, a->sufficient_element) : NULL;
 
     if (!a->document)
         return !(a->flags & S3_CHECKED) || s->http.etag[0];
     return (enough && enough->is_whole) ||
-           (s->answer.is_whole && dc_xml_is(s->answer.root, a->document));
+           (s->response.is_whole && dc_xml_is(s->response.root, a->document));
 }
 
 /* A store may send "200 OK" before doing the work, followed by an error or an empty body. */
-int s3_check_answer(struct dc_call *http, struct dc_err *err)
+int s3_check_response(struct dc_call *http, struct dc_err *err)
 {
     struct s3_call *s = call_of(http);
     const char *name = dc_store_show(s->call), *text = dc_call_text(http);
-    struct dc_refusal why;
+    struct dc_bucket_error why;
 
-    dc_xml_done(&s->answer);
-    s->answer = dc_xml_parse(text);
-    if (proves_success(s))
+    dc_xml_done(&s->response);
+    s->response = dc_xml_parse(text);
+    if (response_confirms_success(s))
         return 0;
-    dc_refusal_parse(text, &why);
+    dc_bucket_error_parse(text, &why);
     if (why.code[0])
         return dc_fail(err, DC_REMOTE, 0, "%s: the store has failed (%s: %s); try again", name,
                        why.code, why.message);
     if (strcasestr(text, "<html"))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s: the answer is a web page; is this an S3 store?", name);
-    if ((s->action->flags & S3_OF_BUCKET) &&
-        (s->answer.is_whole || (text[0] && !strchr(text, '<'))))
+    if ((s->action->flags & S3_BUCKET_LEVEL) &&
+        (s->response.is_whole || (text[0] && !strchr(text, '<'))))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "%s: the server's answer is not the list of the folder; expected a url "
                        "like https://ENDPOINT/BUCKET/FOLDER/",
@@ -372,7 +374,7 @@ int s3_check_answer(struct dc_call *http, struct dc_err *err)
                    s->action->document ? s->action->document : "an ETag");
 }
 
-int s3_take_head(struct s3_call *s, struct dc_err *err)
+int s3_parse_object_headers(struct s3_call *s, struct dc_err *err)
 {
     const struct dc_call *http = &s->http;
     struct dc_object *o = &s->call->object;

@@ -35,8 +35,8 @@ static void add_parts_query(const struct s3_call *s, struct dc_buf *query)
     add_upload_id(s, query);
 }
 
-static int take_listed_part(struct dc_multipart *u, const struct dc_xml_element *e,
-                            struct dc_err *err)
+static int parse_listed_part(struct dc_multipart *u, const struct dc_xml_element *e,
+                             struct dc_err *err)
 {
     char digest[DC_DIGEST_TEXT];
     uint64_t number, bytes;
@@ -50,9 +50,9 @@ static int take_listed_part(struct dc_multipart *u, const struct dc_xml_element 
     return dc_multipart_set_part(u, number, bytes, dc_xml_text(e, "ETag"), digest, err);
 }
 
-static int take_parts(struct s3_call *s, struct dc_err *err)
+static int parse_part_list(struct s3_call *s, struct dc_err *err)
 {
-    const struct dc_xml_element *list = s->answer.root;
+    const struct dc_xml_element *list = s->response.root;
     const char *algorithm = dc_xml_text(list, "ChecksumAlgorithm");
     struct dc_store_call *c = s->call;
     uint64_t next = 0;
@@ -61,7 +61,7 @@ static int take_parts(struct s3_call *s, struct dc_err *err)
     if (algorithm[0] && !c->upload->has_sha256)
         return dc_fail(err, DC_EXISTS, 0, "another program's upload, with other checksums");
     dc_xml_foreach (list, "Part", e)
-        if (take_listed_part(c->upload, e, err) != 0)
+        if (parse_listed_part(c->upload, e, err) != 0)
             return -1;
     c->more = strcmp(dc_xml_text(list, "IsTruncated"), "true") == 0 &&
               dc_parse_u64(dc_xml_text(list, "NextPartNumberMarker"), &next) &&
@@ -74,7 +74,7 @@ const struct s3_action s3_list_parts = {
     .method = "GET",
     .permission = "s3:ListMultipartUploadParts",
     .add_query = add_parts_query,
-    .take = take_parts,
+    .on_success = parse_part_list,
 };
 
 /* --- CreateMultipartUpload and UploadPart --- */
@@ -85,9 +85,9 @@ static void add_begin_query(const struct s3_call *s, struct dc_buf *query)
     s3_add_parameter(query, "uploads", "");
 }
 
-static int take_upload_id(struct s3_call *s, struct dc_err *err)
+static int parse_upload_id(struct s3_call *s, struct dc_err *err)
 {
-    const char *id = dc_xml_text(s->answer.root, "UploadId");
+    const char *id = dc_xml_text(s->response.root, "UploadId");
     struct dc_multipart *u = s->call->upload;
 
     if (!id[0])
@@ -105,9 +105,9 @@ const struct s3_action s3_begin = {
     .flags = S3_CREATES,
     .permission = "s3:PutObject",
     .document = "InitiateMultipartUploadResult",
-    .enough = "UploadId",
+    .sufficient_element = "UploadId",
     .add_query = add_begin_query,
-    .take = take_upload_id,
+    .on_success = parse_upload_id,
 };
 
 static void add_part_query(const struct s3_call *s, struct dc_buf *query)
@@ -116,7 +116,7 @@ static void add_part_query(const struct s3_call *s, struct dc_buf *query)
     add_upload_id(s, query);
 }
 
-static int take_sent_part(struct s3_call *s, struct dc_err *err)
+static int record_uploaded_part(struct s3_call *s, struct dc_err *err)
 {
     const struct dc_store_call *c = s->call;
 
@@ -130,7 +130,7 @@ const struct s3_action s3_part = {
     .flags = S3_CHECKED,
     .permission = "s3:PutObject",
     .add_query = add_part_query,
-    .take = take_sent_part,
+    .on_success = record_uploaded_part,
 };
 
 /* --- CompleteMultipartUpload --- */
@@ -179,13 +179,13 @@ static bool is_etag_of(const char *etag, const struct dc_multipart *u, unsigned 
     return dc_etag_is_same(etag, wanted);
 }
 
-static int take_completed_object(struct s3_call *s, struct dc_err *err)
+static int verify_completed_object(struct s3_call *s, struct dc_err *err)
 {
     const struct dc_store_call *c = s->call;
 
     if (s->http.sha256[0] ? is_checksum_of(s->http.sha256, c->upload, c->part)
                           : is_etag_of(s->http.etag, c->upload, c->part))
-        return s3_take_head(s, err);
+        return s3_parse_object_headers(s, err);
     return dc_fail(err, DC_CHANGED, 0, "%s: somebody else has ended the upload; push it again",
                    dc_store_show(c));
 }
@@ -194,10 +194,10 @@ static int take_completed_object(struct s3_call *s, struct dc_err *err)
  * NoSuchUpload on a retry may mean that an earlier attempt succeeded but its response was lost.
  * Check the object with HEAD.
  */
-static void excuse_lost_upload(struct s3_call *s, struct dc_err *err)
+static void handle_missing_upload(struct s3_call *s, struct dc_err *err)
 {
     static const struct s3_action look = {
-        .method = "HEAD", .permission = "s3:GetObject", .take = take_completed_object};
+        .method = "HEAD", .permission = "s3:GetObject", .on_success = verify_completed_object};
 
     (void)err;
     if (s->http.tries == 0 || !s3_has_code(s, "NoSuchUpload"))
@@ -225,11 +225,11 @@ static void add_parts(const struct s3_call *s, struct dc_buf *body)
     (void)dc_buf_adds(body, "</CompleteMultipartUpload>");
 }
 
-static int take_completion(struct s3_call *s, struct dc_err *err)
+static int parse_completion(struct s3_call *s, struct dc_err *err)
 {
     (void)snprintf(s->http.etag, sizeof s->http.etag, "%s",
-                   dc_xml_text(s->answer.root, "ETag"));
-    return s3_take_head(s, err);
+                   dc_xml_text(s->response.root, "ETag"));
+    return s3_parse_object_headers(s, err);
 }
 
 const struct s3_action s3_complete = {
@@ -238,6 +238,6 @@ const struct s3_action s3_complete = {
     .document = "CompleteMultipartUploadResult",
     .add_query = add_upload_id,
     .add_body = add_parts,
-    .take = take_completion,
-    .excuse = excuse_lost_upload,
+    .on_success = parse_completion,
+    .on_error = handle_missing_upload,
 };

@@ -17,40 +17,43 @@
 
 #define SNAPSHOTS 4
 
-#define pass_with(p, ...) ((void)snprintf((p)->note, sizeof(p)->note, __VA_ARGS__), 0)
+#define pass_with(p, ...) \
+    ((void)snprintf((p)->success_message, sizeof(p)->success_message, __VA_ARGS__), 0)
 
-static const char *get_driver(const struct proof *p)
+static const char *get_driver(const struct class_test *p)
 {
     return dc_json_text_or_empty(p->class, "provisioner");
 }
 
-static int require_csi(const struct proof *p, struct dc_err *err)
+static int require_csi(const struct class_test *p, struct dc_err *err)
 {
-    return strcmp(p->named, dc_name(p->class)) == 0
+    return strcmp(p->populator_class, dc_name(p->class)) == 0
                ? 0
                : dc_fail(err, DC_UNSUPPORTED, 0, "the class has no CSI driver");
 }
 
 /* --- PVCs without a data source --- */
 
-static int try_plain(struct proof *p, const char *role, bool block, const char *task,
-                     struct dc_err *err)
+static int test_plain_pvc(struct class_test *p, const char *role, bool block, const char *task,
+                          struct dc_err *err)
 {
-    const struct proof_claim claim = {.role = role, .block = block};
+    const struct class_test_pvc claim = {.role = role, .block = block};
 
-    return proof_create_claim(p, &claim, err) == 0 ? proof_witness(p, role, task, err) : -1;
+    return class_test_create_pvc(p, &claim, err) == 0 ? class_test_run_pod(p, role, task, err)
+                                                      : -1;
 }
 
-static int compare_two_volumes(struct proof *p, struct dc_err *err)
+static int compare_two_volumes(struct class_test *p, struct dc_err *err)
 {
     struct dc_err ignored = {0};
 
-    if (try_plain(p, "files", false, "write-tree", err) != 0)
+    if (test_plain_pvc(p, "files", false, "write-tree", err) != 0)
         return -1;
-    (void)snprintf(p->lacking, sizeof p->lacking, "%.127s", p->note);
-    if (try_plain(p, "empty", false, "check-empty", err) == 0)
+    (void)snprintf(p->unsupported_metadata, sizeof p->unsupported_metadata, "%.127s",
+                   p->success_message);
+    if (test_plain_pvc(p, "empty", false, "check-empty", err) == 0)
         return 0;
-    (void)proof_witness(p, "files", "remove-tree", &ignored);
+    (void)class_test_run_pod(p, "files", "remove-tree", &ignored);
     return -1;
 }
 
@@ -58,9 +61,9 @@ static int compare_two_volumes(struct proof *p, struct dc_err *err)
  * Restrict the test to one volume, because all volumes of a namespace share a directory. Refuse
  * an existing namespace, whose directory may contain users' files.
  */
-static int limit_to_one_volume(struct proof *p, struct dc_err *err)
+static int limit_to_one_volume(struct class_test *p, struct dc_err *err)
 {
-    if (p->settings->proof_ns)
+    if (p->settings->test_ns)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the volumes of a namespace share one directory. Run the test without "
                        "--proof-namespace");
@@ -70,7 +73,7 @@ static int limit_to_one_volume(struct proof *p, struct dc_err *err)
         "the volumes of a namespace share one directory, so only one volume is tested");
 }
 
-static int check_private(struct proof *p, struct dc_err *err)
+static int check_volume_isolation(struct class_test *p, struct dc_err *err)
 {
     char place[200];
 
@@ -84,17 +87,18 @@ static int check_private(struct proof *p, struct dc_err *err)
         return limit_to_one_volume(p, err);
     p->is_private = compare_two_volumes(p, err) == 0;
     if (err->kind == DC_CORRUPT)
-        proof_advise(p, DC_NOTE_PRIVATE, "false", "Decant then refuses to populate its PVCs");
+        class_test_advise(p, DC_ANNOTATION_PRIVATE, "false",
+                          "Decant then refuses to populate its PVCs");
     if (!p->is_private)
         return -1;
     return pass_with(p, "two new volumes are empty, and do not see each other's files");
 }
 
-static int check_topology(struct proof *p, struct dc_err *err)
+static int check_topology(struct class_test *p, struct dc_err *err)
 {
     dc_autojson json_t *volume = NULL;
 
-    if (proof_get_volume(p, "files", &volume, err) != 0)
+    if (class_test_get_pv(p, "files", &volume, err) != 0)
         return -1;
     if (!dc_json_at(volume, "spec.nodeAffinity.required"))
         return dc_fail(
@@ -103,39 +107,40 @@ static int check_topology(struct proof *p, struct dc_err *err)
     return pass_with(p, "volumes have a node affinity");
 }
 
-static int require_block(const struct proof *p, struct dc_err *err)
+static int require_block(const struct class_test *p, struct dc_err *err)
 {
     return p->lacks_block
                ? dc_fail(err, DC_UNSUPPORTED, 0, "the class does not support Block volumes")
                : 0;
 }
 
-static int check_zeros(struct proof *p, struct dc_err *err)
+static int check_zeros(struct class_test *p, struct dc_err *err)
 {
     const enum dc_new_space space = dc_class_traits(p->class).new_space;
     const bool is_assumed = space == DC_SPACE_ZEROS;
 
-    if (try_plain(p, "old", true, "write-disk", err) != 0) {
+    if (test_plain_pvc(p, "old", true, "write-disk", err) != 0) {
         p->lacks_block = err->kind == DC_UNSUPPORTED;
         if (p->lacks_block)
             dc_err_clear(err);
         return p->lacks_block ? require_block(p, err) : -1;
     }
-    if (space == DC_SPACE_ERASED && !dc_json_annotation(p->class, DC_NOTE_ZERO_BEYOND_IMAGE))
-        proof_advise(p, DC_NOTE_ZERO_BEYOND_IMAGE, "false",
-                     "saves time, and new disks of this driver contain nobody's data");
-    if (proof_discard_claim(p, "old", err) == 0 &&
-        try_plain(p, "new", true, "check-zeros", err) == 0) {
+    if (space == DC_SPACE_ERASED &&
+        !dc_json_annotation(p->class, DC_ANNOTATION_ZERO_BEYOND_IMAGE))
+        class_test_advise(p, DC_ANNOTATION_ZERO_BEYOND_IMAGE, "false",
+                          "saves time, and new disks of this driver contain nobody's data");
+    if (class_test_delete_pvc(p, "old", err) == 0 &&
+        test_plain_pvc(p, "new", true, "check-zeros", err) == 0) {
         if (space == DC_SPACE_UNKNOWN)
-            proof_advise(p, DC_NOTE_ZEROED, "true",
-                         "saves zeroing, but only if the driver's manual promises zeros");
+            class_test_advise(p, DC_ANNOTATION_ZEROED, "true",
+                              "saves zeroing, but only if the driver's manual promises zeros");
         return pass_with(p, "a new device reads as zeros, after one with data was deleted");
     }
     if (err->kind != DC_CORRUPT)
         return -1;
     if (is_assumed)
-        proof_advise(p, DC_NOTE_ZEROED, "false",
-                     "otherwise populated volumes can contain old data");
+        class_test_advise(p, DC_ANNOTATION_ZEROED, "false",
+                          "otherwise populated volumes can contain old data");
     else
         err->kind = DC_UNSUPPORTED;
     return dc_wrap(err, "a new device has to be zeroed when it is populated");
@@ -143,13 +148,13 @@ static int check_zeros(struct proof *p, struct dc_err *err)
 
 /* --- Populating and exporting PVCs --- */
 
-static int look_at_fill(struct proof *p, const char *role, struct dc_err *err)
+static int poll_population(struct class_test *p, const char *role, struct dc_err *err)
 {
     dc_autojson json_t *population = NULL;
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
 
-    if (proof_get(p, DC_KUBE_POPULATION, p->ns, proof_name(p, role, name), &population, err) !=
-        0)
+    if (class_test_get_object(p, DC_KUBE_POPULATION, p->ns, class_test_make_name(p, role, name),
+                              &population, err) != 0)
         return 0;
     if (dc_json_text_is(population, "status.phase", "Succeeded"))
         return 1;
@@ -160,46 +165,47 @@ static int look_at_fill(struct proof *p, const char *role, struct dc_err *err)
     return dc_json_text_is(population, "status.phase", "Failed") ? -1 : 0;
 }
 
-static int upload_and_verify(struct proof *p, const char *role, bool archive,
+static int upload_and_verify(struct class_test *p, const char *role, bool archive,
                              struct dc_err *err)
 {
-    if (proof_upload(p, role, archive ? "files.tar" : "disk.img", err) != 0 ||
-        proof_await(p, look_at_fill, role, err) != 0)
+    if (class_test_upload(p, role, archive ? "files.tar" : "disk.img", err) != 0 ||
+        class_test_await(p, poll_population, role, err) != 0)
         return -1;
-    return proof_witness(p, role, archive ? "check-tree" : "check-disk", err);
+    return class_test_run_pod(p, role, archive ? "check-tree" : "check-disk", err);
 }
 
-static int fill_by_upload(struct proof *p, struct proof_claim claim, bool archive,
-                          struct dc_err *err)
+static int populate_by_upload(struct class_test *p, struct class_test_pvc claim, bool archive,
+                              struct dc_err *err)
 {
     claim.source = "Upload";
-    if (proof_create(p, DC_KUBE_UPLOAD, claim.role,
-                     json_pack("{s{ss*}}", "spec", "contentType", archive ? "archive" : NULL),
-                     err) != 0 ||
-        proof_create_claim(p, &claim, err) != 0)
+    if (class_test_create_object(
+            p, DC_KUBE_UPLOAD, claim.role,
+            json_pack("{s{ss*}}", "spec", "contentType", archive ? "archive" : NULL),
+            err) != 0 ||
+        class_test_create_pvc(p, &claim, err) != 0)
         return -1;
     return upload_and_verify(p, claim.role, archive, err);
 }
 
-static const char *find_mode(struct proof *p, const char *role)
+static const char *find_fill_mode(struct class_test *p, const char *role)
 {
     struct dc_err ignored = {0};
 
-    return proof_find_event(p, role, "WorkerStarting", &ignored) ? "worker" : "direct";
+    return class_test_find_event(p, role, "WorkerStarting", &ignored) ? "worker" : "direct";
 }
 
-static int check_upload(struct proof *p, struct dc_err *err)
+static int check_upload(struct class_test *p, struct dc_err *err)
 {
-    dc_autoclose int image = proof_open_file(p, "disk.img", O_WRONLY | O_CREAT, err);
+    dc_autoclose int image = class_test_open_file(p, "disk.img", O_WRONLY | O_CREAT, err);
 
     p->has_disk =
         image >= 0 && dc_pattern_write(image, p->seed, err) == 0 &&
-        fill_by_upload(p, (struct proof_claim){.role = "disk", .block = !p->lacks_block}, false,
-                       err) == 0;
+        populate_by_upload(p, (struct class_test_pvc){.role = "disk", .block = !p->lacks_block},
+                           false, err) == 0;
     if (p->has_disk && p->lacks_block)
         p->image_file_role = "disk";
     return p->has_disk ? pass_with(p, "populated in %s mode, and a pod has read every byte",
-                                   find_mode(p, "disk"))
+                                   find_fill_mode(p, "disk"))
                        : -1;
 }
 
@@ -207,35 +213,38 @@ static int check_upload(struct proof *p, struct dc_err *err)
  * Create a copy of the StorageClass that selects direct or worker mode. The mode is set per
  * StorageClass, so that only administrators can choose it.
  */
-static int copy_class(struct proof *p, const char *role, const char *mode, struct dc_err *err)
+static int copy_class(struct class_test *p, const char *role, const char *mode,
+                      struct dc_err *err)
 {
-    dc_autojson json_t *copy = json_deep_copy(p->class), *notes = json_object();
+    dc_autojson json_t *copy = json_deep_copy(p->class), *annotations = json_object();
     const char *key;
     json_t *value;
 
     json_object_foreach (dc_json_at(p->class, "metadata.annotations"), key, value)
         if (strncmp(key, DC_PREFIX, strlen(DC_PREFIX)) == 0)
-            (void)json_object_set(notes, key, value);
-    if (!dc_json_put(notes, DC_NOTE_FILL_MODE, json_string(mode)) ||
-        !dc_json_put(copy, "metadata", json_pack("{sO}", "annotations", notes)))
+            (void)json_object_set(annotations, key, value);
+    if (!dc_json_put(annotations, DC_ANNOTATION_FILL_MODE, json_string(mode)) ||
+        !dc_json_put(copy, "metadata", json_pack("{sO}", "annotations", annotations)))
         return dc_fail(err, DC_NO_MEMORY, 0, "storage class");
-    return proof_create(p, DC_KUBE_STORAGECLASS, role, dc_steal(copy), err);
+    return class_test_create_object(p, DC_KUBE_STORAGECLASS, role, dc_steal(copy), err);
 }
 
-static int try_mode(struct proof *p, const char *mode, bool block, struct dc_err *err)
+static int try_mode(struct class_test *p, const char *mode, bool block, struct dc_err *err)
 {
-    const bool has_csi = strcmp(p->named, dc_name(p->class)) == 0;
-    char role[32], class[PROOF_NAME_SIZE];
+    const bool has_csi = strcmp(p->populator_class, dc_name(p->class)) == 0;
+    char role[32], class[CLASS_TEST_NAME_SIZE];
 
     (void)snprintf(role, sizeof role, "%s-%s", mode, block ? "block" : "filesystem");
-    const struct proof_claim claim = {
-        .role = role, .class = has_csi ? proof_name(p, role, class) : NULL, .block = block};
+    const struct class_test_pvc claim = {.role = role,
+                                         .class = has_csi ? class_test_make_name(p, role, class)
+                                                          : NULL,
+                                         .block = block};
 
     if ((block && require_block(p, err) != 0) ||
         (has_csi && copy_class(p, role, mode, err) != 0) ||
-        fill_by_upload(p, claim, false, err) != 0)
+        populate_by_upload(p, claim, false, err) != 0)
         return -1;
-    if (strcmp(find_mode(p, role), mode) != 0)
+    if (strcmp(find_fill_mode(p, role), mode) != 0)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the controller's options do not allow %s mode",
                        mode);
     return pass_with(p, "a pod has read the image%s",
@@ -243,7 +252,7 @@ static int try_mode(struct proof *p, const char *mode, bool block, struct dc_err
                                                               : ", and zeros up to the end");
 }
 
-static int require_agent(struct proof *p, struct dc_err *err)
+static int require_agent(struct class_test *p, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {DC_KUBE_POD, p->system_ns, NULL, NULL},
                                          .label_selector = "app.kubernetes.io/name=decant-node",
@@ -251,8 +260,8 @@ static int require_agent(struct proof *p, struct dc_err *err)
     dc_autojson json_t *agents = NULL, *driver = NULL;
     struct dc_err ignored = {0}; /* Not every driver has a CSIDriver object. */
 
-    if (proof_get(p, DC_KUBE_CSIDRIVER, NULL, dc_json_str(p->class, "provisioner"), &driver,
-                  &ignored) == 0 &&
+    if (class_test_get_object(p, DC_KUBE_CSIDRIVER, NULL, dc_json_str(p->class, "provisioner"),
+                              &driver, &ignored) == 0 &&
         dc_driver_bundle(driver)[0])
         return 0;
 
@@ -263,7 +272,7 @@ static int require_agent(struct proof *p, struct dc_err *err)
                : dc_fail(err, DC_UNSUPPORTED, 0, "Decant is installed without node agents");
 }
 
-static int try_direct(struct proof *p, bool block, struct dc_err *err)
+static int try_direct(struct class_test *p, bool block, struct dc_err *err)
 {
     if (require_csi(p, err) == 0 && require_agent(p, err) == 0 &&
         try_mode(p, "direct", block, err) == 0)
@@ -272,76 +281,81 @@ static int try_direct(struct proof *p, bool block, struct dc_err *err)
     return -1;
 }
 
-static int check_direct_block(struct proof *p, struct dc_err *err)
+static int check_direct_block(struct class_test *p, struct dc_err *err)
 {
     return try_direct(p, true, err);
 }
 
-static int check_direct_filesystem(struct proof *p, struct dc_err *err)
+static int check_direct_filesystem(struct class_test *p, struct dc_err *err)
 {
     const int rc = try_direct(p, false, err);
 
     if (p->direct_fails)
-        proof_advise(p, DC_NOTE_FILL_MODE, "worker", "direct mode was not shown to work");
-    else if (rc == 0 && strcmp(find_mode(p, "disk"), "worker") == 0)
-        proof_advise(p, DC_NOTE_FILL_MODE, "direct", "imports then start without a worker pod");
+        class_test_advise(p, DC_ANNOTATION_FILL_MODE, "worker",
+                          "direct mode was not shown to work");
+    else if (rc == 0 && strcmp(find_fill_mode(p, "disk"), "worker") == 0)
+        class_test_advise(p, DC_ANNOTATION_FILL_MODE, "direct",
+                          "imports then start without a worker pod");
     return rc;
 }
 
-static int check_worker_block(struct proof *p, struct dc_err *err)
+static int check_worker_block(struct class_test *p, struct dc_err *err)
 {
     return try_mode(p, "worker", true, err);
 }
 
-static int check_worker_filesystem(struct proof *p, struct dc_err *err)
+static int check_worker_filesystem(struct class_test *p, struct dc_err *err)
 {
     return try_mode(p, "worker", false, err);
 }
 
-static int require_disk(const struct proof *p, struct dc_err *err)
+static int require_disk(const struct class_test *p, struct dc_err *err)
 {
     return p->has_disk ? 0
                        : dc_fail(err, DC_PRECONDITION, 0, "it needs the volume of the upload");
 }
 
-static int check_start_over(struct proof *p, struct dc_err *err)
+static int check_second_attempt(struct class_test *p, struct dc_err *err)
 {
     static const char role[] = "retried";
     dc_autojson json_t *retained = NULL;
     struct dc_err ignored = {0};
 
-    if (require_disk(p, err) != 0 || proof_discard_first_attempt(p, role, err) != 0 ||
+    if (require_disk(p, err) != 0 || class_test_discard_first_attempt(p, role, err) != 0 ||
         upload_and_verify(p, role, false, err) != 0)
         return -1;
     p->image_file_role = role;
-    if (proof_compare_attempts(p, role, err) != 0)
+    if (class_test_compare_attempts(p, role, err) != 0)
         return -1;
-    if (proof_get(p, DC_KUBE_PV, NULL, dc_name(p->discarded), &retained, &ignored) == 0)
-        proof_advise(p, DC_NOTE_PRIVATE, "true", "volumes of failed imports are then deleted");
+    if (class_test_get_object(p, DC_KUBE_PV, NULL, dc_name(p->discarded), &retained,
+                              &ignored) == 0)
+        class_test_advise(p, DC_ANNOTATION_PRIVATE, "true",
+                          "volumes of failed imports are then deleted");
     return pass_with(p, "after a corrected checksum, the second attempt has its own volume");
 }
 
-static int check_non_root(struct proof *p, struct dc_err *err)
+static int check_non_root(struct class_test *p, struct dc_err *err)
 {
     if (!p->image_file_role)
         return dc_fail(err, DC_PRECONDITION, 0, "it needs a populated Filesystem volume");
-    if (proof_witness_without_root(p, p->image_file_role, "check-disk", err) == 0)
+    if (class_test_run_non_root_pod(p, p->image_file_role, "check-disk", err) == 0)
         return pass_with(p, "a pod with fsGroup can read disk.img without root");
     if (err->kind != DC_UNSUPPORTED)
         return -1;
     if (strstr(get_driver(p), "local-path"))
-        proof_advise(p, "defaultVolumeType", "local", "fsGroup then applies to new volumes");
+        class_test_advise(p, "defaultVolumeType", "local",
+                          "fsGroup then applies to new volumes");
     return dc_wrap(err, "fsGroup has no effect, so pods need the supplemental group 107");
 }
 
-static int compare_export(const struct proof *p, int image, struct dc_err *err)
+static int compare_export(const struct class_test *p, int image, struct dc_err *err)
 {
     return !p->lacks_block && dc_class_exempts_tail(p->class)
                ? dc_pattern_compare_start(image, p->seed, err)
                : dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err);
 }
 
-static int require_exports(struct proof *p, struct dc_err *err)
+static int require_exports(struct class_test *p, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = p->ns}};
     dc_autojson json_t *exports = NULL;
@@ -351,16 +365,16 @@ static int require_exports(struct proof *p, struct dc_err *err)
     return 0;
 }
 
-static int check_export(struct proof *p, struct dc_err *err)
+static int check_export(struct class_test *p, struct dc_err *err)
 {
     if (require_exports(p, err) != 0 || require_disk(p, err) != 0 ||
-        proof_require_allowed_directory(p, "disk", err) != 0 ||
-        proof_download(p, "disk", "export.img", "raw", err) != 0)
+        class_test_require_allowed_directory(p, "disk", err) != 0 ||
+        class_test_download(p, "disk", "export.img", "raw", err) != 0)
         return -1;
-    dc_autoclose int image = proof_open_file(p, "export.img", O_RDONLY, err);
+    dc_autoclose int image = class_test_open_file(p, "export.img", O_RDONLY, err);
 
     if (image < 0 || compare_export(p, image, err) != 0 ||
-        proof_witness(p, "disk", "check-disk", err) != 0)
+        class_test_run_pod(p, "disk", "check-disk", err) != 0)
         return -1;
     return pass_with(p, "the download is correct, and the PVC's pod starts afterwards");
 }
@@ -369,53 +383,56 @@ static int check_export(struct proof *p, struct dc_err *err)
  * Fail if a copy of the test files lacks other metadata than the original did. Call after a
  * test pod has checked the copy.
  */
-static int compare_metadata(struct proof *p, struct dc_err *err)
+static int compare_metadata(struct class_test *p, struct dc_err *err)
 {
-    if (strcmp(p->note, p->lacking) != 0)
-        return dc_fail(err, DC_CORRUPT, 0, "the files have lost %s", p->note);
-    if (p->lacking[0])
+    if (strcmp(p->success_message, p->unsupported_metadata) != 0)
+        return dc_fail(err, DC_CORRUPT, 0, "the files have lost %s", p->success_message);
+    if (p->unsupported_metadata[0])
         return pass_with(p, "all metadata that the storage supports is kept; it lacks %s",
-                         p->lacking);
+                         p->unsupported_metadata);
     return pass_with(p, "owners, modes, times, ACLs, attributes and links are kept");
 }
 
-static int check_files(struct proof *p, struct dc_err *err)
+static int check_files(struct class_test *p, struct dc_err *err)
 {
-    if (require_exports(p, err) != 0 || proof_require_allowed_directory(p, "files", err) != 0 ||
-        proof_download(p, "files", "files.tar", "tar", err) != 0 ||
-        fill_by_upload(p, (struct proof_claim){.role = "archive"}, true, err) != 0)
+    if (require_exports(p, err) != 0 ||
+        class_test_require_allowed_directory(p, "files", err) != 0 ||
+        class_test_download(p, "files", "files.tar", "tar", err) != 0 ||
+        populate_by_upload(p, (struct class_test_pvc){.role = "archive"}, true, err) != 0)
         return -1;
     return compare_metadata(p, err);
 }
 
 /* --- Clones and snapshots --- */
 
-static int try_clone(struct proof *p, const struct proof_claim *claim, const char *kind,
+static int try_clone(struct class_test *p, const struct class_test_pvc *claim, const char *kind,
                      const char *origin, struct dc_err *err)
 {
     dc_autojson json_t *population = NULL;
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
     json_t *clone = json_pack("{s{s{ss ss}}}", "spec", "source", "kind", kind, "name",
-                              proof_name(p, origin, name));
+                              class_test_make_name(p, origin, name));
 
-    if (proof_create(p, DC_KUBE_CLONE, claim->role, clone, err) != 0 ||
-        proof_create_claim(p, claim, err) != 0 ||
-        proof_await(p, look_at_fill, claim->role, err) != 0 ||
-        proof_witness(p, claim->role, "check-disk", err) != 0 ||
-        proof_get(p, DC_KUBE_POPULATION, p->ns, proof_name(p, claim->role, name), &population,
-                  err) != 0)
+    if (class_test_create_object(p, DC_KUBE_CLONE, claim->role, clone, err) != 0 ||
+        class_test_create_pvc(p, claim, err) != 0 ||
+        class_test_await(p, poll_population, claim->role, err) != 0 ||
+        class_test_run_pod(p, claim->role, "check-disk", err) != 0 ||
+        class_test_get_object(p, DC_KUBE_POPULATION, p->ns,
+                              class_test_make_name(p, claim->role, name), &population,
+                              err) != 0)
         return -1;
     return pass_with(p, "by strategy %s: %s",
                      dc_json_text_or_empty(population, "status.strategy"),
                      dc_json_text_or_empty(population, "status.strategyReason"));
 }
 
-static int check_clone(struct proof *p, struct dc_err *err)
+static int check_clone(struct class_test *p, struct dc_err *err)
 {
-    const struct proof_claim claim = {
+    const struct class_test_pvc claim = {
         .role = "clone", .source = "Clone", .block = !p->lacks_block, .larger = true};
 
-    return require_disk(p, err) == 0 && proof_require_allowed_directory(p, "disk", err) == 0
+    return require_disk(p, err) == 0 &&
+                   class_test_require_allowed_directory(p, "disk", err) == 0
                ? try_clone(p, &claim, "PersistentVolumeClaim", "disk", err)
                : -1;
 }
@@ -424,12 +441,13 @@ static int check_clone(struct proof *p, struct dc_err *err)
  * Poll a VolumeSnapshot. Only a refusal by the driver counts as failure, because the CSI
  * sidecars also report their own update conflicts as errors.
  */
-static int look_at_snapshot(struct proof *p, const char *role, struct dc_err *err)
+static int poll_snapshot(struct class_test *p, const char *role, struct dc_err *err)
 {
     dc_autojson json_t *snapshot = NULL;
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
 
-    if (proof_get(p, DC_KUBE_SNAPSHOT, p->ns, proof_name(p, role, name), &snapshot, err) != 0)
+    if (class_test_get_object(p, DC_KUBE_SNAPSHOT, p->ns, class_test_make_name(p, role, name),
+                              &snapshot, err) != 0)
         return 0;
     const char *error = dc_json_text_or_empty(snapshot, "status.error.message");
 
@@ -443,14 +461,14 @@ static int look_at_snapshot(struct proof *p, const char *role, struct dc_err *er
     return dc_json_bool(snapshot, "status.readyToUse");
 }
 
-static int take_snapshot(struct proof *p, const char *role, const char *claim,
+static int take_snapshot(struct class_test *p, const char *role, const char *claim,
                          struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_SNAPSHOTCLASS};
     dc_autojson json_t *classes = NULL;
     const enum dc_kube_answer answer = cli_list(p->session, &list, &classes, err);
     const json_t *class, *chosen = NULL;
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
     size_t i;
 
     if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
@@ -458,23 +476,23 @@ static int take_snapshot(struct proof *p, const char *role, const char *claim,
     dc_err_clear(err);
     json_array_foreach (classes, i, class)
         if (dc_json_text_is(class, "driver", get_driver(p)) &&
-            (!chosen ||
-             dc_is_declared(class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
+            (!chosen || dc_annotation_equals(
+                            class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
             chosen = class;
     if (!chosen)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "there is no VolumeSnapshotClass for this provisioner");
     json_t *snapshot =
         json_pack("{s{ss s{ss}}}", "spec", "volumeSnapshotClassName", dc_name(chosen), "source",
-                  "persistentVolumeClaimName", proof_name(p, claim, name));
-    return proof_create(p, DC_KUBE_SNAPSHOT, role, snapshot, err) == 0
-               ? proof_await(p, look_at_snapshot, role, err)
+                  "persistentVolumeClaimName", class_test_make_name(p, claim, name));
+    return class_test_create_object(p, DC_KUBE_SNAPSHOT, role, snapshot, err) == 0
+               ? class_test_await(p, poll_snapshot, role, err)
                : -1;
 }
 
-static int check_snapshot(struct proof *p, struct dc_err *err)
+static int check_snapshot(struct class_test *p, struct dc_err *err)
 {
-    const struct proof_claim claim = {
+    const struct class_test_pvc claim = {
         .role = "restored", .source = "Clone", .block = !p->lacks_block};
 
     if (require_disk(p, err) != 0 || take_snapshot(p, "snapshot", "disk", err) != 0)
@@ -482,38 +500,40 @@ static int check_snapshot(struct proof *p, struct dc_err *err)
     return try_clone(p, &claim, "VolumeSnapshot", "snapshot", err);
 }
 
-static int check_exact_restore(struct proof *p, struct dc_err *err)
+static int check_exact_restore(struct class_test *p, struct dc_err *err)
 {
-    const struct proof_claim claim = {.role = "exact", .source = "VolumeSnapshot"};
+    const struct class_test_pvc claim = {.role = "exact", .source = "VolumeSnapshot"};
 
     if (take_snapshot(p, claim.role, "files", err) != 0 ||
-        proof_create_claim(p, &claim, err) != 0 ||
-        proof_witness(p, claim.role, "check-tree", err) != 0)
+        class_test_create_pvc(p, &claim, err) != 0 ||
+        class_test_run_pod(p, claim.role, "check-tree", err) != 0)
         return -1;
     if (compare_metadata(p, err) == 0)
         return 0;
     if (!dc_class_traits(p->class).restores_lose_metadata) {
-        proof_advise(p, DC_NOTE_EXACT_RESTORES, "false",
-                     "backups and clones then read a read-only view");
+        class_test_advise(p, DC_ANNOTATION_EXACT_RESTORES, "false",
+                          "backups and clones then read a read-only view");
         return -1;
     }
     err->kind = DC_UNSUPPORTED;
     return dc_wrap(err, "Decant reads a read-only view instead");
 }
 
-static void advise_on_snapshot_limit(struct proof *p, unsigned limit)
+static void advise_on_snapshot_limit(struct class_test *p, unsigned limit)
 {
     char value[16];
 
     (void)snprintf(value, sizeof value, "%u", limit);
-    proof_advise(p, DC_NOTE_CLONE_STRATEGY, "csi-clone", "clones then use up no snapshots");
-    proof_advise(p, DC_NOTE_MAX_SNAPSHOTS, value,
-                 p->is_at_snapshot_limit
-                     ? "schedules then make room before they take a snapshot"
-                     : "schedules then make room, but first rule out a full pool or quota");
+    class_test_advise(p, DC_ANNOTATION_CLONE_STRATEGY, "csi-clone",
+                      "clones then use up no snapshots");
+    class_test_advise(
+        p, DC_ANNOTATION_MAX_SNAPSHOTS, value,
+        p->is_at_snapshot_limit
+            ? "schedules then make room before they take a snapshot"
+            : "schedules then make room, but first rule out a full pool or quota");
 }
 
-static int check_snapshot_count(struct proof *p, struct dc_err *err)
+static int check_snapshot_count(struct class_test *p, struct dc_err *err)
 {
     const unsigned assumed = dc_class_traits(p->class).max_snapshots;
 
@@ -528,16 +548,16 @@ static int check_snapshot_count(struct proof *p, struct dc_err *err)
         return taken > 0 ? dc_wrap(err, "a volume has room for %u", taken) : -1;
     }
     if (assumed > 0 && assumed < SNAPSHOTS)
-        proof_advise(
-            p, DC_NOTE_MAX_SNAPSHOTS, "0",
+        class_test_advise(
+            p, DC_ANNOTATION_MAX_SNAPSHOTS, "0",
             "the assumed limit is too low; use the real one instead of 0 if you know it");
     return pass_with(p, "a volume supports at least %d snapshots", SNAPSHOTS);
 }
 
-const struct proof_check *proof_checks(void)
+const struct class_test_check *class_test_get_checks(void)
 {
-    static const struct proof_check checks[] = {
-        {"private", .run = check_private},
+    static const struct class_test_check checks[] = {
+        {"private", .run = check_volume_isolation},
         {"topology", .run = check_topology},
         {"zeros", .run = check_zeros},
         {"upload", .run = check_upload, .needs_only_one_volume = true},
@@ -545,7 +565,7 @@ const struct proof_check *proof_checks(void)
         {"direct-filesystem", .run = check_direct_filesystem},
         {"worker-block", .run = check_worker_block},
         {"worker-filesystem", .run = check_worker_filesystem},
-        {"start-over", .run = check_start_over},
+        {"start-over", .run = check_second_attempt},
         {"non-root", .run = check_non_root, .needs_only_one_volume = true},
         {"export", .run = check_export, .needs_only_one_volume = true},
         {"file-metadata", .run = check_files},

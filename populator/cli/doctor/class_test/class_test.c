@@ -16,24 +16,26 @@
 #include "base/text/json.h"
 #include "kube/object.h"
 
-static int read_class(struct proof *p, struct dc_err *err)
+static int read_class(struct class_test *p, struct dc_err *err)
 {
     dc_autojson json_t *named = NULL;
 
-    if (proof_get(p, DC_KUBE_STORAGECLASS, NULL, p->settings->storage_class, &named, err) != 0)
+    if (class_test_get_object(p, DC_KUBE_STORAGECLASS, NULL, p->settings->storage_class, &named,
+                              err) != 0)
         return -1;
-    const char *name = dc_class_behind(named) ? dc_class_behind(named) : dc_name(named);
+    const char *name =
+        dc_get_real_class_name(named) ? dc_get_real_class_name(named) : dc_name(named);
 
-    if (!cli_find_front(p->session, name, p->named))
-        (void)snprintf(p->named, sizeof p->named, "%s", name);
-    return proof_get(p, DC_KUBE_STORAGECLASS, NULL, name, &p->class, err);
+    if (!cli_find_front_class(p->session, name, p->populator_class))
+        (void)snprintf(p->populator_class, sizeof p->populator_class, "%s", name);
+    return class_test_get_object(p, DC_KUBE_STORAGECLASS, NULL, name, &p->class, err);
 }
 
 /*
  * Fail if the StorageClass has an Available PV. Kubernetes could bind a test PVC to it, and its
  * data would be overwritten.
  */
-static int refuse_available(struct proof *p, struct dc_err *err)
+static int check_no_available_pv(struct class_test *p, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_PV};
     dc_autojson json_t *volumes = NULL;
@@ -53,56 +55,58 @@ static int refuse_available(struct proof *p, struct dc_err *err)
 }
 
 /* Pods cannot be created in a new namespace until its default ServiceAccount exists. */
-static int look_for_account(struct proof *p, const char *role, struct dc_err *err)
+static int poll_service_account(struct class_test *p, const char *role, struct dc_err *err)
 {
     dc_autojson json_t *account = NULL;
 
     (void)role;
-    return proof_get(p, DC_KUBE_SERVICEACCOUNT, p->ns, "default", &account, err) == 0;
+    return class_test_get_object(p, DC_KUBE_SERVICEACCOUNT, p->ns, "default", &account, err) ==
+           0;
 }
 
-static int prepare_proof(struct proof *p, struct dc_err *err)
+static int prepare_test(struct class_test *p, struct dc_err *err)
 {
     const char *temporary = getenv("TMPDIR");
 
     if (getrandom(&p->seed, sizeof p->seed, 0) != sizeof p->seed)
         return dc_fail(err, DC_INTERNAL, errno, "random numbers");
     (void)snprintf(p->id, sizeof p->id, "decant-proof-%08" PRIx32, (uint32_t)p->seed);
-    p->ns = p->settings->proof_ns ? p->settings->proof_ns : p->id;
-    if (read_class(p, err) != 0 || refuse_available(p, err) != 0)
+    p->ns = p->settings->test_ns ? p->settings->test_ns : p->id;
+    if (read_class(p, err) != 0 || check_no_available_pv(p, err) != 0)
         return -1;
-    if (proof_get(p, DC_KUBE_PODTEMPLATE, p->system_ns, "decant-worker", &p->template, err) !=
-        0)
+    if (class_test_get_object(p, DC_KUBE_PODTEMPLATE, p->system_ns, "decant-worker",
+                              &p->template, err) != 0)
         return dc_wrap(err, "the test pods use the image from deploy/worker");
-    (void)snprintf(p->folder, sizeof p->folder, "%s/decant-proof-XXXXXX",
+    (void)snprintf(p->directory, sizeof p->directory, "%s/decant-proof-XXXXXX",
                    temporary && temporary[0] ? temporary : "/tmp");
-    return mkdtemp(p->folder) ? 0 : dc_fail(err, DC_DEVICE, errno, "create %s", p->folder);
+    return mkdtemp(p->directory) ? 0
+                                 : dc_fail(err, DC_DEVICE, errno, "create %s", p->directory);
 }
 
-static int enter_namespace(struct proof *p, struct dc_err *err)
+static int enter_namespace(struct class_test *p, struct dc_err *err)
 {
     dc_autojson json_t *existing = NULL;
 
-    if (p->settings->proof_ns)
-        return proof_get(p, DC_KUBE_NAMESPACE, NULL, p->ns, &existing, err);
+    if (p->settings->test_ns)
+        return class_test_get_object(p, DC_KUBE_NAMESPACE, NULL, p->ns, &existing, err);
     json_t *own = json_pack("{s{s{ss}}}", "metadata", "labels",
                             "pod-security.kubernetes.io/enforce", "baseline");
-    return proof_create(p, DC_KUBE_NAMESPACE, "", own, err) == 0
-               ? proof_await(p, look_for_account, "", err)
+    return class_test_create_object(p, DC_KUBE_NAMESPACE, "", own, err) == 0
+               ? class_test_await(p, poll_service_account, "", err)
                : -1;
 }
 
-static void run_check(struct proof *p, const struct proof_check *check)
+static void run_check(struct class_test *p, const struct class_test_check *check)
 {
     struct dc_err result = {0};
 
     (void)check->run(p, &result);
-    proof_add_line(p, check->name, &result);
+    class_test_add_result(p, check->name, &result);
 }
 
-static void run_checks(struct proof *p)
+static void run_checks(struct class_test *p)
 {
-    const struct proof_check *check = proof_checks();
+    const struct class_test_check *check = class_test_get_checks();
 
     (void)fprintf(stderr,
                   "Testing StorageClass %s in namespace %s, with up to 14 volumes, 6 "
@@ -115,33 +119,34 @@ static void run_checks(struct proof *p)
     const bool was_interrupted = p->session->interrupted;
 
     p->session->interrupted = false;
-    run_check(p, &(struct proof_check){"nothing-left", .run = proof_clean_up});
+    run_check(p, &(struct class_test_check){"nothing-left", .run = class_test_clean_up});
     if (was_interrupted)
         p->exit = COPY_EXIT_INTERRUPTED;
 }
 
-enum copy_exit cli_prove_class(struct cli_session *session, const struct cli_settings *settings,
-                               const char *system_ns, const char *volumes_ns,
-                               struct dc_err *err)
+enum copy_exit cli_test_storage_class(struct cli_session *session,
+                                      const struct cli_settings *settings,
+                                      const char *system_ns, const char *volumes_ns,
+                                      struct dc_err *err)
 {
     dc_autojson json_t *created = json_array(), *lines = json_array(), *advice = json_array(),
                        *kept = json_array();
-    struct proof p = {.session = session,
-                      .settings = settings,
-                      .system_ns = system_ns,
-                      .volumes_ns = volumes_ns,
-                      .created = created,
-                      .lines = lines,
-                      .advice = advice,
-                      .kept = kept};
+    struct class_test p = {.session = session,
+                           .settings = settings,
+                           .system_ns = system_ns,
+                           .volumes_ns = volumes_ns,
+                           .created = created,
+                           .lines = lines,
+                           .advice = advice,
+                           .retained = kept};
     struct dc_err ignored = {0};
 
-    if (prepare_proof(&p, err) == 0) {
+    if (prepare_test(&p, err) == 0) {
         if (enter_namespace(&p, err) == 0) {
             run_checks(&p);
-            (void)proof_print(&p, err);
+            (void)class_test_print_report(&p, err);
         }
-        (void)dc_dir_erase(AT_FDCWD, p.folder, &ignored);
+        (void)dc_dir_erase(AT_FDCWD, p.directory, &ignored);
     }
     json_decref(p.class);
     json_decref(p.discarded);

@@ -10,36 +10,36 @@
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
 
-static int delete_object(struct proof *p, enum dc_kube_kind kind, const char *ns,
+static int delete_object(struct class_test *p, enum dc_kube_kind kind, const char *ns,
                          const char *name, struct dc_err *err)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_DELETE,
                                             .ref = {kind, ns, name, NULL}};
     dc_autojson json_t *body = NULL;
-    const enum dc_kube_answer answer = cli_ask_one(p->session, &request, &body, err);
+    const enum dc_kube_answer answer = cli_send_request(p->session, &request, &body, err);
 
     if (answer == DC_KUBE_NOT_FOUND)
         dc_err_clear(err);
     return answer == DC_KUBE_DONE || answer == DC_KUBE_NOT_FOUND ? 0 : -1;
 }
 
-static bool has_name(const struct proof *p, const char *role, const char *name)
+static bool is_test_object_name(const struct class_test *p, const char *role, const char *name)
 {
-    char prefix[PROOF_NAME_SIZE];
+    char prefix[CLASS_TEST_NAME_SIZE];
 
-    proof_name(p, role, prefix);
+    class_test_make_name(p, role, prefix);
     return name && strncmp(name, prefix, strlen(prefix)) == 0;
 }
 
 /* The kinds of objects that a test could leave behind. */
-static const struct trace {
+static const struct leftover_kind {
     enum dc_kube_kind kind;
     /*
      * JSON paths of the owning PVC's or snapshot's name (NULL to use Decant's label), and of
      * the deletion policy (NULL if there is none).
      */
     const char *owner, *policy;
-} traces[] = {
+} leftover_kinds[] = {
     {DC_KUBE_PVC, NULL, NULL},
     {DC_KUBE_POD, NULL, NULL},
     {DC_KUBE_PV, "spec.claimRef.name", "spec.persistentVolumeReclaimPolicy"},
@@ -48,10 +48,10 @@ static const struct trace {
 
 /*
  * Return false and set `err` if an object of this kind should have been deleted but still
- * exists. Objects with the policy Retain are added to p->kept.
+ * exists. Objects with the policy Retain are added to p->retained.
  */
-static bool is_gone(struct proof *p, const struct trace *t, const char *role,
-                    struct dc_err *err)
+static bool are_objects_deleted(struct class_test *p, const struct leftover_kind *t,
+                                const char *role, struct dc_err *err)
 {
     const struct dc_kube_request list = {
         .ref = {t->kind, t->owner ? NULL : p->volumes_ns, NULL, NULL}};
@@ -66,15 +66,15 @@ static bool is_gone(struct proof *p, const struct trace *t, const char *role,
     dc_err_clear(err);
     json_array_foreach (objects, i, object) {
         if (!(p->discarded && dc_json_is_same_object(object, p->discarded)) &&
-            !has_name(p, role,
-                      t->owner ? dc_json_str(object, t->owner)
-                               : dc_json_label(object, DC_LABEL_CLAIM_NAME)))
+            !is_test_object_name(p, role,
+                                 t->owner ? dc_json_str(object, t->owner)
+                                          : dc_json_label(object, DC_LABEL_CLAIM_NAME)))
             continue;
         if (!t->policy || !dc_json_text_is(object, t->policy, "Retain")) {
             (void)dc_fail(err, DC_BUSY, 0, "%s %s is still there", kind, dc_name(object));
             return false;
         }
-        (void)json_array_append_new(p->kept, json_sprintf("%s/%s", kind, dc_name(object)));
+        (void)json_array_append_new(p->retained, json_sprintf("%s/%s", kind, dc_name(object)));
     }
     return true;
 }
@@ -83,29 +83,29 @@ static bool is_gone(struct proof *p, const struct trace *t, const char *role,
  * VolumeAttachments need no separate check, because a provisioner never deletes an attached
  * volume.
  */
-static int look_for_leftovers(struct proof *p, const char *role, struct dc_err *err)
+static int poll_leftovers(struct class_test *p, const char *role, struct dc_err *err)
 {
-    (void)json_array_clear(p->kept);
-    for (size_t i = 0; i < DC_LEN(traces); i++)
-        if (!is_gone(p, &traces[i], role, err))
+    (void)json_array_clear(p->retained);
+    for (size_t i = 0; i < DC_LEN(leftover_kinds); i++)
+        if (!are_objects_deleted(p, &leftover_kinds[i], role, err))
             return 0;
     return 1;
 }
 
-int proof_discard_claim(struct proof *p, const char *role, struct dc_err *err)
+int class_test_delete_pvc(struct class_test *p, const char *role, struct dc_err *err)
 {
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
 
-    if (delete_object(p, DC_KUBE_PVC, p->ns, proof_name(p, role, name), err) != 0)
+    if (delete_object(p, DC_KUBE_PVC, p->ns, class_test_make_name(p, role, name), err) != 0)
         return -1;
-    return proof_await(p, look_for_leftovers, role, err);
+    return class_test_await(p, poll_leftovers, role, err);
 }
 
 /*
  * Set the reclaim policy of the test's PVs to Retain. They may share a directory with other
  * volumes, whose files would be deleted with them.
  */
-static int retain_volumes(struct proof *p, struct dc_err *err)
+static int retain_volumes(struct class_test *p, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_PV};
     dc_autojson json_t *volumes = NULL,
@@ -121,14 +121,14 @@ static int retain_volumes(struct proof *p, struct dc_err *err)
             .verb = DC_KUBE_MERGE_PATCH, .ref = dc_ref_of(DC_KUBE_PV, volume), .body = patch};
         dc_autojson json_t *patched = NULL;
 
-        if (has_name(p, "", dc_json_str(volume, "spec.claimRef.name")) &&
-            cli_ask_one(p->session, &request, &patched, err) != DC_KUBE_DONE)
+        if (is_test_object_name(p, "", dc_json_str(volume, "spec.claimRef.name")) &&
+            cli_send_request(p->session, &request, &patched, err) != DC_KUBE_DONE)
             return -1;
     }
     return 0;
 }
 
-static int delete_created(struct proof *p, bool namespaced, struct dc_err *err)
+static int delete_created(struct class_test *p, bool namespaced, struct dc_err *err)
 {
     for (size_t i = json_array_size(p->created); i-- > 0;) {
         const json_t *entry = json_array_get(p->created, i);
@@ -147,16 +147,17 @@ static int delete_created(struct proof *p, bool namespaced, struct dc_err *err)
  * Delete the StorageClasses and the namespace last, because provisioners need their Secrets to
  * delete a volume.
  */
-int proof_clean_up(struct proof *p, struct dc_err *err)
+int class_test_clean_up(struct class_test *p, struct dc_err *err)
 {
     struct dc_err later = {0};
 
     if ((!p->is_private && retain_volumes(p, err) != 0) || delete_created(p, true, err) != 0)
         return dc_wrap(err, "the objects %s-* stay, most in namespace %s", p->id, p->ns);
-    const int rc = proof_await(p, look_for_leftovers, "", err);
+    const int rc = class_test_await(p, poll_leftovers, "", err);
 
     (void)snprintf(
-        p->note, sizeof p->note, "no volume, snapshot, temporary PVC or worker pod is left%s",
-        json_array_size(p->kept) > 0 ? " except those with the reclaim policy Retain" : "");
+        p->success_message, sizeof p->success_message,
+        "no volume, snapshot, temporary PVC or worker pod is left%s",
+        json_array_size(p->retained) > 0 ? " except those with the reclaim policy Retain" : "");
     return delete_created(p, false, rc == 0 ? err : &later) == 0 ? rc : -1;
 }

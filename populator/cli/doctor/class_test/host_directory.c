@@ -10,7 +10,7 @@
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
 
-static json_t *make_review(const struct proof *p, const char *directory)
+static json_t *make_review(const struct class_test *p, const char *directory)
 {
     return json_pack("{ss ss s{so s{ss ss ss ss}}}", "apiVersion",
                      dc_kube_resource(DC_KUBE_SUBJECTACCESSREVIEW)->api_version, "kind",
@@ -20,7 +20,8 @@ static json_t *make_review(const struct proof *p, const char *directory)
                      "hostdirectories", "name", directory);
 }
 
-static int explain_refusal(const struct proof *p, const char *directory, struct dc_err *err)
+static int explain_refusal(const struct class_test *p, const char *directory,
+                           struct dc_err *err)
 {
     const char *own = strstr(directory, p->id);
 
@@ -38,12 +39,13 @@ static int explain_refusal(const struct proof *p, const char *directory, struct 
                    p->directory_per_namespace ? "" : ", and test one with --proof-namespace");
 }
 
-int proof_require_allowed_directory(struct proof *p, const char *role, struct dc_err *err)
+int class_test_require_allowed_directory(struct class_test *p, const char *role,
+                                         struct dc_err *err)
 {
     dc_autojson json_t *volume = NULL, *answer = NULL;
     char directory[PATH_MAX];
 
-    if (proof_get_volume(p, role, &volume, err) != 0)
+    if (class_test_get_pv(p, role, &volume, err) != 0)
         return -1;
     const char *path = dc_json_text_or_empty(
         volume, dc_json_at(volume, "spec.local") ? "spec.local.path" : "spec.hostPath.path");
@@ -55,7 +57,7 @@ int proof_require_allowed_directory(struct proof *p, const char *role, struct dc
     dc_autojson json_t *review = make_review(p, directory);
     const struct dc_kube_request request = {
         .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = review};
-    if (cli_ask_one(p->session, &request, &answer, err) != DC_KUBE_DONE)
+    if (cli_send_request(p->session, &request, &answer, err) != DC_KUBE_DONE)
         return -1;
     return dc_json_bool(answer, "status.allowed") ? 0 : explain_refusal(p, directory, err);
 }

@@ -12,39 +12,42 @@
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
 
-#define LOOK_MS 500
+#define POLL_MS 500
 
-const char *proof_name(const struct proof *p, const char *role, char ret[PROOF_NAME_SIZE])
+const char *class_test_make_name(const struct class_test *p, const char *role,
+                                 char ret[CLASS_TEST_NAME_SIZE])
 {
-    (void)snprintf(ret, PROOF_NAME_SIZE, "%s%s%.30s", p->id, role[0] ? "-" : "", role);
+    (void)snprintf(ret, CLASS_TEST_NAME_SIZE, "%s%s%.30s", p->id, role[0] ? "-" : "", role);
     return ret;
 }
 
-int proof_get(struct proof *p, enum dc_kube_kind kind, const char *ns, const char *name,
-              json_t **ret, struct dc_err *err)
+int class_test_get_object(struct class_test *p, enum dc_kube_kind kind, const char *ns,
+                          const char *name, json_t **ret, struct dc_err *err)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_GET, .ref = {kind, ns, name, NULL}};
 
-    return cli_ask_one(p->session, &request, ret, err) == DC_KUBE_DONE ? 0 : -1;
+    return cli_send_request(p->session, &request, ret, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
-int proof_get_volume(struct proof *p, const char *role, json_t **ret, struct dc_err *err)
+int class_test_get_pv(struct class_test *p, const char *role, json_t **ret, struct dc_err *err)
 {
     dc_autojson json_t *claim = NULL;
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
 
-    if (proof_get(p, DC_KUBE_PVC, p->ns, proof_name(p, role, name), &claim, err) != 0)
+    if (class_test_get_object(p, DC_KUBE_PVC, p->ns, class_test_make_name(p, role, name),
+                              &claim, err) != 0)
         return -1;
-    return proof_get(p, DC_KUBE_PV, NULL, dc_json_text_or_empty(claim, "spec.volumeName"), ret,
-                     err);
+    return class_test_get_object(p, DC_KUBE_PV, NULL,
+                                 dc_json_text_or_empty(claim, "spec.volumeName"), ret, err);
 }
 
-int proof_create(struct proof *p, enum dc_kube_kind kind, const char *role, json_t *body,
-                 struct dc_err *err)
+int class_test_create_object(struct class_test *p, enum dc_kube_kind kind, const char *role,
+                             json_t *body, struct dc_err *err)
 {
     const char *ns = dc_kube_resource(kind)->namespaced ? p->ns : NULL;
-    char name[PROOF_NAME_SIZE];
-    dc_autojson json_t *object = dc_object_new(kind, ns, proof_name(p, role, name), body);
+    char name[CLASS_TEST_NAME_SIZE];
+    dc_autojson json_t *object =
+        dc_object_new(kind, ns, class_test_make_name(p, role, name), body);
     const struct dc_kube_request request = {
         .verb = DC_KUBE_CREATE, .ref = {kind, ns, NULL, NULL}, .body = object};
     dc_autojson json_t *stored = NULL;
@@ -55,43 +58,45 @@ int proof_create(struct proof *p, enum dc_kube_kind kind, const char *role, json
      */
     if (json_array_append_new(p->created, json_pack("[iO]", (int)kind, object)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "%s", name);
-    return cli_ask_one(p->session, &request, &stored, err) == DC_KUBE_DONE ? 0 : -1;
+    return cli_send_request(p->session, &request, &stored, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
-int proof_create_claim(struct proof *p, const struct proof_claim *claim, struct dc_err *err)
+int class_test_create_pvc(struct class_test *p, const struct class_test_pvc *claim,
+                          struct dc_err *err)
 {
     const bool is_ours = claim->source && strcmp(claim->source, "VolumeSnapshot") != 0;
-    const char *class = is_ours ? p->named : dc_name(p->class);
+    const char *class = is_ours ? p->populator_class : dc_name(p->class);
     const uint64_t size = p->settings->size ? p->settings->size : DC_GIB;
-    char name[PROOF_NAME_SIZE];
-    json_t *source =
-        claim->source
-            ? json_pack("{ss ss ss}", "apiGroup", is_ours ? DC_KUBE_GROUP : DC_SNAPSHOT_GROUP,
-                        "kind", claim->source, "name", proof_name(p, claim->role, name))
-            : NULL;
+    char name[CLASS_TEST_NAME_SIZE];
+    json_t *source = claim->source ? json_pack("{ss ss ss}", "apiGroup",
+                                               is_ours ? DC_KUBE_GROUP : DC_SNAPSHOT_GROUP,
+                                               "kind", claim->source, "name",
+                                               class_test_make_name(p, claim->role, name))
+                                   : NULL;
 
-    return proof_create(p, DC_KUBE_PVC, claim->role,
-                        json_pack("{s{s{ss}} s{ss ss s[s] s{s{so}} so*}}", "metadata",
-                                  "annotations", DC_NOTE_IMMEDIATE, "true", "spec",
-                                  "storageClassName", claim->class ? claim->class : class,
-                                  "volumeMode", claim->block ? "Block" : "Filesystem",
-                                  "accessModes", "ReadWriteOnce", "resources", "requests",
-                                  "storage",
-                                  json_sprintf("%" PRIu64, claim->larger ? 2 * size : size),
-                                  "dataSourceRef", source),
-                        err);
+    return class_test_create_object(
+        p, DC_KUBE_PVC, claim->role,
+        json_pack("{s{s{ss}} s{ss ss s[s] s{s{so}} so*}}", "metadata", "annotations",
+                  DC_ANNOTATION_IMMEDIATE, "true", "spec", "storageClassName",
+                  claim->class ? claim->class : class, "volumeMode",
+                  claim->block ? "Block" : "Filesystem", "accessModes", "ReadWriteOnce",
+                  "resources", "requests", "storage",
+                  json_sprintf("%" PRIu64, claim->larger ? 2 * size : size), "dataSourceRef",
+                  source),
+        err);
 }
 
-bool proof_find_event(struct proof *p, const char *role, const char *reason, struct dc_err *ret)
+bool class_test_find_event(struct class_test *p, const char *role, const char *reason,
+                           struct dc_err *ret)
 {
-    char name[PROOF_NAME_SIZE], fields[160];
+    char name[CLASS_TEST_NAME_SIZE], fields[160];
     const struct dc_kube_request list = {.ref = {DC_KUBE_EVENT, p->ns, NULL, NULL},
                                          .field_selector = fields};
     dc_autojson json_t *events = NULL;
     struct dc_err ignored = {0};
 
     (void)snprintf(fields, sizeof fields, "involvedObject.name=%s,%s=%s",
-                   proof_name(p, role, name), reason ? "reason" : "type",
+                   class_test_make_name(p, role, name), reason ? "reason" : "type",
                    reason ? reason : "Warning");
     if (cli_list(p->session, &list, &events, &ignored) != DC_KUBE_DONE ||
         json_array_size(events) == 0)
@@ -103,15 +108,16 @@ bool proof_find_event(struct proof *p, const char *role, const char *reason, str
     return true;
 }
 
-int proof_await(struct proof *p, proof_look_fn *look, const char *role, struct dc_err *err)
+int class_test_await(struct class_test *p, class_test_poll_fn *look, const char *role,
+                     struct dc_err *err)
 {
-    const uint64_t end_ms = dc_clock_ms() + p->settings->patience_s * 1000;
+    const uint64_t end_ms = dc_clock_ms() + p->settings->stall_timeout_s * 1000;
     struct dc_err missing = {0};
     int got;
 
     while ((got = look(p, role, &missing)) == 0 && dc_clock_ms() < end_ms) {
         dc_err_clear(&missing);
-        if (cli_pause(p->session, LOOK_MS, err) != 0)
+        if (cli_pause(p->session, POLL_MS, err) != 0)
             return -1;
     }
     if (got > 0)
@@ -124,8 +130,8 @@ int proof_await(struct proof *p, proof_look_fn *look, const char *role, struct d
      * Prefer the PVC's provisioning error. The pod would only report that it cannot be
      * scheduled.
      */
-    if (!proof_find_event(p, role, "ProvisioningFailed", &missing))
-        (void)proof_find_event(p, role, NULL, &missing);
-    return dc_fail(err, DC_TIMEOUT, 0, "after %" PRIu64 " s: %s", p->settings->patience_s,
+    if (!class_test_find_event(p, role, "ProvisioningFailed", &missing))
+        (void)class_test_find_event(p, role, NULL, &missing);
+    return dc_fail(err, DC_TIMEOUT, 0, "after %" PRIu64 " s: %s", p->settings->stall_timeout_s,
                    missing.msg[0] ? missing.msg : "nothing was reported");
 }

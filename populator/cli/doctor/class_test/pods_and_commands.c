@@ -31,7 +31,7 @@ enum { ROOT = 0, ORDINARY_USER = 1000 };
 
 /* --- Test pods --- */
 
-static json_t *make_container(const struct proof *p, const char *task, bool block)
+static json_t *make_container(const struct class_test *p, const char *task, bool block)
 {
     const json_t *worker = dc_find_worker_container(dc_json_at(p->template, "template.spec"));
     const char *mounted = strcmp(task, "check-disk") == 0 ? MOUNT "/" DC_IMAGE_NAME : MOUNT;
@@ -52,12 +52,12 @@ static json_t *make_container(const struct proof *p, const char *task, bool bloc
  * the one that wrote it, to bypass its cache. Keep other volumes on one node, since only there
  * could they share a directory or blocks.
  */
-static json_t *make_preference(struct proof *p, const char *claim)
+static json_t *make_preferred_affinity(struct class_test *p, const char *claim)
 {
     dc_autojson json_t *population = NULL;
     struct dc_err ignored = {0};
 
-    (void)proof_get(p, DC_KUBE_POPULATION, p->ns, claim, &population, &ignored);
+    (void)class_test_get_object(p, DC_KUBE_POPULATION, p->ns, claim, &population, &ignored);
     const char *node = population ? dc_json_text_or_empty(population, "status.node") : p->node;
     if (!node[0])
         return NULL;
@@ -70,7 +70,7 @@ static json_t *make_preference(struct proof *p, const char *claim)
  * Return a node affinity for the nodes that run the CSI driver, which the scheduler does not
  * consider. Returns NULL if all nodes or none run it.
  */
-static json_t *make_requirement(struct proof *p)
+static json_t *make_required_affinity(struct class_test *p)
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_CSINODE};
     dc_autojson json_t *nodes = NULL, *terms = json_array();
@@ -90,12 +90,12 @@ static json_t *make_requirement(struct proof *p)
     return json_pack("{sO}", "nodeSelectorTerms", terms);
 }
 
-static json_t *make_affinity(struct proof *p, const char *claim)
+static json_t *make_affinity(struct class_test *p, const char *claim)
 {
-    return json_pack("{s{so* so*}}", "nodeAffinity",
-                     "preferredDuringSchedulingIgnoredDuringExecution",
-                     make_preference(p, claim),
-                     "requiredDuringSchedulingIgnoredDuringExecution", make_requirement(p));
+    return json_pack(
+        "{s{so* so*}}", "nodeAffinity", "preferredDuringSchedulingIgnoredDuringExecution",
+        make_preferred_affinity(p, claim), "requiredDuringSchedulingIgnoredDuringExecution",
+        make_required_affinity(p));
 }
 
 static json_t *make_security_context(int user)
@@ -105,7 +105,7 @@ static json_t *make_security_context(int user)
                                     "fsGroup", user);
 }
 
-static json_t *make_pod(struct proof *p, const json_t *claim, const char *task, int user)
+static json_t *make_pod(struct class_test *p, const json_t *claim, const char *task, int user)
 {
     const json_t *worker = dc_json_at(p->template, "template.spec");
     dc_autojson json_t *metadata = json_object();
@@ -135,25 +135,26 @@ static bool refuses_block(const char *event)
            (strcasestr(event, "support") || strstr(event, "InvalidArgument"));
 }
 
-static int look_at_provisioning(struct proof *p, const json_t *pod, const char *role,
-                                struct dc_err *err)
+static int poll_provisioning(struct class_test *p, const json_t *pod, const char *role,
+                             struct dc_err *err)
 {
     const json_t *container =
         dc_json_find(dc_json_at(pod, "spec.containers"), "name", CONTAINER);
 
     if (dc_json_str(pod, "spec.nodeName") || !json_object_get(container, "volumeDevices") ||
-        !proof_find_event(p, role, "ProvisioningFailed", err) || !refuses_block(err->msg))
+        !class_test_find_event(p, role, "ProvisioningFailed", err) || !refuses_block(err->msg))
         return 0;
     err->kind = DC_UNSUPPORTED;
     return -1;
 }
 
-static int look_at_witness(struct proof *p, const char *role, struct dc_err *err)
+static int poll_test_pod(struct class_test *p, const char *role, struct dc_err *err)
 {
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
     dc_autojson json_t *pod = NULL;
 
-    if (proof_get(p, DC_KUBE_POD, p->ns, proof_name(p, role, name), &pod, err) != 0)
+    if (class_test_get_object(p, DC_KUBE_POD, p->ns, class_test_make_name(p, role, name), &pod,
+                              err) != 0)
         return 0;
     const json_t *end =
         dc_json_at(dc_json_find(dc_json_at(pod, "status.containerStatuses"), "name", CONTAINER),
@@ -161,7 +162,7 @@ static int look_at_witness(struct proof *p, const char *role, struct dc_err *err
     const char *message = dc_json_text_or_empty(end, "message");
 
     if (!end)
-        return look_at_provisioning(p, pod, role, err);
+        return poll_provisioning(p, pod, role, err);
     if (!p->node[0])
         (void)snprintf(p->node, sizeof p->node, "%s",
                        dc_json_text_or_empty(pod, "spec.nodeName"));
@@ -173,57 +174,62 @@ static int look_at_witness(struct proof *p, const char *role, struct dc_err *err
     if (dc_json_int(end, "exitCode") != 0)
         return dc_fail(err, DC_DEVICE, 0, "the pod that reads the volume has ended with %s: %s",
                        dc_json_text_or_empty(end, "reason"), message);
-    (void)snprintf(p->note, sizeof p->note, "%s", message);
+    (void)snprintf(p->success_message, sizeof p->success_message, "%s", message);
     return 1;
 }
 
-static int remove_pod(struct proof *p, const char *role, struct dc_err *err)
+static int remove_pod(struct class_test *p, const char *role, struct dc_err *err)
 {
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
     const struct dc_kube_request request = {
-        .verb = DC_KUBE_DELETE, .ref = {DC_KUBE_POD, p->ns, proof_name(p, role, name), NULL}};
+        .verb = DC_KUBE_DELETE,
+        .ref = {DC_KUBE_POD, p->ns, class_test_make_name(p, role, name), NULL}};
     dc_autojson json_t *pod = NULL;
 
-    return cli_ask_one(p->session, &request, &pod, err) == DC_KUBE_NOT_FOUND;
+    return cli_send_request(p->session, &request, &pod, err) == DC_KUBE_NOT_FOUND;
 }
 
 /*
  * Run a test pod, and delete it afterwards. It has the same name as its PVC, so one query finds
  * the events of both.
  */
-static int run_witness(struct proof *p, const char *role, const char *task, int user,
-                       struct dc_err *err)
+static int run_test_pod(struct class_test *p, const char *role, const char *task, int user,
+                        struct dc_err *err)
 {
-    char name[PROOF_NAME_SIZE];
+    char name[CLASS_TEST_NAME_SIZE];
     dc_autojson json_t *claim = NULL;
     struct dc_err later = {0};
 
-    if (proof_get(p, DC_KUBE_PVC, p->ns, proof_name(p, role, name), &claim, err) != 0 ||
-        proof_create(p, DC_KUBE_POD, role, make_pod(p, claim, task, user), err) != 0)
+    if (class_test_get_object(p, DC_KUBE_PVC, p->ns, class_test_make_name(p, role, name),
+                              &claim, err) != 0 ||
+        class_test_create_object(p, DC_KUBE_POD, role, make_pod(p, claim, task, user), err) !=
+            0)
         return -1;
-    const int rc = proof_await(p, look_at_witness, role, err);
-    return proof_await(p, remove_pod, role, rc == 0 ? err : &later) == 0 ? rc : -1;
+    const int rc = class_test_await(p, poll_test_pod, role, err);
+    return class_test_await(p, remove_pod, role, rc == 0 ? err : &later) == 0 ? rc : -1;
 }
 
-int proof_witness(struct proof *p, const char *role, const char *task, struct dc_err *err)
+int class_test_run_pod(struct class_test *p, const char *role, const char *task,
+                       struct dc_err *err)
 {
-    return run_witness(p, role, task, ROOT, err);
+    return run_test_pod(p, role, task, ROOT, err);
 }
 
-int proof_witness_without_root(struct proof *p, const char *role, const char *task,
-                               struct dc_err *err)
+int class_test_run_non_root_pod(struct class_test *p, const char *role, const char *task,
+                                struct dc_err *err)
 {
-    return run_witness(p, role, task, ORDINARY_USER, err);
+    return run_test_pod(p, role, task, ORDINARY_USER, err);
 }
 
 /* --- Uploads and downloads --- */
 
-int proof_open_file(const struct proof *p, const char *file, int flags, struct dc_err *err)
+int class_test_open_file(const struct class_test *p, const char *file, int flags,
+                         struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", p->folder, file);
+    dc_autofree char *path = dc_asprintf("%s/%s", p->directory, file);
     const int fd = path ? open(path, flags | O_CLOEXEC, 0600) : -1;
 
-    return fd >= 0 ? fd : dc_fail(err, DC_DEVICE, errno, "open %s in %s", file, p->folder);
+    return fd >= 0 ? fd : dc_fail(err, DC_DEVICE, errno, "open %s in %s", file, p->directory);
 }
 
 struct command {
@@ -239,7 +245,7 @@ static void add_option(struct command *c, const char *option, const char *value)
     c->word[c->n++] = value;
 }
 
-static int start_command(const struct proof *p, struct command *c, int output, pid_t *ret,
+static int start_command(const struct class_test *p, struct command *c, int output, pid_t *ret,
                          struct dc_err *err)
 {
     posix_spawn_file_actions_t actions;
@@ -254,7 +260,7 @@ static int start_command(const struct proof *p, struct command *c, int output, p
     (void)posix_spawn_file_actions_init(&actions);
     (void)posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
     (void)posix_spawn_file_actions_adddup2(&actions, output, STDERR_FILENO);
-    const int rc = posix_spawn(ret, dc_own_program(), &actions, NULL,
+    const int rc = posix_spawn(ret, dc_get_executable_path(), &actions, NULL,
                                (char *const *)(uintptr_t)c->word, environ);
     (void)posix_spawn_file_actions_destroy(&actions);
     return rc == 0 ? 0 : dc_fail(err, DC_INTERNAL, rc, "start decant %s", c->word[1]);
@@ -275,10 +281,12 @@ static int explain_exit(int status, int output, struct dc_err *err)
         0, "%s", line ? line + 1 : text);
 }
 
-static int run_command(struct proof *p, const char *role, struct command *c, struct dc_err *err)
+static int run_command(struct class_test *p, const char *role, struct command *c,
+                       struct dc_err *err)
 {
-    const uint64_t end_ms = dc_clock_ms() + p->settings->patience_s * 1000;
-    dc_autoclose int output = proof_open_file(p, "output", O_RDWR | O_CREAT | O_TRUNC, err);
+    const uint64_t end_ms = dc_clock_ms() + p->settings->stall_timeout_s * 1000;
+    dc_autoclose int output =
+        class_test_open_file(p, "output", O_RDWR | O_CREAT | O_TRUNC, err);
     int status = -1;
     pid_t pid;
 
@@ -289,27 +297,28 @@ static int run_command(struct proof *p, const char *role, struct command *c, str
             return status == 0 ? 0 : explain_exit(status, output, err);
     (void)kill(pid, SIGTERM);
     (void)waitpid(pid, &status, 0);
-    if (err->kind == DC_OK && !proof_find_event(p, role, NULL, err))
+    if (err->kind == DC_OK && !class_test_find_event(p, role, NULL, err))
         (void)dc_fail(err, DC_TIMEOUT, 0, "nothing was reported");
     return dc_wrap(err, "decant %s has not ended", c->word[1]);
 }
 
-int proof_upload(struct proof *p, const char *role, const char *file, struct dc_err *err)
+int class_test_upload(struct class_test *p, const char *role, const char *file,
+                      struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", p->folder, file);
-    char name[PROOF_NAME_SIZE];
+    dc_autofree char *path = dc_asprintf("%s/%s", p->directory, file);
+    char name[CLASS_TEST_NAME_SIZE];
     struct command c = {{"decant", "upload", path}, 3};
 
-    add_option(&c, "--to", proof_name(p, role, name));
+    add_option(&c, "--to", class_test_make_name(p, role, name));
     return run_command(p, role, &c, err);
 }
 
-int proof_download(struct proof *p, const char *role, const char *file, const char *format,
-                   struct dc_err *err)
+int class_test_download(struct class_test *p, const char *role, const char *file,
+                        const char *format, struct dc_err *err)
 {
-    dc_autofree char *path = dc_asprintf("%s/%s", p->folder, file);
-    char name[PROOF_NAME_SIZE];
-    struct command c = {{"decant", "download", proof_name(p, role, name)}, 3};
+    dc_autofree char *path = dc_asprintf("%s/%s", p->directory, file);
+    char name[CLASS_TEST_NAME_SIZE];
+    struct command c = {{"decant", "download", class_test_make_name(p, role, name)}, 3};
 
     add_option(&c, "--to", path);
     add_option(&c, "--format", format);

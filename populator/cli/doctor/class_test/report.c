@@ -12,7 +12,7 @@
 #include "cli/doctor/storage_traits.h"
 #include "kube/object.h"
 
-static const char *name_verdict(enum dc_err_kind kind)
+static const char *get_verdict_name(enum dc_err_kind kind)
 {
     if (kind == DC_OK)
         return "passed";
@@ -27,13 +27,13 @@ static void print_row(const char *check, const char *result, const char *message
     (void)fflush(stdout);
 }
 
-void proof_add_line(struct proof *p, const char *check, const struct dc_err *result)
+void class_test_add_result(struct class_test *p, const char *check, const struct dc_err *result)
 {
-    const char *verdict = name_verdict(result->kind);
+    const char *verdict = get_verdict_name(result->kind);
     char message[sizeof result->msg];
 
-    (void)dc_visible_copy(result->kind == DC_OK ? p->note : result->msg, message,
-                          sizeof message);
+    (void)dc_escape_unprintable(result->kind == DC_OK ? p->success_message : result->msg,
+                                message, sizeof message);
     if (p->settings->output != CLI_OUTPUT_JSON) {
         if (json_array_size(p->lines) == 0)
             print_row("CHECK", "RESULT", "DETAIL");
@@ -47,16 +47,16 @@ void proof_add_line(struct proof *p, const char *check, const struct dc_err *res
         p->exit = COPY_EXIT_CLUSTER;
 }
 
-void proof_advise(struct proof *p, const char *annotation, const char *value,
-                  const char *reason)
+void class_test_advise(struct class_test *p, const char *annotation, const char *value,
+                       const char *reason)
 {
-    if (!dc_is_declared(p->class, annotation, value))
+    if (!dc_annotation_equals(p->class, annotation, value))
         (void)json_array_append_new(p->advice, json_pack("{ss ss ss}", "annotation", annotation,
                                                          "value", value, "reason", reason));
 }
 
 /* Users publish these reports, so omit the values of the StorageClass's parameters. */
-static void add_json(struct proof *p, struct dc_buf *page)
+static void add_json(struct class_test *p, struct dc_buf *page)
 {
     dc_autojson json_t *node = NULL;
     json_t *parameters = json_array(), *value;
@@ -66,21 +66,22 @@ static void add_json(struct proof *p, struct dc_buf *page)
     json_object_foreach (json_object_get(p->class, "parameters"), key, value)
         (void)json_array_append_new(parameters, json_string(key));
     if (p->node[0])
-        (void)proof_get(p, DC_KUBE_NODE, NULL, p->node, &node, &ignored);
-    dc_autojson json_t *report = json_pack(
-        "{ss ss so s{ss ss* ss* ss*} sO sO sO so}", "storageClass", dc_name(p->class),
-        "provisioner", dc_json_str(p->class, "provisioner"), "parameters", parameters,
-        "versions", "decant", DECANT_VERSION, "kubelet",
-        dc_json_str(node, "status.nodeInfo.kubeletVersion"), "kernel",
-        dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
-        dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks", p->lines,
-        "settings", p->advice, "retained", p->kept, "traits", cli_describe_traits(p->class));
+        (void)class_test_get_object(p, DC_KUBE_NODE, NULL, p->node, &node, &ignored);
+    dc_autojson json_t *report =
+        json_pack("{ss ss so s{ss ss* ss* ss*} sO sO sO so}", "storageClass", dc_name(p->class),
+                  "provisioner", dc_json_str(p->class, "provisioner"), "parameters", parameters,
+                  "versions", "decant", DECANT_VERSION, "kubelet",
+                  dc_json_str(node, "status.nodeInfo.kubeletVersion"), "kernel",
+                  dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
+                  dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks",
+                  p->lines, "settings", p->advice, "retained", p->retained, "traits",
+                  cli_describe_traits(p->class));
     dc_autofree char *text = cli_format_json(report);
 
     page->failed = !text || !dc_buf_adds(page, text);
 }
 
-static void add_traits(const struct proof *p, struct dc_buf *page)
+static void add_traits(const struct class_test *p, struct dc_buf *page)
 {
     dc_autojson json_t *traits = cli_describe_traits(p->class);
     const json_t *item;
@@ -94,7 +95,7 @@ static void add_traits(const struct proof *p, struct dc_buf *page)
     page->failed |= !traits;
 }
 
-static void add_advice(const struct proof *p, struct dc_buf *page)
+static void add_advice(const struct class_test *p, struct dc_buf *page)
 {
     const json_t *item;
     size_t i;
@@ -106,14 +107,14 @@ static void add_advice(const struct proof *p, struct dc_buf *page)
             page, "  # %s\n  kubectl annotate --overwrite storageclass %s %s=%s\n",
             dc_json_text_or_empty(item, "reason"), dc_name(p->class),
             dc_json_text_or_empty(item, "annotation"), dc_json_text_or_empty(item, "value"));
-    json_array_foreach (p->kept, i, item)
+    json_array_foreach (p->retained, i, item)
         (void)dc_buf_addf(page, "%s  %s\n", i == 0 ? "\nRetained, for you to remove:\n" : "",
                           json_string_value(item));
 }
 
-int proof_print(struct proof *p, struct dc_err *err)
+int class_test_print_report(struct class_test *p, struct dc_err *err)
 {
-    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_OUTPUT_MAX);
 
     if (p->settings->output == CLI_OUTPUT_JSON) {
         add_json(p, &page);

@@ -53,7 +53,7 @@ static bool is_related(const struct bundle *b, const json_t *object)
 
     return strcmp(dc_namespace(object), b->volumes_ns) == 0 ||
            dc_json_label(object, DC_LABEL_MANAGED_BY) ||
-           dc_json_annotation(object, DC_NOTE_KEPT) || dc_is_our_claim(object) ||
+           dc_json_annotation(object, DC_ANNOTATION_KEPT) || dc_is_our_claim(object) ||
            is_collected(b, owner, "uid") || is_collected(b, object, "spec.claimRef.uid") ||
            is_collected(b, object, "spec.volumeSnapshotRef.uid") ||
            is_collected(b, object, "involvedObject.uid");

@@ -152,7 +152,7 @@ static bool is_opaque(const char *parent, const json_t *object, const char *key)
         return !is_known_annotation(key);
     if (strcmp(key, "args") == 0)
         return !cli_is_our_container(object);
-    return dc_texts_have(opaque_fields, DC_LEN(opaque_fields), key);
+    return dc_strings_contain(opaque_fields, DC_LEN(opaque_fields), key);
 }
 
 bool cli_is_our_container(const json_t *container)
@@ -194,7 +194,7 @@ static json_t *redact_value(const struct cli_redactor *r, const char *field,
         if (json_array_append_new(copy, redact_value(r, field, member, opaque)) != 0)
             return NULL;
     json_object_foreach ((json_t *)value, key, member)
-        if (!dc_texts_have(omitted_fields, DC_LEN(omitted_fields), key) &&
+        if (!dc_strings_contain(omitted_fields, DC_LEN(omitted_fields), key) &&
             !dc_json_put(copy, key,
                          redact_value(r, key, member, opaque || is_opaque(field, value, key))))
             return NULL;

@@ -99,11 +99,13 @@ static bool begins_period(const json_t *export, const json_t *list, const char *
         dc_zone_load(dc_json_text_or_empty(export, "status.timeZone"), &zone, &ignored) != 0)
         return false;
     for (size_t i = 0; i < n; i++)
-        series[i] = (struct dc_retained){.time_s = dc_retention_time_of(dc_json_text_or_empty(
-                                             json_array_get(list, i), "name")),
-                                         .base = continues_chain(list, i)};
+        series[i] =
+            (struct dc_retained){.time_s = dc_retention_parse_name_time(
+                                     dc_json_text_or_empty(json_array_get(list, i), "name")),
+                                 .base = continues_chain(list, i)};
     const struct dc_retention rules = dc_schedule_retention(export, &zone);
-    return dc_retention_wants_whole(&rules, series, n, dc_retention_time_of(snapshot));
+    return dc_retention_needs_full_backup(&rules, series, n,
+                                          dc_retention_parse_name_time(snapshot));
 }
 
 /* Returns the name of the base for an incremental backup, or NULL to take a full backup. */
@@ -163,7 +165,8 @@ static json_t *make_destination(const json_t *export, const char *snapshot)
  * The child's name is the export's name plus the snapshot's timestamp, so several exports can
  * share a schedule.
  */
-static const char *name_child(const json_t *export, const char *snapshot, char ret[NAME_SIZE])
+static const char *format_child_name(const json_t *export, const char *snapshot,
+                                     char ret[NAME_SIZE])
 {
     const size_t len = strlen(snapshot), time = sizeof "20260131-020000" - 1;
 
@@ -173,17 +176,18 @@ static const char *name_child(const json_t *export, const char *snapshot, char r
     return ret;
 }
 
-json_t *dc_ex_scheduled_make(const json_t *export, const char *snapshot)
+json_t *dc_ex_build_child_export(const json_t *export, const char *snapshot)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VOLUMEEXPORT);
     char name[NAME_SIZE];
 
-    return json_pack("{ss ss so s{s{ss ss} so sO* ss}}", "apiVersion", r->api_version, "kind",
-                     r->kind, "metadata",
-                     dc_ex_owned_metadata(export, name_child(export, snapshot, name), NULL),
-                     "spec", "source", "kind", "WorkloadSnapshot", "name", snapshot,
-                     "destination", make_destination(export, snapshot), "include",
-                     dc_json_at(export, "spec.include"), "ttlDuration", "168h");
+    return json_pack(
+        "{ss ss so s{s{ss ss} so sO* ss}}", "apiVersion", r->api_version, "kind", r->kind,
+        "metadata",
+        dc_ex_owned_metadata(export, format_child_name(export, snapshot, name), NULL), "spec",
+        "source", "kind", "WorkloadSnapshot", "name", snapshot, "destination",
+        make_destination(export, snapshot), "include", dc_json_at(export, "spec.include"),
+        "ttlDuration", "168h");
 }
 
 /*
@@ -202,12 +206,12 @@ static bool is_wanted(const json_t *export, const json_t *other, const char *sna
  * Returns true if the name has the form of this schedule's backups. Checking the list is not
  * enough, because a base may vanish from the bucket while the child runs.
  */
-static bool is_of_schedule(const json_t *export, const char *name)
+static bool belongs_to_schedule(const json_t *export, const char *name)
 {
     char expected[DC_SCHEDULED_NAME_SIZE];
 
-    return strcmp(name, dc_scheduled_name(dc_ex_source_name(export), dc_retention_time_of(name),
-                                          expected)) == 0;
+    return strcmp(name, dc_scheduled_name(dc_ex_source_name(export),
+                                          dc_retention_parse_name_time(name), expected)) == 0;
 }
 
 bool dc_ex_is_child(const json_t *export, const json_t *other)
@@ -221,7 +225,7 @@ bool dc_ex_is_child(const json_t *export, const json_t *other)
         !dc_ex_stores_workload(other) ||
         !dc_json_text_is(other, "metadata.namespace",
                          dc_json_text_or_empty(export, "metadata.namespace")) ||
-        !dc_json_text_is(other, "metadata.name", name_child(export, snapshot, name)) ||
+        !dc_json_text_is(other, "metadata.name", format_child_name(export, snapshot, name)) ||
         !is_wanted(export, other, snapshot))
         return false;
     dc_autojson json_t *to = dc_ex_object_destination(dc_ex_destination(export), snapshot);
@@ -229,19 +233,19 @@ bool dc_ex_is_child(const json_t *export, const json_t *other)
     (void)json_object_del(to, "changesSince");
     (void)json_object_del(has, "changesSince");
     return json_equal(to, has) &&
-           (!base || dc_json_find(list, "name", base) || is_of_schedule(export, base));
+           (!base || dc_json_find(list, "name", base) || belongs_to_schedule(export, base));
 }
 
-static void name_wanted_child(const json_t *export, struct dc_keys *ret)
+static void index_by_child_name(const json_t *export, struct dc_keys *ret)
 {
     const char *snapshot = dc_json_str(export, "status.storing.name");
     char name[NAME_SIZE];
 
     if (snapshot)
-        dc_keys_add(ret, dc_namespace(export), name_child(export, snapshot, name));
+        dc_keys_add(ret, dc_namespace(export), format_child_name(export, snapshot, name));
 }
 
-static const struct dc_index by_child = {DC_KUBE_VOLUMEEXPORT, name_wanted_child};
+static const struct dc_index by_child = {DC_KUBE_VOLUMEEXPORT, index_by_child_name};
 
 static bool is_present(const json_t *export, const json_t *child)
 {
@@ -260,7 +264,7 @@ const json_t *dc_ex_find_child(struct dc_view *v, const json_t *export)
 
     if (snapshot) {
         child = dc_view_get(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(export),
-                            name_child(export, snapshot, name));
+                            format_child_name(export, snapshot, name));
         return is_present(export, child) ? child : NULL;
     }
     const json_t *owned = dc_view_owned(v, DC_KUBE_VOLUMEEXPORT, export);
@@ -300,7 +304,7 @@ bool dc_ex_has_stored(const json_t *child)
  * Prefers sequence numbers, because names and timestamps depend on a clock that may have been
  * wrong.
  */
-bool dc_ex_is_later(const json_t *list, const json_t *snapshot)
+bool dc_ex_is_newer_than_backups(const json_t *list, const json_t *snapshot)
 {
     const char *name = dc_json_str(snapshot, "metadata.name");
     const char *schedule = dc_json_str(snapshot, "status.schedule.uid");
@@ -309,7 +313,7 @@ bool dc_ex_is_later(const json_t *list, const json_t *snapshot)
     if (!name || dc_json_find(list, "name", name))
         return false;
     if (schedule)
-        return dc_scheduled_is_after_all(snapshot, list);
+        return dc_scheduled_is_newer_than_backups(snapshot, list);
     return strcmp(name, dc_json_text_or_empty(last, "name")) > 0 ||
            dc_time_s(snapshot, "metadata.creationTimestamp") >
                dc_time_s(last, "completionTime");
@@ -363,7 +367,7 @@ size_t dc_ex_list_limit(const json_t *export)
                                                                           : LISTED_USUAL;
 }
 
-bool dc_ex_list_stored(const json_t *export, const json_t *child, json_t *list)
+bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list)
 {
     if (dc_ex_has_stored(child) && !dc_json_find(list, "name", dc_ex_source_name(child)) &&
         json_array_append_new(list, describe_stored(export, child)) != 0)
@@ -407,7 +411,7 @@ int64_t dc_ex_known_deadline(const json_t *export)
  * Returns the longest duration among the recent backups, looking back far enough to include a
  * full one.
  */
-static int64_t longest_storing(const json_t *export, const json_t *list)
+static int64_t get_longest_backup_duration(const json_t *export, const json_t *list)
 {
     const size_t n = json_array_size(list);
     int64_t longest_s = 0;
@@ -432,5 +436,6 @@ int64_t dc_ex_deadline(const json_t *export, const json_t *list, const json_t *s
     const int64_t overdue_s = dc_schedule_overdue(&cron, since_s, GRACE_MIN_S);
     return overdue_s == DC_SCHEDULE_NEVER
                ? dc_ex_known_deadline(export)
-               : overdue_s + DC_MIN(2 * longest_storing(export, list), STORING_MAX_S);
+               : overdue_s +
+                     DC_MIN(2 * get_longest_backup_duration(export, list), STORING_MAX_S);
 }

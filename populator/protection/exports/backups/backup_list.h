@@ -25,7 +25,7 @@ bool dc_ex_expects_schedule(const json_t *export);
 
 /* --- The child: a VolumeExport that stores one snapshot --- */
 
-json_t *dc_ex_scheduled_make(const json_t *export, const char *snapshot);
+json_t *dc_ex_build_child_export(const json_t *export, const char *snapshot);
 /*
  * Returns true if `other` stores a snapshot on behalf of `export`. This relies on what users
  * cannot edit: the parent's status.storing, and the child's namespace, name and spec.
@@ -49,7 +49,7 @@ bool dc_ex_has_stored(const json_t *child);
 /*
  * Returns true if the snapshot is newer than every backup in the list. Returns false for NULL.
  */
-bool dc_ex_is_later(const json_t *list, const json_t *snapshot);
+bool dc_ex_is_newer_than_backups(const json_t *list, const json_t *snapshot);
 /* The most backups that the status lists: as many as retention can keep, plus one chain. */
 #define DC_EX_LISTED_MAX 1100
 size_t dc_ex_list_limit(const json_t *export);
@@ -58,7 +58,7 @@ size_t dc_ex_list_limit(const json_t *export);
  * Adds the child's finished backup to the list, unless it is there already. Returns false if
  * out of memory.
  */
-bool dc_ex_list_stored(const json_t *export, const json_t *child, json_t *list);
+bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list);
 /*
  * Returns the next retained backup whose lock must be extended to `until_s`, or "". An
  * incremental backup waits until its base is locked. The search starts behind the backup named

@@ -25,7 +25,7 @@ static json_t *make_text(const char *text)
 {
     char visible[FIELD_SIZE];
 
-    return text[0] ? json_string(dc_visible_copy(text, visible, sizeof visible)) : NULL;
+    return text[0] ? json_string(dc_escape_unprintable(text, visible, sizeof visible)) : NULL;
 }
 
 static json_t *make_names(char *const *names, size_t n)
@@ -53,8 +53,8 @@ static void show_verdict(json_t *entry, const Decant__V1alpha1__Backup *b)
         return;
     if (own_s < b->drill_time || b->suspect)
         set_field(entry, "suspect", b->suspect ? json_true() : NULL);
-    set_field(entry, "drillTime", dc_ex_time_make(b->drill_time));
-    set_field(entry, "restoreTime", dc_ex_time_make(b->restore_time));
+    set_field(entry, "drillTime", dc_ex_format_time(b->drill_time));
+    set_field(entry, "restoreTime", dc_ex_format_time(b->restore_time));
     set_field(entry, "damage", make_text(b->damage));
 }
 
@@ -66,7 +66,7 @@ static json_t *begin_entry(const json_t *export, const Decant__V1alpha1__Backup 
     return json_pack("{so so sI so*}", "name", make_text(b->name), "manifests",
                      object ? dc_recovery_join_url(url, object) : NULL, "storedBytes",
                      (json_int_t)b->stored_bytes, "completionTime",
-                     dc_ex_time_make(b->completion_time));
+                     dc_ex_format_time(b->completion_time));
 }
 
 static bool add_entry(const json_t *export, const Decant__V1alpha1__Backup *b, json_t *list)
@@ -91,7 +91,7 @@ static bool add_entry(const json_t *export, const Decant__V1alpha1__Backup *b, j
     return json_array_append_new(list, entry) == 0;
 }
 
-json_t *dc_ex_view_list(const json_t *export, const struct dc_ex_sync *y)
+json_t *dc_ex_build_backup_list(const json_t *export, const struct dc_ex_sync *y)
 {
     const json_t *stored = dc_json_at(export, "status.snapshots");
     dc_autojson json_t *list = stored && !y->answer ? json_deep_copy(stored) : json_array();
@@ -102,13 +102,14 @@ json_t *dc_ex_view_list(const json_t *export, const struct dc_ex_sync *y)
         if (!add_entry(export, y->answer->backups[i], list))
             return NULL;
     json_array_foreach (list, i, entry)
-        if (dc_json_texts_have(dc_json_at(export, "spec.holds"), dc_json_str(entry, "name")) &&
+        if (dc_json_strings_contain(dc_json_at(export, "spec.holds"),
+                                    dc_json_str(entry, "name")) &&
             (!dc_json_str(entry, "hold") || dc_json_text_is(entry, "hold", "Foreign")))
             set_field(entry, "hold", json_string("Pending"));
     return dc_steal(list);
 }
 
-void dc_ex_view_add(const json_t *export, const struct dc_ex_sync *y, json_t *status)
+void dc_ex_add_bucket_status(const json_t *export, const struct dc_ex_sync *y, json_t *status)
 {
     const Decant__V1alpha1__SyncBackupsResponse *a = y->answer;
     json_t *adopted = json_object_get(y->answered, "adopted");
@@ -124,7 +125,7 @@ void dc_ex_view_add(const json_t *export, const struct dc_ex_sync *y, json_t *st
                   json_incref(adopted ? adopted : dc_json_at(export, "status.adoptedFrom")));
 }
 
-bool dc_ex_view_is_stored(const json_t *export, const json_t *status)
+bool dc_ex_is_bucket_status_stored(const json_t *export, const json_t *status)
 {
     static const char *const fields[] = {"snapshots", "unfinished", "lost"};
 
@@ -140,7 +141,7 @@ bool dc_ex_view_is_stored(const json_t *export, const json_t *status)
 
 /* --- The Intact condition --- */
 
-static bool has_harm(const json_t *entry, enum dc_ex_harm harm)
+static bool has_problem(const json_t *entry, enum dc_ex_harm harm)
 {
     if (harm == DC_EX_HARM_DAMAGE)
         return dc_json_str(entry, "damage") && !dc_json_str(entry, "outdated");
@@ -148,15 +149,15 @@ static bool has_harm(const json_t *entry, enum dc_ex_harm harm)
            dc_json_text_is(entry, "access", harm == DC_EX_HARM_KEY ? "KeyMissing" : "Refused");
 }
 
-size_t dc_ex_count_harmed(const json_t *export, const json_t *status, enum dc_ex_harm harm,
-                          const char **ret)
+size_t dc_ex_count_backups_with_problem(const json_t *export, const json_t *status,
+                                        enum dc_ex_harm harm, const char **ret)
 {
     const json_t *item;
     size_t i, n = 0;
 
     json_array_foreach (json_object_get(status, harm == DC_EX_HARM_LOSS ? "lost" : "snapshots"),
                         i, item) {
-        if (!has_harm(item, harm) || dc_ex_is_acknowledged(export, item))
+        if (!has_problem(item, harm) || dc_ex_is_acknowledged(export, item))
             continue;
         *ret = json_is_string(item) ? json_string_value(item) : dc_json_str(item, "name");
         n++;
@@ -165,13 +166,13 @@ size_t dc_ex_count_harmed(const json_t *export, const json_t *status, enum dc_ex
 }
 
 /* Writes a message to `ret` and returns the condition reason, or NULL if nothing is wrong. */
-static const char *describe_harm(const json_t *export, const json_t *status,
-                                 char ret[TEXT_SIZE])
+static const char *describe_backup_problem(const json_t *export, const json_t *status,
+                                           char ret[TEXT_SIZE])
 {
     const json_t *list = json_object_get(status, "snapshots");
     const char *name;
 
-    if (dc_ex_count_harmed(export, status, DC_EX_HARM_KEY, &name) > 0) {
+    if (dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_KEY, &name) > 0) {
         (void)snprintf(
             ret, TEXT_SIZE,
             "backup %.253s is encrypted with the key %.12s, which the Secret of "
@@ -180,7 +181,7 @@ static const char *describe_harm(const json_t *export, const json_t *status,
             name, dc_json_text_or_empty(dc_json_find(list, "name", name), "key"));
         return "KeyMissing";
     }
-    if (dc_ex_count_harmed(export, status, DC_EX_HARM_LOSS, &name) > 0) {
+    if (dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_LOSS, &name) > 0) {
         (void)snprintf(
             ret, TEXT_SIZE,
             "backup %.253s is gone from the bucket (see status.lost). Look for a lifecycle "
@@ -188,12 +189,12 @@ static const char *describe_harm(const json_t *export, const json_t *status,
             name);
         return "BackupLost";
     }
-    if (dc_ex_count_harmed(export, status, DC_EX_HARM_DAMAGE, &name) > 0) {
+    if (dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_DAMAGE, &name) > 0) {
         (void)snprintf(ret, TEXT_SIZE, DC_EX_DAMAGE_TEXT, name,
                        dc_json_text_or_empty(dc_json_find(list, "name", name), "damage"));
         return "Damaged";
     }
-    if (dc_ex_count_harmed(export, status, DC_EX_HARM_REFUSAL, &name) == 0)
+    if (dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_REFUSAL, &name) == 0)
         return NULL;
     (void)snprintf(ret, TEXT_SIZE,
                    "the store denies access to backup %.253s; decant backups list shows why",
@@ -206,12 +207,12 @@ static const json_t *find_condition(const json_t *export, const char *type)
     return dc_json_find(dc_json_at(export, "status.conditions"), "type", type);
 }
 
-static void report_harm(const struct dc_view *v, const json_t *export,
-                        const struct dc_ex_sync *y, struct dc_outcome *out)
+static void set_intact_condition(const struct dc_view *v, const json_t *export,
+                                 const struct dc_ex_sync *y, struct dc_outcome *out)
 {
     const json_t *before = find_condition(export, "Intact");
     char text[TEXT_SIZE] = "the bucket contains all objects of the backups that are kept";
-    const char *reason = describe_harm(export, out->status, text);
+    const char *reason = describe_backup_problem(export, out->status, text);
 
     if (reason && !dc_json_text_is(before, "message", text))
         dc_add_event(out, DC_KUBE_WARNING, reason, "%s", text);
@@ -300,12 +301,12 @@ static void report_foreign_hold(const json_t *export, const json_t *list,
     }
 }
 
-void dc_ex_view_report(const struct dc_view *v, const json_t *export,
-                       const struct dc_ex_sync *y, struct dc_outcome *out)
+void dc_ex_set_bucket_conditions(const struct dc_view *v, const json_t *export,
+                                 const struct dc_ex_sync *y, struct dc_outcome *out)
 {
     const json_t *list = json_object_get(out->status, "snapshots");
 
     report_holds(v, export, list, out);
     report_foreign_hold(export, list, out);
-    report_harm(v, export, y, out);
+    set_intact_condition(v, export, y, out);
 }

@@ -65,7 +65,7 @@ const char *dc_ex_find_living_owner(struct dc_view *v, const json_t *export)
  * Returns the values whose change triggers a sync. For drills the ID and backup name suffice,
  * because one of them changes with every result.
  */
-static json_t *describe_occasion(const struct dc_ex_syncing *s)
+static json_t *describe_sync_inputs(const struct dc_ex_syncing *s)
 {
     const bool may_adopt = s->owns_url && !dc_ex_find_living_owner(s->view, s->export);
 
@@ -79,13 +79,13 @@ static json_t *describe_occasion(const struct dc_ex_syncing *s)
 bool dc_ex_sync_is_due(const struct dc_ex_syncing *s)
 {
     const struct dc_ex_sync *y = s->memory;
-    dc_autojson json_t *occasion = describe_occasion(s);
+    dc_autojson json_t *occasion = describe_sync_inputs(s);
     const int64_t left_s = y->due_s - dc_ex_now(s->view);
 
     if (!s->owns_url && !s->is_refused &&
         json_array_size(dc_json_at(s->export, "status.snapshots")) == 0)
         return false;
-    return !json_equal(occasion, y->answered) || (y->has_spared && s->may_delete) ||
+    return !json_equal(occasion, y->answered) || (y->deletion_deferred && s->may_delete) ||
            left_s <= 0 ||
            left_s > DC_EX_LISTED_MAX * PERIOD_PER_BACKUP_S /* The clock was set back. */;
 }
@@ -114,7 +114,7 @@ static void free_request(struct request *r)
 }
 
 #define SET_TEXTS(message, field, array) \
-    ((message).field = dc_ex_list_texts(array, &(message).n_##field))
+    ((message).field = dc_ex_to_string_array(array, &(message).n_##field))
 
 /*
  * Adds the retention rules. If they need a time zone that is unknown, none are sent and all
@@ -164,16 +164,16 @@ static bool add_known(const json_t *list, const json_t *holds, struct request *r
         Decant__V1alpha1__Backup *b = r->message.known[r->message.n_known++] = &r->known[i];
 
         decant__v1alpha1__backup__init(b);
-        b->name = dc_ex_borrow(dc_json_text_or_empty(entry, "name"));
+        b->name = dc_ex_cast_away_const(dc_json_text_or_empty(entry, "name"));
         b->stored_bytes = (uint64_t)dc_json_int(entry, "storedBytes");
         b->continues = dc_json_str(entry, "changesSince") != NULL;
         b->locked_until = dc_time_s(entry, "lockedUntil");
         b->drill_time = dc_time_s(entry, "drillTime");
         b->restore_time = dc_time_s(entry, "restoreTime");
-        b->damage = dc_ex_borrow(dc_json_text_or_empty(entry, "damage"));
+        b->damage = dc_ex_cast_away_const(dc_json_text_or_empty(entry, "damage"));
         b->suspect = dc_json_bool(entry, "suspect");
         b->release = dc_json_str(entry, "hold") && !dc_json_text_is(entry, "hold", "Foreign") &&
-                     !dc_json_texts_have(holds, b->name);
+                     !dc_json_strings_contain(holds, b->name);
         if (dc_json_str(entry, "startTime"))
             r->message.has_only_adopted = false;
     }
@@ -185,23 +185,23 @@ static void call_agent(const struct dc_ex_syncing *s, struct dc_outcome *out)
     DC_AUTO(free_request)
     struct request r = {.message = DECANT__V1ALPHA1__SYNC_BACKUPS_REQUEST__INIT,
                         .retention = DECANT__V1ALPHA1__RETENTION__INIT,
-                        .read = dc_ex_borrow(dc_json_str(s->drill, "running.backup"))};
+                        .read = dc_ex_cast_away_const(dc_json_str(s->drill, "running.backup"))};
     Decant__V1alpha1__SyncBackupsRequest *m = &r.message;
     const struct dc_ex_object_call call = {DC_EX_STEP_SYNC, "SyncBackups", &m->base, &m->mark,
-                                           s->mark};
+                                           s->marker};
     struct dc_ex_sync *y = s->memory;
     char name[DC_EX_OWNER_NAME_SIZE];
 
     json_decref(y->asked);
-    y->asked = describe_occasion(s);
+    y->asked = describe_sync_inputs(s);
     y->due_s = 0; /* The sync stays due until a response arrives. */
-    y->has_spared = !s->may_delete;
-    m->owner = dc_ex_borrow(dc_uid(s->export));
-    m->owner_name = dc_ex_name_owner(s->export, name);
-    m->schedule = dc_ex_borrow(dc_ex_source_name(s->export));
+    y->deletion_deferred = !s->may_delete;
+    m->owner = dc_ex_cast_away_const(dc_uid(s->export));
+    m->owner_name = dc_ex_format_owner_name(s->export, name);
+    m->schedule = dc_ex_cast_away_const(dc_ex_source_name(s->export));
     m->in_use = &r.read;
     m->n_in_use = r.read != NULL;
-    m->writing = dc_ex_borrow(s->is_refused ? "" : s->writing);
+    m->writing = dc_ex_cast_away_const(s->is_refused ? "" : s->writing);
     m->deletes = s->may_delete;
     m->lists_releases = true;
     if (y->summary.len == 0 || s->view->now_ms - y->full_read_ms > FULL_READ_MS) {
@@ -228,7 +228,7 @@ void dc_ex_sync_act(const struct dc_ex_syncing *s, struct dc_outcome *out)
     struct dc_ex_sync *y = s->memory;
     const int64_t now_s = dc_ex_now(s->view);
 
-    y->has_spared |= !s->may_delete;
+    y->deletion_deferred |= !s->may_delete;
     if (y->due_s > now_s)
         dc_ex_wake_at(out, s->view, y->due_s);
     if (!dc_ex_sync_is_due(s) || out->n_requests > 0 || out->job)
@@ -238,43 +238,44 @@ void dc_ex_sync_act(const struct dc_ex_syncing *s, struct dc_outcome *out)
      * determines which backups count as usable.
      */
     const bool has_key =
-        !dc_ex_is_encrypted(s->export) || s->view->step == DC_EX_STEP_SYNC_LOGIN;
+        !dc_ex_is_encrypted(s->export) || s->view->step == DC_EX_STEP_SYNC_CREDENTIALS;
     if (y->failure.reason[0] && now_s < y->failure.retry_s)
         dc_ex_wake_at(out, s->view, y->failure.retry_s);
-    else if (s->bucket->has_login && has_key)
+    else if (s->bucket->has_credentials && has_key)
         call_agent(s, out);
     else
-        dc_ex_read_login(s->view, s->export, s->bucket, &y->failure, out);
-    if (out->step == DC_EX_STEP_LOGIN)
-        out->step = DC_EX_STEP_SYNC_LOGIN;
+        dc_ex_read_credentials(s->view, s->export, s->bucket, &y->failure, out);
+    if (out->step == DC_EX_STEP_CREDENTIALS)
+        out->step = DC_EX_STEP_SYNC_CREDENTIALS;
 }
 
 /* --- The response --- */
 
-static void note_lock(const struct dc_view *v, struct dc_ex_sync *y, struct dc_outcome *out)
+static void record_locked_backup(const struct dc_view *v, struct dc_ex_sync *y,
+                                 struct dc_outcome *out)
 {
     const Decant__V1alpha1__Backup *b = y->answer->locked;
     char until[DC_RFC3339_SIZE];
 
     if (!b) {
-        if (!y->has_spared)
+        if (!y->deletion_deferred)
             y->locked[0] = '\0';
         return;
     }
-    const int64_t until_s = dc_ex_bound_time(b->locked_until);
+    const int64_t until_s = dc_ex_clamp_time(b->locked_until);
     dc_clock_rfc3339(until_s * 1000, false, until);
     if (y->locked_until_s != until_s || strcmp(y->locked, b->name) != 0)
         dc_add_event(
             out, DC_KUBE_NORMAL, "BackupLocked",
             "the backup %s is outdated, but locked in the bucket until %s; it is deleted then",
             b->name, until);
-    (void)dc_visible_copy(b->name, y->locked, sizeof y->locked);
+    (void)dc_escape_unprintable(b->name, y->locked, sizeof y->locked);
     y->locked_until_s = until_s;
     y->due_s = DC_MIN(y->due_s, DC_MAX(until_s, dc_ex_now(v)) + SPARE_S);
 }
 
-static void note_owners(const json_t *export, const struct dc_ex_sync *y,
-                        struct dc_outcome *out)
+static void report_ownership_changes(const json_t *export, const struct dc_ex_sync *y,
+                                     struct dc_outcome *out)
 {
     const Decant__V1alpha1__SyncBackupsResponse *a = y->answer;
 
@@ -298,14 +299,14 @@ static void note_owners(const json_t *export, const struct dc_ex_sync *y,
             dc_ex_source_name(export));
 }
 
-bool dc_ex_sync_note_answer(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
-                            struct dc_ex_bucket *bucket, struct dc_outcome *out)
+bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
+                                struct dc_ex_bucket *bucket, struct dc_outcome *out)
 {
-    if (v->step == DC_EX_STEP_SYNC_LOGIN)
-        dc_ex_note_login(v, export, bucket, &y->failure);
+    if (v->step == DC_EX_STEP_SYNC_CREDENTIALS)
+        dc_ex_handle_credentials_response(v, export, bucket, &y->failure);
     if (v->step != DC_EX_STEP_SYNC)
-        return v->step == DC_EX_STEP_SYNC_LOGIN;
-    const ProtobufCMessage *reply = dc_ex_note_call(v, bucket, NULL, &y->failure);
+        return v->step == DC_EX_STEP_SYNC_CREDENTIALS;
+    const ProtobufCMessage *reply = dc_ex_get_agent_reply(v, bucket, NULL, &y->failure);
 
     dc_ex_sync_drop_answer(y);
     y->answer = reply ? dc_msg_copy(reply) : NULL;
@@ -321,12 +322,12 @@ bool dc_ex_sync_note_answer(struct dc_view *v, const json_t *export, struct dc_e
     y->answer->summary = (ProtobufCBinaryData){0};
     y->due_s =
         y->answer->has_more ? 0 : dc_ex_now(v) + DC_MAX(n * PERIOD_PER_BACKUP_S, PERIOD_MIN_S);
-    note_lock(v, y, out);
-    note_owners(export, y, out);
+    record_locked_backup(v, y, out);
+    report_ownership_changes(export, y, out);
     if (failure) {
-        dc_ex_note_failure(&y->failure, v, dc_ex_push_reason(failure->reason),
-                           failure->message);
-        bucket->has_login = false; /* Reload the credentials, which may be the cause. */
+        dc_ex_record_failure(&y->failure, v, dc_ex_push_reason(failure->reason),
+                             failure->message);
+        bucket->has_credentials = false; /* Reload the credentials, which may be the cause. */
         y->due_s = y->failure.retry_s + n;
     } else {
         dc_ex_forget_failure(&y->failure);

@@ -15,9 +15,11 @@
 /* State kept between reconciles. When it is zero-initialised, a sync is due. */
 struct dc_ex_sync {
     Decant__V1alpha1__SyncBackupsResponse *answer; /* Kept until the status reflects it. */
-    /* The inputs of the last call and of the last successful call, from describe_occasion(). */
+    /*
+     * The inputs of the last call and of the last successful call, from describe_sync_inputs().
+     */
     json_t *asked, *answered;
-    bool has_spared; /* Deletion has been blocked during or since the last call. */
+    bool deletion_deferred; /* Deletion has been blocked during or since the last call. */
     int64_t due_s;
     ProtobufCBinaryData summary; /* Owned. Passed from each response to the next request. */
     uint64_t full_read_ms;       /* When a request without a summary last forced a full read. */
@@ -32,7 +34,7 @@ struct dc_ex_syncing {
     const json_t *export;
     struct dc_ex_sync *memory;
     struct dc_ex_bucket *bucket;
-    const char *mark;    /* The name of the schedule's owner marker in the bucket. */
+    const char *marker;  /* The name of the schedule's owner marker in the bucket. */
     const char *zone;    /* The time zone, or "" for UTC. */
     const json_t *drill; /* The new status.drill. */
     const char *writing; /* The snapshot that is being stored, or "". */
@@ -45,8 +47,8 @@ void dc_ex_sync_done(struct dc_ex_sync *y);
 void dc_ex_sync_drop_answer(struct dc_ex_sync *y);
 
 /* Handles a response. Returns false if it does not belong to a sync. */
-bool dc_ex_sync_note_answer(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
-                            struct dc_ex_bucket *bucket, struct dc_outcome *out);
+bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
+                                struct dc_ex_bucket *bucket, struct dc_outcome *out);
 
 /*
  * While adoption is pending, returns a UID in spec.adoptFrom whose VolumeExport still exists in

@@ -75,11 +75,11 @@ static void put_field(struct dc_ex_drill *d, json_t *object, const char *key, js
 
 /* --- Responses --- */
 
-static void note_found(struct dc_view *v, const json_t *export, struct dc_ex_drill_memory *m,
-                       struct dc_ex_bucket *bucket)
+static void handle_found_backup(struct dc_view *v, const json_t *export,
+                                struct dc_ex_drill_memory *m, struct dc_ex_bucket *bucket)
 {
     const Decant__V1alpha1__FindBackupResponse *found =
-        (const void *)dc_ex_note_call(v, bucket, NULL, &m->failure);
+        (const void *)dc_ex_get_agent_reply(v, bucket, NULL, &m->failure);
     struct dc_err err = {0};
 
     if (!found)
@@ -88,11 +88,11 @@ static void note_found(struct dc_view *v, const json_t *export, struct dc_ex_dri
     if (!found->obstacle[0] && dc_ex_drill_read_volumes(export, found, &m->volumes, &err) == 0)
         return;
     m->is_damage = found->is_damage || err.kind == DC_CORRUPT;
-    (void)dc_visible_copy(found->obstacle[0] ? found->obstacle : err.msg, m->obstacle,
-                          sizeof m->obstacle);
+    (void)dc_escape_unprintable(found->obstacle[0] ? found->obstacle : err.msg, m->obstacle,
+                                sizeof m->obstacle);
 }
 
-static void note_request(const struct dc_view *v, struct dc_ex_drill_memory *m)
+static void handle_write_response(const struct dc_view *v, struct dc_ex_drill_memory *m)
 {
     const struct dc_answer *refusal = dc_ex_find_refusal(v);
 
@@ -102,25 +102,25 @@ static void note_request(const struct dc_view *v, struct dc_ex_drill_memory *m)
         dc_ex_forget_failure(&m->failure);
     else if (!refusal || refusal->answer == DC_KUBE_NOT_FOUND)
         m->failure.retry_s = dc_ex_now(v) + CACHES_S;
-    else if (refusal->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(refusal->body))
-        dc_ex_note_failure(
+    else if (refusal->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(refusal->body))
+        dc_ex_record_failure(
             &m->failure, v, "Forbidden",
             "Decant may not create and delete Imports in this namespace. An "
             "administrator has to update the role decant-exports with helm upgrade or kubectl "
             "apply -k, as Decant was installed, and bind it here");
     else
-        dc_ex_note_failure(&m->failure, v, "Refused", refusal->err.msg);
+        dc_ex_record_failure(&m->failure, v, "Refused", refusal->err.msg);
 }
 
-bool dc_ex_drill_note_answer(struct dc_view *v, const json_t *export,
-                             struct dc_ex_drill_memory *m, struct dc_ex_bucket *bucket)
+bool dc_ex_drill_handle_response(struct dc_view *v, const json_t *export,
+                                 struct dc_ex_drill_memory *m, struct dc_ex_bucket *bucket)
 {
-    if (v->step == DC_EX_STEP_DRILL_LOGIN)
-        dc_ex_note_login(v, export, bucket, &m->failure);
+    if (v->step == DC_EX_STEP_DRILL_CREDENTIALS)
+        dc_ex_handle_credentials_response(v, export, bucket, &m->failure);
     else if (v->step == DC_EX_STEP_DRILL_LOAD)
-        note_found(v, export, m, bucket);
+        handle_found_backup(v, export, m, bucket);
     else if (v->step == DC_EX_STEP_DRILL_WRITE)
-        note_request(v, m);
+        handle_write_response(v, m);
     else
         return false;
     return true;
@@ -139,7 +139,7 @@ static void begin_backup(struct dc_ex_drill *d, const char *name, int64_t older)
     put_field(d, d->status, "id",
               json_integer(DC_MAX(now_s, dc_json_int(d->status, "id") + 1)));
     put_field(d, d->status, "running",
-              json_pack("{ss so si sI}", "backup", name, "startTime", dc_ex_time_make(now_s),
+              json_pack("{ss so si sI}", "backup", name, "startTime", dc_ex_format_time(now_s),
                         "volume", 0, "older", (json_int_t)older));
 }
 
@@ -152,20 +152,21 @@ static void end_drill(struct dc_ex_drill *d, const char *failure)
     (void)json_object_del(d->status, "running");
     if (!failure) {
         (void)json_object_del(d->status, "failure"); /* May be absent. */
-        put_field(d, d->status, "completionTime", dc_ex_time_make(now_s));
+        put_field(d, d->status, "completionTime", dc_ex_format_time(now_s));
         return;
     }
     put_field(
         d, d->status, "failure",
         json_pack("{ss sI so}", "message", failure, "count", (json_int_t)failures + 1,
                   "retryTime",
-                  dc_ex_time_make(now_s + (RETRY_S << DC_MIN(failures, RETRY_DOUBLINGS)))));
+                  dc_ex_format_time(now_s + (RETRY_S << DC_MIN(failures, RETRY_DOUBLINGS)))));
 }
 
-static void take_older(struct dc_ex_drill *d)
+static void test_next_older_backup(struct dc_ex_drill *d)
 {
     const int64_t older = dc_json_int(d->status, "running.older");
-    const char *next = dc_ex_next_older(d->export, d->list, dc_time_s(d->status, "startTime"));
+    const char *next =
+        dc_ex_next_backup_to_test(d->export, d->list, dc_time_s(d->status, "startTime"));
 
     if (next && older < dc_json_int(d->export, "spec.drill.olderBackups"))
         begin_backup(d, next, older + 1);
@@ -187,18 +188,18 @@ static void pass_backup(struct dc_ex_drill *d, struct dc_outcome *out)
     if (dc_json_int(d->status, "running.older") == 0)
         d->restored_s = dc_ex_now(d->view);
     record_verdict(d, DC_EX_RESTORED, NULL);
-    take_older(d);
+    test_next_older_backup(d);
 }
 
 static void reject_backup(struct dc_ex_drill *d, const char *why, struct dc_outcome *out)
 {
     char damage[DAMAGE_SIZE];
 
-    (void)dc_visible_copy(why, damage, sizeof damage);
+    (void)dc_escape_unprintable(why, damage, sizeof damage);
     dc_add_event(out, DC_KUBE_WARNING, "BackupDamaged", "backup %s cannot be restored: %s",
                  get_backup(d), why);
     record_verdict(d, DC_EX_DAMAGED, damage);
-    take_older(d);
+    test_next_older_backup(d);
 }
 
 static void give_up(struct dc_ex_drill *d, const char *why, struct dc_outcome *out)
@@ -229,7 +230,7 @@ static bool is_backup_stuck(const struct dc_ex_drill *d)
  * Returns true if the drill should yield to a backup, which may need the quota or space that
  * the drill's PVC uses.
  */
-static bool gives_way(const struct dc_ex_drill *d)
+static bool should_yield_to_backup(const struct dc_ex_drill *d)
 {
     if (d->volume.state == DC_EX_DRILL_FILLING)
         return is_backup_stuck(d);
@@ -237,7 +238,7 @@ static bool gives_way(const struct dc_ex_drill *d)
 }
 
 /* Returns what is blocking the drill, or "". */
-static const char *find_hindrance(const struct dc_ex_drill *d)
+static const char *find_blocker(const struct dc_ex_drill *d)
 {
     if (d->leftovers.why[0])
         return d->leftovers.why;
@@ -250,7 +251,7 @@ static const char *find_hindrance(const struct dc_ex_drill *d)
 
 static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
 {
-    const char *why = find_hindrance(d);
+    const char *why = find_blocker(d);
     const json_t *told =
         dc_json_find(dc_json_at(d->export, "status.conditions"), "type", CONDITION);
     char text[MESSAGE_SIZE];
@@ -301,7 +302,7 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
     (void)snprintf(why, sizeof why, "volume %.253s: %s",
                    dc_json_text_or_empty(get_volume(d), "name"), d->volume.why);
     if (!dc_json_find(d->list, "name", get_backup(d)))
-        take_older(d); /* Without retention, old backups drop off the list. */
+        test_next_older_backup(d); /* Without retention, old backups drop off the list. */
     else if (d->memory->obstacle[0])
         (d->memory->is_damage ? reject_backup : give_up)(d, d->memory->obstacle, out);
     else if (d->volume.state == DC_EX_DRILL_DAMAGED)
@@ -317,7 +318,7 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
         time_out(d, out);
     else if ((d->volume.state == DC_EX_DRILL_FILLING ||
               d->volume.state == DC_EX_DRILL_HINDERED) &&
-             gives_way(d))
+             should_yield_to_backup(d))
         /* Changing the ID turns the drill's PVC into a leftover, which gets deleted. */
         put_field(d, d->status, "id", json_integer(dc_json_int(d->status, "id") + 1));
 }
@@ -357,7 +358,7 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
                   "timeZone", dc_json_at(d->export, "status.timeZone"));
 
     d->status = before ? json_deep_copy(before)
-                       : json_pack("{so}", "enabledTime", dc_ex_time_make(now_s));
+                       : json_pack("{so}", "enabledTime", dc_ex_format_time(now_s));
     d->incomplete |= !timed;
     (void)dc_schedule_read(timed, now_s, &d->cron, &d->invalid);
     if (get_running(d)) {
@@ -365,11 +366,11 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
     } else if (find_due_time(d) <= now_s) {
         const json_t *latest = json_array_get(d->list, json_array_size(d->list) - 1);
 
-        put_field(d, d->status, "startTime", dc_ex_time_make(now_s));
+        put_field(d, d->status, "startTime", dc_ex_format_time(now_s));
         begin_backup(d, dc_json_text_or_empty(latest, "name"), 0);
     }
     d->due_s = find_due_time(d);
-    put_field(d, d->status, "deadline", dc_ex_time_make(find_deadline(d)));
+    put_field(d, d->status, "deadline", dc_ex_format_time(find_deadline(d)));
 }
 
 enum step { STEP_NONE, STEP_DELETE, STEP_LOAD, STEP_CREATE };
@@ -381,7 +382,7 @@ static enum step choose_step(const struct dc_ex_drill *d)
     if (get_running(d) && !d->memory->volumes)
         return STEP_LOAD;
     return get_volume(d) && d->volume.state == DC_EX_DRILL_ABSENT && !d->leftovers.remain &&
-                   !gives_way(d)
+                   !should_yield_to_backup(d)
                ? STEP_CREATE
                : STEP_NONE;
 }
@@ -407,10 +408,10 @@ static const char *describe_problem(const struct dc_ex_drill *d, const json_t *s
                                     char ret[MESSAGE_SIZE])
 {
     const char *damaged;
-    const char *hindrance = find_hindrance(d);
+    const char *hindrance = find_blocker(d);
     const char *failure = dc_json_text_or_empty(d->status, "failure.message");
 
-    if (dc_ex_count_harmed(d->export, status, DC_EX_HARM_DAMAGE, &damaged) > 0) {
+    if (dc_ex_count_backups_with_problem(d->export, status, DC_EX_HARM_DAMAGE, &damaged) > 0) {
         (void)snprintf(ret, MESSAGE_SIZE, DC_EX_DAMAGE_TEXT, damaged,
                        dc_json_text_or_empty(dc_json_find(d->list, "name", damaged), "damage"));
         return "Damaged";
@@ -436,7 +437,7 @@ static const char *describe_problem(const struct dc_ex_drill *d, const json_t *s
     return failure[0] ? "DrillFailed" : NULL;
 }
 
-static const char *describe_course(const struct dc_ex_drill *d, char ret[MESSAGE_SIZE])
+static const char *describe_progress(const struct dc_ex_drill *d, char ret[MESSAGE_SIZE])
 {
     char time[DC_RFC3339_SIZE];
 
@@ -460,7 +461,7 @@ static void set_condition(const struct dc_ex_drill *d, struct dc_outcome *out)
         dc_json_find(dc_json_at(d->export, "status.conditions"), "type", CONDITION);
     char message[MESSAGE_SIZE];
     const char *problem = describe_problem(d, out->status, message);
-    const char *reason = problem ? problem : describe_course(d, message);
+    const char *reason = problem ? problem : describe_progress(d, message);
     const bool waits = strcmp(reason, "DrillWaiting") == 0;
 
     dc_set_condition(out, d->view, d->export, CONDITION,
@@ -477,7 +478,7 @@ void dc_ex_drill_report(const struct dc_ex_drill *d, struct dc_outcome *out)
 {
     if (d->restored_s > 0)
         out->incomplete |=
-            !dc_json_put(out->status, "lastRestoreTime", dc_ex_time_make(d->restored_s));
+            !dc_json_put(out->status, "lastRestoreTime", dc_ex_format_time(d->restored_s));
     if (!d->status)
         return;
     out->incomplete |= json_object_set(out->status, "drill", d->status) != 0;
@@ -491,16 +492,16 @@ static void load_manifests(struct dc_ex_drill *d, struct dc_outcome *out)
     struct dc_ex_drill_memory *m = d->memory;
     Decant__V1alpha1__FindBackupRequest request = DECANT__V1ALPHA1__FIND_BACKUP_REQUEST__INIT;
     const struct dc_ex_object_call call = {DC_EX_STEP_DRILL_LOAD, "FindBackup", &request.base,
-                                           &request.mark, d->mark};
+                                           &request.mark, d->marker};
 
     request.name = m->backup;
-    if (d->bucket->has_login) {
+    if (d->bucket->has_credentials) {
         dc_ex_call_any_agent(d->view, d->export, d->bucket, &call, &m->failure, out);
         return;
     }
-    dc_ex_read_login(d->view, d->export, d->bucket, &m->failure, out);
-    if (out->step == DC_EX_STEP_LOGIN)
-        out->step = DC_EX_STEP_DRILL_LOGIN;
+    dc_ex_read_credentials(d->view, d->export, d->bucket, &m->failure, out);
+    if (out->step == DC_EX_STEP_CREDENTIALS)
+        out->step = DC_EX_STEP_DRILL_CREDENTIALS;
 }
 
 static void ask_to_wake(const struct dc_ex_drill *d, struct dc_outcome *out)
@@ -538,5 +539,5 @@ void dc_ex_drill_act(struct dc_ex_drill *d, struct dc_outcome *out)
     else
         dc_ex_drill_create(d->view, d->export, d->name, get_volume(d), out);
     out->step = DC_EX_STEP_DRILL_WRITE;
-    out->tolerant = true;
+    out->tolerates_4xx = true;
 }

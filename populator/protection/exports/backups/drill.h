@@ -34,7 +34,7 @@ struct dc_ex_drill {
     const json_t *export;
     struct dc_ex_drill_memory *memory;
     struct dc_ex_bucket *bucket;
-    const char *mark;    /* The name of the schedule's owner marker in the bucket. */
+    const char *marker;  /* The name of the schedule's owner marker in the bucket. */
     json_t *list;        /* The new status.snapshots, where results are recorded. */
     const json_t *child; /* The VolumeExport that is storing a backup, or NULL. */
 
@@ -54,8 +54,8 @@ void dc_ex_drill_done(struct dc_ex_drill *d);
  * Call these four functions in order. This one handles a response, and returns false if it does
  * not belong to a drill.
  */
-bool dc_ex_drill_note_answer(struct dc_view *v, const json_t *export,
-                             struct dc_ex_drill_memory *m, struct dc_ex_bucket *bucket);
+bool dc_ex_drill_handle_response(struct dc_view *v, const json_t *export,
+                                 struct dc_ex_drill_memory *m, struct dc_ex_bucket *bucket);
 /* Advances the drill according to the observed state, and emits events. */
 void dc_ex_drill_advance(struct dc_ex_drill *d, struct dc_outcome *out);
 /* Adds the drill's fields and condition to out->status. */

@@ -54,12 +54,12 @@ bool dc_ex_is_acknowledged(const json_t *export, const json_t *item)
     const json_t *names = dc_json_at(export, "spec.drill.acknowledgedDamage");
 
     if (json_is_string(item))
-        return dc_json_texts_have(names, json_string_value(item));
+        return dc_json_strings_contain(names, json_string_value(item));
     if (dc_json_text_is(item, "access", "KeyMissing") &&
-        dc_json_texts_have(names, dc_json_text_or_empty(item, "key")))
+        dc_json_strings_contain(names, dc_json_text_or_empty(item, "key")))
         return true;
     return (json_object_get(item, "damage") || json_object_get(item, "access")) &&
-           dc_json_texts_have(names, dc_json_text_or_empty(item, "name"));
+           dc_json_strings_contain(names, dc_json_text_or_empty(item, "name"));
 }
 
 /* --- Choosing the next backup to test --- */
@@ -80,7 +80,7 @@ static bool goes_before(const json_t *a, const json_t *b)
     return get_read_time(a) < get_read_time(b);
 }
 
-const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t since_s)
+const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list, int64_t since_s)
 {
     const json_t *next = NULL;
 
@@ -136,14 +136,14 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
      * back.
      */
     if (!dc_json_put(entry, "drillTime",
-                     dc_ex_time_make(DC_MAX(now_s, dc_time_s(entry, "drillTime") + 1))))
+                     dc_ex_format_time(DC_MAX(now_s, dc_time_s(entry, "drillTime") + 1))))
         return false;
     if (verdict == DC_EX_UNDECIDED)
         return true;
     (void)json_object_del(entry, "suspect"); /* May be absent. */
     if (verdict == DC_EX_RESTORED) {
         (void)json_object_del(entry, "damage");
-        return dc_json_put(entry, "restoreTime", dc_ex_time_make(now_s));
+        return dc_json_put(entry, "restoreTime", dc_ex_format_time(now_s));
     }
     const bool is_known = json_object_get(entry, "damage") != NULL;
     return dc_json_put(entry, "damage", json_string(why)) &&

@@ -32,7 +32,8 @@ bool dc_ex_is_acknowledged(const json_t *export, const json_t *item);
  * recently read. Skips the latest backup, and those that are outdated, archived, acknowledged
  * or tested since `since_s`.
  */
-const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t since_s);
+const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list,
+                                      int64_t since_s);
 
 enum dc_ex_verdict { DC_EX_UNDECIDED, DC_EX_RESTORED, DC_EX_DAMAGED };
 /* Records a drill's result for a backup in the list. `why` describes any damage. */

@@ -25,7 +25,8 @@ static bool has_drill_name(const json_t *export, const json_t *object)
  * Returns true if the Import is ours and unedited; otherwise it would not test the backup. Only
  * some fields are compared, because the API server adds defaults.
  */
-static bool is_as_made(const json_t *export, const json_t *import, const json_t *volume)
+static bool is_import_unmodified(const json_t *export, const json_t *import,
+                                 const json_t *volume)
 {
     const json_t *spec = json_object_get(volume, "spec");
 
@@ -85,7 +86,7 @@ static void observe_fill(struct dc_view *v, const json_t *import, const json_t *
                (message[0] && dc_json_text_is(population, "status.lastError", message))) {
         ret->state = DC_EX_DRILL_HINDERED;
     }
-    (void)dc_visible_copy(message, ret->why, sizeof ret->why);
+    (void)dc_escape_unprintable(message, ret->why, sizeof ret->why);
 }
 
 void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const char *name,
@@ -95,17 +96,17 @@ void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const c
     const json_t *claim = dc_view_get(v, DC_KUBE_PVC, dc_namespace(export), name);
 
     *ret = (struct dc_ex_drill_volume){.state = DC_EX_DRILL_FAILED};
-    if ((import && !is_as_made(export, import, volume)) ||
+    if ((import && !is_import_unmodified(export, import, volume)) ||
         (claim && !is_claim_of(claim, import))) {
         (void)snprintf(ret->why, sizeof ret->why,
                        "somebody has changed, replaced or deleted the Import or the PVC %s",
                        name);
     } else if (!claim) {
         ret->state = DC_EX_DRILL_ABSENT;
-    } else if (dc_claim_data_see(v, claim) == DC_DATA_MISSING) {
+    } else if (dc_observe_claim_data(v, claim) == DC_DATA_MISSING) {
         (void)snprintf(ret->why, sizeof ret->why,
                        "Kubernetes has bound PVC %s to a volume that existed before", name);
-    } else if (dc_claim_data_see(v, claim) == DC_DATA_THERE) {
+    } else if (dc_observe_claim_data(v, claim) == DC_DATA_PRESENT) {
         ret->state = DC_EX_DRILL_FILLED;
     } else {
         observe_fill(v, import, claim, ret);
@@ -122,7 +123,7 @@ static bool may_hold_other_data(struct dc_view *v, const json_t *claim,
                                 struct dc_ex_drill_leftovers *ret)
 {
     const char *volume = dc_json_str(claim, "spec.volumeName");
-    const enum dc_claim_data data = dc_claim_data_see(v, claim);
+    const enum dc_claim_data data = dc_observe_claim_data(v, claim);
 
     if (volume && data == DC_DATA_MISSING)
         (void)snprintf(
@@ -130,7 +131,7 @@ static bool may_hold_other_data(struct dc_view *v, const json_t *claim,
             "PVC %.95s is bound to PersistentVolume %.120s, which Decant did not populate. If "
             "it is needed, set its reclaim policy to Retain; then delete the PVC",
             dc_name(claim), volume);
-    return volume && data != DC_DATA_THERE;
+    return volume && data != DC_DATA_PRESENT;
 }
 
 void dc_ex_drill_find_leftovers(struct dc_view *v, const json_t *export, const char *name,

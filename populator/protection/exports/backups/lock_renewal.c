@@ -33,16 +33,16 @@ static void describe_failure(struct dc_ex_renewal *r)
                    r->due.name, r->failure.text);
 }
 
-bool dc_ex_renewal_note_answer(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
-                               struct dc_ex_bucket *bucket)
+bool dc_ex_renewal_handle_response(struct dc_view *v, const json_t *export,
+                                   struct dc_ex_renewal *r, struct dc_ex_bucket *bucket)
 {
     const unsigned failures = r->failure.count;
 
-    if (v->step == DC_EX_STEP_LOCK_LOGIN)
-        dc_ex_note_login(v, export, bucket, &r->failure);
+    if (v->step == DC_EX_STEP_LOCK_CREDENTIALS)
+        dc_ex_handle_credentials_response(v, export, bucket, &r->failure);
     else if (v->step != DC_EX_STEP_LOCK)
         return false;
-    else if (dc_ex_note_call(v, bucket, NULL, &r->failure))
+    else if (dc_ex_get_agent_reply(v, bucket, NULL, &r->failure))
         r->done = r->asked;
     if (r->failure.count > failures)
         describe_failure(r);
@@ -57,7 +57,7 @@ bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
     if (dc_ex_lock_duration(export) == 0)
         return true;
     if (done && dc_time_s(done, "lockedUntil") < r->done.until_s &&
-        !dc_json_put(done, "lockedUntil", dc_ex_time_make(r->done.until_s)))
+        !dc_json_put(done, "lockedUntil", dc_ex_format_time(r->done.until_s)))
         return false;
     r->due.until_s = find_quarter_end(v, export, 1);
     (void)snprintf(r->due.name, sizeof r->due.name, "%s",
@@ -79,7 +79,7 @@ static void ask_to_extend(struct dc_view *v, const json_t *export, struct dc_ex_
 
     r->asked = r->due;
     (void)snprintf(mark, sizeof mark, "%s/" DC_BACKUP_OWNER, r->asked.name);
-    request.owner = dc_ex_borrow(dc_uid(export));
+    request.owner = dc_ex_cast_away_const(dc_uid(export));
     request.until = r->asked.until_s;
     dc_ex_call_any_agent(v, export, bucket, &call, &r->failure, out);
 }
@@ -98,12 +98,12 @@ void dc_ex_renewal_act(struct dc_view *v, const json_t *export, struct dc_ex_ren
         dc_ex_wake_at(out, v, r->failure.retry_s);
         return;
     }
-    if (bucket->has_login)
+    if (bucket->has_credentials)
         ask_to_extend(v, export, r, bucket, out);
     else
-        dc_ex_read_login(v, export, bucket, &r->failure, out);
-    if (out->step == DC_EX_STEP_LOGIN)
-        out->step = DC_EX_STEP_LOCK_LOGIN;
+        dc_ex_read_credentials(v, export, bucket, &r->failure, out);
+    if (out->step == DC_EX_STEP_CREDENTIALS)
+        out->step = DC_EX_STEP_LOCK_CREDENTIALS;
     if (r->failure.count > failures)
         describe_failure(r);
 }

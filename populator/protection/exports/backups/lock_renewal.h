@@ -34,8 +34,8 @@ struct dc_ex_renewal {
  * Call these three functions in order. This one handles a response, and returns false if it
  * does not belong to a renewal.
  */
-bool dc_ex_renewal_note_answer(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
-                               struct dc_ex_bucket *bucket);
+bool dc_ex_renewal_handle_response(struct dc_view *v, const json_t *export,
+                                   struct dc_ex_renewal *r, struct dc_ex_bucket *bucket);
 /*
  * Updates lockedUntil in `list`, the new status.snapshots, and picks the next backup. Returns
  * false if out of memory.

@@ -110,13 +110,13 @@ static void describe_lock(const struct dc_ex_scheduled *o, struct dc_ex_schedule
                        "; deleting %s waits for its lock, which ends at %s", o->locked, until);
 }
 
-static void describe(const struct dc_ex_scheduled *o, bool failed,
-                     struct dc_ex_schedule_plan *p)
+static void describe_health(const struct dc_ex_scheduled *o, bool failed,
+                            struct dc_ex_schedule_plan *p)
 {
     if (failed)
         report(p, false, o->failure, "%s", o->failure_text);
     else if (o->child == DC_EX_CHILD_REFUSED)
-        report(p, false, DC_EX_FOLDER_TAKEN,
+        report(p, false, DC_EX_DIRECTORY_TAKEN,
                "snapshot %s is skipped, and the next one is tried: %s", o->storing, o->message);
     else if (o->child == DC_EX_CHILD_FAILS || o->child == DC_EX_CHILD_ORPHANED)
         report(p, false, "Waiting", "snapshot %s is not stored yet: %s", o->storing,
@@ -140,39 +140,40 @@ static void describe(const struct dc_ex_scheduled *o, bool failed,
 }
 
 /* Returns the time at which a child without progress may be abandoned. */
-static int64_t patience_end(const struct dc_ex_scheduled *o)
+static int64_t get_abandon_time(const struct dc_ex_scheduled *o)
 {
     return o->progress_s + (o->child == DC_EX_CHILD_FAILS ? FAILING_S : SILENT_S) + 1;
 }
 
-static bool is_hopeless(const struct dc_ex_scheduled *o)
+static bool should_abandon_child(const struct dc_ex_scheduled *o)
 {
     return o->child == DC_EX_CHILD_REFUSED || o->child == DC_EX_CHILD_ORPHANED ||
-           o->now_s >= patience_end(o);
+           o->now_s >= get_abandon_time(o);
 }
 
 static enum dc_ex_schedule_action follow_child(const struct dc_ex_scheduled *o)
 {
     bool has_later = o->next[0] && strcmp(o->next, o->storing) != 0;
 
-    return o->child == DC_EX_CHILD_DONE || (has_later && is_hopeless(o)) ? DC_EX_SCHEDULE_END
-                                                                         : DC_EX_SCHEDULE_REST;
+    return o->child == DC_EX_CHILD_DONE || (has_later && should_abandon_child(o))
+               ? DC_EX_SCHEDULE_END
+               : DC_EX_SCHEDULE_NO_ACTION;
 }
 
 static enum dc_ex_schedule_action choose_action(const struct dc_ex_scheduled *o)
 {
     if (o->is_dormant && !o->last[0] && !o->next[0])
-        return DC_EX_SCHEDULE_REST;
+        return DC_EX_SCHEDULE_NO_ACTION;
     if (o->url == DC_EX_URL_UNKNOWN || (o->url == DC_EX_URL_STALE && o->next[0]))
-        return o->has_login ? DC_EX_SCHEDULE_RESERVE : DC_EX_SCHEDULE_LOGIN;
-    return o->next[0] && !o->awaits_sync ? DC_EX_SCHEDULE_STORE : DC_EX_SCHEDULE_REST;
+        return o->has_credentials ? DC_EX_SCHEDULE_RESERVE : DC_EX_SCHEDULE_CREDENTIALS;
+    return o->next[0] && !o->awaits_sync ? DC_EX_SCHEDULE_STORE : DC_EX_SCHEDULE_NO_ACTION;
 }
 
 void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *ret)
 {
     const bool has_child = o->child != DC_EX_CHILD_NONE;
     const enum dc_ex_schedule_action wanted = has_child ? follow_child(o) : choose_action(o);
-    const bool failed = wanted != DC_EX_SCHEDULE_REST && o->failure[0];
+    const bool failed = wanted != DC_EX_SCHEDULE_NO_ACTION && o->failure[0];
 
     *ret = (struct dc_ex_schedule_plan){.wake_s = DC_EX_NEVER, .storing = ""};
     /* Keep status.storing, because a newly created child may not be in the cache yet. */
@@ -180,13 +181,13 @@ void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_
         ret->storing = o->storing;
     else if (wanted == DC_EX_SCHEDULE_STORE)
         ret->storing = o->next;
-    describe(o, failed, ret);
+    describe_health(o, failed, ret);
     if (o->now_s <= o->deadline_s)
         ret->wake_s = o->deadline_s + 1;
     if (o->locked && o->locked[0])
         describe_lock(o, ret);
-    if (has_child && o->now_s < patience_end(o))
-        ret->wake_s = DC_MIN(ret->wake_s, patience_end(o));
+    if (has_child && o->now_s < get_abandon_time(o))
+        ret->wake_s = DC_MIN(ret->wake_s, get_abandon_time(o));
     if (failed && o->now_s < o->retry_s)
         ret->wake_s = DC_MIN(ret->wake_s, o->retry_s);
     else
@@ -257,7 +258,7 @@ static enum dc_ex_child classify_child(const json_t *child, const json_t *ready,
     if (!dc_json_text_is(child, "status.phase", "Pending") ||
         dc_json_text_is(ready, "reason", "Starting"))
         return DC_EX_CHILD_WORKS;
-    if (dc_json_text_is(ready, "reason", DC_EX_FOLDER_TAKEN))
+    if (dc_json_text_is(ready, "reason", DC_EX_DIRECTORY_TAKEN))
         return DC_EX_CHILD_REFUSED;
     if (source_gone)
         return DC_EX_CHILD_ORPHANED;
@@ -267,7 +268,7 @@ static enum dc_ex_child classify_child(const json_t *child, const json_t *ready,
 /*
  * Tracks the child's highest progress, so that an upload that keeps restarting counts as stuck.
  */
-static void note_child(struct state *s, const json_t *child, int64_t now_s)
+static void record_child_progress(struct state *s, const json_t *child, int64_t now_s)
 {
     const int64_t progress =
         dc_json_int(child, "status.push.storedBytes") +
@@ -312,8 +313,9 @@ static void observe_list(const json_t *export, const json_t *list, const json_t 
     const char *missing =
         json_string_value(json_array_get(dc_json_at(last, "missingVolumes"), 0));
 
-    o->next =
-        dc_ex_is_later(list, newest) ? dc_json_text_or_empty(newest, "metadata.name") : "";
+    o->next = dc_ex_is_newer_than_backups(list, newest)
+                  ? dc_json_text_or_empty(newest, "metadata.name")
+                  : "";
     o->last = dc_json_text_or_empty(last, "name");
     o->missing = missing ? missing : "";
     o->locked = s->sync.locked;
@@ -352,7 +354,7 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
     const json_t *last = dc_json_find(json_object_get(status, "snapshots"), "name", o->last);
     const char *living = dc_ex_find_living_owner(v, export), *lost = "";
 
-    (void)dc_ex_count_harmed(export, status, DC_EX_HARM_LOSS, &lost);
+    (void)dc_ex_count_backups_with_problem(export, status, DC_EX_HARM_LOSS, &lost);
     if (s->renewal.problem[0])
         set_problem(o, text, "LockNotExtended", "%s", s->renewal.problem);
     else if (living)
@@ -429,17 +431,17 @@ static const char *find_zone(const json_t *export, const json_t *schedule)
 static json_t *begin_status(const json_t *export, const json_t *schedule, const json_t *child,
                             const struct state *s)
 {
-    dc_autojson json_t *list = dc_ex_view_list(export, &s->sync);
+    dc_autojson json_t *list = dc_ex_build_backup_list(export, &s->sync);
 
-    if (!dc_ex_list_stored(export, child, list))
+    if (!dc_ex_add_stored_backup(export, child, list))
         return NULL;
     json_t *status =
         json_pack("{ss sO so* so ss* ss*}", "phase", "Scheduled", "snapshots", list,
-                  "lastBackupTime", dc_ex_time_make(dc_ex_last_backup(export, list)),
-                  "backupDeadline", dc_ex_time_make(dc_ex_deadline(export, list, schedule)),
+                  "lastBackupTime", dc_ex_format_time(dc_ex_last_backup(export, list)),
+                  "backupDeadline", dc_ex_format_time(dc_ex_deadline(export, list, schedule)),
                   "timeZone", find_zone(export, schedule), "replacedOwner",
                   s->replaced[0] ? s->replaced : dc_json_str(export, "status.replacedOwner"));
-    dc_ex_view_add(export, &s->sync, status);
+    dc_ex_add_bucket_status(export, &s->sync, status);
     return status;
 }
 
@@ -468,7 +470,7 @@ static bool waits_for_crd(const struct dc_view *v, const json_t *export,
 {
     if (dc_json_str(export, "status.backupDeadline"))
         return false;
-    if (dc_is_overdue(out, v, "its status", CRD_MS) && !v->trouble) {
+    if (dc_is_overdue(out, v, "its status", CRD_MS) && !v->last_error) {
         report(
             plan, false, "Unsupported",
             "the CRD of VolumeExports is older than the controller, and nothing is stored: an "
@@ -480,7 +482,7 @@ static bool waits_for_crd(const struct dc_view *v, const json_t *export,
 
 /* --- Ownership of the URL --- */
 
-static const char *name_mark(const json_t *export, char ret[TEXT_SIZE])
+static const char *format_marker_name(const json_t *export, char ret[TEXT_SIZE])
 {
     (void)snprintf(ret, TEXT_SIZE, DC_BACKUP_OWNER "-%.200s", dc_ex_source_name(export));
     return ret;
@@ -494,8 +496,8 @@ static void reserve_url(struct dc_view *v, const json_t *export, struct state *s
     char mark[TEXT_SIZE];
 
     request.replaces = s->rival;
-    dc_ex_reserve(v, export, &s->bucket, export, name_mark(export, mark), &request, &s->failure,
-                  out);
+    dc_ex_reserve_prefix(v, export, &s->bucket, export, format_marker_name(export, mark),
+                         &request, &s->failure, out);
 }
 
 static void refuse_url(const struct dc_view *v, const json_t *export, struct state *s,
@@ -508,15 +510,16 @@ static void refuse_url(const struct dc_view *v, const json_t *export, struct sta
         "another %.150s stores snapshots with the same names at this url. Create a "
         "VolumeExport with another url; or stop the other one, and delete the object "
         "%.220s there",
-        owner_name[0] ? owner_name : "writer", name_mark(export, mark));
+        owner_name[0] ? owner_name : "writer", format_marker_name(export, mark));
     s->url = DC_EX_URL_UNKNOWN;
-    dc_ex_note_failure(&s->failure, v, DC_EX_FOLDER_TAKEN, text);
+    dc_ex_record_failure(&s->failure, v, DC_EX_DIRECTORY_TAKEN, text);
 }
 
-static void note_reservation(struct dc_view *v, const json_t *export, struct state *s)
+static void handle_reservation_response(struct dc_view *v, const json_t *export,
+                                        struct state *s)
 {
     bool unknown = false; /* With only old agents, continue without a marker. */
-    const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_note_call(
+    const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_get_agent_reply(
         v, &s->bucket, dc_ex_locked_until(export) > 0 ? NULL : &unknown, &s->failure);
     const bool is_own = is && strcmp(is->owner, dc_uid(export)) == 0;
     const bool was_replacing = s->rival[0] != '\0';
@@ -546,13 +549,14 @@ static void note_reservation(struct dc_view *v, const json_t *export, struct sta
  * Builds an object for a dry run. Both kinds are tested, because an optional role may grant
  * just one of them cluster-wide.
  */
-static json_t *make_trial(const struct dc_view *v, const json_t *export, enum dc_kube_kind kind)
+static json_t *build_dry_run_object(const struct dc_view *v, const json_t *export,
+                                    enum dc_kube_kind kind)
 {
     char name[DC_SCHEDULED_NAME_SIZE], id[DC_EX_ID_SIZE];
 
     (void)dc_scheduled_name(dc_ex_source_name(export), dc_ex_now(v), name);
     if (kind == DC_KUBE_VOLUMEEXPORT)
-        return dc_ex_scheduled_make(export, name);
+        return dc_ex_build_child_export(export, name);
     return json_pack("{ss ss so s{s{ss ss}}}", "apiVersion",
                      dc_kube_resource(kind)->api_version, "kind", "Clone", "metadata",
                      dc_ex_owned_metadata(export, dc_ex_id(export, id), NULL), "spec", "source",
@@ -575,18 +579,19 @@ static void check_role(const struct dc_view *v, const json_t *export, const stru
         return;
     }
     out->step = DC_EX_STEP_CHECK_ROLE;
-    out->tolerant = true;
-    dc_add_request(out, &request, make_trial(v, export, request.ref.kind));
+    out->tolerates_4xx = true;
+    dc_add_request(out, &request, build_dry_run_object(v, export, request.ref.kind));
 }
 
 /*
  * Only a missing permission is reported. Other rejections may be specific to the dry-run
  * object.
  */
-static void note_role(struct dc_view *v, struct state *s)
+static void handle_permission_response(struct dc_view *v, struct state *s)
 {
-    if (v->answers->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(v->answers->body)) {
-        dc_ex_note_refusal(&s->role, v, "the temporary objects of a backup");
+    if (v->answers->answer == DC_KUBE_DENIED &&
+        dc_kube_status_is_rbac_denial(v->answers->body)) {
+        dc_ex_record_rejection(&s->role, v, "the temporary objects of a backup");
     } else if (v->answers->answer != DC_KUBE_UNKNOWN) {
         dc_ex_forget_failure(&s->role);
         s->role_check++;
@@ -595,31 +600,32 @@ static void note_role(struct dc_view *v, struct state *s)
 
 /* --- The reconciler --- */
 
-static void note_answer(struct dc_view *v, const json_t *export, struct state *s,
-                        struct dc_outcome *out)
+static void handle_response(struct dc_view *v, const json_t *export, struct state *s,
+                            struct dc_outcome *out)
 {
-    if (dc_ex_sync_note_answer(v, export, &s->sync, &s->bucket, out) ||
-        dc_ex_drill_note_answer(v, export, &s->drill, &s->bucket) ||
-        dc_ex_renewal_note_answer(v, export, &s->renewal, &s->bucket))
+    if (dc_ex_sync_handle_response(v, export, &s->sync, &s->bucket, out) ||
+        dc_ex_drill_handle_response(v, export, &s->drill, &s->bucket) ||
+        dc_ex_renewal_handle_response(v, export, &s->renewal, &s->bucket))
         return;
-    if (v->step == DC_EX_STEP_LOGIN)
-        dc_ex_note_login(v, export, &s->bucket, &s->failure);
+    if (v->step == DC_EX_STEP_CREDENTIALS)
+        dc_ex_handle_credentials_response(v, export, &s->bucket, &s->failure);
     else if (v->step == DC_EX_STEP_RESERVE)
-        note_reservation(v, export, s);
+        handle_reservation_response(v, export, s);
     else if (v->step == DC_EX_STEP_CHECK_ROLE)
-        note_role(v, s);
+        handle_permission_response(v, s);
     else if (v->answers->answer == DC_KUBE_EXISTS)
-        dc_ex_note_failure(&s->failure, v, "AlreadyExists", v->answers->err.msg);
+        dc_ex_record_failure(&s->failure, v, "AlreadyExists", v->answers->err.msg);
     else
-        dc_ex_note_refusal(&s->failure, v, "VolumeExports");
+        dc_ex_record_rejection(&s->failure, v, "VolumeExports");
 }
 
-static void act(struct dc_view *v, const json_t *export, const json_t *child, struct state *s,
-                const struct dc_ex_schedule_plan *plan, struct dc_outcome *out)
+static void apply_action(struct dc_view *v, const json_t *export, const json_t *child,
+                         struct state *s, const struct dc_ex_schedule_plan *plan,
+                         struct dc_outcome *out)
 {
     switch (plan->action) {
-    case DC_EX_SCHEDULE_LOGIN:
-        dc_ex_read_login(v, export, &s->bucket, &s->failure, out);
+    case DC_EX_SCHEDULE_CREDENTIALS:
+        dc_ex_read_credentials(v, export, &s->bucket, &s->failure, out);
         break;
     case DC_EX_SCHEDULE_RESERVE:
         reserve_url(v, export, s, out);
@@ -632,12 +638,12 @@ static void act(struct dc_view *v, const json_t *export, const json_t *child, st
         if (!dc_json_text_is(export, "status.storing.name", plan->storing))
             break;
         out->step = DC_EX_STEP_CHILD;
-        dc_create(out, DC_KUBE_VOLUMEEXPORT, dc_ex_scheduled_make(export, plan->storing));
+        dc_create(out, DC_KUBE_VOLUMEEXPORT, dc_ex_build_child_export(export, plan->storing));
         break;
     case DC_EX_SCHEDULE_END:
         dc_delete(out, DC_KUBE_VOLUMEEXPORT, child);
         break;
-    case DC_EX_SCHEDULE_REST:
+    case DC_EX_SCHEDULE_NO_ACTION:
         dc_ex_wake_at(out, v, plan->wake_s);
         break;
     }
@@ -651,10 +657,10 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
     struct dc_ex_schedule_plan plan;
 
     if (child)
-        note_child(s, child, dc_ex_now(v));
+        record_child_progress(s, child, dc_ex_now(v));
     struct dc_ex_scheduled o = {.now_s = dc_ex_now(v),
                                 .progress_s = s->progress_s,
-                                .has_login = s->bucket.has_login,
+                                .has_credentials = s->bucket.has_credentials,
                                 .url = s->url,
                                 .failure = s->failure.reason,
                                 .failure_text = s->failure.text,
@@ -669,7 +675,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
                                 .export = export,
                                 .memory = &s->drill,
                                 .bucket = &s->bucket,
-                                .mark = name_mark(export, mark),
+                                .marker = format_marker_name(export, mark),
                                 .list = list,
                                 .child = child};
 
@@ -684,7 +690,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
         .export = export,
         .memory = &s->sync,
         .bucket = &s->bucket,
-        .mark = mark,
+        .marker = mark,
         .zone = dc_json_text_or_empty(out->status, "timeZone"),
         .drill = drill.status,
         .writing = dc_json_find(list, "name", o.storing) ? "" : o.storing,
@@ -702,13 +708,13 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
                 plan.action == DC_EX_SCHEDULE_END && o.child != DC_EX_CHILD_DONE, &plan, out);
     out->is_failing = dc_json_has_condition(schedule, "Stalled");
     dc_ex_drill_report(&drill, out);
-    dc_ex_view_report(v, export, &s->sync, out);
+    dc_ex_set_bucket_conditions(v, export, &s->sync, out);
     dc_ex_report_application(export, child, out);
-    if (o.child == DC_EX_CHILD_DONE || dc_ex_view_is_stored(export, out->status))
+    if (o.child == DC_EX_CHILD_DONE || dc_ex_is_bucket_status_stored(export, out->status))
         dc_ex_sync_drop_answer(&s->sync);
     if (waits)
         return;
-    act(v, export, child, s, &plan, out);
+    apply_action(v, export, child, s, &plan, out);
     /*
      * Check permissions before reading the bucket, because clients treat the Intact condition
      * as the end of the setup.
@@ -728,8 +734,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *export, void *st
     if (!dc_ex_follows_schedule(v, export))
         return;
     if (v->step != DC_EX_STEP_NONE)
-        note_answer(v, export, s, out);
-    dc_ex_age_login(v, &s->bucket);
+        handle_response(v, export, s, out);
+    dc_ex_expire_credentials(v, &s->bucket);
     follow_schedule(v, export, s, out);
 }
 
@@ -746,7 +752,7 @@ static bool may_follow_schedule(const struct dc_runtime_config *config, const js
 static void clear_state(void *context, void *state)
 {
     (void)context;
-    dc_credentials_done(&((struct state *)state)->bucket.login);
+    dc_credentials_done(&((struct state *)state)->bucket.credentials);
     dc_ex_sync_done(&((struct state *)state)->sync);
     dc_ex_drill_memory_done(&((struct state *)state)->drill);
 }

@@ -72,8 +72,8 @@ struct dc_ex_scheduled {
     int64_t progress_s;  /* When the child last made progress. */
     const char *message; /* The message of the child's Ready condition. */
 
-    bool awaits_sync; /* The bucket must be read first, to choose the next backup's base. */
-    bool has_login;   /* The bucket's credentials are loaded. */
+    bool awaits_sync;     /* The bucket must be read first, to choose the next backup's base. */
+    bool has_credentials; /* The bucket's credentials are loaded. */
     enum dc_ex_url url;
 
     /* The failure of the last attempt. */
@@ -82,11 +82,11 @@ struct dc_ex_scheduled {
 };
 
 enum dc_ex_schedule_action {
-    DC_EX_SCHEDULE_REST,
-    DC_EX_SCHEDULE_LOGIN,   /* Load the bucket's credentials. */
-    DC_EX_SCHEDULE_RESERVE, /* Write or confirm the URL's owner marker. */
-    DC_EX_SCHEDULE_STORE,   /* Create the child VolumeExport. */
-    DC_EX_SCHEDULE_END,     /* Delete the child VolumeExport. */
+    DC_EX_SCHEDULE_NO_ACTION,
+    DC_EX_SCHEDULE_CREDENTIALS, /* Load the bucket's credentials. */
+    DC_EX_SCHEDULE_RESERVE,     /* Write or confirm the URL's owner marker. */
+    DC_EX_SCHEDULE_STORE,       /* Create the child VolumeExport. */
+    DC_EX_SCHEDULE_END,         /* Delete the child VolumeExport. */
 };
 
 struct dc_ex_schedule_plan {

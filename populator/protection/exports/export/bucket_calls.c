@@ -29,7 +29,7 @@ const char *dc_ex_push_reason(const char *reason)
     static const char *const words[][2] = {{"InvalidSource", "InvalidDestination"},
                                            {"SourceNotFound", "DestinationNotFound"},
                                            {"SourceUnreachable", "DestinationUnreachable"},
-                                           {"AlreadyExists", DC_EX_FOLDER_TAKEN}};
+                                           {"AlreadyExists", DC_EX_DIRECTORY_TAKEN}};
 
     for (size_t i = 0; i < DC_LEN(words); i++)
         if (strcmp(reason, words[i][0]) == 0)
@@ -39,10 +39,10 @@ const char *dc_ex_push_reason(const char *reason)
 
 /* --- Credentials --- */
 
-void dc_ex_age_login(const struct dc_view *v, struct dc_ex_bucket *bucket)
+void dc_ex_expire_credentials(const struct dc_view *v, struct dc_ex_bucket *bucket)
 {
-    if (dc_credentials_are_due(&bucket->login, v->now_ms))
-        bucket->has_login = false;
+    if (dc_credentials_need_renewal(&bucket->credentials, v->now_ms))
+        bucket->has_credentials = false;
 }
 
 /* Some stores drop an empty segment when they write an object, but not when they list it. */
@@ -60,9 +60,9 @@ static int check_path(const json_t *export, struct dc_err *err)
         "the path of the url contains \"//\". Create the VolumeExport again with one slash");
 }
 
-void dc_ex_read_login(const struct dc_view *v, const json_t *export,
-                      struct dc_ex_bucket *bucket, struct dc_ex_failure *failure,
-                      struct dc_outcome *out)
+void dc_ex_read_credentials(const struct dc_view *v, const json_t *export,
+                            struct dc_ex_bucket *bucket, struct dc_ex_failure *failure,
+                            struct dc_outcome *out)
 {
     struct dc_ex_context *c = v->context;
     const json_t *destination = dc_ex_destination(export);
@@ -70,34 +70,36 @@ void dc_ex_read_login(const struct dc_view *v, const json_t *export,
     dc_autojson json_t *first = dc_ex_stores_workload(export)
                                     ? dc_ex_object_destination(destination, DC_BACKUP_MANIFESTS)
                                     : NULL;
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
     struct dc_err err = {0};
 
-    bucket->has_login = false;
-    dc_credentials_done(&bucket->login);
+    bucket->has_credentials = false;
+    dc_credentials_done(&bucket->credentials);
     if (check_path(export, &err) != 0 ||
         dc_source_check("Import", first ? first : destination, false, &err) != 0) {
         dc_ex_fail_step(failure, v, "InvalidDestination", err.msg, out);
         return;
     }
-    const size_t n = dc_source_needs(destination, needs);
+    const size_t n = dc_list_source_credential_refs(destination, needs);
     if (n == 0 && !dc_source_account(destination)) {
-        bucket->has_login = true;
+        bucket->has_credentials = true;
         dc_wake_in(out, 1);
         return;
     }
-    out->step = DC_EX_STEP_LOGIN;
+    out->step = DC_EX_STEP_CREDENTIALS;
     for (size_t i = 0; i < n; i++)
         dc_read(out, needs[i].kind == DC_NEEDS_CA ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
                 dc_namespace(export), needs[i].name);
-    dc_log_in(out, &c->logins, dc_namespace(export), first ? first : destination);
+    dc_start_token_exchange(out, &c->credentials, dc_namespace(export),
+                            first ? first : destination);
 }
 
-static int take_login(struct dc_credentials *login, const struct dc_need *need,
-                      const struct dc_answer *answer, struct dc_err *err)
+static int take_credentials(struct dc_credentials *credentials,
+                            const struct dc_credential_ref *need,
+                            const struct dc_answer *answer, struct dc_err *err)
 {
     if (answer->answer == DC_KUBE_DONE)
-        return dc_credentials_take(login, need, answer->body, err);
+        return dc_credentials_read_object(credentials, need, answer->body, err);
     if (answer->answer == DC_KUBE_NOT_FOUND)
         return dc_fail(err, DC_NOT_FOUND, 0, "waiting for %s %s, which does not exist",
                        need->kind == DC_NEEDS_CA ? "ConfigMap" : "Secret", need->name);
@@ -105,31 +107,32 @@ static int take_login(struct dc_credentials *login, const struct dc_need *need,
     return -1;
 }
 
-void dc_ex_note_login(const struct dc_view *v, const json_t *export,
-                      struct dc_ex_bucket *bucket, struct dc_ex_failure *failure)
+void dc_ex_handle_credentials_response(const struct dc_view *v, const json_t *export,
+                                       struct dc_ex_bucket *bucket,
+                                       struct dc_ex_failure *failure)
 {
-    struct dc_need needs[DC_MAX_NEEDS];
-    const size_t n = dc_source_needs(dc_ex_destination(export), needs);
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
+    const size_t n = dc_list_source_credential_refs(dc_ex_destination(export), needs);
     struct dc_err err = {0};
 
-    if (v->n_answers != n || !dc_login_is_answered(v, dc_ex_destination(export)))
+    if (v->n_answers != n || !dc_token_exchange_is_done(v, dc_ex_destination(export)))
         return;
     for (size_t i = 0; i < n; i++) {
-        if (take_login(&bucket->login, &needs[i], &v->answers[i], &err) == 0)
+        if (take_credentials(&bucket->credentials, &needs[i], &v->answers[i], &err) == 0)
             continue;
-        dc_credentials_done(&bucket->login);
+        dc_credentials_done(&bucket->credentials);
         if (v->answers[i].answer != DC_KUBE_UNKNOWN)
-            dc_ex_note_failure(failure, v, "SecretNotFound", err.msg);
+            dc_ex_record_failure(failure, v, "SecretNotFound", err.msg);
         return;
     }
-    if (dc_login_take(v, &bucket->login, &err) != 0) {
-        dc_credentials_done(&bucket->login);
-        dc_ex_note_failure(failure, v, DC_LOGIN_FAILED, err.msg);
+    if (dc_get_exchanged_credentials(v, &bucket->credentials, &err) != 0) {
+        dc_credentials_done(&bucket->credentials);
+        dc_ex_record_failure(failure, v, DC_REASON_TOKEN_EXCHANGE_FAILED, err.msg);
         return;
     }
-    if (strcmp(failure->reason, DC_LOGIN_FAILED) == 0)
+    if (strcmp(failure->reason, DC_REASON_TOKEN_EXCHANGE_FAILED) == 0)
         failure->reason[0] = '\0';
-    bucket->has_login = true;
+    bucket->has_credentials = true;
 }
 
 /* --- Calls --- */
@@ -140,7 +143,7 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
 {
     const struct dc_ex_context *c = v->context;
     dc_autojson json_t *to = dc_ex_object_destination(dc_ex_destination(export), call->object);
-    const json_t *agents = dc_ready_agents(v, dc_any_bundle(v));
+    const json_t *agents = dc_ready_agents(v, dc_choose_any_bundle(v));
     Decant__V1alpha1__ObjectLock lock;
     struct dc_source_message source;
     struct dc_agent_pod agent;
@@ -160,7 +163,7 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
     if (call->step != DC_EX_STEP_MANIFESTS && call->step != DC_EX_STEP_LOCKED_MANIFESTS &&
         call->step != DC_EX_STEP_SYNC && call->step != DC_EX_STEP_DRILL_LOAD)
         (void)json_object_del(to, "encryption");
-    dc_source_message(to, &bucket->login,
+    dc_source_message(to, &bucket->credentials,
                       &(struct dc_server_settings){.ns = dc_namespace(export)}, &source);
     dc_ex_lock_message(export, &lock, &source.http);
     *call->where = &source.source;
@@ -171,13 +174,14 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
     *call->where = NULL;
 }
 
-const ProtobufCMessage *dc_ex_note_call(struct dc_view *v, struct dc_ex_bucket *bucket,
-                                        bool *ret_unknown, struct dc_ex_failure *failure)
+const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bucket *bucket,
+                                              bool *ret_unknown, struct dc_ex_failure *failure)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
 
-    if (!answer && v->trouble) /* The call could not be sent. */
-        dc_ex_note_failure(failure, v, dc_err_reason(v->trouble->kind), v->trouble->msg);
+    if (!answer && v->last_error) /* The call could not be sent. */
+        dc_ex_record_failure(failure, v, dc_err_reason(v->last_error->kind),
+                             v->last_error->msg);
     if (!answer)
         return NULL;
     const struct dc_err *err = &answer->err;
@@ -189,24 +193,24 @@ const ProtobufCMessage *dc_ex_note_call(struct dc_view *v, struct dc_ex_bucket *
         return answer->reply;
     bucket->agent++;
     if (is_outdated &&
-        bucket->outdated < dc_count_agents(v, dc_any_bundle(v), DC_ANY_NODE, true))
+        bucket->outdated < dc_count_agents(v, dc_choose_any_bundle(v), DC_ANY_NODE, true))
         return NULL;
     bucket->outdated = 0;
     if (is_outdated && ret_unknown) {
         *ret_unknown = true;
         return NULL;
     }
-    bucket->has_login = false; /* Reload the credentials, which may be the cause. */
+    bucket->has_credentials = false; /* Reload the credentials, which may be the cause. */
     if (is_outdated)
-        dc_ex_note_failure(failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
+        dc_ex_record_failure(failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
     else
-        dc_ex_note_failure(failure, v, dc_ex_push_reason(dc_err_reason(err->kind)), err->msg);
+        dc_ex_record_failure(failure, v, dc_ex_push_reason(dc_err_reason(err->kind)), err->msg);
     return NULL;
 }
 
-void dc_ex_load(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
-                enum dc_ex_step step, const char *object, struct dc_ex_failure *failure,
-                struct dc_outcome *out)
+void dc_ex_load_object(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
+                       enum dc_ex_step step, const char *object, struct dc_ex_failure *failure,
+                       struct dc_outcome *out)
 {
     Decant__V1alpha1__LoadObjectRequest request = DECANT__V1ALPHA1__LOAD_OBJECT_REQUEST__INIT;
     const struct dc_ex_object_call call = {step, "LoadObject", &request.base, &request.from,
@@ -215,49 +219,51 @@ void dc_ex_load(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bu
     dc_ex_call_any_agent(v, export, bucket, &call, failure, out);
 }
 
-int dc_ex_open_loaded(bool is_encrypted, const struct dc_ex_bucket *bucket,
-                      const ProtobufCMessage *reply, struct dc_buf *ret, struct dc_err *err)
+int dc_ex_decode_manifests(bool is_encrypted, const struct dc_ex_bucket *bucket,
+                           const ProtobufCMessage *reply, struct dc_buf *ret,
+                           struct dc_err *err)
 {
     const ProtobufCBinaryData *data =
         &((const Decant__V1alpha1__LoadObjectResponse *)reply)->data;
 
-    if (is_encrypted && !bucket->login.key)
+    if (is_encrypted && !bucket->credentials.key)
         return dc_age_fail_without_key(err);
     if (is_encrypted)
-        return dc_age_open(bucket->login.key, DC_AGE_TEXT, data->data, data->len, ret, err);
+        return dc_age_open(bucket->credentials.key, DC_AGE_TEXT, data->data, data->len, ret,
+                           err);
     *ret = DC_BUF(data->len);
     return dc_buf_add(ret, data->data, data->len) ? 0
                                                   : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
 }
 
-char **dc_ex_list_texts(const json_t *array, size_t *ret_n)
+char **dc_ex_to_string_array(const json_t *array, size_t *ret_n)
 {
     char **all = calloc(json_array_size(array) + 1, sizeof *all);
 
     *ret_n = json_array_size(array);
     for (size_t i = 0; all && i < *ret_n; i++)
-        all[i] = dc_ex_borrow(json_string_value(json_array_get(array, i)));
+        all[i] = dc_ex_cast_away_const(json_string_value(json_array_get(array, i)));
     return all;
 }
 
-char *dc_ex_name_owner(const json_t *owner, char ret[DC_EX_OWNER_NAME_SIZE])
+char *dc_ex_format_owner_name(const json_t *owner, char ret[DC_EX_OWNER_NAME_SIZE])
 {
     (void)snprintf(ret, DC_EX_OWNER_NAME_SIZE, "VolumeExport %s/%s", dc_namespace(owner),
                    dc_name(owner));
     return ret;
 }
 
-void dc_ex_reserve(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
-                   const json_t *owner, const char *mark,
-                   Decant__V1alpha1__ReserveFolderRequest *request,
-                   struct dc_ex_failure *failure, struct dc_outcome *out)
+void dc_ex_reserve_prefix(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
+                          const json_t *owner, const char *mark,
+                          Decant__V1alpha1__ReserveFolderRequest *request,
+                          struct dc_ex_failure *failure, struct dc_outcome *out)
 {
     const struct dc_ex_object_call call = {DC_EX_STEP_RESERVE, "ReserveFolder", &request->base,
                                            &request->mark, mark};
     char name[DC_EX_OWNER_NAME_SIZE];
 
-    request->owner = dc_ex_borrow(dc_uid(owner));
-    request->owner_name = dc_ex_name_owner(owner, name);
+    request->owner = dc_ex_cast_away_const(dc_uid(owner));
+    request->owner_name = dc_ex_format_owner_name(owner, name);
     dc_ex_call_any_agent(v, export, bucket, &call, failure, out);
     request->owner_name = NULL;
 }

@@ -16,15 +16,15 @@
 #include "shared/source_spec/source_spec.h"
 
 /* The condition reason when the destination prefix is already in use. */
-#define DC_EX_FOLDER_TAKEN "FolderTaken"
+#define DC_EX_DIRECTORY_TAKEN "FolderTaken"
 #define DC_EX_AGENT_OUTDATED                                                                  \
     "waiting for a decant-node agent of the controller's version: finish the upgrade of the " \
     "decant-node DaemonSet"
 
 struct dc_ex_bucket {
-    struct dc_credentials login;
-    bool has_login;    /* The credentials are loaded, and nothing has failed since. */
-    unsigned agent;    /* The index of the ready agent to call. */
+    struct dc_credentials credentials;
+    bool has_credentials; /* The credentials are loaded, and nothing has failed since. */
+    unsigned agent;       /* The index of the ready agent to call. */
     unsigned outdated; /* The number of consecutive agents that did not implement the method. */
 };
 
@@ -38,16 +38,17 @@ const char *dc_ex_push_reason(const char *reason);
  * Invalidates temporary credentials that are due for renewal. Call in every reconcile, after
  * handling the responses.
  */
-void dc_ex_age_login(const struct dc_view *v, struct dc_ex_bucket *bucket);
+void dc_ex_expire_credentials(const struct dc_view *v, struct dc_ex_bucket *bucket);
 /*
  * The first function requests the destination's Secrets, ConfigMap and ServiceAccount
  * credentials. The second handles the responses.
  */
-void dc_ex_read_login(const struct dc_view *v, const json_t *export,
-                      struct dc_ex_bucket *bucket, struct dc_ex_failure *failure,
-                      struct dc_outcome *out);
-void dc_ex_note_login(const struct dc_view *v, const json_t *export,
-                      struct dc_ex_bucket *bucket, struct dc_ex_failure *failure);
+void dc_ex_read_credentials(const struct dc_view *v, const json_t *export,
+                            struct dc_ex_bucket *bucket, struct dc_ex_failure *failure,
+                            struct dc_outcome *out);
+void dc_ex_handle_credentials_response(const struct dc_view *v, const json_t *export,
+                                       struct dc_ex_bucket *bucket,
+                                       struct dc_ex_failure *failure);
 
 struct dc_ex_object_call {
     enum dc_ex_step step;
@@ -65,35 +66,36 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
  * goes to another agent. Errors are recorded in `failure`. An unimplemented method counts only
  * once no ready agent has it, and then sets *ret_unknown instead if that pointer is not NULL.
  */
-const ProtobufCMessage *dc_ex_note_call(struct dc_view *v, struct dc_ex_bucket *bucket,
-                                        bool *ret_unknown, struct dc_ex_failure *failure);
+const ProtobufCMessage *dc_ex_get_agent_reply(struct dc_view *v, struct dc_ex_bucket *bucket,
+                                              bool *ret_unknown, struct dc_ex_failure *failure);
 
 /* Calls LoadObject for an object relative to the export's URL. */
-void dc_ex_load(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
-                enum dc_ex_step step, const char *object, struct dc_ex_failure *failure,
-                struct dc_outcome *out);
+void dc_ex_load_object(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
+                       enum dc_ex_step step, const char *object, struct dc_ex_failure *failure,
+                       struct dc_outcome *out);
 /*
  * Extracts, and if necessary decrypts, the manifests in a LoadObject reply. Fails with
  * DC_DENIED if the key does not match. The caller frees *ret, even after a failure.
  */
-int dc_ex_open_loaded(bool is_encrypted, const struct dc_ex_bucket *bucket,
-                      const ProtobufCMessage *reply, struct dc_buf *ret, struct dc_err *err);
+int dc_ex_decode_manifests(bool is_encrypted, const struct dc_ex_bucket *bucket,
+                           const ProtobufCMessage *reply, struct dc_buf *ret,
+                           struct dc_err *err);
 
 /*
  * Converts a JSON array of strings for a protobuf message. The caller frees the array; the
  * strings are borrowed.
  */
-char **dc_ex_list_texts(const json_t *array, size_t *ret_n);
+char **dc_ex_to_string_array(const json_t *array, size_t *ret_n);
 
 /* Formats the human-readable owner name for a marker, and returns `ret`. */
 #define DC_EX_OWNER_NAME_SIZE (sizeof "VolumeExport /" + 63 + 253)
-char *dc_ex_name_owner(const json_t *owner, char ret[DC_EX_OWNER_NAME_SIZE]);
+char *dc_ex_format_owner_name(const json_t *owner, char ret[DC_EX_OWNER_NAME_SIZE]);
 
 /*
  * Calls ReserveFolder to write the marker object `mark` for the VolumeExport `owner`. The
  * caller sets the object names and any replaced owner in `request`.
  */
-void dc_ex_reserve(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
-                   const json_t *owner, const char *mark,
-                   Decant__V1alpha1__ReserveFolderRequest *request,
-                   struct dc_ex_failure *failure, struct dc_outcome *out);
+void dc_ex_reserve_prefix(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
+                          const json_t *owner, const char *mark,
+                          Decant__V1alpha1__ReserveFolderRequest *request,
+                          struct dc_ex_failure *failure, struct dc_outcome *out);

@@ -60,7 +60,7 @@ static bool waits_for_token(const struct dc_ex_observed *o, const struct dc_ex_s
         dc_ex_plan_report(p, DC_EX_PENDING, "TokenNotFound",
                           "waiting for Secret %s, which does not exist", s->secret);
     dc_ex_plan_release(o, p);
-    if (p->action == DC_EX_REST && o->now_s >= s->token_s)
+    if (p->action == DC_EX_NO_ACTION && o->now_s >= s->token_s)
         p->action = DC_EX_READ_TOKEN;
     p->wake_s = s->token_s;
     return true;
@@ -181,7 +181,7 @@ static json_t *make_links(const struct dc_ex_export *x, const struct dc_ex_servi
 void dc_ex_report_serve(const struct dc_ex_export *x, const struct dc_ex_serving *s,
                         struct dc_outcome *out)
 {
-    const bool ready = dc_ex_speaker(x)->plan.phase == DC_EX_READY;
+    const bool ready = dc_ex_get_representative_volume(x)->plan.phase == DC_EX_READY;
 
     dc_ex_report(x, s->expires_s,
                  json_pack("{ss so*}", "tokenSecretRef", s->secret, "links",
@@ -228,7 +228,7 @@ static json_t *make_secret(const json_t *export, const char *name)
     return made;
 }
 
-static void note_token(const struct dc_view *v, struct state *s)
+static void handle_token_response(const struct dc_view *v, struct state *s)
 {
     const enum dc_kube_answer answer = v->answers->answer;
 
@@ -246,7 +246,7 @@ static void note_token(const struct dc_view *v, struct state *s)
 /*
  * virtctl creates the Secret right after the export, so a new export polls for it more often.
  */
-static int64_t next_reading(const struct state *s, int64_t created_s, int64_t now_s)
+static int64_t get_next_token_read_time(const struct state *s, int64_t created_s, int64_t now_s)
 {
     const int64_t wait_s =
         s->token == DC_EX_TOKEN_READY ? TOKEN_S : DC_MAX((s->read_s - created_s) / 2, 1);
@@ -271,8 +271,8 @@ static void start_serving(const struct dc_ex_export *x, struct dc_ex_volume *vol
     dc_ex_start(x, volume, &request, out);
 }
 
-static void note_serving(const struct dc_view *v, const json_t *export, struct state *s,
-                         struct dc_outcome *out)
+static void handle_serve_response(const struct dc_view *v, const json_t *export,
+                                  struct state *s, struct dc_outcome *out)
 {
     struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
     /*
@@ -281,10 +281,11 @@ static void note_serving(const struct dc_view *v, const json_t *export, struct s
      */
     const bool inherited =
         m->generation == 0 &&
-        dc_json_text_or_empty(dc_ex_server(export, s->volumes.turn), "agent")[0];
+        dc_json_text_or_empty(dc_ex_get_server_status(export, s->volumes.turn), "agent")[0];
     Decant__V1alpha1__ExportStatus status;
 
-    if (!dc_ex_note_start(v, &s->volumes, true, &status, out) || m->served == DC_EX_STOPPED)
+    if (!dc_ex_handle_start_response(v, &s->volumes, true, &status, out) ||
+        m->served == DC_EX_STOPPED)
         return;
     if (status.phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SERVING) {
         m->outdated = inherited;
@@ -292,7 +293,7 @@ static void note_serving(const struct dc_view *v, const json_t *export, struct s
     }
     m->served = DC_EX_READABLE;
     m->outdated = strcmp(status.token_digest, s->digest) != 0;
-    dc_ex_note_content(m, &status);
+    dc_ex_record_content(m, &status);
     dc_ex_forget_failure(&m->failure);
 }
 
@@ -309,12 +310,13 @@ static struct dc_ex_serving observe_serving(const struct dc_view *v, const json_
     return (struct dc_ex_serving){.expires_s = created_s + dc_ex_ttl(export),
                                   .url = v->config->upload_url,
                                   .ns = v->config->ns,
-                                  .ca = certs ? dc_certs_edge_ca(certs) : NULL,
+                                  .ca = certs ? dc_certs_get_public_ca(certs) : NULL,
                                   .secret = secret ? secret : dc_ex_id(export, id),
                                   .makes_token = !secret,
                                   .refusal = s->refusal,
                                   .token = s->token,
-                                  .token_s = next_reading(s, created_s, dc_ex_now(v))};
+                                  .token_s =
+                                      get_next_token_read_time(s, created_s, dc_ex_now(v))};
 }
 
 static void reconcile_download(struct dc_view *v, const json_t *export, void *state,
@@ -325,10 +327,10 @@ static void reconcile_download(struct dc_view *v, const json_t *export, void *st
     char id[DC_EX_ID_SIZE];
 
     if (v->step == DC_EX_STEP_READ_TOKEN || v->step == DC_EX_STEP_MAKE_TOKEN)
-        note_token(v, s);
+        handle_token_response(v, s);
     else if (v->step == DC_EX_STEP_START)
-        note_serving(v, export, s, out);
-    if (dc_ex_note_step(v, export, &s->volumes, out) ||
+        handle_serve_response(v, export, s, out);
+    if (dc_ex_handle_step_response(v, export, &s->volumes, out) ||
         !dc_ex_observe(v, export, &s->volumes, &x, out))
         return;
 
@@ -336,10 +338,10 @@ static void reconcile_download(struct dc_view *v, const json_t *export, void *st
     for (unsigned i = 0; i < x.n; i++)
         dc_ex_plan_serve(&x.volumes[i].observed, &serving, &x.volumes[i].plan);
     dc_ex_explain_delays(&x);
-    if (!dc_ex_is_unknown(&x))
+    if (!dc_ex_has_unknown_volume(&x))
         dc_ex_report_serve(&x, &serving, out);
 
-    struct dc_ex_volume *volume = dc_ex_take_turn(&x, out);
+    struct dc_ex_volume *volume = dc_ex_pick_next_volume(&x, out);
     if (!volume)
         return;
     if (volume->plan.action == DC_EX_READ_TOKEN) {
@@ -351,7 +353,7 @@ static void reconcile_download(struct dc_view *v, const json_t *export, void *st
     } else if (volume->plan.action == DC_EX_START) {
         start_serving(&x, volume, s, out);
     } else {
-        dc_ex_act(&x, volume, out);
+        dc_ex_apply_action(&x, volume, out);
     }
 }
 

@@ -8,14 +8,14 @@
 #include "base/num.h"
 #include "exports/bucket_layout.h"
 
-void dc_ex_released_start(const struct dc_view *v, const struct dc_agent_pod *agent,
-                          const Decant__V1alpha1__StartExportRequest *request,
-                          uint32_t timeout_ms, struct dc_outcome *out)
+void dc_ex_legacy_start_export(const struct dc_view *v, const struct dc_agent_pod *agent,
+                               const Decant__V1alpha1__StartExportRequest *request,
+                               uint32_t timeout_ms, struct dc_outcome *out)
 {
     const struct dc_ex_context *c = v->context;
-    struct dc_released_request_view released;
+    struct dc_legacy_request_view released;
 
-    dc_export_request_to_released(request, &released);
+    dc_export_request_to_legacy(request, &released);
     out->step = DC_EX_STEP_START;
     dc_call_agent(out, c->agents, agent, "StartFill", &released.request.base, timeout_ms);
 }
@@ -38,20 +38,20 @@ static const json_t *list_probed(struct dc_view *v, const json_t *export)
 }
 
 /* Clamps the index, because the list may have shrunk since the last probe. */
-static const char *name_probe(const json_t *names, unsigned probe)
+static const char *get_probed_name(const json_t *names, unsigned probe)
 {
     return json_string_value(
         json_array_get(names, DC_MIN((size_t)probe, json_array_size(names)) - 1));
 }
 
-void dc_ex_released_probe(struct dc_view *v, const json_t *export, struct dc_ex_bucket *bucket,
-                          unsigned probes, struct dc_ex_failure *failure,
-                          struct dc_outcome *out)
+void dc_ex_legacy_probe_prefix(struct dc_view *v, const json_t *export,
+                               struct dc_ex_bucket *bucket, unsigned probes,
+                               struct dc_ex_failure *failure, struct dc_outcome *out)
 {
     Decant__V1alpha1__ProbeSourceRequest request = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
     const struct dc_ex_object_call call = {DC_EX_STEP_PROBE, "ProbeSource", &request.base,
                                            &request.source,
-                                           name_probe(list_probed(v, export), probes)};
+                                           get_probed_name(list_probed(v, export), probes)};
 
     if (!call.object)
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
@@ -59,12 +59,12 @@ void dc_ex_released_probe(struct dc_view *v, const json_t *export, struct dc_ex_
         dc_ex_call_any_agent(v, export, bucket, &call, failure, out);
 }
 
-const char *dc_ex_released_note_probe(struct dc_view *v, const json_t *export,
+const char *dc_ex_legacy_handle_probe(struct dc_view *v, const json_t *export,
                                       struct dc_ex_bucket *bucket, unsigned *probes,
                                       struct dc_ex_failure *failure)
 {
     const Decant__V1alpha1__ProbeSourceResponse *reply =
-        (const void *)dc_ex_note_call(v, bucket, NULL, failure);
+        (const void *)dc_ex_get_agent_reply(v, bucket, NULL, failure);
     const json_t *names = list_probed(v, export);
     const unsigned done = *probes;
 
@@ -78,9 +78,9 @@ const char *dc_ex_released_note_probe(struct dc_view *v, const json_t *export,
      * A format error also shows that the object exists: text files are rejected as disk images.
      */
     if (kind == DC_OK || kind == DC_BAD_INPUT || kind == DC_UNSUPPORTED || kind == DC_CORRUPT)
-        return name_probe(names, done);
+        return get_probed_name(names, done);
     if (kind != DC_NOT_FOUND && kind != DC_DENIED)
-        dc_ex_note_failure(failure, v, dc_ex_push_reason(refusal->reason), refusal->message);
+        dc_ex_record_failure(failure, v, dc_ex_push_reason(refusal->reason), refusal->message);
     else if (done < json_array_size(names))
         *probes = done + 1;
     else

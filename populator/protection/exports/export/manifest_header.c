@@ -15,7 +15,7 @@
 
 #define LEFT_OUT "# Not in this backup: "
 
-void dc_ex_text_done(struct dc_buf *text)
+void dc_ex_wipe_and_free_text(struct dc_buf *text)
 {
     if (text->data)
         explicit_bzero(text->data, text->len);

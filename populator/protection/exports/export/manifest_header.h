@@ -13,7 +13,7 @@
 #define DC_EX_LEFT_OUT_LINE 512
 
 /* Wipes and frees a buffer that may contain Secrets. */
-void dc_ex_text_done(struct dc_buf *text);
+void dc_ex_wipe_and_free_text(struct dc_buf *text);
 
 /*
  * Appends a comment line for each omitted object. `left_out` is an array of single-line

@@ -30,7 +30,7 @@
 
 /* --- Which PVCs a workload uses --- */
 
-static bool names_claim(const json_t *volumes, const char *claim)
+static bool references_pvc(const json_t *volumes, const char *claim)
 {
     const json_t *volume;
     size_t i;
@@ -71,7 +71,7 @@ static int64_t find_ordinal(const json_t *set, const char *claim)
 }
 
 /* Returns false for PVCs left over from scaling down, which have no pod. */
-static bool is_of_replica(const json_t *set, const char *claim)
+static bool belongs_to_replica(const json_t *set, const char *claim)
 {
     const int64_t first = dc_json_int(set, "spec.ordinals.start"),
                   ordinal = find_ordinal(set, claim);
@@ -80,11 +80,11 @@ static bool is_of_replica(const json_t *set, const char *claim)
 }
 
 /* A new VM with the run strategy Manual or Halted does not start by itself. */
-static bool starts_by_itself(const json_t *machine)
+static bool starts_by_itself(const json_t *vm)
 {
-    const char *strategy = dc_json_text_or_empty(machine, "spec.runStrategy");
+    const char *strategy = dc_json_text_or_empty(vm, "spec.runStrategy");
 
-    return dc_json_bool(machine, "spec.running") || strcmp(strategy, "Always") == 0 ||
+    return dc_json_bool(vm, "spec.running") || strcmp(strategy, "Always") == 0 ||
            strcmp(strategy, "RerunOnFailure") == 0 || strcmp(strategy, "Once") == 0;
 }
 
@@ -92,73 +92,75 @@ static bool starts_by_itself(const json_t *machine)
  * KubeVirt finds a VM's state PVC by label, and mounts it if the TPM or the UEFI variables are
  * persistent.
  */
-static bool is_state_of(const json_t *machine, const json_t *claim)
+static bool is_state_pvc_of_vm(const json_t *vm, const json_t *claim)
 {
-    const json_t *domain = dc_json_at(machine, "spec.template.spec.domain");
+    const json_t *domain = dc_json_at(vm, "spec.template.spec.domain");
     const char *of = dc_json_label(claim, "persistent-state-for");
 
     /* A preference can enable either. */
-    return of && dc_json_text_is(machine, "metadata.name", of) &&
+    return of && dc_json_text_is(vm, "metadata.name", of) &&
            (dc_json_bool(domain, "devices.tpm.persistent") ||
             dc_json_bool(domain, "firmware.bootloader.efi.persistent") ||
-            dc_json_at(machine, "spec.preference"));
+            dc_json_at(vm, "spec.preference"));
 }
 
 /*
  * Returns true if applying the workload's manifest starts a pod that uses the PVC. `workload`
  * may be NULL.
  */
-static bool gets_pod(const json_t *workload, const json_t *claim)
+static bool will_be_used_by_pod(const json_t *workload, const json_t *claim)
 {
     const char *kind = dc_json_text_or_empty(workload, "kind");
     const char *name = dc_json_text_or_empty(claim, "metadata.name");
-    bool in_template = names_claim(dc_json_at(workload, "spec.template.spec.volumes"), name);
+    bool in_template = references_pvc(dc_json_at(workload, "spec.template.spec.volumes"), name);
 
     if (strcmp(kind, "Pod") == 0)
-        return names_claim(dc_json_at(workload, "spec.volumes"), name);
+        return references_pvc(dc_json_at(workload, "spec.volumes"), name);
     if (strcmp(kind, "VirtualMachine") == 0)
-        return starts_by_itself(workload) && (in_template || is_state_of(workload, claim));
+        return starts_by_itself(workload) &&
+               (in_template || is_state_pvc_of_vm(workload, claim));
     return count_replicas(workload) > 0 && !dc_json_bool(workload, "spec.paused") &&
-           (in_template || is_of_replica(workload, name));
+           (in_template || belongs_to_replica(workload, name));
 }
 
 /*
  * If a pod will use the PVC, the scheduler places it. Other PVCs are populated immediately,
  * with those of one replica on the same node.
  */
-static bool note_placement(json_t *claim, const json_t *workload)
+static bool annotate_placement(json_t *claim, const json_t *workload)
 {
-    json_t *notes = dc_json_at(claim, "metadata.annotations");
+    json_t *annotations = dc_json_at(claim, "metadata.annotations");
     const char *name = dc_json_str(workload, "metadata.name");
     int64_t replica =
         dc_json_text_is(workload, "kind", "StatefulSet")
             ? find_ordinal(workload, dc_json_text_or_empty(claim, "metadata.name"))
             : 0;
 
-    if (gets_pod(workload, claim))
-        return json_object_del(notes, DC_NOTE_IMMEDIATE) == 0;
+    if (will_be_used_by_pod(workload, claim))
+        return json_object_del(annotations, DC_ANNOTATION_IMMEDIATE) == 0;
     return !name || replica < 0 ||
-           dc_json_put(notes, DC_NOTE_PLACEMENT, json_sprintf("%s/%" PRId64, name, replica));
+           dc_json_put(annotations, DC_ANNOTATION_PLACEMENT,
+                       json_sprintf("%s/%" PRId64, name, replica));
 }
 
 /* --- PVCs --- */
 
 /* storageClassName is omitted, so that the target cluster's default applies. */
-json_t *dc_ex_claim_define(const char *name, const json_t *claim)
+json_t *dc_ex_build_pvc_manifest(const char *name, const json_t *claim)
 {
     return json_pack("{ss ss s{ss s{ss}} s{sO* sO* s{s{sO}} s{ss ss ss}}}", "apiVersion", "v1",
                      "kind", "PersistentVolumeClaim", "metadata", "name", name, "annotations",
-                     DC_NOTE_IMMEDIATE, "true", "spec", "accessModes",
+                     DC_ANNOTATION_IMMEDIATE, "true", "spec", "accessModes",
                      dc_json_at(claim, "spec.accessModes"), "volumeMode",
                      dc_json_at(claim, "spec.volumeMode"), "resources", "requests", "storage",
                      dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
                      "apiGroup", DC_KUBE_GROUP, "kind", "Import", "name", name);
 }
 
-bool dc_ex_copy_marks(json_t *metadata, const char *member, json_t *from)
+bool dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *from)
 {
     static const char *const dropped[] = {
-        DC_PREFIX, (DC_PROTECTION_GROUP "/"), DC_NOTE_CDI_POPULATED_FOR,
+        DC_PREFIX, (DC_PROTECTION_GROUP "/"), DC_ANNOTATION_CDI_POPULATED_FOR,
         "cdi.kubevirt.io/dataImportCron", "restore.kubevirt.io/"};
     const char *key;
     json_t *value;
@@ -181,7 +183,7 @@ bool dc_ex_copy_marks(json_t *metadata, const char *member, json_t *from)
  * Annotates a PVC with the volumes that the snapshot excludes. A long list is truncated,
  * because every PVC carries it.
  */
-static bool note_missing(json_t *notes, const json_t *snapshot)
+static bool annotate_missing_volumes(json_t *annotations, const json_t *snapshot)
 {
     const json_t *excluded = dc_json_at(snapshot, "status.excludedVolumes"), *volume;
     char text[MISSING_SIZE] = "";
@@ -197,14 +199,14 @@ static bool note_missing(json_t *notes, const json_t *snapshot)
         }
         len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? ", " : "", name);
     }
-    return !text[0] || dc_json_put(notes, DC_NOTE_NOT_EXPORTED, json_string(text));
+    return !text[0] || dc_json_put(annotations, DC_ANNOTATION_NOT_EXPORTED, json_string(text));
 }
 
 /*
  * Raises the size to restoreSize. The driver may have provisioned more than requested, and the
  * files may need that space.
  */
-static bool fit_snapshot(json_t *claim, const json_t *volume)
+static bool grow_to_restore_size(json_t *claim, const json_t *volume)
 {
     json_t *requests = dc_json_at(claim, "spec.resources.requests");
 
@@ -213,19 +215,19 @@ static bool fit_snapshot(json_t *claim, const json_t *volume)
 }
 
 /*
- * Stores `original` in the DC_NOTE_ORIGINAL annotation, replacing a stale one from an earlier
- * recovery. Takes ownership of `original`.
+ * Stores `original` in the DC_ANNOTATION_ORIGINAL annotation, replacing a stale one from an
+ * earlier recovery. Takes ownership of `original`.
  */
-static bool note_original(json_t *object, json_t *original)
+static bool annotate_original_values(json_t *object, json_t *original)
 {
     dc_autojson json_t *owned = original;
     dc_autofree char *text = dc_json_text(owned);
 
-    (void)json_object_del(dc_json_at(object, "metadata.annotations"), DC_NOTE_ORIGINAL);
+    (void)json_object_del(dc_json_at(object, "metadata.annotations"), DC_ANNOTATION_ORIGINAL);
     return text &&
            (json_object_size(owned) == 0 ||
             dc_json_put(dc_json_object_at(json_object_get(object, "metadata"), "annotations"),
-                        DC_NOTE_ORIGINAL, json_string(text)));
+                        DC_ANNOTATION_ORIGINAL, json_string(text)));
 }
 
 /* Returns the snapshot's indications as a comma-separated string, or NULL if there are none. */
@@ -261,7 +263,7 @@ static json_t *describe_original(const json_t *snapshot, const json_t *claim)
  * Annotates the PVC with the backup that it descends from, in case the manifests are applied
  * directly. A scheduled backup has its snapshot's name.
  */
-static bool note_lineage(json_t *claim, const json_t *snapshot)
+static bool annotate_lineage(json_t *claim, const json_t *snapshot)
 {
     return !dc_json_at(snapshot, "status.schedule") ||
            dc_json_put(dc_json_at(claim, "metadata.annotations"), DC_NOTE_LINEAGE,
@@ -274,19 +276,20 @@ static json_t *define_volume(const json_t *snapshot, const json_t *volume,
 {
     const json_t *recorded = json_object_get(volume, "claim");
     dc_autojson json_t *claim =
-        dc_ex_claim_define(dc_json_text_or_empty(volume, "claimName"), recorded);
+        dc_ex_build_pvc_manifest(dc_json_text_or_empty(volume, "claimName"), recorded);
     json_t *metadata = json_object_get(claim, "metadata");
-    json_t *notes = json_object_get(metadata, "annotations");
+    json_t *annotations = json_object_get(metadata, "annotations");
 
-    if (!claim ||
-        !dc_ex_copy_marks(metadata, "labels", dc_json_at(recorded, "metadata.labels")))
+    if (!claim || !dc_ex_copy_portable_metadata(metadata, "labels",
+                                                dc_json_at(recorded, "metadata.labels")))
         return NULL;
-    return note_placement(claim, workload) && note_missing(notes, snapshot) &&
-                   fit_snapshot(claim, volume) &&
-                   note_original(claim, describe_original(snapshot, recorded)) &&
-                   note_lineage(claim, snapshot) &&
-                   dc_ex_copy_marks(metadata, "annotations",
-                                    dc_json_at(recorded, "metadata.annotations"))
+    return annotate_placement(claim, workload) &&
+                   annotate_missing_volumes(annotations, snapshot) &&
+                   grow_to_restore_size(claim, volume) &&
+                   annotate_original_values(claim, describe_original(snapshot, recorded)) &&
+                   annotate_lineage(claim, snapshot) &&
+                   dc_ex_copy_portable_metadata(metadata, "annotations",
+                                                dc_json_at(recorded, "metadata.annotations"))
                ? dc_steal(claim)
                : NULL;
 }
@@ -308,7 +311,7 @@ static bool use_claim(json_t *volume, const char *member, const char *claim)
     return dc_json_put(volume, "persistentVolumeClaim", made);
 }
 
-static bool clean_set(json_t *set)
+static bool make_statefulset_portable(json_t *set)
 {
     json_t *classes = json_object();
     json_t *template;
@@ -320,14 +323,14 @@ static bool clean_set(json_t *set)
         (void)json_object_del(json_object_get(template, "spec"), "storageClassName");
         (void)json_object_del(template, "status"); /* May be absent. */
     }
-    return note_original(set, classes);
+    return annotate_original_values(set, classes);
 }
 
 /*
  * Makes a pod's manifest portable. Ephemeral volumes become PVC references, because their
  * restored PVCs exist before the pod does.
  */
-static bool clean_pod(json_t *pod, const json_t *snapshot)
+static bool make_pod_portable(json_t *pod, const json_t *snapshot)
 {
     json_t *spec = json_object_get(pod, "spec"), *volume;
     size_t i;
@@ -358,9 +361,9 @@ static bool clean_pod(json_t *pod, const json_t *snapshot)
  * Replaces a VM's DataVolumes with PVC references. They would populate the PVCs again, from
  * sources in the original cluster.
  */
-static bool clean_machine(json_t *machine, const json_t *snapshot)
+static bool make_vm_portable(json_t *vm, const json_t *snapshot)
 {
-    json_t *spec = json_object_get(machine, "spec"), *volume;
+    json_t *spec = json_object_get(vm, "spec"), *volume;
     json_t *templates = json_object_get(spec, "dataVolumeTemplates");
     size_t i;
 
@@ -387,15 +390,15 @@ static bool clean_machine(json_t *machine, const json_t *snapshot)
  * VM references a revision, KubeVirt does not need the instance type or preference itself
  * (pkg/instancetype/find).
  */
-static bool add_revision(json_t *all, json_t *machine, const json_t *snapshot,
+static bool add_revision(json_t *all, json_t *vm, const json_t *snapshot,
                          const json_t *recorded)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_REVISION);
     const char *of = dc_json_text_or_empty(recorded, "of");
-    json_t *matcher = json_object_get(json_object_get(machine, "spec"), of);
+    json_t *matcher = json_object_get(json_object_get(vm, "spec"), of);
     char label[DC_LABEL_SIZE];
     dc_autojson json_t *name = json_sprintf(
-        "%s-%s-%s", dc_label_value(dc_json_text_or_empty(machine, "metadata.name"), label), of,
+        "%s-%s-%s", dc_label_value(dc_json_text_or_empty(vm, "metadata.name"), label), of,
         dc_json_text_or_empty(snapshot, "metadata.uid"));
 
     if (!matcher)
@@ -412,22 +415,22 @@ static bool add_revision(json_t *all, json_t *machine, const json_t *snapshot,
  * Annotates a VM whose instance type or preference has no ControllerRevision, and so is backed
  * up only by name. Removes a stale annotation from an earlier recovery.
  */
-static bool note_missing_revisions(json_t *machine)
+static bool annotate_missing_revisions(json_t *vm)
 {
-    const json_t *spec = json_object_get(machine, "spec");
-    json_t *metadata = json_object_get(machine, "metadata");
+    const json_t *spec = json_object_get(vm, "spec");
+    json_t *metadata = json_object_get(vm, "metadata");
     bool type = json_object_get(spec, "instancetype") &&
                 !dc_json_str(spec, "instancetype.revisionName");
     bool preference =
         json_object_get(spec, "preference") && !dc_json_str(spec, "preference.revisionName");
 
     /* May be absent. */
-    (void)json_object_del(json_object_get(metadata, "annotations"), DC_NOTE_NOT_EXPORTED);
+    (void)json_object_del(json_object_get(metadata, "annotations"), DC_ANNOTATION_NOT_EXPORTED);
     if (!metadata || (!type && !preference))
         return true;
     return (json_object_get(metadata, "annotations") ||
             dc_json_put(metadata, "annotations", json_object())) &&
-           dc_json_put(json_object_get(metadata, "annotations"), DC_NOTE_NOT_EXPORTED,
+           dc_json_put(json_object_get(metadata, "annotations"), DC_ANNOTATION_NOT_EXPORTED,
                        json_string(!preference ? "instancetype"
                                    : type      ? "instancetype, preference"
                                                : "preference"));
@@ -440,15 +443,15 @@ static json_t *define_workload(const json_t *snapshot)
     bool done = true;
 
     if (strcmp(kind, "StatefulSet") == 0)
-        done = clean_set(workload);
+        done = make_statefulset_portable(workload);
     else if (strcmp(kind, "Pod") == 0)
-        done = clean_pod(workload, snapshot);
+        done = make_pod_portable(workload, snapshot);
     else if (strcmp(kind, "VirtualMachine") == 0)
-        done = clean_machine(workload, snapshot);
+        done = make_vm_portable(workload, snapshot);
     return done ? dc_steal(workload) : NULL;
 }
 
-json_t *dc_ex_workload_define(const json_t *snapshot)
+json_t *dc_ex_build_workload_manifests(const json_t *snapshot)
 {
     dc_autojson json_t *all = json_array(), *workload = define_workload(snapshot);
     const json_t *item;
@@ -462,15 +465,15 @@ json_t *dc_ex_workload_define(const json_t *snapshot)
     json_array_foreach (dc_json_at(snapshot, "status.revisions"), i, item)
         if (!add_revision(all, workload, snapshot, item))
             return NULL;
-    return !workload ||
-                   (note_missing_revisions(workload) && json_array_append(all, workload) == 0)
+    return !workload || (annotate_missing_revisions(workload) &&
+                         json_array_append(all, workload) == 0)
                ? dc_steal(all)
                : NULL;
 }
 
 /* --- manifests.yaml --- */
 
-json_t *dc_ex_exact_make(const json_t *destination, bool is_tree, uint64_t size)
+json_t *dc_ex_build_exact_spec(const json_t *destination, bool is_tree, uint64_t size)
 {
     const char *format = dc_json_str(destination, "format");
 
@@ -495,8 +498,8 @@ static json_t *make_exact(const json_t *export, const json_t *volume, bool tree)
     json_t *recorded = json_object_get(content, "exact");
 
     return recorded ? json_incref(recorded)
-                    : dc_ex_exact_make(dc_ex_destination(export), tree,
-                                       (uint64_t)dc_json_int(volume, "size"));
+                    : dc_ex_build_exact_spec(dc_ex_destination(export), tree,
+                                             (uint64_t)dc_json_int(volume, "size"));
 }
 
 static json_t *make_import(const json_t *export, const json_t *volume)
@@ -521,9 +524,10 @@ static json_t *make_import(const json_t *export, const json_t *volume)
 static void add_warnings(struct dc_buf *text, const json_t *export)
 {
     const json_t *all = dc_json_at(export, "status.definitions");
-    const char *missing = dc_json_annotation(json_array_get(all, 0), DC_NOTE_NOT_EXPORTED);
-    const char *by_name =
-        dc_json_annotation(dc_json_find(all, "kind", "VirtualMachine"), DC_NOTE_NOT_EXPORTED);
+    const char *missing =
+        dc_json_annotation(json_array_get(all, 0), DC_ANNOTATION_NOT_EXPORTED);
+    const char *by_name = dc_json_annotation(dc_json_find(all, "kind", "VirtualMachine"),
+                                             DC_ANNOTATION_NOT_EXPORTED);
     dc_autojson json_t *original = dc_recovery_original(json_array_get(all, 0));
     const json_t *content;
     size_t i;
@@ -553,7 +557,7 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
  * Enlarges the PVC if needed, because the files of a full file system do not fit into a new one
  * of the same size.
  */
-static bool fit_files(json_t *claim, const json_t *volume)
+static bool grow_to_fit_files(json_t *claim, const json_t *volume)
 {
     json_t *requests = dc_json_at(claim, "spec.resources.requests");
     const uint64_t tar = (uint64_t)dc_json_int(volume, "size");
@@ -580,7 +584,7 @@ static json_t *collect_objects(const json_t *export)
             dc_json_find(volumes, "name", dc_json_text_or_empty(object, "metadata.name"));
 
         if (!object || !dc_claim_fit_disk(object, dc_json_int(volume, "size")) ||
-            !fit_files(object, volume) || json_array_append(all, object) != 0)
+            !grow_to_fit_files(object, volume) || json_array_append(all, object) != 0)
             return NULL;
     }
     return dc_steal(all);
@@ -605,7 +609,7 @@ char *dc_ex_manifests_make_with(const json_t *export, const struct dc_buf *objec
                                 const json_t *left_out, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_EX_MANIFESTS_MAX);
-    DC_AUTO(dc_ex_text_done) struct dc_buf documents = {0};
+    DC_AUTO(dc_ex_wipe_and_free_text) struct dc_buf documents = {0};
     dc_autojson json_t *all = collect_objects(export);
 
     if (!all) {

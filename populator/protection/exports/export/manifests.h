@@ -19,24 +19,24 @@
  * Copies labels or annotations to metadata[member], except Decant's own and those that would
  * make a controller prune the object. Returns false if out of memory.
  */
-bool dc_ex_copy_marks(json_t *metadata, const char *member, json_t *from);
+bool dc_ex_copy_portable_metadata(json_t *metadata, const char *member, json_t *from);
 
 /*
  * Builds a PVC modelled on `claim` that is populated immediately from an Import of the same
  * name.
  */
-json_t *dc_ex_claim_define(const char *name, const json_t *claim);
+json_t *dc_ex_build_pvc_manifest(const char *name, const json_t *claim);
 /*
  * Builds an array of a WorkloadSnapshot's manifests: the PVCs, a VM's ControllerRevisions, and
  * finally the workload.
  */
-json_t *dc_ex_workload_define(const json_t *snapshot);
+json_t *dc_ex_build_workload_manifests(const json_t *snapshot);
 
 /*
  * Builds spec.exact for an Import from this destination, or from a raw download if it is NULL.
  * `size` is the disk's size. The ownership of disk.img is not included.
  */
-json_t *dc_ex_exact_make(const json_t *destination, bool is_tree, uint64_t size);
+json_t *dc_ex_build_exact_spec(const json_t *destination, bool is_tree, uint64_t size);
 /*
  * Builds a backup's manifests.yaml: an Import and a PVC for each volume, and the workload.
  * Secrets and ConfigMaps are only referenced. The export's status must list all volumes. The

@@ -24,12 +24,13 @@
  * Uploading the volumes can take hours, so ownership of the prefix is checked again before
  * storing the manifests.
  */
-enum folder { FOLDER_UNKNOWN, FOLDER_FOR_VOLUMES, FOLDER_FOR_MANIFESTS };
+enum directory { DIRECTORY_UNKNOWN, DIRECTORY_FOR_VOLUMES, DIRECTORY_FOR_MANIFESTS };
 
 struct state {
     struct dc_ex_memories volumes; /* Must be the first member. */
     struct dc_ex_bucket bucket;
-    enum folder folder; /* How far ownership of the prefix is confirmed. Failures reset it. */
+    /* How far ownership of the prefix is confirmed. Failures reset it. */
+    enum directory directory;
     unsigned probes;    /* The number of the next probe, or 0; see legacy_agent.h. */
     bool unmarked;      /* The prefix was only probed and has no owner marker. */
     int64_t complete_s; /* When the manifests were stored, or 0. */
@@ -41,7 +42,7 @@ struct state {
  * Reserves the prefix only once all temporary PVCs are bound, so that a failed copy leaves
  * nothing in the bucket.
  */
-static void defer_folder(struct dc_ex_export *x)
+static void defer_prefix_reservation(struct dc_ex_export *x)
 {
     bool copies = false;
 
@@ -49,8 +50,8 @@ static void defer_folder(struct dc_ex_export *x)
         copies =
             copies || (!x->volumes[i].observed.bound && x->volumes[i].observed.stored_s == 0);
     for (unsigned i = 0; copies && i < x->n; i++)
-        if (x->volumes[i].plan.action == DC_EX_RESERVE_FOLDER)
-            x->volumes[i].plan.action = DC_EX_REST;
+        if (x->volumes[i].plan.action == DC_EX_RESERVE_DIRECTORY)
+            x->volumes[i].plan.action = DC_EX_NO_ACTION;
 }
 
 /* --- status.push --- */
@@ -77,7 +78,7 @@ static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t
                      (json_int_t)m->transfer.resumed_bytes, "digest",
                      stored_s > 0 && m->digest[0] ? m->digest : NULL, "version",
                      stored_s > 0 && m->transfer.version[0] ? m->transfer.version : NULL,
-                     "completionTime", dc_ex_time_make(stored_s));
+                     "completionTime", dc_ex_format_time(stored_s));
 }
 
 static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
@@ -103,7 +104,7 @@ static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
                : NULL;
 }
 
-static json_int_t sum_up(const json_t *volumes, const char *field)
+static json_int_t sum_field(const json_t *volumes, const char *field)
 {
     const json_t *volume;
     json_int_t sum = 0;
@@ -169,11 +170,11 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
     dc_autojson json_t *to =
         dc_ex_object_destination(dc_ex_destination(x->object), dc_ex_manifests_name(x->object));
     return json_pack("{ss sI sI sO so* sO* so* so* sO*}", "progress", percent, "storedBytes",
-                     sum_up(volumes, "storedBytes"), "resumedBytes",
-                     sum_up(volumes, "resumedBytes"), "volumes", volumes, "missingVolumes",
+                     sum_field(volumes, "storedBytes"), "resumedBytes",
+                     sum_field(volumes, "resumedBytes"), "volumes", volumes, "missingVolumes",
                      list_missing(before, x->snapshot), "manifests",
                      complete_s > 0 ? dc_json_at(to, "s3.url") : NULL, "completionTime",
-                     dc_ex_time_make(complete_s), "storingManifests",
+                     dc_ex_format_time(complete_s), "storingManifests",
                      stores ? json_true() : NULL, "objectsLeftOut",
                      complete_s > 0 && json_array_size(p->left_out) > 0 ? p->left_out : NULL);
 }
@@ -181,25 +182,26 @@ static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_e
 void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing *p,
                        struct dc_outcome *out)
 {
-    json_t *push = p->of_several ? describe_workload(x, p)
-                                 : describe_transfer(x->volumes, dc_ex_transfer(x->object, 0));
+    json_t *push = p->is_workload ? describe_workload(x, p)
+                                  : describe_transfer(x->volumes, dc_ex_transfer(x->object, 0));
 
     if (dc_json_str(push, "completionTime") && dc_ex_locked_until(x->object) > 0)
-        (void)dc_json_put(push, "lockedUntil", dc_ex_time_make(dc_ex_locked_until(x->object)));
+        (void)dc_json_put(push, "lockedUntil",
+                          dc_ex_format_time(dc_ex_locked_until(x->object)));
     dc_ex_report(x, p->expires_s, json_pack("{so*}", "push", push), out);
 }
 
 /* --- Volumes --- */
 
 void dc_ex_push_request(const json_t *destination, bool chain,
-                        const struct dc_credentials *login,
+                        const struct dc_credentials *credentials,
                         const struct dc_server_settings *plain, struct dc_ex_push_request *ret)
 {
     *ret = (struct dc_ex_push_request){.request = DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT,
                                        .push = DECANT__V1ALPHA1__PUSH_EXPORT__INIT,
                                        .chain = DECANT__V1ALPHA1__CHAIN_EXPORT__INIT,
                                        .destination = DECANT__V1ALPHA1__DESTINATION__INIT};
-    dc_source_message(destination, login, plain, &ret->to);
+    dc_source_message(destination, credentials, plain, &ret->to);
     if (ret->to.source.connection) {
         ret->destination.service_namespace = ret->to.connection.service_namespace;
         ret->destination.insecure_skip_verify = ret->to.connection.insecure_skip_verify;
@@ -213,8 +215,9 @@ void dc_ex_push_request(const json_t *destination, bool chain,
     }
     ret->push.destination = ret->chain.destination = &ret->destination;
     ret->push.format = ret->chain.format =
-        dc_ex_borrow(dc_json_text_or_empty(destination, "format"));
-    ret->chain.changes_since = dc_ex_borrow(dc_json_text_or_empty(destination, "changesSince"));
+        dc_ex_cast_away_const(dc_json_text_or_empty(destination, "format"));
+    ret->chain.changes_since =
+        dc_ex_cast_away_const(dc_json_text_or_empty(destination, "changesSince"));
     if (chain) {
         ret->request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN;
         ret->request.chain = &ret->chain;
@@ -229,7 +232,7 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
 {
     const struct dc_ex_context *c = x->view->context;
     const struct dc_server_settings plain = {
-        .given = &c->settings->plain_registries,
+        .plain_registries = &c->settings->plain_registries,
         .ns = dc_namespace(x->object),
         .config = dc_view_get(x->view, DC_KUBE_CDICONFIG, NULL, "config")};
     const bool chain = dc_ex_stores_workload(x->object);
@@ -241,8 +244,8 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", x->view->key);
         return;
     }
-    dc_ex_push_request(chain ? index : dc_ex_destination(x->object), chain, &s->bucket.login,
-                       &plain, &r);
+    dc_ex_push_request(chain ? index : dc_ex_destination(x->object), chain,
+                       &s->bucket.credentials, &plain, &r);
     dc_ex_lock_message(x->object, &lock, &r.to.http);
     dc_ex_start(x, volume, &r.request, out);
 }
@@ -256,13 +259,13 @@ static bool has_progressed(const struct dc_ex_transfer *before,
             status->read_bytes > before->read_bytes);
 }
 
-void dc_ex_note_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
-                         int64_t now_s)
+void dc_ex_record_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
+                           int64_t now_s)
 {
     /* The count stays, so that the pauses between attempts keep growing. */
     if (has_progressed(&m->transfer, status))
         m->failure.reason[0] = '\0';
-    dc_ex_note_content(m, status);
+    dc_ex_record_content(m, status);
     m->transfer = (struct dc_ex_transfer){
         .read_bytes = status->read_bytes,
         .stored_bytes = status->stored_bytes,
@@ -287,25 +290,25 @@ static bool lacks_protection(const struct dc_view *v,
                              const Decant__V1alpha1__ExportStatus *status,
                              struct dc_ex_memory *m)
 {
-    if (m->released)
-        dc_ex_note_failure(&m->failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
+    if (m->is_legacy_agent)
+        dc_ex_record_failure(&m->failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
     else if (status && status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
              !status->version[0])
-        dc_ex_note_failure(&m->failure, v, dc_err_reason(DC_RESTARTED),
-                           "the agent was restarted before it had reported which version is "
-                           "locked; the volume is stored again");
+        dc_ex_record_failure(&m->failure, v, dc_err_reason(DC_RESTARTED),
+                             "the agent was restarted before it had reported which version is "
+                             "locked; the volume is stored again");
     else
         return false;
-    m->released = false;
+    m->is_legacy_agent = false;
     return true;
 }
 
-static void note_pushing(const struct dc_view *v, const json_t *export, struct state *s,
-                         struct dc_outcome *out)
+static void handle_push_response(const struct dc_view *v, const json_t *export, struct state *s,
+                                 struct dc_outcome *out)
 {
     Decant__V1alpha1__ExportStatus status;
     struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
-    const bool answered = dc_ex_note_start(v, &s->volumes, false, &status, out);
+    const bool answered = dc_ex_handle_start_response(v, &s->volumes, false, &status, out);
     const bool locks = dc_ex_locked_until(export) > 0;
 
     if ((locks || dc_ex_is_encrypted(export)) &&
@@ -316,11 +319,11 @@ static void note_pushing(const struct dc_view *v, const json_t *export, struct s
     }
     if (!answered)
         return;
-    dc_ex_note_transfer(m, &status, dc_ex_now(v));
+    dc_ex_record_transfer(m, &status, dc_ex_now(v));
     /* Recheck the likely causes. */
     if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) {
-        s->bucket.has_login = false;
-        s->folder = FOLDER_UNKNOWN;
+        s->bucket.has_credentials = false;
+        s->directory = DIRECTORY_UNKNOWN;
     }
 }
 
@@ -348,41 +351,43 @@ static json_t *list_lineages(const json_t *definitions)
  * Waits until the status lists the volumes, because the owner marker is written once and must
  * list all their objects.
  */
-static void reserve_folder(struct dc_view *v, const json_t *export, struct state *s,
+static void reserve_prefix(struct dc_view *v, const json_t *export, struct state *s,
                            struct dc_ex_failure *failure, struct dc_outcome *out)
 {
     Decant__V1alpha1__ReserveFolderRequest request =
         DECANT__V1ALPHA1__RESERVE_FOLDER_REQUEST__INIT;
     dc_autojson json_t *all = dc_ex_object_names(export, DC_EX_ALL_OBJECTS);
     dc_autojson json_t *unwritten = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
-    dc_autofree char **objects = dc_ex_list_texts(all, &request.n_objects);
-    dc_autofree char **absent = dc_ex_list_texts(unwritten, &request.n_absent);
+    dc_autofree char **objects = dc_ex_to_string_array(all, &request.n_objects);
+    dc_autofree char **absent = dc_ex_to_string_array(unwritten, &request.n_absent);
     Decant__V1alpha1__BackupRecord record = DECANT__V1ALPHA1__BACKUP_RECORD__INIT;
     const json_t *owner = dc_ex_find_owner(v, export);
     const json_t *definitions = dc_json_at(export, "status.definitions");
     dc_autojson json_t *original = dc_recovery_original(json_array_get(definitions, 0));
     dc_autojson json_t *lineages = list_lineages(definitions);
-    dc_autofree char **lines = dc_ex_list_texts(lineages, &record.n_lineages);
+    dc_autofree char **lines = dc_ex_to_string_array(lineages, &record.n_lineages);
 
     if (!all || !unwritten || !objects || !absent || !lineages || !lines) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
         return;
     }
-    if (!dc_ex_server(export, 0))
+    if (!dc_ex_get_server_status(export, 0))
         return;
     request.objects = objects;
     request.absent = absent;
     request.record = &record;
     record.lineages = lines;
-    record.indications = dc_ex_borrow(dc_json_text_or_empty(original, "indications"));
-    record.zone = dc_ex_borrow(dc_json_text_or_empty(owner, "status.timeZone"));
-    record.since = dc_ex_borrow(dc_json_text_or_empty(export, "spec.destination.changesSince"));
-    dc_ex_reserve(v, export, &s->bucket, owner, DC_BACKUP_OWNER, &request, failure, out);
+    record.indications = dc_ex_cast_away_const(dc_json_text_or_empty(original, "indications"));
+    record.zone = dc_ex_cast_away_const(dc_json_text_or_empty(owner, "status.timeZone"));
+    record.since =
+        dc_ex_cast_away_const(dc_json_text_or_empty(export, "spec.destination.changesSince"));
+    dc_ex_reserve_prefix(v, export, &s->bucket, owner, DC_BACKUP_OWNER, &request, failure, out);
 }
 
-static void grant_folder(const json_t *export, struct state *s)
+static void record_prefix_reserved(const json_t *export, struct state *s)
 {
-    s->folder = dc_ex_is_all_stored(export) ? FOLDER_FOR_MANIFESTS : FOLDER_FOR_VOLUMES;
+    s->directory =
+        dc_ex_is_all_stored(export) ? DIRECTORY_FOR_MANIFESTS : DIRECTORY_FOR_VOLUMES;
     /*
      * Keep the failure count for the backoff, since the upload itself may be what keeps
      * failing.
@@ -390,13 +395,14 @@ static void grant_folder(const json_t *export, struct state *s)
     for (unsigned i = 0; i < s->volumes.n; i++) {
         struct dc_ex_failure *failure = &s->volumes.all[i].failure;
 
-        if (i == s->volumes.turn || strcmp(failure->reason, DC_EX_FOLDER_TAKEN) == 0)
+        if (i == s->volumes.turn || strcmp(failure->reason, DC_EX_DIRECTORY_TAKEN) == 0)
             failure->reason[0] = '\0';
     }
 }
 
-static void refuse_folder(const struct dc_view *v, const json_t *export, const char *owner_name,
-                          const char *obstacle, struct dc_ex_failure *failure)
+static void report_prefix_taken(const struct dc_view *v, const json_t *export,
+                                const char *owner_name, const char *obstacle,
+                                struct dc_ex_failure *failure)
 {
     char why[DC_EX_TEXT_SIZE / 2], text[DC_EX_TEXT_SIZE];
 
@@ -412,44 +418,44 @@ static void refuse_folder(const struct dc_view *v, const json_t *export, const c
                    "the prefix in the bucket %s. Create a VolumeExport with another url; or, "
                    "if nobody uses that prefix, delete all its objects%s",
                    why, dc_ex_locked_until(export) > 0 ? " with their versions" : "");
-    dc_ex_note_failure(failure, v, DC_EX_FOLDER_TAKEN, text);
+    dc_ex_record_failure(failure, v, DC_EX_DIRECTORY_TAKEN, text);
 }
 
-static void note_reservation(struct dc_view *v, const json_t *export, struct state *s,
-                             struct dc_ex_failure *failure)
+static void handle_reservation_response(struct dc_view *v, const json_t *export,
+                                        struct state *s, struct dc_ex_failure *failure)
 {
     bool unknown = false;
-    const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_note_call(
+    const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_get_agent_reply(
         v, &s->bucket,
         dc_ex_locked_until(export) > 0 || dc_ex_is_encrypted(export) ? NULL : &unknown,
         failure);
 
-    s->folder = FOLDER_UNKNOWN;
+    s->directory = DIRECTORY_UNKNOWN;
     s->probes = unknown ? 1 : 0;
     s->unmarked = unknown;
     if (!is)
         return;
     const bool is_own = strcmp(dc_uid(dc_ex_find_owner(v, export)), is->owner) == 0;
     if (is_own && !is->obstacle[0])
-        grant_folder(export, s);
+        record_prefix_reserved(export, s);
     else if (is_own && dc_backup_is_manifests(is->obstacle))
-        dc_ex_note_failure(failure, v, DC_EX_FOLDER_TAKEN,
-                           "the bucket already has a complete backup of this snapshot, which "
-                           "is never overwritten");
+        dc_ex_record_failure(failure, v, DC_EX_DIRECTORY_TAKEN,
+                             "the bucket already has a complete backup of this snapshot, which "
+                             "is never overwritten");
     else
-        refuse_folder(v, export, is->owner_name, is->obstacle, failure);
+        report_prefix_taken(v, export, is->owner_name, is->obstacle, failure);
 }
 
-static void note_probe(struct dc_view *v, const json_t *export, struct state *s,
-                       struct dc_ex_failure *failure)
+static void handle_probe_response(struct dc_view *v, const json_t *export, struct state *s,
+                                  struct dc_ex_failure *failure)
 {
     const char *obstacle =
-        dc_ex_released_note_probe(v, export, &s->bucket, &s->probes, failure);
+        dc_ex_legacy_handle_probe(v, export, &s->bucket, &s->probes, failure);
 
     if (obstacle && obstacle[0])
-        refuse_folder(v, export, "", obstacle, failure);
+        report_prefix_taken(v, export, "", obstacle, failure);
     else if (obstacle)
-        grant_folder(export, s);
+        record_prefix_reserved(export, s);
 }
 
 /* --- The manifests --- */
@@ -466,8 +472,8 @@ static void store_manifests(struct dc_view *v, const json_t *export, struct stat
     struct dc_err err = {0};
 
     if (s->found_manifests) {
-        dc_ex_load(v, export, &s->bucket, DC_EX_STEP_FOUND_MANIFESTS, call.object, failure,
-                   out);
+        dc_ex_load_object(v, export, &s->bucket, DC_EX_STEP_FOUND_MANIFESTS, call.object,
+                          failure, out);
         return;
     }
     if (!dc_ex_gather_application(v, export, &s->application, failure, out))
@@ -488,40 +494,41 @@ static void complete_backup(const struct dc_view *v, struct state *s,
                             struct dc_ex_failure *failure)
 {
     dc_ex_forget_failure(failure);
-    dc_ex_text_done(&s->application.documents);
+    dc_ex_wipe_and_free_text(&s->application.documents);
     s->complete_s = dc_ex_now(v);
 }
 
-static void note_found_manifests(struct dc_view *v, const json_t *export, struct state *s,
-                                 struct dc_ex_failure *failure)
+static void handle_existing_manifests(struct dc_view *v, const json_t *export, struct state *s,
+                                      struct dc_ex_failure *failure)
 {
-    const ProtobufCMessage *reply = dc_ex_note_call(v, &s->bucket, NULL, failure);
-    DC_AUTO(dc_ex_text_done) struct dc_buf text = {0};
+    const ProtobufCMessage *reply = dc_ex_get_agent_reply(v, &s->bucket, NULL, failure);
+    DC_AUTO(dc_ex_wipe_and_free_text) struct dc_buf text = {0};
     struct dc_err ignored = {0};
 
     s->found_manifests = false;
     if (reply &&
-        dc_ex_open_loaded(dc_ex_is_encrypted(export), &s->bucket, reply, &text, &ignored) ==
-            0 &&
+        dc_ex_decode_manifests(dc_ex_is_encrypted(export), &s->bucket, reply, &text,
+                               &ignored) == 0 &&
         dc_ex_accept_manifests(export, &text, &s->application)) {
         complete_backup(v, s, failure);
         return;
     }
-    s->folder = FOLDER_UNKNOWN;
+    s->directory = DIRECTORY_UNKNOWN;
     if (reply)
-        refuse_folder(v, export, "", DC_BACKUP_MANIFESTS, failure);
+        report_prefix_taken(v, export, "", DC_BACKUP_MANIFESTS, failure);
 }
 
-static void note_manifests(struct dc_view *v, struct state *s, struct dc_ex_failure *failure)
+static void handle_manifests_response(struct dc_view *v, struct state *s,
+                                      struct dc_ex_failure *failure)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
 
     s->found_manifests = answer && answer->err.kind == DC_EXISTS;
     if (s->found_manifests)
         return;
-    if (!dc_ex_note_call(v, &s->bucket, NULL, failure)) {
+    if (!dc_ex_get_agent_reply(v, &s->bucket, NULL, failure)) {
         if (s->bucket.outdated == 0) /* Otherwise retry with the next agent. */
-            s->folder = FOLDER_UNKNOWN;
+            s->directory = DIRECTORY_UNKNOWN;
         return;
     }
     complete_backup(v, s, failure);
@@ -529,69 +536,70 @@ static void note_manifests(struct dc_view *v, struct state *s, struct dc_ex_fail
 
 /* --- The reconciler --- */
 
-static void note_answer(struct dc_view *v, const json_t *export, struct state *s,
-                        struct dc_outcome *out)
+static void handle_response(struct dc_view *v, const json_t *export, struct state *s,
+                            struct dc_outcome *out)
 {
     struct dc_ex_failure *failure = &s->volumes.all[s->volumes.turn].failure;
 
-    if (v->step == DC_EX_STEP_LOGIN)
-        dc_ex_note_login(v, export, &s->bucket, failure);
+    if (v->step == DC_EX_STEP_CREDENTIALS)
+        dc_ex_handle_credentials_response(v, export, &s->bucket, failure);
     else if (v->step == DC_EX_STEP_RESERVE)
-        note_reservation(v, export, s, failure);
+        handle_reservation_response(v, export, s, failure);
     else if (v->step == DC_EX_STEP_PROBE)
-        note_probe(v, export, s, failure);
+        handle_probe_response(v, export, s, failure);
     else if (v->step == DC_EX_STEP_START)
-        note_pushing(v, export, s, out);
+        handle_push_response(v, export, s, out);
     else if (v->step == DC_EX_STEP_APPLICATION)
-        dc_ex_note_application(v, export, &s->application, failure);
+        dc_ex_handle_object_response(v, export, &s->application, failure);
     else if (v->step == DC_EX_STEP_FOUND_MANIFESTS)
-        note_found_manifests(v, export, s, failure);
+        handle_existing_manifests(v, export, s, failure);
     else if (v->step == DC_EX_STEP_MANIFESTS || v->step == DC_EX_STEP_LOCKED_MANIFESTS)
-        note_manifests(v, s, failure);
+        handle_manifests_response(v, s, failure);
 }
 
 static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x, const struct state *s)
 {
     const json_t *export = x->object;
-    struct dc_ex_pushing p = {.has_login = s->bucket.has_login,
+    struct dc_ex_pushing p = {.has_credentials = s->bucket.has_credentials,
                               .unmarked = s->unmarked,
                               .left_out = s->application.left_out,
-                              .of_several = dc_ex_stores_workload(export),
+                              .is_workload = dc_ex_stores_workload(export),
                               .all_stored = dc_ex_is_all_stored(export)};
 
     for (unsigned i = 0; i < x->n; i++)
         dc_ex_observe_transfer(export, i, &x->volumes[i]);
-    if (p.of_several) {
-        p.needs_folder = s->folder < (p.all_stored ? FOLDER_FOR_MANIFESTS : FOLDER_FOR_VOLUMES);
+    if (p.is_workload) {
+        p.needs_directory =
+            s->directory < (p.all_stored ? DIRECTORY_FOR_MANIFESTS : DIRECTORY_FOR_VOLUMES);
         p.missing = json_string_value(
             json_array_get(dc_json_at(export, "status.push.missingVolumes"), 0));
         p.complete_s = dc_time_s(export, "status.push.completionTime");
         if (p.complete_s == 0)
             p.complete_s = s->complete_s;
     }
-    const int64_t end_s = p.of_several ? p.complete_s : x->volumes->observed.stored_s;
+    const int64_t end_s = p.is_workload ? p.complete_s : x->volumes->observed.stored_s;
     p.expires_s = end_s > 0 ? end_s + dc_ex_ttl(export) : DC_EX_NEVER;
     return p;
 }
 
-static void act(const struct dc_ex_export *x, struct dc_ex_volume *volume, struct state *s,
-                struct dc_outcome *out)
+static void apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                         struct state *s, struct dc_outcome *out)
 {
     const enum dc_ex_action action = volume->plan.action;
     struct dc_ex_failure *failure = &volume->memory->failure;
 
-    if (action == DC_EX_READ_LOGIN)
-        dc_ex_read_login(x->view, x->object, &s->bucket, failure, out);
-    else if (action == DC_EX_RESERVE_FOLDER && s->probes > 0)
-        dc_ex_released_probe(x->view, x->object, &s->bucket, s->probes, failure, out);
-    else if (action == DC_EX_RESERVE_FOLDER)
-        reserve_folder(x->view, x->object, s, failure, out);
+    if (action == DC_EX_READ_CREDENTIALS)
+        dc_ex_read_credentials(x->view, x->object, &s->bucket, failure, out);
+    else if (action == DC_EX_RESERVE_DIRECTORY && s->probes > 0)
+        dc_ex_legacy_probe_prefix(x->view, x->object, &s->bucket, s->probes, failure, out);
+    else if (action == DC_EX_RESERVE_DIRECTORY)
+        reserve_prefix(x->view, x->object, s, failure, out);
     else if (action == DC_EX_START)
         start_transfer(x, volume, s, out);
     else if (action == DC_EX_STORE_MANIFESTS)
         store_manifests(x->view, x->object, s, failure, out);
     else
-        dc_ex_act(x, volume, out);
+        dc_ex_apply_action(x, volume, out);
 }
 
 static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
@@ -603,23 +611,23 @@ static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
     if (dc_ex_follows_schedule(v, export))
         return;
     if (v->step != DC_EX_STEP_NONE)
-        note_answer(v, export, s, out);
-    dc_ex_age_login(v, &s->bucket);
-    if (dc_ex_note_step(v, export, &s->volumes, out) ||
+        handle_response(v, export, s, out);
+    dc_ex_expire_credentials(v, &s->bucket);
+    if (dc_ex_handle_step_response(v, export, &s->volumes, out) ||
         !dc_ex_observe(v, export, &s->volumes, &x, out))
         return;
 
     const struct dc_ex_pushing pushing = observe_pushing(&x, s);
     for (unsigned i = 0; i < x.n; i++)
         dc_ex_plan_push(&x.volumes[i].observed, &pushing, i == 0, &x.volumes[i].plan);
-    defer_folder(&x);
+    defer_prefix_reservation(&x);
     dc_ex_explain_delays(&x);
-    if (!dc_ex_is_unknown(&x))
+    if (!dc_ex_has_unknown_volume(&x))
         dc_ex_report_push(&x, &pushing, out);
 
-    struct dc_ex_volume *volume = dc_ex_take_turn(&x, out);
+    struct dc_ex_volume *volume = dc_ex_pick_next_volume(&x, out);
     if (volume)
-        act(&x, volume, s, out);
+        apply_action(&x, volume, s, out);
 }
 
 static bool is_push(const struct dc_runtime_config *config, const json_t *export)
@@ -636,7 +644,7 @@ static void clear_state(void *context, void *state)
     (void)context;
     free(s->volumes.all);
     dc_ex_application_done(&s->application);
-    dc_credentials_done(&s->bucket.login);
+    dc_credentials_done(&s->bucket.credentials);
 }
 
 const struct dc_reconciler dc_ex_push_reconciler = {

@@ -13,12 +13,12 @@
 
 /* State shared by all volumes of a push. Times are Unix seconds. */
 struct dc_ex_pushing {
-    bool has_login;
+    bool has_credentials;
     int64_t expires_s; /* DC_EX_NEVER until the push is complete. */
 
     /* For a WorkloadSnapshot, whose backup is complete only with its manifests. */
-    bool of_several;
-    bool needs_folder; /* Ownership of the prefix has yet to be confirmed. */
+    bool is_workload;
+    bool needs_directory; /* Ownership of the prefix has yet to be confirmed. */
     /* The prefix was only probed and has no owner marker; see legacy_agent.h. */
     bool unmarked;
     bool all_stored;     /* The status shows every volume as uploaded. */
@@ -51,11 +51,11 @@ struct dc_ex_push_request {
  * Builds the request. With `chain`, `destination` is the location of the volume's block index.
  */
 void dc_ex_push_request(const json_t *destination, bool chain,
-                        const struct dc_credentials *login,
+                        const struct dc_credentials *credentials,
                         const struct dc_server_settings *plain, struct dc_ex_push_request *ret);
 /* Records the progress or completion that the agent reported. */
-void dc_ex_note_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
-                         int64_t now_s);
+void dc_ex_record_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
+                           int64_t now_s);
 
 /* Finds out whether the volume at `index` is uploaded, and records that in volume->observed. */
 void dc_ex_observe_transfer(const json_t *export, unsigned index, struct dc_ex_volume *volume);

@@ -28,33 +28,33 @@ void dc_ex_observe_transfer(const json_t *export, unsigned index, struct dc_ex_v
         o->stored_s = m->transfer.done_s;
 }
 
-static bool waits_for_login(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
-                            struct dc_ex_plan *plan)
+static bool waits_for_credentials(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                                  struct dc_ex_plan *plan)
 {
-    if (p->has_login)
+    if (p->has_credentials)
         return false;
     if (dc_ex_waits_for_retry(o, plan))
         return true;
     plan->unknown = true;
-    plan->action = DC_EX_READ_LOGIN;
+    plan->action = DC_EX_READ_CREDENTIALS;
     return true;
 }
 
 static bool waits_for_destination(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                                   struct dc_ex_plan *plan)
 {
-    if (!p->needs_folder)
-        return waits_for_login(o, p, plan);
-    if (strcmp(o->failure, DC_EX_FOLDER_TAKEN) == 0)
+    if (!p->needs_directory)
+        return waits_for_credentials(o, p, plan);
+    if (strcmp(o->failure, DC_EX_DIRECTORY_TAKEN) == 0)
         dc_ex_plan_release(o, plan);
-    if (dc_ex_waits_for_retry(o, plan) || waits_for_login(o, p, plan))
+    if (dc_ex_waits_for_retry(o, plan) || waits_for_credentials(o, p, plan))
         return true;
     if (o->failure[0])
         dc_ex_plan_report(plan, DC_EX_PENDING, o->failure, "%s", o->failure_text);
     else
         dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
                           "the prefix is being reserved in the bucket");
-    plan->action = DC_EX_RESERVE_FOLDER;
+    plan->action = DC_EX_RESERVE_DIRECTORY;
     return true;
 }
 
@@ -80,7 +80,7 @@ static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pu
                       is_due ? "all volumes are stored; their manifests follow"
                              : "the volumes are being stored at their destination");
     dc_ex_plan_release(o, plan);
-    if (plan->action == DC_EX_REST && is_due && !dc_ex_waits_for_retry(o, plan) &&
+    if (plan->action == DC_EX_NO_ACTION && is_due && !dc_ex_waits_for_retry(o, plan) &&
         !waits_for_destination(o, p, plan))
         plan->action = DC_EX_STORE_MANIFESTS;
 }
@@ -97,10 +97,10 @@ static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing 
     else
         dc_ex_plan_report(
             plan, DC_EX_SUCCEEDED, "Pushed",
-            p->of_several ? "all volumes and their manifests are stored at their destination"
-                          : "the volume is stored at its destination");
+            p->is_workload ? "all volumes and their manifests are stored at their destination"
+                           : "the volume is stored at its destination");
     dc_ex_plan_end(o, p->expires_s, plan);
-    if (plan->action == DC_EX_REST && o->has_own_copy && !o->node[0] && !o->worker.remains)
+    if (plan->action == DC_EX_NO_ACTION && o->has_own_copy && !o->node[0] && !o->worker.remains)
         plan->action = DC_EX_DELETE_COPY;
 }
 
@@ -110,7 +110,7 @@ void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing 
     dc_ex_plan_begin(o, ret);
     if (o->stored_s == 0)
         plan_transfer(o, p, ret);
-    else if (p->of_several && p->complete_s == 0)
+    else if (p->is_workload && p->complete_s == 0)
         plan_manifests(o, p, is_first && p->all_stored, ret);
     else
         plan_end(o, p, ret);

@@ -18,7 +18,7 @@
  * If a VM's name is too long for a label, KubeVirt keeps this many characters and appends a
  * hash.
  */
-#define MACHINE_ID_KEPT 54
+#define VM_ID_PREFIX_LENGTH 54
 
 /* --- Services --- */
 
@@ -49,7 +49,7 @@ static bool gets_label(const json_t *workload, const char *key, const char *valu
         return false;
     if (strcmp(key, "vmi.kubevirt.io/id") == 0)
         return len < DC_LABEL_SIZE ? strcmp(value, name) == 0
-                                   : strncmp(value, name, MACHINE_ID_KEPT) == 0;
+                                   : strncmp(value, name, VM_ID_PREFIX_LENGTH) == 0;
     if (strcmp(key, "vm.kubevirt.io/name") == 0)
         return strcmp(value, name) == 0 ||
                (value[0] && dc_json_text_is(workload, "spec.template.spec.hostname", value));
@@ -149,15 +149,15 @@ static json_t *begin_definition(enum dc_kube_kind kind, const json_t *object)
     json_t *metadata = json_object_get(made, "metadata");
 
     return made &&
-                   dc_ex_copy_marks(metadata, "labels",
-                                    dc_json_at(object, "metadata.labels")) &&
-                   dc_ex_copy_marks(metadata, "annotations",
-                                    dc_json_at(object, "metadata.annotations"))
+                   dc_ex_copy_portable_metadata(metadata, "labels",
+                                                dc_json_at(object, "metadata.labels")) &&
+                   dc_ex_copy_portable_metadata(metadata, "annotations",
+                                                dc_json_at(object, "metadata.annotations"))
                ? dc_steal(made)
                : NULL;
 }
 
-json_t *dc_ex_object_define(enum dc_kube_kind kind, const json_t *object)
+json_t *dc_ex_build_object_manifest(enum dc_kube_kind kind, const json_t *object)
 {
     /* A ServiceAccount's `secrets` field is omitted, because it lists its tokens. */
     static const char *const members[] = {
@@ -184,7 +184,7 @@ bool dc_ex_is_account_token(const json_t *secret)
 
 /* --- The schedule --- */
 
-json_t *dc_ex_schedule_define(const json_t *schedule)
+json_t *dc_ex_build_schedule_manifest(const json_t *schedule)
 {
     dc_autojson json_t *made = begin_definition(DC_KUBE_WORKLOADSNAPSHOT, schedule);
     dc_autojson json_t *spec = json_deep_copy(json_object_get(schedule, "spec"));
@@ -199,7 +199,7 @@ json_t *dc_ex_schedule_define(const json_t *schedule)
  * Omits the fields that refer to existing backups, because adopting those is the user's
  * decision.
  */
-json_t *dc_ex_export_define(const json_t *export)
+json_t *dc_ex_build_export_manifest(const json_t *export)
 {
     dc_autojson json_t *made = begin_definition(DC_KUBE_VOLUMEEXPORT, export);
     json_t *spec = json_deep_copy(json_object_get(export, "spec"));

@@ -23,7 +23,7 @@ bool dc_ex_may_be_service_of(const json_t *service, const json_t *workload);
  * Builds the manifest of a Service, ServiceAccount, ConfigMap or Secret. `kind` is needed
  * because list items lack that field.
  */
-json_t *dc_ex_object_define(enum dc_kube_kind kind, const json_t *object);
+json_t *dc_ex_build_object_manifest(enum dc_kube_kind kind, const json_t *object);
 /*
  * Returns true for a ServiceAccount token Secret. It is useless in another cluster, and would
  * leak credentials for this one.
@@ -34,5 +34,5 @@ bool dc_ex_is_account_token(const json_t *secret);
  * These build the manifests of a scheduled WorkloadSnapshot (suspended) and of its
  * VolumeExport.
  */
-json_t *dc_ex_schedule_define(const json_t *schedule);
-json_t *dc_ex_export_define(const json_t *export);
+json_t *dc_ex_build_schedule_manifest(const json_t *schedule);
+json_t *dc_ex_build_export_manifest(const json_t *export);

@@ -38,7 +38,7 @@ static const struct part {
              {DC_KUBE_SECRET, "Secrets"},
              {DC_KUBE_CONFIGMAP, "ConfigMaps"}};
 
-static const char *name_kind(enum dc_kube_kind kind)
+static const char *get_kind_name(enum dc_kube_kind kind)
 {
     return dc_kube_resource(kind)->kind;
 }
@@ -48,13 +48,13 @@ void dc_ex_application_done(struct dc_ex_application *a)
     json_decref(a->wanted);
     json_decref(a->left_out);
     free(a->page);
-    dc_ex_text_done(&a->documents);
+    dc_ex_wipe_and_free_text(&a->documents);
     *a = (struct dc_ex_application){0};
 }
 
 static bool includes(const json_t *export, const char *word)
 {
-    return dc_json_texts_have(dc_json_at(export, "spec.include"), word);
+    return dc_json_strings_contain(dc_json_at(export, "spec.include"), word);
 }
 
 /* Returns the workload's manifest, or NULL if the snapshot has only PVCs. */
@@ -72,8 +72,8 @@ static const json_t *find_workload(const json_t *export)
  * Records that an object is omitted, or the whole kind if `name` is NULL. The name is
  * sanitised, because a pod spec may contain any text.
  */
-static void leave_out(struct dc_ex_application *a, const char *kind, const char *name,
-                      const char *why)
+static void record_omission(struct dc_ex_application *a, const char *kind, const char *name,
+                            const char *why)
 {
     const int len =
         name ? (int)DC_MIN(strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-"), 253u) : 0;
@@ -90,20 +90,21 @@ static void leave_out(struct dc_ex_application *a, const char *kind, const char 
 static void keep_object(struct dc_ex_application *a, json_t *definition)
 {
     dc_autojson json_t *object = definition;
-    DC_AUTO(dc_ex_text_done) struct dc_buf text = DC_BUF(a->documents.max - a->documents.len);
+    DC_AUTO(dc_ex_wipe_and_free_text)
+    struct dc_buf text = DC_BUF(a->documents.max - a->documents.len);
 
     if (!object)
         a->documents.failed = true;
     else if (dc_yaml_add_document(&text, object))
         (void)dc_buf_add(&a->documents, text.data, text.len);
     else
-        leave_out(a, dc_json_text_or_empty(object, "kind"), dc_name(object),
-                  "with it, the manifests would exceed 960 KiB");
+        record_omission(a, dc_json_text_or_empty(object, "kind"), dc_name(object),
+                        "with it, the manifests would exceed 960 KiB");
 }
 
 /* Returns the reason to omit an object without reading it, or NULL to read it. */
-static const char *find_objection(const json_t *export, const struct part *part,
-                                  const char *name)
+static const char *find_reason_to_omit(const json_t *export, const struct part *part,
+                                       const char *name)
 {
     const json_t *to = dc_ex_destination(export);
     const bool is_secret = part->kind == DC_KUBE_SECRET;
@@ -132,12 +133,12 @@ static void keep_schedule(struct dc_view *v, const json_t *export, struct dc_ex_
     const json_t *schedule =
         dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(owner), dc_ex_source_name(owner));
     if (!includes(export, "Schedule") || !dc_json_str(schedule, "spec.schedule")) {
-        leave_out(a, "Schedule", dc_ex_source_name(owner),
-                  includes(export, "Schedule") ? "it does not exist" : NOT_INCLUDED);
+        record_omission(a, "Schedule", dc_ex_source_name(owner),
+                        includes(export, "Schedule") ? "it does not exist" : NOT_INCLUDED);
         return;
     }
-    keep_object(a, dc_ex_schedule_define(schedule));
-    keep_object(a, dc_ex_export_define(owner));
+    keep_object(a, dc_ex_build_schedule_manifest(schedule));
+    keep_object(a, dc_ex_build_export_manifest(owner));
 }
 
 static int begin_gathering(struct dc_view *v, const json_t *export, struct dc_ex_application *a,
@@ -155,17 +156,17 @@ static int begin_gathering(struct dc_view *v, const json_t *export, struct dc_ex
     if (workload && includes(export, "Services"))
         a->documents.failed |= !(a->page = strdup(""));
     else if (workload)
-        leave_out(a, "Service", NULL, NOT_INCLUDED);
+        record_omission(a, "Service", NULL, NOT_INCLUDED);
     if (json_array_size(a->wanted) == DC_WS_REFERENCES)
-        leave_out(a, "Further reference", NULL, "only the first 256 are considered");
+        record_omission(a, "Further reference", NULL, "only the first 256 are considered");
     keep_schedule(v, export, a);
     return 0;
 }
 
 /* --- Responses --- */
 
-static void note_services(const struct dc_answer *answer, const json_t *export,
-                          struct dc_ex_application *a)
+static void handle_service_list(const struct dc_answer *answer, const json_t *export,
+                                struct dc_ex_application *a)
 {
     const char *next = dc_json_text_or_empty(answer->body, "metadata.continue");
     const json_t *service;
@@ -173,18 +174,19 @@ static void note_services(const struct dc_answer *answer, const json_t *export,
 
     free(dc_steal(a->page));
     if (answer->answer != DC_KUBE_DONE) {
-        leave_out(a, "Service", NULL,
-                  "Decant may not list them; apply the role decant-exports of this version");
+        record_omission(
+            a, "Service", NULL,
+            "Decant may not list them; apply the role decant-exports of this version");
         return;
     }
     json_array_foreach (json_object_get(answer->body, "items"), i, service)
         if (dc_ex_is_service_of(service, find_workload(export)))
-            keep_object(a, dc_ex_object_define(DC_KUBE_SERVICE, service));
+            keep_object(a, dc_ex_build_object_manifest(DC_KUBE_SERVICE, service));
         else if (dc_ex_may_be_service_of(service, find_workload(export)))
-            leave_out(a, "Service", dc_name(service),
-                      "it selects a label that the workload's template lacks");
+            record_omission(a, "Service", dc_name(service),
+                            "it selects a label that the workload's template lacks");
     if (next[0] && ++a->pages == PAGES_MAX)
-        leave_out(a, "Further Service", NULL, "only the first 10,000 are considered");
+        record_omission(a, "Further Service", NULL, "only the first 10,000 are considered");
     else if (next[0])
         a->documents.failed |= !(a->page = strdup(next));
 }
@@ -197,14 +199,15 @@ static const struct part *find_next(const struct dc_ex_application *a, size_t *r
 {
     for (const struct part *part = parts; part < parts + DC_LEN(parts); part++)
         for (size_t i = 0; i < json_array_size(a->wanted); i++)
-            if (dc_json_text_is(json_array_get(a->wanted, i), "kind", name_kind(part->kind))) {
+            if (dc_json_text_is(json_array_get(a->wanted, i), "kind",
+                                get_kind_name(part->kind))) {
                 *ret = i;
                 return part;
             }
     return NULL;
 }
 
-static void note_object(const struct dc_answer *answer, struct dc_ex_application *a)
+static void handle_object_response(const struct dc_answer *answer, struct dc_ex_application *a)
 {
     size_t at = 0;
     const struct part *part = find_next(a, &at);
@@ -212,24 +215,24 @@ static void note_object(const struct dc_answer *answer, struct dc_ex_application
     if (!part)
         return;
     const json_t *wanted = json_array_get(a->wanted, at);
-    const char *kind = name_kind(part->kind), *name = dc_json_text_or_empty(wanted, "name");
+    const char *kind = get_kind_name(part->kind), *name = dc_json_text_or_empty(wanted, "name");
     if (answer->answer == DC_KUBE_NOT_FOUND) {
         if (!dc_json_bool(wanted, "optional"))
-            leave_out(a, kind, name, "it does not exist");
+            record_omission(a, kind, name, "it does not exist");
     } else if (answer->answer != DC_KUBE_DONE) {
-        leave_out(a, kind, name, "Decant may not read it");
+        record_omission(a, kind, name, "Decant may not read it");
     } else if (part->kind == DC_KUBE_SECRET && dc_ex_is_account_token(answer->body)) {
-        leave_out(a, kind, name, "it is the token of a ServiceAccount");
+        record_omission(a, kind, name, "it is the token of a ServiceAccount");
     } else {
-        keep_object(a, dc_ex_object_define(part->kind, answer->body));
+        keep_object(a, dc_ex_build_object_manifest(part->kind, answer->body));
         if (part->kind == DC_KUBE_SERVICEACCOUNT)
             a->documents.failed |= !dc_ws_add_pull_secrets(a->wanted, answer->body);
     }
     (void)json_array_remove(a->wanted, at);
 }
 
-void dc_ex_note_application(const struct dc_view *v, const json_t *export,
-                            struct dc_ex_application *a, struct dc_ex_failure *failure)
+void dc_ex_handle_object_response(const struct dc_view *v, const json_t *export,
+                                  struct dc_ex_application *a, struct dc_ex_failure *failure)
 {
     const struct dc_answer *answer = v->answers;
 
@@ -237,16 +240,16 @@ void dc_ex_note_application(const struct dc_view *v, const json_t *export,
         return;
     if (answer->answer == DC_KUBE_UNKNOWN) {
         if (dc_ex_find_refusal(v))
-            dc_ex_note_failure(failure, v, "Unavailable", answer->err.msg);
+            dc_ex_record_failure(failure, v, "Unavailable", answer->err.msg);
         return;
     }
     dc_ex_forget_failure(failure);
     if (answer->answer == DC_KUBE_EXPIRED)
         dc_ex_application_done(a);
     else if (a->page)
-        note_services(answer, export, a);
+        handle_service_list(answer, export, a);
     else
-        note_object(answer, a);
+        handle_object_response(answer, a);
 }
 
 /* --- Requests --- */
@@ -257,7 +260,7 @@ static bool read_next(const json_t *export, struct dc_ex_application *a, struct 
     const struct dc_kube_request list = {
         .verb = DC_KUBE_LIST,
         .ref = {DC_KUBE_SERVICE, dc_namespace(export), NULL, NULL},
-        .page = a->page && a->page[0] ? a->page : NULL,
+        .continue_token = a->page && a->page[0] ? a->page : NULL,
         .limit = SERVICES_PAGE};
     const struct part *part;
     size_t at = 0;
@@ -268,13 +271,13 @@ static bool read_next(const json_t *export, struct dc_ex_application *a, struct 
     }
     for (; (part = find_next(a, &at)); (void)json_array_remove(a->wanted, at)) {
         const char *name = dc_json_text_or_empty(json_array_get(a->wanted, at), "name");
-        const char *objection = find_objection(export, part, name);
+        const char *objection = find_reason_to_omit(export, part, name);
 
         if (!objection) {
             dc_read(out, part->kind, dc_namespace(export), name);
             return true;
         }
-        leave_out(a, name_kind(part->kind), name, objection);
+        record_omission(a, get_kind_name(part->kind), name, objection);
     }
     return false;
 }
@@ -291,7 +294,7 @@ bool dc_ex_gather_application(struct dc_view *v, const json_t *export,
     }
     if (a->wanted && read_next(export, a, out)) {
         out->step = DC_EX_STEP_APPLICATION;
-        out->tolerant = true;
+        out->tolerates_4xx = true;
         return false;
     }
     if (a->unnamed > 0)

@@ -36,8 +36,8 @@ bool dc_ex_gather_application(struct dc_view *v, const json_t *export,
                               struct dc_ex_application *a, struct dc_ex_failure *failure,
                               struct dc_outcome *out);
 /* Handles the response to a DC_EX_STEP_APPLICATION request. */
-void dc_ex_note_application(const struct dc_view *v, const json_t *export,
-                            struct dc_ex_application *a, struct dc_ex_failure *failure);
+void dc_ex_handle_object_response(const struct dc_view *v, const json_t *export,
+                                  struct dc_ex_application *a, struct dc_ex_failure *failure);
 
 /*
  * Checks manifests that are already in the bucket and differ from ours. Returns true if they

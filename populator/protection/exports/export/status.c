@@ -10,7 +10,7 @@
 #include "exports/export/manifests.h"
 #include "exports/reader/volume.h"
 
-const struct dc_ex_volume *dc_ex_speaker(const struct dc_ex_export *x)
+const struct dc_ex_volume *dc_ex_get_representative_volume(const struct dc_ex_export *x)
 {
     const struct dc_ex_volume *other = NULL;
 
@@ -39,7 +39,8 @@ static json_t *describe_content(const json_t *export, const struct dc_ex_volume 
 {
     const struct dc_ex_memory *m = volume->memory;
     const struct dc_volume_content *c = &m->content;
-    dc_autojson json_t *exact = dc_ex_exact_make(dc_ex_destination(export), m->tree, m->size);
+    dc_autojson json_t *exact =
+        dc_ex_build_exact_spec(dc_ex_destination(export), m->tree, m->size);
 
     if (!c->known && !dc_json_text_is(volume->claim, "spec.volumeMode", "Block"))
         return json_pack(
@@ -90,7 +91,7 @@ static json_t *make_server(const struct dc_ex_volume *volume)
     char agent[DC_AGENT_TARGET_SIZE] = "", worker[DC_WORKER_NAME_SIZE];
 
     if (plan->phase == DC_EX_READY)
-        dc_agent_target(&volume->agent, agent);
+        dc_format_agent_address(&volume->agent, agent);
     return json_pack("{ss ss ss ss ss* ss* sI}", "volume", volume->name, "id", volume->id,
                      "node", plan->node, "agent", agent, "bundle",
                      plan->node[0] && volume->bundle[0] ? volume->bundle : NULL, "worker",
@@ -105,7 +106,7 @@ static json_t *make_server(const struct dc_ex_volume *volume)
 static json_t *make_servers(const struct dc_ex_export *x)
 {
     dc_autojson json_t *servers = json_array();
-    const bool several = dc_ex_is_of_workload(x->object);
+    const bool several = dc_ex_has_workload_source(x->object);
 
     for (unsigned i = 0; i < x->n; i++)
         if (x->volumes[i].name[0] && (several || x->volumes[i].plan.generation > 0) &&
@@ -124,12 +125,13 @@ static json_t *make_definitions(const struct dc_ex_export *x, bool ready)
 {
     json_t *before = dc_json_at(x->object, "status.definitions");
 
-    if (!dc_ex_is_of_workload(x->object))
-        return ready ? json_pack("[o]", dc_ex_claim_define(x->volumes->name, x->volumes->claim))
+    if (!dc_ex_has_workload_source(x->object))
+        return ready ? json_pack("[o]",
+                                 dc_ex_build_pvc_manifest(x->volumes->name, x->volumes->claim))
                      : NULL;
     if (before)
         return json_incref(before);
-    return x->snapshot ? dc_ex_workload_define(x->snapshot) : NULL;
+    return x->snapshot ? dc_ex_build_workload_manifests(x->snapshot) : NULL;
 }
 
 /*
@@ -150,7 +152,7 @@ static void set_ready(const struct dc_ex_export *x, const struct dc_ex_plan *pla
                       const json_t *contents, struct dc_outcome *out)
 {
     const bool done = plan->phase == DC_EX_READY || plan->phase == DC_EX_SUCCEEDED;
-    const bool retries = dc_ex_speaker(x)->delay == DC_EX_RETRYING;
+    const bool retries = dc_ex_get_representative_volume(x)->delay == DC_EX_RETRYING;
     const bool usual = (plan->phase != DC_EX_PENDING && !retries) ||
                        strcmp(plan->reason, "Starting") == 0 ||
                        strcmp(plan->reason, "Copying") == 0;
@@ -169,7 +171,7 @@ static void set_ready(const struct dc_ex_export *x, const struct dc_ex_plan *pla
 
 static void warn_of_slow_attach(const struct dc_ex_export *x, struct dc_outcome *out)
 {
-    const struct dc_ex_volume *volume = dc_ex_speaker(x);
+    const struct dc_ex_volume *volume = dc_ex_get_representative_volume(x);
 
     if (volume->delay == DC_EX_SLOW_ATTACH &&
         !dc_json_find(dc_json_at(x->object, "status.conditions"), "message",
@@ -185,11 +187,11 @@ void dc_ex_report(const struct dc_ex_export *x, int64_t expires_s, json_t *own,
                                          [DC_EX_TERMINATED] = "Terminated",
                                          [DC_EX_RUNNING] = "Running",
                                          [DC_EX_SUCCEEDED] = "Succeeded"};
-    const struct dc_ex_plan *plan = &dc_ex_speaker(x)->plan;
+    const struct dc_ex_plan *plan = &dc_ex_get_representative_volume(x)->plan;
     dc_autojson json_t *contents = make_contents(x), *members = own;
     dc_autojson json_t *status = json_pack(
         "{ss so* so so* sO* sO*}", "phase", phases[plan->phase], "ttlExpirationTime",
-        dc_ex_time_make(expires_s == DC_EX_NEVER ? 0 : expires_s), "servers", make_servers(x),
+        dc_ex_format_time(expires_s == DC_EX_NEVER ? 0 : expires_s), "servers", make_servers(x),
         "definitions", make_definitions(x, plan->phase == DC_EX_READY), "sourceUID",
         get_source_uid(x), "contents", json_array_size(contents) > 0 ? contents : NULL);
 

@@ -49,25 +49,25 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
         return;
     request->export_id = volume->id;
     request->generation = volume->plan.generation;
-    request->claim =
-        dc_ex_borrow(dc_claim_text(dc_namespace(x->object), volume->observed.claim, claim));
+    request->claim = dc_ex_cast_away_const(
+        dc_claim_text(dc_namespace(x->object), volume->observed.claim, claim));
     request->volume = &message.volume;
     if (!volume->observed.node[0]) { /* The new attempt may use a different agent. */
-        volume->memory->released = false;
+        volume->memory->is_legacy_agent = false;
         volume->memory->silent_s = 0;
     }
     out->step = DC_EX_STEP_START;
     (void)snprintf(volume->memory->node, sizeof volume->memory->node, "%s", volume->plan.node);
-    if (volume->memory->released)
-        dc_ex_released_start(x->view, &volume->agent, request, START_MS, out);
+    if (volume->memory->is_legacy_agent)
+        dc_ex_legacy_start_export(x->view, &volume->agent, request, START_MS, out);
     else
         dc_call_agent(out, get_agents(x->view), &volume->agent, "StartExport", &request->base,
                       START_MS);
     dc_volume_message_done(&message);
 }
 
-static void note_silence(const struct dc_view *v, struct dc_ex_memories *memories,
-                         const struct dc_err *err, struct dc_outcome *out)
+static void record_unreachable_agent(const struct dc_view *v, struct dc_ex_memories *memories,
+                                     const struct dc_err *err, struct dc_outcome *out)
 {
     struct dc_ex_memory *m = &memories->all[memories->turn];
 
@@ -81,31 +81,31 @@ static void note_silence(const struct dc_view *v, struct dc_ex_memories *memorie
         m->generation = memories->generation;
         m->served = DC_EX_STOPPED;
         m->silent_s = 0;
-        dc_ex_note_failure(&m->failure, v,
-                           is_lost ? "WorkerUnreachable" : dc_err_reason(err->kind), err->msg);
+        dc_ex_record_failure(
+            &m->failure, v, is_lost ? "WorkerUnreachable" : dc_err_reason(err->kind), err->msg);
     }
     (void)snprintf(m->silence, sizeof m->silence, "%.255s", is_long ? err->msg : "");
 }
 
-bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, bool serves,
-                      Decant__V1alpha1__ExportStatus *ret, struct dc_outcome *out)
+bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories *memories,
+                                 bool serves, Decant__V1alpha1__ExportStatus *ret,
+                                 struct dc_outcome *out)
 {
     struct dc_ex_memory *m = &memories->all[memories->turn];
     const struct dc_agent_answer *answer = dc_agent_answer(v);
     const ProtobufCMessage *reply = answer ? answer->reply : NULL;
 
     if (!reply) {
-        if (answer && answer->err.kind == DC_UNSUPPORTED && !m->released)
-            m->released = true;
+        if (answer && answer->err.kind == DC_UNSUPPORTED && !m->is_legacy_agent)
+            m->is_legacy_agent = true;
         else if (answer)
-            note_silence(v, memories, &answer->err, out);
-        else if (v->trouble) /* The call could not be sent. */
-            note_silence(v, memories, v->trouble, out);
+            record_unreachable_agent(v, memories, &answer->err, out);
+        else if (v->last_error) /* The call could not be sent. */
+            record_unreachable_agent(v, memories, v->last_error, out);
         return false;
     }
-    if (m->released)
-        dc_export_status_from_released((const Decant__V1alpha1__FillStatus *)reply, serves,
-                                       ret);
+    if (m->is_legacy_agent)
+        dc_export_status_from_legacy((const Decant__V1alpha1__FillStatus *)reply, serves, ret);
     else
         *ret = *(const Decant__V1alpha1__ExportStatus *)reply;
     if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING || ret->waits_for[0] ||
@@ -120,9 +120,9 @@ bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, 
         return true;
     m->served = DC_EX_STOPPED;
     m->refused = m->refused || ret->error->refused_by[0];
-    dc_ex_note_failure(&m->failure, v,
-                       serves ? ret->error->reason : dc_ex_push_reason(ret->error->reason),
-                       ret->error->message);
+    dc_ex_record_failure(&m->failure, v,
+                         serves ? ret->error->reason : dc_ex_push_reason(ret->error->reason),
+                         ret->error->message);
     if (m->failure.count % TRIES_PER_NODE == 0 && !m->has_stored)
         memcpy(m->failed_node, m->node, sizeof m->failed_node);
     return true;
@@ -137,7 +137,7 @@ static struct dc_file_stat read_stat(const Decant__V1alpha1__FileStat *s)
                                  .mtime_ns = s->mtime_nanoseconds};
 }
 
-void dc_ex_note_content(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status)
+void dc_ex_record_content(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status)
 {
     const Decant__V1alpha1__VolumeContent *from = status->content;
     const Decant__V1alpha1__DiskFile *file = from ? from->disk_file : NULL;
@@ -166,11 +166,11 @@ void dc_ex_stop(struct dc_view *v, const struct dc_agent_pod *agent, const char 
                        is_deleted);
 }
 
-bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
-                     struct dc_outcome *out)
+bool dc_ex_handle_stop_response(struct dc_view *v, const json_t *export,
+                                struct dc_ex_memories *memories, struct dc_outcome *out)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
-    const json_t *server = dc_ex_server(export, memories->turn);
+    const json_t *server = dc_ex_get_server_status(export, memories->turn);
     struct dc_ex_memory *m = &memories->all[memories->turn];
     struct dc_agent_pod agent;
     char id[DC_EX_ID_SIZE];
@@ -184,8 +184,9 @@ bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memor
     m->outdated = false;
     m->silent_s = 0;
     m->digest[0] = '\0';
-    if (memories->by_worker || !dc_agent_pod_on(v, dc_json_str(server, "bundle"),
-                                                dc_json_text_or_empty(server, "node"), &agent))
+    if (memories->by_worker ||
+        !dc_find_agent_on_node(v, dc_json_str(server, "bundle"),
+                               dc_json_text_or_empty(server, "node"), &agent))
         return false;
     out->step = DC_EX_STEP_NONE; /* Ignore the response. */
     dc_call_release_job((struct dc_job_call){get_agents(v), &agent, out},

@@ -72,8 +72,8 @@ static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out
 
     for (const json_t *next; (next = json_array_get(s->unwanted, 0));
          (void)json_array_remove(s->unwanted, 0))
-        if (dc_agent_pod_on(v, dc_json_str(next, "bundle"), dc_json_text_or_empty(next, "node"),
-                            &agent)) {
+        if (dc_find_agent_on_node(v, dc_json_str(next, "bundle"),
+                                  dc_json_text_or_empty(next, "node"), &agent)) {
             dc_ex_stop(v, &agent, dc_json_text_or_empty(next, "id"),
                        dc_json_int(next, "generation"), dc_json_bool(next, "deleted"), out);
             return true;
@@ -107,15 +107,16 @@ static const char *get_export_uid(const struct dc_runtime_config *config, const 
                : NULL;
 }
 
-static void name_export(const struct dc_runtime_config *config, const json_t *object,
-                        struct dc_keys *ret)
+static void index_by_export_uid(const struct dc_runtime_config *config, const json_t *object,
+                                struct dc_keys *ret)
 {
     dc_keys_add(ret, NULL, get_export_uid(config, object));
 }
 
 /* The kinds of a worker's objects, in deletion order. */
-static const struct dc_owned workers[] = {
-    {DC_KUBE_POD, name_export}, {DC_KUBE_PVC, name_export}, {DC_KUBE_PV, name_export}};
+static const struct dc_owned workers[] = {{DC_KUBE_POD, index_by_export_uid},
+                                          {DC_KUBE_PVC, index_by_export_uid},
+                                          {DC_KUBE_PV, index_by_export_uid}};
 
 /* Returns false if all worker objects are gone or being deleted. */
 static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
@@ -191,8 +192,8 @@ static bool is_wanted(struct dc_view *v, const char *node, const char *id)
 {
     const size_t len = strcspn(id, ".");
     const json_t *export = find_export(v, id);
-    const json_t *server =
-        dc_ex_server(export, id[len] ? (unsigned)strtoul(id + len + 1, NULL, 10) : 0);
+    const json_t *server = dc_ex_get_server_status(
+        export, id[len] ? (unsigned)strtoul(id + len + 1, NULL, 10) : 0);
 
     return export && dc_json_text_is(server, "node", node) && !dc_json_str(server, "worker");
 }
@@ -233,7 +234,7 @@ static void reconcile_orphans(struct dc_view *v, const json_t *pod, void *state,
         list_orphans(v, &agent, s);
     if (stop_next(v, s, out) || v->now_ms < s->search_ms)
         return; /* No timer is needed: the runtime resyncs several times an hour. */
-    if (!dc_agents_take_turn(c->agents, v, &s->turn_ms, out))
+    if (!dc_agents_acquire_call_slot(c->agents, v, &s->turn_ms, out))
         return;
     out->step = DC_EX_STEP_LIST;
     dc_call_list_jobs((struct dc_job_call){c->agents, &agent, out});

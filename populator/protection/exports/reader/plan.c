@@ -61,7 +61,7 @@ void dc_ex_plan_end(const struct dc_ex_observed *o, int64_t delete_s, struct dc_
 {
     dc_ex_plan_release(o, p);
     p->wake_s = delete_s;
-    if (o->now_s >= delete_s && p->action == DC_EX_REST)
+    if (o->now_s >= delete_s && p->action == DC_EX_NO_ACTION)
         p->action = DC_EX_DELETE;
 }
 
@@ -202,7 +202,7 @@ static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc
                 "waiting for the CSI driver to create a temporary clone of PVC %s", o->claim);
         if (!dc_ex_waits_for_retry(o, p))
             p->action = DC_EX_CREATE_WORKER;
-    } else if (w->going) {
+    } else if (w->deleting) {
         if (!dc_ex_waits_for_retry(o, p))
             dc_ex_plan_report(p, DC_EX_PENDING, "Starting",
                               "waiting for the previous worker pod to terminate");

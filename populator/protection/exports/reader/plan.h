@@ -34,7 +34,7 @@ struct dc_ex_worker {
     bool removable; /* The pod, PVC or PV exists and is not being deleted. */
     bool stale;     /* The PVC or PV is unusable, so all three objects must be deleted. */
     enum dc_worker_state state;
-    bool going, outdated;
+    bool deleting, outdated;
     bool awaits_clone;  /* The driver is cloning the Block volume for the pod. */
     int64_t generation; /* The export generation for which the pod was created. */
     const char *node;   /* The pod's node. */
@@ -87,7 +87,7 @@ struct dc_ex_observed {
 };
 
 enum dc_ex_action {
-    DC_EX_REST,
+    DC_EX_NO_ACTION,
     DC_EX_COPY,  /* Create the temporary PVC from the snapshot. */
     DC_EX_START, /* Start the export on the agent, or poll it. */
     DC_EX_STOP,
@@ -100,8 +100,8 @@ enum dc_ex_action {
     DC_EX_READ_TOKEN,
     DC_EX_MAKE_TOKEN,
     /* Only for exports with a destination. */
-    DC_EX_READ_LOGIN,
-    DC_EX_RESERVE_FOLDER,
+    DC_EX_READ_CREDENTIALS,
+    DC_EX_RESERVE_DIRECTORY,
     DC_EX_STORE_MANIFESTS,
 };
 

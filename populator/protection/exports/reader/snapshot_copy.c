@@ -22,9 +22,9 @@
 /*
  * Records why the snapshot cannot be exported, unless `volume` is NULL. Always returns false.
  */
-__attribute__((format(printf, 3, 4))) static bool note_obstacle(struct dc_ex_volume *volume,
-                                                                const char *reason,
-                                                                const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static bool record_obstacle(struct dc_ex_volume *volume,
+                                                                  const char *reason,
+                                                                  const char *fmt, ...)
 {
     va_list ap;
 
@@ -45,22 +45,22 @@ static bool can_export(const json_t *export, const json_t *snapshot,
         dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
 
     if (!snapshot)
-        return note_obstacle(volume, "SourceNotFound",
-                             "waiting for WorkloadSnapshot %s, which does not exist",
-                             dc_ex_source_name(export));
+        return record_obstacle(volume, "SourceNotFound",
+                               "waiting for WorkloadSnapshot %s, which does not exist",
+                               dc_ex_source_name(export));
     if (uid && !dc_json_text_is(snapshot, "metadata.uid", uid))
-        return note_obstacle(
+        return record_obstacle(
             volume, "SourceNotFound",
             "the WorkloadSnapshot was replaced by another one; create another export");
     if (dc_json_str(snapshot, "spec.schedule"))
-        return note_obstacle(
+        return record_obstacle(
             volume, "Unsupported",
             "the WorkloadSnapshot is a schedule: export one of the snapshots that it takes, "
             "or all of them to a bucket, with spec.destination");
     return dc_json_bool(snapshot, "status.readyToUse") ||
-           note_obstacle(volume, "SourceNotReady",
-                         "waiting for the WorkloadSnapshot to be ready to use: %s",
-                         dc_json_text_or_empty(ready, "message"));
+           record_obstacle(volume, "SourceNotReady",
+                           "waiting for the WorkloadSnapshot to be ready to use: %s",
+                           dc_json_text_or_empty(ready, "message"));
 }
 
 static const json_t *get_source(struct dc_view *v, enum dc_kube_kind kind, const json_t *export)
@@ -70,8 +70,9 @@ static const json_t *get_source(struct dc_view *v, enum dc_kube_kind kind, const
 
 const json_t *dc_ex_find_workload(struct dc_view *v, const json_t *export)
 {
-    const json_t *snapshot =
-        dc_ex_is_of_workload(export) ? get_source(v, DC_KUBE_WORKLOADSNAPSHOT, export) : NULL;
+    const json_t *snapshot = dc_ex_has_workload_source(export)
+                                 ? get_source(v, DC_KUBE_WORKLOADSNAPSHOT, export)
+                                 : NULL;
 
     return can_export(export, snapshot, NULL) ? snapshot : NULL;
 }
@@ -87,8 +88,8 @@ static bool observe_workload(const struct dc_ex_export *x, struct dc_ex_volume *
     volume->copy.snapshot = dc_json_text_or_empty(recorded, "volumeSnapshotName");
     volume->copy.size = json_object_get(recorded, "restoreSize");
     volume->copy.claim = json_object_get(recorded, "claim");
-    return recorded || note_obstacle(volume, "SourceNotFound",
-                                     "the WorkloadSnapshot has no such volume any more");
+    return recorded || record_obstacle(volume, "SourceNotFound",
+                                       "the WorkloadSnapshot has no such volume any more");
 }
 
 static bool observe_snapshot(const struct dc_ex_export *x, struct dc_ex_volume *volume)
@@ -98,17 +99,17 @@ static bool observe_snapshot(const struct dc_ex_export *x, struct dc_ex_volume *
         dc_json_text_or_empty(snapshot, "spec.source.persistentVolumeClaimName");
 
     if (!snapshot)
-        return note_obstacle(volume, "SourceNotFound",
-                             "waiting for VolumeSnapshot %s, which does not exist",
-                             volume->name);
+        return record_obstacle(volume, "SourceNotFound",
+                               "waiting for VolumeSnapshot %s, which does not exist",
+                               volume->name);
     if (!dc_json_bool(snapshot, "status.readyToUse"))
-        return note_obstacle(volume, "SourceNotReady",
-                             "waiting for the VolumeSnapshot to be ready to use");
+        return record_obstacle(volume, "SourceNotReady",
+                               "waiting for the VolumeSnapshot to be ready to use");
     volume->copy.snapshot = volume->name;
     volume->copy.size = dc_json_at(snapshot, "status.restoreSize");
     volume->copy.claim = dc_view_get(x->view, DC_KUBE_PVC, dc_namespace(snapshot), claim);
     return volume->copy.claim ||
-           note_obstacle(
+           record_obstacle(
                volume, "Unsupported",
                "PVC %.253s, from which the snapshot was taken, has been deleted, so the "
                "volume's settings are unknown: create a PVC from the snapshot, and export that",
@@ -117,8 +118,8 @@ static bool observe_snapshot(const struct dc_ex_export *x, struct dc_ex_volume *
 
 void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
-    (void)(dc_ex_is_of_workload(x->object) ? observe_workload(x, volume)
-                                           : observe_snapshot(x, volume));
+    (void)(dc_ex_has_workload_source(x->object) ? observe_workload(x, volume)
+                                                : observe_snapshot(x, volume));
 }
 
 /* --- The temporary PVC --- */
@@ -183,7 +184,8 @@ static json_t *make_claim(struct dc_view *v, const json_t *export,
     if (!least || !dc_parse_quantity(least, &bytes) ||
         bytes <= dc_json_quantity(requests, "storage"))
         size = json_object_get(requests, "storage");
-    if (!dc_json_put(metadata, "annotations", json_pack("{ss}", DC_NOTE_IMMEDIATE, "true")))
+    if (!dc_json_put(metadata, "annotations",
+                     json_pack("{ss}", DC_ANNOTATION_IMMEDIATE, "true")))
         return NULL;
     return json_pack("{ss ss sO s{sO* sO* s[s] s{s{sO}} s{ss ss ss} so}}", "apiVersion", "v1",
                      "kind", "PersistentVolumeClaim", "metadata", metadata, "spec",

@@ -45,7 +45,7 @@ void dc_ex_explain_delays(struct dc_ex_export *x)
         const struct dc_ex_observed *o = &volume->observed;
         struct dc_ex_plan *plan = &volume->plan;
         const bool starts = strcmp(plan->reason, "Starting") == 0;
-        const bool has_outage = dc_texts_have(outages, DC_LEN(outages), o->failure);
+        const bool has_outage = dc_strings_contain(outages, DC_LEN(outages), o->failure);
 
         if (has_outage && (starts || strcmp(plan->reason, "Pushing") == 0))
             dc_ex_plan_report(plan, retrying, o->failure, "%s", o->failure_text);

@@ -35,7 +35,7 @@ static enum dc_fill_mode get_mode(struct dc_view *v, const json_t *volume)
 static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *volume)
 {
     const enum dc_fill_mode mode = get_mode(v, volume->volume);
-    struct dc_need needs[DC_MAX_NEEDS];
+    struct dc_credential_ref needs[DC_MAX_CREDENTIAL_REFS];
 
     if (mode == DC_MODE_WORKER)
         return "is not in direct mode";
@@ -43,7 +43,8 @@ static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *v
         return "has refused the node agent";
     if (dc_attach_needed(v, volume->volume))
         return "has to attach volumes";
-    return dc_volume_needs(volume->volume, true, needs, 0) > 0 ? "needs Secrets" : NULL;
+    return dc_add_volume_secret_refs(volume->volume, true, needs, 0) > 0 ? "needs Secrets"
+                                                                         : NULL;
 }
 
 /* Decides between a node agent and a worker pod. */
@@ -68,13 +69,13 @@ static bool is_filled_copy(const struct dc_ex_volume *volume)
 {
     return dc_json_text_is(volume->claim, "spec.dataSourceRef.kind", "Clone") &&
            dc_json_text_is(volume->claim, "spec.dataSourceRef.name", volume->id) &&
-           dc_claim_data_of(volume->claim, volume->volume) == DC_DATA_THERE;
+           dc_judge_claim_data(volume->claim, volume->volume) == DC_DATA_PRESENT;
 }
 
 static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
     const char *ns = dc_namespace(x->object);
-    const bool copies = !dc_ex_is_of_claim(x->object);
+    const bool copies = !dc_ex_has_pvc_source(x->object);
     struct dc_ex_observed *o = &volume->observed;
 
     o->claim = copies ? volume->id : volume->name;
@@ -106,7 +107,7 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     o->has_own_copy = copies && is_filled_copy(volume) &&
                       dc_is_owned_by(volume->claim, x->object) &&
                       dc_json_label(volume->claim, DC_LABEL_TEMPORARY);
-    o->user = dc_name(dc_pod_of_claim(x->view, ns, o->claim, false));
+    o->user = dc_name(dc_find_pod_using_claim(x->view, ns, o->claim, false));
 }
 
 /* --- Choosing the reader --- */
@@ -119,7 +120,7 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
 
     o->node = dc_json_text_or_empty(server, "node");
     volume->bundle =
-        o->node[0] ? dc_json_text_or_empty(server, "bundle") : dc_bundle_of(v, driver);
+        o->node[0] ? dc_json_text_or_empty(server, "bundle") : dc_get_driver_bundle(v, driver);
     o->agents = dc_describe_agents(v, volume->bundle);
     o->generation = dc_json_int(server, "generation");
     o->served = m->generation == o->generation ? m->served : DC_EX_UNKNOWN;
@@ -132,18 +133,18 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
     if (o->worker.wanted)
         return;
     if (o->node[0]) {
-        o->agent_ready = dc_agent_pod_on(v, volume->bundle, o->node, &volume->agent);
-        o->node_gone = dc_node_gone(dc_view_get(v, DC_KUBE_NODE, NULL, o->node)) ||
+        o->agent_ready = dc_find_agent_on_node(v, volume->bundle, o->node, &volume->agent);
+        o->node_gone = dc_node_is_gone(dc_view_get(v, DC_KUBE_NODE, NULL, o->node)) ||
                        dc_bundle_is_retired(v, volume->bundle, driver);
         return;
     }
     if (!o->bound || o->unsupported[0])
         return;
-    const struct dc_node_needs needs = {.driver = driver,
-                                        .bundle = volume->bundle,
-                                        .volume = volume->volume,
-                                        .after = m->failed_node,
-                                        .spread = m->failed_node[0] ? NULL : volume->id};
+    const struct dc_node_requirements needs = {.driver = driver,
+                                               .bundle = volume->bundle,
+                                               .volume = volume->volume,
+                                               .after = m->failed_node,
+                                               .spread = m->failed_node[0] ? NULL : volume->id};
     o->choice = dc_choose_node(v, &needs);
     /*
      * As with imports, fall back to a worker pod unless the driver is explicitly configured for
@@ -153,16 +154,16 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
         !o->choice[0] && get_mode(v, volume->volume) != DC_MODE_LISTED && dc_worker_template(v);
     /* A chosen agent is always ready. */
     if (o->choice[0])
-        (void)dc_agent_pod_on(v, volume->bundle, o->choice, &volume->agent);
+        (void)dc_find_agent_on_node(v, volume->bundle, o->choice, &volume->agent);
 }
 
 /* --- All volumes --- */
 
-static const char *name_volume(const struct dc_ex_export *x, unsigned index)
+static const char *get_volume_name(const struct dc_ex_export *x, unsigned index)
 {
-    const json_t *server = dc_ex_server(x->object, index);
+    const json_t *server = dc_ex_get_server_status(x->object, index);
 
-    if (!dc_ex_is_of_workload(x->object))
+    if (!dc_ex_has_workload_source(x->object))
         return dc_ex_source_name(x->object);
     if (server)
         return dc_json_text_or_empty(server, "volume");
@@ -175,7 +176,7 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
     struct dc_ex_volume *volume = &x->volumes[index];
     struct dc_ex_memory *m = &x->memories->all[index];
 
-    volume->name = name_volume(x, index);
+    volume->name = get_volume_name(x, index);
     volume->memory = m;
     volume->observed = (struct dc_ex_observed){.now_s = dc_ex_now(x->view),
                                                .snapshot = volume->snapshot,
@@ -191,7 +192,7 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
                                                .retry_s = m->failure.retry_s};
     (void)dc_ex_volume_id(x->object, index, volume->id);
     observe_claim(x, volume);
-    observe_server(x->view, dc_ex_server(x->object, index), volume);
+    observe_server(x->view, dc_ex_get_server_status(x->object, index), volume);
 }
 
 bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
@@ -210,8 +211,9 @@ bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memorie
          * Restart a push in progress: a pod may have written to the PVC while the controller
          * was down.
          */
-        if (memories->all && dc_ex_is_of_claim(export) && dc_ex_destination(export))
-            memories->all[0].used = dc_json_int(dc_ex_server(export, 0), "generation");
+        if (memories->all && dc_ex_has_pvc_source(export) && dc_ex_destination(export))
+            memories->all[0].used =
+                dc_json_int(dc_ex_get_server_status(export, 0), "generation");
     }
     *ret = (struct dc_ex_export){.view = v,
                                  .object = export,
@@ -235,7 +237,7 @@ void dc_ex_export_done(struct dc_ex_export *x)
 
 /* --- Choosing the next action --- */
 
-bool dc_ex_is_unknown(const struct dc_ex_export *x)
+bool dc_ex_has_unknown_volume(const struct dc_ex_export *x)
 {
     for (unsigned i = 0; i < x->n; i++)
         if (x->volumes[i].plan.unknown)
@@ -243,9 +245,9 @@ bool dc_ex_is_unknown(const struct dc_ex_export *x)
     return false;
 }
 
-struct dc_ex_volume *dc_ex_take_turn(struct dc_ex_export *x, struct dc_outcome *out)
+struct dc_ex_volume *dc_ex_pick_next_volume(struct dc_ex_export *x, struct dc_outcome *out)
 {
-    const bool unknown = dc_ex_is_unknown(x);
+    const bool unknown = dc_ex_has_unknown_volume(x);
     /* The responses to these steps must be used by the same volume, in this reconcile. */
     const bool goes_on =
         x->view->step == DC_EX_STEP_AUTHORITY || x->view->step == DC_EX_STEP_WORKER_SECRET;
@@ -254,7 +256,7 @@ struct dc_ex_volume *dc_ex_take_turn(struct dc_ex_export *x, struct dc_outcome *
     for (unsigned i = 0; i < x->n; i++) {
         struct dc_ex_volume *volume = &x->volumes[(first + i) % x->n];
 
-        if (volume->plan.action == DC_EX_REST || (unknown && !volume->plan.unknown))
+        if (volume->plan.action == DC_EX_NO_ACTION || (unknown && !volume->plan.unknown))
             continue;
         if (goes_on && i > 0) {
             dc_wake_in(out, 1);
@@ -270,8 +272,8 @@ struct dc_ex_volume *dc_ex_take_turn(struct dc_ex_export *x, struct dc_outcome *
     return NULL;
 }
 
-void dc_ex_act(const struct dc_ex_export *x, struct dc_ex_volume *volume,
-               struct dc_outcome *out)
+void dc_ex_apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                        struct dc_outcome *out)
 {
     const enum dc_ex_action action = volume->plan.action;
 
@@ -289,8 +291,8 @@ void dc_ex_act(const struct dc_ex_export *x, struct dc_ex_volume *volume,
         dc_delete(out, DC_KUBE_VOLUMEEXPORT, x->object);
 }
 
-bool dc_ex_note_step(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
-                     struct dc_outcome *out)
+bool dc_ex_handle_step_response(struct dc_view *v, const json_t *export,
+                                struct dc_ex_memories *memories, struct dc_outcome *out)
 {
     if (v->step == DC_EX_STEP_NONE)
         return false;
@@ -301,16 +303,16 @@ bool dc_ex_note_step(struct dc_view *v, const json_t *export, struct dc_ex_memor
     case DC_EX_STEP_COPY:
         if (!refusal && dc_json_text_is(v->answers->body, "kind", "PersistentVolumeClaim"))
             dc_ex_forget_failure(failure);
-        dc_ex_note_refusal(failure, v, "PVCs");
+        dc_ex_record_rejection(failure, v, "PVCs");
         return false;
     case DC_EX_STEP_AUTHORITY:
     case DC_EX_STEP_WORKER_SECRET:
     case DC_EX_STEP_WORKER:
         if (refusal)
-            dc_ex_note_failure(failure, v, "WorkerRefused", refusal->err.msg);
+            dc_ex_record_failure(failure, v, "WorkerRefused", refusal->err.msg);
         return false;
     case DC_EX_STEP_STOP:
-        return dc_ex_note_stop(v, export, memories, out);
+        return dc_ex_handle_stop_response(v, export, memories, out);
     default:
         return false;
     }

@@ -21,10 +21,10 @@ struct dc_ex_memory {
     int64_t generation, asked_s;
     int64_t used; /* The generation during which a pod used the PVC. */
     bool outdated;
-    bool refused;      /* The CSI driver refused the node agent. */
-    bool released;     /* The agent is version 0.1 and lacks StartExport. */
-    int64_t silent_s;  /* Since when calls to the agent have been failing, or 0. */
-    char silence[256]; /* The last error, once calls have been failing for a while. */
+    bool refused;         /* The CSI driver refused the node agent. */
+    bool is_legacy_agent; /* The agent is version 0.1 and lacks StartExport. */
+    int64_t silent_s;     /* Since when calls to the agent have been failing, or 0. */
+    char silence[256];    /* The last error, once calls have been failing for a while. */
     char failed_node[DC_LABEL_SIZE]; /* The next attempt avoids this node. */
     char node[DC_LABEL_SIZE];        /* The node of the last attempt. */
     bool has_stored; /* An attempt has sent data, which only the same node can resume. */
@@ -100,18 +100,18 @@ void dc_ex_export_done(struct dc_ex_export *x);
 /*
  * Returns true if some volume's state is unknown, so that the status must not be updated yet.
  */
-bool dc_ex_is_unknown(const struct dc_ex_export *x);
+bool dc_ex_has_unknown_volume(const struct dc_ex_export *x);
 /*
  * Returns the next volume that has an action, preferring those whose state is unknown. If there
  * is none, sets a timer and returns NULL.
  */
-struct dc_ex_volume *dc_ex_take_turn(struct dc_ex_export *x, struct dc_outcome *out);
+struct dc_ex_volume *dc_ex_pick_next_volume(struct dc_ex_export *x, struct dc_outcome *out);
 /* Carries out the actions that downloads and pushes share, except DC_EX_START. */
-void dc_ex_act(const struct dc_ex_export *x, struct dc_ex_volume *volume,
-               struct dc_outcome *out);
-/* Handles the response to dc_ex_act(). Returns true if `out` is complete. */
-bool dc_ex_note_step(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
-                     struct dc_outcome *out);
+void dc_ex_apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                        struct dc_outcome *out);
+/* Handles the response to dc_ex_apply_action(). Returns true if `out` is complete. */
+bool dc_ex_handle_step_response(struct dc_view *v, const json_t *export,
+                                struct dc_ex_memories *memories, struct dc_outcome *out);
 
 /* Returns the source WorkloadSnapshot, or NULL if there is none that can be exported. */
 const json_t *dc_ex_find_workload(struct dc_view *v, const json_t *export);
@@ -145,17 +145,18 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
  * Handles the parts of a StartExport response that downloads and pushes share. *ret borrows
  * from the view. Returns false if the call failed.
  */
-bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, bool serves,
-                      Decant__V1alpha1__ExportStatus *ret, struct dc_outcome *out);
-void dc_ex_note_content(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status);
+bool dc_ex_handle_start_response(const struct dc_view *v, struct dc_ex_memories *memories,
+                                 bool serves, Decant__V1alpha1__ExportStatus *ret,
+                                 struct dc_outcome *out);
+void dc_ex_record_content(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status);
 void dc_ex_stop(struct dc_view *v, const struct dc_agent_pod *agent, const char *id,
                 int64_t generation, bool is_deleted, struct dc_outcome *out);
 /*
  * Handles the response to dc_ex_stop(). Returns true if it added a call that releases the
  * agent's record of the job.
  */
-bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
-                     struct dc_outcome *out);
+bool dc_ex_handle_stop_response(struct dc_view *v, const json_t *export,
+                                struct dc_ex_memories *memories, struct dc_outcome *out);
 
 /* Updates the reason and message of volumes that are making no progress. */
 void dc_ex_explain_delays(struct dc_ex_export *x);
@@ -164,7 +165,7 @@ void dc_ex_explain_delays(struct dc_ex_export *x);
  * Returns the volume whose state represents the export: the first delayed one, else the first
  * pending one, else the first that is not ready, else the first.
  */
-const struct dc_ex_volume *dc_ex_speaker(const struct dc_ex_export *x);
+const struct dc_ex_volume *dc_ex_get_representative_volume(const struct dc_ex_export *x);
 /*
  * Builds the status from the plans of all volumes. Takes ownership of `own`, which has the
  * fields specific to a download or push.

@@ -41,7 +41,7 @@ static int64_t next_generation(const struct dc_ex_observed *o)
  * Returns true if the pod's certificate may expire soon. It is no older than the worker's PVC,
  * and is deleted with it.
  */
-static bool is_old(const struct dc_view *v, const json_t *claim)
+static bool is_certificate_expiring(const struct dc_view *v, const json_t *claim)
 {
     return dc_ex_now(v) - dc_time_s(claim, "metadata.creationTimestamp") >
            (int64_t)(v->config->lifetimes.leaf_s * 3 / 4);
@@ -58,7 +58,7 @@ static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volu
     const bool unwatched =
         o->served == DC_EX_UNKNOWN && dc_worker_state_of(volume->worker.pod) != DC_WORKER_RUNS;
 
-    if (dc_volume_stranded(v, dc_new_volume_find(v, clone)))
+    if (dc_volume_is_lost_with_node(v, dc_new_volume_find(v, clone)))
         return true;
     return clone && dc_worker_generation(clone) <= o->generation && (o->outdated || unwatched);
 }
@@ -66,7 +66,7 @@ static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volu
 static bool is_stale(struct dc_view *v, const struct dc_ex_volume *volume)
 {
     const json_t *claim = volume->worker.claim, *second = volume->worker.volume;
-    const char *of = dc_json_annotation(second, DC_NOTE_SECOND_VOLUME_OF);
+    const char *of = dc_json_annotation(second, DC_ANNOTATION_SECOND_VOLUME_OF);
 
     if (second &&
         (dc_json_is_deleting(second) || dc_json_text_is(second, "status.phase", "Released") ||
@@ -75,7 +75,7 @@ static bool is_stale(struct dc_view *v, const struct dc_ex_volume *volume)
     if (!claim)
         return volume->worker.pod || volume->observed.node[0];
     return dc_json_is_deleting(claim) || dc_json_text_is(claim, "status.phase", "Lost") ||
-           is_old(v, claim) || is_clone_outdated(v, volume);
+           is_certificate_expiring(v, claim) || is_clone_outdated(v, volume);
 }
 
 static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
@@ -89,7 +89,7 @@ static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
     w->outdated = report->outdated;
     w->reason = report->reason;
     w->message = report->message;
-    w->going = dc_json_is_deleting(pod);
+    w->deleting = dc_json_is_deleting(pod);
     w->generation = dc_worker_generation(pod);
     w->node = dc_json_text_or_empty(pod, "spec.nodeName");
     volume->observed.agent_ready = dc_worker_pod_runs(pod, &volume->agent);
@@ -155,13 +155,13 @@ static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char
                                 [DC_LAUNCH_CREATE_SECRET] = DC_EX_STEP_WORKER_SECRET,
                                 [DC_LAUNCH_CREATE_POD] = DC_EX_STEP_WORKER};
     const struct dc_worker_spec spec = {.template = dc_worker_template(v),
-                                        .hidden = volume->worker.claim,
+                                        .temporary_pvc = volume->worker.claim,
                                         .generation = next_generation(&volume->observed),
-                                        .copied = volume->volume,
+                                        .source_pv = volume->volume,
                                         .source_claim = claim,
-                                        .replays = needs_writable(volume),
-                                        .exports = true,
-                                        .for_people = true};
+                                        .replays_journal = needs_writable(volume),
+                                        .serves_source = true,
+                                        .serves_volume_export = true};
     const enum dc_launch_step step = dc_launch_worker(v, &spec, get_answered_step(v), out, err);
 
     if (step == DC_LAUNCH_NONE)
@@ -238,7 +238,7 @@ void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume, struct 
 
     /* Back off, because the next pod may fail in the same way. */
     if (volume->plan.action == DC_EX_REPLACE_POD && w->state == DC_WORKER_ENDED)
-        dc_ex_note_failure(&volume->memory->failure, v, w->reason, w->message);
+        dc_ex_record_failure(&volume->memory->failure, v, w->reason, w->message);
     for (size_t i = 0; i < DC_LEN(kinds); i++)
         if (all[i] && !dc_json_is_deleting(all[i])) {
             dc_destroy(out, kinds[i], all[i], dc_working_copy(v, v->key));
