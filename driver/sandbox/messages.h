@@ -220,8 +220,9 @@ struct sandbox_call {
 /* Wire form of struct dc_session_credentials. An empty string stands for NULL. */
 struct sandbox_credentials {
     struct sandbox_command order;
-    char user[DC_CREDENTIALS_KEY_SIZE], password[DC_CREDENTIALS_KEY_SIZE],
-        header[DC_CREDENTIALS_HEADER_SIZE];
+    char user[DC_CREDENTIALS_KEY_SIZE];
+    char password[DC_CREDENTIALS_KEY_SIZE];
+    char header[DC_CREDENTIALS_HEADER_SIZE];
 };
 
 void sandbox_error_pack(const struct dc_err *err, struct sandbox_error *ret);

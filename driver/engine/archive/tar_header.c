@@ -9,8 +9,17 @@
 #include "base/num.h"
 
 struct header {
-    char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type, link[100],
-        magic[8], unused[247];
+    char name[100];
+    char mode[8];
+    char uid[8];
+    char gid[8];
+    char size[12];
+    char mtime[12];
+    char checksum[8];
+    char type;
+    char link[100];
+    char magic[8];
+    char unused[247];
 };
 _Static_assert(sizeof(struct header) == DC_TAR_BLOCK_BYTES, "a header is one block");
 

@@ -21,8 +21,13 @@ struct http_head {
     /* The parsed headers. Their strings point into the members below. */
     struct dc_http_head parsed;
     char etag[256], last_modified[64], content_encoding[32];
-    char content_type[128], authenticate[2048], image_digest[160], bucket_region[64],
-        sha256[64], range[64], version[256];
+    char content_type[128];
+    char authenticate[2048];
+    char image_digest[160];
+    char bucket_region[64];
+    char sha256[64];
+    char range[64];
+    char version[256];
     char link[2048], checksum[128], checksum_name[16];
     /* Seconds until the rate limit resets, from the RateLimit header, or 0. */
     uint32_t limit_ends_s;

@@ -140,8 +140,14 @@ struct dc_observation {
         char copy_name[DC_CACHE_NAME_SIZE];
     } cache;
     /* Buffers for strings in `observed`. */
-    char drivers[256], refusal[512], user[320], why[512], made_from[DC_UID_SIZE], secret[256],
-        shared[256], snapshot_class_problem[320];
+    char drivers[256];
+    char refusal[512];
+    char user[320];
+    char why[512];
+    char made_from[DC_UID_SIZE];
+    char secret[256];
+    char shared[256];
+    char snapshot_class_problem[320];
     struct dc_err quota_error;
 };
 
