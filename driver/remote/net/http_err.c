@@ -78,6 +78,12 @@ void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char 
                       name);
         return;
     }
+    /* Newer versions of curl detect a missing close_notify before http_is_truncated() does. */
+    if (rc == CURLE_RECV_ERROR && strstr(what, "unexpected eof")) {
+        (void)dc_fail(err, DC_REMOTE, 0,
+                      "%s: the TLS connection was cut before the response was complete", name);
+        return;
+    }
     for (size_t i = 0; i < DC_LEN(meanings); i++) {
         if (meanings[i].rc != rc)
             continue;
