@@ -10,6 +10,14 @@ SOURCES=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
 # Where Debian's files come from, and what they are for: see use_build. Empty: this machine.
 SYSROOT='' TRIPLET=''
 
+# Libraries and their licences are looked up in dpkg's database.
+require_dpkg()
+{
+    type dpkg dpkg-query &>/dev/null ||
+        fail "dpkg is missing: this script needs Debian. On other systems, build the images and the plugin" \
+            "with Docker or Podman: see deploy/image/Dockerfile"
+}
+
 # use_build BIN: take Debian's files from where the build of these programs took them. Sets ARCH too.
 use_build()
 {
@@ -231,18 +239,20 @@ stage_notices()
 # write_sbom TYPE NAME PACKAGE...: CycloneDX 1.5 on standard output.
 write_sbom()
 {
-    local distro
-    distro=$(sed -n 's/^VERSION_ID="\(.*\)"/debian-\1/p' "$SYSROOT/usr/lib/os-release")
+    local vendor release
+    # Debian's testing and unstable have no VERSION_ID.
+    # shellcheck source=/dev/null
+    read -r vendor release < <(source "$SYSROOT/usr/lib/os-release" && echo "$ID ${VERSION_ID:-$VERSION_CODENAME}")
     # shellcheck disable=SC2016 # dpkg's own variables
     query_packages -W -f '${Package} ${Version} ${Architecture} ${source:Package} ${source:Version}\n' "${@:3}" |
-        jq -Rn --arg type "$1" --arg name "$2" --arg version "$(version)" --arg distro "$distro" \
-            --rawfile table "$SOURCES/deploy/image/licences.txt" '
+        jq -Rn --arg type "$1" --arg name "$2" --arg version "$(version)" --arg vendor "$vendor" \
+            --arg distro "$vendor-$release" --rawfile table "$SOURCES/deploy/image/licences.txt" '
         ($table | split("\n") | map(capture("^(?<key>[^# ]+) +(?<value>.+)")) | from_entries) as $licences |
         [inputs | split(" ") | . as [$name, $version, $arch, $source, $source_version] | {
             type: "library", name: $name, version: $version,
-            purl: (@uri "pkg:deb/debian/\($name)@\($version)?arch=\($arch)&distro=\($distro)" +
+            purl: (@uri "pkg:deb/\($vendor)/\($name)@\($version)?arch=\($arch)&distro=\($distro)" +
                 @uri "&upstream=\($source)%40\($source_version)"),
-            licenses: [$licences[$name] // $licences[$source] |
+            licenses: [$licences[$name] // $licences["\($source)/\($distro)"] // $licences[$source] |
                 if . then {expression: .} else {license: {name: "see /usr/share/doc/\($name)/copyright"}} end]}] | {
         bomFormat: "CycloneDX", specVersion: "1.5", version: 1,
         metadata: {component: {type: $type, name: $name, version: $version,

@@ -3,7 +3,7 @@
 # SCRIPT-VERSION holds this version against that release.
 set(older_releases abi-0.1.0 abi-0.2.0 abi-0.3.0 journals-0.1.0 journals-0.2.0 journals-0.3.0)
 foreach(name IN ITEMS ${older_releases} abi-0.4.0 journals-0.4.0 chart images manifests monitoring openshift debian
-        installers plugin workflows clone release)
+        installers plugin workflows clone dockerfile release)
     string(REPLACE - ";" command ${name})
     add_test(NAME package/${name} CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${command})
     set_tests_properties(package/${name} PROPERTIES
@@ -16,6 +16,8 @@ foreach(name IN LISTS older_releases)
 endforeach()
 # It compiles everything once more.
 set_tests_properties(package/clone PROPERTIES LABELS release)
+# It installs a toolchain in a container, and compiles everything there.
+set_tests_properties(package/dockerfile PROPERTIES LABELS release TIMEOUT 3600)
 # It compiles everything for two architectures.
 set_tests_properties(package/release PROPERTIES LABELS release TIMEOUT 3600)
 
