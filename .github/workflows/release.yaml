@@ -35,7 +35,9 @@ jobs:
       - name: Make the release
         env:
           MAINTAINER: ${{ vars.MAINTAINER }}
-        run: deploy/release --registry "$REGISTRY" --maintainer "$MAINTAINER" build/dist
+        run: |
+          deploy/release --registry "$REGISTRY" --maintainer "$MAINTAINER" \
+            --url "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME" build/dist
       - name: Push the images
         env:
           REGISTRY_USER: ${{ vars.REGISTRY_USER }}

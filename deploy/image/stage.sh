@@ -43,6 +43,13 @@ epoch()
     echo "${SOURCE_DATE_EPOCH:-$(git -C "$SOURCES" log -1 --format=%ct 2>/dev/null || date +%s)}"
 }
 
+# write_tarball DIRECTORY: a reproducible .tar.gz on standard output. Links become files, because krew rejects links.
+write_tarball()
+{
+    tar -C "${1%/*}" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$(epoch)" \
+        --dereference --hard-dereference -cz "${1##*/}"
+}
+
 query_packages() { dpkg-query --admindir="$SYSROOT/var/lib/dpkg" "$@"; }
 
 # put_program FILE DESTINATION: one of ours, without its symbols.
