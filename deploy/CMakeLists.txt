@@ -3,7 +3,7 @@
 install(DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/ DESTINATION ${CMAKE_INSTALL_DATADIR}/decant
     USE_SOURCE_PERMISSIONS
     REGEX "/deploy/(package/.*)?CMakeLists\\.txt$" EXCLUDE
-    REGEX "/deploy/(package|demo|release|image/Dockerfile)$" EXCLUDE
+    REGEX "/deploy/(package|demo|release|helm/sync|helm/.gitattributes|image/Dockerfile)$" EXCLUDE
     REGEX "/deploy/docs/(generate|.*\\.txt)$" EXCLUDE)
 
 add_subdirectory(package)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Gate: each kustomization of deploy/ builds and has every manifest of the folders it names. What
-# the API server thinks of them is for the cluster tests.
+# the API server thinks of them is for the cluster tests. The chart's copies of them are current.
 . "${BASH_SOURCE[0]%/*}/lib.sh"
 bad=0
 
@@ -35,4 +35,6 @@ while read -r manifest; do
         END { end(); exit bad }' "$manifest" || bad=1
 # A chart's files are no manifests: tests/package/manifests sees to them.
 done < <(find deploy -path deploy/helm -prune -o -name '*.yaml' -print 2>/dev/null | sort)
+
+[[ ! -d deploy/helm ]] || deploy/helm/sync --check || bad=1
 exit $bad

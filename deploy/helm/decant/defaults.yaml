@@ -1,1 +1,169 @@
-values.yaml
+# SPDX-License-Identifier: Apache-2.0
+# Without any value the chart gives what "kubectl apply -k deploy/default" gives. An empty value
+# means: as in those manifests. The comment of each value is its row in README.md.
+
+image:
+  registry: registry.decant.dev # The registry to which you pushed the images of deploy/image/build.
+  tag: "" # Tag of these images. Default: the chart's appVersion.
+  pullPolicy: "" # Always, IfNotPresent or Never. Default: Kubernetes decides.
+  pullSecrets: [] # Secrets for pulling images, as `{name: regcred}`. Worker pods need them in `volumesNamespace` too.
+
+# What a parent chart and all its parts share. Its other values under global are left to the others;
+# where this chart is installed by itself, an unknown one is refused.
+global:
+  imageRegistry: "" # Registry of all images; replaces `image.registry` and the registry of the sidecars.
+  imagePullSecrets: [] # More Secrets for pulling images, as `regcred` or `{name: regcred}`.
+
+nameOverride: "" # Names objects RELEASE-NAME-controller and so on, instead of decant-controller; see [names](#names).
+fullnameOverride: "" # Names them FULLNAME-controller and so on; takes precedence over `nameOverride`.
+
+# Namespace of the hidden claims. Users must have no permissions there.
+volumesNamespace: decant-volumes
+
+# CSI drivers that agents fill in direct mode, in addition to those that are known to allow it.
+directDrivers:
+  - csi.decant.dev
+
+logLevel: "" # debug, info, warn or error. Default: info.
+
+http_proxy: "" # Proxy for sources with http URLs, as `http://proxy.example.com:3128`, for agents and worker pods.
+https_proxy: "" # The same for https URLs.
+no_proxy: "" # Hosts and networks to reach without a proxy, as `.svc,.corp.example,10.0.0.0/8`.
+
+cache:
+  limit: "" # Storage for the cached volumes and spares of all Imports; see deploy/docs/tasks/cache.md. Default: 500Gi.
+  namespaceLimit: "" # The same for one namespace. Default: 100Gi.
+  maxDays: "" # Age at which a cached volume is read from its source again, as text; "0": never. Default: 30.
+  sharedNamespaces: [] # Namespaces whose Imports share cached volumes with each other, or `*` for all.
+
+crds:
+  enabled: true # Install the CRDs. Helm neither upgrades nor deletes them.
+
+# Snapshots, restores, exports and backups. Set `protection.enabled=false` to leave out their CRDs, controllers and
+# roles; see deploy/docs/reference/installation-options.md.
+protection: {}
+
+cdi:
+  enabled: false # Serve CDI's kinds, such as DataVolume. Only for clusters without CDI; see deploy/docs/tasks/datavolumes.md.
+
+vmexport:
+  enabled: false # Serve the kind that `virtctl vmexport` uses. Only for clusters without KubeVirt; see deploy/docs/tasks/exports.md.
+
+classesWithoutCsi:
+  rewriteClaims: false # Give claims the front class instead of refusing them. It needs Kubernetes 1.36; see deploy/docs/tasks/kind-and-k3s.md.
+  hostDirectories: [] # Further directories of the nodes whose volumes may be cloned and exported.
+
+openshift:
+  enabled: false # Let OpenShift admit the pods. Not tried there; see deploy/docs/tasks/openshift.md.
+
+controller:
+  replicas: 2 # One leads, the others are on standby.
+  extraArgs: [] # More options of decant-controller.
+  extraEnv: [] # More environment variables, as in a container's `env`.
+  resources: {} # Replaces the container's resources.
+  podLabels: {} # More labels for the pods.
+  podAnnotations: {} # More annotations for the pods.
+  priorityClassName: "" # Replaces the class that the chart creates.
+  updateStrategy: {} # The Deployment's `strategy`.
+  nodeSelector: {} # Replaces the pods' nodeSelector.
+  tolerations: [] # The pods' tolerations.
+  affinity: {} # The pods' affinity.
+  serviceAccount:
+    labels: {} # More labels for the ServiceAccount.
+    annotations: {} # Annotations of the ServiceAccount.
+  podDisruptionBudget:
+    enabled: true # Create a PodDisruptionBudget. It lets a drain evict every controller.
+
+node:
+  enabled: true # Install the node agents. false: a CSI driver ships them, see deploy/docs/tasks/embedding.md.
+  kubeletDir: /var/lib/kubelet # kubelet's `--root-dir`, also for the reference CSI driver.
+  extraArgs: [] # More options of decant-node, as `--limit-rate=100Mi`, `--deny-address=10.0.0.0/8`, `--fills=16`.
+  extraEnv: [] # More environment variables, as in a container's `env`.
+  resources: {} # Replaces the container's resources.
+  podLabels: {} # More labels for the pods.
+  podAnnotations: {} # More annotations for the pods.
+  priorityClassName: "" # Replaces the class that the chart creates.
+  updateStrategy: {} # The DaemonSet's `updateStrategy`.
+  nodeSelector: {} # Replaces the pods' nodeSelector.
+  tolerations: [] # Replaces the pods' tolerations, which tolerate every taint.
+  affinity: {} # The pods' affinity. Virtual nodes, such as Fargate's, are always excluded.
+  serviceAccount:
+    labels: {} # More labels for the ServiceAccount.
+    annotations: {} # Annotations of the ServiceAccount.
+
+# The pods that fill volumes of all other CSI drivers; see deploy/docs/concepts/worker-pods.md.
+worker:
+  enabled: true # false: only agents fill claims, and only of CSI drivers in direct mode.
+  extraArgs: [] # More options of decant-node in these pods.
+  extraEnv: [] # More environment variables, as in a container's `env`.
+  resources: {} # Replaces the container's resources.
+  podLabels: {} # More labels for the pods.
+  podAnnotations: {} # More annotations for the pods.
+  priorityClassName: "" # The pods' priority class.
+  nodeSelector: {} # Replaces the pods' nodeSelector.
+  tolerations: [] # The pods' tolerations.
+  affinity: {} # The pods' affinity.
+  nonRoot: false # Write Block volumes without root as well. The container runtime must give devices to the pod's user.
+  drainsWait: false # Make a drain wait for the fills of its node, also for those of agents; see deploy/optional/drains-wait.yaml.
+
+# The gateway for uploads; see deploy/docs/tasks/upload.md.
+gateway:
+  enabled: true # Install the gateway and its roles.
+  url: "" # URL that clients use, as `https://upload.example.org`. Default: the Ingress' first host, otherwise the Service inside the cluster.
+  replicas: 2 # Every replica serves every request.
+  extraArgs: [] # More options of decant-gateway.
+  extraEnv: [] # More environment variables, as in a container's `env`.
+  resources: {} # Replaces the container's resources.
+  podLabels: {} # More labels for the pods.
+  podAnnotations: {} # More annotations for the pods.
+  priorityClassName: "" # Replaces the class that the chart creates.
+  updateStrategy: {} # The Deployment's `strategy`.
+  nodeSelector: {} # Replaces the pods' nodeSelector.
+  tolerations: [] # The pods' tolerations.
+  affinity: {} # The pods' affinity.
+  serviceAccount:
+    labels: {} # More labels for the ServiceAccount.
+    annotations: {} # Annotations of the ServiceAccount.
+  podDisruptionBudget:
+    enabled: true # Create a PodDisruptionBudget. It lets a drain evict every gateway.
+  service:
+    type: ClusterIP # ClusterIP, NodePort or LoadBalancer.
+    labels: {} # More labels for the Service.
+    annotations: {} # Annotations of the Service, for example for a cloud's load balancer.
+    nodePort: 0 # The port on each node. Default: Kubernetes chooses one.
+    externalTrafficPolicy: "" # Cluster or Local.
+    loadBalancerClass: "" # Class of the load balancer. Default: the cluster's.
+    loadBalancerIP: "" # Address of the load balancer, if the cloud supports it.
+    loadBalancerSourceRanges: [] # Networks that may reach the load balancer.
+  ingress:
+    enabled: false # Create an Ingress. Its controller must pass TLS through, or use TLS to the gateway.
+    className: "" # Class of the Ingress. Default: nginx.
+    labels: {} # More labels for the Ingress.
+    annotations: {} # Replaces the annotations that make ingress-nginx pass TLS through.
+    hosts: [] # Hosts of the Ingress. Default: the host of `gateway.url`.
+    tls: [] # As in an Ingress, `{secretName: upload-tls, hosts: [upload.example.org]}`, if the Ingress terminates TLS.
+
+# The reference CSI driver, whose volumes are on one node: for demos, tests and edge nodes.
+csi:
+  enabled: false # Install the reference CSI driver.
+  extraArgs: [] # More options of decant-csi.
+  extraEnv: [] # More environment variables, as in a container's `env`.
+  resources: {} # Replaces the container's resources.
+  podLabels: {} # More labels for the pods.
+  podAnnotations: {} # More annotations for the pods.
+  priorityClassName: "" # Replaces the class that the chart creates.
+  updateStrategy: {} # The DaemonSet's `updateStrategy`.
+  nodeSelector: {} # Replaces the pods' nodeSelector.
+  tolerations: [] # Replaces the pods' tolerations, which tolerate every taint.
+  affinity: {} # The pods' affinity. Virtual nodes, such as Fargate's, are always excluded.
+  serviceAccount:
+    labels: {} # More labels for the ServiceAccount.
+    annotations: {} # Annotations of the ServiceAccount.
+
+networkPolicy:
+  enabled: true # Create NetworkPolicies for Decant's pods; see deploy/operations/network.yaml.
+  egress: false # Allow the outgoing connections that Decant needs, and no others; see deploy/optional/egress.yaml.
+
+monitoring:
+  enabled: false # Install a PodMonitor and alerts. Needs the CRDs of the Prometheus operator.
+  manualUrl: "" # URL at which you serve deploy/docs, for the alerts' runbook links.

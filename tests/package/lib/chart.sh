@@ -12,7 +12,7 @@ readonly CHART=$REPO/deploy/helm/decant
 template()
 {
     helm template decant "${CHART_UNDER_TEST:-$CHART}" --namespace "${NAMESPACE:-decant-system}" --include-crds "$@" \
-        >"$WORK/helm.yaml" 2>"$WORK/err" || { grep -v 'found symbolic link' "$WORK/err" && return 1; }
+        >"$WORK/helm.yaml" 2>"$WORK/err" || { cat "$WORK/err" && return 1; }
 }
 
 refuses() # WORDS OPTION...

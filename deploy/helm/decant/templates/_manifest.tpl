@@ -1,6 +1,6 @@
 {{/*
-The chart has no manifests of its own: it takes those of deploy/, which kustomize applies, and puts
-the values in. So the two cannot drift apart.
+The chart applies its values to the same manifests that kustomize uses. Do not edit manifests/,
+defaults.yaml or the subcharts' CRDs: deploy/helm/sync copies them, and a linter checks the copies.
 */}}
 
 {{/* decant.file: the text of manifests/FILE with the release's namespaces. (dict "root" . "file" FILE) */}}

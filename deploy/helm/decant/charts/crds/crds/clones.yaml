@@ -1,1 +1,98 @@
-../../../../../crds/clones.yaml
+# SPDX-License-Identifier: Apache-2.0
+# Clone: a copy of another claim or of a VolumeSnapshot.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: clones.populator.cdi.kubevirt.io
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  group: populator.cdi.kubevirt.io
+  names:
+    kind: Clone
+    listKind: CloneList
+    plural: clones
+    singular: clone
+    shortNames: [cln]
+    categories: [decant]
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - {name: Kind, type: string, jsonPath: .spec.source.kind}
+        - {name: Namespace, type: string, jsonPath: .spec.source.namespace}
+        - {name: Source, type: string, jsonPath: .spec.source.name}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: >-
+            A Clone populates a PVC with a copy of another PVC or of a VolumeSnapshot. The new PVC references it
+            in dataSourceRef.
+          required: [spec]
+          properties:
+            spec:
+              type: object
+              required: [source]
+              properties:
+                source:
+                  type: object
+                  description: The PVC or VolumeSnapshot to copy.
+                  required: [kind, name]
+                  properties:
+                    kind:
+                      type: string
+                      enum: [PersistentVolumeClaim, VolumeSnapshot]
+                      description: Kind of the source.
+                    namespace:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                      description: >-
+                        Namespace of the source. Cloning across namespaces requires a ReferenceGrant in the
+                        source's namespace. Default: the namespace of the Clone.
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
+                          messageExpression: >-
+                            'namespace "' + self + '" is not a valid name of a namespace; expected lower-case letters, digits and dashes'
+                          message: not a valid name of a namespace; expected lower-case letters, digits and dashes
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      description: Name of the source.
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                          messageExpression: >-
+                            'name "' + self + '" is not a valid name of a PVC or snapshot; expected lower-case letters, digits, dashes and dots'
+                          message: >-
+                            not a valid name of a PVC or snapshot; expected lower-case letters, digits, dashes and
+                            dots
+                cache:
+                  type: object
+                  description: >-
+                    Keeps a copy in a volume that Decant manages, and clones later PVCs from it. Use it only for
+                    a source that does not change, such as a snapshot or a golden image. Set it to {} to enable
+                    the cache.
+                  properties:
+                    spares:
+                      type: integer
+                      minimum: 0
+                      maximum: 100
+                      description: >-
+                        Number of populated volumes to keep ready for each cached volume. A new PVC with the
+                        same StorageClass and size binds to one immediately. Default: 0.
+                preallocation:
+                  type: boolean
+                  description: >-
+                    Allocate all space for disk.img, or write zeros to all unused space of a Block volume.
+                    Decant then copies the data instead of using a CSI clone.
+                strategy:
+                  type: string
+                  enum: [csi, copy]
+                  description: >-
+                    How to clone. csi: the CSI driver clones the volume, which requires snapshot support, and
+                    the same driver and volumeMode for both volumes. copy: Decant copies the data, from a
+                    snapshot if the source is in use. The PVC's Population reports which strategy was used and
+                    why. Default: csi if possible, otherwise copy.

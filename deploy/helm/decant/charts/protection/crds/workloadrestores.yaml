@@ -1,1 +1,252 @@
-../../../../../crds/workloadrestores.yaml
+# SPDX-License-Identifier: Apache-2.0
+# WorkloadRestore: a workload and its volumes become what they were in a WorkloadSnapshot.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: workloadrestores.protection.decant.dev
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  group: protection.decant.dev
+  names:
+    kind: WorkloadRestore
+    listKind: WorkloadRestoreList
+    plural: workloadrestores
+    singular: workloadrestore
+    shortNames: [wrest]
+    categories: [decant]
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - {name: Kind, type: string, jsonPath: .spec.target.kind}
+        - {name: Target, type: string, jsonPath: .spec.target.name}
+        - {name: Snapshot, type: string, jsonPath: .spec.snapshotName}
+        - {name: Phase, type: string, jsonPath: .status.phase}
+        - {name: Reason, type: string, jsonPath: ".status.conditions[?(@.type=='Complete')].reason"}
+        - {name: Message, type: string, jsonPath: ".status.conditions[?(@.type=='Complete')].message", priority: 1}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: >-
+            A WorkloadRestore restores a workload and its volumes from a WorkloadSnapshot in the same namespace.
+            Deleting a completed WorkloadRestore does not delete any data.
+          required: [spec]
+          properties:
+            spec:
+              type: object
+              description: What to restore, and how. The spec is immutable.
+              required: [target, snapshotName]
+              x-kubernetes-validations:
+                - rule: self == oldSelf
+                  message: spec cannot be changed; create another WorkloadRestore
+              properties:
+                target:
+                  type: object
+                  description: >-
+                    The workload to restore. If it has the name of the snapshot's source, that workload is replaced.
+                    With any other name, a new workload is created, which stays stopped until you start it.
+                  required: [kind]
+                  x-kubernetes-validations:
+                    - rule: has(self.name) || self.kind == 'PersistentVolumeClaim'
+                      message: "missing name: expected the name of the workload"
+                    - rule: >-
+                        !has(self.apiGroup) || self.apiGroup ==
+                        (self.kind == 'PersistentVolumeClaim' ? '' :
+                        self.kind == 'VirtualMachine' ? 'kubevirt.io' : 'apps')
+                      messageExpression: >-
+                        'apiGroup "' + self.apiGroup + '" does not have the kind ' + self.kind + '; expected "' +
+                        (self.kind == 'PersistentVolumeClaim' ? '' :
+                        self.kind == 'VirtualMachine' ? 'kubevirt.io' : 'apps') + '", without a version'
+                      message: the apiGroup does not have this kind
+                  properties:
+                    apiGroup:
+                      type: string
+                      maxLength: 253
+                      description: >-
+                        API group of the target, without a version. Default: the group that the kind belongs to.
+                    kind:
+                      type: string
+                      enum: [VirtualMachine, StatefulSet, Deployment, PersistentVolumeClaim]
+                      description: >-
+                        Kind of the target. Use the kind of the snapshot's source, or PersistentVolumeClaim to
+                        restore only the PVCs.
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      description: "Name of the target. Default for PersistentVolumeClaim: all PVCs of the snapshot."
+                      x-kubernetes-validations:
+                        - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                          messageExpression: >-
+                            'name "' + self + '" is not a valid name; expected lower-case letters, digits, dashes and dots'
+                          message: not a valid name; expected lower-case letters, digits, dashes and dots
+                snapshotName:
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                  description: Name of the WorkloadSnapshot.
+                  x-kubernetes-validations:
+                    - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
+                      messageExpression: >-
+                        'snapshotName "' + self + '" is not a valid name; expected lower-case letters, digits, dashes and dots'
+                      message: not a valid name; expected lower-case letters, digits, dashes and dots
+                targetReadinessPolicy:
+                  type: string
+                  enum: [FailImmediate, StopTarget]
+                  default: FailImmediate
+                  description: >-
+                    What to do if the target is running. FailImmediate: reject the restore. StopTarget: stop the
+                    target once all data is copied, and start it again afterwards.
+                storageClassName:
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                  description: "StorageClass of the restored PVCs. Default: the StorageClass recorded in the snapshot."
+                undo:
+                  type: object
+                  default: {}
+                  description: >-
+                    Configures the WorkloadSnapshot that Decant takes of the existing PVCs after the target has
+                    stopped. Restore that snapshot to undo this restore.
+                  properties:
+                    policy:
+                      type: string
+                      enum: [IfPossible, Required, Never]
+                      default: IfPossible
+                      description: >-
+                        Whether to take the snapshot. IfPossible: continue with a warning if it cannot be taken.
+                        Required: fail in that case, and leave the workload unchanged. Never: do not take it.
+                    timeoutSeconds:
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      maximum: 86400
+                      default: 120
+                      description: >-
+                        How long to wait for the snapshot to become ready. The target is stopped during this time.
+                    ttlSeconds:
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      default: 86400
+                      description: The snapshot is deleted after this time, but not before the restore has ended.
+            status:
+              type: object
+              default: {observedGeneration: 0} # so that a new object does not look healthy
+              properties:
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  description: The generation of the object that this status describes.
+                phase:
+                  type: string
+                  enum: [InProgress, Succeeded, Failed]
+                  description: Current phase of the restore.
+                startTime: {type: string, format: date-time, description: When the restore started.}
+                restoreTime: {type: string, format: date-time, description: When the restore completed.}
+                replacing:
+                  type: boolean
+                  description: True once all data is copied and Decant has started to replace the old PVCs.
+                undo:
+                  type: object
+                  description: The snapshot of the old PVCs. Not set if there is no data to replace.
+                  required: [phase, snapshotName]
+                  properties:
+                    phase:
+                      type: string
+                      enum: [Taking, Ready, Skipped]
+                      description: >-
+                        State of the snapshot. Ready: it contains the replaced data, and is kept until its
+                        ttlSeconds have elapsed. Skipped: no snapshot was taken.
+                    snapshotName: {type: string, maxLength: 253, description: Name of the WorkloadSnapshot.}
+                    startTime: {type: string, format: date-time, description: When the restore started.}
+                    message: {type: string, maxLength: 32768, description: Why the snapshot was skipped.}
+                targetUID: {type: string, maxLength: 64, description: UID of the target that existed when the restore began. Decant modifies only the object with this UID.}
+                stopped:
+                  type: boolean
+                  description: Set while the restore has stopped the target and has not started it again yet.
+                whenScaled:
+                  type: string
+                  enum: [Delete]
+                  description: >-
+                    Set if the StatefulSet had persistentVolumeClaimRetentionPolicy.whenScaled: Delete. Decant
+                    changes the policy to Retain while the StatefulSet is stopped.
+                replicas: {type: integer, format: int64, minimum: 0, description: Number of replicas before the target was stopped.}
+                runStrategy: {type: string, maxLength: 64, description: Run strategy of the VM before it was stopped.}
+                volumes:
+                  type: array
+                  maxItems: 256
+                  description: The restored volumes.
+                  items:
+                    type: object
+                    required: [claimName, copyName, volumeSnapshotName]
+                    properties:
+                      claimName: {type: string, maxLength: 253, description: Name of the PVC.}
+                      copyName: {type: string, maxLength: 253, description: Name of the temporary PVC into which the data is copied first.}
+                      volumeSnapshotName: {type: string, maxLength: 253, description: Name of the VolumeSnapshot that provides the data.}
+                      volumeName: {type: string, maxLength: 253, description: The new PersistentVolume.}
+                      reclaimPolicy: {type: string, maxLength: 64, description: Reclaim policy of the new PersistentVolume.}
+                      replacedUID: {type: string, maxLength: 64, description: UID of the PVC that is replaced. Decant deletes only the PVC with this UID.}
+                      nearClaim: {type: string, maxLength: 253, description: The new volume is provisioned in the same location as the volume of this PVC.}
+                      replica: {type: integer, format: int64, minimum: 0, description: Volumes with the same number are created on the same node.}
+                      restoreSize: {type: string, maxLength: 64, description: Minimum size of the volume.}
+                      claim:
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                        description: Labels, annotations and spec of the PVC.
+                warning: {type: string, maxLength: 512, description: Describes state of the original VM that its copy does not receive.}
+                claimsNotRestored:
+                  type: array
+                  maxItems: 256
+                  description: PVCs of the workload that are not in the snapshot and are left unchanged.
+                  items: {type: string, maxLength: 1024}
+                missing:
+                  type: array
+                  maxItems: 256
+                  description: >-
+                    Secrets, ConfigMaps and ServiceAccounts that the workload needs, but that did not exist when the
+                    restore started.
+                  items:
+                    type: object
+                    required: [kind, name]
+                    properties:
+                      kind: {type: string, maxLength: 64}
+                      name: {type: string, maxLength: 253}
+                revisions:
+                  type: array
+                  maxItems: 2
+                  description: The ControllerRevisions to create for the instance type and preference of a VM.
+                  items:
+                    type: object
+                    required: [of, name, data]
+                    properties:
+                      of: {type: string, enum: [instancetype, preference]}
+                      name: {type: string, maxLength: 253}
+                      labels: {type: object, additionalProperties: {type: string}}
+                      data: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                workload:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: Manifest of the restored workload.
+                conditions:
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  description: >-
+                    The Complete condition reports whether the restore has finished, or what it is waiting for.
+                    Reconciling is present while work is in progress, and Stalled after a failure.
+                  items:
+                    type: object
+                    required: [type, status, lastTransitionTime, reason, message]
+                    properties:
+                      type: {type: string, maxLength: 316}
+                      status: {type: string, enum: ["True", "False", Unknown]}
+                      lastTransitionTime: {type: string, format: date-time}
+                      reason: {type: string, maxLength: 1024}
+                      message: {type: string, maxLength: 32768}

@@ -1,0 +1,256 @@
+# SPDX-License-Identifier: Apache-2.0
+# Alerts, each with what to do; more in deploy/docs/reference/alerts.md. tests/package/alerts.yaml tests
+# them. They do not depend on the names of pods.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: decant
+  namespace: decant-system
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  groups:
+    - name: decant
+      rules:
+        - alert: DecantNobodyLeads
+          expr: (sum(max_over_time(decant_controller_leading[1m])) or vector(0)) == 0
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantnobodyleads
+            summary: No controller leads, so no PVC is populated
+            description: >-
+              No decant-controller has held the Lease for two minutes. Check the pods and their logs
+              (kubectl -n decant-system get pods; kubectl -n decant-system get lease
+              decant-controller).
+        - alert: DecantClaimsFailed
+          expr: sum(decant_controller_claims{phase="Failed"}) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantclaimsfailed
+            summary: '{{ $value }} PVCs have failed'
+            description: >-
+              Somebody has to change them or their sources. kubectl get populations -A shows which;
+              kubectl describe pvc says what to do.
+        - alert: DecantClaimsStuck
+          expr: max(max_over_time(decant_controller_stuck_claims[3m])) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantclaimsstuck
+            summary: '{{ $value }} PVCs keep failing without progress'
+            description: >-
+              Run kubectl decant doctor to list them with their errors. See "A PVC is stuck" in
+              deploy/docs/tasks/troubleshooting.md.
+        - alert: DecantObjectsStuck
+          expr: >-
+            max by (kind) (avg_over_time(decant_controller_objects{state="stuck",kind!="PersistentVolumeClaim"}[3m])) > 0.3
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantobjectsstuck
+            summary: 'Objects of the kind {{ $labels.kind }} keep failing'
+            description: Run kubectl decant doctor to list them with their errors.
+        - alert: DecantAgentsUnreachable
+          expr: max(decant_controller_problems{reason="agent_unreachable"}) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantagentsunreachable
+            summary: 'The controller cannot reach the agents on {{ $value }} nodes'
+            description: Their pods are Ready. Run kubectl decant doctor to see the nodes and the errors.
+        - alert: DecantGatewayDown
+          expr: max(decant_controller_problems{reason="no_gateway"}) > 0
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantgatewaydown
+            summary: No gateway is ready
+            description: Uploads and downloads fail. Check the decant-gateway Deployment.
+        - alert: DecantGatewayFailing
+          expr: max by (pod, peer) (decant_gateway_failing_seconds) > 60
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantgatewayfailing
+            summary: 'All calls from {{ $labels.pod }} to the {{ $labels.peer }} fail'
+            description: Uploads and downloads through this gateway fail. Check its log and its network.
+        - alert: DecantNamespaceMissing
+          expr: max(decant_controller_problems{reason="no_volumes_namespace"}) > 0
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantnamespacemissing
+            summary: The volumes namespace is missing or being deleted
+            description: No PVC can be populated. Install Decant again to recreate the namespace.
+        - alert: DecantCertificateInvalid
+          expr: max(decant_controller_problems{reason="certificate_invalid"}) > 0
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantcertificateinvalid
+            summary: '{{ $value }} certificates are missing, expired or not valid yet'
+            description: Run kubectl decant doctor to see which Secrets are affected.
+        - alert: DecantCertificateExpiring
+          expr: max(decant_controller_problems{reason="certificate_expiring"}) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantcertificateexpiring
+            summary: '{{ $value }} certificates are overdue for renewal'
+            description: Run kubectl decant doctor to see when they expire.
+        - alert: DecantSnapshotsNotStored
+          expr: max(decant_controller_export_schedules{state="failing"}) > 0
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantsnapshotsnotstored
+            summary: 'Snapshots of {{ $value }} schedules cannot be stored in their bucket'
+            description: >-
+              kubectl get volumeexports -A shows which, and the events on them say why. See "Check it" in
+              deploy/docs/tasks/disaster-recovery.md.
+        # The controller computes each deadline from the cron expression and the last success, or the creation.
+        - alert: DecantBackupOverdue
+          expr: time() - max by (namespace, name) (decant_backup_deadline_timestamp_seconds) > 0
+          for: 10m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupoverdue
+            summary: 'The backup of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
+            description: >-
+              No complete backup has reached the bucket in time. kubectl describe volumeexport {{ $labels.name }} -n
+              {{ $labels.namespace }} says why. See "Check it" in deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantBackupDamaged
+          expr: max by (namespace, name) (decant_backup_damaged) > 0
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupdamaged
+            summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} cannot be restored'
+            description: >-
+              Objects are missing from the bucket, or a drill has found damage. kubectl describe volumeexport
+              {{ $labels.name }} -n {{ $labels.namespace }} says where. See "If a backup is damaged" in
+              deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantBackupLost
+          expr: max by (namespace, name) (decant_backup_lost) > 0
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackuplost
+            summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} have vanished from the bucket'
+            description: >-
+              Look for a lifecycle rule or another writer. kubectl describe volumeexport {{ $labels.name }} -n
+              {{ $labels.namespace }} names the backups. See "Check it" in deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantBackupUnreadable
+          expr: max by (namespace, name) (decant_backup_unreadable) > 0
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupunreadable
+            summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} cannot be opened'
+            description: >-
+              The key in the Secret was replaced, or the store refuses to hand the backups out. kubectl describe
+              volumeexport {{ $labels.name }} -n {{ $labels.namespace }} says which. See "Check it" in
+              deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantDrillOverdue
+          expr: time() - max by (namespace, name) (decant_backup_drill_deadline_timestamp_seconds) > 0
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantdrilloverdue
+            summary: 'The drill of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
+            description: >-
+              No drill has restored its backups in time. kubectl describe volumeexport {{ $labels.name }} -n
+              {{ $labels.namespace }} says why. See "Drills" in deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantSnapshotOverdue
+          expr: >-
+            time() - max by (namespace, name) (decant_snapshot_schedule_deadline_timestamp_seconds) > 0
+            unless max by (namespace, name) (decant_snapshot_schedule_suspended) == 1
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantsnapshotoverdue
+            summary: 'The snapshot of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
+            description: >-
+              The schedule has taken no complete snapshot in time. kubectl describe workloadsnapshot {{ $labels.name }} -n
+              {{ $labels.namespace }} says why.
+        - alert: DecantControllerBehind
+          expr: max(decant_controller_queue_oldest_seconds) > 5
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantcontrollerbehind
+            summary: The controller is too slow
+            description: >-
+              A PVC has waited {{ $value | humanizeDuration }} to be processed. The API server may
+              be slow (decant_controller_api_request_seconds), or the pod's CPU may be limited.
+        # The controller sends the excluded requests to detect optional features. A 403 means that the feature is off.
+        - alert: DecantRightMissing
+          expr: >-
+            sum by (verb, resource) (rate(decant_controller_api_requests_total{code="403"}[5m])
+            unless decant_controller_api_requests_total{verb="get",resource="customresourcedefinitions"}
+            unless decant_controller_api_requests_total{verb="list",resource=~"cdis|dataimportcrons|datasources|volumeimportsources|virtualmachineexports"}) > 0
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantrightmissing
+            summary: 'The controller lacks the permission to {{ $labels.verb }} {{ $labels.resource }}'
+            description: >-
+              Restore the RBAC rules by running helm upgrade or kubectl apply -k with the same version
+              and settings that you used to install Decant.
+        - alert: DecantAgentsMissing
+          expr: min(decant_controller_agents{state="not_ready"}) > 0
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantagentsmissing
+            summary: '{{ $value }} agents are not ready'
+            description: >-
+              Volumes on their nodes are not populated. kubectl -n decant-system get pods -l
+              app.kubernetes.io/name=decant-node -o wide; an agent's /readyz says why.
+        - alert: DecantFillsFail
+          expr: >-
+            sum by (node, reason) (increase(decant_node_fills_total{result="failed"}[15m])) > 2
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantfillsfail
+            summary: 'Populating PVCs fails on {{ $labels.node }}: {{ $labels.reason }}'
+            description: The agent's log has a line for each, with the PVC (msg="fill failed").
+        - alert: DecantFillsStuck
+          expr: >-
+            sum by (node) (decant_node_pulling_fills) > 0
+            and sum by (node) (rate(decant_node_bytes_total{kind="durable"}[10m])) == 0
+          for: 10m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantfillsstuck
+            summary: 'Populating PVCs makes no progress on {{ $labels.node }}'
+            description: >-
+              A volume is being populated, and no byte has been written for ten minutes: the source or the
+              storage does not respond.
+        - alert: DecantDriverSlow
+          expr: >-
+            histogram_quantile(0.9, sum by (le, method, node)
+            (rate(decant_node_csi_call_seconds_bucket[15m]))) > 30
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantdriverslow
+            summary: 'The CSI driver takes {{ $value | humanizeDuration }} for {{ $labels.method }} on {{ $labels.node }}'
+            description: Check the log of the CSI driver's node plugin on that node.
+        - alert: DecantNodeFull
+          expr: min_over_time(decant_node_waiting_fills[15m]) > 0
+          labels: {severity: info}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantnodefull
+            summary: 'PVCs are queued on {{ $labels.node }}'
+            description: >-
+              {{ $value }} PVCs have waited for a quarter of an hour. Raise --fills and the memory limit
+              of the agent, or its --limit-rate.
+        - alert: DecantImageOutdated
+          expr: max by (ns, cron_name) (kubevirt_cdi_dataimportcron_outdated) > 0
+          for: 1h
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantimageoutdated
+            summary: 'The golden image of {{ $labels.ns }}/{{ $labels.cron_name }} is outdated'
+            description: >-
+              For an hour, new disks have been clones of an old version, or there is none. kubectl decant images -n
+              {{ $labels.ns }} says why.

@@ -1,0 +1,337 @@
+# SPDX-License-Identifier: Apache-2.0
+# While the volumes of a workload are being taken, its definition cannot be changed: both belong together. Scaling it is
+# allowed. If a snapshot hangs, delete it. Without the kind WorkloadSnapshot, nothing is refused (Ignore).
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-snapshot-lock
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [statefulsets, deployments]
+      - apiGroups: [kubevirt.io]
+        apiVersions: ["*"]
+        operations: [UPDATE]
+        resources: [virtualmachines]
+  matchConditions:
+    - name: the-definition-changes
+      expression: object.spec != oldObject.spec
+  validations:
+    - expression: >-
+        !has(params.status) || !has(params.status.sourceUID) || params.status.sourceUID != object.metadata.uid ||
+        params.status.phase != "InProgress" || has(params.status.creationTime)
+      messageExpression: >-
+        "WorkloadSnapshot " + params.metadata.name + " is being taken, which needs the definition to stay as it is; try " +
+        "again in a moment, or delete the snapshot"
+      message: a WorkloadSnapshot of this workload is being taken; try again in a moment
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-snapshot-lock
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-snapshot-lock
+  # All WorkloadSnapshots in the namespace of the workload.
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
+# The definition of the workload becomes readable in the status of its snapshot: whoever creates one has to have the
+# right to read it anyway.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-snapshots
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [protection.decant.dev]
+        apiVersions: [v1alpha1]
+        operations: [CREATE]
+        resources: [workloadsnapshots]
+  variables:
+    - name: resource
+      expression: object.spec.source.kind.lowerAscii() + "s"
+    - name: group
+      expression: >-
+        object.spec.source.kind in ['StatefulSet', 'Deployment'] ? 'apps' :
+        object.spec.source.kind == 'VirtualMachine' ? 'kubevirt.io' : ''
+    - name: name
+      expression: "has(object.spec.source.name) ? object.spec.source.name : ''"
+    - name: mayReadClaims
+      expression: >-
+        authorizer.group("").resource("persistentvolumeclaims").namespace(request.namespace).check("get").allowed()
+    - name: mayReadSource
+      expression: >-
+        authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(variables.name).check("get").allowed()
+  validations:
+    - expression: variables.mayReadSource && (variables.mayReadClaims || variables.resource == "persistentvolumeclaims")
+      messageExpression: >-
+        "user " + request.userInfo.username + " needs the permission to get " + variables.resource +
+        " and persistentvolumeclaims in this namespace"
+      message: insufficient permissions to read the source
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-snapshots
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-snapshots
+  validationActions: [Deny]
+---
+# A restore replaces claims and changes the workload with Decant's permissions: whoever creates one has to have these as well.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-restores
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [protection.decant.dev]
+        apiVersions: [v1alpha1]
+        operations: [CREATE]
+        resources: [workloadrestores]
+  variables:
+    - name: resource
+      expression: object.spec.target.kind.lowerAscii() + "s"
+    - name: group
+      expression: "object.spec.target.kind == 'VirtualMachine' ? 'kubevirt.io' : 'apps'"
+    - name: mayReplaceClaims
+      expression: >-
+        authorizer.group("").resource("persistentvolumeclaims").namespace(request.namespace).check("create").allowed() &&
+        authorizer.group("").resource("persistentvolumeclaims").namespace(request.namespace).check("delete").allowed()
+    - name: mayChangeTarget
+      expression: >-
+        variables.resource == "persistentvolumeclaims" ||
+        authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).check("create").allowed() &&
+        authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).check("update").allowed()
+  validations:
+    - expression: variables.mayReplaceClaims && variables.mayChangeTarget
+      messageExpression: >-
+        "user " + request.userInfo.username + " needs the permission to create and delete persistentvolumeclaims" +
+        (variables.resource == "persistentvolumeclaims" ? "" : ", and to create and update " + variables.resource) +
+        ", in this namespace"
+      message: insufficient permissions to replace the target
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-restores
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-restores
+  validationActions: [Deny]
+---
+# Administrators of namespaces may bind the role decant-restores without having its permissions (decant-protection-grant in
+# protection.yaml). That is for decant-controller: any other subject would gain these permissions.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-restores-grant
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [rbac.authorization.k8s.io]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [rolebindings]
+  matchConditions:
+    - name: binds-decant-restores
+      expression: object.roleRef.kind == "ClusterRole" && object.roleRef.name == "decant-restores" && has(object.subjects)
+  validations:
+    - expression: >-
+        object.subjects.all(s,
+        s.kind == "ServiceAccount" && s.name == "decant-controller" && has(s.namespace) && s.namespace == "decant-system" ||
+        oldObject != null && has(oldObject.subjects) && s in oldObject.subjects) ||
+        authorizer.group("rbac.authorization.k8s.io").resource("clusterroles").namespace(request.namespace).check("bind").allowed()
+      message: >-
+        the role decant-restores can only be bound to the ServiceAccount decant-controller in the namespace decant-system
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-restores-grant
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-restores-grant
+  validationActions: [Deny]
+---
+# A restore stops a StatefulSet with whenScaled: Retain. A GitOps tool that put Delete back while the pods end would have
+# Kubernetes delete their claims. Together with the replicas, Delete may come back.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-restore-keeps-claims
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadRestore}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [statefulsets]
+  matchConditions:
+    - name: when-scaled-becomes-delete
+      expression: >-
+        object.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") == "Delete" &&
+        oldObject.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") != "Delete"
+  validations:
+    - expression: >-
+        params.?status.?targetUID.orValue("") != object.metadata.uid || params.status.phase != "InProgress" ||
+        !params.status.stopped || object.spec.replicas >= params.status.replicas
+      messageExpression: >-
+        "WorkloadRestore " + params.metadata.name + " has stopped this StatefulSet, and whenScaled: Delete would delete " +
+        "its claims; try again when the restore has ended"
+      message: a WorkloadRestore has stopped this StatefulSet; try again when it has ended
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-restore-keeps-claims
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-restore-keeps-claims
+  # All WorkloadRestores in the namespace of the StatefulSet.
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
+# An export makes the data of its source readable for everybody who has its token: whoever creates one has to be able to
+# read them anyway, as a pod does that uses the claim.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-exports
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [protection.decant.dev]
+        apiVersions: [v1alpha1]
+        operations: [CREATE]
+        resources: [volumeexports]
+  validations:
+    # Who may write the status is decant-controller, which creates one for each snapshot of a schedule. Whoever has created
+    # the VolumeExport of the schedule was checked.
+    - expression: >-
+        authorizer.group("").resource("pods").namespace(request.namespace).check("create").allowed() ||
+        authorizer.group("protection.decant.dev").resource("volumeexports").subresource("status").namespace(request.namespace).check("patch").allowed()
+      messageExpression: >-
+        "user " + request.userInfo.username + " needs the permission to create pods in this namespace, which is what allows " +
+        "to read the data of its claims"
+      message: insufficient permissions to read the data of the source
+      reason: Forbidden
+    # Its definitions become readable in the status of the export.
+    - expression: >-
+        object.spec.source.kind != "WorkloadSnapshot" ||
+        authorizer.group("protection.decant.dev").resource("workloadsnapshots").namespace(request.namespace).name(object.spec.source.name).check("get").allowed()
+      messageExpression: >-
+        "user " + request.userInfo.username + " needs the permission to get workloadsnapshots in this namespace"
+      message: insufficient permissions to read the source
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-exports
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-exports
+  validationActions: [Deny]
+---
+# spec.include puts objects into a bucket with Decant's permissions, and spec.drill creates claims: whoever adds either, also to
+# the export of somebody else, has to have these too. A workload may name other objects tomorrow, so they have to hold
+# for the whole namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-export-additions
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [protection.decant.dev]
+        apiVersions: [v1alpha1]
+        operations: [CREATE, UPDATE]
+        resources: [volumeexports]
+  matchConditions:
+    - name: has-additions
+      expression: has(object.spec.include) || has(object.spec.drill)
+    # Who may write the status is decant-controller, which repeats spec.include for each snapshot of a schedule.
+    - name: not-the-controller
+      expression: >-
+        !authorizer.group("protection.decant.dev").resource("volumeexports").subresource("status").namespace(request.namespace).check("patch").allowed()
+  variables:
+    - name: added
+      expression: >-
+        object.spec.?include.orValue([]).filter(word, oldObject == null || !(word in oldObject.spec.?include.orValue([])))
+    - name: addsDrill
+      expression: >-
+        has(object.spec.drill) && has(object.spec.drill.schedule) &&
+        (oldObject == null || !has(oldObject.spec.drill) || !has(oldObject.spec.drill.schedule))
+  validations:
+    - expression: >-
+        !("Services" in variables.added) ||
+        authorizer.group("").resource("services").namespace(request.namespace).check("list").allowed()
+      message: to include Services, you need the permission to list services in this namespace
+      reason: Forbidden
+    - expression: >-
+        !("ServiceAccounts" in variables.added) ||
+        authorizer.group("").resource("serviceaccounts").namespace(request.namespace).check("get").allowed()
+      message: to include ServiceAccounts, you need the permission to get serviceaccounts in this namespace
+      reason: Forbidden
+    - expression: >-
+        !("ConfigMaps" in variables.added) ||
+        authorizer.group("").resource("configmaps").namespace(request.namespace).check("get").allowed()
+      message: to include ConfigMaps, you need the permission to get configmaps in this namespace
+      reason: Forbidden
+    - expression: >-
+        !("Secrets" in variables.added) ||
+        authorizer.group("").resource("secrets").namespace(request.namespace).check("get").allowed()
+      message: to include Secrets, you need the permission to get secrets in this namespace
+      reason: Forbidden
+    - expression: >-
+        !("Schedule" in variables.added) ||
+        authorizer.group("protection.decant.dev").resource("volumeexports").namespace(request.namespace).check("get").allowed() &&
+        authorizer.group("protection.decant.dev").resource("workloadsnapshots").namespace(request.namespace).check("get").allowed()
+      message: to include Schedule, you need the permission to get volumeexports and workloadsnapshots in this namespace
+      reason: Forbidden
+    - expression: >-
+        !variables.addsDrill ||
+        authorizer.group("").resource("persistentvolumeclaims").namespace(request.namespace).check("create").allowed()
+      message: for drills, you need the permission to create persistentvolumeclaims in this namespace
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-export-additions
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-export-additions
+  validationActions: [Deny]

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+# Limits what decant-controller may write. Roles cannot do this: they allow "create secrets" whatever the
+# Secret holds. With the controller's token, an attacker could otherwise create a token of any service
+# account (a Secret of type kubernetes.io/service-account-token), let a machine join the cluster
+# (bootstrap.kubernetes.io/token), change what Helm applies next, or mount a node's disk (a PersistentVolume
+# with a hostPath).
+#
+# Admission cannot limit reading: see deploy/docs/reference/threat-model.md.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-controller
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [secrets, persistentvolumes]
+  matchConditions:
+    - name: the-controller
+      expression: >-
+        request.userInfo.username in ["system:serviceaccount:decant-system:decant-controller",
+        "system:serviceaccount:decant-system:decant-uninstall"]
+  variables:
+    - name: isSecret
+      expression: request.resource.resource == "secrets"
+    # Only objects that the controller created may be changed.
+    - name: was
+      expression: "request.operation == 'CREATE' ? object : oldObject"
+    - name: ofUpload
+      expression: >-
+        variables.was.metadata.name.startsWith("upload-") &&
+        has(variables.was.metadata.ownerReferences) && variables.was.metadata.ownerReferences.exists(o,
+        o.kind == "Upload" && o.apiVersion.startsWith("populator.cdi.kubevirt.io/"))
+    - name: ofExport
+      expression: >-
+        variables.was.metadata.name.startsWith("export-") &&
+        has(variables.was.metadata.ownerReferences) && variables.was.metadata.ownerReferences.exists(o,
+        o.kind == "VolumeExport" && o.apiVersion.startsWith("protection.decant.dev/"))
+    - name: ofBundle
+      expression: >-
+        variables.was.metadata.name == "decant-node-tls" &&
+        has(variables.was.metadata.ownerReferences) && variables.was.metadata.ownerReferences.exists(o,
+        o.kind == "CSIDriver" && o.apiVersion.startsWith("storage.k8s.io/"))
+    - name: ofOurs
+      expression: >-
+        request.namespace in ["decant-system", "decant-volumes"] && has(variables.was.metadata.labels) &&
+        variables.was.metadata.labels[?"populator.cdi.kubevirt.io/managed-by"].orValue("") ==
+        "decant-controller"
+    - name: path
+      expression: object.spec.?hostPath.?path.orValue(object.spec.?local.?path.orValue("/"))
+    - name: directory
+      expression: variables.path.find("^.*/")
+  validations:
+    - expression: "!variables.isSecret || object.type in ['Opaque', 'kubernetes.io/tls']"
+      message: decant-controller writes Secrets of type Opaque and kubernetes.io/tls only
+      reason: Forbidden
+    - expression: "!variables.isSecret || variables.ofUpload || variables.ofExport || variables.ofBundle || variables.ofOurs"
+      message: >-
+        decant-controller writes its own Secrets only: certificates in its namespaces and for bundles, and
+        tokens that belong to an Upload or a VolumeExport
+      reason: Forbidden
+    # A volume without CSI changes hands only if it was made for a claim, or a hidden claim has it, or Decant has
+    # populated it and an administrator has freed it.
+    - expression: >-
+        variables.isSecret || has(object.spec.csi) || oldObject == null ||
+        oldObject.spec.?claimRef.?namespace.orValue("") == "decant-volumes" ||
+        has(oldObject.metadata.annotations) && "pv.kubernetes.io/provisioned-by" in oldObject.metadata.annotations ||
+        !has(oldObject.spec.claimRef) && has(oldObject.metadata.annotations) &&
+        "populator.cdi.kubevirt.io/populated-from" in oldObject.metadata.annotations
+      message: decant-controller changes no static PersistentVolume without CSI that a hidden claim does not have
+      reason: Forbidden
+    - expression: >-
+        variables.isSecret || has(object.spec.csi) || oldObject != null || has(object.spec.nfs) ||
+        has(object.spec.awsElasticBlockStore) || has(object.spec.azureDisk) || has(object.spec.azureFile) ||
+        has(object.spec.cinder) || has(object.spec.gcePersistentDisk) || has(object.spec.portworxVolume) ||
+        has(object.spec.vsphereVolume) ||
+        variables.path.matches("./[^/.][^/]*$") &&
+        authorizer.group("populator.cdi.kubevirt.io").resource("hostdirectories").name(variables.directory).check("use").allowed()
+      messageExpression: >-
+        "decant-controller writes PersistentVolumes of CSI drivers only, of NFS, and of listed directories; to have volumes in " +
+        variables.directory + " read, an administrator applies deploy/optional/host-directories.yaml with it " +
+        "(Helm: classesWithoutCsi.hostDirectories)"
+      message: decant-controller writes PersistentVolumes of CSI drivers only, of NFS, and of listed directories
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-controller
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  policyName: decant-controller
+  validationActions: [Deny]
+---
+# The role decant-logins lets the controller ask for tokens of ServiceAccounts. With the API server as their audience, which is
+# the default, they would give it the permissions of those accounts.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-logins
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [serviceaccounts/token]
+  matchConditions:
+    - name: the-controller
+      expression: request.userInfo.username == "system:serviceaccount:decant-system:decant-controller"
+  validations:
+    - expression: >-
+        object.spec.audiences.size() == 1 && object.spec.expirationSeconds <= 3600 && object.spec.audiences.all(a,
+        a.matches("^(sts[.]amazonaws[.]com|//iam[.]googleapis[.]com/.+|[^/]+[.]svc[.]id[.]goog)$"))
+      message: decant-controller asks for tokens only for the token services of object stores, and for an hour at most
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-logins
+  labels: {app.kubernetes.io/part-of: decant}
+spec:
+  policyName: decant-logins
+  validationActions: [Deny]

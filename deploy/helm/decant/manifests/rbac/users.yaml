@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: Apache-2.0
+# What users may do, through the cluster's own roles: view may read; edit and admin may also write sources.
+# Nobody needs to write a Population, because it only displays progress.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-view
+  labels:
+    app.kubernetes.io/part-of: decant
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  - apiGroups: [populator.cdi.kubevirt.io]
+    resources: [imports, clones, uploads, populations]
+    verbs: [get, list, watch]
+  # Who may clone from this namespace; see decant-grant.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [referencegrants]
+    verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-edit
+  labels:
+    app.kubernetes.io/part-of: decant
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  - apiGroups: [populator.cdi.kubevirt.io]
+    resources: [imports, clones, uploads]
+    verbs: [create, update, patch, delete, deletecollection]
+---
+# Lets users allow other namespaces to clone from their own, with a ReferenceGrant. Kubernetes and the
+# Gateway API reserve that permission for cluster administrators, because a ReferenceGrant also lets Gateways and
+# routes refer to Secrets and Services. If administrators should decide in your cluster, delete this role or
+# its label. Users with edit can read all Secrets of their namespace and run pods with its claims anyway.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-grant
+  labels:
+    app.kubernetes.io/part-of: decant
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [referencegrants]
+    verbs: [create, update, patch, delete, deletecollection]
