@@ -39,8 +39,8 @@ spec:
         !(params.metadata.name == variables.wanted && params.provisioner.matches("/"))
       messageExpression: >-
         "StorageClass " + variables.wanted + " has no CSI driver, and would give this PVC an empty volume. Set " +
-        "storageClassName: " + variables.wanted + "-decant, which has the same storage. From Kubernetes 1.36 on, one command " +
-        "in Decant's source tree does that for all PVCs: kubectl apply -f deploy/optional/front-classes.yaml " +
+        "storageClassName: " + variables.wanted + "-decant, which has the same storage. From Kubernetes 1.36 on, a manifest " +
+        "that ships with Decant does that for all PVCs: kubectl apply -f deploy/optional/front-classes.yaml " +
         "(Helm: set classesWithoutCsi.rewriteClaims=true)"
       message: the StorageClass has no CSI driver; add -decant to its name
 ---
