@@ -190,7 +190,7 @@ int main(int argc, char **argv)
     const int word = dc_tool_find_command(&p.tool, argc, argv).first;
     if (word < argc && strcmp(argv[word], "uninstall") == 0) {
         fputs("decant: there is no uninstall command. Run the script deploy/uninstall from "
-              "Decant's source tree\n",
+              "Decant's source tree, or from the decant-deploy archive of a release\n",
               stderr);
         return COPY_EXIT_USAGE;
     }

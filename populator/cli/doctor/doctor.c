@@ -294,8 +294,8 @@ static void report_not_installed(struct cli_session *session,
                         elsewhere ? elsewhere : "another one");
     else
         cli_add_finding(f, CLI_WRONG, "install", NULL,
-                        "Decant is not installed on this cluster: push its images with "
-                        "deploy/image/build --push, which prints how to install them");
+                        "Decant is not installed on this cluster: apply the install.yaml of "
+                        "a release, or follow deploy/docs/tasks/installation.md");
     if (all->n == 0 && !all->search_incomplete)
         cli_check_leftovers(session, f);
 }
