@@ -79,7 +79,10 @@ file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/triggers "activate-noawait ldconfig\n")
 set(CPACK_DEBIAN_LIBDECANT0_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_BINARY_DIR}/triggers)
 set(CPACK_DEBIAN_LIBDECANT-DEV_PACKAGE_NAME libdecant-dev)
 set(CPACK_DEBIAN_LIBDECANT-DEV_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_LIBDECANT-DEV_PACKAGE_DEPENDS "libdecant0 (= ${PROJECT_VERSION})")
+# libdecant.a links these, and pkg-config fails without their .pc files even for the shared library.
+string(JOIN ", " CPACK_DEBIAN_LIBDECANT-DEV_PACKAGE_DEPENDS "libdecant0 (= ${PROJECT_VERSION})"
+    libarchive-dev libbz2-dev libcurl4-openssl-dev libexpat1-dev libgrpc-dev libisal-dev libjansson-dev
+    liblzma-dev libmicrohttpd-dev libnbd-dev libprotobuf-c-dev libssl-dev liburing-dev libzstd-dev zlib1g-dev)
 set(CPACK_DEBIAN_LIBDECANT-DEV_DESCRIPTION "Fills volumes: what is needed to compile with libdecant
  Headers, the static library, and files for pkg-config and CMake.")
 include(CPack)
