@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The reference driver on each node, with the provisioner that creates its volumes. It registers itself with
+# The reference driver on each node, with the sidecars for its volumes and snapshots. It registers itself with
 # kubelet. If kubelet's directory is not /var/lib/kubelet, use deploy/kubelet-dir.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -76,6 +76,31 @@ spec:
             - --default-fstype=ext4
             - --extra-create-metadata
             # Its default of 5 requests a second is enough for two volumes.
+            - --kube-api-qps=50
+            - --kube-api-burst=100
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {memory: 256Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: socket, mountPath: /csi}
+        - name: csi-snapshotter
+          # Idle until the cluster has the snapshot CRDs, and a snapshot-controller that runs with
+          # --enable-distributed-snapshotting. See deploy/docs/tasks/reference-driver.md.
+          image: registry.k8s.io/sig-storage/csi-snapshotter:v8.7.0
+          args:
+            - --csi-address=unix:///csi/csi.sock
+            - --node-deployment
+            # Group snapshots do not work with --node-deployment.
+            - --feature-gates=CSIVolumeGroupSnapshot=false
+            - --extra-create-metadata
             - --kube-api-qps=50
             - --kube-api-burst=100
           env:

@@ -123,12 +123,14 @@ load()
 # make_images BIN: DIR/images has what the manifests of deploy/ name, under the names there.
 make_images()
 {
-    local bin=$1 image
-    image=$(sed -nE 's/^ *image: (.*csi-provisioner:.*)/\1/p' "$REPO/deploy/csi/daemonset.yaml")
+    local bin=$1 image sidecar
     mkdir -p "$DIR/images"
     "$REPO/deploy/image/build" --bin "$bin" "$DIR/images" >>"$DIR/log/images.log" 2>&1 ||
         { tail -n 5 "$DIR/log/images.log" >&2 && die "cannot make the images of $bin; see $DIR/log/images.log"; }
-    "$CLUSTER_SRC/lib/image" "$image" "$DIR/images/csi-provisioner.tar" csi-provisioner "$PROGRAMS/csi-provisioner"
+    for sidecar in csi-provisioner csi-snapshotter; do
+        image=$(sed -nE "s/^ *image: (.*$sidecar:.*)/\1/p" "$REPO/deploy/csi/daemonset.yaml")
+        "$CLUSTER_SRC/lib/image" "$image" "$DIR/images/$sidecar.tar" $sidecar "$PROGRAMS/$sidecar"
+    done
 }
 
 # start_kubelets NODE...

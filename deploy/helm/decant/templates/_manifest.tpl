@@ -19,7 +19,7 @@ controller, and Secrets and the Lease, which the controller makes. So is the pol
 controller reads.
 */}}
 {{- define "decant.name" -}}
-{{- $fixed := list "Namespace" "Service" "ServiceAccount" "PodTemplate" "CSIDriver" "StorageClass" "MutatingWebhookConfiguration" "SecurityContextConstraints" -}}
+{{- $fixed := list "Namespace" "Service" "ServiceAccount" "PodTemplate" "CSIDriver" "StorageClass" "VolumeSnapshotClass" "MutatingWebhookConfiguration" "SecurityContextConstraints" -}}
 {{- $name := .object.metadata.name -}}
 {{- $clones := and (hasPrefix "ValidatingAdmissionPolicy" .object.kind) (eq $name "decant-datavolumes") -}}
 {{- if or $clones (has .object.kind $fixed) }}{{ $name }}

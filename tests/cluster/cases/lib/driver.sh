@@ -14,7 +14,8 @@ foreign_driver()
         words+="\n\1- $option"
     done
     edit="s|csi\.decant\.dev|$name|; s|name: decant-csi\$|name: $class-csi|; s|name: decant-csi}|name: $class-csi}|
-        s|/var/lib/decant-csi|/var/lib/$class-csi|; s|^\( *\)- --node-id=.*|&$words|"
+        s|/var/lib/decant-csi|/var/lib/$class-csi|; s|^\( *\)- --node-id=.*|&$words|
+        /- name: csi-snapshotter/,/mountPath/d"
     [[ $attach == false ]] || edit+="
         s|nodeSelector: .*|nodeSelector: {kubernetes.io/hostname: node-1}|"
     sed "$edit" "$REPO/deploy/csi/daemonset.yaml" | if [[ $attach == true ]]; then with_attacher; else cat; fi
