@@ -80,7 +80,7 @@ kubeAPIQPS: 200
 kubeAPIBurst: 400
 serializeImagePulls: false
 imagePullCredentialsVerificationPolicy: NeverVerifyAllowlistedImages
-preloadedImagesVerificationAllowlist: [registry.decant.dev/*, registry.k8s.io/*]
+preloadedImagesVerificationAllowlist: [registry.decant.dev/*, registry.k8s.io/*, localhost/*]
 EOF
 }
 

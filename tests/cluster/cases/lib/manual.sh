@@ -21,8 +21,9 @@ follow()
 {
     local commands config=$CLUSTER_DIR/$NS.kubeconfig
     commands=$(printed_blocks "$1" sh "$2") || return
-    # Unlike the demo's gateway, that of a test cluster has a self-signed certificate.
-    commands=${commands//decant download /decant download --ca-file \"\$DEMO/gateway/tls.crt\" }
+    # Unlike the demo's gateway, that of a test cluster without pods has a self-signed certificate.
+    [[ ! -e $CLUSTER_DIR/gateway/tls.crt ]] ||
+        commands=${commands//decant download /decant download --ca-file \"\$DEMO/gateway/tls.crt\" }
     if [[ ! -e $config ]]; then
         cp "$KUBECONFIG" "$config"
         KUBECONFIG=$config command kubectl config set-context --current --namespace "$NS" >/dev/null
