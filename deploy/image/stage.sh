@@ -160,6 +160,7 @@ stage_root()
     local program=$1 root=$2 name helper helpers=() path packages
     name=$(basename "$program")
     check_libraries "$program"
+    ! is_static "$program" || [[ -f $program.d ]] || fail "$program.d is missing, which lists the linked libraries for the SBOM"
 
     mkdir -p "$root"/{dev,etc/ssl/certs,proc,sys,tmp,usr/bin,usr/sbin,usr/lib,usr/lib64,var}
     chmod 1777 "$root/tmp"

@@ -26,5 +26,7 @@ else()
     target_link_options(decant-velero PRIVATE -static LINKER:--dependency-file=${CMAKE_BINARY_DIR}/bin/decant-velero.d)
     target_link_libraries(decant-velero PRIVATE ${archives} -Wl,--start-group ${GRPC_STATIC_LIBRARIES}
         -lprotobuf-c -ljansson -lssl -lcrypto -lstdc++ -lm -Wl,--end-group)
+    # CMake 3.27 and later would override --dependency-file with a file of their own.
+    set(CMAKE_LINK_DEPENDS_USE_LINKER FALSE)
     add_dependencies(decant-velero decant_velero)
 endif()
