@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Stores each snapshot of the schedule db in a bucket, encrypted: see deploy/docs/tasks/encrypt-and-lock.md. Create the key first:
+# Stores each snapshot of the schedule db in a bucket, encrypted: see deploy/docs/tasks/disaster-recovery.md#encrypt-and-lock-backups. Create the key first:
 #   age-keygen -o backup.key && kubectl create secret generic backup-key --from-file=key=backup.key
 apiVersion: protection.decant.dev/v1alpha1
 kind: VolumeExport

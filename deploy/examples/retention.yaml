@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Backs up the StatefulSet shop at 02:30 Berlin time, and keeps daily, weekly and monthly backups.
-# See deploy/docs/tasks/retention.md.
+# See deploy/docs/tasks/disaster-recovery.md#choose-which-backups-to-keep.
 apiVersion: protection.decant.dev/v1alpha1
 kind: WorkloadSnapshot
 metadata:

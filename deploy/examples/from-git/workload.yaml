@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # A StatefulSet whose PVCs start empty on the first deployment. If you lose a PVC or the cluster,
-# they are restored from their latest backup. See deploy/docs/tasks/claims-from-backups.md.
+# they are restored from their latest backup. See deploy/docs/tasks/recovery.md#restore-pvcs-automatically.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Import
 metadata:
