@@ -235,8 +235,8 @@ static int wait_for_probe(struct inspect *i, const struct dc_source_spec *spec,
     return ret;
 }
 
-static void inspect_run(struct inspect *i, const struct dc_sandbox_options *sandbox,
-                        const struct dc_source_spec *spec)
+static void probe_source_and_wait(struct inspect *i, const struct dc_sandbox_options *sandbox,
+                                  const struct dc_source_spec *spec)
 {
     const struct dc_probe_events ev = {.done = on_inspected, .arg = i};
     struct dc_err err = {0};
@@ -265,7 +265,7 @@ enum copy_exit copy_run_inspect(const struct copy_settings *s,
         return err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_code_for_error(&err, "");
     }
     source.spec.probe_bytes = DC_FILES_PROBE_BYTES;
-    inspect_run(&i, sandbox, &source.spec);
+    probe_source_and_wait(&i, sandbox, &source.spec);
     dc_err_advise(&i.err, DC_FOR_LOCAL_COMMAND);
     enum copy_exit code = copy_exit_code_for_error(&i.err, i.info.format);
     if (!copy_report_inspect(source.name, &i.info, &i.err, code, (enum copy_output)s->output) &&

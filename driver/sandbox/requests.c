@@ -205,9 +205,9 @@ static int find_disk(struct sandbox_requests *r, struct dc_err *err)
 
 /* --- The files of a volume --- */
 
-int sandbox_pass_attribute(struct tree *directory, const char *entry,
-                           struct sandbox_shared_buffer *window,
-                           struct sandbox_response *answer)
+int sandbox_serve_get_xattr(struct tree *directory, const char *entry,
+                            struct sandbox_shared_buffer *window,
+                            struct sandbox_response *answer)
 {
     char name[sizeof window->attribute];
 
@@ -226,7 +226,7 @@ static int get_attribute(struct sandbox_requests *r, const char *entry,
     if (r->volume.root < 0 && tree_open(r->job->spec.target_path, &r->volume, &err) != 0)
         return err.sys ? err.sys : EIO;
     r->volume.crosses_mounts = true;
-    return sandbox_pass_attribute(&r->volume, entry, r->window, answer);
+    return sandbox_serve_get_xattr(&r->volume, entry, r->window, answer);
 }
 
 /* --- The target --- */

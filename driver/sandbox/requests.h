@@ -44,9 +44,9 @@ void sandbox_requests_done(struct sandbox_requests *r);
 char *sandbox_find_source_path(const struct sandbox_job *job);
 
 /* Serves SANDBOX_GET_ATTRIBUTE for `entry` below `directory`. Returns 0 or an errno value. */
-int sandbox_pass_attribute(struct tree *directory, const char *entry,
-                           struct sandbox_shared_buffer *window,
-                           struct sandbox_response *answer);
+int sandbox_serve_get_xattr(struct tree *directory, const char *entry,
+                            struct sandbox_shared_buffer *window,
+                            struct sandbox_response *answer);
 
 /*
  * Closes the target of a finished job, and verifies that its still running child has closed it

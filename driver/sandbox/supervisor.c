@@ -51,8 +51,8 @@ struct sandbox_supervisor {
     struct sandbox_network *network;
     struct dc_loop_fd messages, output;
     struct dc_loop_timer tick;
-    /* `held_ticks` counts silent ticks while the child is stopped or blocked in I/O. */
-    unsigned silent_ticks, held_ticks, reap_ms;
+    /* `blocked_ticks` counts silent ticks while the child is stopped or blocked in I/O. */
+    unsigned silent_ticks, blocked_ticks, reap_ms;
     /* Indexed by job number - 1. NULL once a job has ended. */
     struct dc_sandboxed *jobs[SANDBOX_JOBS_MAX];
     unsigned n_jobs;   /* Number of jobs added so far. */
@@ -329,7 +329,7 @@ static void on_message(struct dc_loop_fd *w, uint32_t events)
      */
     if (got < 0 && (errno == EAGAIN || errno == EINTR || errno == ECONNRESET))
         return;
-    s->silent_ticks = s->held_ticks = 0;
+    s->silent_ticks = s->blocked_ticks = 0;
     if (got == (ssize_t)sizeof m && sandbox_message_check(&m) && handle_message(s, &m))
         return;
     if (got > 0)
@@ -453,7 +453,7 @@ static void watch_child(struct sandbox_supervisor *s)
     }
     if (s->silent_ticks++ > 1 && sandbox_process_is_blocked(&s->process)) {
         s->silent_ticks--;
-        if (++s->held_ticks == DC_TARGET_STALL_S)
+        if (++s->blocked_ticks == DC_TARGET_STALL_S)
             report_stalled_target(s);
     }
     if (s->silent_ticks > SILENT_TICKS && s->err.kind == DC_OK)

@@ -149,7 +149,7 @@ static int serve_request(struct sandboxed_tree *t, const struct dc_pack_out *out
     if (t->got.type == SANDBOX_OPEN_SHARED_BUFFER && !t->window) {
         fd = sandbox_shared_buffer_open(&t->window);
     } else if (t->got.type == SANDBOX_GET_ATTRIBUTE && t->window) {
-        answer.sys = sandbox_pass_attribute(&t->directory, t->got.text, t->window, &answer);
+        answer.sys = sandbox_serve_get_xattr(&t->directory, t->got.text, t->window, &answer);
     } else if (t->got.type != SANDBOX_OUTPUT || !t->window || !out) {
         return kill_for_protocol_error(t, err);
     } else if (!out->put(out->arg, t->window->pulled, t->got.number)) {

@@ -109,9 +109,9 @@ static const char *describe_volume(const struct snapshot *s, const char *name)
         "fast, volumeMode: Block, "
         "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}",
         name, content_of(s->ns, s->name, name),
-        s->lineage
-            ? sim_text("metadata: {annotations: {" DC_NOTE_LINEAGE ": '%s'}},", s->lineage)
-            : "");
+        s->lineage ? sim_text("metadata: {annotations: {" DC_ANNOTATION_LINEAGE ": '%s'}},",
+                              s->lineage)
+                   : "");
 }
 
 const json_t *take_snapshot(struct snapshot s)

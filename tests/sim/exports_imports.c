@@ -119,7 +119,7 @@ static const char *store_line(const struct shop *s, const char *lineage)
 
 static const char *get_lineage(const json_t *claim)
 {
-    return dc_json_annotation(sim_latest(claim), DC_NOTE_LINEAGE);
+    return dc_json_annotation(sim_latest(claim), DC_ANNOTATION_LINEAGE);
 }
 
 void damage_holds_up_no_new_replica(void)

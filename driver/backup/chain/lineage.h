@@ -15,9 +15,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DC_NOTE_LINEAGE  "protection.decant.dev/lineage"
-#define DC_LINEAGE_EMPTY "start=empty"
-#define DC_LINEAGE_SIZE  1100
+#define DC_ANNOTATION_LINEAGE "protection.decant.dev/lineage"
+#define DC_LINEAGE_EMPTY      "start=empty"
+#define DC_LINEAGE_SIZE       1100
 
 /* A parsed lineage. Missing values are "". */
 struct dc_lineage {

@@ -85,7 +85,7 @@ static int sum_by_backlog(struct file_writer *w, const struct write_job *job,
     return rc;
 }
 
-static bool is_read_back(const struct written_file *f)
+static bool must_reread_for_digest(const struct written_file *f)
 {
     return f->entry.digest[0] && (f->exists || !file_digest_takes_any_order(&f->digest));
 }
@@ -94,7 +94,7 @@ static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *
 {
     struct written_file *f = job->file;
 
-    if (is_read_back(f))
+    if (must_reread_for_digest(f))
         return f->md5.digest ? sum_by_backlog(w, job, err) : sum_in_order(w, job, err);
     f->summed = job->complete;
     return f->entry.digest[0] ? file_digest_add(&f->digest, job->off, job->buf, job->len, err)

@@ -322,7 +322,7 @@ static enum step reader_ended(struct dc_fill *f, struct reader *c)
 {
     uint64_t padding = 0;
 
-    if (c->pipe.footer && dc_raw_end_has_footer(c->pipe.footer, &padding) &&
+    if (c->pipe.footer && dc_raw_found_vhd_footer(c->pipe.footer, &padding) &&
         end_at_footer(f, c, padding) != 0)
         return STEP_FAIL;
     if (f->ranges.order == READ_RANGES && c->pos < c->end && c->end != OPEN_END) {

@@ -53,4 +53,4 @@ int dc_raw_footer_check_open(struct dc_stage *up, uint64_t total, enum dc_raw_fo
  * Returns true if a VHD footer was found. Call after the stage has ended. `*ret_padding` is the
  * number of delivered bytes between the disk's end and the footer.
  */
-bool dc_raw_end_has_footer(const struct dc_stage *st, uint64_t *ret_padding);
+bool dc_raw_found_vhd_footer(const struct dc_stage *st, uint64_t *ret_padding);

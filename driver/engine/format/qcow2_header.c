@@ -277,7 +277,7 @@ int dc_qcow2_parse(const void *head_bytes, size_t len, struct dc_qcow2_header *r
 }
 
 /* Rejects images that need other files or use unsupported features. */
-static int supported_check(const struct dc_qcow2_header *h, struct dc_err *err)
+static int check_header_supported(const struct dc_qcow2_header *h, struct dc_err *err)
 {
     uint64_t unknown = h->incompatible & ~KNOWN_INCOMPATIBLE;
 
@@ -389,7 +389,7 @@ static int l1_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct
 
 int dc_qcow2_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct dc_err *err)
 {
-    if (supported_check(h, err) != 0 || fields_check(h, err) != 0)
+    if (check_header_supported(h, err) != 0 || fields_check(h, err) != 0)
         return -1;
     return l1_check(h, file_bytes, err);
 }

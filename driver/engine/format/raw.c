@@ -343,7 +343,7 @@ int dc_raw_footer_check_open(struct dc_stage *up, uint64_t total, enum dc_raw_fo
     return 0;
 }
 
-bool dc_raw_end_has_footer(const struct dc_stage *st, uint64_t *ret_padding)
+bool dc_raw_found_vhd_footer(const struct dc_stage *st, uint64_t *ret_padding)
 {
     const struct raw_end *f = (const struct raw_end *)st;
 

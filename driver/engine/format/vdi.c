@@ -77,7 +77,7 @@ static void fields_read(const uint8_t *head, struct vdi *ret)
     };
 }
 
-static int supported_check(const struct vdi *v, uint32_t version, struct dc_err *err)
+static int check_header_supported(const struct vdi *v, uint32_t version, struct dc_err *err)
 {
     if (version != VERSION_1_1)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -148,7 +148,7 @@ static int vdi_parse(const void *head, size_t len, uint64_t file_bytes,
                    : v.type == TYPE_DIFFERENCE ? "differencing"
                                                : "");
     *ret = (struct dc_image_head){.virtual_bytes = v.virtual_bytes, .exclusive = true};
-    if (supported_check(&v, version, err) != 0 || fields_check(&v, file_bytes, err) != 0)
+    if (check_header_supported(&v, version, err) != 0 || fields_check(&v, file_bytes, err) != 0)
         return -1;
     ret->table_covers = (uint64_t)v.block_bytes * TABLE_COVERS;
     memcpy(ret->format_data, &v, sizeof v);

@@ -159,13 +159,13 @@ static json_t *make_content_annotation(const struct dc_observation *s)
 static json_t *make_missing_annotations(const struct dc_observation *s)
 {
     dc_autojson json_t *lineage = dc_backup_make_lineage(s->claim, s->temporary_pvc);
-    const char *present = dc_json_annotation(s->claim, DC_NOTE_LINEAGE);
+    const char *present = dc_json_annotation(s->claim, DC_ANNOTATION_LINEAGE);
     json_t *annotations = make_content_annotation(s);
 
     if (!lineage || (present && strcmp(present, json_string_value(lineage)) == 0))
         return annotations;
     annotations = annotations ? annotations : json_object();
-    (void)json_object_set(annotations, DC_NOTE_LINEAGE, lineage);
+    (void)json_object_set(annotations, DC_ANNOTATION_LINEAGE, lineage);
     return annotations;
 }
 

@@ -532,7 +532,7 @@ int dc_volume_rebind(const json_t *volume, const json_t *temporary_pvc, const js
     copy_checksum_annotations(&patch, temporary_pvc);
     json_t *lineage = dc_backup_make_lineage(claim, temporary_pvc);
     if (lineage)
-        set_annotation(&patch, DC_NOTE_LINEAGE, lineage);
+        set_annotation(&patch, DC_ANNOTATION_LINEAGE, lineage);
     if (permit.may_delete)
         set_annotation(&patch, DC_ANNOTATION_PRIVATE, json_string("true"));
     set_annotation(&patch, DC_ANNOTATION_POPULATED_FROM,

@@ -242,13 +242,13 @@ static const char *explain_unchecked_datavolume(struct dc_view *view, const json
 }
 
 const json_t *dc_find_clone_permission(struct dc_view *view, const struct dc_clone_access *wish,
-                                       const char **ret_lacks)
+                                       const char **ret_advice)
 {
     const json_t *grant = find_grant(view, wish);
     const json_t *dv = grant ? NULL : find_datavolume(view, wish);
     const char *lacks = dv ? explain_unchecked_datavolume(view, dv) : "";
 
-    if (ret_lacks)
-        *ret_lacks = lacks;
+    if (ret_advice)
+        *ret_advice = lacks;
     return grant ? grant : lacks[0] ? NULL : dv;
 }

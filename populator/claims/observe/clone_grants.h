@@ -27,11 +27,11 @@ struct dc_clone_access {
 
 /*
  * Returns the object that permits a clone across namespaces: the oldest matching
- * ReferenceGrant, or the DataVolume. Returns NULL if there is none. The optional `*ret_lacks`
+ * ReferenceGrant, or the DataVolume. Returns NULL if there is none. The optional `*ret_advice`
  * then gets static advice on how a DataVolume can do without a grant, or "".
  */
 const json_t *dc_find_clone_permission(struct dc_view *view, const struct dc_clone_access *wish,
-                                       const char **ret_lacks);
+                                       const char **ret_advice);
 
 /*
  * Whether the admission policy, or its binding, is exactly as Decant installs or upgrades it.

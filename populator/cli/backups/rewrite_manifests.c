@@ -64,7 +64,7 @@ static bool annotate_lineage(const struct backups_recovery *r, json_t *claim)
     dc_catalogue_foreach (&r->store->catalogue, b)
         if (b->has_manifests && dc_backup_shares_schedule(b->name, r->place.backup))
             latest = b->name;
-    return set_annotation(claim, DC_NOTE_LINEAGE,
+    return set_annotation(claim, DC_ANNOTATION_LINEAGE,
                           dc_recovery_lineage(claim, r->place.backup, latest));
 }
 

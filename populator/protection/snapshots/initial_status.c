@@ -187,9 +187,9 @@ static json_t *record_annotations(const json_t *object)
  */
 static json_t *record_lineage(const json_t *claim, const json_t *volume)
 {
-    const char *recorded = dc_json_annotation(volume, DC_NOTE_LINEAGE);
-    struct dc_lineage l =
-        dc_lineage_parse(recorded ? recorded : dc_json_annotation(claim, DC_NOTE_LINEAGE));
+    const char *recorded = dc_json_annotation(volume, DC_ANNOTATION_LINEAGE);
+    struct dc_lineage l = dc_lineage_parse(
+        recorded ? recorded : dc_json_annotation(claim, DC_ANNOTATION_LINEAGE));
     char text[DC_LINEAGE_SIZE];
 
     if (!l.line[0])
@@ -209,7 +209,7 @@ static json_t *record_pvc_annotations(const json_t *claim, const json_t *volume)
     if ((owner || lineage) && !annotations)
         annotations = json_object();
     if (lineage)
-        (void)dc_json_put(annotations, DC_NOTE_LINEAGE, lineage);
+        (void)dc_json_put(annotations, DC_ANNOTATION_LINEAGE, lineage);
     if (owner)
         (void)json_object_set(annotations, DC_ANNOTATION_CDI_POPULATED_FOR,
                               json_object_get(owner, "name"));

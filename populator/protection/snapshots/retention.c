@@ -11,7 +11,7 @@
 static struct dc_lineage get_lineage(const json_t *volume)
 {
     return dc_lineage_parse(
-        dc_json_annotation(json_object_get(volume, "claim"), DC_NOTE_LINEAGE));
+        dc_json_annotation(json_object_get(volume, "claim"), DC_ANNOTATION_LINEAGE));
 }
 
 /* Kubernetes names the PVC of an ephemeral volume POD-VOLUME, and discards it with the pod. */

@@ -90,13 +90,14 @@ static const char *find_lineage(struct dc_view *v, const json_t *claim)
     const json_t *temporary_pvc = find_temporary_pvc(v, claim);
 
     if (!temporary_pvc && volume)
-        return dc_json_annotation(dc_view_get(v, DC_KUBE_PV, NULL, volume), DC_NOTE_LINEAGE);
+        return dc_json_annotation(dc_view_get(v, DC_KUBE_PV, NULL, volume),
+                                  DC_ANNOTATION_LINEAGE);
     /*
      * After the temporary PVC is deleted and until the PVC is bound, only the PVC's own
      * annotation is available.
      */
     if (!temporary_pvc)
-        return dc_json_annotation(claim, DC_NOTE_LINEAGE);
+        return dc_json_annotation(claim, DC_ANNOTATION_LINEAGE);
     json_t *made = dc_backup_make_lineage(claim, temporary_pvc);
     return made ? json_string_value(dc_view_hold(v, made)) : NULL;
 }

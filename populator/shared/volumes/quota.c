@@ -139,7 +139,7 @@ static uint64_t find_size(struct dc_view *v, const json_t *claim)
         dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
     const json_t *temporary_pvc = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
                                               dc_temporary_pvc_name(dc_uid(claim), name));
-    const uint64_t given = dc_json_annotation(volume, DC_NOTE_LINEAGE)
+    const uint64_t given = dc_json_annotation(volume, DC_ANNOTATION_LINEAGE)
                                ? dc_json_quantity(volume, "spec.capacity.storage")
                                : get_request(temporary_pvc);
 

@@ -5,7 +5,7 @@
 #include "chain/lineage.h"
 #include "lib/fault.h"
 
-#define LINEAGE   ".status.volumes.0.claim@" DC_NOTE_LINEAGE "="
+#define LINEAGE   ".status.volumes.0.claim@" DC_ANNOTATION_LINEAGE "="
 #define PARTIAL   ".status.excludedVolumes=[{'name':'logs'}] "
 #define UNREADY   ".status.readyToUse=false "
 #define FAILED    ".status.phase=Failed "

@@ -237,7 +237,7 @@ static void what_a_schedule_creates(void **state)
 static json_t *make_volumes(const char *claim, const char *lineage)
 {
     return json_pack("[{ss s{s{s{ss*}}}}]", "claimName", claim, "claim", "metadata",
-                     "annotations", DC_NOTE_LINEAGE, lineage);
+                     "annotations", DC_ANNOTATION_LINEAGE, lineage);
 }
 
 static void a_recreated_claim_is_no_copy(void **state)

@@ -252,11 +252,12 @@ static json_t *list_indications(const json_t *snapshot)
 
 static json_t *describe_original(const json_t *snapshot, const json_t *claim)
 {
-    return json_pack(
-        "{sO* sO* sO* ss* so*}", "storageClassName", dc_json_at(claim, "spec.storageClassName"),
-        "storage", dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
-        dc_json_at(claim, "spec.dataSourceRef"), "lineage",
-        dc_json_annotation(claim, DC_NOTE_LINEAGE), "indications", list_indications(snapshot));
+    return json_pack("{sO* sO* sO* ss* so*}", "storageClassName",
+                     dc_json_at(claim, "spec.storageClassName"), "storage",
+                     dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
+                     dc_json_at(claim, "spec.dataSourceRef"), "lineage",
+                     dc_json_annotation(claim, DC_ANNOTATION_LINEAGE), "indications",
+                     list_indications(snapshot));
 }
 
 /*
@@ -266,7 +267,7 @@ static json_t *describe_original(const json_t *snapshot, const json_t *claim)
 static bool annotate_lineage(json_t *claim, const json_t *snapshot)
 {
     return !dc_json_at(snapshot, "status.schedule") ||
-           dc_json_put(dc_json_at(claim, "metadata.annotations"), DC_NOTE_LINEAGE,
+           dc_json_put(dc_json_at(claim, "metadata.annotations"), DC_ANNOTATION_LINEAGE,
                        dc_recovery_lineage(claim, dc_name(snapshot), dc_name(snapshot)));
 }
 
