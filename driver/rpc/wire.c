@@ -5,8 +5,8 @@
 #define DEPTH_MAX 16 /* Our deepest message has 6 levels. */
 
 /*
- * Reads a varint of at most `max` bytes. The limits match protobuf-c, so that both parse the
- * input identically.
+ * Reads a varint of at most `max` bytes. Callers use protobuf-c's length limits, so that both
+ * find the same field boundaries. Unlike protobuf-c, this rejects values that overflow 64 bits.
  */
 static bool read_varint(struct dc_wire *w, unsigned max, uint64_t *ret)
 {

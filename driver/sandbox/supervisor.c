@@ -51,7 +51,10 @@ struct sandbox_supervisor {
     struct sandbox_network *network;
     struct dc_loop_fd messages, output;
     struct dc_loop_timer tick;
-    /* `blocked_ticks` counts silent ticks while the child is stopped or blocked in I/O. */
+    /*
+     * The ticks count timer periods since the child's last message. While it is stopped or
+     * blocked in I/O, they go to `blocked_ticks` instead of `silent_ticks`.
+     */
     unsigned silent_ticks, blocked_ticks, reap_ms;
     /* Indexed by job number - 1. NULL once a job has ended. */
     struct dc_sandboxed *jobs[SANDBOX_JOBS_MAX];

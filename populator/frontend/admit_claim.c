@@ -239,7 +239,8 @@ static const json_t *get_object(void *arg, enum dc_kube_kind kind, const char *n
 }
 
 /*
- * Skips a DataVolume's PVC: it inherits the label, but its size already includes the overhead.
+ * Returns true if a new PVC has the label applyStorageProfile=true. A DataVolume's PVC is
+ * excluded: it inherits the label, but its size already includes the file system overhead.
  */
 static bool wants_profile(const json_t *review, const json_t *claim)
 {

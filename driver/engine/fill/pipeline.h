@@ -135,8 +135,8 @@ static inline struct dc_decode_options pipeline_decode_options(const struct pipe
 }
 
 /*
- * Returns true if the source must be read to its end for a checksum. An encrypted source
- * computes its own.
+ * Returns true if the source must be read to its end to verify a checksum. Always true for an
+ * encrypted source, which computes the checksum itself instead of using `p->digest`.
  */
 static inline bool pipeline_reads_all(const struct pipeline *p)
 {

@@ -27,8 +27,9 @@ struct dc_clone_access {
 
 /*
  * Returns the object that permits a clone across namespaces: the oldest matching
- * ReferenceGrant, or the DataVolume. Returns NULL if there is none. The optional `*ret_advice`
- * then gets static advice on how a DataVolume can do without a grant, or "".
+ * ReferenceGrant, or else the DataVolume if the admission policy has checked it. Otherwise
+ * returns NULL. The optional `*ret_advice` gets a static string that tells the user how to fix
+ * an unchecked DataVolume, or "".
  */
 const json_t *dc_find_clone_permission(struct dc_view *view, const struct dc_clone_access *wish,
                                        const char **ret_advice);

@@ -35,7 +35,8 @@ struct dc_permit dc_judge_attempt(struct dc_attempt attempt);
 enum dc_disposal dc_choose_disposal(struct dc_attempt attempt);
 
 /*
- * Whether files in the volume may come from an earlier try whose record was lost with its pod
- * or node. A writer cannot tell those from the files of others, but trying another volume can.
+ * Returns true if the volume's files may be left over from an earlier attempt whose record was
+ * lost with its pod or node. They look like a user's files, so the controller retries with
+ * another volume instead of failing with DC_NOT_EMPTY.
  */
 bool dc_may_contain_own_files(struct dc_attempt attempt);

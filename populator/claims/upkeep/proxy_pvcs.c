@@ -70,7 +70,10 @@ static void relay_errors(struct dc_claims *c, const json_t *proxy, const json_t 
         dc_wake_topic(c->work, dc_uid(proxy));
 }
 
-/* A shared directory is retained from here until the rebind, whatever happens in between. */
+/*
+ * Points the PV's claimRef at the temporary PVC. If the PV is a shared directory, also sets its
+ * reclaim policy to Retain, to protect the data until the PV is bound to the user's PVC.
+ */
 static void move_volume(struct dc_view *view, const struct dc_proxy_observation *p,
                         struct dc_outcome *out)
 {
