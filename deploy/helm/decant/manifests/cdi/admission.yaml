@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Who may clone from another namespace: judged once, for the user who writes the DataVolume, because the controller
 # that later creates the Clone may do so everywhere. The spec cannot change afterwards. Clones need no ReferenceGrant
-# then: populator/claims/observe/grants.h says when the controller relies on this policy, and holds a checksum of its
+# then: populator/claims/observe/clone_grants.h says when the controller relies on this policy, and holds a checksum of its
 # spec.
 #
 # An expression may cost 1,000,000, and each check of the authorizer costs 350,000: at most two fit into one.
