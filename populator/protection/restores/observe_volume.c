@@ -230,6 +230,7 @@ static void observe_pv(const struct dc_wr_observation *s, struct dc_wr_objects *
         dc_json_text_is(x->pv, POLICY, dc_json_text_or_empty(x->volume, "reclaimPolicy"));
     x->permit = judge_new_volume(s, x, named && taken);
     ret->volume.disposable = x->permit.may_delete;
+    ret->volume.may_be_used = !x->permit.may_release;
     ret->volume.handed_over = named && taken;
     /* A reserved PV that may contain the user's data stays reserved for the user's PVC. */
     ret->volume.set_aside =

@@ -69,6 +69,7 @@ struct dc_wr_volume {
         bool settled;     /* The PV has its final reclaim policy. */
         bool disposable;  /* The PV's permit allows deleting it. */
         bool handed_over; /* The PV has been bound to the final PVC. */
+        bool may_be_used; /* The PV's permit forbids leaving it to its reclaim policy. */
         bool set_aside;   /* The PV survives the deletion of the temporary PVC. */
         bool dropped;     /* The PV will be deleted with the temporary PVC. */
     } volume;

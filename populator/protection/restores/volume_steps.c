@@ -26,7 +26,10 @@ bool dc_wr_is_rolling_back(const struct dc_wr_observed *o)
  */
 static enum dc_wr_step choose_rollback_step(const struct dc_wr_volume *v)
 {
-    if (!v->is_pv_recorded || !v->volume.exists)
+    if (!v->volume.exists)
+        return DC_WR_DONE;
+    /* After a restore of etcd, even a PV that the status lacks may have reached the user. */
+    if (!v->is_pv_recorded && (!v->volume.may_be_used || v->volume.handed_over))
         return DC_WR_DONE;
     if (v->volume.disposable)
         return v->volume.dropped ? DC_WR_DONE : DC_WR_DELETE_NEW_PV;

@@ -248,6 +248,9 @@ static void a_rollback_deletes_only_disposable_pvs(void **state)
         {FAILED, "delete new"},
         {FAILED "new.spec." POLICY "Delete", "done"},
         {FAILED UNRECORDED, "done"},
+        {FAILED UNRECORDED "r@" DC_ANNOTATION_ETCD_RESTORED "=x", "keep new"},
+        {FAILED UNRECORDED "new@" DC_ANNOTATION_KEPT "=x", "done"},
+        {FAILED UNRECORDED "new.spec.claimRef.name=data", "done"},
         {FAILED "new=null", "done"},
         {FAILED "r@" DC_ANNOTATION_ETCD_RESTORED "=x", "keep new"},
         {FAILED "new@" DC_ANNOTATION_KEPT "=x", "done"},
@@ -293,6 +296,9 @@ static void requests_cover_only_what_the_restore_has_recorded(void **state)
          "patch:new ?uid ?resourceVersion kept-because=MaybeShared claimRef="},
         {FAILED "r@" DC_ANNOTATION_ETCD_RESTORED "=x",
          "patch:new ?uid ?uid kept-because=MaybeUsed"},
+        {FAILED UNRECORDED "r@" DC_ANNOTATION_ETCD_RESTORED "=x new.spec." POLICY
+                           "Delete new@" DC_ANNOTATION_PROVISIONED_BY "=driver",
+         "patch:new ?uid ?uid kept-because=MaybeUsed reclaim-policy=Delete " POLICY "Retain"},
         {FAILED "new@" DC_ANNOTATION_KEPT "=x", "delete:copy"},
         {FAILED "new=null copy.metadata=null", ""},
     };
