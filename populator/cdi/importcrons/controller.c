@@ -182,11 +182,13 @@ static void create_image(const struct dc_view *v, const struct dc_ic_observation
  * Deletes only the observed resourceVersion, because somebody may have adopted or unlabelled
  * the image since.
  */
-static void delete_image(const json_t *cron, enum dc_kube_kind kind, const json_t *image,
-                         bool is_redundant, struct dc_outcome *out)
+static void delete_image(struct dc_view *v, const json_t *cron, enum dc_kube_kind kind,
+                         const json_t *image, bool is_redundant, struct dc_outcome *out)
 {
     /* A failed import or a snapshot's PVC may be from an earlier DataImportCron. */
-    const char *owner = is_redundant ? dc_json_label(image, DC_DS_LABEL_CRON) : dc_name(cron);
+    const char *owner = is_redundant && dc_ic_may_delete_datavolume(v, cron, image)
+                            ? dc_json_label(image, DC_DS_LABEL_CRON)
+                            : dc_name(cron);
 
     dc_destroy_unchanged(out, kind, image, dc_labelled_by(cron, DC_DS_LABEL_CRON, owner));
 }
@@ -242,12 +244,12 @@ static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
                  dc_ic_datasource_patch(s->cron, s->datasource, &o->image));
         break;
     case DC_IC_REMOVE_IMAGE:
-        delete_image(s->cron, kind, image,
+        delete_image(v, s->cron, kind, image,
                      strcmp(name, s->image) == 0 && o->image.step != DC_IC_COMPLETE, out);
         break;
     case DC_IC_REMOVE_CLAIM:
-        delete_image(s->cron, DC_KUBE_DATAVOLUME, dc_view_get(v, DC_KUBE_DATAVOLUME, ns, name),
-                     true, out);
+        delete_image(v, s->cron, DC_KUBE_DATAVOLUME,
+                     dc_view_get(v, DC_KUBE_DATAVOLUME, ns, name), true, out);
         break;
     }
 }

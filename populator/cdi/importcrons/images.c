@@ -172,9 +172,10 @@ static bool snapshots_outlive_claim(struct dc_view *v, const json_t *claim)
     return volume && dc_volume_traits(volume, dc_class_of(v, claim)).snapshots_outlive_volume;
 }
 
-bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
+bool dc_ic_observe_image(struct dc_view *v, const json_t *cron, const char *name,
                          struct dc_ic_image *ret)
 {
+    const char *ns = dc_namespace(cron);
     const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
     const json_t *dv = get_labelled(v, DC_KUBE_DATAVOLUME, ns, name);
     enum dc_kube_kind kind;
@@ -184,8 +185,9 @@ bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
         return false;
     if (kind == DC_KUBE_SNAPSHOT) {
         observe_snapshot(image, ret);
-        /* The DataVolume counts only if it has the same data as the snapshot. */
+        /* The DataVolume counts only if it is ours, and has the same data as the snapshot. */
         ret->has_claim = dv && !dc_json_is_deleting(dv) &&
+                         dc_ic_may_delete_datavolume(v, cron, dv) &&
                          (is_snapshot_of(snapshot, dv) || is_restored_from(dv, snapshot));
         ret->needs_claim = ret->has_claim && !is_restored_from(dv, snapshot) &&
                            !snapshots_outlive_claim(v, dc_view_get(v, DC_KUBE_PVC, ns, name));
@@ -196,6 +198,7 @@ bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
         return true;
     }
     observe_datavolume(v, image, ret);
+    ret->may_have_data |= !dc_ic_may_delete_datavolume(v, cron, dv);
     ret->has_snapshot = snapshot != NULL;
     if (snapshot && ret->step == DC_IC_COMPLETE) /* The driver retries by itself. */
         ret->problem = dc_json_text_or_empty(snapshot, "status.error.message");
@@ -327,7 +330,7 @@ size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
             if (kind != kinds[k] ||
                 !dc_ic_is_own_image(cron, image, kind, class_of(v, ns, name)))
                 continue;
-            (void)dc_ic_observe_image(v, ns, name, &ret[n]);
+            (void)dc_ic_observe_image(v, cron, name, &ret[n]);
             ret[n].needed = is_image_needed(v, cron, &ret[n]);
             n++;
         }

@@ -14,6 +14,12 @@
  */
 bool dc_ic_is_own_image(const json_t *cron, const json_t *object, enum dc_kube_kind kind,
                         const char *class);
+/*
+ * Returns true if the DataImportCron may delete a labelled DataVolume that has failed, or that
+ * a snapshot has replaced. The label must identify a DataImportCron that manages the same
+ * DataSource, or a deleted one, whose failed import would otherwise block its successor.
+ */
+bool dc_ic_may_delete_datavolume(struct dc_view *v, const json_t *cron, const json_t *dv);
 
 /*
  * Returns the object with a DataImportCron label that represents the named image, or NULL. In
@@ -23,7 +29,7 @@ bool dc_ic_is_own_image(const json_t *cron, const json_t *object, enum dc_kube_k
 const json_t *dc_ic_find_image(struct dc_view *v, const char *ns, const char *name,
                                enum dc_kube_kind *ret_kind);
 /* Observes the named image, except for ret->needed. Returns false if it does not exist. */
-bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
+bool dc_ic_observe_image(struct dc_view *v, const json_t *cron, const char *name,
                          struct dc_ic_image *ret);
 /*
  * For a snapshot image that should be a PVC, replaces *image with its DataVolume once that is

@@ -194,8 +194,7 @@ static void observe_images(struct dc_view *v, const json_t *cron, struct dc_ic_o
     struct dc_ic_observed *o = &s->observed;
 
     dc_ic_choose_image_name(v, cron, s->digest, dc_name(s->storage.class), s->image);
-    o->has_image =
-        o->digest[0] && dc_ic_observe_image(v, dc_namespace(cron), s->image, &o->image);
+    o->has_image = o->digest[0] && dc_ic_observe_image(v, cron, s->image, &o->image);
     o->wants_claims =
         dc_json_text_is(s->storage.profile, "status.dataImportCronSourceFormat", "pvc");
     if (o->wants_claims && o->has_image && o->image.snapshot && o->image.step == DC_IC_COMPLETE)

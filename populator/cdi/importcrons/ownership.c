@@ -92,3 +92,13 @@ bool dc_ic_is_own_image(const json_t *cron, const json_t *object, enum dc_kube_k
         return false;
     return has_image_name(cron, object, class) || !may_be_copy(cron, object, kind);
 }
+
+bool dc_ic_may_delete_datavolume(struct dc_view *v, const json_t *cron, const json_t *dv)
+{
+    const json_t *creator = dc_view_get(v, DC_KUBE_IMPORTCRON, dc_namespace(cron),
+                                        dc_json_label(dv, DC_DS_LABEL_CRON));
+
+    return !has_other_owner(dv) &&
+           (!creator || json_equal(dc_json_at(creator, "spec.managedDataSource"),
+                                   dc_json_at(cron, "spec.managedDataSource")));
+}

@@ -52,7 +52,7 @@ struct dc_ic_image {
     enum dc_ic_step step;
     bool deleting;
     bool needed; /* A pending clone or another DataSource references the image. */
-    /* The image is not complete, but may hold data: it was restored, or its status is stale. */
+    /* The image may hold data even if incomplete: it is restored, stale or somebody else's. */
     bool may_have_data;
     bool snapshot;
     bool has_claim;    /* For a snapshot: its DataVolume also exists. */

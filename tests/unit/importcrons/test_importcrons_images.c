@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "importcrons/images.h"
+#include "importcrons/observe.h"
+#include "importcrons/retention.h"
 #include "lib/view_fixture.h"
 #include "runtime/storage/traits.h"
 
@@ -62,7 +64,7 @@ static void list_images(struct scene *s)
 
     for (size_t i = 0; i < n; i++)
         describe_image(s, &images[i]);
-    scene_add(s, !dc_ic_observe_image(s->view, "n", NAME, &image), "absent");
+    scene_add(s, !dc_ic_observe_image(s->view, scene_get(s, "cron"), NAME, &image), "absent");
 }
 
 static void an_import_is_complete_only_with_its_data(void **state)
@@ -130,7 +132,7 @@ static void prefer_claim(struct scene *s)
 {
     struct dc_ic_image image;
 
-    assert_true(dc_ic_observe_image(s->view, "n", NAME, &image));
+    assert_true(dc_ic_observe_image(s->view, scene_get(s, "cron"), NAME, &image));
     scene_add(s, !dc_ic_prefer_claim(s->view, "n", &image), "no DataVolume");
     if (!image.snapshot)
         describe_image(s, &image);
@@ -220,8 +222,10 @@ static void check_ownership(struct scene *s)
               "own");
 }
 
-#define NAMED       "dv.metadata.name="
-#define DIGEST      "dv@" DC_IC_ANNOTATION_DIGEST "=sha256:0123456789abcdef "
+#define NAMED "dv.metadata.name="
+#define DIGEST                    \
+    "dv@" DC_IC_ANNOTATION_DIGEST \
+    "=sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef "
 #define HANDED_OVER NAMED "mine dv.spec.source.persistentVolumeClaimName=disk "
 
 static void the_label_does_not_make_a_copy_an_image(void **state)
@@ -271,6 +275,43 @@ static void the_list_of_images_is_bounded(void **state)
     scene_check(CRON, rows, DC_LEN(rows), list_too_many);
 }
 
+static void plan_removal(struct scene *s)
+{
+    struct dc_ic_memory memory = {0};
+    struct dc_ic_observation seen;
+    struct dc_ic_plan plan = {0};
+
+    dc_ic_observe(s->view, scene_get(s, "cron"), &memory, &seen);
+    seen.observed.last_poll_s = INT64_MAX;
+    scene_add(s, dc_ic_plan_removal(&seen.observed, &plan) != DC_IC_NO_ACTION, "delete");
+}
+
+#define DESIRED                          \
+    "cron@" DC_ANNOTATION_DESIRED_DIGEST \
+    "=sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef "
+#define REJECTED      PENDING "dv.status.phase=Failed dv@" DC_ANNOTATION_CHECKSUM "=x dv" LATER
+#define OF_OTHER      "dv#" DC_DS_LABEL_CRON "=other "
+#define OTHER_MANAGES "other.kind=DataImportCron other.spec.managedDataSource="
+#define OF_VM         "dv.metadata.ownerReferences=[{'kind':'VirtualMachine'}] "
+
+static void the_datavolume_of_an_unrelated_owner_is_kept(void **state)
+{
+    static const struct scene_row rows[] = {
+        {REJECTED, "delete"},
+        {REJECTED OF_OTHER, "delete"},
+        {REJECTED OF_OTHER OTHER_MANAGES "os", "delete"},
+        {REJECTED OF_OTHER OTHER_MANAGES "db", ""},
+        {REJECTED OF_VM, ""},
+        {SNAPSHOT, "delete"},
+        {SNAPSHOT OF_OTHER, "delete"},
+        {SNAPSHOT OF_OTHER OTHER_MANAGES "db", ""},
+        {SNAPSHOT OF_VM, ""},
+    };
+
+    (void)state;
+    scene_check(CRON DESIRED, rows, DC_LEN(rows), plan_removal);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +321,7 @@ int main(void)
         cmocka_unit_test(an_image_is_needed_while_others_reference_it),
         cmocka_unit_test(an_image_in_another_storage_class_gets_another_name),
         cmocka_unit_test(the_label_does_not_make_a_copy_an_image),
+        cmocka_unit_test(the_datavolume_of_an_unrelated_owner_is_kept),
         cmocka_unit_test(the_list_of_images_is_bounded),
     };
 
