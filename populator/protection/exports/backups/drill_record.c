@@ -103,9 +103,13 @@ const char *dc_ex_next_backup_to_test(const json_t *export, const json_t *list, 
  */
 static json_t *replace_entry(json_t *list, size_t i)
 {
-    json_t *copy = json_copy(json_array_get(list, i));
+    dc_autojson json_t *copy = json_copy(json_array_get(list, i));
 
-    return json_array_set_new(list, i, copy) == 0 ? copy : NULL;
+    /* json_copy() silently omits the fields that it has no memory for. */
+    if (!json_equal(copy, json_array_get(list, i)))
+        return NULL;
+    (void)json_array_set(list, i, copy); /* Replacing an item allocates nothing. */
+    return copy;
 }
 
 static bool suspect_entry(json_t *list, size_t i)

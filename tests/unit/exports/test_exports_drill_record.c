@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_drill_record.c - which backups are trusted after a restore test. */
+#include "lib/scene.h"
+
+#include <stdlib.h>
+
+#include "exports/backups/drill_record.h"
+#include "runtime/schedule/schedule.h"
+
+/* Two chains: a and b, and c, d and e. */
+#define BACKUPS                                                     \
+    "l=[{'name':'a'},{'name':'b','changesSince':'a'},{'name':'c'}," \
+    "{'name':'d','changesSince':'c'},{'name':'e','changesSince':'d'}] "
+#define AT(second)   "=1970-01-01T00:00:0" #second "Z "
+#define ACKNOWLEDGED "spec.drill.acknowledgedDamage="
+
+static long allocations_left;
+
+/* Fails one of jansson's allocations. */
+static void *allocate_or_fail(size_t size)
+{
+    return allocations_left-- == 0 ? NULL : malloc(size);
+}
+
+static bool change_list(const struct scene *s, json_t *list)
+{
+    static const char *const verdicts[] = {[DC_EX_UNDECIDED] = "undecided",
+                                           [DC_EX_RESTORED] = "restored",
+                                           [DC_EX_DAMAGED] = "damaged"};
+
+    for (enum dc_ex_verdict v = 0; v < DC_LEN(verdicts); v++)
+        if (dc_json_str(s->objects, verdicts[v]))
+            return dc_ex_record_verdict(list, dc_json_str(s->objects, verdicts[v]), v, "why",
+                                        5);
+    return dc_ex_inherit_suspicion(list);
+}
+
+static void check_allocation_failures(const struct scene *s, const json_t *expected)
+{
+    allocations_left = -1;
+    for (long nth = 0; allocations_left < 0; nth++) {
+        dc_autojson json_t *list = json_copy(dc_json_at(s->objects, "l"));
+
+        allocations_left = nth;
+        json_set_alloc_funcs(allocate_or_fail, free);
+        const bool succeeded = change_list(s, list);
+        json_set_alloc_funcs(malloc, free);
+        assert_true(!succeeded || json_equal(list, expected));
+    }
+}
+
+static void describe_list(struct scene *s)
+{
+    dc_autojson json_t *list = json_copy(dc_json_at(s->objects, "l"));
+    const json_t *entry;
+    size_t i;
+
+    scene_add(s, !change_list(s, list), "failure");
+    check_allocation_failures(s, list);
+    json_array_foreach (list, i, entry) {
+        const char *name = dc_json_str(entry, "name");
+
+        scene_add(s, dc_json_at(entry, "drillTime"), "%s@%d", name,
+                  (int)dc_time_s(entry, "drillTime"));
+        scene_add(s, dc_json_at(entry, "restoreTime"), "%s:restored", name);
+        scene_add(s, dc_json_at(entry, "damage"), "%s:damaged", name);
+        scene_add(s, dc_json_bool(entry, "suspect"), "%s?", name);
+    }
+    scene_add(s, !dc_ex_can_continue_chain(list), "new-chain");
+}
+
+static void damage_makes_its_whole_chain_suspect(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"damaged=b", "a? b@5 b:damaged"},
+        {"damaged=b l.0.changesSince=z", "a? b@5 b:damaged"},
+        {"damaged=d", "c? d@5 d:damaged e? new-chain"},
+        {"damaged=a l.0.damage=x", "a@5 a:damaged"},
+        {"restored=a l.0.damage=x l.0.suspect=true l.1.suspect=true", "a@5 a:restored b?"},
+        {"undecided=a l.0.damage=x l.0.suspect=true", "a@5 a:damaged a?"},
+        {"undecided=a l.0.drillTime" AT(7), "a@8"},
+        {"restored=z", "failure"},
+    };
+
+    (void)state;
+    scene_check(BACKUPS, rows, DC_LEN(rows), describe_list);
+}
+
+static void a_new_backup_is_no_better_than_its_base(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", ""},
+        {"l=[]", ""},
+        {"l=[{'name':'a','suspect':true}]", "a? new-chain"},
+        {"l.2.access=Archived", "new-chain"},
+        {"l.3.suspect=true", "d? e? new-chain"},
+        {"l.3.suspect=true l.4.changesSince=null", "d?"},
+        {"l.3.suspect=true l.4.restoreTime" AT(1), "d? e:restored new-chain"},
+        {"l.3.damage=x", "d:damaged new-chain"},
+        {"l.3.drillTime" AT(1), "d@1"},
+        {"l.3.damage=x l.3.drillTime" AT(1), "d@1 d:damaged e? new-chain"},
+    };
+
+    (void)state;
+    scene_check(BACKUPS, rows, DC_LEN(rows), describe_list);
+}
+
+static void choose_backup(struct scene *s)
+{
+    const char *name = dc_ex_next_backup_to_test(s->objects, dc_json_at(s->objects, "l"), 5);
+
+    scene_add(s, name, "%s", name);
+}
+
+static void suspect_backups_are_tested_first(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "a"},
+        {"l.3.suspect=true", "d"},
+        {"l.4.suspect=true", "a"},
+        {"l.0.completionTime" AT(1), "b"},
+        {"l.0.drillTime" AT(1), "b"},
+        {"l.3.suspect=true l.3.drillTime" AT(4), "d"},
+        {"l.3.suspect=true l.3.drillTime" AT(5), "a"},
+        {"l.0.outdated=x", "b"},
+        {"l.0.access=Archived", "b"},
+        {"l.0.damage=x " ACKNOWLEDGED "['a']", "b"},
+    };
+
+    (void)state;
+    scene_check(BACKUPS, rows, DC_LEN(rows), choose_backup);
+}
+
+static void judge_item(struct scene *s)
+{
+    scene_add(s, dc_ex_is_acknowledged(s->objects, dc_json_at(s->objects, "b")), "yes");
+}
+
+static void only_listed_damage_is_acknowledged(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"b=a", "yes"},
+        {"b=z", ""},
+        {"b=null", ""},
+        {"b.name=a", ""},
+        {"b.name=a b.damage=x", "yes"},
+        {"b.name=z b.damage=x", ""},
+        {"b.name=a b.access=Archived", "yes"},
+        {"b.key=a b.access=Archived", ""},
+        {"b.key=a b.access=KeyMissing", "yes"},
+        {"b.key=z b.access=KeyMissing", ""},
+    };
+
+    (void)state;
+    scene_check(ACKNOWLEDGED "['a']", rows, DC_LEN(rows), judge_item);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(damage_makes_its_whole_chain_suspect),
+        cmocka_unit_test(a_new_backup_is_no_better_than_its_base),
+        cmocka_unit_test(suspect_backups_are_tested_first),
+        cmocka_unit_test(only_listed_damage_is_acknowledged),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
