@@ -23,6 +23,7 @@ static struct dc_ex_scheduled calm(void)
                                     .has_backup = true,
                                     .deadline_s = 200000,
                                     .storing = "",
+                                    .child = DC_EX_CHILD_NONE,
                                     .progress_s = 100000,
                                     .message = "",
                                     .url = DC_EX_URL_FRESH,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/backups/bucket_sync.c - decides when to call SyncBackups, and builds its request. */
+/* exports/backups/bucket_sync.c - decides when to call SyncBackups, and handles the reply. */
 #include "exports/backups/bucket_sync.h"
 
 #include <stdio.h>
@@ -8,6 +8,7 @@
 
 #include "base/text/text_list.h"
 #include "exports/backups/backup_list.h"
+#include "exports/backups/sync_request.h"
 #include "exports/bucket_layout.h"
 #include "rpc/msg.h"
 
@@ -16,7 +17,6 @@
 #define PERIOD_PER_BACKUP_S 60
 /* Extra time to wait after a lock ends, because the store's clock may be behind. */
 #define SPARE_S 60
-#define YEAR_S  (366 * 86400)
 /*
  * A listing does not reveal corrupt or inaccessible objects, so every backup's metadata is
  * reread at this interval.
@@ -38,42 +38,17 @@ void dc_ex_sync_done(struct dc_ex_sync *y)
 
 /* --- When to sync --- */
 
-static bool wants_adoption(const json_t *export)
-{
-    const json_t *from = dc_json_at(export, "spec.adoptFrom");
-
-    return json_array_size(from) > 0 &&
-           !json_equal(from, dc_json_at(export, "status.adoptedFrom"));
-}
-
-const char *dc_ex_find_living_owner(struct dc_view *v, const json_t *export)
-{
-    const json_t *uid;
-    size_t i;
-
-    json_array_foreach (wants_adoption(export) ? dc_json_at(export, "spec.adoptFrom") : NULL, i,
-                        uid) {
-        const json_t *other = dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, json_string_value(uid));
-
-        if (other && !dc_json_is_deleting(other) && !dc_json_is_same_object(other, export))
-            return json_string_value(uid);
-    }
-    return NULL;
-}
-
 /*
  * Returns the values whose change triggers a sync. For drills the ID and backup name suffice,
  * because one of them changes with every result.
  */
 static json_t *describe_sync_inputs(const struct dc_ex_syncing *s)
 {
-    const bool may_adopt = s->owns_url && !dc_ex_find_living_owner(s->view, s->export);
-
     return json_pack("{sb sI ss sI ss sO*}", "refused", s->is_refused, "generation",
                      (json_int_t)dc_json_int(s->export, "metadata.generation"), "zone", s->zone,
                      "drill", (json_int_t)dc_json_int(s->drill, "id"), "read",
                      dc_json_text_or_empty(s->drill, "running.backup"), "adopted",
-                     may_adopt ? dc_json_at(s->export, "spec.adoptFrom") : NULL);
+                     dc_ex_may_adopt(s) ? dc_json_at(s->export, "spec.adoptFrom") : NULL);
 }
 
 bool dc_ex_sync_is_due(const struct dc_ex_syncing *s)
@@ -92,132 +67,25 @@ bool dc_ex_sync_is_due(const struct dc_ex_syncing *s)
 
 /* --- The request --- */
 
-struct request {
-    Decant__V1alpha1__SyncBackupsRequest message;
-    Decant__V1alpha1__Retention retention;
-    Decant__V1alpha1__Backup *known;
-    uint32_t periods[DC_PERIODS];
-    int64_t changes_s[DC_ZONE_CHANGES];
-    int32_t offsets_s[DC_ZONE_CHANGES];
-    char *read;
-};
-
-static void free_request(struct request *r)
-{
-    free(r->known);
-    free(r->message.known);
-    free(r->message.lost);
-    free(r->message.adopt_from);
-    free(r->message.holds);
-    free(r->retention.volumes_to_forget);
-    free(r->retention.keys_to_forget);
-}
-
-#define SET_TEXTS(message, field, array) \
-    ((message).field = dc_ex_to_string_array(array, &(message).n_##field))
-
-/*
- * Adds the retention rules. If they need a time zone that is unknown, none are sent and all
- * backups are kept.
- */
-static bool add_retention(const struct dc_ex_syncing *s, struct request *r)
-{
-    const struct dc_retention rules = dc_schedule_retention(s->export, NULL);
-    Decant__V1alpha1__Retention *to = &r->retention;
-    struct dc_err ignored = {0};
-    struct dc_zone zone;
-    size_t n = 0;
-
-    if (dc_zone_load(s->zone, &zone, &ignored) != 0 && dc_json_at(s->export, "spec.retention"))
-        return true;
-    for (int64_t at_s = 0; at_s < dc_ex_now(s->view) + YEAR_S && n < DC_ZONE_CHANGES; n++) {
-        const struct dc_zone_span span = dc_zone_span_at(&zone, at_s);
-
-        r->changes_s[n] = at_s;
-        r->offsets_s[n] = span.offset_s;
-        at_s = span.until_s;
-    }
-    for (size_t i = 0; i < DC_PERIODS; i++)
-        r->periods[i] = (uint32_t)rules.periods[i];
-    to->last = (uint32_t)rules.last;
-    to->periods = r->periods;
-    to->n_periods = DC_PERIODS;
-    to->zone_changes = r->changes_s;
-    to->zone_offsets = r->offsets_s;
-    to->n_zone_changes = to->n_zone_offsets = n;
-    r->message.retention = to;
-    return SET_TEXTS(*to, volumes_to_forget, dc_json_at(s->export, "spec.volumesToForget")) &&
-           SET_TEXTS(*to, keys_to_forget,
-                     dc_json_at(s->export, "spec.drill.acknowledgedDamage"));
-}
-
-static bool add_known(const json_t *list, const json_t *holds, struct request *r)
-{
-    const json_t *entry;
-    size_t i;
-
-    r->known = calloc(json_array_size(list) + 1, sizeof *r->known);
-    r->message.known = calloc(json_array_size(list) + 1, sizeof(Decant__V1alpha1__Backup *));
-    if (!r->known || !r->message.known)
-        return false;
-    json_array_foreach (list, i, entry) {
-        Decant__V1alpha1__Backup *b = r->message.known[r->message.n_known++] = &r->known[i];
-
-        decant__v1alpha1__backup__init(b);
-        b->name = dc_ex_cast_away_const(dc_json_text_or_empty(entry, "name"));
-        b->stored_bytes = (uint64_t)dc_json_int(entry, "storedBytes");
-        b->continues = dc_json_str(entry, "changesSince") != NULL;
-        b->locked_until = dc_time_s(entry, "lockedUntil");
-        b->drill_time = dc_time_s(entry, "drillTime");
-        b->restore_time = dc_time_s(entry, "restoreTime");
-        b->damage = dc_ex_cast_away_const(dc_json_text_or_empty(entry, "damage"));
-        b->suspect = dc_json_bool(entry, "suspect");
-        b->release = dc_json_str(entry, "hold") && !dc_json_text_is(entry, "hold", "Foreign") &&
-                     !dc_json_strings_contain(holds, b->name);
-        if (dc_json_str(entry, "startTime"))
-            r->message.has_only_adopted = false;
-    }
-    return true;
-}
-
 static void call_agent(const struct dc_ex_syncing *s, struct dc_outcome *out)
 {
-    DC_AUTO(free_request)
-    struct request r = {.message = DECANT__V1ALPHA1__SYNC_BACKUPS_REQUEST__INIT,
-                        .retention = DECANT__V1ALPHA1__RETENTION__INIT,
-                        .read = dc_ex_cast_away_const(dc_json_str(s->drill, "running.backup"))};
+    DC_AUTO(dc_ex_sync_request_done) struct dc_ex_sync_request r = {0};
+    const bool is_built = dc_ex_build_sync_request(s, out->status, &r);
     Decant__V1alpha1__SyncBackupsRequest *m = &r.message;
     const struct dc_ex_object_call call = {DC_EX_STEP_SYNC, "SyncBackups", &m->base, &m->mark,
                                            s->marker};
     struct dc_ex_sync *y = s->memory;
-    char name[DC_EX_OWNER_NAME_SIZE];
 
     json_decref(y->asked);
     y->asked = describe_sync_inputs(s);
     y->due_s = 0; /* The sync stays due until a response arrives. */
     y->deletion_deferred = !s->may_delete;
-    m->owner = dc_ex_cast_away_const(dc_uid(s->export));
-    m->owner_name = dc_ex_format_owner_name(s->export, name);
-    m->schedule = dc_ex_cast_away_const(dc_ex_source_name(s->export));
-    m->in_use = &r.read;
-    m->n_in_use = r.read != NULL;
-    m->writing = dc_ex_cast_away_const(s->is_refused ? "" : s->writing);
-    m->deletes = s->may_delete;
-    m->lists_releases = true;
     if (y->summary.len == 0 || s->view->now_ms - y->full_read_ms > FULL_READ_MS) {
         y->summary.len = 0;
         y->full_read_ms = s->view->now_ms;
     }
     m->summary = y->summary;
-    m->has_only_adopted = dc_json_at(s->export, "spec.adoptFrom") != NULL;
-    m->limit = (uint32_t)dc_ex_list_limit(s->export);
-    if (y->asked && add_retention(s, &r) &&
-        add_known(json_object_get(out->status, "snapshots"),
-                  dc_json_at(s->export, "spec.holds"), &r) &&
-        SET_TEXTS(*m, lost, json_object_get(out->status, "lost")) &&
-        SET_TEXTS(*m, holds, dc_json_at(s->export, "spec.holds")) &&
-        SET_TEXTS(*m, adopt_from,
-                  wants_adoption(s->export) ? json_object_get(y->asked, "adopted") : NULL))
+    if (y->asked && is_built)
         dc_ex_call_any_agent(s->view, s->export, s->bucket, &call, &y->failure, out);
     else
         out->incomplete = true;
@@ -284,7 +152,7 @@ static void report_ownership_changes(const json_t *export, const struct dc_ex_sy
                      "the prefix %.253s is left alone, because %.200s; delete it yourself if "
                      "nobody needs it",
                      a->disowned[0]->name, a->disowned[0]->outdated);
-    if (!wants_adoption(export) || !json_object_get(y->answered, "adopted"))
+    if (!dc_ex_wants_adoption(export) || !json_object_get(y->answered, "adopted"))
         return;
     if (a->adopted > 0)
         dc_add_event(

@@ -50,12 +50,6 @@ void dc_ex_sync_drop_answer(struct dc_ex_sync *y);
 bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
                                 struct dc_ex_bucket *bucket, struct dc_outcome *out);
 
-/*
- * While adoption is pending, returns a UID in spec.adoptFrom whose VolumeExport still exists in
- * this cluster, or NULL.
- */
-const char *dc_ex_find_living_owner(struct dc_view *v, const json_t *export);
-
 bool dc_ex_sync_is_due(const struct dc_ex_syncing *s);
 /*
  * Starts a sync of the backups in out->status if one is due, unless `out` already has a

@@ -20,6 +20,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/text/json.h"
+
 #define DC_EX_SCHEDULE_TEXT 1000
 /*
  * The Ready condition's reason while nothing is wrong, even before the first backup makes it
@@ -36,6 +38,7 @@ enum dc_ex_url {
 
 /* The state of the child VolumeExport, which stores one snapshot. */
 enum dc_ex_child {
+    DC_EX_CHILD_UNKNOWN,
     DC_EX_CHILD_NONE, /* There is none, or it is being deleted. */
     DC_EX_CHILD_WORKS,
     DC_EX_CHILD_FAILS,    /* The error may need user action. */
@@ -99,3 +102,14 @@ struct dc_ex_schedule_plan {
 };
 
 void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *ret);
+
+/* `child` may be NULL. `source_exists` is true if the snapshot that it stores still exists. */
+enum dc_ex_child dc_ex_classify_child(const json_t *export, const json_t *child,
+                                      bool source_exists);
+/*
+ * Returns true if the export may replace an owner marker that has this UID. `owner` is the
+ * VolumeExport with that UID in this cluster, or NULL.
+ */
+bool dc_ex_may_replace_owner(const json_t *export, const char *uid, const json_t *owner);
+/* Returns true if retention may run. `is_recovering` is true while a PVC waits for a backup. */
+bool dc_ex_may_delete_backups(const struct dc_ex_scheduled *o, bool is_recovering);

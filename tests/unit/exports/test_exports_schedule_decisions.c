@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_schedule_decisions.c - when backups count as stored, and may be deleted. */
+#include "lib/scene.h"
+
+#include <string.h>
+
+#include "exports/backups/schedule.h"
+
+static const char *const children[] = {"unknown", "none",     "works", "fails",
+                                       "refused", "orphaned", "done"};
+
+static void classify_child(struct scene *s)
+{
+    scene_add(
+        s, true, "%s",
+        children[dc_ex_classify_child(dc_json_at(s->objects, "e"), dc_json_at(s->objects, "c"),
+                                      !dc_json_bool(s->objects, "gone"))]);
+}
+
+#define REASON "c.status.conditions=[{'type':'Ready'}] c.status.conditions.0.reason="
+
+static void a_child_is_done_only_if_its_backup_exists(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "fails"},
+        {"c=null", "none"},
+        {"c.status=null", "works"},
+        {"c.status.phase=Succeeded", "done"},
+        {"gone=true", "orphaned"},
+        {REASON "Starting", "works"},
+        {REASON "Copying", "works"},
+        {REASON "FolderTaken e.status.snapshots=[{'name':'a'}]", "refused"},
+        {REASON "FolderTaken e.status.snapshots=[{'name':'b'}]", "done"},
+        {"e.status.snapshots=[{'name':'b'}]", "fails"},
+    };
+
+    (void)state;
+    scene_check("c.status.phase=Pending c.spec.source.name=b", rows, DC_LEN(rows),
+                classify_child);
+}
+
+static void judge_owner(struct scene *s)
+{
+    scene_add(s,
+              dc_ex_may_replace_owner(dc_json_at(s->objects, "e"),
+                                      dc_json_str(s->objects, "uid"), scene_get(s, "u")),
+              "replace");
+}
+
+static void the_url_is_taken_only_from_an_export_that_is_gone(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "replace"},
+        {"uid=''", ""},
+        {"u.kind=VolumeExport", ""},
+        {"u.kind=VolumeExport u" DELETING, "replace"},
+        {"e.status.replacedOwner=u", ""},
+    };
+
+    (void)state;
+    scene_check("uid=u e.status.replacedOwner=x", rows, DC_LEN(rows), judge_owner);
+}
+
+#define TEXT(field)   .field = dc_json_text_or_empty(s->objects, #field)
+#define NUMBER(field) .field = dc_json_int(s->objects, #field)
+#define FLAG(field)   .field = dc_json_bool(s->objects, #field)
+
+static void plan_schedule(struct scene *s)
+{
+    static const char *const actions[] = {"rest", "credentials", "reserve", "store", "end"};
+    static const char *const urls[] = {"unknown", "fresh", "stale"};
+    struct dc_ex_scheduled o = {TEXT(problem),
+                                TEXT(problem_text),
+                                TEXT(next),
+                                TEXT(last),
+                                TEXT(missing),
+                                TEXT(storing),
+                                TEXT(message),
+                                TEXT(failure),
+                                TEXT(failure_text),
+                                NUMBER(now_s),
+                                NUMBER(deadline_s),
+                                NUMBER(progress_s),
+                                NUMBER(retry_s),
+                                FLAG(is_dormant),
+                                FLAG(has_backup),
+                                FLAG(awaits_sync),
+                                FLAG(has_credentials),
+                                .locked = dc_json_str(s->objects, "locked"),
+                                .locked_until_s = 7200};
+    struct dc_ex_schedule_plan p = {0};
+    char long_name[DC_EX_SCHEDULE_TEXT] = "";
+
+    while (!dc_json_text_is(s->objects, "child", children[o.child]))
+        o.child++;
+    while (!dc_json_text_is(s->objects, "url", urls[o.url]))
+        o.url++;
+    if (dc_json_bool(s->objects, "long_name"))
+        o.locked = memset(long_name, 'x', sizeof long_name - 1);
+    dc_ex_plan_schedule(&o, &p);
+    assert_non_null(memchr(p.message, 0, sizeof p.message));
+    scene_add(s, true, "%s %s", actions[p.action], p.reason);
+    scene_add(s, p.is_good, "good");
+    scene_add(s, dc_ex_may_delete_backups(&o, dc_json_bool(s->objects, "recovering")), "prune");
+    scene_add(s, p.storing[0], "storing=%s", p.storing);
+    scene_add(s, p.wake_s != o.deadline_s + 1, "wake=%lld",
+              p.wake_s == INT64_MAX ? -1 : (long long)p.wake_s);
+    scene_add(s, strstr(p.message, "lock, which ends at 1970-01-01T02:00:00Z"), "locked");
+    scene_add(s, !strstr(p.message, dc_json_text_or_empty(s->objects, "says")), "%s",
+              p.message);
+}
+
+#define IDLE  "child=none url=fresh last=a has_backup=true deadline_s=7200"
+#define CHILD "storing=b next=b child="
+
+static void backups_are_pruned_only_at_an_idle_url_of_our_own(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "rest OnSchedule good prune"},
+        {"recovering=true", "rest OnSchedule good"},
+        {"storing=b", "rest OnSchedule good"},
+        {"storing=b next=b awaits_sync=true", "rest OnSchedule good storing=b"},
+        {"url=unknown", "credentials OnSchedule good"},
+        {"url=unknown has_credentials=true", "reserve OnSchedule good"},
+        {"url=stale", "rest OnSchedule good prune"},
+        {"url=stale next=b", "credentials OnSchedule good prune"},
+        {"next=b", "store OnSchedule good prune storing=b"},
+        {"next=b awaits_sync=true", "rest OnSchedule good prune"},
+        {"url=unknown last=''", "credentials OnSchedule"},
+        {"url=unknown is_dormant=true", "credentials OnSchedule good"},
+        {"url=unknown is_dormant=true last=''", "rest OnSchedule"},
+        {"url=unknown is_dormant=true last='' next=b", "credentials OnSchedule"},
+        {"child=unknown next=b", "rest Waiting wake=-1"},
+        {CHILD "unknown next=c now_s=90000", "rest Waiting storing=b wake=-1"},
+    };
+
+    (void)state;
+    scene_check(IDLE, rows, DC_LEN(rows), plan_schedule);
+}
+
+static void an_upload_is_abandoned_only_if_stuck_and_superseded(void **state)
+{
+    static const struct scene_row rows[] = {
+        {CHILD "works says='b is being'", "rest OnSchedule good storing=b wake=86401"},
+        {CHILD "works progress_s=50000", "rest OnSchedule good storing=b"},
+        {CHILD "works next=c now_s=86401", "end OnSchedule good storing=b"},
+        {CHILD "fails next=c now_s=3600", "rest Waiting storing=b wake=3601"},
+        {CHILD "fails next=c now_s=3601", "end Waiting storing=b"},
+        {CHILD "fails now_s=3601", "rest Waiting storing=b"},
+        {CHILD "fails next='' now_s=3601", "rest Waiting storing=b"},
+        {CHILD "refused next=c", "end FolderTaken storing=b wake=86401"},
+        {CHILD "orphaned next=c", "end Waiting storing=b wake=86401"},
+        {CHILD "done", "end OnSchedule good storing=b wake=86401"},
+        {"", "rest OnSchedule good prune"},
+    };
+
+    (void)state;
+    scene_check(IDLE " deadline_s=100000", rows, DC_LEN(rows), plan_schedule);
+}
+
+static void a_schedule_is_ready_only_with_a_recent_complete_backup(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"has_backup=false", "rest OnSchedule prune"},
+        {"missing=d", "rest Incomplete prune"},
+        {"missing=d problem=P", "rest P prune"},
+        {"now_s=7200", "rest OnSchedule good prune"},
+        {"now_s=7201 says='02:00:00Z, and the schedule'", "rest Overdue prune wake=-1"},
+        {CHILD "works now_s=7201 says='still being'", "rest Overdue storing=b wake=86401"},
+        {"locked=''", "rest OnSchedule good prune"},
+        {"locked=a", "rest OnSchedule good prune locked"},
+        {"long_name=true", "rest OnSchedule good prune"},
+        {"locked=a problem=P", "rest P prune"},
+        {"failure=F retry_s=5", "rest OnSchedule good prune"},
+        {"failure=F next=b", "store F prune storing=b"},
+        {"failure=F next=b retry_s=5", "rest F prune storing=b wake=5"},
+        {"failure=F next=b retry_s=9000", "rest F prune storing=b"},
+    };
+
+    (void)state;
+    scene_check(IDLE, rows, DC_LEN(rows), plan_schedule);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_child_is_done_only_if_its_backup_exists),
+        cmocka_unit_test(the_url_is_taken_only_from_an_export_that_is_gone),
+        cmocka_unit_test(backups_are_pruned_only_at_an_idle_url_of_our_own),
+        cmocka_unit_test(an_upload_is_abandoned_only_if_stuck_and_superseded),
+        cmocka_unit_test(a_schedule_is_ready_only_with_a_recent_complete_backup),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
