@@ -66,14 +66,8 @@ static enum dc_ws_starting observe_starting(struct dc_view *v, struct memory *m,
     const json_t *snapshot = get_snapshot_by_name(v, schedule, m->starting);
     if (!snapshot)
         return DC_WS_STARTING_ABSENT;
-    /*
-     * A snapshot requested in the second that the schedule was created looks like an adopted
-     * member, but still needs status.schedule.
-     */
-    return dc_scheduled_resembles_member(schedule, snapshot) &&
-                   !dc_json_at(snapshot, "status.schedule") &&
-                   (find_request(schedule, m->starting) ||
-                    !dc_scheduled_is_member(schedule, snapshot))
+    return dc_scheduled_lacks_membership(schedule, snapshot,
+                                         find_request(schedule, m->starting))
                ? DC_WS_STARTING_UNMARKED
                : DC_WS_STARTING_NONE;
 }
@@ -225,24 +219,6 @@ static json_t *make_time(int64_t time_s)
     return time_s > 0 ? json_string(text) : NULL;
 }
 
-/*
- * Returns the time up to which snapshots without status.schedule count as members. See
- * runtime/schedule/scheduled_snapshot.h.
- */
-static int64_t find_adopted_until(const json_t *schedule, const json_t *members)
-{
-    int64_t until_s = dc_time_s(schedule, "status.adoptedUntil");
-    const json_t *member;
-    size_t i;
-
-    if (until_s == 0)
-        until_s = dc_time_s(schedule, "metadata.creationTimestamp");
-    json_array_foreach (members, i, member)
-        if (dc_json_int(member, "status.schedule.number") == 0)
-            until_s = DC_MAX(until_s, dc_time_s(member, "metadata.creationTimestamp"));
-    return until_s;
-}
-
 static json_t *make_status(const json_t *schedule, const json_t *members, const char *starting,
                            const struct dc_ws_schedule_plan *plan)
 {
@@ -255,7 +231,7 @@ static json_t *make_status(const json_t *schedule, const json_t *members, const 
                               : json_incref(dc_json_at(schedule, "status.lastScheduleTime")),
         "startingSnapshot", starting[0] ? starting : NULL, "lastSuccessfulTime",
         make_time(plan->success_s), "overdueTime", make_time(plan->overdue_s), "adoptedUntil",
-        make_time(find_adopted_until(schedule, members)), "lastEviction",
+        make_time(dc_scheduled_find_adopted_until(schedule, members)), "lastEviction",
         dc_json_at(schedule, "status.lastEviction"));
 }
 

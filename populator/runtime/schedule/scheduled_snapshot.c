@@ -10,6 +10,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/num.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
 
@@ -37,7 +38,11 @@ static int64_t parse_name(const char *schedule, const char *name)
     return strcmp(dc_scheduled_name(schedule, due_s, expected), name) == 0 ? due_s : 0;
 }
 
-bool dc_scheduled_resembles_member(const json_t *schedule, const json_t *snapshot)
+/*
+ * Whether the snapshot has the namespace, source and label of this schedule's snapshots. That
+ * alone does not show membership.
+ */
+static bool resembles_member(const json_t *schedule, const json_t *snapshot)
 {
     const char *of = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
     char label[DC_LABEL_SIZE];
@@ -69,11 +74,35 @@ bool dc_scheduled_is_member(const json_t *schedule, const json_t *snapshot)
 {
     const char *uid = dc_json_str(snapshot, "status.schedule.uid");
 
-    if (!dc_json_str(schedule, "spec.schedule") ||
-        !dc_scheduled_resembles_member(schedule, snapshot))
+    if (!dc_json_str(schedule, "spec.schedule") || !resembles_member(schedule, snapshot))
         return false;
     return uid ? dc_json_text_is(schedule, "metadata.uid", uid)
                : is_adopted(schedule, snapshot);
+}
+
+bool dc_scheduled_lacks_membership(const json_t *schedule, const json_t *snapshot,
+                                   bool is_requested)
+{
+    /*
+     * A snapshot requested in the second that the schedule was created looks like an adopted
+     * member, but still needs status.schedule.
+     */
+    return resembles_member(schedule, snapshot) && !dc_json_at(snapshot, "status.schedule") &&
+           (is_requested || !dc_scheduled_is_member(schedule, snapshot));
+}
+
+int64_t dc_scheduled_find_adopted_until(const json_t *schedule, const json_t *members)
+{
+    int64_t until_s = dc_time_s(schedule, "status.adoptedUntil");
+    const json_t *member;
+    size_t i;
+
+    if (until_s == 0)
+        until_s = dc_time_s(schedule, "metadata.creationTimestamp");
+    json_array_foreach (members, i, member)
+        if (dc_json_int(member, "status.schedule.number") == 0)
+            until_s = DC_MAX(until_s, dc_time_s(member, "metadata.creationTimestamp"));
+    return until_s;
 }
 
 static int compare_numbers(int64_t a, int64_t b)

@@ -23,15 +23,15 @@ const char *dc_scheduled_name(const char *schedule, int64_t due_s,
                               char ret[DC_SCHEDULED_NAME_SIZE]);
 
 /*
- * Whether the snapshot has the namespace, source and label of this schedule's snapshots. That
- * alone does not show membership.
- */
-bool dc_scheduled_resembles_member(const json_t *schedule, const json_t *snapshot);
-/*
  * Whether the snapshot was taken by this schedule, and not by an earlier one of the same name.
  * False if `schedule` is NULL.
  */
 bool dc_scheduled_is_member(const json_t *schedule, const json_t *snapshot);
+/* Whether status.schedule has yet to be written to the snapshot that is being started. */
+bool dc_scheduled_lacks_membership(const json_t *schedule, const json_t *snapshot,
+                                   bool is_requested);
+/* Return the time up to which snapshots without status.schedule count as members. */
+int64_t dc_scheduled_find_adopted_until(const json_t *schedule, const json_t *members);
 /*
  * Return the schedule's snapshots that are not being deleted, oldest first. The view owns the
  * array. The controller must watch WorkloadSnapshots.

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_snapshots_membership.c - which snapshots a schedule owns, and their order. */
+#include "lib/scene.h"
+
+#include <stdlib.h>
+
+#include "lib/fault.h"
+#include "runtime/names.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+
+#define CREATED(second) ".metadata.creationTimestamp=1970-01-01T00:00:0" #second "Z "
+#define MEMBER(key)                                                    \
+    key ".kind=WorkloadSnapshot " key "#" DC_LABEL_SCHEDULE "=db " key \
+        ".spec.source.name=w " key                                     \
+        ".status={'phase':'Succeeded','readyToUse':true,'schedule':{'uid':'db','number':2}} "
+#define SCHEDULE                                                                    \
+    "db.kind=WorkloadSnapshot db.spec={'schedule':'@daily','source':{'name':'w'}} " \
+    "db.status.phase=Scheduled " MEMBER("a")
+/* A snapshot of an earlier release has no status.schedule. */
+#define UNMARKED "a.status.schedule=null a.metadata.name=db-19700101-000003 "
+
+static void judge_snapshot(struct scene *s)
+{
+    scene_add(s, dc_scheduled_is_member(scene_get(s, "db"), scene_get(s, "a")), "member");
+    scene_add(s, dc_snapshot_is_complete(scene_get(s, "a")), "complete");
+}
+
+static void a_label_alone_does_not_make_a_member(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "member complete"},
+        {"db.spec.schedule=null", "-member"},
+        {"a.metadata.labels=null", "-member"},
+        {"a#" DC_LABEL_SCHEDULE "=other", "-member"},
+        {"a.metadata.namespace=m", "-member"},
+        {"a.spec.schedule=@daily", "-member"},
+        {"a.spec.source.name=other", "-member"},
+        {"a.status.schedule.uid=other", "-member"},
+        {UNMARKED, ""},
+        {UNMARKED "db.status=null", "-member"},
+        {UNMARKED "a.metadata.name=mine-19700101-000003", "-member"},
+        {UNMARKED "db" CREATED(2) "a" CREATED(2), ""},
+        {UNMARKED "db" CREATED(2) "a" CREATED(1), "-member"},
+        {UNMARKED "db" CREATED(3) "a" CREATED(3), "-member"},
+        {UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:04Z a" CREATED(4), ""},
+        {UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:04Z a" CREATED(5), "-member"},
+        {"a.status.phase=Failed", "-complete"},
+        {"a.status.readyToUse=false", "-complete"},
+        {"a" DELETING, "-complete"},
+        {"a.status.excludedVolumes=[{'reason':'NotAClaim'},{'reason':'EphemeralVolume'}]", ""},
+        {"a.status.excludedVolumes=[{'reason':'NotAClaim'},{'reason':'Other'}]", "-complete"},
+    };
+
+    (void)state;
+    scene_check_differences(SCHEDULE, rows, DC_LEN(rows), judge_snapshot);
+}
+
+static void list_members(struct scene *s)
+{
+    const json_t *members = dc_scheduled_members(s->view, scene_get(s, "db"));
+    const int order = dc_scheduled_compare(scene_get(s, "a"), scene_get(s, "b"));
+
+    assert_non_null(members);
+    for (size_t i = 0; i < json_array_size(members); i++)
+        scene_add(s, true, "%s", dc_name(json_array_get(members, i)));
+    scene_add(s, order >= 0, "reversed");
+}
+
+static void sequence_numbers_count_more_than_clocks(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "a b"},
+        {"a" CREATED(2) "b" CREATED(1), "b a reversed"},
+        {"a" CREATED(2) "b" CREATED(1) "b.status.schedule.number=3", "a b"},
+        {"a.status.schedule.number=3", "b a reversed"},
+        {"a.status.schedule.uid=other", "b"},
+        {"a" DELETING, "b"},
+        {"db.metadata.name=other", ""},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE MEMBER("b"), rows, DC_LEN(rows), list_members);
+}
+
+static void describe_adoption(struct scene *s)
+{
+    const json_t *schedule = scene_get(s, "db");
+
+    scene_add(s, true, "%d",
+              (int)dc_scheduled_find_adopted_until(schedule,
+                                                   dc_scheduled_members(s->view, schedule)));
+    scene_add(s,
+              dc_scheduled_lacks_membership(schedule, scene_get(s, "a"),
+                                            dc_json_bool(s->objects, "requested")),
+              "record");
+}
+
+static void adoption_ends_with_the_last_unmarked_member(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "2"},
+        {"a.status.schedule.uid=other", "2"},
+        {UNMARKED, "4"},
+        {UNMARKED "requested=true", "4 record"},
+        {UNMARKED "a.spec.source.name=other", "2"},
+        {UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:03Z", "3 record"},
+        {UNMARKED "db.status.adoptedUntil=1970-01-01T00:00:05Z", "5"},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE "db" CREATED(2) "a" CREATED(4), rows, DC_LEN(rows), describe_adoption);
+}
+
+static void judge_request(struct scene *s)
+{
+    scene_add(s, dc_scheduled_is_awaited(dc_json_at(s->objects, "e"), scene_get(s, "a")),
+              "awaited");
+}
+
+#define REQUESTED                                        \
+    "a.status.schedule.request=r e.status.snapshots=[] " \
+    "e.spec={'destination':{},'source':{'kind':'WorkloadSnapshot','name':'db'}} "
+
+static void a_requested_snapshot_is_awaited_until_it_is_stored(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "awaited"},
+        {"a.metadata.labels=null", ""},
+        {"a.status.schedule.request=null", ""},
+        {"e.spec.destination=null", ""},
+        {"e" DELETING, ""},
+        {"e.spec.source.kind=VolumeSnapshot", ""},
+        {"e.spec.source.name=other", ""},
+        {"a" CREATED(1) "e" CREATED(2), ""},
+        {"e.status.givenUp={'uid':'db','number':1}", "awaited"},
+        {"e.status.givenUp={'uid':'db','number':2}", ""},
+        {"e.status.givenUp={'uid':'other','number':2}", "awaited"},
+        {"e.status.snapshots=[{'name':'a'}]", ""},
+        {"e.status.snapshots.0.schedule={'uid':'db','number':1}", "awaited"},
+        {"e.status.snapshots.0.schedule={'uid':'db','number':3}", ""},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE REQUESTED, rows, DC_LEN(rows), judge_request);
+}
+
+static void *refuse_allocation(size_t size)
+{
+    (void)size;
+    return NULL;
+}
+
+static bool accept_and_exhaust_memory(const json_t *schedule, const json_t *snapshot)
+{
+    (void)schedule;
+    (void)snapshot;
+    json_set_alloc_funcs(refuse_allocation, free);
+    return true;
+}
+
+static void no_partial_list_is_returned_without_memory(void **state)
+{
+    dc_autojson json_t *all = json_pack("[{}]");
+
+    (void)state;
+    t_fault_arm(0);
+    assert_null(dc_scheduled_select(all, accept_and_exhaust_memory, NULL));
+    assert_true(t_fault_disarm());
+    /* An array has room for 8 items before it must grow. */
+    for (int i = 0; i < 8; i++)
+        assert_int_equal(json_array_append_new(all, json_object()), 0);
+    assert_null(dc_scheduled_select(all, accept_and_exhaust_memory, NULL));
+    json_set_alloc_funcs(malloc, free);
+}
+
+static void a_time_beyond_the_calendar_is_left_out_of_the_name(void **state)
+{
+    char name[DC_SCHEDULED_NAME_SIZE];
+
+    (void)state;
+    assert_string_equal(dc_scheduled_name("db", INT64_MAX, name), "db-");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_label_alone_does_not_make_a_member),
+        cmocka_unit_test(sequence_numbers_count_more_than_clocks),
+        cmocka_unit_test(adoption_ends_with_the_last_unmarked_member),
+        cmocka_unit_test(a_requested_snapshot_is_awaited_until_it_is_stored),
+        cmocka_unit_test(no_partial_list_is_returned_without_memory),
+        cmocka_unit_test(a_time_beyond_the_calendar_is_left_out_of_the_name),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
