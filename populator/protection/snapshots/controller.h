@@ -48,15 +48,7 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out);
 bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, json_t **kept,
                             struct dc_ws_refusal *refusal, struct dc_outcome *out);
 
-/* The following pure functions are exported for unit tests. */
+/* The following pure function is exported for unit tests. */
 
-/*
- * Returns true if `object`, a VolumeSnapshot or VolumeGroupSnapshot with the expected name,
- * really is the snapshot of this entry of status.volumes. A deleted and recreated object is
- * not, because it has newer data. A pre-provisioned one is accepted, because backup tools
- * restore snapshots that way.
- */
-bool dc_ws_is_own_volume_snapshot(const json_t *snapshot, const json_t *volume,
-                                  const json_t *object);
 /* Builds a WorkloadSnapshot for one run of a schedule. Returns NULL if out of memory. */
 json_t *dc_ws_build_scheduled_snapshot(const json_t *schedule, const char *name);

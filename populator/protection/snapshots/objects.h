@@ -43,6 +43,15 @@ json_t *dc_ws_build_status(const json_t *snapshot, const json_t *const *volumes,
  */
 bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms);
 
+/*
+ * Returns true if `object`, a VolumeSnapshot or VolumeGroupSnapshot with the expected name,
+ * really is the snapshot of this entry of status.volumes. A deleted and recreated object is
+ * not, because it has newer data. A pre-provisioned one is accepted, because backup tools
+ * restore snapshots that way.
+ */
+bool dc_ws_is_own_volume_snapshot(const json_t *snapshot, const json_t *volume,
+                                  const json_t *object);
+
 /* --- The VolumeGroupSnapshot --- */
 
 /*

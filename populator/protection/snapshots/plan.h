@@ -123,6 +123,8 @@ struct dc_ws_plan {
 void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret);
 /* The first part of dc_ws_plan_next(), which ignores hooks and group snapshots. */
 void dc_ws_plan_volumes(const struct dc_ws_observed *o, struct dc_ws_plan *ret);
+/* Adjusts a plan for individual VolumeSnapshots to use a VolumeGroupSnapshot. */
+void dc_ws_plan_group(const struct dc_ws_observed *o, struct dc_ws_plan *p);
 /* Plans the cleanup of a snapshot that is being deleted. */
 void dc_ws_plan_deleted(const struct dc_ws_observed *o, struct dc_ws_plan *p);
 /*

@@ -192,22 +192,6 @@ static void observe_group(const json_t *snapshot, const json_t *group, int64_t n
         ret->error_s = (now_ms - since_ms) / 1000;
 }
 
-bool dc_ws_is_own_volume_snapshot(const json_t *snapshot, const json_t *volume,
-                                  const json_t *object)
-{
-    const char *was_cut = dc_json_str(volume, "creationTime");
-    const char *claim = dc_json_str(object, "spec.source.persistentVolumeClaimName");
-    const char *owner = dc_json_label(object, DC_WS_LABEL_UID);
-
-    if (!claim && !dc_json_at(object, "spec.source.selector"))
-        return was_cut != NULL;
-    if (claim && !dc_json_text_is(volume, "claimName", claim))
-        return false;
-    if (was_cut)
-        return dc_json_text_is(object, "status.creationTime", was_cut);
-    return owner && dc_json_text_is(snapshot, "metadata.uid", owner);
-}
-
 /*
  * Returns the object if it has our label, or NULL. A matching name alone does not make it ours.
  */
