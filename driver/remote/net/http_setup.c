@@ -224,17 +224,19 @@ static int headers_add(struct curl_slist **list, const char *line, struct dc_err
 }
 
 /*
- * Suppresses "Expect: 100-continue", which costs a second if the server ignores it, except for
- * streamed bodies. S3 requests are left alone: curl omits the header when there is no body, and
- * would sign the line that suppresses it.
+ * Sends "Expect: 100-continue" only for streamed bodies, because it costs a second if the
+ * server ignores it. curl's own choice depends on its version. S3 requests are left alone: curl
+ * omits the header when there is no body, and would sign the line that suppresses it.
  */
 static int set_expect(struct dc_http_req *req, const struct dc_http_spec *spec,
                       struct dc_err *err)
 {
-    if (spec->send_bytes > 0 || spec->s3_region)
+    const char *line = spec->send_bytes > 0 ? "Expect: 100-continue" : "Expect:";
+
+    if (spec->s3_region)
         return 0;
-    return headers_add(&req->plain_headers, "Expect:", err) == 0
-               ? headers_add(&req->all_headers, "Expect:", err)
+    return headers_add(&req->plain_headers, line, err) == 0
+               ? headers_add(&req->all_headers, line, err)
                : -1;
 }
 
