@@ -336,6 +336,9 @@ int dc_pack_write(const char *directory, const struct dc_pack_out *out,
     /* Otherwise freeing the writer would add a valid end marker to a truncated archive. */
     p.unwanted = true;
     archive_entry_free(p.entry);
+    /* After a fatal error, archive_write_free() alone leaks the writer's block buffer. */
+    if (p.writer)
+        (void)archive_write_close(p.writer);
     (void)archive_write_free(p.writer);
     pack_links_done(&p.links);
     free(p.chunk);
