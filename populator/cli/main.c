@@ -19,6 +19,7 @@
 #include "copy/signals.h"
 #include "push/sandboxed_push.h"
 #include "sandbox/sandbox.h"
+#include "sink/sinks.h"
 
 #define SECTIONS_MAX     8
 #define FIRST_OF_BACKUPS (COPY_COMMANDS + CLI_COMMANDS)
@@ -182,6 +183,7 @@ int main(int argc, char **argv)
                       (const struct dc_task *const[]){&dc_push_task, &cli_survey_task, NULL});
     reserve_standard_streams();
     dc_disable_openssl_atexit();
+    dc_sink_silence_fallback();
     program_init(&p);
     if (argc > 1 && strcmp(argv[1], "__complete") == 0) {
         copy_block_signals();

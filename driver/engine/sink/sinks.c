@@ -14,11 +14,16 @@ void dc_sink_options_default(struct dc_sink_options *ret)
     *ret = (struct dc_sink_options){.slots = 8, .slot_bytes = DC_MIB};
 }
 
+static atomic_flag fallback_logged = ATOMIC_FLAG_INIT;
+
+void dc_sink_silence_fallback(void)
+{
+    (void)atomic_flag_test_and_set(&fallback_logged);
+}
+
 void dc_sink_log_fallback(const char *reason)
 {
-    static atomic_flag told = ATOMIC_FLAG_INIT;
-
-    if (!atomic_flag_test_and_set(&told))
+    if (!atomic_flag_test_and_set(&fallback_logged))
         dc_log(DC_LOG_INFO, "sink", "no io_uring here: writing with threads",
                {"reason", reason});
 }

@@ -58,6 +58,9 @@ int dc_sink_set_ring_target(int ring, int target);
 /* Logs the fallback from io_uring to threads, once per process rather than for every fill. */
 void dc_sink_log_fallback(const char *reason);
 
+/* Suppresses that message, for a program whose standard error carries JSON progress. */
+void dc_sink_silence_fallback(void);
+
 /* Opens a sink that calls pwrite() in a few threads. It works with any target. */
 int dc_sink_threads_open(const struct dc_target *target, const struct dc_sink_options *options,
                          struct dc_sink **ret, struct dc_err *err);
