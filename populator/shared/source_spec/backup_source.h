@@ -61,7 +61,8 @@ uint64_t dc_backup_volume_bytes(struct dc_view *v, const json_t *claim, const js
 json_t *dc_backup_resolve(const json_t *spec, const json_t *choice);
 
 /*
- * Returns a new string for the DC_ANNOTATION_LINEAGE annotation, which records the backup that a PVC
- * and its PV were restored from. Returns NULL if the temporary PVC records no chosen backup.
+ * Returns a new string for the DC_ANNOTATION_LINEAGE annotation, which records the backup that
+ * a PVC and its PV were restored from. Returns NULL if the temporary PVC records no chosen
+ * backup.
  */
 json_t *dc_backup_make_lineage(const json_t *claim, const json_t *temporary_pvc);
