@@ -45,6 +45,17 @@ foreach(room IN LISTS rooms)
     endif()
 endforeach()
 
+# The programs that decisions/coverage and decisions/mutants link again.
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/decisions/files.txt rows REGEX "^[a-z]")
+string(REGEX MATCHALL " test_[a-z0-9_*]+" patterns "${rows}")
+list(TRANSFORM patterns STRIP)
+list(JOIN patterns | patterns)
+string(REPLACE * .* patterns "${patterns}")
+get_property(programs DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
+list(FILTER programs INCLUDE REGEX "^(${patterns})$")
+add_custom_target(decision_tests)
+add_dependencies(decision_tests ${programs})
+
 # The thread sanitizer has nothing to say of what has one thread: not of these, which take long.
 if(DECANT_SANITIZE STREQUAL "thread")
     set_tests_properties(unit/archive_deferred_dir_meta unit/archive_refused unit/fill_table unit/flat_images unit/image_read
