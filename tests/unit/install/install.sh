@@ -32,6 +32,7 @@ version=$(sed -n 's/^CMAKE_PROJECT_VERSION:[A-Z]*=//p' "$build/CMakeCache.txt")
     cd "$repo/deploy"
     find . ! -type d ! -path ./demo ! -path ./release ! -path ./CMakeLists.txt ! -path './package/*' \
         ! -path ./docs/generate ! -path './docs/*.txt' \
+        ! -path ./helm/sync ! -path ./helm/.gitattributes ! -path ./image/Dockerfile \
         -printf 'share/decant/%P\n'
 } | sort >"$work/expected"
 (cd "$work/usr" && find . ! -type d -printf '%P\n' | sort) >"$work/found"
