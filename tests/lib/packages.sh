@@ -160,7 +160,8 @@ install_packages()
         has_apt || fail "install these dependencies with your distribution's package manager:$details"
         fail "some packages are missing. Install them with:"$'\n'"    sudo apt-get install --no-install-recommends ${lacking[*]}"
     fi
-    mkdir -p "$UNPACKED" 2>/dev/null && [[ -w $UNPACKED ]] || fail "cannot write to $CACHE. Set DECANT_CACHE to another directory."
+    mkdir -p "$UNPACKED" 2>/dev/null || true
+    [[ -w $UNPACKED ]] || fail "cannot write to $CACHE. Set DECANT_CACHE to another directory."
     ((${#install[@]} + ${#unpack[@]} > 0)) || return 0
 
     exec {lock}>"$UNPACKED/lock"
