@@ -10,7 +10,7 @@ foreach(script archives buckets confinement extents failures files-hub files-lay
     # With sanitizers all of it takes several times as long.
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900 COST 60)
 endforeach()
-set_tests_properties(pipeline/cli-journal pipeline/cli-nbd PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(pipeline/cli-journal pipeline/cli-nbd pipeline/cli-support-bundle PROPERTIES SKIP_RETURN_CODE 77)
 foreach(script agent-child agent-sidecar)
     add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant-node>)
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900

@@ -69,6 +69,7 @@ for header in "$work"/usr/include/decant/*.h; do
     printf '#include <decant/%s>\nextern int no_empty_file;\n' "${header##*/}" >"$work/alone.c"
     for compiler in 'gcc -std=c17' 'clang -std=c17' 'g++ -std=c++17 -x c++' \
         'clang++ -std=c++17 -x c++'; do
+        type -P "${compiler%% *}" >/dev/null || { echo "skipped: needs ${compiler%% *}" && continue; }
         # shellcheck disable=SC2086 # a compiler and its flags are words
         $compiler -Wall -Wextra -Wpedantic -Werror -fsyntax-only \
             -I"$work/usr/include" "$work/alone.c"

@@ -70,8 +70,8 @@ static void filesystem(void **state)
 
     assert_int_equal(stat(f.plugin.kept, &st), 0);
     assert_int_equal(st.st_mode & 07777, 0660);
-    assert_int_equal(st.st_uid, 107);
-    assert_int_equal(st.st_gid, 107);
+    assert_int_equal(st.st_uid, geteuid() == 0 ? 107 : geteuid());
+    assert_int_equal(st.st_gid, geteuid() == 0 ? 107 : getegid());
     assert_int_equal(st.st_size, 60 << 20); /* 64 MiB less 6 %, in whole MiB */
     assert_true(t_same(f.plugin.kept, image, IMAGE_BYTES, (size_t)st.st_size));
     free_status(w.last);

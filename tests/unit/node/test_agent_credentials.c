@@ -115,7 +115,8 @@ static enum dc_sandboxing find_strictest_mode(void)
     unsigned missing;
 
     return dc_sandbox_check(&(struct dc_sandbox_options){.mode = DC_SANDBOXING_REQUIRED},
-                            &missing, &err) == 0
+                            &missing, &err) == 0 &&
+                   !(missing & 1u << DC_SANDBOX_DIRECTORY)
                ? DC_SANDBOXING_REQUIRED
                : DC_SANDBOXING_AUTO;
 }

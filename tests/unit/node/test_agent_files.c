@@ -207,19 +207,18 @@ static void volume_runs_full(void **state)
                 {"size=1m,nr_inodes=3", false, true},
                 {"size=4g,nr_inodes=3", false, true},
                 {"size=4g,nr_inodes=4", true, true}};
-    struct t_tar tar = some_tar();
 
     (void)state;
+    if (!t_may_mount())
+        skip_without("the permission to mount");
+    struct t_tar tar = some_tar();
+
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         struct hub_fill h = {0};
         struct local l;
 
         up(&l, tar.data, tar.len);
-        if (mount("none", l.volume, "tmpfs", 0, rows[i].options) != 0) {
-            down(&l);
-            free(tar.data);
-            skip_without("the permission to mount");
-        }
+        assert_int_equal(mount("none", l.volume, "tmpfs", 0, rows[i].options), 0);
         agent_start(&l.f);
         archive(ask(&l, "fill-1", 1, false));
         if (rows[i].has_files)

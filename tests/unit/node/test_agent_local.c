@@ -342,6 +342,8 @@ static void disk_is_as_open_as_its_volume(void **state)
     struct local l;
 
     (void)state;
+    if (geteuid() != 0)
+        skip_without("root");
     file.file = file.directory = &recorded;
     exact.disk_file = &file;
     exact.size = IMAGE_BYTES;
@@ -393,7 +395,7 @@ static void blank_disks(void **state)
         assert_true(t_same(l.file, nothing, 0, FILE_BYTES));
         assert_int_equal(stat(l.file, &st), 0);
         assert_int_equal(st.st_mode & 07777, 0660);
-        assert_int_equal(st.st_uid, 107);
+        assert_int_equal(st.st_uid, geteuid() == 0 ? 107 : geteuid());
         assert_int_equal(st.st_blocks * 512 >= FILE_BYTES, taken);
         down(&l);
     }
@@ -481,8 +483,8 @@ static void archives(void **state)
     expect_end(&l.f, "fill-1", NULL);
     assert_int_equal(stat(path, &st), 0);
     assert_int_equal(st.st_size, 5);
-    assert_int_equal(st.st_uid, 1234);
-    assert_int_equal(st.st_gid, 5678);
+    assert_int_equal(st.st_uid, geteuid() == 0 ? 1234 : geteuid());
+    assert_int_equal(st.st_gid, geteuid() == 0 ? 5678 : getegid());
     assert_int_equal(st.st_mode & 07777, 0640);
     assert_false(holds(&l, ".decant*"));
 
