@@ -102,7 +102,7 @@ use_compiler_cache()
 {
     type -P ccache >/dev/null || return 0
     export CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$REPO CCACHE_NOHASHDIR=1 CCACHE_MAXSIZE=2G
-    export CCACHE_DIR=$CACHE/ccache
+    export CCACHE_DIR=$CACHE/compiler-cache
 }
 
 # build PRESET [TARGET...]: configure once, then compile what changed of these targets, or of all.
