@@ -266,10 +266,10 @@ int dc_google_token_fetch_start(struct dc_http *http, const struct dc_source_spe
     return 0;
 }
 
-void dc_google_token_fetch_cancel(struct dc_google_token_fetch *l)
+void dc_google_token_fetch_cancel(struct dc_google_token_fetch *fetch)
 {
-    if (!l)
+    if (!fetch)
         return;
-    dc_http_cancel(l->req);
-    credentials_free(l);
+    dc_http_cancel(fetch->req);
+    credentials_free(fetch);
 }

@@ -66,4 +66,4 @@ int dc_google_token_fetch_start(struct dc_http *http, const struct dc_source_spe
                                 void (*done)(void *arg, const struct dc_err *err), void *arg,
                                 struct dc_google_token_fetch **ret, struct dc_err *err);
 /* NULL is allowed */
-void dc_google_token_fetch_cancel(struct dc_google_token_fetch *credentials);
+void dc_google_token_fetch_cancel(struct dc_google_token_fetch *fetch);
