@@ -111,10 +111,11 @@ static void test_ceph(void **state)
 /* What an administrator or the class asks for, and nothing by which a claim is known. */
 static void test_copied(void **state)
 {
-    /* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): names that are made of two literals */
+    /* NOLINTBEGIN(bugprone-suspicious-missing-comma): names that are made of two literals */
     static const char *const refused[] = {
         DC_LABEL_CLAIM_UID,     DC_ANNOTATION_SELECTED_NODE, DC_ANNOTATION_BIND_COMPLETED,
         DC_ANNOTATION_MANIFEST, DC_LABEL_NO_BACKUP,          ""};
+    /* NOLINTEND(bugprone-suspicious-missing-comma) */
     static const struct dc_runtime_config config = {.copy_labels = {{"app", "absent"}, 2},
                                                     .copy_annotations = {{"team"}, 1}};
     dc_autojson json_t *user =

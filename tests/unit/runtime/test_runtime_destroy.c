@@ -186,6 +186,7 @@ static void a_refused_release_is_recorded_on_the_volume(void **state)
         dc_autojson json_t *pv = parse(PV(metadata));                             \
         (void)call;                                                               \
         expect_patch(patch.ops, expected);                                        \
+        assert_non_null(pv);                                                      \
     } while (0)
 
 static void the_original_policy_survives(void **state)
