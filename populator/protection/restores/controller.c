@@ -241,7 +241,7 @@ static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *
 
 /*
  * Plans the next step. An action is taken only if the status was already stored when the read
- * began; the locking described in restores.h depends on this.
+ * began; the locking described in workloads/lock.h depends on this.
  */
 static void continue_restore(struct dc_view *v, const json_t *restore, const json_t *found,
                              struct state *s, struct dc_outcome *out)
@@ -427,7 +427,7 @@ static bool is_restore_active(const struct dc_runtime_config *config, const json
 {
     (void)config;
     return (!dc_json_at(restore, "status.phase") && !dc_json_is_deleting(restore)) ||
-           dc_wr_holds_lock(restore) || dc_kube_has_finalizer(restore, DC_WR_FINALIZER);
+           dc_lock_is_held(restore) || dc_kube_has_finalizer(restore, DC_WR_FINALIZER);
 }
 
 static void watch_undo_deadline(const struct dc_view *v, const json_t *restore, struct state *s,

@@ -140,7 +140,7 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
 static bool check_lock(const json_t *restore, const json_t *status,
                        const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
-    const json_t *rival = dc_wr_find_conflicting_restore(restore, status, f->restores);
+    const json_t *rival = dc_lock_find_conflict(restore, status, f->restores);
 
     return !rival ||
            set_refusal(r, "RestoreInProgress",
@@ -165,13 +165,13 @@ static bool check_target(const json_t *restore, const struct names *n,
             "%s %s exists, and the snapshot is of %s; restore that one, or choose an "
             "unused name",
             kind, n->to, n->from);
-    if (dc_wr_is_vm(f->workload) && dc_wr_is_vm_running(f->workload) && !stops)
+    if (dc_workload_is_vm(f->workload) && dc_workload_is_running(f->workload) && !stops)
         return set_refusal(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
                            n->to);
     if (dc_json_int(f->workload, "spec.replicas") > 0 && !stops)
         return set_refusal(
             r, "TargetRuns", "%s %s runs; %s " LET_IT_STOP, kind, n->to,
-            dc_json_text_is(f->workload, DC_WR_WHEN_SCALED, "Delete")
+            dc_json_text_is(f->workload, DC_WHEN_SCALED, "Delete")
                 ? "scaling it to 0 would delete its PVCs (whenScaled: Delete), so"
                 : "scale it to 0, or");
     return true;
@@ -320,7 +320,7 @@ static json_t *make_claim(const json_t *restore, const struct names *n, const js
 {
     const char *class = dc_json_str(restore, "spec.storageClassName");
     dc_autojson json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
-    bool of_vm = dc_wr_is_vm(dc_json_at(restore, "spec.target"));
+    bool of_vm = dc_workload_is_vm(dc_json_at(restore, "spec.target"));
 
     dc_wr_strip_controller_metadata(claim);
     if (!dc_json_text_is(taken, "claimName", name) &&
@@ -394,7 +394,7 @@ static void rename_claims(json_t *workload, const json_t *taken, const struct na
 static json_t *make_workload(const json_t *taken, const struct names *n)
 {
     dc_autojson json_t *workload = json_deep_copy(taken);
-    bool is_vm = dc_wr_is_vm(workload);
+    bool is_vm = dc_workload_is_vm(workload);
 
     rename_claims(workload, taken, n);
     if (strcmp(n->from, n->to) != 0)
@@ -406,13 +406,6 @@ static json_t *make_workload(const json_t *taken, const struct names *n)
                 : dc_json_put(json_object_get(workload, "spec"), "replicas", json_integer(0))))
         return NULL;
     return dc_steal(workload);
-}
-
-bool dc_wr_add_run_state(json_t *status, const json_t *workload)
-{
-    return dc_json_put(status, "replicas", json_integer(dc_wr_count_replicas(workload))) &&
-           (!dc_wr_is_vm(workload) ||
-            dc_json_put(status, "runStrategy", json_string(dc_wr_get_run_strategy(workload))));
 }
 
 /*
@@ -453,7 +446,7 @@ json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_fin
     if (dc_wr_get_workload_kind(restore, &kind) &&
         (!dc_json_put(status, "workload",
                       make_workload(dc_json_at(f->snapshot, "status.workload"), &n)) ||
-         !dc_wr_add_run_state(status, f->workload) ||
+         !dc_workload_record_run_state(status, f->workload) ||
          !dc_wr_add_revisions(status, f->snapshot, f->workload) ||
          (f->missing &&
           json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) != 0)))

@@ -188,21 +188,3 @@ json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload)
                           "spec", "template");
     return take_patch(&p);
 }
-
-int64_t dc_wr_count_replicas(const json_t *workload)
-{
-    if (dc_wr_is_vm(workload))
-        return strcmp(dc_wr_get_run_strategy(workload), DC_WR_HALTED) != 0;
-    return dc_json_int(workload, "spec.replicas");
-}
-
-json_t *dc_wr_scale_patch(const json_t *workload, int64_t replicas, const char *when_scaled)
-{
-    dc_autojson json_t *spec = json_pack("{sI}", "replicas", (json_int_t)replicas);
-
-    if (when_scaled && !dc_json_put(spec, "persistentVolumeClaimRetentionPolicy",
-                                    json_pack("{ss}", "whenScaled", when_scaled)))
-        return NULL;
-    return json_pack("{s{ss} sO}", "metadata", "resourceVersion",
-                     dc_json_text_or_empty(workload, "metadata.resourceVersion"), "spec", spec);
-}

@@ -5,6 +5,7 @@
 #include "base/volume/permit.h"
 #include "kube/resource.h"
 #include "restores/plan.h"
+#include "workloads/run_state.h"
 
 /* --- objects.c: PVCs, PVs and workloads --- */
 
@@ -15,8 +16,6 @@
 #define DC_WR_LABEL_UID DC_PROTECTION_GROUP "/restore-uid"
 /* Keeps a WorkloadRestore until it has finished or rolled back. */
 #define DC_WR_FINALIZER DC_PROTECTION_GROUP "/restore"
-/* If this StatefulSet field is "Delete", scaling to zero makes Kubernetes delete the PVCs. */
-#define DC_WR_WHEN_SCALED "spec.persistentVolumeClaimRetentionPolicy.whenScaled"
 
 /*
  * In the functions below, `volume` is an entry of status.volumes, and a NULL result means out
@@ -49,16 +48,6 @@ json_t *dc_wr_build_pv_deletion_patch(const json_t *restore, const json_t *volum
 json_t *dc_wr_build_workload(const json_t *restore);
 /* Builds a JSON Patch that restores the workload's pod template from the snapshot. */
 json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload);
-/*
- * Returns the desired number of replicas. For a VM, that is 0 if it is halted and otherwise 1.
- */
-int64_t dc_wr_count_replicas(const json_t *workload);
-/*
- * Builds a merge patch that scales this resourceVersion of the workload. If `when_scaled` is
- * NULL, send it to the scale subresource. Otherwise send it to the StatefulSet, so that both
- * fields change atomically.
- */
-json_t *dc_wr_scale_patch(const json_t *workload, int64_t replicas, const char *when_scaled);
 
 /* --- strip_metadata.c: removing metadata that other controllers would act on --- */
 
@@ -70,23 +59,8 @@ void dc_wr_strip_controller_metadata(json_t *claim);
  */
 void dc_wr_strip_tracking_metadata(json_t *object);
 
-/* --- vm.c: stopping, starting, redefining and copying a VM --- */
+/* --- vm.c: redefining and copying a VM --- */
 
-/*
- * The run strategy of a stopped VM. KubeVirt starts and stops a VM according to
- * spec.runStrategy or the older spec.running; a VM never has both.
- */
-
-#define DC_WR_HALTED "Halted"
-
-bool dc_wr_is_vm(const json_t *workload);
-/* Returns the VM's run strategy. `running: true` counts as "Always". */
-const char *dc_wr_get_run_strategy(const json_t *vm);
-/* Returns true if the VM is running or will start automatically. */
-bool dc_wr_is_vm_running(const json_t *vm);
-
-/* Builds a JSON Patch that sets the VM's run strategy. Returns NULL if out of memory. */
-json_t *dc_wr_build_run_strategy_patch(const json_t *vm, const char *strategy);
 /*
  * Builds a JSON Patch that gives the VM the spec of `wanted`, except for the run state. Returns
  * NULL if out of memory.

@@ -25,8 +25,8 @@ static bool is_blocking_pod(const json_t *pod, const struct dc_wr_observation *s
     for (i = 0; i < s->observed.n_volumes; i++) {
         const struct dc_wr_volume *v = &s->volumes[i];
 
-        if ((v->claim.is == DC_WR_OLD && dc_wr_pod_holds_pvc(pod, v->name)) ||
-            (v->copy.exists && dc_wr_pod_holds_pvc(pod, dc_name(s->objects[i].copy))))
+        if ((v->claim.is == DC_WR_OLD && dc_ws_pod_holds_pvc(pod, v->name)) ||
+            (v->copy.exists && dc_ws_pod_holds_pvc(pod, dc_name(s->objects[i].copy))))
             return true;
     }
     json_array_foreach (states, i, claim)
@@ -46,7 +46,7 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
         if (o->unrelated_pod[0] || !is_blocking_pod(pod, s, states))
             continue;
         o->blocking_pod = dc_name(pod);
-        if (!dc_wr_pod_stops_with_workload(pod, s->workload))
+        if (!dc_ws_pod_stops_with_workload(pod, s->workload))
             o->unrelated_pod = o->blocking_pod;
     }
 }
@@ -59,7 +59,7 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
  */
 static bool is_restored(const json_t *workload, const json_t *wanted)
 {
-    if (dc_wr_is_vm(wanted))
+    if (dc_workload_is_vm(wanted))
         return dc_wr_vm_has_spec(workload, wanted);
     return json_equal(dc_json_at(workload, "spec.template"),
                       dc_json_at(wanted, "spec.template"));
@@ -103,9 +103,9 @@ static void observe_workload(struct dc_wr_observation *s)
         o->wanted = dc_json_int(s->restore, "status.replicas");
     if (o->workload != DC_WR_DIFFERENT && o->workload != DC_WR_RESTORED)
         return;
-    o->replicas = dc_wr_count_replicas(s->workload);
-    o->runs = dc_wr_is_vm(s->workload) ? dc_wr_is_vm_running(s->workload) : o->replicas > 0;
-    o->deletes_claims.is = dc_json_text_is(s->workload, DC_WR_WHEN_SCALED, "Delete");
+    o->replicas = dc_workload_count_replicas(s->workload);
+    o->runs = dc_workload_is_running(s->workload);
+    o->deletes_claims.is = dc_json_text_is(s->workload, DC_WHEN_SCALED, "Delete");
     o->deletes_claims.was = dc_json_text_is(s->restore, "status.whenScaled", "Delete");
 }
 
@@ -127,7 +127,7 @@ static void observe_vm_storage(struct dc_wr_observation *s, json_t *states)
     }
     for (i = 0; i < o->n_volumes; i++) {
         o->vm.lacks_data_volume |= dc_wr_lacks_data_volume(s, i);
-        o->vm.unowned_state |= dc_wr_is_vm(s->workload) &&
+        o->vm.unowned_state |= dc_workload_is_vm(s->workload) &&
                                dc_wr_is_unowned_state_pvc(s->objects[i].claim, s->workload);
     }
 }
@@ -197,7 +197,7 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
     const json_t *condition =
         dc_json_find(json_object_get(status, "conditions"), "type", "Complete");
     const json_t *rival =
-        dc_wr_find_conflicting_restore(restore, status, json_object_get(found, "restores"));
+        dc_lock_find_conflict(restore, status, json_object_get(found, "restores"));
     dc_autojson json_t *states = json_array();
     struct dc_wr_observed *o = &ret->observed;
 
@@ -213,7 +213,7 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
         .deleting = dc_json_is_deleting(restore),
         .namespace_deleting = dc_json_is_deleting(json_object_get(found, "namespace")),
         .replacing = dc_json_bool(status, "replacing"),
-        .conflict = {dc_name(rival), rival && dc_wr_has_precedence(rival, restore)},
+        .conflict = {dc_name(rival), rival && dc_lock_has_precedence(rival, restore)},
         .may_stop = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget"),
         .memory = memory,
         .reason = dc_json_text_or_empty(condition, "reason"),

@@ -71,7 +71,7 @@ bool dc_wr_endangers_writes(const json_t *volume, const json_t *pods)
         return false;
     json_array_foreach (pods, i, pod)
         if (dc_json_str(pod, "spec.nodeName") &&
-            dc_wr_pod_holds_pvc(pod, dc_json_text_or_empty(volume, "spec.claimRef.name")))
+            dc_ws_pod_holds_pvc(pod, dc_json_text_or_empty(volume, "spec.claimRef.name")))
             return true;
     return false;
 }

@@ -170,7 +170,7 @@ struct dc_wr_observed {
     struct {
         /*
          * Another active restore of the same PVCs or workload, or "". See the locking in
-         * restores.h.
+         * workloads/lock.h.
          */
         const char *name;
         bool is_first;

@@ -121,33 +121,6 @@ static struct dc_kube_ref make_target_ref(const struct dc_wr_observation *s)
     return dc_ref_of(kind, s->workload);
 }
 
-/*
- * Stops or starts the workload. A StatefulSet's whenScaled: Delete is changed to Retain while
- * it is stopped.
- */
-static void add_run_request(struct dc_outcome *out, const struct dc_wr_observation *s,
-                            bool starts)
-{
-    const struct dc_wr_observed *o = &s->observed;
-    const char *strategy = dc_json_text_or_empty(s->restore, "status.runStrategy");
-    int64_t replicas = o->replicas > o->wanted ? o->replicas : o->wanted;
-    struct dc_kube_ref ref = make_target_ref(s);
-    const char *when_scaled = NULL;
-
-    if (ref.kind == DC_KUBE_VIRTUALMACHINE) {
-        add_request(
-            out, DC_KUBE_JSON_PATCH, ref,
-            dc_wr_build_run_strategy_patch(s->workload, starts ? strategy : DC_WR_HALTED));
-        return;
-    }
-    if (starts ? o->deletes_claims.was : o->deletes_claims.is)
-        when_scaled = starts ? "Delete" : "Retain";
-    else
-        ref.subresource = "scale";
-    add_request(out, DC_KUBE_MERGE_PATCH, ref,
-                dc_wr_scale_patch(s->workload, starts ? replicas : 0, when_scaled));
-}
-
 static void add_definition(struct dc_outcome *out, const struct dc_wr_observation *s)
 {
     const json_t *wanted = dc_json_at(s->restore, "status.workload");
@@ -214,7 +187,7 @@ static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         dry_run_volume(out, s, i, copied);
     if (s->observed.may_stop && s->observed.replicas > 0)
-        add_run_request(out, s, false);
+        dc_workload_stop(out, make_target_ref(s).kind, s->workload);
     add_revisions(out, s, true);
     unlabel_outdated_state_pvcs(out, s);
     /*
@@ -232,8 +205,11 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
 {
     if (plan->action == DC_WR_DRY_RUN)
         add_dry_run(out, s, plan->step == DC_WR_COMPLETE);
-    else if (plan->action == DC_WR_STOP || plan->action == DC_WR_START)
-        add_run_request(out, s, plan->action == DC_WR_START);
+    else if (plan->action == DC_WR_STOP)
+        dc_workload_stop(out, make_target_ref(s).kind, s->workload);
+    else if (plan->action == DC_WR_START)
+        dc_workload_start(out, make_target_ref(s).kind, s->workload,
+                          json_object_get(s->restore, "status"), s->observed.wanted);
     else if (plan->action == DC_WR_CREATE_WORKLOAD || plan->action == DC_WR_UPDATE_WORKLOAD)
         add_definition(out, s);
     else if (plan->action == DC_WR_CREATE_REVISIONS || plan->action == DC_WR_OWN_REVISIONS)

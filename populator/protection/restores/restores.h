@@ -7,6 +7,7 @@
 #include "base/volume/permit.h"
 #include "restores/plan.h"
 #include "runtime/frame/controller.h"
+#include "workloads/lock.h"
 
 extern const struct dc_controller dc_restores_controller; /* Takes no settings. */
 
@@ -37,43 +38,8 @@ struct dc_wr_findings {
 json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
                                    const char *now, struct dc_ws_refusal *refusal);
 
-/*
- * Records the replica count and run strategy of `workload`, which may be NULL. Returns false if
- * out of memory.
- */
-bool dc_wr_add_run_state(json_t *status, const json_t *workload);
-
 /* Returns true and sets *ret if the target is a workload rather than only PVCs. */
 bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret);
-
-/* --- lock.c: one restore at a time for each PVC and workload --- */
-
-/*
- * An active restore's status serves as its lock; only the controller writes it. Each restore
- * writes its status first, and lists the other restores from the API server before every
- * action. If two begin at once, even in different controller processes, at least one sees the
- * other. A restore that sees a conflict acts only if it is already replacing PVCs and has
- * precedence.
- */
-
-/* Returns true if the restore has exclusive use of its PVCs and workload. */
-bool dc_wr_holds_lock(const json_t *restore);
-
-/*
- * Returns the entry of `restores` with the highest precedence that locks this restore's target
- * or a PVC in status.volumes. The result is borrowed, or NULL if there is no conflict.
- */
-const json_t *dc_wr_find_conflicting_restore(const json_t *restore, const json_t *status,
-                                             const json_t *restores);
-/* Returns true if restore `a` has precedence over `b`. */
-bool dc_wr_has_precedence(const json_t *a, const json_t *b);
-
-/* --- blocking_pods.c: pods that block a restore --- */
-
-/* Returns true if the pod uses the PVC or blocks its deletion. A finished pod blocks it too. */
-bool dc_wr_pod_holds_pvc(const json_t *pod, const char *claim);
-/* Returns true if stopping the workload removes the pod. `workload` may be NULL. */
-bool dc_wr_pod_stops_with_workload(const json_t *pod, const json_t *workload);
 
 /* --- observe.c and observe_volume.c: gathering the plan's input --- */
 

@@ -3,6 +3,7 @@
 #include "restores/restores.h"
 
 #include "runtime/condition.h"
+#include "workloads/run_state.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
 
@@ -40,12 +41,12 @@ static bool record_new_pv(json_t *volume, const struct dc_wr_objects *x, bool re
 static bool record_stop(json_t *status, const struct dc_wr_observation *s,
                         const struct dc_wr_plan *plan)
 {
-    if (plan->action == DC_WR_STOP && s->observed.deletes_claims.is &&
-        !dc_json_put(status, "whenScaled", json_string("Delete")))
+    if (plan->action == DC_WR_STOP && !dc_workload_record_when_scaled(status, s->workload))
         return false;
     if (!dc_wr_has_recorded_uids(s->restore))
         return true;
-    if (plan->stopped && !s->observed.stopped && !dc_wr_add_run_state(status, s->workload))
+    if (plan->stopped && !s->observed.stopped &&
+        !dc_workload_record_run_state(status, s->workload))
         return false;
     return dc_json_put(status, "stopped", json_boolean(plan->stopped));
 }

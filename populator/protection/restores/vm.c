@@ -1,36 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/vm.c - starts, stops and redefines a VM. The fields are from kubevirt.io/api
+ * restores/vm.c - redefines a VM. The fields are from kubevirt.io/api
  * v1.6, core/v1/types.go and schema.go.
  */
 #include "restores/objects.h"
 
-#include <string.h>
-
 #include "kube/patch.h"
 #include "kube/resource.h"
-
-bool dc_wr_is_vm(const json_t *workload)
-{
-    return dc_json_text_is(workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
-}
-
-const char *dc_wr_get_run_strategy(const json_t *vm)
-{
-    const char *strategy = dc_json_str(vm, "spec.runStrategy");
-
-    if (strategy)
-        return strategy;
-    return dc_json_bool(vm, "spec.running") ? "Always" : DC_WR_HALTED;
-}
-
-bool dc_wr_is_vm_running(const json_t *vm)
-{
-    const char *strategy = dc_wr_get_run_strategy(vm);
-
-    return strcmp(strategy, DC_WR_HALTED) != 0 &&
-           (strcmp(strategy, "Always") == 0 || dc_json_bool(vm, "status.created"));
-}
 
 /* --- Patches --- */
 
@@ -41,19 +17,6 @@ static json_t *take_patch(struct dc_kube_patch *p)
 
     (void)dc_kube_patch_take(p, &body, &ignored);
     return body;
-}
-
-json_t *dc_wr_build_run_strategy_patch(const json_t *vm, const char *strategy)
-{
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
-
-    dc_kube_patch_test_identity(&p, vm, false);
-    if (dc_json_at(vm, "spec.running"))
-        dc_kube_patch_replace(&p, json_boolean(strcmp(strategy, DC_WR_HALTED) != 0), "spec",
-                              "running");
-    else
-        dc_kube_patch_add(&p, json_string(strategy), "spec", "runStrategy");
-    return take_patch(&p);
 }
 
 /*
@@ -112,7 +75,7 @@ bool dc_wr_halt_vm_manifest(json_t *vm)
 
     if (json_object_get(spec, "running"))
         return dc_json_put(spec, "running", json_false());
-    return dc_json_put(spec, "runStrategy", json_string(DC_WR_HALTED));
+    return dc_json_put(spec, "runStrategy", json_string(DC_VM_HALTED));
 }
 
 /*

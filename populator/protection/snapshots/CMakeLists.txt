@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(snapshots CONVERSION
-    SOURCES controller.c expiry.c find_hooks.c group_plan.c hook_state.c initial_status.c objects.c
+    SOURCES blocking_pods.c
+        controller.c expiry.c find_hooks.c group_plan.c hook_state.c initial_status.c objects.c
         ownership.c plan.c read_source.c retention.c run_hooks.c schedule.c schedule_check.c
         schedule_plan.c snapshot.c snapshot_limit.c volume_plan.c workload.c
-    LINK decant_base decant_web decant_net decant_chain decant_kube decant_runtime)
+    LINK decant_base decant_web decant_net decant_chain decant_kube decant_runtime decant_workloads)

@@ -58,6 +58,13 @@ bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim);
  */
 json_t *dc_ws_exclude_vm_pods(const json_t *pods, const json_t *vm);
 
+/* --- blocking_pods.c: pods that keep a PVC in use --- */
+
+/* Returns true if the pod uses the PVC or blocks its deletion. A finished pod blocks it too. */
+bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim);
+/* Returns true if stopping the workload removes the pod. `workload` may be NULL. */
+bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload);
+
 /* --- Secrets, ConfigMaps and ServiceAccounts --- */
 
 #define DC_WS_REFERENCES 256

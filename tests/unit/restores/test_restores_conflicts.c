@@ -5,6 +5,8 @@
 #define RIVAL                                                                  \
     "s.kind=WorkloadRestore s.spec.target={'kind':'StatefulSet','name':'db'} " \
     "s.status={'phase':'InProgress','volumes':[{'claimName':'other'}]} "
+#define SNAPSHOT \
+    "s.spec={'source':{}} s.status.copy.workloads=[{'kind':'StatefulSet','name':'db'}] "
 #define THIRD \
     "t.kind=WorkloadRestore t.status={'phase':'InProgress','volumes':[{'claimName':'data'}]} "
 
@@ -15,7 +17,7 @@ static void describe_rival(struct scene *s)
     observe_restore(s, &seen);
     scene_add(s, true, "%s", seen.observed.conflict.name);
     SCENE_FLAG(s, seen.observed.conflict, is_first);
-    assert_false(dc_wr_has_precedence(seen.restore, seen.restore));
+    assert_false(dc_lock_has_precedence(seen.restore, seen.restore));
 }
 
 static void the_restore_that_is_furthest_along_has_precedence(void **state)
@@ -34,6 +36,13 @@ static void the_restore_that_is_furthest_along_has_precedence(void **state)
         {"r.status.startTime=later " REPLACING, "s"},
         {"r.metadata.creationTimestamp=later", "s is_first"},
         {"s.metadata.name=a", "a is_first"},
+        {SNAPSHOT, ""},
+        {SNAPSHOT "s.status.copy.phase=Checking s.metadata.name=a", "a"},
+        {SNAPSHOT "s.status.stopped=true", "s"},
+        {SNAPSHOT "s.status.stopped=true s.status.copy.workloads.0.name=other", ""},
+        {"r.spec.target=null r.status.copy.workloads=[{'kind':'StatefulSet','name':'db'}]",
+         "s"},
+        {"r.spec.target=null r.status.copy.workloads=[{'name':'other'}] s.spec=null", ""},
         {THIRD, "s"},
         {THIRD "t.status.replacing=true", "t is_first"},
     };

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/blocking_pods.c - finds the pods that block a PVC's deletion, and whether they stop
+ * snapshots/blocking_pods.c - finds the pods that block a PVC's deletion, and whether they stop
  * with the workload. See Kubernetes v1.36: pkg/controller/volume/pvcprotection and
  * pkg/controller/deployment.
  */
-#include "restores/restores.h"
+#include "snapshots/workload.h"
 
 #include <stdio.h>
 
-#include "restores/objects.h"
-#include "snapshots/workload.h"
+#include "workloads/run_state.h"
 
 #define NAME_SIZE 320
 
-bool dc_wr_pod_holds_pvc(const json_t *pod, const char *claim)
+bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim)
 {
     const json_t *volume;
     size_t i;
@@ -51,11 +50,11 @@ static bool belongs_to_vm(const json_t *pod, const json_t *vm)
     return others && json_array_size(others) == 0;
 }
 
-bool dc_wr_pod_stops_with_workload(const json_t *pod, const json_t *workload)
+bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload)
 {
     if (!workload)
         return false;
-    if (dc_wr_is_vm(workload))
+    if (dc_workload_is_vm(workload))
         return belongs_to_vm(pod, workload);
     if (dc_json_text_is(workload, "kind", "Deployment"))
         return belongs_to_deployment(pod, workload);
