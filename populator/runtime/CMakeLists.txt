@@ -13,5 +13,5 @@ decant_room(runtime CONVERSION
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c
         storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
         storage/private_storage.c storage/storage_class.c storage/traits.c
-        storage/volume_snapshots.c
+        storage/snapshot_trust.c storage/volume_snapshots.c
     LINK decant_base decant_web decant_net decant_kube decant_rpc PkgConfig::OPENSSL)

@@ -490,7 +490,8 @@ static void observe_source_access(struct dc_view *view, struct dc_entry *e,
     if (strcmp(e->fill.reason, dc_err_reason(DC_NOT_REPLAYED)) == 0)
         e->skips_journal = true;
     o->skips_journal =
-        !o->block && (e->skips_journal || dc_driver_traits(o->driver)->skips_journal);
+        !o->block &&
+        (e->skips_journal || dc_driver_traits(o->driver)->replays_journal == DC_TRAIT_NO);
     t->stranded = scratch && dc_volume_is_lost_with_node(view, scratch);
     t->is_outdated |= t->stranded;
     if (t->ready && !s->temporary_pvc)

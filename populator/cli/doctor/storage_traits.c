@@ -68,7 +68,7 @@ static const char *format_bool(bool value)
 
 json_t *cli_describe_traits(const json_t *class)
 {
-    static const char *const lifetimes[] = {[DC_LIFETIME_BY_AFFINITY] = "unknown",
+    static const char *const lifetimes[] = {[DC_LIFETIME_UNKNOWN] = "unknown",
                                             [DC_OUTLIVES_NODES] = "true",
                                             [DC_LOST_WITH_NODE] = "false"};
     static const char *const spaces[] = {[DC_SPACE_UNKNOWN] = "unknown",
@@ -84,7 +84,7 @@ json_t *cli_describe_traits(const json_t *class)
     if (t.max_snapshots > 0)
         (void)snprintf(limit, sizeof limit, "%u", t.max_snapshots);
     const struct trait traits[] = {
-        {"outlives-nodes", lifetimes[t.lifetime], t.lifetime != DC_LIFETIME_BY_AFFINITY,
+        {"outlives-nodes", lifetimes[t.lifetime], t.lifetime != DC_LIFETIME_UNKNOWN,
          t.sources.lifetime, DC_ANNOTATION_OUTLIVES_NODES},
         {"new-space", spaces[t.new_space], t.new_space != DC_SPACE_UNKNOWN, t.sources.new_space,
          DC_ANNOTATION_ZEROED},
@@ -103,8 +103,9 @@ json_t *cli_describe_traits(const json_t *class)
          t.sources.restores, DC_ANNOTATION_BACKGROUND_RESTORES},
         {"same-size-restores", format_bool(t.restores_same_size), t.restores_same_size,
          t.sources.restores, NULL},
-        {"exact-restores", format_bool(!t.restores_lose_metadata), t.restores_lose_metadata,
-         NULL, DC_ANNOTATION_EXACT_RESTORES},
+        {"exact-restores", dc_exactness_name(t.exact_restores),
+         t.exact_restores != DC_EXACTNESS_UNKNOWN, t.sources.exactness,
+         DC_ANNOTATION_EXACT_RESTORES},
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)

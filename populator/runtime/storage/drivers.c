@@ -32,10 +32,16 @@
 #define ANY_MODE (DC_RWO | DC_ROX | DC_RWX)
 #define DIRECT   .serves_agents = true, .isolates_volumes = true, .restores_at_once = true
 
+/* Snapshots are taken below the file system. */
+#define DISK_SNAPSHOTS                                                      \
+    .snapshots_restorable = DC_TRAIT_YES, .snapshots_atomic = DC_TRAIT_YES, \
+    .exact_restores = DC_EXACT, .read_only_views = DC_TRAIT_NO
+
 /* A cloud's disks are the same for its CSI driver and for its in-tree provisioner. */
 #define CLOUD_DISK \
     .lifetime = DC_OUTLIVES_NODES, .detach_stops_writes = true, .new_space = DC_SPACE_ERASED
-#define CLOUD_SNAPSHOTS .snapshots_cross_zones = true, .snapshots_outlive_volume = true
+#define CLOUD_SNAPSHOTS \
+    DISK_SNAPSHOTS, .snapshots_cross_zones = true, .snapshots_outlive_volume = true
 #define EBS_DISK                                             \
     CLOUD_DISK, .sources.lifetime = "Amazon EBS User Guide", \
                 .sources.new_space = "Amazon EBS User Guide: Data protection"
@@ -52,16 +58,16 @@
     CLOUD_DISK, .block_modes = ANY_MODE, .filesystem_modes = DC_RWO, .needs_max_shares = true, \
                 .sources.new_space = "Azure guidance for secure isolation: Data deletion",     \
                 .sources.modes = "azuredisk-csi-driver: IsValidVolumeCapabilities"
-#define TOPOLVM                                                                          \
-    .source = "topolvm: internal/driver", DIRECT, .lifetime = DC_LOST_WITH_NODE,         \
-    .block_modes = DC_RWO, .filesystem_modes = DC_RWO, .snapshots_outlive_volume = true, \
-    .sources.modes = "topolvm: NodePublishVolume",                                       \
-    .sources.cross_zones = "topolvm: docs/limitations.md",                               \
-    .sources.outlive_volume = "topolvm: docs/limitations.md (thin snapshots only)",      \
+#define TOPOLVM                                                                       \
+    .source = "topolvm: internal/driver", DISK_SNAPSHOTS, DIRECT,                     \
+    .lifetime = DC_LOST_WITH_NODE, .block_modes = DC_RWO, .filesystem_modes = DC_RWO, \
+    .snapshots_outlive_volume = true, .sources.modes = "topolvm: NodePublishVolume",  \
+    .sources.cross_zones = "topolvm: docs/limitations.md",                            \
+    .sources.outlive_volume = "topolvm: docs/limitations.md (thin snapshots only)",   \
     .profile = {.modes = "ObOf", .clone = "copy"}
 
 static const struct dc_storage_traits drivers[] = {
-    {"csi.decant.dev", .source = "driver/csi", .isolates_volumes = true,
+    {"csi.decant.dev", .source = "driver/csi", DISK_SNAPSHOTS, .isolates_volumes = true,
      .clones_end_in_zeros = true, .restores_at_once = true, .snapshots_outlive_volume = true,
      .profile = {.modes = "OfOb"}},
     /*
@@ -69,16 +75,20 @@ static const struct dc_storage_traits drivers[] = {
  * is deleted while its clone lives stays in the trash, where ceph-csi neither counts nor
  * flattens it.
  */
-    {"rbd.csi.ceph.com", .source = "ceph-csi: internal/rbd", DIRECT, .is_prefixed = true,
-     .was_tested = true, .lifetime = DC_OUTLIVES_NODES, .new_space = DC_SPACE_ZEROS,
-     .block_modes = ANY_MODE, .filesystem_modes = DC_RWO | DC_ROX, .encrypts_with_luks = true,
-     .snapshots_outlive_volume = true, .prefers_volume_clones = true,
+    {"rbd.csi.ceph.com", .source = "ceph-csi: internal/rbd", DISK_SNAPSHOTS, DIRECT,
+     .is_prefixed = true, .was_tested = true, .lifetime = DC_OUTLIVES_NODES,
+     .new_space = DC_SPACE_ZEROS, .block_modes = ANY_MODE, .filesystem_modes = DC_RWO | DC_ROX,
+     .encrypts_with_luks = true, .snapshots_outlive_volume = true,
+     .prefers_volume_clones = true,
      .sources.modes = "ceph-csi: internal/rbd/controllerserver.go",
      .sources.outlive_volume = "ceph-csi: docs/design/proposals/rbd-snap-clone.md",
      .profile = {.modes = "XbObOf", .clone = "csi-clone"}},
     {"cephfs.csi.ceph.com", .source = "ceph-csi: internal/cephfs", DIRECT, .is_prefixed = true,
      .was_tested = true, .lifetime = DC_OUTLIVES_NODES, .filesystem_modes = ANY_MODE,
-     .snapshots_outlive_volume = true, .restores_slowly = true, .restores_lose_metadata = true,
+     .snapshots_outlive_volume = true, .restores_slowly = true,
+     .snapshots_atomic = DC_TRAIT_YES, .exact_restores = DC_EXACT_WHEN_READ_ONLY,
+     .exact_clones = DC_TRAIT_NO, .read_only_views = DC_TRAIT_YES,
+     .lost_metadata = "ACLs, extended attributes or hard links",
      .sources.outlive_volume = "ceph-csi: RetainSnapshots in internal/cephfs/core/volume.go",
      .profile = {.modes = "XfOf", .clone = "csi-clone"}},
     /* Devices are found by the publish context's devicePath. */
@@ -110,9 +120,9 @@ static const struct dc_storage_traits drivers[] = {
      * Devices are found by the publish context's diskUUID. The driver treats every ReadOnlyMany
      * volume as a file share, so a disk that was populated as ReadWriteOnce cannot become one.
      */
-    {"csi.vsphere.vmware.com", .source = "vsphere-csi-driver: pkg/csi/service", DIRECT,
-     .lifetime = DC_OUTLIVES_NODES, .block_modes = DC_RWO, .filesystem_modes = DC_RWO | DC_RWX,
-     .max_snapshots = 3, .restores_same_size = true,
+    {"csi.vsphere.vmware.com", .source = "vsphere-csi-driver: pkg/csi/service", DISK_SNAPSHOTS,
+     DIRECT, .lifetime = DC_OUTLIVES_NODES, .block_modes = DC_RWO,
+     .filesystem_modes = DC_RWO | DC_RWX, .max_snapshots = 3, .restores_same_size = true,
      .sources.modes = "vsphere-csi-driver: IsValidVolumeCapabilities",
      .sources.outlive_volume = "vsphere-csi-driver: DeleteVolume fails while snapshots exist",
      .sources.max_snapshots = "vsphere-csi-driver: DefaultGlobalMaxSnapshotsPerBlockVolume",
@@ -120,7 +130,7 @@ static const struct dc_storage_traits drivers[] = {
      .profile = {.modes = "ObOf"}},
     /* CreateVolume refuses ReadOnlyMany, but ControllerPublishVolume shares such a volume. */
     {"driver.longhorn.io", .source = "longhorn-manager: csi/controller_server.go",
-     .isolates_volumes = true, .max_snapshots = 250, .restores_same_size = true,
+     DISK_SNAPSHOTS, .isolates_volumes = true, .max_snapshots = 250, .restores_same_size = true,
      .sources.outlive_volume = "longhorn-manager: syncVolume deletes them",
      .sources.max_snapshots = "longhorn-manager: MaxSnapshotNum",
      .sources.restores = "longhorn-manager: CreateVolume, verifyDataSourceForVolumeCreation",
@@ -134,28 +144,35 @@ static const struct dc_storage_traits drivers[] = {
     /* LINSTOR does not stage. The publish context contains the device or the NFS export. */
     {"linstor.csi.linbit.com",
      .source = "linstor-csi: pkg/driver/driver.go, pkg/client/linstor.go", DIRECT,
-     .skips_journal = true, .snapshots_outlive_volume = true,
+     .replays_journal = DC_TRAIT_NO, DISK_SNAPSHOTS, .snapshots_outlive_volume = true,
      .sources.outlive_volume = "linstor-csi: CHANGELOG.md, pkg/client/linstor.go",
      .profile = {.modes = "XbObOfRbRf"}},
     /*
      * OpenEBS LVM and ZFS do not stage, and allow one mount at a time, which ends with
      * NodeUnpublishVolume.
      */
-    {"local.csi.openebs.io", .source = "lvm-localpv: pkg/driver, pkg/lvm", DIRECT,
-     .lifetime = DC_LOST_WITH_NODE,
+    {"local.csi.openebs.io", .source = "lvm-localpv: pkg/driver, pkg/lvm", DISK_SNAPSHOTS,
+     DIRECT, .lifetime = DC_LOST_WITH_NODE,
      .sources.outlive_volume = "lvm-localpv: DeleteVolume fails while snapshots exist"},
-    {"zfs.csi.openebs.io", .source = "zfs-localpv: pkg/driver, pkg/zfs", DIRECT,
+    {"zfs.csi.openebs.io", .source = "zfs-localpv: pkg/driver, pkg/zfs", DISK_SNAPSHOTS, DIRECT,
      .lifetime = DC_LOST_WITH_NODE, .restores_same_size = true,
      .sources.outlive_volume = "zfs-localpv: buildVolumeDestroyArgs destroys them",
      .sources.restores = "zfs-localpv: pkg/driver/controller.go"},
     /* Mayastor connects in NodeStageVolume to the publish context's URI. */
     {"io.openebs.csi-mayastor", .source = "mayastor-control-plane: control-plane/csi-driver",
-     DIRECT, .restores_same_size = true,
+     DISK_SNAPSHOTS, DIRECT, .restores_same_size = true,
      .sources.restores = "mayastor-control-plane: control-plane/agents"},
     /* Staging does nothing, and publishing binds a directory or a loop device. */
     {"hostpath.csi.k8s.io", .source = "csi-driver-host-path: pkg/hostpath", DIRECT,
      .was_tested = true, .lifetime = DC_LOST_WITH_NODE, .snapshots_outlive_volume = true,
      .sources.outlive_volume = "csi-driver-host-path: loadFromSnapshot reads a separate file"},
+    /* A snapshot is a tar archive of the live directory, and a clone is made with "cp -a". */
+    {"nfs.csi.k8s.io", .source = "csi-driver-nfs: pkg/nfs/controllerserver.go",
+     .snapshots_outlive_volume = true, .snapshots_atomic = DC_TRAIT_NO,
+     .exact_restores = DC_LOSSY, .exact_clones = DC_TRAIT_YES, .read_only_views = DC_TRAIT_NO,
+     .lost_metadata = "owners, directory modes, ACLs, extended attributes or hard links",
+     .sources.exactness = "csi-driver-nfs: TarUnpack in pkg/nfs/tar.go",
+     .profile = {.modes = "Xf"}},
 
     /* In-tree provisioners, whose calls Kubernetes translates for the CSI drivers. */
     {"kubernetes.io/aws-ebs", .source = "as for ebs.csi.aws.com", EBS_DISK, EBS_MODES,
@@ -177,7 +194,6 @@ static const struct dc_storage_traits drivers[] = {
     {"kubernetes.io/storageos", .profile = {.modes = "Of"}},
     {"storageos", .profile = {.modes = "Of"}},
     {"directpv-min-io", .profile = {.modes = "Of"}},
-    {"nfs.csi.k8s.io", .profile = {.modes = "Xf"}},
     {"k8s-sigs.io/nfs-subdir-external-provisioner", .profile = {.modes = "Xf"}},
     {"kubernetes.io/azure-file", .profile = {.modes = "Xf"}},
     {"file.csi.azure.com", .profile = {.modes = "Xf"}},

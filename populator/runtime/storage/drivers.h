@@ -2,20 +2,25 @@
 /*
  * runtime/storage/drivers.h - what is known about the storage of each driver.
  *
- * An unknown driver gets zero for every trait. That grants no ability, but also assumes no
- * defect, such as `restores_lose_metadata`. To include what an administrator has declared on a
- * StorageClass, use traits.h.
+ * An unknown driver gets zero for every trait, which means unknown and permits nothing. To
+ * include what a PV shows and what an administrator has declared, use traits.h.
  */
 #pragma once
 #include <stdbool.h>
 
 #include "base/text/json.h"
 
-enum dc_volume_lifetime {
-    /* A volume is lost with its nodes only if its PV selects them by name. */
-    DC_LIFETIME_BY_AFFINITY,
-    DC_OUTLIVES_NODES,
-    DC_LOST_WITH_NODE,
+/* For traits of which "no" has other consequences than "unknown". */
+enum dc_trait { DC_TRAIT_UNKNOWN, DC_TRAIT_NO, DC_TRAIT_YES };
+
+enum dc_volume_lifetime { DC_LIFETIME_UNKNOWN, DC_OUTLIVES_NODES, DC_LOST_WITH_NODE };
+
+/* Whether a restored volume has its snapshot's owners, modes, links, ACLs and attributes. */
+enum dc_exactness {
+    DC_EXACTNESS_UNKNOWN,
+    DC_EXACT,
+    DC_EXACT_WHEN_READ_ONLY,
+    DC_LOSSY,
 };
 
 /* What a new Block volume contains. */
@@ -52,7 +57,7 @@ struct dc_storage_traits {
     /* References for individual traits. If one is NULL, `source` applies. */
     struct {
         const char *lifetime, *new_space, *modes;
-        const char *cross_zones, *outlive_volume, *max_snapshots, *restores;
+        const char *cross_zones, *outlive_volume, *max_snapshots, *restores, *exactness;
     } sources;
 
     /* Agents can call the driver's node plugin in the same way as kubelet. */
@@ -75,12 +80,16 @@ struct dc_storage_traits {
     bool has_hyperdisks;
     /* The parameter "encrypted" puts LUKS on the device. */
     bool encrypts_with_luks;
-    /* A read-only volume is mounted without replaying its journal. */
-    bool skips_journal;
+    /* A read-only mount replays the journal. If this is unknown, the mount is examined. */
+    enum dc_trait replays_journal;
 
+    /* A snapshot that is ready can be restored. */
+    enum dc_trait snapshots_restorable;
+    /* A snapshot captures one moment. Otherwise it is a copy of files that may be changing. */
+    enum dc_trait snapshots_atomic;
     /* A snapshot can be restored in a different zone from its volume. */
     bool snapshots_cross_zones;
-    /* Deleting a volume leaves its snapshots usable. */
+    /* Deleting a volume leaves its snapshots usable for writable restores. */
     bool snapshots_outlive_volume;
     /* How many snapshots one volume can have by default. 0 if no limit is known. */
     unsigned max_snapshots;
@@ -93,8 +102,16 @@ struct dc_storage_traits {
     bool restores_slowly;
     /* A snapshot is restored only into a volume of the same size. */
     bool restores_same_size;
-    /* A restore drops ACLs, extended attributes and hard links. */
-    bool restores_lose_metadata;
+    enum dc_exactness exact_restores;
+    /* What an inexact restore loses, for messages. NULL if that is not known. */
+    const char *lost_metadata;
+    /* The driver clones a volume, without a snapshot, with all of its file metadata. */
+    enum dc_trait exact_clones;
+    /*
+     * A ReadOnlyMany restore is a view: it mounts the snapshot itself. A view needs the
+     * snapshot's source volume, and cannot be snapshotted.
+     */
+    enum dc_trait read_only_views;
 
     struct dc_profile_defaults profile;
 };

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "kube/object.h"
 
 static unsigned find_access_mode(const char *word, size_t length)
@@ -80,6 +81,53 @@ bool dc_get_declared_snapshot_limit(const json_t *class, unsigned *ret)
     return true;
 }
 
+const char *dc_trait_name(enum dc_trait trait)
+{
+    static const char *const names[] = {
+        [DC_TRAIT_UNKNOWN] = "unknown", [DC_TRAIT_NO] = "false", [DC_TRAIT_YES] = "true"};
+
+    return names[trait];
+}
+
+const char *dc_exactness_name(enum dc_exactness exactness)
+{
+    static const char *const names[] = {[DC_EXACTNESS_UNKNOWN] = "unknown",
+                                        [DC_EXACT] = "true",
+                                        [DC_EXACT_WHEN_READ_ONLY] = "read-only",
+                                        [DC_LOSSY] = "false"};
+
+    return names[exactness];
+}
+
+static void override_trait(const json_t *class, const char *annotation, enum dc_trait *trait)
+{
+    if (dc_annotation_equals(class, annotation, "true"))
+        *trait = DC_TRAIT_YES;
+    if (dc_annotation_equals(class, annotation, "false"))
+        *trait = DC_TRAIT_NO;
+}
+
+/*
+ * "false" describes only writable restores. Unless more is known, a view is then the better
+ * guess, but does not count as exact.
+ */
+static void override_exactness(const json_t *class, struct dc_storage_traits *t)
+{
+    if (dc_annotation_equals(class, DC_ANNOTATION_EXACT_RESTORES, "true"))
+        t->exact_restores = DC_EXACT;
+    if (dc_annotation_equals(class, DC_ANNOTATION_EXACT_RESTORES, "false") &&
+        (t->exact_restores == DC_EXACT || t->exact_restores == DC_EXACTNESS_UNKNOWN)) {
+        t->exact_restores = DC_LOSSY;
+        t->read_only_views = DC_TRAIT_YES;
+    }
+    override_trait(class, DC_ANNOTATION_READ_ONLY_VIEWS, &t->read_only_views);
+    if (dc_annotation_equals(class, DC_ANNOTATION_EXACT_RESTORES, "read-only")) {
+        t->exact_restores = DC_EXACT_WHEN_READ_ONLY;
+        t->read_only_views = DC_TRAIT_YES;
+    }
+    override_trait(class, DC_ANNOTATION_EXACT_CLONES, &t->exact_clones);
+}
+
 static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
 {
     (void)dc_get_declared_snapshot_limit(class, &t->max_snapshots);
@@ -89,8 +137,13 @@ static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
         class, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, t->snapshots_outlive_volume);
     t->restores_at_once =
         !dc_get_bool_annotation(class, DC_ANNOTATION_BACKGROUND_RESTORES, !t->restores_at_once);
-    t->restores_lose_metadata = !dc_get_bool_annotation(class, DC_ANNOTATION_EXACT_RESTORES,
-                                                        !t->restores_lose_metadata);
+    t->restores_slowly =
+        dc_get_bool_annotation(class, DC_ANNOTATION_SLOW_RESTORES, t->restores_slowly);
+    /* Snapshots that stay usable without their volume are usable. */
+    if (t->snapshots_outlive_volume && t->snapshots_restorable == DC_TRAIT_UNKNOWN)
+        t->snapshots_restorable = DC_TRAIT_YES;
+    override_trait(class, DC_ANNOTATION_SNAPSHOTS_RESTORABLE, &t->snapshots_restorable);
+    override_trait(class, DC_ANNOTATION_SNAPSHOTS_ATOMIC, &t->snapshots_atomic);
 }
 
 static void apply_sharing_parameters(const json_t *class, struct dc_storage_traits *t)
@@ -105,33 +158,122 @@ static void apply_sharing_parameters(const json_t *class, struct dc_storage_trai
         t->block_modes = t->filesystem_modes = 0;
 }
 
-static struct dc_storage_traits resolve_traits(const char *driver, const char *encrypted,
-                                               const json_t *class)
+/* What a PV, or else its StorageClass, shows about a volume. */
+struct volume_facts {
+    const char *driver, *encrypted;
+    bool is_block;
+    /* The volume is a block device with a file system, instead of a directory on a server. */
+    bool is_formatted_disk;
+};
+
+/* The storage of a disk cannot see files, so it cannot lose their metadata. */
+static void apply_disk_traits(struct dc_storage_traits *t)
 {
-    struct dc_storage_traits traits = *dc_driver_traits(driver);
+    t->exact_restores = DC_EXACT;
+    t->read_only_views = DC_TRAIT_NO;
+    t->exact_clones = DC_TRAIT_UNKNOWN;
+}
+
+static struct dc_storage_traits resolve_traits(struct volume_facts volume, const json_t *class)
+{
+    struct dc_storage_traits traits = *dc_driver_traits(volume.driver);
 
     /* Zeros on the device decrypt to noise. */
-    if (traits.encrypts_with_luks && dc_parameter_is_on(encrypted))
+    if (traits.encrypts_with_luks && dc_parameter_is_on(volume.encrypted))
         traits.new_space = DC_SPACE_ERASED;
+    if (volume.is_block ||
+        (volume.is_formatted_disk && traits.exact_restores == DC_EXACTNESS_UNKNOWN))
+        apply_disk_traits(&traits);
     apply_sharing_parameters(class, &traits);
     override_volumes(class, &traits);
     override_snapshots(class, &traits);
+    if (!volume.is_block)
+        override_exactness(class, &traits);
     return traits;
+}
+
+static bool is_disk_file_system(const char *type)
+{
+    static const char *const types[] = {"ext2", "ext3", "ext4", "xfs", "btrfs"};
+
+    return type && dc_strings_contain(types, DC_LEN(types), type);
+}
+
+static bool formats_disks(const json_t *class)
+{
+    return is_disk_file_system(dc_class_parameter(class, "csi.storage.k8s.io/fstype")) ||
+           is_disk_file_system(dc_class_parameter(class, "fstype"));
+}
+
+struct dc_storage_traits dc_former_volume_traits(const char *driver, bool block,
+                                                 const json_t *class)
+{
+    const json_t *own = dc_json_text_is(class, "provisioner", driver) ? class : NULL;
+    const struct volume_facts facts = {.driver = driver,
+                                       .encrypted = dc_class_parameter(own, "encrypted"),
+                                       .is_block = block,
+                                       .is_formatted_disk = formats_disks(own)};
+
+    return resolve_traits(facts, own);
 }
 
 struct dc_storage_traits dc_class_traits(const json_t *class)
 {
-    return resolve_traits(dc_json_text_or_empty(class, "provisioner"),
-                          dc_class_parameter(class, "encrypted"), class);
+    const struct volume_facts facts = {.driver = dc_json_text_or_empty(class, "provisioner"),
+                                       .encrypted = dc_class_parameter(class, "encrypted"),
+                                       .is_formatted_disk = formats_disks(class)};
+
+    return resolve_traits(facts, class);
+}
+
+/*
+ * external-provisioner's --default-fstype also gives file shares an fsType, so a volume that
+ * several nodes can write does not count.
+ */
+static bool is_formatted_disk(const json_t *volume)
+{
+    const json_t *mode;
+    size_t i;
+
+    json_array_foreach (dc_json_at(volume, "spec.accessModes"), i, mode)
+        if (dc_parse_access_modes(json_string_value(mode)) == DC_RWX)
+            return false;
+    return is_disk_file_system(dc_json_str(volume, "spec.csi.fsType"));
+}
+
+static bool identifies_node(const char *label)
+{
+    static const char *const names[] = {"host", "hostname", "node", "nodename", "nodeid"};
+    const char *slash = strrchr(label, '/');
+
+    return dc_strings_contain(names, DC_LEN(names), slash ? slash + 1 : label);
+}
+
+static bool selects_nodes_by_name(const json_t *volume)
+{
+    const json_t *term = json_array_get(
+                     dc_json_at(volume, "spec.nodeAffinity.required.nodeSelectorTerms"), 0),
+                 *expression;
+    size_t i;
+
+    json_array_foreach (json_object_get(term, "matchExpressions"), i, expression)
+        if (identifies_node(dc_json_text_or_empty(expression, "key")))
+            return true;
+    return json_array_size(json_object_get(term, "matchFields")) > 0;
 }
 
 struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class)
 {
     const char *driver = dc_json_str(volume, "spec.csi.driver");
-    struct dc_storage_traits traits =
-        resolve_traits(driver ? driver : dc_json_text_or_empty(class, "provisioner"),
-                       dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"), class);
+    const struct volume_facts facts = {
+        .driver = driver ? driver : dc_json_text_or_empty(class, "provisioner"),
+        .encrypted = dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"),
+        .is_block = dc_json_text_is(volume, "spec.volumeMode", "Block"),
+        .is_formatted_disk = is_formatted_disk(volume)};
+    struct dc_storage_traits traits = resolve_traits(facts, class);
 
+    if (traits.lifetime == DC_LIFETIME_UNKNOWN && selects_nodes_by_name(volume))
+        traits.lifetime = DC_LOST_WITH_NODE;
     /*
      * The PV's own StorageClass is gone, and may have declared that snapshots need their
      * volume.

@@ -14,7 +14,13 @@
 #define DC_ANNOTATION_DETACH_STOPS_WRITES      DC_PREFIX "detach-stops-writes"
 #define DC_ANNOTATION_MAX_SNAPSHOTS            DC_PREFIX "max-snapshots"
 #define DC_ANNOTATION_ACCESS_MODES             DC_PREFIX "access-modes"
+#define DC_ANNOTATION_SNAPSHOTS_RESTORABLE     DC_PREFIX "snapshots-restorable"
+#define DC_ANNOTATION_SNAPSHOTS_ATOMIC         DC_PREFIX "snapshots-atomic"
+#define DC_ANNOTATION_READ_ONLY_VIEWS          DC_PREFIX "read-only-views"
+#define DC_ANNOTATION_EXACT_CLONES             DC_PREFIX "exact-clones"
+#define DC_ANNOTATION_SLOW_RESTORES            DC_PREFIX "slow-restores"
 
+/* Exactness, atomicity and views are those of the StorageClass's Filesystem volumes. */
 struct dc_storage_traits dc_class_traits(const json_t *class);
 
 /*
@@ -22,6 +28,14 @@ struct dc_storage_traits dc_class_traits(const json_t *class);
  * StorageClass can be replaced.
  */
 struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class);
+
+/* Returns the traits of a volume whose PV is gone. A class of another driver is ignored. */
+struct dc_storage_traits dc_former_volume_traits(const char *driver, bool block,
+                                                 const json_t *class);
+
+/* Return the annotation's value for a trait, or "unknown". */
+const char *dc_trait_name(enum dc_trait trait);
+const char *dc_exactness_name(enum dc_exactness exactness);
 
 /*
  * Returns false, and leaves *ret alone, if max-snapshots is missing or invalid. 0 means no

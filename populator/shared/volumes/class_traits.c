@@ -54,9 +54,10 @@ uint64_t dc_class_header_bytes(const json_t *class)
 
 bool dc_restores_lose_metadata(const char *driver, const json_t *class)
 {
-    return dc_json_text_is(class, "provisioner", driver)
-               ? dc_class_traits(class).restores_lose_metadata
-               : dc_driver_traits(driver)->restores_lose_metadata;
+    const struct dc_storage_traits traits = dc_former_volume_traits(driver, false, class);
+
+    return traits.exact_restores == DC_LOSSY ||
+           traits.exact_restores == DC_EXACT_WHEN_READ_ONLY;
 }
 
 bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)

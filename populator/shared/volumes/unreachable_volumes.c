@@ -2,10 +2,6 @@
 /* shared/volumes/unreachable_volumes.c - distinguishes node-local volumes from zonal ones. */
 #include "shared/volumes/unreachable_volumes.h"
 
-#include <string.h>
-
-#include "base/num.h"
-#include "base/text/text_list.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/storage/traits.h"
 #include "shared/volumes/node_selection.h"
@@ -18,32 +14,9 @@ static const json_t *get_terms(const json_t *volume)
     return dc_json_at(volume, "spec.nodeAffinity.required.nodeSelectorTerms");
 }
 
-static bool identifies_node(const char *label)
-{
-    static const char *const names[] = {"host", "hostname", "node", "nodename", "nodeid"};
-    const char *slash = strrchr(label, '/');
-
-    return dc_strings_contain(names, DC_LEN(names), slash ? slash + 1 : label);
-}
-
-static bool selects_nodes_by_name(const json_t *volume)
-{
-    const json_t *term = json_array_get(get_terms(volume), 0), *expression;
-    size_t i;
-
-    json_array_foreach (json_object_get(term, "matchExpressions"), i, expression)
-        if (identifies_node(dc_json_text_or_empty(expression, "key")))
-            return true;
-    return json_array_size(json_object_get(term, "matchFields")) > 0;
-}
-
 static bool is_node_local(struct dc_view *view, const json_t *volume)
 {
-    const enum dc_volume_lifetime lifetime =
-        dc_volume_traits(volume, dc_class_of(view, volume)).lifetime;
-
-    return lifetime == DC_LIFETIME_BY_AFFINITY ? selects_nodes_by_name(volume)
-                                               : lifetime == DC_LOST_WITH_NODE;
+    return dc_volume_traits(volume, dc_class_of(view, volume)).lifetime == DC_LOST_WITH_NODE;
 }
 
 bool dc_volume_has_no_node(struct dc_view *view, const json_t *volume)

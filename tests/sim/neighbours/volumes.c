@@ -502,7 +502,8 @@ static void install_driver(void)
                "}, spec: {attachRequired: false}}\n---\n"
                "{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: fast, "
                "annotations: {storageclass.kubernetes.io/is-default-class: "
-               "'true', " SIM_SNAPSHOTS_OUTLIVE ": 'true'}}}\n---\n"
+               "'true', " DC_ANNOTATION_EXACT_RESTORES ": 'true', " SIM_SNAPSHOTS_OUTLIVE
+               ": 'true'}}}\n---\n"
                "{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: late}, "
                "volumeBindingMode: WaitForFirstConsumer}");
 }

@@ -97,9 +97,6 @@ static void test_known_drivers(void **state)
     assert_true(dc_driver_traits("rook-ceph.rbd.csi.ceph.com")->prefers_volume_clones);
     assert_false(dc_driver_traits("cephfs.csi.ceph.com")->prefers_volume_clones);
     assert_false(dc_driver_traits("csi.unknown.example")->prefers_volume_clones);
-    assert_true(dc_driver_traits("cephfs.csi.ceph.com")->restores_lose_metadata);
-    assert_false(dc_driver_traits("rbd.csi.ceph.com")->restores_lose_metadata);
-    assert_false(dc_driver_traits("csi.unknown.example")->restores_lose_metadata);
     assert_true(dc_driver_traits("rbd.csi.ceph.com")->was_tested);
     assert_false(dc_driver_traits("ebs.csi.aws.com")->was_tested);
     assert_false(dc_driver_traits("csi.unknown.example")->was_tested);

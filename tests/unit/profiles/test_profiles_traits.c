@@ -7,12 +7,16 @@
 
 #include <cmocka.h>
 
+#include "base/num.h"
+#include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 
 #define EBS     "ebs.csi.aws.com"
 #define RBD     "rook-ceph.rbd.csi.ceph.com"
 #define AZURE   "disk.csi.azure.com"
 #define VSPHERE "csi.vsphere.vmware.com"
+#define CEPHFS  "rook-ceph.cephfs.csi.ceph.com"
+#define NFS     "nfs.csi.k8s.io"
 #define UNKNOWN "csi.example.org"
 
 static struct dc_storage_traits with_annotation(const char *driver, const char *key,
@@ -38,7 +42,7 @@ static void unknown_storage_gets_safe_values(void **state)
     const struct dc_storage_traits t = dc_class_traits(NULL);
 
     (void)state;
-    assert_int_equal(t.lifetime, DC_LIFETIME_BY_AFFINITY);
+    assert_int_equal(t.lifetime, DC_LIFETIME_UNKNOWN);
     assert_int_equal(t.new_space, DC_SPACE_UNKNOWN);
     assert_false(t.snapshots_outlive_volume || t.snapshots_cross_zones || t.restores_at_once);
     assert_int_equal(t.block_modes | t.filesystem_modes | t.max_snapshots, 0);
@@ -73,9 +77,8 @@ static void valid_annotations_override(void **state)
     assert_int_equal(
         with_annotation(EBS, DC_ANNOTATION_BACKGROUND_RESTORES, "true").restores_at_once,
         false);
-    assert_int_equal(
-        with_annotation(EBS, DC_ANNOTATION_EXACT_RESTORES, "false").restores_lose_metadata,
-        true);
+    assert_int_equal(with_annotation(EBS, DC_ANNOTATION_EXACT_RESTORES, "false").exact_restores,
+                     DC_LOSSY);
 }
 
 static void invalid_annotations_are_ignored(void **state)
@@ -141,9 +144,101 @@ static void a_deleted_class_permits_no_deletion(void **state)
     assert_false(dc_volume_traits(volume, NULL).snapshots_outlive_volume);
 }
 
+static void snapshots_are_trusted_only_on_evidence(void **state)
+{
+    static const struct {
+        const char *driver, *annotation, *value;
+        enum dc_snapshot_trust trust;
+        bool uses_view;
+        enum dc_exactness with_volume, without_volume;
+    } rows[] = {
+        {UNKNOWN, "", "", DC_SNAPSHOT_UNTRUSTED, false, DC_EXACTNESS_UNKNOWN,
+         DC_EXACTNESS_UNKNOWN},
+        {UNKNOWN, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME, "true", DC_SNAPSHOT_UNTRUSTED, false,
+         DC_EXACTNESS_UNKNOWN, DC_EXACTNESS_UNKNOWN},
+        {UNKNOWN, DC_ANNOTATION_EXACT_RESTORES, "true", DC_SNAPSHOT_NEEDS_VOLUME, false,
+         DC_EXACT, DC_EXACT},
+        {UNKNOWN, DC_ANNOTATION_EXACT_RESTORES, "false", DC_SNAPSHOT_UNTRUSTED, true, DC_LOSSY,
+         DC_LOSSY},
+        {UNKNOWN, DC_ANNOTATION_EXACT_RESTORES, "read-only", DC_SNAPSHOT_NEEDS_VOLUME, true,
+         DC_EXACT, DC_LOSSY},
+        {EBS, "", "", DC_SNAPSHOT_INDEPENDENT, false, DC_EXACT, DC_EXACT},
+        {EBS, DC_ANNOTATION_SNAPSHOTS_RESTORABLE, "false", DC_SNAPSHOT_UNTRUSTED, false,
+         DC_EXACT, DC_EXACT},
+        {VSPHERE, "", "", DC_SNAPSHOT_NEEDS_VOLUME, false, DC_EXACT, DC_EXACT},
+        {CEPHFS, "", "", DC_SNAPSHOT_NEEDS_VOLUME, true, DC_EXACT, DC_LOSSY},
+        {CEPHFS, DC_ANNOTATION_EXACT_RESTORES, "false", DC_SNAPSHOT_NEEDS_VOLUME, true,
+         DC_EXACT, DC_LOSSY},
+        {CEPHFS, DC_ANNOTATION_EXACT_RESTORES, "true", DC_SNAPSHOT_INDEPENDENT, false, DC_EXACT,
+         DC_EXACT},
+        {CEPHFS, DC_ANNOTATION_READ_ONLY_VIEWS, "false", DC_SNAPSHOT_UNTRUSTED, false, DC_LOSSY,
+         DC_LOSSY},
+        {NFS, "", "", DC_SNAPSHOT_UNTRUSTED, false, DC_LOSSY, DC_LOSSY},
+        {NFS, DC_ANNOTATION_EXACT_RESTORES, "false", DC_SNAPSHOT_UNTRUSTED, false, DC_LOSSY,
+         DC_LOSSY},
+    };
+    const struct dc_storage_traits untested = {.exact_restores = DC_EXACT,
+                                               .snapshots_outlive_volume = true};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct dc_storage_traits t =
+            with_annotation(rows[i].driver, rows[i].annotation, rows[i].value);
+
+        if (dc_judge_snapshots(&t) != rows[i].trust ||
+            dc_should_read_through_view(&t, true) != rows[i].uses_view ||
+            dc_should_read_through_view(&t, false) ||
+            dc_get_best_exactness(&t, true) != rows[i].with_volume ||
+            dc_get_best_exactness(&t, false) != rows[i].without_volume)
+            fail_msg("%s with %s=%s", rows[i].driver, rows[i].annotation, rows[i].value);
+    }
+    assert_int_equal(dc_judge_snapshots(&untested), DC_SNAPSHOT_NEEDS_VOLUME);
+}
+
+static void losses_are_described(void **state)
+{
+    char text[DC_LOSS_TEXT_SIZE];
+
+    (void)state;
+    assert_null(dc_describe_snapshot_loss(dc_driver_traits(CEPHFS), true, text));
+    assert_string_equal(dc_describe_snapshot_loss(dc_driver_traits(CEPHFS), false, text),
+                        "the storage does not preserve ACLs, extended attributes or hard links "
+                        "when it restores a snapshot of a deleted volume");
+    assert_string_equal(dc_describe_snapshot_loss(dc_driver_traits(UNKNOWN), true, text),
+                        "the storage may not preserve owners, modes, ACLs, extended attributes "
+                        "or hard links when it restores a snapshot");
+}
+
+static void disks_are_exact(void **state)
+{
+    static const struct {
+        const char *driver, *volume_mode, *access_mode, *type;
+        enum dc_exactness expected;
+    } rows[] = {
+        {UNKNOWN, "Block", "ReadWriteMany", "", DC_EXACT},
+        {UNKNOWN, "Filesystem", "ReadWriteOnce", "xfs", DC_EXACT},
+        {UNKNOWN, "Filesystem", "ReadWriteOnce", "nfs", DC_EXACTNESS_UNKNOWN},
+        {UNKNOWN, "Filesystem", "ReadWriteOnce", "", DC_EXACTNESS_UNKNOWN},
+        {UNKNOWN, "Filesystem", "ReadWriteMany", "ext4", DC_EXACTNESS_UNKNOWN},
+        {NFS, "Filesystem", "ReadWriteOnce", "ext4", DC_LOSSY},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *volume = json_pack(
+            "{s{ss s[s] s{ss ss}}}", "spec", "volumeMode", rows[i].volume_mode, "accessModes",
+            rows[i].access_mode, "csi", "driver", rows[i].driver, "fsType", rows[i].type);
+
+        assert_int_equal(dc_volume_traits(volume, NULL).exact_restores, rows[i].expected);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(snapshots_are_trusted_only_on_evidence),
+        cmocka_unit_test(losses_are_described),
+        cmocka_unit_test(disks_are_exact),
         cmocka_unit_test(a_deleted_class_permits_no_deletion),
         cmocka_unit_test(only_limits_on_the_count_are_recognised),
         cmocka_unit_test(volumes_keep_their_own_driver),

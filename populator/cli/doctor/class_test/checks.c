@@ -510,7 +510,8 @@ static int check_exact_restore(struct class_test *p, struct dc_err *err)
         return -1;
     if (compare_metadata(p, err) == 0)
         return 0;
-    if (!dc_class_traits(p->class).restores_lose_metadata) {
+    if (dc_class_traits(p->class).exact_restores != DC_LOSSY &&
+        dc_class_traits(p->class).exact_restores != DC_EXACT_WHEN_READ_ONLY) {
         class_test_advise(p, DC_ANNOTATION_EXACT_RESTORES, "false",
                           "backups and clones then read a read-only view");
         return -1;

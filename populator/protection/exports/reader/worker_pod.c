@@ -131,7 +131,7 @@ static bool needs_writable(const struct dc_ex_volume *volume)
 {
     return (volume->snapshot[0] && !dc_is_read_only(volume->volume)) ||
            dc_driver_traits(dc_json_text_or_empty(volume->volume, "spec.csi.driver"))
-               ->skips_journal ||
+                   ->replays_journal == DC_TRAIT_NO ||
            strcmp(volume->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
 }
 
