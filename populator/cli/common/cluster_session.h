@@ -9,6 +9,7 @@
 #include "base/text/json.h"
 #include "cli/options.h"
 #include "copy/exit_codes.h"
+#include "copy/progress.h"
 #include "copy/signals.h"
 #include "decant/err.h"
 #include "kube/client.h"
@@ -27,6 +28,10 @@ struct cli_session {
     bool interrupted; /* Set by a signal or by --timeout. */
     bool timed_out;
     char state[1024]; /* The last state that cli_wait() printed. */
+    uint64_t state_printed_ns;
+    /* The transfer that cli_describe_transfer() last reported. */
+    uint64_t transferred_bytes;
+    struct copy_rate transfer_rate;
     /* Message to print if interrupted; see cli_set_interrupt_message(). */
     char interrupt_message[1024];
 };

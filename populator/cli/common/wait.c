@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/num.h"
@@ -20,6 +21,10 @@
 #define LONGEST_POLL_MS 1000u
 /* How long the API server may be unreachable during a wait that has no deadline. */
 #define OUTAGE_NS (120 * DC_NS_PER_S)
+/* Minimum interval between routine lines when standard error is not a terminal. */
+#define LOG_INTERVAL_NS (10 * DC_NS_PER_S)
+/* The first character of a state that is a routine step. */
+#define STEP_MARKER '\r'
 
 /*
  * Erase the progress line. Returns false if standard error is not a terminal that supports
@@ -59,16 +64,57 @@ static bool is_outage(const struct dc_err *err)
     return err->kind == DC_UNAVAILABLE || err->kind == DC_TIMEOUT;
 }
 
+/* Return the columns that are left for a state after the name of the command. */
+static unsigned count_state_columns(const struct cli_session *s)
+{
+    struct winsize w;
+    const unsigned columns =
+        ioctl(STDERR_FILENO, TIOCGWINSZ, &w) == 0 && w.ws_col > 0 ? w.ws_col : 100;
+
+    return DC_MIN(DC_MAX(columns, 40u), (unsigned)COPY_LINE) -
+           (unsigned)strlen(s->settings->command) - 2;
+}
+
+void cli_describe_step(struct dc_buf *state, const char *step)
+{
+    (void)dc_buf_addf(state, "%c%s", STEP_MARKER, step);
+}
+
+void cli_describe_transfer(struct cli_session *s, uint64_t done, uint64_t total,
+                           struct dc_buf *state)
+{
+    const struct dc_fill_progress progress = {
+        .state = DC_FILL_WRITING, .written = done, .image = total};
+    char bar[COPY_LINE];
+
+    if (done < s->transferred_bytes)
+        s->transfer_rate = (struct copy_rate){0};
+    s->transferred_bytes = done;
+    copy_rate_add(&s->transfer_rate, dc_clock_ns(), &progress);
+    copy_bar_text(&progress, &s->transfer_rate, false, count_state_columns(s), bar);
+    cli_describe_step(state, bar);
+}
+
+static const char *skip_step_marker(const char *state)
+{
+    return state + (state[0] == STEP_MARKER);
+}
+
 static void print_state(struct cli_session *s, const char *state)
 {
+    char line[COPY_LINE];
+
     if (!state || !state[0] || strncmp(s->state, state, sizeof s->state - 1) == 0)
         return;
-    (void)snprintf(s->state, sizeof s->state, "%s", state);
-    if (state[0] == '\r' && erase_progress())
+    if (state[0] == STEP_MARKER && erase_progress())
         fprintf(stderr, "%s: %s", s->settings->command,
-                dc_escape_unprintable(state + 1, (char[60]){0}, 60));
+                dc_escape_unprintable(state + 1, line, count_state_columns(s)));
+    else if (state[0] != STEP_MARKER || dc_clock_ns() - s->state_printed_ns >= LOG_INTERVAL_NS)
+        cli_notify(s, "%s", skip_step_marker(state));
     else
-        cli_notify(s, "%s", state + (state[0] == '\r'));
+        return;
+    (void)snprintf(s->state, sizeof s->state, "%s", state);
+    s->state_printed_ns = dc_clock_ns();
 }
 
 enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg,
@@ -76,6 +122,8 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
 {
     uint64_t answered_ns = dc_clock_ns();
 
+    if (s->state_printed_ns == 0)
+        s->state_printed_ns = answered_ns;
     for (unsigned ms = FIRST_POLL_MS;; ms = DC_MIN(ms + ms / 4, LONGEST_POLL_MS)) {
         dc_autobuf struct dc_buf state = DC_BUF(CLI_OUTPUT_MAX);
         const enum cli_progress progress = check(arg, &state, err);
@@ -85,7 +133,7 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
             (void)dc_buf_addf(&state, "retrying: %s", err->msg);
             dc_err_clear(err);
         } else if (progress != CLI_WAITS) {
-            if (s->state[0] == '\r')
+            if (s->state[0] == STEP_MARKER)
                 (void)erase_progress();
             return progress;
         } else {
@@ -94,7 +142,8 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
         print_state(s, state.data);
         if (until_ns > 0 && now_ns >= until_ns)
             (void)dc_fail(err, DC_TIMEOUT, 0, "no progress for %" PRIu64 " s (--patience): %s",
-                          s->settings->stall_timeout_s, s->state);
+                          s->settings->stall_timeout_s,
+                          skip_step_marker(state.data ? state.data : s->state));
         if (err->kind != DC_OK || cli_pause(s, ms, err) != 0)
             return CLI_FAILED;
     }

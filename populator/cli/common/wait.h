@@ -10,11 +10,20 @@
 enum cli_progress { CLI_WAITS, CLI_DONE, CLI_FAILED };
 
 /*
- * Read the current state. With CLI_WAITS, describe it in `state`; a leading '\r' marks a
- * progress figure, which a terminal updates in place. With CLI_FAILED, set *err unless the
- * caller reports the failure itself.
+ * Read the current state. With CLI_WAITS, describe it in `state`: as plain text if the user must
+ * see it, and otherwise with one of the following two functions. With CLI_FAILED, set *err unless
+ * the caller reports the failure itself.
  */
 typedef enum cli_progress cli_check_fn(void *arg, struct dc_buf *state, struct dc_err *err);
+
+/*
+ * Describe a routine step in the empty `state`. A terminal overwrites it with the next state. A
+ * log receives it only if nothing else was printed for ten seconds.
+ */
+void cli_describe_step(struct dc_buf *state, const char *step);
+/* Like cli_describe_step(), with a progress bar, rate and ETA. `total` is 0 if unknown. */
+void cli_describe_transfer(struct cli_session *s, uint64_t done, uint64_t total,
+                           struct dc_buf *state);
 
 /*
  * Call check until it returns CLI_DONE or CLI_FAILED, and print each new state to standard

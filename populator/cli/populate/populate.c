@@ -49,16 +49,34 @@ static bool is_stale(struct cli_population *p, const json_t *claim, const json_t
            strcmp(identify_failure(population, failure), p->stale_failure) == 0;
 }
 
-static void describe_claim(const struct cli_claim *c, struct dc_buf *state)
+/* Whether the PVC is in a step that every PVC passes, and that ends without the user's help. */
+static bool is_routine_step(const struct cli_claim *c)
 {
-    char done[DC_SIZE_TEXT];
+    static const char *const reasons[] = {
+        "Attaching",        "Cloned",           "CloningDevice",    "Expanding",
+        "Filled",           "Populated",        "Probing",          "Provisioning",
+        "Rebinding",        "Restoring",        "Snapshotting",     "WaitForCluster",
+        "WaitForScheduler", "WaitingForDetach", "WaitingForWorker", "WorkerStarting"};
 
-    if (!cli_claim_is_copying(c))
-        (void)dc_buf_adds(state, c->message);
-    else if (c->percent >= 0)
-        (void)dc_buf_addf(state, "\rcopying: %d%%", (int)c->percent);
+    for (size_t i = 0; i < DC_LEN(reasons); i++)
+        if (strcmp(c->reason, reasons[i]) == 0)
+            return true;
+    return strcmp(c->reason, "NotSeen") == 0 && c->waiting_s <= CLI_FIRST_REPORT_S;
+}
+
+static void describe_claim(struct cli_session *s, const struct cli_claim *c,
+                           struct dc_buf *state)
+{
+    /* The size of compressed data is unknown, so estimate it from the share that was read. */
+    const uint64_t estimate =
+        c->percent >= 1 ? (uint64_t)DC_MIN((double)c->done * 100 / c->percent, 1e18) : 0;
+
+    if (cli_claim_is_copying(c))
+        cli_describe_transfer(s, c->done, c->total > 0 ? c->total : estimate, state);
+    else if (is_routine_step(c))
+        cli_describe_step(state, c->message);
     else
-        (void)dc_buf_addf(state, "\rcopying: %s", dc_size_text(c->done, done));
+        (void)dc_buf_adds(state, c->message);
 }
 
 const char *cli_advise_import(const struct cli_settings *s, const json_t *object,
@@ -145,7 +163,7 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
             return CLI_DONE;
     } else if (!cli_claim_has_failed(&c)) {
         p->stale_until_ns = 0;
-        describe_claim(&c, state);
+        describe_claim(s, &c, state);
         return CLI_WAITS;
     } else if (is_stale(p, claim, population)) {
         (void)dc_buf_adds(state, CLI_AWAITS_ATTEMPT);
