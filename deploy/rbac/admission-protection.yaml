@@ -335,3 +335,45 @@ metadata:
 spec:
   policyName: decant-export-additions
   validationActions: [Deny]
+---
+# Lets `kubectl decant` check that a namespace is prepared before it starts a backup or a restore. The edit role can
+# neither read RoleBindings nor create access reviews. The plugin therefore submits a dry run of an Upload that specifies
+# a permission, and the rejection reports whether decant-controller has that permission in the user's namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-permission-check
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [populator.cdi.kubevirt.io]
+        apiVersions: [v1alpha1]
+        operations: [CREATE]
+        resources: [uploads]
+  matchConditions:
+    - name: has-the-reserved-name
+      expression: object.metadata.name == "decant-permission-check"
+    - name: is-a-dry-run
+      expression: request.dryRun
+  variables:
+    - name: granted
+      expression: >-
+        authorizer.serviceAccount("decant-system", "decant-controller").group(object.metadata.annotations.group)
+        .resource(object.metadata.annotations.resource).namespace(request.namespace).check(object.metadata.annotations.verb).allowed()
+  # populator/cli/common/preflight.c parses these messages.
+  validations:
+    - expression: variables.granted
+      message: permission=missing controller-namespace=decant-system
+    - expression: "!variables.granted"
+      message: permission=granted controller-namespace=decant-system
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-permission-check
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-permission-check
+  validationActions: [Deny]

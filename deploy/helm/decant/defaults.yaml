@@ -12,17 +12,25 @@ image:
 # where this chart is installed by itself, an unknown one is refused.
 global:
   imageRegistry: "" # Registry of all images; replaces `image.registry` and the registry of the sidecars.
-  imagePullSecrets: [] # More Secrets for pulling images, as `regcred` or `{name: regcred}`.
+  imagePullSecrets: [] # Additional Secrets for pulling images, as `regcred` or `{name: regcred}`.
 
 nameOverride: "" # Names objects RELEASE-NAME-controller and so on, instead of decant-controller; see [names](#names).
 fullnameOverride: "" # Names them FULLNAME-controller and so on; takes precedence over `nameOverride`.
 
-# Namespace of the hidden claims. Users must have no permissions there.
+# Namespace of the temporary PVCs. Users must have no permissions there.
 volumesNamespace: decant-volumes
 
-# CSI drivers that agents fill in direct mode, in addition to those that are known to allow it.
+# CSI drivers whose volumes the node agents populate in direct mode, in addition to those that are known to allow it.
 directDrivers:
   - csi.decant.dev
+
+# Existing namespaces to [prepare for uploads, backups and restores](../../docs/tasks/operations.md#prepare-a-namespace),
+# as `{shop: {groups: [shop-developers]}}`. Each also accepts `users`, `serviceAccounts`, `hooks` and `logins`.
+teams: {}
+
+# Groups that may read StorageClasses, CSIDrivers, VolumeSnapshotClasses and the controller's Lease, as `kubectl decant` does.
+discoveryGroups:
+  - system:authenticated
 
 logLevel: "" # debug, info, warn or error. Default: info.
 
@@ -31,7 +39,7 @@ https_proxy: "" # The same for https URLs.
 no_proxy: "" # Hosts and networks to reach without a proxy, as `.svc,.corp.example,10.0.0.0/8`.
 
 cache:
-  limit: "" # Storage for the cached volumes and spares of all Imports; see deploy/docs/tasks/cache.md. Default: 500Gi.
+  limit: "" # Storage for the cached volumes and their ready-made clones (`spares`) of all Imports; see deploy/docs/tasks/cache.md. Default: 500Gi.
   namespaceLimit: "" # The same for one namespace. Default: 100Gi.
   maxDays: "" # Age at which a cached volume is read from its source again, as text; "0": never. Default: 30.
   sharedNamespaces: [] # Namespaces whose Imports share cached volumes with each other, or `*` for all.
@@ -50,26 +58,26 @@ vmexport:
   enabled: false # Serve the kind that `virtctl vmexport` uses. Only for clusters without KubeVirt; see deploy/docs/tasks/exports.md.
 
 classesWithoutCsi:
-  rewriteClaims: false # Give claims the front class instead of refusing them. It needs Kubernetes 1.36; see deploy/docs/tasks/kind-and-k3s.md.
-  hostDirectories: [] # Further directories of the nodes whose volumes may be cloned and exported.
+  rewriteClaims: false # Switch PVCs to Decant's wrapper StorageClass instead of rejecting them. Requires Kubernetes 1.36; see deploy/docs/tasks/kind-and-k3s.md.
+  hostDirectories: [] # Additional directories on the nodes whose volumes may be cloned and exported.
 
 openshift:
   enabled: false # Let OpenShift admit the pods. Not tried there; see deploy/docs/tasks/openshift.md.
 
 controller:
   replicas: 2 # One leads, the others are on standby.
-  extraArgs: [] # More options of decant-controller.
-  extraEnv: [] # More environment variables, as in a container's `env`.
+  extraArgs: [] # Additional options of decant-controller.
+  extraEnv: [] # Additional environment variables, as in a container's `env`.
   resources: {} # Replaces the container's resources.
-  podLabels: {} # More labels for the pods.
-  podAnnotations: {} # More annotations for the pods.
-  priorityClassName: "" # Replaces the class that the chart creates.
+  podLabels: {} # Additional labels for the pods.
+  podAnnotations: {} # Additional annotations for the pods.
+  priorityClassName: "" # Replaces the PriorityClass that the chart creates.
   updateStrategy: {} # The Deployment's `strategy`.
   nodeSelector: {} # Replaces the pods' nodeSelector.
   tolerations: [] # The pods' tolerations.
   affinity: {} # The pods' affinity.
   serviceAccount:
-    labels: {} # More labels for the ServiceAccount.
+    labels: {} # Additional labels for the ServiceAccount.
     annotations: {} # Annotations of the ServiceAccount.
   podDisruptionBudget:
     enabled: true # Create a PodDisruptionBudget. It lets a drain evict every controller.
@@ -77,58 +85,58 @@ controller:
 node:
   enabled: true # Install the node agents. false: a CSI driver ships them, see deploy/docs/tasks/embedding.md.
   kubeletDir: /var/lib/kubelet # kubelet's `--root-dir`, also for the reference CSI driver.
-  extraArgs: [] # More options of decant-node, as `--limit-rate=100Mi`, `--deny-address=10.0.0.0/8`, `--fills=16`.
-  extraEnv: [] # More environment variables, as in a container's `env`.
+  extraArgs: [] # Additional options of decant-node, as `--limit-rate=100Mi`, `--deny-address=10.0.0.0/8`, `--fills=16`.
+  extraEnv: [] # Additional environment variables, as in a container's `env`.
   resources: {} # Replaces the container's resources.
-  podLabels: {} # More labels for the pods.
-  podAnnotations: {} # More annotations for the pods.
-  priorityClassName: "" # Replaces the class that the chart creates.
+  podLabels: {} # Additional labels for the pods.
+  podAnnotations: {} # Additional annotations for the pods.
+  priorityClassName: "" # Replaces the PriorityClass that the chart creates.
   updateStrategy: {} # The DaemonSet's `updateStrategy`.
   nodeSelector: {} # Replaces the pods' nodeSelector.
   tolerations: [] # Replaces the pods' tolerations, which tolerate every taint.
   affinity: {} # The pods' affinity. Virtual nodes, such as Fargate's, are always excluded.
   serviceAccount:
-    labels: {} # More labels for the ServiceAccount.
+    labels: {} # Additional labels for the ServiceAccount.
     annotations: {} # Annotations of the ServiceAccount.
 
-# The pods that fill volumes of all other CSI drivers; see deploy/docs/concepts/worker-pods.md.
+# The pods that populate volumes of all other CSI drivers; see deploy/docs/concepts/worker-pods.md.
 worker:
-  enabled: true # false: only agents fill claims, and only of CSI drivers in direct mode.
-  extraArgs: [] # More options of decant-node in these pods.
-  extraEnv: [] # More environment variables, as in a container's `env`.
+  enabled: true # false: only node agents populate PVCs, and only with CSI drivers in direct mode.
+  extraArgs: [] # Additional options of decant-node in these pods.
+  extraEnv: [] # Additional environment variables, as in a container's `env`.
   resources: {} # Replaces the container's resources.
-  podLabels: {} # More labels for the pods.
-  podAnnotations: {} # More annotations for the pods.
+  podLabels: {} # Additional labels for the pods.
+  podAnnotations: {} # Additional annotations for the pods.
   priorityClassName: "" # The pods' priority class.
   nodeSelector: {} # Replaces the pods' nodeSelector.
   tolerations: [] # The pods' tolerations.
   affinity: {} # The pods' affinity.
   nonRoot: false # Write Block volumes without root as well. The container runtime must give devices to the pod's user.
-  drainsWait: false # Make a drain wait for the fills of its node, also for those of agents; see deploy/optional/drains-wait.yaml.
+  drainsWait: false # Make a drain wait for the imports on its node, including those of the node agent; see deploy/optional/drains-wait.yaml.
 
 # The gateway for uploads; see deploy/docs/tasks/upload.md.
 gateway:
   enabled: true # Install the gateway and its roles.
   url: "" # URL that clients use, as `https://upload.example.org`. Default: the Ingress' first host, otherwise the Service inside the cluster.
   replicas: 2 # Every replica serves every request.
-  extraArgs: [] # More options of decant-gateway.
-  extraEnv: [] # More environment variables, as in a container's `env`.
+  extraArgs: [] # Additional options of decant-gateway.
+  extraEnv: [] # Additional environment variables, as in a container's `env`.
   resources: {} # Replaces the container's resources.
-  podLabels: {} # More labels for the pods.
-  podAnnotations: {} # More annotations for the pods.
-  priorityClassName: "" # Replaces the class that the chart creates.
+  podLabels: {} # Additional labels for the pods.
+  podAnnotations: {} # Additional annotations for the pods.
+  priorityClassName: "" # Replaces the PriorityClass that the chart creates.
   updateStrategy: {} # The Deployment's `strategy`.
   nodeSelector: {} # Replaces the pods' nodeSelector.
   tolerations: [] # The pods' tolerations.
   affinity: {} # The pods' affinity.
   serviceAccount:
-    labels: {} # More labels for the ServiceAccount.
+    labels: {} # Additional labels for the ServiceAccount.
     annotations: {} # Annotations of the ServiceAccount.
   podDisruptionBudget:
     enabled: true # Create a PodDisruptionBudget. It lets a drain evict every gateway.
   service:
     type: ClusterIP # ClusterIP, NodePort or LoadBalancer.
-    labels: {} # More labels for the Service.
+    labels: {} # Additional labels for the Service.
     annotations: {} # Annotations of the Service, for example for a cloud's load balancer.
     nodePort: 0 # The port on each node. Default: Kubernetes chooses one.
     externalTrafficPolicy: "" # Cluster or Local.
@@ -138,7 +146,7 @@ gateway:
   ingress:
     enabled: false # Create an Ingress. Its controller must pass TLS through, or use TLS to the gateway.
     className: "" # Class of the Ingress. Default: nginx.
-    labels: {} # More labels for the Ingress.
+    labels: {} # Additional labels for the Ingress.
     annotations: {} # Replaces the annotations that make ingress-nginx pass TLS through.
     hosts: [] # Hosts of the Ingress. Default: the host of `gateway.url`.
     tls: [] # As in an Ingress, `{secretName: upload-tls, hosts: [upload.example.org]}`, if the Ingress terminates TLS.
@@ -146,18 +154,18 @@ gateway:
 # The reference CSI driver, whose volumes are on one node: for demos, tests and edge nodes.
 csi:
   enabled: false # Install the reference CSI driver.
-  extraArgs: [] # More options of decant-csi.
-  extraEnv: [] # More environment variables, as in a container's `env`.
+  extraArgs: [] # Additional options of decant-csi.
+  extraEnv: [] # Additional environment variables, as in a container's `env`.
   resources: {} # Replaces the container's resources.
-  podLabels: {} # More labels for the pods.
-  podAnnotations: {} # More annotations for the pods.
-  priorityClassName: "" # Replaces the class that the chart creates.
+  podLabels: {} # Additional labels for the pods.
+  podAnnotations: {} # Additional annotations for the pods.
+  priorityClassName: "" # Replaces the PriorityClass that the chart creates.
   updateStrategy: {} # The DaemonSet's `updateStrategy`.
   nodeSelector: {} # Replaces the pods' nodeSelector.
   tolerations: [] # Replaces the pods' tolerations, which tolerate every taint.
   affinity: {} # The pods' affinity. Virtual nodes, such as Fargate's, are always excluded.
   serviceAccount:
-    labels: {} # More labels for the ServiceAccount.
+    labels: {} # Additional labels for the ServiceAccount.
     annotations: {} # Annotations of the ServiceAccount.
 
 networkPolicy:

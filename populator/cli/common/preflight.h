@@ -2,8 +2,8 @@
 /*
  * cli/common/preflight.h - checks that a command runs before it creates anything.
  *
- * A check fails only on a definite result. It passes if the user lacks permission to perform
- * it.
+ * A check fails only on a definite result. If it cannot be performed, it passes, and the
+ * controller reports the problem later.
  */
 #pragma once
 #include "cli/common/cluster_session.h"
@@ -16,6 +16,15 @@ int cli_require_object(struct cli_session *s, enum dc_kube_kind kind, const char
  * one.
  */
 int cli_require_class(struct cli_session *s, const char *name, struct dc_err *err);
+
+enum cli_grant { CLI_GRANT_UNKNOWN, CLI_GRANT_PRESENT, CLI_GRANT_MISSING };
+#define CLI_GRANT_COMMAND_SIZE 512
+/*
+ * Check whether the controller may use `verb` on `kind` in the session's namespace. With
+ * CLI_GRANT_MISSING, `ret_command` receives the command that binds the ClusterRole `role`.
+ */
+enum cli_grant cli_check_role(struct cli_session *s, const char *role, const char *verb,
+                              enum dc_kube_kind kind, char ret_command[CLI_GRANT_COMMAND_SIZE]);
 /*
  * Fail if the controller may not use `verb` on `kind` in the session's namespace. The error
  * suggests binding the ClusterRole `role`.

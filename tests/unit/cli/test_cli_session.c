@@ -14,12 +14,14 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "cli/common/cluster_session.h"
+#include "cli/common/preflight.h"
+#include "cli/common/wait.h"
 #include "lib/http_server.h"
 
 #define BODY(text) .body = (text), .len = sizeof(text) - 1
 
 static char path[] = "/tmp/dc-ctl-XXXXXX";
-static struct cli_settings settings = {.kubeconfig = path};
+static struct cli_settings settings = {.kubeconfig = path, .command = "decant test"};
 
 static struct t_server *begin(struct cli_session *s, const struct t_reply *script, size_t n)
 {
@@ -112,6 +114,52 @@ static void interrupted(void **state)
     end(&s, server);
 }
 
+#define POLICY_REPLY(word)                                                         \
+    {                                                                              \
+        .status = 422,                                                             \
+        BODY("{\"kind\":\"Status\",\"message\":\"denied request: permission=" word \
+             " controller-namespace=storage\"}")                                   \
+    }
+
+static void role_is_checked_without_access_reviews(void **state)
+{
+    static const struct t_reply script[] = {
+        POLICY_REPLY("granted"),
+        POLICY_REPLY("missing"),
+        POLICY_REPLY("granted"),
+        POLICY_REPLY("missing"),
+        POLICY_REPLY("missing"),
+        {.status = 403, BODY("{\"kind\":\"Status\",\"message\":\"you may not\"}")}};
+    static const enum cli_grant expected[] = {CLI_GRANT_PRESENT, CLI_GRANT_MISSING,
+                                              CLI_GRANT_UNKNOWN, CLI_GRANT_UNKNOWN};
+    char command[CLI_GRANT_COMMAND_SIZE] = "";
+    struct cli_session s;
+
+    (void)state;
+    struct t_server *server = begin(&s, script, DC_LEN(script));
+    for (size_t i = 0; i < DC_LEN(expected); i++)
+        assert_int_equal(cli_check_role(&s, "r", "create", DC_KUBE_CLONE, command),
+                         expected[i]);
+    assert_non_null(strstr(t_server_request(server, 0), "dryRun=All"));
+    assert_non_null(strstr(command, "--serviceaccount=storage:decant-controller"));
+    end(&s, server);
+}
+
+static void transfer_has_bar_rate_and_eta(void **state)
+{
+    dc_autobuf struct dc_buf line = DC_BUF(4096);
+    struct cli_session s = {.settings = &settings};
+
+    (void)state;
+    copy_rate_add(&s.transfer_rate, dc_clock_ns() - DC_NS_PER_S, &(struct dc_fill_progress){0});
+    cli_describe_transfer(&s, DC_GIB, 4 * DC_GIB, &line);
+    assert_non_null(strstr(line.data, " 25% ["));
+    assert_non_null(strstr(line.data, "iB/s  ETA "));
+    dc_buf_reset(&line);
+    cli_describe_transfer(&s, DC_MIB, 4 * DC_GIB, &line); /* It has started over. */
+    assert_null(strstr(line.data, "iB/s"));
+}
+
 static void exits(void **state)
 {
     static const struct {
@@ -152,6 +200,8 @@ int main(void)
         cmocka_unit_test(several_at_once),
         cmocka_unit_test(pages),
         cmocka_unit_test(interrupted),
+        cmocka_unit_test(role_is_checked_without_access_reviews),
+        cmocka_unit_test(transfer_has_bar_rate_and_eta),
         cmocka_unit_test(exits),
     };
 

@@ -68,6 +68,11 @@ decant.objects: the objects of a file, with their names and what the values say 
   {{- range $root.Values.classesWithoutCsi.hostDirectories }}{{ $directories = append $directories (printf "%s/" (clean .)) }}{{ end -}}
   {{- $_ := set (first $object.rules) "resourceNames" $directories -}}
 {{- end -}}
+{{- if and $object.subjects (eq $object.metadata.name "decant-discovery") -}}
+  {{- $groups := list -}}
+  {{- range $root.Values.discoveryGroups }}{{ $groups = append $groups (dict "apiGroup" "rbac.authorization.k8s.io" "kind" "Group" "name" .) }}{{ end -}}
+  {{- $_ := set $object "subjects" $groups -}}
+{{- end -}}
 {{- $_ := set $object.metadata "name" (include "decant.name" .) -}}
 {{- with $object.roleRef }}{{ $_ := set . "name" (include "decant.renamed" (dict "root" $root "name" .name)) }}{{ end -}}
 {{- if hasSuffix "AdmissionPolicyBinding" $object.kind -}}

@@ -44,3 +44,38 @@ rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [referencegrants]
     verbs: [create, update, patch, delete, deletecollection]
+---
+# What `kubectl decant` reads outside the user's namespace. A RoleBinding cannot grant this, so it is not part of view.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-discovery
+  labels: {app.kubernetes.io/part-of: decant}
+rules:
+  # To choose the StorageClass and volume mode of a new PVC, and to check that the storage supports snapshots.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses, csidrivers]
+    verbs: [get, list]
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshotclasses]
+    verbs: [get, list]
+  # To find Decant's namespace, and to check that a controller is running.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [decant-controller]
+    verbs: [get, list]
+---
+# If the parameters of your StorageClasses are confidential, replace the subject with the groups that use Decant.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: decant-discovery
+  labels: {app.kubernetes.io/part-of: decant}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: decant-discovery
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: system:authenticated
