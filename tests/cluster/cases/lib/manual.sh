@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
 # Run commands as the manual prints them. A PAGE is a path below deploy/docs.
+# shellcheck source-path=SCRIPTDIR source=editor.sh
+source "$REPO/tests/cluster/cases/lib/editor.sh"
 
 # printed_blocks PAGE LANGUAGE HEADINGS: the fenced blocks in this language, of the sections whose heading matches.
 printed_blocks()
@@ -15,8 +17,23 @@ printed_blocks()
 # printed_command PAGE BEGINNING: the first indented line that begins so.
 printed_command() { grep -m 1 "^    $2" "$REPO/deploy/docs/$1" || die "$1 has no command $2" >&2; }
 
+# Replaces kubectl in tutorials. Only the steps that prepare a namespace or install something run as the administrator.
+run_tutorial_kubectl()
+{
+    case $* in
+        'create namespace '*)
+            KUBECONFIG=$ADMIN_KUBECONFIG command kubectl "$@"
+            run_tutorial_kubectl create -n "$3" rolebinding team-member --clusterrole=edit --serviceaccount="$EDITOR_ACCOUNT"
+            until command kubectl auth can-i -q create pvc -n "$3"; do sleep 0.2; done
+            ;;
+        'delete namespace '* | 'create '*'rolebinding '* | 'apply -k '*) KUBECONFIG=$ADMIN_KUBECONFIG command kubectl "$@" ;;
+        *) command kubectl "$@" ;;
+    esac
+}
+
 # follow PAGE HEADINGS: the shell blocks of these sections, until one command fails. They get what `deploy/demo --keep`
-# gives a reader, with $NS as the current namespace, and run in $FOLLOW_IN or the top folder.
+# gives a reader, with $NS as the current namespace, and run in $FOLLOW_IN or the top folder. Tutorials get
+# only the edit role, except for the one that installs Decant.
 follow()
 {
     local commands config=$CLUSTER_DIR/$NS.kubeconfig
@@ -27,6 +44,14 @@ follow()
     if [[ ! -e $config ]]; then
         cp "$KUBECONFIG" "$config"
         KUBECONFIG=$config command kubectl config set-context --current --namespace "$NS" >/dev/null
+    fi
+    if [[ $1 == tutorials/* && $1 != tutorials/kind.md ]]; then
+        create_editor
+        commands="ADMIN_KUBECONFIG=${config@Q} EDITOR_ACCOUNT=$EDITOR_ACCOUNT
+            $(declare -f run_tutorial_kubectl)
+            kubectl() { run_tutorial_kubectl \"\$@\"; }
+            $commands"
+        config=$EDITOR_KUBECONFIG
     fi
     env -C "${FOLLOW_IN:-$REPO}" KUBECONFIG="$config" DEMO="$CLUSTER_DIR" PATH="$REPO/build/bin:$PATH" \
         timeout 900 bash -euxo pipefail -c "$commands"
