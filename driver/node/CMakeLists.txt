@@ -2,6 +2,7 @@
 decant_room(node
     SOURCES address_policy.c agent.c disk_image.c driver_cache.c http.c job_threads.c metrics.c
         request.c run_job.c source_volume.c volume.c
+        clone/exact_copy.c clone/exact_verdict.c clone/tree_scan.c
         clone/remote_source.c clone/serve_source.c
         export/push.c export/serve.c
         fill/bandwidth.c fill/completion_record.c fill/image_root.c fill/loop_threads.c

@@ -303,6 +303,14 @@ static int directories_source(const Decant__V1alpha1__Source *msg, struct dc_sou
     return 0;
 }
 
+static bool is_exact_copy(const Decant__V1alpha1__Source *msg,
+                          Decant__V1alpha1__ContentType type)
+{
+    return type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_COPY && msg &&
+           (msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_VOLUME ||
+            msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REMOTE);
+}
+
 int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__ContentType type,
                       struct dc_source_spec *ret, const char ***ret_headers, struct dc_err *err)
 {
@@ -312,7 +320,8 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
                     type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_ARCHIVE;
     bool is_files = type == DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
 
-    if (!archive && !is_exact && !is_files && type != DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT)
+    if (!archive && !is_exact && !is_files && !is_exact_copy(msg, type) &&
+        type != DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "contentType %d is not known to this agent; expected kubevirt, archive or files",

@@ -17,6 +17,7 @@
 #include "base/system/thread.h"
 #include "decant/err.h"
 #include "decant/source.h"
+#include "node/fill/tree_checksum.h"
 #include "proto/decant.pb-c.h"
 
 /* The controller issues reader certificates with the name "decant-copy-FILL_ID-GENERATION". */
@@ -62,6 +63,12 @@ int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
                           const Decant__V1alpha1__RemoteSource *from,
                           struct dc_remote_source **ret, struct dc_err *err);
 void dc_remote_source_close(struct dc_remote_source *r); /* Accepts NULL. */
+
+/* These have the other agent summarise its tree. The reader thread must not be running. */
+int dc_remote_source_start_scan(struct dc_remote_source *r, bool reads_data,
+                                struct dc_err *err);
+int dc_remote_source_await_scan(struct dc_remote_source *r, struct dc_tree_summary *ret,
+                                struct dc_err *err);
 
 /* Starts the reader thread for one engine run. `*ret` is valid until dc_remote_source_end(). */
 int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **ret,

@@ -54,9 +54,11 @@ struct dc_remote_source {
     char validator[256];
     struct dc_push_source *push_source;
     pthread_t thread;
-    _Atomic uint64_t ended_ns; /* When the engine ended, or 0 while it runs. */
+    _Atomic uint64_t ended_ns; /* When the engine ended, until the reader has stopped. */
     struct dc_monitor monitor;
     struct read_call ahead[READ_AHEAD_CALLS];
+    Decant__V1alpha1__TreeScan scan;
+    bool is_scanning; /* Calls request `scan` instead of data. */
 };
 
 static void sleep_ns(uint64_t ns)
@@ -109,6 +111,7 @@ static void start_call(struct dc_remote_source *r, struct read_call *c, const ui
     req.generation = r->job->record.generation;
     req.offset = offset ? *offset : 0;
     req.follows = !offset;
+    req.scan = r->is_scanning ? &r->scan : NULL;
     if (dc_rpc_async_start(r->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume",
                            &req.base, DC_RPC_TRANSFER_MS, &events, &c->rpc, &err) != 0)
         on_call_done(c, &err);
@@ -339,6 +342,48 @@ static void *run_reader(void *arg)
     return NULL;
 }
 
+/* --- Summaries of a directory tree --- */
+
+int dc_remote_source_start_scan(struct dc_remote_source *r, bool reads_data, struct dc_err *err)
+{
+    response *got = NULL;
+
+    r->is_scanning = true;
+    r->scan.number++;
+    r->scan.reads_data = reads_data;
+    if (request_range(r, 0, &got, err) == 0)
+        protobuf_c_message_free_unpacked(&got->base, NULL);
+    else if (is_unreachable(err))
+        dc_err_clear(err); /* Waiting for the result repeats the request. */
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+static int read_summary(const Decant__V1alpha1__TreeSummary *summary,
+                        struct dc_tree_summary *ret, struct dc_err *err)
+{
+    if (!summary || summary->n_sums / 2 < DC_TREE_ASPECTS)
+        return dc_fail(
+            err, DC_UNAVAILABLE, 0,
+            "the agent on the source's node is too old to verify a copy; upgrade it");
+    ret->entries = summary->entries;
+    ret->bytes = summary->bytes;
+    for (size_t i = 0; i < DC_TREE_ASPECTS; i++)
+        ret->sums[i] = (struct dc_sum){summary->sums[2 * i], summary->sums[2 * i + 1]};
+    return 0;
+}
+
+int dc_remote_source_await_scan(struct dc_remote_source *r, struct dc_tree_summary *ret,
+                                struct dc_err *err)
+{
+    response *got = read_with_retries(r, 0, err);
+
+    if (!got)
+        return -1;
+    const int rc = read_summary(got->summary, ret, err);
+    protobuf_c_message_free_unpacked(&got->base, NULL);
+    return rc;
+}
+
 /* --- Open and close --- */
 
 static int connect_to_agent(struct dc_remote_source *r,
@@ -384,6 +429,7 @@ int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
     dc_monitor_init(&r->monitor);
     r->agent = agent;
     r->job = job;
+    decant__v1alpha1__tree_scan__init(&r->scan);
     if (connect_to_agent(r, from, err) != 0 || read_volume_info(r, err) != 0)
         return -1;
     dc_log(DC_LOG_INFO, "node", "copying from another node", {"fill", job->record.fill_id},
@@ -412,7 +458,7 @@ int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **r
 
     if (dc_push_source_new(&start, &r->push_source, err) != 0)
         return -1;
-    atomic_store(&r->ended_ns, 0);
+    r->is_scanning = false;
     int rc = pthread_create(&r->thread, NULL, run_reader, r);
     if (rc != 0) {
         dc_push_source_free(dc_steal(r->push_source));
@@ -426,5 +472,6 @@ void dc_remote_source_end(struct dc_remote_source *r)
 {
     atomic_store(&r->ended_ns, dc_clock_ns());
     pthread_join(r->thread, NULL);
+    atomic_store(&r->ended_ns, 0);
     dc_push_source_free(dc_steal(r->push_source));
 }

@@ -18,9 +18,10 @@
 #include "export/tree_stream.h"
 #include "node/agent.h"
 #include "node/clone/clone.h"
+#include "node/clone/tree_scan.h"
 #include "source/source.h"
 
-/* How long one call waits until the volume is attached. */
+/* How long one call waits until the volume is attached or scanned. */
 #define WAIT_MS 1000u
 /* How long one call may scan zeros for data. Shorter than the client's timeout. */
 #define SCAN_LIMIT_NS (DC_NS_PER_S / 2)
@@ -42,6 +43,8 @@ struct dc_clone_source {
     uint64_t next_offset;        /* End offset of the last response. */
     struct dc_err failure;       /* Once set, every read fails with this error. */
     bool busy;                   /* A call is reading. Protected by the list's monitor. */
+    struct dc_tree_scan *scan;   /* The latest scan of `dir`, or NULL. */
+    uint32_t scan_number;
     struct dc_clone_source *next;
 };
 
@@ -122,6 +125,7 @@ int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
         continue;
     remove_source(&agent->clone_sources, &l);
     (void)dc_tree_stream_end(l.pack, &ignored); /* Discard the unread part of the archive. */
+    dc_tree_scan_free_at(&l.scan);
     if (l.src)
         dc_stage_close(&l.src->st);
     return dc_fail(err, DC_CANCELLED, 0, "the volume is not served any more");
@@ -227,6 +231,47 @@ static int read_tree(struct dc_clone_source *l, uint64_t offset,
     }
     r->last = l->ended;
     return 0;
+}
+
+/* --- Summarising a directory tree --- */
+
+static int write_summary(const struct dc_tree_summary *summary,
+                         Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
+{
+    dc_autofree uint64_t *sums = malloc(sizeof summary->sums);
+
+    r->summary = sums ? malloc(sizeof *r->summary) : NULL;
+    if (!r->summary)
+        return dc_fail(err, DC_NO_MEMORY, 0, "summary of the volume");
+    decant__v1alpha1__tree_summary__init(r->summary);
+    for (size_t i = 0; i < DC_TREE_ASPECTS; i++) {
+        sums[r->summary->n_sums++] = summary->sums[i].lo;
+        sums[r->summary->n_sums++] = summary->sums[i].hi;
+    }
+    r->summary->sums = dc_steal(sums);
+    r->summary->entries = summary->entries;
+    r->summary->bytes = summary->bytes;
+    r->ready = true;
+    return 0;
+}
+
+static int scan_tree(struct dc_clone_source *l, const Decant__V1alpha1__TreeScan *scan,
+                     Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
+{
+    struct dc_tree_summary summary;
+
+    if (!l->dir)
+        return dc_fail(err, DC_BAD_INPUT, 0, "only a volume of files can be scanned");
+    if (!l->scan || l->scan_number != scan->number) {
+        dc_tree_scan_free_at(&l->scan);
+        l->scan_number = scan->number;
+        return dc_tree_scan_start(l->dir, scan->reads_data, &l->scan, err);
+    }
+    if (!dc_tree_scan_wait(l->scan, WAIT_MS))
+        return 0;
+    if (dc_tree_scan_get_result(l->scan, &summary, err) != 0)
+        return -1;
+    return write_summary(&summary, r, err);
 }
 
 /* --- ReadVolume --- */
@@ -343,7 +388,9 @@ static int read_job_volume(struct dc_agent *agent, const struct dc_job *job,
         return -1;
     if (!l)
         return 0;
-    int rc = read_source(l, req->follows ? l->next_offset : req->offset, reply, err);
+    int rc = req->scan
+                 ? scan_tree(l, req->scan, reply, err)
+                 : read_source(l, req->follows ? l->next_offset : req->offset, reply, err);
     release_source(&agent->clone_sources, l);
     return rc;
 }

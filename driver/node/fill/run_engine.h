@@ -28,6 +28,8 @@ struct fill_run {
     const char *tree;                /* Mount point of the file system to clone, or NULL. */
     struct dc_remote_source *remote; /* The clone source on another node, or NULL. */
     bool remote_tree;         /* `remote` delivers a directory tree rather than a disk. */
+    bool compares_trees;      /* The copied files are compared with their source. */
+    bool shrinks;             /* The volume is smaller than its source. */
     struct dc_upload *upload; /* NULL unless the source is an upload. */
     struct dc_shared_download *download; /* The group of fills that may share this download. */
     struct dc_bandwidth_share bandwidth;

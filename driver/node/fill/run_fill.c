@@ -28,6 +28,7 @@
 #include "location/source_kinds.h"
 #include "node/agent.h"
 #include "node/clone/clone.h"
+#include "node/clone/exact_copy.h"
 #include "node/fill/fill.h"
 #include "node/fill/run_engine.h"
 #include "node/fill/run_files.h"
@@ -267,6 +268,17 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
     return -1;
 }
 
+static int unpack_tree(struct fill_run *r, struct dc_err *err)
+{
+    struct dc_tree_summary before = {0};
+
+    if (!r->compares_trees)
+        return dc_run_engine(r, err);
+    if (dc_exact_copy_check_space(r, &before, err) != 0 || dc_run_engine(r, err) != 0)
+        return -1;
+    return dc_exact_copy_verify(r, &before, err);
+}
+
 /* Unpacks an archive. Archives cannot resume, so the files of earlier attempts are removed. */
 static int fill_tree(struct fill_run *r, struct dc_err *err)
 {
@@ -279,13 +291,15 @@ static int fill_tree(struct fill_run *r, struct dc_err *err)
         r->spec.file_mode = r->files->file_mode;
         r->spec.directory_mode = r->files->directory_mode;
     }
-    if (dc_work_directory_begin(&r->work, false, err) != 0 || dc_run_engine(r, err) != 0) {
+    if (dc_work_directory_begin(&r->work, false, err) != 0 || unpack_tree(r, err) != 0) {
         tree_detect_full_backend(r->work.volume, err);
         dc_volume_classify_no_space(r->work.volume, r->capacity, err);
         return -1;
     }
-    if (!r->archive && (dc_image_inherit_access(r->work.volume, r->work.path, err) != 0 ||
-                        allocate_image(r, r->work.path, err) != 0))
+    if (!r->archive && !r->compares_trees &&
+        dc_image_inherit_access(r->work.volume, r->work.path, err) != 0)
+        return -1;
+    if (!r->archive && allocate_image(r, r->work.path, err) != 0)
         return -1;
     if (r->exact && geteuid() != 0)
         report_lost_owners(r);
@@ -594,12 +608,18 @@ static bool on_checksum_progress(void *arg, uint64_t bytes)
 static int checksum_files(struct fill_run *r, bool is_needed, struct dc_err *err)
 {
     char sum[DC_CONTENT_SUM_TEXT] = "";
+    struct dc_tree_summary summary;
     struct dc_job_status v;
 
     dc_job_get_status(r->agent->table, r->job, &v);
-    const struct dc_tree_sum_spec spec = {r->job->record.paths.target, v.progress.content_sum,
-                                          on_checksum_progress, r};
-    if (dc_tree_sum(&spec, sum, err) != 0) {
+    const struct dc_tree_sum_spec spec = {.directory = r->job->record.paths.target,
+                                          .disk_sum = v.progress.content_sum,
+                                          .reads_data = true,
+                                          .should_continue = on_checksum_progress,
+                                          .arg = r};
+    if (dc_tree_summarise(&spec, &summary, err) == 0) {
+        dc_tree_summary_write_content_sum(&summary, sum);
+    } else {
         if (is_needed || err->kind == DC_CANCELLED)
             return -1;
         dc_log_err(DC_LOG_WARN, "node", "ignoring that copies of the volume cannot be compared",
@@ -617,7 +637,7 @@ static int check_content(struct fill_run *r, const char *expected, struct dc_err
 {
     struct dc_job_status v;
 
-    if (!r->block && checksum_files(r, expected[0], err) != 0)
+    if (!r->block && !r->compares_trees && checksum_files(r, expected[0], err) != 0)
         return -1;
     dc_job_get_status(r->agent->table, r->job, &v);
     return dc_content_sum_compare(v.progress.content_sum, expected, err);
@@ -645,6 +665,22 @@ static bool is_only_running_fill(struct dc_agent *agent)
  * systems there.
  */
 #define ALWAYS_ZEROED_BYTES DC_MIB
+
+/*
+ * Chooses how to verify an exact copy. The engine reads a disk back, whereas files are compared
+ * with their source.
+ */
+static void require_exact_copy(struct fill_run *r,
+                               const Decant__V1alpha1__StartFillRequest *msg)
+{
+    const bool is_remote = msg->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_REMOTE;
+    const Decant__V1alpha1__VolumeMode source_mode =
+        is_remote ? msg->source->remote->mode : msg->source->volume->volume->mode;
+
+    r->compares_trees = !r->block && source_mode == DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
+    r->shrinks = msg->shrinks;
+    r->spec.verify = !r->compares_trees;
+}
 
 int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                 struct dc_err *err)
@@ -694,6 +730,8 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
      */
     if (!dc_source_has_trait(&req->source, DC_TRAIT_VOLUME))
         r.spec.volume_bytes = DC_MAX(r.capacity, msg->volume->provisioned_bytes);
+    if (msg->content_type == DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_COPY)
+        require_exact_copy(&r, msg);
     if (r.exact && !req->source.compression)
         r.spec.format = r.exact->format;
     if (agent->local_volume && msg->checkpoint[0] &&

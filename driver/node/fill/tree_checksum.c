@@ -8,12 +8,14 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/entry_path.h"
+#include "archive/pack_entry.h"
+#include "archive/xattrs.h"
 #include "base/err.h"
 #include "base/num.h"
 #include "base/system/file_system.h"
@@ -22,11 +24,17 @@
 
 #define BLOCK  4096u
 #define BUFFER (256 * DC_KIB)
+/* Each level holds two descriptors. Deeper trees cannot be copied either. */
+#define DEPTH_MAX 256
 
 struct walk {
     const struct dc_tree_sum_spec *spec;
-    char *buf;
-    struct dc_sum sum;
+    struct dc_tree_summary summary;
+    int dir; /* The directory that is being listed. */
+    unsigned depth;
+    char path[PATH_MAX]; /* The current entry: "" for the root, and otherwise "/a/b". */
+    char buf[BUFFER];
+    char attribute_names[XATTR_SIZE_MAX];
 };
 
 /*
@@ -37,14 +45,25 @@ struct record {
     uint64_t kind, size, lo, hi; /* Little-endian. */
 };
 
-static int sum_file(const struct walk *w, const FTSENT *e, struct dc_sum *ret,
+static int fail_entry(const struct walk *w, const char *action, struct dc_err *err)
+{
+    char shown[ENTRY_PATH_SHOW];
+    const int sys = errno;
+
+    return dc_fail(err, sys == ENOENT ? DC_CHANGED : dc_file_error_kind(sys), sys,
+                   "%s .%s in the volume", action, entry_path_show(w->path, shown));
+}
+
+static int report_progress(const struct walk *w, uint64_t bytes, struct dc_err *err)
+{
+    return w->spec->should_continue(w->spec->arg, bytes)
+               ? 0
+               : dc_fail(err, DC_CANCELLED, 0, "reading the volume was cancelled");
+}
+
+static int sum_file(struct walk *w, int fd, uint64_t size, struct dc_sum *ret,
                     struct dc_err *err)
 {
-    dc_autoclose int fd = open(e->fts_path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    const uint64_t size = (uint64_t)e->fts_statp->st_size;
-
-    if (fd < 0)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "open a file of the volume");
     for (uint64_t at = 0; at < size;) {
         const off_t data = lseek(fd, (off_t)at, SEEK_DATA);
 
@@ -58,77 +77,198 @@ static int sum_file(const struct walk *w, const FTSENT *e, struct dc_sum *ret,
         dc_sum_add(ret, at, w->buf, len, BLOCK);
         (void)posix_fadvise(fd, (off_t)at, (off_t)len, POSIX_FADV_DONTNEED);
         at += len;
-        if (!w->spec->should_continue(w->spec->arg, len))
-            return dc_fail(err, DC_CANCELLED, 0, "reading the volume was cancelled");
-    }
-    return 0;
-}
-
-static int find_file_sum(const struct walk *w, const FTSENT *e, struct dc_sum *ret,
-                         struct dc_err *err)
-{
-    struct dc_content_sum known;
-
-    if (e->fts_level != 1 || strcmp(e->fts_name, DC_IMAGE_NAME) != 0 ||
-        !dc_content_sum_parse(w->spec->disk_sum, &known) || known.block != BLOCK)
-        return sum_file(w, e, ret, err);
-    *ret = known.sum;
-    return 0;
-}
-
-static int add_entry(struct walk *w, const FTSENT *e, struct dc_err *err)
-{
-    const char *path = e->fts_path + strlen(w->spec->directory);
-    const bool is_file = e->fts_info == FTS_F;
-    struct dc_sum content = {0};
-
-    if (e->fts_info == FTS_DNR || e->fts_info == FTS_ERR || e->fts_info == FTS_NS)
-        return dc_fail(err, dc_file_error_kind(e->fts_errno), e->fts_errno, "list the volume");
-    if (is_file && find_file_sum(w, e, &content, err) != 0)
-        return -1;
-    const struct record head = {htole64(e->fts_statp->st_mode & S_IFMT),
-                                htole64(is_file ? (uint64_t)e->fts_statp->st_size : 0),
-                                htole64(content.lo), htole64(content.hi)};
-    /* The path fits in the buffer, because fts(3) stores its length in 16 bits. */
-    size_t len = sizeof head + strlen(path) + 1;
-
-    memcpy(w->buf, &head, sizeof head);
-    memcpy(w->buf + sizeof head, path, len - sizeof head);
-    const ssize_t n =
-        S_ISLNK(e->fts_statp->st_mode) ? readlink(e->fts_path, w->buf + len, PATH_MAX) : 0;
-    if (n < 0)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "read a link of the volume");
-    len += (size_t)n;
-    dc_sum_add(&w->sum, 0, w->buf, len, (uint32_t)len);
-    return 0;
-}
-
-static void close_tree_at(FTS **tree)
-{
-    if (*tree)
-        (void)fts_close(*tree);
-}
-
-int dc_tree_sum(const struct dc_tree_sum_spec *spec, char ret[DC_CONTENT_SUM_TEXT],
-                struct dc_err *err)
-{
-    char *const roots[] = {(char *)(uintptr_t)spec->directory, NULL};
-    dc_autofree char *buf = malloc(BUFFER);
-    DC_AUTO(close_tree_at) FTS *tree = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-    struct walk w = {.spec = spec, .buf = buf};
-
-    if (!buf || !tree)
-        return dc_fail(err, DC_NO_MEMORY, 0, "sum of the volume");
-    for (FTSENT *e; errno = 0, (e = fts_read(tree)) != NULL;) {
-        if (e->fts_level == 1 && dc_fs_is_system_entry(e->fts_name))
-            (void)fts_set(tree, e, FTS_SKIP);
-        else if (e->fts_info != FTS_DP && add_entry(&w, e, err) != 0)
+        if (report_progress(w, len, err) != 0)
             return -1;
     }
-    if (errno != 0)
-        return dc_fail(err, dc_file_error_kind(errno), errno, "list the volume");
-    dc_content_sum_write(&(struct dc_content_sum){BLOCK, w.sum}, ret);
     return 0;
+}
+
+static int find_file_sum(struct walk *w, const char *name, struct stat *st, struct dc_sum *ret,
+                         struct dc_err *err)
+{
+    dc_autoclose int fd = -1;
+    struct dc_content_sum known;
+    char shown[ENTRY_PATH_SHOW];
+
+    if (strcmp(w->path, "/" DC_IMAGE_NAME) == 0 &&
+        dc_content_sum_parse(w->spec->disk_sum, &known) && known.block == BLOCK) {
+        *ret = known.sum;
+        return 0;
+    }
+    if (pack_open(w->dir, name, st, &fd, err) != 0 ||
+        sum_file(w, fd, (uint64_t)st->st_size, ret, err) != 0)
+        return dc_wrap(err, ".%s", entry_path_show(w->path, shown));
+    return 0;
+}
+
+/* Starts the buffer with `head` and the entry's path. Returns their length. */
+static size_t begin_record(struct walk *w, const void *head, size_t head_len)
+{
+    const size_t path_size = strlen(w->path) + 1;
+
+    memcpy(w->buf, head, head_len);
+    memcpy(w->buf + head_len, w->path, path_size);
+    return head_len + path_size;
+}
+
+static void add_record(struct walk *w, enum dc_tree_aspect aspect, size_t len)
+{
+    dc_sum_add(&w->summary.sums[aspect], 0, w->buf, len, (uint32_t)len);
+}
+
+static int add_contents(struct walk *w, const char *name, struct stat *st, struct dc_err *err)
+{
+    const bool is_file = S_ISREG(st->st_mode);
+    struct dc_sum content = {0};
+
+    if (is_file && w->spec->reads_data && find_file_sum(w, name, st, &content, err) != 0)
+        return -1;
+    const struct record head = {htole64(st->st_mode & S_IFMT),
+                                htole64(is_file ? (uint64_t)st->st_size : 0),
+                                htole64(content.lo), htole64(content.hi)};
+    const size_t len = begin_record(w, &head, sizeof head);
+    const ssize_t n =
+        S_ISLNK(st->st_mode) ? readlinkat(w->dir, name, w->buf + len, PATH_MAX) : 0;
+
+    if (n < 0)
+        return fail_entry(w, "read the link", err);
+    add_record(w, DC_TREE_CONTENTS, len + (size_t)n);
+    return 0;
+}
+
+static void add_numbers(struct walk *w, enum dc_tree_aspect aspect, uint64_t a, uint64_t b)
+{
+    const uint64_t head[] = {htole64(a), htole64(b)};
+
+    add_record(w, aspect, begin_record(w, head, sizeof head));
+}
+
+static void add_metadata(struct walk *w, const struct stat *st)
+{
+    const bool is_device = S_ISCHR(st->st_mode) || S_ISBLK(st->st_mode);
+    const uint64_t allocated = (uint64_t)st->st_blocks * 512;
+
+    w->summary.entries++;
+    if (S_ISREG(st->st_mode))
+        w->summary.bytes += DC_MIN(allocated, dc_align_up((uint64_t)st->st_size, BLOCK)) /
+                            DC_MAX(st->st_nlink, 1u);
+    add_numbers(w, DC_TREE_OWNERS, st->st_uid, st->st_gid);
+    add_numbers(w, DC_TREE_TIMES, (uint64_t)st->st_mtime, 0);
+    /* File systems differ in the modes of symbolic links and the link counts of directories. */
+    if (!S_ISLNK(st->st_mode))
+        add_numbers(w, DC_TREE_MODES, st->st_mode, is_device ? st->st_rdev : 0);
+    if (!S_ISDIR(st->st_mode))
+        add_numbers(w, DC_TREE_LINKS, st->st_nlink, 0);
+}
+
+/*
+ * Whether the attribute belongs to the workload. Others, such as system.nfs4_acl, security.ima
+ * and btrfs.compression, are maintained by the storage or the node.
+ */
+static bool is_workload_attribute(const char *name)
+{
+    const enum attribute_kind kind = attribute_kind_of(name);
+
+    return kind == ATTRIBUTE_OTHER ? strncmp(name, "trusted.", strlen("trusted.")) == 0
+                                   : kind != ATTRIBUTE_IMPLIED;
+}
+
+static int add_attributes(struct walk *w, const char *file, struct dc_err *err)
+{
+    const char *names = w->attribute_names;
+    const ssize_t names_len = attribute_read(w->dir, file, "", w->attribute_names);
+
+    if (names_len < 0)
+        return errno == EOPNOTSUPP ? 0 : fail_entry(w, "list the attributes of", err);
+    for (const char *name = names; name < names + names_len; name += strlen(name) + 1) {
+        if (!is_workload_attribute(name))
+            continue;
+        const size_t len = begin_record(w, name, strlen(name) + 1);
+        const ssize_t n = attribute_read(w->dir, file, name, w->buf + len);
+        if (n >= 0)
+            add_record(w, DC_TREE_ATTRIBUTES, len + (size_t)n);
+        else if (errno != ENODATA)
+            return fail_entry(w, "read an attribute of", err);
+    }
+    return 0;
+}
+
+static int add_child(void *walk, const char *name, struct dc_err *err);
+
+static int add_children(struct walk *w, const char *name, struct dc_err *err)
+{
+    const int parent = w->dir;
+    dc_autoclose int dir =
+        openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+    if (dir < 0)
+        return fail_entry(w, "open", err);
+    if (w->depth == DEPTH_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the volume has directories that are more than %d levels deep",
+                       DEPTH_MAX);
+    w->dir = dir;
+    w->depth++;
+    const int rc = dc_dir_each(dir, add_child, w, err);
+    w->depth--;
+    w->dir = parent;
+    return rc;
+}
+
+static int add_entry(struct walk *w, const char *name, struct dc_err *err)
+{
+    struct stat st;
+
+    if (fstatat(w->dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return fail_entry(w, "read the metadata of", err);
+    if (S_ISSOCK(st.st_mode))
+        return 0;
+    if (report_progress(w, 0, err) != 0 || add_contents(w, name, &st, err) != 0 ||
+        (w->spec->reads_attributes && add_attributes(w, name, err) != 0))
+        return -1;
+    add_metadata(w, &st);
+    return S_ISDIR(st.st_mode) ? add_children(w, name, err) : 0;
+}
+
+static int add_child(void *walk, const char *name, struct dc_err *err)
+{
+    struct walk *w = walk;
+    const size_t len = strlen(w->path);
+
+    if (w->depth == 1 && dc_fs_is_system_entry(name))
+        return 0;
+    if (len + strlen(name) + 2 > sizeof w->path)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "a path in the volume has more than %d bytes",
+                       PATH_MAX - 1);
+    w->path[len] = '/';
+    memcpy(w->path + len + 1, name, strlen(name) + 1);
+    const int rc = add_entry(w, name, err);
+    w->path[len] = '\0';
+    return rc;
+}
+
+int dc_tree_summarise(const struct dc_tree_sum_spec *spec, struct dc_tree_summary *ret,
+                      struct dc_err *err)
+{
+    dc_autofree struct walk *w = calloc(1, sizeof *w);
+    dc_autoclose int root = open(spec->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (!w)
+        return dc_fail(err, DC_NO_MEMORY, 0, "checksum the volume");
+    if (root < 0)
+        return fail_entry(w, "open", err);
+    w->spec = spec;
+    w->dir = root;
+    if (add_entry(w, ".", err) != 0)
+        return -1;
+    *ret = w->summary;
+    return 0;
+}
+
+void dc_tree_summary_write_content_sum(const struct dc_tree_summary *summary,
+                                       char ret[DC_CONTENT_SUM_TEXT])
+{
+    dc_content_sum_write(&(struct dc_content_sum){BLOCK, summary->sums[DC_TREE_CONTENTS]}, ret);
 }
 
 int dc_content_sum_compare(const char *found, const char *expected, struct dc_err *err)

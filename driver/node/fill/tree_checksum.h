@@ -11,18 +11,39 @@
 
 struct dc_tree_sum_spec {
     const char *directory;
-    const char *disk_sum; /* The engine's checksum of disk.img, or "" if unknown. */
-    /* Called with the byte count of each read. Return false to abort with DC_CANCELLED. */
-    bool (*should_continue)(void *arg, uint64_t bytes);
+    const char *disk_sum;  /* The engine's checksum of disk.img, or "" if unknown. */
+    bool reads_data;       /* Otherwise DC_TREE_CONTENTS takes all files for zeros. */
+    bool reads_attributes; /* Otherwise DC_TREE_ATTRIBUTES is zero. */
+    /* Called for each entry and read. Return false to abort with DC_CANCELLED. */
+    bool (*should_continue)(void *arg, uint64_t bytes_read);
     void *arg;
 };
 
+/* Agents exchange the checksums in this order, so it must not change. */
+enum dc_tree_aspect {
+    DC_TREE_CONTENTS, /* Names, types, sizes, data and the targets of symbolic links. */
+    DC_TREE_OWNERS,
+    DC_TREE_MODES, /* Permissions, and the numbers of device nodes. */
+    DC_TREE_TIMES, /* Modification times in whole seconds, since file systems round them. */
+    DC_TREE_LINKS,
+    DC_TREE_ATTRIBUTES,
+    DC_TREE_ASPECTS
+};
+
+struct dc_tree_summary {
+    uint64_t entries;
+    uint64_t bytes; /* The space that regular files take. */
+    struct dc_sum sums[DC_TREE_ASPECTS];
+};
+
 /*
- * Checksums the names, types, sizes and contents of all files, and the targets of symbolic
- * links. Skips entries that the storage creates, such as lost+found.
+ * Checksums all entries, without following symbolic links. Skips sockets, and entries that the
+ * storage creates, such as lost+found.
  */
-int dc_tree_sum(const struct dc_tree_sum_spec *spec, char ret[DC_CONTENT_SUM_TEXT],
-                struct dc_err *err);
+int dc_tree_summarise(const struct dc_tree_sum_spec *spec, struct dc_tree_summary *ret,
+                      struct dc_err *err);
+void dc_tree_summary_write_content_sum(const struct dc_tree_summary *summary,
+                                       char ret[DC_CONTENT_SUM_TEXT]);
 
 /*
  * Fails with DC_CORRUPT if the checksums differ. Succeeds if either is empty or their block

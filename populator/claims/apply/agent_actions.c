@@ -496,6 +496,12 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
      */
     req.sums_content = s->observed.cache.is_cache_pvc && !s->observed.cache.is_spare &&
                        !zeroing.tail_is_exempt;
+    if (dc_observation_is_exact_copy(s)) {
+        req.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_COPY;
+        req.sums_content = !zeroing.tail_is_exempt;
+        req.shrinks = s->observed.claim.request_bytes <
+                      s->observed.origin.bytes - s->observed.origin.rounding_bytes;
+    }
     req.content_sum = cast_away_const(dc_observation_content_sum(s));
     req.preallocate = dc_json_bool(spec, "preallocation");
     if (is_for_worker(run))

@@ -153,14 +153,16 @@ bool dc_handle_action_responses(struct dc_action_run *run)
 /* --- Actions that need one API write --- */
 
 /*
- * Returns the content checksum to record, or "". Only cached volumes need one, to verify copies
- * of them. A volume that the driver has cloned inherits the checksum of its source.
+ * Returns the content checksum to record, or "". Cached volumes and exact copies need one, to
+ * verify copies of them. A volume that the driver has cloned inherits its source's checksum.
  */
 static const char *find_content_sum_to_record(const struct dc_action_run *run)
 {
     const struct dc_obs_cache *c = &run->s->observed.cache;
     const char *own = run->entry->fill.content_sum;
 
+    if (dc_observation_is_exact_copy(run->s))
+        return dc_text(own);
     if (!c->is_cache_pvc || c->is_spare)
         return "";
     return own ? own : dc_observation_content_sum(run->s);

@@ -356,6 +356,9 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
     o->ns = ns ? ns : s->source_ns;
     o->name = dc_json_text_or_empty(spec, "source.name");
     o->requested_strategy = dc_parse_strategy(dc_json_text_or_empty(spec, "strategy"));
+    o->exact = dc_json_bool(spec, "exact");
+    if (o->exact)
+        o->requested_strategy = DC_STRATEGY_COPY;
     o->allocates = dc_json_bool(spec, "preallocation");
     o->snapshots_known = dc_view_has_kind(view, DC_KUBE_SNAPSHOT);
     o->grants_known = dc_view_has_kind(view, DC_KUBE_REFERENCEGRANT);

@@ -159,12 +159,22 @@ const json_t *dc_observation_source_spec(const struct dc_observation *s);
 /* Lists the Secrets and ConfigMaps that the source needs, and returns their number. */
 size_t dc_list_source_secrets(struct dc_view *view, const struct dc_observation *s,
                               struct dc_credential_ref ret[DC_MAX_CREDENTIAL_REFS]);
-/* Returns the content checksum of the cached volume that the PVC is cloned from, or "". */
+/* Whether the source is a Clone with spec.exact. In an Import, that field is an object. */
+static inline bool dc_observation_is_exact_copy(const struct dc_observation *s)
+{
+    return json_is_true(json_object_get(dc_observation_source_spec(s), "exact"));
+}
+/*
+ * Returns the content checksum that the copy must have, or "". A cached volume has it on its
+ * PV, and an exact Clone may have it as an annotation.
+ */
 static inline const char *dc_observation_content_sum(const struct dc_observation *s)
 {
-    return dc_text(s->cache.clone
-                       ? dc_json_annotation(s->origin_volume, DC_ANNOTATION_CONTENT_SUM)
-                       : NULL);
+    const json_t *object = s->cache.clone                    ? s->origin_volume
+                           : dc_observation_is_exact_copy(s) ? s->source
+                                                             : NULL;
+
+    return dc_text(dc_json_annotation(object, DC_ANNOTATION_CONTENT_SUM));
 }
 /* Whether the source is an Upload, according to the temporary PVC or else the user's PVC. */
 bool dc_source_is_upload(const struct dc_observation *s);

@@ -122,6 +122,7 @@ struct dc_obs_origin {
     bool lossy;
     bool by_volume; /* The driver should clone the volume directly, without a snapshot. */
     bool allocates; /* The value of spec.preallocation. */
+    bool exact;     /* spec.exact: copy the unused source itself, and verify the copy. */
     enum dc_refused refused;
     /*
      * The allowedTopologies of the PVC's StorageClass exclude every node that can reach the

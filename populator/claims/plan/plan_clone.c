@@ -154,18 +154,21 @@ static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
         return plan_choose_action(a, DC_ACT_REST);
     }
     a->strategy = copy ? DC_STRATEGY_COPY : DC_STRATEGY_CSI;
-    a->why = s->requested_strategy != DC_STRATEGY_NONE ? "spec.strategy requests it"
-             : csi                                     ? csi
+    a->why = s->exact                                    ? "spec.exact requires it"
+             : s->requested_strategy != DC_STRATEGY_NONE ? "spec.strategy requests it"
+             : csi                                       ? csi
                    : "both volumes use the same CSI driver, which supports cloning";
     return false;
 }
 
 /*
- * Returns the minimum PVC size for a source of `bytes`. From Filesystem to Block it is 0,
- * because only the agent can check the size of disk.img.
+ * Returns the minimum PVC size for a source of `bytes`. It is 0 where only the agent can check
+ * the fit: from Filesystem to Block, and for an exact copy of files, which may shrink.
  */
 static uint64_t get_minimum_bytes(const struct dc_observed *o, uint64_t bytes)
 {
+    if (o->origin.exact && !o->origin.block)
+        return 0;
     if (o->origin.block == o->claim.block)
         return bytes;
     return o->origin.block ? dc_claim_min_bytes(bytes, false) : 0;

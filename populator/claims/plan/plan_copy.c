@@ -128,7 +128,7 @@ static bool require_scratch_class(const struct dc_observed *o, struct dc_action 
 static bool needs_snapshot(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
-    bool snapshots = s->snapshots_known && plan_has_text(s->snapshot_class);
+    bool snapshots = !s->exact && s->snapshots_known && plan_has_text(s->snapshot_class);
 
     return s->snapshot ||
            (plan_has_text(s->user) && snapshots && plan_has_text(o->copy_source.class));
@@ -161,7 +161,7 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
 static bool await_unused_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
-    bool named = plan_has_text(s->snapshot_class);
+    bool named = s->exact || plan_has_text(s->snapshot_class);
 
     if (!plan_has_text(s->user))
         return false;

@@ -569,7 +569,7 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                      ? DECANT__V1ALPHA1__CONTENT_TYPE__ARCHIVE
                      : DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
     m->device_nodes = dc_json_text_is(spec, "deviceNodes", "create");
-    if (json_object_get(spec, "exact"))
+    if (json_is_object(json_object_get(spec, "exact")))
         build_exact_message(json_object_get(spec, "exact"), m);
     if (has_files(spec) || (dc_source_is_tree(spec) && json_object_get(spec, "files")))
         build_files_message(spec, m);

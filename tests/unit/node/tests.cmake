@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module journal fill_log handover_log bandwidth node_metrics node_request shared_downloads disk_image_size fill_table run_queue)
+foreach(module exact_verdict journal fill_log handover_log bandwidth node_metrics node_request shared_downloads disk_image_size fill_table run_queue)
     decant_test(unit ${module} LINK decant_node)
 endforeach()
 decant_test(unit address_policy LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c)
@@ -8,7 +8,7 @@ decant_test(unit work_directory LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/t
 decant_test(unit volume LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/image.c)
 
 # The whole agent with a CSI plugin and a web server of the test's own.
-foreach(module agent agent_sandboxed agent_export agent_faults agent_files agent_http agent_left agent_lend agent_local agent_log agent_credentials
+foreach(module agent agent_sandboxed agent_exact agent_export agent_faults agent_files agent_http agent_left agent_lend agent_local agent_log agent_credentials
         agent_restart agent_next_worker agent_rates agent_registry agent_resume agent_share agent_turns agent_upload agent_volumes agent_watch)
     decant_test(pipeline ${module} LINK decant_node PkgConfig::OPENSSL
         SOURCES agent_fixture.c agent_plugin.c resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
@@ -22,7 +22,7 @@ endforeach()
 
 # These confine their fills. The others have confined cases of their own, or measure times that
 # the start of a child with sanitizers would spoil.
-foreach(module agent agent_sandboxed agent_files agent_left agent_lend agent_local agent_log
+foreach(module agent agent_sandboxed agent_exact agent_files agent_left agent_lend agent_local agent_log
         agent_registry agent_restart agent_resume agent_volumes)
     target_compile_definitions(test_${module} PRIVATE DECANT="$<TARGET_FILE:decant>")
     add_dependencies(test_${module} decant)
@@ -33,6 +33,7 @@ target_link_libraries(test_agent_share PRIVATE sandboxed_child)
 target_link_libraries(test_agent_upload PRIVATE sandboxed_child)
 target_sources(test_agent_files PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
 target_link_options(test_agent_files PRIVATE LINKER:--wrap=fchmod)
+target_sources(test_agent_exact PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
 target_sources(test_agent_local PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
 target_link_options(test_agent_local PRIVATE LINKER:--wrap=pread)
 target_sources(test_agent_registry PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/oci_image.c

@@ -35,7 +35,8 @@ static void at_handed(struct dc_observed *o)
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
-#define LAZY o->attachment.needed = o->attachment.awaits_copy = true
+#define LAZY     o->attachment.needed = o->attachment.awaits_copy = true
+#define VERIFIED o->origin.exact = true, o->origin.requested_strategy = DC_STRATEGY_COPY
 
 static void at_cloned(struct dc_observed *o)
 {
@@ -336,6 +337,16 @@ static void at_gone(struct dc_observed *o)
       (o->origin.block = false, o->claim.request_bytes = DC_MIB)) \
     X(copy_same_small, clone, REST, Failed, "ClaimTooSmall", \
       (o->origin.requested_strategy = DC_STRATEGY_COPY, o->claim.request_bytes = 63 * DC_MIB)) \
+    X(verified_files_shrink, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", \
+      (VERIFIED, o->origin.block = o->claim.block = false, o->claim.request_bytes = DC_MIB)) \
+    X(unverified_files_shrink, clone, REST, Failed, "ClaimTooSmall", \
+      (o->origin.block = o->claim.block = false, o->claim.request_bytes = DC_MIB)) \
+    X(verified_device_shrinks, clone, REST, Failed, "ClaimTooSmall", \
+      (VERIFIED, o->claim.request_bytes = DC_MIB)) \
+    X(verified_takes_no_snapshot, clone, REST, Pending, "CloneSourceInUse", \
+      (VERIFIED, o->origin.user = "pod web", o->copy_source.class = "fast")) \
+    X(verified_misses_no_snapshot, clone, REST, Pending, "CloneSourceInUse", \
+      (VERIFIED, o->origin.user = "pod web", o->origin.snapshot_class = "")) \
     X(copied, copied, RECORD_FILL, NONE, "", ) \
     X(copy_apart, copied, REST, Filling, "CloneSourceElsewhere", \
       (o->agents.suitable_node = "", o->agents.volume_only_node = "node-1")) \

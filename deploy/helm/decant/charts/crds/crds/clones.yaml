@@ -35,6 +35,11 @@ spec:
             spec:
               type: object
               required: [source]
+              x-kubernetes-validations:
+                - rule: "!has(self.exact) || !self.exact || self.source.kind == 'PersistentVolumeClaim'"
+                  message: exact requires a PersistentVolumeClaim as the source
+                - rule: "!has(self.exact) || !self.exact || (!has(self.cache) && (!has(self.strategy) || self.strategy == 'copy'))"
+                  message: exact cannot be combined with cache or with the strategy csi
               properties:
                 source:
                   type: object
@@ -83,6 +88,11 @@ spec:
                       description: >-
                         Number of populated volumes to keep ready for each cached volume. A new PVC with the
                         same StorageClass and size binds to one immediately. Default: 0.
+                exact:
+                  type: boolean
+                  description: >-
+                    Wait until no pod uses the source PVC, copy it without a snapshot, and verify the copy. A
+                    Filesystem PVC may then be smaller than its source, if the files fit.
                 preallocation:
                   type: boolean
                   description: >-

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/clone/exact_verdict.c - decides whether a copy of files fits, and whether it is exact. */
+#include "node/clone/exact_verdict.h"
+
+#include "base/err.h"
+#include "base/num.h"
+
+/* A large copy leaves this part of a shared disk free for the other volumes on it. */
+#define RESERVE_PERCENT 5
+
+/* A file system that is much larger than the PVC is shared, as with local-path or NFS. */
+static bool is_shared_disk(const struct dc_copy_space *space)
+{
+    return space->total > space->requested + DC_GIB;
+}
+
+static uint64_t get_usable_bytes(const struct dc_copy_space *space)
+{
+    const uint64_t reserve = space->total / 100 * RESERVE_PERCENT;
+
+    /* A small copy must remain possible on a disk that is already fuller than that. */
+    return is_shared_disk(space) ? space->free - DC_MIN(reserve, space->free / 2) : space->free;
+}
+
+int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err)
+{
+    char needed[DC_SIZE_TEXT], available[DC_SIZE_TEXT];
+
+    /* Storage that enforces no sizes lets a source outgrow its PVC, and so may its copy. */
+    if (space->shrinks && space->needed > space->requested)
+        return dc_fail(err, DC_NO_SPACE, 0, "the files take %s, but the PVC requests %s",
+                       dc_size_text(space->needed, needed),
+                       dc_size_text(space->requested, available));
+    if (space->total == 0 || space->needed <= get_usable_bytes(space))
+        return 0;
+    return dc_fail(err, DC_NO_SPACE, 0, "the files take %s, but the %s has room for %s",
+                   dc_size_text(space->needed, needed),
+                   is_shared_disk(space) ? "disk that the new volume shares with others"
+                                         : "new volume",
+                   dc_size_text(get_usable_bytes(space), available));
+}
+
+static bool differ_in(const struct dc_tree_summary *a, const struct dc_tree_summary *b,
+                      enum dc_tree_aspect aspect)
+{
+    return !dc_sum_same(&a->sums[aspect], &b->sums[aspect]);
+}
+
+int dc_judge_exact_copy(const struct dc_tree_summary *before,
+                        const struct dc_tree_summary *source,
+                        const struct dc_tree_summary *copy, const char *left_out,
+                        struct dc_err *err)
+{
+    static const char *const names[DC_TREE_ASPECTS] = {
+        [DC_TREE_CONTENTS] = "names or contents",
+        [DC_TREE_OWNERS] = "owners",
+        [DC_TREE_MODES] = "permissions",
+        [DC_TREE_TIMES] = "modification times",
+        [DC_TREE_LINKS] = "hard links",
+        [DC_TREE_ATTRIBUTES] = "ACLs or extended attributes"};
+
+    /* Even an empty tree has a root directory. */
+    if (source->entries == 0)
+        return dc_fail(err, DC_INTERNAL, 0, "the source volume was not read for comparison");
+    if (differ_in(before, source, DC_TREE_TIMES))
+        return dc_fail(err, DC_CHANGED, 0,
+                       "the source volume was modified while it was copied; stop the program "
+                       "that writes to it");
+    if (left_out[0])
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the copy is not exact: %s", left_out);
+    for (enum dc_tree_aspect aspect = 0; aspect < DC_TREE_ASPECTS; aspect++)
+        if (differ_in(source, copy, aspect))
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "the copy is not exact: the %s of its files differ from the source",
+                           names[aspect]);
+    return 0;
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/clone/exact_verdict.h - decides whether a copy of files fits, and whether it is exact. */
+#pragma once
+#include "node/fill/tree_checksum.h"
+
+/* All sizes are in bytes. */
+struct dc_copy_space {
+    uint64_t needed;
+    uint64_t requested; /* The size of the new PVC. */
+    bool shrinks;       /* The new PVC is smaller than its source. */
+    uint64_t total;     /* The size of the target's file system, or 0 if it reports none. */
+    uint64_t free;
+};
+
+/* Fails with DC_NO_SPACE unless the files fit. */
+int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err);
+
+/*
+ * Fails unless `copy` equals `source`. `before` has the source's metadata from before the copy.
+ * `left_out` is the engine's report of what it could not store, or "".
+ */
+int dc_judge_exact_copy(const struct dc_tree_summary *before,
+                        const struct dc_tree_summary *source,
+                        const struct dc_tree_summary *copy, const char *left_out,
+                        struct dc_err *err);

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exact_verdict.c - whether a copy of files fits, and whether it is exact. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "node/clone/exact_verdict.h"
+
+static void judges_space(void **state)
+{
+    static const struct {
+        struct dc_copy_space space; /* needed, requested, shrinks, total, free */
+        const char *refusal;
+    } cases[] = {
+        {{100, 100, true, 200, 200}, NULL},
+        {{101, 100, true, 200, 200}, "the PVC requests"},
+        {{101, 100, false, 200, 200}, NULL},
+        {{150, 200, false, 200, 150}, NULL},
+        {{151, 200, false, 200, 150}, "the new volume has room"},
+        {{151, 200, false, 0, 0}, NULL},
+        {{DC_GIB, DC_GIB, false, 2 * DC_GIB, DC_GIB}, NULL},
+        {{DC_GIB, DC_GIB, false, 2 * DC_GIB + 1, DC_GIB}, "shares with others"},
+        {{45 * DC_GIB, DC_GIB, false, 100 * DC_GIB, 50 * DC_GIB}, NULL},
+        {{45 * DC_GIB + 1, DC_GIB, false, 100 * DC_GIB, 50 * DC_GIB}, "shares with others"},
+        {{DC_GIB, DC_GIB, false, 100 * DC_GIB, 2 * DC_GIB}, NULL},
+        {{DC_GIB + 1, DC_GIB, false, 100 * DC_GIB, 2 * DC_GIB}, "shares with others"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_judge_copy_space(&cases[i].space, &err), cases[i].refusal ? -1 : 0);
+        assert_int_equal(err.kind, cases[i].refusal ? DC_NO_SPACE : DC_OK);
+        assert_true(!cases[i].refusal || strstr(err.msg, cases[i].refusal));
+    }
+}
+
+static void any_difference_fails(void **state)
+{
+    static const char *const words[DC_TREE_ASPECTS] = {"contents", "owners",     "permissions",
+                                                       "times",    "hard links", "attributes"};
+    const struct dc_tree_summary source = {.entries = 1};
+
+    (void)state;
+    for (size_t i = 0; i < DC_TREE_ASPECTS; i++) {
+        struct dc_tree_summary copy = source;
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_judge_exact_copy(&source, &source, &copy, "", &err), 0);
+        copy.sums[i].hi = 1;
+        assert_int_equal(dc_judge_exact_copy(&source, &source, &copy, "", &err), -1);
+        assert_int_equal(err.kind, DC_UNSUPPORTED);
+        assert_non_null(strstr(err.msg, words[i]));
+    }
+}
+
+static void equal_summaries_are_not_enough(void **state)
+{
+    const struct dc_tree_summary unread = {0};
+    const struct dc_tree_summary tree = {.entries = 1};
+    const struct dc_tree_summary earlier = {.entries = 1, .sums[DC_TREE_TIMES].lo = 1};
+    struct dc_err errors[3] = {0};
+
+    (void)state;
+    assert_int_equal(dc_judge_exact_copy(&unread, &unread, &unread, "", &errors[0]), -1);
+    assert_int_equal(dc_judge_exact_copy(&earlier, &tree, &tree, "", &errors[1]), -1);
+    assert_int_equal(errors[1].kind, DC_CHANGED);
+    assert_int_equal(dc_judge_exact_copy(&tree, &tree, &tree, "2 owners", &errors[2]), -1);
+    assert_non_null(strstr(errors[2].msg, "2 owners"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(judges_space),
+                                       cmocka_unit_test(any_difference_fails),
+                                       cmocka_unit_test(equal_summaries_are_not_enough)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
