@@ -7,6 +7,7 @@
 
 #include "base/num.h"
 #include "base/program/struct_compat.h"
+#include "base/system/cgroup.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "decant/log.h"
@@ -167,7 +168,7 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
     if (dc_table_new(&agent->table, err) != 0 || dc_node_metrics_new(&agent->metrics, err) != 0)
         return -1;
     agent->table->metrics = agent->metrics;
-    agent->table->memory.bytes = dc_budget_from_cgroup_limit(dc_memory_find_limit(""));
+    agent->table->memory.bytes = dc_budget_from_cgroup_limit(dc_cgroup_find_memory_bytes(""));
     agent->table->single_fill = agent->local_volume && !agent->local_many;
     if (config->fills_max > 0)
         agent->table->running_max = config->fills_max;

@@ -18,6 +18,7 @@
 #include <sys/syscall.h>
 
 #include "base/num.h"
+#include "base/system/cgroup.h"
 #include "sandbox/messages.h"
 #include "sandbox/sandbox.h"
 
@@ -100,6 +101,7 @@ static bool set_limits(const struct sandbox_job *job)
 
     limit_stacks_and_arenas();
     offer_to_oom_killer();
+    (void)dc_count_processors(); /* Read the CPU quota while /sys is still accessible. */
     return lower_limit(RLIMIT_CORE, 0) && lower_limit(RLIMIT_NOFILE, DESCRIPTORS) && used > 0 &&
            lower_limit(RLIMIT_AS, used + more);
 }

@@ -68,3 +68,14 @@ set_tests_properties(pipeline/embed PROPERTIES LABELS pipeline TIMEOUT 900
 add_executable(share_bench EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/perf/share/bench.c)
 target_link_libraries(share_bench PRIVATE decant_fill)
 set_target_properties(share_bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+# Decompression on the smallest node and on a large one, whatever this machine has.
+foreach(name qcow2 fill_checksum fill_packed)
+    target_sources(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/processors.c)
+    target_link_options(test_${name} PRIVATE LINKER:--wrap=dc_count_processors)
+    foreach(n 1 16)
+        add_test(NAME pipeline/${name}_${n}_threads COMMAND test_${name})
+        set_tests_properties(pipeline/${name}_${n}_threads PROPERTIES LABELS pipeline TIMEOUT 900
+            SKIP_RETURN_CODE 77 ENVIRONMENT PROCESSORS=${n}
+            ENVIRONMENT_MODIFICATION PATH=path_list_append:/usr/sbin)
+    endforeach()
+endforeach()

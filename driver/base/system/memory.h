@@ -1,17 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/memory.h - the process's memory limit, and memory accounting per fill. */
+/* base/system/memory.h - accounts for the memory that a fill uses. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "decant/err.h"
-
-/*
- * Returns the lowest memory limit of this process's cgroup (v1 or v2) and its ancestors, in
- * bytes, or 0 if there is none. `root` is prepended to /proc and /sys, and is "" except in
- * tests.
- */
-uint64_t dc_memory_find_limit(const char *root);
 
 /*
  * Tracks the memory used by a fill. An image's needs are only known while reading it: a

@@ -91,7 +91,7 @@ enum dc_channel_state dc_channel_get_state(struct dc_channel *c);
 
 /* --- Threads --- */
 
-#define DC_THREADS_MAX 4
+#define DC_THREADS_MAX 32
 
 /* A group of threads. The caller sets `run`, `ended` and `arg`, and zeroes the rest. */
 struct dc_threads {

@@ -11,17 +11,16 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/cgroup.h"
 #include "decant/cleanup.h"
 #include "decode/codec.h"
 #include "decode/input_queue.h"
 #include "net/wakeup.h"
 
 enum {
-    THREADS_MAX = 4, /* Default limit on a codec's threads. */
-    KEEPS = 4,       /* One buffer being filled, one queued and two waiting for delivery. */
+    KEEPS = 4, /* One buffer being filled, one queued and two waiting for delivery. */
 };
 
 /*
@@ -378,15 +377,6 @@ const struct dc_codec *dc_decode_find(const char *format)
     return NULL;
 }
 
-static unsigned choose_thread_count(const struct dc_decode_options *options)
-{
-    if (options->threads > 0)
-        return options->threads;
-
-    long n = sysconf(_SC_NPROCESSORS_ONLN);
-    return n < 1 ? 1 : (unsigned)DC_MIN(n, THREADS_MAX);
-}
-
 static void decode_close_at(struct decode **d)
 {
     if (*d)
@@ -409,11 +399,12 @@ int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
         input_queue_init(&d->input, up, options->memory_bytes, &taken, err) != 0)
         return -1;
     uint64_t memory = options->memory_bytes - DC_MIN(options->memory_bytes, taken);
-    const struct dc_codec_limits room = {.memory = memory,
-                                         .max_memory = DC_MAX(memory, options->history_bytes),
-                                         .parallel = DC_MAX(memory, options->parallel_bytes),
-                                         .threads = choose_thread_count(options),
-                                         .window = &d->window};
+    const struct dc_codec_limits room = {
+        .memory = memory,
+        .max_memory = DC_MAX(memory, options->history_bytes),
+        .parallel = DC_MAX(memory, options->parallel_bytes),
+        .threads = options->threads > 0 ? options->threads : dc_count_processors(),
+        .window = &d->window};
     if (codec->open(&room, &d->state, err) != 0)
         return -1;
     d->thread = (struct dc_threads){.run = run_decoder, .arg = d};

@@ -106,7 +106,7 @@ static int add_file_to_error(const struct open_file *f, struct dc_err *err)
 static unsigned choose_thread(struct download *d)
 {
     const unsigned n = d->writer.threads.n;
-    uint64_t load[DC_THREADS_MAX] = {0};
+    uint64_t load[FILE_WRITER_THREADS] = {0};
     unsigned best = d->turn++ % n;
 
     for (unsigned i = 0; i < FILES_OPEN_MAX; i++)

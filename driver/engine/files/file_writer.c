@@ -221,22 +221,22 @@ int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
     cpu_set_t processors;
 
     if (sched_getaffinity(0, sizeof processors, &processors) == 0 &&
-        CPU_COUNT(&processors) <= DC_THREADS_MAX)
+        CPU_COUNT(&processors) <= FILE_WRITER_THREADS)
         /* If this allocation fails, hashing is only slower. */
-        w->chunks = aligned_alloc(WRITE_BUFFER_ALIGN, DC_THREADS_MAX * sizeof *w->chunks);
+        w->chunks = aligned_alloc(WRITE_BUFFER_ALIGN, FILE_WRITER_THREADS * sizeof *w->chunks);
     md5_backlog_init(&w->backlog);
     w->loop = loop;
     w->meta = meta;
     w->threads = (struct dc_threads){.run = run_thread, .arg = w};
-    for (unsigned i = 0; i < DC_THREADS_MAX; i++) {
+    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++) {
         dc_channel_init(&w->jobs[i]);
         w->trees[i].root = w->trees[i].cached_dir = -1;
     }
-    for (unsigned i = 0; i < DC_THREADS_MAX; i++) {
+    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++) {
         if (tree_open_below(root, ".", &w->trees[i], err) != 0)
             return -1;
     }
-    int rc = dc_threads_start(&w->threads, DC_THREADS_MAX);
+    int rc = dc_threads_start(&w->threads, FILE_WRITER_THREADS);
     return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, rc, "start a thread for the files");
 }
 
@@ -247,18 +247,18 @@ void file_writer_put(struct file_writer *w, struct write_job *job)
 
 void file_writer_close_completed(struct file_writer *w)
 {
-    for (unsigned i = 0; i < DC_THREADS_MAX; i++)
+    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++)
         page_drop_done(&w->drops[i]);
 }
 
 void file_writer_close(struct file_writer *w)
 {
-    for (unsigned i = 0; i < DC_THREADS_MAX; i++)
+    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++)
         dc_channel_end(&w->jobs[i]);
     dc_threads_join(&w->threads);
     md5_backlog_done(&w->backlog);
     free(w->chunks);
-    for (unsigned i = 0; i < DC_THREADS_MAX; i++) {
+    for (unsigned i = 0; i < FILE_WRITER_THREADS; i++) {
         dc_channel_done(&w->jobs[i]);
         tree_close(&w->trees[i]);
     }

@@ -17,6 +17,8 @@
 #include "files/md5_backlog.h"
 #include "files/page_cache_eviction.h"
 
+#define FILE_WRITER_THREADS 4
+
 struct file_meta {
     uid_t uid; /* -1 leaves the owner unchanged. */
     gid_t gid;
@@ -85,9 +87,9 @@ struct file_writer {
     const struct file_meta *meta;
     atomic_bool stop; /* Set by the caller to cancel long-running jobs. */
     struct dc_threads threads;
-    struct dc_channel jobs[DC_THREADS_MAX];
-    struct tree trees[DC_THREADS_MAX];
-    struct page_drop drops[DC_THREADS_MAX];
+    struct dc_channel jobs[FILE_WRITER_THREADS];
+    struct tree trees[FILE_WRITER_THREADS];
+    struct page_drop drops[FILE_WRITER_THREADS];
     struct md5_backlog backlog;
     /*
      * Per-thread buffers for the MD5 backlog. NULL disables it, which is done if there are
@@ -97,7 +99,7 @@ struct file_writer {
 };
 
 /*
- * Starts up to DC_THREADS_MAX threads that write under the directory `root`. `w` must be
+ * Starts up to FILE_WRITER_THREADS threads that write under the directory `root`. `w` must be
  * zeroed, and must be closed even after a failure.
  */
 int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,

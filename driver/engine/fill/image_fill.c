@@ -7,6 +7,7 @@
  */
 
 #include "base/num.h"
+#include "base/system/cgroup.h"
 #include "decant/cleanup.h"
 #include "fill/state.h"
 #include "filter/filter.h"
@@ -19,7 +20,10 @@
 #define REQUEST_BYTES DC_MIB
 #define SPILL_BYTES   (4 * DC_GIB)
 #define USUAL_CLUSTER (64 * DC_KIB)
-enum { CLUSTERS_HELD = 48 };
+/* Every image reserves memory for this many clusters, which is enough for BASE_THREADS. */
+enum { CLUSTERS_HELD = 48, BASE_THREADS = 4 };
+/* Each further thread needs this much for its decoder and input, besides three clusters. */
+#define THREAD_BYTES (512 * DC_KIB)
 
 static bool is_run_durable(void *arg, const struct dc_image_run *run, uint64_t at,
                            uint64_t *ret_len)
@@ -30,10 +34,10 @@ static bool is_run_durable(void *arg, const struct dc_image_run *run, uint64_t a
 }
 
 /*
- * Reserves memory for the map, at worst one entry per cluster, and for the clusters held by the
- * decompression threads.
+ * Returns the memory for the map, at worst one entry per cluster, and for the clusters held by
+ * the decompression threads.
  */
-static int reserve_table_memory(struct dc_fill *f, struct dc_err *err)
+static uint64_t get_table_bytes(const struct dc_fill *f)
 {
     const struct dc_image_head *head = &f->tables.head;
     const uint64_t clusters =
@@ -42,7 +46,29 @@ static int reserve_table_memory(struct dc_fill *f, struct dc_err *err)
                                sizeof(struct dc_image_run) +
                            (uint64_t)CLUSTERS_HELD * head->cluster_bytes;
 
-    return dc_memory_grow(&f->source.tables, DC_MIN(bytes, f->source.unpack_bytes), err);
+    return DC_MIN(bytes, f->source.unpack_bytes);
+}
+
+static int reserve_table_memory(struct dc_fill *f, struct dc_err *err)
+{
+    return dc_memory_grow(&f->source.tables, get_table_bytes(f), err);
+}
+
+/* Returns the number of decompression threads that the processors and the memory allow. */
+static unsigned reserve_threads(struct dc_fill *f)
+{
+    const uint64_t per_thread = THREAD_BYTES + 3 * (uint64_t)f->tables.head.cluster_bytes;
+    unsigned threads = DC_MIN(dc_count_processors(), (unsigned)DC_IMAGE_THREADS_MAX);
+
+    for (; threads > BASE_THREADS; threads--) {
+        const uint64_t bytes = (threads - BASE_THREADS) * per_thread;
+
+        if (bytes <= f->source.unpack_bytes / 4 &&
+            dc_memory_grow(&f->source.tables, get_table_bytes(f) + bytes,
+                           &(struct dc_err){0}) == 0)
+            break;
+    }
+    return threads;
 }
 
 static int open_table_loader(struct dc_fill *f, struct dc_err *err)
@@ -163,7 +189,9 @@ static int read_for_digest(struct dc_fill *f, struct reader *c, struct dc_err *e
 
 int image_read_map(struct dc_fill *f, struct reader *c, struct dc_err *err)
 {
-    const struct dc_image_read_options options = {.whole = c->pipe.digest};
+    const struct dc_image_read_options options = {
+        .whole = c->pipe.digest,
+        .threads = dc_image_map_has_compressed(f->tables.map) ? reserve_threads(f) : 1};
 
     if (!c->pipe.top && reader_open(f, c, err) != 0)
         return -1;
@@ -207,6 +235,7 @@ int image_read_stream(struct dc_fill *f, struct reader *c, struct dc_err *err)
         .memory_bytes = (size_t)DC_MIN(memory, MAP_MEMORY),
         .spill_dir = spec->spill_dir ? spec->spill_dir : FILL_SPILL_DIR,
         .spill_bytes = spec->spill_bytes > 0 ? spec->spill_bytes : SPILL_BYTES,
+        .threads = DC_MIN(dc_count_processors(), (unsigned)BASE_THREADS),
         .advice = spill_advice(f)};
 
     if (reserve_table_memory(f, err) != 0)

@@ -135,8 +135,11 @@ bool dc_image_map_skip(struct dc_image_map *map, enum dc_image_skip how,
                        dc_image_durable *durable, void *arg);
 
 /* --- Reading --- */
+/* Each thread holds one of the sink's buffers, so more would leave too few for writing. */
+enum { DC_IMAGE_THREADS_MAX = 16 };
+
 struct dc_image_read_options {
-    unsigned threads; /* Decompression threads, or 0 for one per CPU (at most 4). */
+    unsigned threads; /* Decompression threads, or 0 for dc_count_processors(). */
     /*
      * Read the entire file once and in order, as an upstream digest requires. Fails with
      * DC_UNSUPPORTED if the map does not cover the whole image, or if shared clusters or

@@ -739,10 +739,10 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                          const struct dc_image_read_options *options, struct dc_loop *loop,
                          struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
 {
-    /* One running and one queued task per thread, plus the tasks being read. */
-    unsigned tasks = dc_image_map_has_compressed(map)
-                         ? up->keeps + 1 + 2 * unpack_threads_choose_count(options->threads)
-                         : 0;
+    const unsigned threads = unpack_threads_choose_count(options->threads);
+    /* The tasks being read, a running one per thread, and a few queued ones. */
+    unsigned tasks =
+        dc_image_map_has_compressed(map) ? up->keeps + 1 + threads + DC_MIN(threads, 4u) : 0;
     /* One extra buffer is enough for gaps, because it is always reused first. */
     unsigned keeps = up->keeps + tasks + (up->keeps > 0);
 

@@ -5,9 +5,9 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/num.h"
+#include "base/system/cgroup.h"
 #include "decant/cleanup.h"
 #include "decode/block_decoder.h"
 #include "net/wakeup.h"
@@ -25,9 +25,7 @@ struct unpack_threads {
 
 unsigned unpack_threads_choose_count(unsigned asked)
 {
-    long n = asked > 0 ? (long)asked : sysconf(_SC_NPROCESSORS_ONLN);
-
-    return n < 1 ? 1 : n > DC_THREADS_MAX ? DC_THREADS_MAX : (unsigned)n;
+    return DC_MIN(asked > 0 ? asked : dc_count_processors(), (unsigned)DC_IMAGE_THREADS_MAX);
 }
 
 int image_decoder_new(const struct dc_image_head *h, struct dc_block_decoder **ret,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_memory.c - the limit of a control group, as hosts and containers show it. */
+/* unit/base/test_cgroup.c - the limits of cgroups, in both versions. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "base/system/memory.h"
+#include "base/system/cgroup.h"
 #include "lib/dir_fixture.h"
 
 static char root[FIXTURE_DIR];
@@ -34,17 +34,17 @@ static void lowest_limit_of_version_2(void **state)
 {
     (void)state;
     fixture_dir(root);
-    assert_int_equal(dc_memory_find_limit(root), 0);
+    assert_int_equal(dc_cgroup_find_memory_bytes(root), 0);
     put("proc/self/cgroup", "0::/pod/agent");
     put("sys/fs/cgroup/pod/agent/memory.max", "max");
-    assert_int_equal(dc_memory_find_limit(root), 0);
+    assert_int_equal(dc_cgroup_find_memory_bytes(root), 0);
     put("sys/fs/cgroup/pod/memory.max", "8192");
-    assert_int_equal(dc_memory_find_limit(root), 8192);
+    assert_int_equal(dc_cgroup_find_memory_bytes(root), 8192);
     put("sys/fs/cgroup/pod/agent/memory.max", "4096");
-    assert_int_equal(dc_memory_find_limit(root), 4096);
+    assert_int_equal(dc_cgroup_find_memory_bytes(root), 4096);
     put("proc/self/cgroup", "0::/"); /* in a cgroup namespace */
     put("sys/fs/cgroup/memory.max", "16384");
-    assert_int_equal(dc_memory_find_limit(root), 16384);
+    assert_int_equal(dc_cgroup_find_memory_bytes(root), 16384);
     fixture_remove(root);
 }
 
@@ -55,16 +55,38 @@ static void container_of_version_1(void **state)
     fixture_dir(root);
     put("proc/self/cgroup", "5:cpu,cpuacct:/pod/agent\n4:memory:/pod/agent\n0::/");
     put("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
-    assert_int_equal(dc_memory_find_limit(root), 0);
+    assert_int_equal(dc_cgroup_find_memory_bytes(root), 0);
     put("sys/fs/cgroup/memory/memory.limit_in_bytes", "4096");
-    assert_int_equal(dc_memory_find_limit(root), 4096);
+    assert_int_equal(dc_cgroup_find_memory_bytes(root), 4096);
+    fixture_remove(root);
+}
+
+static void processor_quota(void **state)
+{
+    (void)state;
+    fixture_dir(root);
+    put("proc/self/cgroup", "0::/pod/agent");
+    put("sys/fs/cgroup/pod/agent/cpu.max", "max 100000");
+    assert_int_equal(dc_cgroup_find_processors(root), 0);
+    put("sys/fs/cgroup/pod/cpu.max", "800000 50000");
+    assert_int_equal(dc_cgroup_find_processors(root), 16);
+    put("sys/fs/cgroup/pod/agent/cpu.max", "5000 100000");
+    assert_int_equal(dc_cgroup_find_processors(root), 1);
+
+    put("proc/self/cgroup", "6:cpuset:/other\n5:cpuacct,cpu:/pod/agent");
+    put("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000");
+    put("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1");
+    assert_int_equal(dc_cgroup_find_processors(root), 0);
+    put("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "250000");
+    assert_int_equal(dc_cgroup_find_processors(root), 3);
     fixture_remove(root);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(lowest_limit_of_version_2),
-                                       cmocka_unit_test(container_of_version_1)};
+                                       cmocka_unit_test(container_of_version_1),
+                                       cmocka_unit_test(processor_quota)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
