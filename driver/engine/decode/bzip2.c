@@ -11,9 +11,10 @@
 #include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "decode/codec.h"
+#include "decode/bzip2_parallel.h"
 
 struct bzip2 {
+    struct bzip2_parallel *parallel; /* If set, it does all the work. */
     bz_stream z;
     bool begun;
     uint64_t streams;       /* Streams completed. */
@@ -54,6 +55,7 @@ static int bzip2_open(const struct dc_codec_limits *room, void **ret, struct dc_
     if (!b)
         return dc_fail(err, DC_NO_MEMORY, 0, "bzip2 decoder");
     b->memory = room->memory;
+    b->parallel = bzip2_parallel_new(room);
     *ret = b;
     return 0;
 }
@@ -86,7 +88,7 @@ static enum dc_codec_status bzip2_fail(const struct bzip2 *b, int rc, struct dc_
     else if (rc == BZ_MEM_ERROR)
         (void)dc_fail(err, DC_NO_MEMORY, 0, "bzip2 decoder");
     else
-        (void)dc_fail(err, DC_CORRUPT, 0, "broken bzip2 data, or its checksum is wrong");
+        (void)dc_fail(err, DC_CORRUPT, 0, BZIP2_CORRUPT_MESSAGE);
     return DC_CODEC_FAIL;
 }
 
@@ -95,6 +97,8 @@ static enum dc_codec_status bzip2_step(void *codec, struct dc_codec_io *io, stru
     struct bzip2 *b = codec;
     int rc = BZ_OK;
 
+    if (b->parallel)
+        return bzip2_parallel_step(b->parallel, io, err);
     if (!b->begun && io->in_left == 0)
         return b->streams > 0 ? DC_CODEC_BETWEEN : DC_CODEC_INSIDE;
     if (!b->begun)
@@ -128,8 +132,10 @@ static void bzip2_close(void *codec)
 {
     struct bzip2 *b = codec;
 
-    if (b)
-        stream_end(b);
+    if (!b)
+        return;
+    bzip2_parallel_free(b->parallel);
+    stream_end(b);
     free(b);
 }
 
