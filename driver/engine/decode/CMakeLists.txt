@@ -7,7 +7,7 @@ endif()
 decant_room(decode CONVERSION
     SOURCES tar_reader.c block_decoder.c bzip2.c decode.c deflate64.c gzip_zlib.c input_queue.c xz.c zstd.c
         bzip2_block.c bzip2_parallel.c bzip2_scanner.c
-        ${isal_source}
+        read_ahead.c ${isal_source}
     LINK decant_net PkgConfig::ZLIB PkgConfig::ZSTD PkgConfig::LZMA BZip2::BZip2 ${isal_library})
 if(ISAL_FOUND)
     target_compile_definitions(decant_decode PUBLIC DECANT_ISAL)

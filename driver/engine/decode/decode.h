@@ -25,10 +25,10 @@ struct dc_decode_options {
      * `memory_bytes`.
      */
     uint64_t history_bytes;
-    /* Higher limit for decompressing xz blocks in parallel. 0 means `memory_bytes`. */
+    /* Higher limit for decompressing blocks in parallel. 0 means `memory_bytes`. */
     uint64_t parallel_bytes;
     struct dc_memory_account *account; /* Charged for decompression windows. May be NULL. */
-    /* Threads for formats that can use them, or 0 for one per CPU (at most 4). */
+    /* Threads for formats that can use them, or 0 for dc_count_processors(). */
     unsigned threads;
     struct dc_loop *loop; /* Runs `waker`. Tests may pass NULL to disable wakeups. */
     struct dc_waker waker;
@@ -44,6 +44,13 @@ const struct dc_codec *dc_decode_find(const char *format);
 int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
                    const struct dc_decode_options *options, struct dc_stage **ret,
                    struct dc_err *err);
+
+/*
+ * Opens a stage that lends buffers of its own to `up`. Decompression and hashing then run in
+ * their threads even if the reader cannot lend any. Takes a small share of `memory_bytes`.
+ */
+int dc_read_ahead_open(struct dc_stage *up, uint64_t memory_bytes, struct dc_stage **ret,
+                       struct dc_err *err);
 
 /* Updates a CRC-32 as used by gzip and zip. The initial value is 0. */
 uint32_t dc_crc32_add(uint32_t crc, const void *data, size_t len);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/registry_layer.c - a layer's pipeline: download -> digest -> peek -> decode. */
+/* source/registry_layer.c - a layer's pipeline: download -> digest -> decode -> read ahead. */
 #include "source/registry_layer.h"
 
 #include <stdio.h>
@@ -20,6 +20,7 @@ int registry_layer_open(struct registry_layer *l, struct dc_loop *loop,
                                  .source = source,
                                  .top = &source->st,
                                  .decoder_chosen = as_it_is,
+                                 .reads_ahead = options->head_bytes == 0,
                                  .loop = loop,
                                  .waker = waker,
                                  .unpack_bytes = options->unpack_bytes,
@@ -57,6 +58,8 @@ static enum dc_pull choose_decoder(struct registry_layer *l, struct dc_err *err)
     dc_format_recognise(head, len, &is);
     const struct dc_codec *codec = dc_decode_find(is.format);
     if (codec && dc_decode_open(l->top, codec, &options, &l->top, err) != 0)
+        return DC_PULL_FAIL;
+    if (l->reads_ahead && dc_read_ahead_open(l->top, l->unpack_bytes, &l->top, err) != 0)
         return DC_PULL_FAIL;
     l->decoder_chosen = true;
     return DC_PULL_SPAN;

@@ -9,6 +9,7 @@ struct registry_layer {
     struct dc_source *source;
     struct dc_stage *digest, *peek, *top;
     bool decoder_chosen; /* Compression detection is finished or disabled. */
+    bool reads_ahead;    /* False for a probe, which needs only the start. */
     struct dc_loop *loop;
     struct dc_waker waker;
     uint64_t unpack_bytes, history_bytes;
