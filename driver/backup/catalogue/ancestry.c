@@ -33,17 +33,36 @@ static bool shares_owner(const struct dc_backup *later, const struct dc_backup *
            strcmp(later->owner.owner, earlier->owner.owner) == 0;
 }
 
+const char *dc_backup_find_replacement(const struct dc_backup *b, const char *first_name)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (b->volumes, i, volume) {
+        const char *name = json_string_value(volume);
+        const struct dc_lineage l = dc_backup_lineage(b, name);
+
+        if (strcmp(dc_lineage_first_name(&l, name), first_name) == 0)
+            return name;
+    }
+    return NULL;
+}
+
 bool dc_backup_descends_from(const struct dc_catalogue *c, const struct dc_backup *later,
                              const struct dc_backup *earlier, const char *volume)
 {
-    if (!dc_json_strings_contain(later->volumes, volume))
+    const struct dc_lineage was = dc_backup_lineage(earlier, volume);
+    const char *name =
+        dc_json_strings_contain(later->volumes, volume)
+            ? volume
+            : dc_backup_find_replacement(later, dc_lineage_first_name(&was, volume));
+
+    if (!name)
         return false;
-    const struct dc_lineage is = dc_backup_lineage(later, volume),
-                            was = dc_backup_lineage(earlier, volume);
+    const struct dc_lineage is = dc_backup_lineage(later, name);
 
     if (is.line[0] && was.line[0])
-        return strcmp(is.line, was.line) == 0 ||
-               dc_lineage_descends(&is, was.line, earlier->name);
+        return dc_lineage_continues(&is, &was, earlier->name);
     if (is.from[0])
         return dc_backup_is_up_to(c, earlier, is.from);
     return !is.began_empty && shares_owner(later, earlier);

@@ -20,7 +20,10 @@ struct dc_lineage dc_backup_lineage(const struct dc_backup *b, const char *volum
 bool dc_backup_is_up_to(const struct dc_catalogue *c, const struct dc_backup *b,
                         const char *limit);
 
-/* Returns whether the volume's data in `later` descends from its data in `earlier`. */
+/* Returns the volume of b with this dc_lineage_first_name(), or NULL. */
+const char *dc_backup_find_replacement(const struct dc_backup *b, const char *first_name);
+
+/* Returns whether `later` continues a volume of `earlier`, possibly under another name. */
 bool dc_backup_descends_from(const struct dc_catalogue *c, const struct dc_backup *later,
                              const struct dc_backup *earlier, const char *volume);
 

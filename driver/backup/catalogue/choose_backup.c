@@ -169,7 +169,7 @@ static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
 {
     const struct dc_lineage l = dc_backup_lineage(b, s->volume);
 
-    return l.line[0] && strcmp(l.line, s->lineage.line) == 0;
+    return dc_lineage_is_same(&l, &s->lineage);
 }
 
 /*
@@ -273,6 +273,13 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
             continue;
         if (dc_catalogue_read(c, b, err) != 0)
             return -1;
+        const char *replacement =
+            has_volume(b, w) ? NULL : dc_backup_find_replacement(b, w->volume);
+        if (replacement)
+            return dc_fail(err, DC_PRECONDITION, 0,
+                           "another PVC had replaced %s by the time of backup %s. Set "
+                           "spec.backup.volume in the Import to %s",
+                           w->volume, b->name, replacement);
         /*
          * Even a damaged backup's marker shows that a new replica's volume was not part of it.
          */

@@ -32,6 +32,8 @@ struct dc_lineage dc_lineage_parse(const char *text)
         take_value(word, "from=", l.from, sizeof l.from);
         take_value(word, "latest=", l.latest, sizeof l.latest);
         take_value(word, "after=", l.after, sizeof l.after);
+        take_value(word, "alias=", l.alias, sizeof l.alias);
+        take_value(word, "was=", l.was, sizeof l.was);
         l.began_empty |= dc_starts_with(word, DC_LINEAGE_EMPTY);
     }
     return l;
@@ -54,6 +56,8 @@ const char *dc_lineage_format(const struct dc_lineage *l, char ret[DC_LINEAGE_SI
     add_word(ret, "latest=", l->latest);
     add_word(ret, "line=", l->line);
     add_word(ret, "after=", l->after);
+    add_word(ret, "alias=", l->alias);
+    add_word(ret, "was=", l->was);
     return ret;
 }
 
@@ -64,6 +68,7 @@ struct dc_lineage dc_lineage_derive(const struct dc_lineage *parent, const char 
 
     (void)snprintf(l.from, sizeof l.from, "%s", backup);
     (void)snprintf(l.latest, sizeof l.latest, "%s", latest);
+    memcpy(l.was, parent->was, sizeof l.was);
     if (!parent->line[0])
         return l;
     const int len = snprintf(l.after, sizeof l.after, "%s@%" PRId64 "%s%s", parent->line,
@@ -85,4 +90,26 @@ bool dc_lineage_descends(const struct dc_lineage *l, const char *line, const cha
                    strtoll(at + strlen(line) + 1, NULL, 10);
     }
     return false;
+}
+
+static bool has_identifier(const struct dc_lineage *l, const char *id)
+{
+    return id[0] && (strcmp(l->line, id) == 0 || strcmp(l->alias, id) == 0);
+}
+
+bool dc_lineage_is_same(const struct dc_lineage *a, const struct dc_lineage *b)
+{
+    return has_identifier(a, b->line) || has_identifier(b, a->line);
+}
+
+bool dc_lineage_continues(const struct dc_lineage *later, const struct dc_lineage *earlier,
+                          const char *backup)
+{
+    return dc_lineage_is_same(later, earlier) ||
+           dc_lineage_descends(later, earlier->line, backup);
+}
+
+const char *dc_lineage_first_name(const struct dc_lineage *l, const char *claim)
+{
+    return l->was[0] ? l->was : claim;
 }

@@ -19,6 +19,7 @@
 #include "cli/common/wait.h"
 #include "copy/report.h"
 #include "kube/object.h"
+#include "kube/vm_state.h"
 
 /* Interval between progress lines for a PVC whose phase and reason stay the same. */
 #define REPORT_MS 30000u
@@ -141,7 +142,7 @@ static int check_vm_state_pvcs(struct creation *c, const json_t *vm, struct dc_e
     json_array_foreach (claims, i, claim) {
         const char *of = dc_json_label(claim, VM_STATE_LABEL);
 
-        if (!of || strcmp(of, name_of(vm)) != 0 ||
+        if (!dc_is_vm_state_pvc(claim, name_of(vm)) ||
             dc_json_find(c->objects->documents, "metadata.name", name_of(claim)))
             continue;
         c->conflicts++;

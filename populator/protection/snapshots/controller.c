@@ -5,6 +5,7 @@
 #include "base/num.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
+#include "snapshots/lineage.h"
 
 /* --- Metrics --- */
 
@@ -117,8 +118,8 @@ static bool has_other_phase(const json_t *old, const json_t *now)
 }
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT};
-static const struct dc_reconciler *const reconcilers[] = {&dc_ws_snapshot_reconciler,
-                                                          &dc_ws_schedule_reconciler};
+static const struct dc_reconciler *const reconcilers[] = {
+    &dc_ws_snapshot_reconciler, &dc_ws_schedule_reconciler, &dc_ws_vm_state_reconciler};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_SNAPSHOT},
     {.kind = DC_KUBE_GROUPSNAPSHOT},

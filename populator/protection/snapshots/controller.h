@@ -45,7 +45,7 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out);
  * initial status (without conditions), or fills *refusal. *kept stores responses between calls.
  * Returns false, leaving `out` unchanged, if there are no responses or a read failed.
  */
-bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, json_t **kept,
+bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **kept,
                             struct dc_ws_refusal *refusal, struct dc_outcome *out);
 
 /* The following pure function is exported for unit tests. */

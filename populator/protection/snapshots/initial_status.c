@@ -10,11 +10,11 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "chain/lineage.h"
 #include "kube/object.h"
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "snapshots/lineage.h"
 #include "snapshots/workload.h"
 
 #define ANNOTATION_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
@@ -181,30 +181,14 @@ static json_t *record_annotations(const json_t *object)
 }
 
 /*
- * Returns the volume's lineage (ancestry record), or NULL if unknown. An Import stores it on
- * the PV; a recovery or WorkloadRestore stores it on the PVC. Any other volume starts a new
- * lineage.
- */
-static json_t *record_lineage(const json_t *claim, const json_t *volume)
-{
-    const char *recorded = dc_json_annotation(volume, DC_ANNOTATION_LINEAGE);
-    struct dc_lineage l = dc_lineage_parse(
-        recorded ? recorded : dc_json_annotation(claim, DC_ANNOTATION_LINEAGE));
-    char text[DC_LINEAGE_SIZE];
-
-    if (!l.line[0])
-        (void)snprintf(l.line, sizeof l.line, "%s", dc_uid(volume));
-    return l.line[0] ? json_string(dc_lineage_format(&l, text)) : NULL;
-}
-
-/*
  * Returns the PVC's annotations plus its lineage. If a DataVolume owns the PVC, adds the
  * annotation that makes it adopt the restored PVC instead of populating it again.
  */
 static json_t *record_pvc_annotations(const json_t *claim, const json_t *volume)
 {
     const json_t *owner = dc_find_owner(claim, "DataVolume");
-    json_t *annotations = record_annotations(claim), *lineage = record_lineage(claim, volume);
+    json_t *annotations = record_annotations(claim),
+           *lineage = dc_ws_get_lineage(claim, volume);
 
     if ((owner || lineage) && !annotations)
         annotations = json_object();
@@ -307,6 +291,23 @@ static bool is_stuck(const json_t *status, const json_t *snapshot, const json_t 
                PENDING_S;
 }
 
+/*
+ * A selector also matches a PVC that was replaced, and that only a finished pod keeps from
+ * being deleted.
+ */
+static bool is_discarded(const json_t *snapshot, const json_t *claim, const json_t *pods)
+{
+    const json_t *pod;
+    size_t i;
+
+    if (!dc_json_is_deleting(claim) || !dc_json_at(snapshot, "spec.source.selector"))
+        return false;
+    json_array_foreach (pods, i, pod)
+        if (dc_ws_pod_uses_pvc(pod, dc_name(claim)))
+            return false;
+    return true;
+}
+
 static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *names,
                         const struct dc_ws_findings *f, struct dc_ws_refusal *r)
 {
@@ -317,6 +318,13 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
         const char *claim_name = json_string_value(name);
         const json_t *claim = dc_json_find(f->claims, "metadata.name", claim_name);
 
+        if (is_discarded(snapshot, claim, f->pods))
+            continue;
+        if (dc_ws_is_migration_target(f->workload, f->instance, claim_name))
+            return set_refusal(r, "ClaimNotReady",
+                               "KubeVirt has not finished migrating a disk to PVC %s; create "
+                               "the snapshot again when it has",
+                               claim_name);
         if (is_stuck(status, snapshot, claim)) {
             if (!add_excluded_volume(
                     status, claim_name, "ClaimNotReady",

@@ -12,6 +12,8 @@
 
 #include <stdio.h>
 
+#include "snapshots/lineage.h"
+
 #define OBJECTS_MAX 2000 /* The most PVCs or pods that a namespace may contain. */
 
 /*
@@ -182,9 +184,9 @@ static json_t *index_responses(const struct dc_view *v, enum dc_kube_kind kind,
     return dc_steal(map);
 }
 
-static void make_first_status(const struct dc_view *v, const json_t *snapshot,
-                              const json_t *kept, const struct dc_ws_volumes *found,
-                              struct dc_ws_refusal *refusal, struct dc_outcome *out)
+static void make_first_status(struct dc_view *v, const json_t *snapshot, const json_t *kept,
+                              const struct dc_ws_volumes *found, struct dc_ws_refusal *refusal,
+                              struct dc_outcome *out)
 {
     dc_autojson json_t *volumes = index_responses(v, DC_KUBE_PV, "spec.claimRef.name");
     dc_autojson json_t *revisions = index_responses(v, DC_KUBE_REVISION, "metadata.name");
@@ -202,11 +204,13 @@ static void make_first_status(const struct dc_view *v, const json_t *snapshot,
             ? dc_ws_build_initial_status(snapshot, found, &findings, v->now, refusal)
             : NULL;
 
+    if (status && !dc_ws_continue_histories(v, snapshot, &findings, status))
+        out->incomplete = true;
     if (!refusal->reason)
         dc_set_status(out, status);
 }
 
-bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, json_t **kept,
+bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **kept,
                             struct dc_ws_refusal *refusal, struct dc_outcome *out)
 {
     const bool is_first = v->step == DC_WS_READING_SOURCE;

@@ -5,14 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chain/lineage.h"
 #include "decant/cleanup.h"
-
-static struct dc_lineage get_lineage(const json_t *volume)
-{
-    return dc_lineage_parse(
-        dc_json_annotation(json_object_get(volume, "claim"), DC_ANNOTATION_LINEAGE));
-}
+#include "snapshots/lineage.h"
 
 /* Kubernetes names the PVC of an ephemeral volume POD-VOLUME, and discards it with the pod. */
 static bool is_ephemeral(const json_t *snapshot, const char *claim)
@@ -29,18 +23,25 @@ static bool is_ephemeral(const json_t *snapshot, const char *claim)
 static bool continues_claim(const struct dc_ws_member *later,
                             const struct dc_ws_member *earlier, const char *claim)
 {
-    const json_t *volume = dc_json_find(later->volumes, "claimName", claim);
-
-    if (!volume)
-        return false;
-    const struct dc_lineage after = get_lineage(volume);
     const struct dc_lineage before =
-        get_lineage(dc_json_find(earlier->volumes, "claimName", claim));
+        dc_ws_parse_lineage(dc_json_find(earlier->volumes, "claimName", claim));
+    const json_t *volume = dc_json_find(later->volumes, "claimName", claim);
+    struct dc_lineage after = dc_ws_parse_lineage(volume);
+    size_t i;
 
     /* Snapshots of older releases have no lineage. */
-    return !before.line[0] || !after.line[0] || strcmp(before.line, after.line) == 0 ||
-           dc_lineage_descends(&after, before.line, earlier->name) ||
-           is_ephemeral(earlier->object, claim);
+    if (volume)
+        return !before.line[0] || !after.line[0] ||
+               dc_lineage_continues(&after, &before, earlier->name) ||
+               is_ephemeral(earlier->object, claim);
+    json_array_foreach (later->volumes, i, volume) {
+        after = dc_ws_parse_lineage(volume);
+        if (strcmp(dc_lineage_first_name(&after, dc_json_text_or_empty(volume, "claimName")),
+                   dc_lineage_first_name(&before, claim)) == 0 &&
+            dc_lineage_continues(&after, &before, earlier->name))
+            return true;
+    }
+    return false;
 }
 
 /* An unready snapshot does not count as a later copy of a ready one. */

@@ -32,8 +32,8 @@ static void refuse_exclusion(const json_t *status, struct dc_ws_refusal *ret)
     }
 }
 
-bool dc_ws_check_continue(const struct dc_view *v, const json_t *schedule,
-                          struct dc_ws_check *check, struct dc_outcome *out)
+bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,
+                          struct dc_outcome *out)
 {
     struct dc_ws_refusal refusal = {0};
 

@@ -20,8 +20,8 @@ struct dc_ws_check {
  * Handles the view's responses if they belong to this check. Returns true if it added further
  * reads to `out`.
  */
-bool dc_ws_check_continue(const struct dc_view *v, const json_t *schedule,
-                          struct dc_ws_check *check, struct dc_outcome *out);
+bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,
+                          struct dc_outcome *out);
 /* Starts the next attempt, or sets a timer for it. */
 void dc_ws_check_start(const struct dc_view *v, const json_t *schedule,
                        struct dc_ws_check *check, struct dc_outcome *out);

@@ -397,7 +397,7 @@ static void warn_of_deleted_volume(struct dc_view *v, const json_t *snapshot,
     }
 }
 
-static void begin_snapshot(const struct dc_view *v, const json_t *snapshot, struct memory *m,
+static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct memory *m,
                            struct dc_outcome *out)
 {
     json_t *schedule = dc_json_at(snapshot, "status.schedule");

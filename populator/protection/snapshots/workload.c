@@ -3,7 +3,7 @@
  * snapshots/workload.c - finds the PVCs, pods and other objects that belong to a workload.
  *
  * PVC names and PodSpec fields follow Kubernetes v1.36. VM fields, labels and annotations
- * follow kubevirt.io/api v1.6, core/v1/types.go and schema.go.
+ * follow kubevirt.io/api v1.9, core/v1/types.go and schema.go.
  */
 #include "snapshots/workload.h"
 
@@ -138,10 +138,10 @@ static const char *type_of(const json_t *volume)
 }
 
 /*
- * Returns the name of the volume's PVC, or NULL. A DataVolume's PVC has the same name, and a
- * VM's `ephemeral` volume is an overlay on a persistent PVC.
+ * A DataVolume's PVC has the same name, and a VM's `ephemeral` volume is an overlay on a
+ * persistent PVC.
  */
-static const char *claim_of(const json_t *volume)
+const char *dc_ws_get_claim_name(const json_t *volume)
 {
     static const char *const paths[] = {"persistentVolumeClaim.claimName", "dataVolume.name",
                                         "memoryDump.claimName",
@@ -157,7 +157,7 @@ static const char *claim_of(const json_t *volume)
 static bool add_volume(struct dc_ws_volumes *v, const json_t *volume, const char *pod)
 {
     const char *name = dc_json_text_or_empty(volume, "name");
-    const char *claim = claim_of(volume);
+    const char *claim = dc_ws_get_claim_name(volume);
     char text[512];
 
     if (claim)
@@ -240,17 +240,21 @@ static bool add_set_claims(struct dc_ws_volumes *v, const json_t *set, const jso
  */
 static bool add_vm_state_pvcs(struct dc_ws_volumes *v, const json_t *vm, const json_t *claims)
 {
-    const char *name = dc_name(vm);
+    const char *name = dc_name(vm), *legacy = NULL;
     const json_t *claim;
+    bool is_found = false;
     size_t i;
 
     json_array_foreach (claims, i, claim) {
-        const char *state_of = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
-
-        if (state_of && strcmp(state_of, name) == 0 && !add_claim(v, dc_name(claim)))
+        if (dc_is_legacy_vm_state_pvc(claim, name))
+            legacy = dc_name(claim);
+        if (!dc_is_vm_state_pvc(claim, name))
+            continue;
+        if (!add_claim(v, dc_name(claim)))
             return false;
+        is_found = true;
     }
-    return true;
+    return is_found || !legacy || add_claim(v, legacy);
 }
 
 /*

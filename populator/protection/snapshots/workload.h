@@ -7,12 +7,13 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "kube/resource.h"
+#include "kube/vm_state.h"
 
 /* The most volumes per snapshot, so that its status fits in one API object. */
 #define DC_WS_VOLUMES 256
 
 /* KubeVirt's label on the PVC with a VM's TPM and UEFI state. Its value is the VM's name. */
-#define DC_WS_LABEL_STATE_OF "persistent-state-for"
+#define DC_WS_LABEL_STATE_OF DC_LABEL_VM_STATE
 
 /* Parses the kind in a WorkloadSnapshot's spec.source. Returns false if it is unsupported. */
 bool dc_ws_parse_source_kind(const json_t *source, enum dc_kube_kind *ret);
@@ -47,6 +48,9 @@ void dc_ws_volumes_done(struct dc_ws_volumes *v);
  * Returns NULL if it has none or belongs to a DataVolume.
  */
 json_t *dc_ws_declared_source(const json_t *claim);
+
+/* Returns the PVC's name in an item of a pod's or VM's `volumes`, or NULL. */
+const char *dc_ws_get_claim_name(const json_t *volume);
 
 /* Returns true if the pod uses the named PVC and has not finished. */
 bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim);

@@ -36,7 +36,7 @@ static struct dc_catalogue make_catalogue(const char *const *backups)
         b->has_manifests = !strstr(text, "unfinished");
         b->is_ours = strstr(text, "ours");
         b->volumes = json_pack("[s]", strstr(text, "logs") ? "logs" : "data");
-        b->lineages = json_pack("{ss}", "data", text);
+        b->lineages = json_pack("{ss ss}", "data", text, "logs", text);
         if (!strstr(text, "unowned"))
             b->owner.owner[0] = strstr(text, "foreign") ? 'b' : 'a';
     }
@@ -51,6 +51,11 @@ static void being_later_does_not_continue_a_backup(void **state)
     } rows[] = {
         {"line=a", "line=a foreign", true},
         {"line=a", "line=a logs", false},
+        {"line=a", "line=a logs was=data", true},
+        {"line=a was=logs", "line=a logs", true},
+        {"line=a", "line=b logs was=data", false},
+        {"line=a alias=b", "line=b", true},
+        {"line=a", "line=b alias=a", true},
         {"line=a", "line=b", false},
         {"line=a", "line=b after=a@86400", true},
         {"line=a", "line=b after=c@1,a@86400", true},

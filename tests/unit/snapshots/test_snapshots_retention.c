@@ -10,6 +10,7 @@
 #define UNREADY   ".status.readyToUse=false "
 #define FAILED    ".status.phase=Failed "
 #define RECREATED "s3=null s1" LINEAGE "line=a s2" LINEAGE "line=b "
+#define RENAMED   RECREATED "s2.status.volumes.0.claimName=new s2" LINEAGE
 #define OF_POD    RECREATED "s1.status.workload.spec.volumes=[{'name':'v','ephemeral':{}}] "
 #define CLAIMS(name) \
     "s1.status.volumes.0.claimName=" name " s2.status.volumes.0.claimName=" name " "
@@ -87,6 +88,11 @@ static void the_last_copy_of_a_pvc_is_kept(void **state)
         {RECREATED "s2" LINEAGE "'line=b after=a@9'", "delete:s1"},
         {RECREATED "s1" LINEAGE "null", "delete:s1"},
         {RECREATED "s2" LINEAGE "null", "delete:s1"},
+        {RECREATED "s1" LINEAGE "'line=a alias=b'", "delete:s1"},
+        {RENAMED "'line=a was=data'", "delete:s1"},
+        {RENAMED "'line=b was=data'", "spare:s1"},
+        {RENAMED "line=a", "spare:s1"},
+        {RENAMED "line=a s1" LINEAGE "'line=a was=new'", "delete:s1"},
         /* The PVC of an ephemeral volume is meant to be discarded with its pod. */
         {OF_POD CLAIMS("db-v"), "delete:s1"},
         {OF_POD CLAIMS("ab-v"), "spare:s1"},

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_snapshots_lineage.c - when a new PV continues the history of the one that it replaces. */
+#include "lib/scene.h"
+
+#include "snapshots/lineage.h"
+
+#define LINEAGE      "@" DC_ANNOTATION_LINEAGE "="
+#define CREATED(day) ".metadata.creationTimestamp=2025-01-0" #day "T00:00:00Z "
+#define DELETED(day) ".metadata.deletionTimestamp=2025-01-0" #day "T00:00:00Z "
+#define STATE        "#" DC_LABEL_VM_STATE "=vm "
+#define POPULATED    "pv@" DC_ANNOTATION_POPULATED_FROM "="
+#define BY_BINDER    "@" DC_ANNOTATION_BOUND_BY_CONTROLLER "=yes "
+#define NEW                                                                         \
+    "new.kind=PersistentVolumeClaim new.spec.volumeName=pv new.status.phase=Bound " \
+    "pv.kind=PersistentVolume pv.spec.claimRef.uid=new new" CREATED(5)
+
+static void read_lineage(struct scene *s)
+{
+    dc_autojson json_t *text = dc_ws_get_lineage(scene_get(s, "new"), scene_get(s, "pv"));
+
+    scene_add(s, true, "%s", text ? json_string_value(text) : "none");
+}
+
+static void the_annotation_of_a_pvc_needs_evidence_on_its_pv(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "line=pv"},
+        {"pv=null", "none"},
+        {"pv" LINEAGE "line=a new" LINEAGE "line=b", "line=a"},
+        {"pv" LINEAGE "from=b", "from=b line=pv"},
+        {"new" LINEAGE "line=a", "line=pv"},
+        {"new" LINEAGE "line=a " POPULATED "n/seed", "line=pv"},
+        {"new" LINEAGE "line=a " POPULATED "n/restore-1-0", "line=a"},
+        {"new" LINEAGE "line=a " POPULATED "n/restore-1-0 new" BY_BINDER, "line=pv"},
+        {"new" LINEAGE "after=a@1", "line=pv"},
+        {"new" LINEAGE "after=a@1 " POPULATED "n/data", "line=pv after=a@1"},
+        {"new" LINEAGE "after=a@1 " POPULATED "n/data pv" BY_BINDER, "line=pv"},
+    };
+
+    (void)state;
+    scene_check(NEW, rows, DC_LEN(rows), read_lineage);
+}
+
+#define OLD                                                                         \
+    "old.kind=PersistentVolumeClaim old.spec.volumeName=a a.kind=PersistentVolume " \
+    "a.spec.claimRef.uid=old old" CREATED(1)
+#define CONTINUED "line=a alias=pv was=old"
+
+static void watch_state(struct scene *s)
+{
+    if (!dc_ws_vm_state_reconciler.selects(NULL, scene_get(s, "new")))
+        return;
+    dc_ws_vm_state_reconciler.reconcile(s->view, scene_get(s, "new"), NULL, &s->out);
+    assert_true(s->out.finished);
+    for (size_t i = 0; i < s->out.n_requests; i++) {
+        assert_string_equal(s->out.requests[i].ref.name, "pv");
+        scene_add(s, true, "%s",
+                  dc_json_annotation(s->out.requests[i].body, DC_ANNOTATION_LINEAGE));
+    }
+}
+
+static void a_state_is_handed_over_only_if_both_pvcs_existed_together(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", CONTINUED},
+        {"old" DELETED(6), CONTINUED},
+        {"old" DELETED(5), ""},
+        {"old" CREATED(5), ""},
+        {"old=null", ""},
+        {"a=null", ""},
+        {"old#" DC_LABEL_VM_STATE "=other", ""},
+        {"a" LINEAGE "'line=z alias=a was=first'", "line=z alias=pv was=first"},
+        {"pv.spec.claimRef.uid=other", ""},
+        {"pv" LINEAGE "line=b", ""},
+        {POPULATED "n/backup", ""},
+        {"new.spec.dataSourceRef={}", ""},
+        {"new" DELETING, ""},
+    };
+
+    (void)state;
+    scene_check(NEW OLD "new" STATE "old" STATE, rows, DC_LEN(rows), watch_state);
+}
+
+/* In the snapshot, the VM's disk `root` was the PVC `old`. It is now the PVC `new`. */
+#define DISK(claim) \
+    "spec.volumes=[{'name':'cd'},{'name':'root','dataVolume':{'name':'" claim "'}}] "
+// clang-format off
+#define EARLIER(s, line) \
+    s ".kind=WorkloadSnapshot " s ".status.sourceUID=vm " s CREATED(3) \
+    s ".status.workload.spec.template." DISK("old") \
+    s ".status.volumes=[{'claimName':'old','volumeSnapshotName':'of-" s "'}] " \
+    s ".status.volumes.0.claim" LINEAGE "line=" line " "
+#define REPLACED \
+    NEW EARLIER("s", "a") "vm.metadata={'name':'vm','uid':'vm'} vm.spec.template." DISK("new")
+#define CUT(name, handle) \
+    name ".kind=VolumeSnapshot " name ".status.boundVolumeSnapshotContentName=c" name " " \
+    "c" name ".kind=VolumeSnapshotContent c" name ".spec.source.volumeHandle=" handle " "
+// clang-format on
+#define FROM_SNAPSHOT "new.spec.dataSource={'kind':'VolumeSnapshot','name':'v'} "
+#define RESTORED      FROM_SNAPSHOT CUT("v", "h") CUT("of-s", "h")
+#define BY_KUBEVIRT   "new#restore.kubevirt.io/source-vm-name="
+#define NO_DISK       "vm.spec=null vmi.spec=null "
+#define MIGRATED_VOLUMES                                      \
+    ".migratedVolumes=[{'sourcePVCInfo':{'claimName':'old'}," \
+    "'destinationPVCInfo':{'claimName':'new'}}] "
+#define MIGRATED "vm.status.volumeUpdateState.volumeMigrationState" MIGRATED_VOLUMES
+#define RUNNING \
+    "vmi.metadata.name=vm vmi.status.migrationState={} vmi." DISK("new") "vmi" CREATED(2)
+#define CONDITION(type) "vm.status.conditions=[{'status':'True','type':'" type "'}]"
+
+static void take_snapshot(struct scene *s)
+{
+    dc_autojson json_t *claims = scene_list(s, DC_KUBE_PVC);
+    dc_autojson json_t *volumes = json_pack("{sO}", "new", scene_get(s, "pv"));
+    dc_autojson json_t *snapshot = json_pack("{s{ss}}", "metadata", "namespace", "n");
+    json_t *claim =
+        json_pack("{s{s{ss}}}", "metadata", "annotations", DC_ANNOTATION_LINEAGE, "line=pv");
+    dc_autojson json_t *status =
+        json_pack("{s[{ss so}]}", "volumes", "claimName", "new", "claim", claim);
+    const struct dc_ws_findings f = {.workload = json_object_get(s->objects, "vm"),
+                                     .instance = json_object_get(s->objects, "vmi"),
+                                     .claims = claims,
+                                     .volumes = volumes};
+
+    assert_true(dc_ws_continue_histories(s->view, snapshot, &f, status));
+    scene_add(s, true, "%s",
+              dc_ws_is_migration_target(f.workload, f.instance, "new")
+                  ? "refused"
+                  : dc_json_annotation(claim, DC_ANNOTATION_LINEAGE));
+}
+
+static void a_restored_volume_continues_the_history_of_its_role(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "line=pv"},
+        {RESTORED, CONTINUED},
+        {RESTORED "v" CREATED(5), CONTINUED},
+        {RESTORED "v" CREATED(6), "line=pv"},
+        {RESTORED "cv.spec.source.volumeHandle=other", "line=pv"},
+        {RESTORED "new.spec.dataSource.kind=PersistentVolumeClaim", "line=pv"},
+        {RESTORED "new.spec.dataSourceRef={} new" BY_BINDER "pv" BY_BINDER, "line=pv"},
+        {RESTORED "s.spec.source.name=other", "line=pv"},
+        {RESTORED "s.status.volumes.0.claim=null", "line=pv"},
+        {RESTORED NO_DISK, "line=pv"},
+        {RESTORED "vm.spec.template." DISK("old"), "line=pv"},
+        {RESTORED NO_DISK "s.status.volumes.0.claimName=new", "line=a alias=pv was=new"},
+        {RESTORED EARLIER("t", "b"), CONTINUED},
+        {RESTORED EARLIER("t", "pv"), "line=pv"},
+        {FROM_SNAPSHOT, "line=pv"},
+        {FROM_SNAPSHOT BY_KUBEVIRT "vm", CONTINUED},
+        {FROM_SNAPSHOT BY_KUBEVIRT "other", "line=pv"},
+        {FROM_SNAPSHOT BY_KUBEVIRT "vm vm.metadata.uid=recreated", "line=pv"},
+        {BY_KUBEVIRT "vm", "line=pv"},
+        /* An earlier snapshot has seen the evidence. */
+        {"s.status.volumes.0.claim" LINEAGE "'line=a alias=pv'", CONTINUED},
+    };
+
+    (void)state;
+    scene_check(REPLACED, rows, DC_LEN(rows), take_snapshot);
+}
+
+static void a_migrated_volume_continues_the_history_of_its_role(void **state)
+{
+    static const struct scene_row rows[] = {
+        {MIGRATED, CONTINUED},
+        {MIGRATED "s.status.volumes.0.claimName=new", "line=pv"},
+        {MIGRATED EARLIER("t", "b"), "line=b alias=pv was=old"},
+        {MIGRATED EARLIER("t", "b") "t" CREATED(2), CONTINUED},
+        {MIGRATED EARLIER("t", "b") "t.status=null", CONTINUED},
+        {MIGRATED CONDITION("VolumesChange"), "refused"},
+        {MIGRATED CONDITION("ManualRecoveryRequired"), "refused"},
+        {CONDITION("VolumesChange"), "line=pv"},
+        {"vmi.status" MIGRATED_VOLUMES, "refused"},
+        {RUNNING, CONTINUED},
+        {RUNNING "vmi.status=null", "line=pv"},
+        {RUNNING "vmi" CREATED(3), "line=pv"},
+        {RUNNING "new" CREATED(3), CONTINUED},
+        {RUNNING "new" CREATED(2), "line=pv"},
+        {RUNNING "vmi." DISK("old"), "line=pv"},
+        {RUNNING "vmi.spec.volumes.1.dataVolume.hotpluggable=true", "line=pv"},
+        {RUNNING "vmi.spec.volumes.1.persistentVolumeClaim.hotpluggable=true", "line=pv"},
+        {RUNNING "vmi.spec.volumes.1.memoryDump={}", "line=pv"},
+        {RUNNING NO_DISK "new" STATE "s.status.volumes.0.claim" STATE, CONTINUED},
+        {RUNNING NO_DISK "new" STATE, "line=pv"},
+    };
+
+    (void)state;
+    scene_check(REPLACED, rows, DC_LEN(rows), take_snapshot);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_annotation_of_a_pvc_needs_evidence_on_its_pv),
+        cmocka_unit_test(a_state_is_handed_over_only_if_both_pvcs_existed_together),
+        cmocka_unit_test(a_restored_volume_continues_the_history_of_its_role),
+        cmocka_unit_test(a_migrated_volume_continues_the_history_of_its_role),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
