@@ -21,9 +21,10 @@ rules:
     resources: [workloadsnapshots/status]
     verbs: [patch]
   # VolumeExports, and where each can be downloaded. They are deleted some time after they have expired.
+  # patch: the annotation that identifies a copy restored from a backup.
   - apiGroups: [protection.decant.dev]
     resources: [volumeexports]
-    verbs: [list, watch, delete]
+    verbs: [list, watch, patch, delete]
   - apiGroups: [protection.decant.dev]
     resources: [volumeexports/status]
     verbs: [patch]

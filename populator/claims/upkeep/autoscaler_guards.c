@@ -64,14 +64,14 @@ static json_t *make_spec(const json_t *worker, const char *node)
 static json_t *make_guard(const json_t *template, const json_t *home, const json_t *node)
 {
     /*  */
-    dc_autojson json_t *metadata = json_pack(
-        "{ss+ ss s{ss ss} s{ss ss} s[{ss ss ss ss sb}]}", "name", PREFIX, dc_uid(node),
-        "namespace", dc_name(home),                                                     /*  */
-        "labels", "app.kubernetes.io/name", "decant-guard", DC_LABEL_NO_BACKUP, "true", /*  */
-        "annotations", "cluster-autoscaler.kubernetes.io/safe-to-evict", "false",
-        "karpenter.sh/do-not-disrupt", "true", /*  */
-        "ownerReferences", "apiVersion", "v1", "kind", "Namespace", "name", dc_name(home),
-        "uid", dc_uid(home), "controller", 1);
+    dc_autojson json_t *metadata =
+        json_pack("{ss+ ss s{ss} s{ss ss} s[{ss ss ss ss sb}]}", "name", PREFIX, dc_uid(node),
+                  "namespace", dc_name(home),                         /*  */
+                  "labels", "app.kubernetes.io/name", "decant-guard", /*  */
+                  "annotations", "cluster-autoscaler.kubernetes.io/safe-to-evict", "false",
+                  "karpenter.sh/do-not-disrupt", "true", /*  */
+                  "ownerReferences", "apiVersion", "v1", "kind", "Namespace", "name",
+                  dc_name(home), "uid", dc_uid(home), "controller", 1);
 
     if (!dc_opt_out_of_meshes(metadata))
         return NULL;

@@ -12,6 +12,7 @@
 #include "exports/bucket_layout.h"
 #include "exports/reader/volume.h"
 #include "runtime/frame/cached_pod.h"
+#include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
 #include "shared/volumes/node_selection.h"
 
@@ -240,8 +241,8 @@ static void close_context(void *context)
 static const enum dc_kube_kind kinds[] = {DC_KUBE_VOLUMEEXPORT};
 
 static const struct dc_reconciler *const reconcilers[] = {
-    &dc_ex_serve_reconciler, &dc_ex_push_reconciler, &dc_ex_schedule_reconciler,
-    &dc_ex_leftover_reconciler, &dc_ex_orphan_reconciler};
+    &dc_ex_serve_reconciler,    &dc_ex_push_reconciler,   &dc_ex_schedule_reconciler,
+    &dc_ex_leftover_reconciler, &dc_ex_orphan_reconciler, &dc_export_guard};
 
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_POD, .changed = on_pod_changed},

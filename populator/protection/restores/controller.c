@@ -18,6 +18,7 @@
 #include "restores/restores.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/health.h"
+#include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
 #include "runtime/progress_state.h"
 
@@ -543,8 +544,8 @@ static const struct dc_reconciler health = {
     .reconcile = dc_health_refresh,
 };
 
-static const struct dc_reconciler *const reconcilers[] = {&restores, &health,
-                                                          &dc_wr_old_volume_reconciler};
+static const struct dc_reconciler *const reconcilers[] = {
+    &restores, &health, &dc_wr_old_volume_reconciler, &dc_restore_guard};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_WORKLOADSNAPSHOT},
     {.kind = DC_KUBE_PVC},

@@ -3,6 +3,7 @@
 #include "snapshots/controller.h"
 
 #include "base/num.h"
+#include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
 #include "snapshots/lineage.h"
@@ -119,7 +120,8 @@ static bool has_other_phase(const json_t *old, const json_t *now)
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT};
 static const struct dc_reconciler *const reconcilers[] = {
-    &dc_ws_snapshot_reconciler, &dc_ws_schedule_reconciler, &dc_ws_vm_state_reconciler};
+    &dc_ws_snapshot_reconciler, &dc_ws_schedule_reconciler, &dc_ws_vm_state_reconciler,
+    &dc_snapshot_guard};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_SNAPSHOT},
     {.kind = DC_KUBE_GROUPSNAPSHOT},

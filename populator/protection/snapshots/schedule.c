@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/frame/restored_objects.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/expiry.h"
 #include "snapshots/schedule_check.h"
@@ -186,11 +187,13 @@ static const char *find_new_request(const json_t *schedule)
 }
 
 /*
- * A schedule that is created suspended may have been restored from a backup. Its backupRequest
- * is then stale, and its PVCs may not have their data yet.
+ * The backupRequest of a restored schedule is stale, and its PVCs may not have their data yet.
+ * `backups recover` creates schedules suspended.
  */
 static bool may_be_from_backup(const json_t *schedule)
 {
+    if (!dc_json_at(schedule, "status.phase") && dc_is_restored_object(schedule))
+        return true;
     return dc_json_int(schedule, "metadata.generation") == 1 &&
            dc_json_bool(schedule, "spec.suspend");
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/num.h"
+#include "runtime/frame/restored_objects.h"
 #include "runtime/names.h"
 
 /* The label on the VolumeExport that holds the VirtualMachineExport's UID. */
@@ -28,8 +29,8 @@ static json_t *make_export(const json_t *vmexport, const char *name)
     json_t *metadata = json_object_get(export, "metadata");
 
     return dc_json_put(metadata, "labels",
-                       json_pack("{ss ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
-                                 DC_LABEL_NO_BACKUP, "true", LABEL_UID, dc_uid(vmexport))) &&
+                       json_pack("{ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
+                                 LABEL_UID, dc_uid(vmexport))) &&
                    dc_json_append(metadata, "ownerReferences",
                                   dc_owner_ref(DC_KUBE_VMEXPORT, vmexport, false))
                ? dc_steal(export)
@@ -121,7 +122,7 @@ static const struct dc_reconciler reconciler = {
 };
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_VMEXPORT, DC_KUBE_VOLUMEEXPORT};
-static const struct dc_reconciler *const reconcilers[] = {&reconciler};
+static const struct dc_reconciler *const reconcilers[] = {&reconciler, &dc_vmexport_guard};
 static const struct dc_watch watches[] = {{.kind = DC_KUBE_VOLUMEEXPORT}};
 
 const struct dc_controller dc_vmexports_controller = {

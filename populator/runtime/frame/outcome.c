@@ -10,6 +10,7 @@
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/condition.h"
 #include "runtime/frame/reconciler.h"
+#include "runtime/names.h"
 
 void dc_outcome_done(struct dc_outcome *out)
 {
@@ -89,6 +90,24 @@ void dc_add_event(struct dc_outcome *out, enum dc_kube_event_type type, const ch
 
 /* --- Requests and jobs --- */
 
+/* Whether Decant creates the object only for its own use, and recreates it when needed. */
+static bool is_temporary(enum dc_kube_kind kind, const json_t *object)
+{
+    return kind == DC_KUBE_IMPORT || kind == DC_KUBE_CLONE || kind == DC_KUBE_UPLOAD ||
+           kind == DC_KUBE_POPULATION || kind == DC_KUBE_VOLUMEEXPORT || kind == DC_KUBE_POD ||
+           kind == DC_KUBE_SECRET || dc_json_label(object, DC_LABEL_TEMPORARY);
+}
+
+/* Copies the metadata first, because other objects may share it. */
+static bool exclude_from_backups(json_t *object)
+{
+    json_t *metadata = json_deep_copy(json_object_get(object, "metadata"));
+
+    return dc_json_put(object, "metadata", metadata) &&
+           dc_json_put(dc_json_object_at(metadata, "labels"), DC_LABEL_NO_BACKUP,
+                       json_string("true"));
+}
+
 void dc_add_request(struct dc_outcome *out, const struct dc_kube_request *request, json_t *body)
 {
     struct dc_kube_request r = *request;
@@ -107,6 +126,8 @@ void dc_add_request(struct dc_outcome *out, const struct dc_kube_request *reques
     for (size_t i = 0; i < DC_LEN(texts); i++)
         if (*texts[i])
             *texts[i] = json_string_value(hold_value(out, json_string_nocheck(*texts[i])));
+    if (r.verb == DC_KUBE_CREATE && !r.ref.subresource && is_temporary(r.ref.kind, body))
+        out->incomplete |= !exclude_from_backups(body);
     r.body = has_body || body ? hold_value(out, body) : NULL;
 
     struct dc_kube_request *all = reallocarray(out->requests, out->n_requests + 1, sizeof r);

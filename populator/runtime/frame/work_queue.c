@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "decant/log.h"
 #include "runtime/frame/health.h"
+#include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
 
 /*
@@ -246,9 +247,11 @@ static void reconcile_entry(struct dc_entry_head *e, const json_t *object, uint6
     dc_turn_get_results(e->turn, &v);
 
     e->busy = true;
-    r->reconcile(&v, object, e->state, &out);
-    if (r->act)
-        r->act(w->context, object, e->state);
+    if (dc_may_reconcile(&v, r, object)) {
+        r->reconcile(&v, object, e->state, &out);
+        if (r->act)
+            r->act(w->context, object, e->state);
+    }
     if (object && out.status)
         dc_set_status(&out, dc_health_add(r->kind, object, out.status, out.is_failing, v.now));
     dc_turn_free(dc_steal(e->turn));

@@ -51,9 +51,8 @@ int dc_ex_drill_read_volumes(const json_t *export,
  */
 static json_t *make_labels(const json_t *export)
 {
-    return json_pack("{ss ss ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
-                     DC_LABEL_TEMPORARY, "true", DC_LABEL_DRILL_OF, dc_uid(export),
-                     DC_LABEL_NO_BACKUP, "true");
+    return json_pack("{ss ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
+                     DC_LABEL_TEMPORARY, "true", DC_LABEL_DRILL_OF, dc_uid(export));
 }
 
 /* Returns the StorageClass for the test PVC, or NULL for the cluster's default. */

@@ -219,8 +219,7 @@ static json_t *make_secret(const json_t *export, const char *name)
         return NULL;
     for (size_t i = 0; i < sizeof bytes; i++)
         (void)snprintf(token + 2 * i, 3, "%02x", bytes[i]);
-    json_t *labels = json_pack("{ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
-                               DC_LABEL_NO_BACKUP, "true");
+    json_t *labels = json_pack("{ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER);
     json_t *made = json_pack("{ss ss so ss s{ss}}", "apiVersion", "v1", "kind", "Secret",
                              "metadata", dc_ex_owned_metadata(export, name, labels), "type",
                              "Opaque", "stringData", "token", token);

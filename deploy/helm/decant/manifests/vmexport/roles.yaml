@@ -9,7 +9,7 @@ rules:
   # Where each can be downloaded. They are deleted when they expire.
   - apiGroups: [export.kubevirt.io]
     resources: [virtualmachineexports]
-    verbs: [list, watch, delete]
+    verbs: [list, watch, patch, delete]
   - apiGroups: [export.kubevirt.io]
     resources: [virtualmachineexports/status]
     verbs: [patch]

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_runtime_restored_objects.c - which recreated objects may run, and how the others end. */
+#include "lib/scene.h"
+
+#include <string.h>
+
+#include "runtime/frame/restored_objects.h"
+#include "runtime/names.h"
+
+#define IDENTITY "@" DC_ANNOTATION_IDENTITY "="
+#define OWN      "o" IDENTITY "o/o "
+#define RESTORED "o" IDENTITY "o/old "
+#define VELERO   "o#velero.io/restore-name=r "
+#define APPLIED(uid) \
+    "o@" DC_ANNOTATION_MANIFEST "='{\\'metadata\\':{\\'uid\\':\\'" uid "\\'}}' "
+#define STARTED(at) \
+    "o.metadata.creationTimestamp=t2 o.status={'phase':'InProgress','startTime':'" at "'} "
+#define ENDED "o.status={'phase':'Failed','conditions':[{'reason':'RestoredObject'}]} "
+
+static void run_guard(struct scene *s)
+{
+    static const struct dc_reconciler *const guards[] = {&dc_snapshot_guard, &dc_restore_guard,
+                                                         &dc_export_guard, &dc_vmexport_guard};
+    const json_t *object = scene_get(s, "o");
+    const struct dc_reconciler *guard = guards[0];
+
+    for (size_t i = 0; i < DC_LEN(guards); i++)
+        if (dc_json_text_is(object, "kind", dc_kube_resource(guards[i]->kind)->kind))
+            guard = guards[i];
+    const struct dc_reconciler other = {.kind = guard->kind};
+
+    assert_true(dc_may_reconcile(s->view, guard, object));
+    assert_true(dc_may_reconcile(s->view, &other, NULL));
+    assert_true(
+        dc_may_reconcile(s->view, &(struct dc_reconciler){.kind = DC_KUBE_PVC}, object));
+    scene_add(s, dc_may_reconcile(s->view, &other, object), "runs");
+    scene_add(s, !guard->selects(NULL, object), "unguarded");
+    guard->reconcile(s->view, object, NULL, &s->out);
+    assert_false(s->out.incomplete);
+
+    const json_t *status = s->out.status;
+    const json_t *condition = json_array_get(dc_json_at(status, "conditions"), 0);
+    const json_t *body = s->out.n_requests > 0 ? s->out.requests->body : NULL;
+    const char *identity = dc_json_annotation(body, DC_ANNOTATION_IDENTITY);
+
+    assert_true(s->out.n_requests <= 1);
+    assert_false(dc_json_at(status, "stopped") || dc_json_at(status, "links"));
+    scene_add(s, status, "%s %s=%s", dc_json_text_or_empty(status, "phase"),
+              dc_json_text_or_empty(condition, "type"),
+              dc_json_text_or_empty(condition, "status"));
+    scene_add(s, strstr(dc_json_text_or_empty(condition, "message"), "halfway"), "halfway");
+    scene_add(s, identity, "%s", identity ? identity : "");
+    scene_add(s, dc_json_bool(body, "spec.suspend"), "suspends");
+    scene_add(s, json_is_array(body), "removes %s",
+              dc_json_text_or_empty(dc_json_find(body, "op", "remove"), "path"));
+    scene_add(s, s->out.events, "warns");
+}
+
+static void a_restore_runs_once(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "o/o"},
+        {"o" DELETING, "runs unguarded"},
+        {OWN, "runs unguarded"},
+        {OWN VELERO, "runs unguarded"},
+        {RESTORED, "Failed Complete=False warns"},
+        {VELERO "o" IDENTITY "p/old", "o/o"},
+        {"o" IDENTITY "other/old", "o/o"},
+        {VELERO, "o/unknown"},
+        {APPLIED("old"), "o/unknown"},
+        {APPLIED("o"), "o/o"},
+        {APPLIED(""), "o/o"},
+        {VELERO "o.status.phase=Failed", "runs o/o"},
+        {VELERO STARTED("t2"), "runs o/o"},
+        {VELERO STARTED("t1"), "o/unknown"},
+        {STARTED("t1"), "runs o/o"},
+        {RESTORED STARTED("t3"), "runs unguarded"},
+        {RESTORED STARTED("t1") "o.status.replacing=true",
+         "Failed Complete=False halfway warns"},
+        {RESTORED "o.status={'phase':'Failed','stopped':true}",
+         "Failed Complete=False halfway warns"},
+        {RESTORED "o.status.phase=Succeeded", ""},
+        {OWN ENDED "o.metadata.finalizers=['a']", ""},
+        {RESTORED ENDED
+         "o.metadata.finalizers=['protection.decant.dev/a','protection.decant.dev/b']",
+         "removes /metadata/finalizers/0"},
+    };
+
+    (void)state;
+    scene_check("o.kind=WorkloadRestore ", rows, DC_LEN(rows), run_guard);
+}
+
+static void only_schedules_and_complete_snapshots_continue(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "Failed Ready=False warns"},
+        {"o.spec.schedule=x", "runs"},
+        {"o.status.phase=Succeeded o.metadata.finalizers=['protection.decant.dev/a']", "runs"},
+        {"o.kind=VirtualMachineExport o.status.links={}", "Terminated Ready=False warns"},
+    };
+
+    (void)state;
+    scene_check("o.kind=WorkloadSnapshot " RESTORED, rows, DC_LEN(rows), run_guard);
+}
+
+static void an_export_continues_only_with_its_schedule(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "suspends warns"},
+        {"db.spec.suspend=true", "runs"},
+        {"db" IDENTITY "db/db", "runs"},
+        {"db=null", "runs"},
+        {"o.status.phase=Scheduled", "runs"},
+        {"db.spec=null", "Terminated Ready=False warns"},
+        {"o.spec.destination=null", "Terminated Ready=False warns"},
+        {"o.spec.source.kind=VolumeSnapshot", "Terminated Ready=False warns"},
+        {"o.status.sourceUID=x", "Terminated Ready=False warns"},
+    };
+
+    (void)state;
+    scene_check("o.kind=VolumeExport " RESTORED
+                "o.spec={'destination':{},'source':{'kind':'WorkloadSnapshot','name':'db'}} "
+                "db.kind=WorkloadSnapshot db.spec.schedule=x db" IDENTITY "db/old ",
+                rows, DC_LEN(rows), run_guard);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_restore_runs_once),
+        cmocka_unit_test(only_schedules_and_complete_snapshots_continue),
+        cmocka_unit_test(an_export_continues_only_with_its_schedule),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
