@@ -34,6 +34,14 @@ static enum dc_ic_obstacle find_obstacle(struct dc_view *v, const json_t *dv)
     return DC_IC_NO_OBSTACLE;
 }
 
+/* Any other unbound PVC may be waiting for its data from a backup. */
+static bool is_created_by(const json_t *claim, const json_t *dv)
+{
+    const char *creator = dc_json_annotation(claim, DC_DV_ANNOTATION_CREATED_FOR);
+
+    return creator && strcmp(creator, dc_uid(dv)) == 0;
+}
+
 static void observe_datavolume(struct dc_view *v, const json_t *image, struct dc_ic_image *ret)
 {
     const json_t *claim = dc_view_get(v, DC_KUBE_PVC, dc_namespace(image), dc_name(image));
@@ -54,6 +62,7 @@ static void observe_datavolume(struct dc_view *v, const json_t *image, struct dc
     }
     ret->obstacle = find_obstacle(v, image);
     ret->may_have_data = dc_json_text_is(claim, "status.phase", "Bound") ||
+                         (claim && !is_created_by(claim, image)) ||
                          dc_json_annotation(image, DC_ANNOTATION_CDI_PRE_POPULATED);
     if (strcmp(phase, "Failed") == 0 || strcmp(reason, "Error") == 0 ||
         strcmp(reason, "ImagePullFailed") == 0) {
@@ -98,7 +107,7 @@ static void observe_lone_claim(struct dc_view *v, const json_t *claim, struct dc
         .step = data == DC_DATA_PRESENT   ? DC_IC_COMPLETE
                 : data == DC_DATA_MISSING ? DC_IC_FAILED
                                           : DC_IC_WAITING,
-        .may_have_data = data != DC_DATA_PRESENT && dc_json_str(claim, "spec.volumeName"),
+        .may_have_data = data != DC_DATA_PRESENT,
         .deleting = dc_json_is_deleting(claim)};
 }
 

@@ -27,7 +27,8 @@
     IMAGE("vs") "vs.kind=VolumeSnapshot vs.status.readyToUse=true " \
     "vs.spec.source.persistentVolumeClaimName=" NAME " "
 // clang-format on
-#define PENDING     "dv.status=null pvc.status=null "
+#define CREATOR     "pvc@" DC_DV_ANNOTATION_CREATED_FOR "="
+#define PENDING     "dv.status=null pvc.status=null " CREATOR "dv "
 #define UNPOPULATED "pvc.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Import'} "
 #define LONE        "dv=null pvc.metadata.ownerReferences=null "
 #define REASON \
@@ -77,6 +78,10 @@ static void an_import_is_complete_only_with_its_data(void **state)
         {"dv=null", "absent"},
         {UNPOPULATED, "waiting may_have_data"},
         {PENDING, "waiting"},
+        {PENDING "pvc=null", "waiting"},
+        {PENDING "pvc.status.phase=Bound", "waiting may_have_data"},
+        {PENDING CREATOR "before-the-backup", "waiting may_have_data"},
+        {PENDING "pvc.metadata.annotations=null", "waiting may_have_data"},
         {PENDING "dv@" DC_ANNOTATION_CDI_PRE_POPULATED "=x", "waiting may_have_data"},
         {PENDING "dv.status.phase=ImportInProgress", "running"},
         {PENDING "dv" LATER "dv.status.phase=Failed", "failed"},
@@ -95,7 +100,7 @@ static void an_import_is_complete_only_with_its_data(void **state)
         {LONE "pvc" USED "t", "complete used=t"},
         {LONE UNPOPULATED, "failed may_have_data (the PVC)"},
         {LONE "pvc.status=null", "waiting may_have_data"},
-        {LONE "pvc.status=null pvc.spec=null", "waiting"},
+        {LONE "pvc.status=null pvc.spec=null", "waiting may_have_data"},
     };
 
     (void)state;
