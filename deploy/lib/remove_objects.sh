@@ -166,6 +166,22 @@ remove_datavolumes()
 # is_going CRD: somebody has deleted it, and only finalizers hold its objects.
 is_going() { [[ -n $(kubectl get crd "$1" --ignore-not-found -o 'jsonpath={.metadata.deletionTimestamp}') ]]; }
 
+# save_schedules FILE: writes the schedules in $WORK/snapshots, and their VolumeExports, as manifests of new objects.
+save_schedules()
+{
+    jq '[.items[] | select(.spec.schedule).metadata | [.namespace, "WorkloadSnapshot", .name]] as $schedules |
+        .items |= map(select(.spec.schedule or (.spec.destination and
+                ([.metadata.namespace, .spec.source.kind, .spec.source.name] | IN($schedules[])))) |
+            select(.metadata.deletionTimestamp | not) |
+            {apiVersion, kind, spec, metadata: (.metadata | {name, namespace, labels, annotations})} |
+            del(.spec.backupRequest, .metadata.labels["velero.io/restore-name"],
+                .metadata.annotations["protection.decant.dev/identity", "kubectl.kubernetes.io/last-applied-configuration"]))' \
+        "$WORK/snapshots" >"$WORK/schedules"
+    [[ $(jq '.items | length' "$WORK/schedules") != 0 ]] || return 0
+    (umask 077 && cp "$WORK/schedules" "$1") || fail "cannot write $1; the CRDs were not deleted"
+    say "Schedules and their VolumeExports are deleted with their CRDs. To restore them later: kubectl apply -f $1"
+}
+
 # remove_snapshots: before their kinds. They own VolumeSnapshots, which people may need more than Decant. Nobody is left
 # who would remove a finalizer.
 remove_snapshots()
@@ -178,13 +194,15 @@ remove_snapshots()
     count=$(jq '.items | length' "$WORK/snapshots")
     ((count > 0)) || return 0
     file=$PWD/decant-snapshots-$(date +%Y%m%d-%H%M%S).json
-    (umask 077 && cp "$WORK/snapshots" "$file") || fail "cannot write $file; the CRDs were not deleted"
+    # Without a kind, kubectl refuses to apply this record of past operations.
+    (umask 077 && jq '{items}' "$WORK/snapshots" >"$file") || fail "cannot write $file; the CRDs were not deleted"
+    save_schedules "$PWD/decant-schedules-${file##*/decant-snapshots-}"
     while read -r namespace kind name; do
         kubectl patch -n "$namespace" "$kind.$ours/$name" --type=merge -p '{"metadata": {"finalizers": null}}' >/dev/null
     done < <(jq -r '.items[] | select(.metadata.finalizers) | "\(.metadata.namespace) \(.kind | ascii_downcase)s \(.metadata.name)"' "$WORK/snapshots")
     remove "workloadsnapshots.$ours" --all -A --cascade=orphan --timeout=120s ||
         fail "WorkloadSnapshots are not deleted yet: kubectl get workloadsnapshots -A; then run this again"
-    say "VolumeSnapshots of WorkloadSnapshots stay, and $file has what was recorded with them, and the VolumeExports"
+    say "VolumeSnapshots of WorkloadSnapshots stay, and $file describes them. That file is for reference, and cannot be applied"
 }
 
 remove_kinds()
