@@ -38,6 +38,22 @@ static int parse_choice(const struct dc_msg_entry *e, const char *usual, const c
     return refuse_value(e, expected, err);
 }
 
+static int parse_restores(const struct dc_msg_entry *e, enum dc_restores *ret,
+                          struct dc_err *err)
+{
+    static const char *const names[] = {[DC_RESTORES_EXACT] = "exact",
+                                        [DC_RESTORES_LOSSY] = "lossy",
+                                        [DC_RESTORES_ARCHIVE] = "archive",
+                                        [DC_RESTORES_REFUSED] = "refused"};
+
+    for (size_t i = 0; i < DC_LEN(names); i++)
+        if (strcmp(e->value, names[i]) == 0) {
+            *ret = (enum dc_restores)i;
+            return 0;
+        }
+    return refuse_value(e, "exact, lossy, archive or refused", err);
+}
+
 static int parse_behaviour(const struct dc_msg_entry *e, struct dc_parameters *p,
                            struct dc_err *err)
 {
@@ -55,7 +71,11 @@ static int parse_behaviour(const struct dc_msg_entry *e, struct dc_parameters *p
     if (strcmp(e->key, "oldData") == 0)
         return parse_choice(e, "false", "true", &p->old_data, err);
     if (strcmp(e->key, "restores") == 0)
-        return parse_choice(e, "exact", "lossy", &p->lossy, err);
+        return parse_restores(e, &p->restores, err);
+    if (strcmp(e->key, "readOnlyRestores") == 0)
+        return parse_choice(e, "copy", "view", &p->creates_views, err);
+    if (strcmp(e->key, "snapshotSize") == 0)
+        return parse_choice(e, "capacity", "used", &p->reports_used_size, err);
     if (strcmp(e->key, "restoreSize") == 0)
         return parse_choice(e, "any", "exact", &p->exact_restore, err);
     if (strcmp(e->key, "snapshots") == 0)
@@ -67,7 +87,8 @@ static int parse_behaviour(const struct dc_msg_entry *e, struct dc_parameters *p
     return dc_fail(
         err, DC_BAD_INPUT, 0,
         "parameter '%.100s' is not known: expected sizeStep, pool, restoreSize, "
-        "restores, snapshots, snapshotLimit, snapshotLifetime, oldData, directory, "
+        "restores, readOnlyRestores, snapshots, snapshotSize, snapshotLimit, "
+        "snapshotLifetime, oldData, directory, "
         "readOnlyMount, accessModes, attachMs, detachMs, deviceMs, snapshotMs or restoreMs",
         e->key);
 }

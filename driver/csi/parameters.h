@@ -25,6 +25,20 @@ enum dc_delay {
 /* The names of the delays, both as parameters and in meta.json. */
 extern const char *const dc_delay_names[DC_DELAYS];
 
+/* The values of the parameter "restores". */
+enum dc_restores {
+    DC_RESTORES_EXACT,
+    /* A writable copy loses ACLs, extended attributes and hard links, like a CephFS clone. */
+    DC_RESTORES_LOSSY,
+    /*
+     * Any restore of a snapshot also loses owners and directory modes, while a clone is exact,
+     * as in csi-driver-nfs (TarUnpack in pkg/nfs/tar.go).
+     */
+    DC_RESTORES_ARCHIVE,
+    /* Snapshots become ready but cannot be restored, like those of OpenEBS LVM's thick volumes. */
+    DC_RESTORES_REFUSED,
+};
+
 /* A zeroed struct has the default behaviour. */
 struct dc_parameters {
     /*
@@ -60,10 +74,17 @@ struct dc_parameters {
      * driver's subDir.
      */
     char directory[DC_POOL_SIZE];
+    /* In a volume's record, this is the loss that has yet to be applied to its files. */
+    enum dc_restores restores;
     /*
-     * restores=lossy: a writable copy loses ACLs and extended attributes, like a CephFS clone.
+     * readOnlyRestores=view: a ReadOnlyMany restore cannot be snapshotted, and shows other files
+     * once the snapshot's volume is deleted, like a snapshot-backed volume of ceph-csi 3.12.
      */
-    bool lossy;
+    bool creates_views;
+    /* For a view, the volume of its snapshot. */
+    char view_of[DC_POOL_SIZE];
+    /* snapshotSize=used: report the size of a snapshot's data, like csi-driver-nfs. */
+    bool reports_used_size;
     /*
      * snapshotLimit: maximum snapshots per volume. As in RBD, a deleted snapshot still counts
      * while a volume restored from it exists.

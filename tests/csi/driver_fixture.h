@@ -23,6 +23,7 @@ struct driver {
     const char *program;                     /* NULL: $DECANT_CSI                             */
     const char *options[DRIVER_OPTIONS + 1]; /* behind those that each has; NULL ends them    */
     struct dc_kv parameter;                  /* of the class of new volumes; key NULL: none */
+    bool copies_read_only;                   /* clone_create() asks for ReadOnlyMany */
     char token[64]; /* what the last attach answered; stage and publish show it              */
     char why[512];  /* text of the last call that failed, or the last condition              */
     bool abnormal;  /* the last condition                                                    */

@@ -135,7 +135,9 @@ int clone_create(struct driver *d, const char *name, const char *source, uint64_
         CSI__V1__VOLUME_CONTENT_SOURCE__VOLUME_SOURCE__INIT;
     ProtobufCMessage *reply = NULL;
 
-    mode.mode = CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__SINGLE_NODE_WRITER;
+    mode.mode = d->copies_read_only
+                    ? CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_READER_ONLY
+                    : CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__SINGLE_NODE_WRITER;
     cap.access_mode = &mode;
     cap.access_type_case = CSI__V1__VOLUME_CAPABILITY__ACCESS_TYPE_BLOCK;
     cap.block = &block;

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* csi/test_driver_parameters.c - the limits that the parameters of a storage class give, and our client where a read-only mount fails once. */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -21,10 +25,10 @@ static void use_class(struct driver *d, const char *key, const char *value)
 
 static void refuse_unknown(void **state)
 {
-    static const struct dc_kv wrong[] = {{"size", "1Gi"},        {"sizeStep", "1G"},
-                                         {"sizeStep", "0"},      {"restoreSize", "no"},
-                                         {"snapshots", "False"}, {"readOnlyMount", ""},
-                                         {"attachMs", "3s"},     {"restoreMs", "600001"}};
+    static const struct dc_kv wrong[] = {
+        {"size", "1Gi"},       {"sizeStep", "1G"},     {"sizeStep", "0"},
+        {"restoreSize", "no"}, {"snapshots", "False"}, {"readOnlyMount", ""},
+        {"restores", "tar"},   {"attachMs", "3s"},     {"restoreMs", "600001"}};
     struct driver *d = *state;
     char id[DRIVER_ID];
 
@@ -84,6 +88,142 @@ static void refuse_snapshots(void **state)
     assert_int_equal(driver_delete(d, id), OK);
 }
 
+static void refuse_ready_snapshots(void **state)
+{
+    struct driver *d = *state;
+    char id[DRIVER_ID], snapshot[DRIVER_ID], made[DRIVER_ID];
+
+    use_class(d, "restores", "refused");
+    assert_int_equal(driver_create(d, "thick", DC_MIB, id), OK);
+    assert_int_equal(snap_create(d, "snapshot", id, snapshot), OK);
+    assert_int_equal(clone_create(d, "made", snapshot, DC_MIB, 0, made), UNIMPLEMENTED);
+    assert_int_equal(snap_delete(d, snapshot), OK);
+    assert_int_equal(driver_delete(d, id), OK);
+}
+
+static void report_used_size(void **state)
+{
+    struct driver *d = *state;
+    char id[DRIVER_ID], snapshot[DRIVER_ID];
+    const Csi__V1__ListSnapshotsRequest request = CSI__V1__LIST_SNAPSHOTS_REQUEST__INIT;
+    ProtobufCMessage *reply;
+
+    use_class(d, "snapshotSize", "used");
+    assert_int_equal(driver_create(d, "sparse", DC_GIB, id), OK);
+    assert_int_equal(snap_create(d, "snapshot", id, snapshot), OK);
+    assert_int_equal(driver_call(d, &csi__v1__controller__descriptor, "ListSnapshots",
+                                 &request.base, &reply),
+                     OK);
+    assert_in_range(((Csi__V1__ListSnapshotsResponse *)reply)->entries[0]->snapshot->size_bytes,
+                    1, DC_MIB);
+    protobuf_c_message_free_unpacked(reply, NULL);
+    assert_int_equal(snap_delete(d, snapshot), OK);
+    assert_int_equal(driver_delete(d, id), OK);
+}
+
+static void mount_volume(struct driver *d, const char *id, const char *flag)
+{
+    const struct use use = {.flag = flag};
+
+    assert_int_equal(mkdir(driver_path(d, "stage"), 0700), 0);
+    assert_int_equal(driver_stage(d, id, driver_path(d, "stage"), use), OK);
+    assert_int_equal(driver_publish(d, id, driver_path(d, "stage"), driver_path(d, "v"), use),
+                     OK);
+}
+
+static void unmount_volume(struct driver *d, const char *id)
+{
+    assert_int_equal(driver_unpublish(d, id, driver_path(d, "v")), OK);
+    assert_int_equal(driver_unstage(d, id, driver_path(d, "stage")), OK);
+    assert_int_equal(rmdir(driver_path(d, "stage")), 0);
+}
+
+static void create_files(struct driver *d, char id[DRIVER_ID], char snapshot[DRIVER_ID])
+{
+    assert_int_equal(driver_create(d, "files", 16 * DC_MIB, id), OK);
+    mount_volume(d, id, NULL);
+    assert_int_equal(mkdir(driver_path(d, "v/db"), 0700), 0);
+    const int fd = open(driver_path(d, "v/db/file"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    assert_int_equal(write(fd, "rows", 4), 4);
+    assert_int_equal(fchown(fd, 999, 999), 0);
+    assert_int_equal(fsetxattr(fd, "user.a", "1", 1, 0), 0);
+    assert_int_equal(close(fd), 0);
+    assert_int_equal(link(driver_path(d, "v/db/file"), driver_path(d, "v/db/link")), 0);
+    unmount_volume(d, id);
+    assert_int_equal(snap_create(d, "snapshot", id, snapshot), OK);
+}
+
+static void lose_metadata(void **state)
+{
+    static const struct {
+        const char *restores;
+        bool clone, read_only, keeps_owners, keeps_links;
+    } rows[] = {
+        {"lossy", .keeps_owners = true},
+        {"lossy", .clone = true, .keeps_owners = true},
+        {"lossy", .read_only = true, .keeps_owners = true, .keeps_links = true},
+        {"archive", .read_only = false},
+        {"archive", .read_only = true},
+        {"archive", .clone = true, .keeps_owners = true, .keeps_links = true},
+    };
+    struct driver *d = *state;
+    char id[DRIVER_ID], snapshot[DRIVER_ID], made[DRIVER_ID];
+    struct stat directory, file;
+
+    use_class(d, "restores", "archive");
+    create_files(d, id, snapshot);
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        use_class(d, "restores", rows[i].restores);
+        d->copies_read_only = rows[i].read_only;
+        assert_int_equal(clone_create(d, "made", rows[i].clone ? id : snapshot, 0, 0, made),
+                         OK);
+        mount_volume(d, made, "ro");
+        assert_int_equal(stat(driver_path(d, "v/db"), &directory), 0);
+        assert_int_equal(stat(driver_path(d, "v/db/file"), &file), 0);
+        const bool has_attribute = getxattr(driver_path(d, "v/db/file"), "user.a", NULL, 0) > 0;
+        unmount_volume(d, made);
+        assert_int_equal(file.st_size, 4);
+        assert_int_equal(file.st_uid, rows[i].keeps_owners ? 999 : 0);
+        assert_int_equal(directory.st_mode & 0777, rows[i].keeps_owners ? 0700 : 0755);
+        assert_int_equal(file.st_nlink, rows[i].keeps_links ? 2 : 1);
+        assert_int_equal(has_attribute, rows[i].keeps_links);
+        assert_int_equal(driver_delete(d, made), OK);
+    }
+    assert_int_equal(snap_delete(d, snapshot), OK);
+    assert_int_equal(driver_delete(d, id), OK);
+}
+
+static bool contains_path(struct driver *d, const char *id, const char *path)
+{
+    mount_volume(d, id, NULL);
+    const bool exists = access(driver_path(d, path), F_OK) == 0;
+
+    unmount_volume(d, id);
+    return exists;
+}
+
+static void break_views_with_their_volume(void **state)
+{
+    struct driver *d = *state;
+    char id[DRIVER_ID], snapshot[DRIVER_ID], view[DRIVER_ID], made[DRIVER_ID];
+
+    use_class(d, "readOnlyRestores", "view");
+    create_files(d, id, snapshot);
+    d->copies_read_only = true;
+    assert_int_equal(clone_create(d, "view", snapshot, 0, 0, view), OK);
+    d->copies_read_only = false;
+    assert_true(contains_path(d, view, "v/db"));
+    assert_int_equal(snap_create(d, "of-view", view, made), INVALID);
+    assert_int_equal(driver_delete(d, id), OK);
+    assert_false(contains_path(d, view, "v/db"));
+    assert_true(contains_path(d, view, "v/volumes"));
+    assert_int_equal(clone_create(d, "writable", snapshot, 0, 0, made), OK);
+    assert_true(contains_path(d, made, "v/db"));
+    assert_int_equal(driver_delete(d, made), OK);
+    assert_int_equal(driver_delete(d, view), OK);
+    assert_int_equal(snap_delete(d, snapshot), OK);
+}
+
 static void note_status(void *arg, const char *method, int status, uint64_t ns)
 {
     (void)method;
@@ -137,10 +277,15 @@ static int close_driver(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(refuse_unknown), cmocka_unit_test(round_sizes),
-        cmocka_unit_test(refuse_restores), cmocka_unit_test(refuse_snapshots),
-        cmocka_unit_test(mount_at_second_try)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(refuse_unknown),
+                                       cmocka_unit_test(round_sizes),
+                                       cmocka_unit_test(refuse_restores),
+                                       cmocka_unit_test(refuse_snapshots),
+                                       cmocka_unit_test(refuse_ready_snapshots),
+                                       cmocka_unit_test(report_used_size),
+                                       cmocka_unit_test(lose_metadata),
+                                       cmocka_unit_test(break_views_with_their_volume),
+                                       cmocka_unit_test(mount_at_second_try)};
 
     driver_require();
     dc_rpc_init();

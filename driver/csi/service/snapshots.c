@@ -8,6 +8,7 @@
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "csi/service/service.h"
+#include "csi/stage/emulated_quirks.h"
 #include "decant/log.h"
 #include "rpc/msg.h"
 
@@ -37,7 +38,7 @@ Csi__V1__Snapshot *dc_csi_snapshot_message(const struct dc_snapshot *s)
 
     if (!m)
         return NULL;
-    m->size_bytes = (int64_t)s->capacity;
+    m->size_bytes = s->used_bytes > 0 ? s->used_bytes : (int64_t)s->capacity;
     m->ready_to_use = s->ready_ms <= dc_clock_wall_ms();
     m->creation_time = dc_csi_time_message(s->taken_ns);
     if (m->creation_time && dc_msg_text(&m->snapshot_id, s->id, &ignored) == 0 &&
@@ -90,6 +91,8 @@ int dc_csi_load_for_snapshot(const struct dc_csi_driver *d, const char *id,
         count_snapshots(d, id) >= ret->parameters.snapshot_limit)
         return dc_fail(err, DC_EXHAUSTED, 0,
                        "volume %s has as many snapshots as its snapshotLimit allows", id);
+    if (ret->parameters.view_of[0])
+        return dc_fail(err, DC_BAD_INPUT, 0, "volume %s is a view of a snapshot", id);
     if (ret->parameters.no_snapshots)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "volume %s is of a storage class with snapshots: \"false\"", id);
@@ -123,6 +126,7 @@ static int take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
     if (dc_copy_jobs_run(&d->copies, &plan, &caller, &was, &s->taken_ns, err) != 0)
         return -1;
     s->ready_ms = dc_csi_delay_end(&v, DC_DELAY_SNAPSHOT);
+    s->used_bytes = dc_simulate_snapshot_size(d->store, &v);
     s->size = was.size;
     s->capacity = was.capacity;
     memcpy(s->pool, was.pool, sizeof s->pool);

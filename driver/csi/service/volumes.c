@@ -206,9 +206,11 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
     v->capacity = capacity.capacity;
     if (dc_disk_space_check(d->store, 0, err) != 0)
         return -1;
-    if (req->volume_capabilities[0]->access_mode->mode ==
-        CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_READER_ONLY)
-        v->parameters.lossy = false;
+    const bool read_only =
+        req->volume_capabilities[0]->access_mode->mode ==
+        CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__MULTI_NODE_READER_ONLY;
+    if (v->source[0] != '\0' && dc_choose_restore_quirks(d->store, v, read_only, err) != 0)
+        return -1;
     rc = v->source[0] != '\0' ? create_from_source(d, call, v, err)
                               : dc_store_create(d->store, v, err);
     if (rc == 0 && v->parameters.old_data && v->size > source.size &&

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/stage/emulated_quirks.h - implements the test parameters oldData, directory and restores.
+ * csi/stage/emulated_quirks.h - implements the test parameters that affect a volume's data.
  */
 #pragma once
 #include "csi/store/store.h"
@@ -9,6 +9,8 @@
 int dc_simulate_old_data(const struct dc_store *store, const struct dc_volume *v, uint64_t from,
                          struct dc_err *err);
 
+/* Whether a directory is published in place of the volume's own file system. */
+bool dc_shows_shared_directory(const struct dc_store *store, const struct dc_volume *v);
 /*
  * Gets the path of the shared directory that is published instead of the volume, creating it if
  * needed.
@@ -16,9 +18,13 @@ int dc_simulate_old_data(const struct dc_store *store, const struct dc_volume *v
 int dc_shared_directory(const struct dc_store *store, const struct dc_volume *v, char *ret,
                         size_t size, struct dc_err *err);
 
-/*
- * Strips ACLs and extended attributes from the files at `path`, once, if the volume was
- * restored with restores=lossy.
- */
+/* Returns the size to report for a snapshot of the volume, or 0 to report its capacity. */
+int64_t dc_simulate_snapshot_size(const struct dc_store *store, const struct dc_volume *v);
+
+/* Decides what a new copy loses, and whether it is a view. Fails if restores are refused. */
+int dc_choose_restore_quirks(const struct dc_store *store, struct dc_volume *v, bool read_only,
+                             struct dc_err *err);
+bool dc_has_pending_loss(const struct dc_volume *v);
+/* Applies the pending loss to the volume's files, which are mounted at `path`. */
 int dc_simulate_lossy_restore(const struct dc_store *store, struct dc_volume *v,
                               const char *path, struct dc_err *err);

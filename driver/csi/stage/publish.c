@@ -107,7 +107,8 @@ static int bind_target(struct dc_session *session, const struct dc_location *wan
     if (find_source(session, want, source, sizeof source, &dev, err) != 0 ||
         dc_path_inspect(want->path, &info, err) != 0)
         return -1;
-    const bool is_shared = !want->block && session->v.parameters.directory[0];
+    const bool is_shared =
+        !want->block && dc_shows_shared_directory(session->store, &session->v);
     if (is_shared &&
         dc_shared_directory(session->store, &session->v, source, sizeof source, err) != 0)
         return -1;

@@ -66,6 +66,21 @@ static int add_option(struct dc_mount_opts *opts, const char *option, struct dc_
                    sizeof opts->data - strlen(option) - 2);
 }
 
+/* Uses a mount of its own, so that a volume that is staged read-only shows the loss too. */
+static int apply_pending_loss(struct dc_session *session, const char *device, const char *path,
+                              struct dc_err *err)
+{
+    struct dc_mount_opts opts = {0};
+
+    if (!dc_has_pending_loss(&session->v))
+        return 0;
+    if ((strcmp(session->v.fs, "xfs") == 0 && add_option(&opts, "nouuid", err) != 0) ||
+        dc_mount_fs(device, path, session->v.fs, &opts, err) != 0 ||
+        dc_simulate_lossy_restore(session->store, &session->v, path, err) != 0)
+        return -1;
+    return dc_unmount_path(path, err);
+}
+
 static int stage_mount(struct dc_session *session, const struct dc_stage_request *want,
                        struct dc_mount_opts *opts, const struct dc_loop_device *lo,
                        struct dc_err *err)
@@ -81,6 +96,8 @@ static int stage_mount(struct dc_session *session, const struct dc_stage_request
         return dc_fail(err, DC_PRECONDITION, 0, "%s is a mount point of something else",
                        want->path);
     if (!info.mounted) {
+        if (apply_pending_loss(session, lo->path, want->path, err) != 0)
+            return -1;
         /* XFS needs nouuid, because a clone has the same UUID as its source. */
         if ((writable && dc_grow_restored_device(session->store, &session->v, session->image,
                                                  lo->path, err) != 0) ||
@@ -89,9 +106,6 @@ static int stage_mount(struct dc_session *session, const struct dc_stage_request
             dc_mount_fs(lo->path, want->path, session->v.fs, opts, err) != 0)
             return -1;
     }
-    if (writable &&
-        dc_simulate_lossy_restore(session->store, &session->v, want->path, err) != 0)
-        return -1;
     return writable ? dc_grow_restored_mounted(session->store, &session->v, want->path, err)
                     : 0;
 }

@@ -83,8 +83,9 @@ int dc_session_owns_mount(struct dc_session *session, const char *path,
      * Trust the record for shared directories and for device nodes. A bind-mounted node remains
      * even after its loop device is detached.
      */
-    const bool trusts_record =
-        session->v.parameters.directory[0] || (info->is_block && dc_is_loop_device(dev));
+    const bool trusts_record = session->v.parameters.directory[0] ||
+                               session->v.parameters.view_of[0] ||
+                               (info->is_block && dc_is_loop_device(dev));
 
     *ret = (have_rw && dev == rw.rdev) || (have_ro && dev == ro.rdev) ||
            (trusts_record && dc_locations_at(&session->locations, path));

@@ -74,7 +74,10 @@ static bool put_parameters(json_t *j, const struct dc_parameters *p)
            (!p->size_step ||
             dc_json_put(j, "sizeStep", json_integer((json_int_t)p->size_step))) &&
            (!p->directory[0] || dc_json_put(j, "directory", json_string(p->directory))) &&
-           (!p->lossy || dc_json_put(j, "lossy", json_true())) &&
+           (p->restores != DC_RESTORES_LOSSY || dc_json_put(j, "lossy", json_true())) &&
+           (p->restores != DC_RESTORES_ARCHIVE || dc_json_put(j, "fromArchive", json_true())) &&
+           (!p->view_of[0] || dc_json_put(j, "viewOf", json_string(p->view_of))) &&
+           (!p->reports_used_size || dc_json_put(j, "reportsUsedSize", json_true())) &&
            (!p->snapshot_limit ||
             dc_json_put(j, "snapshotLimit", json_integer((json_int_t)p->snapshot_limit))) &&
            (!p->parent[0] || dc_json_put(j, "parent", json_string(p->parent))) &&
@@ -89,7 +92,12 @@ static void read_parameters(const json_t *j, struct dc_parameters *ret)
     (void)snprintf(ret->directory, sizeof ret->directory, "%s",
                    dc_json_text_or_empty(j, "directory"));
     (void)snprintf(ret->parent, sizeof ret->parent, "%s", dc_json_text_or_empty(j, "parent"));
-    ret->lossy = dc_json_bool(j, "lossy");
+    if (dc_json_bool(j, "lossy"))
+        ret->restores = DC_RESTORES_LOSSY;
+    if (dc_json_bool(j, "fromArchive"))
+        ret->restores = DC_RESTORES_ARCHIVE;
+    (void)snprintf(ret->view_of, sizeof ret->view_of, "%s", dc_json_text_or_empty(j, "viewOf"));
+    ret->reports_used_size = dc_json_bool(j, "reportsUsedSize");
     ret->snapshot_limit = (uint64_t)DC_MAX(dc_json_int(j, "snapshotLimit"), (int64_t)0);
     ret->no_snapshots = dc_json_bool(j, "noSnapshots");
     ret->fails_read_only = dc_json_bool(j, "failsReadOnly");
@@ -191,8 +199,10 @@ char *dc_snapshot_encode(const struct dc_snapshot *s)
                   "capacity", (json_int_t)s->capacity, "takenNs", (json_int_t)s->taken_ns, "fs",
                   s->fs, "formatting", s->formatting);
 
-    return j && put_pool(j, s->pool) && put_number(j, "readyMs", s->ready_ms) ? dc_json_text(j)
-                                                                              : NULL;
+    return j && put_pool(j, s->pool) && put_number(j, "readyMs", s->ready_ms) &&
+                   put_number(j, "usedBytes", s->used_bytes)
+               ? dc_json_text(j)
+               : NULL;
 }
 
 int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err *err)
@@ -212,6 +222,7 @@ int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err 
         !read_text_member(j, "formatting", s.formatting, sizeof s.formatting) || size <= 0 ||
         capacity <= 0 || s.taken_ns <= 0)
         return dc_fail(err, DC_CORRUPT, 0, "meta.json: a member is missing or out of range");
+    s.used_bytes = dc_json_int(j, "usedBytes");
     s.ready_ms = dc_json_int(j, "readyMs");
     s.size = (uint64_t)size;
     s.capacity = (uint64_t)capacity;

@@ -65,7 +65,8 @@ struct dc_snapshot {
     int64_t taken_ns;               /* Creation time since the Unix epoch. */
     char fs[8], formatting[8];      /* Copied from the source volume. */
     char pool[DC_POOL_SIZE];        /* Copied from the source volume. */
-    int64_t ready_ms; /* Unix time at which the snapshot becomes ready to use, or 0. */
+    int64_t ready_ms;   /* Unix time at which the snapshot becomes ready to use, or 0. */
+    int64_t used_bytes; /* The size to report instead of `capacity`, or 0. */
 };
 
 /*
