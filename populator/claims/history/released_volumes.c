@@ -40,7 +40,8 @@ static bool select_volume(const struct dc_runtime_config *config, const json_t *
     enum dc_kept_reason reason;
 
     if (!dc_volume_is_kept(volume, config->volumes_ns, &reason) ||
-        reason != DC_KEPT_MAYBE_SHARED)
+        reason != DC_KEPT_MAYBE_SHARED ||
+        !dc_json_text_is(volume, "spec.claimRef.namespace", config->volumes_ns))
         return false;
     for (const char *const *key = excluding; *key; key++)
         if (dc_json_annotation(volume, *key))
@@ -59,9 +60,10 @@ static bool is_private(struct dc_view *view, const json_t *volume)
      */
     if (dc_class_names_storage_after_claim(class) && !is_scratch_volume(volume))
         return false;
-    return dc_volume_is_private(
-        volume, class,
-        dc_driver_has_private_volumes(view, dc_json_text_or_empty(volume, "spec.csi.driver")));
+    return dc_volume_is_private_disk(view, volume) ||
+           dc_volume_is_private(volume, class,
+                                dc_driver_has_private_volumes(
+                                    view, dc_json_text_or_empty(volume, "spec.csi.driver")));
 }
 
 static void reconcile_volume(struct dc_view *view, const json_t *volume, void *state,
@@ -69,32 +71,30 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
     const char *holder = dc_json_text_or_empty(volume, "spec.claimRef.uid");
-
-    struct dc_volume_facts facts = {.uid = dc_uid(volume),
-                                    .holder = DC_HOLDER_DELETED,
-                                    .history = DC_HISTORY_UNUSED,
-                                    .storage = DC_STORAGE_PRIVATE};
+    struct dc_handover_result agents = {.verdict.history = DC_HISTORY_UNUSED};
 
     (void)state;
-    out->finished = true;
-    if (!is_private(view, volume))
+    if (!is_scratch_volume(volume))
+        agents = dc_query_handover(view->context, view, holder, NULL);
+    if (agents.verdict.history == DC_HISTORY_PENDING)
         return;
-    if (!is_scratch_volume(volume)) {
-        const struct dc_handover_result t =
-            dc_query_handover(view->context, view, holder, NULL);
+    const struct dc_permit permit = dc_judge_volume(&(struct dc_volume_facts){
+        .uid = dc_uid(volume),
+        .holder = DC_HOLDER_DELETED,
+        .history = agents.verdict.history,
+        .storage = is_private(view, volume) ? DC_STORAGE_PRIVATE : DC_STORAGE_UNKNOWN});
 
-        if (t.handover)
-            dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
-                           dc_json_text_or_empty(t.handover, "claim"));
-        out->finished = t.verdict.history != DC_HISTORY_PENDING;
-        facts.history = t.verdict.history;
-    }
+    out->finished = true;
     dc_kube_patch_test_identity(&patch, volume, true);
     dc_save_reclaim_policy(&patch, volume);
-    if (!dc_allow_deletion(&patch, volume, dc_judge_volume(&facts)))
-        return;
-    dc_forget_handover_key(view->context, holder);
-    dc_patch(out, DC_KUBE_PV, volume, &patch);
+    /* An unused PV gets no annotation, so that it is deleted if its class is declared private. */
+    if (!permit.may_release) {
+        dc_keep_volume(out, volume, permit.keep_reason,
+                       dc_json_text_or_empty(agents.handover, "claim"));
+    } else if (dc_allow_deletion(&patch, volume, permit)) {
+        dc_forget_handover_key(view->context, holder);
+        dc_patch(out, DC_KUBE_PV, volume, &patch);
+    }
 }
 
 const struct dc_reconciler dc_released_volume_reconciler = {

@@ -173,6 +173,8 @@ static const struct dc_storage_traits drivers[] = {
      .lost_metadata = "owners, directory modes, ACLs, extended attributes or hard links",
      .sources.exactness = "csi-driver-nfs: TarUnpack in pkg/nfs/tar.go",
      .profile = {.modes = "Xf"}},
+    {"cinder.csi.openstack.org", .source = "cloud-provider-openstack: pkg/csi/cinder",
+     .isolates_volumes = true, .profile = {.modes = "ObOf"}},
 
     /* In-tree provisioners, whose calls Kubernetes translates for the CSI drivers. */
     {"kubernetes.io/aws-ebs", .source = "as for ebs.csi.aws.com", EBS_DISK, EBS_MODES,
@@ -207,7 +209,6 @@ static const struct dc_storage_traits drivers[] = {
     {"csi-powerstore.dellemc.com", .profile = {.modes = "XbObOfRb", .clone = "copy"}},
     {"csi-isilon.dellemc.com", .profile = {.modes = "XfOfRf", .clone = "csi-clone"}},
     {"efs.csi.aws.com", .profile = {.modes = "XfOf"}},
-    {"cinder.csi.openstack.org", .profile = {.modes = "ObOf"}},
     {"csi.ovirt.org", .profile = {.modes = "ObOf"}},
     {"hspc.csi.hitachi.com",
      .profile = {.modes = "XbObOf", .clone = "csi-clone", .min_size = "1Gi"}},

@@ -39,6 +39,29 @@ bool dc_volume_is_retained(const json_t *volume)
     return dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain");
 }
 
+static bool starts_with_uid_after(const char *name, const char *prefix)
+{
+    const size_t length = strlen(prefix), uid_length = 36;
+
+    return strncmp(name, prefix, length) == 0 &&
+           strspn(name + length, "0123456789abcdef-") >= uid_length;
+}
+
+/*
+ * Recognises the PVCs that Decant creates in users' namespaces: those of exports and drills, which
+ * it populates, and proxies, which it does not. A name justifies a report, but no deletion.
+ */
+static bool had_temporary_pvc(const json_t *volume)
+{
+    const char *name = dc_json_text_or_empty(volume, "spec.claimRef.name");
+
+    if (dc_json_annotation(volume, DC_ANNOTATION_POPULATED_FROM))
+        return starts_with_uid_after(name, DC_EXPORT_ID_PREFIX) ||
+               starts_with_uid_after(name, DC_DRILL_PREFIX);
+    return starts_with_uid_after(name, DC_TEMPORARY_PVC_NAME_PREFIX) ||
+           starts_with_uid_after(name, DC_COPY_SOURCE_NAME_PREFIX);
+}
+
 bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kept_reason *ret)
 {
     if (!dc_json_text_is(volume, "status.phase", "Released") ||
@@ -55,7 +78,8 @@ bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kep
         *ret = dc_annotation_equals(volume, DC_ANNOTATION_PRIVATE, "false")
                    ? DC_KEPT_SHARED
                    : DC_KEPT_MAYBE_SHARED;
-    return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns);
+    return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns) ||
+           had_temporary_pvc(volume);
 }
 
 char *dc_kept_volume_command(const json_t *volume, enum dc_kept_reason reason)

@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
+#include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
 
 /*
@@ -129,4 +131,37 @@ bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver
 
     return (is_isolated || made_it) && !is_declared(volume, "false") &&
            dc_class_is_private(class, is_isolated);
+}
+
+/* --- Evidence of a disk --- */
+
+/* fsType is not enough, because csi-provisioner's --default-fstype also applies to shares. */
+static bool is_attached_disk(const char *fs_type, const json_t *csi_driver)
+{
+    static const char *const types[] = {"ext3", "ext4", "xfs", "btrfs"};
+
+    return fs_type && dc_strings_contain(types, DC_LEN(types), fs_type) &&
+           dc_json_bool(csi_driver, "spec.attachRequired");
+}
+
+bool dc_volume_is_attached_disk(const json_t *volume, const json_t *csi_driver)
+{
+    return is_attached_disk(dc_json_str(volume, "spec.csi.fsType"), csi_driver) &&
+           !dc_json_strings_contain(dc_json_at(volume, "spec.accessModes"), "ReadWriteMany");
+}
+
+bool dc_driver_isolates_volumes(const char *driver, const json_t *csi_driver)
+{
+    return dc_driver_traits(driver)->isolates_volumes || is_declared(csi_driver, "true");
+}
+
+bool dc_class_may_keep_copies(const json_t *class, const json_t *csi_driver)
+{
+    const bool is_isolated =
+        dc_driver_isolates_volumes(dc_json_text_or_empty(class, "provisioner"), csi_driver) ||
+        is_attached_disk(dc_class_parameter(class, "csi.storage.k8s.io/fstype"), csi_driver) ||
+        is_attached_disk(dc_class_parameter(class, "fstype"), csi_driver);
+
+    return dc_json_text_is(class, "reclaimPolicy", "Retain") &&
+           !dc_class_is_private(class, is_isolated);
 }

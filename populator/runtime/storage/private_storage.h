@@ -33,3 +33,13 @@ bool dc_class_mixes_namespaces(const json_t *class);
  * NULL. `driver_isolates` means that the driver creates a disk or subvolume for each PV.
  */
 bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver_isolates);
+
+/*
+ * Whether a PV is evidently a disk: it has a disk's file system, has to be attached, and cannot
+ * be written by several nodes. `csi_driver` is its CSIDriver object, or NULL.
+ */
+bool dc_volume_is_attached_disk(const json_t *volume, const json_t *csi_driver);
+/* Whether the driver is known or declared to give each PV its own storage. */
+bool dc_driver_isolates_volumes(const char *driver, const json_t *csi_driver);
+/* Whether temporary Filesystem volumes of this StorageClass may have to be kept. */
+bool dc_class_may_keep_copies(const json_t *class, const json_t *csi_driver);

@@ -32,9 +32,17 @@ enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
 
 bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver)
 {
-    return dc_driver_traits(driver)->isolates_volumes ||
-           dc_annotation_equals(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver),
-                                DC_ANNOTATION_PRIVATE, "true");
+    return dc_driver_isolates_volumes(driver,
+                                      dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver));
+}
+
+bool dc_volume_is_private_disk(struct dc_view *view, const json_t *volume)
+{
+    const json_t *driver =
+        dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, dc_json_str(volume, "spec.csi.driver"));
+
+    return dc_volume_is_attached_disk(volume, driver) &&
+           dc_volume_is_private(volume, dc_class_of(view, volume), true);
 }
 
 bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)

@@ -126,10 +126,12 @@ static bool can_read_source(struct dc_view *view, const json_t *class,
  * claims/history/released_volumes.c deletes a retained scratch volume if its storage is
  * private.
  */
-static bool can_be_cleaned_up(struct dc_view *view, const json_t *class, const char *driver)
+static bool can_be_cleaned_up(struct dc_view *view, const json_t *class,
+                              const struct dc_scratch_source *source)
 {
-    return !dc_json_text_is(class, "reclaimPolicy", "Retain") ||
-           dc_class_is_private(class, dc_driver_has_private_volumes(view, driver));
+    return dc_json_text_is(source->volume, "spec.volumeMode", "Block") ||
+           !dc_class_may_keep_copies(
+               class, dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, source->driver));
 }
 
 static bool is_usable(struct dc_view *view, const json_t *class,
@@ -156,7 +158,7 @@ const json_t *dc_scratch_classes(struct dc_view *view, const struct dc_scratch_s
 
         if (!is_usable(view, class, source))
             continue;
-        if (can_be_cleaned_up(view, class, source->driver))
+        if (can_be_cleaned_up(view, class, source))
             (void)json_array_insert(usable, is_first ? 0 : json_array_size(usable), class);
         else if (is_first && source->is_snapshot)
             last_resort = class;

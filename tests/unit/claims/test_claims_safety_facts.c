@@ -124,6 +124,19 @@ static void storage_is_private_only_on_evidence(void **state)
            observe_merge(w, DC_KUBE_PVC, "ns", "disk", "{'spec':{'volumeMode':'Filesystem'}}"));
 }
 
+#define EXT4(route)                                 \
+    RECORD(DC_ANNOTATION_ROUTE, route), FILESYSTEM, \
+        EDIT_VOLUME("{'spec':{'csi':{'fsType':'ext4'}}}")
+
+static void an_attached_disk_is_private(void **state)
+{
+    (void)state;
+    EXPECT(ROUTE(PROVISIONED, AGENT, PRIVATE), EXT4("provisioned/agent/unknown"), ATTACHES);
+    EXPECT(ROUTE(PROVISIONED, AGENT, UNKNOWN), EXT4("provisioned/agent/unknown"));
+    EXPECT(ROUTE(PROVISIONED, AGENT, SHARED), EXT4("provisioned/agent/shared"), ATTACHES);
+    EXPECT(ROUTE(STATIC, AGENT, UNKNOWN), EXT4("static/agent/unknown"), ATTACHES);
+}
+
 static void a_volume_is_ours_and_populated_only_on_evidence(void **state)
 {
     (void)state;
@@ -148,6 +161,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lost_writer_is_fenced_only_by_an_exclusive_disk),
         cmocka_unit_test(only_current_reports_count),
+        cmocka_unit_test(an_attached_disk_is_private),
         cmocka_unit_test(storage_is_private_only_on_evidence),
         cmocka_unit_test(a_volume_is_ours_and_populated_only_on_evidence),
     };

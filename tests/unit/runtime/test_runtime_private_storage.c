@@ -118,10 +118,60 @@ static void directories_can_collide_by_name_or_namespace(void **state)
     }
 }
 
+static void disks_need_a_file_system_and_an_attachment(void **state)
+{
+    static const struct {
+        const char *fs_type, *mode;
+        bool attaches, is_disk;
+    } cases[] = {
+        {"ext4", "ReadWriteOnce", true, true},   {"xfs", "ReadWriteOncePod", true, true},
+        {"ext4", "ReadWriteOnce", false, false}, {"ext4", "ReadWriteMany", true, false},
+        {"nfs", "ReadWriteOnce", true, false},   {NULL, "ReadWriteOnce", true, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        json_auto_t *driver = json_pack("{s{sb}}", "spec", "attachRequired", cases[i].attaches);
+        json_auto_t *volume = json_pack("{s{s{ss*} s[s]}}", "spec", "csi", "fsType",
+                                        cases[i].fs_type, "accessModes", cases[i].mode);
+
+        assert_int_equal(dc_volume_is_attached_disk(volume, driver), cases[i].is_disk);
+        assert_false(dc_volume_is_attached_disk(volume, NULL));
+    }
+}
+
+static void retained_copies_need_evidence(void **state)
+{
+    static const struct {
+        const char *driver, *policy, *key;
+        bool may_keep;
+    } cases[] = {
+        {"unlisted", "Retain", "type", true},
+        {"unlisted", "Delete", "type", false},
+        {"unlisted", "Retain", "fsType", false},
+        {"unlisted", "Retain", "csi.storage.k8s.io/fstype", false},
+        {"ebs.csi.aws.com", "Retain", "type", false},
+    };
+    json_auto_t *attaches = json_pack("{s{sb}}", "spec", "attachRequired", true);
+    json_auto_t *declared = new_declared("true");
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        json_auto_t *class =
+            json_pack("{ss ss s{ss}}", "provisioner", cases[i].driver, "reclaimPolicy",
+                      cases[i].policy, "parameters", cases[i].key, "ext4");
+
+        assert_int_equal(dc_class_may_keep_copies(class, attaches), cases[i].may_keep);
+        assert_false(dc_class_may_keep_copies(class, declared));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parameters_decide), cmocka_unit_test(other_proofs),
+        cmocka_unit_test(disks_need_a_file_system_and_an_attachment),
+        cmocka_unit_test(retained_copies_need_evidence),
         cmocka_unit_test(directories_can_collide_by_name_or_namespace)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

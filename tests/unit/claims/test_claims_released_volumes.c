@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_claims_released_volumes.c - which Released PVs are deleted, and which are reported. */
+#include "claims/history/handover_queries.h"
+#include "claims/history/released_volumes.h"
+#include "lib/scene.h"
+#include "runtime/storage/private_storage.h"
+
+#define UID               "0b0e7a52-4a1c-4d6e-9f00-0123456789ab"
+#define PVC(name)         " pv.spec.claimRef.name=" name
+#define IN_USER_NAMESPACE " pv.spec.claimRef.namespace=shop"
+#define POPULATED         " pv@" DC_ANNOTATION_POPULATED_FROM "=shop/x"
+#define SHARE             " driver.spec.attachRequired=false"
+#define BY_NAME           " class.parameters.subDir=${pvc.metadata.name}"
+#define POLICY(value)     "reclaim-policy=Retain persistentVolumeReclaimPolicy=" value
+#define DELETED           "patch:pv ?uid ?uid ?resourceVersion " POLICY("Delete") " forgotten MaybeShared"
+#define KEPT(owner) \
+    "patch:pv ?uid ?uid kept-because=MaybeUsed " owner POLICY("Retain") " MaybeShared"
+
+static struct scene *current;
+static bool is_forgotten;
+
+__typeof__(dc_query_handover) __wrap_dc_query_handover;
+__typeof__(dc_forget_handover_key) __wrap_dc_forget_handover_key;
+
+struct dc_handover_result __wrap_dc_query_handover(struct dc_claims *c, struct dc_view *view,
+                                                   const char *key, const json_t *writer)
+{
+    struct dc_handover_result result = {.verdict.history = DC_HISTORY_UNUSED,
+                                        .handover = dc_json_at(current->objects, "handover")};
+
+    (void)c, (void)view, (void)key, (void)writer;
+    if (result.handover)
+        result.verdict.history = DC_HISTORY_GIVEN_TO_OTHER;
+    if (dc_json_text_is(current->objects, "agents", "slow"))
+        result.verdict.history = DC_HISTORY_PENDING;
+    if (dc_json_text_is(current->objects, "agents", "down"))
+        result.verdict.history = DC_HISTORY_UNVERIFIED;
+    return result;
+}
+
+void __wrap_dc_forget_handover_key(struct dc_claims *c, const char *key)
+{
+    (void)c, (void)key;
+    is_forgotten = true;
+}
+
+/* Describes the request, and then the reason under which the PV was counted before it. */
+static void reconcile(struct scene *s)
+{
+    size_t counts[DC_KEPT_VOLUME_REASONS] = {0};
+
+    current = s;
+    is_forgotten = false;
+    if (dc_released_volume_reconciler.selects(s->view->config, scene_get(s, "pv"))) {
+        dc_released_volume_reconciler.reconcile(s->view, scene_get(s, "pv"), NULL, &s->out);
+        scene_add(s, !s->out.finished, "waits");
+        s->out.finished = false;
+        scene_add_outcome(s);
+    }
+    scene_add(s, is_forgotten, "forgotten");
+    dc_count_kept_volumes(s->view, counts);
+    for (size_t i = 0; i < DC_LEN(counts); i++)
+        scene_add(s, counts[i] == 1, "%s", dc_kept_reasons[i].name);
+}
+
+static void delete_or_report(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", DELETED},
+        {SHARE, "MaybeShared"},
+        {SHARE " class@" DC_ANNOTATION_PRIVATE "=True", DELETED},
+        {"class@" DC_ANNOTATION_PRIVATE "=False", "MaybeShared"},
+        {BY_NAME, "MaybeShared"},
+        {BY_NAME PVC("source-1"), DELETED},
+        {"agents=slow", "waits MaybeShared"},
+        {"agents=down", KEPT("")},
+        {"agents=down" SHARE, KEPT("")},
+        {"agents=down" PVC("device-1"), DELETED},
+        {"handover.claim=shop/db", KEPT("kept-for=shop/db ")},
+        {PVC("cache-1"), "MaybeShared"},
+        {"pv.status.phase=Bound", ""},
+        {"pv.spec.persistentVolumeReclaimPolicy=Delete", ""},
+        {"pv@" DC_ANNOTATION_PRIVATE "=False", "SharedStorage"},
+        {"pv#" DC_LABEL_FILLABLE "=yes", "Static"},
+        {"pv@" DC_ANNOTATION_KEPT "=MaybeShared", "MaybeShared"},
+        {"pv@" DC_ANNOTATION_RECLAIM_POLICY "=Retain", "MaybeShared"},
+        {"pv@" DC_ANNOTATION_POPULATED "=x", "MaybeShared"},
+        {"pv@" DC_ANNOTATION_BOUND_BY_CONTROLLER "=yes", "MaybeShared"},
+        {"pv@" DC_ANNOTATION_PROVISIONED_BY "=null", "MaybeShared"},
+        /* What release 0.4 left in users' namespaces is reported, and never deleted. */
+        {IN_USER_NAMESPACE POPULATED PVC("export-" UID ".0"), "MaybeShared"},
+        {IN_USER_NAMESPACE POPULATED PVC("drill-" UID "-1-0"), "MaybeShared"},
+        {IN_USER_NAMESPACE PVC("prime-" UID), "MaybeShared"},
+        {IN_USER_NAMESPACE PVC("source-" UID), "MaybeShared"},
+        {IN_USER_NAMESPACE POPULATED PVC("export-data"), ""},
+        {IN_USER_NAMESPACE POPULATED PVC("prime-" UID), ""},
+        {IN_USER_NAMESPACE PVC("export-" UID), ""},
+    };
+
+    (void)state;
+    scene_check("pv={'kind':'PersistentVolume','status':{'phase':'Released'}} "
+                "pv.spec={'storageClassName':'class','persistentVolumeReclaimPolicy':'Retain'} "
+                "pv.spec.csi={'driver':'driver','fsType':'ext4'} "
+                "pv.spec.claimRef={'namespace':'decant-volumes','name':'prime-1','uid':'u'} "
+                "pv@" DC_ANNOTATION_PROVISIONED_BY "=driver class.kind=StorageClass "
+                "driver={'kind':'CSIDriver','spec':{'attachRequired':true}}",
+                rows, DC_LEN(rows), reconcile);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(delete_or_report)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
