@@ -60,8 +60,8 @@ retain_volume()
     kubectl patch pv "$volume" -p '{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}'
 }
 
-# discard_claims KUBECTL-GET-OPTION...: delete these temporary PVCs. A shared directory, or any volume after a restore
-# of etcd, may contain users' data. Its PV is retained first.
+# discard_claims KUBECTL-GET-OPTION...: delete these temporary PVCs. A shared directory, a volume that was not empty,
+# or any volume after a restore of etcd, may contain users' data. Its PV is retained first.
 discard_claims()
 {
     local namespace name uid may_have_data volume
@@ -77,6 +77,7 @@ discard_claims()
         drop_finalizer "$namespace" "$name" "$PRIME_FINALIZER"
     done < <(kubectl get pvc "$@" -o json | jq -r --arg group "$GROUP" '.items[] | .metadata as $m |
         ($m.annotations["\($group)/etcd-restored"] != null or
+            ($m.annotations["\($group)/failed"] // "" | contains("VolumeNotEmpty")) or
             ($m.labels["\($group)/provisions-for"] != null and $m.annotations["\($group)/private-storage"] == "false")) as $data |
         "\($m.namespace) \($m.name) \($m.uid) \($data) \(.spec.volumeName // "")"')
 }

@@ -487,6 +487,8 @@ static void retain_content_of_others(void)
 
     sim_await(is_waiting_for(claim, "VolumeNotEmpty") &&
               dc_json_text_is(population_of(claim), "status.phase", "Failed"));
+    sim_each (volume, DC_KUBE_PV, NULL)
+        sim_await(dc_volume_is_retained(sim_latest(volume)));
     expect_volumes_retained(claim);
 }
 

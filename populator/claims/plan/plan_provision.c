@@ -12,6 +12,14 @@
  * Reports a permanent failure until the user requests a retry. plan_discard_outdated() handles
  * a changed source.
  */
+/* Somebody else's files must survive even if the temporary PVC is deleted without Decant. */
+static bool must_protect_files(const struct dc_observed *o)
+{
+    return plan_text_equals(o->temporary_pvc.failed_reason, dc_err_reason(DC_NOT_EMPTY)) &&
+           plan_text_equals(o->volume.claim_uid, o->temporary_pvc.uid) && !o->volume.kept &&
+           !o->volume.retain;
+}
+
 static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
@@ -27,6 +35,8 @@ static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
                 p->failed_message);
     if (p->failed_error)
         plan_add_error(a, p->failed_error, p->failed_cause);
+    if (must_protect_files(o))
+        return plan_choose_action(a, DC_ACT_RECLAIM_RETAIN);
     if (plan_drop_worker(o, a) || plan_detach(o, a))
         return true;
     return plan_drop_clone_objects(o, a);

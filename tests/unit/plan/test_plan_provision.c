@@ -114,6 +114,17 @@
     X(failed_too_often, failed, DELETE_TEMPORARY_PVC, Pending, "StartingOver",                 \
       o->temporary_pvc.failed_reason = "Unavailable";                                          \
       o->temporary_pvc.failure_is_temporary = true)                                            \
+    X(not_empty, failed, RECLAIM_RETAIN, Failed, "VolumeNotEmpty",                             \
+      o->temporary_pvc.failed_reason = "VolumeNotEmpty")                                       \
+    X(not_empty_kept, failed, REST, Failed, "VolumeNotEmpty",                                  \
+      o->temporary_pvc.failed_reason = "VolumeNotEmpty";                                       \
+      o->volume.kept = true)                                                                   \
+    X(not_empty_retained, failed, REST, Failed, "VolumeNotEmpty",                              \
+      o->temporary_pvc.failed_reason = "VolumeNotEmpty";                                       \
+      o->volume.retain = true)                                                                 \
+    X(not_empty_rebound, failed, REST, Failed, "VolumeNotEmpty",                               \
+      o->temporary_pvc.failed_reason = "VolumeNotEmpty";                                       \
+      o->volume.claim_uid = "")                                                                \
     X(failed_with_error, failed, REST, Failed, "SourceNotFound",                               \
       o->temporary_pvc.failed_reason = "SourceNotFound";                                       \
       o->temporary_pvc.failed_error = "no such file";                                          \
