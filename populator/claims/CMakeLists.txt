@@ -11,6 +11,7 @@ decant_room(claims CONVERSION
         status/failure_tracking.c status/metrics.c status/outages.c status/population.c
         status/wrong_api_group.c
         upkeep/agent_health_checks.c upkeep/autoscaler_guards.c upkeep/bundle_secrets.c
+        upkeep/device_proxies.c
         upkeep/device_snapshots.c upkeep/front_class_binding.c upkeep/front_classes.c
         upkeep/proxy_pvcs.c upkeep/uninstall.c
     LINK decant_base decant_web decant_net decant_registry decant_plan decant_kube decant_runtime decant_rpc

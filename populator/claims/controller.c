@@ -18,6 +18,7 @@
 #include "claims/upkeep/agent_health_checks.h"
 #include "claims/upkeep/autoscaler_guards.h"
 #include "claims/upkeep/bundle_secrets.h"
+#include "claims/upkeep/device_proxies.h"
 #include "claims/upkeep/device_snapshots.h"
 #include "claims/upkeep/front_class_binding.h"
 #include "claims/upkeep/front_classes.h"
@@ -254,7 +255,8 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_guard_reconciler,           &dc_release_reconciler,
     &dc_import_health_reconciler,   &dc_upload_health_reconciler,
     &dc_released_volume_reconciler, &dc_device_snapshot_reconciler,
-    &dc_wrong_group_reconciler,     &dc_front_binding_reconciler};
+    &dc_device_proxy_reconciler,    &dc_wrong_group_reconciler,
+    &dc_front_binding_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

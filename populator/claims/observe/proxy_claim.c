@@ -8,9 +8,10 @@
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
+#include "shared/volumes/device_clone.h"
 #include "shared/volumes/new_pv_binding.h"
 
-/* The label of a proxy: the UID of the user's PVC. */
+/* The label of a proxy: the UID of the user's PVC, or of a device's clone. */
 #define LABEL_OWNER DC_PREFIX "provisions-for"
 /*
  * This annotation makes the proxy PVC take its name from the temporary PVC's UID, which differs
@@ -59,7 +60,8 @@ bool dc_is_proxy_claim(const json_t *claim)
 
 static const char *get_proxy_name(struct dc_view *view, const json_t *requester)
 {
-    if (!dc_json_annotation(requester, ANNOTATION_UNIQUE_NAME))
+    if (!dc_json_annotation(requester, ANNOTATION_UNIQUE_NAME) &&
+        !dc_is_device_clone(requester))
         return dc_name(requester);
     return dc_text(json_string_value(dc_view_hold(
         view, json_sprintf(DC_TEMPORARY_PVC_NAME_PREFIX "%s", dc_uid(requester)))));
@@ -134,46 +136,59 @@ static const json_t *get_requester(const struct dc_observation *s)
     return s->observed.temporary_pvc.ours ? s->temporary_pvc : s->copy_source;
 }
 
-void dc_observe_proxy(struct dc_view *view, struct dc_observation *s)
+struct dc_obs_proxy dc_find_proxy(struct dc_view *view, const struct dc_observer *observer,
+                                  const json_t *requester)
 {
-    struct dc_obs_proxy *t = &s->observed.proxy;
-    const json_t *requester = get_requester(s);
+    struct dc_obs_proxy t = {.state = DC_PROXY_NOT_NEEDED, .ns = "", .name = "", .problem = ""};
 
     if (!awaits_proxy(view, requester))
-        return;
-    t->ns = dc_json_annotation(requester, DC_ANNOTATION_MADE_IN);
-    t->name = get_proxy_name(view, requester);
-    t->problem = "";
-    const json_t *proxy = dc_view_get(view, DC_KUBE_PVC, t->ns, t->name);
+        return t;
+    t.ns = dc_json_annotation(requester, DC_ANNOTATION_MADE_IN);
+    t.name = get_proxy_name(view, requester);
+    const json_t *proxy = dc_view_get(view, DC_KUBE_PVC, t.ns, t.name);
     if (!dc_annotation_equals(proxy, DC_ANNOTATION_FOR, dc_uid(requester))) {
-        t->state =
+        t.state =
             proxy || dc_json_is_deleting(requester) ? DC_PROXY_NAME_TAKEN : DC_PROXY_MISSING;
-        return;
+        return t;
     }
-    const json_t *error = json_object_get(s->observer->proxy_errors, dc_uid(proxy));
+    const json_t *error = json_object_get(observer->proxy_errors, dc_uid(proxy));
 
     dc_view_subscribe(view, dc_uid(proxy));
-    t->state = DC_PROXY_PENDING;
-    t->problem = dc_json_text_or_empty(error, "message");
-    t->failures = (unsigned)dc_json_int(error, "count");
+    t.state = DC_PROXY_PENDING;
+    t.problem = dc_json_text_or_empty(error, "message");
+    t.failures = (unsigned)dc_json_int(error, "count");
+    return t;
+}
+
+void dc_observe_proxy(struct dc_view *view, struct dc_observation *s)
+{
+    const struct dc_obs_proxy t = dc_find_proxy(view, s->observer, get_requester(s));
+
+    s->observed.proxy = t;
     /* A provisioner rejects a node by removing the annotation. */
-    if (requester == s->temporary_pvc)
-        s->observed.temporary_pvc.selected_node =
-            dc_text(dc_json_annotation(proxy, DC_ANNOTATION_SELECTED_NODE));
+    if (t.state == DC_PROXY_PENDING && get_requester(s) == s->temporary_pvc)
+        s->observed.temporary_pvc.selected_node = dc_text(dc_json_annotation(
+            dc_view_get(view, DC_KUBE_PVC, t.ns, t.name), DC_ANNOTATION_SELECTED_NODE));
 }
 
 void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
                      struct dc_outcome *out)
 {
-    const json_t *requester = get_requester(s), *class = dc_class_of(view, requester);
+    dc_create_proxy_for(view, get_requester(s), s->observed.claim.uid, out);
+}
+
+void dc_create_proxy_for(struct dc_view *view, const json_t *requester, const char *owner_uid,
+                         struct dc_outcome *out)
+{
+    const json_t *class = dc_class_of(view, requester);
 
     if (!class) {
         (void)dc_fail(&out->failure, DC_BAD_INPUT, 0, "StorageClass %s does not exist",
                       dc_claim_class_name(view, requester));
         return;
     }
-    json_t *labels = json_pack("{ss ss ss}", LABEL_OWNER, s->observed.claim.uid,
-                               DC_LABEL_TEMPORARY, "true", DC_LABEL_NO_BACKUP, "true");
+    json_t *labels = json_pack("{ss ss ss}", LABEL_OWNER, owner_uid, DC_LABEL_TEMPORARY, "true",
+                               DC_LABEL_NO_BACKUP, "true");
     json_t *annotations = json_pack(
         "{ss ss* ss*}", DC_ANNOTATION_FOR, dc_uid(requester), DC_ANNOTATION_SELECTED_NODE,
         dc_json_annotation(requester, DC_ANNOTATION_SELECTED_NODE), DC_ANNOTATION_PRIVATE,
@@ -184,7 +199,9 @@ void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
     json_t *body = json_pack("{s{so so s[s]} so}", "metadata", "labels", labels, "annotations",
                              annotations, "finalizers", DC_CLAIM_FINALIZER, "spec",
                              json_deep_copy(json_object_get(requester, "spec")));
-    dc_create_claim(
-        view, requester,
-        dc_object_new(DC_KUBE_PVC, s->observed.proxy.ns, s->observed.proxy.name, body), out);
+    dc_create_claim(view, requester,
+                    dc_object_new(DC_KUBE_PVC,
+                                  dc_json_annotation(requester, DC_ANNOTATION_MADE_IN),
+                                  get_proxy_name(view, requester), body),
+                    out);
 }

@@ -32,6 +32,11 @@ bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
 /* Whether a PVC looks like a proxy. Users can forge one. */
 bool dc_is_proxy_claim(const json_t *claim);
 
+struct dc_obs_proxy dc_find_proxy(struct dc_view *view, const struct dc_observer *observer,
+                                  const json_t *requester);
+void dc_create_proxy_for(struct dc_view *view, const json_t *requester, const char *owner_uid,
+                         struct dc_outcome *out);
+
 /* Sets s->observed.proxy. */
 void dc_observe_proxy(struct dc_view *view, struct dc_observation *s);
 void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,

@@ -7,30 +7,18 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/storage/new_claim.h"
+#include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/scratch_class.h"
-
-/*
- * Repeated ProvisioningFailed events are the only sign that a driver cannot clone.
- * csi-provisioner makes this many attempts in about 15 seconds.
- */
-#define FAILURES_MAX 5
-/* The timeout for a clone, in case the provisioner stays silent or a quota rejects the PVC. */
-#define CLONE_TIMEOUT_MS (10 * 60 * 1000)
-
-/*
- * After this many seconds, one failure is enough to fall back to a snapshot. csi-provisioner
- * waits for minutes before it retries after INVALID_ARGUMENT.
- */
-#define SNAPSHOT_FALLBACK_S 30
 
 /* The suffix of the snapshot, and of the PVC that is restored from it. */
 #define SNAPSHOT_SUFFIX "-snapshot"
@@ -41,6 +29,11 @@ static const char *get_name(const json_t *claim, const char *suffix,
     (void)snprintf(ret, DC_DEVICE_CLONE_NAME_SIZE, DC_DEVICE_CLONE_PREFIX "%.*s%s",
                    DC_UID_SIZE - 1, dc_uid(claim), suffix);
     return ret;
+}
+
+bool dc_is_device_clone(const json_t *claim)
+{
+    return strncmp(dc_name(claim), DC_DEVICE_CLONE_PREFIX, strlen(DC_DEVICE_CLONE_PREFIX)) == 0;
 }
 
 static const json_t *find_object(struct dc_view *view, enum dc_kube_kind kind,
@@ -69,12 +62,35 @@ static const char *get_driver(const struct dc_device_clone_spec *spec)
     return dc_json_text_or_empty(spec->volume, "spec.csi.driver");
 }
 
-static const char *choose_class(const struct dc_device_clone_spec *spec)
+static const char *choose_scratch_class(const struct dc_device_clone_spec *spec)
 {
     const struct dc_scratch_source source = {
         .driver = get_driver(spec), .volume = spec->volume, .target_class = ""};
 
     return dc_name(json_array_get(dc_scratch_classes(spec->view, &source), 0));
+}
+
+/* Returns the user's PVC if the clone has to be provisioned in its namespace, or NULL. */
+static const json_t *find_tenant_pvc(const struct dc_device_clone_spec *spec)
+{
+    const json_t *class = dc_class_of(spec->view, spec->volume);
+    char ignored[64];
+
+    if (!dc_class_has_tenant_keys(class) ||
+        !dc_json_text_is(class, "provisioner", get_driver(spec)) ||
+        !dc_class_has_keys_of(spec->view, class, spec->volume) ||
+        dc_class_has_per_pvc_secret(class, ignored, sizeof ignored) ||
+        dc_class_shares_storage(class, ignored, sizeof ignored) ||
+        choose_scratch_class(spec)[0])
+        return NULL;
+    return dc_view_by_uid(spec->view, DC_KUBE_PVC,
+                          dc_json_str(spec->volume, "spec.claimRef.uid"));
+}
+
+static const char *choose_class(const struct dc_device_clone_spec *spec)
+{
+    return find_tenant_pvc(spec) ? dc_name(dc_class_of(spec->view, spec->volume))
+                                 : choose_scratch_class(spec);
 }
 
 /*
@@ -104,7 +120,7 @@ static bool is_overdue(const struct dc_device_clone_spec *spec)
 
     return dc_clock_parse(dc_json_text_or_empty(spec->claim, "metadata.creationTimestamp"),
                           &created_ms) &&
-           spec->view->wall_ms - created_ms > CLONE_TIMEOUT_MS;
+           spec->view->wall_ms - created_ms > DC_DEVICE_CLONE_TIMEOUT_MS;
 }
 
 /* Returns the next step for a clone PVC that already has a volumeName. */
@@ -124,7 +140,7 @@ static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *
 static bool is_recent(const struct dc_view *view, const json_t *object)
 {
     return view->wall_ms / 1000 - dc_time_s(object, "metadata.creationTimestamp") <
-           SNAPSHOT_FALLBACK_S;
+           DC_DEVICE_CLONE_FALLBACK_S;
 }
 
 static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec *spec,
@@ -135,9 +151,10 @@ static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec
 
     if (dc_json_text_is(clone, "spec.dataSource.kind", "VolumeSnapshot") ||
         !choose_snapshot_class(spec))
-        return failures >= FAILURES_MAX ? DC_DEVICE_CLONE_REFUSED : DC_DEVICE_CLONE_WAIT;
+        return failures >= DC_DEVICE_CLONE_FAILURES ? DC_DEVICE_CLONE_REFUSED
+                                                    : DC_DEVICE_CLONE_WAIT;
     if (!snapshot)
-        return failures >= (is_recent(spec->view, clone) ? FAILURES_MAX : 1)
+        return failures >= (is_recent(spec->view, clone) ? DC_DEVICE_CLONE_FAILURES : 1)
                    ? DC_DEVICE_CLONE_CREATE
                    : DC_DEVICE_CLONE_WAIT;
     if (dc_json_bool(snapshot, "status.readyToUse"))
@@ -155,7 +172,7 @@ enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec
         return DC_DEVICE_CLONE_NONE;
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
 
-    if (dc_json_is_deleting(clone))
+    if (dc_json_is_deleting(clone) || dc_json_annotation(clone, DC_ANNOTATION_CLONE_REFUSED))
         return DC_DEVICE_CLONE_REFUSED;
     if (clone && !dc_new_volume_is_awaited(clone))
         return check_bound(spec, clone);
@@ -173,8 +190,9 @@ enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec
 
 const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec)
 {
-    const char *problem =
-        dc_latest_failure_message(spec->view, dc_device_clone_find(spec->view, spec->claim));
+    const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
+    const char *refusal = dc_json_annotation(clone, DC_ANNOTATION_CLONE_REFUSED);
+    const char *problem = refusal ? refusal : dc_latest_failure_message(spec->view, clone);
 
     if (!choose_class(spec)[0])
         return "it has no StorageClass for temporary volumes";
@@ -244,11 +262,12 @@ static json_t *make_snapshot(const struct dc_device_clone_spec *spec)
 static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t *snapshot)
 {
     const char *class = choose_class(spec);
+    const json_t *tenant = snapshot ? NULL : find_tenant_pvc(spec);
     char name[DC_DEVICE_CLONE_NAME_SIZE];
     json_t *source = snapshot ? json_pack("{ss ss ss}", "apiGroup", DC_SNAPSHOT_GROUP, "kind",
                                           "VolumeSnapshot", "name", dc_name(snapshot))
                               : json_pack("{ss ss}", "kind", "PersistentVolumeClaim", "name",
-                                          dc_name(spec->claim));
+                                          dc_name(tenant ? tenant : spec->claim));
     dc_autojson json_t *clone = json_pack(
         "{ss ss so s{s[s] ss ss sO* so}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
         "metadata",
@@ -256,9 +275,12 @@ static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t 
                       choose_node(spec, class)),
         "spec", "accessModes", "ReadWriteOnce", "storageClassName", class, "volumeMode",
         "Block", "resources", dc_json_at(spec->claim, "spec.resources"), "dataSource", source);
+    json_t *annotations = dc_json_at(clone, "metadata.annotations");
 
-    return dc_annotate_for_new_volume(dc_json_at(clone, "metadata.annotations"),
-                                      get_driver(spec))
+    if (tenant &&
+        !dc_json_put(annotations, DC_ANNOTATION_MADE_IN, json_string(dc_namespace(tenant))))
+        return NULL;
+    return dc_annotate_for_new_volume(annotations, tenant ? NULL : get_driver(spec))
                ? dc_steal(clone)
                : NULL;
 }
@@ -268,11 +290,13 @@ void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
     const json_t *volume = dc_new_volume_find(spec->view, clone);
     const json_t *snapshot = dc_device_snapshot_find(spec->view, spec->claim);
+    const json_t *tenant = find_tenant_pvc(spec);
 
     if (volume)
         dc_new_volume_bind(clone, volume, out);
     else if (clone && !snapshot)
         dc_create(out, DC_KUBE_SNAPSHOT, make_snapshot(spec));
     else
-        dc_create_claim(spec->view, spec->claim, make_claim(spec, snapshot), out);
+        dc_create_claim(spec->view, tenant ? tenant : spec->claim, make_claim(spec, snapshot),
+                        out);
 }

@@ -14,6 +14,9 @@
  *
  * The clone is owned by the second PV's PVC, and is deleted with it. A driver that cannot clone
  * is asked to restore a snapshot. If that fails too, the worker mounts the second PV.
+ *
+ * If the StorageClass has a key for each namespace, the clone is provisioned from the user's own
+ * PVC, through a proxy PVC in its namespace (claims/upkeep/device_proxies.h).
  */
 #pragma once
 #include <stdint.h>
@@ -26,6 +29,21 @@
 
 #define DC_DEVICE_CLONE_PREFIX    "device-"
 #define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 20)
+/* An annotation of the clone's PVC: why its proxy got no volume. */
+#define DC_ANNOTATION_CLONE_REFUSED DC_PREFIX "clone-refused"
+
+/*
+ * Repeated ProvisioningFailed events are the only sign that a driver cannot clone.
+ * csi-provisioner makes this many attempts in about 15 seconds.
+ */
+#define DC_DEVICE_CLONE_FAILURES 5
+/* The timeout for a clone, in case the provisioner stays silent or a quota rejects the PVC. */
+#define DC_DEVICE_CLONE_TIMEOUT_MS \
+    (10 * 60 * 1000) /*
+ * After this many seconds, one failure is enough to try another way. csi-provisioner
+ * waits for minutes before it retries after INVALID_ARGUMENT.
+ */
+#define DC_DEVICE_CLONE_FALLBACK_S 30
 
 /* Describes the Block volume to clone. The struct does not own its pointers. */
 struct dc_device_clone_spec {
@@ -35,6 +53,9 @@ struct dc_device_clone_spec {
     const json_t *volume; /* The user's PV. */
     int64_t generation;   /* The export's generation, which becomes a label of the clone. */
 };
+
+/* Whether a PVC in the volumes namespace is such a clone. */
+bool dc_is_device_clone(const json_t *claim);
 
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec);
 
