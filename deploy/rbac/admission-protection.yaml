@@ -25,7 +25,9 @@ spec:
   validations:
     - expression: >-
         !has(params.status) || !has(params.status.sourceUID) || params.status.sourceUID != object.metadata.uid ||
-        params.status.phase != "InProgress" || has(params.status.creationTime)
+        params.status.phase != "InProgress" || has(params.status.creationTime) ||
+        has(params.status.copy) && (has(params.metadata.deletionTimestamp) ||
+        request.userInfo.username == "system:serviceaccount:decant-system:decant-controller")
       messageExpression: >-
         "WorkloadSnapshot " + params.metadata.name + " is being taken, which needs the definition to stay as it is; try " +
         "again in a moment, or delete the snapshot"
@@ -90,6 +92,162 @@ metadata:
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-snapshots
+  validationActions: [Deny]
+---
+# spec.copy stops workloads and creates PVCs with Decant's permissions, so whoever sets it must have these too.
+# decant-controller, which may write the status, repeats the field for each snapshot of a schedule.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-snapshot-stops
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [protection.decant.dev]
+        apiVersions: [v1alpha1]
+        operations: [CREATE, UPDATE]
+        resources: [workloadsnapshots]
+  matchConditions:
+    - name: sets-a-spec-with-copy
+      expression: has(object.spec.copy) && (oldObject == null || object.spec != oldObject.spec)
+    - name: not-the-controller
+      expression: >-
+        !authorizer.group("protection.decant.dev").resource("workloadsnapshots").subresource("status").namespace(request.namespace).check("patch").allowed()
+  validations:
+    - expression: >-
+        authorizer.group("").resource("persistentvolumeclaims").namespace(request.namespace).check("create").allowed()
+      message: spec.copy requires the permission to create persistentvolumeclaims in this namespace
+      reason: Forbidden
+    - expression: >-
+        object.spec.source.kind == "VirtualMachine" ?
+        authorizer.group("kubevirt.io").resource("virtualmachines").namespace(request.namespace).check("patch").allowed() :
+        authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed() &&
+        authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed()
+      message: spec.copy stops workloads, which requires the permission to patch them in this namespace
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-snapshot-stops
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-snapshot-stops
+  validationActions: [Deny]
+---
+# No pod may write to a PVC while a snapshot copies it, even if the controller is down.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-snapshot-fence
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [pods]
+  matchConditions:
+    - name: uses-a-pvc
+      expression: object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim))
+  validations:
+    - expression: >-
+        params.?status.?copy.?phase.orValue("") != "Copying" || params.status.phase != "InProgress" ||
+        has(params.metadata.deletionTimestamp) ||
+        !object.spec.volumes.exists(v, has(v.persistentVolumeClaim) &&
+        params.status.volumes.exists(s, s.claimName == v.persistentVolumeClaim.claimName))
+      messageExpression: >-
+        "WorkloadSnapshot " + params.metadata.name + " is copying a PVC of this pod. Wait for the snapshot, or delete it"
+      message: a WorkloadSnapshot is copying a PVC of this pod
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-snapshot-fence
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-snapshot-fence
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
+# Backups are read from a snapshot's copies, so nothing may change them.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-snapshot-copies
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [pods]
+  validations:
+    - expression: >-
+        !object.spec.?volumes.orValue([]).exists(v,
+        v.?persistentVolumeClaim.?claimName.orValue("").startsWith("decant-snapshot-copy-"))
+      message: a pod cannot use a PVC that is part of a WorkloadSnapshot. Restore the snapshot under another name instead
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-snapshot-copies
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-snapshot-copies
+  validationActions: [Deny]
+---
+# Like decant-restore-keeps-claims, for a StatefulSet that a snapshot has stopped.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-snapshot-keeps-claims
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [statefulsets]
+  matchConditions:
+    - name: when-scaled-becomes-delete
+      expression: >-
+        object.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") == "Delete" &&
+        oldObject.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") != "Delete"
+  validations:
+    - expression: >-
+        !params.?status.?stopped.orValue(false) ||
+        params.status.copy.?workloads.orValue([]).all(w, w.uid != object.metadata.uid || object.spec.replicas >= w.replicas)
+      messageExpression: >-
+        "WorkloadSnapshot " + params.metadata.name + " has stopped this StatefulSet, and whenScaled: Delete would delete " +
+        "its PVCs. Try again when the snapshot has ended"
+      message: a WorkloadSnapshot has stopped this StatefulSet. Try again when it has ended
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-snapshot-keeps-claims
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-snapshot-keeps-claims
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
   validationActions: [Deny]
 ---
 # A restore replaces claims and changes the workload with Decant's permissions: whoever creates one has to have these as well.

@@ -171,3 +171,16 @@ tests:
           - {labels: '{alertname="DecantBackupOverdue", namespace="shop", name="stopped"}', value: 1}
           - {labels: '{alertname="DecantBackupOverdue", namespace="lab", name="never"}', value: 1}
           - {labels: '{alertname="DecantSnapshotOverdue", namespace="shop", name="stopped"}', value: 1}
+  - name: a workload stays stopped after the controller has died
+    interval: 1m
+    input_series:
+      - {series: 'decant_snapshot_restart_deadline_timestamp_seconds{pod="a"}', values: '600x5 0x20 2400x5 stale'}
+      - {series: 'decant_snapshot_restart_deadline_timestamp_seconds{pod="b"}', values: '_x60 0x10'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: DecantWorkloadStopped, exp_alerts: []}
+      - {eval_time: 39m, alertname: DecantWorkloadStopped, exp_alerts: []}
+      - {eval_time: 65m, alertname: DecantWorkloadStopped, exp_alerts: []}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing", alertname="DecantWorkloadStopped"})
+        eval_time: 50m
+        exp_samples: [{labels: '{}', value: 1}]

@@ -49,7 +49,9 @@ bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t
     const enum dc_state state = dc_state_at(&activity, dc_clock_wall_ms(), DC_STUCK_MS);
 
     /* Hide finished scheduled snapshots, since their schedule has its own row. */
-    if (dc_json_label(object, DC_LABEL_SCHEDULE) && dc_json_bool(object, "status.readyToUse"))
+    if (dc_json_label(object, DC_LABEL_SCHEDULE) &&
+        (dc_json_bool(object, "status.readyToUse") ||
+         dc_json_text_is(object, "status.copy.phase", "Stored")))
         return true;
     return json_array_append_new(
                items, json_pack("{ss ss ss ss ss ss ss ss}", "namespace", dc_namespace(object),

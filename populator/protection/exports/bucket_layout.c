@@ -91,6 +91,10 @@ const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX
 
 const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE])
 {
+    const char *copy = dc_json_str(dc_ex_get_server_status(export, index), "copyName");
+
+    if (copy)
+        return copy;
     return dc_ex_has_pvc_source(export) ? dc_ex_source_name(export)
                                         : dc_ex_volume_id(export, index, ret);
 }

@@ -6,6 +6,8 @@
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
+#include "shared/volumes/node_selection.h"
+#include "snapshots/copies/stop.h"
 #include "snapshots/lineage.h"
 
 /* --- Metrics --- */
@@ -15,6 +17,13 @@ static const struct dc_metric finished = {
     .help = "Snapshots of workloads that were completed, or were refused or failed.",
     .kind = DC_METRIC_COUNTER,
     .labels = {"result"},
+};
+
+static const struct dc_metric restart_deadline = {
+    .name = "decant_snapshot_restart_deadline_timestamp_seconds",
+    .help = "The earliest time by which a snapshot must start a workload that it has stopped; "
+            "0 if none is stopped.",
+    .kind = DC_METRIC_GAUGE,
 };
 
 /* Schedules beyond this number share one metric series. */
@@ -71,6 +80,7 @@ static void measure_schedules(void *context)
             dc_series_set(dc_series_of(c->gauges[g], dc_namespace(schedule), dc_name(schedule)),
                           (uint64_t)DC_MAX(values[g], 0));
     }
+    dc_series_set(dc_series_of(c->restart_deadline), (uint64_t)dc_ws_find_restart_deadline(&v));
     dc_view_close(&v);
 }
 
@@ -95,6 +105,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     c->runner = (struct dc_ws_runner){
         .loop = rt->loop, .kube = rt->kube, .changed = on_hooks, .arg = c};
     if (dc_metrics_add(rt->metrics->all, &finished, &c->finished, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &restart_deadline, &c->restart_deadline, err) != 0 ||
         dc_metrics_add_all(rt->metrics->all, gauges, DC_WS_GAUGES, c->gauges, err) != 0)
         return -1;
     (void)dc_series_of(c->finished, "succeeded"); /* Export both series with the value 0. */
@@ -121,7 +132,7 @@ static bool has_other_phase(const json_t *old, const json_t *now)
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT};
 static const struct dc_reconciler *const reconcilers[] = {
     &dc_ws_snapshot_reconciler, &dc_ws_schedule_reconciler, &dc_ws_vm_state_reconciler,
-    &dc_snapshot_guard};
+    &dc_snapshot_guard, &dc_ws_stop_reconciler};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_SNAPSHOT},
     {.kind = DC_KUBE_GROUPSNAPSHOT},
@@ -129,6 +140,9 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_PVC},
     {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_POPULATION},
+    {.kind = DC_KUBE_POD},
+    {.kind = DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
     {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_WORKLOADRESTORE, .matters = has_other_phase},
     {.kind = DC_KUBE_VOLUMEEXPORT, .matters = has_other_phase},

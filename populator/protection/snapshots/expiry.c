@@ -65,8 +65,12 @@ static bool is_being_cloned(struct dc_view *v, const json_t *snapshot)
 
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
         const char *name = dc_json_text_or_empty(volume, "volumeSnapshotName");
+        const char *copy = dc_json_str(volume, "copyName");
 
-        if (dc_has_pending_clone(v, ns, dc_source_key("VolumeSnapshot", name, key), ns))
+        if (dc_has_pending_clone(v, ns,
+                                 copy ? dc_source_key("PersistentVolumeClaim", copy, key)
+                                      : dc_source_key("VolumeSnapshot", name, key),
+                                 ns))
             return true;
     }
     return false;
@@ -81,14 +85,17 @@ static struct dc_ws_member observe_member(const json_t *snapshot, bool in_use)
 {
     const int64_t cut_s = dc_time_s(snapshot, "status.creationTime");
     const int64_t start_s = dc_time_s(snapshot, "status.startTime");
+    /* The backup has taken the place of the local copies. */
+    const bool is_stored = dc_json_text_is(snapshot, "status.copy.phase", "Stored");
 
     return (struct dc_ws_member){
         .name = dc_name(snapshot),
         .object = snapshot,
         .ended = is_in_phase(snapshot, "Succeeded", "Failed"),
         .succeeded = dc_json_text_is(snapshot, "status.phase", "Succeeded"),
-        .ready = dc_json_bool(snapshot, "status.readyToUse"),
-        .whole = dc_snapshot_is_complete(snapshot),
+        .ready = is_stored || dc_json_bool(snapshot, "status.readyToUse"),
+        .whole = is_stored ? !dc_snapshot_missing_claim(snapshot)
+                           : dc_snapshot_is_complete(snapshot),
         .in_use = in_use,
         .held = dc_json_bool(snapshot, "spec.hold"),
         .missing = dc_snapshot_missing_claim(snapshot),
@@ -113,6 +120,15 @@ struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const char *ns,
                                               is_read_by_any(member, exports) ||
                                               is_being_cloned(v, member));
     return taken;
+}
+
+bool dc_ws_is_held_or_read(struct dc_view *v, const json_t *snapshot)
+{
+    dc_autojson json_t *one = json_pack("[O]", snapshot);
+    dc_autofree struct dc_ws_member *member =
+        dc_ws_observe_members(v, dc_namespace(snapshot), one);
+
+    return !member || dc_ws_is_pinned(member);
 }
 
 void dc_ws_delete_member(struct dc_outcome *out, const json_t *schedule, const json_t *snapshot)

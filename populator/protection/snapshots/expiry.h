@@ -22,3 +22,5 @@ bool dc_ws_is_exempt_from_ttl(struct dc_view *v, const json_t *snapshot);
 
 /* Applies spec.ttlSeconds. Call only if the stored phase is Succeeded or Failed. */
 void dc_ws_delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out);
+/* Returns true if the snapshot is on hold, or a restore, export or clone needs its volumes. */
+bool dc_ws_is_held_or_read(struct dc_view *v, const json_t *snapshot);

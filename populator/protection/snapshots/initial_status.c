@@ -14,6 +14,10 @@
 #include "runtime/names.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/schedule/scheduled_snapshot.h"
+#include "runtime/storage/snapshot_trust.h"
+#include "runtime/storage/traits.h"
+#include "snapshots/copies/copied_volume.h"
+#include "snapshots/copies/stop.h"
 #include "snapshots/lineage.h"
 #include "snapshots/workload.h"
 
@@ -112,6 +116,8 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
 
     if (json_array_size(volumes) < 2)
         return make_no_group("OneVolume", json_string("there is only one volume"));
+    if (dc_json_at(snapshot, "spec.copy"))
+        return make_no_group("Stopped", json_string("the workload is stopped instead"));
     if (!f->group_classes)
         return make_no_group("NoVolumeGroupSnapshots",
                              json_string("the cluster has no VolumeGroupSnapshots "
@@ -255,16 +261,15 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
     size_t count;
 
     if (!driver)
-        return add_excluded_volume(
-            status, name, "NoCSIDriver",
-            "volume %s has no CSI driver, so it does not support snapshots",
-            dc_json_text_or_empty(claim, "spec.volumeName"));
+        return add_excluded_volume(status, name, "NoCSIDriver",
+                                   "its volume has no CSI driver, so it does not support "
+                                   "snapshots. " DC_WS_ADVISE_STOP);
     class = find_class(classes, driver, ANNOTATION_DEFAULT_CLASS, &count);
     if (!class && count == 0)
         return add_excluded_volume(
             status, name, "NoSnapshotClass",
             "there is no VolumeSnapshotClass for the driver %s; if the driver "
-            "supports snapshots, create one",
+            "supports snapshots, create one. Otherwise use --stop (spec.copy)",
             driver);
     if (!class)
         return set_refusal(r, "SeveralSnapshotClasses",
@@ -277,6 +282,33 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
                                     dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
                                     "volumeSnapshotClassName", class, "readyToUse", false,
                                     "claim", record_claim(claim, volume)));
+}
+
+/* With spec.copy, a volume is copied unless its storage takes exact snapshots. */
+static bool needs_copy(const json_t *snapshot, const json_t *volume,
+                       const struct dc_ws_findings *f)
+{
+    const char *driver = dc_json_str(volume, "spec.csi.driver");
+    const struct dc_storage_traits traits = dc_volume_traits(
+        volume, dc_json_find(f->storage_classes, "metadata.name",
+                             dc_json_text_or_empty(volume, "spec.storageClassName")));
+
+    return dc_json_at(snapshot, "spec.copy") &&
+           (!driver || !dc_json_find(f->classes, "driver", driver) ||
+            dc_judge_snapshots(&traits) == DC_SNAPSHOT_UNTRUSTED);
+}
+
+static bool add_copied_volume(json_t *status, const json_t *snapshot, const json_t *claim,
+                              const json_t *volume)
+{
+    json_t *name = json_sprintf(DC_WS_COPY_PREFIX "%s-%zu", dc_uid(snapshot),
+                                json_array_size(json_object_get(status, "volumes")));
+
+    return dc_json_append(status, "volumes",
+                          json_pack("{ss ss so sO* sb so}", "claimName", dc_name(claim),
+                                    "claimUID", dc_uid(claim), "copyName", name, "restoreSize",
+                                    dc_json_at(volume, "spec.capacity.storage"), "readyToUse",
+                                    false, "claim", record_claim(claim, volume)));
 }
 
 /*
@@ -332,9 +364,12 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
                 return false;
             continue;
         }
+        const json_t *volume = json_object_get(f->volumes, claim_name);
+
         if (!check_claim(claim, claim_name, r) ||
-            !add_volume(status, snapshot, claim, json_object_get(f->volumes, claim_name),
-                        f->classes, r))
+            !(needs_copy(snapshot, volume, f)
+                  ? add_copied_volume(status, snapshot, claim, volume)
+                  : add_volume(status, snapshot, claim, volume, f->classes, r)))
             return false;
     }
     return true;
@@ -471,6 +506,12 @@ static bool add_hooks_and_indications(json_t *status, const json_t *snapshot,
         dc_json_text_is(f->workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
     dc_autojson json_t *pods = dc_ws_exclude_vm_pods(f->pods, is_vm ? f->workload : NULL);
 
+    if (dc_json_at(snapshot, "spec.copy"))
+        return add_indication(
+                   status, "Stopped",
+                   json_string("the workload is stopped while its volumes are captured")) &&
+               add_indications(status, NULL) &&
+               dc_ws_add_revisions(status, f->workload, f->revisions);
     if (is_vm)
         return pods && add_indications(status, pods) &&
                dc_ws_add_vm_hooks(status, f->workload, f->instance,
@@ -500,7 +541,8 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_vo
                      dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f)) ||
         !add_hooks_and_indications(status, snapshot, f))
         return NULL;
-    if (!add_references(status, f->workload))
+    if (!add_references(status, f->workload) ||
+        (dc_json_at(snapshot, "spec.copy") && !dc_ws_record_workloads(status, f, refusal)))
         return NULL;
     if (f->workload && (!dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload))) ||
                         !dc_json_put(status, "workload", record_workload(f->workload))))

@@ -22,6 +22,9 @@ struct dc_ws_findings {
     /* VolumeGroupSnapshotClasses, or NULL if that kind is not installed. */
     const json_t *group_classes;
     const json_t *revisions; /* A VM's ControllerRevisions, keyed by name. */
+    const json_t *storage_classes;
+    /* All workloads in the namespace. Read only for a snapshot with spec.copy. */
+    const json_t *stateful_sets, *deployments;
 };
 
 /*
@@ -29,6 +32,8 @@ struct dc_ws_findings {
  * WorkloadSnapshot's UID follows, so that several snapshots can select the same PVC.
  */
 #define DC_WS_LABEL_GROUP DC_PROTECTION_GROUP "/group-"
+
+#define DC_WS_ADVISE_STOP "Use --stop (spec.copy) to stop the workload and copy its volumes"
 
 #define DC_WS_TEXT_SIZE 640
 

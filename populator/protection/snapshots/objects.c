@@ -14,6 +14,7 @@
 #include "base/time/clock.h"
 #include "kube/object.h"
 #include "runtime/names.h"
+#include "snapshots/copies/copied_volume.h"
 #include "snapshots/initial_status.h"
 
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name)
@@ -67,9 +68,10 @@ static void update_volume(json_t *volume, const json_t *snapshot)
 }
 
 /* Returns the latest creationTime of the volume snapshots. */
-static const char *find_last_cut(const json_t *volumes)
+static const char *find_last_cut(const json_t *status)
 {
-    const char *last = "", *time;
+    const json_t *volumes = json_object_get(status, "volumes");
+    const char *last = dc_json_text_or_empty(status, "copy.startTime"), *time;
     const json_t *volume;
     size_t i;
 
@@ -89,10 +91,11 @@ json_t *dc_ws_build_status(const json_t *snapshot, const json_t *const *volumes,
     size_t i;
 
     json_array_foreach (all, i, volume)
-        update_volume(volume, volumes[i]);
+        if (!dc_ws_is_copied(volume))
+            update_volume(volume, volumes[i]);
     if (!dc_json_put(status, "phase", json_string(dc_ws_phase_name(plan->phase))) ||
         !dc_json_put(status, "readyToUse", json_boolean(plan->ready)) ||
-        (plan->cut && !dc_json_put(status, "creationTime", json_string(find_last_cut(all)))))
+        (plan->cut && !dc_json_put(status, "creationTime", json_string(find_last_cut(status)))))
         return NULL;
     return dc_steal(status);
 }
@@ -116,6 +119,9 @@ bool dc_ws_record_plan_in_status(json_t *status, const struct dc_ws_plan *plan, 
     if (plan->group_reason &&
         !dc_json_put(status, "volumeGroupSnapshot",
                      make_group_failed(json_object_get(status, "volumeGroupSnapshot"), plan)))
+        return false;
+    if (plan->is_stored &&
+        !dc_json_put(json_object_get(status, "copy"), "phase", json_string("Stored")))
         return false;
     if (plan->mark == DC_WS_MARK_NOTHING)
         return true;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * snapshots/plan.c - decides a WorkloadSnapshot's next step. It plans for plain VolumeSnapshots
- * first, and then adjusts for hooks and group snapshots.
+ * first, and then adjusts for hooks, stopped workloads and group snapshots.
  */
 #include "snapshots/plan.h"
 
@@ -173,8 +173,8 @@ static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     }
 }
 
-/* Keeps the snapshot in progress for its hooks, regardless of the state of the volumes. */
-static void wait_for_hooks(enum dc_ws_action action, const char *text, struct dc_ws_plan *p)
+/* Keeps the snapshot in progress, regardless of the state of the volumes. */
+static void keep_in_progress(enum dc_ws_action action, const char *text, struct dc_ws_plan *p)
 {
     p->action = action;
     p->phase = DC_WS_IN_PROGRESS;
@@ -208,13 +208,13 @@ static void plan_thaw(const struct dc_ws_observed *o, bool over, bool unknown,
     const struct dc_ws_freeze *f = &o->freeze;
 
     if (!is_thawed(f)) {
-        wait_for_hooks(DC_WS_THAW, thawing, p);
+        keep_in_progress(DC_WS_THAW, thawing, p);
     } else if (unknown && !over) {
         p->mark = DC_WS_MARK_AGAIN;
     } else if (f->ran.pre == DC_WS_HOOK_RUNNING && !over) {
-        wait_for_hooks(DC_WS_NO_ACTION, f->ran.pre_text, p);
+        keep_in_progress(DC_WS_NO_ACTION, f->ran.pre_text, p);
     } else if (has_unreported_failure(f)) {
-        wait_for_hooks(DC_WS_THAW, thawing, p);
+        keep_in_progress(DC_WS_THAW, thawing, p);
         indicate_failed_thaw(f, p);
     } else {
         plan_end(o, p);
@@ -234,7 +234,7 @@ static void plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     if (!f->frozen) {
         plan_start(o, p);
     } else if (f->ran.ignored_text[0] && !f->pre_indicated) {
-        wait_for_hooks(DC_WS_NO_ACTION, f->ran.ignored_text, p);
+        keep_in_progress(DC_WS_NO_ACTION, f->ran.ignored_text, p);
         add_source_indication(p, "PreHookFailed",
                               "a pre-snapshot hook failed, and its on-error is Continue: %s",
                               f->ran.ignored_text);
@@ -248,11 +248,36 @@ static void plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     }
 }
 
-/* Reports a failing thaw in any phase, unless the plan already has another indication. */
+/* Reports a failing thaw in any phase. */
 static void plan_failed_thaw(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
-    if (o->freeze.thawed && !p->indication && has_unreported_failure(&o->freeze))
+    if (o->freeze.thawed && has_unreported_failure(&o->freeze))
         indicate_failed_thaw(&o->freeze, p);
+}
+
+/* --- Snapshots that stop their workload --- */
+
+/* Volumes are captured only while it is stopped, and count only if it has stayed stopped. */
+static void plan_capture(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+{
+    if (o->copy.failure) {
+        *p = (struct dc_ws_plan){.phase = DC_WS_FAILED, .reason = o->copy.failure};
+        (void)snprintf(p->message, sizeof p->message, "%s", o->copy.message);
+    } else if (o->copy.phase != DC_WS_COPY_FINISHED && p->phase != DC_WS_FAILED) {
+        keep_in_progress(o->copy.phase == DC_WS_COPY_COPYING ? p->action : DC_WS_NO_ACTION,
+                         o->copy.message, p);
+    }
+}
+
+static void plan_stored(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+{
+    p->is_stored = true;
+    p->ready = false;
+    p->reason = "Stored";
+    (void)snprintf(p->message, sizeof p->message,
+                   "the snapshot is stored as a backup, and its local copies are deleted");
+    if (o->copy.phase == DC_WS_COPY_STORED && has_begun(o))
+        p->action = DC_WS_DELETE;
 }
 
 /* --- Entry points --- */
@@ -266,8 +291,12 @@ static bool is_group_labelled(const struct dc_ws_group *g)
 void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
 {
     dc_ws_plan_volumes(o, ret);
-    if (o->phase == DC_WS_IN_PROGRESS)
+    if (o->phase == DC_WS_IN_PROGRESS && o->copy.phase != DC_WS_COPY_NONE)
+        plan_capture(o, ret);
+    else if (o->phase == DC_WS_IN_PROGRESS)
         plan_freeze(o, ret);
+    else if (o->copy.phase == DC_WS_COPY_STORED || (ret->ready && o->copy.is_dispensable))
+        plan_stored(o, ret);
     plan_failed_thaw(o, ret);
     dc_ws_plan_group(o, ret);
     if (ret->action == DC_WS_NO_ACTION && ret->mark == DC_WS_MARK_NOTHING &&

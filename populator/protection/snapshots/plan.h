@@ -14,17 +14,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "snapshots/copies/stop_plan.h"
 #include "snapshots/initial_status.h"
 #include "snapshots/run_hooks.h"
 
 enum dc_ws_phase { DC_WS_NEW, DC_WS_IN_PROGRESS, DC_WS_SUCCEEDED, DC_WS_FAILED };
 
 /*
- * The state of one VolumeSnapshot, or of the VolumeGroupSnapshot if one is used. Strings are
+ * The state of one VolumeSnapshot or copied PVC, or of the VolumeGroupSnapshot if one is used. Strings are
  * borrowed, and "" when absent.
  */
 struct dc_ws_volume {
     const char *name;
+    bool is_copy;
     bool exists, deleting;
     bool was_cut;      /* Our status records a creationTime for this volume. */
     bool cut;          /* The storage has fixed the snapshot's point in time. */
@@ -76,6 +78,14 @@ struct dc_ws_observed {
     const char *refusal; /* The API server's error for the last request, or "". */
     struct dc_ws_group group;
     struct dc_ws_freeze freeze;
+    /* For a snapshot with spec.copy. */
+    struct {
+        enum dc_ws_copy_phase phase;
+        const char *failure; /* The reason for which the snapshot fails, or NULL. */
+        char message[DC_WS_TEXT_SIZE];
+        /* The snapshot is in every bucket, and nothing needs its copies. */
+        bool is_dispensable;
+    } copy;
     const char *reason, *message; /* From the current Ready condition. */
 };
 
@@ -83,8 +93,8 @@ enum dc_ws_action {
     DC_WS_NO_ACTION,
     DC_WS_BEGIN,         /* Read the source. */
     DC_WS_REFUSE,        /* Fail, because the source could not be read in time. */
-    DC_WS_CREATE,        /* Create the missing VolumeSnapshots. */
-    DC_WS_DELETE,        /* Delete the existing VolumeSnapshots. */
+    DC_WS_CREATE,        /* Create the missing VolumeSnapshots and copies. */
+    DC_WS_DELETE,        /* Delete the existing VolumeSnapshots and copies. */
     DC_WS_ADD_FINALIZER, /* Add our finalizer. */
     DC_WS_FREEZE,        /* Run the pre hooks. */
     DC_WS_THAW,          /* Run the post hooks. */
@@ -110,6 +120,7 @@ struct dc_ws_plan {
     int64_t wait_s; /* When to reconcile again, or 0 to wait for an event. */
     enum dc_ws_phase phase;
     bool cut, ready;
+    bool is_stored;     /* Set status.copy.phase to Stored. */
     const char *reason; /* The reason for the Ready condition. */
     char message[DC_WS_TEXT_SIZE];
     enum dc_ws_mark mark;

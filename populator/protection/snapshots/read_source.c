@@ -12,6 +12,7 @@
 
 #include <stdio.h>
 
+#include "snapshots/copies/copied_volume.h"
 #include "snapshots/lineage.h"
 
 #define OBJECTS_MAX 2000 /* The most PVCs or pods that a namespace may contain. */
@@ -84,13 +85,13 @@ static void check_responses(const struct dc_answer *answers, size_t n, const jso
             "%s does not exist in the namespace of the snapshot; correct spec.source, "
             "and create the snapshot again",
             source);
-    } else if (answers[CLASSES].answer == DC_KUBE_NOT_FOUND) {
+    } else if (answers[CLASSES].answer == DC_KUBE_NOT_FOUND &&
+               !dc_json_at(snapshot, "spec.copy")) {
         ret->reason = "NoVolumeSnapshots";
         (void)snprintf(
             ret->message, sizeof ret->message,
-            "the cluster has no VolumeSnapshots; install the CRDs and the controller of "
-            "kubernetes-csi/external-snapshotter. This helps only if the volumes have a CSI "
-            "driver with snapshots, which local-path does not");
+            "the cluster has no VolumeSnapshots. " DC_WS_ADVISE_STOP
+            ", or install kubernetes-csi/external-snapshotter if your CSI driver supports it");
     } else if (!is_last_page(answers[CLAIMS].body) || !is_last_page(answers[PODS].body)) {
         ret->reason = "TooManyObjects";
         (void)snprintf(ret->message, sizeof ret->message,
@@ -166,6 +167,37 @@ static void read_volumes(const json_t *kept, const json_t *names, struct dc_outc
 }
 
 /*
+ * Lists the workloads that a snapshot with spec.copy may have to stop. These are the last two
+ * requests. They also show whether the namespace allows Decant to stop workloads.
+ */
+static void list_workloads(const json_t *snapshot, struct dc_outcome *out)
+{
+    struct dc_kube_request list = {
+        .verb = DC_KUBE_LIST, .ref = {DC_KUBE_STATEFULSET, dc_namespace(snapshot), NULL, NULL}};
+
+    dc_add_request(out, &list, NULL);
+    list.ref.kind = DC_KUBE_DEPLOYMENT;
+    dc_add_request(out, &list, NULL);
+}
+
+static const json_t *get_listed_workloads(const struct dc_view *v, const char *list_kind)
+{
+    for (size_t i = 0; i < v->n_answers; i++)
+        if (dc_json_text_is(v->answers[i].body, "kind", list_kind))
+            return json_object_get(v->answers[i].body, "items");
+    return NULL;
+}
+
+static void check_stop_permission(const struct dc_view *v, const json_t *snapshot,
+                                  struct dc_ws_refusal *ret)
+{
+    if (v->n_answers == 0 || v->answers[v->n_answers - 1].answer != DC_KUBE_DENIED)
+        return;
+    ret->reason = "NotAllowed";
+    dc_ws_describe_rejection(v, snapshot, &v->answers[v->n_answers - 1], ret->message);
+}
+
+/*
  * Returns the objects of this kind from read_volumes(), keyed by the string at `path`, or NULL
  * if out of memory.
  */
@@ -190,24 +222,28 @@ static void make_first_status(struct dc_view *v, const json_t *snapshot, const j
 {
     dc_autojson json_t *volumes = index_responses(v, DC_KUBE_PV, "spec.claimRef.name");
     dc_autojson json_t *revisions = index_responses(v, DC_KUBE_REVISION, "metadata.name");
-    const struct dc_ws_findings findings = {.workload = get_stored_response(kept, WORKLOAD),
-                                            .claims = get_stored_response(kept, CLAIMS),
-                                            .pods = get_stored_response(kept, PODS),
-                                            .volumes = volumes,
-                                            .classes = get_stored_response(kept, CLASSES),
-                                            .instance = get_stored_response(kept, INSTANCE),
-                                            .group_classes =
-                                                get_stored_response(kept, GROUP_CLASSES),
-                                            .revisions = revisions};
-    json_t *status =
+    const struct dc_ws_findings findings = {
+        .workload = get_stored_response(kept, WORKLOAD),
+        .claims = get_stored_response(kept, CLAIMS),
+        .pods = get_stored_response(kept, PODS),
+        .volumes = volumes,
+        .storage_classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
+        .classes = get_stored_response(kept, CLASSES),
+        .instance = get_stored_response(kept, INSTANCE),
+        .group_classes = get_stored_response(kept, GROUP_CLASSES),
+        .stateful_sets = get_listed_workloads(v, "StatefulSetList"),
+        .deployments = get_listed_workloads(v, "DeploymentList"),
+        .revisions = revisions};
+    dc_autojson json_t *status =
         volumes && revisions
             ? dc_ws_build_initial_status(snapshot, found, &findings, v->now, refusal)
             : NULL;
 
     if (status && !dc_ws_continue_histories(v, snapshot, &findings, status))
         out->incomplete = true;
+    dc_ws_check_copy_classes(v, snapshot, status, refusal);
     if (!refusal->reason)
-        dc_set_status(out, status);
+        dc_set_status(out, dc_steal(status));
 }
 
 bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **kept,
@@ -219,6 +255,8 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **
 
     if (is_first)
         check_responses(v->answers, v->n_answers, snapshot, refusal);
+    else if (v->step == DC_WS_READING_VOLUMES && dc_json_at(snapshot, "spec.copy"))
+        check_stop_permission(v, snapshot, refusal);
     if (refusal->reason)
         return true;
     if ((!is_first && (v->step != DC_WS_READING_VOLUMES || !source)) || has_failed(v))
@@ -235,6 +273,8 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **
     }
     if (is_first)
         read_volumes(source, found.claims, out);
+    if (is_first && dc_json_at(snapshot, "spec.copy"))
+        list_workloads(snapshot, out);
     if (out->n_requests > 0)
         *kept = dc_steal(source);
     else

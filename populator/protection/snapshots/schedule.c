@@ -303,7 +303,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     struct dc_ws_scheduled o = {.now_s = v->wall_ms / 1000,
                                 .created_s = created_s,
                                 .last_s = last_s > 0 ? last_s : created_s,
-                                .deadline_s = dc_json_int(schedule, "spec.deadlineSeconds"),
+                                .deadline_s = dc_json_int(schedule, "spec.deadlineSeconds") +
+                                              dc_json_int(schedule, "spec.copy.timeoutSeconds"),
                                 .problem = problem.msg,
                                 .suspended = dc_json_bool(schedule, "spec.suspend"),
                                 .taken = taken,

@@ -14,6 +14,7 @@
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
+#include "snapshots/copies/copied_volume.h"
 #include "snapshots/expiry.h"
 #include "snapshots/objects.h"
 
@@ -46,6 +47,7 @@ struct memory {
     int64_t began_ms; /* The wall time of the first attempt to read the source, or 0. */
     /* The API server's error for a VolumeSnapshot or group request, or "". */
     char refusal[DC_WS_TEXT_SIZE];
+    bool is_refusal_final;
     bool marked; /* This process has tried to write status.frozenSince. */
     /* Whether the group label was added to the PVCs, and removed again. */
     bool labelled, cleaned;
@@ -63,6 +65,7 @@ struct observation {
     const json_t *named;
     /* These arrays are in the order of status.volumes. */
     const json_t *volume_snapshots[DC_WS_VOLUMES]; /* NULL if missing. */
+    struct dc_ws_copy copies[DC_WS_VOLUMES];
     bool is_name_taken[DC_WS_VOLUMES];
     struct dc_ws_volume volumes[DC_WS_VOLUMES];
 };
@@ -103,6 +106,7 @@ static void record_responses(const struct dc_view *v, struct memory *m)
 
     if (v->step == DC_WS_CHANGING_VOLUMES || v->step == DC_WS_CREATING_GROUP) {
         record_rejection(m, final ? final : passing);
+        m->is_refusal_final = final != NULL;
     } else if (v->step == DC_WS_LABELLING && !passing) {
         record_rejection(m, final);
         m->labelled = !final;
@@ -230,6 +234,53 @@ static void observe_volumes(struct dc_view *v, const json_t *snapshot, struct ob
     }
 }
 
+/* Replaces the state of the volumes that are copied, and adds that of the stopped workloads. */
+static void observe_copies(struct dc_view *v, const struct memory *m, struct observation *s,
+                           struct dc_outcome *out)
+{
+    struct dc_ws_observed *o = &s->observed;
+    bool has_copies = false;
+
+    o->copy.phase = dc_ws_get_copy_phase(s->snapshot);
+    o->copy.failure =
+        m->is_refusal_final ? "CopyFailed" : dc_json_str(s->snapshot, "status.copy.failure");
+    (void)snprintf(o->copy.message, sizeof o->copy.message, "%s",
+                   m->is_refusal_final
+                       ? m->refusal
+                       : dc_json_text_or_empty(s->snapshot, "status.copy.message"));
+    o->deadline_s = INT32_MAX; /* stop_plan.c enforces the deadlines. */
+    for (size_t i = 0; i < o->n_volumes; i++) {
+        const json_t *volume = json_array_get(dc_json_at(s->snapshot, "status.volumes"), i);
+        const struct dc_ws_copy *copy = &s->copies[i];
+
+        if (!dc_ws_is_copied(volume))
+            continue;
+        has_copies = true;
+        s->copies[i] = dc_ws_observe_copy(v, s->snapshot, volume);
+        s->volumes[i] = (struct dc_ws_volume){.name = dc_json_text_or_empty(volume, "copyName"),
+                                              .is_copy = true,
+                                              .exists = copy->claim != NULL,
+                                              .deleting = dc_json_is_deleting(copy->claim),
+                                              .was_cut = dc_json_str(volume, "copyUID") != NULL,
+                                              .cut = copy->is_complete,
+                                              .ready = copy->is_complete,
+                                              .error = ""};
+        dc_wake_in(out, copy->wait_ms);
+        if (copy->is_complete && copy->has_become_empty)
+            dc_add_event(out, DC_KUBE_WARNING, "VolumeEmptied",
+                         "PVC %s has become empty. Check that its disk is mounted",
+                         dc_json_text_or_empty(volume, "claimName"));
+        if (!copy->failure || o->copy.failure)
+            continue;
+        o->copy.failure = "CopyFailed";
+        (void)snprintf(o->copy.message, sizeof o->copy.message, "PVC %s cannot be copied: %s",
+                       dc_json_text_or_empty(volume, "claimName"), copy->failure);
+    }
+    o->copy.is_dispensable = has_copies && dc_json_bool(s->snapshot, "status.readyToUse") &&
+                             dc_ws_are_copies_stored(v, s->snapshot) &&
+                             !dc_ws_is_held_or_read(v, s->snapshot);
+}
+
 static void observe_members(struct dc_view *v, struct observation *s, struct dc_outcome *out)
 {
     const struct dc_ws_group *g = &s->observed.group;
@@ -345,7 +396,7 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
 
     dc_set_condition(out, v, snapshot, "Ready", is_ready, reason, message);
     if (dc_json_text_is(find_condition(snapshot), "reason", reason) ||
-        strcmp(reason, "NotReadyYet") == 0)
+        strcmp(reason, "NotReadyYet") == 0 || strcmp(reason, "Stored") == 0)
         return;
     if (strcmp(reason, "InProgress") == 0) {
         dc_add_event(out, DC_KUBE_NORMAL, "SnapshotInProgress", "%s", message);
@@ -447,6 +498,10 @@ static void set_status(const struct dc_view *v, const struct observation *s,
                          (plan->action != DC_WS_GROUP_NAME || !s->named ||
                           dc_json_put(status, "volumes", json_deep_copy(s->named)));
 
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (s->volumes[i].is_copy)
+            out->incomplete |= !dc_ws_record_copy(
+                status, json_array_get(json_object_get(status, "volumes"), i), &s->copies[i]);
     dc_set_status(out, is_made ? dc_steal(status) : NULL);
     if (plan->group_reason)
         dc_add_event(out, DC_KUBE_WARNING, plan->group_reason, "%s", plan->group_text);
@@ -459,7 +514,7 @@ static void set_status(const struct dc_view *v, const struct observation *s,
 /* --- Requests --- */
 
 /*
- * Deletes a VolumeSnapshot or VolumeGroupSnapshot of this snapshot. The name label is the
+ * Deletes a copy, VolumeSnapshot or VolumeGroupSnapshot of this snapshot. The name label is the
  * evidence, because the UID changes if a backup tool restores the WorkloadSnapshot.
  */
 static void delete_part(const json_t *snapshot, enum dc_kube_kind kind, const json_t *part,
@@ -472,7 +527,24 @@ static void delete_part(const json_t *snapshot, enum dc_kube_kind kind, const js
         dc_labelled_by(snapshot, DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), name)));
 }
 
-static void change_volumes(const struct observation *s, bool create, struct dc_outcome *out)
+static void change_copy(struct dc_view *v, const struct observation *s, size_t i, bool create,
+                        struct dc_outcome *out)
+{
+    const json_t *volume = json_array_get(dc_json_at(s->snapshot, "status.volumes"), i);
+    const json_t *claim = s->copies[i].claim;
+
+    if (!create && claim && !dc_json_is_deleting(claim))
+        delete_part(s->snapshot, DC_KUBE_PVC, claim, out);
+    if (!create || claim)
+        return;
+    if (dc_view_get(v, DC_KUBE_CLONE, s->observed.ns, s->volumes[i].name))
+        dc_ws_create_copy(v, s->snapshot, volume, out);
+    else
+        dc_ws_create_clone(s->snapshot, volume, out);
+}
+
+static void change_volumes(struct dc_view *v, const struct observation *s, bool create,
+                           struct dc_outcome *out)
 {
     const json_t *volumes = dc_json_at(s->snapshot, "status.volumes");
 
@@ -480,7 +552,9 @@ static void change_volumes(const struct observation *s, bool create, struct dc_o
     for (size_t i = 0; i < s->observed.n_volumes; i++) {
         const json_t *own = s->volume_snapshots[i];
 
-        if (create && !s->is_name_taken[i])
+        if (s->volumes[i].is_copy)
+            change_copy(v, s, i, create, out);
+        else if (create && !s->is_name_taken[i])
             dc_create(out, DC_KUBE_SNAPSHOT,
                       dc_ws_build_volume_snapshot(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
@@ -514,7 +588,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         break;
     case DC_WS_CREATE:
     case DC_WS_DELETE:
-        change_volumes(s, action == DC_WS_CREATE, out);
+        change_volumes(v, s, action == DC_WS_CREATE, out);
         break;
     case DC_WS_ADD_FINALIZER:
     case DC_WS_REMOVE_FINALIZER:
@@ -576,6 +650,8 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
         return;
     }
     observe_members(v, &s, out);
+    if (dc_json_at(snapshot, "status.copy"))
+        observe_copies(v, m, &s, out);
     if (dc_json_is_deleting(snapshot)) /* Garbage collection deletes the VolumeSnapshots. */
         dc_ws_plan_deleted(&s.observed, &plan);
     else

@@ -20,7 +20,8 @@ __attribute__((format(printf, 3, 4))) static void set_condition_message(struct d
 /* A summary of all VolumeSnapshots. */
 struct sum {
     size_t cut, ready, missing, present;
-    const char *lost;  /* A VolumeSnapshot that was taken and then deleted, or "". */
+    const char *lost; /* A VolumeSnapshot that was taken and then deleted, or "". */
+    bool is_copy_lost;
     const char *error; /* The error of an unready VolumeSnapshot or of the last request. */
 };
 
@@ -36,16 +37,20 @@ static struct sum summarize_snapshots(const struct dc_ws_observed *o)
         s.ready += there && v->ready;
         s.missing += !v->exists;
         s.present += there;
-        if (v->was_cut && !there)
+        if (v->was_cut && !there) {
             s.lost = v->name;
+            s.is_copy_lost = v->is_copy;
+        }
         if (!v->deleting && !v->ready && v->error[0])
             s.error = v->error;
     }
     return s;
 }
 
-static const char *get_kind_name(const struct dc_ws_observed *o)
+static const char *get_kind_name(const struct dc_ws_observed *o, const struct sum *s)
 {
+    if (s->is_copy_lost)
+        return "PVC";
     return o->group.used ? "VolumeGroupSnapshot" : "VolumeSnapshot";
 }
 
@@ -76,8 +81,8 @@ static void plan_progress(const struct dc_ws_observed *o, const struct sum *s,
     p->cut = s->cut == o->n_volumes;
     if (s->lost[0]) {
         set_condition_message(p, "VolumeSnapshotMissing",
-                              "%s %s was deleted; create the snapshot again", get_kind_name(o),
-                              s->lost);
+                              "%s %s was deleted; create the snapshot again",
+                              get_kind_name(o, s), s->lost);
         plan_failed(o, s, p);
     } else if (s->ready == o->n_volumes) {
         p->phase = DC_WS_SUCCEEDED;
@@ -121,7 +126,7 @@ static void plan_succeeded(const struct dc_ws_observed *o, const struct sum *s,
         set_condition_message(
             p, "VolumeSnapshotMissing",
             "a %s %s: %s; without it the snapshot cannot be restored as a whole",
-            get_kind_name(o), s->lost[0] ? "was deleted" : "cannot be read",
+            get_kind_name(o, s), s->lost[0] ? "was deleted" : "cannot be read",
             s->lost[0] ? s->lost : s->error);
 }
 

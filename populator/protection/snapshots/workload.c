@@ -265,7 +265,8 @@ static bool is_temporary(const json_t *claim)
 {
     const char *manager = dc_json_label(claim, "app.kubernetes.io/managed-by");
 
-    return manager && strcmp(manager, DC_CONTROLLER) == 0;
+    return dc_json_label(claim, DC_LABEL_TEMPORARY) ||
+           (manager && strcmp(manager, DC_CONTROLLER) == 0);
 }
 
 static bool add_all(struct dc_ws_volumes *v, const json_t *claims)

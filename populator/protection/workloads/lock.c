@@ -19,7 +19,7 @@ static bool is_restoring(const json_t *operation)
 bool dc_lock_is_held(const json_t *operation)
 {
     if (dc_json_text_is(operation, "status.copy.phase", "Checking"))
-        return true;
+        return dc_json_text_is(operation, "status.phase", "InProgress");
     return is_restoring(operation) || dc_json_bool(operation, "status.stopped");
 }
 
@@ -101,4 +101,27 @@ const json_t *dc_lock_find_conflict(const json_t *operation, const json_t *statu
             (!first || dc_lock_has_precedence(other, first)))
             first = other;
     return first;
+}
+
+static void index_if_held(const json_t *operation, struct dc_keys *ret)
+{
+    if (dc_lock_is_held(operation))
+        dc_keys_add(ret, dc_namespace(operation), "held");
+}
+
+const json_t *dc_lock_find_cached_conflict(struct dc_view *v, const json_t *operation,
+                                           enum dc_kube_kind kind)
+{
+    static const struct dc_index restores = {DC_KUBE_WORKLOADRESTORE, index_if_held};
+    static const struct dc_index snapshots = {DC_KUBE_WORKLOADSNAPSHOT, index_if_held};
+
+    return dc_lock_find_conflict(
+        operation, json_object_get(operation, "status"),
+        dc_view_find(v, kind == DC_KUBE_WORKLOADRESTORE ? &restores : &snapshots,
+                     dc_namespace(operation), "held"));
+}
+
+const char *dc_lock_get_kind(const json_t *operation)
+{
+    return dc_json_at(operation, "spec.source") ? "WorkloadSnapshot" : "WorkloadRestore";
 }

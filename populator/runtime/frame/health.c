@@ -55,6 +55,7 @@ static const struct rule populations[] = {
 static const struct rule snapshots[] = {
     {CURRENT, .unmet = "Scheduled", REASONS("Suspended")},
     {FAILED, .unmet = "Scheduled"},
+    {CURRENT, .unmet = "Ready", REASONS("Stored")},
     {IN_PROGRESS, .unmet = "Ready", REASONS("InProgress", "NotReadyYet")},
     {FAILED, .unmet = "Ready"},
     {0},

@@ -51,7 +51,7 @@ static json_t *begin(const char *named, const char *claims, const char *classes,
     dc_autojson json_t *volumes =
         parse("{\"a\":{\"spec\":{\"csi\":{\"driver\":\"d\"}}},\"b\":{\"spec\":{}}}");
     const struct dc_ws_findings findings = {workload,  all,  users, volumes,
-                                            of_driver, NULL, NULL,  NULL};
+                                            of_driver, NULL, NULL,  .revisions = NULL};
     struct dc_ws_volumes found = {parse(named), json_array()};
     json_t *status = dc_ws_build_initial_status(snapshot, &found, &findings, NOW, refusal);
 
@@ -180,7 +180,7 @@ static void how_a_machine_is_frozen(void **state)
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         dc_autojson json_t *instance = rows[i].instance ? parse(rows[i].instance) : NULL;
         const struct dc_ws_findings f = {machine, claims,   pods, volumes,
-                                         classes, instance, NULL, NULL};
+                                         classes, instance, NULL, .revisions = NULL};
         struct dc_ws_volumes found = {json_pack("[s]", "a"), json_array()};
         struct dc_ws_refusal refusal;
         dc_autojson json_t *status =

@@ -75,15 +75,17 @@ static bool is_filled_copy(const struct dc_ex_volume *volume)
 static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
     const char *ns = dc_namespace(x->object);
-    const bool copies = !dc_ex_has_pvc_source(x->object);
+    const bool copies = !dc_ex_has_pvc_source(x->object) && !volume->copy_name;
     struct dc_ex_observed *o = &volume->observed;
 
-    o->claim = copies ? volume->id : volume->name;
+    o->claim = copies ? volume->id : volume->copy_name ? volume->copy_name : volume->name;
     if (copies)
         (void)snprintf(volume->snapshot, sizeof volume->snapshot, "%s %s",
                        dc_json_text_or_empty(x->object, "spec.source.kind"),
                        dc_ex_source_name(x->object));
     volume->claim = volume->name[0] ? dc_view_get(x->view, DC_KUBE_PVC, ns, o->claim) : NULL;
+    if (volume->copy_uid && strcmp(volume->copy_uid, dc_uid(volume->claim)) != 0)
+        volume->claim = NULL;
     volume->volume =
         dc_view_get(x->view, DC_KUBE_PV, NULL, dc_json_str(volume->claim, "spec.volumeName"));
     o->exists = volume->claim && !dc_json_is_deleting(volume->claim);
@@ -159,16 +161,18 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
 
 /* --- All volumes --- */
 
-static const char *get_volume_name(const struct dc_ex_export *x, unsigned index)
+static void identify_volume(const struct dc_ex_export *x, unsigned index,
+                            struct dc_ex_volume *volume)
 {
     const json_t *server = dc_ex_get_server_status(x->object, index);
+    const json_t *entry =
+        server ? server : json_array_get(dc_json_at(x->snapshot, "status.volumes"), index);
 
-    if (!dc_ex_has_workload_source(x->object))
-        return dc_ex_source_name(x->object);
-    if (server)
-        return dc_json_text_or_empty(server, "volume");
-    return dc_json_text_or_empty(
-        json_array_get(dc_json_at(x->snapshot, "status.volumes"), index), "claimName");
+    volume->name = dc_ex_has_workload_source(x->object)
+                       ? dc_json_text_or_empty(entry, server ? "volume" : "claimName")
+                       : dc_ex_source_name(x->object);
+    volume->copy_name = dc_json_str(entry, "copyName");
+    volume->copy_uid = dc_json_str(entry, "copyUID");
 }
 
 static void observe_volume(const struct dc_ex_export *x, unsigned index)
@@ -176,7 +180,7 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
     struct dc_ex_volume *volume = &x->volumes[index];
     struct dc_ex_memory *m = &x->memories->all[index];
 
-    volume->name = get_volume_name(x, index);
+    identify_volume(x, index, volume);
     volume->memory = m;
     volume->observed = (struct dc_ex_observed){.now_s = dc_ex_now(x->view),
                                                .snapshot = volume->snapshot,

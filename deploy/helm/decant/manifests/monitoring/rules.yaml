@@ -171,6 +171,15 @@ spec:
             description: >-
               The schedule has taken no complete snapshot in time. kubectl describe workloadsnapshot {{ $labels.name }} -n
               {{ $labels.namespace }} says why.
+        # The subquery remembers the last value, because a workload stays stopped while no controller runs.
+        - alert: DecantWorkloadStopped
+          expr: time() - (last_over_time(max(decant_snapshot_restart_deadline_timestamp_seconds)[2d:1m]) > 0) > 0
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantworkloadstopped
+            summary: 'A snapshot should have started its workload again {{ $value | humanizeDuration }} ago'
+            description: Check that the controller runs, and find the WorkloadSnapshot whose status.stopped is true.
         - alert: DecantControllerBehind
           expr: max(decant_controller_queue_oldest_seconds) > 5
           for: 5m

@@ -173,6 +173,10 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets/scale, deployments/scale]
     verbs: [patch]
+  # A snapshot with spec.copy finds the workloads that use its PVCs.
+  - apiGroups: [apps]
+    resources: [statefulsets, deployments]
+    verbs: [list]
   - apiGroups: [kubevirt.io]
     resources: [virtualmachines]
     verbs: [create, patch]

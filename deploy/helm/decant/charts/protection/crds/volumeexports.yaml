@@ -676,6 +676,8 @@ spec:
                     required: [volume]
                     properties:
                       volume: {type: string, maxLength: 253, description: Name of the volume.}
+                      copyName: {type: string, maxLength: 253, description: The PVC into which the WorkloadSnapshot has copied the volume.}
+                      copyUID: {type: string, maxLength: 64, description: UID of that PVC.}
                       id: {type: string, maxLength: 128, description: ID of the export on the agent.}
                       node: {type: string, maxLength: 253, description: Node that serves the volume.}
                       agent: {type: string, maxLength: 128, description: Address of the agent or worker pod.}

@@ -46,6 +46,8 @@ spec:
               x-kubernetes-validations:
                 - rule: has(self.schedule) == has(oldSelf.schedule)
                   message: schedule cannot be added or removed; create another WorkloadSnapshot
+                - rule: has(self.schedule) || has(self.copy) == has(oldSelf.copy)
+                  message: copy can be added or removed only on a schedule; create another WorkloadSnapshot
                 - rule: has(self.schedule) || !has(self.snapshotsToKeep)
                   message: snapshotsToKeep applies only to scheduled snapshots; set schedule as well
                 - rule: has(self.schedule) || !(has(self.retention) || has(self.timeZone) || has(self.backupRequest))
@@ -132,6 +134,30 @@ spec:
                                 type: array
                                 maxItems: 32
                                 items: {type: string, maxLength: 63}
+                copy:
+                  type: object
+                  description: >-
+                    Stop the workload while its volumes are captured, and copy each volume that has no exact CSI
+                    snapshots into a new PVC. If the source is PVCs, the StatefulSets and Deployments that use them
+                    are stopped.
+                  required: [consistency]
+                  properties:
+                    consistency: {type: string, enum: [Stop], description: Stop captures the volumes as the stopped pods left them.}
+                    storageClassName:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      description: "StorageClass of the copies. Default: that of each PVC."
+                    timeoutSeconds:
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      maximum: 86400
+                      default: 1800
+                      description: Maximum downtime. When it elapses, the workload is started and the snapshot fails.
+                    keep:
+                      type: boolean
+                      description: Keep the copies of a scheduled snapshot after it has been stored in a bucket.
                 deadlineSeconds:
                   type: integer
                   format: int64
@@ -140,7 +166,8 @@ spec:
                   default: 300
                   description: >-
                     The snapshot fails if the volume snapshots are not taken within this time. Some storage systems
-                    then need longer to upload the data; readyTimeoutSeconds limits that.
+                    then need longer to upload the data; readyTimeoutSeconds limits that. With copy, this is the
+                    time within which the pods must terminate.
                 readyTimeoutSeconds:
                   type: integer
                   format: int64
@@ -221,7 +248,7 @@ spec:
                   enum: [InProgress, Succeeded, Failed, Scheduled]
                   description: Current phase of the snapshot.
                 readyToUse: {type: boolean, description: Whether the snapshot is complete and can be restored.}
-                startTime: {type: string, format: date-time, description: When the restore started.}
+                startTime: {type: string, format: date-time, description: When the snapshot started.}
                 creationTime: {type: string, format: date-time, description: When the last volume snapshot was taken.}
                 lastScheduleTime: {type: string, format: date-time, description: When the last snapshot was due.}
                 lastSuccessfulTime:
@@ -268,6 +295,44 @@ spec:
                     uid: {type: string, maxLength: 64, description: UID of the schedule.}
                     number: {type: integer, format: int64, minimum: 1, description: Sequence number. Later snapshots have higher numbers.}
                     request: {type: string, maxLength: 253, description: The backupRequest for which the snapshot was taken.}
+                stopped: {type: boolean, description: The snapshot has stopped workloads and has yet to start them.}
+                copy:
+                  type: object
+                  description: Progress of a snapshot with spec.copy.
+                  required: [phase]
+                  properties:
+                    phase:
+                      type: string
+                      enum: [Waiting, Checking, Stopping, Copying, Starting, Finished, Stored]
+                      description: Stored means that the snapshot is in a bucket, and that its copies are deleted.
+                    failure: {type: string, maxLength: 64, description: The reason for which the snapshot was given up.}
+                    message: {type: string, maxLength: 1024, description: The current step or the cause of the failure.}
+                    stopTime: {type: string, format: date-time, description: When the workloads were stopped.}
+                    startTime: {type: string, format: date-time, description: When the copying began.}
+                    endTime: {type: string, format: date-time, description: When the workloads were started again.}
+                    workloads:
+                      type: array
+                      maxItems: 2000
+                      description: The workloads as they were before they were stopped.
+                      items:
+                        type: object
+                        required: [kind, name, uid, replicas]
+                        properties:
+                          kind: {type: string, maxLength: 64}
+                          name: {type: string, maxLength: 253}
+                          uid: {type: string, maxLength: 64}
+                          generation: {type: integer, format: int64}
+                          replicas: {type: integer, format: int64}
+                          runStrategy: {type: string, maxLength: 64}
+                          whenScaled: {type: string, maxLength: 64}
+                    nodes:
+                      type: array
+                      maxItems: 2000
+                      description: The nodes that ran the pods. They must stay Ready until the pods have terminated.
+                      items:
+                        type: object
+                        properties:
+                          name: {type: string, maxLength: 253}
                 pendingThaws:
                   type: array
                   maxItems: 2000
@@ -299,7 +364,7 @@ spec:
                         description: >-
                           Online: pods without hooks were using the volumes. Hooks: hooks ran in the pods.
                           HooksNotAllowed, PreHookFailed, PostHookFailed, QuiesceTimeout: the hooks did not run as
-                          configured. GuestAgent, NoGuestAgent, Paused, Stopped: the state of the VM.
+                          configured. GuestAgent, NoGuestAgent, Paused: the state of the VM. Stopped: the workload was stopped.
                           PartialSnapshot: volumes are missing; see excludedVolumes. ReferencesNotIncluded: Secrets,
                           ConfigMaps and ServiceAccounts are recorded only by name; see references.
                           InstanceTypeNotIncluded: the VM's instance type or preference is recorded only by name;
@@ -322,7 +387,7 @@ spec:
                       type: string
                       maxLength: 64
                       description: >-
-                        Why no VolumeGroupSnapshot is used: OneVolume, NoVolumeGroupSnapshots, SeveralDrivers,
+                        Why no VolumeGroupSnapshot is used: OneVolume, Stopped, NoVolumeGroupSnapshots, SeveralDrivers,
                         NoGroupSnapshotClass, SeveralGroupSnapshotClasses, GroupSnapshotFailed.
                     message: {type: string, maxLength: 32768, description: "Explains the reason, and what to do about it."}
                 volumes:
@@ -331,10 +396,14 @@ spec:
                   description: The volumes of this snapshot.
                   items:
                     type: object
-                    required: [claimName, volumeSnapshotName]
+                    required: [claimName]
                     properties:
                       claimName: {type: string, maxLength: 253, description: Name of the PVC.}
                       volumeSnapshotName: {type: string, maxLength: 253, description: Name of the PVC's VolumeSnapshot.}
+                      copyName: {type: string, maxLength: 253, description: The PVC that contains a copy of the volume. Set instead of volumeSnapshotName.}
+                      copyUID: {type: string, maxLength: 64, description: UID of the complete copy.}
+                      claimUID: {type: string, maxLength: 64, description: UID of the PVC that is copied.}
+                      contentSum: {type: string, maxLength: 128, description: Checksum of the copy. A restore verifies it.}
                       volumeSnapshotClassName:
                         type: string
                         maxLength: 253

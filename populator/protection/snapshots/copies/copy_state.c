@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+/* snapshots/copies/copy_state.c - decides whether a copy is complete, and when it may go. */
+#include "snapshots/copies/copied_volume.h"
+
+#include <string.h>
+
+#include "runtime/cache_names.h"
+#include "runtime/progress_state.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+#include "runtime/storage/claim_data.h"
+
+/* The workload is down, so a copy that keeps failing is given up after this time. */
+#define FAILING_MS 120000
+
+/* A PVC that was created again from the same Clone would contain later data. */
+static bool is_own_claim(const json_t *snapshot, const json_t *volume, const json_t *claim)
+{
+    if (dc_json_str(volume, "copyUID"))
+        return dc_json_text_is(volume, "copyUID", dc_uid(claim));
+    return dc_json_str(snapshot, "status.copy.startTime") && dc_is_owned_by(claim, snapshot) &&
+           dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone") &&
+           dc_json_text_is(claim, "spec.dataSourceRef.name", dc_name(claim));
+}
+
+static bool is_exact_clone(const json_t *clone, const json_t *volume)
+{
+    return dc_json_bool(clone, "spec.exact") && !dc_json_str(clone, "spec.source.namespace") &&
+           dc_json_text_is(clone, "spec.source.name",
+                           dc_json_text_or_empty(volume, "claimName"));
+}
+
+static void observe_population(struct dc_view *v, struct dc_ws_copy *copy)
+{
+    const json_t *population =
+        dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(copy->claim), dc_name(copy->claim));
+    const struct dc_activity activity = dc_activity_of(population);
+
+    if (!dc_is_owned_by(population, copy->claim))
+        return;
+    if (dc_json_text_is(population, "status.phase", "Failed") ||
+        dc_state_at(&activity, v->wall_ms, FAILING_MS) == DC_STATE_STUCK)
+        copy->failure = dc_json_text_or_empty(
+            dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated"),
+            "message");
+    else if (activity.failing_ms != 0)
+        copy->wait_ms = (uint64_t)(activity.failing_ms + FAILING_MS - v->wall_ms);
+}
+
+/* A content sum is "BLOCK:HEX". It is zero for a volume without files or data. */
+static bool is_sum_of_nothing(const char *sum)
+{
+    const char *colon = sum ? strchr(sum, ':') : NULL;
+
+    return colon && colon[strspn(colon, ":0")] == '\0';
+}
+
+static bool had_data(struct dc_view *v, const json_t *source)
+{
+    const json_t *all = dc_view_in_namespace(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(source)),
+                 *other;
+    size_t i;
+
+    json_array_foreach (all, i, other) {
+        const char *sum = dc_json_str(
+            dc_json_find(dc_json_at(other, "status.volumes"), "claimUID", dc_uid(source)),
+            "contentSum");
+
+        if (sum && !is_sum_of_nothing(sum))
+            return true;
+    }
+    return false;
+}
+
+/* Checks a copy that the status does not record as complete yet. */
+static void observe_new_copy(struct dc_view *v, const json_t *volume, struct dc_ws_copy *copy)
+{
+    const char *ns = dc_namespace(copy->claim);
+    const json_t *source = dc_view_get(v, DC_KUBE_PVC, ns, dc_json_str(volume, "claimName"));
+    const json_t *pv =
+        dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(copy->claim, "spec.volumeName"));
+    const enum dc_claim_data data = dc_judge_claim_data(copy->claim, pv);
+
+    if (!dc_json_text_is(volume, "claimUID", dc_uid(source)))
+        copy->failure = "the PVC was deleted";
+    else if (!is_exact_clone(dc_view_get(v, DC_KUBE_CLONE, ns, dc_name(copy->claim)), volume))
+        copy->failure = "its Clone was changed or deleted";
+    else if (data == DC_DATA_MISSING)
+        copy->failure = "the copy was bound to a volume that Decant has not populated";
+    else if (data == DC_DATA_PRESENT)
+        copy->is_complete = true;
+    else
+        observe_population(v, copy);
+    copy->content_sum = dc_json_annotation(pv, DC_ANNOTATION_CONTENT_SUM);
+    copy->has_become_empty = is_sum_of_nothing(copy->content_sum) && had_data(v, source);
+}
+
+struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,
+                                     const json_t *volume)
+{
+    struct dc_ws_copy copy = {.claim = dc_view_get(v, DC_KUBE_PVC, dc_namespace(snapshot),
+                                                   dc_json_str(volume, "copyName"))};
+
+    if (!copy.claim)
+        return copy;
+    if (!is_own_claim(snapshot, volume, copy.claim))
+        return (struct dc_ws_copy){.failure = "an unrelated PVC has the name of its copy"};
+    if (dc_json_str(volume, "copyUID"))
+        copy.is_complete = dc_json_text_is(copy.claim, "status.phase", "Bound");
+    else
+        observe_new_copy(v, volume, &copy);
+    return copy;
+}
+
+/* The name is not enough, because another cluster may have stored a backup of that name. */
+static bool has_stored(const json_t *export, const json_t *snapshot)
+{
+    const json_t *backup =
+        dc_json_find(dc_json_at(export, "status.snapshots"), "name", dc_name(snapshot));
+
+    return json_equal(dc_json_at(backup, "schedule.uid"),
+                      dc_json_at(snapshot, "status.schedule.uid")) &&
+           !dc_json_at(backup, "damage");
+}
+
+bool dc_ws_are_copies_stored(struct dc_view *v, const json_t *snapshot)
+{
+    const char *schedule = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
+    char label[DC_LABEL_SIZE];
+    bool is_stored = false;
+    size_t i;
+
+    if (!schedule || dc_json_bool(snapshot, "spec.copy.keep"))
+        return false;
+    const json_t *exports =
+                     dc_view_in_namespace(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(snapshot)),
+                 *export;
+    json_array_foreach (exports, i, export) {
+        if (!dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") ||
+            strcmp(schedule, dc_label_value(dc_json_text_or_empty(export, "spec.source.name"),
+                                            label)) != 0)
+            continue;
+        if (!has_stored(export, snapshot))
+            return false;
+        is_stored = true;
+    }
+    return is_stored;
+}

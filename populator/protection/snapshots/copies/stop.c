@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * snapshots/copies/stop.c - gathers the facts for stop_plan.c, and applies its plan. Workloads and
+ * pods are read from the API server, because a stale cache could hide a writer.
+ */
+#include "snapshots/copies/stop.h"
+
+#include <stdio.h>
+
+#include "base/crypto/hash.h"
+#include "base/num.h"
+#include "runtime/frame/cached_pod.h"
+#include "runtime/schedule/schedule.h"
+#include "shared/volumes/node_selection.h"
+#include "snapshots/copies/copied_volume.h"
+#include "snapshots/copies/stop_plan.h"
+#include "workloads/lock.h"
+#include "workloads/run_state.h"
+
+/* Workloads are not watched, so a waiting snapshot reads them at this interval. */
+#define POLL_MS 10000
+
+enum { READING = 1, CHECKING, WRITING };
+
+struct memory {
+    uint64_t read_hash; /* The result of hash_caches() when the last read began. */
+    bool passed_dry_run;
+    char rejection[DC_WS_TEXT_SIZE];
+};
+
+static enum dc_kube_kind get_kind(const json_t *record)
+{
+    enum dc_kube_kind kind = DC_KUBE_STATEFULSET;
+
+    (void)dc_ws_parse_source_kind(record, &kind);
+    return kind;
+}
+
+/* --- Facts --- */
+
+/* The hash changes with the snapshot, and when a pod of its PVCs appears, ends or is deleted. */
+static uint64_t hash_caches(struct dc_view *v, const json_t *snapshot)
+{
+    uint64_t hash =
+        dc_hash_add_field(0, dc_json_text_or_empty(snapshot, "metadata.resourceVersion"));
+    const json_t *volume, *pod;
+    size_t i, j;
+
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
+        const json_t *pods = dc_view_find(v, &dc_pods_by_claim, dc_namespace(snapshot),
+                                          dc_json_text_or_empty(volume, "claimName"));
+
+        json_array_foreach (pods, j, pod)
+            hash = dc_hash_add_field(dc_hash_add_field(hash, dc_uid(pod)),
+                                     dc_json_text_or_empty(pod, "status.phase"));
+    }
+    return hash;
+}
+
+static void read_objects(const json_t *snapshot, struct dc_outcome *out)
+{
+    const struct dc_kube_request pods = {
+        .verb = DC_KUBE_LIST, .ref = {DC_KUBE_POD, dc_namespace(snapshot), NULL, NULL}};
+    const json_t *record;
+    size_t i;
+
+    out->step = READING;
+    json_array_foreach (dc_json_at(snapshot, "status.copy.workloads"), i, record)
+        dc_read(out, get_kind(record), dc_namespace(snapshot),
+                dc_json_text_or_empty(record, "name"));
+    dc_add_request(out, &pods, NULL);
+}
+
+/* If only the list of pods has failed, the workloads can still be started. */
+static void take_objects(struct dc_view *v, struct dc_ws_stop_facts *f)
+{
+    const struct dc_answer *pods = &v->answers[v->n_answers - 1];
+    dc_autojson json_t *workloads = json_array();
+
+    for (const struct dc_answer *a = v->answers; a < pods; a++)
+        if (a->answer != DC_KUBE_NOT_FOUND &&
+            (a->answer != DC_KUBE_DONE || json_array_append(workloads, a->body) != 0))
+            return;
+    f->workloads = dc_view_hold(v, dc_steal(workloads));
+    if (pods->answer == DC_KUBE_DONE)
+        f->pods = json_object_get(pods->body, "items");
+}
+
+static void record_responses(const struct dc_view *v, const json_t *snapshot, struct memory *m)
+{
+    m->passed_dry_run = v->step == CHECKING;
+    m->rejection[0] = '\0';
+    for (size_t i = 0; i < v->n_answers; i++) {
+        const struct dc_answer *a = &v->answers[i];
+
+        m->passed_dry_run &= a->answer == DC_KUBE_DONE;
+        if (a->answer == DC_KUBE_DENIED || a->answer == DC_KUBE_INVALID ||
+            a->answer == DC_KUBE_EXISTS)
+            dc_ws_describe_rejection(v, snapshot, a, m->rejection);
+    }
+}
+
+static void observe_caches(struct dc_view *v, struct dc_ws_stop_facts *f)
+{
+    const json_t *each;
+    size_t i;
+
+    f->conflict = dc_lock_find_cached_conflict(v, f->snapshot, DC_KUBE_WORKLOADRESTORE);
+    if (!f->conflict)
+        f->conflict = dc_lock_find_cached_conflict(v, f->snapshot, DC_KUBE_WORKLOADSNAPSHOT);
+    json_array_foreach (dc_json_at(f->snapshot, "status.copy.nodes"), i, each)
+        if (dc_node_is_down(dc_view_get(v, DC_KUBE_NODE, NULL, dc_json_str(each, "name"))))
+            f->lost_node = dc_json_str(each, "name");
+}
+
+/* --- Applying the plan --- */
+
+static json_t *build_status(const struct dc_view *v, const json_t *snapshot,
+                            const struct dc_ws_stop_plan *plan)
+{
+    dc_autojson json_t *status = json_deep_copy(json_object_get(snapshot, "status"));
+    json_t *copy = json_object_get(status, "copy");
+    const char *time_field = plan->phase == DC_WS_COPY_STOPPING   ? "stopTime"
+                             : plan->phase == DC_WS_COPY_COPYING  ? "startTime"
+                             : plan->phase == DC_WS_COPY_FINISHED ? "endTime"
+                                                                  : NULL;
+    /* The cause of a failure is kept. */
+    const bool has_message = plan->message[0] && !json_object_get(copy, "failure");
+
+    if (!dc_json_put(copy, "phase", json_string(dc_ws_copy_phase_name(plan->phase))) ||
+        !dc_json_put(status, "stopped",
+                     json_boolean(plan->phase >= DC_WS_COPY_STOPPING &&
+                                  plan->phase <= DC_WS_COPY_STARTING)) ||
+        (time_field && !json_object_get(copy, time_field) &&
+         !dc_json_put(copy, time_field, json_string(v->now))) ||
+        (has_message && !dc_json_put(copy, "message", json_string(plan->message))) ||
+        (plan->failure && !dc_json_put(copy, "failure", json_string(plan->failure))))
+        return NULL;
+    if (plan->phase == DC_WS_COPY_FINISHED && !json_object_get(copy, "failure"))
+        (void)json_object_del(copy, "message");
+    return dc_steal(status);
+}
+
+static void add_phase_event(const struct dc_ws_stop_facts *f, enum dc_ws_copy_phase phase,
+                            struct dc_outcome *out)
+{
+    if (!dc_json_at(f->snapshot, "status.copy.workloads"))
+        return;
+    if (phase == DC_WS_COPY_STOPPING)
+        dc_add_event(out, DC_KUBE_NORMAL, "WorkloadStopping",
+                     "stopping the workloads in status.copy.workloads");
+    else if (phase == DC_WS_COPY_FINISHED && dc_json_bool(f->snapshot, "status.stopped"))
+        dc_add_event(out, DC_KUBE_NORMAL, "WorkloadStarted",
+                     "the workloads were scaled back after %lld s",
+                     (long long)(f->now_s - dc_time_s(f->snapshot, "status.copy.stopTime")));
+}
+
+static void scale_workloads(const struct dc_ws_stop_facts *f, bool starts,
+                            struct dc_outcome *out)
+{
+    const json_t *record;
+    size_t i;
+
+    out->step = WRITING;
+    json_array_foreach (dc_json_at(f->snapshot, "status.copy.workloads"), i, record) {
+        const json_t *workload = dc_ws_find_recorded_workload(f->workloads, record);
+
+        if (starts && dc_ws_needs_start(workload, record))
+            dc_workload_start(out, get_kind(record), workload, record,
+                              dc_json_int(record, "replicas"));
+        else if (!starts && dc_workload_is_running(workload))
+            dc_workload_stop(out, get_kind(record), workload);
+    }
+}
+
+static void send_dry_run(struct dc_view *v, const struct dc_ws_stop_facts *f, struct memory *m,
+                         struct dc_outcome *out)
+{
+    const json_t *volume;
+    size_t i;
+
+    scale_workloads(f, false, out);
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, volume) {
+        if (!dc_ws_is_copied(volume))
+            continue;
+        dc_ws_create_clone(f->snapshot, volume, out);
+        dc_ws_create_copy(v, f->snapshot, volume, out);
+    }
+    for (i = 0; i < out->n_requests; i++)
+        out->requests[i].dry_run = true;
+    out->step = CHECKING;
+    m->passed_dry_run = out->n_requests == 0;
+    if (m->passed_dry_run)
+        dc_wake_in(out, 1);
+}
+
+static void apply_action(struct dc_view *v, const struct dc_ws_stop_facts *f,
+                         enum dc_ws_stop_action action, struct memory *m,
+                         struct dc_outcome *out)
+{
+    switch (action) {
+    case DC_WS_STOP_WAIT:
+        dc_wake_in(out, POLL_MS);
+        dc_wake_in(out,
+                   (uint64_t)DC_MAX(dc_ws_get_stop_deadline(f->snapshot) - f->now_s, 1) * 1000);
+        break;
+    case DC_WS_STOP_READ:
+        m->read_hash = hash_caches(v, f->snapshot);
+        read_objects(f->snapshot, out);
+        break;
+    case DC_WS_STOP_BEGIN_AGAIN:
+        m->passed_dry_run = false;
+        dc_set_status(
+            out, json_pack("{sO*}", "schedule", dc_json_at(f->snapshot, "status.schedule")));
+        break;
+    case DC_WS_STOP_ADD_FINALIZER:
+        out->finalizer = DC_FINALIZER_ADD;
+        break;
+    case DC_WS_STOP_DRY_RUN:
+        send_dry_run(v, f, m, out);
+        break;
+    case DC_WS_STOP_WORKLOADS:
+    case DC_WS_START_WORKLOADS:
+        scale_workloads(f, action == DC_WS_START_WORKLOADS, out);
+        break;
+    case DC_WS_STOP_REMOVE_FINALIZER:
+        out->finalizer = DC_FINALIZER_REMOVE;
+        break;
+    }
+}
+
+static void reconcile_stop(struct dc_view *v, const json_t *snapshot, void *state,
+                           struct dc_outcome *out)
+{
+    struct dc_ws_stop_facts f = {.snapshot = snapshot, .now_s = v->wall_ms / 1000};
+    struct memory *m = state;
+    struct dc_ws_stop_plan plan;
+
+    if (hash_caches(v, snapshot) == m->read_hash && v->step == READING)
+        take_objects(v, &f);
+    if (v->step == CHECKING || v->step == WRITING)
+        record_responses(v, snapshot, m);
+    f.passed_dry_run = m->passed_dry_run;
+    f.rejection = m->rejection[0] ? m->rejection : NULL;
+    observe_caches(v, &f);
+    dc_ws_plan_stop(&f, &plan);
+
+    const bool advances = plan.phase != dc_ws_get_copy_phase(snapshot);
+    if (advances || plan.message[0])
+        dc_set_status(out, build_status(v, snapshot, &plan));
+    if (advances)
+        add_phase_event(&f, plan.phase, out);
+    apply_action(v, &f, plan.action, m, out);
+}
+
+static bool is_active(const struct dc_runtime_config *config, const json_t *snapshot)
+{
+    const enum dc_ws_copy_phase phase = dc_ws_get_copy_phase(snapshot);
+
+    (void)config;
+    return (phase != DC_WS_COPY_NONE && phase < DC_WS_COPY_FINISHED) ||
+           dc_kube_has_finalizer(snapshot, DC_WS_START_FINALIZER);
+}
+
+const struct dc_reconciler dc_ws_stop_reconciler = {
+    .kind = DC_KUBE_WORKLOADSNAPSHOT,
+    .selects = is_active,
+    .finalizer = DC_WS_START_FINALIZER,
+    .log_key = "snapshot",
+    .failure_event = "RequestFailed",
+    .state_size = sizeof(struct memory),
+    .reconcile = reconcile_stop,
+};
+
+/* --- The metric --- */
+
+static void index_if_stopped(const json_t *snapshot, struct dc_keys *ret)
+{
+    if (dc_json_bool(snapshot, "status.stopped"))
+        dc_keys_add(ret, NULL, "stopped");
+}
+
+int64_t dc_ws_find_restart_deadline(struct dc_view *v)
+{
+    static const struct dc_index stopped = {DC_KUBE_WORKLOADSNAPSHOT, index_if_stopped};
+    const json_t *all = dc_view_find(v, &stopped, NULL, "stopped"), *snapshot;
+    int64_t earliest_s = 0;
+    size_t i;
+
+    json_array_foreach (all, i, snapshot)
+        if (i == 0 || dc_ws_get_stop_deadline(snapshot) < earliest_s)
+            earliest_s = dc_ws_get_stop_deadline(snapshot);
+    return earliest_s;
+}

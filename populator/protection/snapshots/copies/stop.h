@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * snapshots/copies/stop.h - stops a snapshot's workloads while its volumes are captured.
+ *
+ * This reconciler writes status.copy and status.stopped. The one in snapshot.c captures the
+ * volumes during the phase Copying, and reports success only in the phase Finished.
+ */
+#pragma once
+#include "runtime/frame/reconciler.h"
+#include "snapshots/initial_status.h"
+
+extern const struct dc_reconciler dc_ws_stop_reconciler;
+
+/* Returns the earliest Unix time by which stopped workloads must be started, or 0. */
+int64_t dc_ws_find_restart_deadline(struct dc_view *v);
+
+/*
+ * Adds status.copy, which records the workloads to stop and the nodes of their pods. Returns
+ * false if the snapshot is refused (refusal->reason is set) or if out of memory.
+ */
+bool dc_ws_record_workloads(json_t *status, const struct dc_ws_findings *f,
+                            struct dc_ws_refusal *refusal);

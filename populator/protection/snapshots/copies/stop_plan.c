@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+/* snapshots/copies/stop_plan.c - one function for each phase of stopping and starting. */
+#include "snapshots/copies/stop_plan.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/num.h"
+#include "runtime/schedule/schedule.h"
+#include "workloads/lock.h"
+#include "workloads/run_state.h"
+
+static const char *const phases[] = {
+    [DC_WS_COPY_NONE] = "",
+    [DC_WS_COPY_WAITING] = "Waiting",
+    [DC_WS_COPY_CHECKING] = "Checking",
+    [DC_WS_COPY_STOPPING] = "Stopping",
+    [DC_WS_COPY_COPYING] = "Copying",
+    [DC_WS_COPY_STARTING] = "Starting",
+    [DC_WS_COPY_FINISHED] = "Finished",
+    [DC_WS_COPY_STORED] = "Stored",
+};
+
+const char *dc_ws_copy_phase_name(enum dc_ws_copy_phase phase)
+{
+    return phases[phase];
+}
+
+enum dc_ws_copy_phase dc_ws_get_copy_phase(const json_t *snapshot)
+{
+    enum dc_ws_copy_phase phase = DC_WS_COPY_STORED;
+
+    while (phase != DC_WS_COPY_NONE &&
+           !dc_json_text_is(snapshot, "status.copy.phase", phases[phase]))
+        phase--;
+    return phase;
+}
+
+int64_t dc_ws_get_stop_deadline(const json_t *snapshot)
+{
+    int64_t limit_s = dc_json_int(snapshot, "spec.copy.timeoutSeconds");
+
+    if (!dc_json_bool(snapshot, "status.stopped"))
+        return dc_time_s(snapshot, "metadata.creationTimestamp") + limit_s;
+    if (dc_ws_get_copy_phase(snapshot) == DC_WS_COPY_STOPPING)
+        limit_s = DC_MIN(limit_s, dc_json_int(snapshot, "spec.deadlineSeconds"));
+    return dc_time_s(snapshot, "status.copy.stopTime") + limit_s;
+}
+
+/* --- Workloads and pods --- */
+
+const json_t *dc_ws_find_recorded_workload(const json_t *workloads, const json_t *record)
+{
+    const json_t *workload =
+        dc_json_find(workloads, "metadata.uid", dc_json_text_or_empty(record, "uid"));
+
+    return dc_json_is_deleting(workload) ? NULL : workload;
+}
+
+bool dc_ws_needs_start(const json_t *workload, const json_t *record)
+{
+    return workload &&
+           (dc_workload_count_replicas(workload) < dc_json_int(record, "replicas") ||
+            (dc_json_str(record, "whenScaled") &&
+             !dc_json_text_is(workload, DC_WHEN_SCALED, "Delete")));
+}
+
+static bool has_changed(const json_t *workload, const json_t *record)
+{
+    return dc_json_int(workload, "metadata.generation") != dc_json_int(record, "generation");
+}
+
+static bool is_running(const json_t *workload, const json_t *record)
+{
+    (void)record;
+    return dc_workload_is_running(workload);
+}
+
+/* Stopping changes the generation. A VM with the run strategy Manual can start without that. */
+static bool was_restarted(const json_t *workload, const json_t *record)
+{
+    return dc_workload_is_running(workload) &&
+           (has_changed(workload, record) || dc_json_int(record, "replicas") == 0);
+}
+
+/* Returns the name of the first recorded workload that matches, or NULL. */
+static const char *find_workload(const struct dc_ws_stop_facts *f,
+                                 bool (*matches)(const json_t *workload, const json_t *record))
+{
+    const json_t *record;
+    size_t i;
+
+    json_array_foreach (dc_json_at(f->snapshot, "status.copy.workloads"), i, record)
+        if (matches(dc_ws_find_recorded_workload(f->workloads, record), record))
+            return dc_json_text_or_empty(record, "name");
+    return NULL;
+}
+
+/* A finished pod counts only if it was created after the copying began. */
+static bool may_write(const json_t *pod, const json_t *snapshot)
+{
+    const int64_t began_s = dc_time_s(snapshot, "status.copy.startTime");
+    const bool is_new = began_s != 0 && dc_time_s(pod, "metadata.creationTimestamp") > began_s;
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
+        const char *claim = dc_json_text_or_empty(volume, "claimName");
+
+        if (is_new ? dc_ws_pod_holds_pvc(pod, claim) : dc_ws_pod_uses_pvc(pod, claim))
+            return true;
+    }
+    return false;
+}
+
+static bool will_stop(const json_t *pod, const json_t *workloads)
+{
+    const json_t *workload;
+    size_t i;
+
+    json_array_foreach (workloads, i, workload)
+        if (dc_ws_pod_stops_with_workload(pod, workload))
+            return true;
+    return dc_json_is_deleting(pod);
+}
+
+/* Returns the name of a pod that may write to the PVCs, or NULL. */
+static const char *find_writer(const struct dc_ws_stop_facts *f, bool only_unrelated)
+{
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (f->pods, i, pod)
+        if (may_write(pod, f->snapshot) && !(only_unrelated && will_stop(pod, f->workloads)))
+            return dc_name(pod);
+    return NULL;
+}
+
+/* --- The phases --- */
+
+/* Sets the message. With a `failure`, the snapshot fails for that reason. */
+__attribute__((format(printf, 3, 4))) static void report(struct dc_ws_stop_plan *p,
+                                                         const char *failure, const char *fmt,
+                                                         ...)
+{
+    va_list args;
+
+    p->failure = failure;
+    va_start(args, fmt);
+    (void)vsnprintf(p->message, sizeof p->message, fmt, args);
+    va_end(args);
+}
+
+/* Of two snapshots that are both checking, the one with precedence keeps the lock. */
+static void wait_for_lock(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
+{
+    if (dc_json_bool(f->conflict, "status.stopped") ||
+        dc_lock_has_precedence(f->conflict, f->snapshot))
+        p->phase = DC_WS_COPY_WAITING;
+    report(p, NULL, "waiting for %s %s, which uses the same workload or PVCs",
+           dc_lock_get_kind(f->conflict), dc_name(f->conflict));
+}
+
+static void plan_checks(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
+{
+    const char *pod = find_writer(f, true);
+
+    if (p->phase == DC_WS_COPY_WAITING || find_workload(f, has_changed))
+        p->action = DC_WS_STOP_BEGIN_AGAIN;
+    else if (pod)
+        report(p, "InUse",
+               "pod %s uses the PVCs, and is not part of a workload that this snapshot stops. "
+               "Stop the pod first",
+               pod);
+    else if (!dc_kube_has_finalizer(f->snapshot, DC_WS_START_FINALIZER))
+        p->action = DC_WS_STOP_ADD_FINALIZER;
+    else if (!f->passed_dry_run)
+        p->action = DC_WS_STOP_DRY_RUN;
+    else
+        p->phase = DC_WS_COPY_STOPPING;
+}
+
+static void plan_stopped(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
+{
+    const char *restarted = find_workload(f, was_restarted), *pod = find_writer(f, false);
+
+    if (restarted) {
+        report(p, "TargetRestarted",
+               "%s was started again before its volumes were copied. Pause the operator, "
+               "autoscaler or GitOps tool that scales it",
+               restarted);
+    } else if (find_workload(f, is_running)) {
+        p->action = DC_WS_STOP_WORKLOADS;
+    } else if (pod && p->phase == DC_WS_COPY_STOPPING) {
+        report(p, NULL, "waiting for pod %s to terminate", pod);
+    } else if (pod) {
+        report(p, "InUse",
+               "pod %s used the PVCs while they were being copied. Take the snapshot at "
+               "another time",
+               pod);
+    } else if (dc_json_str(f->snapshot, "status.creationTime")) {
+        p->phase = DC_WS_COPY_STARTING;
+        report(p, NULL, "starting the workload");
+    } else {
+        p->phase = DC_WS_COPY_COPYING;
+        report(p, NULL, "copying the volumes");
+    }
+}
+
+static void plan_progress(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
+{
+    const bool is_stopped = p->phase >= DC_WS_COPY_STOPPING;
+
+    if (f->now_s >= dc_ws_get_stop_deadline(f->snapshot))
+        report(p, "DeadlineExceeded", "timed out while %s. To allow more time, raise %s",
+               dc_json_text_or_empty(f->snapshot, "status.copy.message"),
+               p->phase == DC_WS_COPY_STOPPING ? "spec.deadlineSeconds"
+                                               : "--stop-timeout (spec.copy.timeoutSeconds)");
+    else if (f->conflict && !is_stopped)
+        wait_for_lock(f, p);
+    else if (f->rejection)
+        report(p, "NotAllowed", "%s", f->rejection);
+    else if (f->lost_node && p->phase != DC_WS_COPY_COPYING)
+        report(p, "NodeNotReady",
+               "node %s is not Ready, so its pods may keep writing to the volumes. Repair the "
+               "node first",
+               f->lost_node);
+    else if (!f->pods)
+        p->action = DC_WS_STOP_READ;
+    else if (is_stopped)
+        plan_stopped(f, p);
+    else
+        plan_checks(f, p);
+}
+
+/* Starting has no deadline, and is retried until it succeeds. */
+static void plan_start(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
+{
+    if (!f->workloads)
+        p->action = DC_WS_STOP_READ;
+    else if (find_workload(f, dc_ws_needs_start))
+        p->action = DC_WS_START_WORKLOADS;
+    else
+        p->phase = DC_WS_COPY_FINISHED;
+    if (f->rejection)
+        report(p, NULL, "the workload cannot be started: %s", f->rejection);
+}
+
+void dc_ws_plan_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *ret)
+{
+    *ret = (struct dc_ws_stop_plan){.phase = dc_ws_get_copy_phase(f->snapshot)};
+    if (ret->phase == DC_WS_COPY_NONE || ret->phase >= DC_WS_COPY_FINISHED)
+        ret->action = DC_WS_STOP_REMOVE_FINALIZER;
+    else if (ret->phase == DC_WS_COPY_STARTING)
+        plan_start(f, ret);
+    else if (dc_json_is_deleting(f->snapshot) ||
+             !dc_json_text_is(f->snapshot, "status.phase", "InProgress"))
+        report(ret, "CopyFailed", "the snapshot failed or was deleted");
+    else
+        plan_progress(f, ret);
+    if (ret->failure)
+        ret->phase =
+            ret->phase >= DC_WS_COPY_STOPPING ? DC_WS_COPY_STARTING : DC_WS_COPY_FINISHED;
+}

@@ -1,0 +1,449 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/test_copies.c - snapshots that stop their workload and copy its volumes.
+ *
+ * The StatefulSet db has the PVCs data-db-0 and logs-db-0, and whenScaled: Delete. The generated
+ * scenarios are named INCIDENT_while_PHASE, and draw the storage and the source at random.
+ */
+#include "claims/controller.h"
+#include "exports/controller.h"
+#include "restores/restores.h"
+#include "sim/exports_fixture.h"
+#include "snapshots/controller.h"
+#include "snapshots/copies/stop_plan.h"
+#include "workloads/run_state.h"
+
+#define NS       "app"
+#define COPY     "copy: {consistency: Stop, timeoutSeconds: 1200}"
+#define SET      "source: {kind: StatefulSet, name: db}, " COPY
+#define ALL_PVCS "source: {kind: PersistentVolumeClaim, selector: {}}, " COPY
+#define EMPTY    "4096:00000000000000000000000000000000"
+
+enum storage { LOCAL_PATH, CSI_WITHOUT_SNAPSHOTS, MIXED, STORAGES };
+
+static const json_t *get_set(void)
+{
+    return sim_get(DC_KUBE_STATEFULSET, NS, "db");
+}
+
+static const json_t *get_claim(const char *name)
+{
+    return sim_get(DC_KUBE_PVC, NS, name);
+}
+
+static bool is_running(void)
+{
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+
+    return dc_json_text_is(pod, "status.phase", "Running") && !dc_json_is_deleting(pod);
+}
+
+static void write_both(const char *content)
+{
+    sim_set_content(get_claim("data-db-0"), content);
+    sim_set_content(get_claim("logs-db-0"), content);
+}
+
+static const json_t *allow_stops(void)
+{
+    return sim_create("{kind: RoleBinding, metadata: {namespace: " NS
+                      ", name: restores}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: "
+                      "ClusterRole, name: decant-restores}, subjects: [{kind: ServiceAccount, "
+                      "namespace: decant-system, name: decant-controller}]}");
+}
+
+static const char *make_template(const char *name, bool is_local)
+{
+    return sim_text("{metadata: {name: %s}, spec: {storageClassName: %s, accessModes: "
+                    "[ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}",
+                    name, is_local ? "local" : "fast, volumeMode: Block");
+}
+
+static void prepare(enum storage storage)
+{
+    sim_allow_faults(false);
+    sim_create_file("deploy/worker/podtemplate.yaml");
+    sim_create("{kind: StorageClass, metadata: {name: local}, provisioner: " SIM_LOCAL_PATH
+               ", volumeBindingMode: WaitForFirstConsumer}");
+    sim_create("{kind: StatefulSet, metadata: {namespace: " NS
+               ", name: db}, spec: {serviceName: db, replicas: 1, "
+               "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}, selector: "
+               "{matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, spec: "
+               "{containers: [{name: c, image: none}]}}, volumeClaimTemplates: [%s, %s]}}",
+               make_template("data", storage != CSI_WITHOUT_SNAPSHOTS),
+               make_template("logs", storage == LOCAL_PATH));
+    allow_stops();
+    sim_await(is_running());
+    if (storage != MIXED)
+        sim_delete(sim_get(DC_KUBE_SNAPSHOTCLASS, NULL, "snapshots"));
+    write_both("first");
+    sim_settle();
+    sim_allow_faults(true);
+}
+
+static const json_t *create_snapshot(const char *name, const char *spec)
+{
+    return sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
+                      ", name: %s}, spec: {%s}}",
+                      name, spec);
+}
+
+static const char *get_reason(const json_t *snapshot)
+{
+    return dc_json_text_or_empty(get_ready(snapshot), "reason");
+}
+
+static void await_end(const json_t *snapshot)
+{
+    sim_await(!sim_latest(snapshot) ||
+              (get_reason(snapshot)[0] && strcmp(get_reason(snapshot), "InProgress") != 0 &&
+               !dc_json_at(sim_latest(snapshot), "metadata.finalizers")));
+}
+
+static void await_workload(void)
+{
+    sim_await(is_running() && dc_json_text_is(get_set(), DC_WHEN_SCALED, "Delete"));
+    assert_int_equal(dc_json_int(get_set(), "spec.replicas"), 1);
+}
+
+static void expect_end(const json_t *snapshot, const char *reason)
+{
+    await_end(snapshot);
+    sim_require(strcmp(get_reason(snapshot), reason) == 0, "expected %s: %s", reason,
+                sim_dump(get_ready(snapshot)));
+    await_workload();
+}
+
+static const json_t *get_part(const json_t *snapshot, size_t i)
+{
+    const json_t *volume =
+        json_array_get(dc_json_at(sim_latest(snapshot), "status.volumes"), i);
+
+    return dc_json_str(volume, "copyName")
+               ? get_claim(dc_json_str(volume, "copyName"))
+               : sim_get(DC_KUBE_SNAPSHOT, NS, dc_json_str(volume, "volumeSnapshotName"));
+}
+
+static const json_t *make_pod(const char *claim)
+{
+    return sim_yaml("{apiVersion: v1, kind: Pod, metadata: {namespace: " NS
+                    ", name: job}, spec: {containers: [{name: c, image: none}], volumes: "
+                    "[{name: v, persistentVolumeClaim: {claimName: %s}}]}}",
+                    claim);
+}
+
+/* The administrator bypasses admission policies, so this acts as another user. */
+static bool is_admitted(struct sim_request request)
+{
+    if (!sim_get(SIM_ROLE, NS, "user"))
+        sim_create("{kind: Role, metadata: {namespace: " NS
+                   ", name: user}, rules: [{apiGroups: ['', apps, protection.decant.dev], "
+                   "resources: [pods, statefulsets, workloadsnapshots, "
+                   "persistentvolumeclaims], verbs: [get, create, patch]}]}\n---\n"
+                   "{kind: RoleBinding, metadata: {namespace: " NS
+                   ", name: user}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, "
+                   "name: user}, subjects: [{kind: User, name: user}]}");
+    request.user = "user";
+    request.ns = NS;
+    return sim_send(&request).status < 300;
+}
+
+static bool may_create(const json_t *object)
+{
+    return is_admitted((struct sim_request){
+        .verb = DC_KUBE_CREATE, .kind = sim_kind(object), .body = object, .dry_run = true});
+}
+
+/* --- Invariants --- */
+
+static void check(const struct sim_change *change)
+{
+    unsigned stopping = 0;
+
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        stopping += dc_json_bool(snapshot, "status.stopped");
+    sim_each (restore, DC_KUBE_WORKLOADRESTORE, NS)
+        stopping += dc_json_bool(restore, "status.stopped");
+    sim_require(stopping <= 1, "two operations have stopped the workload");
+    sim_require(sim_count(DC_KUBE_WORKLOADRESTORE, NS) > 0 ||
+                    !dc_json_is_deleting(get_claim("data-db-0")),
+                "data lost: stopping the workload has deleted its PVC");
+    if (!dc_json_at(change->after, "status.copy") ||
+        !dc_json_bool(change->after, "status.readyToUse") ||
+        dc_json_bool(change->before, "status.readyToUse"))
+        return;
+    const char *data = sim_content(get_part(change->after, 0)),
+               *logs = sim_content(get_part(change->after, 1));
+
+    sim_require(data && logs && data[0] && strcmp(data, logs) == 0,
+                "wrong content: the volumes are not from the same moment");
+    sim_require(!dc_json_at(change->after, "status.workload") ||
+                    dc_json_int(change->after, "status.workload.spec.replicas") == 1,
+                "the snapshot has recorded a stopped workload");
+}
+
+/* --- Incidents in each phase --- */
+
+static void crash(const json_t *snapshot)
+{
+    sim_stop_controller();
+    sim_run_for(SIM_MINUTE);
+    sim_start_controller(NULL);
+    expect_end(snapshot, "Ready");
+}
+
+static void outage(const json_t *snapshot)
+{
+    const bool is_copied = dc_ws_get_copy_phase(snapshot) >= DC_WS_COPY_STARTING;
+
+    sim_stop_controller();
+    sim_run_for(SIM_HOUR);
+    sim_start_controller(NULL);
+    expect_end(snapshot, is_copied ? "Ready" : "DeadlineExceeded");
+}
+
+static void deletion(const json_t *snapshot)
+{
+    sim_delete(snapshot);
+    sim_await(!sim_latest(snapshot));
+}
+
+static void scale_up(const json_t *snapshot)
+{
+    sim_patch(get_set(), "{spec: {replicas: 1}}");
+    await_end(snapshot);
+}
+
+/* A GitOps tool reverts whenScaled, but leaves the replicas alone. */
+static void sync_from_git(const json_t *snapshot)
+{
+    (void)is_admitted((struct sim_request){
+        .verb = DC_KUBE_MERGE_PATCH,
+        .kind = DC_KUBE_STATEFULSET,
+        .name = "db",
+        .body =
+            sim_yaml("{spec: {persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}")});
+    assert_true(dc_json_int(get_set(), "spec.replicas") == 1 ||
+                dc_json_text_is(get_set(), DC_WHEN_SCALED, "Retain"));
+    expect_end(snapshot, "Ready");
+}
+
+/* A Job comes and goes while the controller is down. */
+static void unseen_writer(const json_t *snapshot)
+{
+    sim_stop_controller();
+    if (may_create(make_pod("data-db-0")))
+        write_both("second");
+    sim_start_controller(NULL);
+    expect_end(snapshot, "Ready");
+    assert_string_equal(sim_content(get_part(snapshot, 0)),
+                        dc_ws_get_copy_phase(snapshot) < DC_WS_COPY_COPYING ? "second"
+                                                                            : "first");
+}
+
+/* The admission policy is missing. */
+static void unfenced_writer(const json_t *snapshot)
+{
+    const json_t *pod = sim_create_json(make_pod("data-db-0"));
+
+    write_both("second");
+    await_end(snapshot);
+    assert_int_equal(dc_json_bool(sim_latest(snapshot), "status.readyToUse"),
+                     dc_ws_get_copy_phase(snapshot) >= DC_WS_COPY_STARTING);
+    sim_delete(pod);
+}
+
+static void second_snapshot(const json_t *snapshot)
+{
+    expect_end(create_snapshot("another", SET), "Ready");
+    expect_end(snapshot, "Ready");
+}
+
+static void role_revoked(const json_t *snapshot)
+{
+    (void)snapshot;
+    sim_delete(sim_get(SIM_ROLEBINDING, NS, "restores"));
+    sim_run_for(5 * SIM_MINUTE);
+    allow_stops();
+}
+
+/* Whatever happens, the workload runs again, and nothing outlives the snapshot. */
+static void run_incident(void (*incident)(const json_t *snapshot), enum dc_ws_copy_phase phase,
+                         unsigned variant)
+{
+    variant += phase + sim_random(2 * STORAGES);
+    prepare((enum storage)(variant % STORAGES));
+    const json_t *snapshot = create_snapshot("nightly", variant % 2 ? SET : ALL_PVCS);
+
+    sim_await(dc_ws_get_copy_phase(sim_latest(snapshot)) >= phase);
+    if (phase == DC_WS_COPY_STOPPING)
+        sim_await(dc_json_int(get_set(), "spec.replicas") == 0);
+    if (phase == DC_WS_COPY_COPYING)
+        sim_await(sim_running_fills() > 0);
+    incident(sim_latest(snapshot));
+    await_end(snapshot);
+    await_workload();
+    sim_each (each, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        if (dc_json_bool(each, "status.readyToUse"))
+            sim_delete(each);
+    sim_await(sim_count(DC_KUBE_PVC, NULL) == 2 && sim_count(DC_KUBE_PV, NULL) == 2 &&
+              sim_count(DC_KUBE_SNAPSHOT, NS) == 0);
+}
+
+/* clang-format off */
+#define PHASES(X, incident, allowed) \
+    X(incident, CHECKING, allowed) X(incident, STOPPING, allowed) \
+    X(incident, COPYING, allowed) X(incident, STARTING, allowed)
+#define INCIDENTS(X) \
+    PHASES(X, crash, 0) PHASES(X, outage, 0) PHASES(X, deletion, 0) PHASES(X, scale_up, 0) \
+    PHASES(X, sync_from_git, 0) PHASES(X, unseen_writer, 0) PHASES(X, unfenced_writer, 0) \
+    PHASES(X, second_snapshot, 0) PHASES(X, role_revoked, SIM_FORBIDDEN)
+/* clang-format on */
+#define DEFINE(incident, phase, allowed)                              \
+    static void incident##_while_##phase(void)                        \
+    {                                                                 \
+        run_incident(incident, DC_WS_COPY_##phase, sizeof #incident); \
+    }
+INCIDENTS(DEFINE)
+
+/* --- Other scenarios --- */
+
+static void crash_at_each_write(void)
+{
+    prepare(MIXED);
+    const json_t *snapshot = create_snapshot("nightly", SET);
+
+    expect_end(snapshot, "Ready");
+    assert_int_equal(sim_kind(get_part(snapshot, 0)), DC_KUBE_PVC);
+    assert_int_equal(sim_kind(get_part(snapshot, 1)), DC_KUBE_SNAPSHOT);
+    assert_false(may_create(make_pod(sim_name(get_part(snapshot, 0)))));
+    sim_delete(get_part(snapshot, 0));
+    sim_await(strcmp(get_reason(snapshot), "VolumeSnapshotMissing") == 0);
+}
+
+static bool exceed_quota(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->verb != DC_KUBE_CREATE || request->kind != DC_KUBE_PVC)
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "exceeded quota");
+    return true;
+}
+
+static void refuse_before_stopping(void)
+{
+    static const char manifest[] =
+        "{apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot, metadata: {name: "
+        "a}, spec: {source: {kind: StatefulSet, name: db}";
+
+    prepare(LOCAL_PATH);
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+
+    /* This user may not patch Deployments. */
+    assert_true(may_create(sim_yaml("%s}}", manifest)));
+    assert_false(may_create(sim_yaml("%s, " COPY "}}", manifest)));
+    expect_end(create_snapshot("quota", SET), "NotAllowed");
+    expect_end(create_snapshot("pod", "source: {kind: Pod, name: db-0}, " COPY), "InUse");
+    expect_end(create_snapshot("class", "source: {kind: StatefulSet, name: db}, copy: "
+                                        "{consistency: Stop, storageClassName: typo}"),
+               "CopyFailed");
+    sim_patch(sim_get(DC_KUBE_NODE, NULL, dc_json_str(pod, "spec.nodeName")),
+              "{spec: {taints: [{key: node.kubernetes.io/unreachable, effect: NoSchedule}]}}");
+    sim_settle();
+    expect_end(create_snapshot("node", SET), "NodeNotReady");
+    sim_delete(sim_get(SIM_ROLEBINDING, NS, "restores"));
+    expect_end(create_snapshot("role", SET), "NotAllowed");
+    assert_non_null(sim_latest(pod));
+}
+
+static void give_up_a_slow_copy(void)
+{
+    prepare(LOCAL_PATH);
+    sim_pause(&sim_provisioner, true);
+    const json_t *snapshot = create_snapshot("nightly", SET);
+
+    sim_await(!is_running());
+    assert_non_null(
+        strstr(sim_metrics(), "\ndecant_snapshot_restart_deadline_timestamp_seconds 17"));
+    sim_within(21 * SIM_MINUTE, is_running());
+    await_end(snapshot);
+    assert_true(dc_json_text_is(sim_latest(snapshot), "status.phase", "Failed"));
+    assert_non_null(
+        strstr(sim_metrics(), "\ndecant_snapshot_restart_deadline_timestamp_seconds 0"));
+    sim_pause(&sim_provisioner, false);
+}
+
+static const char *back_up_content(const json_t *schedule, const char *request,
+                                   const char *content)
+{
+    write_both(content);
+    sim_patch(schedule, "{spec: {backupRequest: %s}}", request);
+    sim_await(dc_json_text_is(sim_latest(schedule), "status.lastRequest.name", request));
+    const char *name = dc_json_str(sim_latest(schedule), "status.lastRequest.snapshotName");
+
+    sim_await(dc_ws_get_copy_phase(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, name)) ==
+              DC_WS_COPY_STORED);
+    assert_string_equal(sim_bucket_recover(sim_text(BUCKET "/db/%s", name), "data-db-0"),
+                        content);
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 2);
+    await_workload();
+    return name;
+}
+
+/* From the third backup on, the disk is not mounted. */
+static void back_up_and_expire(void)
+{
+    prepare(LOCAL_PATH);
+    prepare_backups(NS);
+    const json_t *schedule =
+        create_snapshot("db", SET ", schedule: '@yearly', snapshotsToKeep: 1");
+    const json_t *export = create_export(NS, "db", WORKLOAD, "db",
+                                         sim_text("%s, snapshotsToKeep: 1", to_bucket("db")));
+
+    sim_settle();
+    const char *first = back_up_content(schedule, "a", "first");
+    const char *second = back_up_content(schedule, "b", "second");
+
+    sim_await(!sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, first));
+    assert_true(dc_json_has_condition(sim_latest(schedule), "Scheduled"));
+    back_up_content(schedule, "c", EMPTY);
+    back_up_content(schedule, "d", EMPTY);
+    sim_settle();
+    assert_true(has_backup(export, second));
+    assert_non_null(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, second));
+}
+
+/* The population of the copies has simulations of its own. */
+static bool is_explored(const struct sim_request *request)
+{
+    return request->kind == DC_KUBE_WORKLOADSNAPSHOT || request->kind == DC_KUBE_STATEFULSET ||
+           (request->verb == DC_KUBE_CREATE && request->ns && strcmp(request->ns, NS) == 0);
+}
+
+static struct dc_claims_settings claims = {
+    .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
+static const struct dc_controller_entry controllers[] = {
+    {&dc_claims_controller, &claims},
+    {&dc_snapshots_controller, NULL},
+    {&dc_restores_controller, NULL},
+    {&dc_exports_controller, &claims.agents},
+    {0}};
+static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
+                                                         &sim_agent,  &sim_bucket,   NULL};
+
+#define SCENARIO(function, ...)                                                         \
+    {                                                                                   \
+        .name = #function, .controllers = controllers, .neighbours = neighbours,        \
+        .run = function, .check = check, .explores = is_explored, .certificates = true, \
+        __VA_ARGS__                                                                     \
+    }
+#define LIST(incident, phase, allowed) \
+    SCENARIO(incident##_while_##phase, .max_runs = 3, .allows = (allowed)),
+
+static const struct sim_scenario scenarios[] = {
+    SCENARIO(crash_at_each_write, .max_runs = 20),
+    SCENARIO(refuse_before_stopping, .max_runs = 3, .serve = exceed_quota,
+             .allows = SIM_FORBIDDEN),
+    SCENARIO(give_up_a_slow_copy, .max_runs = 3), SCENARIO(back_up_and_expire, .max_runs = 3),
+    INCIDENTS(LIST)};
+
+SIM_MAIN(scenarios)

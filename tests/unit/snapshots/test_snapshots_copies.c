@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_snapshots_copies.c - when a copied volume is complete, and when it may be deleted. */
+#include "lib/scene.h"
+#include "runtime/cache_names.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+#include "snapshots/copies/copied_volume.h"
+#include "snapshots/copies/stop.h"
+
+#define SUM "pv@" DC_ANNOTATION_CONTENT_SUM
+#define COPY                                                                                   \
+    "s.kind=WorkloadSnapshot s.status.copy.startTime=now "                                     \
+    "v={'claimName':'data','claimUID':'data','copyName':'c'} data.kind=PersistentVolumeClaim " \
+    "clone.kind=Clone clone.metadata.name=c "                                                  \
+    "clone.spec={'exact':true,'source':{'name':'data'}} c.kind=PersistentVolumeClaim "         \
+    "c.metadata.ownerReferences=[{'uid':'s'}] c.status.phase=Bound c.spec.volumeName=pv "      \
+    "c.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP                                         \
+    "','kind':'Clone','name':'c'} pv.kind=PersistentVolume pv.spec.claimRef.uid=c "            \
+    "pv@" DC_ANNOTATION_POPULATED_FROM "=n/c "
+#define PENDING                                                                                \
+    "c.status=null p.kind=Population p.metadata={'name':'c','ownerReferences':[{'uid':'c'}]} " \
+    "p.status.conditions=[{'type':'Populated','message':'full'}] "
+#define EARLIER \
+    "t.kind=WorkloadSnapshot t.status.volumes=[{'claimUID':'data','contentSum':'1:01'}] "
+
+static void observe_copy(struct scene *s)
+{
+    s->view->wall_ms = 130000;
+    const struct dc_ws_copy copy =
+        dc_ws_observe_copy(s->view, scene_get(s, "s"), json_object_get(s->objects, "v"));
+
+    SCENE_FLAG(s, copy, claim);
+    SCENE_FLAG(s, copy, is_complete);
+    SCENE_FLAG(s, copy, has_become_empty);
+    SCENE_FLAG(s, copy, failure);
+    scene_add(s, copy.wait_ms > 0, "%u", (unsigned)copy.wait_ms);
+}
+
+#define STORED                                               \
+    "s.kind=WorkloadSnapshot s#" DC_LABEL_SCHEDULE           \
+    "=db s.status.schedule.uid=u e.kind=VolumeExport "       \
+    "e.spec.source={'kind':'WorkloadSnapshot','name':'db'} " \
+    "e.status.snapshots=[{'name':'s','schedule':{'uid':'u'}}] "
+#define SECOND "f.kind=VolumeExport f.spec.source={'kind':'WorkloadSnapshot','name':'db'} "
+
+static void check_stored(struct scene *s)
+{
+    scene_add(s, dc_ws_are_copies_stored(s->view, scene_get(s, "s")), "stored");
+}
+
+#define USERS                                                                        \
+    "status.volumes=[{'claimName':'data'}] web.kind=Deployment web.spec.replicas=2 " \
+    "web.spec.template.spec.volumes=[{'persistentVolumeClaim':{'claimName':'data'}}] "
+#define VM "vm.kind=VirtualMachine vm.spec.runStrategy=Manual "
+
+static void record_workloads(struct scene *s)
+{
+    dc_autojson json_t *deployments = scene_list(s, DC_KUBE_DEPLOYMENT);
+    const struct dc_ws_findings f = {.workload = scene_get(s, "vm"),
+                                     .deployments = deployments};
+    struct dc_ws_refusal refusal = {0};
+    const json_t *record;
+    size_t i;
+
+    if (!dc_ws_record_workloads(json_object_get(s->objects, "status"), &f, &refusal))
+        scene_add(s, true, "%s", refusal.reason);
+    json_array_foreach (dc_json_at(s->objects, "status.copy.workloads"), i, record)
+        scene_add(s, true, "%s=%d%s", dc_json_str(record, "name"),
+                  (int)dc_json_int(record, "replicas"),
+                  dc_json_text_or_empty(record, "runStrategy"));
+}
+
+static void only_our_exact_copy_counts(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "claim is_complete"},
+        {"c=null", ""},
+        {"s.status=null", "failure"},
+        {"c.metadata=null", "failure"},
+        {"c.spec.dataSourceRef.kind=Import", "failure"},
+        {"c.spec.dataSourceRef.name=other", "failure"},
+        {"data.metadata.uid=new", "claim failure"},
+        {"clone.spec.exact=false", "claim failure"},
+        {"clone.spec.source.namespace=other", "claim failure"},
+        {"clone.spec.source.name=other", "claim failure"},
+        {"pv.metadata=null", "claim failure"},
+        {"v.copyUID=c clone=null data=null", "claim is_complete"},
+        {"v.copyUID=c c.status.phase=Lost", "claim"},
+        {"v.copyUID=earlier", "failure"},
+        {PENDING, "claim"},
+        {PENDING "p.status.phase=Failed", "claim failure"},
+        {PENDING "p.status.phase=Failed p.metadata.ownerReferences=null", "claim"},
+        {PENDING "p.status.failingSince=1970-01-01T00:00:10Z", "claim failure"},
+        {PENDING "p.status.failingSince=1970-01-01T00:00:11Z", "claim 1000"},
+        {SUM "=1:00", "claim is_complete"},
+        {EARLIER SUM "=1:00", "claim is_complete has_become_empty"},
+        {EARLIER SUM "=1:02", "claim is_complete"},
+        {EARLIER SUM "=1:00 t.status.volumes.0.contentSum=1:00", "claim is_complete"},
+    };
+
+    (void)state;
+    scene_check(COPY, rows, DC_LEN(rows), observe_copy);
+}
+
+static void copies_stay_until_every_bucket_has_them(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "stored"},
+        {"s.spec.copy.keep=true", ""},
+        {"s.metadata=null", ""},
+        {"e=null", ""},
+        {"e.status=null", ""},
+        {"e.status.snapshots.0.damage=lost", ""},
+        {"e.status.snapshots.0.schedule.uid=other", ""},
+        {SECOND, ""},
+        {SECOND "f.spec.source.name=other", "stored"},
+        {SECOND "f.spec.source.kind=VolumeSnapshot", "stored"},
+    };
+
+    (void)state;
+    scene_check(STORED, rows, DC_LEN(rows), check_stored);
+}
+
+static void only_the_users_of_the_pvcs_are_stopped(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "web=2"},
+        {"status.volumes.0.claimName=other", ""},
+        {"web.metadata.deletionTimestamp=now", ""},
+        {VM, "vm=0"},
+        {VM "vm.status.created=true", "InUse"},
+        {VM "vm.spec.runStrategy=Always", "vm=1Always"},
+    };
+
+    (void)state;
+    scene_check(USERS, rows, DC_LEN(rows), record_workloads);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_our_exact_copy_counts),
+        cmocka_unit_test(copies_stay_until_every_bucket_has_them),
+        cmocka_unit_test(only_the_users_of_the_pvcs_are_stopped),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

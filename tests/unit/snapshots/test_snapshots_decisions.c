@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * test_snapshots_decisions.c - the plan of a snapshot with one volume, and with hooks or a stopped
+ * workload. Each row sets fields of the plan's input.
+ */
+#include <string.h>
+
+#include "lib/scene.h"
+#include "snapshots/plan.h"
+
+#define FLAG(field)   .field = dc_json_bool(s->objects, #field)
+#define NUMBER(field) .field = dc_json_int(s->objects, #field)
+#define TEXT(field)   .field = dc_json_text_or_empty(s->objects, #field)
+
+static enum dc_ws_hook_result get_result(const struct scene *s, const char *hook)
+{
+    static const char *const names[] = {[DC_WS_HOOK_RUNNING] = "running",
+                                        [DC_WS_HOOK_SUCCEEDED] = "ok",
+                                        [DC_WS_HOOK_FAILED] = "failed",
+                                        [DC_WS_HOOK_DENIED] = "denied"};
+
+    for (size_t i = 0; i < DC_LEN(names); i++)
+        if (names[i] && dc_json_text_is(s->objects, hook, names[i]))
+            return (enum dc_ws_hook_result)i;
+    return DC_WS_HOOK_NOT_STARTED;
+}
+
+static void describe_plan(struct scene *s, const struct dc_ws_plan *p)
+{
+    static const char *const actions[] = {
+        "",        "begin", "refuse",           "create", "delete",       "add-finalizer",
+        "freeze",  "thaw",  "remove-finalizer", "label",  "create-group", "delete-group",
+        "unlabel", "name"};
+    static const char *const marks[] = {"", "frozen", "thawed", "again", "without"};
+    static const char *const words[] = {"rival", "less time", "file systems",      "solve",
+                                        "guest", "cause",     "hooks are running", "backup"};
+
+    scene_add(s, p->phase != DC_WS_IN_PROGRESS || strcmp(p->reason, "InProgress") != 0, "%s/%s",
+              dc_ws_phase_name(p->phase), p->reason);
+    scene_add(s, p->action != DC_WS_NO_ACTION, "%s", actions[p->action]);
+    scene_add(s, p->mark != DC_WS_MARK_NOTHING, "mark=%s", marks[p->mark]);
+    scene_add(s, p->indication, "%s", p->indication);
+    SCENE_FLAG(s, *p, ready);
+    SCENE_FLAG(s, *p, is_stored);
+    scene_add(s, dc_json_bool(s->objects, "timer"), "wait=%d", (int)p->wait_s);
+    for (size_t i = 0; i < DC_LEN(words); i++)
+        scene_add(s, strstr(p->message, words[i]) || strstr(p->indication_text, words[i]),
+                  "'%s'", words[i]);
+}
+
+static void plan_snapshot(struct scene *s)
+{
+    /* The plan must not look at the second entry. */
+    const struct dc_ws_volume volumes[] = {{.name = "a",
+                                            .error = "",
+                                            FLAG(exists),
+                                            FLAG(cut),
+                                            FLAG(ready),
+                                            FLAG(was_cut),
+                                            FLAG(is_copy)},
+                                           {.exists = true}};
+    const struct dc_ws_observed o = {
+        .ns = "n",
+        .controller_ns = "n",
+        .phase = dc_ws_parse_phase(dc_json_text_or_empty(s->objects, "phase")),
+        .volumes = volumes,
+        .n_volumes = 1,
+        NUMBER(age_s),
+        .deadline_s = 300,
+        .ready_deadline_s = 900,
+        .refusal = "",
+        .reason = "InProgress",
+        .message = "",
+        .group = {.error = "", FLAG(tried), FLAG(cleaned)},
+        .freeze = {FLAG(has_hooks), FLAG(is_vm), TEXT(holder),
+                   .others = (unsigned)dc_json_int(s->objects, "others"), FLAG(has_finalizer),
+                   FLAG(frozen), FLAG(frozen_by_this_process), FLAG(thawed), NUMBER(frozen_s),
+                   .limit_s = 60, NUMBER(cut_s), FLAG(pre_indicated), FLAG(post_indicated),
+                   .ran = {.pre = get_result(s, "pre"),
+                           .post = get_result(s, "post"),
+                           .pre_text = "cause",
+                           TEXT(post_text),
+                           TEXT(ignored_text),
+                           FLAG(expired),
+                           FLAG(pending)}},
+        .copy = {.phase = dc_ws_get_copy_phase(s->objects),
+                 .failure = dc_json_str(s->objects, "failure"),
+                 .message = "cause",
+                 FLAG(is_dispensable)},
+    };
+    struct dc_ws_plan plan;
+
+    (dc_json_bool(s->objects, "deleted") ? dc_ws_plan_deleted : dc_ws_plan_next)(&o, &plan);
+    describe_plan(s, &plan);
+    scene_add(s, strncmp(plan.message, "PVC a", 5) == 0, "'PVC'");
+}
+
+#define HOOKS     "phase=InProgress has_hooks=true "
+#define FROZEN    HOOKS "has_finalizer=true frozen=true frozen_by_this_process=true "
+#define READY     "exists=true cut=true ready=true "
+#define RESTARTED "frozen_by_this_process=false "
+
+static void the_freeze_is_recorded_before_it_begins(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "add-finalizer"},
+        {"phase=Unknown", "/ begin"},
+        {"has_hooks=false", "create"},
+        {"thawed=true", "create"},
+        {"has_finalizer=true", "mark=frozen"},
+        {"holder=rival timer=true", "wait=300 'rival'"},
+        {"holder=r", ""},
+        {"others=3", "add-finalizer"},
+        {"others=4 age_s=149 timer=true", "wait=1 'less time'"},
+        {"others=4 age_s=150", "add-finalizer"},
+        {"age_s=300", "Failed/DeadlineExceeded"},
+        {FROZEN, "freeze"},
+        {FROZEN "pre=running", ""},
+        {FROZEN "pre=ok frozen_s=59 timer=true", "create wait=1"},
+        {FROZEN "pre=ok age_s=298 timer=true", "create wait=2"},
+        {FROZEN RESTARTED "exists=true", ""},
+        {FROZEN "pre=ok ignored_text=x", "PreHookFailed"},
+        {FROZEN "pre=ok ignored_text=x pre_indicated=true", "create"},
+    };
+
+    (void)state;
+    scene_check(HOOKS, rows, DC_LEN(rows), plan_snapshot);
+}
+
+static void every_freeze_ends_with_a_thaw(void **state)
+{
+    static const struct scene_row rows[] = {
+        {READY, "thaw 'hooks are running'"},
+        {"exists=true cut=true", "thaw 'hooks are running'"},
+        {"frozen_s=60", "thaw 'hooks are running'"},
+        {"post=running", "thaw 'hooks are running'"},
+        {"pre=failed", "thaw 'hooks are running'"},
+        {RESTARTED, "thaw 'hooks are running'"},
+        {RESTARTED "post=ok", "create mark=again"},
+        {RESTARTED "post=ok age_s=300 expired=true", "Failed/DeadlineExceeded mark=thawed"},
+        {"post=ok pre=running", "'cause'"},
+        {"post=ok pre=running age_s=300", "Failed/DeadlineExceeded mark=thawed 'cause'"},
+        {READY "post=ok pre=running", "Succeeded/Ready mark=thawed ready"},
+        {READY "post=ok pre=failed", "Failed/HookFailed mark=thawed 'cause'"},
+        {READY "post=ok pre=failed is_vm=true",
+         "Failed/HookFailed mark=thawed 'file systems' 'solve' 'cause'"},
+        {"post=failed post_text=x pre=denied", "create mark=without HooksNotAllowed 'cause'"},
+        {"post=failed post_text=x", "thaw PostHookFailed 'hooks are running'"},
+        {"post=running post_text=x", "thaw 'hooks are running'"},
+        {"post=failed post_text=x post_indicated=true", "create mark=thawed"},
+        {"post=ok expired=true", "create mark=thawed QuiesceTimeout"},
+        {"post=ok cut_s=61", "create mark=thawed"},
+        {"post=ok cut_s=60 is_vm=true", "create mark=thawed"},
+        {"post=ok cut_s=61 is_vm=true", "create mark=thawed QuiesceTimeout 'guest'"},
+        {RESTARTED "exists=true post=ok cut_s=61", "mark=thawed QuiesceTimeout"},
+    };
+
+    (void)state;
+    scene_check(FROZEN "pre=ok ", rows, DC_LEN(rows), plan_snapshot);
+}
+
+static void the_finalizer_stays_until_all_is_undone(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "remove-finalizer"},
+        {"exists=false", "create"},
+        {"pending=true post_text=x is_vm=true", "PostHookFailed 'file systems'"},
+        {"deleted=true", "remove-finalizer"},
+        {"deleted=true has_finalizer=false", ""},
+        {"deleted=true pending=true", ""},
+        {"deleted=true tried=true", "unlabel"},
+        {"deleted=true tried=true cleaned=true", "remove-finalizer"},
+        {"deleted=true frozen=true", "thaw"},
+        {"deleted=true frozen=true post=ok", "remove-finalizer"},
+        {"deleted=true frozen=true post=failed pending=true", "mark=thawed"},
+        {"deleted=true post_text=x", "PostHookFailed"},
+        {"deleted=true post_text=x has_hooks=false", "remove-finalizer"},
+    };
+
+    (void)state;
+    scene_check(HOOKS "has_finalizer=true thawed=true exists=true ", rows, DC_LEN(rows),
+                plan_snapshot);
+}
+
+static void a_stopped_workload_starts_before_the_snapshot_succeeds(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"status.copy.phase=Stopping", "'cause'"},
+        {"status.copy.phase=Copying", "create 'cause'"},
+        {"status.copy.phase=Copying was_cut=true is_copy=true",
+         "Failed/VolumeSnapshotMissing 'PVC'"},
+        {READY "status.copy.phase=Starting", "'cause'"},
+        {READY, "Succeeded/Ready ready"},
+        {READY "failure=InUse", "Failed/InUse 'cause'"},
+        {READY "phase=Succeeded", "Succeeded/Ready ready"},
+        {READY "phase=Succeeded is_dispensable=true", "Succeeded/Stored is_stored 'backup'"},
+        {"phase=Succeeded is_dispensable=true", "Succeeded/VolumeSnapshotMissing"},
+        {READY "phase=Succeeded status.copy.phase=Stored",
+         "Succeeded/Stored delete is_stored 'backup'"},
+        {"phase=Succeeded status.copy.phase=Stored", "Succeeded/Stored is_stored 'backup'"},
+    };
+
+    (void)state;
+    scene_check("phase=InProgress status.copy.phase=Finished ", rows, DC_LEN(rows),
+                plan_snapshot);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_freeze_is_recorded_before_it_begins),
+        cmocka_unit_test(every_freeze_ends_with_a_thaw),
+        cmocka_unit_test(the_finalizer_stays_until_all_is_undone),
+        cmocka_unit_test(a_stopped_workload_starts_before_the_snapshot_succeeds),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_snapshots_stop.c - when a snapshot stops its workloads, and when it starts them. */
+#include <string.h>
+
+#include "lib/scene.h"
+#include "snapshots/copies/stop_plan.h"
+#include "workloads/lock.h"
+
+/* The snapshot s is created at second 10, and stops the StatefulSet db at second 20. */
+#define SNAPSHOT                                                                      \
+    "s.kind=WorkloadSnapshot s.metadata.creationTimestamp=1970-01-01T00:00:10Z "      \
+    "s.metadata.finalizers=['" DC_WS_START_FINALIZER                                  \
+    "'] s.spec={'source':{},'deadlineSeconds':30,'copy':{'timeoutSeconds':60}} "      \
+    "s.status={'phase':'InProgress','volumes':[{'claimName':'data'}]} "               \
+    "s.status.copy.phase=Checking "                                                   \
+    "s.status.copy.workloads=[{'name':'db','uid':'db','generation':1,'replicas':1}] " \
+    "db.kind=StatefulSet db.metadata.generation=1 db.spec.replicas=1 "
+#define STOPPING                                          \
+    "s.status.stopped=true s.status.copy.phase=Stopping " \
+    "s.status.copy.stopTime=1970-01-01T00:00:20Z "
+#define SCALED "db.metadata.generation=2 db.spec.replicas=0 "
+#define COPYING                                    \
+    STOPPING SCALED "s.status.copy.phase=Copying " \
+                    "s.status.copy.startTime=1970-01-01T00:00:25Z "
+#define POD                                                             \
+    "pod.kind=Pod pod.metadata.creationTimestamp=1970-01-01T00:00:25Z " \
+    "pod.spec={'nodeName':'a','volumes':[{'persistentVolumeClaim':{'claimName':'data'}}]} "
+#define OWN_POD POD "pod.metadata.ownerReferences=[{'uid':'db'}] "
+#define RIVAL                                                                              \
+    "t.kind=WorkloadSnapshot t.metadata.creationTimestamp=later t.spec.source={} "         \
+    "t.status={'phase':'InProgress','copy':{'phase':'Checking'},'volumes':[{'claimName':'" \
+    "data'}]} "
+
+static void plan_stop(struct scene *s)
+{
+    static const char *const actions[] = {"wait",    "read", "again", "add-finalizer",
+                                          "dry-run", "stop", "start", "remove-finalizer"};
+    static const char *const words[] = {
+        "WorkloadRestore", "WorkloadSnapshot", "deadlineSeconds", "timeoutSeconds",
+        "denied",          "terminate",        "copying",         "starting"};
+    dc_autojson json_t *workloads = scene_list(s, DC_KUBE_STATEFULSET),
+                       *pods = scene_list(s, DC_KUBE_POD);
+    const bool is_read = !dc_json_bool(s->objects, "unread"),
+               is_restore = dc_json_text_is(s->objects, "t.kind", "WorkloadRestore");
+    const struct dc_ws_stop_facts f = {
+        .snapshot = scene_get(s, "s"),
+        .now_s = dc_json_int(s->objects, "now"),
+        .conflict = dc_lock_find_cached_conflict(s->view, scene_get(s, "s"),
+                                                 is_restore ? DC_KUBE_WORKLOADRESTORE
+                                                            : DC_KUBE_WORKLOADSNAPSHOT),
+        .lost_node = dc_json_str(s->objects, "lost"),
+        .rejection = dc_json_str(s->objects, "rejection"),
+        .passed_dry_run = !dc_json_bool(s->objects, "untried"),
+        .workloads = is_read ? workloads : NULL,
+        .pods = is_read ? pods : NULL};
+    struct dc_ws_stop_plan plan;
+
+    dc_ws_plan_stop(&f, &plan);
+    scene_add(s, plan.phase != dc_ws_get_copy_phase(f.snapshot), "%s",
+              dc_ws_copy_phase_name(plan.phase));
+    scene_add(s, plan.action != DC_WS_STOP_WAIT, "%s", actions[plan.action]);
+    scene_add(s, plan.failure, "%s", plan.failure);
+    for (size_t i = 0; i < DC_LEN(words); i++)
+        scene_add(s, strstr(plan.message, words[i]), "'%s'", words[i]);
+}
+
+static void nothing_stops_before_all_checks_pass(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "Stopping"},
+        {"unread=true", "read"},
+        {"untried=true", "dry-run"},
+        {"s.metadata.finalizers=null", "add-finalizer"},
+        {"rejection=denied", "Finished NotAllowed 'denied'"},
+        {"lost=a", "Finished NodeNotReady"},
+        {"now=69", "Stopping"},
+        {"now=70", "Finished DeadlineExceeded 'timeoutSeconds'"},
+        {"db=null", "again"},
+        {SCALED, "again"},
+        {"s.status.copy.phase=Waiting", "again"},
+        {POD, "Finished InUse"},
+        {OWN_POD, "Stopping"},
+        {POD "pod.metadata.deletionTimestamp=now", "Stopping"},
+        {POD "pod.status.phase=Succeeded", "Stopping"},
+        {RIVAL, "'WorkloadSnapshot'"},
+        {RIVAL "t.status.copy.phase=Waiting", "Stopping"},
+        {RIVAL "t.status.phase=Failed", "Stopping"},
+        {RIVAL "t.status.stopped=true", "Waiting 'WorkloadSnapshot'"},
+        {RIVAL "t.kind=WorkloadRestore t.spec=null t.status.phase=InProgress",
+         "Waiting 'WorkloadRestore'"},
+        {"s.metadata.deletionTimestamp=now", "Finished CopyFailed"},
+        {"s.status.copy=null", "remove-finalizer"},
+    };
+
+    (void)state;
+    scene_check(SNAPSHOT, rows, DC_LEN(rows), plan_stop);
+}
+
+static void volumes_are_copied_only_while_nothing_can_write(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "stop"},
+        {RIVAL, "stop"},
+        {SCALED, "Copying 'copying'"},
+        {SCALED OWN_POD, "'terminate'"},
+        {SCALED "lost=a", "Starting NodeNotReady"},
+        {"db.metadata.generation=3", "Starting TargetRestarted"},
+        {"s.status.copy.workloads.0.replicas=0", "Starting TargetRestarted"},
+        {"now=49", "stop"},
+        {"now=50 unread=true", "Starting DeadlineExceeded 'deadlineSeconds'"},
+        {COPYING "now=79 lost=a", "'copying'"},
+        {COPYING "now=80", "Starting DeadlineExceeded 'timeoutSeconds'"},
+        {COPYING "s.status.creationTime=now", "Starting 'starting'"},
+        {COPYING OWN_POD "s.status.creationTime=now", "Starting InUse"},
+        {COPYING POD "pod.status.phase=Succeeded", "'copying'"},
+        {COPYING POD
+         "pod.status.phase=Succeeded pod.metadata.creationTimestamp=1970-01-01T00:00:26Z",
+         "Starting InUse"},
+        {COPYING "s.status.phase=Failed", "Starting CopyFailed"},
+    };
+
+    (void)state;
+    scene_check(SNAPSHOT STOPPING, rows, DC_LEN(rows), plan_stop);
+}
+
+static void starting_is_never_given_up(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"now=999 s.status.phase=Failed", "start"},
+        {"unread=true", "read"},
+        {"rejection=denied", "start 'denied'"},
+        {"db.spec.replicas=1", "Finished"},
+        {"db.metadata.uid=other", "Finished"},
+        {"db.metadata.deletionTimestamp=now", "Finished"},
+        {"db.spec.replicas=1 s.status.copy.workloads.0.whenScaled=Delete", "start"},
+        {"db.spec.replicas=1 s.status.copy.workloads.0.whenScaled=Delete "
+         "db.spec.persistentVolumeClaimRetentionPolicy.whenScaled=Delete",
+         "Finished"},
+        {"s.status.copy.phase=Finished", "remove-finalizer"},
+        {"s.status.copy.phase=Stored", "remove-finalizer"},
+    };
+
+    (void)state;
+    scene_check(SNAPSHOT COPYING "s.status.copy.phase=Starting ", rows, DC_LEN(rows),
+                plan_stop);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(nothing_stops_before_all_checks_pass),
+        cmocka_unit_test(volumes_are_copied_only_while_nothing_can_write),
+        cmocka_unit_test(starting_is_never_given_up),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
