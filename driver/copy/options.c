@@ -96,6 +96,13 @@ static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
                                    "URL has to end in .decant-chain, and FOLDER is a sibling "
                                    "of its directory that contains a chain of the same name."};
     *o++ = (struct dc_opt){
+        .name = "source-id",
+        .kind = DC_OPT_STRING,
+        .value = &s->source_id,
+        .arg = "NAME",
+        .help = "Record NAME as what this is a backup of. Pruning counts the backups of each "
+                "source separately. Default: this host's name and the path of DISK."};
+    *o++ = (struct dc_opt){
         .name = "lock-for",
         .kind = DC_OPT_STRING,
         .value = &s->lock_for,

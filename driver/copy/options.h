@@ -57,7 +57,7 @@ struct copy_settings {
     /* Values of the matching copy_* enums. */
     unsigned format, content, engine, tail, progress, output;
     unsigned sandboxing; /* enum dc_sandboxing */
-    const char *changes_since, *key;
+    const char *changes_since, *source_id, *key;
     struct dc_opt_list include, exclude;
     const char *owner, *file_mode, *directory_mode;
     bool lists_files;     /* decant inspect --files */

@@ -246,6 +246,7 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
 #define INTERRUPT_MESSAGE_ENCRYPTED "decant push: interrupted; an encrypted push starts over\n"
 
 struct command {
+    char source_id[DC_PUSH_SOURCE_SIZE];
     const struct copy_settings *s;
     /* The settings with URL as the source. `to` points into them. */
     struct copy_settings as_source;
@@ -361,6 +362,12 @@ static int parse_push_arguments(struct command *c, struct dc_push_spec *spec,
             "--changes-since is for a URL like s3://BUCKET/FOLDER/NAME" DC_CHAIN_ENDING);
     if (access(c->s->source, R_OK) != 0)
         return dc_fail(err, DC_DEVICE, errno, "DISK %s", c->s->source);
+    if (c->s->source_id && (!c->s->source_id[0] || !is_push_to_chain(c->s)))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--source-id needs a name, and a URL that ends in " DC_CHAIN_ENDING);
+    if (is_push_to_chain(c->s) &&
+        dc_standalone_identify_source(c->s->source, c->s->source_id, c->source_id, err) != 0)
+        return -1;
     spec->to = c->to.spec;
     return dc_is_explicit_path(c->s->target) ? check_overlap(spec, err) : 0;
 }
@@ -492,6 +499,7 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
     struct dc_push_spec spec = {.path = s->source,
                                 .changes_since = s->changes_since,
                                 .is_standalone = true,
+                                .source_id = c.source_id,
                                 .memory_bytes = s->memory,
                                 .connections = (unsigned)s->connections,
                                 .max_tries = MAX_TRIES,

@@ -33,7 +33,7 @@ file(CONFIGURE OUTPUT crds.c @ONLY
 decant_room(cli
     SOURCES options.c shell_completion.c
         ${CMAKE_CURRENT_BINARY_DIR}/crds.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
-        backups/create_objects.c backups/extract_directory.c backups/files.c backups/list.c
+        backups/create_objects.c backups/extract_directory.c backups/files.c backups/last_copies.c backups/list.c
         backups/options.c backups/prune.c backups/recover.c backups/rewrite_manifests.c
         backups/salvage.c backups/storage_classes.c backups/store.c backups/verify.c
         backups/volume_export.c backups/volume_reader.c

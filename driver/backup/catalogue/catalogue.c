@@ -16,6 +16,7 @@
 #include "chain/index.h"
 #include "chain/manifests_header.h"
 #include "push/store_directory.h"
+#include "store/directory/directory.h"
 
 /* Enough for 1,100 backups of 100 volumes. Each object takes about 700 bytes of memory. */
 #define OBJECTS_MAX  400000u
@@ -101,6 +102,11 @@ struct dc_store_directory dc_catalogue_directory(const struct dc_catalogue *c,
 
     (void)snprintf(directory.path + len, sizeof directory.path - len, "%s/", backup->name);
     return directory;
+}
+
+char *dc_catalogue_resolve_links(const struct dc_catalogue *c, const char *path)
+{
+    return dc_store_resolve_links(&DC_DIRECTORY_CALL(&c->top, STAT, path));
 }
 
 /* --- Listing --- */
@@ -284,6 +290,7 @@ void dc_catalogue_done(struct dc_catalogue *c)
         json_decref(c->backups[i].summary);
         json_decref(c->backups[i].volumes);
         json_decref(c->backups[i].lineages);
+        json_decref(c->backups[i].pushes);
         json_decref(c->backups[i].missing);
         json_decref(c->backups[i].needs);
     }

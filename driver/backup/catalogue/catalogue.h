@@ -61,8 +61,9 @@ struct dc_backup {
 
     /* --- Set by dc_catalogue_read() --- */
     enum dc_backup_state state;
-    json_t *missing;    /* Names of the volumes missing from this backup. */
-    json_t *needs;      /* Names of the other backups whose blocks this one uses. */
+    json_t *pushes;  /* Map from each pushed volume to {"source", "time", "clock"}, or NULL. */
+    json_t *missing; /* Names of the volumes missing from this backup. */
+    json_t *needs;   /* Names of the other backups whose blocks this one uses. */
     bool needs_unknown; /* The dependencies are unknown, so any earlier backup may be needed. */
     char key[DC_AGE_KEY_NAME];
     struct dc_verdict verdict;
@@ -116,6 +117,8 @@ int dc_catalogue_add_gone(struct dc_catalogue *c, const char *name, struct dc_er
 void dc_catalogue_sort(struct dc_catalogue *c);
 
 struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *name);
+/* Like dc_store_resolve_links(), for a path below the catalogue's URL. */
+char *dc_catalogue_resolve_links(const struct dc_catalogue *c, const char *path);
 struct dc_store_directory dc_catalogue_directory(const struct dc_catalogue *c,
                                                  const struct dc_backup *backup);
 

@@ -19,6 +19,7 @@
 #include "chain/index.h"
 #include "chain/lineage.h"
 #include "chain/manifests_header.h"
+#include "push/standalone.h"
 
 /*
  * An index is read in pieces of this size until its block list starts. A piece covers one
@@ -44,6 +45,27 @@ static int add_name(json_t *names, const char *text, size_t len, struct dc_err *
         json_array_append_new(names, json_string(name)) == 0)
         return 0;
     return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+}
+
+/*
+ * Records that b needs the directory in which `path` begins, and also the one that it leads to
+ * through symbolic links.
+ */
+static int add_dependency(const struct dc_catalogue *c, struct dc_backup *b, const char *path,
+                          struct dc_err *err)
+{
+    dc_autofree char *real = path[0] ? dc_catalogue_resolve_links(c, path) : NULL;
+    const char *const paths[] = {path, real};
+    char name[NAME_SIZE];
+
+    for (size_t i = 0; i < DC_LEN(paths) && paths[i]; i++) {
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(paths[i], "/"), paths[i]);
+        if ((dc_chain_is_name(name) || (name[0] && json_object_get(c->directories, name))) &&
+            strcmp(name, b->name) != 0 && !dc_json_strings_contain(b->needs, name) &&
+            json_array_append_new(b->needs, json_string(name)) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    }
+    return 0;
 }
 
 /* Returns the listing entry of the object VOLUME + ENDING, or NULL. */
@@ -172,6 +194,26 @@ static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
     return 0;
 }
 
+/* Each volume of a directory is pushed at its own time, and from its own source. */
+static int parse_push_marker(struct dc_backup *b, const char *marker, const char *text,
+                             struct dc_err *err)
+{
+    char source[DC_PUSH_SOURCE_SIZE];
+
+    dc_marker_parse_owner(text, marker, &b->owner);
+    parse_marker_record(b, text);
+    dc_marker_get_value(text, DC_MARKER_SOURCE, source, sizeof source);
+    if (!b->pushes)
+        b->pushes = json_object();
+    if (json_object_setn_new_nocheck(
+            b->pushes, marker, strlen(marker) - strlen(DC_BACKUP_PUSH),
+            json_pack("{ss* sI sI}", "source", source[0] ? source : NULL, "time",
+                      (json_int_t)b->record.time_s, "clock", (json_int_t)b->record.clock_ms)) !=
+        0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    return 0;
+}
+
 /* A volume without an index is still being pushed, or its push was interrupted. */
 static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const char *marker,
                             struct dc_err *err)
@@ -182,14 +224,12 @@ static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const c
 
     if (read_text(c, b, marker, &text, err) != 0)
         return -1;
-    if (text) {
-        dc_marker_parse_owner(text, marker, &b->owner);
-        parse_marker_record(b, text);
-    }
+    if (text && parse_push_marker(b, marker, text, err) != 0)
+        return -1;
     (void)snprintf(index, sizeof index, "%.*s" DC_CHAIN_ENDING, (int)len, marker);
     if (json_object_get(b->objects, index))
         return 0;
-    if (add_name(b->needs, b->record.since, strlen(b->record.since), err) != 0)
+    if (add_dependency(c, b, b->record.since, err) != 0)
         return -1;
     return add_name(b->missing, marker, len, err);
 }
@@ -326,6 +366,17 @@ static int load_index_head(const struct dc_store_directory *f, const char *name,
                                           : 0;
 }
 
+/* Returns a listing entry for an object in a linked directory, which listings omit, or NULL. */
+static json_t *describe_linked_object(const struct dc_catalogue *c, const char *path)
+{
+    dc_autofree char *real = dc_catalogue_resolve_links(c, path);
+    struct dc_store_call call = DC_DIRECTORY_CALL(&c->top, STAT, path);
+
+    if (!real || dc_store_run(&call, NULL, NULL, &(struct dc_err){0}) != 0)
+        return NULL;
+    return json_pack("{sI}", "size", (json_int_t)call.object.size);
+}
+
 /*
  * Checks that an object referenced by an index ("NAME" or "../DIRECTORY/NAME") exists with the
  * right size, and records the dependency.
@@ -339,6 +390,11 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
     const char *name = slash ? slash + 1 : o->reference;
     const json_t *objects = json_object_getn(c->directories, directory, len);
     const json_t *listed = json_object_get(objects, name);
+    char path[2 * NAME_SIZE];
+
+    (void)snprintf(path, sizeof path, "%.*s/%s", (int)len, directory, name);
+    dc_autojson json_t *linked = listed ? NULL : describe_linked_object(c, path);
+    listed = listed ? listed : linked;
     /*
      * When reading oldest versions, the index may refer to a newer version than the listed one.
      */
@@ -353,7 +409,7 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
         record_problem(b, DC_BACKUP_DAMAGED,
                        "it needs %.*s/%s with %" PRIu64 " bytes, which has %" PRId64, (int)len,
                        directory, name, o->size, dc_json_int(listed, "size"));
-    return objects == b->objects ? 0 : add_name(b->needs, directory, len, err);
+    return add_dependency(c, b, path, err);
 }
 
 /*
@@ -374,7 +430,8 @@ static int read_etags(struct dc_catalogue *c, struct dc_backup *b, const char *v
     b->needs_unknown |= !text && dc_backup_is_finished(b);
     for (const char *at = text; at && (at = strstr(at, line));) {
         at += strlen(line);
-        if (add_name(b->needs, at, strcspn(at, "/\n"), err) != 0)
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at, "/\n"), at);
+        if (add_dependency(c, b, name, err) != 0)
             return -1;
     }
     return 0;
@@ -459,7 +516,7 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
     if (!dc_backup_is_finished(b)) {
         b->state = DC_BACKUP_UNFINISHED;
         b->problem[0] = '\0';
-        return add_name(b->needs, b->record.since, strlen(b->record.since), err);
+        return add_dependency(c, b, b->record.since, err);
     }
     if (!b->problem[0])
         b->state = json_array_size(b->missing) > 0 ? DC_BACKUP_PARTIAL : DC_BACKUP_COMPLETE;

@@ -5,11 +5,14 @@
  */
 #include "catalogue/retention_decision.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/text_list.h"
 #include "catalogue/ancestry.h"
+#include "catalogue/push_source.h"
 
 /*
  * An unfinished backup counts as abandoned after this long without a write. Listings do not
@@ -29,11 +32,23 @@ bool dc_backup_is_owned_and_good(const struct dc_catalogue *c, const struct dc_b
 
 /* --- Reasons to keep a backup itself --- */
 
+static bool has_later_push(const struct dc_catalogue *c, const struct dc_backup *b,
+                           const char *volume)
+{
+    dc_catalogue_foreach (c, other)
+        if (dc_push_is_later(other, b, volume) && dc_backup_is_owned_and_good(c, other) &&
+            dc_push_has_same_source(other, b, volume))
+            return true;
+    return false;
+}
+
 static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup *b,
                            const char *volume)
 {
+    if (b->is_pushed)
+        return has_later_push(c, b, volume);
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
-        if (dc_backup_is_owned_and_good(c, later) &&
+        if (dc_backup_is_owned_and_good(c, later) && !later->is_pushed &&
             dc_backup_descends_from(c, later, b, volume))
             return true;
     return false;
@@ -45,24 +60,43 @@ json_t *dc_backup_list_last_copies(const struct dc_catalogue *c, const struct dc
     json_t *volume;
     size_t i;
 
-    json_array_foreach (b->has_manifests ? b->volumes : NULL, i, volume)
+    json_array_foreach (dc_backup_is_finished(b) ? b->volumes : NULL, i, volume)
         if (!has_later_copy(c, b, json_string_value(volume)) &&
             json_array_append(names, volume) != 0)
             return NULL;
     return dc_steal(names);
 }
 
-static bool is_last_copy(const struct dc_prune_policy *k, const struct dc_catalogue *c,
-                         const struct dc_backup *b)
+bool dc_backup_is_outlived(const struct dc_catalogue *c, const struct dc_backup *b,
+                           int64_t by_s)
 {
-    const json_t *volume;
-    size_t i;
-
-    json_array_foreach (b->volumes, i, volume)
-        if (!dc_names_contain(k->volumes_to_forget, json_string_value(volume)) &&
-            !has_later_copy(c, b, json_string_value(volume)))
+    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
+        if (dc_backup_is_owned_and_good(c, later) && later->state == DC_BACKUP_COMPLETE &&
+            later->time_s - b->time_s >= by_s)
             return true;
     return false;
+}
+
+static bool is_wanted_last_copy(const struct dc_prune_policy *k, const struct dc_catalogue *c,
+                                const struct dc_backup *b, const char *volume)
+{
+    char path[2 * DC_OWNER_TEXT];
+
+    (void)snprintf(path, sizeof path, "%s/%s", b->name, volume);
+    return !dc_names_contain(k->volumes_to_forget, volume) &&
+           !dc_names_contain(k->volumes_to_forget, path) && !has_later_copy(c, b, volume) &&
+           (k->last_copy_ttl_s == 0 || !dc_backup_is_outlived(c, b, k->last_copy_ttl_s));
+}
+
+static size_t count_last_copies(const struct dc_prune_policy *k, const struct dc_catalogue *c,
+                                const struct dc_backup *b)
+{
+    const json_t *volume;
+    size_t i, n = 0;
+
+    json_array_foreach (b->volumes, i, volume)
+        n += is_wanted_last_copy(k, c, b, json_string_value(volume));
+    return n;
 }
 
 /*
@@ -113,7 +147,7 @@ static const char *find_keep_reason(const struct dc_prune_policy *k,
     if (b->state == DC_BACKUP_NEEDS_KEY && !dc_names_contain(k->keys_to_forget, b->key) &&
         !dc_names_contain(k->keys_to_forget, b->name))
         return "needs another key";
-    return is_last_copy(k, c, b) ? "last copy of a volume" : NULL;
+    return count_last_copies(k, c, b) > 0 ? "last copy of a volume" : NULL;
 }
 
 /* --- Dependencies between backups --- */
@@ -170,44 +204,102 @@ static bool is_in_series(const struct dc_backup *b)
     return b->is_ours && b->state != DC_BACKUP_UNFINISHED;
 }
 
-/*
- * Builds the input for dc_retention_apply(). An archived backup may not have been checked, so
- * it never counts as the last good one.
- */
-static size_t describe_series(const struct dc_catalogue *c, struct dc_retained *series)
-{
-    const struct dc_backup *last_good = c->backups;
-    size_t n = 0;
+/* Backups to which the rules are applied together, oldest first. */
+struct series {
+    struct dc_backup **backups;
+    struct dc_retained *items;
+    size_t n;
+};
 
-    dc_catalogue_foreach (c, b)
-        if (dc_backup_is_owned_and_good(c, b) && b->state == DC_BACKUP_COMPLETE &&
-            !b->is_archived)
-            last_good = b;
-    dc_catalogue_foreach (c, b)
-        if (is_in_series(b))
-            series[n++] =
-                (struct dc_retained){.time_s = b->time_s,
-                                     .partial = json_array_size(b->missing) > 0,
-                                     .maybe_damaged = !dc_backup_is_owned_and_good(c, b) ||
-                                                      (b->is_archived && b > last_good)};
-    return n;
+/*
+ * Adds the rules' DC_KEPT_* flags to each backup's `periods`. An archived backup may not have
+ * been checked, so it never counts as the last good one.
+ */
+static void apply_rules(const struct dc_prune_policy *k, const struct dc_catalogue *c,
+                        struct series *s)
+{
+    bool has_later_good = false;
+
+    for (size_t i = s->n; i-- > 0;) {
+        const struct dc_backup *b = s->backups[i];
+
+        s->items[i].partial = json_array_size(b->missing) > 0;
+        s->items[i].maybe_damaged =
+            !dc_backup_is_good(c, b) || (b->is_archived && !has_later_good);
+        has_later_good |= !s->items[i].maybe_damaged && b->state == DC_BACKUP_COMPLETE;
+    }
+    dc_retention_apply(&k->rules, s->items, s->n);
+    for (size_t i = 0; i < s->n; i++)
+        s->backups[i]->periods |= s->items[i].kept;
+}
+
+static void select_all(const struct dc_catalogue *c, struct series *s)
+{
+    dc_catalogue_foreach (c, b) {
+        b->periods = 0;
+        if (!is_in_series(b))
+            continue;
+        s->backups[s->n] = b;
+        s->items[s->n++].time_s = b->time_s;
+    }
+}
+
+/* Selects the pushes from the same source as a volume of `last`. */
+static void select_source(const struct dc_catalogue *c, const struct dc_backup *last,
+                          const char *volume, struct series *s)
+{
+    s->n = 0;
+    dc_catalogue_foreach (c, b) {
+        if (!is_in_series(b) || !dc_push_has_same_source(b, last, volume))
+            continue;
+        size_t i = s->n++;
+
+        for (; i > 0 && dc_push_is_later(s->backups[i - 1], b, volume); i--)
+            s->backups[i] = s->backups[i - 1];
+        s->backups[i] = b;
+    }
+    for (size_t i = 0; i < s->n; i++)
+        s->items[i].time_s =
+            DC_MIN(s->backups[i]->time_s, dc_push_get_time(s->backups[i], volume));
+}
+
+/*
+ * Disks that share a URL must not use up each other's rules. A disk that was dropped from a
+ * directory's set of disks keeps only its last copy.
+ */
+static void apply_rules_to_each_source(const struct dc_prune_policy *k,
+                                       const struct dc_catalogue *c, struct series *s)
+{
+    const json_t *volume;
+    size_t i;
+
+    dc_catalogue_foreach (c, b) {
+        if (!b->is_pushed || count_last_copies(k, c, b) < json_array_size(b->volumes))
+            continue;
+        json_array_foreach (b->volumes, i, volume) {
+            select_source(c, b, json_string_value(volume), s);
+            apply_rules(k, c, s);
+        }
+    }
 }
 
 int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_catalogue *c,
                                  struct dc_err *err)
 {
-    dc_autofree struct dc_retained *series = calloc(c->n + 1, sizeof *series);
+    dc_autofree struct dc_retained *items = calloc(c->n + 1, sizeof *items);
+    dc_autofree struct dc_backup **backups = calloc(c->n + 1, sizeof(struct dc_backup *));
+    struct series series = {.backups = backups, .items = items};
 
-    if (!series)
+    if (!items || !backups)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
-    size_t n = describe_series(c, series);
-    dc_retention_apply(&k->rules, series, n);
+    select_all(c, &series);
+    apply_rules(k, c, &series);
+    apply_rules_to_each_source(k, c, &series);
     for (size_t i = c->n; i-- > 0;) {
         struct dc_backup *b = &c->backups[i];
-        const unsigned rules = is_in_series(b) ? series[--n].kept : 0;
 
-        b->periods = rules & ((1u << DC_PERIODS) - 1);
-        b->keep_reason = find_keep_reason(k, c, b, rules);
+        b->keep_reason = find_keep_reason(k, c, b, b->periods);
+        b->periods &= (1u << DC_PERIODS) - 1;
         for (size_t later = i + 1; !b->keep_reason && later < c->n; later++)
             if (c->backups[later].keep_reason && may_depend_on(k, &c->backups[later], b))
                 b->keep_reason = DC_OUTDATED_NEEDED;

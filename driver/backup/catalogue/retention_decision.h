@@ -21,7 +21,10 @@ bool dc_names_contain(struct dc_names names, const char *name);
 
 struct dc_prune_policy {
     struct dc_retention rules;
-    struct dc_names volumes_to_forget; /* Volumes whose last backup may be deleted. */
+    /* Volumes whose last backup may be deleted, each as VOLUME or BACKUP/VOLUME. */
+    struct dc_names volumes_to_forget;
+    /* A last copy expires when a complete backup is this much newer. 0 means never. */
+    int64_t last_copy_ttl_s;
     /*
      * Key or backup names. Matching backups may be deleted even though they cannot be
      * decrypted.
@@ -53,6 +56,13 @@ bool dc_backup_is_owned_and_good(const struct dc_catalogue *c, const struct dc_b
  * out of memory.
  */
 json_t *dc_backup_list_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);
+
+/*
+ * Returns whether a complete backup that is at least `by_s` newer than b exists. A history that
+ * this backup does not continue has ended.
+ */
+bool dc_backup_is_outlived(const struct dc_catalogue *c, const struct dc_backup *b,
+                           int64_t by_s);
 
 #define DC_OUTDATED_NEEDED "needed by a later one"
 /*

@@ -308,6 +308,8 @@ struct push {
         uint64_t starved_ms; /* Time that connections spent waiting for the reader. */
     } round;
     bool replaces_chain;
+    const char *base; /* The real name of the base backup, or NULL. */
+    char base_buffer[DC_CHAIN_NAME + 1];
     struct dc_err new_chain; /* Why the base backup could not be continued. */
     struct dc_push_result result;
 };
@@ -554,8 +556,10 @@ static int begin_chain(struct push *p, struct dc_err *err)
 
     if (!p->file.piece)
         return dc_fail(err, DC_PRECONDITION, 0, "a chain is compressed with zstd or gzip");
-    if (s->changes_since && dc_base_index_read(&p->directory, s->changes_since, &p->index,
-                                               &p->versions, &p->new_chain, err) != 0)
+    p->base = dc_standalone_resolve_base(&p->directory, s->changes_since, p->base_buffer,
+                                         &p->new_chain);
+    if (p->base && dc_base_index_read(&p->directory, p->base, &p->index, &p->versions,
+                                      &p->new_chain, err) != 0)
         return -1;
     if (lock_earlier_objects(p, err) != 0)
         return -1;
@@ -655,8 +659,8 @@ static int write_marker(const struct push *p, struct dc_err *err)
     if (!p->spec->is_standalone || !p->blocks)
         return 0;
     return dc_standalone_write_marker(&p->directory, p->blocks,
-                                      p->index.n_objects > 1 ? p->spec->changes_since : NULL,
-                                      p->result.tree, err);
+                                      p->index.n_objects > 1 ? p->base : NULL,
+                                      p->spec->source_id, p->result.tree, err);
 }
 
 /* --- Running a push --- */

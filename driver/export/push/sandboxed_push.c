@@ -13,6 +13,7 @@
 #include "chain/names.h"
 #include "export/exported_file.h"
 #include "location/source_kinds.h"
+#include "push/standalone.h"
 #include "registry/reference.h"
 #include "store/object.h"
 
@@ -23,7 +24,7 @@ struct order {
     struct dc_object_lock lock;
     unsigned connections, max_tries;
     bool read_back, continues, is_standalone;
-    char disk_name[32];
+    char disk_name[32], source_id[DC_PUSH_SOURCE_SIZE];
     /* One spare byte, so that a truncated name is still rejected as too long. */
     char changes_since[DC_CHAIN_NAME + 2];
 };
@@ -92,6 +93,7 @@ static int run_push(const struct dc_task_call *call, struct dc_buf *output, stru
                                       .to = call->server,
                                       .changes_since = o->continues ? o->changes_since : NULL,
                                       .is_standalone = o->is_standalone,
+                                      .source_id = o->source_id,
                                       .lock = o->lock,
                                       .memory_bytes = call->memory_bytes,
                                       .read_back = o->read_back,
@@ -195,6 +197,8 @@ int dc_push(const struct dc_sandbox_options *options, const struct dc_push_spec 
     dc_autobuf struct dc_buf output = {0};
 
     (void)snprintf(order.disk_name, sizeof order.disk_name, "%s", spec->disk_name);
+    if (order.is_standalone)
+        (void)snprintf(order.source_id, sizeof order.source_id, "%s", spec->source_id);
     if (order.continues)
         (void)snprintf(order.changes_since, sizeof order.changes_since, "%s",
                        spec->changes_since);

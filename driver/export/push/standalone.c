@@ -2,8 +2,12 @@
 /* push/standalone.c - finds the backups that need a push's target, and writes its marker. */
 #include "push/standalone.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "age/age.h"
 #include "base/num.h"
@@ -13,6 +17,7 @@
 #include "decant/cleanup.h"
 #include "push/owner_marker.h"
 #include "push/write_and_verify.h"
+#include "store/directory/directory.h"
 
 #define NAME_SIZE (DC_CHAIN_NAME + 32)
 
@@ -47,6 +52,62 @@ static const char *name_object(const struct dc_store_directory *f, const char *e
     return ret;
 }
 
+/* --- The source and the base --- */
+
+/*
+ * A device keeps the name by which it was given, because the kernel's names, such as dm-7, pass
+ * from one disk to another.
+ */
+static char *name_source(const char *path)
+{
+    char host[HOST_NAME_MAX + 1] = "", real[PATH_MAX];
+
+    if (gethostname(host, sizeof host - 1) != 0 || !realpath(path, real))
+        return NULL;
+    return dc_asprintf("%s:%s", host,
+                       dc_starts_with(path, "/dev/") && dc_starts_with(real, "/dev/") ? path
+                                                                                      : real);
+}
+
+int dc_standalone_identify_source(const char *path, const char *id,
+                                  char ret[DC_PUSH_SOURCE_SIZE], struct dc_err *err)
+{
+    dc_autofree char *name = id ? strdup(id) : name_source(path);
+    char hash[DC_SHA256_HEX];
+
+    if (!name)
+        return dc_fail(err, DC_DEVICE, errno, "DISK %s", path);
+    if (dc_sha256_hex(name, strlen(name), hash, err) != 0)
+        return -1;
+    (void)snprintf(ret, DC_PUSH_SOURCE_SIZE, "%.16s %.230s", hash, name);
+    return 0;
+}
+
+static char *resolve_sibling(const struct dc_store_directory *f, const char *name)
+{
+    return dc_store_resolve_links(
+        &(struct dc_store_call){.store = f->store, .directory = "../", .name = name});
+}
+
+const char *dc_standalone_resolve_base(const struct dc_store_directory *f, const char *since,
+                                       char buffer[DC_CHAIN_NAME + 1], struct dc_err *why_not)
+{
+    dc_autofree char *real =
+        since && dc_chain_is_name(since) ? resolve_sibling(f, since) : NULL;
+
+    if (!real)
+        return since;
+    if (!dc_chain_is_name(real)) {
+        (void)dc_fail(why_not, DC_PRECONDITION, 0,
+                      "it is a symbolic link to %s, but a base must be next to the new backup, "
+                      "and have a name of letters, digits, '.', '-' and '_'",
+                      real);
+        return NULL;
+    }
+    (void)snprintf(buffer, DC_CHAIN_NAME + 1, "%s", real);
+    return buffer;
+}
+
 /* --- Backups that need the target --- */
 
 struct search {
@@ -55,6 +116,23 @@ struct search {
     /* The target directory as other indexes reference it, such as "../monday/". */
     char path[NAME_SIZE];
 };
+
+/* Releases up to 0.4 referenced a base by the name of a symbolic link to it. */
+static bool references_target(const struct search *s, const char *text)
+{
+    char name[NAME_SIZE];
+
+    for (const char *at = text; (at = strstr(at, "../"));) {
+        at += strlen("../");
+        (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at, "/"), at);
+        dc_autofree char *real = resolve_sibling(s->directory, name);
+
+        (void)snprintf(name, sizeof name, "../%s/", real ? real : "");
+        if (strcmp(name, s->path) == 0)
+            return true;
+    }
+    return strstr(text, s->path) != NULL;
+}
 
 /*
  * Fails if o is a sibling backup's index that references the target. Chains only reference
@@ -80,7 +158,7 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
          dc_directory_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) !=
              0))
         return -1;
-    if (!strstr(etags ? etags : index, s->path))
+    if (!references_target(s, etags ? etags : index))
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
                    "%s cannot be replaced, because backup %.*s depends on it. Push to a new "
@@ -105,6 +183,20 @@ static int check_neighbours(struct search *s, struct dc_err *err)
     return err->kind == DC_EXISTS
                ? -1
                : dc_wrap(err, "the target exists, and other backups may depend on it");
+}
+
+static int check_hold(const struct dc_store_directory *f, struct dc_err *err)
+{
+    bool is_held;
+
+    if (dc_directory_has_object(f, DC_BACKUP_HOLD, &is_held, err) != 0)
+        return -1;
+    if (!is_held)
+        return 0;
+    return dc_fail(err, DC_EXISTS, 0,
+                   "%s cannot be replaced, because the backup is on hold. Push to a new "
+                   "directory, or delete its " DC_BACKUP_HOLD,
+                   dc_directory_object_path(f, f->store->name));
 }
 
 int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_replaces,
@@ -134,13 +226,16 @@ int dc_standalone_check_target(const struct dc_store_directory *f, bool *ret_rep
     if (!*ret_replaces &&
         dc_directory_has_object(f, name_object(f, DC_BACKUP_ETAGS, name), &exists, err) != 0)
         return -1;
-    return *ret_replaces || exists ? check_neighbours(&s, err) : 0;
+    if (!*ret_replaces && !exists)
+        return 0;
+    return check_hold(f, err) == 0 ? check_neighbours(&s, err) : -1;
 }
 
 /* --- The marker --- */
 
 int dc_standalone_write_marker(const struct dc_store_directory *f, const char *blocks,
-                               const char *since, bool is_tree, struct dc_err *err)
+                               const char *since, const char *source, bool is_tree,
+                               struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(DC_MARKER_MAX);
     struct dc_directory_record record = {0};
@@ -169,6 +264,7 @@ int dc_standalone_write_marker(const struct dc_store_directory *f, const char *b
     dc_marker_add_line(&text, DC_MARKER_OBJECT, name_object(f, DC_BACKUP_ETAGS, name));
     dc_marker_add_record(&text, &record);
     dc_marker_add_line(&text, DC_MARKER_CONTENT, is_tree ? "files" : "disk");
+    dc_marker_add_line(&text, DC_MARKER_SOURCE, source);
     if (dc_marker_end(&text, err) != 0)
         return -1;
     return dc_put_text(

@@ -9,14 +9,27 @@
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "catalogue/ancestry.h"
+#include "catalogue/push_source.h"
 #include "chain/manifests_header.h"
+#include "cli/backups/last_copies.h"
 #include "cli/backups/store.h"
 #include "cli/common/text_output.h"
 #include "copy/report.h"
 
 #define TEXT_SIZE 1024
 
-static json_t *describe_backup(const struct dc_backup *b)
+static json_t *describe_sources(const struct dc_backup *b)
+{
+    json_t *sources = json_object(), *volume;
+    size_t i;
+
+    json_array_foreach (b->volumes, i, volume)
+        (void)dc_json_put(sources, json_string_value(volume),
+                          json_string(dc_push_get_source(b, json_string_value(volume))));
+    return sources;
+}
+
+static json_t *describe_backup(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     char time[DC_RFC3339_SIZE], stored[DC_RFC3339_SIZE], restored[DC_RFC3339_SIZE];
     const size_t len = dc_backup_schedule_len(b->name);
@@ -25,8 +38,8 @@ static json_t *describe_backup(const struct dc_backup *b)
     dc_clock_rfc3339(b->stored_s * 1000, false, stored);
     dc_clock_rfc3339(b->verdict.restored_s * 1000, false, restored);
     return json_pack(
-        "{ss so? ss ss ss sb sb sI sO sO sO so so so so so ss? sb sO? so}", "name", b->name,
-        "schedule", len > 0 ? json_stringn(b->name, len) : NULL, "state",
+        "{ss so? ss ss ss sb sb sI sO sO sO so so so so so ss? sb sO? so so so}", "name",
+        b->name, "schedule", len > 0 ? json_stringn(b->name, len) : NULL, "state",
         dc_backup_state_name(b), "time", time, "stored", stored, "held", b->held, "encrypted",
         b->encrypted, "bytes", (json_int_t)b->bytes, "volumes", b->volumes, "missing_volumes",
         b->missing, "builds_on", b->needs, "owner", copy_text_json(b->owner.owner),
@@ -34,7 +47,8 @@ static json_t *describe_backup(const struct dc_backup *b)
         copy_text_json(b->problem[0] ? b->problem : b->verdict.damage), "key",
         copy_text_json(b->key), "time_zone", copy_text_json(b->record.zone), "restored",
         b->verdict.restored_s > 0 ? restored : NULL, "suspect", b->verdict.is_suspect,
-        "lineage", b->lineages, "indications", copy_text_json(b->record.indications));
+        "lineage", b->lineages, "indications", copy_text_json(b->record.indications), "sources",
+        describe_sources(b), "last_copy_of", backups_list_last_copies(c, b));
 }
 
 /*
@@ -155,7 +169,13 @@ static int print_table(const struct backups_store *store, const json_t *rows,
         (void)dc_buf_adds(&out, "This prefix also contains backups: ");
         cli_text_wrap(&out, directory, 0, 0);
     }
-    return out.failed ? dc_fail(err, DC_NO_MEMORY, 0, "table") : cli_print(out.data, err);
+    if (out.failed)
+        return dc_fail(err, DC_NO_MEMORY, 0, "table");
+    if (cli_print(out.data, err) != 0)
+        return -1;
+    dc_catalogue_foreach (&store->catalogue, b)
+        backups_print_last_copies(&store->catalogue, b);
+    return 0;
 }
 
 static int print_catalogue(struct backups_store *store, struct dc_err *err)
@@ -166,12 +186,14 @@ static int print_catalogue(struct backups_store *store, struct dc_err *err)
 
     if (!store->single_backup[0] && dc_catalogue_read_all(c, err) != 0)
         return -1;
-    for (struct dc_backup *b = c->backups; b < c->backups + c->n; b++) {
-        if (!backups_matches_selection(store, b))
+    dc_catalogue_foreach (c, b)
+        b->is_ours = backups_matches_selection(store, b);
+    dc_catalogue_foreach (c, b) {
+        if (!b->is_ours)
             continue;
         if (dc_catalogue_read(c, b, err) != 0)
             return -1;
-        if (json_array_append_new(items, as_json ? describe_backup(b) : make_row(c, b)) != 0)
+        if (json_array_append_new(items, as_json ? describe_backup(c, b) : make_row(c, b)) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     }
     return as_json ? cli_print_json(json_pack("{sO}", "items", items), err)

@@ -162,12 +162,21 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
         .arg = "UID",
         .help = "Prune the backups with this owner, as `decant backups list` shows it. May be "
                 "repeated; their backups are counted together. Default: the only owner."};
+    *o++ = (struct dc_opt){.name = "forget-volume",
+                           .kind = DC_OPT_LIST,
+                           .value = &s->forgotten,
+                           .arg = "NAME",
+                           .help = "Let the last copy of this volume be deleted. BACKUP/NAME "
+                                   "limits this to one backup. May be repeated."};
     *o++ =
-        (struct dc_opt){.name = "forget-volume",
-                        .kind = DC_OPT_LIST,
-                        .value = &s->forgotten,
-                        .arg = "NAME",
-                        .help = "Let the last copy of this PVC be deleted. May be repeated."};
+        (struct dc_opt){.name = "last-copy-ttl",
+                        .kind = DC_OPT_DURATION,
+                        .value = &s->last_copy_ttl_s,
+                        .arg = "DURATION",
+                        .min = 1,
+                        .max = INT32_MAX,
+                        .help = "Let the last copy of a volume be deleted once a complete "
+                                "backup is this much newer, such as 720h. Default: keep it."};
     *o++ = (struct dc_opt){.name = "forget-key",
                            .kind = DC_OPT_LIST,
                            .value = &s->forgotten_keys,

@@ -23,7 +23,7 @@ struct backups_settings {
     const char *volume, *file, *to; /* For the subcommands `files` and `extract`. */
 
     /* Options of `decant backups prune`. */
-    uint64_t keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly;
+    uint64_t keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly, last_copy_ttl_s;
     const char *time_zone;
     struct dc_opt_list owners, forgotten, forgotten_keys;
     bool dry_run;

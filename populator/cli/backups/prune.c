@@ -11,6 +11,7 @@
 #include "base/time/clock.h"
 #include "catalogue/prune.h"
 #include "chain/backup_names.h"
+#include "cli/backups/last_copies.h"
 #include "cli/backups/store.h"
 #include "copy/report.h"
 
@@ -124,6 +125,9 @@ static int prune_catalogue(struct prune *p, struct dc_err *err)
         dc_catalogue_prune(c, &p->keeping, store->settings->dry_run, report_backup, p, err) !=
             0)
         return -1;
+    if (store->settings->output == CLI_OUTPUT_TEXT)
+        dc_catalogue_foreach (c, b)
+            backups_print_last_copies(c, b);
     return json_array_size(p->items) > 0 ? 0 : backups_fail_no_match(store, err);
 }
 
@@ -153,6 +157,7 @@ enum copy_exit backups_prune(const struct backups_settings *s)
                                           s->keep_yearly},
                               .zone = &p.zone},
                     .volumes_to_forget = {s->forgotten.item, s->forgotten.n},
+                    .last_copy_ttl_s = (int64_t)s->last_copy_ttl_s,
                     .keys_to_forget = {s->forgotten_keys.item, s->forgotten_keys.n}}};
     struct dc_err err = {0};
 

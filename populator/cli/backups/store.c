@@ -299,13 +299,23 @@ enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err
 
 /* --- Selecting a backup --- */
 
+/* The user may specify a symbolic link to a backup, such as `latest`. */
+static bool has_name(const struct backups_store *store, const struct dc_backup *b,
+                     const char *name)
+{
+    dc_autofree char *real =
+        store->objects ? dc_catalogue_resolve_links(&store->catalogue, name) : NULL;
+
+    return strcmp(b->name, real ? real : name) == 0;
+}
+
 bool backups_matches_selection(const struct backups_store *store, const struct dc_backup *b)
 {
     const char *name = store->settings->name;
 
     if (store->single_backup[0] && strcmp(b->name, store->single_backup) != 0)
         return false;
-    return !name || strcmp(b->name, name) == 0 ||
+    return !name || has_name(store, b, name) ||
            (dc_backup_is_of_schedule(b->name, name) &&
             !json_object_get(store->catalogue.directories, name));
 }
@@ -313,7 +323,7 @@ bool backups_matches_selection(const struct backups_store *store, const struct d
 bool backups_is_selected_by_name(const struct backups_store *store, const struct dc_backup *b)
 {
     return store->single_backup[0] ||
-           (store->settings->name && strcmp(store->settings->name, b->name) == 0);
+           (store->settings->name && has_name(store, b, store->settings->name));
 }
 
 int backups_fail_no_match(struct backups_store *store, struct dc_err *err)

@@ -254,6 +254,10 @@ static void a_failed_allocation_is_reported(void **state)
     t_fault_arm(0);
     assert_int_equal(dc_catalogue_apply_retention(&(struct dc_prune_policy){0}, &c, &err), -1);
     assert_string_equal(err.msg, "list of backups");
+    t_fault_arm(1);
+    assert_int_equal(
+        dc_catalogue_apply_retention(&(struct dc_prune_policy){0}, &c, &(struct dc_err){0}),
+        -1);
     json_set_alloc_funcs(malloc, free);
     t_fault_arm(0);
     assert_null(dc_backup_list_last_copies(&c, c.backups));
@@ -281,6 +285,19 @@ static void a_verdict_that_is_not_understood_is_a_suspicion(void **state)
     assert_true(v.is_suspect);
 }
 
+static void a_last_copy_expires_only_after_a_complete_backup(void **state)
+{
+    const struct dc_prune_policy k = {.rules.last = 1, .last_copy_ttl_s = (int64_t)2 * DAY};
+
+    (void)state;
+    check_row(&k, "AB.", "AB");
+    check_row(&k, "AB.C.", "C");
+    check_row(&k, "A*B.C.", "AC");
+    check_row(&k, "AB.C-", "ABC");
+    check_row(&k, "AB.C.?", "ABC");
+    check_row(&k, "AB.C.@", "ABC");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -293,6 +310,7 @@ int main(void)
         cmocka_unit_test(a_failed_allocation_is_reported),
         cmocka_unit_test(a_damaged_day_does_not_count),
         cmocka_unit_test(a_verdict_that_is_not_understood_is_a_suspicion),
+        cmocka_unit_test(a_last_copy_expires_only_after_a_complete_backup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -107,6 +107,20 @@ static char *resolve_directory(char *path)
     return above ? dc_asprintf("%s%s/", above, basename(path)) : NULL;
 }
 
+char *dc_store_resolve_links(const struct dc_store_call *c)
+{
+    dc_autobuf struct dc_buf path = DC_BUF(PATH_MAX);
+    char real[PATH_MAX];
+
+    if (c->store->type != &dc_store_directory || !dc_store_add_directory(c, &path))
+        return NULL;
+    const size_t len = path.len;
+    if (!dc_buf_adds(&path, c->name) || !realpath(path.data, real) ||
+        strcmp(path.data, real) == 0)
+        return NULL;
+    return strdup(strncmp(real, path.data, len) == 0 ? real + len : real);
+}
+
 static int open_store(struct dc_store *s, struct dc_err *err)
 {
     const char *url = s->access.spec->url, *slash = strrchr(url, '/');

@@ -19,6 +19,13 @@ extern const struct dc_store_type dc_store_directory;
 /* Returns whether a command-line argument is clearly a path rather than a mistyped URL. */
 bool dc_is_explicit_path(const char *word);
 
+/*
+ * Resolves the symbolic links in the call's name. Returns the real path as a new string, which
+ * is relative to the call's directory if it is inside it, and otherwise absolute. Returns NULL
+ * if the name is already the real one or does not exist, and for other types of store.
+ */
+char *dc_store_resolve_links(const struct dc_store_call *c);
+
 /* --- Internal to this store --- */
 
 /* Name prefix of temporary files, which are not listed as objects. */

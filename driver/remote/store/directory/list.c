@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/directory/list.c - lists a directory tree one page at a time, following symlinks. */
+/* store/directory/list.c - lists a directory tree one page at a time. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -95,13 +95,22 @@ static bool is_being_read(const struct level *l, const struct stat *st)
     return l != NULL;
 }
 
+static bool is_link(const struct level *l, const char *name)
+{
+    struct stat st;
+
+    return fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(st.st_mode);
+}
+
+/* A search for backups follows no link, because it would find one backup under two names. */
 static bool wants_directory(const struct dc_store_call *c, const char *name)
 {
     unsigned depth = 0;
 
     for (const struct level *l = c->private_data; l; l = l->above)
         depth++;
-    return c->deep && (c->levels == 0 || (name[0] != '.' && depth <= c->levels));
+    return c->deep && (c->levels == 0 || (name[0] != '.' && depth <= c->levels &&
+                                          !is_link(c->private_data, name)));
 }
 
 static int list_entry(struct dc_store_call *c, const char *name, struct dc_err *err)

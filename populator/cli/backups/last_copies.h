@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/* backups/last_copies.h - reports the backups that contain the last copy of a volume. */
+#pragma once
+#include "catalogue/catalogue.h"
+
+/*
+ * Returns a new array of b's volumes that the later backups do not continue, or NULL if out of
+ * memory. It is empty for the latest backup. Only backups with `is_ours` count.
+ */
+json_t *backups_list_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);
+/* Prints a line for each of these volumes. */
+void backups_print_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);

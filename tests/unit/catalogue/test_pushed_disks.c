@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_pushed_disks.c - which pushed backups are of the same disk, and which of them are kept. */
+#include "lib/scene.h"
+
+#include "catalogue/push_source.h"
+#include "catalogue/retention_decision.h"
+
+/* The scene's `b` maps names to backups, oldest first. Each has its pushed volumes in `v`. */
+static struct dc_catalogue make_catalogue(const struct scene *s)
+{
+    struct dc_catalogue c = {.backups = calloc(8, sizeof *c.backups)};
+    const char *name, *volume;
+    json_t *item, *push;
+
+    json_object_foreach (json_object_get(s->objects, "b"), name, item) {
+        struct dc_backup *b = &c.backups[c.n++];
+
+        *b = (struct dc_backup){.name = dc_json_str(item, "name") ? dc_json_str(item, "name")
+                                                                  : name,
+                                .time_s = (int64_t)c.n * 86400,
+                                .is_pushed = !dc_json_bool(item, "scheduled"),
+                                .is_ours = !dc_json_bool(item, "foreign"),
+                                .state = DC_BACKUP_COMPLETE,
+                                .volumes = json_array(),
+                                .pushes = json_incref(json_object_get(item, "v"))};
+        json_object_foreach (b->pushes, volume, push)
+            assert_int_equal(json_array_append_new(b->volumes, json_string(volume)), 0);
+    }
+    return c;
+}
+
+static void compare_two(struct scene *s)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(s);
+    const struct dc_backup *p = &c.backups[0], *q = &c.backups[1];
+    const char *source = dc_push_get_source(p, "disk");
+
+    assert_int_equal(dc_push_has_same_source(p, q, "disk"),
+                     dc_push_has_same_source(q, p, "disk"));
+    assert_int_not_equal(dc_push_is_later(p, q, "disk"), dc_push_is_later(q, p, "disk"));
+    scene_add(s, dc_push_has_same_source(p, q, "disk"), "same");
+    scene_add(s, dc_push_is_later(p, q, "disk"), "reversed");
+    if (source)
+        scene_add(s, true, "%s", source);
+}
+
+#define NAMES(p, q)          "b.p.name='" p "' b.q.name='" q "' "
+#define FROM(backup, source) "b." #backup ".v.disk.source=" #source " "
+#define RECORDED             FROM(p, x) FROM(q, x)
+
+static void sources_or_else_names_identify_a_disk(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", ""},
+        {RECORDED, "same"},
+        {RECORDED NAMES("monday", "q"), "same"},
+        {RECORDED NAMES("2026-01-01-a7", "2026-01-02-f3"), "same"},
+        {RECORDED NAMES("web-2026-01-01", "dns-2026-01-01"), ""},
+        {RECORDED FROM(q, y) NAMES("monday", "tuesday"), ""},
+        {FROM(q, x), ""},
+        {FROM(q, x) NAMES("Monday", "sunday"), "same"},
+        {NAMES("monday", "tuesday") "b.q.v.disk=null", ""},
+        {NAMES("db-2026-12-31", "db-20270101T23:59:59"), "same"},
+        {NAMES("1-2026.01.01_0200.bak", "1-2026.01.02_0300.bak"), "same"},
+        {NAMES("db-2026-01-01", "db-2-2026-01-01"), ""},
+        {NAMES("2026-01-01-101", "2026-01-01-102"), ""},
+        {NAMES("vm-2001-2026-01-01", "vm-2002-2026-01-01"), ""},
+        {NAMES("920260101", "920260102"), ""},
+        {NAMES("202601011", "202601021"), ""},
+        {NAMES("vm101", "vm102"), ""},
+        {"b.p.v.disk.source='hash host:/a b'", "host:/a b"},
+        {"b.p.v.disk.time=1 b.q.v.disk.clock=1", "reversed"},
+        {"b.p.v.disk.clock=1", "reversed"},
+    };
+
+    (void)state;
+    scene_check("b.p.v.disk={} b.q.v.disk={}", rows, DC_LEN(rows), compare_two);
+}
+
+static void prune(struct scene *s)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(s);
+    const char *forget = dc_json_text_or_empty(s->objects, "forget");
+    const struct dc_prune_policy k = {
+        .rules = {.last = (size_t)dc_json_int(s->objects, "last"),
+                  .periods[DC_DAILY] = (size_t)dc_json_int(s->objects, "daily")},
+        .volumes_to_forget = {&forget, 1}};
+
+    assert_int_equal(dc_catalogue_apply_retention(&k, &c, &(struct dc_err){0}), 0);
+    dc_catalogue_foreach (&c, b)
+        scene_add(s, b->keep_reason, "%s", b->name);
+}
+
+#define TWO_DISKS "last=1 " FROM(p, x) FROM(q, x) FROM(r, x) FROM(s, y) FROM(t, y)
+
+static void the_rules_apply_to_each_source(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "r t"},
+        {"last=2", "q r s t"},
+        {"daily=2 b.p.v.disk.time=1 b.q.v.disk.time=2 b.r.v.disk.time=900000", "p r s t"},
+        {"last=2 forget=r/disk", "s t"},
+        {"forget=q/disk", "r t"},
+        {"last=2 b.r.foreign=true", "p q r s t"},
+        {"b.p.v.disk.time=1", "p t"},
+        {"last=2 b.p.v.disk.time=1", "p r s t"},
+        {"b.p.scheduled=true", "p r t"},
+        /* The disk was dropped from a set that continues. */
+        {"last=2 b.r.v.logs.source=z b.t.v.logs.source=z b.s.v.logs.source=z", "r s t"},
+    };
+
+    (void)state;
+    scene_check(TWO_DISKS, rows, DC_LEN(rows), prune);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(sources_or_else_names_identify_a_disk),
+        cmocka_unit_test(the_rules_apply_to_each_source),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
