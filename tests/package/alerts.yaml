@@ -125,6 +125,8 @@ tests:
       - {series: 'decant_controller_leading{pod="a"}', values: '1x90'}
       - {series: 'decant_backup_damaged{pod="a",namespace="shop",name="good"}', values: '0x90'}
       - {series: 'decant_backup_damaged{pod="a",namespace="shop",name="bad"}', values: '0x40 1x49'}
+      - {series: 'decant_backup_ambiguous{pod="a",namespace="shop",name="good"}', values: '0x40 1x49'}
+      - {series: 'decant_backup_ambiguous{pod="a",namespace="shop",name="split"}', values: '1x90'}
       - {series: 'decant_backup_lost{pod="a",namespace="shop",name="good"}', values: '0x90'}
       - {series: 'decant_backup_lost{pod="a",namespace="shop",name="emptied"}', values: '0x40 2x49'}
       - {series: 'decant_backup_unreadable{pod="a",namespace="shop",name="good"}', values: '0x90'}
@@ -141,6 +143,7 @@ tests:
         eval_time: 45m
         exp_samples:
           - {labels: '{alertname="DecantBackupDamaged", name="bad"}', value: 1}
+          - {labels: '{alertname="DecantBackupAmbiguous", name="split"}', value: 1}
           - {labels: '{alertname="DecantBackupLost", name="emptied"}', value: 1}
           - {labels: '{alertname="DecantBackupUnreadable", name="rekeyed"}', value: 1}
           - {labels: '{alertname="DecantDrillOverdue", name="late"}', value: 1}

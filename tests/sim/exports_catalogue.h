@@ -45,6 +45,8 @@ void waits_for_a_person_at_a_bad_backup(void);
 void damage_holds_up_no_new_replica(void);
 void follows_a_bound_sibling(void);
 void an_empty_start_hides_no_backup(void);
+void moved_backups_restore_nothing_stale(void);
+void a_rehearsal_stays_out_of_production(void);
 void a_returning_cluster_rolls_nothing_back(void);
 void finds_the_last_copy_of_a_volume(void);
 void refuses_a_backup_that_the_key_does_not_prove(void);

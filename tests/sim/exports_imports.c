@@ -194,6 +194,52 @@ void a_returning_cluster_rolls_nothing_back(void)
     delete_and_await(claim);
 }
 
+static bool reports_history(const struct shop *s, const char *reason)
+{
+    return dc_json_text_is(dc_json_find(dc_json_at(sim_latest(s->export), "status.conditions"),
+                                        "type", "Unambiguous"),
+                           "reason", reason);
+}
+
+void moved_backups_restore_nothing_stale(void)
+{
+    struct shop s = open_shop(to_bucket("db"), "");
+
+    store_line(&s, "line=old");
+    lose_cluster(&s);
+    s.destination = to_bucket("moved");
+    follow_again(&s, "");
+    const char *latest = store_line(&s, "line=old");
+    const json_t *import = create_import("", "");
+    sim_await(reports_history(&s, "ImportURLDiffers"));
+    const json_t *claim = create_claim("data");
+    sim_await(waits_with(claim, sim_text("%s, which is not at this url", latest)));
+    sim_patch(import, "{spec: {backup: {url: '" BUCKET "/moved/'}}}");
+    await_backup(claim, latest);
+    sim_await(reports_history(&s, "Unambiguous"));
+}
+
+void a_rehearsal_stays_out_of_production(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *own = store_line(&s, "line=old");
+
+    /* To an export in another cluster, the owner of the url is unknown. */
+    sim_bucket_put(BUCKET "/db/.decant-owner-db", NULL);
+    prepare_backups("rehearsal");
+    const json_t *schedule = create_schedule("rehearsal", "db", "@yearly");
+    const json_t *export = create_export("rehearsal", "db", WORKLOAD, "db", s.destination);
+    const char *test = take_scheduled(
+        schedule, (struct snapshot){.lineage = "line=test after=old@9999999999"});
+    sim_await(has_backup(export, test));
+    sim_within(2 * SIM_HOUR, reports_history(&s, "HistorySplit"));
+
+    const json_t *import = create_import("", ""), *claim = create_claim("data");
+    sim_await(waits_with(claim, sim_text("%s, was not stored from this namespace", test)));
+    sim_patch(import, "{spec: {backup: {name: %s}}}", own);
+    await_backup(claim, own);
+}
+
 void waits_for_a_person_at_a_bad_backup(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");

@@ -304,7 +304,7 @@ static void check_choice(void)
 {
     const struct dc_source_spec spec = {.url = BUCKET "/db/any", .key = world.key};
     const struct dc_backup_criteria wish = {
-        .schedule = "db", .volume = "data", .up_to = "", .chosen = ""};
+        .own_latest = "", .schedule = "db", .volume = "data", .up_to = "", .chosen = ""};
     struct dc_store *store = open_watched_store(&spec, 0);
     const struct dc_store_directory top = dc_store_get_directory(store);
     DC_AUTO(dc_catalogue_done) struct dc_catalogue c = {0};

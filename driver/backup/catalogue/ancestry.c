@@ -68,10 +68,27 @@ bool dc_backup_descends_from(const struct dc_catalogue *c, const struct dc_backu
     return !is.began_empty && shares_owner(later, earlier);
 }
 
+static bool is_present(const struct dc_backup *b)
+{
+    return b->has_manifests && b->state != DC_BACKUP_GONE;
+}
+
+/* Owners help to choose only if the backups have several. */
+static const char *describe_owner(const struct dc_catalogue *c, const struct dc_backup *b,
+                                  char ret[DC_OWNER_SIZE])
+{
+    (void)snprintf(ret, DC_OWNER_SIZE, "; owner %.8s", b->owner.owner);
+    dc_catalogue_foreach (c, other)
+        if (b->owner.owner[0] && other->owner.owner[0] &&
+            strcmp(other->owner.owner, b->owner.owner) != 0)
+            return ret;
+    return "";
+}
+
 static bool is_candidate(const struct dc_backup *b, const struct dc_backup *last,
                          const char *volume)
 {
-    return b->has_manifests && dc_json_strings_contain(b->volumes, volume) &&
+    return is_present(b) && dc_json_strings_contain(b->volumes, volume) &&
            dc_backup_shares_schedule(b->name, last->name);
 }
 
@@ -103,6 +120,7 @@ static void describe_candidate(const struct dc_catalogue *c, const struct dc_bac
     const struct dc_lineage l = dc_backup_lineage(b, volume);
     const size_t len = strlen(text), room = DC_CANDIDATES_SIZE - len;
     const struct dc_backup *first = c->backups;
+    char owner[DC_OWNER_SIZE];
     char origin[sizeof "continues " + sizeof l.from] = "origin not recorded",
                                              time[DC_RFC3339_SIZE];
 
@@ -115,8 +133,8 @@ static void describe_candidate(const struct dc_catalogue *c, const struct dc_bac
     else if (l.line[0])
         (void)snprintf(origin, sizeof origin, "%s before %s",
                        l.began_empty ? "began empty" : "created", time);
-    if ((size_t)snprintf(text + len, room, "%s%s (%s)", len > 0 ? ", " : "", b->name, origin) >=
-        room)
+    if ((size_t)snprintf(text + len, room, "%s%s (%s%s)", len > 0 ? ", " : "", b->name, origin,
+                         describe_owner(c, b, owner)) >= room)
         memcpy(text + DC_CANDIDATES_SIZE - sizeof "...", "...", sizeof "...");
 }
 
@@ -135,4 +153,83 @@ bool dc_history_has_diverged(const struct dc_catalogue *c, const struct dc_backu
         lines++;
     }
     return lines > 1;
+}
+
+/* Returns the length of "data-db-" in "data-db-0", or 0 if the name ends in no ordinal. */
+static size_t get_replica_prefix_len(const char *volume)
+{
+    const char *dash = strrchr(volume, '-');
+
+    return dash && dash[1 + strspn(dash + 1, "0123456789")] == '\0'
+               ? (size_t)(dash + 1 - volume)
+               : 0;
+}
+
+static bool continues_another_replica(const struct dc_backup *later,
+                                      const struct dc_backup *earlier, const char *volume)
+{
+    const size_t len = get_replica_prefix_len(volume);
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (earlier->volumes, i, item) {
+        const char *name = json_string_value(item);
+        const struct dc_lineage is = dc_backup_lineage(later, name),
+                                was = dc_backup_lineage(earlier, name);
+
+        if (len > 0 && get_replica_prefix_len(name) == len && strncmp(name, volume, len) == 0 &&
+            dc_lineage_is_same(&is, &was))
+            return true;
+    }
+    return false;
+}
+
+bool dc_history_is_of_replaced_replica(const struct dc_catalogue *c, const struct dc_backup *b,
+                                       const char *volume)
+{
+    const struct dc_backup *next = b;
+
+    for (size_t i = (size_t)(b - c->backups); i-- > 0;) {
+        const struct dc_backup *other = &c->backups[i];
+
+        if (!is_candidate(other, b, volume))
+            continue;
+        if (!is_superseded(c, other, b, volume) &&
+            !continues_another_replica(next, other, volume))
+            return false;
+        next = other;
+    }
+    return true;
+}
+
+void dc_history_describe_ambiguity(const struct dc_catalogue *c, char ret[DC_AMBIGUITY_SIZE])
+{
+    const struct dc_backup *own = NULL, *latest = NULL;
+    char candidates[DC_CANDIDATES_SIZE];
+    const json_t *volume;
+    size_t i;
+
+    ret[0] = '\0';
+    dc_catalogue_foreach (c, b) {
+        if (!is_present(b))
+            continue;
+        own = b->is_ours ? b : own;
+        latest = own && dc_backup_shares_schedule(b->name, own->name) ? b : latest;
+    }
+    if (!own)
+        return;
+    if (strcmp(latest->owner.owner, own->owner.owner) != 0) {
+        (void)snprintf(ret, DC_AMBIGUITY_SIZE,
+                       "another owner (%s) has stored the later backup %.253s at this url. "
+                       "Give that VolumeExport a url of its own",
+                       latest->owner.owner, latest->name);
+        return;
+    }
+    json_array_foreach (own->volumes, i, volume)
+        if (dc_history_has_diverged(c, own, json_string_value(volume), candidates))
+            (void)snprintf(
+                ret, DC_AMBIGUITY_SIZE,
+                "the backups of volume %.253s have different histories: %s. A restore needs "
+                "the name of one until the other histories are deleted",
+                json_string_value(volume), candidates);
 }

@@ -35,3 +35,15 @@ bool dc_backup_descends_from(const struct dc_catalogue *c, const struct dc_backu
  */
 bool dc_history_has_diverged(const struct dc_catalogue *c, const struct dc_backup *b,
                              const char *volume, char ret[DC_CANDIDATES_SIZE]);
+
+/*
+ * Returns whether every other history of the volume, a StatefulSet's PVC, ended while another
+ * replica kept its data. The replica has then most likely been rebuilt from the others.
+ */
+bool dc_history_is_of_replaced_replica(const struct dc_catalogue *c, const struct dc_backup *b,
+                                       const char *volume);
+
+#define DC_AMBIGUITY_SIZE 900
+
+/* Explains why a restore would not simply get the latest backup with `is_ours`, or writes "". */
+void dc_history_describe_ambiguity(const struct dc_catalogue *c, char ret[DC_AMBIGUITY_SIZE]);

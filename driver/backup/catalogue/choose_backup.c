@@ -221,6 +221,45 @@ static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_cr
         b->name, s->volume, from[0] ? "was restored from " : "started empty", from);
 }
 
+/* --- The namespace's own VolumeExports --- */
+
+/* Release 0.1 wrote no ownership markers. */
+static bool is_own_backup(const struct dc_backup_criteria *w, const struct dc_backup *b)
+{
+    return b && b->has_manifests &&
+           (!b->owner.owner[0] || dc_names_contain(w->own_exports, b->owner.owner));
+}
+
+/*
+ * Fails if the choice b, which is NULL for an empty volume, is stale or another cluster's.
+ * Names alone do not show that, because two clusters with one schedule use the same names.
+ */
+static int check_own_latest(const struct dc_catalogue *c, const struct dc_backup_criteria *w,
+                            const struct dc_backup *b, struct dc_err *err)
+{
+    const struct dc_backup *own = dc_catalogue_find(c, w->own_latest);
+
+    if (!w->own_latest[0] || w->chosen[0] ||
+        (w->as_of_s > 0 && w->as_of_s < dc_retention_parse_name_time(w->own_latest)))
+        return 0;
+    /* The export's status may be one backup behind the bucket. */
+    if (is_own_backup(w, b) && strcmp(b->name, w->own_latest) > 0)
+        return 0;
+    if (!is_own_backup(w, own))
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "a VolumeExport in this namespace has stored backup %s, which is not at this url. "
+            "Set spec.backup.url in the Import to the export's url, or select a backup with "
+            "spec.backup.name",
+            w->own_latest);
+    if (b && (b <= own || is_own_backup(w, b)))
+        return 0;
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "the latest backup, %s, was not stored from this namespace. To restore this "
+                   "namespace's own data, set spec.backup.name in the Import to %s",
+                   dc_catalogue_latest(c, w), own->name);
+}
+
 /* --- The choice --- */
 
 /* Returns the backup dictated by an already restored volume of the same workload, or NULL. */
@@ -297,8 +336,9 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
                    "the backups of this volume have different histories. Set spec.backup.name "
-                   "in the Import to one of: %s",
-                   candidates);
+                   "in the Import to one of: %s%s%s",
+                   candidates, w->own_latest[0] ? ". This namespace last stored " : "",
+                   w->own_latest);
 }
 
 int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_criteria *w,
@@ -323,7 +363,8 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
         rest.up_to = b->name;
         b = NULL;
     }
-    if ((b ? check_usable(c, b, err) : find_latest(c, &rest, &b, err)) != 0)
+    if ((b ? check_usable(c, b, err) : find_latest(c, &rest, &b, err)) != 0 ||
+        check_own_latest(c, w, b, err) != 0)
         return -1;
     for (size_t i = 0; b && i < w->siblings.n; i++) {
         s = parse_sibling(w->siblings.item[i]);

@@ -19,6 +19,9 @@ struct dc_backup_criteria {
     const char *chosen; /* The backup that the user selected by name, or "". */
     /* The workload's other restored volumes, each as "NAME LINEAGE". */
     struct dc_names siblings;
+    /* The volume's latest backup according to the namespace's VolumeExports, or "". */
+    const char *own_latest;
+    struct dc_names own_exports; /* The UIDs of those VolumeExports. */
     bool allows_none;
     bool has_stored; /* the schedule is known to have stored a backup */
 };

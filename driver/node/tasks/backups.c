@@ -55,6 +55,8 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
                                             .as_of_s = req->as_of,
                                             .chosen = req->chosen,
                                             .siblings = DC_NAMES_OF(req, siblings),
+                                            .own_latest = req->own_latest,
+                                            .own_exports = DC_NAMES_OF(req, own_exports),
                                             .allows_none = req->allows_none,
                                             .has_stored = req->has_stored};
     const struct dc_store_directory top = dc_store_get_directory(o->store);

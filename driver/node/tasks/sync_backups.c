@@ -14,6 +14,7 @@
 
 #include "base/num.h"
 #include "catalogue/adoption.h"
+#include "catalogue/ancestry.h"
 #include "catalogue/prune.h"
 #include "catalogue/read_cache.h"
 #include "chain/backup_names.h"
@@ -458,9 +459,12 @@ static int describe_all(const struct sync *s, struct dc_err *err)
 {
     Decant__V1alpha1__SyncBackupsResponse *to = s->reply;
     const char *unfinished[NAMES_MAX], *lost[NAMES_MAX];
+    char ambiguity[DC_AMBIGUITY_SIZE];
     size_t n_unfinished = 0, n_lost = 0, left = 0;
 
-    if (dc_msg_list(s->c.n, (void *)&to->backups, err) != 0 ||
+    dc_history_describe_ambiguity(&s->c, ambiguity);
+    if (dc_msg_text(&to->ambiguity, ambiguity, err) != 0 ||
+        dc_msg_list(s->c.n, (void *)&to->backups, err) != 0 ||
         dc_msg_list(s->c.n, (void *)&to->disowned, err) != 0)
         return -1;
     dc_catalogue_foreach (&s->c, b)
@@ -515,6 +519,7 @@ static int parse_request(struct sync *s, struct dc_err *err)
                        "retention: it has rules that this agent does not know");
     s->keeping.rules = (struct dc_retention){.last = r->last, .zone = &s->zone};
     s->keeping.volumes_to_forget = DC_NAMES_OF(r, volumes_to_forget);
+    s->keeping.last_copy_ttl_s = DC_MAX(r->last_copy_ttl, 0);
     s->keeping.keys_to_forget = DC_NAMES_OF(r, keys_to_forget);
     for (size_t i = 0; i < r->n_periods; i++)
         s->keeping.rules.periods[i] = r->periods[i];

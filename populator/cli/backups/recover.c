@@ -83,13 +83,21 @@ static int check_single_history(struct recover *r, struct dc_err *err)
     size_t i;
 
     json_array_foreach (dc_backup_schedule_len(r->backup->name) > 0 ? r->backup->volumes : NULL,
-                        i, volume)
-        if (dc_history_has_diverged(&r->store.catalogue, r->backup, json_string_value(volume),
-                                    candidates))
+                        i, volume) {
+        const char *name = json_string_value(volume);
+
+        if (!dc_history_has_diverged(&r->store.catalogue, r->backup, name, candidates))
+            continue;
+        if (!dc_history_is_of_replaced_replica(&r->store.catalogue, r->backup, name))
             return backups_fail(&r->store, USAGE, err,
                                 "the backups of volume %s have different histories. Add one of "
                                 "these after the URL: %s",
-                                json_string_value(volume), candidates);
+                                name, candidates);
+        copy_print_line(stderr,
+                        "decant backups recover: volume %s was replaced while other replicas "
+                        "kept their data, so the latest of these backups is used: %s",
+                        name, candidates);
+    }
     return 0;
 }
 

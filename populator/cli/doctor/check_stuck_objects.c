@@ -115,6 +115,7 @@ static void check_objects(const struct cli_observation *s, const char *kind,
         return;
     json_array_foreach (q->body, i, object) {
         const struct dc_activity a = dc_activity_of(object);
+        const json_t *history = cli_get_condition(object, "Unambiguous");
 
         if (dc_state_at(&a, s->now_ms, timeout_ms) == DC_STATE_STUCK &&
             ++stuck <= SHOWN_PER_KIND)
@@ -122,6 +123,10 @@ static void check_objects(const struct cli_observation *s, const char *kind,
                 f, CLI_WRONG, "objects", NULL, "%s %s/%s has been stuck for %s: %s: %s", kind,
                 dc_namespace(object), dc_name(object),
                 cli_age_text((s->now_ms - a.failing_ms) / 1000, age), a.reason, a.message);
+        if (dc_json_text_is(history, "status", "False") && ++waiting <= SHOWN_PER_KIND)
+            cli_add_finding(f, CLI_NOTE, "objects", NULL, "%s %s/%s needs attention: %s", kind,
+                            dc_namespace(object), dc_name(object),
+                            dc_json_text_or_empty(history, "message"));
         if (waits_after_error(object, &a) && ++waiting <= SHOWN_PER_KIND)
             cli_add_finding(f, CLI_NOTE, "objects", NULL, "%s %s/%s needs attention: %s: %s",
                             kind, dc_namespace(object), dc_name(object), a.reason, a.message);

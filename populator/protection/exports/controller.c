@@ -139,6 +139,37 @@ static const struct dc_metric unreadable = {
     .series_max = SCHEDULES_MAX,
 };
 
+static const struct dc_metric ambiguous = {
+    .name = "decant_backup_ambiguous",
+    .help = "1 if a lost PVC would not get the latest backup of a VolumeExport, else 0.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+static const struct dc_metric last_copy_bytes = {
+    .name = "decant_backup_last_copy_bytes",
+    .help = "Size of a VolumeExport's earlier backups that contain the last copy of a volume.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
+static void measure_histories(const struct dc_ex_context *c, const json_t *export)
+{
+    const json_t *list = dc_json_at(export, "status.snapshots");
+    const json_t *condition =
+        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Unambiguous");
+    const char *ns = dc_namespace(export), *name = dc_name(export);
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i + 1 < json_array_size(list); i++)
+        if (json_object_get(json_array_get(list, i), "lastCopyOf"))
+            bytes += (uint64_t)dc_json_int(json_array_get(list, i), "storedBytes");
+    dc_series_set(dc_series_of(c->last_copy_bytes, ns, name), bytes);
+    dc_series_set(dc_series_of(c->ambiguous, ns, name),
+                  dc_json_text_is(condition, "status", "False"));
+}
+
 static size_t count_backups_with_problem(const json_t *export, enum dc_ex_harm harm)
 {
     const char *unused;
@@ -189,6 +220,8 @@ static void measure_schedules(void *context)
     dc_family_clear(c->drill_deadlines);
     dc_family_clear(c->damaged);
     dc_family_clear(c->lost);
+    dc_family_clear(c->ambiguous);
+    dc_family_clear(c->last_copy_bytes);
     dc_family_clear(c->unreadable);
     json_array_foreach (all, i, export) {
         const json_t *ready =
@@ -198,6 +231,7 @@ static void measure_schedules(void *context)
             continue;
         measure_backups(c, export);
         measure_drills(c, export);
+        measure_histories(c, export);
         if (dc_ex_is_scheduled(export))
             *(dc_json_text_is(ready, "reason", DC_EX_ON_SCHEDULE) ? &good : &failing) += 1;
     }
@@ -224,6 +258,8 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         dc_metrics_add(rt->metrics->all, &drill_deadlines, &c->drill_deadlines, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &damaged, &c->damaged, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &lost, &c->lost, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &ambiguous, &c->ambiguous, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &last_copy_bytes, &c->last_copy_bytes, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &unreadable, &c->unreadable, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &deadlines, &c->deadlines, err) != 0)
         return -1;

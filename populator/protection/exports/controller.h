@@ -29,6 +29,7 @@ struct dc_ex_context {
     /* Metrics. */
     struct dc_family *schedules, *last_backups, *deadlines;
     struct dc_family *last_restores, *drill_deadlines, *damaged, *lost, *unreadable;
+    struct dc_family *ambiguous, *last_copy_bytes;
 };
 
 /* Values of view->step, which identify the request that a response belongs to. */

@@ -76,6 +76,35 @@ static bool is_being_cloned(struct dc_view *v, const json_t *snapshot)
     return false;
 }
 
+/* --- Backups of a snapshot --- */
+
+static bool is_good_backup_of(const json_t *snapshot, const json_t *backup)
+{
+    static const char *const flaws[] = {"damage", "suspect", "access", "outdated"};
+
+    for (size_t i = 0; i < DC_LEN(flaws); i++)
+        if (json_object_get(backup, flaws[i]))
+            return false;
+    return json_equal(dc_json_at(backup, "schedule.uid"),
+                      dc_json_at(snapshot, "status.schedule.uid"));
+}
+
+/* The Intact condition shows that the export's list reflects the bucket. */
+static const json_t *list_kept_in_bucket(const json_t *snapshot, const json_t *exports)
+{
+    const json_t *export;
+    size_t i;
+
+    json_array_foreach (exports, i, export) {
+        const json_t *backup =
+            dc_json_find(dc_json_at(export, "status.snapshots"), "name", dc_name(snapshot));
+
+        if (dc_json_has_condition(export, "Intact") && is_good_backup_of(snapshot, backup))
+            return json_object_get(backup, "lastCopyOf");
+    }
+    return NULL;
+}
+
 /* --- The snapshots of a schedule --- */
 
 /*
@@ -115,10 +144,16 @@ struct dc_ws_member *dc_ws_observe_members(struct dc_view *v, const char *ns,
 
     if (!taken)
         return NULL;
-    json_array_foreach (members, i, member)
+    json_array_foreach (members, i, member) {
+        const json_t *schedule = dc_view_by_uid(
+            v, DC_KUBE_WORKLOADSNAPSHOT, dc_json_text_or_empty(member, "status.schedule.uid"));
+
         taken[i] = observe_member(member, is_read_by_any(member, restores) ||
                                               is_read_by_any(member, exports) ||
                                               is_being_cloned(v, member));
+        taken[i].kept_in_bucket = list_kept_in_bucket(member, exports);
+        taken[i].last_copy_ttl_s = dc_json_int(schedule, "spec.lastCopyTTLSeconds");
+    }
     return taken;
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/text_list.h"
 #include "decant/cleanup.h"
 #include "snapshots/lineage.h"
 
@@ -55,6 +56,15 @@ static bool has_later_copy(const struct dc_ws_member *taken, size_t n, size_t i,
     return false;
 }
 
+/* Age is measured against a complete snapshot, so nothing expires while snapshots fail. */
+static bool has_outlived_ttl(const struct dc_ws_member *taken, size_t n, size_t i)
+{
+    for (size_t j = i + 1; j < n && taken[i].last_copy_ttl_s > 0; j++)
+        if (taken[j].whole && taken[j].time_s - taken[i].time_s >= taken[i].last_copy_ttl_s)
+            return true;
+    return false;
+}
+
 const char *dc_ws_find_last_copy(const struct dc_ws_member *taken, size_t n, size_t i)
 {
     const json_t *volume;
@@ -63,7 +73,9 @@ const char *dc_ws_find_last_copy(const struct dc_ws_member *taken, size_t n, siz
     json_array_foreach (taken[i].succeeded ? taken[i].volumes : NULL, v, volume) {
         const char *claim = dc_json_text_or_empty(volume, "claimName");
 
-        if (!has_later_copy(taken, n, i, claim))
+        if (!has_later_copy(taken, n, i, claim) &&
+            !dc_json_strings_contain(taken[i].kept_in_bucket, claim) &&
+            !has_outlived_ttl(taken, n, i))
             return claim;
     }
     return NULL;
@@ -80,6 +92,15 @@ static bool is_last_complete_snapshot(const struct dc_ws_member *taken, size_t n
 bool dc_ws_is_pinned(const struct dc_ws_member *t)
 {
     return !t->ended || (t->succeeded && t->in_use) || t->held;
+}
+
+/* The members of a VolumeGroupSnapshot cannot be deleted separately. */
+bool dc_ws_can_drop_volume(const struct dc_ws_member *taken, size_t n, size_t i,
+                           const char *claim)
+{
+    return !dc_ws_is_pinned(&taken[i]) && !is_last_complete_snapshot(taken, n, i) &&
+           !dc_json_bool(taken[i].object, "status.volumeGroupSnapshot.used") &&
+           has_later_copy(taken, n, i, claim);
 }
 
 bool dc_ws_must_keep_snapshot(const struct dc_ws_member *taken, size_t n, size_t i)

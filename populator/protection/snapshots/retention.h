@@ -6,7 +6,7 @@
 
 /*
  * base/time/retention.h chooses which successful snapshots to keep. The last copy of a PVC is
- * always kept, and so is a snapshot that is on hold or being read.
+ * kept until a bucket has it or it expires. A snapshot that is on hold or being read is kept too.
  */
 
 /*
@@ -25,14 +25,24 @@ struct dc_ws_member {
     bool held;             /* spec.hold is true. */
     const char *missing;   /* A PVC that the snapshot lacks, or NULL. */
     const json_t *volumes; /* status.volumes. */
-    int64_t time_s;        /* When the volume snapshots were taken, or 0 if some are not yet. */
-    int64_t deadline_s;    /* The deadline for taking the volume snapshots. */
+    /* The PVCs for which a bucket keeps this snapshot's backup as the last copy, or NULL. */
+    const json_t *kept_in_bucket;
+    int64_t last_copy_ttl_s; /* The schedule's spec.lastCopyTTLSeconds, or 0. */
+    int64_t time_s;     /* When the volume snapshots were taken, or 0 if some are not yet. */
+    int64_t deadline_s; /* The deadline for taking the volume snapshots. */
 };
 
 /* Returns the name of a PVC for which taken[i] is the last copy (borrowed), or NULL. */
 const char *dc_ws_find_last_copy(const struct dc_ws_member *taken, size_t n, size_t i);
 /* Returns true if the snapshot is unfinished, being read or on hold. */
 bool dc_ws_is_pinned(const struct dc_ws_member *t);
+
+/*
+ * Returns true if taken[i] can give up its VolumeSnapshot of this PVC, although it has the last
+ * copy of another one.
+ */
+bool dc_ws_can_drop_volume(const struct dc_ws_member *taken, size_t n, size_t i,
+                           const char *claim);
 
 /* Returns true if neither retention nor ttlSeconds may delete taken[i]. */
 bool dc_ws_must_keep_snapshot(const struct dc_ws_member *taken, size_t n, size_t i);

@@ -85,8 +85,9 @@ static void choose_name(struct dc_view *v, struct memory *m, const json_t *sched
 
 json_t *dc_ws_build_scheduled_snapshot(const json_t *schedule, const char *name)
 {
-    static const char *const own[] = {"schedule",        "timeZone",  "suspend",
-                                      "snapshotsToKeep", "retention", "backupRequest"};
+    static const char *const own[] = {"schedule",          "timeZone",  "suspend",
+                                      "snapshotsToKeep",   "retention", "backupRequest",
+                                      "lastCopyTTLSeconds"};
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_WORKLOADSNAPSHOT);
     dc_autojson json_t *spec = json_deep_copy(json_object_get(schedule, "spec"));
     char label[DC_LABEL_SIZE];

@@ -125,11 +125,19 @@ static void describe_spared(const struct dc_ws_scheduled *o, const struct dc_ws_
                             struct dc_ws_schedule_plan *p)
 {
     const size_t len = strlen(p->message);
+    char size[DC_SIZE_TEXT];
+    const json_t *volume;
+    uint64_t bytes = 0;
+    size_t i;
 
+    json_array_foreach (spared->volumes, i, volume)
+        bytes += dc_json_quantity(volume, "restoreSize");
     (void)snprintf(p->message + len, sizeof p->message - len,
-                   "; %s is the last copy of PVC %s, and is kept until you delete it",
-                   spared->name,
-                   dc_ws_find_last_copy(o->taken, o->n_taken, (size_t)(spared - o->taken)));
+                   "; %s is the last copy of PVC %s, and is kept until %s (%s)", spared->name,
+                   dc_ws_find_last_copy(o->taken, o->n_taken, (size_t)(spared - o->taken)),
+                   spared->last_copy_ttl_s > 0 ? "spec.lastCopyTTLSeconds ends"
+                                               : "you delete it",
+                   dc_size_text(bytes, size));
 }
 
 static void describe_undeleted(const struct dc_ws_scheduled *o, struct dc_ws_schedule_plan *p)

@@ -10,9 +10,11 @@
 #include "base/time/retention.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
+#include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
 #include "snapshots/expiry.h"
+#include "snapshots/objects.h"
 
 /* How long a new snapshot waits for the storage to delete an old one. */
 #define DELETION_TIMEOUT_MS 300000
@@ -111,29 +113,97 @@ static const json_t *find_pending_deletion(struct dc_view *v, const struct full_
 static const struct dc_ws_member *find_oldest_evictable(const struct dc_ws_limit_check *c,
                                                         const struct full_volume *full)
 {
+    const struct dc_ws_member *last_copy = NULL;
+
     for (size_t i = 0; i < c->n_taken; i++) {
         const json_t *item = dc_json_find(c->taken[i].volumes, "claimName", full->claim);
         const json_t *content = dc_json_find(full->contents, "spec.volumeSnapshotRef.name",
                                              dc_json_text_or_empty(item, "volumeSnapshotName"));
 
-        if (c->taken[i].succeeded &&
-            dc_json_text_is(content, "spec.deletionPolicy", "Delete") &&
-            !dc_ws_must_keep_snapshot(c->taken, c->n_taken, i))
+        if (!c->taken[i].succeeded ||
+            !dc_json_text_is(content, "spec.deletionPolicy", "Delete"))
+            continue;
+        if (!dc_ws_must_keep_snapshot(c->taken, c->n_taken, i))
             return &c->taken[i];
+        if (!last_copy && dc_ws_can_drop_volume(c->taken, c->n_taken, i, full->claim))
+            last_copy = &c->taken[i];
     }
-    return NULL;
+    return last_copy;
 }
 
-static void evict_snapshot(const json_t *schedule, const struct dc_ws_member *victim,
+/*
+ * Turns a snapshot into a partial one that has only its last copies, and can still be restored.
+ * delete_dropped_volumes() then deletes the other VolumeSnapshots.
+ */
+static void drop_volumes(const struct dc_ws_limit_check *c, size_t index,
+                         struct dc_outcome *out)
+{
+    const json_t *snapshot = c->taken[index].object;
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_MERGE_PATCH,
+        .ref = {DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(snapshot), dc_name(snapshot), "status"}};
+    json_t *status = json_deep_copy(json_object_get(snapshot, "status")), *item;
+    size_t i;
+
+    (void)json_object_del(status, "volumes");
+    json_array_foreach (c->taken[index].volumes, i, item) {
+        const char *claim = dc_json_text_or_empty(item, "claimName");
+
+        if (dc_json_str(item, "volumeSnapshotName") &&
+            dc_ws_can_drop_volume(c->taken, c->n_taken, index, claim))
+            out->incomplete |= !dc_json_append(
+                status, "excludedVolumes",
+                json_pack("{ss ss ss}", "name", claim, "reason", "SnapshotEvicted", "message",
+                          "its VolumeSnapshot was deleted to make room for later snapshots"));
+        else
+            out->incomplete |= !dc_json_append(status, "volumes", json_incref(item));
+    }
+    dc_add_request(out, &request,
+                   json_pack("{s{sO} so}", "metadata", "resourceVersion",
+                             dc_json_at(snapshot, "metadata.resourceVersion"), "status",
+                             status));
+}
+
+static void delete_dropped_volumes(struct dc_view *v, const json_t *snapshot,
+                                   struct dc_outcome *out)
+{
+    char name[DC_WS_NAME_SIZE];
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, item) {
+        const json_t *part = dc_view_get(
+            v, DC_KUBE_SNAPSHOT, dc_namespace(snapshot),
+            dc_ws_volume_snapshot_name(snapshot, dc_json_text_or_empty(item, "name"), name));
+
+        if (dc_json_text_is(item, "reason", "SnapshotEvicted") &&
+            dc_json_label(part, DC_WS_LABEL_UID) && !dc_json_is_deleting(part))
+            dc_destroy(out, DC_KUBE_SNAPSHOT, part,
+                       dc_labelled_by(snapshot, DC_WS_LABEL_UID, dc_uid(snapshot)));
+    }
+}
+
+static void evict_snapshot(const struct dc_ws_limit_check *c, const struct dc_ws_member *victim,
                            const struct full_volume *full, struct dc_outcome *out)
 {
+    const size_t index = (size_t)(victim - c->taken);
+    const char *last_copy = dc_ws_find_last_copy(c->taken, c->n_taken, index);
+
+    if (last_copy) {
+        dc_add_event(out, DC_KUBE_WARNING, "SnapshotEvicted",
+                     "PVC %s has reached its limit of %u snapshots, so %s keeps only the PVCs "
+                     "of which it has the last copy, such as %s",
+                     full->claim, full->count, victim->name, last_copy);
+        drop_volumes(c, index, out);
+        return;
+    }
     dc_add_event(out, DC_KUBE_WARNING, "SnapshotEvicted",
                  "PVC %s has reached its limit of %u snapshots, so %s is deleted to make room. "
                  "Keep fewer snapshots, "
                  "or raise the driver's limit and set " DC_ANNOTATION_MAX_SNAPSHOTS
                  " on the StorageClass",
                  full->claim, full->count, victim->name);
-    dc_ws_delete_member(out, schedule, victim->object);
+    dc_ws_delete_member(out, c->schedule, victim->object);
 }
 
 /*
@@ -169,11 +239,16 @@ bool dc_ws_evict_if_at_limit(struct dc_view *v, const struct dc_ws_limit_check *
         (check->starting && dc_is_overdue(out, v, "room for a snapshot", DELETION_TIMEOUT_MS)))
         return false;
 
+    for (size_t i = 0; i < check->n_taken; i++)
+        delete_dropped_volumes(v, check->taken[i].object, out);
+    if (out->n_requests > 0)
+        return true;
+
     const json_t *pending = find_pending_deletion(v, &full);
     const struct dc_ws_member *victim = pending ? NULL : find_oldest_evictable(check, &full);
     if (dc_json_text_is(record, "neededBy", needed_by)) {
         if (victim && dc_json_text_is(record, "snapshotName", victim->name))
-            evict_snapshot(check->schedule, victim, &full, out);
+            evict_snapshot(check, victim, &full, out);
         return true;
     }
     if ((!victim && !pending) || was_eviction_futile(check, &full, record)) {

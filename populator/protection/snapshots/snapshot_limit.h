@@ -8,6 +8,8 @@
  * driver's error, or a limit on the StorageClass. A driver's default is not enough, because it
  * can be raised.
  *
+ * If only last copies are left, the oldest gives up the VolumeSnapshots of its other PVCs.
+ *
  * Each new snapshot evicts at most one, however long the error lasts: see status.lastEviction.
  */
 #pragma once

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
 #include "kube/object.h"
 #include "recovery/volumes.h"
 #include "runtime/frame/caches.h"
@@ -35,6 +36,11 @@ static void add_waiting_key(const json_t *claim, struct dc_keys *ret)
 }
 
 static const struct dc_index by_schedule = {DC_KUBE_IMPORT, add_schedule_key};
+
+const json_t *dc_backup_list_imports(struct dc_view *v, const char *ns, const char *schedule)
+{
+    return dc_view_find(v, &by_schedule, ns, schedule);
+}
 
 const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule)
 {
@@ -166,10 +172,42 @@ static void add_stored_key(const json_t *export, struct dc_keys *ret)
         dc_keys_add(ret, dc_namespace(export), dc_json_str(export, "spec.source.name"));
 }
 
+const json_t *dc_backup_list_exports(struct dc_view *v, const char *ns, const char *schedule)
+{
+    static const struct dc_index by_stored = {DC_KUBE_VOLUMEEXPORT, add_stored_key};
+
+    return dc_view_find(v, &by_stored, ns, schedule);
+}
+
+/* Returns the name of the export's latest backup of the volume, or "". */
+static const char *find_latest_copy(const json_t *export, const char *volume)
+{
+    const json_t *list = dc_json_at(export, "status.snapshots");
+
+    for (size_t i = json_array_size(list); i-- > 0;)
+        if (dc_json_strings_contain(json_object_get(json_array_get(list, i), "lastCopyOf"),
+                                    volume))
+            return dc_json_text_or_empty(json_array_get(list, i), "name");
+    return "";
+}
+
+/* Adds what the namespace's VolumeExports have stored, which the choice must agree with. */
+static void add_own_exports(const json_t *exports, Decant__V1alpha1__FindBackupRequest *to)
+{
+    to->n_own_exports = DC_MIN(json_array_size(exports), (size_t)DC_BACKUP_EXPORTS);
+    to->has_stored = to->n_own_exports > 0;
+    for (size_t i = 0; i < to->n_own_exports; i++) {
+        const char *latest = find_latest_copy(json_array_get(exports, i), to->volume);
+
+        to->own_exports[i] = to_protobuf_string(dc_uid(json_array_get(exports, i)));
+        if (strcmp(latest, to->own_latest) > 0)
+            to->own_latest = to_protobuf_string(latest);
+    }
+}
+
 void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t *spec,
                             struct dc_backup_request *request)
 {
-    static const struct dc_index by_stored = {DC_KUBE_VOLUMEEXPORT, add_stored_key};
     Decant__V1alpha1__FindBackupRequest *ret = &request->message;
     const char *ns = dc_namespace(claim);
 
@@ -183,7 +221,8 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
                      : to_protobuf_string(find_newest_allowed_backup(v, ns, ret->schedule));
     ret->as_of = dc_time_s(spec, "backup.asOf");
     ret->allows_none = dc_json_text_is(spec, "backup.ifNone", "Empty");
-    ret->has_stored = json_array_size(dc_view_find(v, &by_stored, ns, ret->schedule)) > 0;
+    ret->own_exports = request->own_exports;
+    add_own_exports(dc_backup_list_exports(v, ns, ret->schedule), ret);
     ret->siblings = request->siblings;
     if (!dc_json_bool(spec, "backup.allowMixed"))
         add_siblings(v, claim, ret);

@@ -25,11 +25,17 @@ struct dc_view;
  */
 const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule);
 
+/* Return a schedule's Imports, and its VolumeExports that have stored a backup. */
+const json_t *dc_backup_list_imports(struct dc_view *v, const char *ns, const char *schedule);
+const json_t *dc_backup_list_exports(struct dc_view *v, const char *ns, const char *schedule);
+
 #define DC_BACKUP_SIBLINGS 256 /* The maximum number of volumes in a backup. */
+
+#define DC_BACKUP_EXPORTS 16 /* The most VolumeExports of one schedule that are considered. */
 
 struct dc_backup_request {
     Decant__V1alpha1__FindBackupRequest message;
-    char *siblings[DC_BACKUP_SIBLINGS];
+    char *siblings[DC_BACKUP_SIBLINGS], *own_exports[DC_BACKUP_EXPORTS];
 };
 
 /*

@@ -21,6 +21,7 @@
  *   unowned, foreign  no owner, or another one      ours    counts as the caller's
  *   unfinished        has no manifests              logs    has only another volume
  *   web               is from another schedule      ahead   its clock was ahead
+ *   deleted           has just been pruned
  */
 static struct dc_catalogue make_catalogue(const char *const *backups)
 {
@@ -34,6 +35,7 @@ static struct dc_catalogue make_catalogue(const char *const *backups)
         b->name = strstr(text, "web") ? "web-19700101-120000" : names[c.n];
         b->time_s = dc_retention_parse_name_time(strstr(text, "ahead") ? DAY(9) : b->name);
         b->has_manifests = !strstr(text, "unfinished");
+        b->state = strstr(text, "deleted") ? DC_BACKUP_GONE : DC_BACKUP_COMPLETE;
         b->is_ours = strstr(text, "ours");
         b->volumes = json_pack("[s]", strstr(text, "logs") ? "logs" : "data");
         b->lineages = json_pack("{ss ss}", "data", text, "logs", text);
@@ -114,6 +116,10 @@ static void unrelated_lines_are_offered_as_candidates(void **state)
         {{"line=a", "line=a unfinished"}, DAY(2) CREATED(2)},
         {{"line=a unfinished", "line=a"}, DAY(3) CREATED(3)},
         {{"line=a logs", "line=b"}, DAY(3) CREATED(3)},
+        {{"line=a deleted", "line=b"}, DAY(3) CREATED(3)},
+        {{"unowned start=empty", "unfinished foreign", "start=empty"},
+         DAY(4) " (origin not recorded; owner a), " DAY(2) " (origin not recorded)"},
+        {{"unowned", ""}, DAY(3) " (origin not recorded)"},
         {{"line=a web", "line=b"}, DAY(3) CREATED(3)},
     };
 
@@ -155,6 +161,67 @@ static void a_long_list_of_candidates_is_truncated(void **state)
     }
 }
 
+static void an_export_learns_that_a_restore_would_need_a_choice(void **state)
+{
+    static const struct {
+        const char *backups[4], *text;
+    } rows[] = {
+        {{"line=a", "line=b"}, ""},
+        {{"line=a foreign", "line=a ours"}, ""},
+        {{"line=a ours", "line=a"}, ""},
+        {{"line=a ours", "line=b ours"}, "the backups of"},
+        {{"line=a ours", "line=a foreign"}, "another owner "},
+        {{"line=a ours", "foreign unfinished"}, ""},
+        {{"line=a ours", "foreign web"}, ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].backups);
+        char text[DC_AMBIGUITY_SIZE] = "stale";
+
+        dc_history_describe_ambiguity(&c, text);
+        text[strlen("the backups of")] = '\0';
+        assert_string_equal(text, rows[i].text);
+    }
+}
+
+static void a_replica_is_replaced_only_while_another_keeps_its_data(void **state)
+{
+    /* Each volume has one letter per backup, which is its line. '-' is an unfinished backup. */
+    static const struct {
+        const char *volume, *lines, *other, *other_lines;
+        bool is_replaced;
+    } rows[] = {
+        {"db-1", "abb", "db-10", "xxy", true},   {"db-1", "abb", "db-0", "xyy", false},
+        {"db-1", "aab", "db-0", "xyy", true},    {"db-1", "abc", "db-0", "xxy", false},
+        {"db-1", "a-b", "db-0", "xyx", true},    {"db-1", "abb", "fs-0", "xxx", false},
+        {"db-1", "abb", "db-1-0", "xxx", false}, {"db-a", "abb", "db-b", "xxx", false},
+        {"data", "abb", "logs", "xxx", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done)
+        struct dc_catalogue c = make_catalogue((const char *const[]){"", "", "", NULL});
+
+        for (size_t k = 0; k < c.n; k++) {
+            struct dc_backup *b = &c.backups[k];
+
+            b->has_manifests = rows[i].lines[k] != '-';
+            json_decref(b->volumes);
+            b->volumes = json_pack("[ss]", rows[i].volume, rows[i].other);
+            assert_true(dc_json_put(b->lineages, rows[i].volume,
+                                    json_sprintf("line=%c", rows[i].lines[k])) &&
+                        dc_json_put(b->lineages, rows[i].other,
+                                    json_sprintf("line=%c", rows[i].other_lines[k])));
+        }
+        if (dc_history_is_of_replaced_replica(&c, &c.backups[2], rows[i].volume) !=
+            rows[i].is_replaced)
+            fail_msg("row %zu", i);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +229,8 @@ int main(void)
         cmocka_unit_test(unrelated_lines_are_offered_as_candidates),
         cmocka_unit_test(later_backups_are_not_candidates),
         cmocka_unit_test(a_long_list_of_candidates_is_truncated),
+        cmocka_unit_test(an_export_learns_that_a_restore_would_need_a_choice),
+        cmocka_unit_test(a_replica_is_replaced_only_while_another_keeps_its_data),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

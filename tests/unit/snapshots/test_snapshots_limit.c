@@ -3,6 +3,7 @@
 #include "schedule_scene.h"
 
 #include "runtime/storage/traits.h"
+#include "snapshots/objects.h"
 #include "snapshots/snapshot_limit.h"
 
 /* This driver allows three snapshots per volume by default. */
@@ -51,6 +52,13 @@ static void make_room(struct scene *s)
               dc_json_text_or_empty(record, "snapshotName"));
     scene_add(s, is_confirmed != dc_json_bool(s->objects, "confirmed"), "confirms");
     scene_add_outcome(s);
+    if (s->out.n_requests == 0)
+        return;
+    const json_t *status = json_object_get(s->out.requests[0].body, "status"), *item;
+    json_array_foreach (json_object_get(status, "volumes"), n, item)
+        scene_add(s, true, "+%s", dc_json_str(item, "claimName"));
+    json_array_foreach (json_object_get(status, "excludedVolumes"), n, item)
+        scene_add(s, true, "-%s", dc_json_str(item, "name"));
 }
 
 static void an_eviction_needs_evidence_of_the_limit(void **state)
@@ -126,12 +134,43 @@ static void an_eviction_is_not_repeated_until_it_has_helped(void **state)
     scene_check(FULL REJECTED CONFIRMED, rows, DC_LEN(rows), make_room);
 }
 
+#define LAST_COPIES "s1.status.volumes.1.claimName=a s2.status.volumes.1.claimName=b "
+#define CHOSEN      RECORD "{'neededBy':'s4','snapshotName':'s1'} "
+#define DROPPED                                                                                \
+    CHOSEN "s1.status.volumes=[{'claimName':'a'}] "                                            \
+           "s1.status.excludedVolumes=[{'name':'data','reason':'SnapshotEvicted'}] "           \
+           "v.kind=VolumeSnapshot v.metadata.name=workloadsnapshot-s1-data v#" DC_WS_LABEL_UID \
+           "=s1 "
+
+static void a_last_copy_gives_up_its_other_volumes(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "waits record:s4,s1"},
+        {"s1.spec.hold=true", "waits record:s4,s2"},
+        {"s1.status.volumeGroupSnapshot.used=true", "waits record:s4,s2"},
+        {"s2.status.excludedVolumes=[{}] s3.status.excludedVolumes=[{}]", "waits record:s4,s2"},
+        {CHOSEN "s1.status.volumes.1.volumeSnapshotName=w",
+         "waits patch:s1 SnapshotEvicted +a -data"},
+        {CHOSEN "s1.status.volumes.2.claimName=b",
+         "waits patch:s1 SnapshotEvicted +a +b -data"},
+        {DROPPED, "waits delete:workloadsnapshot-s1-data even-if-changed"},
+        {DROPPED "db.status=null", "waits delete:workloadsnapshot-s1-data even-if-changed"},
+        {DROPPED "v" DELETING, "waits"},
+        {DROPPED "v.metadata.labels=null", "waits"},
+        {DROPPED "s1.status.excludedVolumes.0.reason=NoCSIDriver", "waits"},
+    };
+
+    (void)state;
+    scene_check(FULL REJECTED CONFIRMED LAST_COPIES, rows, DC_LEN(rows), make_room);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_eviction_needs_evidence_of_the_limit),
         cmocka_unit_test(only_a_dispensable_snapshot_that_makes_room_is_evicted),
         cmocka_unit_test(an_eviction_is_not_repeated_until_it_has_helped),
+        cmocka_unit_test(a_last_copy_gives_up_its_other_volumes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

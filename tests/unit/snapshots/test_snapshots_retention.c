@@ -207,6 +207,36 @@ static void a_snapshot_is_never_older_than_its_start(void **state)
     scene_check(SCHEDULE STARTED, rows, DC_LEN(rows), describe_times);
 }
 
+#define STORED                                                                     \
+    "e.kind=VolumeExport e.status.conditions=[{'type':'Intact','status':'True'}] " \
+    "e.status.snapshots=[{'name':'s1','schedule':{'uid':'db'},'lastCopyOf':['data']}] "
+#define BACKUP STORED "e.status.snapshots.0."
+#define TTL                                                                                    \
+    "s1.status.creationTime=1970-01-01T00:00:10Z s2.status.creationTime=1970-01-01T00:00:11Z " \
+    "db.spec.lastCopyTTLSeconds="
+
+static void a_last_copy_is_released_by_its_backup_or_its_ttl(void **state)
+{
+    static const struct scene_row rows[] = {
+        {STORED, "delete:s1"},
+        {STORED "s1.spec.hold=true", ""},
+        {STORED "e.status.conditions.0.status='False'", "spare:s1"},
+        {BACKUP "name=s2", "spare:s1"},
+        {BACKUP "schedule.uid=other", "spare:s1"},
+        {BACKUP "lastCopyOf=['logs']", "spare:s1"},
+        {BACKUP "damage=x", "spare:s1"},
+        {BACKUP "suspect=true", "spare:s1"},
+        {BACKUP "access=KeyMissing", "spare:s1"},
+        {BACKUP "outdated=locked", "spare:s1"},
+        {TTL "1", "delete:s1"},
+        {TTL "2", "spare:s1"},
+        {TTL "1 s1" PARTIAL "s2" PARTIAL, "spare:s1"},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE KEEP_ONE RECREATED, rows, DC_LEN(rows), apply_retention);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +246,7 @@ int main(void)
         cmocka_unit_test(the_ttl_spares_held_read_and_last_snapshots),
         cmocka_unit_test(a_failed_allocation_deletes_nothing),
         cmocka_unit_test(a_snapshot_is_never_older_than_its_start),
+        cmocka_unit_test(a_last_copy_is_released_by_its_backup_or_its_ttl),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -191,6 +191,7 @@ bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct 
     y->due_s =
         y->answer->has_more ? 0 : dc_ex_now(v) + DC_MAX(n * PERIOD_PER_BACKUP_S, PERIOD_MIN_S);
     record_locked_backup(v, y, out);
+    (void)dc_escape_unprintable(y->answer->ambiguity, y->ambiguity, sizeof y->ambiguity);
     report_ownership_changes(export, y, out);
     if (failure) {
         dc_ex_record_failure(&y->failure, v, dc_ex_push_reason(failure->reason),

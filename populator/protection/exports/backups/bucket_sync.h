@@ -25,6 +25,7 @@ struct dc_ex_sync {
     uint64_t full_read_ms;       /* When a request without a summary last forced a full read. */
     char locked[DC_SCHEDULED_NAME_SIZE]; /* An outdated backup that is still locked, or "". */
     int64_t locked_until_s;
+    char ambiguity[900]; /* From the last response. */
     struct dc_ex_failure failure;
 };
 

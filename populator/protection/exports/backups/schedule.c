@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "exports/backups/ambiguity.h"
 #include "exports/backups/backup_list.h"
 #include "exports/backups/bucket_status.h"
 #include "exports/backups/drill.h"
@@ -554,6 +555,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
     out->is_failing = dc_json_has_condition(schedule, "Stalled");
     dc_ex_drill_report(&drill, out);
     dc_ex_set_bucket_conditions(v, export, &s->sync, out);
+    dc_ex_report_ambiguity(v, export, s->sync.answered ? s->sync.ambiguity : NULL, out);
     dc_ex_report_application(export, child, out);
     if (o.child == DC_EX_CHILD_DONE || dc_ex_is_bucket_status_stored(export, out->status))
         dc_ex_sync_drop_answer(&s->sync);

@@ -76,6 +76,7 @@ static bool add_retention(const struct dc_ex_syncing *s, struct dc_ex_sync_reque
     for (size_t i = 0; i < DC_PERIODS; i++)
         r->periods[i] = (uint32_t)rules.periods[i];
     to->last = (uint32_t)rules.last;
+    to->last_copy_ttl = dc_json_int(s->export, "spec.lastCopyTTLSeconds");
     to->periods = r->periods;
     to->n_periods = DC_PERIODS;
     to->zone_changes = r->changes_s;
