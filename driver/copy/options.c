@@ -61,6 +61,25 @@ static struct dc_opt *add_opt_sandboxing(struct dc_opt *o, struct copy_settings 
 
 /* --- decant push --- */
 
+static struct dc_opt *add_chain_opts(struct dc_opt *o, struct copy_settings *s)
+{
+    *o++ = (struct dc_opt){.name = "changes-since",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->changes_since,
+                           .arg = "FOLDER",
+                           .help = "Store only the blocks that differ from an earlier push. "
+                                   "URL has to end in .decant-chain, and FOLDER is a sibling "
+                                   "of its directory that contains a chain of the same name."};
+    *o++ = (struct dc_opt){
+        .name = "source-id",
+        .kind = DC_OPT_STRING,
+        .value = &s->source_id,
+        .arg = "NAME",
+        .help = "Record NAME as what this is a backup of. Pruning counts the backups of each "
+                "source separately. Default: this host's name and the path of DISK."};
+    return o;
+}
+
 static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
 {
     *o++ = (struct dc_opt){
@@ -88,20 +107,7 @@ static struct dc_opt *add_push_opts(struct dc_opt *o, struct copy_settings *s)
                         .arg = "FILE",
                         .help = "Compress, and encrypt with the first identity in FILE, as "
                                 "age-keygen writes it. An interrupted push then starts over."};
-    *o++ = (struct dc_opt){.name = "changes-since",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->changes_since,
-                           .arg = "FOLDER",
-                           .help = "Store only the blocks that differ from an earlier push. "
-                                   "URL has to end in .decant-chain, and FOLDER is a sibling "
-                                   "of its directory that contains a chain of the same name."};
-    *o++ = (struct dc_opt){
-        .name = "source-id",
-        .kind = DC_OPT_STRING,
-        .value = &s->source_id,
-        .arg = "NAME",
-        .help = "Record NAME as what this is a backup of. Pruning counts the backups of each "
-                "source separately. Default: this host's name and the path of DISK."};
+    o = add_chain_opts(o, s);
     *o++ = (struct dc_opt){
         .name = "lock-for",
         .kind = DC_OPT_STRING,

@@ -130,6 +130,16 @@ spec:
               Objects are missing from the bucket, or a drill has found damage. kubectl describe volumeexport
               {{ $labels.name }} -n {{ $labels.namespace }} says where. See "If a backup is damaged" in
               deploy/docs/tasks/disaster-recovery.md.
+        - alert: DecantBackupAmbiguous
+          expr: max by (namespace, name) (decant_backup_ambiguous) > 0
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupambiguous
+            summary: 'A lost PVC would not get the latest backup of {{ $labels.namespace }}/{{ $labels.name }}'
+            description: >-
+              kubectl describe volumeexport {{ $labels.name }} -n {{ $labels.namespace }} shows the cause in
+              the Unambiguous condition.
         - alert: DecantBackupLost
           expr: max by (namespace, name) (decant_backup_lost) > 0
           labels: {severity: critical}

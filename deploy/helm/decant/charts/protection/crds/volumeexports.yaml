@@ -49,7 +49,7 @@ spec:
                     has(self.tokenSecretRef) == has(oldSelf.tokenSecretRef) &&
                     (!has(self.tokenSecretRef) || self.tokenSecretRef == oldSelf.tokenSecretRef) &&
                     self.ttlDuration == oldSelf.ttlDuration
-                  message: spec cannot be changed, except snapshotsToKeep, retention, holds, fullEvery, adoptFrom, volumesToForget, include and drill; create another VolumeExport
+                  message: spec cannot be changed, except snapshotsToKeep, retention, holds, fullEvery, adoptFrom, volumesToForget, lastCopyTTLSeconds, include and drill; create another VolumeExport
                 - rule: "!has(self.destination) || self.source.kind != 'WorkloadSnapshot' || has(self.destination.s3)"
                   message: a WorkloadSnapshot has several volumes, which are stored in a bucket; use destination.s3
                 - rule: >-
@@ -261,6 +261,13 @@ spec:
                     Names of backups in status.snapshots to protect from deletion, along with the backups that they
                     depend on. Decant writes a .decant-hold marker under the prefix of each, and reports the result
                     in the Held condition. Applies only to scheduled snapshots.
+                lastCopyTTLSeconds:
+                  type: integer
+                  format: int64
+                  minimum: 1
+                  description: >-
+                    Let retention delete the last backup of a PVC that was removed or recreated, once a complete
+                    backup is this much newer. Default: keep it. Used with snapshotsToKeep or retention.
                 volumesToForget:
                   type: array
                   maxItems: 1024
@@ -696,6 +703,7 @@ spec:
                   description: >-
                     The Ready condition reports whether the export is available, or what it is waiting for. Intact
                     reports whether the bucket still contains all backups, and Proven reports the result of drills.
+                    Unambiguous reports whether a lost PVC would get the latest backup.
                     Reconciling is present while work is in progress, and Stalled after a failure.
                   items:
                     type: object

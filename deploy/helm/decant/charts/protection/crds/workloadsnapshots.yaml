@@ -183,6 +183,14 @@ spec:
                     Delete the snapshot and its VolumeSnapshots this long after its creation. A snapshot is kept
                     while it is being restored or exported, or while it is a schedule's last copy of a PVC. Default:
                     keep it until you delete it.
+                lastCopyTTLSeconds:
+                  type: integer
+                  format: int64
+                  minimum: 1
+                  description: >-
+                    Let retention delete the last snapshot of a PVC that was removed or recreated, once a complete
+                    snapshot is this much newer. Default: keep it until a VolumeExport has stored it. Applies only
+                    to scheduled snapshots.
                 schedule:
                   type: string
                   minLength: 1
