@@ -36,6 +36,7 @@ static void judges_space(void **state)
 
         assert_int_equal(dc_judge_copy_space(&cases[i].space, &err), cases[i].refusal ? -1 : 0);
         assert_int_equal(err.kind, cases[i].refusal ? DC_NO_SPACE : DC_OK);
+        assert_int_equal(err.sys, 0);
         assert_true(!cases[i].refusal || strstr(err.msg, cases[i].refusal));
     }
 }
@@ -55,6 +56,7 @@ static void any_difference_fails(void **state)
         copy.sums[i].hi = 1;
         assert_int_equal(dc_judge_exact_copy(&source, &source, &copy, "", &err), -1);
         assert_int_equal(err.kind, DC_UNSUPPORTED);
+        assert_int_equal(err.sys, 0);
         assert_non_null(strstr(err.msg, words[i]));
     }
 }
@@ -72,6 +74,8 @@ static void equal_summaries_are_not_enough(void **state)
     assert_int_equal(errors[1].kind, DC_CHANGED);
     assert_int_equal(dc_judge_exact_copy(&tree, &tree, &tree, "2 owners", &errors[2]), -1);
     assert_non_null(strstr(errors[2].msg, "2 owners"));
+    for (size_t i = 0; i < DC_LEN(errors); i++)
+        assert_int_equal(errors[i].sys, 0);
 }
 
 int main(void)
