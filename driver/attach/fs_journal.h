@@ -21,10 +21,10 @@ int dc_csi_check_journal(const struct dc_csi_volume *volume, const char *path,
                          struct dc_err *err);
 
 /*
- * Like dc_csi_attach(), for a volume that will be read. If the driver skips journal replay, the
- * volume is briefly published read-write, as for a pod, and then read-only again.
+ * Attaches a volume for reading. Some CSI drivers mount read-only without replaying the file
+ * system's journal, which hides recent files. Unless `*replayed` is already true, such a volume
+ * is briefly mounted read-write to replay the journal, and `*replayed` is set.
  *
- * That sets `*replayed`. Pass it back in to skip the step while the volume stays attached.
  * After a failure, the caller must detach.
  */
 int dc_csi_attach_source(struct dc_csi_node *node, const struct dc_csi_volume *volume,
