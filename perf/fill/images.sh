@@ -6,7 +6,7 @@
 noise()
 {
     head -c "$(($1 << 20))" /dev/zero |
-        openssl enc -aes-128-ctr -nosalt -K 00112233445566778899aabbccddeeff -iv 0
+        openssl enc -aes-128-ctr -nosalt -K 00112233445566778899aabbccddeeff -iv 00000000000000000000000000000000
 }
 
 # Files of /usr, then noise that nothing compresses: 53 % of the file system together.

@@ -10,3 +10,12 @@ UNPACKED=$CACHE/unpacked-$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release 2>/d
 # Debian leaves sbin out of an ordinary user's PATH.
 [[ :$PATH: == *":$UNPACKED/bin:"* ]] || export PATH=$PATH:/usr/sbin:/sbin:$UNPACKED/bin
 export GOPATH=$CACHE/go-cache/path GOCACHE=${GOCACHE:-$CACHE/go-cache/build}
+
+# nginx_temp_paths DIR: prints directives for an unpacked nginx, which lacks the default /var/lib/nginx.
+nginx_temp_paths()
+{
+    local module
+    for module in client_body proxy fastcgi uwsgi scgi; do
+        echo "${module}_temp_path $1/$module;"
+    done
+}
