@@ -13,8 +13,8 @@
 #include "base/text/buf.h"
 #include "decant/err.h"
 
-/* Maximum size of a response body. */
-#define DC_WEB_BODY_MAX (1u << 20)
+/* Maximum size of a response body. The metrics of 20,000 PVCs with long names fit. */
+#define DC_WEB_BODY_MAX (32u << 20)
 
 struct dc_web_route {
     const char *path; /* Such as "/metrics". NULL ends the table. */

@@ -9,12 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crypto/hash.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "web/prometheus_text.h"
 
-#define SERIES_MAX 64u
+#define SERIES_MAX      64u
+#define SERIES_PER_SLOT 16u
 
 #define S  DC_NS_PER_S
 #define MS DC_NS_PER_MS
@@ -28,11 +30,18 @@ const uint64_t dc_short_bounds[DC_SHORT_BOUNDS] = {
     MS,       5 * MS / 2, 5 * MS, 10 * MS,   25 * MS, 50 * MS, 100 * MS,
     250 * MS, 500 * MS,   S,      5 * S / 2, 5 * S,   10 * S,  30 * S};
 
+/* Sanitised label values, each followed by a NUL. */
+struct label_values {
+    char text[DC_METRIC_LABELS_MAX * (DC_TEXT_VALUE_MAX + 1)];
+    size_t len;
+    uint64_t hash;
+};
+
 struct dc_series {
-    struct dc_series *next;
+    struct dc_series *next, *next_in_slot;
     const struct dc_metric *metric;
-    /* Label values, sanitised by dc_text_sanitize_label_value(). */
-    char values[DC_METRIC_LABELS_MAX][DC_TEXT_VALUE_MAX + 1];
+    const char *values; /* A copy of struct label_values' text, stored after `counts`. */
+    size_t values_len;
     _Atomic uint64_t n;        /* The value or, for a histogram, the sum of observations. */
     _Atomic uint64_t counts[]; /* A histogram's bucket counts, not cumulative. */
 };
@@ -48,6 +57,9 @@ struct dc_family {
     struct dc_series *other;  /* Preallocated overflow series, linked on first use. */
     unsigned n_series;
     bool overflowed;
+    struct dc_series *last;
+    size_t n_slots;
+    struct dc_series *slots[]; /* A hash table of the series. */
 };
 
 struct dc_metrics {
@@ -77,6 +89,7 @@ static void free_series(struct dc_family *f)
         if (s != f->other)
             free(s);
     }
+    memset(f->slots, 0, f->n_slots * sizeof(struct dc_series *));
 }
 
 static void family_free(struct dc_family *f)
@@ -165,14 +178,32 @@ static int check_bounds(const struct dc_metric *what, struct dc_err *err)
     return 0;
 }
 
-static struct dc_series *series_new(const struct dc_metric *what)
+static void add_label_value(struct label_values *v, const char *value)
+{
+    char *sanitised = v->text + v->len;
+
+    dc_text_sanitize_label_value(value, sanitised);
+    v->hash = dc_hash_add_field(v->hash, sanitised);
+    v->len += strlen(sanitised) + 1;
+}
+
+static struct dc_series *series_new(const struct dc_metric *what, const struct label_values *v)
 {
     /* The extra bucket is +Inf. */
-    struct dc_series *s = calloc(1, sizeof *s + (what->n_bounds + 1) * sizeof s->counts[0]);
+    const size_t size = sizeof(struct dc_series) + (what->n_bounds + 1) * sizeof(uint64_t);
+    struct dc_series *s = calloc(1, size + v->len);
 
-    if (s)
-        s->metric = what;
+    if (!s)
+        return NULL;
+    s->metric = what;
+    s->values = memcpy((char *)s + size, v->text, v->len);
+    s->values_len = v->len;
     return s;
+}
+
+static bool has_values(const struct dc_series *s, const struct label_values *v)
+{
+    return s->values_len == v->len && memcmp(s->values, v->text, v->len) == 0;
 }
 
 /* Appends a family, or returns false if its name is taken. The caller holds `m->lock`. */
@@ -195,18 +226,22 @@ int dc_metrics_add(struct dc_metrics *m, const struct dc_metric *what, struct dc
     if (check_name(what, err) != 0 || check_labels(what, &n_labels, err) != 0 ||
         check_bounds(what, err) != 0)
         return -1;
-    DC_AUTO(family_free_at) struct dc_family *f = calloc(1, sizeof *f);
+    const size_t n_slots = 1 + what->series_max / SERIES_PER_SLOT;
+    DC_AUTO(family_free_at)
+    struct dc_family *f = calloc(1, sizeof *f + n_slots * sizeof(struct dc_series *));
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "metric %s", what->name);
-    *f = (struct dc_family){.owner = m, .metric = what, .n_labels = n_labels};
-    f->other = series_new(what);
+    *f = (struct dc_family){
+        .owner = m, .metric = what, .n_labels = n_labels, .n_slots = n_slots};
+    struct label_values other = {0};
+    for (unsigned i = 0; i < n_labels; i++)
+        add_label_value(&other, "other");
+    f->other = series_new(what, &other);
     if (!f->other)
         return dc_fail(err, DC_NO_MEMORY, 0, "metric %s", what->name);
-    for (unsigned i = 0; i < n_labels; i++)
-        dc_text_sanitize_label_value("other", f->other->values[i]);
     /* A family without labels uses `other` as its only series. */
     f->overflowed = n_labels == 0;
-    f->series = f->overflowed ? f->other : NULL;
+    f->series = f->last = f->overflowed ? f->other : NULL;
 
     pthread_mutex_lock(&m->lock);
     bool fits = insert_family(m, f);
@@ -230,11 +265,8 @@ int dc_metrics_add_all(struct dc_metrics *m, const struct dc_metric *what, size_
 
 static struct dc_series *series_link(struct dc_family *f, struct dc_series *s)
 {
-    struct dc_series **at = &f->series;
-
-    while (*at)
-        at = &(*at)->next;
-    *at = s;
+    *(f->series ? &f->last->next : &f->series) = s;
+    f->last = s;
     return s;
 }
 
@@ -249,27 +281,31 @@ static struct dc_series *series_other(struct dc_family *f)
 /*
  * Finds or creates the series with the label values of `wanted`. Requires the registry's lock.
  */
-static struct dc_series *series_find(struct dc_family *f, const struct dc_series *wanted)
+static struct dc_series *series_find(struct dc_family *f, const struct label_values *wanted)
 {
     unsigned max = f->metric->series_max ? f->metric->series_max : SERIES_MAX;
+    struct dc_series **slot = &f->slots[wanted->hash % f->n_slots];
 
-    for (struct dc_series *s = f->series; s; s = s->next)
-        if (memcmp(s->values, wanted->values, sizeof s->values) == 0)
+    for (struct dc_series *s = *slot; s; s = s->next_in_slot)
+        if (has_values(s, wanted))
             return s;
-    struct dc_series *fresh = f->n_series < max ? series_new(f->metric) : NULL;
+    if (f->overflowed && has_values(f->other, wanted))
+        return f->other;
+    struct dc_series *fresh = f->n_series < max ? series_new(f->metric, wanted) : NULL;
     if (!fresh)
         return series_other(f);
-    memcpy(fresh->values, wanted->values, sizeof fresh->values);
+    fresh->next_in_slot = *slot;
+    *slot = fresh;
     f->n_series++;
     return series_link(f, fresh);
 }
 
 struct dc_series *dc_series_get(struct dc_family *f, const char *const *values)
 {
-    struct dc_series wanted = {0};
+    struct label_values wanted = {0};
 
     for (unsigned i = 0; i < f->n_labels; i++)
-        dc_text_sanitize_label_value(values[i], wanted.values[i]);
+        add_label_value(&wanted, values[i]);
     pthread_mutex_lock(&f->owner->lock);
     struct dc_series *s = series_find(f, &wanted);
     pthread_mutex_unlock(&f->owner->lock);
@@ -337,12 +373,13 @@ static void write_name(struct dc_buf *out, const struct dc_series *s, const char
                        unsigned bound)
 {
     const struct dc_metric *what = s->metric;
-    const char *between = "{";
+    const char *between = "{", *value = s->values;
 
     dc_buf_addf(out, "%s%s", what->name, suffix);
     for (unsigned i = 0; what->labels[i]; i++, between = ",") {
         dc_buf_addf(out, "%s%s=\"", between, what->labels[i]);
-        dc_text_escape(out, s->values[i], true);
+        dc_text_escape(out, value, true);
+        value += strlen(value) + 1;
         dc_buf_adds(out, "\"");
     }
     if (bound != NO_BOUND) {

@@ -320,12 +320,43 @@ static int print_page(void)
     return 0;
 }
 
+static void many_series_stay_distinct(void **state)
+{
+    static const struct dc_metric what = {.name = "g",
+                                          .help = "h",
+                                          .kind = DC_METRIC_GAUGE,
+                                          .labels = {"a", "b"},
+                                          .series_max = 10000};
+    static struct dc_series *series[10000];
+    struct dc_err err = {0};
+    struct dc_metrics *m;
+    struct dc_family *f;
+    char a[16], b[16];
+
+    (void)state;
+    assert_int_equal(dc_metrics_new(&m, &err), 0);
+    assert_int_equal(dc_metrics_add(m, &what, &f, &err), 0);
+    for (int i = 0; i < 20000; i++) {
+        (void)snprintf(a, sizeof a, "%d", i / 100 % 100);
+        (void)snprintf(b, sizeof b, "%d", i % 100);
+        if (i < 10000)
+            series[i] = dc_series_of(f, a, b);
+        else
+            assert_ptr_equal(dc_series_of(f, a, b), series[i - 10000]);
+    }
+    assert_false(dc_metrics_has_overflowed(m));
+    (void)dc_series_of(f, "one", "more");
+    assert_true(dc_metrics_has_overflowed(m));
+    dc_metrics_free(m);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(page),    cmocka_unit_test(refused),   cmocka_unit_test(bounded),
-        cmocka_unit_test(cleared), cmocka_unit_test(no_memory), cmocka_unit_test(threads),
-        cmocka_unit_test(process),
+        cmocka_unit_test(page),      cmocka_unit_test(refused),
+        cmocka_unit_test(bounded),   cmocka_unit_test(cleared),
+        cmocka_unit_test(no_memory), cmocka_unit_test(threads),
+        cmocka_unit_test(process),   cmocka_unit_test(many_series_stay_distinct),
     };
 
     if (argc > 1 && strcmp(argv[1], "--page") == 0)
