@@ -3,7 +3,7 @@ decant_room(claims CONVERSION
     SOURCES controller.c reconcile.c
         apply/agent_actions.c apply/apply.c apply/create_actions.c apply/fill_status.c
         apply/rebind.c apply/rebind_check.c apply/temporary_pvc.c apply/worker_sharing.c
-        apply/zeroing.c
+        apply/record_content.c apply/zeroing.c
         history/handover_queries.c history/handovers.c history/released_volumes.c
         history/used_spares.c
         sources/imports.c sources/pinned_version.c sources/probe.c sources/secret_changes.c

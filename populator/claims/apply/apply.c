@@ -12,6 +12,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
 #include "claims/history/handovers.h"
@@ -251,8 +252,11 @@ static void patch_claim(struct dc_action_run *run)
                  : dc_claim_clear_selected_node(claim, run->s->observed.claim.selected_node,
                                                 &ops, err);
 
-    if (rc == 0)
-        dc_add_patch(run->out, DC_KUBE_PVC, claim, ops);
+    if (rc != 0)
+        return;
+    if (kind == DC_ACT_DROP_FINALIZER)
+        dc_record_content_on_claim(run, ops);
+    dc_add_patch(run->out, DC_KUBE_PVC, claim, ops);
 }
 
 static void keep_volume(struct dc_action_run *run)

@@ -11,6 +11,7 @@
 
 #include "base/text/buf.h"
 #include "claims/apply/apply.h"
+#include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
 #include "claims/sources/pinned_version.h"
@@ -132,6 +133,7 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
         .provisioner = announces ? s->observed.class.provisioner : NULL,
         .may_bind_existing_volume = at_risk,
     };
+    const char *version = spec.validator[0] ? dc_text(run->entry->probe.validator) : "";
     json_t *temporary_pvc = NULL;
 
     if (run->entry->replaced)
@@ -148,8 +150,10 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
         use_cache_as_source(run, &spec);
     else if (dc_require_pinned_version(&run->entry->probe, s->source, &run->out->failure) != 0)
         return;
-    if (dc_temporary_pvc_make(&spec, &temporary_pvc, &run->out->failure) == 0)
-        create_claim(run, temporary_pvc, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
+    if (dc_temporary_pvc_make(&spec, &temporary_pvc, &run->out->failure) != 0)
+        return;
+    dc_record_content_on_temporary_pvc(run, version, temporary_pvc);
+    create_claim(run, temporary_pvc, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
 }
 
 /*

@@ -17,6 +17,7 @@
 #include "base/num.h"
 #include "claims/apply/apply.h"
 #include "claims/apply/rebind_check.h"
+#include "claims/apply/record_content.h"
 #include "claims/apply/temporary_pvc.h"
 #include "claims/apply/worker_sharing.h"
 #include "claims/history/handovers.h"
@@ -237,6 +238,7 @@ void dc_run_rebind(struct dc_action_run *run)
     if (!prepare_rebind(run) || dc_volume_rebind(s->volume, s->temporary_pvc, s->claim,
                                                  run->action->permit, &ops, err) != 0)
         return;
+    dc_record_content_on_volume(run, ops);
     dc_add_patch(run->out, DC_KUBE_PV, s->volume, ops);
     dc_finish_handover(run);
 }

@@ -11,6 +11,7 @@ decant_test(unit cli_protect_object LINK decant_cli)
 decant_test(unit cli_check SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c LINK decant_cli PkgConfig::OPENSSL)
 decant_test(unit cli_proof_report LINK decant_cli)
 decant_test(unit cli_permissions LINK decant_cli)
+decant_scene_test(cli_content_record decant_cli)
 decant_test(unit cli_rollouts LINK decant_cli)
 decant_test(unit cli_session LINK decant_cli
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+/* shared/source_spec/content_record.c - builds content records, and compares them with sources. */
+#include "shared/source_spec/content_record.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "kube/object.h"
+#include "runtime/source_version.h"
+#include "shared/source_spec/import_kinds.h"
+
+/* Keeps the annotation small if an Import has many folders. */
+#define DESCRIPTION_MAX 4096
+
+static void add_public_url(struct dc_buf *out, const char *url)
+{
+    const char *separator = strstr(url, "://");
+
+    if (!separator)
+        return;
+    const char *authority = separator + 3;
+    const char *at = memrchr(authority, '@', strcspn(authority, "/?#"));
+    /* In hf://NAME@REVISION and docker://NAME@DIGEST, the @ does not end a password. */
+    const bool has_user = at && strncmp(url, "hf:", 3) != 0 && strncmp(at, "@sha256:", 8) != 0;
+    const char *host = has_user ? at + 1 : authority;
+
+    (void)dc_buf_addf(out, "%s%.*s%.*s", out->len > 0 ? ", " : "", (int)(authority - url), url,
+                      (int)strcspn(host, "?#"), host);
+}
+
+json_t *dc_describe_content_source(const json_t *source)
+{
+    const json_t *spec = json_object_get(source, "spec"), *folder;
+    const char *ns = dc_json_str(source, "spec.source.namespace");
+    dc_autobuf struct dc_buf urls = DC_BUF(DESCRIPTION_MAX);
+    size_t i;
+
+    if (dc_json_str(source, "spec.source.name"))
+        return json_sprintf(
+            "%s %s/%s",
+            dc_json_text_is(source, "spec.source.kind", "VolumeSnapshot") ? "VolumeSnapshot"
+                                                                          : "PVC",
+            ns ? ns : dc_namespace(source), dc_json_str(source, "spec.source.name"));
+    add_public_url(&urls, dc_json_text_or_empty(dc_import_source(spec), "url"));
+    json_array_foreach (json_object_get(spec, "folders"), i, folder)
+        add_public_url(&urls, dc_json_text_or_empty(dc_import_source(folder), "url"));
+    return urls.len > 0
+               ? json_stringn(urls.data, urls.len)
+               : json_sprintf("%s %s", dc_json_text_or_empty(source, "kind"), dc_name(source));
+}
+
+/* Removes the fields that affect how the data is fetched, but not which data it is. */
+static void remove_transfer_fields(json_t *spec)
+{
+    static const char *const of_spec[] = {"cache", "decryption", "preallocation", "strategy"};
+    static const char *const of_source[] = {
+        "certConfigMap",      "extraHeaders", "insecureSkipVerify", "pullMethod",
+        "secretExtraHeaders", "secretRef",    "serviceAccountName", "singleRequest"};
+    const char *key;
+    json_t *member;
+
+    for (size_t i = 0; i < DC_LEN(of_spec); i++)
+        (void)json_object_del(spec, of_spec[i]);
+    json_object_foreach (spec, key, member)
+        for (size_t i = 0; i < DC_LEN(of_source); i++)
+            (void)json_object_del(member, of_source[i]);
+}
+
+/* Existing records contain this hash, so it must not change for a released spec. */
+static const char *hash_spec(const json_t *source, char ret[DC_DIGEST_TEXT])
+{
+    dc_autojson json_t *spec = json_deep_copy(json_object_get(source, "spec"));
+    json_t *folder;
+    size_t i;
+
+    remove_transfer_fields(spec);
+    json_array_foreach (json_object_get(spec, "folders"), i, folder)
+        remove_transfer_fields(folder);
+    if (dc_json_text_is(spec, "contentType", "kubevirt"))
+        (void)json_object_del(spec, "contentType");
+    dc_autofree char *text = json_dumps(spec, JSON_COMPACT | JSON_SORT_KEYS);
+    dc_hash_version(text ? text : "", ret);
+    return ret;
+}
+
+json_t *dc_make_content_record(const json_t *source, const char *version)
+{
+    char hash[DC_DIGEST_TEXT];
+
+    return json_pack("{so so* ss}", "source", dc_describe_content_source(source), "version",
+                     version[0] ? json_string(version) : NULL, "specHash",
+                     hash_spec(source, hash));
+}
+
+json_t *dc_read_content_record(const json_t *object)
+{
+    const char *text = dc_json_annotation(object, DC_ANNOTATION_CONTENT_RECORD);
+    dc_autojson json_t *record = text ? json_loads(text, 0, NULL) : NULL;
+
+    return dc_json_str(record, "source") ? dc_steal(record) : NULL;
+}
+
+enum dc_content_match dc_compare_content(const json_t *record, const json_t *source)
+{
+    const char *version = dc_json_str(record, "version");
+    const char *offered = dc_json_text_or_empty(source, "status.validator");
+    char hash[DC_DIGEST_TEXT];
+
+    if (!record || !source)
+        return DC_CONTENT_UNKNOWN;
+    if (!dc_json_text_is(record, "specHash", hash_spec(source, hash)))
+        return DC_CONTENT_OTHER_SPEC;
+    /* A checksum identifies the data, whatever ETag or date a mirror reports. */
+    if (version && offered[0] && !dc_json_str(source, "spec.checksum") &&
+        strcmp(version, offered) != 0)
+        return DC_CONTENT_OTHER_VERSION;
+    return DC_CONTENT_CURRENT;
+}

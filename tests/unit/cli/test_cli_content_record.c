@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+/* shared/source_spec/content_record.c: what a record shows, and which edits make it outdated. */
+#include "lib/scene.h"
+#include "shared/source_spec/content_record.h"
+
+static void describe_source(struct scene *s)
+{
+    dc_autojson json_t *record = dc_make_content_record(scene_get(s, "i"), "");
+
+    scene_add(s, true, "%s", dc_json_str(record, "source"));
+}
+
+static void source_has_no_credentials(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"i.spec.http={'url':'https://ann:p@ss@h/a@b?sig=SECRET','extraHeaders':['K:SECRET']}",
+         "https://h/a@b"},
+        {"i.spec.http={'url':'https://h?user=a@SECRET'}", "https://h"},
+        {"i.spec.s3={'url':'s3://b/k#SECRET'}", "s3://b/k"},
+        {"i.spec.huggingFace={'url':'hf://gpt2@main'}", "hf://gpt2@main"},
+        {"i.spec.registry={'url':'docker://debian@sha256:12'}", "docker://debian@sha256:12"},
+        {"i.spec.backup={'url':'s3://b/db'}", "s3://b/db"},
+        {"i.spec.folders=[{'s3':{'url':'s3://a/'}},{'gcs':{'url':'gs://b/'}}]",
+         "s3://a/, gs://b/"},
+        {"i.kind=Clone i.spec.source.name=a", "PVC n/a"},
+        {"i.kind=Clone i.spec.source={'kind':'VolumeSnapshot','name':'a','namespace':'o'}",
+         "VolumeSnapshot o/a"},
+        {"i.kind=Upload", "Upload i"},
+    };
+
+    (void)state;
+    scene_check("i.kind=Import", rows, DC_LEN(rows), describe_source);
+}
+
+static void compare_with_record(struct scene *s)
+{
+    static const char *const names[] = {"unknown", "current", "spec", "version"};
+    const json_t *before = scene_get(s, "a");
+    dc_autojson json_t *record =
+        before
+            ? dc_make_content_record(before, dc_json_text_or_empty(before, "status.validator"))
+            : NULL;
+
+    scene_add(s, true, "%s", names[dc_compare_content(record, scene_get(s, "b"))]);
+}
+
+static void only_other_data_is_outdated(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "current"},
+        {"a.kind=null", "unknown"},
+        {"b.kind=null", "unknown"},
+        {"b.spec.http.secretRef=new b.spec.cache={} b.spec.contentType=kubevirt", "current"},
+        {"a.spec.folders=[{'s3':{}}] b.spec.folders=[{'s3':{'secretRef':'new'}}]", "current"},
+        {"b.spec.http.url=https://h/v2", "spec"},
+        {"b.spec.http.url=https://h/v1?2", "spec"},
+        {"b.spec.contentType=files", "spec"},
+        {"b.spec.files.exclude=['x']", "spec"},
+        {"b.status.validator=one", "current"},
+        {"b.status.validator=two", "version"},
+        {"b.status.validator=two a.status=null", "current"},
+        {"b.status.validator=two a.spec.checksum=c b.spec.checksum=c", "current"},
+    };
+
+    (void)state;
+    scene_check("a.kind=Import a.spec.http.url=https://h/v1 a.status.validator=one "
+                "b.kind=Import b.spec.http.url=https://h/v1",
+                rows, DC_LEN(rows), compare_with_record);
+}
+
+/* Another hash would mark every existing PVC as outdated after an upgrade. */
+static void stored_record_stays_current(void **state)
+{
+    static const char *const texts[] = {
+        "{\"source\":\"s\",\"specHash\":\"sha256:"
+        "ec353e5a8b2c2b60a06dfe099f920fcdc000b4adfedd025d563b12de0aca8e72\"}",
+        "[1]", "{", NULL};
+    dc_autojson json_t *import = json_pack("{s{s{ss} ss}}", "spec", "http", "url",
+                                           "https://h/v1", "contentType", "files");
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(texts); i++) {
+        dc_autojson json_t *claim = json_pack("{s{s{ss*}}}", "metadata", "annotations",
+                                              DC_ANNOTATION_CONTENT_RECORD, texts[i]);
+        dc_autojson json_t *record = dc_read_content_record(claim);
+
+        assert_int_equal(dc_compare_content(record, import),
+                         i == 0 ? DC_CONTENT_CURRENT : DC_CONTENT_UNKNOWN);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(source_has_no_credentials),
+        cmocka_unit_test(only_other_data_is_outdated),
+        cmocka_unit_test(stored_record_stays_current),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
