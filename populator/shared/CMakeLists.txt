@@ -5,6 +5,7 @@ decant_room(shared CONVERSION
         source_spec/backup_source.c source_spec/credentials.c source_spec/import_kinds.c
         source_spec/content_record.c
         source_spec/source_spec.c source_spec/token_exchange.c source_spec/token_services.c
+        volumes/backup_coverage.c
         volumes/cache_pvc.c volumes/class_traits.c volumes/clone_source_pvc.c
         volumes/device_clone.c volumes/new_pv_binding.c volumes/node_selection.c volumes/quota.c
         volumes/scratch_class.c volumes/unreachable_volumes.c

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(exports CONVERSION
-    SOURCES bucket_layout.c controller.c reconcile_helpers.c
+    SOURCES bucket_layout.c controller.c coverage_metrics.c reconcile_helpers.c
         backups/backup_list.c backups/bucket_status.c backups/bucket_sync.c backups/drill.c
         backups/drill_record.c backups/drill_result.c backups/drill_volume.c
         backups/lock_renewal.c backups/schedule.c backups/schedule_plan.c

@@ -10,6 +10,7 @@
 #include "exports/backups/drill_record.h"
 #include "exports/backups/schedule.h"
 #include "exports/bucket_layout.h"
+#include "exports/coverage_metrics.h"
 #include "exports/reader/volume.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/restored_objects.h"
@@ -208,12 +209,13 @@ static void measure_backups(const struct dc_ex_context *c, const json_t *export)
 
 static void measure_schedules(void *context)
 {
-    const struct dc_ex_context *c = context;
+    struct dc_ex_context *c = context;
     struct dc_view v = dc_work_view(c->work);
     const json_t *all = dc_view_all(&v, DC_KUBE_VOLUMEEXPORT), *export;
     uint64_t good = 0, failing = 0;
     size_t i;
 
+    dc_measure_coverage(&c->coverage, c->work);
     dc_family_clear(c->last_backups);
     dc_family_clear(c->deadlines);
     dc_family_clear(c->last_restores);
@@ -253,6 +255,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     c->settings = settings;
     dc_token_exchanges_init(&c->credentials, rt, &c->settings->token_services);
     if (dc_metrics_add(rt->metrics->all, &schedules, &c->schedules, err) != 0 ||
+        dc_coverage_metrics_init(&c->coverage, rt->metrics->all, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_backups, &c->last_backups, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_restores, &c->last_restores, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &drill_deadlines, &c->drill_deadlines, err) != 0 ||

@@ -10,6 +10,7 @@
  *   cleanup.c    removes what deleted exports leave on nodes and in Decant's namespace
  */
 #pragma once
+#include "exports/coverage_metrics.h"
 #include "runtime/frame/controller.h"
 #include "shared/agent_client/agent_calls.h"
 #include "shared/agent_client/agent_settings.h"
@@ -27,6 +28,7 @@ struct dc_ex_context {
     struct dc_agents *agents;
     struct dc_token_exchanges credentials;
     /* Metrics. */
+    struct dc_coverage_metrics coverage;
     struct dc_family *schedules, *last_backups, *deadlines;
     struct dc_family *last_restores, *drill_deadlines, *damaged, *lost, *unreadable;
     struct dc_family *ambiguous, *last_copy_bytes;

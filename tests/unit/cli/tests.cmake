@@ -2,6 +2,7 @@
 decant_test(unit cli_pvc_status LINK decant_cli)
 decant_test(unit cli_download LINK decant_cli SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
 target_link_options(test_cli_download PRIVATE -Wl,--wrap=renameat2,--wrap=link)
+decant_scene_test(cli_backup_coverage decant_cli)
 decant_test(unit cli_drivers LINK decant_cli)
 decant_test(unit cli_finding LINK decant_cli)
 decant_test(unit cli_images LINK decant_cli)

@@ -77,7 +77,7 @@ def check_hostile(families):
 
 def is_of_schedule(name):
     """The controller has these only while there is a schedule."""
-    return name.startswith(("decant_backup_", "decant_snapshot_schedule_"))
+    return name.startswith(("decant_backup_", "decant_pvc_", "decant_snapshot_schedule_"))
 
 
 def program_of(name):

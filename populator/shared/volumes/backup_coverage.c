@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/backup_coverage.c - finds the last backup of each PVC.
+ *
+ * The index maps a namespace and a PVC name to an array of backups. A schedule's backups do not
+ * list all their volumes, but the last usable backup of each volume has it in lastCopyOf.
+ */
+#include "shared/volumes/backup_coverage.h"
+
+#include "base/num.h"
+#include "kube/object.h"
+#include "runtime/cache_names.h"
+#include "runtime/names.h"
+#include "runtime/schedule/schedule.h"
+
+static bool add_backup(json_t *index, const json_t *export, const char *claim, json_t *backup)
+{
+    return dc_json_append(dc_json_object_at(index, dc_namespace(export)), claim,
+                          json_incref(backup));
+}
+
+static bool index_scheduled_backup(json_t *index, const json_t *export, const json_t *entry,
+                                   bool is_active)
+{
+    const json_t *name;
+    size_t i;
+    /* A PVC that is not in the last complete backup has left the schedule. */
+    const bool is_scheduled =
+        dc_time_s(entry, "completionTime") >= dc_time_s(export, "status.lastBackupTime") &&
+        is_active;
+    const json_t *schedule = is_scheduled ? export : NULL;
+    const bool is_damaged = dc_json_str(entry, "damage") || dc_json_str(entry, "access") ||
+                            dc_json_bool(entry, "suspect");
+    const json_int_t drill_s =
+        DC_MAX(dc_time_s(entry, "restoreTime"), dc_time_s(schedule, "status.lastRestoreTime"));
+    dc_autojson json_t *backup = json_pack(
+        "{ss ss* ss* ss* sb sI ss* ss*}", "export", dc_name(export), "name",
+        dc_json_str(entry, "name"), "startTime",
+        dc_json_str(entry, dc_json_str(entry, "startTime") ? "startTime" : "completionTime"),
+        "completionTime", dc_json_str(entry, "completionTime"), "damaged", is_damaged, "drill",
+        drill_s, "deadline", dc_json_str(schedule, "status.backupDeadline"), "drillDeadline",
+        dc_json_str(schedule, "status.drill.deadline"));
+
+    json_array_foreach (json_object_get(entry, "lastCopyOf"), i, name)
+        if (!add_backup(index, export, json_string_value(name), backup))
+            return false;
+    return true;
+}
+
+static bool index_single_backup(json_t *index, const json_t *export)
+{
+    dc_autojson json_t *backup =
+        json_pack("{ss ss ss* ss}", "export", dc_name(export), "name", dc_name(export),
+                  "startTime", dc_json_str(export, "metadata.creationTimestamp"),
+                  "completionTime", dc_json_str(export, "status.push.completionTime"));
+    const json_t *volume;
+    size_t i;
+
+    if (dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim"))
+        return add_backup(index, export, dc_json_text_or_empty(export, "spec.source.name"),
+                          backup);
+    json_array_foreach (dc_json_at(export, "status.push.volumes"), i, volume)
+        if (!add_backup(index, export, dc_json_text_or_empty(volume, "name"), backup))
+            return false;
+    return true;
+}
+
+bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
+{
+    const bool is_active = dc_json_str(source, "spec.schedule") &&
+                           !dc_json_bool(source, "spec.suspend") &&
+                           !dc_json_is_deleting(export);
+    const json_t *entry;
+    size_t i;
+
+    /* A schedule lists the backups of the VolumeExports that it owns, unless they are deleted. */
+    if (dc_json_str(export, "status.push.completionTime") &&
+        !dc_find_owner(export, "VolumeExport"))
+        return index_single_backup(index, export);
+    json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
+        if (!index_scheduled_backup(index, export, entry, is_active))
+            return false;
+    return true;
+}
+
+static enum dc_coverage_state judge_backup(const json_t *backup, int64_t now_s)
+{
+    if (dc_json_bool(backup, "damaged"))
+        return DC_COVERAGE_DAMAGED;
+    if (!dc_json_str(backup, "deadline"))
+        return DC_COVERAGE_UNSCHEDULED;
+    return now_s > dc_time_s(backup, "deadline") ? DC_COVERAGE_OVERDUE : DC_COVERAGE_PROTECTED;
+}
+
+struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, int64_t now_s)
+{
+    const json_t *backups = json_object_get(json_object_get(index, dc_namespace(claim)),
+                                            dc_name(claim)),
+                 *backup;
+    const int64_t created_s = dc_time_s(claim, "metadata.creationTimestamp");
+    struct dc_coverage c = {0};
+    size_t i;
+
+    json_array_foreach (backups, i, backup) {
+        const enum dc_coverage_state state = judge_backup(backup, now_s);
+        const char *export = dc_json_str(backup, "export");
+        const bool is_latest_of_export =
+            !dc_json_text_is(json_array_get(backups, i + 1), "export", export);
+
+        if (dc_time_s(backup, "startTime") < created_s) {
+            c.has_earlier_backups = true;
+            continue;
+        }
+        if (is_latest_of_export && state > c.state) {
+            c.state = state;
+            c.export = export;
+            c.deadline_s = dc_time_s(backup, "deadline");
+            c.is_drill_overdue = dc_json_str(backup, "drillDeadline") &&
+                                 now_s > dc_time_s(backup, "drillDeadline");
+        }
+        if (state != DC_COVERAGE_DAMAGED && dc_time_s(backup, "completionTime") > c.backup_s) {
+            c.backup = dc_json_str(backup, "name");
+            c.backup_s = dc_time_s(backup, "completionTime");
+        }
+        if (dc_json_int(backup, "drill") > created_s)
+            c.drill_s = DC_MAX(c.drill_s, dc_json_int(backup, "drill"));
+    }
+    return c;
+}
+
+const char *dc_coverage_name(enum dc_coverage_state state)
+{
+    static const char *const names[DC_COVERAGE_STATES] = {"Unprotected", "Unscheduled",
+                                                          "Overdue", "Damaged", "Protected"};
+
+    return names[state];
+}
+
+bool dc_claim_needs_backup(const json_t *claim)
+{
+    return !dc_json_label(claim, DC_LABEL_TEMPORARY) &&
+           !dc_json_label(claim, DC_LABEL_CLAIM_UID) && !dc_json_label(claim, DC_LABEL_CACHE);
+}

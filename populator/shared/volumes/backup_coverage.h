@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/backup_coverage.h - finds the last backup of each PVC in the status of the
+ * VolumeExports, for `decant protection` and for the metrics.
+ */
+#pragma once
+#include "base/text/json.h"
+
+/* If several VolumeExports have backed up a PVC, the last of their states in this list applies. */
+enum dc_coverage_state {
+    DC_COVERAGE_UNPROTECTED, /* No backup of this PVC is known. */
+    DC_COVERAGE_UNSCHEDULED, /* It has a backup, but no schedule includes it. */
+    DC_COVERAGE_OVERDUE,
+    DC_COVERAGE_DAMAGED, /* Its latest backup is damaged or cannot be read. */
+    DC_COVERAGE_PROTECTED,
+    DC_COVERAGE_STATES,
+};
+
+/* Times are in seconds since the epoch, or 0. Strings are borrowed from the index, or NULL. */
+struct dc_coverage {
+    enum dc_coverage_state state;
+    const char *export; /* The VolumeExport that determines the state. */
+    int64_t deadline_s;
+    const char *backup; /* The latest usable backup. */
+    int64_t backup_s, drill_s;
+    bool is_drill_overdue;
+    bool has_earlier_backups; /* An earlier PVC with the same name was backed up. */
+};
+
+/*
+ * Adds a VolumeExport's backups to `index`, a JSON object. `source` is its WorkloadSnapshot, or
+ * NULL. Returns false if out of memory.
+ */
+bool dc_index_backups(json_t *index, const json_t *export, const json_t *source);
+struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, int64_t now_s);
+const char *dc_coverage_name(enum dc_coverage_state state);
+/* Returns false for Decant's temporary PVCs and cached volumes. */
+bool dc_claim_needs_backup(const json_t *claim);
