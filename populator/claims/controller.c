@@ -238,6 +238,7 @@ static void update_claim_gauges(void *context)
         s.claims[dc_population_phase(c, dc_work_key(e))]++;
         states[dc_population_state(c, dc_work_key(e), view.wall_ms)]++;
     }
+    s.misconfigured = dc_work_is_active(c->work) ? dc_count_misconfigured_claims(&view) : 0;
     s.stuck = states[DC_STATE_STUCK];
     dc_set_state_gauges(c->work, DC_KUBE_PVC, states);
     dc_count_outages(c, s.outages);

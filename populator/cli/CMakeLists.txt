@@ -40,7 +40,7 @@ decant_room(cli
         common/cluster_session.c common/content_type.c common/find_installation.c
         common/manifests.c common/missing_kind.c common/new_pvc.c common/object_name.c
         common/preflight.c common/pvc_status.c common/stale_failure.c common/text_output.c
-        common/wait.c
+        common/controller_lease.c common/wait.c
         doctor/check_bundled_agents.c doctor/check_crds.c doctor/check_install.c
         doctor/check_leftovers.c doctor/check_pods.c doctor/check_rollouts.c
         doctor/check_sandbox.c doctor/check_storage.c doctor/check_stuck_objects.c
@@ -51,11 +51,12 @@ decant_room(cli
         doctor/class_test/second_attempt.c
         doctor/support/bundle.c doctor/support/redact.c doctor/support/tarball.c
         populate/clone.c populate/import.c populate/populate.c populate/retry.c
+        populate/verify_content.c
         protect/backup_now.c protect/hold.c protect/list_snapshots.c protect/schedule.c
         protect/snapshot_and_restore.c
         status/kept_volumes.c status/list_caches.c status/list_images.c
         status/protection_watch.c status/status.c status/status_protection.c
-        status/status_table.c
+        status/list_protection.c status/status_table.c
         transfer/download.c transfer/download_export.c transfer/download_file.c
         transfer/download_format.c transfer/gateway_client.c transfer/measure_archive.c
         transfer/port_forward.c transfer/upload.c transfer/upload_content.c

@@ -17,6 +17,7 @@ enum copy_exit cli_clone(const struct cli_settings *s);
 enum copy_exit cli_retry(const struct cli_settings *s);
 enum copy_exit cli_schedule(const struct cli_settings *s);
 enum copy_exit cli_status(const struct cli_settings *s);
+enum copy_exit cli_protection(const struct cli_settings *s);
 enum copy_exit cli_cache(const struct cli_settings *s);
 enum copy_exit cli_doctor(const struct cli_settings *s);
 enum copy_exit cli_images(const struct cli_settings *s);

@@ -54,8 +54,8 @@ static const struct dc_manual_row protection[] = {
     {0},
 };
 static const struct dc_manual_row inspection[] = {
-    {"status", "Show what is in progress, waiting or failing"},
-    {"retry", "Retry a PVC that failed to populate"},
+    {"status, retry", "Show what is in progress or failing; retry a PVC"},
+    {"protection", "Show which PVCs have a recent backup"},
     {"cache, images", "List cached volumes; list golden images"},
     {"doctor", "Check the installation, or test a StorageClass"},
     {0},

@@ -84,7 +84,7 @@ enum cli_shared_option {
 struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_settings *s);
 
 #define CLI_OPTS_MAX 32
-#define CLI_COMMANDS 16
+#define CLI_COMMANDS 17
 
 /*
  * The option tables. They point to each other and to the settings, so neither may be moved

@@ -25,6 +25,7 @@ enum family {
     SHARED_PODS,
     KEPT_VOLUMES,
     STUCK,
+    MISCONFIGURED,
     PROBLEMS,
     N_FAMILIES,
 };
@@ -37,6 +38,10 @@ static const struct dc_metric families[N_FAMILIES] = {
     [STUCK] = {.name = "decant_controller_stuck_claims",
                .help = "PVCs that have been failing for five minutes without progress.",
                .kind = DC_METRIC_GAUGE},
+    [MISCONFIGURED] = {.name = "decant_controller_misconfigured_claims",
+                       .help =
+                           "PVCs whose data source is invalid, or was ignored by Kubernetes.",
+                       .kind = DC_METRIC_GAUGE},
     [PROBLEMS] = {.name = "decant_controller_problems",
                   .help = "Faults of the installation, by reason.",
                   .kind = DC_METRIC_GAUGE,
@@ -256,6 +261,7 @@ void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims
     for (unsigned i = 0; i < DC_OUTAGES; i++)
         dc_series_set(m->outages[i], state->outages[i]);
     dc_series_set(m->stuck, state->stuck);
+    dc_series_set(dc_series_of(m->family[MISCONFIGURED]), state->misconfigured);
     dc_series_set(m->ready, state->ready);
     dc_series_set(m->delayed, state->delayed);
     dc_series_set(m->queue_age, state->oldest_ms * DC_NS_PER_MS);

@@ -70,7 +70,7 @@ enum dc_outage {
 
 struct dc_claims_state {
     size_t outages[DC_OUTAGES];
-    size_t claims[DC_PHASE_COUNT], stuck;
+    size_t claims[DC_PHASE_COUNT], stuck, misconfigured;
     size_t ready, delayed; /* PVCs in the work queue. */
     uint64_t oldest_ms;    /* How long the oldest ready PVC has been queued. */
     size_t agents, agents_ready;

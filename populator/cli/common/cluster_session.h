@@ -27,7 +27,8 @@ struct cli_session {
     struct dc_loop_timer timeout;
     bool interrupted; /* Set by a signal or by --timeout. */
     bool timed_out;
-    char state[1024]; /* The last state that cli_wait() printed. */
+    bool has_no_controller; /* Set by cli_warn_if_no_controller(). */
+    char state[1024];       /* The last state that cli_wait() printed. */
     uint64_t state_printed_ns;
     /* The transfer that cli_describe_transfer() last reported. */
     uint64_t transferred_bytes;

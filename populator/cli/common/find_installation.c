@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
-#include "cli/doctor/check.h"
+#include "cli/common/controller_lease.h"
 
 #define NAME       "app.kubernetes.io/name"
 #define CONTROLLER "decant-controller"

@@ -15,6 +15,16 @@
 
 #define NAMESPACE_SIZE 64
 
+int cli_require_namespace(struct cli_session *s, const char *ns, struct dc_err *err)
+{
+    dc_autojson json_t *object = NULL;
+
+    if (!ns ||
+        cli_get(s, DC_KUBE_NAMESPACE, ns, &object, &(struct dc_err){0}) != DC_KUBE_NOT_FOUND)
+        return 0;
+    return dc_fail(err, DC_NOT_FOUND, 0, "namespace %s does not exist", ns);
+}
+
 int cli_require_object(struct cli_session *s, enum dc_kube_kind kind, const char *name,
                        struct dc_err *err)
 {

@@ -8,6 +8,8 @@
 #pragma once
 #include "cli/common/cluster_session.h"
 
+/* Fail if the namespace does not exist. NULL passes. */
+int cli_require_namespace(struct cli_session *s, const char *ns, struct dc_err *err);
 /* Fail if the object does not exist. A NULL name passes. */
 int cli_require_object(struct cli_session *s, enum dc_kube_kind kind, const char *name,
                        struct dc_err *err);

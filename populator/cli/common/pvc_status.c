@@ -15,10 +15,12 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
+#include "kube/patch.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/wrong_api_group.h"
+#include "shared/source_spec/content_record.h"
 
 /* Estimates above 100 hours are meaningless, and are not shown. */
 #define ETA_MAX_S 360000
@@ -94,7 +96,7 @@ static bool read_without_population(const json_t *claim, struct cli_claim *ret)
     if (!dc_is_our_claim(claim)) {
         ret->phase = "Failed";
         ret->reason = "InvalidSource";
-        ret->message = DC_WRONG_GROUP_MESSAGE;
+        ret->message = dc_explain_wrong_group(claim);
     }
     return true;
 }
@@ -121,6 +123,7 @@ bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_m
         .ns = dc_json_text_or_empty(object, "metadata.namespace"),
         .name = dc_json_text_or_empty(object, "metadata.name"),
         .waiting_s = age_s(claim ? claim : object, "metadata.creationTimestamp", now_ms),
+        .pvc = claim,
         .failing_s = age_s(status, "failingSince", now_ms),
     };
     if (!status)
@@ -138,6 +141,15 @@ bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_m
     ret->message = dc_json_text_or_empty(condition, "message");
     ret->last_error = dc_json_text_or_empty(status, "lastError");
     return true;
+}
+
+json_t *cli_read_content(const json_t *claim)
+{
+    /* Until the finalizer is removed, the annotation can only be a copy from another PVC. */
+    if (!dc_json_text_is(claim, "status.phase", "Bound") ||
+        dc_kube_has_finalizer(claim, DC_CLAIM_FINALIZER))
+        return NULL;
+    return dc_read_content_record(claim);
 }
 
 static bool phase_is(const struct cli_claim *c, const char *phase)
@@ -199,20 +211,23 @@ json_t *cli_claim_json(const struct cli_claim *c)
 {
     uint64_t eta_s = 0;
     bool has_eta = cli_claim_eta(c, &eta_s);
+    dc_autojson json_t *content = cli_claim_is_done(c) ? cli_read_content(c->pvc) : NULL;
+    const enum dc_content_match match = dc_compare_content(content, c->import);
 
     return json_pack(
-        "{ss ss ss so sI so so so ss ss ss ss ss}", "namespace", c->ns, "name", c->name,
+        "{ss ss ss so sI so so so ss ss ss ss ss sO* so*}", "namespace", c->ns, "name", c->name,
         "phase", c->phase, "percent", c->percent >= 0 ? json_real(c->percent) : json_null(),
         "done", (json_int_t)c->done, "total", number_or_null(c->total > 0, c->total), "rate",
         number_or_null(c->rate > 0 && cli_claim_is_copying(c), c->rate), "eta_seconds",
         number_or_null(has_eta, eta_s), "node", c->node, "reason", c->reason, "message",
-        c->message, "last_error", c->last_error, "state", dc_state_name(c->state));
+        c->message, "last_error", c->last_error, "state", dc_state_name(c->state), "content",
+        content, "outdated",
+        match == DC_CONTENT_UNKNOWN ? NULL : json_boolean(match != DC_CONTENT_CURRENT));
 }
 
 /* --- Lists of PVCs --- */
 
-/* Return a new JSON object that maps "namespace/name" to each of the objects. */
-static json_t *index_by_name(const json_t *objects)
+json_t *cli_index_by_name(const json_t *objects)
 {
     dc_autojson json_t *map = json_object();
     json_t *object;
@@ -238,8 +253,8 @@ static void add_claim(struct cli_claim_list *s, const json_t *claim, const json_
 int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
                         struct cli_claim_list *ret, struct dc_err *err)
 {
-    dc_autojson json_t *of_claims = index_by_name(claims),
-                       *of_populations = index_by_name(populations);
+    dc_autojson json_t *of_claims = cli_index_by_name(claims),
+                       *of_populations = cli_index_by_name(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list s = {0};
     const char *key;
     json_t *object;
@@ -257,6 +272,18 @@ int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t
     *ret = s;
     s = (struct cli_claim_list){0};
     return 0;
+}
+
+void cli_claim_list_add_imports(struct cli_claim_list *s, const json_t *imports)
+{
+    dc_autojson json_t *by_name = cli_index_by_name(imports);
+
+    for (struct cli_claim *c = s->claims; c < s->claims + s->n; c++) {
+        if (!dc_is_our_claim(c->pvc) || strcmp(dc_claim_source_kind(c->pvc), "Import") != 0)
+            continue;
+        dc_autofree char *key = dc_asprintf("%s/%s", c->ns, dc_claim_source_name(c->pvc));
+        c->import = json_object_get(by_name, key);
+    }
 }
 
 void cli_claim_list_done(struct cli_claim_list *s)

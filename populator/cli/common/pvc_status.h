@@ -39,6 +39,8 @@ struct cli_claim {
     int64_t waiting_s; /* Age of the PVC, or -1 if unknown. */
     int64_t failing_s; /* Time since status.failingSince, or -1 if the PVC is not failing. */
     enum dc_state state;
+    const json_t *pvc;    /* NULL if only the Population exists. */
+    const json_t *import; /* NULL unless cli_claim_list_add_imports() has found it. */
 };
 
 /*
@@ -47,6 +49,9 @@ struct cli_claim {
  */
 bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
                     struct cli_claim *ret);
+
+/* Return the content record of a populated PVC as a new reference, or NULL if there is none. */
+json_t *cli_read_content(const json_t *claim);
 
 bool cli_claim_is_done(const struct cli_claim *c);
 bool cli_claim_has_failed(const struct cli_claim *c);
@@ -68,6 +73,9 @@ json_t *cli_claim_json(const struct cli_claim *c);
 
 /* --- Lists of PVCs --- */
 
+/* Return a new JSON object that maps "namespace/name" to each of the objects. */
+json_t *cli_index_by_name(const json_t *objects);
+
 /* Selects the PVCs to show. Strings are borrowed. */
 struct cli_scope {
     const char *ns;   /* NULL for all namespaces. */
@@ -87,6 +95,8 @@ struct cli_claim_list {
  */
 int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
                         struct cli_claim_list *ret, struct dc_err *err);
+/* Link the PVCs to their Imports, to detect outdated ones. The array must outlive the list. */
+void cli_claim_list_add_imports(struct cli_claim_list *s, const json_t *imports);
 void cli_claim_list_done(struct cli_claim_list *s);
 
 /*

@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
+#include "cli/common/controller_lease.h"
 #include "cli/common/text_output.h"
 #include "copy/report.h"
 
@@ -23,6 +24,8 @@
 #define OUTAGE_NS (120 * DC_NS_PER_S)
 /* Minimum interval between routine lines when standard error is not a terminal. */
 #define LOG_INTERVAL_NS (10 * DC_NS_PER_S)
+/* How often a waiting command checks that a controller is running. */
+#define LEASE_CHECK_NS (20 * DC_NS_PER_S)
 /* The first character of a state that is a routine step. */
 #define STEP_MARKER '\r'
 
@@ -57,6 +60,19 @@ void cli_set_interrupt_message(struct cli_session *s, const char *fmt, ...)
     va_start(args, fmt);
     (void)vsnprintf(s->interrupt_message, sizeof s->interrupt_message, fmt, args);
     va_end(args);
+}
+
+void cli_warn_if_no_controller(struct cli_session *s)
+{
+    DC_AUTO(cli_api_call_done) struct cli_api_call lease = {0};
+
+    if (s->has_no_controller)
+        return;
+    cli_find_controller_lease(s, &lease);
+    s->has_no_controller = cli_is_controller_stopped(&lease, dc_clock_wall_ms());
+    if (s->has_no_controller)
+        cli_notify(s, "warning: no Decant controller is running, so nothing is populated or "
+                      "backed up. Ask an administrator to run `kubectl decant doctor`");
 }
 
 static bool is_outage(const struct dc_err *err)
@@ -120,7 +136,7 @@ static void print_state(struct cli_session *s, const char *state)
 enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg,
                            uint64_t until_ns, struct dc_err *err)
 {
-    uint64_t answered_ns = dc_clock_ns();
+    uint64_t answered_ns = dc_clock_ns(), lease_checked_ns = answered_ns;
 
     if (s->state_printed_ns == 0)
         s->state_printed_ns = answered_ns;
@@ -140,6 +156,10 @@ enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg
             answered_ns = now_ns;
         }
         print_state(s, state.data);
+        if (answered_ns - lease_checked_ns >= LEASE_CHECK_NS) {
+            lease_checked_ns = answered_ns;
+            cli_warn_if_no_controller(s);
+        }
         if (until_ns > 0 && now_ns >= until_ns)
             (void)dc_fail(err, DC_TIMEOUT, 0, "no progress for %" PRIu64 " s (--patience): %s",
                           s->settings->stall_timeout_s,

@@ -32,6 +32,9 @@ void cli_describe_transfer(struct cli_session *s, uint64_t done, uint64_t total,
 enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg,
                            uint64_t until_ns, struct dc_err *err);
 
+/* Print a warning, at most once, if the Lease shows that no controller is running. */
+void cli_warn_if_no_controller(struct cli_session *s);
+
 /* Record what continues in the cluster if the command stops waiting, and how to cancel it. */
 void cli_set_interrupt_message(struct cli_session *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));

@@ -14,6 +14,7 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "cli/common/cluster_session.h"
+#include "cli/common/controller_lease.h"
 #include "kube/client.h"
 #include "runtime/progress_state.h"
 
@@ -214,8 +215,6 @@ bool cli_is_installed_by_helm(const struct cli_observation *s);
  * installed.
  */
 const char *cli_install_advice(const struct cli_observation *s);
-/* Return the milliseconds since the Lease expired, or a negative value if it is still held. */
-int64_t cli_lease_stale_ms(const json_t *lease, int64_t now_ms);
 /* Whether a controller holds an unexpired leader election Lease. */
 bool cli_has_leader(const struct cli_observation *s);
 /*

@@ -15,9 +15,6 @@
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
 
-/* Tolerated clock skew between this computer and the cluster. */
-#define SKEW_MS 5000
-
 /* --- Pods --- */
 
 static bool is_pod_of(const json_t *pod, const char *program)
@@ -61,16 +58,6 @@ void cli_report_unready_pod(const json_t *pod, const char *topic, struct cli_fin
 }
 
 /* --- The controller --- */
-
-int64_t cli_lease_stale_ms(const json_t *lease, int64_t now_ms)
-{
-    int64_t renewed_ms, duration_ms = dc_json_int(lease, "spec.leaseDurationSeconds") * 1000;
-
-    if (!dc_json_text_or_empty(lease, "spec.holderIdentity")[0] ||
-        !dc_clock_parse(dc_json_text_or_empty(lease, "spec.renewTime"), &renewed_ms))
-        return now_ms;
-    return now_ms - renewed_ms - duration_ms - SKEW_MS;
-}
 
 bool cli_has_leader(const struct cli_observation *s)
 {

@@ -14,7 +14,9 @@
 #include "cli/common/pvc_status.h"
 #include "cli/common/stale_failure.h"
 #include "cli/common/wait.h"
+#include "cli/populate/verify_content.h"
 #include "kube/object.h"
+#include "kube/patch.h"
 
 /*
  * How long to ignore the previous failure after a retry. Older controllers do not set
@@ -136,6 +138,26 @@ static void report_failure(const struct cli_session *s, const struct cli_claim *
         (void)dc_fail(err, DC_PRECONDITION, 0, "PVC %s is not populated", c->name);
 }
 
+static enum cli_progress check_content(struct cli_population *p, const json_t *claim,
+                                       struct dc_buf *state, struct dc_err *err)
+{
+    struct cli_session *s = &p->session;
+
+    if (!p->spec) /* decant retry does not specify a source. */
+        return CLI_DONE;
+    cli_describe_step(state, "waiting for the controller to record the PVC's content");
+    if (p->was_bound && dc_kube_has_finalizer(claim, DC_CLAIM_FINALIZER))
+        return CLI_WAITS;
+    const enum cli_progress progress =
+        cli_verify_content(s, claim, p->pvc.source_kind, p->spec, p->was_bound, err);
+    if (progress != CLI_DONE || !p->was_bound)
+        return progress;
+    if (p->pvc.source_kind == DC_KUBE_IMPORT && cli_verify_version(s, claim, p->spec, err) != 0)
+        return CLI_FAILED;
+    cli_notify(s, "PVC %s already exists, and is left unchanged", dc_name(claim));
+    return CLI_DONE;
+}
+
 static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_population *p = arg;
@@ -160,7 +182,7 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
             c.name, c.name, s->kubectl_options, c.name, s->kubectl_options);
     if (dc_json_text_is(claim, "status.phase", "Bound") && cli_claim_is_done(&c)) {
         if (cli_check_populated(s, claim, err) == 0)
-            return CLI_DONE;
+            return check_content(p, claim, state, err);
     } else if (!cli_claim_has_failed(&c)) {
         p->stale_until_ns = 0;
         describe_claim(s, &c, state);
@@ -179,12 +201,12 @@ int cli_await_population(struct cli_population *p, struct dc_err *err)
 {
     struct cli_session *s = &p->session;
     const char *name = s->settings->claim;
+    const bool waits = !s->settings->no_wait || p->was_bound;
     char result[512];
 
-    if (!s->settings->no_wait && cli_wait(s, check_claim, p, 0, err) != CLI_DONE)
+    if (waits && cli_wait(s, check_claim, p, 0, err) != CLI_DONE)
         return -1;
-    (void)snprintf(result, sizeof result, "PVC %s is %spopulated", name,
-                   s->settings->no_wait ? "being " : "");
+    (void)snprintf(result, sizeof result, "PVC %s is %spopulated", name, waits ? "" : "being ");
     return cli_print_result(s->settings->output, name, result, err);
 }
 
@@ -244,10 +266,9 @@ static int reuse_claim(struct cli_population *p, const json_t *claim, json_t *so
             err, DC_EXISTS, 0,
             "PVC %s already exists with different settings. Choose another name for --to",
             dc_name(claim));
-    if (is_bound) {
-        cli_notify(s, "PVC %s already exists, and is left unchanged", dc_name(claim));
+    p->was_bound = is_bound;
+    if (is_bound)
         return 0;
-    }
     if (same_spec)
         return cli_request_retry(p, err);
     if (json_object_set(source, "spec", p->spec) != 0)

@@ -15,6 +15,7 @@
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "cli/common/cluster_session.h"
+#include "cli/common/preflight.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/stale_failure.h"
 #include "cli/common/text_output.h"
@@ -23,6 +24,8 @@
 
 /* Changes within this interval are combined into one redraw. */
 #define DRAW_EVERY_MS 150u
+/* A backup can become overdue without any change to an object. */
+#define CHECK_CLOCK_MS 10000u
 
 enum { CLAIMS, POPULATIONS, WATCHES };
 
@@ -32,7 +35,7 @@ struct follow {
     enum cli_output output;
     struct dc_kube_watch *watch[WATCHES];
     struct cli_protection_watch protection;
-    struct dc_loop_timer timer;
+    struct dc_loop_timer timer, clock_timer;
     struct cli_text format; /* Output settings. `columns` is 0 without a terminal. */
     size_t drawn_rows;      /* Number of terminal rows that the previous table occupies. */
     json_t *reported; /* Maps "namespace/name" to the line last printed for that object. */
@@ -192,6 +195,14 @@ static void schedule_redraw(struct follow *f)
         dc_loop_timer_arm(f->session->loop, &f->timer, DRAW_EVERY_MS);
 }
 
+static void on_clock_timer(struct dc_loop_timer *t)
+{
+    struct follow *f = dc_container_of(t, struct follow, clock_timer);
+
+    schedule_redraw(f);
+    dc_loop_timer_arm(f->session->loop, t, CHECK_CLOCK_MS);
+}
+
 static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
 {
     (void)change, (void)old, (void)now;
@@ -249,6 +260,8 @@ static int start_watches(struct follow *f, const char *selector, struct dc_err *
         if (dc_kube_watch_start(f->session->kube, &spec, &events, &f->watch[i], err) != 0)
             return -1;
     }
+    if (!selector)
+        dc_loop_timer_arm(f->session->loop, &f->clock_timer, CHECK_CLOCK_MS);
     return dc_loop_run(f->session->loop, err);
 }
 
@@ -266,6 +279,7 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
                        .scope = place,
                        .output = output,
                        .timer.fire = on_redraw_timer,
+                       .clock_timer.fire = on_clock_timer,
                        .format.namespaces = !place->ns,
                        .format.color = cli_wants_color(),
                        .code = COPY_EXIT_INTERRUPTED,
@@ -277,6 +291,7 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
     else if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
         f.code = COPY_EXIT_INTERNAL;
     dc_loop_timer_disarm(s->loop, &f.timer);
+    dc_loop_timer_disarm(s->loop, &f.clock_timer);
     dc_autojson json_t *done =
         f.code == COPY_EXIT_OK
             ? json_incref(dc_kube_cache_get(dc_kube_watch_cache(f.watch[CLAIMS]), place->ns,
@@ -325,13 +340,20 @@ static int fetch_list(struct cli_session *s, const struct cli_scope *place,
 static int print_status(struct cli_session *s, const struct cli_scope *place,
                         enum cli_output output, struct dc_err *err)
 {
-    dc_autojson json_t *claims = NULL, *populations = NULL;
+    dc_autojson json_t *claims = NULL, *populations = NULL, *imports = NULL;
+    struct dc_err why = {0};
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
 
     if (fetch_list(s, place, DC_KUBE_PVC, &claims, err) != 0 ||
         fetch_list(s, place, DC_KUBE_POPULATION, &populations, err) != 0 ||
         cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, err) != 0)
         return -1;
+    if (json_array_size(claims) == 0 && cli_require_namespace(s, place->ns, err) != 0)
+        return -1;
+    if (shown.n > 0 && fetch_list(s, &(struct cli_scope){.ns = place->ns}, DC_KUBE_IMPORT,
+                                  &imports, &why) != 0)
+        cli_notify(s, "outdated PVCs are not marked: %s", why.msg);
+    cli_claim_list_add_imports(&shown, imports);
     if (place->name && shown.n == 0)
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "namespace %s has no PVC %s that references an Import, Clone or Upload",
@@ -362,6 +384,7 @@ enum copy_exit cli_status(const struct cli_settings *settings)
             .name = settings->claim,
         };
 
+        cli_warn_if_no_controller(&s);
         if (settings->watch)
             code = watch_attempts(&s, &place, (enum cli_output)settings->output, &err);
         else

@@ -3,11 +3,14 @@
  * cli/status/status_protection.c - the snapshots, schedules, backups and restores in decant
  * status.
  */
+#include <string.h>
+
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "cli/common/pvc_status.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
+#include "runtime/schedule/schedule.h"
 
 const enum dc_kube_kind cli_protection_kinds[] = {
     DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADRESTORE};
@@ -41,13 +44,37 @@ static const char *get_health(const json_t *object, const json_t **ret_condition
     return "InProgress";
 }
 
+/*
+ * Conditions are not updated while no controller runs, so compare the deadline with the clock.
+ * Returns a new condition if it has passed, and otherwise NULL.
+ */
+static json_t *make_overdue_condition(enum dc_kube_kind kind, const json_t *object)
+{
+    const bool is_backup = kind == DC_KUBE_VOLUMEEXPORT;
+    const char *path = is_backup ? "status.backupDeadline" : "status.overdueTime";
+    const int64_t deadline_s = dc_time_s(object, path);
+
+    if (deadline_s == 0 || dc_clock_wall_ms() / 1000 <= deadline_s ||
+        dc_json_bool(object, "spec.suspend"))
+        return NULL;
+    return json_pack("{ss so}", "reason", "Overdue", "message",
+                     json_sprintf("a %s has been overdue since %s",
+                                  is_backup ? "backup" : "snapshot",
+                                  dc_json_str(object, path)));
+}
+
 bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t *object)
 {
     const json_t *condition;
     const char *health = get_health(object, &condition);
     const struct dc_activity activity = dc_activity_of(object);
     const enum dc_state state = dc_state_at(&activity, dc_clock_wall_ms(), DC_STUCK_MS);
+    dc_autojson json_t *overdue = make_overdue_condition(kind, object);
 
+    if (overdue && strcmp(health, "Failing") != 0) {
+        health = "Failing";
+        condition = overdue;
+    }
     /* Hide finished scheduled snapshots, since their schedule has its own row. */
     if (dc_json_label(object, DC_LABEL_SCHEDULE) &&
         (dc_json_bool(object, "status.readyToUse") ||
@@ -60,6 +87,20 @@ bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t
                                 dc_state_name(state), "reason",
                                 dc_json_text_or_empty(condition, "reason"), "message",
                                 dc_json_text_or_empty(condition, "message"))) == 0;
+}
+
+static void mark_schedules_unknown(json_t *items)
+{
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (items, i, item)
+        if (dc_json_text_is(item, "health", "OK") &&
+            (dc_json_text_is(item, "type", "schedule") ||
+             dc_json_text_is(item, "reason", "OnSchedule")))
+            (void)json_object_update_new(item, json_pack("{ss ss ss}", "health", "Unknown",
+                                                         "reason", "NoController", "message",
+                                                         "no controller is running"));
 }
 
 int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, struct dc_err *err)
@@ -81,6 +122,8 @@ int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, str
             if (!cli_add_protection_item(items, kinds[k], json_array_get(objects, i)))
                 return dc_fail(err, DC_NO_MEMORY, 0, "status");
     }
+    if (s->has_no_controller)
+        mark_schedules_unknown(items);
     *ret = dc_steal(items);
     return 0;
 }

@@ -14,6 +14,8 @@
 #include "base/text/text.h"
 #include "cli/common/text_output.h"
 #include "copy/progress.h"
+#include "kube/object.h"
+#include "shared/source_spec/content_record.h"
 
 enum {
     BAR = 20,
@@ -167,8 +169,39 @@ static void write_row(const struct cli_text *how, const struct widths *w,
     write_cells(w, cells, how->color ? choose_color(c) : NULL, out);
 }
 
+static char *describe_outdated_content(const struct cli_claim *c)
+{
+    dc_autojson json_t *content = cli_read_content(c->pvc);
+    const enum dc_content_match match = dc_compare_content(content, c->import);
+    const char *source = dc_json_text_or_empty(content, "source");
+
+    if (match == DC_CONTENT_OTHER_VERSION)
+        return dc_asprintf("Outdated: %s has changed since this PVC was populated", source);
+    if (match != DC_CONTENT_OTHER_SPEC)
+        return NULL;
+    return dc_asprintf("Outdated: Import %s has changed since this PVC was populated from %s",
+                       dc_name(c->import), source);
+}
+
+static void write_content(const struct cli_claim *c, struct dc_buf *out)
+{
+    static const char *const fields[][2] = {{"source", "Source:"},
+                                            {"version", "Version:"},
+                                            {"digest", "Digest:"},
+                                            {"time", "Populated:"}};
+    dc_autojson json_t *content = cli_read_content(c->pvc);
+
+    (void)dc_buf_adds(out, content ? "\n" : "");
+    for (size_t i = 0; i < DC_LEN(fields); i++) {
+        if (!dc_json_str(content, fields[i][0]))
+            continue;
+        cli_text_cell(out, fields[i][1], strlen("Populated:"));
+        cli_text_wrap(out, dc_json_str(content, fields[i][0]), 0, 0);
+    }
+}
+
 /*
- * Return why the PVC is stuck or waiting, or else its last error, or NULL. The caller frees the
+ * Return why the PVC is stuck, waiting or outdated, or else its last error, or NULL. The caller frees the
  * text.
  */
 static char *format_detail(const struct cli_claim *c)
@@ -182,7 +215,7 @@ static char *format_detail(const struct cli_claim *c)
         return dc_asprintf("%s: %s", c->reason, c->message);
     if (!cli_claim_is_done(c) && c->last_error[0])
         return dc_asprintf("before: %s", c->last_error);
-    return NULL;
+    return cli_claim_is_done(c) ? describe_outdated_content(c) : NULL;
 }
 
 static void write_summary(const struct cli_claim *claims, size_t n, struct dc_buf *out)
@@ -194,10 +227,10 @@ static void write_summary(const struct cli_claim *claims, size_t n, struct dc_bu
         size_t same = 0;
         bool first = true;
 
-        for (size_t k = 0; k < n; k++) {
+        for (size_t k = 0; first && k < n; k++) {
             bool is = strcmp(claims[k].phase, claims[i].phase) == 0;
 
-            first = first && !(is && k < i);
+            first = !(is && k < i);
             same += is;
         }
         if (!first)
@@ -289,6 +322,8 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
         (void)dc_buf_adds(&page, "no PVC references an Import, Clone or Upload\n");
     else
         cli_format_status_table(&how, s->claims, s->n, &page);
+    if (place->name && s->n == 1 && cli_claim_is_done(s->claims))
+        write_content(s->claims, &page);
     cli_format_protection(&how, s->protection, &page);
     cli_format_kept_volumes(&how, s->kept_volumes, &page);
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : cli_print(page.data, err);
