@@ -53,13 +53,14 @@ spec:
             - --agent=decant-agents.decant-system.svc:9443
             # Also there: the worker pods, by name.
             - --workers=decant-workers.decant-volumes.svc:9443
-            # For the API server, which calls only with deploy/cdi/virtctl.
-            - --api-listen=[::]:8444
+            # For the API server, which calls only with deploy/cdi/virtctl. The firewalls of private
+            # GKE and EKS clusters admit this port, because kubelet uses it too.
+            - --api-listen=[::]:10250
             # Metrics and health, for kubelet and Prometheus.
             - --http=[::]:9810
           ports:
             - {name: https, containerPort: 8443}
-            - {name: api, containerPort: 8444}
+            - {name: api, containerPort: 10250}
             - {name: http, containerPort: 9810}
           readinessProbe:
             httpGet: {path: /readyz, port: http}

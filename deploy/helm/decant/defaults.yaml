@@ -118,6 +118,7 @@ worker:
 gateway:
   enabled: true # Install the gateway and its roles.
   url: "" # URL that clients use, as `https://upload.example.org`. Default: the Ingress' first host, otherwise the Service inside the cluster.
+  apiPort: 0 # Port on which the API server reaches the pods with `cdi.enabled`. Default: 10250, but an upgrade keeps a port that works.
   replicas: 2 # Every replica serves every request.
   extraArgs: [] # Additional options of decant-gateway.
   extraEnv: [] # Additional environment variables, as in a container's `env`.

@@ -25,3 +25,21 @@
 {{- $_ := set $spec "rules" $rules -}}
 {{- with $values.tls }}{{ $_ := set $spec "tls" . }}{{ end -}}
 {{- end -}}
+
+{{/*
+decant.apiPort: the gateway's port for the API server. An upgrade keeps the current port if the APIService is
+available, because a firewall may admit only that one.
+*/}}
+{{- define "decant.apiPort" -}}
+{{- $port := 10250 -}}
+{{- if .Values.cdi.enabled -}}
+  {{- $api := lookup "apiregistration.k8s.io/v1" "APIService" "" "v1beta1.upload.cdi.kubevirt.io" -}}
+  {{- $gateway := lookup "apps/v1" "Deployment" .Release.Namespace (include "decant.renamed" (dict "root" . "name" "decant-gateway")) -}}
+  {{- range dig "status" "conditions" list $api -}}
+    {{- if and $gateway (eq .type "Available") (eq .status "True") -}}
+      {{- range (first $gateway.spec.template.spec.containers).ports }}{{ if eq .name "api" }}{{ $port = .containerPort }}{{ end }}{{ end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- .Values.gateway.apiPort | default $port | int -}}
+{{- end -}}

@@ -6,6 +6,7 @@ defaults.yaml or the subcharts' CRDs: deploy/helm/sync copies them, and a linter
 {{/* decant.file: the text of manifests/FILE with the release's namespaces. (dict "root" . "file" FILE) */}}
 {{- define "decant.file" -}}
 {{- $text := .root.Files.Get (printf "manifests/%s" .file) | required (printf "the chart has no manifests/%s" .file) -}}
+{{- if eq .file "gateway/deployment.yaml" }}{{ $text = replace "10250" (include "decant.apiPort" .root) $text }}{{ end -}}
 {{- $text | replace "decant-system" .root.Release.Namespace
           | replace "decant-volumes" .root.Values.volumesNamespace
           | replace "/var/lib/kubelet" .root.Values.node.kubeletDir -}}
