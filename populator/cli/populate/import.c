@@ -114,8 +114,14 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
                       cli_advise_import(p->session.settings, import, advice));
         return CLI_FAILED;
     }
-    (void)dc_buf_adds(state, probed ? dc_json_text_or_empty(probed, "message")
-                                    : "waiting for Decant to inspect the source");
+    /* Without node agents, the source is first read by the worker pod that populates the PVC. */
+    p->has_no_agent = dc_json_text_is(probed, "reason", "NoAgent");
+    if (p->has_no_agent)
+        return CLI_DONE;
+    if (probed)
+        cli_describe_condition(probed, state);
+    else
+        cli_describe_step(state, "waiting for Decant to inspect the source");
     return CLI_WAITS;
 }
 
@@ -163,7 +169,7 @@ static int inspect_source(struct cli_population *p, struct dc_err *err)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     if (p->pvc.bytes > 0)
         return 0;
-    if (s->dry_run && cause.kind != DC_OK)
+    if ((s->dry_run || p->has_no_agent) && cause.kind != DC_OK)
         cli_notify(&p->session, "cannot inspect the source from this computer: %s", cause.msg);
     p->code = COPY_EXIT_USAGE;
     return dc_fail(err, DC_BAD_INPUT, 0,

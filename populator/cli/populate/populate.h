@@ -20,7 +20,8 @@ struct cli_population {
     int (*inspect)(struct cli_population *p, struct dc_err *err);
     /* Exit code of a failure, or COPY_EXIT_OK to derive it from the error. */
     enum copy_exit code;
-    bool was_bound; /* The PVC had its PV before this command started. */
+    bool has_no_agent; /* No node agent was available to inspect the source. */
+    bool was_bound;    /* The PVC had its PV before this command started. */
 
     /* Identifies the failure from before the retry, which is ignored for a limited time. */
     char stale_failure[CLI_FAILURE_ID_SIZE];
