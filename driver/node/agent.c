@@ -200,8 +200,8 @@ static int serve_http(struct dc_agent *agent, const struct dc_agent_config *conf
 {
     if (!config->http_endpoint)
         return 0;
-    return dc_node_http_start(config->http_endpoint, agent->table, agent->writers,
-                              agent->metrics, agent->sandboxing.mode,
+    return dc_node_http_start(config->http_endpoint, agent->kubelet_dir, agent->table,
+                              agent->writers, agent->metrics, agent->sandboxing.mode,
                               agent->missing_sandbox_features, &agent->http, err);
 }
 

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/http.c - the agent's /metrics, /healthz, /readyz and /confinement endpoints.
+ * node/http.c - the agent's HTTP endpoints for metrics, health checks and decant doctor.
  *
  * Health checks never block, so that they still respond when the agent hangs.
  */
 #include "node/http.h"
 
+#include <glob.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/text/json.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "web/http_server.h"
@@ -19,6 +22,7 @@
 enum { OK = 200, UNAVAILABLE = 503 };
 
 struct dc_node_http {
+    const char *kubelet_dir;
     struct dc_table *table;
     struct dc_loop_threads *writers;
     struct dc_node_metrics *metrics;
@@ -28,7 +32,7 @@ struct dc_node_http {
     _Atomic bool ready;
     /* Since when every check has found the job table locked, or 0 if it was last free. */
     _Atomic uint64_t locked_since_ns;
-    struct dc_web_route routes[5];
+    struct dc_web_route routes[6];
 };
 
 static int answer_health(struct dc_buf *ret)
@@ -106,7 +110,36 @@ static int answer_sandboxing(void *arg, struct dc_buf *ret, struct dc_err *err)
     return OK;
 }
 
-int dc_node_http_start(const char *endpoint, struct dc_table *table,
+/* Appends the paths that match `pattern`, relative to a subdirectory of kubelet's directory. */
+static void list_sockets(const char *kubelet_dir, const char *subdirectory, const char *pattern,
+                         json_t *names)
+{
+    dc_autofree char *path = dc_asprintf("%s/%s/%s", kubelet_dir, subdirectory, pattern);
+    glob_t found = {0};
+
+    if (path && glob(path, GLOB_NOESCAPE, NULL, &found) == 0)
+        for (size_t i = 0; i < found.gl_pathc; i++)
+            (void)json_array_append_new(
+                names, json_string(found.gl_pathv[i] +
+                                   strnlen(found.gl_pathv[i], strlen(path) - strlen(pattern))));
+    globfree(&found);
+}
+
+/* Reports the sockets of CSI drivers, so that `decant doctor` can detect a wrong directory. */
+static int answer_drivers(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    const struct dc_node_http *h = arg;
+    dc_autojson json_t *page = json_pack("{ss s[]}", "kubeletDir", h->kubelet_dir, "sockets");
+
+    (void)err;
+    list_sockets(h->kubelet_dir, "plugins_registry", "*", json_object_get(page, "sockets"));
+    list_sockets(h->kubelet_dir, "plugins", "*/csi.sock", json_object_get(page, "sockets"));
+    dc_autofree char *text = page ? dc_json_text(page) : NULL;
+    dc_buf_addf(ret, "%s\n", text ? text : "{}");
+    return text ? OK : UNAVAILABLE;
+}
+
+int dc_node_http_start(const char *endpoint, const char *kubelet_dir, struct dc_table *table,
                        struct dc_loop_threads *writers, struct dc_node_metrics *m,
                        enum dc_sandboxing sandboxing, unsigned missing_parts,
                        struct dc_node_http **ret, struct dc_err *err)
@@ -116,6 +149,7 @@ int dc_node_http_start(const char *endpoint, struct dc_table *table,
     if (!h)
         return dc_fail(err, DC_NO_MEMORY, 0, "HTTP endpoint");
     *h = (struct dc_node_http){
+        .kubelet_dir = kubelet_dir,
         .table = table,
         .writers = writers,
         .metrics = m,
@@ -128,6 +162,8 @@ int dc_node_http_start(const char *endpoint, struct dc_table *table,
                    {"/readyz", "200 while fills are taken", NULL, answer_readyz, h, false},
                    {"/confinement", "the parts of the confinement that are missing",
                     "application/json", answer_sandboxing, h, false},
+                   {"/drivers", "the CSI sockets in kubelet's directory", "application/json",
+                    answer_drivers, h, .may_block = true},
                    {0}},
     };
     if (dc_web_start(endpoint, h->routes, &h->web, err) != 0)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/http.h - the agent's /metrics, /healthz, /readyz and /confinement endpoints.
+ * node/http.h - the agent's HTTP endpoints for metrics, health checks and decant doctor.
  *
  * /healthz returns 503 if a writer thread or the job table has been stuck for a second, so that
  * a restart would help. /readyz returns 503 unless the agent accepts fills. The body lists one
@@ -19,7 +19,7 @@ struct dc_node_http;
  * Listens on `endpoint` ("ADDRESS:PORT"). The arguments are borrowed and must outlive the
  * server.
  */
-int dc_node_http_start(const char *endpoint, struct dc_table *table,
+int dc_node_http_start(const char *endpoint, const char *kubelet_dir, struct dc_table *table,
                        struct dc_loop_threads *writers, struct dc_node_metrics *metrics,
                        enum dc_sandboxing sandboxing, unsigned missing_parts,
                        struct dc_node_http **ret, struct dc_err *err);

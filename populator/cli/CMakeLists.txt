@@ -41,6 +41,7 @@ decant_room(cli
         common/manifests.c common/missing_kind.c common/new_pvc.c common/object_name.c
         common/preflight.c common/pvc_status.c common/stale_failure.c common/text_output.c
         common/controller_lease.c common/wait.c
+        doctor/check_kubelet_dir.c doctor/check_snapshot_controller.c doctor/namespace_user.c
         doctor/check_bundled_agents.c doctor/check_crds.c doctor/check_install.c
         doctor/check_leftovers.c doctor/check_pods.c doctor/check_rollouts.c
         doctor/check_sandbox.c doctor/check_storage.c doctor/check_stuck_objects.c

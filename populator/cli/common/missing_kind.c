@@ -13,7 +13,7 @@
 #include "kube/get_text.h"
 #include "runtime/features.h"
 
-static bool is_group_missing(struct cli_session *s, const char *group)
+bool cli_is_group_missing(struct cli_session *s, const char *group)
 {
     dc_autobuf struct dc_buf text = DC_BUF(4 * DC_MIB);
     dc_autojson json_t *list = NULL;
@@ -37,7 +37,7 @@ void cli_explain_missing_kind(struct cli_session *s, struct cli_api_call *q)
     if (q->answer != DC_KUBE_DENIED &&
         (q->answer != DC_KUBE_NOT_FOUND || dc_json_str(q->body, "details.name")))
         return;
-    if (!is_group_missing(s, r->group))
+    if (!cli_is_group_missing(s, r->group))
         return;
     q->answer = is_list ? DC_KUBE_NOT_FOUND : DC_KUBE_INVALID;
     dc_err_clear(&q->err);

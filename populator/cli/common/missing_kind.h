@@ -12,3 +12,5 @@
  * otherwise, so that callers do not mistake the missing kind for a missing object.
  */
 void cli_explain_missing_kind(struct cli_session *s, struct cli_api_call *q);
+/* Whether the API server definitely does not serve this API group. Any user can find out. */
+bool cli_is_group_missing(struct cli_session *s, const char *group);

@@ -92,7 +92,9 @@ enum cli_listed {
     CLI_CSINODES,
     CLI_DAEMONSETS,
     CLI_BUNDLE_PODS,
+    CLI_SNAPSHOT_CLASSES,
     CLI_PLUGIN_PODS,
+    CLI_DEPLOYMENTS, /* Listed only if cli_find_per_node_snapshotter() finds a driver. */
     CLI_LISTS,
 };
 
@@ -168,6 +170,7 @@ struct cli_observation {
      * pods are known.
      */
     struct cli_api_call *sandboxing;
+    struct cli_api_call *driver_sockets; /* Likewise, their responses to GET /drivers. */
 };
 
 void cli_check_crds(const struct cli_observation *s, struct cli_findings *f);
@@ -184,6 +187,8 @@ void cli_check_sandboxing(const struct cli_observation *s, struct cli_findings *
 void cli_check_tls(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_kubelet_dir(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_snapshot_controller(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_devices(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
@@ -230,3 +235,7 @@ void cli_report_unready_pod(const json_t *pod, const char *topic, struct cli_fin
 int64_t cli_sandboxing_port(const json_t *pod);
 /* Whether a DaemonSet runs the node plugin of a CSI driver. */
 bool cli_is_csi_node_plugin(const json_t *daemonset);
+/* Return the DaemonSet that runs the driver's node plugin, or NULL. */
+const json_t *cli_find_plugin_daemonset(const struct cli_observation *s, const char *driver);
+/* Return a driver that has a VolumeSnapshotClass and a csi-snapshotter on each node, or NULL. */
+const char *cli_find_per_node_snapshotter(const struct cli_observation *s);

@@ -238,6 +238,24 @@ static bool lacks_ca_bundle(const json_t *configuration)
     return false;
 }
 
+/* If a gateway is ready, the likely cause is a firewall between the control plane and the nodes. */
+static char *advise_on_unavailable_api(const struct cli_observation *s)
+{
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (s->list[CLI_PODS].body, i, pod) {
+        const json_t *container = json_array_get(dc_json_at(pod, "spec.containers"), 0);
+        const json_t *port = dc_json_find(json_object_get(container, "ports"), "name", "api");
+
+        if (port && dc_json_has_condition(pod, "Ready"))
+            return dc_asprintf("check that your firewall lets the control plane reach the "
+                               "gateway pods on TCP port %lld (Helm: gateway.apiPort)",
+                               (long long)dc_json_int(port, "containerPort"));
+    }
+    return strdup("kubectl describe apiservice " DC_UPLOAD_API_SERVICE);
+}
+
 void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
 {
     const struct cli_api_call *hooks = &s->object[CLI_WEBHOOKS],
@@ -251,6 +269,7 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
     const bool has_api = api->answer == DC_KUBE_DONE &&
                          dc_json_text_is(api->body, "spec.service.name", "decant-upload-api");
     const size_t before = f->n;
+    dc_autofree char *advice = advise_on_unavailable_api(s);
 
     if (has_hooks && is_left)
         cli_add_finding(f, CLI_WRONG, "webhooks", REMOVE,
@@ -264,8 +283,7 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
                         "webhook " DC_UPLOAD_WEBHOOK
                         " has no caBundle, so it rejects PVCs with CDI's annotations");
     if (has_api && (is_left || !dc_json_has_condition(api->body, "Available")))
-        cli_add_finding(f, CLI_WRONG, "webhooks",
-                        is_left ? REMOVE : "kubectl describe apiservice " DC_UPLOAD_API_SERVICE,
+        cli_add_finding(f, CLI_WRONG, "webhooks", is_left ? REMOVE : advice,
                         "APIService " DC_UPLOAD_API_SERVICE
                         " is %s; while it is unavailable, no namespace is deleted completely",
                         is_left ? "left over" : "unavailable");

@@ -15,6 +15,9 @@
 #include "base/time/clock.h"
 #include "cli/common/text_output.h"
 
+/* How long a CSI node plugin may take to register with kubelet. */
+#define REGISTRATION_MS 30000
+
 /* --- Pods --- */
 
 static bool is_pod_of(const json_t *pod, const char *program)
@@ -255,7 +258,8 @@ void cli_check_agents(const struct cli_observation *s, struct cli_findings *f)
         return;
     if (has_only_workers(s)) {
         cli_add_finding(
-            f, CLI_OK, "agents", NULL, "none are installed: worker pods populate all volumes%s",
+            f, CLI_OK, "agents", "to back up workloads to a bucket, install the node agents",
+            "none are installed: worker pods populate all volumes%s",
             json_array_size(s->list[CLI_BUNDLE_PODS].body) > 0 ? " except those of bundles"
                                                                : "");
         return;
@@ -328,7 +332,7 @@ static bool mentions_driver(const char *in, const char *driver)
     return false;
 }
 
-static const json_t *find_plugin_daemonset(const struct cli_observation *s, const char *driver)
+const json_t *cli_find_plugin_daemonset(const struct cli_observation *s, const char *driver)
 {
     const json_t *daemonset;
     size_t i;
@@ -373,6 +377,28 @@ static const json_t *find_plugin_pod_on_node(const struct cli_observation *s,
     return found;
 }
 
+/* A plugin's pod is Ready even if kubelet never sees its socket. */
+static bool check_registration(const struct cli_observation *s, const char *driver,
+                               const json_t *pod, struct cli_findings *f)
+{
+    const char *node = dc_json_text_or_empty(pod, "spec.nodeName");
+    const json_t *ready = dc_json_find(dc_json_at(pod, "status.conditions"), "type", "Ready");
+    int64_t ready_ms;
+
+    if (is_registered(s, driver, node))
+        return true;
+    const bool is_starting =
+        dc_clock_parse(dc_json_text_or_empty(ready, "lastTransitionTime"), &ready_ms) &&
+        s->now_ms - ready_ms < REGISTRATION_MS;
+    cli_add_finding(
+        f, is_starting ? CLI_NOTE : CLI_WRONG, "plugins",
+        "configure the driver with kubelet's --root-dir (for the reference driver, Helm: "
+        "node.kubeletDir)",
+        "driver %s: its node plugin runs on node %s, but has not registered with kubelet",
+        driver, node);
+    return false;
+}
+
 static bool check_pod(const struct cli_observation *s, const char *driver,
                       const json_t *daemonset, const char *node, struct cli_findings *f)
 {
@@ -382,7 +408,9 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
 
     if (!pod && s->list[CLI_PLUGIN_PODS].answer != DC_KUBE_DONE)
         return true; /* The list of pods is incomplete, which cli_check_plugins() reports. */
-    if (pod ? dc_json_has_condition(pod, "Ready") : !is_registered(s, driver, node))
+    if (dc_json_has_condition(pod, "Ready"))
+        return check_registration(s, driver, pod, f);
+    if (!pod && !is_registered(s, driver, node))
         return true;
     dc_autofree char *advice =
         pod ? dc_asprintf("kubectl describe pod -n %s %s; until it runs no volume of the "
@@ -448,7 +476,7 @@ static bool report_unavailable_driver(const struct cli_observation *s, const cha
 static bool check_driver(const struct cli_observation *s, const char *driver,
                          struct cli_findings *f)
 {
-    const json_t *daemonset = find_plugin_daemonset(s, driver), *node;
+    const json_t *daemonset = cli_find_plugin_daemonset(s, driver), *node;
     size_t i;
     bool good = true;
 

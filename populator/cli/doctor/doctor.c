@@ -15,6 +15,7 @@
 #include "cli/common/text_output.h"
 #include "cli/doctor/check.h"
 #include "cli/doctor/class_test/class_test.h"
+#include "cli/doctor/namespace_user.h"
 #include "cli/doctor/observe_stuck_objects.h"
 #include "cli/doctor/support/bundle.h"
 #include "kube/yaml_parse.h"
@@ -69,10 +70,17 @@ static void fetch_lists(struct cli_session *session, struct cli_observation *s)
         [CLI_CSINODES] = {.ref.kind = DC_KUBE_CSINODE},
         [CLI_DAEMONSETS] = {.ref.kind = DC_KUBE_DAEMONSET},
         [CLI_BUNDLE_PODS] = {.ref.kind = DC_KUBE_POD, .label_selector = DC_LABEL_BUNDLE},
+        [CLI_SNAPSHOT_CLASSES] = {.ref.kind = DC_KUBE_SNAPSHOTCLASS},
     };
 
     for (size_t i = 0; i < CLI_PLUGIN_PODS; i++)
         s->list[i].answer = cli_list(session, &lists[i], &s->list[i].body, &s->list[i].err);
+    if (cli_find_per_node_snapshotter(s)) {
+        struct cli_api_call *q = &s->list[CLI_DEPLOYMENTS];
+
+        q->request.ref.kind = DC_KUBE_DEPLOYMENT;
+        q->answer = cli_list(session, &q->request, &q->body, &q->err);
+    }
 }
 
 /*
@@ -123,11 +131,11 @@ static void fetch_plugin_pods(struct cli_session *session, struct cli_observatio
 enum { AGENT_TIMEOUT_MS = 5000 };
 
 /*
- * Query each agent's sandbox status through the API server's pod proxy. Agents cannot publish
+ * Get a status page from each agent through the API server's pod proxy. Agents cannot publish
  * it, because they have no Kubernetes permissions.
  */
-static int fetch_sandbox_status(struct cli_session *session, struct cli_observation *s,
-                                struct dc_err *err)
+static int query_agents(struct cli_session *session, const struct cli_observation *s,
+                        const char *page, struct cli_api_call **ret, struct dc_err *err)
 {
     const size_t pods = json_array_size(s->list[CLI_PODS].body);
     /* Keeps the names alive until the requests finish. */
@@ -138,8 +146,8 @@ static int fetch_sandbox_status(struct cli_session *session, struct cli_observat
     if (pods == 0)
         return 0;
     dc_autofree struct cli_api_call *asked = calloc(pods, sizeof *asked);
-    s->sandboxing = calloc(pods, sizeof *s->sandboxing);
-    if (!asked || !s->sandboxing)
+    *ret = calloc(pods, sizeof **ret);
+    if (!asked || !*ret)
         return dc_fail(err, DC_NO_MEMORY, 0, "questions to the agents");
     json_array_foreach (s->list[CLI_PODS].body, i, pod) {
         const long long port = cli_sandboxing_port(pod);
@@ -150,17 +158,17 @@ static int fetch_sandbox_status(struct cli_session *session, struct cli_observat
             json_sprintf("%s:%lld", dc_json_text_or_empty(pod, "metadata.name"), port);
         if (json_array_append_new(names, name) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "questions to the agents");
-        asked[n++].request = (struct dc_kube_request){
-            .verb = DC_KUBE_GET,
-            .ref = {DC_KUBE_POD, s->ns, json_string_value(name), "proxy/confinement"},
-            .timeout_ms = AGENT_TIMEOUT_MS};
+        asked[n++].request =
+            (struct dc_kube_request){.verb = DC_KUBE_GET,
+                                     .ref = {DC_KUBE_POD, s->ns, json_string_value(name), page},
+                                     .timeout_ms = AGENT_TIMEOUT_MS};
     }
     if (n > 0)
         cli_send_requests(session, asked, n);
     n = 0;
     json_array_foreach (s->list[CLI_PODS].body, i, pod)
         if (cli_sandboxing_port(pod) != 0)
-            s->sandboxing[i] = asked[n++];
+            (*ret)[i] = asked[n++];
     return 0;
 }
 
@@ -238,6 +246,9 @@ static void observation_done(struct cli_observation *s)
     for (size_t i = 0; s->sandboxing && i < json_array_size(s->list[CLI_PODS].body); i++)
         cli_api_call_done(&s->sandboxing[i]);
     free(s->sandboxing);
+    for (size_t i = 0; s->driver_sockets && i < json_array_size(s->list[CLI_PODS].body); i++)
+        cli_api_call_done(&s->driver_sockets[i]);
+    free(s->driver_sockets);
     for (size_t i = 0; i < CLI_LISTS; i++)
         cli_api_call_done(&s->list[i]);
     for (size_t i = 0; s->access_reviews && i < s->permissions.n; i++)
@@ -264,7 +275,9 @@ static int observe_cluster(struct cli_session *session, struct cli_observation *
     cli_observe_stuck(session, s);
     if (fetch_crds(session, s, err) != 0 ||
         review_controller_permissions(session, s, err) != 0 ||
-        fetch_sandbox_status(session, s, err) != 0 || review_permissions(session, s, err) != 0)
+        query_agents(session, s, "proxy/confinement", &s->sandboxing, err) != 0 ||
+        query_agents(session, s, "proxy/drivers", &s->driver_sockets, err) != 0 ||
+        review_permissions(session, s, err) != 0)
         return -1;
     return session->interrupted ? dc_fail(err, DC_CANCELLED, 0, "interrupted") : 0;
 }
@@ -292,6 +305,10 @@ static void report_not_installed(struct cli_session *session,
                         is_namespace_missing(session, settings->ns) ? "does not exist"
                                                                     : "has no Decant",
                         elsewhere ? elsewhere : "another one");
+    else if (all->search_incomplete)
+        cli_add_finding(f, CLI_WRONG, "install", NULL,
+                        "namespace %s has no Decant, and you may not search the others",
+                        settings->ns);
     else
         cli_add_finding(f, CLI_WRONG, "install", NULL,
                         "Decant is not installed on this cluster: apply the install.yaml of "
@@ -346,6 +363,8 @@ static void run_checks(const struct cli_observation *s, struct cli_findings *f)
         cli_check_tls,
         cli_check_drivers,
         cli_check_plugins,
+        cli_check_kubelet_dir,
+        cli_check_snapshot_controller,
         cli_check_devices,
         cli_check_claims,
         cli_check_kept_volumes,
@@ -381,6 +400,20 @@ static enum copy_exit report_findings(struct cli_session *session,
     return cli_findings_count(f, CLI_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
 }
 
+static enum copy_exit examine_as_namespace_user(struct cli_session *session,
+                                                struct cli_observation *s,
+                                                struct cli_findings *f, struct dc_err *err)
+{
+    if (session->settings->storage_class)
+        (void)dc_fail(err, DC_DENIED, 0,
+                      "only a cluster administrator can test a StorageClass");
+    else
+        cli_check_user_namespace(session, s, f);
+    if (err->kind == DC_OK && session->interrupted)
+        (void)dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    return err->kind == DC_OK ? report_findings(session, s, f, err) : COPY_EXIT_CLUSTER;
+}
+
 /* Run the checks and return the exit code, which is valid only if `err` is not set. */
 static enum copy_exit examine_cluster(struct cli_session *session,
                                       const struct cli_settings *settings,
@@ -391,6 +424,8 @@ static enum copy_exit examine_cluster(struct cli_session *session,
                                 .stuck_after_s = settings->stall_timeout_s};
     dc_autofree char *ns = NULL;
 
+    if (cli_is_namespace_user(session))
+        return examine_as_namespace_user(session, &s, f, err);
     if (find_ns(session, settings, &ns, f, err) != 0)
         return COPY_EXIT_CLUSTER;
     if (!ns)

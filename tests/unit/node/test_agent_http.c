@@ -208,6 +208,7 @@ static void stopping(void **state)
     assert_int_equal(get(&f, "/readyz")->status, 200);
     assert_int_equal(get(&f, "/healthz")->status, 200);
     assert_int_equal(get(&f, "/")->status, 404);
+    assert_non_null(strstr(get(&f, "/drivers")->text, ".sock\"]"));
     assert_non_null(strstr(get(&f, "/confinement")->text,
                            "{\"mode\": \"off\", \"missing\": \"process,user,"));
     f.plugin.hang_stage = true;

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/doctor: unregistered drivers, a wrong kubelet directory, and the snapshot-controller. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/doctor/check.h"
+#include "lib/scene.h"
+
+#define READY      ".status.conditions=[{'type':'Ready','status':'True'}] "
+#define CONTAINERS ".spec.template.spec.containers"
+#define BASE                                                                                   \
+    "node.kind=Node node" READY                                                                \
+    "csinode.kind=CSINode csinode.metadata.name=node csinode.spec.drivers=[{'name':'disk'}] "  \
+    "disk.kind=CSIDriver class.kind=StorageClass class.provisioner=disk "                      \
+    "snapshots.kind=VolumeSnapshotClass snapshots.driver=disk "                                \
+    "set.kind=DaemonSet set" CONTAINERS "=[{'args':['/plugins_registry','disk']},{'image':'r/" \
+    "csi-snapshotter:8','args':['--node-deployment']}] "                                       \
+    "plugin.kind=Pod plugin.spec.nodeName=node "                                               \
+    "plugin.metadata.ownerReferences=[{'uid':'set'}] plugin" READY                             \
+    "agent.kind=Pod agent.spec.nodeName=node "                                                 \
+    "agent.metadata.labels={'app.kubernetes.io/name':'decant-node'} agent" READY               \
+    "agent.spec.containers=[{'ports':[{'name':'http','containerPort':1}]}] "                   \
+    "agent.sockets=['disk-reg.sock'] "                                                         \
+    "controller.kind=Deployment controller" CONTAINERS                                         \
+    "=[{'image':'r/snapshot-controller:8','args':['" OPTION "']}]"
+#define OPTION "--enable-distributed-snapshotting"
+
+static void list_problems(struct scene *scene)
+{
+    static const char *const levels[] = {"ok", "note", "skip", "wrong"};
+    static const char *const objects[CLI_LISTS] = {[CLI_NODES] = "node",
+                                                   [CLI_CSINODES] = "csinode",
+                                                   [CLI_DRIVERS] = "disk",
+                                                   [CLI_CLASSES] = "class",
+                                                   [CLI_SNAPSHOT_CLASSES] = "snapshots",
+                                                   [CLI_DAEMONSETS] = "set",
+                                                   [CLI_PLUGIN_PODS] = "plugin",
+                                                   [CLI_PODS] = "agent",
+                                                   [CLI_DEPLOYMENTS] = "controller"};
+    struct cli_api_call page = {.body = scene_get(scene, "agent")};
+    struct cli_observation s = {.now_ms = 40000, .driver_sockets = &page};
+    dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+
+    for (size_t i = 0; i < CLI_LISTS; i++)
+        s.list[i].body = json_pack("[O*]", objects[i] ? scene_get(scene, objects[i]) : NULL);
+    cli_check_plugins(&s, f);
+    cli_check_kubelet_dir(&s, f);
+    cli_check_snapshot_controller(&s, f);
+    for (size_t i = 0; i < f->n; i++)
+        scene_add(scene, f->item[i].level != CLI_OK, "%s:%s", levels[f->item[i].level],
+                  f->item[i].topic);
+    cli_findings_done(f);
+    for (size_t i = 0; i < CLI_LISTS; i++)
+        cli_api_call_done(&s.list[i]);
+}
+
+static void problems_are_found(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", ""},
+        {"csinode.spec=null", "wrong:plugins"},
+        {"csinode.spec=null plugin.status.conditions.0.lastTransitionTime=1970-01-01T00:00:30Z",
+         "note:plugins"},
+        {"agent.sockets=[]", "wrong:agents"},
+        {"agent.sockets=['other-reg.sock']", "wrong:agents"},
+        {"agent.sockets=[1,'disk/csi.sock']", ""},
+        {"agent.sockets=null", "skip:agents"},
+        {"controller" CONTAINERS ".0.args=null", "wrong:snapshots"},
+        {"controller" CONTAINERS ".0.args=['" OPTION "=false']", "wrong:snapshots"},
+        {"controller" CONTAINERS ".0.args=['" OPTION "=true']", ""},
+        {"controller" CONTAINERS ".0.image=nginx", "note:snapshots"},
+        {"controller.kind=null snapshots.kind=null", ""},
+        {"controller.kind=null set" CONTAINERS ".1.args=null", ""},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), list_problems);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(problems_are_found)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
