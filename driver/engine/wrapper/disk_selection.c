@@ -20,8 +20,11 @@ enum { MAX_FILES = 256 };
 static void add_name(struct disk_selection *c, const char *path)
 {
     size_t room = sizeof c->names - c->n_names, len = strlen(path) + 2;
+    /* The user has to choose among disks, but two examples are enough for other files. */
+    const bool has_examples =
+        c->disks == 0 && !c->any_file && !(c->wanted && c->wanted[0]) && strstr(c->names, ", ");
 
-    if (len >= room && c->n_names > 0) {
+    if ((len >= room || has_examples) && c->n_names > 0) {
         c->omitted++;
         return;
     }
@@ -223,7 +226,6 @@ int disk_selection_check(const struct disk_selection *c, const char *what, struc
     return dc_with_problem(
         err, ARCHIVE,
         dc_fail(err, DC_UNSUPPORTED, 0,
-                "the %s has no disk image, by names such as .img, .qcow2 or .vmdk, only: "
-                "%s%s",
-                what, c->names, more));
+                "the %s has no disk image (such as .img or .qcow2), only: %s%s", what, c->names,
+                more));
 }

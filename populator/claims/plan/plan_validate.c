@@ -197,17 +197,16 @@ static bool reject_small_claim(const struct dc_observed *o, struct dc_action *a)
      * have less overhead than ext4.
      */
     uint64_t least = o->claim.block ? image : dc_claim_min_bytes(image, false);
-    char has[DC_SIZE_TEXT], holds[DC_SIZE_TEXT], wants[DC_SIZE_TEXT];
+    char has[DC_SIZE_TEXT];
 
     if (o->claim.request_bytes >= least)
         return false;
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
-                "the PVC requests %s, but the %s contains %s and needs %s%s: recreate the PVC "
-                "with at least %lluMi",
+                "the PVC requests %s, which is too small for the %s%s: recreate the PVC with "
+                "at least %lluMi",
                 dc_size_text(o->claim.request_bytes, has),
-                o->probe.files > 0 ? "source" : "image", dc_size_text(image, holds),
-                dc_size_text(needed, wants),
-                o->claim.block ? "" : " including file system overhead",
+                o->probe.files > 0 ? "source" : "image",
+                o->claim.block ? "" : " and the file system overhead",
                 (unsigned long long)(needed / DC_MIB));
     plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_choose_action(a, DC_ACT_REST);

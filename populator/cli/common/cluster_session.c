@@ -173,6 +173,25 @@ static void reword_api_error(struct cli_api_call *q)
                        name, kind);
 }
 
+/* Shorten an RBAC denial, which repeats the request and does not suggest a mistyped namespace. */
+static void reword_denial(struct cli_api_call *q)
+{
+    const struct dc_kube_ref *ref = &q->request.ref;
+    /* Not our text: admission policies and quotas use the same status code as RBAC. */
+    const char *denial =
+        strstr(dc_json_text_or_empty(q->body, "message"), "is forbidden: User ");
+    char user[128], verb[24], resource[80];
+
+    if (q->answer != DC_KUBE_DENIED || !ref->ns || !denial ||
+        sscanf(denial, "is forbidden: User \"%127[^\"]\" cannot %23s resource \"%79[^\"]", user,
+               verb, resource) != 3)
+        return;
+    (void)snprintf(q->err.msg, sizeof q->err.msg,
+                   "%s is forbidden to %s %s in namespace %.63s. If that is the right "
+                   "namespace, ask an administrator for access",
+                   user, verb, resource, ref->ns);
+}
+
 void cli_send_requests(struct cli_session *s, struct cli_api_call *q, size_t n)
 {
     dc_autofree struct dc_kube_call **calls = calloc(n, sizeof *calls);
@@ -194,6 +213,7 @@ void cli_send_requests(struct cli_session *s, struct cli_api_call *q, size_t n)
     for (size_t i = 0; i < n; i++) {
         cli_explain_missing_kind(s, &q[i]);
         reword_api_error(&q[i]);
+        reword_denial(&q[i]);
     }
 }
 

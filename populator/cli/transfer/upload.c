@@ -387,6 +387,10 @@ static int open_source_and_session(struct upload *u, struct dc_err *err)
     if (check_file_name(u->s, st.st_mode, err) != 0)
         return -1;
     u->code = COPY_EXIT_SOURCE;
+    if (st.st_mode == 0 && strstr(path, "://"))
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "this command reads local files. For a URL, use `kubectl decant import`");
     const bool is_directory = S_ISDIR(st.st_mode) && u->s->content != CLI_CONTENT_IMAGE;
     if (!is_directory && !S_ISFIFO(st.st_mode) &&
         cli_upload_file_open(path, &u->image, err) != 0)

@@ -34,6 +34,7 @@ static void chooses(void **state)
          NULL,
          NULL,
          {"tar holds several disks: a.img, b.vhdx;", "--disk", "Import"}},
+        {"a b c d", NULL, NULL, {"only: a, b and 2 more"}},
         {"install.iso x.gz", NULL, NULL, {"only: install.iso, x.gz"}},
         {LONG LONG LONG "a.iso b", NULL, NULL, {"only: ...nnn", "/a.iso and 1 more"}},
         {"oci-layout blobs/sha256/1", NULL, NULL, {"oci-archive:PATH"}},
@@ -148,7 +149,7 @@ static void many_files_are_no_disk(void **state)
         (void)disk_selection_add_file(&c, name, 0, &is, &err);
     }
     assert_in_range(n, 100, 1000);
-    assert_non_null(strstr(err.msg, "usr/share/file1, "));
+    assert_non_null(strstr(err.msg, "usr/share/file1 and others"));
     assert_int_equal(dc_err_problem(&err), DC_PROBLEM_ARCHIVE);
 }
 
