@@ -126,7 +126,8 @@ OPTION(release, release, FLAG, "release", NULL,
 
 /* Options of decant doctor. */
 OPTION(system_ns, ns, STRING, "namespace", "NAMESPACE", .letter = 'n',
-       .help = "Namespace of the controller and the agents. Default: detected.");
+       .help = "Namespace of Decant. Default: detected. Without access to it, your own "
+               "namespace is checked instead.");
 OPTION(
     volumes_ns, volumes_ns, STRING, "volumes-namespace", "NAMESPACE",
     .help = "Namespace of Decant's temporary PVCs. Default: as configured in the controller.");
@@ -197,6 +198,9 @@ OPTION(upload_checksum, checksum, STRING, "checksum", "ALG[:HEX]",
        .help = "Compute the checksum of the file before sending it, with md5, sha1, sha256 or "
                "sha512. The PVC is bound only if the received data matches. With :HEX, send "
                "the file only if it matches. Default: no checksum.");
+OPTION(from_snapshot, from_snapshot, FLAG, "snapshot", NULL,
+       .help = "Download a temporary clone, so that pods can keep using the PVC. The data is "
+               "as after a power failure. Requires CSI snapshots.");
 OPTION(forward, forward, FLAG, "forward", NULL,
        .help = "Connect to the gateway through `kubectl port-forward`. Requires permission to "
                "forward ports to it.");
@@ -267,9 +271,9 @@ static const struct command {
                  CLUSTER}},
     {"decant download", "Save the contents of a PVC to a local file.", cli_download,
      WORD(claim, "PVC",
-          .help = "PVC to download. No pod may use it. Unless a VolumeExport with this name "
-                  "serves it, a temporary one is created."),
-     .options = {&to_file, &format, GATEWAY, &ns, CLUSTER}},
+          .help = "PVC to download. Unless a VolumeExport with this name serves it, a "
+                  "temporary one is created."),
+     .options = {&to_file, &format, &from_snapshot, GATEWAY, &ns, CLUSTER}},
     {"decant status", "Show what is in progress, waiting or failing.", cli_status,
      WORD(claim, "PVC", .optional = true, .help = "Show only this PVC."),
      .options = {&ns, &all_namespaces, &follow, &timeout, CLUSTER}},

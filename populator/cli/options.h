@@ -38,7 +38,8 @@ struct cli_settings {
     /* Indexes into each option's choices. `progress` is an enum copy_progress. */
     unsigned volume_mode, access_mode, content, progress;
 
-    unsigned dry_run; /* An enum cli_dry_run. */
+    unsigned dry_run;   /* An enum cli_dry_run. */
+    bool from_snapshot; /* Option of decant download. */
     bool no_wait, waits_for_consumer;
     const char *secret, *ca_config_map; /* Options of decant import and decant schedule. */
     const char *owner;                  /* Option of decant import and decant upload. */

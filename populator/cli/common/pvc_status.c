@@ -15,6 +15,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
+#include "cli/common/wait.h"
 #include "kube/patch.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
@@ -190,6 +191,35 @@ bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s)
         return false;
     *ret_s = s;
     return true;
+}
+
+/* Whether the PVC is in a step that every PVC passes, and that ends without the user's help. */
+static bool is_routine_step(const struct cli_claim *c)
+{
+    static const char *const reasons[] = {
+        "Attaching",        "Cloned",           "CloningDevice",    "Expanding",
+        "Filled",           "Populated",        "Probing",          "Provisioning",
+        "Rebinding",        "Restoring",        "Snapshotting",     "WaitForCluster",
+        "WaitForScheduler", "WaitingForDetach", "WaitingForWorker", "WorkerStarting"};
+
+    for (size_t i = 0; i < DC_LEN(reasons); i++)
+        if (strcmp(c->reason, reasons[i]) == 0)
+            return true;
+    return strcmp(c->reason, "NotSeen") == 0 && c->waiting_s <= CLI_FIRST_REPORT_S;
+}
+
+void cli_describe_claim(struct cli_session *s, const struct cli_claim *c, struct dc_buf *state)
+{
+    /* The size of compressed data is unknown, so estimate it from the share that was read. */
+    const uint64_t estimate =
+        c->percent >= 1 ? (uint64_t)DC_MIN((double)c->done * 100 / c->percent, 1e18) : 0;
+
+    if (cli_claim_is_copying(c))
+        cli_describe_transfer(s, c->done, c->total > 0 ? c->total : estimate, state);
+    else if (is_routine_step(c))
+        cli_describe_step(state, c->message);
+    else
+        (void)dc_buf_adds(state, c->message);
 }
 
 int cli_compare_claims(const void *a, const void *b)

@@ -62,6 +62,9 @@ bool cli_claim_is_waiting(const struct cli_claim *c);
 /* Estimate the seconds remaining at the current rate. Returns false if there is no estimate. */
 bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s);
 
+/* Describe an unfinished PVC for cli_wait(). */
+void cli_describe_claim(struct cli_session *s, const struct cli_claim *c, struct dc_buf *state);
+
 /* qsort() comparator: unfinished PVCs first, then by namespace and name. */
 int cli_compare_claims(const void *a, const void *b);
 

@@ -51,34 +51,10 @@ static bool is_stale(struct cli_population *p, const json_t *claim, const json_t
            strcmp(identify_failure(population, failure), p->stale_failure) == 0;
 }
 
-/* Whether the PVC is in a step that every PVC passes, and that ends without the user's help. */
-static bool is_routine_step(const struct cli_claim *c)
+static bool is_bucket_object_url(const char *url)
 {
-    static const char *const reasons[] = {
-        "Attaching",        "Cloned",           "CloningDevice",    "Expanding",
-        "Filled",           "Populated",        "Probing",          "Provisioning",
-        "Rebinding",        "Restoring",        "Snapshotting",     "WaitForCluster",
-        "WaitForScheduler", "WaitingForDetach", "WaitingForWorker", "WorkerStarting"};
-
-    for (size_t i = 0; i < DC_LEN(reasons); i++)
-        if (strcmp(c->reason, reasons[i]) == 0)
-            return true;
-    return strcmp(c->reason, "NotSeen") == 0 && c->waiting_s <= CLI_FIRST_REPORT_S;
-}
-
-static void describe_claim(struct cli_session *s, const struct cli_claim *c,
-                           struct dc_buf *state)
-{
-    /* The size of compressed data is unknown, so estimate it from the share that was read. */
-    const uint64_t estimate =
-        c->percent >= 1 ? (uint64_t)DC_MIN((double)c->done * 100 / c->percent, 1e18) : 0;
-
-    if (cli_claim_is_copying(c))
-        cli_describe_transfer(s, c->done, c->total > 0 ? c->total : estimate, state);
-    else if (is_routine_step(c))
-        cli_describe_step(state, c->message);
-    else
-        (void)dc_buf_adds(state, c->message);
+    return url && (dc_starts_with(url, "s3") || dc_starts_with(url, "gs:")) &&
+           !dc_ends_with(url, "/");
 }
 
 const char *cli_advise_import(const struct cli_settings *s, const json_t *object,
@@ -99,6 +75,9 @@ const char *cli_advise_import(const struct cli_settings *s, const json_t *object
                        ". If the server is an S3 store, start the URL with s3+%.*s://. "
                        "Otherwise, check Secret %s",
                        (int)strcspn(s->url, ":"), s->url, s->secret);
+    else if (status == 404 && is_bucket_object_url(s->url))
+        (void)snprintf(ret, DC_ADVICE_SIZE,
+                       ". To import all objects below a prefix, end the URL with a slash");
     else if (s->volume_mode == CLI_MODE_BLOCK &&
              (problem == DC_PROBLEM_ARCHIVE || problem == DC_PROBLEM_ORDINARY_FILE))
         (void)snprintf(
@@ -126,9 +105,8 @@ static void report_failure(const struct cli_session *s, const struct cli_claim *
     if (dc_json_text_is(population, "status.error.remedy", "UseLargerVolume") ||
         strcmp(c->reason, "ClaimTooSmall") == 0)
         (void)dc_fail(err, DC_NO_SPACE, 0,
-                      "PVC %s is too small. Create it again with a larger --size, after "
-                      "running: kubectl delete pvc %s %s",
-                      c->name, c->name, s->kubectl_options);
+                      "to change --size, first run: kubectl delete pvc %s %s", c->name,
+                      s->kubectl_options);
     else if (cause && !advice[0])
         (void)dc_fail(
             err, DC_PRECONDITION, 0,
@@ -185,7 +163,7 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
             return check_content(p, claim, state, err);
     } else if (!cli_claim_has_failed(&c)) {
         p->stale_until_ns = 0;
-        describe_claim(s, &c, state);
+        cli_describe_claim(s, &c, state);
         return CLI_WAITS;
     } else if (is_stale(p, claim, population)) {
         (void)dc_buf_adds(state, CLI_AWAITS_ATTEMPT);

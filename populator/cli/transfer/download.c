@@ -306,9 +306,10 @@ static int run_download(struct download *d, struct dc_err *err)
     d->export.session = &d->session;
     d->export.ns = d->session.ns;
     d->resumed = d->progress.resumed = d->target.size;
-    d->begun_ns = d->last_progress_ns = dc_clock_ns();
+    d->begun_ns = dc_clock_ns();
     if (cli_export_find_or_create(&d->export, err) != 0)
         return -1;
+    d->last_progress_ns = dc_clock_ns();
     copy_display_open(&d->display, d->session.loop, (enum copy_progress)d->s->progress);
     int rc = retry_step(d, manifests ? get_manifests : get_file, err);
     if (rc == 0 && !manifests)

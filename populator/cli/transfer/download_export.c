@@ -20,6 +20,7 @@
 #include "cli/common/preflight.h"
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
+#include "cli/transfer/download_clone.h"
 
 /* Send a request in the export's namespace. On DC_KUBE_DONE, *ret is a new reference. */
 static enum dc_kube_answer send_request(struct cli_export *e, enum dc_kube_verb verb,
@@ -34,10 +35,17 @@ static enum dc_kube_answer send_request(struct cli_export *e, enum dc_kube_verb 
 
 static json_t *make_export(const struct cli_export *e)
 {
-    return json_pack("{ss ss s{ss ss} s{s{ss ss}}}", "apiVersion",
+    const bool clones = e->settings->from_snapshot;
+    /* Each clone has a new name, because the previous one may still be terminating. */
+    json_t *source =
+        clones ? json_sprintf("%.200s-download-%" PRId64, e->claim, dc_clock_wall_ms())
+               : json_string(e->claim);
+
+    return json_pack("{ss ss s{ss ss so*} s{s{ss so}}}", "apiVersion",
                      DC_PROTECTION_GROUP "/v1alpha1", "kind", "VolumeExport", "metadata",
-                     "name", e->name, "namespace", e->ns, "spec", "source", "kind",
-                     "PersistentVolumeClaim", "name", e->claim);
+                     "name", e->name, "namespace", e->ns, "annotations",
+                     clones ? json_pack("{ss}", CLI_ANNOTATION_CLONE_OF, e->claim) : NULL,
+                     "spec", "source", "kind", "PersistentVolumeClaim", "name", source);
 }
 
 /* The export of a download that has just ended takes a moment to disappear. */
@@ -81,10 +89,44 @@ static const char *find_mismatch(const struct cli_export *e, const json_t *expor
                : "exports another volume";
 }
 
+static int create_export(struct cli_export *e, json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *body = make_export(e);
+
+    if (!body)
+        return dc_fail(err, DC_NO_MEMORY, 0, "export");
+    if (cli_require_object(e->session, DC_KUBE_PVC, e->claim, err) != 0)
+        return -1;
+    e->created = send_request(e, DC_KUBE_CREATE, DC_KUBE_VOLUMEEXPORT, NULL, body, ret, err) ==
+                 DC_KUBE_DONE;
+    return e->created ? 0 : -1;
+}
+
+static int export_clone(struct cli_export *e, struct dc_err *err)
+{
+    dc_autojson json_t *export = NULL;
+
+    (void)snprintf(e->name, sizeof e->name, "%.230s-snapshot-download", e->claim);
+    if (read_export(e, &export, err) != 0 || (!export && create_export(e, &export, err) != 0))
+        return -1;
+    const char *cloned = dc_json_annotation(export, CLI_ANNOTATION_CLONE_OF);
+    if (!cloned || strcmp(cloned, e->claim) != 0)
+        return dc_fail(err, DC_PRECONDITION, 0, "VolumeExport %s/%s exports another volume",
+                       e->ns, e->name);
+    if (!e->created)
+        cli_notify(e->session, "continuing with the snapshot from %s",
+                   dc_json_text_or_empty(export, "metadata.creationTimestamp"));
+    /* Delete it afterwards in any case, so that the next download gets current data. */
+    e->created = true;
+    return cli_provide_download_clone(e->session, e->claim, export, err);
+}
+
 int cli_export_find_or_create(struct cli_export *e, struct dc_err *err)
 {
-    dc_autojson json_t *found = NULL, *body = NULL;
+    dc_autojson json_t *found = NULL;
 
+    if (e->settings->from_snapshot)
+        return export_clone(e, err);
     (void)snprintf(e->name, sizeof e->name, "%s", e->claim);
     if (read_export(e, &found, err) != 0)
         return -1;
@@ -99,16 +141,7 @@ int cli_export_find_or_create(struct cli_export *e, struct dc_err *err)
     if (mismatch)
         return dc_fail(err, DC_PRECONDITION, 0, "VolumeExport %s/%s %s", e->ns, e->name,
                        mismatch);
-    if (found)
-        return 0;
-    if (cli_require_object(e->session, DC_KUBE_PVC, e->claim, err) != 0)
-        return -1;
-    body = make_export(e);
-    if (!body)
-        return dc_fail(err, DC_NO_MEMORY, 0, "export");
-    e->created = send_request(e, DC_KUBE_CREATE, DC_KUBE_VOLUMEEXPORT, NULL, body, &found,
-                              err) == DC_KUBE_DONE;
-    return e->created ? 0 : -1;
+    return found ? 0 : create_export(e, &found, err);
 }
 
 /* --- Waiting until the export is ready --- */
@@ -211,7 +244,13 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
                       e->name, e->name, e->session->kubectl_options);
         return CLI_FAILED;
     }
-    cli_describe_condition(cli_get_condition(export, "Ready"), state);
+    const json_t *ready = cli_get_condition(export, "Ready");
+    if (!ready)
+        cli_describe_step(state, "waiting for the controller");
+    else
+        cli_describe_condition(ready, state);
+    if (dc_json_text_is(ready, "reason", "SourceInUse"))
+        (void)dc_buf_adds(state, ". To download it while it is in use, add --snapshot");
     return CLI_WAITS;
 }
 
