@@ -245,8 +245,9 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
         return CLI_FAILED;
     }
     const json_t *ready = cli_get_condition(export, "Ready");
-    if (!ready)
-        cli_describe_step(state, "waiting for the controller");
+    if (!ready || dc_json_text_is(ready, "reason", "Starting"))
+        cli_describe_step(state, ready ? dc_json_text_or_empty(ready, "message")
+                                       : "waiting for the controller");
     else
         cli_describe_condition(ready, state);
     if (dc_json_text_is(ready, "reason", "SourceInUse"))

@@ -351,9 +351,12 @@ static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_
     if (have_patterns_failed(a, population))
         (void)dc_buf_addf(state, "%s. Correct the patterns, and run the command again",
                           dc_json_text_or_empty(population, "status.error.message"));
+    else if (a->failed)
+        (void)dc_buf_adds(state, c.message);
+    else if (a->filled)
+        cli_describe_step(state, "waiting for the PVC to be bound");
     else
-        (void)dc_buf_adds(state, a->filled && !a->failed ? "waiting for the PVC to be bound"
-                                                         : c.message);
+        cli_describe_claim(a->session, &c, state);
     return CLI_WAITS;
 }
 
@@ -382,7 +385,7 @@ static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_
                       state->data ? state->data : "");
     } else if (dc_json_text_is(ready, "reason", "NoGateway")) {
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));
-    } else if (!dc_json_text_is(ready, "message", "")) {
+    } else if (dc_json_text_or_empty(ready, "message")[0]) {
         dc_buf_reset(state);
         cli_describe_condition(ready, state);
     }
