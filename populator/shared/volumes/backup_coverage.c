@@ -68,6 +68,7 @@ static bool index_single_backup(json_t *index, const json_t *export)
 bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
 {
     const bool is_active = dc_json_str(source, "spec.schedule") &&
+                           !dc_json_text_is(source, "spec.schedule", "@manual") &&
                            !dc_json_bool(source, "spec.suspend") &&
                            !dc_json_is_deleting(export);
     const json_t *entry;

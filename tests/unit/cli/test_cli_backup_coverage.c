@@ -44,6 +44,7 @@ static void states(void **state)
 {
     static const struct scene_row rows[] = {
         {"", GOOD},
+        {"cron.spec={'schedule':'@manual'}", "Unscheduled by:e new@30"},
         {"cron.kind=null", "Unscheduled by:e new@30"},
         {"cron.spec.suspend=true", "Unscheduled by:e new@30"},
         {"e.kind=null", "Unprotected"},

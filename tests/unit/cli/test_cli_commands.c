@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -239,9 +240,57 @@ static void doctor_does_not_blame_unlisted_pods(void **state)
     fixture_remove(dir);
 }
 
+/* --- decant protection --- */
+
+/* Returns the exit code, and the JSON output or NULL. */
+static enum copy_exit run_protection(const char *dir, struct t_server *api, json_t **ret)
+{
+    dc_autofree char *config = write_kubeconfig(dir, api), *path = write_file(dir, "out", "");
+    const int saved = dup(STDOUT_FILENO);
+    FILE *out = fopen(path, "w");
+
+    assert_true(out && fflush(stdout) == 0 && dup2(fileno(out), STDOUT_FILENO) >= 0);
+    const enum copy_exit code =
+        cli_protection(&(struct cli_settings){.command = "protection",
+                                              .kubeconfig = config,
+                                              .all_namespaces = true,
+                                              .output = CLI_OUTPUT_JSON});
+    assert_true(dup2(saved, STDOUT_FILENO) >= 0 && close(saved) == 0 && fclose(out) == 0);
+    *ret = json_load_file(path, 0, NULL);
+    return code;
+}
+
+static void protection_needs_four_requests_and_never_guesses(void **state)
+{
+    dc_autobuf struct dc_buf claims = DC_BUF(4 * DC_MIB);
+    char dir[FIXTURE_DIR];
+
+    (void)state;
+    fixture_dir(dir);
+    for (int i = 0; i < 10000; i++)
+        (void)dc_buf_addf(&claims, "%s{\"metadata\":{\"namespace\":\"n%d\",\"name\":\"c\"}}",
+                          i == 0 ? "{\"items\":[" : ",", i);
+    assert_true(dc_buf_adds(&claims, "]}"));
+    for (int denied = 0; denied < 2; denied++) {
+        const struct t_reply script[] = {
+            {.body = claims.data, .len = claims.len},
+            {.status = denied ? 403 : 200, BODY("{\"items\":[]}")}};
+        struct t_server *api = t_server_start(script, DC_LEN(script));
+        dc_autojson json_t *report = NULL;
+
+        assert_int_equal(run_protection(dir, api, &report),
+                         denied ? COPY_EXIT_CLUSTER : COPY_EXIT_OK);
+        assert_int_equal(json_array_size(json_object_get(report, "items")), denied ? 0 : 10000);
+        assert_true(t_server_requests(api) <= 4);
+        t_server_stop(api);
+    }
+    fixture_remove(dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(protection_needs_four_requests_and_never_guesses),
         cmocka_unit_test(upload_never_mixes_files),
         cmocka_unit_test(doctor_does_not_blame_unlisted_pods),
     };
