@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# WorkloadRestore: a workload and its volumes become what they were in a WorkloadSnapshot.
+# WorkloadRestore: replaces a workload's volumes with those of a snapshot or a backup, or moves them.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -33,17 +33,24 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A WorkloadRestore restores a workload and its volumes from a WorkloadSnapshot in the same namespace.
+            A WorkloadRestore restores a workload and its volumes from a WorkloadSnapshot in the same namespace,
+            restores its volumes from a backup, or moves them to other storage.
             Deleting a completed WorkloadRestore does not delete any data.
           required: [spec]
           properties:
             spec:
               type: object
               description: What to restore, and how. The spec is immutable.
-              required: [target, snapshotName]
+              required: [target]
               x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: spec cannot be changed; create another WorkloadRestore
+                - rule: "has(self.snapshotName) ? !has(self.backup) && !has(self.move) : has(self.backup) != has(self.move)"
+                  message: expected exactly one of snapshotName, backup and move
+                - rule: has(self.snapshotName) || has(self.target.name) || has(self.claimNames)
+                  message: "missing PVCs: expected target.name or claimNames"
+                - rule: "!has(self.move) || self.undo.policy != 'Never'"
+                  message: a move always keeps the old volumes; remove undo.policy
               properties:
                 target:
                   type: object
@@ -95,24 +102,66 @@ spec:
                       messageExpression: >-
                         'snapshotName "' + self + '" is not a valid name; expected lower-case letters, digits, dashes and dots'
                       message: not a valid name; expected lower-case letters, digits, dashes and dots
+                backup:
+                  type: object
+                  description: >-
+                    Restores the target's existing PVCs from one backup in a bucket. The target's definition is not
+                    changed.
+                  required: [name]
+                  x-kubernetes-validations:
+                    - rule: has(self.exportName) != has(self.importName)
+                      message: expected either exportName or importName
+                  properties:
+                    name: {type: string, maxLength: 253, pattern: '^[a-z0-9][-.a-z0-9]*$', description: Name of the backup.}
+                    exportName: {type: string, minLength: 1, maxLength: 253, description: The VolumeExport that stores the backups of the schedule.}
+                    importName: {type: string, minLength: 1, maxLength: 253, description: "An Import with spec.backup, from which only the location, schedule and credentials are used."}
+                move:
+                  type: object
+                  description: >-
+                    Moves the target's PVCs to new volumes while the target is stopped. To change only
+                    storageClassName, set it to {}.
+                  properties:
+                    size:
+                      type: string
+                      maxLength: 32
+                      pattern: '^[0-9]+([.][0-9]+)?([KMGTP]i|[kMGTP])?$'
+                      description: "Size of each new PVC. Only Filesystem volumes can shrink. Default: the present size."
+                    nodeName:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      description: "Node for which the volumes are provisioned. Default: the node of each pod, if possible."
+                    accessModes:
+                      type: array
+                      minItems: 1
+                      maxItems: 3
+                      items: {type: string, enum: [ReadWriteOnce, ReadWriteOncePod, ReadWriteMany]}
+                      description: "Access modes of the new PVCs. Default: the present ones."
+                claimNames:
+                  type: array
+                  minItems: 1
+                  maxItems: 256
+                  x-kubernetes-list-type: set
+                  items: {type: string, minLength: 1, maxLength: 253}
+                  description: "The PVCs to restore or move. Default: all PVCs of the snapshot or the target."
                 targetReadinessPolicy:
                   type: string
                   enum: [FailImmediate, StopTarget]
                   default: FailImmediate
                   description: >-
                     What to do if the target is running. FailImmediate: reject the restore. StopTarget: stop the
-                    target once all data is copied, and start it again afterwards.
+                    target as late as possible, and start it again afterwards.
                 storageClassName:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  description: "StorageClass of the restored PVCs. Default: the StorageClass recorded in the snapshot."
+                  description: "StorageClass of the new PVCs. Default: the one recorded in the snapshot, or else the present one."
                 undo:
                   type: object
                   default: {}
                   description: >-
-                    Configures the WorkloadSnapshot that Decant takes of the existing PVCs after the target has
-                    stopped. Restore that snapshot to undo this restore.
+                    Configures the undo snapshot, a WorkloadSnapshot that keeps the replaced PVs.
+                    Restore that snapshot to undo this restore.
                   properties:
                     policy:
                       type: string
@@ -120,21 +169,20 @@ spec:
                       default: IfPossible
                       description: >-
                         Whether to take the snapshot. IfPossible: continue with a warning if it cannot be taken.
-                        Required: fail in that case, and leave the workload unchanged. Never: do not take it.
+                        Required: fail in that case, and leave the workload unchanged. Never: do not keep the old PVs.
                     timeoutSeconds:
                       type: integer
                       format: int64
                       minimum: 1
                       maximum: 86400
                       default: 120
-                      description: >-
-                        How long to wait for the snapshot to become ready. The target is stopped during this time.
+                      description: Has no effect, because the undo snapshot does not wait for the storage.
                     ttlSeconds:
                       type: integer
                       format: int64
                       minimum: 1
                       default: 86400
-                      description: The snapshot is deleted after this time, but not before the restore has ended.
+                      description: The snapshot is deleted after this time, but not before the restore has ended. Does not apply to moves.
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy
@@ -149,6 +197,20 @@ spec:
                   description: Current phase of the restore.
                 startTime: {type: string, format: date-time, description: When the restore started.}
                 restoreTime: {type: string, format: date-time, description: When the restore completed.}
+                operation:
+                  type: string
+                  enum: [Move, RestoreFromBackup]
+                  description: Set for these operations and their undos, which replace only volumes.
+                fenced: {type: boolean, description: True while a move denies new pods that use its PVCs.}
+                sourceNodes:
+                  type: array
+                  items: {type: string, maxLength: 253}
+                  description: The nodes on which pods used the PVCs when a move began.
+                import:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: Spec of the Imports that read the backup.
+                notPreserved: {type: string, maxLength: 512, description: "File metadata that the storage's snapshots may lose. If set, the undo snapshot does not expire."}
                 replacing:
                   type: boolean
                   description: True once all data is copied and Decant has started to replace the old PVCs.
@@ -184,11 +246,15 @@ spec:
                   description: The restored volumes.
                   items:
                     type: object
-                    required: [claimName, copyName, volumeSnapshotName]
+                    required: [claimName, copyName]
                     properties:
                       claimName: {type: string, maxLength: 253, description: Name of the PVC.}
                       copyName: {type: string, maxLength: 253, description: Name of the temporary PVC into which the data is copied first.}
                       volumeSnapshotName: {type: string, maxLength: 253, description: Name of the VolumeSnapshot that provides the data.}
+                      sourceClaimName: {type: string, maxLength: 253, description: Name of the PVC that provides the data.}
+                      contentSum: {type: string, maxLength: 128, description: Checksum that the data of that PVC must have.}
+                      reused: {type: boolean, description: True if an undo binds the old PersistentVolume again.}
+                      nodeName: {type: string, maxLength: 253, description: Node for which a move provisions the volume.}
                       volumeName: {type: string, maxLength: 253, description: The new PersistentVolume.}
                       reclaimPolicy: {type: string, maxLength: 64, description: Reclaim policy of the new PersistentVolume.}
                       replacedUID: {type: string, maxLength: 64, description: UID of the PVC that is replaced. Decant deletes only the PVC with this UID.}

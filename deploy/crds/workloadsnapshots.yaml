@@ -48,6 +48,8 @@ spec:
                   message: schedule cannot be added or removed; create another WorkloadSnapshot
                 - rule: has(self.schedule) || has(self.copy) == has(oldSelf.copy)
                   message: copy can be added or removed only on a schedule; create another WorkloadSnapshot
+                - rule: "has(self.undo) ? has(oldSelf.undo) && self.undo == oldSelf.undo : !has(oldSelf.undo)"
+                  message: undo cannot be changed
                 - rule: has(self.schedule) || !has(self.snapshotsToKeep)
                   message: snapshotsToKeep applies only to scheduled snapshots; set schedule as well
                 - rule: has(self.schedule) || !(has(self.retention) || has(self.timeZone) || has(self.backupRequest))
@@ -175,6 +177,14 @@ spec:
                   description: >-
                     The snapshot fails if its volume snapshots were taken, but are still not ready to use this long
                     after it started. Default: 86400 (one day).
+                undo:
+                  type: object
+                  description: >-
+                    Set by Decant on an undo snapshot, which keeps the PVs that a WorkloadRestore has replaced.
+                    Deleting the snapshot frees them.
+                  properties:
+                    restoreName: {type: string, maxLength: 253, description: Name of the WorkloadRestore.}
+                    operation: {type: string, maxLength: 64, description: As in the status of the WorkloadRestore.}
                 ttlSeconds:
                   type: integer
                   format: int64
@@ -407,10 +417,11 @@ spec:
                     required: [claimName]
                     properties:
                       claimName: {type: string, maxLength: 253, description: Name of the PVC.}
+                      volumeName: {type: string, maxLength: 253, description: "In an undo snapshot, the PV that contains the data."}
                       volumeSnapshotName: {type: string, maxLength: 253, description: Name of the PVC's VolumeSnapshot.}
                       copyName: {type: string, maxLength: 253, description: The PVC that contains a copy of the volume. Set instead of volumeSnapshotName.}
                       copyUID: {type: string, maxLength: 64, description: UID of the complete copy.}
-                      claimUID: {type: string, maxLength: 64, description: UID of the PVC that is copied.}
+                      claimUID: {type: string, maxLength: 64, description: UID of the PVC that is copied or replaced.}
                       contentSum: {type: string, maxLength: 128, description: Checksum of the copy. A restore verifies it.}
                       volumeSnapshotClassName:
                         type: string

@@ -377,6 +377,47 @@ spec:
     parameterNotFoundAction: Allow
   validationActions: [Deny]
 ---
+# A move would lose whatever a pod writes after a volume is copied, and a PVC that somebody recreates would get an empty
+# volume. The API server denies both, also while Decant is down. Without the kind WorkloadRestore, nothing is denied (Ignore).
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: decant-move-fence
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadRestore}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE]
+        resources: [pods, persistentvolumeclaims]
+  validations:
+    - expression: >-
+        !params.?status.?fenced.orValue(false) || (request.resource.resource == "pods" ?
+        !object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim) &&
+        params.status.volumes.exists(m, v.persistentVolumeClaim.claimName in [m.claimName, m.copyName])) :
+        object.metadata.?labels[?"protection.decant.dev/restore-uid"].orValue("") == params.metadata.uid ||
+        !params.status.volumes.exists(m, m.claimName == object.metadata.name))
+      messageExpression: >-
+        "WorkloadRestore " + params.metadata.name + " is moving the PVC; try again when it has ended"
+      message: a WorkloadRestore is moving the PVC; try again when it has ended
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: decant-move-fence
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+spec:
+  policyName: decant-move-fence
+  # All WorkloadRestores in the namespace of the pod or PVC.
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
 # An export makes the data of its source readable for everybody who has its token: whoever creates one has to be able to
 # read them anyway, as a pod does that uses the claim.
 apiVersion: admissionregistration.k8s.io/v1

@@ -54,6 +54,7 @@ decant_room(cli
         populate/clone.c populate/import.c populate/populate.c populate/retry.c
         populate/verify_content.c
         protect/backup_now.c protect/hold.c protect/list_snapshots.c protect/schedule.c
+        protect/move.c protect/operation.c protect/restore_spec.c
         protect/snapshot_and_restore.c
         status/kept_volumes.c status/list_caches.c status/list_images.c
         status/protection_watch.c status/status.c status/status_protection.c
@@ -63,7 +64,7 @@ decant_room(cli
         transfer/download_format.c transfer/gateway_client.c transfer/measure_archive.c
         transfer/port_forward.c transfer/upload.c transfer/upload_content.c
         transfer/upload_file.c transfer/upload_pvc.c
-    LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
+    LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_restores decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE sandboxed_child)
 # Of the room runtime it needs no gRPC, which would open descriptors before main() has looked at the standard ones.

@@ -23,6 +23,7 @@ enum copy_exit cli_doctor(const struct cli_settings *s);
 enum copy_exit cli_images(const struct cli_settings *s);
 enum copy_exit cli_restore(const struct cli_settings *s);
 enum copy_exit cli_undo(const struct cli_settings *s);
+enum copy_exit cli_move(const struct cli_settings *s);
 enum copy_exit cli_backup_now(const struct cli_settings *s);
 enum copy_exit cli_hold(const struct cli_settings *s);
 enum copy_exit cli_snapshot(const struct cli_settings *s);
@@ -95,6 +96,8 @@ struct cli_restore {
     bool stop_target;          /* Stop the target workload if it is running. */
     enum cli_undo undo;
     uint64_t undo_timeout_s; /* 0 for the default. */
+    /* Optional fields for the spec, including the source. `snapshot` then only provides the name. */
+    json_t *spec;
 };
 json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json_t *target,
                          int64_t now_ms);

@@ -113,14 +113,25 @@ OPTION(to_workload, target, STRING, "to", "KIND/NAME",
        .help = "Workload to restore. A new name creates a copy, which is not started. Default: "
                "the source of the snapshot.");
 OPTION(stop, stop, FLAG, "stop", NULL,
-       .help = "If the workload is running, stop it once all data is copied, and start it "
+       .help = "If the workload is running, stop it as late as possible, and start it "
                "again afterwards. Default: fail.");
 OPTION(undo, undo, CHOICE, "undo", "if-possible|required|never",
-       .help = "Whether to take a snapshot of the data that is replaced, for `decant undo`. "
+       .help = "Whether to keep the replaced volumes for a day, for `decant undo`. "
                "Default: if-possible.");
 OPTION(undo_timeout, undo_timeout_s, DURATION, "undo-timeout", "DURATION", .min = 1,
-       .max = 86400,
-       .help = "How long the stopped workload waits for that snapshot. Default: 2m.");
+       .max = 86400, .help = "Has no effect, because a restore does not wait for a snapshot.");
+OPTION(claims, claims, LIST, "pvc", "PVC",
+       .help = "Replace only this PVC of the workload. Default: all of its PVCs.");
+OPTION(new_class, storage_class, STRING, "storage-class", "CLASS",
+       .help = "StorageClass of the new volumes. Default: unchanged.");
+OPTION(new_size, size, SIZE, "size", "SIZE", .min = 1,
+       .help = "Size of each new volume, such as 10Gi. Block volumes cannot shrink. Default: "
+               "unchanged.");
+OPTION(new_node, node, STRING, "node", "NODE",
+       .help = "Node for the new volumes. Default: the node of each pod, if possible.");
+OPTION(new_access_mode, new_access_mode, CHOICE, "access-mode",
+       "unchanged|ReadWriteOnce|ReadWriteMany|ReadWriteOncePod",
+       .help = "Access mode of the new volumes. Default: unchanged.");
 OPTION(release, release, FLAG, "release", NULL,
        .help = "Remove the hold, so that the retention rules apply again.");
 
@@ -290,11 +301,20 @@ static const struct command {
      .options = {&name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant snapshots", "Show workload snapshots, and whether they can be restored.",
      cli_snapshots, .options = {&ns, &all_namespaces, CLUSTER}},
-    {"decant restore", "Restore a workload and its volumes from a snapshot.", cli_restore,
-     WORD(object, "SNAPSHOT", .help = "WorkloadSnapshot to restore from."),
-     .options = {&to_workload, &stop, &storage_class, &undo, &undo_timeout, &name, &dry_run,
-                 WAITING, &ns, CLUSTER}},
-    {"decant undo", "Bring back the data that a restore replaced.", cli_undo,
+    {"decant restore", "Restore a workload and its volumes from a snapshot or backup.",
+     cli_restore,
+     WORD(object, "SNAPSHOT",
+          .help = "WorkloadSnapshot or backup to restore from. If both exist, backup/NAME "
+                  "selects the backup."),
+     .options = {&to_workload, &claims, &stop, &storage_class, &undo, &undo_timeout, &name,
+                 &dry_run, WAITING, &ns, CLUSTER}},
+    {"decant move", "Move PVCs to another StorageClass, size or node, keeping their names.",
+     cli_move,
+     WORD(object, "TYPE/NAME",
+          .help = "pvc/NAME, statefulset/NAME, deployment/NAME or vm/NAME."),
+     .options = {&new_class, &new_size, &new_node, &new_access_mode, &claims, &stop, &name,
+                 &dry_run, WAITING, &ns, CLUSTER}},
+    {"decant undo", "Bring back the data that a restore or move replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),
      .options = {&stop, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant schedule",

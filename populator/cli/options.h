@@ -27,6 +27,9 @@ struct cli_settings {
     const char *name;           /* Name of the object to create, or NULL to generate one. */
     const char *target;         /* Workload to restore, or NULL for the snapshot's source. */
     bool stop;                  /* Stop a running workload in order to restore it. */
+    struct dc_opt_list claims;  /* --pvc. */
+    const char *node;
+    unsigned new_access_mode; /* For decant move. 0 keeps the access modes. */
     uint64_t undo_timeout_s;
     unsigned undo; /* An enum cli_undo, for decant restore. */
     bool release;  /* Option of decant hold. */
@@ -85,7 +88,7 @@ enum cli_shared_option {
 struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_settings *s);
 
 #define CLI_OPTS_MAX 32
-#define CLI_COMMANDS 17
+#define CLI_COMMANDS 18
 
 /*
  * The option tables. They point to each other and to the settings, so neither may be moved

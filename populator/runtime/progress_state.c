@@ -141,8 +141,12 @@ static struct dc_activity classify_stalled(const json_t *object, const json_t *s
     const json_t *origin =
         HAS(retried_errors, a.reason) ? find_condition(object, "reason", a.reason) : stalled;
 
-    if (dc_json_text_is(object, "status.phase", "Failed") ||
-        !(HAS(retried_errors, a.reason) || HAS(stalled_errors, a.reason)))
+    /* A restore that was rejected before it began leaves nothing to repair. */
+    if (find_condition(object, "type", "Complete") && !dc_json_at(object, "status.startTime") &&
+        dc_json_text_is(object, "status.phase", "Failed"))
+        a.state = DC_STATE_DONE;
+    else if (dc_json_text_is(object, "status.phase", "Failed") ||
+             !(HAS(retried_errors, a.reason) || HAS(stalled_errors, a.reason)))
         a.state = DC_STATE_WAITING;
     else
         a.failing_ms = get_time_ms(origin, "lastTransitionTime");

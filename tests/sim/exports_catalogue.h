@@ -41,6 +41,8 @@ void reads_around_a_refused_backup(void);
 /* exports_imports.c */
 void starts_empty_only_with_proof(void);
 void fills_claims_from_one_backup(void);
+void restores_a_backup_in_place(void);
+void replaces_nothing_without_the_whole_backup(void);
 void waits_for_a_person_at_a_bad_backup(void);
 void damage_holds_up_no_new_replica(void);
 void follows_a_bound_sibling(void);

@@ -88,6 +88,68 @@ void starts_empty_only_with_proof(void)
     await_empty(claim);
 }
 
+static void create_live_claims(void)
+{
+    for (const char *const *name = (const char *const[]){"data", "logs", NULL}; *name; name++) {
+        const json_t *claim =
+            sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+                       ", name: %s}, spec: {storageClassName: fast, volumeMode: Block, "
+                       "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}",
+                       *name);
+
+        sim_await(is_bound(claim));
+        sim_set_content(sim_latest(claim), sim_text("live-%s", *name));
+    }
+    sim_create("{kind: RoleBinding, metadata: {namespace: " NS
+               ", name: restores}, roleRef: {kind: ClusterRole, name: decant-restores}, "
+               "subjects: [{kind: ServiceAccount, namespace: decant-system, name: "
+               "decant-controller}]}");
+}
+
+static void restore_backup(const char *name, const char *location, const char *outcome)
+{
+    const json_t *restore =
+        sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                   ", name: %s}, spec: {target: {kind: PersistentVolumeClaim}, "
+                   "claimNames: [data, logs], backup: {name: %s, %s}}}",
+                   name, name, location);
+
+    sim_await(strstr(sim_dump(dc_json_at(sim_latest(restore), "status.conditions")), outcome));
+    sim_settle();
+}
+
+void restores_a_backup_in_place(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *first = store_in(&s, (struct snapshot){0});
+
+    store_in(&s, (struct snapshot){0});
+    create_live_claims();
+    sim_allow_faults(true);
+    restore_backup(first, sim_text("exportName: %s", sim_name(s.export)),
+                   "the workload is restored");
+    await_backup(sim_get(DC_KUBE_PVC, NS, "data"), first);
+    await_backup(sim_get(DC_KUBE_PVC, NS, "logs"), first);
+    assert_int_equal(sim_copies("live-data"), 1);
+}
+
+/* The user's Import would take logs from an earlier backup, or else start it empty. */
+void replaces_nothing_without_the_whole_backup(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *before = store_in(&s, (struct snapshot){.dropped_logs = true});
+
+    create_live_claims();
+    create_import("ifNone: Empty", "");
+    sim_allow_faults(false);
+    restore_backup(before, "importName: latest", "logs cannot be restored");
+    store_in(&s, (struct snapshot){0});
+    restore_backup(store_in(&s, (struct snapshot){.dropped_logs = true}), "importName: latest",
+                   "it is not in that backup");
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), "live-data");
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "logs")), "live-logs");
+}
+
 void fills_claims_from_one_backup(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "snapshotsToKeep: 1");

@@ -1,3 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-decant_sim(restores LINK decant_restores decant_claims SOURCES neighbours/agent.c
-    WRAP dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start dc_rpc_async_cancel dc_rpc_async_free)
+foreach(name restores moves)
+    decant_sim(${name} LINK decant_restores decant_claims SOURCES neighbours/agent.c
+        WRAP dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start dc_rpc_async_cancel dc_rpc_async_free)
+endforeach()

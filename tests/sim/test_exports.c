@@ -2,6 +2,7 @@
 /* test_exports.c - VolumeExports and VirtualMachineExports whole: downloads, pushes, and schedules of backups in a bucket. */
 #include "claims/controller.h"
 #include "exports/controller.h"
+#include "restores/restores.h"
 #include "runtime/names.h"
 #include "sim/exports_application.h"
 #include "sim/exports_catalogue.h"
@@ -650,8 +651,10 @@ static const struct sim_neighbour *const neighbours[] = {
 
 static struct dc_claims_settings direct_claims = {
     .token_s = 3600, .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}};
-static const struct dc_controller_entry for_drills[] = {
-    {&dc_exports_controller, &direct}, {&dc_claims_controller, &direct_claims}, {0}};
+static const struct dc_controller_entry for_drills[] = {{&dc_exports_controller, &direct},
+                                                        {&dc_claims_controller, &direct_claims},
+                                                        {&dc_restores_controller, NULL},
+                                                        {0}};
 static const struct sim_neighbour *const around_drills[] = {
     SIM_STORAGE, SIM_SNAPSHOTS, &sim_scheduler, &sim_kubelet, &sim_agent,
     &sim_bucket, &copier,       &drill_watcher, NULL};
@@ -740,6 +743,8 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(locks_by_two_clocks, .max_runs = 2),
     WITH_AGENTS(reads_around_a_refused_backup, .max_runs = 2),
     DRILL(starts_empty_only_with_proof, .max_runs = 3),
+    DRILL(restores_a_backup_in_place, .max_runs = 6),
+    DRILL(replaces_nothing_without_the_whole_backup, .max_runs = 1),
     DRILL(fills_claims_from_one_backup, .max_runs = 6),
     DRILL(waits_for_a_person_at_a_bad_backup, .max_runs = 2),
     DRILL(finds_the_last_copy_of_a_volume, .max_runs = 2),

@@ -154,9 +154,12 @@ static bool has_policy(const json_t *claim, const char *policy)
     return dc_json_text_is(volume_of(claim), "spec.persistentVolumeReclaimPolicy", policy);
 }
 
-/* No copy is left, nor a volume without a claim. */
+/* Once the undo snapshots are deleted, no copy is left, nor a volume without a claim. */
 static void await_volumes(size_t n)
 {
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        if (dc_json_at(snapshot, "spec.undo"))
+            sim_delete(snapshot);
     sim_await(sim_count(DC_KUBE_PVC, NULL) == n && sim_count(DC_KUBE_PV, NULL) == n);
 }
 
@@ -217,9 +220,10 @@ static void crash_at_each_write(void)
     sim_allow_faults(true);
     await_end(restore, "Succeeded", "Complete", "the workload is restored");
     sim_await(runs(0));
+    sim_settle();
+    assert_int_equal(sim_copies("later-0"), 1); /* by which it can be undone */
     await_volumes(1);
     assert_true(has_policy(claim_of("db", 0), "Delete"));
-    assert_int_equal(sim_copies("later-0"), 1); /* by which it can be undone */
 }
 
 static void restore_in_place(void)
@@ -349,11 +353,15 @@ static void name_what_is_in_the_way(void)
     await_end(create_restore("nothing", "target: {kind: Deployment, name: db}"), "Failed",
               "WrongKind", "");
 
-    const json_t *restore = create_restore(
-        "typo", "target: {kind: StatefulSet, name: copy}, storageClassName: fsat");
+    const json_t *restore = create_restore("armed", STOP);
+    sim_within(SIM_MINUTE, has_ended(restore));
+    await_end(restore, "Failed", "PermissionDenied", "--clusterrole=decant-restores");
+
+    sim_allow_faults(false);
+    restore = create_restore("typo",
+                             "target: {kind: StatefulSet, name: copy}, storageClassName: fsat");
     sim_within(2 * SIM_SECOND,
                says(restore, "InProgress", "Copying", "--clusterrole=decant-restores"));
-    sim_run_for(5 * SIM_MINUTE);
     allow_restores();
     sim_within(SIM_MINUTE, says(restore, "InProgress", "Copying", "fsat"));
     sim_delete(restore);
@@ -464,7 +472,7 @@ static void undo_and_expect(const json_t *restore, const char *target, const cha
               "Succeeded", "Complete", "");
     for (unsigned i = 0; i < world.later; i++)
         assert_true(holds(claim_of("db", i), sim_text("%s-%u", prefix, i)));
-    assert_int_equal(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS), 2);
+    sim_await(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) == 1);
 }
 
 static void undo_a_restore(void)
@@ -474,17 +482,28 @@ static void undo_a_restore(void)
 
     const json_t *restore = create_restore("back", STOP);
     await_end(restore, "Succeeded", "Complete", "");
-    sim_allow_faults(false);
     undo_and_expect(restore, STOP, "later");
     assert_string_equal(
         dc_json_text_or_empty(get_set(), "spec.template.metadata.labels.version"), "later");
     sim_await(runs(0));
+    assert_true(has_policy(claim_of("db", 0), "Delete"));
+    assert_null(dc_json_annotation(volume_of(claim_of("db", 0)), DC_ANNOTATION_KEPT));
+    await_volumes(1);
+}
+
+static void keep_the_old_volume_for_a_day(void)
+{
+    prepare(1, 1, "Retain");
+
+    const json_t *restore = create_restore("back", STOP);
+    await_end(restore, "Succeeded", "Complete", "");
     sim_delete(restore);
     sim_shift_wall_clock((int64_t)(23 * SIM_HOUR));
     sim_run_for(11 * SIM_MINUTE);
     assert_int_equal(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS), 2);
+    assert_int_equal(sim_copies("later-0"), 1);
     sim_shift_wall_clock((int64_t)SIM_HOUR);
-    sim_await(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) == 1 && sim_copies("later-0") == 1);
+    sim_await(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) == 1 && sim_copies("later-0") == 0);
 }
 
 static void undo_without_a_workload(void)
@@ -524,33 +543,71 @@ static void keep_the_source_of_a_claim(void)
     assert_int_equal(sim_events(claim, "ClaimBoundElsewhere"), 0);
 }
 
-/* Its copies are complete, and the storage takes no snapshot. */
-static const json_t *hang_in_the_snapshot(const char *name, const char *spec)
-{
-    const json_t *restore = create_restore(name, spec);
-
-    sim_await(says(restore, "InProgress", "Snapshotting", ""));
-    sim_pause(&sim_snapshotter, true);
-    sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 2);
-    return restore;
-}
-
-static void undo_has_the_last_write(void)
+static void undo_with_slow_snapshots(void)
 {
     prepare(1, 1, "Retain");
-    world.guards_later = false;
 
-    const json_t *restore = hang_in_the_snapshot("back", STOP ", undo: {timeoutSeconds: 3600}"),
-                 *first = get_undo(restore);
-    sim_stop_controller();
+    const json_t *restore = create_restore("back", STOP ", undo: {policy: Required}");
+    sim_await(dc_json_bool(sim_latest(restore), "status.stopped"));
+    sim_pause(&sim_snapshotter, true);
+    sim_within(10 * SIM_SECOND, has_ended(restore));
+    undo_and_expect(restore, STOP, "later");
     sim_pause(&sim_snapshotter, false);
-    sim_settle();
-    sim_patch(get_set(), "{spec: {replicas: 1}}");
-    write_all(1, "last");
-    sim_start_controller(NULL);
+}
+
+static void copy_the_old_volume(void)
+{
+    prepare(1, 1, "Retain");
+    sim_allow_faults(false);
+
+    const json_t *restore = create_restore("back", STOP);
     await_end(restore, "Succeeded", "Complete", "");
-    assert_null(sim_latest(first));
-    undo_and_expect(restore, STOP, "last");
+    sim_allow_faults(true);
+    await_end(sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                         ", name: copy}, spec: "
+                         "{snapshotName: %s, target: {kind: StatefulSet, name: copy}}}",
+                         sim_name(get_undo(restore))),
+              "Succeeded", "Complete", "");
+    assert_true(holds(claim_of("copy", 0), "later-0"));
+    sim_settle();
+    assert_int_equal(sim_count(DC_KUBE_PVC, NS), 2);
+    undo_and_expect(restore, STOP, "later");
+    await_volumes(2);
+}
+
+/* Release 0.4.0 was waiting for the VolumeSnapshots of its undo snapshot. */
+static void continue_after_an_upgrade(void)
+{
+    prepare(1, 1, "Retain");
+
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+    sim_set_finalizer(pod, SLOW, true);
+    const json_t *restore = create_restore("back", STOP);
+    sim_await(says(restore, "InProgress", "InUse", ""));
+    const json_t *old = sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
+                                   ", name: back-undo-%.8s, labels: "
+                                   "{protection.decant.dev/restore-uid: %s}}, spec: {source: "
+                                   "{kind: StatefulSet, name: db}}}",
+                                   sim_uid(restore), sim_uid(restore));
+    sim_patch_status(restore, "{undo: {phase: Taking, snapshotName: %s}}", sim_name(old));
+    sim_settle();
+    sim_set_finalizer(pod, SLOW, false);
+    await_end(restore, "Succeeded", "Complete", "");
+    assert_null(sim_latest(old));
+    undo_and_expect(restore, STOP, "later");
+}
+
+static void keep_annotations_and_the_lineage(void)
+{
+    prepare(1, 1, "Retain");
+
+    const json_t *old = volume_of(claim_of("db", 0));
+    sim_patch(claim_of("db", 0), "{metadata: {annotations: {helm.sh/resource-policy: keep}}}");
+    await_end(create_restore("back", STOP), "Succeeded", "Complete", "");
+    assert_non_null(dc_json_annotation(claim_of("db", 0), "helm.sh/resource-policy"));
+    assert_non_null(strstr(
+        dc_json_annotation(volume_of(claim_of("db", 0)), "protection.decant.dev/lineage"),
+        sim_uid(old)));
 }
 
 static void keep_writes_after_the_undo(void)
@@ -558,7 +615,6 @@ static void keep_writes_after_the_undo(void)
     prepare(1, 1, "Retain");
     world.guards_later = false;
 
-    const json_t *old = volume_of(claim_of("db", 0));
     const json_t *restore = create_restore("back", STOP);
     sim_await(dc_json_bool(sim_latest(restore), "status.replacing"));
     sim_stop_controller();
@@ -566,29 +622,7 @@ static void keep_writes_after_the_undo(void)
     write_all(1, "last");
     sim_start_controller(NULL);
     await_end(restore, "Succeeded", "Complete", "");
-    sim_settle();
-    assert_non_null(sim_latest(old));
-    assert_string_equal(dc_json_annotation(sim_latest(old), DC_PREFIX "kept-because"),
-                        "MaybeUsed");
-    assert_true(!sim_is_calm() || sim_events(restore, "OldVolumeKept") == 1);
-}
-
-static void go_on_without_an_undo(void)
-{
-    prepare(1, 1, "Retain");
-
-    const json_t *restore = hang_in_the_snapshot("must", STOP ", undo: {policy: Required}");
-    await_end(restore, "Failed", "UndoFailed", "unchanged");
-    sim_pause(&sim_snapshotter, false);
-    sim_await(runs(0) && sim_count(DC_KUBE_SNAPSHOT, NS) == 1);
-    assert_true(holds(claim_of("db", 0), "later-0"));
-
-    restore = hang_in_the_snapshot("may", STOP);
-    sim_within(125 * SIM_SECOND, dc_json_bool(sim_latest(restore), "status.replacing"));
-    sim_pause(&sim_snapshotter, false);
-    await_end(restore, "Succeeded", "Complete", "It cannot be undone");
-    assert_true(!sim_is_calm() || sim_events(restore, "UndoSkipped") == 1);
-    assert_int_equal(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS), 1);
+    undo_and_expect(restore, STOP, "last");
 }
 
 static bool refuse_snapshots(const struct sim_request *request, struct sim_reply *ret)
@@ -602,10 +636,15 @@ static bool refuse_snapshots(const struct sim_request *request, struct sim_reply
 static void go_on_when_the_undo_is_refused(void)
 {
     prepare(1, 1, "Retain");
+    await_end(create_restore("must", STOP ", undo: {policy: Required}"), "Failed", "UndoFailed",
+              "unchanged");
+    sim_await(runs(0));
 
     const json_t *restore = create_restore("back", STOP);
     sim_within(25 * SIM_SECOND, has_ended(restore));
     await_end(restore, "Succeeded", "Complete", "exceeded quota");
+    sim_settle();
+    assert_int_equal(sim_copies("later-0"), 1);
 }
 
 /* --- Drivers with limits. Where this class exists, the StatefulSet asks it for 1100Mi, and gets 2Gi. --- */
@@ -685,9 +724,8 @@ static void keep_the_old_volume_for_its_snapshots(void)
 {
     const json_t *old = replace_volume_with_snapshots();
 
-    undo_and_expect(sim_get(DC_KUBE_WORKLOADRESTORE, NS, "back"), STOP, "later");
-    /* The volume that the undo has replaced has no snapshots. */
-    sim_await(sim_count(DC_KUBE_PV, NULL) == 2);
+    sim_delete(get_undo(sim_get(DC_KUBE_WORKLOADRESTORE, NS, "back")));
+    sim_settle();
     assert_non_null(sim_latest(old));
     delete_snapshots();
     await_volumes(1);
@@ -733,12 +771,15 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(go_on_when_the_namespace_grows, .max_runs = 1),
     SCENARIO(delete_the_namespace_meanwhile, .max_runs = 6, .allows = SIM_FORBIDDEN),
     SCENARIO(spare_a_claim_made_meanwhile, .max_runs = 3),
-    SCENARIO(undo_a_restore, .max_runs = 1),
+    SCENARIO(undo_a_restore, .max_runs = 12),
+    SCENARIO(keep_the_old_volume_for_a_day, .max_runs = 1),
     SCENARIO(undo_without_a_workload, .max_runs = 1),
     SCENARIO(keep_the_source_of_a_claim, .max_runs = 3),
-    SCENARIO(undo_has_the_last_write, .max_runs = 1),
+    SCENARIO(undo_with_slow_snapshots, .max_runs = 1),
+    SCENARIO(copy_the_old_volume, .max_runs = 4),
+    SCENARIO(continue_after_an_upgrade, .max_runs = 1),
     SCENARIO(keep_writes_after_the_undo, .max_runs = 1),
-    SCENARIO(go_on_without_an_undo, .max_runs = 2),
+    SCENARIO(keep_annotations_and_the_lineage, .max_runs = 1),
     SCENARIO(go_on_when_the_undo_is_refused, .max_runs = 1, .serve = refuse_snapshots,
              .allows = SIM_FORBIDDEN),
     SCENARIO(keep_the_old_volume_for_its_snapshots, .max_runs = 4),

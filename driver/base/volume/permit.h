@@ -46,6 +46,7 @@ enum dc_kept_reason {
     DC_KEPT_STATIC,
     DC_KEPT_HAS_SNAPSHOTS,
     DC_KEPT_WRITER_LOST,
+    DC_KEPT_REPLACED,
     DC_KEPT_VOLUME_REASONS,
 };
 

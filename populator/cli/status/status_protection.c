@@ -132,6 +132,9 @@ static const char *describe_health(const json_t *item)
 {
     if (dc_json_text_is(item, "state", "stuck"))
         return "Stuck";
+    if (dc_json_text_is(item, "type", "restore") && dc_json_text_is(item, "state", "done") &&
+        dc_json_text_is(item, "health", "Failing"))
+        return "Rejected";
     if (dc_json_text_is(item, "state", "waiting") &&
         dc_json_text_is(item, "health", "InProgress"))
         return "Waiting";

@@ -15,12 +15,15 @@
 #include "base/num.h"
 #include "kube/response_status.h"
 #include "restores/objects.h"
+#include "restores/old_volumes.h"
 #include "restores/restores.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/health.h"
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
 #include "runtime/progress_state.h"
+#include "runtime/schedule/schedule.h"
+#include "shared/volumes/node_selection.h"
 
 /*
  * Workloads are not watched, so a waiting restore polls its target with exponential backoff.
@@ -35,6 +38,8 @@
  * is too far along to be cancelled.
  */
 #define STOP_AGAIN_MS 60000
+/* How long a new restore waits for a RoleBinding that is applied together with it. */
+#define ROLE_WAIT_S 20
 
 enum step { WOKEN, READ_NAMESPACE, READ_NAMED, READ_TARGET, ACTED };
 
@@ -43,7 +48,6 @@ struct context {
 };
 
 struct state {
-    bool has_stuck_copy;
     json_t *found; /* Results of the first round of reads, kept for the second. */
     struct dc_wr_memory memory;
     enum dc_wr_action action; /* The action in progress. */
@@ -100,6 +104,7 @@ static uint64_t hash_volume(uint64_t hash, struct dc_view *v, const char *ns,
     for (size_t i = 0; i < DC_LEN(pvs); i++)
         hash = hash_version(hash, dc_view_get(v, DC_KUBE_PV, NULL, pvs[i]));
     hash = hash_version(hash, dc_view_get(v, DC_KUBE_CLONE, ns, copy));
+    hash = hash_version(hash, dc_view_get(v, DC_KUBE_IMPORT, ns, copy));
     hash = hash_version(hash, dc_view_get(v, DC_KUBE_DATAVOLUME, ns, claim));
     return hash_population(hash, dc_view_get(v, DC_KUBE_POPULATION, ns, copy));
 }
@@ -129,10 +134,14 @@ static uint64_t hash_caches(struct dc_view *v, const json_t *restore)
 
     hash = hash_version(hash, dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, ns,
                                           dc_json_str(restore, "status.undo.snapshotName")));
+    hash =
+        hash_version(hash, dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT));
     json_array_foreach (restores, i, each)
         hash = hash_version(hash, each);
     json_array_foreach (claims, i, each)
         hash = hash_pods(hash_version(hash, each), v, ns, dc_name(each));
+    json_array_foreach (dc_json_at(restore, "status.sourceNodes"), i, each)
+        hash += dc_node_is_down(dc_view_get(v, DC_KUBE_NODE, NULL, json_string_value(each)));
     hash = hash_pods(hash, v, ns, DC_ANY_CLAIM);
     json_array_foreach (dc_json_at(restore, "status.volumes"), i, each)
         hash = hash_volume(hash, v, ns, each);
@@ -192,8 +201,7 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
                      dc_json_str(status, "warning"));
     if (dc_json_str(status, "undo.message") && !dc_json_str(before, "undo.message"))
         dc_add_event(out, DC_KUBE_WARNING, "UndoSkipped",
-                     "the restore continues, but cannot be undone%s: %s",
-                     dc_json_text_is(status, "undo.phase", "Ready") ? " fully" : "",
+                     "the restore continues, but only an administrator can undo it: %s",
                      dc_json_str(status, "undo.message"));
     if (dc_json_text_is(was, "reason", reason) && dc_json_text_is(before, "phase", phase))
         return;
@@ -207,9 +215,10 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
 
 /* --- Acting on the objects that were read --- */
 
-static void begin_restore(const struct dc_view *v, const json_t *restore, const json_t *found,
+static void begin_restore(struct dc_view *v, const json_t *restore, const json_t *found,
                           struct dc_outcome *out)
 {
+    const bool is_move = dc_json_at(restore, "spec.move") != NULL;
     const struct dc_wr_findings f = {
         .snapshot = json_object_get(found, "snapshot"),
         .workload = json_object_get(found, "workload"),
@@ -218,6 +227,13 @@ static void begin_restore(const struct dc_view *v, const json_t *restore, const 
         .missing = json_object_get(found, "missing"),
         .restores = json_object_get(found, "restores"),
         .data_volumes = json_object_get(found, "dataVolumes"),
+        .imports = json_object_get(found, "imports"),
+        .exports = json_object_get(found, "exports"),
+        .volumes = json_object_get(found, "volumes"),
+        .classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
+        .nodes = is_move ? dc_view_all(v, DC_KUBE_NODE) : NULL,
+        .csi_nodes = is_move ? dc_view_all(v, DC_KUBE_CSINODE) : NULL,
+        .lacks_fence_policy = !json_object_get(found, "fences"),
     };
     struct dc_ws_refusal refusal = {0};
     json_t *status = dc_wr_build_initial_status(restore, &f, v->now, &refusal);
@@ -252,7 +268,7 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
 
     dc_wr_observe(restore, found, &s->memory, &seen);
     dc_wr_plan_next(&seen.observed, &plan);
-    if (s->has_stuck_copy && strcmp(plan.reason, "Copying") == 0)
+    if (s->memory.has_stuck_copy && strcmp(plan.reason, "Copying") == 0)
         plan.reason = "CopyStalled";
 
     dc_autojson json_t *status = dc_wr_build_status(&seen, &plan, v->now);
@@ -270,9 +286,22 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
         s->n_surplus = dc_wr_add_requests(out, &seen, &plan);
         out->step = ACTED;
         out->tolerates_4xx = plan.action == DC_WR_DRY_RUN;
+        if (out->n_requests == 0 && plan.action == DC_WR_DRY_RUN)
+            s->memory.verdict = DC_WR_PASSED;
         if (out->n_requests == 0)
             dc_wake_in(out, CONFLICT_RETRY_MS);
     }
+}
+
+static bool add_cached_objects(struct dc_view *v, const json_t *restore, json_t *found)
+{
+    return json_object_update_new(
+               found,
+               json_pack(
+                   "{sO sO* sO*}", "classes", dc_view_all(v, DC_KUBE_STORAGECLASS), "nodes",
+                   dc_json_at(restore, "spec.move") ? dc_view_all(v, DC_KUBE_NODE) : NULL,
+                   "copyingSnapshot",
+                   dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT))) == 0;
 }
 
 /*
@@ -291,8 +320,9 @@ static bool handle_read_responses(struct dc_view *v, const json_t *restore, stru
     for (size_t i = 0; i < v->n_answers; i++)
         if (v->answers[i].answer == DC_KUBE_UNKNOWN)
             return false;
-    if ((v->step == READ_NAMED ? dc_wr_store_referenced_responses
-                               : dc_wr_store_namespace_responses)(found, v, &out->failure) != 0)
+    if ((v->step == READ_NAMED
+             ? dc_wr_store_referenced_responses(found, v, &out->failure)
+             : dc_wr_store_namespace_responses(found, restore, v, &out->failure)) != 0)
         return true;
 
     /*
@@ -311,8 +341,7 @@ static bool handle_read_responses(struct dc_view *v, const json_t *restore, stru
         out->step = READ_NAMED;
         out->tolerates_4xx = true;
     } else if (dc_json_at(restore, "status.phase")) {
-        out->incomplete |= !dc_json_put(found, "classes",
-                                        json_pack("O", dc_view_all(v, DC_KUBE_STORAGECLASS)));
+        out->incomplete |= !add_cached_objects(v, restore, found);
         continue_restore(v, restore, found, s, out);
     } else {
         begin_restore(v, restore, found, out);
@@ -353,15 +382,20 @@ static void record_rejection(struct dc_view *v, struct dc_wr_memory *m,
         m->verdict = DC_WR_INVALID;
     else if (reply->answer == DC_KUBE_DENIED || reply->answer == DC_KUBE_NOT_FOUND)
         m->verdict = DC_WR_DENIED;
-    if (reply->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(reply->body))
+    if (reply->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(reply->body)) {
+        const json_t *restore = dc_view_by_uid(v, DC_KUBE_WORKLOADRESTORE, v->key);
+
+        m->role = v->wall_ms / 1000 < dc_time_s(restore, "status.startTime") + ROLE_WAIT_S
+                      ? DC_WR_ROLE_AWAITED
+                      : DC_WR_ROLE_MISSING;
         (void)snprintf(m->refusal, sizeof m->refusal,
                        "Decant lacks permissions in this namespace. To grant them, run: "
                        "kubectl create rolebinding decant-restores -n %s "
                        "--clusterrole=decant-restores --serviceaccount=%s:decant-controller",
-                       dc_namespace(dc_view_by_uid(v, DC_KUBE_WORKLOADRESTORE, v->key)),
-                       v->config->ns);
-    else
+                       dc_namespace(restore), v->config->ns);
+    } else if (m->role == DC_WR_ROLE_UNKNOWN) {
         (void)snprintf(m->refusal, sizeof m->refusal, "latest error: %s", reply->err.msg);
+    }
 }
 
 static void record_success(const struct dc_view *v, struct state *s)
@@ -397,6 +431,7 @@ static bool record_responses(struct dc_view *v, struct state *s, struct dc_outco
 
     s->memory.refusal[0] = '\0';
     s->memory.verdict = DC_WR_UNTRIED;
+    s->memory.role = DC_WR_ROLE_UNKNOWN;
     if (s->action == DC_WR_TAKE_UNDO || s->action == DC_WR_DROP_UNDO) {
         record_undo_response(v->answers, &s->memory);
         return false;
@@ -423,25 +458,10 @@ static bool record_responses(struct dc_view *v, struct state *s, struct dc_outco
 
 /* --- The reconciler --- */
 
-/* Selects restores that are new, in progress, or still hold the lock or our finalizer. */
 static bool is_restore_active(const struct dc_runtime_config *config, const json_t *restore)
 {
     (void)config;
-    return (!dc_json_at(restore, "status.phase") && !dc_json_is_deleting(restore)) ||
-           dc_lock_is_held(restore) || dc_kube_has_finalizer(restore, DC_WR_FINALIZER);
-}
-
-static void watch_undo_deadline(const struct dc_view *v, const json_t *restore, struct state *s,
-                                struct dc_outcome *out)
-{
-    const int64_t deadline_ms = dc_wr_undo_deadline(restore) * 1000;
-    const bool is_overdue = deadline_ms > 0 && v->wall_ms >= deadline_ms;
-
-    if (is_overdue && !s->memory.undo_overdue)
-        s->waits = false;
-    s->memory.undo_overdue = is_overdue;
-    if (deadline_ms > v->wall_ms)
-        dc_wake_in(out, (uint64_t)(deadline_ms - v->wall_ms));
+    return dc_wr_is_active(restore);
 }
 
 /* A restore is stuck for as long as one of its temporary PVCs is. */
@@ -461,9 +481,9 @@ static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct 
         else if (a.failing_ms > 0)
             dc_wake_in(out, (uint64_t)(a.failing_ms + DC_STUCK_MS - v->wall_ms));
     }
-    if (is_stuck != s->has_stuck_copy)
+    if (is_stuck != s->memory.has_stuck_copy)
         s->waits = false;
-    s->has_stuck_copy = is_stuck;
+    s->memory.has_stuck_copy = is_stuck;
 }
 
 static void reconcile_restore(struct dc_view *v, const json_t *restore, void *state,
@@ -472,7 +492,6 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
     const uint64_t cached = hash_caches(v, restore);
     struct state *s = state;
 
-    watch_undo_deadline(v, restore, s, out);
     watch_stuck_copies(v, restore, s, out);
     if (dc_json_bool(restore, "status.replacing") && s->memory.stops >= DC_WR_STOPS_MAX &&
         v->now_ms - s->stopped_ms > STOP_AGAIN_MS) {
@@ -544,8 +563,12 @@ static const struct dc_reconciler health = {
     .reconcile = dc_health_refresh,
 };
 
-static const struct dc_reconciler *const reconcilers[] = {
-    &restores, &health, &dc_wr_old_volume_reconciler, &dc_restore_guard};
+static const struct dc_reconciler *const reconcilers[] = {&restores,
+                                                          &health,
+                                                          &dc_wr_undo_snapshot_reconciler,
+                                                          &dc_wr_old_volume_reconciler,
+                                                          &dc_wr_abandoned_volume_reconciler,
+                                                          &dc_restore_guard};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_WORKLOADSNAPSHOT},
     {.kind = DC_KUBE_PVC},
@@ -553,6 +576,10 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_POD},
     {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_IMPORT},
+    {.kind = DC_KUBE_VOLUMEEXPORT},
+    {.kind = DC_KUBE_NODE, .matters = dc_node_change_is_relevant},
+    {.kind = DC_KUBE_CSINODE},
     {.kind = DC_KUBE_POPULATION},
     {.kind = DC_KUBE_DATAVOLUME},
     {.kind = DC_KUBE_SNAPSHOTCONTENT},

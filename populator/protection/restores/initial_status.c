@@ -2,44 +2,25 @@
 /* restores/initial_status.c - validates a new restore and builds its initial status. */
 #include "restores/restores.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text_list.h"
+#include "chain/lineage.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
 
-#define LET_IT_STOP                                                                     \
-    "set targetReadinessPolicy: StopTarget (--stop of decant restore), and create the " \
-    "restore again"
+#define LET_IT_STOP "set targetReadinessPolicy: StopTarget (--stop), and try again"
 
 #define NAME_SIZE 320
-
-bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
-{
-    return dc_ws_parse_source_kind(dc_json_at(restore, "spec.target"), ret) &&
-           *ret != DC_KUBE_PVC;
-}
-
-__attribute__((format(printf, 3, 4))) static bool set_refusal(struct dc_ws_refusal *r,
-                                                              const char *reason,
-                                                              const char *fmt, ...)
-{
-    va_list args;
-
-    r->reason = reason;
-    va_start(args, fmt);
-    (void)vsnprintf(r->message, sizeof r->message, fmt, args);
-    va_end(args);
-    return false;
-}
 
 /* Maps the names in the snapshot to the names of the restored objects. */
 struct names {
     const char *from, *to; /* Workload names. They are equal for an in-place restore. */
     const char *only;      /* The only PVC to restore, or NULL for all. */
     const char *claim;     /* The new name of the PVC `only`. */
+    const json_t *chosen;  /* spec.claimNames, or NULL for all. */
 };
 
 /* --- PVC names --- */
@@ -87,18 +68,18 @@ static bool check_snapshot(const json_t *restore, const json_t *snapshot,
     const char *name = dc_json_text_or_empty(restore, "spec.snapshotName");
 
     if (!snapshot)
-        return set_refusal(r, "SnapshotNotFound",
-                           "WorkloadSnapshot %s does not exist in this namespace; correct "
-                           "spec.snapshotName, and create the restore again",
-                           name);
+        return dc_wr_refuse(r, "SnapshotNotFound",
+                            "WorkloadSnapshot %s does not exist in this namespace; correct "
+                            "spec.snapshotName, and create the restore again",
+                            name);
     if (dc_json_str(snapshot, "spec.schedule"))
-        return set_refusal(
+        return dc_wr_refuse(
             r, "SnapshotNotReady",
             "WorkloadSnapshot %s is a schedule. Restore one of its snapshots from: "
             "kubectl get workloadsnapshots -n %s",
             name, dc_namespace(snapshot));
     if (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot))
-        return set_refusal(
+        return dc_wr_refuse(
             r, "SnapshotNotReady",
             "WorkloadSnapshot %s is not ready; create the restore again when it is, or "
             "use another snapshot",
@@ -116,13 +97,20 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
     enum dc_kube_kind ignored;
 
     *ret = (struct names){.from = dc_json_text_or_empty(snapshot, "spec.source.name"),
-                          .to = name ? name : ""};
+                          .to = name ? name : "",
+                          .chosen = dc_json_at(restore, "spec.claimNames")};
+    for (size_t i = 0; i < json_array_size(ret->chosen); i++) {
+        const char *claim = json_string_value(json_array_get(ret->chosen, i));
+
+        if (!dc_json_find(volumes, "claimName", claim))
+            return dc_wr_refuse(r, "ClaimNotInSnapshot", "the snapshot has no PVC %s", claim);
+    }
     if (dc_wr_get_workload_kind(restore, &ignored))
         return strcmp(kind, taken) == 0 ||
-               set_refusal(r, "WrongKind",
-                           "the snapshot is of a %s, and cannot be restored as a %s; expected "
-                           "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
-                           taken, kind, taken);
+               dc_wr_refuse(r, "WrongKind",
+                            "the snapshot is of a %s, and cannot be restored as a %s; expected "
+                            "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
+                            taken, kind, taken);
     ret->from = ret->to = "";
     if (!name)
         return true;
@@ -131,10 +119,10 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
     if (!ret->only && json_array_size(volumes) == 1)
         ret->only = dc_json_text_or_empty(json_array_get(volumes, 0), "claimName");
     return ret->only ||
-           set_refusal(r, "ClaimNotInSnapshot",
-                       "the snapshot has no PVC %s; expected one of its PVCs, or no "
-                       "name for all of them",
-                       name);
+           dc_wr_refuse(r, "ClaimNotInSnapshot",
+                        "the snapshot has no PVC %s; expected one of its PVCs, or no "
+                        "name for all of them",
+                        name);
 }
 
 static bool check_lock(const json_t *restore, const json_t *status,
@@ -143,10 +131,10 @@ static bool check_lock(const json_t *restore, const json_t *status,
     const json_t *rival = dc_lock_find_conflict(restore, status, f->restores);
 
     return !rival ||
-           set_refusal(r, "RestoreInProgress",
-                       "WorkloadRestore %s is restoring the same target or PVCs; create "
-                       "this one again when it is complete",
-                       dc_json_text_or_empty(rival, "metadata.name"));
+           dc_wr_refuse(r, "RestoreInProgress",
+                        "WorkloadRestore %s is restoring the same target or PVCs; create "
+                        "this one again when it is complete",
+                        dc_json_text_or_empty(rival, "metadata.name"));
 }
 
 /*
@@ -160,16 +148,16 @@ static bool check_target(const json_t *restore, const struct names *n,
     bool stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
 
     if (f->workload && strcmp(n->from, n->to) != 0)
-        return set_refusal(
+        return dc_wr_refuse(
             r, "TargetExists",
             "%s %s exists, and the snapshot is of %s; restore that one, or choose an "
             "unused name",
             kind, n->to, n->from);
     if (dc_workload_is_vm(f->workload) && dc_workload_is_running(f->workload) && !stops)
-        return set_refusal(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
-                           n->to);
+        return dc_wr_refuse(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
+                            n->to);
     if (dc_json_int(f->workload, "spec.replicas") > 0 && !stops)
-        return set_refusal(
+        return dc_wr_refuse(
             r, "TargetRuns", "%s %s runs; %s " LET_IT_STOP, kind, n->to,
             dc_json_text_is(f->workload, DC_WHEN_SCALED, "Delete")
                 ? "scaling it to 0 would delete its PVCs (whenScaled: Delete), so"
@@ -195,7 +183,7 @@ static bool check_claim(const struct dc_wr_findings *f, const char *old, const c
     bool exists = dc_wr_find_by_name(f->claims, new) != NULL;
 
     if ((exists || dc_wr_find_by_name(f->data_volumes, new)) && strcmp(old, new) != 0)
-        return set_refusal(
+        return dc_wr_refuse(
             r, "ClaimExists",
             "%s %s exists, and is not the one in the snapshot; delete it, or choose "
             "another name for the target",
@@ -203,14 +191,17 @@ static bool check_claim(const struct dc_wr_findings *f, const char *old, const c
     /* Without a target workload, the restore has no way to stop a pod that uses the PVC. */
     const char *user = exists && !f->workload ? find_pod_using_pvc(f->pods, new) : NULL;
 
-    return !user || set_refusal(r, "TargetRuns",
-                                "pod %s uses the PVC %s; stop it, and create the restore again",
-                                user, new);
+    return !user ||
+           dc_wr_refuse(r, "TargetRuns",
+                        "pod %s uses the PVC %s; stop it, and create the restore again", user,
+                        new);
 }
 
 static bool is_volume_selected(const struct names *n, const json_t *taken)
 {
-    return !n->only || dc_json_text_is(taken, "claimName", n->only);
+    return (!n->only || dc_json_text_is(taken, "claimName", n->only)) &&
+           (!n->chosen ||
+            dc_json_strings_contain(n->chosen, dc_json_text_or_empty(taken, "claimName")));
 }
 
 static bool check_claims(const struct names *n, const struct dc_wr_findings *f,
@@ -315,6 +306,19 @@ static bool keep_source(json_t *spec, const json_t *replaced)
     return !source || json_object_set(spec, "dataSourceRef", source) == 0;
 }
 
+/* Keeps annotations added since the snapshot, such as helm.sh/resource-policy: keep. */
+static bool keep_annotations(json_t *claim, const json_t *replaced)
+{
+    dc_autojson json_t *present = replaced ? dc_ws_record_claim(replaced, NULL) : NULL;
+    json_t *annotations = dc_json_at(present, "metadata.annotations");
+
+    (void)json_object_del(annotations, DC_ANNOTATION_LINEAGE); /* May be absent. */
+    return json_object_size(annotations) == 0 ||
+           json_object_update_missing(
+               dc_json_object_at(dc_json_object_at(claim, "metadata"), "annotations"),
+               annotations) == 0;
+}
+
 static json_t *make_claim(const json_t *restore, const struct names *n, const json_t *taken,
                           const char *name, const json_t *replaced)
 {
@@ -322,6 +326,11 @@ static json_t *make_claim(const json_t *restore, const struct names *n, const js
     dc_autojson json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
     bool of_vm = dc_workload_is_vm(dc_json_at(restore, "spec.target"));
 
+    if (!keep_annotations(claim, replaced))
+        return NULL;
+    /* A copy starts its own history, and an Import records that of a backup on the PV. */
+    if (!dc_json_text_is(taken, "claimName", name) || dc_json_at(restore, "spec.backup"))
+        (void)json_object_del(dc_json_at(claim, "metadata.annotations"), DC_ANNOTATION_LINEAGE);
     dc_wr_strip_controller_metadata(claim);
     if (!dc_json_text_is(taken, "claimName", name) &&
         !rename_owners(claim, name, of_vm ? n->to : NULL))
@@ -341,9 +350,9 @@ static json_t *make_volume(const json_t *restore, const struct names *n,
 
     (void)rename_claim(dc_json_at(f->snapshot, "status.workload"), n, old, name);
     return json_pack(
-        "{ss so ss sO* so ss* sI ss*}", "claimName", name, "copyName",
+        "{ss so sO* sO* so ss* sI ss*}", "claimName", name, "copyName",
         json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
-        "volumeSnapshotName", dc_json_text_or_empty(taken, "volumeSnapshotName"), "restoreSize",
+        "contentSum", json_object_get(taken, "contentSum"), "restoreSize",
         json_object_get(taken, "restoreSize"), "claim",
         make_claim(restore, n, taken, name, dc_wr_find_by_name(f->claims, name)), "replacedUID",
         dc_json_str(dc_wr_find_by_name(f->claims, name), "metadata.uid"), "replica",
@@ -351,15 +360,20 @@ static json_t *make_volume(const json_t *restore, const struct names *n,
 }
 
 static bool add_volumes(json_t *status, const json_t *restore, const struct names *n,
-                        const struct dc_wr_findings *f)
+                        const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
     const json_t *taken;
     size_t i;
 
-    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken)
-        if (is_volume_selected(n, taken) &&
-            !dc_json_append(status, "volumes", make_volume(restore, n, f, i)))
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
+        if (!is_volume_selected(n, taken))
+            continue;
+        json_t *volume = make_volume(restore, n, f, i);
+
+        if (!dc_json_append(status, "volumes", volume) ||
+            !dc_wr_add_volume_source(volume, restore, taken, f, r))
             return false;
+    }
     return true;
 }
 
@@ -427,29 +441,62 @@ static bool warn_of_lost_vm_state(json_t *status, const struct names *n)
     return true;
 }
 
-json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
-                                   const char *now, struct dc_ws_refusal *refusal)
+static const char *find_operation(const json_t *restore, const json_t *snapshot)
+{
+    if (dc_json_at(restore, "spec.move"))
+        return DC_WR_MOVE;
+    return dc_json_at(restore, "spec.backup") ? DC_WR_FROM_BACKUP
+                                              : dc_json_str(snapshot, "spec.undo.operation");
+}
+
+static bool add_workload(json_t *status, const struct names *n, const struct dc_wr_findings *f)
+{
+    if (!dc_workload_record_run_state(status, f->workload))
+        return false;
+    if (f->workload && json_object_get(status, "operation"))
+        return dc_json_put(status, "workload", dc_ws_record_workload(f->workload));
+    return dc_json_put(status, "workload",
+                       make_workload(dc_json_at(f->snapshot, "status.workload"), n)) &&
+           dc_wr_add_revisions(status, f->snapshot, f->workload) &&
+           (!f->missing ||
+            json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) == 0);
+}
+
+static json_t *build_status(const json_t *restore, const struct dc_wr_findings *f,
+                            const char *now, struct dc_ws_refusal *r)
 {
     dc_autojson json_t *status =
-        json_pack("{ss ss sb ss*}", "phase", "InProgress", "startTime", now, "stopped", false,
-                  "targetUID", dc_json_str(f->workload, "metadata.uid"));
+        json_pack("{ss ss sb ss* ss*}", "phase", "InProgress", "startTime", now, "stopped",
+                  false, "targetUID", dc_json_str(f->workload, "metadata.uid"), "operation",
+                  find_operation(restore, f->snapshot));
     enum dc_kube_kind kind;
     struct names n;
 
-    refusal->reason = NULL;
-    if (!status || !check_snapshot(restore, f->snapshot, refusal) ||
-        !find_names(restore, f->snapshot, &n, refusal) ||
-        !add_volumes(status, restore, &n, f) || !check_lock(restore, status, f, refusal) ||
-        !check_target(restore, &n, f, refusal) || !check_claims(&n, f, refusal) ||
-        !warn_of_lost_vm_state(status, &n))
+    if (!status || !find_names(restore, f->snapshot, &n, r) ||
+        !add_volumes(status, restore, &n, f, r) || !check_lock(restore, status, f, r))
         return NULL;
-    if (dc_wr_get_workload_kind(restore, &kind) &&
-        (!dc_json_put(status, "workload",
-                      make_workload(dc_json_at(f->snapshot, "status.workload"), &n)) ||
-         !dc_workload_record_run_state(status, f->workload) ||
-         !dc_wr_add_revisions(status, f->snapshot, f->workload) ||
-         (f->missing &&
-          json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) != 0)))
+    if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
+        return NULL;
+    if (dc_json_at(restore, "spec.backup") && !dc_wr_add_backup_source(status, restore, f, r))
+        return NULL;
+    if (!check_target(restore, &n, f, r) || !check_claims(&n, f, r) ||
+        !warn_of_lost_vm_state(status, &n) || !dc_wr_add_snapshot_loss(status, f) ||
+        (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, &n, f)))
         return NULL;
     return dc_steal(status);
+}
+
+json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
+                                   const char *now, struct dc_ws_refusal *refusal)
+{
+    refusal->reason = NULL;
+    if (!find_operation(restore, NULL))
+        return check_snapshot(restore, f->snapshot, refusal)
+                   ? build_status(restore, f, now, refusal)
+                   : NULL;
+    dc_autojson json_t *present = dc_wr_describe_target(restore, f, refusal);
+    struct dc_wr_findings with_present = *f;
+
+    with_present.snapshot = present;
+    return present ? build_status(restore, &with_present, now, refusal) : NULL;
 }

@@ -7,10 +7,13 @@
 
 #include <string.h>
 
+#include "chain/lineage.h"
 #include "kube/patch.h"
+#include "runtime/cache_names.h"
 #include "runtime/names.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
+#include "workloads/lock.h"
 
 static const char *ns_of(const json_t *restore)
 {
@@ -20,6 +23,23 @@ static const char *ns_of(const json_t *restore)
 static const char *uid_of(const json_t *restore)
 {
     return dc_json_text_or_empty(restore, "metadata.uid");
+}
+
+bool dc_wr_is_active(const json_t *restore)
+{
+    return (!dc_json_at(restore, "status.phase") && !dc_json_is_deleting(restore)) ||
+           dc_lock_is_held(restore) || dc_kube_has_finalizer(restore, DC_WR_FINALIZER);
+}
+
+bool dc_wr_keeps_old_volumes(const json_t *restore)
+{
+    return dc_json_str(restore, "spec.undo.policy") &&
+           !dc_json_text_is(restore, "spec.undo.policy", "Never");
+}
+
+enum dc_kube_kind dc_wr_get_source_kind(const json_t *restore)
+{
+    return dc_json_at(restore, "spec.backup") ? DC_KUBE_IMPORT : DC_KUBE_CLONE;
 }
 
 /* --- Temporary PVCs --- */
@@ -32,15 +52,35 @@ json_t *dc_wr_build_owner_references(const json_t *restore)
                      "uid", uid_of(restore));
 }
 
-json_t *dc_wr_build_clone(const json_t *restore, const json_t *volume)
+static json_t *make_source_spec(const json_t *restore, const json_t *volume)
 {
-    return json_pack("{ss ss s{ss ss s{ss} so} s{s{ss ss}}}", "apiVersion",
-                     dc_kube_resource(DC_KUBE_CLONE)->api_version, "kind", "Clone", "metadata",
-                     "name", dc_json_text_or_empty(volume, "copyName"), "namespace",
-                     ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore),
-                     "ownerReferences", dc_wr_build_owner_references(restore), "spec", "source",
-                     "kind", "VolumeSnapshot", "name",
-                     dc_json_text_or_empty(volume, "volumeSnapshotName"));
+    const char *claim = dc_json_str(volume, "sourceClaimName");
+
+    if (claim)
+        return json_pack("{s{ss ss} sb}", "source", "kind", "PersistentVolumeClaim", "name",
+                         claim, "exact", true);
+    if (dc_wr_get_source_kind(restore) == DC_KUBE_CLONE)
+        return json_pack("{s{ss ss}}", "source", "kind", "VolumeSnapshot", "name",
+                         dc_json_text_or_empty(volume, "volumeSnapshotName"));
+    dc_autojson json_t *spec = json_deep_copy(dc_json_at(restore, "status.import"));
+
+    /* By default, an Import would look for the name of the temporary PVC in the backup. */
+    return json_object_set(json_object_get(spec, "backup"), "volume",
+                           json_object_get(volume, "claimName")) == 0
+               ? dc_steal(spec)
+               : NULL;
+}
+
+json_t *dc_wr_build_source(const json_t *restore, const json_t *volume)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(dc_wr_get_source_kind(restore));
+
+    return json_pack(
+        "{ss ss s{ss ss s{ss} so s{sO*}} so}", "apiVersion", r->api_version, "kind", r->kind,
+        "metadata", "name", dc_json_text_or_empty(volume, "copyName"), "namespace",
+        ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore), "ownerReferences",
+        dc_wr_build_owner_references(restore), "annotations", DC_ANNOTATION_CONTENT_SUM,
+        json_object_get(volume, "contentSum"), "spec", make_source_spec(restore, volume));
 }
 
 /* Returns the PVC spec from the snapshot, enlarged to restoreSize if necessary. */
@@ -62,7 +102,8 @@ static json_t *make_claim_spec(const json_t *volume)
 static json_t *build_placement_annotations(const json_t *restore, const json_t *volume)
 {
     return json_pack(
-        "{ss ss* so}", DC_ANNOTATION_IMMEDIATE, "true", DC_ANNOTATION_NEAR_CLAIM,
+        "{ss ss* ss* so}", DC_ANNOTATION_IMMEDIATE, "true", DC_ANNOTATION_SELECTED_NODE,
+        dc_json_str(volume, "nodeName"), DC_ANNOTATION_NEAR_CLAIM,
         dc_json_str(volume, "nearClaim"), DC_ANNOTATION_PLACEMENT,
         json_sprintf("%s/%lld", uid_of(restore), (long long)dc_json_int(volume, "replica")));
 }
@@ -73,9 +114,10 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
     dc_autojson json_t *spec = make_claim_spec(volume);
 
     if (!dc_json_put(spec, "selector", dc_make_copy_selector()) ||
-        !dc_json_put(
-            spec, "dataSourceRef",
-            json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name", name)))
+        !dc_json_put(spec, "dataSourceRef",
+                     json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind",
+                               dc_kube_resource(dc_wr_get_source_kind(restore))->kind, "name",
+                               name)))
         return NULL;
     return json_pack("{ss ss s{ss ss s{ss ss} so so} sO}", "apiVersion", "v1", "kind",
                      "PersistentVolumeClaim", "metadata", "name", name, "namespace",
@@ -98,11 +140,12 @@ json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume)
         !dc_json_put(spec, "volumeName",
                      json_string(dc_json_text_or_empty(volume, "volumeName"))))
         return NULL;
-    return json_pack("{ss ss s{ss ss sO sO*} sO}", "apiVersion", "v1", "kind",
+    return json_pack("{ss ss s{ss ss sO sO* sO*} sO}", "apiVersion", "v1", "kind",
                      "PersistentVolumeClaim", "metadata", "name",
                      dc_json_text_or_empty(volume, "claimName"), "namespace", ns_of(restore),
                      "labels", labels, "annotations",
-                     dc_json_at(volume, "claim.metadata.annotations"), "spec", spec);
+                     dc_json_at(volume, "claim.metadata.annotations"), "ownerReferences",
+                     dc_json_at(volume, "claim.metadata.ownerReferences"), "spec", spec);
 }
 
 static json_t *take_patch(struct dc_kube_patch *p)
@@ -137,8 +180,14 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
                                    const json_t *pv)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+    const char *lineage =
+        dc_json_annotation(json_object_get(volume, "claim"), DC_ANNOTATION_LINEAGE);
 
     dc_kube_patch_test_identity(&p, pv, false);
+    /* The new PV continues the history of its data. Users can edit the annotation of a PVC. */
+    if (lineage && !dc_json_bool(volume, "reused"))
+        dc_kube_patch_add(&p, json_string(lineage), "metadata", "annotations",
+                          DC_ANNOTATION_LINEAGE);
     dc_kube_patch_test(&p, json_deep_copy(dc_json_at(pv, "spec.claimRef")), "spec", "claimRef");
     dc_kube_patch_replace(
         &p, make_claim_ref(restore, dc_json_text_or_empty(volume, "claimName"), NULL), "spec",

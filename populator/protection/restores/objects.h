@@ -17,6 +17,13 @@
 /* Keeps a WorkloadRestore until it has finished or rolled back. */
 #define DC_WR_FINALIZER DC_PROTECTION_GROUP "/restore"
 
+/* Whether the restore is new, in progress, or still holds the lock or our finalizer. */
+bool dc_wr_is_active(const json_t *restore);
+/* Whether spec.undo asks for the old PVs to be kept. */
+bool dc_wr_keeps_old_volumes(const json_t *restore);
+/* Returns the kind that populates the temporary PVCs: Import for a backup, or else Clone. */
+enum dc_kube_kind dc_wr_get_source_kind(const json_t *restore);
+
 /*
  * In the functions below, `volume` is an entry of status.volumes, and a NULL result means out
  * of memory.
@@ -24,13 +31,14 @@
 
 /* Builds the ownerReferences for objects that are deleted with the restore. */
 json_t *dc_wr_build_owner_references(const json_t *restore);
-json_t *dc_wr_build_clone(const json_t *restore, const json_t *volume);
+/* Builds the Clone or Import of a temporary PVC. */
+json_t *dc_wr_build_source(const json_t *restore, const json_t *volume);
 /*
  * Builds the temporary PVC into which the snapshot is copied. The restore owns it, so
  * cancelling the restore deletes it.
  */
 json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume);
-/* Builds the final PVC, which has no owner. */
+/* Builds the final PVC. Only a move gives it owners. */
 json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume);
 
 /* These functions build JSON Patches for a PV. */
@@ -111,11 +119,13 @@ bool dc_wr_is_outdated_state_pvc(const json_t *restore, const json_t *claim);
  * outlive the VM.
  */
 bool dc_wr_is_unowned_state_pvc(const json_t *claim, const json_t *vm);
+/* Returns the state label that an undo has yet to put back on `claim`, or NULL. */
+const char *dc_wr_find_missing_state_label(const json_t *volume, const json_t *claim);
 /*
- * Builds a merge patch that removes the label by which KubeVirt finds a VM's state PVC. The
- * data is kept.
+ * Builds a merge patch that sets the label by which KubeVirt finds a VM's state PVC, or removes
+ * it if `vm` is NULL.
  */
-json_t *dc_wr_state_unlabel_patch(const json_t *claim);
+json_t *dc_wr_state_label_patch(const json_t *claim, const char *vm);
 
 /* --- vm_revisions.c: a VM's instance type and preference --- */
 

@@ -73,11 +73,13 @@ static enum dc_wr_workload find_workload_state(const struct dc_wr_observation *s
 {
     const json_t *wanted = dc_json_at(s->restore, "status.workload");
     const char *creator = dc_json_annotation(s->workload, DC_WR_LABEL_UID);
+    const bool keeps_definition = dc_json_at(s->restore, "status.operation") &&
+                                  dc_json_at(s->restore, "status.targetUID");
 
     if (!wanted)
         return DC_WR_NO_WORKLOAD;
     if (!s->workload)
-        return DC_WR_MISSING;
+        return keeps_definition ? DC_WR_NO_WORKLOAD : DC_WR_MISSING;
     if (dc_json_is_deleting(s->workload))
         return DC_WR_DELETING;
     if (dc_wr_has_recorded_uids(s->restore) &&
@@ -85,8 +87,9 @@ static enum dc_wr_workload find_workload_state(const struct dc_wr_observation *s
         return s->observed.replacing && creator && strcmp(creator, dc_uid(s->restore)) == 0
                    ? DC_WR_RESTORED
                    : DC_WR_FOREIGN;
-    return s->observed.memory->updated || is_restored(s->workload, wanted) ? DC_WR_RESTORED
-                                                                           : DC_WR_DIFFERENT;
+    return keeps_definition || s->observed.memory->updated || is_restored(s->workload, wanted)
+               ? DC_WR_RESTORED
+               : DC_WR_DIFFERENT;
 }
 
 static void observe_workload(struct dc_wr_observation *s)
@@ -126,6 +129,8 @@ static void observe_vm_storage(struct dc_wr_observation *s, json_t *states)
         (void)json_array_append(states, claim);
     }
     for (i = 0; i < o->n_volumes; i++) {
+        o->vm.other_state |=
+            dc_wr_find_missing_state_label(s->objects[i].volume, s->objects[i].claim) != NULL;
         o->vm.lacks_data_volume |= dc_wr_lacks_data_volume(s, i);
         o->vm.unowned_state |= dc_workload_is_vm(s->workload) &&
                                dc_wr_is_unowned_state_pvc(s->objects[i].claim, s->workload);
@@ -170,8 +175,9 @@ static void list_unrestored_pvcs(struct dc_wr_observation *s)
     size_t i;
 
     s->observed.not_restored = s->not_restored_text;
-    if (!workload || !dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
-                                         json_object_get(s->found, "claims"), &used))
+    if (!workload || dc_json_at(s->restore, "status.operation") ||
+        !dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
+                            json_object_get(s->found, "claims"), &used))
         return;
     s->not_restored = json_array();
     json_array_foreach (used.claims, i, each) {
@@ -213,12 +219,18 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
         .deleting = dc_json_is_deleting(restore),
         .namespace_deleting = dc_json_is_deleting(json_object_get(found, "namespace")),
         .replacing = dc_json_bool(status, "replacing"),
-        .conflict = {dc_name(rival), rival && dc_lock_has_precedence(rival, restore)},
+        .is_move = dc_json_at(restore, "spec.move") != NULL,
+        .fenced = dc_json_bool(status, "fenced"),
+        .lost_node = dc_wr_find_lost_node(status, json_object_get(found, "nodes")),
+        .not_preserved = dc_json_str(status, "notPreserved"),
+        .conflict = {dc_name(rival), rival && dc_lock_has_precedence(rival, restore),
+                     dc_json_str(found, "copyingSnapshot.metadata.name")},
         .may_stop = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget"),
         .memory = memory,
         .reason = dc_json_text_or_empty(condition, "reason"),
         .message = dc_json_text_or_empty(condition, "message"),
     };
+    dc_wr_find_undo_snapshot(ret);
     for (size_t i = 0; i < o->n_volumes; i++)
         dc_wr_observe_volume(json_array_get(volumes, i), i, ret);
     observe_workload(ret);

@@ -8,10 +8,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chain/lineage.h"
 #include "restores/objects.h"
+#include "restores/old_volumes.h"
 #include "runtime/names.h"
+#include "runtime/progress_state.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/storage_class.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
 
@@ -74,15 +78,21 @@ static bool is_own_copy(const json_t *restore, const json_t *claim)
     const char *uid = dc_json_label(claim, DC_WR_LABEL_UID);
 
     return uid && strcmp(uid, dc_uid(restore)) == 0 &&
-           dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone");
+           dc_json_text_is(claim, "spec.dataSourceRef.kind",
+                           dc_kube_resource(dc_wr_get_source_kind(restore))->kind);
 }
 
 static bool is_clone_of(const json_t *clone, const json_t *volume)
 {
-    return dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot") &&
+    const char *claim = dc_json_str(volume, "sourceClaimName");
+
+    return dc_json_text_is(clone, "spec.source.kind",
+                           claim ? "PersistentVolumeClaim" : "VolumeSnapshot") &&
            dc_json_text_is(clone, "spec.source.namespace", "") &&
            dc_json_text_is(clone, "spec.source.name",
-                           dc_json_text_or_empty(volume, "volumeSnapshotName"));
+                           claim ? claim
+                                 : dc_json_text_or_empty(volume, "volumeSnapshotName")) &&
+           (!claim || dc_json_bool(clone, "spec.exact"));
 }
 
 /*
@@ -103,6 +113,56 @@ static const json_t *find_populated_condition(const json_t *population)
     return dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
 }
 
+static bool is_used_by_pod(const struct dc_wr_observation *s, const char *claim)
+{
+    const json_t *pod;
+    size_t i;
+
+    /* A pod that has finished and is being deleted is one that the move has stopped. */
+    json_array_foreach (json_object_get(s->found, "pods"), i, pod)
+        if (dc_json_str(pod, "spec.nodeName") &&
+            (dc_json_is_deleting(pod) ? dc_ws_pod_uses_pvc : dc_ws_pod_holds_pvc)(pod, claim))
+            return true;
+    return false;
+}
+
+/* Returns why a complete copy must not replace the old PVC, or "". */
+static const char *check_complete_copy(const struct dc_wr_observation *s,
+                                       const struct dc_wr_objects *x, const json_t *pv)
+{
+    const struct dc_lineage lineage =
+        dc_lineage_parse(dc_json_annotation(pv, DC_ANNOTATION_LINEAGE));
+    const char *backup = dc_json_str(s->restore, "spec.backup.name");
+
+    /* An Import falls back to an earlier backup if the specified one lacks the volume. */
+    if (backup && strcmp(lineage.from, backup) != 0)
+        return "it is not in that backup; select the other PVCs with claimNames (--pvc)";
+    if (!s->observed.is_move)
+        return "";
+    if (is_used_by_pod(s, dc_name(x->claim)))
+        return "a pod has used it since it was copied";
+    if (!dc_wr_can_reach_volume(s->restore, x->volume, pv, json_object_get(s->found, "nodes")))
+        return "the new volume was provisioned where its pod cannot use it";
+    return "";
+}
+
+/*
+ * Whether to give up a copy that is waiting. A move keeps its workload down meanwhile, and a
+ * restore must not start by surprise when somebody repairs its backup.
+ */
+static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *population)
+{
+    const char *reason = dc_json_text_or_empty(find_populated_condition(population), "reason");
+
+    if (s->observed.is_move && s->observed.memory->has_stuck_copy &&
+        dc_json_at(population, "status.failingSince"))
+        return true;
+    /* The populator may see the temporary PVC before its Clone or Import. */
+    return !dc_json_at(s->restore, "spec.snapshotName") && dc_claim_reason_needs_user(reason) &&
+           strcmp(reason, "CloneSourceInUse") != 0 &&
+           strcmp(reason, "SourceObjectNotFound") != 0;
+}
+
 static const char *find_problem(const struct dc_wr_observation *s,
                                 const struct dc_wr_objects *x, const json_t *pv)
 {
@@ -111,6 +171,8 @@ static const char *find_problem(const struct dc_wr_observation *s,
     const json_t *clone =
         find_in_list(s, "clones", dc_json_text_or_empty(x->volume, "copyName"));
 
+    if (dc_json_bool(x->volume, "reused"))
+        return x->copy ? "an export or another restore is reading its old volume" : "";
     if (pv && !is_populated_for_restore(s, x->volume, pv))
         return "its copy is bound to a PersistentVolume that was not populated from the "
                "snapshot; remove Available PVs of that StorageClass";
@@ -121,7 +183,9 @@ static const char *find_problem(const struct dc_wr_observation *s,
     if (dc_json_text_is(x->copy, "status.phase", "Lost"))
         return "its new volume was deleted";
     if (is_bound(x->copy))
-        return "";
+        return check_complete_copy(s, x, pv);
+    if (waits_in_vain(s, population))
+        return dc_json_text_or_empty(find_populated_condition(population), "message");
     if (dc_json_text_is(find_populated_condition(population), "reason",
                         "CloneSourceNotFound") &&
         (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot)))
@@ -148,6 +212,14 @@ static const char *get_wait_message(const struct dc_wr_observation *s, const jso
         !dc_json_text_is(population, "status.lastError", message))
         return "";
     return message;
+}
+
+static bool is_accepted(const struct dc_wr_observation *s, const json_t *copy)
+{
+    const json_t *population = find_population(s, copy);
+
+    return is_bound(copy) || dc_json_text_is(population, "status.phase", "Filling") ||
+           dc_json_text_is(find_populated_condition(population), "reason", "CloneSourceInUse");
 }
 
 /* --- The user's PVC and the new PV --- */
@@ -200,7 +272,11 @@ static struct dc_permit judge_new_volume(const struct dc_wr_observation *s,
                                          const struct dc_wr_objects *x, bool is_handed_over)
 {
     const bool is_ours = is_populated_for_restore(s, x->volume, x->pv) && !is_handed_over;
-    const bool may_be_used = dc_json_annotation(s->restore, DC_ANNOTATION_ETCD_RESTORED) ||
+    /* If somebody deletes the PVC during a move, its copy is all that is left. */
+    const bool is_last_copy = s->observed.is_move && !s->observed.namespace_deleting &&
+                              (!x->old_pv || dc_json_is_deleting(x->claim));
+    const bool may_be_used = is_last_copy ||
+                             dc_json_annotation(s->restore, DC_ANNOTATION_ETCD_RESTORED) ||
                              dc_json_annotation(x->pv, DC_ANNOTATION_KEPT);
     const struct dc_volume_facts facts = {
         .uid = dc_uid(x->pv),
@@ -226,8 +302,13 @@ static void observe_pv(const struct dc_wr_observation *s, struct dc_wr_objects *
     ret->volume.kept = dc_json_text_is(x->pv, POLICY, "Retain");
     ret->volume.reserved =
         named && !(taken && dc_json_text_is(x->pv, "status.phase", "Released"));
+    if (dc_json_text_is(s->restore, "status.operation", DC_WR_MOVE))
+        x->guard = dc_wr_get_undo_record(s);
     ret->volume.settled =
-        dc_json_text_is(x->pv, POLICY, dc_json_text_or_empty(x->volume, "reclaimPolicy"));
+        x->guard ? dc_annotation_equals(x->pv, DC_WR_ANNOTATION_UNDO, dc_uid(x->guard))
+                 : !dc_json_annotation(x->pv, DC_WR_ANNOTATION_UNDO) &&
+                       dc_json_text_is(x->pv, POLICY,
+                                       dc_json_text_or_empty(x->volume, "reclaimPolicy"));
     x->permit = judge_new_volume(s, x, named && taken);
     ret->volume.disposable = x->permit.may_delete;
     ret->volume.may_be_used = !x->permit.may_release;
@@ -263,19 +344,23 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
         .copy = {.exists = is_own_copy(s->restore, x->copy),
                  .deleting = dc_json_is_deleting(x->copy),
                  .bound = is_bound(x->copy),
-                 .lacks_clone = !find_in_list(s, "clones", copy_name),
+                 .lacks_source = !find_in_list(
+                     s, dc_kube_resource(dc_wr_get_source_kind(s->restore))->plural, copy_name),
+                 .accepted = is_accepted(s, x->copy),
                  .problem = find_problem(s, x, pv),
                  .wait = get_wait_message(s, x->copy)},
+        .is_reused = dc_json_bool(volume, "reused"),
         .is_pv_recorded = noted,
     };
     observe_claim(s, x, v);
+    const json_t *old =
+        json_object_get(pvs, dc_json_text_or_empty(x->claim, "spec.volumeName"));
+
+    if (v->claim.is == DC_WR_OLD && dc_json_text_is(old, "spec.claimRef.uid", dc_uid(x->claim)))
+        x->old_pv = old;
     observe_pv(s, x, v);
-    if (v->claim.is == DC_WR_OLD)
-        x->old_pv = json_object_get(pvs, dc_json_text_or_empty(x->claim, "spec.volumeName"));
-    if (!dc_json_text_is(x->old_pv, "spec.claimRef.uid", dc_uid(x->claim)))
-        return;
-    v->claim.endangers_writes =
-        dc_wr_endangers_writes(x->old_pv, json_object_get(s->found, "pods"));
+    v->claim.endangers_data =
+        x->old_pv && dc_wr_keeps_old_volumes(s->restore) && !dc_wr_is_kept_for_data(x->old_pv);
     v->claim.endangers_snapshots =
         dc_wr_endangers_snapshots(x->old_pv, json_object_get(s->found, "classes"));
 }

@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * restores/old_volumes.c - keeps a replaced PV if deleting it could destroy data (I20).
- *
- * Some drivers store snapshots inside their volume. Deleting the old volume would then destroy
- * the undo snapshot and every earlier one. The record is on the PV, because it outlives the
- * restore.
- */
-#include "restores/restores.h"
+/* restores/old_volumes.c - retains and frees the PVs of restores. */
+#include "restores/old_volumes.h"
 
+#include <string.h>
+
+#include "base/num.h"
+#include "chain/lineage.h"
+#include "runtime/cache_names.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
-
-/*
- * The UID of the replaced PVC. A PV that an administrator has given to another PVC is left
- * alone.
- */
-#define ANNOTATION_REPLACED_CLAIM DC_PREFIX "replaced-claim-uid"
+#include "snapshots/lineage.h"
 
 enum { LISTING_SNAPSHOTS = 1 }; /* A value of view->step. */
-enum { ITEMS_PER_PAGE = 250, RETRY_MS = 60000 };
+enum { ITEMS_PER_PAGE = 250, RETRY_MS = 60000, UID_LENGTH = 36 };
 
 bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes)
 {
@@ -32,75 +27,174 @@ bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes)
            !dc_volume_traits(volume, class).snapshots_outlive_volume;
 }
 
-bool dc_wr_is_kept_for_snapshots(const json_t *volume)
+static bool is_replaced(const json_t *volume)
 {
-    return dc_annotation_equals(volume, DC_ANNOTATION_KEPT,
-                                dc_kept_reasons[DC_KEPT_HAS_SNAPSHOTS].name) &&
-           dc_annotation_equals(volume, ANNOTATION_REPLACED_CLAIM,
+    return dc_volume_is_retained(volume) &&
+           dc_annotation_equals(volume, DC_WR_ANNOTATION_REPLACED,
                                 dc_json_text_or_empty(volume, "spec.claimRef.uid"));
 }
 
-void dc_wr_keep_old_volume(struct dc_outcome *out, const json_t *volume, const json_t *claim)
+static bool is_kept_for_snapshots(const json_t *volume)
+{
+    return dc_annotation_equals(volume, DC_ANNOTATION_KEPT,
+                                dc_kept_reasons[DC_KEPT_HAS_SNAPSHOTS].name);
+}
+
+bool dc_wr_is_kept_for_data(const json_t *volume)
+{
+    return is_replaced(volume) && !is_kept_for_snapshots(volume);
+}
+
+bool dc_wr_is_old_volume_of(const json_t *volume, const json_t *undo)
+{
+    return is_replaced(volume) && !dc_json_is_deleting(volume) &&
+           dc_annotation_equals(volume, DC_WR_ANNOTATION_UNDO, dc_uid(undo));
+}
+
+const char *dc_wr_get_own_policy(const json_t *volume)
+{
+    const char *saved = dc_json_annotation(volume, DC_ANNOTATION_RECLAIM_POLICY);
+
+    return saved && (is_replaced(volume) || dc_json_annotation(volume, DC_WR_ANNOTATION_UNDO))
+               ? saved
+               : dc_json_text_or_empty(volume, "spec.persistentVolumeReclaimPolicy");
+}
+
+/* --- Retaining a PV --- */
+
+/* Sets an annotation, or removes it if `value` is NULL. */
+static void annotate(struct dc_kube_patch *patch, const json_t *volume, const char *key,
+                     const char *value)
+{
+    if (value)
+        dc_kube_patch_add(patch, json_string(value), "metadata", "annotations", key);
+    else if (dc_json_annotation(volume, key))
+        dc_kube_patch_remove(patch, "metadata", "annotations", key);
+}
+
+static const char *describe_claim(const json_t *volume, char ret[DC_CLAIM_TEXT_SIZE])
+{
+    return dc_claim_text(dc_json_text_or_empty(volume, "spec.claimRef.namespace"),
+                         dc_json_text_or_empty(volume, "spec.claimRef.name"), ret);
+}
+
+static void keep_volume(struct dc_outcome *out, const json_t *volume, const json_t *claim,
+                        enum dc_kept_reason reason, const json_t *undo)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+    dc_autojson json_t *lineage = dc_ws_get_lineage(claim, volume);
+    char owner[DC_CLAIM_TEXT_SIZE];
 
     dc_kube_patch_test_identity(&patch, volume, true);
-    dc_kube_patch_add(&patch, json_string(dc_kept_reasons[DC_KEPT_HAS_SNAPSHOTS].name),
-                      "metadata", "annotations", DC_ANNOTATION_KEPT);
-    dc_kube_patch_add(&patch, json_sprintf("%s/%s", dc_namespace(claim), dc_name(claim)),
-                      "metadata", "annotations", DC_ANNOTATION_KEPT_FOR);
-    dc_kube_patch_add(&patch, json_string(dc_uid(claim)), "metadata", "annotations",
-                      ANNOTATION_REPLACED_CLAIM);
-    dc_retain_volume(&patch, volume);
+    if (!dc_json_at(volume, "metadata.annotations"))
+        dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
+    annotate(&patch, volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
+    annotate(&patch, volume, DC_ANNOTATION_KEPT_FOR, describe_claim(volume, owner));
+    annotate(&patch, volume, DC_WR_ANNOTATION_REPLACED, dc_uid(claim));
+    annotate(&patch, volume, DC_WR_ANNOTATION_UNDO, dc_json_str(undo, "metadata.uid"));
+    annotate(&patch, volume, DC_ANNOTATION_RECLAIM_POLICY, dc_wr_get_own_policy(volume));
+    /* The lineage may be recorded only on the PVC, which is about to be deleted. */
+    if (undo)
+        annotate(&patch, volume, DC_ANNOTATION_LINEAGE, json_string_value(lineage));
+    dc_set_original_policy(&patch, "Retain");
     dc_patch(out, DC_KUBE_PV, volume, &patch);
+}
+
+void dc_wr_keep_for_undo(struct dc_outcome *out, const json_t *volume, const json_t *claim,
+                         const json_t *undo)
+{
+    keep_volume(out, volume, claim, undo ? DC_KEPT_REPLACED : DC_KEPT_MAYBE_USED, undo);
+    if (undo)
+        dc_add_event(
+            out, DC_KUBE_NORMAL, "OldVolumeKept",
+            "the old PV %s of PVC %s is kept for as long as WorkloadSnapshot %s exists",
+            dc_name(volume), dc_name(claim), dc_name(undo));
+    else
+        dc_add_event(out, DC_KUBE_WARNING, "OldVolumeKept",
+                     "the old PV %s of PVC %s is kept, because it may be the only copy of its "
+                     "data. If you do not need it, ask an administrator to free it",
+                     dc_name(volume), dc_name(claim));
+}
+
+void dc_wr_keep_for_snapshots(struct dc_outcome *out, const json_t *volume, const json_t *claim)
+{
+    keep_volume(out, volume, claim, DC_KEPT_HAS_SNAPSHOTS, NULL);
     dc_add_event(out, DC_KUBE_NORMAL, "OldVolumeKept",
                  "the old PV %s of PVC %s is kept until it has no snapshots, because its "
                  "driver may delete them with it",
                  dc_name(volume), dc_name(claim));
 }
 
-/* --- Writes that the undo snapshot lacks --- */
-
-bool dc_wr_endangers_writes(const json_t *volume, const json_t *pods)
+/*
+ * A GitOps tool may recreate a moved PVC because it differs from its manifest. The new PV then
+ * survives, and is reported as kept.
+ */
+void dc_wr_settle_new_volume(struct dc_outcome *out, const json_t *volume, const char *policy,
+                             const json_t *undo)
 {
-    const json_t *pod;
-    size_t i;
-
-    if (!dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) ||
-        (dc_volume_is_retained(volume) && !dc_wr_is_kept_for_snapshots(volume)))
-        return false;
-    json_array_foreach (pods, i, pod)
-        if (dc_json_str(pod, "spec.nodeName") &&
-            dc_ws_pod_holds_pvc(pod, dc_json_text_or_empty(volume, "spec.claimRef.name")))
-            return true;
-    return false;
-}
-
-void dc_wr_keep_written_volume(struct dc_outcome *out, const json_t *volume,
-                               const json_t *claim)
-{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
     char owner[DC_CLAIM_TEXT_SIZE];
+    const char *const annotations[][2] = {
+        {DC_WR_ANNOTATION_REPLACED, NULL},
+        {DC_WR_ANNOTATION_UNDO, dc_uid(undo)},
+        {DC_ANNOTATION_RECLAIM_POLICY, policy},
+        {DC_ANNOTATION_KEPT, dc_kept_reasons[DC_KEPT_MAYBE_USED].name},
+        {DC_ANNOTATION_KEPT_FOR, describe_claim(volume, owner)},
+    };
 
-    dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
-                   dc_claim_text(dc_namespace(claim), dc_name(claim), owner));
-    dc_add_event(
-        out, DC_KUBE_WARNING, "OldVolumeKept",
-        "the old PV %s of PVC %s is kept, because a pod used it after the undo snapshot "
-        "was taken. If you do not need its data, ask an administrator to free it",
-        dc_name(volume), dc_name(claim));
+    dc_kube_patch_test_identity(&patch, volume, true);
+    for (size_t i = 0; i < DC_LEN(annotations); i++)
+        annotate(&patch, volume, annotations[i][0], undo ? annotations[i][1] : NULL);
+    dc_set_original_policy(&patch, undo ? "Retain" : policy);
+    dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 
-/* --- Freeing a PV after its last snapshot --- */
+/* --- Freeing a PV with its undo snapshot --- */
 
 static void restore_policy(const json_t *volume, struct dc_outcome *out)
 {
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+    dc_wr_settle_new_volume(out, volume, dc_wr_get_own_policy(volume), NULL);
+}
 
+/* Returns true, and the reason, if the PV must outlive its undo snapshot. */
+static bool must_stay(struct dc_view *v, const json_t *volume, enum dc_kept_reason *ret)
+{
+    char parameter[DC_CLAIM_TEXT_SIZE];
+
+    *ret = DC_KEPT_MAYBE_USED;
+    if (!is_replaced(volume)) {
+        const json_t *claim =
+            dc_view_by_uid(v, DC_KUBE_PVC, dc_json_text_or_empty(volume, "spec.claimRef.uid"));
+
+        /* Only the new PV of a move gets its policy back, and only while it has its PVC. */
+        return dc_json_annotation(volume, DC_WR_ANNOTATION_REPLACED) || !claim ||
+               dc_json_is_deleting(claim);
+    }
+    if (strcmp(dc_wr_get_own_policy(volume), "Retain") == 0)
+        return false;
+    *ret = DC_KEPT_SHARED;
+    if (dc_class_shares_storage(dc_class_of(v, volume), parameter, sizeof parameter))
+        return true;
+    *ret = DC_KEPT_HAS_SNAPSHOTS;
+    return dc_json_at(volume, "spec.csi") && dc_view_has_kind(v, DC_KUBE_SNAPSHOTCONTENT);
+}
+
+void dc_wr_free_volume(struct dc_view *v, const json_t *volume, struct dc_outcome *out)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+    enum dc_kept_reason reason;
+
+    if (!must_stay(v, volume, &reason)) {
+        restore_policy(volume, out);
+        return;
+    }
     dc_kube_patch_test_identity(&patch, volume, true);
-    dc_kube_patch_remove(&patch, "metadata", "annotations", ANNOTATION_REPLACED_CLAIM);
-    dc_restore_reclaim_policy(&patch, volume);
+    annotate(&patch, volume, DC_WR_ANNOTATION_UNDO, NULL);
+    annotate(&patch, volume, DC_ANNOTATION_KEPT, dc_kept_reasons[reason].name);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
+
+/* --- Freeing a PV after its last snapshot --- */
 
 static bool contains_snapshot_of(const json_t *page, const json_t *volume)
 {
@@ -113,7 +207,7 @@ static bool contains_snapshot_of(const json_t *page, const json_t *volume)
     return false;
 }
 
-/* The cache may lack the undo snapshot, so the API server has to confirm that there is none. */
+/* The cache may lack a new snapshot, so the API server has to confirm that there is none. */
 static void free_if_confirmed(const struct dc_view *v, const json_t *volume,
                               struct dc_outcome *out)
 {
@@ -150,13 +244,56 @@ static void reconcile_volume(struct dc_view *v, const json_t *volume, void *stat
 static bool select_volume(const struct dc_runtime_config *config, const json_t *volume)
 {
     (void)config;
-    return dc_json_text_is(volume, "status.phase", "Released") &&
-           dc_volume_is_retained(volume) && !dc_json_is_deleting(volume) &&
-           dc_wr_is_kept_for_snapshots(volume);
+    return dc_json_text_is(volume, "status.phase", "Released") && is_replaced(volume) &&
+           !dc_json_is_deleting(volume) && is_kept_for_snapshots(volume);
 }
 
 const struct dc_reconciler dc_wr_old_volume_reconciler = {
     .kind = DC_KUBE_PV,
     .selects = select_volume,
     .reconcile = reconcile_volume,
+};
+
+/* --- The PVs of failed restores --- */
+
+/*
+ * A restore that ends just as a copy completes never learns of that PV. If its StorageClass
+ * retains volumes, nobody else would either.
+ */
+static bool select_abandoned(const struct dc_runtime_config *config, const json_t *volume)
+{
+    static const char prefix[] = "restore-";
+    const char *name = dc_json_text_or_empty(volume, "spec.claimRef.name");
+    char claim[DC_CLAIM_TEXT_SIZE];
+
+    (void)config;
+    return dc_json_text_is(volume, "status.phase", "Released") &&
+           dc_volume_is_retained(volume) && strncmp(name, prefix, strlen(prefix)) == 0 &&
+           strspn(name + strlen(prefix), "0123456789abcdef-") > UID_LENGTH &&
+           dc_annotation_equals(volume, DC_ANNOTATION_POPULATED_FROM,
+                                describe_claim(volume, claim)) &&
+           !dc_json_annotation(volume, DC_ANNOTATION_KEPT);
+}
+
+static void reconcile_abandoned(struct dc_view *v, const json_t *volume, void *state,
+                                struct dc_outcome *out)
+{
+    const json_t *ref = dc_json_at(volume, "spec.claimRef"), *restore;
+    const json_t *restores = dc_view_in_namespace(v, DC_KUBE_WORKLOADRESTORE,
+                                                  dc_json_text_or_empty(ref, "namespace"));
+    char claim[DC_CLAIM_TEXT_SIZE];
+    size_t i;
+
+    (void)state;
+    json_array_foreach (restores, i, restore)
+        if (dc_json_at(restore, "metadata.finalizers") &&
+            strstr(dc_json_text_or_empty(ref, "name"), dc_uid(restore)))
+            return;
+    dc_keep_volume(out, volume, DC_KEPT_MAYBE_SHARED, describe_claim(volume, claim));
+}
+
+const struct dc_reconciler dc_wr_abandoned_volume_reconciler = {
+    .kind = DC_KUBE_PV,
+    .selects = select_abandoned,
+    .reconcile = reconcile_abandoned,
 };

@@ -167,13 +167,15 @@ static void report_api_error(const struct dc_wr_observed *o, struct dc_wr_plan *
 
 /* --- Permanent problems that fail a restore before it replaces anything --- */
 
-static bool report_volume_problem(const struct dc_wr_volume *v, struct dc_wr_plan *p)
+static bool report_volume_problem(const struct dc_wr_observed *o, const struct dc_wr_volume *v,
+                                  struct dc_wr_plan *p)
 {
-    bool deleted =
-        dc_wr_is_volume_lost(v) || (v->is_pv_recorded && (!v->copy.exists || v->copy.deleting));
+    bool deleted = dc_wr_is_volume_lost(v) || (v->is_pv_recorded && !v->is_reused &&
+                                               (!v->copy.exists || v->copy.deleting));
 
     if (v->copy.problem[0] || deleted)
-        set_condition_message(p, "CopyFailed", "PVC %s cannot be restored: %s", v->name,
+        set_condition_message(p, "CopyFailed", "PVC %s cannot be %s: %s", v->name,
+                              o->is_move ? "moved" : "restored",
                               v->copy.problem[0] ? v->copy.problem
                                                  : "its new volume was deleted");
     else if (v->claim.is == DC_WR_FOREIGN_CLAIM)
@@ -191,11 +193,30 @@ static bool needs_stop(const struct dc_wr_observed *o)
                                                o->blocking_pod[0]));
 }
 
+/* A move keeps pods from starting, so it fails where a restore would wait for a person. */
+static bool report_move_problem(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (o->lost_node)
+        set_condition_message(p, "NodeNotReady",
+                              "node %s is not Ready, and its pods may still be writing",
+                              o->lost_node);
+    else if (o->unrelated_pod[0] && !o->stopped)
+        set_condition_message(p, "SourceInUse",
+                              "pod %s uses a PVC, and would not stop with the target",
+                              o->unrelated_pod);
+    else if (o->memory->verdict == DC_WR_DENIED && o->memory->role == DC_WR_ROLE_UNKNOWN)
+        set_condition_message(p, "Refused", "the API server rejects a step of the move; %s",
+                              o->memory->refusal);
+    else
+        return false;
+    return true;
+}
+
 /* Returns true and sets the condition if there is a permanent problem. */
 static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
-        if (report_volume_problem(&o->volumes[i], p))
+        if (report_volume_problem(o, &o->volumes[i], p))
             return true;
     if (o->workload == DC_WR_FOREIGN)
         set_condition_message(p, "TargetExists",
@@ -215,7 +236,7 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
             "the target was started again each time that it was stopped; pause the operator, "
             "autoscaler or GitOps tool that does so");
     else
-        return false;
+        return o->is_move && report_move_problem(o, p);
     return true;
 }
 
@@ -226,7 +247,7 @@ static void wait_for_pod(const struct dc_wr_observed *o, const char *pod, struct
     p->polls = true;
     set_condition_message(
         p, "InUse",
-        "all volumes are copied; waiting for pod %s, which uses the old ones, to terminate. "
+        "waiting for pod %s, which uses the old volumes, to terminate. "
         "%s%s",
         pod,
         pod == o->unrelated_pod
@@ -244,8 +265,7 @@ static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     if (needs_stop(o) && o->memory->stops < DC_WR_STOPS_MAX) {
         p->action = DC_WR_STOP;
         p->stopped = true;
-        set_condition_message(p, "Stopping",
-                              "all volumes are copied; the workload is being stopped");
+        set_condition_message(p, "Stopping", "the workload is being stopped");
     } else if (needs_stop(o)) {
         p->polls = true;
         set_condition_message(
@@ -259,7 +279,7 @@ static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         p->polls = true;
         set_condition_message(
             p, "TargetRuns",
-            "all volumes are copied, and the target was started meanwhile; "
+            "the target was started meanwhile; "
             "waiting for you to stop it%s",
             o->deletes_claims.is
                 ? ". Set its whenScaled to Retain first, or Kubernetes deletes its PVCs"
@@ -290,15 +310,9 @@ static bool drop_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     return true;
 }
 
-/*
- * Takes the undo snapshot once the old PVCs are unused. Returns false when they may be
- * replaced.
- */
+/* Writes the undo snapshot. Returns false when the old PVCs may be replaced. */
 static bool plan_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
-    /*
-     * Delete a skipped snapshot: Kubernetes keeps a PVC while its VolumeSnapshot is not ready.
-     */
     if (o->undo.phase == DC_WR_UNDO_SKIPPED)
         return drop_undo(o, p);
     if (!o->undo.wanted || (o->undo.ready && !o->undo.problem[0]))
@@ -311,13 +325,13 @@ static bool plan_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     p->undo = DC_WR_UNDO_TAKING;
     if (o->undo.problem[0] && o->undo.required) {
         p->phase = DC_WR_FAILED;
-        set_condition_message(p, "UndoFailed", "undo.policy is Required, and %s" AS_BEFORE,
+        set_condition_message(p, "UndoFailed", "an undo snapshot is required, but %s" AS_BEFORE,
                               o->undo.problem);
     } else if (o->undo.problem[0]) {
         p->undo = DC_WR_UNDO_SKIPPED;
-    } else if (!o->undo.exists) {
+    } else if (!o->undo.outdated) {
         p->action = DC_WR_TAKE_UNDO;
-    } else {
+    } else if (!drop_undo(o, p)) {
         p->polls = true;
     }
     return true;
@@ -331,12 +345,6 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
 {
     bool passed = o->memory->verdict == DC_WR_PASSED;
 
-    /* The workload can write again, which makes the undo snapshot out of date. */
-    if (o->undo.phase != DC_WR_UNDO_NONE && (needs_stop(o) || o->blocking_pod[0] || o->runs)) {
-        if (drop_undo(o, p))
-            return;
-        p->undo = DC_WR_UNDO_NONE;
-    }
     if (o->workload == DC_WR_DELETING) {
         wait_for_deletion(p);
     } else if (o->unrelated_pod[0] && !o->stopped) {
@@ -375,7 +383,7 @@ static bool needs_start(const struct dc_wr_observed *o)
 static enum dc_wr_action find_definition_action(const struct dc_wr_observed *o)
 {
     if (o->vm.other_state)
-        return DC_WR_UNLABEL_STATE;
+        return DC_WR_LABEL_STATE;
     if (o->revisions == DC_WR_REVISIONS_MISSING)
         return DC_WR_CREATE_REVISIONS;
     if (o->vm.lacks_data_volume)
@@ -389,6 +397,27 @@ static enum dc_wr_action find_definition_action(const struct dc_wr_observed *o)
     if (o->revisions == DC_WR_REVISIONS_UNOWNED)
         return DC_WR_OWN_REVISIONS;
     return o->vm.unowned_state ? DC_WR_OWN_STATE : DC_WR_NO_ACTION;
+}
+
+static void report_success(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    set_condition_message(p, "Complete",
+                          o->is_move ? "the volumes are moved" : "the workload is restored");
+    if (o->warning)
+        set_condition_message(p, NULL, ", but %s", o->warning);
+    if (o->not_preserved)
+        set_condition_message(p, NULL, ". Check the files, because %s", o->not_preserved);
+    report_unrestored_pvcs(o, p);
+    if (o->missing[0])
+        set_condition_message(
+            p, NULL,
+            ". It needs objects that did not exist when the restore began: %s; create them",
+            o->missing);
+    if (o->undo.phase == DC_WR_UNDO_SKIPPED)
+        set_condition_message(
+            p, NULL,
+            ". It cannot be undone without an administrator, who can bind the old PVs: %s",
+            o->undo.problem);
 }
 
 static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
@@ -418,31 +447,33 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     } else {
         p->phase = DC_WR_SUCCEEDED;
         p->stopped = false;
-        set_condition_message(p, "Complete", "the workload is restored");
-        if (o->warning)
-            set_condition_message(p, NULL, ", but %s", o->warning);
-        report_unrestored_pvcs(o, p);
-        if (o->missing[0])
-            set_condition_message(
-                p, NULL,
-                ". It needs objects that did not exist when the restore began: %s; create them",
-                o->missing);
-        if (o->undo.phase == DC_WR_UNDO_SKIPPED)
-            set_condition_message(p, NULL, ". It cannot be undone: %s", o->undo.problem);
+        report_success(o, p);
     }
 }
 
 /* --- The restore as a whole --- */
+
+static bool are_copies_accepted(const struct dc_wr_observed *o)
+{
+    for (size_t i = 0; i < o->n_volumes; i++)
+        if (!o->volumes[i].copy.accepted)
+            return false;
+    return true;
+}
 
 static void plan_copies(const struct dc_wr_observed *o, enum dc_wr_step step,
                         struct dc_wr_plan *p)
 {
     report_copying(o, p);
     p->polls = true;
-    if (!has_copies(o) && o->memory->verdict != DC_WR_PASSED)
+    if (!has_copies(o) && o->memory->verdict != DC_WR_PASSED) {
         p->action = DC_WR_DRY_RUN;
-    else if (!is_waiting(step))
+    } else if (!is_waiting(step)) {
         p->action = DC_WR_STEP;
+        p->fenced = o->is_move;
+    } else if (o->is_move && are_copies_accepted(o)) {
+        (void)plan_stop(o, p);
+    }
 }
 
 static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
@@ -459,6 +490,7 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
             "again, and then start the workload",
             lost->name);
     } else if (step == DC_WR_DONE) {
+        p->fenced = false;
         plan_workload(o, p);
     } else if (step < DC_WR_DELETE_OLD || step > DC_WR_WAIT_FOR_FOREIGN || !plan_stop(o, p)) {
         p->action = is_waiting(step) ? DC_WR_NO_ACTION : DC_WR_STEP;
@@ -473,6 +505,12 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
  */
 static bool plan_for_conflict(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
+    if (o->conflict.snapshot && !o->replacing) {
+        set_condition_message(p, "Copying",
+                              "waiting until WorkloadSnapshot %s has copied the volumes",
+                              o->conflict.snapshot);
+        return true;
+    }
     if (!o->conflict.name[0] || (o->replacing && !o->conflict.is_first))
         return false;
     if (o->conflict.is_first && !o->replacing) {
@@ -498,7 +536,13 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     if (plan_for_conflict(o, p))
         return;
     p->step = find_step(o);
-    if (!o->replacing && report_permanent_problem(o, p)) {
+    if (!o->replacing && o->memory->role == DC_WR_ROLE_MISSING) {
+        /* Otherwise a RoleBinding could roll the workload back days later. */
+        p->phase = DC_WR_FAILED;
+        set_condition_message(p, "PermissionDenied",
+                              "nothing was changed; try again when this is solved: %s",
+                              o->memory->refusal);
+    } else if (!o->replacing && report_permanent_problem(o, p)) {
         p->phase = DC_WR_FAILED;
         set_condition_message(p, NULL, AS_BEFORE);
     } else if (!o->has_finalizer && !o->deleting) {
@@ -509,7 +553,7 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         /* KubeVirt rejects even a dry run if the VM's ControllerRevisions are missing. */
         p->action = DC_WR_CREATE_REVISIONS;
         report_copying(o, p);
-    } else if (p->step == DC_WR_COMPLETE) {
+    } else if (p->step == DC_WR_COMPLETE || o->n_volumes == 0) {
         plan_replacement(o, p);
     } else {
         plan_copies(o, p->step, p);
@@ -530,10 +574,7 @@ static void plan_rollback(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         o->namespace_deleting || (o->deleting && o->memory->verdict == DC_WR_DENIED);
 
     p->step = find_step(o);
-    /*
-     * Delete the undo snapshot first, because a snapshot in progress blocks changes to the
-     * workload.
-     */
+    p->fenced = false;
     if (!o->replacing && !o->namespace_deleting && drop_undo(o, p))
         return;
     if (!o->replacing)
@@ -556,6 +597,7 @@ void dc_wr_plan_next(const struct dc_wr_observed *o, struct dc_wr_plan *ret)
     *ret = (struct dc_wr_plan){.phase = o->phase,
                                .replacing = o->replacing,
                                .stopped = o->stopped,
+                               .fenced = o->fenced,
                                .undo = o->undo.phase};
     set_condition_message(ret, o->reason, "%s", o->message);
     if (o->workload == DC_WR_WORKLOAD_UNKNOWN || o->revisions == DC_WR_REVISIONS_UNKNOWN ||

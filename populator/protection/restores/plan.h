@@ -2,12 +2,15 @@
 /*
  * restores/plan.h - a pure function that decides a WorkloadRestore's next action and status.
  *
- * 1. After a dry run, copy each VolumeSnapshot into a temporary PVC (the "copy").
- * 2. After another dry run, stop the workload and take an undo snapshot of the old PVCs.
+ * 1. After a dry run, copy each volume's data into a temporary PVC (the "copy").
+ * 2. After another dry run, stop the workload and write the undo snapshot.
  * 3. After a last dry run, set status.replacing. Until then, cancelling changes nothing.
- * 4. For each volume: delete the temporary PVC but retain its PV, reserve the PV, delete the
+ * 4. For each volume: retain both PVs, delete the temporary PVC, reserve its PV, delete the
  *    old PVC, and create a PVC of the same name.
  * 5. Restore the workload's definition, and start the workload if it was running.
+ *
+ * A move copies the old PVCs themselves. It fences them before step 1, and stops the workload as
+ * soon as the copies wait for that. An undo skips step 1, because it reuses existing PVs.
  *
  * Every step is visible in the cluster, so a restarted controller can resume. The PV is
  * reserved before the old PVC is deleted, so the next PVC of that name gets the restored data,
@@ -45,7 +48,9 @@ struct dc_wr_volume {
     const char *name; /* The name of the final PVC. */
     struct {
         bool exists, deleting, bound;
-        bool lacks_clone;
+        bool lacks_source; /* The Clone or Import does not exist. */
+        /* The copy has passed its checks, and is running or waits only for its source. */
+        bool accepted;
         const char *problem; /* Why the temporary PVC cannot be populated. */
         const char *wait;    /* What the temporary PVC is waiting for. */
     } copy;
@@ -58,9 +63,11 @@ struct dc_wr_volume {
         bool refilled;
         /* Deleting the PVC would delete its PV, and perhaps that PV's snapshots. */
         bool endangers_snapshots;
-        /* A pod may be writing to the PVC, and its PV is not permanently retained. */
-        bool endangers_writes;
+        /* The PV has yet to be retained, so that the restore can be undone. */
+        bool endangers_data;
     } claim;
+    /* The new PV is an old PV of an undo snapshot. It has no copy, and is never deleted. */
+    bool is_reused;
     bool is_pv_recorded; /* The name of the new PV is recorded in the status. */
     struct {
         bool exists;
@@ -82,9 +89,9 @@ enum dc_wr_step {
     DC_WR_WAIT_FOR_COPY,
     DC_WR_RECORD_PV, /* Record the new PV in the next status update. */
     DC_WR_RETAIN_NEW_PV,
-    DC_WR_COMPLETE,     /* The copy is complete; wait for status.replacing. */
-    DC_WR_KEEP_WRITTEN, /* Keep an old volume that was used after the undo snapshot. */
-    DC_WR_KEEP_OLD,
+    DC_WR_COMPLETE, /* The copy is complete; wait for status.replacing. */
+    DC_WR_KEEP_FOR_UNDO,
+    DC_WR_KEEP_FOR_SNAPSHOTS,
     DC_WR_ANNOTATE_DATA_VOLUME,
     DC_WR_DELETE_COPY,
     DC_WR_WAIT_FOR_VOLUME,
@@ -123,10 +130,7 @@ enum dc_wr_revisions {
 /* The values of status.undo.phase. The undo snapshot preserves the PVCs that are replaced. */
 enum dc_wr_undo {
     DC_WR_UNDO_NONE,
-    /*
-     * Lasts until status.replacing is set. The snapshot is retaken if the PVCs are used before
-     * then.
-     */
+    /* Lasts until status.replacing is set. */
     DC_WR_UNDO_TAKING,
     DC_WR_UNDO_READY,
     DC_WR_UNDO_SKIPPED,
@@ -153,7 +157,13 @@ struct dc_wr_memory {
      * webhooks.
      */
     bool updated;
-    bool undo_overdue;
+    enum {
+        DC_WR_ROLE_UNKNOWN,
+        /* RBAC denied the last requests, but a RoleBinding may still be on its way. */
+        DC_WR_ROLE_AWAITED,
+        DC_WR_ROLE_MISSING,
+    } role;
+    bool has_stuck_copy;
     /* The error from creating or deleting the undo snapshot, or "". */
     char undo_refusal[DC_WS_TEXT_SIZE];
 };
@@ -167,6 +177,11 @@ struct dc_wr_observed {
     /* The namespace is being deleted, so nothing can be created in it. */
     bool namespace_deleting;
     bool replacing;
+    bool is_move;
+    /* An admission policy denies new pods that use the PVCs, and foreign PVCs of their names. */
+    bool fenced;
+    /* A node that went down while its pods used the PVCs of a move, or NULL. */
+    const char *lost_node;
     struct {
         /*
          * Another active restore of the same PVCs or workload, or "". See the locking in
@@ -174,6 +189,8 @@ struct dc_wr_observed {
          */
         const char *name;
         bool is_first;
+        /* A WorkloadSnapshot that is stopping the workload to copy its volumes, or NULL. */
+        const char *snapshot;
     } conflict;
     const char *blocking_pod; /* A pod that uses one of the old PVCs, or "". */
     /* A pod that uses an old PVC and does not stop with the workload, or "". */
@@ -183,7 +200,8 @@ struct dc_wr_observed {
     struct {
         bool other_state, unowned_state, lacks_data_volume;
     } vm;
-    const char *warning; /* status.warning, or NULL. */
+    const char *warning;       /* status.warning, or NULL. */
+    const char *not_preserved; /* status.notPreserved, or NULL. */
     /* Missing objects that the workload needs, as in "Secret a, ConfigMap b". */
     const char *missing;
     /* The workload's PVCs that are not in the snapshot, as in "a, b". */
@@ -208,6 +226,7 @@ struct dc_wr_observed {
          */
         bool wanted, required;
         bool exists, deleting, ready;
+        bool outdated; /* The snapshot consists of VolumeSnapshots, as in release 0.4.0. */
         const char *name;
         const char *problem; /* Why no usable undo snapshot can be taken, or "". */
     } undo;
@@ -225,7 +244,7 @@ enum dc_wr_action {
     DC_WR_TAKE_UNDO,
     DC_WR_DROP_UNDO,
     DC_WR_CREATE_REVISIONS,
-    DC_WR_UNLABEL_STATE,
+    DC_WR_LABEL_STATE,
     DC_WR_CREATE_DATA_VOLUMES,
     DC_WR_CREATE_WORKLOAD,
     DC_WR_UPDATE_WORKLOAD,
@@ -241,7 +260,7 @@ struct dc_wr_plan {
     enum dc_wr_step step;
     bool polls; /* With DC_WR_NO_ACTION, poll the workload while waiting. */
     enum dc_wr_phase phase;
-    bool replacing, stopped;
+    bool replacing, stopped, fenced;
     enum dc_wr_undo undo;
     const char *reason; /* The reason for the Complete condition. */
     char message[4 * DC_WS_TEXT_SIZE];

@@ -4,6 +4,8 @@
  * they reference.
  */
 #include "base/num.h"
+#include "base/text/text_list.h"
+#include "restores/objects.h"
 #include "restores/restores.h"
 #include "snapshots/workload.h"
 
@@ -16,7 +18,7 @@
 
 /* --- The namespace --- */
 
-/* The first round of reads. The workload is last because not every restore has one. */
+/* The first round of reads. */
 static const struct {
     const char *member; /* The key in `found` that receives the result. */
     enum dc_kube_kind kind;
@@ -28,11 +30,26 @@ static const struct {
     {"pods", DC_KUBE_POD, NULL},
     {"populations", DC_KUBE_POPULATION, NULL},
     {"clones", DC_KUBE_CLONE, NULL},
+    {"imports", DC_KUBE_IMPORT, NULL},
+    {"exports", DC_KUBE_VOLUMEEXPORT, NULL},
     {"dataVolumes", DC_KUBE_DATAVOLUME, NULL},
     {"namespace", DC_KUBE_NAMESPACE, "metadata.namespace"},
     {"snapshot", DC_KUBE_WORKLOADSNAPSHOT, "spec.snapshotName"},
     {"workload", DC_KUBE_PVC, "spec.target.name"},
 };
+
+/* Returns true, and the kind to read, if the restore needs reads[i]. */
+static bool is_needed(const json_t *restore, size_t i, enum dc_kube_kind *ret)
+{
+    *ret = reads[i].kind;
+    if (*ret == DC_KUBE_CLONE || *ret == DC_KUBE_IMPORT)
+        return *ret == dc_wr_get_source_kind(restore);
+    if (*ret == DC_KUBE_VOLUMEEXPORT)
+        return dc_json_at(restore, "spec.backup") != NULL;
+    if (*ret == DC_KUBE_PVC && reads[i].name)
+        return dc_wr_get_workload_kind(restore, ret);
+    return !reads[i].name || dc_json_str(restore, reads[i].name);
+}
 
 void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
 {
@@ -45,7 +62,7 @@ void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
             .limit = dc_json_at(restore, "status.phase") ? OBJECTS_MAX_BEGUN : OBJECTS_MAX,
         };
 
-        if (i + 1 < DC_LEN(reads) || dc_wr_get_workload_kind(restore, &request.ref.kind))
+        if (is_needed(restore, i, &request.ref.kind))
             dc_add_request(out, &request, NULL);
     }
 }
@@ -74,10 +91,14 @@ static int store_response(json_t *found, size_t i, const struct dc_answer *reply
     return 0;
 }
 
-int dc_wr_store_namespace_responses(json_t *found, const struct dc_view *v, struct dc_err *err)
+int dc_wr_store_namespace_responses(json_t *found, const json_t *restore,
+                                    const struct dc_view *v, struct dc_err *err)
 {
-    for (size_t i = 0; i < v->n_answers; i++)
-        if (store_response(found, i, &v->answers[i], err) != 0)
+    enum dc_kube_kind kind;
+
+    for (size_t i = 0, n = 0; i < DC_LEN(reads) && n < v->n_answers; i++)
+        if (is_needed(restore, i, &kind) &&
+            store_response(found, i, &v->answers[n++], err) != 0)
             return -1;
     return 0;
 }
@@ -125,7 +146,20 @@ static void read_references(struct dc_outcome *out, const json_t *restore, json_
     }
 }
 
-/* Reads the new PVs and the PVs that they replace. */
+static void read_named(struct dc_outcome *out, json_t *found, const char *key,
+                       struct dc_kube_ref ref)
+{
+    if (ref.name && dc_kube_is_name(ref.name))
+        read_object(out, found, &(struct dc_kube_request){.verb = DC_KUBE_GET, .ref = ref},
+                    json_string(key));
+}
+
+static void read_volume(struct dc_outcome *out, json_t *found, const char *name)
+{
+    read_named(out, found, "volumes", (struct dc_kube_ref){DC_KUBE_PV, NULL, name, NULL});
+}
+
+/* Reads the new PVs and, once they matter, the PVs that they replace. */
 static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *found)
 {
     const json_t *claims = json_object_get(found, "claims"), *volume;
@@ -134,47 +168,63 @@ static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *
     json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
         const json_t *old =
             dc_wr_find_by_name(claims, dc_json_text_or_empty(volume, "claimName"));
-        const char *names[] = {dc_wr_get_new_pv_name(volume, claims),
-                               dc_json_str(old, "spec.volumeName")};
+        const char *name = dc_wr_get_new_pv_name(volume, claims);
 
-        for (size_t j = 0; i < DC_WS_VOLUMES && names[0] && j < DC_LEN(names); j++)
-            if (names[j] && dc_kube_is_name(names[j]))
-                read_object(out, found,
-                            &(struct dc_kube_request){
-                                .verb = DC_KUBE_GET, .ref = {DC_KUBE_PV, NULL, names[j], NULL}},
-                            json_string("volumes"));
+        read_volume(out, found, name);
+        if (name || dc_json_at(restore, "spec.move"))
+            read_volume(out, found, dc_json_str(old, "spec.volumeName"));
     }
+}
+
+static void read_for_new_restore(struct dc_outcome *out, const json_t *restore, json_t *found)
+{
+    const json_t *claims = json_object_get(found, "claims"), *each;
+    const json_t *taken = dc_json_at(found, "snapshot.status.volumes");
+    dc_autojson json_t *used =
+        dc_json_at(restore, "spec.snapshotName")
+            ? NULL
+            : dc_wr_list_target_claims(restore, json_object_get(found, "workload"), claims);
+    size_t i;
+
+    read_references(out, restore, found);
+    json_array_foreach (claims, i, each)
+        if (dc_json_strings_contain(used, dc_name(each)) ||
+            dc_json_find(taken, "claimName", dc_name(each)))
+            read_volume(out, found, dc_json_str(each, "spec.volumeName"));
+    json_array_foreach (taken, i, each)
+        read_volume(out, found, dc_json_str(each, "volumeName"));
+    if (dc_json_at(restore, "spec.move"))
+        read_named(
+            out, found, "fences",
+            (struct dc_kube_ref){DC_KUBE_ADMISSIONBINDING, NULL, DC_WR_FENCE_POLICY, NULL});
 }
 
 void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore, json_t *found)
 {
-    struct dc_kube_request request = {
-        .verb = DC_KUBE_GET, .ref = {DC_KUBE_REVISION, dc_namespace(restore), NULL, NULL}};
-    const json_t *revision;
-    size_t i;
+    struct dc_kube_ref ref = {DC_KUBE_REVISION, dc_namespace(restore), NULL, NULL};
 
     if (!dc_json_at(restore, "status.phase")) {
-        read_references(out, restore, found);
+        read_for_new_restore(out, restore, found);
         return;
     }
     read_volumes(out, restore, found);
-    json_array_foreach (dc_json_at(restore, "status.revisions"), i, revision) {
-        request.ref.name = dc_json_text_or_empty(revision, "name");
-        if (i < DC_WS_MATCHERS)
-            read_object(out, found, &request, json_string("revisions"));
+    for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
+        ref.name =
+            dc_json_str(json_array_get(dc_json_at(restore, "status.revisions"), i), "name");
+        read_named(out, found, "revisions", ref);
+        /* The undo snapshot records the revisions that the VM has at present. */
+        ref.name = dc_ws_revision_name(json_object_get(found, "workload"), dc_ws_matcher(i));
+        read_named(out, found, "revisions", ref);
     }
-    request.ref.kind = DC_KUBE_WORKLOADSNAPSHOT;
-    request.ref.name = dc_json_str(restore, "status.undo.snapshotName");
-    if (request.ref.name && !dc_json_bool(restore, "status.replacing"))
-        read_object(out, found, &request, json_string("undos"));
+    ref.kind = DC_KUBE_WORKLOADSNAPSHOT;
+    ref.name = dc_json_str(restore, "status.undo.snapshotName");
+    read_named(out, found, "undos", ref);
 }
 
 /* A referenced object counts as missing only after a 404, not when access is denied. */
 int dc_wr_store_referenced_responses(json_t *found, const struct dc_view *v, struct dc_err *err)
 {
-    bool kept = dc_json_put(found, "volumes", json_object()) &&
-                dc_json_put(found, "revisions", json_object()) &&
-                dc_json_put(found, "undos", json_object());
+    bool kept = true;
 
     for (size_t i = 0; kept && i < v->n_answers; i++) {
         const struct dc_answer *a = &v->answers[i];
@@ -184,7 +234,7 @@ int dc_wr_store_referenced_responses(json_t *found, const struct dc_view *v, str
             kept = a->answer != DC_KUBE_NOT_FOUND ||
                    dc_json_append(found, "missing", json_incref(asked));
         } else if (a->answer == DC_KUBE_DONE) {
-            kept = json_object_set(json_object_get(found, json_string_value(asked)),
+            kept = json_object_set(dc_json_object_at(found, json_string_value(asked)),
                                    dc_name(a->body), a->body) == 0;
         } else if (a->answer != DC_KUBE_NOT_FOUND) {
             *err = a->err;

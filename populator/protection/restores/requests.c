@@ -3,8 +3,11 @@
 #include "restores/restores.h"
 
 #include "restores/objects.h"
+#include "restores/old_volumes.h"
+#include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
+#include "shared/volumes/clone_source_pvc.h"
 
 /* The most VM state PVCs to unlabel in one batch. A VM normally has one or two. */
 #define OTHER_STATES 16
@@ -48,9 +51,7 @@ static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objec
         return dc_wr_volume_reserve_patch(restore, x->volume, x->pv);
     if (step == DC_WR_DELETE_NEW_PV || step == DC_WR_KEEP_NEW_PV)
         return dc_wr_build_pv_deletion_patch(restore, x->volume, x->pv, x->permit);
-    return dc_wr_volume_policy_patch(
-        x->pv, step == DC_WR_RETAIN_NEW_PV ? "Retain"
-                                           : dc_json_text_or_empty(x->volume, "reclaimPolicy"));
+    return dc_wr_volume_policy_patch(x->pv, "Retain");
 }
 
 /* Adds the requests for one volume's step, which must not be a waiting step. */
@@ -60,14 +61,18 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     const struct dc_wr_objects *x = &s->objects[i];
 
     if (step == DC_WR_COPY) {
-        add_create(out, s, DC_KUBE_CLONE, dc_wr_build_clone(s->restore, x->volume));
+        add_create(out, s, dc_wr_get_source_kind(s->restore),
+                   dc_wr_build_source(s->restore, x->volume));
         if (!x->copy)
             dc_create_claim(s->view, json_object_get(x->volume, "claim"),
                             dc_wr_build_temporary_pvc(s->restore, x->volume), out);
-    } else if (step == DC_WR_KEEP_WRITTEN) {
-        dc_wr_keep_written_volume(out, x->old_pv, x->claim);
-    } else if (step == DC_WR_KEEP_OLD) {
-        dc_wr_keep_old_volume(out, x->old_pv, x->claim);
+    } else if (step == DC_WR_KEEP_FOR_UNDO) {
+        dc_wr_keep_for_undo(out, x->old_pv, x->claim, dc_wr_get_undo_record(s));
+    } else if (step == DC_WR_KEEP_FOR_SNAPSHOTS) {
+        dc_wr_keep_for_snapshots(out, x->old_pv, x->claim);
+    } else if (step == DC_WR_RESET_POLICY) {
+        dc_wr_settle_new_volume(out, x->pv, dc_json_text_or_empty(x->volume, "reclaimPolicy"),
+                                x->guard);
     } else if (step == DC_WR_KEEP_NEW_PV && !x->permit.may_release) {
         dc_keep_volume(out, x->pv, x->permit.keep_reason, "");
     } else if (step == DC_WR_ANNOTATE_DATA_VOLUME) {
@@ -152,8 +157,7 @@ static void add_revisions(struct dc_outcome *out, const struct dc_wr_observation
     }
 }
 
-static void unlabel_outdated_state_pvcs(struct dc_outcome *out,
-                                        const struct dc_wr_observation *s)
+static void label_state_pvcs(struct dc_outcome *out, const struct dc_wr_observation *s)
 {
     const json_t *claim;
     size_t i, n = 0;
@@ -161,17 +165,61 @@ static void unlabel_outdated_state_pvcs(struct dc_outcome *out,
     json_array_foreach (json_object_get(s->found, "claims"), i, claim)
         if (dc_wr_is_outdated_state_pvc(s->restore, claim) && n++ < OTHER_STATES)
             add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_PVC, claim),
-                        dc_wr_state_unlabel_patch(claim));
+                        dc_wr_state_label_patch(claim, NULL));
+    for (i = 0; i < s->observed.n_volumes; i++) {
+        const struct dc_wr_objects *x = &s->objects[i];
+        const char *vm = dc_wr_find_missing_state_label(x->volume, x->claim);
+
+        if (vm)
+            add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_PVC, x->claim),
+                        dc_wr_state_label_patch(x->claim, vm));
+    }
+}
+
+/* Creates the undo snapshot or, once it exists, writes its status. */
+static void add_undo_snapshot(struct dc_outcome *out, const struct dc_wr_observation *s)
+{
+    if (!s->undo) {
+        add_create(out, s, DC_KUBE_WORKLOADSNAPSHOT, dc_wr_build_undo_snapshot(s));
+        return;
+    }
+    dc_autojson json_t *status = dc_wr_build_undo_status(s, s->view->now);
+    struct dc_kube_ref ref = dc_ref_of(DC_KUBE_WORKLOADSNAPSHOT, s->undo);
+
+    ref.subresource = "status";
+    add_request(out, DC_KUBE_JSON_PATCH, ref, dc_kube_patch_whole_status(s->undo, status));
 }
 
 /* --- The dry run --- */
+
+/* A volume without CSI is read through a second PV, which an administrator must allow. */
+static void dry_run_second_volume(struct dc_outcome *out, const struct dc_wr_observation *s,
+                                  const struct dc_wr_objects *x)
+{
+    const struct dc_second_volume_spec spec = {.origin = x->old_pv,
+                                               .volumes_ns = s->view->config->volumes_ns,
+                                               .claim = dc_uid(x->claim),
+                                               .label = DC_WR_LABEL_UID,
+                                               .value = dc_uid(s->restore)};
+    json_t *volume = NULL;
+
+    if (dc_second_volume_make(&spec, &volume, &out->failure) == 0)
+        dc_create(out, DC_KUBE_PV, volume);
+}
 
 static void dry_run_volume(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
                            bool copied)
 {
     const struct dc_wr_volume *v = &s->volumes[i];
 
-    add_step(out, s, i, copied ? DC_WR_DELETE_COPY : DC_WR_COPY);
+    if (!v->is_reused)
+        add_step(out, s, i, copied ? DC_WR_DELETE_COPY : DC_WR_COPY);
+    if (!copied && s->observed.is_move && s->objects[i].old_pv &&
+        !dc_json_at(s->objects[i].old_pv, "spec.csi"))
+        dry_run_second_volume(out, s, &s->objects[i]);
+    if (v->claim.endangers_data)
+        add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, s->objects[i].old_pv),
+                    dc_wr_volume_policy_patch(s->objects[i].old_pv, "Retain"));
     if (copied)
         add_step(out, s, i, DC_WR_RESERVE);
     if (v->claim.is == DC_WR_OLD)
@@ -188,8 +236,10 @@ static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *
         dry_run_volume(out, s, i, copied);
     if (s->observed.may_stop && s->observed.replicas > 0)
         dc_workload_stop(out, make_target_ref(s).kind, s->workload);
+    if (s->observed.is_move && s->observed.undo.wanted && !s->undo)
+        add_undo_snapshot(out, s);
     add_revisions(out, s, true);
-    unlabel_outdated_state_pvcs(out, s);
+    label_state_pvcs(out, s);
     /*
      * These names may still be in use. The dry run is useful anyway, because the API server
      * reports AlreadyExists only after all other checks pass.
@@ -215,11 +265,11 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
     else if (plan->action == DC_WR_CREATE_REVISIONS || plan->action == DC_WR_OWN_REVISIONS)
         add_revisions(out, s, plan->action == DC_WR_OWN_REVISIONS);
     else if (plan->action == DC_WR_TAKE_UNDO)
-        add_create(out, s, DC_KUBE_WORKLOADSNAPSHOT, dc_wr_build_undo_snapshot(s));
+        add_undo_snapshot(out, s);
     else if (plan->action == DC_WR_DROP_UNDO)
         dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo, cover_own_objects(s->restore));
-    else if (plan->action == DC_WR_UNLABEL_STATE)
-        unlabel_outdated_state_pvcs(out, s);
+    else if (plan->action == DC_WR_LABEL_STATE)
+        label_state_pvcs(out, s);
     else
         for (size_t i = 0; i < s->observed.n_volumes; i++)
             add_for_volume(out, s, i, plan);

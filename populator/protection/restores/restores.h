@@ -6,6 +6,7 @@
 #pragma once
 #include "base/volume/permit.h"
 #include "restores/plan.h"
+#include "restores/sources.h"
 #include "runtime/frame/controller.h"
 #include "workloads/lock.h"
 
@@ -13,43 +14,16 @@ extern const struct dc_controller dc_restores_controller; /* Takes no settings. 
 
 #define DC_WR_UNDO_NAME_SIZE 254
 
-/* --- initial_status.c: validating a new restore --- */
-
-/*
- * Everything needed from the WorkloadSnapshot is copied into the status, so later steps depend
- * only on its VolumeSnapshots.
- */
-
-/* The objects read for a new restore. A member is NULL if the object does not exist. */
-struct dc_wr_findings {
-    const json_t *snapshot; /* The WorkloadSnapshot. */
-    const json_t *workload; /* The target workload. */
-    const json_t *claims;   /* All PVCs in the namespace. */
-    const json_t *pods;     /* All pods in the namespace. */
-    const json_t *missing;  /* Entries of the snapshot's status.references that do not exist. */
-    const json_t *restores; /* All WorkloadRestores in the namespace. */
-    const json_t *data_volumes; /* All DataVolumes in the namespace. */
-};
-
-/*
- * Builds the initial status, without conditions. `now` is an RFC 3339 time. Returns NULL if the
- * restore is refused (refusal->reason is set) or if out of memory.
- */
-json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
-                                   const char *now, struct dc_ws_refusal *refusal);
-
-/* Returns true and sets *ret if the target is a workload rather than only PVCs. */
-bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret);
-
 /* --- observe.c and observe_volume.c: gathering the plan's input --- */
 
 /*
  * The plan's input and the objects behind it. `found` has these keys, where the objects exist:
- *   restores, claims, pods, populations, clones, dataVolumes
+ *   restores, claims, pods, populations, clones, imports, dataVolumes
  *                                  arrays of the objects in the namespace
  *   namespace, snapshot, workload  single objects
+ *   copyingSnapshot                a WorkloadSnapshot that holds the lock
  *   volumes, revisions, undos      PVs, ControllerRevisions and the undo snapshot, by name
- *   classes                        an array of all StorageClasses
+ *   classes, nodes                 arrays of all StorageClasses and, for a move, Nodes
  */
 struct dc_wr_observation {
     struct dc_wr_observed observed;
@@ -59,8 +33,10 @@ struct dc_wr_observation {
     struct dc_wr_objects {
         const json_t *volume; /* The entry of status.volumes. */
         const json_t *copy, *claim, *data_volume;
-        const json_t *pv;        /* The new PV, once it is populated. */
-        const json_t *old_pv;    /* The PV of the PVC that is replaced. */
+        const json_t *pv;     /* The new PV, once it is populated. */
+        const json_t *old_pv; /* The PV of the PVC that is replaced. */
+        /* The undo snapshot until whose deletion the new PV stays retained, or NULL. */
+        const json_t *guard;
         struct dc_permit permit; /* What the restore may do with the new PV. */
     } objects[DC_WS_VOLUMES];
     struct dc_wr_volume volumes[DC_WS_VOLUMES];
@@ -100,36 +76,19 @@ const json_t *dc_wr_find_by_name(const json_t *objects, const char *name);
 
 /* --- undo.c: the snapshot of the old PVCs --- */
 
+/* Sets s->undo and s->undo_name. Must be the first step of dc_wr_observe(). */
+void dc_wr_find_undo_snapshot(struct dc_wr_observation *s);
 /* Fills s->observed.undo. Must be the last step of dc_wr_observe(). */
 void dc_wr_observe_undo(struct dc_wr_observation *s);
-/* Returns the undo snapshot's deadline in Unix seconds, or 0 if no snapshot is being taken. */
-int64_t dc_wr_undo_deadline(const json_t *restore);
+/* Returns the undo snapshot if it lists the old PVs and will free them, or else NULL. */
+const json_t *dc_wr_get_undo_record(const struct dc_wr_observation *s);
+/* Builds the undo snapshot's status. Returns NULL if out of memory. */
+json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *now);
 /* Builds the undo WorkloadSnapshot. Returns NULL if out of memory. */
 json_t *dc_wr_build_undo_snapshot(const struct dc_wr_observation *s);
 /* Sets status.undo. Returns false if out of memory. */
 bool dc_wr_set_undo_status(json_t *status, const struct dc_wr_observation *s,
                            const struct dc_wr_plan *plan, const char *now);
-
-/* --- old_volumes.c: replaced PVs that must not be deleted yet --- */
-
-/*
- * Whether deleting the PV's PVC may destroy snapshots. classes is an array of StorageClasses.
- */
-bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes);
-void dc_wr_keep_old_volume(struct dc_outcome *out, const json_t *volume, const json_t *claim);
-bool dc_wr_is_kept_for_snapshots(const json_t *volume);
-/*
- * Restores the reclaim policy of a PV that was kept for its snapshots, once the last one is
- * gone.
- */
-extern const struct dc_reconciler dc_wr_old_volume_reconciler;
-/*
- * Whether one of these pods uses the PV, and deleting its PVC would destroy what the pod
- * writes.
- */
-bool dc_wr_endangers_writes(const json_t *volume, const json_t *pods);
-void dc_wr_keep_written_volume(struct dc_outcome *out, const json_t *volume,
-                               const json_t *claim);
 
 /* --- status.c --- */
 
@@ -163,7 +122,8 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
  * `found`. See struct dc_wr_observation for its keys.
  */
 void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore);
-int dc_wr_store_namespace_responses(json_t *found, const struct dc_view *v, struct dc_err *err);
+int dc_wr_store_namespace_responses(json_t *found, const json_t *restore,
+                                    const struct dc_view *v, struct dc_err *err);
 /* Requests the objects referenced by the results of the first round, if any. */
 void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore,
                                    json_t *found);

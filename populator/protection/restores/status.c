@@ -2,6 +2,9 @@
 /* restores/status.c - builds a restore's status from its plan. */
 #include "restores/restores.h"
 
+#include <string.h>
+
+#include "restores/old_volumes.h"
 #include "runtime/condition.h"
 #include "workloads/run_state.h"
 
@@ -19,18 +22,17 @@ static json_t *make_conditions(const json_t *before, bool is, const char *reason
 
 /*
  * Records the new PV and its final reclaim policy. The new PV inherits Retain from the PV that
- * it replaces, unless Decant set that policy to protect snapshots.
+ * it replaces, unless Decant has set that policy.
  */
 static bool record_new_pv(json_t *volume, const struct dc_wr_objects *x, bool replacing)
 {
-    if (!x->pv)
+    if (!x->pv || dc_json_bool(volume, "reused"))
         return true;
     if (!json_object_get(volume, "volumeName") &&
         (json_object_set(volume, "volumeName", dc_json_at(x->pv, "metadata.name")) != 0 ||
          json_object_set(volume, "reclaimPolicy", dc_json_at(x->pv, POLICY)) != 0))
         return false;
-    return replacing || !dc_json_text_is(x->old_pv, POLICY, "Retain") ||
-           dc_wr_is_kept_for_snapshots(x->old_pv) ||
+    return replacing || strcmp(dc_wr_get_own_policy(x->old_pv), "Retain") != 0 ||
            dc_json_put(volume, "reclaimPolicy", json_string("Retain"));
 }
 
@@ -74,6 +76,8 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
     if (!record_stop(status, s, plan) || !record_unrestored_pvcs(status, s) ||
         !dc_wr_set_undo_status(status, s, plan, now) ||
         !dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||
+        (plan->fenced != s->observed.fenced &&
+         !dc_json_put(status, "fenced", json_boolean(plan->fenced))) ||
         (plan->replacing && !dc_json_put(status, "replacing", json_true())) ||
         (complete && !json_object_get(status, "restoreTime") &&
          !dc_json_put(status, "restoreTime", json_string(now))) ||

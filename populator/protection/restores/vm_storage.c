@@ -81,15 +81,31 @@ bool dc_wr_is_outdated_state_pvc(const json_t *restore, const json_t *claim)
     return false;
 }
 
+/* An inactive state PVC has no label. KubeVirt names it "persistent-state-for-VM[-SUFFIX]". */
 bool dc_wr_is_unowned_state_pvc(const json_t *claim, const json_t *vm)
 {
-    return is_state_pvc_of_vm(claim, dc_json_str(vm, "metadata.name")) &&
+    static const char prefix[] = DC_WS_LABEL_STATE_OF "-";
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+    const char *vm_name = dc_json_text_or_empty(vm, "metadata.name");
+    const bool is_inactive = !dc_json_label(claim, DC_WS_LABEL_STATE_OF) &&
+                             strncmp(name, prefix, strlen(prefix)) == 0 &&
+                             strncmp(name + strlen(prefix), vm_name, strlen(vm_name)) == 0;
+
+    return (is_inactive || is_state_pvc_of_vm(claim, vm_name)) &&
            json_array_size(dc_json_at(claim, "metadata.ownerReferences")) == 0;
 }
 
-json_t *dc_wr_state_unlabel_patch(const json_t *claim)
+const char *dc_wr_find_missing_state_label(const json_t *volume, const json_t *claim)
 {
-    return json_pack("{s{ss s{sn}}}", "metadata", "uid",
+    return claim && dc_json_bool(volume, "reused") &&
+                   !dc_json_label(claim, DC_WS_LABEL_STATE_OF)
+               ? dc_json_label(json_object_get(volume, "claim"), DC_WS_LABEL_STATE_OF)
+               : NULL;
+}
+
+json_t *dc_wr_state_label_patch(const json_t *claim, const char *vm)
+{
+    return json_pack("{s{ss s{ss?}}}", "metadata", "uid",
                      dc_json_text_or_empty(claim, "metadata.uid"), "labels",
-                     DC_WS_LABEL_STATE_OF);
+                     DC_WS_LABEL_STATE_OF, vm);
 }

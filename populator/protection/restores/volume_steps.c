@@ -26,7 +26,7 @@ bool dc_wr_is_rolling_back(const struct dc_wr_observed *o)
  */
 static enum dc_wr_step choose_rollback_step(const struct dc_wr_volume *v)
 {
-    if (!v->volume.exists)
+    if (!v->volume.exists || v->is_reused)
         return DC_WR_DONE;
     /* After a restore of etcd, even a PV that the status lacks may have reached the user. */
     if (!v->is_pv_recorded && (!v->volume.may_be_used || v->volume.handed_over))
@@ -44,8 +44,10 @@ static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
 
     if (v->claim.is == DC_WR_FOREIGN_CLAIM)
         return DC_WR_WAIT_FOR_FOREIGN;
+    if (v->claim.endangers_data)
+        return DC_WR_KEEP_FOR_UNDO;
     if (v->claim.endangers_snapshots)
-        return DC_WR_KEEP_OLD;
+        return DC_WR_KEEP_FOR_SNAPSHOTS;
     if (v->claim.refilled)
         return DC_WR_ANNOTATE_DATA_VOLUME;
     /* An unbound old PVC would bind to the reserved PV, so delete it first. */
@@ -84,10 +86,8 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
     if (!v->is_pv_recorded && v->copy.bound)
         return DC_WR_RECORD_PV;
     if (!v->is_pv_recorded)
-        return v->copy.exists && !v->copy.lacks_clone ? DC_WR_WAIT_FOR_COPY : DC_WR_COPY;
-    if (!v->volume.kept)
+        return v->copy.exists && !v->copy.lacks_source ? DC_WR_WAIT_FOR_COPY : DC_WR_COPY;
+    if (!v->volume.kept && v->claim.is != DC_WR_NEW_CLAIM)
         return DC_WR_RETAIN_NEW_PV;
-    if (o->undo.phase == DC_WR_UNDO_READY && v->claim.endangers_writes)
-        return DC_WR_KEEP_WRITTEN;
     return o->replacing ? replace_claim(v) : DC_WR_COMPLETE;
 }

@@ -222,8 +222,7 @@ static json_t *record_claim_labels(const json_t *claim)
     return labels;
 }
 
-/* Builds the manifest from which a restore recreates the PVC. */
-static json_t *record_claim(const json_t *claim, const json_t *volume)
+json_t *dc_ws_record_claim(const json_t *claim, const json_t *volume)
 {
     dc_autojson json_t *spec = json_deep_copy(dc_json_at(claim, "spec"));
 
@@ -281,7 +280,7 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
                           json_pack("{ss ss ss sb so}", "claimName", name, "volumeSnapshotName",
                                     dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
                                     "volumeSnapshotClassName", class, "readyToUse", false,
-                                    "claim", record_claim(claim, volume)));
+                                    "claim", dc_ws_record_claim(claim, volume)));
 }
 
 /* With spec.copy, a volume is copied unless its storage takes exact snapshots. */
@@ -308,7 +307,7 @@ static bool add_copied_volume(json_t *status, const json_t *snapshot, const json
                           json_pack("{ss ss so sO* sb so}", "claimName", dc_name(claim),
                                     "claimUID", dc_uid(claim), "copyName", name, "restoreSize",
                                     dc_json_at(volume, "spec.capacity.storage"), "readyToUse",
-                                    false, "claim", record_claim(claim, volume)));
+                                    false, "claim", dc_ws_record_claim(claim, volume)));
 }
 
 /*
@@ -377,7 +376,7 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
 
 /* --- Recording the workload and its pods --- */
 
-static json_t *record_workload(const json_t *workload)
+json_t *dc_ws_record_workload(const json_t *workload)
 {
     return json_pack("{sO sO s{sO sO* so*} sO}", "apiVersion",
                      json_object_get(workload, "apiVersion"), "kind",
@@ -545,7 +544,7 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_vo
         (dc_json_at(snapshot, "spec.copy") && !dc_ws_record_workloads(status, f, refusal)))
         return NULL;
     if (f->workload && (!dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload))) ||
-                        !dc_json_put(status, "workload", record_workload(f->workload))))
+                        !dc_json_put(status, "workload", dc_ws_record_workload(f->workload))))
         return NULL;
     return dc_steal(status);
 }

@@ -51,6 +51,10 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_vo
                                    const struct dc_ws_findings *f, const char *now,
                                    struct dc_ws_refusal *refusal);
 
+/* These build the manifests from which a restore recreates a PVC and a workload. */
+json_t *dc_ws_record_claim(const json_t *claim, const json_t *volume);
+json_t *dc_ws_record_workload(const json_t *workload);
+
 /* A PVC's VolumeSnapshot is named "workloadsnapshot-UID-PVC". */
 #define DC_WS_NAME_SIZE 160
 const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim,

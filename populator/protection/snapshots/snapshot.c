@@ -705,7 +705,8 @@ static void clear_memory(void *context, void *state)
 static bool is_single_snapshot(const struct dc_runtime_config *config, const json_t *snapshot)
 {
     (void)config;
-    return !dc_json_str(snapshot, "spec.schedule");
+    /* The controller of restores reconciles undo snapshots. */
+    return !dc_json_str(snapshot, "spec.schedule") && !dc_json_at(snapshot, "spec.undo");
 }
 
 const struct dc_reconciler dc_ws_snapshot_reconciler = {

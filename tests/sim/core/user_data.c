@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "base/time/clock.h"
 #include "runtime/names.h"
 #include "runtime/storage/kept_volume.h"
 #include "sim/core/core.h"
@@ -141,30 +142,18 @@ static const json_t *find_replacing_restore(const json_t *claim)
     return NULL;
 }
 
-/* A restore that can be undone may discard only the data that its undo snapshot contains. */
-static bool may_discard(const json_t *restore, const json_t *claim)
-{
-    const json_t *undo = sim_get(DC_KUBE_WORKLOADSNAPSHOT, sim_namespace(restore),
-                                 dc_json_str(restore, "status.undo.snapshotName"));
-    const json_t *entry =
-        dc_json_find(dc_json_at(undo, "status.volumes"), "claimName", sim_name(claim));
-    const char *saved = sim_content(get_volume_snapshot(restore, entry));
-
-    if (!dc_json_text_is(restore, "status.undo.phase", "Ready"))
-        return !dc_json_text_is(restore, "spec.undo.policy", "Required");
-    return saved && sim_content(claim) && strcmp(saved, sim_content(claim)) == 0;
-}
-
 static bool gives_up_data(const struct sim_change *deletion)
 {
     const json_t *claim = deletion->before;
     const json_t *volume = sim_get(DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
 
+    if (dc_json_annotation(volume, DC_PREFIX "undo-snapshot-uid"))
+        return false;
     if (strcmp(deletion->by, "test") == 0)
         return !dc_volume_is_retained(volume) ||
                sim_count(DC_KUBE_WORKLOADRESTORE, sim_namespace(claim)) > 0;
     if (find_replacing_restore(claim))
-        return may_discard(find_replacing_restore(claim), claim);
+        return dc_json_text_is(find_replacing_restore(claim), "spec.undo.policy", "Never");
     /* The controller may delete the PVCs that it manages. */
     return strcmp(deletion->by, "controller") != 0 ||
            dc_json_at(claim, "metadata.ownerReferences") ||
@@ -226,6 +215,27 @@ static void check_retention(enum dc_kube_kind kind, const json_t *deleted)
                 "data lost: a DataSource points to %s", sim_name(deleted));
 }
 
+/* The old volumes are given up when a user deletes their undo snapshot, or when it expires. */
+static void follow_undo_snapshot(const json_t *undo, bool by_controller)
+{
+    const int64_t ttl_s = dc_json_int(undo, "spec.ttlSeconds");
+    int64_t created_ms = 0, now_ms = 0;
+
+    (void)dc_clock_parse(dc_json_str(undo, "metadata.creationTimestamp"), &created_ms);
+    (void)dc_clock_parse(sim_timestamp(), &now_ms);
+    if (by_controller && (ttl_s == 0 || now_ms < created_ms + ttl_s * 1000))
+        return;
+    for (size_t i = 0; i < json_array_size(dc_json_at(undo, "status.volumes")); i++) {
+        const json_t *entry = json_array_get(dc_json_at(undo, "status.volumes"), i);
+        const json_t *volume = sim_get(DC_KUBE_PV, NULL, dc_json_str(entry, "volumeName"));
+
+        if (volume &&
+            (dc_json_text_is(volume, "spec.claimRef.uid", dc_json_str(entry, "claimUID")) ||
+             dc_json_text_is(volume, "spec.claimRef.name", dc_json_str(entry, "copyName"))))
+            sim_expect_content(sim_get_handle(volume), NULL);
+    }
+}
+
 void sim_follow_user_data(const struct sim_change *change)
 {
     const bool by_controller = strcmp(change->by, "controller") == 0;
@@ -235,6 +245,9 @@ void sim_follow_user_data(const struct sim_change *change)
     if (by_controller &&
         (change->kind == DC_KUBE_WORKLOADSNAPSHOT || change->kind == DC_KUBE_WORKLOADRESTORE))
         check_success(change);
+    if (change->kind == DC_KUBE_WORKLOADSNAPSHOT && is_deletion(change) &&
+        dc_json_at(change->before, "spec.undo"))
+        follow_undo_snapshot(change->before, by_controller);
     if (change->kind == DC_KUBE_PVC)
         follow_claim(change);
     else if (change->kind == DC_KUBE_PV && change->before)

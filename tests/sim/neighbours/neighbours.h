@@ -41,6 +41,8 @@ extern const struct sim_neighbour sim_snapshot_uploader;
 extern const struct sim_neighbour sim_group_snapshotter;
 /* Pods of Deployments (through ReplicaSets), and pods and claims of StatefulSets. */
 extern const struct sim_neighbour sim_workloads;
+/* Returns NULL if the namespace is terminating, or a move's admission policy denies the object. */
+const json_t *sim_try_create(const json_t *object);
 /* Chooses nodes for pods and their late claims. It brings the nodes "node-1" and "node-2" with their CSINodes. */
 extern const struct sim_neighbour sim_scheduler;
 /* Runs the pods that have a node and bound claims, and ends those that are deleted. */

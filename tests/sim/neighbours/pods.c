@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
 
 #define SELECTED_NODE "volume.kubernetes.io/selected-node"
@@ -14,11 +15,19 @@
 
 /* --- Workloads --- */
 
-/* Refused in a namespace that terminates. */
-static void try_create(const json_t *object)
+const json_t *sim_try_create(const json_t *object)
 {
-    if (!dc_json_is_deleting(sim_get(DC_KUBE_NAMESPACE, NULL, sim_namespace(object))))
-        sim_create_json(object);
+    const struct sim_request request = {.user = "neighbour",
+                                        .verb = DC_KUBE_CREATE,
+                                        .kind = sim_kind(object),
+                                        .ns = sim_namespace(object)};
+
+    /* Only a move's policy concerns these objects, and evaluating policies is slow. */
+    if (dc_json_is_deleting(sim_get(DC_KUBE_NAMESPACE, NULL, request.ns)) ||
+        (sim_count(DC_KUBE_WORKLOADRESTORE, request.ns) > 0 &&
+         sim_admit(&request, object, NULL)))
+        return NULL;
+    return sim_create_json(object);
 }
 
 static json_t *make_pod(const json_t *owner)
@@ -52,10 +61,11 @@ static void sync_deployment(const json_t *deployment)
     if (dc_json_is_deleting(deployment))
         return;
     if (!set)
-        try_create(sim_yaml("{kind: ReplicaSet, metadata: {namespace: '%s', name: '%s', "
-                            "ownerReferences: [%s]}, spec: %s}",
-                            sim_namespace(deployment), name, sim_owner_reference(deployment),
-                            sim_dump(json_object_get(deployment, "spec"))));
+        sim_try_create(sim_yaml("{kind: ReplicaSet, metadata: {namespace: '%s', name: '%s', "
+                                "ownerReferences: [%s]}, spec: %s}",
+                                sim_namespace(deployment), name,
+                                sim_owner_reference(deployment),
+                                sim_dump(json_object_get(deployment, "spec"))));
     else if (!sim_equal(set, deployment, "spec.replicas"))
         sim_patch(set, "{spec: {replicas: %" PRId64 "}}",
                   dc_json_int(deployment, "spec.replicas"));
@@ -82,7 +92,7 @@ static void sync_replica_set(const json_t *set)
         json_t *pod = make_pod(set);
 
         sim_put(pod, "metadata.generateName", json_sprintf("%s-", sim_name(set)));
-        try_create(pod);
+        sim_try_create(pod);
     }
     report_replicas(set, n, ready);
 }
@@ -109,8 +119,7 @@ static bool provide_claim(const json_t *set, const json_t *template, const char 
         sim_put(claim, "metadata.labels", json_object());
     json_object_foreach (dc_json_at(set, "spec.selector.matchLabels"), key, value)
         json_object_set(dc_json_at(claim, "metadata.labels"), key, value);
-    try_create(claim);
-    return true;
+    return sim_try_create(claim) != NULL;
 }
 
 static void create_member(const json_t *set, const char *name)
@@ -128,7 +137,7 @@ static void create_member(const json_t *set, const char *name)
                                  name_claim(template, name)));
     }
     if (provided)
-        try_create(pod);
+        sim_try_create(pod);
 }
 
 static bool deletes_claims(const json_t *set, const char *when)

@@ -49,7 +49,8 @@ static void workloads(void **state)
 static void objects(void **state)
 {
     const struct cli_restore plain = {.snapshot = "monday"};
-    const struct cli_restore full = {"back", "monday", "fast", true, CLI_UNDO_NEVER, 3600};
+    const struct cli_restore full = {"back",         "monday", "fast", true,
+                                     CLI_UNDO_NEVER, 3600,     NULL};
     dc_autojson json_t *source = json_pack("{ss ss}", "kind", "StatefulSet", "name", "db");
     dc_autojson json_t *snapshot = cli_snapshot_make("n", NULL, source, NOW_MS);
     dc_autojson json_t *restore = cli_restore_make("n", &full, source, NOW_MS);

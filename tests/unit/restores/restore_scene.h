@@ -3,6 +3,7 @@
 #pragma once
 #include "lib/scene.h"
 #include "restores/objects.h"
+#include "restores/old_volumes.h"
 #include "restores/restores.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
@@ -15,7 +16,7 @@
 #define RESTORE                                                                             \
     "r.kind=WorkloadRestore r.metadata.finalizers=['" DC_WR_FINALIZER "'] "                 \
     "r.spec.target={'kind':'StatefulSet','name':'db'} "                                     \
-    "r.spec.targetReadinessPolicy=StopTarget "                                              \
+    "r.spec.targetReadinessPolicy=StopTarget r.spec.snapshotName=snapshot "                 \
     "r.status={'phase':'InProgress','stopped':true,'targetUID':'db','replicas':1} "         \
     "r.status.workload={'kind':'StatefulSet','spec':{'template':{}}} "                      \
     "r.status.volumes=[{'claimName':'data','replacedUID':'data','copyName':'copy', "        \
@@ -34,6 +35,20 @@
     "new.kind=PersistentVolume new.spec." POLICY "Retain new@" DC_ANNOTATION_POPULATED_FROM \
     "=n/copy "                                                                              \
     "new.spec.claimRef={'namespace':'n','name':'copy','uid':'copy'} "
+
+/* The restore's undo snapshot, and the annotations with which the PV `old` belongs to it. */
+#define UNDO                                                                            \
+    "r.spec.undo={'policy':'Required','ttlSeconds':9} "                                 \
+    "r.status.undo={'phase':'Taking','startTime':'then'} "                              \
+    "undo.kind=WorkloadSnapshot undo#" DC_WR_LABEL_UID                                  \
+    "=r undo.spec.undo={} undo.metadata.finalizers=['" DC_WR_UNDO_FINALIZER "'] "       \
+    "undo.status={'readyToUse':true,'volumes':[{'claimName':'data','claimUID':'data','" \
+    "volumeName':'old','copyName':'reader'}]} "
+#define LINKED                                             \
+    "old.spec." POLICY "Retain old@" DC_WR_ANNOTATION_UNDO \
+    "=undo old@" DC_WR_ANNOTATION_REPLACED "=data old@" DC_PREFIX "reclaim-policy=Delete "
+#define UNDO_READY UNDO "r.status.undo.phase=Ready "
+#define MOVE       "r.spec.snapshotName=null r.spec.move={} r.status.operation=Move "
 
 #define REPLACING "r.status.replacing=true "
 #define RESERVED  "copy=null new.spec.claimRef={'namespace':'n','name':'data'} "
@@ -55,9 +70,11 @@ static inline void observe_restore(struct scene *s, struct dc_wr_observation *re
         scene_get(s, "snapshot"), "workload", scene_get(s, "db"), "volumes", s->objects,
         "undos", "r-undo-r", scene_get(s, "undo"));
 
+    assert_true(dc_json_put(found, "nodes", scene_list(s, DC_KUBE_NODE)));
+    (void)json_object_set(found, "namespace", scene_get(s, "ns"));
     memory = (struct dc_wr_memory){
         .verdict = dc_json_bool(s->objects, "memory.untried") ? DC_WR_UNTRIED : DC_WR_PASSED,
-        .undo_overdue = dc_json_bool(s->objects, "memory.overdue")};
+        .has_stuck_copy = dc_json_bool(s->objects, "memory.stuck")};
     (void)snprintf(memory.undo_refusal, sizeof memory.undo_refusal, "%s",
                    dc_json_text_or_empty(s->objects, "memory.refusal"));
     dc_wr_observe(scene_get(s, "r"), dc_view_hold(s->view, found), &memory, ret);

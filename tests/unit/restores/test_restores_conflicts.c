@@ -100,7 +100,7 @@ static void store_response(struct scene *s)
             dc_json_int(s->objects, "code") == 403 ? DC_KUBE_DENIED : DC_KUBE_UNKNOWN;
     s->view->answers = &response;
     s->view->n_answers = 1;
-    scene_add(s, dc_wr_store_namespace_responses(found, s->view, &first) == 0, "list");
+    scene_add(s, dc_wr_store_namespace_responses(found, NULL, s->view, &first) == 0, "list");
     scene_add(s, dc_wr_store_referenced_responses(found, s->view, &second) == 0, "get");
 }
 

@@ -23,7 +23,7 @@ struct row {
  *   n  no copy yet     p  copy pending     w  copy waiting     e  copy failed    b  copy bound
  *   k  PV not retained c  copied           u  copy unbound     x  copy deleting  r  PV reserved
  *   o  old PVC going   a  new PVC unbound  d  done             l  new PV lost    f  foreign PVC
- *   F  foreign PVC, and no copy            X  pending copy deleting
+ *   F  foreign PVC, and no copy            X  pending copy deleting                  R  old PV reused
  */
 static struct dc_wr_volume make_volume(char is, const char *name)
 {
@@ -33,12 +33,14 @@ static struct dc_wr_volume make_volume(char is, const char *name)
                  .deleting = strchr("xX", is),
                  .bound = strchr("bkcxlf", is),
                  .problem = is == 'e' ? "broken" : "",
+                 .accepted = is == 'w',
                  .wait = strchr("wbu", is) ? "slow" : ""},
         .claim = {.is = strchr("ad", is)   ? DC_WR_NEW_CLAIM
                         : strchr("fF", is) ? DC_WR_FOREIGN_CLAIM
                                            : DC_WR_OLD,
                   .deleting = is == 'o',
                   .bound = is != 'a'},
+        .is_reused = is == 'R',
         .is_pv_recorded = !strchr("npwebFX", is),
         .volume = {.exists = is != 'l',
                    .kept = is != 'k',
@@ -68,6 +70,9 @@ static struct dc_wr_memory make_memory(const char *facts)
                                         : IS("denied")  ? DC_WR_DENIED
                                         : IS("invalid") ? DC_WR_INVALID
                                                         : DC_WR_UNTRIED,
+                             .role = IS("no-role")       ? DC_WR_ROLE_MISSING
+                                     : IS("awaits-role") ? DC_WR_ROLE_AWAITED
+                                                         : DC_WR_ROLE_UNKNOWN,
                              .stops = IS("restarted") ? DC_WR_STOPS_MAX : 0};
 
     (void)snprintf(m.refusal, sizeof m.refusal, "%s", TEXT("error"));
@@ -86,7 +91,11 @@ static struct dc_wr_observed make_facts(const char *facts)
         .deleting = IS("deleting"),
         .namespace_deleting = IS("terminating"),
         .replacing = IS("replacing"),
-        .conflict = {TEXT("rival"), IS("first")},
+        .is_move = IS("move"),
+        .fenced = IS("fenced"),
+        .lost_node = IS("lost-node") ? "n" : NULL,
+        .not_preserved = IS("lossy") ? "lossy" : NULL,
+        .conflict = {TEXT("rival"), IS("first"), IS("snapshot") ? "s" : NULL},
         .blocking_pod = TEXT("pod"),
         .unrelated_pod = TEXT("unrelated"),
         .workload = IS("absent")      ? DC_WR_MISSING
@@ -115,6 +124,7 @@ static struct dc_wr_observed make_facts(const char *facts)
                  .required = IS("required"),
                  .exists = IS("exists"),
                  .deleting = IS("undo-going"),
+                 .outdated = IS("outdated"),
                  .ready = IS("ready"),
                  .name = "u",
                  .problem = TEXT("problem")},
@@ -135,7 +145,7 @@ static bool check_row(const struct row *row)
         [DC_WR_TAKE_UNDO] = " take",
         [DC_WR_DROP_UNDO] = " drop",
         [DC_WR_CREATE_REVISIONS] = " revisions",
-        [DC_WR_UNLABEL_STATE] = " unlabel",
+        [DC_WR_LABEL_STATE] = " unlabel",
         [DC_WR_CREATE_DATA_VOLUMES] = " dv",
         [DC_WR_CREATE_WORKLOAD] = " create",
         [DC_WR_UPDATE_WORKLOAD] = " update",
@@ -164,11 +174,11 @@ static bool check_row(const struct row *row)
         .copy = {
             .exists = true, .bound = row->volumes[0] == 'n', .problem = "end", .wait = "end"}};
     dc_wr_plan_next(&o, &p);
-    (void)snprintf(got, sizeof got, "%s%s%s%s%s%s%s", p.reason,
+    (void)snprintf(got, sizeof got, "%s%s%s%s%s%s%s%s", p.reason,
                    p.phase == o.phase ? "" : phases[p.phase],
                    p.replacing == o.replacing ? "" : " REPLACES", actions[p.action],
                    p.stopped ? " stopped" : "", p.undo == o.undo.phase ? "" : undos[p.undo],
-                   p.polls ? " polls" : "");
+                   p.polls ? " polls" : "", p.fenced ? " fenced" : "");
     /* A ^ in the expected ending marks the start of the message. */
     dc_autofree char *message = dc_asprintf("^%s", p.message);
 
@@ -224,10 +234,14 @@ static void a_permanent_problem_fails_before_anything_is_replaced(void **state)
         {"F", "passed", "ClaimExists FAILS", "solved"},
         {"c", "passed foreign", "TargetExists FAILS", "solved"},
         {"c", "passed foreign-revision", "Refused FAILS", "solved"},
+        {"n", "denied no-role error", "PermissionDenied FAILS", "solved: error"},
+        {"r", "replacing no-role", "Replacing step polls", "replaced"},
         {"c", "invalid", "Refused FAILS", "solved"},
         {"c", "passed runs restarted", "TargetRestarted FAILS", "solved"},
         {"c", "passed terminating", "NamespaceDeleted FAILS", "deleted"},
         {"c", "passed rival first", "RestoreInProgress FAILS", "complete"},
+        {"c", "passed snapshot", "Copying", "s has copied the volumes"},
+        {"r", "replacing snapshot", "Replacing step polls", "replaced"},
         {"c", "passed rival", "Copying polls", "status"},
     };
 
@@ -241,6 +255,8 @@ static void replacing_needs_a_dry_run_and_unused_pvcs(void **state)
         {"c", "", "Copying try", "replaced"},
         {"c", "stopped", "Stopping try stopped", "replaced"},
         {"c", "passed", "Replacing REPLACES", "replaced"},
+        {"R", "passed", "Replacing REPLACES", "replaced"},
+        {"", "passed", "Replacing REPLACES", "replaced"},
         {"c", "passed restarted", "Replacing REPLACES", "replaced"},
         {"c", "passed going", "TargetDeleting polls", "finalizers"},
         {"c", "runs undo exists", "Copying try", "replaced"},
@@ -264,7 +280,9 @@ static void replacing_needs_the_undo_snapshot(void **state)
 {
     static const struct row rows[] = {
         {"c", "passed undo required", "Snapshotting take taking", "undone"},
-        {"c", "passed undo taking exists", "Snapshotting polls", "undone"},
+        {"c", "passed undo taking exists", "Snapshotting take", "undone"},
+        {"c", "passed undo taking exists outdated", "Snapshotting drop", "undone"},
+        {"c", "passed undo taking exists outdated undo-going", "Snapshotting polls", "undone"},
         {"c", "undo taking exists ready", "Snapshotting try", "replaced"},
         {"c", "passed undo taking exists ready", "Replacing REPLACES ready", "replaced"},
         {"c", "passed taking", "Replacing REPLACES no-undo", "replaced"},
@@ -273,9 +291,7 @@ static void replacing_needs_the_undo_snapshot(void **state)
         {"c", "passed undo skipped exists", "Same drop", "same"},
         {"c", "passed undo skipped exists undo-going", "Replacing REPLACES", "replaced"},
         {"c", "passed undo skipped exists undo-refused", "Replacing REPLACES", "replaced"},
-        {"c", "passed undo taking exists ready scaled", "Same drop", "same"},
-        {"c", "passed undo taking exists ready runs may-not-stop", "Same drop", "same"},
-        {"c", "passed undo taking pod", "InUse no-undo polls", "restore"},
+        {"c", "passed undo taking exists ready scaled", "Stopping stop stopped", "stopped"},
     };
 
     (void)state;
@@ -313,7 +329,8 @@ static void success_needs_every_volume_and_the_workload(void **state)
         {"d", "replacing warning", "Complete SUCCEEDS", "but warning"},
         {"d", "replacing extra", "Complete SUCCEEDS", "unchanged: extra"},
         {"d", "replacing secret", "Complete SUCCEEDS", "secret; create them"},
-        {"d", "replacing skipped problem", "Complete SUCCEEDS", "undone: problem"},
+        {"d", "replacing skipped problem", "Complete SUCCEEDS", "old PVs: problem"},
+        {"d", "replacing lossy", "Complete SUCCEEDS", "because lossy"},
         {"da", "replacing runs", "Replacing polls", "events"},
         {"al", "replacing", "Replacing polls", "events"},
         {"dl", "replacing", "VolumeLost FAILS", "workload"},
@@ -333,6 +350,29 @@ static void success_needs_every_volume_and_the_workload(void **state)
         {"d", "replacing unowned-state", "Definition own-state", "workload"},
         {"d", "succeeded", "Same release", "same"},
         {"d", "succeeded no-finalizer", "Same", "same"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void a_move_is_fenced_from_its_first_copy_until_the_swap_ends(void **state)
+{
+    static const struct row rows[] = {
+        {"n", "move runs", "Copying try polls", "copied"},
+        {"n", "move runs passed", "Copying step polls fenced", "copied"},
+        {"pw", "move runs fenced", "Copying polls fenced", CANCEL},
+        {"ww", "move runs fenced", "Stopping stop stopped polls fenced", "stopped"},
+        {"ww", "runs", "Copying polls", CANCEL},
+        {"w", "move stopped pod unrelated", "InUse stopped polls", CANCEL},
+        {"w", "move pod unrelated", "SourceInUse FAILS", UNCHANGED},
+        {"c", "move passed lost-node", "NodeNotReady FAILS", UNCHANGED},
+        {"e", "move", "CopyFailed FAILS", "cannot be moved: broken" UNCHANGED},
+        {"n", "move denied", "Refused FAILS", UNCHANGED},
+        {"n", "move denied awaits-role", "Copying try polls", "copied"},
+        {"da", "move fenced replacing", "Replacing polls fenced", "events"},
+        {"d", "move fenced replacing", "Complete SUCCEEDS", "moved"},
+        {"p", "move fenced failed", "Same discard", "same"},
     };
 
     (void)state;
@@ -380,6 +420,7 @@ int main(void)
         cmocka_unit_test(replacing_needs_the_undo_snapshot),
         cmocka_unit_test(an_old_pvc_is_not_deleted_while_it_is_used),
         cmocka_unit_test(success_needs_every_volume_and_the_workload),
+        cmocka_unit_test(a_move_is_fenced_from_its_first_copy_until_the_swap_ends),
         cmocka_unit_test(a_long_message_is_truncated),
         cmocka_unit_test(a_rollback_keeps_the_undo_snapshot_once_data_was_replaced),
     };

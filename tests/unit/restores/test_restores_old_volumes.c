@@ -13,34 +13,37 @@
     "=HasSnapshots "                                                              \
     "old@" DC_PREFIX "replaced-claim-uid=data old@" DC_PREFIX "reclaim-policy=Delete "
 #define CONTENT(handle) "{'spec':{'driver':'d','source':{'volumeHandle':'" handle "'}}}"
-#define FREES                                                          \
-    "patch:old ?uid ?uid ?resourceVersion -replaced-claim-uid " POLICY \
-    "Delete -reclaim-policy -kept-because"
+#define FREES                                                   \
+    "patch:old ?uid ?uid ?resourceVersion -replaced-claim-uid " \
+    "-reclaim-policy -kept-because " POLICY "Delete"
+#define PATCH "patch:old ?uid ?uid ?resourceVersion "
 
 static void describe_dangers(struct scene *s)
 {
     dc_autojson json_t *classes = scene_list(s, DC_KUBE_STORAGECLASS);
-    dc_autojson json_t *pods = scene_list(s, DC_KUBE_POD);
 
     scene_add(s, dc_wr_endangers_snapshots(scene_get(s, "old"), classes), "snapshots");
-    scene_add(s, dc_wr_endangers_writes(scene_get(s, "old"), pods), "writes");
+    scene_add(s, !dc_wr_is_kept_for_data(scene_get(s, "old")), "data");
+    scene_add(s, true, "%s", dc_wr_get_own_policy(scene_get(s, "old")));
 }
 
-static void deleting_a_pv_can_destroy_snapshots_and_writes(void **state)
+static void deleting_a_pv_can_destroy_snapshots_and_data(void **state)
 {
     static const struct scene_row rows[] = {
-        {"", "snapshots writes"},
-        {"old.spec.csi=null", "writes"},
-        {INDEPENDENT, "writes"},
-        {"old.metadata=null", ""},
-        {"old.spec." POLICY "Retain", ""},
-        {KEPT, "writes"},
-        {"pod.spec.nodeName=null", "snapshots"},
-        {"pod.spec.volumes=null", "snapshots"},
+        {"", "snapshots data Delete"},
+        {"old.spec.csi=null", "data Delete"},
+        {INDEPENDENT, "data Delete"},
+        {"old.metadata=null", "data Delete"},
+        {"old.spec." POLICY "Retain", "data Retain"},
+        {KEPT, "data Delete"},
+        {KEPT "old.spec.claimRef.uid=other", "data Retain"},
+        {LINKED, "Delete"},
+        {LINKED "old.spec.claimRef.uid=other", "data Delete"},
+        {LINKED "old@" DC_PREFIX "reclaim-policy=null", "Retain"},
     };
 
     (void)state;
-    scene_check(RESTORE CSI POD, rows, DC_LEN(rows), describe_dangers);
+    scene_check(RESTORE CSI, rows, DC_LEN(rows), describe_dangers);
 }
 
 static void keep_volume(struct scene *s)
@@ -59,9 +62,15 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
     static const struct scene_row rows[] = {
         {CSI, "patch:old ?uid ?uid ?resourceVersion kept-because=HasSnapshots kept-for=n/data "
               "replaced-claim-uid=data reclaim-policy=Delete " POLICY "Retain OldVolumeKept"},
-        {POD "r.status.undo.phase=Ready",
-         "patch:old ?uid ?uid kept-because=MaybeUsed kept-for=n/data "
-         "reclaim-policy=Delete " POLICY "Retain OldVolumeKept"},
+        {UNDO_READY, PATCH
+         "kept-because=Replaced kept-for=n/data replaced-claim-uid=data undo-snapshot-uid=undo "
+         "reclaim-policy=Delete lineage=line=old " POLICY "Retain OldVolumeKept"},
+        {UNDO "old.metadata=null",
+         PATCH "annotations= kept-because=MaybeUsed kept-for=n/data replaced-claim-uid=data "
+               "reclaim-policy=Delete " POLICY "Retain OldVolumeKept"},
+        {MOVE UNDO_READY REBOUND,
+         "patch:new ?uid ?uid ?resourceVersion undo-snapshot-uid=undo reclaim-policy=Delete "
+         "kept-because=MaybeUsed kept-for=n/data " POLICY "Retain"},
     };
 
     (void)state;
@@ -113,12 +122,152 @@ static void a_pv_is_freed_only_after_a_complete_list_without_its_snapshots(void 
     scene_check(RESTORE CSI KEPT, rows, DC_LEN(rows), reconcile_volume);
 }
 
+static void run_reconciler(struct scene *s, const struct dc_reconciler *r, const char *key)
+{
+    if (dc_json_bool(s->objects, "lacks_crd"))
+        view_lack(s->view, DC_KUBE_SNAPSHOTCONTENT);
+    if (r->selects(s->view->config, scene_get(s, key)))
+        r->reconcile(s->view, scene_get(s, key), NULL, &s->out);
+    scene_add_outcome(s);
+    scene_add(s, s->out.status, "status");
+    scene_add(s, s->out.finalizer == DC_FINALIZER_REMOVE, "release");
+}
+
+static void reconcile_undo(struct scene *s)
+{
+    run_reconciler(s, &dc_wr_undo_snapshot_reconciler, "undo");
+}
+
+#define ENDED                                                                            \
+    RESTORE UNDO LINKED                                                                  \
+        "r.metadata=null r.status={'phase':'Succeeded','undo':{'snapshotName':'undo'}} " \
+        "old.status.phase=Released "
+#define STAYS(reason) PATCH "-undo-snapshot-uid kept-because=" reason
+#define UNLINKS       "-undo-snapshot-uid -reclaim-policy " POLICY
+#define NEW_PV        "old@" DC_WR_ANNOTATION_REPLACED "=null "
+#define EXPORT        "e.kind=VolumeExport e.spec.source={'kind':'WorkloadSnapshot','name':'undo'} "
+#define READER \
+    "reader.kind=PersistentVolumeClaim reader.metadata.ownerReferences=[{'uid':'undo'}] "
+#define UNDOING "u.kind=WorkloadRestore u.spec.snapshotName=undo "
+#define CREATES "create:PersistentVolumeClaim"
+
+static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
+        {EXPORT CSI "lacks_crd=true", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
+        {CSI "old@" DC_PREFIX "reclaim-policy=Retain",
+         PATCH "-replaced-claim-uid " UNLINKS "Retain"},
+        {CSI, STAYS("HasSnapshots")},
+        {INDEPENDENT "class.parameters.subDir=all", STAYS("SharedStorage")},
+        {"old.spec.claimRef.uid=copy", STAYS("MaybeUsed")},
+        {NEW_PV, PATCH UNLINKS "Delete"},
+        {NEW_PV "data=null", STAYS("MaybeUsed")},
+        {NEW_PV "data" DELETING, STAYS("MaybeUsed")},
+        {"old@" DC_WR_ANNOTATION_UNDO "=other", "release"},
+        {"r.status.phase=InProgress", ""},
+        {UNDOING, ""},
+        {"undo.metadata.finalizers=null", ""},
+    };
+
+    (void)state;
+    scene_check(ENDED "undo" DELETING, rows, DC_LEN(rows), reconcile_undo);
+}
+
+static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "finished"},
+        {"old=null", "delete:undo"},
+        {"old.spec.claimRef.uid=other", "delete:undo"},
+        {"old.metadata=null", "finished"},
+        {"undo.status.volumes.0.claimUID=earlier", "finished"},
+        {"undo.status.volumes.0.volumeName=null", "finished"},
+        {"undo.status=null", "finished"},
+        {"undo@" DC_ANNOTATION_ETCD_RESTORED "=x", ""},
+        {"old=null undo.spec.hold=true", ""},
+        {"old=null undo.spec=null", ""},
+        {"old=null " UNDOING, ""},
+        {UNDOING "u.spec.snapshotName=other", "finished"},
+        {"undo.metadata.generation=2 undo.status.observedGeneration=0", "finished"},
+        {"undo.status.phase=Succeeded undo.metadata.generation=2 "
+         "undo.status.observedGeneration=0",
+         "finished status"},
+        {"undo.status.phase=Succeeded undo.metadata.generation=2 "
+         "undo.status.observedGeneration=2",
+         "finished"},
+    };
+
+    (void)state;
+    scene_check(ENDED, rows, DC_LEN(rows), reconcile_undo);
+}
+
+static void an_old_pv_has_a_pvc_only_while_it_is_read(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", CREATES},
+        {"e=null " UNDOING "u.status.volumes=[{'sourceClaimName':'reader'}]", CREATES},
+        {UNDOING, ""},
+        {UNDOING READER, ""},
+        {"old.status.phase=Bound", ""},
+        {"old" DELETING, ""},
+        {"old@" DC_WR_ANNOTATION_UNDO "=other", ""},
+        {"e.spec.source.kind=VolumeSnapshot", "finished"},
+        {"e.spec.source.name=other", "finished"},
+        {"e.status.phase=Succeeded", "finished"},
+        {"e.status.phase=Failed", "finished"},
+        {"e.status.phase=Terminated", "finished"},
+        {READER, PATCH "claimRef= replaced-claim-uid=reader"},
+        {READER "old.spec.claimRef.uid=reader old@" DC_WR_ANNOTATION_REPLACED "=reader", ""},
+        {READER "reader" DELETING, ""},
+        {READER "reader.metadata=null", ""},
+        {READER "e=null", "delete:reader even-if-changed finished"},
+    };
+
+    (void)state;
+    scene_check(ENDED EXPORT, rows, DC_LEN(rows), reconcile_undo);
+}
+
+static void reconcile_abandoned(struct scene *s)
+{
+    run_reconciler(s, &dc_wr_abandoned_volume_reconciler, "new");
+}
+
+#define UID "01234567-0123-0123-0123-0123456789ab"
+#define HAD_PVC(name) \
+    "new.spec.claimRef.name=" name " new@" DC_ANNOTATION_POPULATED_FROM "=n/" name " "
+#define RECORDS "patch:new ?uid ?uid kept-because=MaybeShared kept-for=n/restore-" UID "-0"
+
+static void the_retained_pv_of_a_failed_restore_is_recorded(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", RECORDS},
+        {"r.metadata={'uid':'" UID "'}", RECORDS},
+        {"r.metadata.uid='" UID "'", ""},
+        {"new.status.phase=Bound", ""},
+        {"new.spec." POLICY "Delete", ""},
+        {"new.metadata=null", ""},
+        {"new@" DC_ANNOTATION_KEPT "=x", ""},
+        {HAD_PVC("restore-" UID), ""},
+        {HAD_PVC("another-" UID "-0"), ""},
+    };
+
+    (void)state;
+    scene_check(
+        RESTORE HAD_PVC("restore-" UID "-0") "new.status.phase=Released r.metadata.uid=other ",
+        rows, DC_LEN(rows), reconcile_abandoned);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(deleting_a_pv_can_destroy_snapshots_and_writes),
+        cmocka_unit_test(deleting_a_pv_can_destroy_snapshots_and_data),
         cmocka_unit_test(a_kept_pv_is_retained_and_records_why),
         cmocka_unit_test(a_pv_is_freed_only_after_a_complete_list_without_its_snapshots),
+        cmocka_unit_test(deleting_an_undo_snapshot_frees_only_what_it_has_replaced),
+        cmocka_unit_test(an_undo_snapshot_ends_when_its_pvs_are_gone),
+        cmocka_unit_test(an_old_pv_has_a_pvc_only_while_it_is_read),
+        cmocka_unit_test(the_retained_pv_of_a_failed_restore_is_recorded),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,7 +21,8 @@
 static const char copied[] =
     "{'restore':{'metadata':{'name':'r','namespace':'n','uid':'u','finalizers':['protection."
     "decant.dev/restore']},"
-    "'spec':{'target':{'kind':'StatefulSet','name':'db'},'targetReadinessPolicy':'StopTarget'},"
+    "'spec':{'snapshotName':'s','target':{'kind':'StatefulSet','name':'db'},'"
+    "targetReadinessPolicy':'StopTarget'},"
     "'status':{'phase':'InProgress','startTime':'2','stopped':false,'targetUID':'db','replicas'"
     ":1,"
     "'workload':{'kind':'StatefulSet','metadata':{'name':'db'},'spec':{'template':{'first':1}}}"
@@ -318,8 +319,8 @@ static void a_copy_needs_proof(void **state)
 static void retain_stays_retain(void **state)
 {
     (void)state;
-    LOOK(DC_WR_UNTRIED,
-         "{'volumes':{'old':{'spec':{'persistentVolumeReclaimPolicy':'Retain'}}}}");
+    LOOK(DC_WR_UNTRIED, "{'volumes':{'old':{'spec':{'claimRef':{'uid':'data-db-0'},'"
+                        "persistentVolumeReclaimPolicy':'Retain'}}}}");
     assert_true(dc_json_text_is(json_array_get(json_object_get(result.status, "volumes"), 0),
                                 "reclaimPolicy", "Retain"));
 }

@@ -5,62 +5,50 @@
 #include "base/text/text_list.h"
 #include "lib/fault.h"
 
-#define UNDO                                                               \
-    "r.spec.undo={'policy':'Required','ttlSeconds':9,'timeoutSeconds':7} " \
-    "r.status.undo={'phase':'Taking','startTime':'1970-01-01T00:01:00Z'} " \
-    "undo.kind=WorkloadSnapshot undo#" DC_WR_LABEL_UID "=r "               \
-    "undo.status={'readyToUse':true,'workload':{},'volumes':[{'claimName':'data'}]} "
 #define OPTIONAL  "r.spec.undo.policy=IfPossible "
 #define EMPTY     "undo.status.volumes=[] "
-#define WHY       "undo.status.conditions=[{'type':'Ready','message':'why'}] "
-#define OTHER_PVC "b.kind=PersistentVolumeClaim b.status.phase=Bound "
-#define USES_OTHER \
-    OTHER_PVC "db.spec.template.spec.volumes.0.persistentVolumeClaim.claimName=b "
+#define OTHER_PVC "b.kind=PersistentVolumeClaim b.spec.volumeName=pv "
+#define OF_0_4_0  "undo.spec=null undo.metadata.finalizers=null "
 #define VM_STATE \
     OTHER_PVC "b#" DC_WS_LABEL_STATE_OF "=db " VOLUME "claim#" DC_WS_LABEL_STATE_OF "=db "
-#define LACKS_DATA \
-    "no snapshot can be taken of PVC data; its driver needs a VolumeSnapshotClass"
-#define LATE "the snapshot of the old PVCs was not ready within undo.timeoutSeconds"
 
 static void describe_undo(struct scene *s)
 {
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen = {0};
 
     observe_restore(s, &seen);
-    /* The entry behind the last volume must not be read. */
-    seen.volumes[1] =
-        (struct dc_wr_volume){.name = "", .claim = {.is = DC_WR_OLD, .bound = true}};
-    dc_wr_observe_undo(&seen);
     SCENE_FLAG(s, seen.observed.undo, wanted);
     SCENE_FLAG(s, seen.observed.undo, required);
     SCENE_FLAG(s, seen.observed.undo, exists);
     SCENE_FLAG(s, seen.observed.undo, ready);
     SCENE_FLAG(s, seen.observed.undo, deleting);
-    scene_add(s, true, "%s until=%d", seen.observed.undo.name,
-              (int)dc_wr_undo_deadline(seen.restore));
+    SCENE_FLAG(s, seen.observed.undo, outdated);
+    scene_add(s, dc_wr_get_undo_record(&seen), "record");
+    scene_add(s, true, "%s", seen.observed.undo.name);
 }
 
 static void a_snapshot_is_wanted_whenever_something_changes(void **state)
 {
     static const struct scene_row rows[] = {
-        {"", "wanted required exists ready r-undo-r until=67"},
+        {"", "wanted required exists ready r-undo-r"},
         {OPTIONAL, "-required"},
+        {OPTIONAL MOVE, ""},
         {"r.spec.undo.policy=Never", "-wanted -required"},
         {"r.spec.undo.policy=null", "-wanted -required"},
         {"r.status.stopped=null", "-wanted"},
-        {"r.status.undo=null", "-until=67 +until=0"},
         {"db=null", ""},
-        {"data=null", "-wanted"},
+        {"data=null", ""},
+        {"db=null data" DELETING, ""},
+        {"db=null data=null", "-wanted"},
         {"db=null data.spec=null", "-wanted"},
         {"db=null data.metadata.uid=other", "-wanted"},
-        {"data" DELETING, "-wanted"},
-        {USES_OTHER "data=null", ""},
-        {USES_OTHER "data=null " REPLACING, "-wanted"},
-        {USES_OTHER "data=null r.status.targetUID=null", "-wanted"},
         {"undo=null", "-exists -ready"},
         {"undo#" DC_WR_LABEL_UID "=other", "-exists -ready"},
         {"undo.status.readyToUse=false", "-ready"},
-        {"undo" DELETING, "-ready +deleting"},
+        {EMPTY, "-ready"},
+        {"undo" DELETING, "+deleting"},
+        {UNDO_READY, "+record"},
+        {UNDO_READY OF_0_4_0, "-ready +outdated"},
     };
 
     (void)state;
@@ -80,16 +68,12 @@ static void an_unusable_snapshot_is_reported(void **state)
     static const struct scene_row rows[] = {
         {"", ""},
         {"undo=null", ""},
-        {"undo.status=null", ""},
-        {EMPTY, LACKS_DATA},
-        {EMPTY "data=null", ""},
+        {OF_0_4_0 "undo" DELETING, ""},
+        {"undo" DELETING, "somebody has deleted the undo snapshot"},
+        {"undo.spec=null", "the WorkloadSnapshot CRD is outdated"},
         {"undo.metadata=null", "somebody else has created WorkloadSnapshot r-undo-r"},
-        {WHY "undo.status.phase=Failed", "the snapshot of the old PVCs failed: why"},
-        {"memory.refusal=why", "the snapshot of the old PVCs was refused: why"},
+        {"memory.refusal=why", "the undo snapshot was refused: why"},
         {"r.status.undo={'phase':'Skipped','message':'why'}", "why"},
-        {"memory.overdue=true", ""},
-        {"memory.overdue=true undo=null", LATE},
-        {"memory.overdue=true undo.status=null " WHY, LATE ": why"},
     };
 
     (void)state;
@@ -125,28 +109,21 @@ static void the_replacement_waits_for_the_snapshot(void **state)
         {"", "replaces Ready"},
         {"memory.untried=true", "Taking"},
         {"undo=null r.status.undo=null", "Taking now create:WorkloadSnapshot"},
-        {"undo.status.readyToUse=false", "Taking"},
-        {"undo" DELETING, "Taking"},
-        {EMPTY, "fails Taking"},
-        {EMPTY OPTIONAL, "Skipped (no snapshot)"},
+        {EMPTY, "Taking patch:undo ?uid status="},
+        {"undo" DELETING, "fails Taking"},
+        {OPTIONAL "undo" DELETING, "Skipped (somebody ha)"},
+        {OF_0_4_0, "Taking" DROPS},
         {"r.status.undo.phase=Skipped", "Skipped" DROPS},
         {"r.status.undo.phase=Skipped undo=null", "replaces Skipped"},
         {"r.spec.undo.policy=Never undo=null r.status.undo=null", "replaces"},
-        {"data=null undo.status=null", "replaces"},
-        {"undo.status.workload=null", "replaces Ready (it restores)"},
-        {"undo.status.workload=null db=null", "replaces Ready"},
-        /* The snapshot would lack what the workload writes afterwards. */
-        {POD, "Taking" DROPS},
-        {POD "undo=null", ""},
-        {"db.spec.replicas=1", "Taking" DROPS},
-        {"db.spec.replicas=1 r.spec.targetReadinessPolicy=null", "Taking" DROPS},
+        {"db=null data=null undo.status=null", "replaces"},
         /* Once PVCs have been replaced, the snapshot may be the only copy of their data. */
         {"r.status.phase=Failed", "fails Taking" DROPS},
         {"r.status.phase=Failed r.status.undo.phase=Ready " REPLACING, "fails replaces Ready"},
     };
 
     (void)state;
-    scene_check(RESTORE UNDO, rows, DC_LEN(rows), describe_plan);
+    scene_check(RESTORE UNDO "db.apiVersion=apps/v1 ", rows, DC_LEN(rows), describe_plan);
 }
 
 static void describe_source(struct scene *s)
@@ -157,29 +134,34 @@ static void describe_source(struct scene *s)
 
     observe_restore(s, &seen);
     dc_autojson json_t *undo = dc_wr_build_undo_snapshot(&seen);
+    dc_autojson json_t *status = dc_wr_build_undo_status(&seen, "now");
 
     assert_null(dc_json_at(undo, "metadata.ownerReferences"));
-    assert_int_equal(dc_json_int(undo, "spec.ttlSeconds"), 9);
     scene_add(s, true, "%s", dc_json_str(undo, "spec.source.kind"));
     json_array_foreach (dc_json_at(undo, "spec.source.names"), i, name)
         scene_add(s, true, "%s", json_string_value(name));
+    scene_add(s, true, "ttl=%d", (int)dc_json_int(undo, "spec.ttlSeconds"));
+    json_array_foreach (json_object_get(status, "volumes"), i, name)
+        scene_add(s, dc_json_bool(name, "readyToUse"), "%s:%s", dc_json_str(name, "claimName"),
+                  dc_json_text_or_empty(name, "volumeName"));
+    scene_add(s, json_object_get(status, "workload"), "definition");
+    assert_true(dc_json_bool(status, "readyToUse"));
 }
 
 static void the_snapshot_includes_every_changed_pvc(void **state)
 {
     static const struct scene_row rows[] = {
-        {OTHER_PVC, "StatefulSet"},
-        {"db=null", "PersistentVolumeClaim data"},
-        {USES_OTHER, "StatefulSet data"},
-        {USES_OTHER "data.spec=null", "StatefulSet"},
-        {USES_OTHER "b.status.phase=Pending", "PersistentVolumeClaim data"},
-        {USES_OTHER "b" DELETING, "PersistentVolumeClaim data"},
-        {VM_STATE, "StatefulSet b"},
-        {VM_STATE "b.status.phase=Pending", "StatefulSet"},
+        {OTHER_PVC, "StatefulSet ttl=9 data:old definition"},
+        {"db=null", "PersistentVolumeClaim data ttl=9 data:old"},
+        {"data.spec=null", "StatefulSet ttl=9 definition"},
+        {VM_STATE, "StatefulSet ttl=9 data:old b: definition"},
+        {VM_STATE "b.spec=null", "StatefulSet ttl=9 data:old definition"},
+        {MOVE, "StatefulSet ttl=0 data:old definition"},
+        {"r.status.notPreserved=owners", "StatefulSet ttl=0 data:old definition"},
     };
 
     (void)state;
-    scene_check(RESTORE UNDO, rows, DC_LEN(rows), describe_source);
+    scene_check(RESTORE UNDO "db.apiVersion=apps/v1 ", rows, DC_LEN(rows), describe_source);
 }
 
 static void build_without_memory(struct scene *s)
@@ -191,9 +173,12 @@ static void build_without_memory(struct scene *s)
     for (long nth = 0; has_failed; nth++) {
         t_fault_arm(nth);
         dc_autojson json_t *undo = dc_wr_build_undo_snapshot(&seen);
+        dc_autojson json_t *status = dc_wr_build_undo_status(&seen, "now");
 
         has_failed = t_fault_disarm();
-        assert_true(!undo ||
+        assert_true(!status || (dc_json_at(status, "volumes") &&
+                                !dc_json_at(status, "workload") == !seen.workload));
+        assert_true(!undo || seen.workload ||
                     dc_json_strings_contain(dc_json_at(undo, "spec.source.names"), "data"));
     }
 }
@@ -202,7 +187,10 @@ static void a_failed_allocation_omits_no_pvc(void **state)
 {
     (void)state;
     json_set_alloc_funcs(malloc, free);
-    scene_check(RESTORE UNDO, &(struct scene_row){USES_OTHER, ""}, 1, build_without_memory);
+    scene_check(RESTORE UNDO,
+                (struct scene_row[]){{"db=null", ""},
+                                     {"db.apiVersion=v1 db.spec.instancetype.name=small", ""}},
+                2, build_without_memory);
 }
 
 int main(void)

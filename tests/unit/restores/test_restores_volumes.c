@@ -13,7 +13,13 @@
 #define OTHER_LOST   "r.status.volumes.1.claimName=b r.status.volumes.1.volumeName=gone "
 #define WRONG_SOURCE "fails: the Clone of its copy references a source other than the snapshot"
 #define TOO_LATE     "fails: the snapshot was deleted before the volume was copied"
-#define NO_PV        "-exists -kept -disposable"
+#define REUSED       VOLUME "reused=true "
+#define BACKUP \
+    "r.spec.snapshotName=null r.spec.backup.name=b copy.spec.dataSourceRef.kind=Import "
+#define OF_PVC VOLUME "sourceClaimName=vs clone.spec.source.kind=PersistentVolumeClaim "
+#define REASON PENDING "p.status.conditions.0.reason="
+#define USED   "fails: a pod has used it since it was copied"
+#define NO_PV  "-exists -kept -disposable"
 
 static void describe_claims(struct scene *s)
 {
@@ -27,9 +33,10 @@ static void describe_claims(struct scene *s)
     SCENE_FLAG(s, v.claim, deleting);
     SCENE_FLAG(s, v.claim, refilled);
     SCENE_FLAG(s, v.claim, endangers_snapshots);
-    SCENE_FLAG(s, v.claim, endangers_writes);
+    SCENE_FLAG(s, v.claim, endangers_data);
     SCENE_FLAG(s, v, copy.exists);
-    SCENE_FLAG(s, v, copy.lacks_clone);
+    SCENE_FLAG(s, v, copy.lacks_source);
+    scene_add(s, v.copy.exists && !v.copy.accepted, "unchecked");
 }
 
 static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
@@ -50,13 +57,18 @@ static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
         {DATAVOLUME "dv" DELETING, ""},
         {DATAVOLUME "dv@" DC_ANNOTATION_CDI_PRE_POPULATED "=data", ""},
         {"old.spec.csi={}", "+endangers_snapshots"},
-        {POD, "+endangers_writes"},
-        {POD "old.spec.claimRef.uid=other", ""},
-        {POD VOLUME "replacedUID=other", "-old +foreign"},
+        {UNDO, "+endangers_data"},
+        {UNDO LINKED, ""},
+        {UNDO "r.spec.undo.policy=Never", ""},
+        {PENDING, "+unchecked"},
+        {PENDING POPULATION "p.status.phase=Filling", ""},
+        {POPULATION REASON "CloneSourceInUse", ""},
+        {UNDO "old.spec.claimRef.uid=other", ""},
+        {UNDO VOLUME "replacedUID=other", "-old +foreign"},
         {"copy.metadata=null", "-copy.exists"},
         {"copy#" DC_WR_LABEL_UID "=other", "-copy.exists"},
         {"copy.spec.dataSourceRef.kind=Import", "-copy.exists"},
-        {"clone=null", "+copy.lacks_clone"},
+        {"clone=null", "+copy.lacks_source"},
     };
 
     (void)state;
@@ -96,6 +108,14 @@ static void a_new_pv_is_disposable_only_if_no_user_can_have_had_it(void **state)
         {VOLUME "reclaimPolicy=Retain", "-disposable +settled"},
         {VOLUME "reclaimPolicy=Retain new.spec.volumeMode=Block", "+settled"},
         {"new.spec." POLICY "Delete", "-kept +settled +dropped"},
+        {"new.spec." POLICY "Delete new@" DC_WR_ANNOTATION_UNDO "=x", "-kept +dropped"},
+        {UNDO_READY "new@" DC_WR_ANNOTATION_UNDO "=undo", ""},
+        {MOVE UNDO_READY, ""},
+        {MOVE UNDO_READY "new@" DC_WR_ANNOTATION_UNDO "=undo", "+settled"},
+        {"data=null", ""},
+        {MOVE "data=null", "-disposable"},
+        {MOVE "data" DELETING, "-disposable"},
+        {MOVE "data=null ns.kind=Namespace ns" DELETING, ""},
         {UNRECORDED, ""},
         /* These PVs do not belong to the restore, or are about to disappear. */
         {UNRECORDED "new.metadata=null", NO_PV},
@@ -145,6 +165,31 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {PENDING "p.status.phase=Filling", ""},
         {PENDING "p.status.phase=Filling p.status.lastError=why", "why"},
         {PENDING "snapshot=null", "why"},
+        {OF_PVC, WRONG_SOURCE},
+        {OF_PVC "clone.spec.exact=true", "why"},
+        {REUSED "copy=null new.metadata=null", ""},
+        {REUSED, "fails: an export or another restore is reading its old volume"},
+        {BACKUP "new@protection.decant.dev/lineage=from=b", "why"},
+        {BACKUP "new@protection.decant.dev/lineage=from=a",
+         "fails: it is not in that backup; select the other PVCs with claimNames (--pvc)"},
+        {BACKUP REASON "NoUsableBackup", "fails: why"},
+        {BACKUP REASON "SourceObjectNotFound", "why"},
+        {BACKUP PENDING "memory.stuck=true p.status.failingSince=x", "why"},
+        {MOVE PENDING "memory.stuck=true p.status.failingSince=x", "fails: why"},
+        {MOVE PENDING "memory.stuck=true", "why"},
+        {MOVE PENDING "p.status.failingSince=x", "why"},
+        {MOVE REASON "CloneSourceInUse", "why"},
+        {POD, "why"},
+        {MOVE POD, USED},
+        {MOVE POD "pod" DELETING, USED},
+        {MOVE POD "pod.status.phase=Succeeded", USED},
+        {MOVE POD "pod.status.phase=Succeeded pod" DELETING, "why"},
+        {MOVE POD "pod.spec.nodeName=null", "why"},
+        {MOVE "new.spec.nodeAffinity={}",
+         "fails: the new volume was provisioned where its pod cannot use it"},
+        {MOVE "new.spec.nodeAffinity={} a.kind=Node", "why"},
+        {MOVE "new.spec.nodeAffinity={} a.kind=Node " VOLUME "nodeName=b",
+         "fails: the new volume was provisioned where its pod cannot use it"},
         {NO_SOURCE, "why"},
         {NO_SOURCE "snapshot=null", TOO_LATE},
         {NO_SOURCE "snapshot" DELETING, TOO_LATE},
@@ -163,8 +208,8 @@ static void describe_step(struct scene *s)
         [DC_WR_RECORD_PV] = "record",
         [DC_WR_RETAIN_NEW_PV] = "retain",
         [DC_WR_COMPLETE] = "copied",
-        [DC_WR_KEEP_WRITTEN] = "keep written",
-        [DC_WR_KEEP_OLD] = "keep old",
+        [DC_WR_KEEP_FOR_UNDO] = "keep for undo",
+        [DC_WR_KEEP_FOR_SNAPSHOTS] = "keep old",
         [DC_WR_ANNOTATE_DATA_VOLUME] = "annotate",
         [DC_WR_DELETE_COPY] = "delete copy",
         [DC_WR_WAIT_FOR_VOLUME] = "await PV",
@@ -199,6 +244,7 @@ static void nothing_is_deleted_before_the_replacement_begins(void **state)
         {"new.spec." POLICY "Delete", "retain"},
         {OTHER_LOST, "copied"},
         {REBOUND, "copied"},
+        {REBOUND "new.spec." POLICY "Delete", "copied"},
     };
 
     (void)state;
@@ -220,8 +266,9 @@ static void an_old_pvc_is_deleted_only_when_all_data_is_safe(void **state)
         {RESERVED "data.metadata.uid=other", "await foreign"},
         {RESERVED "old.spec.csi={}", "keep old"},
         {RESERVED DATAVOLUME, "annotate"},
-        {RESERVED POD "r.status.undo.phase=Ready", "keep written"},
-        {RESERVED "r.status.undo.phase=Ready", "delete old"},
+        {RESERVED UNDO "old.spec.csi={}", "keep for undo"},
+        {RESERVED UNDO "r.status.undo.phase=Skipped", "keep for undo"},
+        {RESERVED UNDO LINKED, "delete old"},
         {RESERVED POD, "delete old"},
         {PENDING, "await copy"},
         /* After the loss of a new PV, only a replacement that has begun is completed. */
@@ -246,6 +293,7 @@ static void a_rollback_deletes_only_disposable_pvs(void **state)
     static const struct scene_row rows[] = {
         {"r" DELETING, "delete new"},
         {FAILED, "delete new"},
+        {FAILED REUSED, "done"},
         {FAILED "new.spec." POLICY "Delete", "done"},
         {FAILED UNRECORDED, "done"},
         {FAILED UNRECORDED "r@" DC_ANNOTATION_ETCD_RESTORED "=x", "keep new"},
@@ -287,7 +335,7 @@ static void requests_cover_only_what_the_restore_has_recorded(void **state)
         {REPLACING RESERVED, "delete:data"},
         {REPLACING RESERVED "data.metadata.uid=other misjudged=true", "failure"},
         {REPLACING RESERVED POD, ""},
-        {REPLACING REBOUND, "patch:new ?uid " POLICY "Delete"},
+        {REPLACING REBOUND, "patch:new ?uid ?uid ?resourceVersion " POLICY "Delete"},
         {FAILED, "patch:new ?uid ?resourceVersion " POLICY "Delete"},
         {FAILED RESERVED, "patch:new ?uid ?resourceVersion " POLICY "Delete claimRef="},
         {FAILED VOLUME "reclaimPolicy=Retain",

@@ -64,13 +64,16 @@ spec:
         tokens that belong to an Upload or a VolumeExport
       reason: Forbidden
     # A volume without CSI changes hands only if it was made for a claim, or a hidden claim has it, or Decant has
-    # populated it and an administrator has freed it.
+    # populated it and an administrator has freed it. A restore may keep it within its namespace, and later free it.
     - expression: >-
         variables.isSecret || has(object.spec.csi) || oldObject == null ||
         oldObject.spec.?claimRef.?namespace.orValue("") == "decant-volumes" ||
         has(oldObject.metadata.annotations) && "pv.kubernetes.io/provisioned-by" in oldObject.metadata.annotations ||
         !has(oldObject.spec.claimRef) && has(oldObject.metadata.annotations) &&
-        "populator.cdi.kubevirt.io/populated-from" in oldObject.metadata.annotations
+        "populator.cdi.kubevirt.io/populated-from" in oldObject.metadata.annotations ||
+        has(oldObject.spec.claimRef) && object.spec.?claimRef.?namespace.orValue("") == oldObject.spec.claimRef.namespace &&
+        (has(oldObject.metadata.annotations) && "populator.cdi.kubevirt.io/undo-snapshot-uid" in oldObject.metadata.annotations ||
+        authorizer.group("apps").resource("statefulsets").namespace(oldObject.spec.claimRef.namespace).check("patch").allowed())
       message: decant-controller changes no static PersistentVolume without CSI that a hidden claim does not have
       reason: Forbidden
     - expression: >-

@@ -88,6 +88,11 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [populations]
     verbs: [list, watch]
+  # A move begins only if the policy that keeps pods away from its PVCs is in force.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicybindings]
+    resourceNames: [decant-move-fence]
+    verbs: [get]
   # A restore in a namespace that is being deleted ends, and leaves no volume behind.
   - apiGroups: [""]
     resources: [namespaces]
@@ -165,6 +170,10 @@ rules:
     verbs: [create, delete]
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [clones]
+    verbs: [create]
+  # An Import reads each volume of a backup.
+  - apiGroups: [populator.cdi.kubevirt.io]
+    resources: [imports]
     verbs: [create]
   # The workload is stopped meanwhile, gets the definition that it had, and is started again.
   - apiGroups: [apps]

@@ -1,0 +1,14 @@
+# SPDX-License-Identifier: Apache-2.0
+# Move the PVCs of the StatefulSet db to the StorageClass fast, and resize them.
+apiVersion: protection.decant.dev/v1alpha1
+kind: WorkloadRestore
+metadata:
+  name: db-move
+spec:
+  target:
+    kind: StatefulSet
+    name: db
+  targetReadinessPolicy: StopTarget
+  storageClassName: fast
+  move:
+    size: 20Gi

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/operation.c - creates a WorkloadSnapshot or WorkloadRestore, and follows it. */
+#include "cli/protect/operation.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/err.h"
+#include "base/num.h"
+#include "cli/common/manifests.h"
+#include "cli/common/preflight.h"
+#include "cli/common/text_output.h"
+#include "cli/common/wait.h"
+#include "kube/object.h"
+
+static int print_object(const struct cli_operation *p, const json_t *object, struct dc_err *err)
+{
+    const json_t *condition =
+        dc_json_find(dc_json_at(object, "status.conditions"), "type", p->condition);
+    const char *kind = dc_json_text_or_empty(object, "kind");
+    const char *message = dc_json_text_or_empty(condition, "message");
+    dc_autojson json_t *all = NULL;
+    dc_autofree char *line = NULL;
+
+    if (p->settings->output == CLI_OUTPUT_JSON) {
+        all =
+            json_pack("{ss ss ss ss ss ss}", "kind", kind, "namespace", p->session.ns, "name",
+                      p->name, "phase", dc_json_text_or_empty(object, "status.phase"), "reason",
+                      dc_json_text_or_empty(condition, "reason"), "message", message);
+        line = cli_format_json(all);
+    } else {
+        line = condition ? dc_asprintf("%s %s: %s\n", kind, p->name, message)
+                         : dc_asprintf("%s %s created\n", kind, p->name);
+    }
+    return line ? cli_print(line, err) : dc_fail(err, DC_NO_MEMORY, 0, "%s", p->name);
+}
+
+/* Tell the user how to undo a finished restore, and how long the old volumes take up space. */
+static void describe_undo(const struct cli_operation *p, const json_t *restore)
+{
+    const char *options = p->session.kubectl_options;
+
+    if (!dc_json_text_is(restore, "status.undo.phase", "Ready") ||
+        p->settings->output != CLI_OUTPUT_TEXT)
+        return;
+    cli_notify(&p->session,
+               "to go back to the old volumes, run: kubectl decant undo %s --stop -w %s",
+               p->name, options);
+    cli_notify(&p->session, "%s, run: kubectl delete workloadsnapshot %s %s",
+               dc_json_text_is(restore, "status.operation", "Move") ||
+                       dc_json_at(restore, "status.notPreserved")
+                   ? "they do not expire; to free them"
+                   : "to free them before they expire",
+               dc_json_text_or_empty(restore, "status.undo.snapshotName"), options);
+}
+
+/* Shows the progress of a restore's copies, if any has begun. */
+static void describe_restore(struct cli_session *s, const json_t *restore,
+                             const json_t *condition, struct dc_buf *state)
+{
+    dc_autojson json_t *populations = dc_json_text_is(condition, "reason", "Copying")
+                                          ? cli_try_list(s, DC_KUBE_POPULATION)
+                                          : NULL;
+    int64_t done = 0, total = 0;
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
+        const json_t *population = dc_json_find(populations, "metadata.name",
+                                                dc_json_text_or_empty(volume, "copyName"));
+
+        done += dc_json_int(population, "status.bytesDone");
+        total += dc_json_int(population, "status.bytesTotal");
+    }
+    if (done > 0 && done < total)
+        cli_describe_transfer(s, (uint64_t)done, (uint64_t)total, state);
+    else
+        cli_describe_step(state, dc_json_text_or_empty(condition, "message"));
+}
+
+static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct cli_operation *p = arg;
+    dc_autojson json_t *object = NULL;
+
+    if (cli_get(&p->session, p->kind, p->name, &object, err) != DC_KUBE_DONE)
+        return CLI_FAILED;
+    const bool failed = dc_json_text_is(object, "status.phase", "Failed");
+    const json_t *condition = cli_get_condition(object, p->condition);
+
+    if (failed || dc_json_has_condition(object, p->condition)) {
+        if (!failed)
+            describe_undo(p, object);
+        return print_object(p, object, err) != 0 || failed ? CLI_FAILED : CLI_DONE;
+    }
+    if (p->kind == DC_KUBE_WORKLOADRESTORE && condition &&
+        !dc_json_has_condition(object, "Stalled"))
+        describe_restore(&p->session, object, condition, state);
+    else
+        cli_describe_condition(condition, state);
+    return CLI_WAITS;
+}
+
+static void set_interrupt_message(struct cli_operation *p, const char *name)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(p->kind);
+
+    cli_set_interrupt_message(
+        &p->session, "%s %s continues in the cluster%s:\n  kubectl delete %s %s %s\n", r->kind,
+        name,
+        p->kind == DC_KUBE_WORKLOADRESTORE ? ", and will replace the target's volumes.\nUntil "
+                                             "it starts to replace them, you can cancel it with"
+                                           : ". To cancel it",
+        r->plural, name, p->session.kubectl_options);
+}
+
+int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed,
+                         struct dc_err *err)
+{
+    dc_autojson json_t *owned = body, *object = NULL;
+    const struct dc_kube_request create = {
+        .verb = DC_KUBE_CREATE, .ref = {p->kind, p->session.ns, NULL, NULL}, .body = owned};
+
+    if (!owned)
+        return dc_fail(err, DC_NO_MEMORY, 0, "%s", dc_kube_resource(p->kind)->kind);
+    (void)snprintf(p->name, sizeof p->name, "%s",
+                   dc_json_text_or_empty(owned, "metadata.name"));
+    if (p->settings->dry_run)
+        return cli_print_manifests(&p->session, &(struct cli_manifest){p->kind, owned}, 1, err);
+    if (p->session.interrupted)
+        return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    const enum dc_kube_answer answer = cli_send_request(&p->session, &create, &object, err);
+    if (answer == DC_KUBE_UNKNOWN)
+        cli_set_interrupt_message(
+            &p->session,
+            "The request may have reached the cluster. To check:\n  kubectl get %s %s %s\n",
+            dc_kube_resource(p->kind)->plural, p->name, p->session.kubectl_options);
+    if (answer != DC_KUBE_DONE)
+        return -1;
+    if (!p->settings->watch)
+        return print_object(p, object, err);
+    set_interrupt_message(p, p->name);
+    cli_notify(&p->session, "%s %s created", dc_kube_resource(p->kind)->kind, p->name);
+    *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+enum copy_exit cli_operation_end(struct cli_operation *p, bool failed, const struct dc_err *err)
+{
+    return cli_finish(&p->session,
+                      failed && err->kind == DC_OK ? COPY_EXIT_WRONG : COPY_EXIT_OK, err);
+}
+
+/*
+ * Check several permissions of the role decant-restores, because other roles grant some of them
+ * too. deploy/rbac/admission-classes.yaml ties deleting PVCs to the permission to patch
+ * StatefulSets.
+ */
+int cli_require_restore_role(struct cli_session *s, const json_t *target, struct dc_err *err)
+{
+    static const enum dc_kube_kind workloads[] = {DC_KUBE_STATEFULSET, DC_KUBE_DEPLOYMENT,
+                                                  DC_KUBE_VIRTUALMACHINE};
+    static const char role[] = "decant-restores";
+
+    for (size_t i = 0; i < DC_LEN(workloads); i++)
+        if (dc_json_text_is(target, "kind", dc_kube_resource(workloads[i])->kind) &&
+            cli_require_role(s, role, "patch", workloads[i], err) != 0)
+            return -1;
+    if (cli_require_role(s, role, "create", DC_KUBE_CLONE, err) != 0)
+        return -1;
+    return cli_require_role(s, role, "patch", DC_KUBE_STATEFULSET, err);
+}
+
+int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_err *err)
+{
+    const char *class = p->settings->storage_class;
+    struct cli_session *s = &p->session;
+
+    if (p->settings->dry_run)
+        return 0;
+    if ((!class || cli_require_class(s, class, err) == 0) &&
+        cli_require_restore_role(s, target, err) == 0)
+        return 0;
+    if (p->settings->watch || s->interrupted)
+        return -1;
+    cli_notify(s, "warning: the restore is blocked: %s", err->msg);
+    dc_err_clear(err);
+    return 0;
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/operation.h - shared by decant snapshot, restore, undo and move. */
+#pragma once
+#include "cli/common/cluster_session.h"
+
+/* The object that the command creates, and the type of the condition that signals success. */
+struct cli_operation {
+    struct cli_session session;
+    const struct cli_settings *settings;
+    enum dc_kube_kind kind;
+    const char *condition;
+    char name[254];
+};
+
+/* Create the object, taking ownership of `body`. With --watch, wait for the result. */
+int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed,
+                         struct dc_err *err);
+enum copy_exit cli_operation_end(struct cli_operation *p, bool failed,
+                                 const struct dc_err *err);
+/* Fail if the controller lacks the role decant-restores in the namespace. */
+int cli_require_restore_role(struct cli_session *s, const json_t *target, struct dc_err *err);
+/*
+ * Check for a missing StorageClass or RoleBinding, which would block the restore. Without
+ * --watch only warn, because a script may create them next.
+ */
+int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_err *err);
+
+/* --- restore_spec.c --- */
+
+/* Return a new array of the objects of a kind, or NULL if they cannot be listed. */
+json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind);
+/* Add the values of --pvc to the WorkloadRestore's spec. Returns false if out of memory. */
+bool cli_select_claims(json_t *spec, const struct dc_opt_list *names);
+/*
+ * If the spec targets PVCs that one workload uses, target that workload and select the PVCs, so
+ * that the controller can stop it. Returns false if out of memory.
+ */
+bool cli_target_workload(struct cli_session *s, json_t *spec);
+/*
+ * Find the VolumeExport or Import that leads to a backup, and set *ret to a new WorkloadRestore
+ * spec with its source and target. `target` is the value of --to, or NULL. Leaves *ret unchanged
+ * if there is no such backup.
+ */
+int cli_find_backup(struct cli_session *s, const char *name, const json_t *target, json_t **ret,
+                    struct dc_err *err);

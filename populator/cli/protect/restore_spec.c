@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/restore_spec.c - finds the backup, workload and PVCs that a command refers to. */
+#include "cli/protect/operation.h"
+
+#include "base/num.h"
+#include "base/text/text_list.h"
+#include "catalogue/catalogue.h"
+#include "cli/commands.h"
+#include "kube/object.h"
+#include "snapshots/workload.h"
+
+json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind)
+{
+    const struct dc_kube_request list = {
+        .verb = DC_KUBE_LIST,
+        .ref = {kind, dc_kube_resource(kind)->namespaced ? s->ns : NULL, NULL, NULL}};
+    json_t *objects = NULL;
+
+    (void)cli_list(s, &list, &objects, &(struct dc_err){0});
+    return objects;
+}
+
+/* For a snapshot of a Pod, restore only its PVCs. Something else creates the Pod. */
+json_t *cli_restore_target(const json_t *snapshot)
+{
+    json_t *target = json_deep_copy(dc_json_at(snapshot, "spec.source"));
+
+    (void)json_object_del(target, "selector");
+    (void)json_object_del(target, "names");
+    if (dc_json_text_is(target, "kind", dc_kube_resource(DC_KUBE_POD)->kind)) {
+        (void)json_object_del(target, "name");
+        (void)dc_json_put(target, "kind", json_string(dc_kube_resource(DC_KUBE_PVC)->kind));
+    }
+    return target;
+}
+
+bool cli_select_claims(json_t *spec, const struct dc_opt_list *names)
+{
+    for (size_t i = 0; i < names->n; i++)
+        if (!dc_json_append(spec, "claimNames", json_string(names->item[i])))
+            return false;
+    return true;
+}
+
+/* --- The workload of some PVCs --- */
+
+static bool uses_all(const json_t *target, const json_t *workload, const json_t *claims,
+                     const json_t *names)
+{
+    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    bool uses = dc_ws_find_volumes(target, workload, claims, &used);
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach (names, i, name)
+        uses = uses && dc_json_strings_contain(used.claims, json_string_value(name));
+    return uses;
+}
+
+bool cli_target_workload(struct cli_session *s, json_t *spec)
+{
+    static const enum dc_kube_kind kinds[] = {DC_KUBE_STATEFULSET, DC_KUBE_DEPLOYMENT,
+                                              DC_KUBE_VIRTUALMACHINE};
+    const char *name = dc_json_str(spec, "target.name");
+
+    if (!dc_json_text_is(spec, "target.kind", dc_kube_resource(DC_KUBE_PVC)->kind))
+        return true;
+    dc_autojson json_t *names =
+        name ? json_pack("[s]", name) : json_incref(json_object_get(spec, "claimNames"));
+    dc_autojson json_t *claims = cli_try_list(s, DC_KUBE_PVC), *users = json_array();
+
+    for (size_t k = 0; json_array_size(names) > 0 && k < DC_LEN(kinds); k++) {
+        const struct dc_kube_resource *r = dc_kube_resource(kinds[k]);
+        dc_autojson json_t *workloads = cli_try_list(s, kinds[k]);
+        const json_t *workload;
+        size_t i;
+
+        json_array_foreach (workloads, i, workload) {
+            dc_autojson json_t *target = json_pack("{ss ss ss}", "apiGroup", r->group, "kind",
+                                                   r->kind, "name", dc_name(workload));
+
+            if (uses_all(target, workload, claims, names) &&
+                json_array_append(users, target) != 0)
+                return false;
+        }
+    }
+    return json_array_size(users) != 1 ||
+           (json_object_set(spec, "claimNames", names) == 0 &&
+            json_object_set(spec, "target", json_array_get(users, 0)) == 0);
+}
+
+/* --- Backups --- */
+
+/* Prefer an export that lists the backup, because a schedule can have several buckets. */
+static const json_t *find_export(const json_t *exports, const char *backup)
+{
+    const json_t *export, *found = NULL;
+    size_t i;
+
+    json_array_foreach (exports, i, export) {
+        if (!dc_json_at(export, "spec.destination.s3") ||
+            !dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") ||
+            !dc_backup_is_of_schedule(backup,
+                                      dc_json_text_or_empty(export, "spec.source.name")))
+            continue;
+        if (dc_json_find(dc_json_at(export, "status.snapshots"), "name", backup))
+            return export;
+        found = export;
+    }
+    return found;
+}
+
+static const json_t *find_import(const json_t *imports, const char *backup)
+{
+    const json_t *import;
+    size_t i;
+
+    json_array_foreach (imports, i, import)
+        if (dc_json_at(import, "spec.backup") && !dc_find_owner(import, "WorkloadRestore") &&
+            dc_backup_is_of_schedule(backup,
+                                     dc_json_text_or_empty(import, "spec.backup.schedule")))
+            return import;
+    return NULL;
+}
+
+/* Select the PVCs that a schedule's selector, list of names or pod covers at present. */
+static int select_source_claims(struct cli_session *s, const json_t *source, json_t *spec,
+                                struct dc_err *err)
+{
+    dc_autobuf struct dc_buf selector = DC_BUF(DC_WS_SELECTOR_SIZE);
+    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+    dc_autojson json_t *claims = NULL, *pod = NULL;
+
+    if (!dc_ws_selector_text(json_object_get(source, "selector"), &selector))
+        return dc_fail(err, DC_NO_MEMORY, 0, "selector");
+    const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
+                                         .ref = {DC_KUBE_PVC, s->ns, NULL, NULL},
+                                         .label_selector =
+                                             selector.len > 0 ? selector.data : NULL};
+
+    if (cli_list(s, &list, &claims, err) != DC_KUBE_DONE ||
+        (dc_json_text_is(source, "kind", "Pod") &&
+         cli_get_optional(s, DC_KUBE_POD, dc_json_text_or_empty(source, "name"), &pod, err) !=
+             0))
+        return -1;
+    if (!dc_ws_find_volumes(source, pod, claims, &used) ||
+        json_object_set(spec, "claimNames", used.claims) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
+    return json_array_size(used.claims) > 0
+               ? 0
+               : dc_fail(err, DC_NOT_FOUND, 0,
+                         "the schedule covers no PVC at present; specify them with --pvc");
+}
+
+int cli_find_backup(struct cli_session *s, const char *name, const json_t *target, json_t **ret,
+                    struct dc_err *err)
+{
+    dc_autojson json_t *exports = cli_try_list(s, DC_KUBE_VOLUMEEXPORT), *schedule = NULL;
+    const json_t *export = find_export(exports, name);
+    dc_autojson json_t *imports = export ? NULL : cli_try_list(s, DC_KUBE_IMPORT);
+    const json_t *origin = export ? export : find_import(imports, name);
+
+    if (!origin)
+        return 0;
+    if (cli_get_optional(
+            s, DC_KUBE_WORKLOADSNAPSHOT,
+            dc_json_str(origin, export ? "spec.source.name" : "spec.backup.schedule"),
+            &schedule, err) != 0)
+        return -1;
+    if (!target && !schedule)
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "the schedule of backup %s does not exist; specify the workload with --to", name);
+    dc_autojson json_t *spec =
+        json_pack("{s{ss ss} so}", "backup", "name", name, export ? "exportName" : "importName",
+                  dc_name(origin), "target",
+                  target ? json_deep_copy(target) : cli_restore_target(schedule));
+
+    if (s->settings->claims.n == 0 && !dc_json_str(spec, "target.name") &&
+        select_source_claims(s, dc_json_at(schedule, "spec.source"), spec, err) != 0)
+        return -1;
+    if (!spec || !cli_select_claims(spec, &s->settings->claims) ||
+        !cli_target_workload(s, spec))
+        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    *ret = dc_steal(spec);
+    return 0;
+}

@@ -1,0 +1,397 @@
+// SPDX-License-Identifier: Apache-2.0
+/* restores/move.c - checks a move before anything stops, and chooses where its volumes go. */
+#include "restores/sources.h"
+
+#include <string.h>
+
+#include "base/text/text_list.h"
+#include "runtime/storage/storage_class.h"
+#include "shared/volumes/node_selection.h"
+#include "workloads/run_state.h"
+
+struct move {
+    json_t *status, *volumes;
+    const json_t *restore;
+    const struct dc_wr_findings *f;
+    /* The names of all PVCs of the target, including those that stay where they are. */
+    const json_t *used;
+    struct dc_ws_refusal *refusal;
+};
+
+static const json_t *find_named(const json_t *objects, const char *name)
+{
+    return dc_json_find(objects, "metadata.name", name);
+}
+
+static const char *get_claim_name(const json_t *volume)
+{
+    return dc_json_text_or_empty(volume, "claimName");
+}
+
+static const char *get_class_name(const json_t *volume)
+{
+    return dc_json_text_or_empty(volume, "claim.spec.storageClassName");
+}
+
+/* Returns the StorageClass that provisions the new volume, or NULL. */
+static const json_t *find_class(const struct move *m, const json_t *volume)
+{
+    const json_t *class = find_named(m->f->classes, get_class_name(volume));
+    const char *real = dc_get_real_class_name(class);
+
+    return real ? find_named(m->f->classes, real) : class;
+}
+
+static bool chooses_node(const json_t *class)
+{
+    return dc_json_text_is(class, "volumeBindingMode", "WaitForFirstConsumer");
+}
+
+/* --- The old PVC --- */
+
+const char *dc_wr_find_lost_node(const json_t *status, const json_t *nodes)
+{
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "sourceNodes"), i, name) {
+        const json_t *node = find_named(nodes, json_string_value(name));
+
+        if (!dc_node_is_gone(node) && dc_node_is_down(node))
+            return dc_name(node);
+    }
+    return NULL;
+}
+
+/* Checks that stopping the target frees the PVC, and records the nodes of its pods. */
+static bool check_pods(const struct move *m, const char *claim)
+{
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (m->f->pods, i, pod) {
+        const char *node = dc_json_str(pod, "spec.nodeName");
+
+        if (!dc_ws_pod_holds_pvc(pod, claim))
+            continue;
+        if (!dc_ws_pod_stops_with_workload(pod, m->f->workload))
+            return dc_wr_refuse(
+                m->refusal, "SourceInUse",
+                "pod %s uses PVC %s, and would not stop with the target; delete "
+                "the pod, or stop its workload",
+                dc_name(pod), claim);
+        if (node && !dc_json_strings_contain(json_object_get(m->status, "sourceNodes"), node) &&
+            !dc_json_append(m->status, "sourceNodes", json_string(node)))
+            return false;
+    }
+    return true;
+}
+
+static bool check_old_claim(const struct move *m, const json_t *claim)
+{
+    const json_t *pv = dc_wr_find_volume_of(m->f, dc_name(claim)), *node;
+    bool is_reachable = !m->f->nodes;
+    size_t i;
+
+    json_array_foreach (m->f->nodes, i, node)
+        is_reachable |= !dc_node_is_down(node) && dc_volume_fits_node(pv, node);
+    if (!dc_json_text_is(claim, "status.phase", "Bound"))
+        return dc_wr_refuse(m->refusal, "CannotMove", "PVC %s has no volume to move",
+                            dc_name(claim));
+    if (dc_find_owner(claim, "Pod"))
+        return dc_wr_refuse(m->refusal, "CannotMove", "PVC %s is deleted with its pod",
+                            dc_name(claim));
+    if (!is_reachable)
+        return dc_wr_refuse(
+            m->refusal, "NodeNotReady",
+            "no Ready node can read PVC %s; repair its node, or restore a backup",
+            dc_name(claim));
+    return check_pods(m, dc_name(claim));
+}
+
+/* --- The new PVC --- */
+
+static bool set_size(const struct move *m, json_t *spec, const json_t *old)
+{
+    const bool is_block = dc_json_text_is(spec, "volumeMode", "Block");
+    json_t *requests = dc_json_at(spec, "resources.requests");
+    json_t *capacity = dc_json_at(old, "status.capacity.storage");
+    json_t *size = dc_json_at(m->restore, "spec.move.size");
+
+    if (size && json_object_set(requests, "storage", size) != 0)
+        return false;
+    if (!is_block || dc_json_quantity(requests, "storage") >=
+                         dc_json_quantity(old, "status.capacity.storage"))
+        return true;
+    if (size)
+        return dc_wr_refuse(
+            m->refusal, "CannotMove",
+            "PVC %s is a Block volume, which cannot shrink; request at least %s", dc_name(old),
+            json_string_value(capacity));
+    return json_object_set(requests, "storage", capacity) == 0;
+}
+
+/* Operators find their PVCs by owner. StatefulSets and DataVolumes adopt theirs themselves. */
+static bool keep_owners(json_t *claim, const json_t *old)
+{
+    const json_t *owner;
+    size_t i;
+
+    json_array_foreach (dc_json_at(old, "metadata.ownerReferences"), i, owner) {
+        if (dc_json_text_is(owner, "kind", "StatefulSet") ||
+            dc_json_text_is(owner, "kind", "DataVolume"))
+            continue;
+        json_t *copy = json_deep_copy(owner);
+
+        /* Setting this field can require a permission for the owner. */
+        (void)json_object_del(copy, "blockOwnerDeletion");
+        if (!dc_json_append(json_object_get(claim, "metadata"), "ownerReferences", copy))
+            return false;
+    }
+    return true;
+}
+
+static bool prepare_volume(const struct move *m, json_t *volume)
+{
+    const json_t *old = find_named(m->f->claims, get_claim_name(volume));
+    const json_t *class = find_class(m, volume);
+    json_t *spec = dc_json_at(volume, "claim.spec");
+    json_t *modes = dc_json_at(m->restore, "spec.move.accessModes");
+
+    if (!check_old_claim(m, old))
+        return false;
+    if (m->f->classes && !class)
+        return dc_wr_refuse(m->refusal, "CannotMove",
+                            "StorageClass \"%s\" does not exist; choose one from: kubectl get "
+                            "storageclasses",
+                            get_class_name(volume));
+    if (class && dc_json_at(m->restore, "spec.move.nodeName") && !chooses_node(class))
+        return dc_wr_refuse(
+            m->refusal, "CannotMove",
+            "StorageClass %s chooses the location of its volumes itself; use one "
+            "with volumeBindingMode: WaitForFirstConsumer, or specify no node",
+            dc_name(class));
+    if (!dc_json_text_is(old, "spec.storageClassName", get_class_name(volume))) {
+        (void)json_object_del(spec, "volumeAttributesClassName"); /* May be absent. */
+        (void)json_object_del(spec, "selector");
+    }
+    return set_size(m, spec, old) && keep_owners(json_object_get(volume, "claim"), old) &&
+           (!modes || json_object_set(spec, "accessModes", modes) == 0);
+}
+
+/* --- The node --- */
+
+/* Without a workload, the tolerations of future pods are unknown, so taints do not count. */
+static bool accepts_pods(const json_t *pod_spec, const json_t *node)
+{
+    return pod_spec ? dc_node_availability(node, pod_spec) == DC_NODE_USABLE &&
+                          dc_placement_allows(pod_spec, node) &&
+                          (!dc_json_str(pod_spec, "nodeName") ||
+                           dc_json_text_is(pod_spec, "nodeName", dc_name(node)))
+                    : !dc_node_is_down(node);
+}
+
+bool dc_wr_can_reach_volume(const json_t *restore, const json_t *volume, const json_t *pv,
+                            const json_t *nodes)
+{
+    const json_t *pod_spec = dc_json_at(restore, "status.workload.spec.template.spec"), *node;
+    const char *chosen = dc_json_str(volume, "nodeName");
+    size_t i;
+
+    json_array_foreach (nodes, i, node)
+        if ((chosen ? strcmp(chosen, dc_name(node)) == 0 : accepts_pods(pod_spec, node)) &&
+            dc_volume_fits_node(pv, node))
+            return true;
+    return !dc_json_at(pv, "spec.nodeAffinity");
+}
+
+/* A provisioner that no node lists is not a CSI driver, and needs none. */
+static bool lacks_driver(const struct move *m, const json_t *class, const json_t *node)
+{
+    const json_t *each;
+    bool is_csi = false;
+    size_t i;
+
+    json_array_foreach (m->f->csi_nodes, i, each) {
+        if (!dc_json_find(dc_json_at(each, "spec.drivers"), "name",
+                          dc_json_text_or_empty(class, "provisioner")))
+            continue;
+        if (strcmp(dc_name(each), dc_name(node)) == 0)
+            return false;
+        is_csi = true;
+    }
+    return is_csi;
+}
+
+/* A StatefulSet's pods have the PVCs with their ordinal, and share those in the pod template. */
+static bool share_pod(const struct move *m, const char *a, const char *b)
+{
+    const json_t *shared = dc_json_at(m->f->workload, "spec.template.spec.volumes");
+    const char *ordinal_a = strrchr(a, '-'), *ordinal_b = strrchr(b, '-');
+
+    if (!m->f->workload)
+        return strcmp(a, b) == 0;
+    return !dc_json_text_is(m->f->workload, "kind", "StatefulSet") ||
+           dc_json_find(shared, "persistentVolumeClaim.claimName", a) ||
+           dc_json_find(shared, "persistentVolumeClaim.claimName", b) ||
+           (ordinal_a && ordinal_b && strcmp(ordinal_a, ordinal_b) == 0);
+}
+
+/* Whether the pod template forbids two replicas on one node. */
+static bool spreads_replicas(const json_t *workload)
+{
+    const json_t *template = dc_json_at(workload, "spec.template"), *term;
+    size_t i;
+
+    json_array_foreach (dc_json_at(template, "spec.affinity.podAntiAffinity."
+                                             "requiredDuringSchedulingIgnoredDuringExecution"),
+                        i, term) {
+        const json_t *value,
+            *expression = json_array_get(dc_json_at(term, "labelSelector.matchExpressions"), 0);
+        const char *key,
+            *own = dc_json_label(template, dc_json_text_or_empty(expression, "key"));
+        bool selects_itself =
+            !expression ||
+            (own && dc_json_text_is(expression, "operator", "In") &&
+             dc_json_strings_contain(json_object_get(expression, "values"), own));
+
+        json_object_foreach (dc_json_at(term, "labelSelector.matchLabels"), key, value)
+            selects_itself &=
+                json_equal(value,
+                           json_object_get(dc_json_at(template, "metadata.labels"), key)) != 0;
+        if (selects_itself)
+            return true;
+    }
+    return false;
+}
+
+static bool has_pod_on(const struct move *m, const char *claim, const json_t *node)
+{
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (m->f->pods, i, pod)
+        if (dc_json_text_is(pod, "spec.nodeName", dc_name(node)) &&
+            dc_ws_pod_uses_pvc(pod, claim))
+            return true;
+    return false;
+}
+
+/* Counts the PVCs of the same pod, or of the other replicas, that will be used on the node. */
+static unsigned count_neighbours(const struct move *m, const char *claim, const json_t *node,
+                                 bool of_same_pod)
+{
+    const json_t *name;
+    unsigned n = 0;
+    size_t i;
+
+    json_array_foreach (m->used, i, name) {
+        const char *other = json_string_value(name);
+        const json_t *moved = dc_json_find(m->volumes, "claimName", other);
+
+        n += share_pod(m, claim, other) == of_same_pod &&
+             (moved ? dc_json_text_is(moved, "nodeName", dc_name(node))
+                    : has_pod_on(m, other, node));
+    }
+    return n;
+}
+
+/* Returns why the pod of this volume cannot run on the node after the move, or NULL. */
+static const char *find_obstacle(const struct move *m, const json_t *volume, const json_t *node)
+{
+    const json_t *class = find_class(m, volume), *name;
+    const char *claim = get_claim_name(volume);
+    size_t i;
+
+    if (!dc_class_allows_node(class, node) || lacks_driver(m, class, node))
+        return "the StorageClass is not available there";
+    if (!accepts_pods(dc_json_at(m->f->workload, "spec.template.spec"), node))
+        return "it is not Ready, is cordoned, or does not match the pod's node selector, "
+               "affinity "
+               "or tolerations";
+    json_array_foreach (m->used, i, name) {
+        const char *other = json_string_value(name);
+
+        if (share_pod(m, claim, other) && !dc_json_find(m->volumes, "claimName", other) &&
+            !dc_volume_fits_node(dc_wr_find_volume_of(m->f, other), node))
+            return "it cannot reach the pod's other PVCs; move them too";
+    }
+    if (spreads_replicas(m->f->workload) && count_neighbours(m, claim, node, false) > 0)
+        return "the pod's anti-affinity forbids two replicas on one node";
+    return NULL;
+}
+
+/* Keeps a pod's volumes together, leaves the pod where it is, and otherwise spreads replicas. */
+static unsigned rank_node(const struct move *m, const char *claim, const json_t *node)
+{
+    const bool preferences[] = {
+        has_pod_on(m, claim, node), count_neighbours(m, claim, node, true) > 0,
+        dc_node_availability(node, dc_json_at(m->f->workload, "spec.template.spec")) ==
+            DC_NODE_USABLE,
+        dc_volume_fits_node(dc_wr_find_volume_of(m->f, claim), node),
+        count_neighbours(m, claim, node, false) == 0};
+    unsigned rank = 1;
+
+    for (size_t i = 0; i < sizeof preferences / sizeof *preferences; i++)
+        rank = 2 * rank + preferences[i];
+    return rank;
+}
+
+static bool choose_node(const struct move *m, json_t *volume)
+{
+    const char *wanted = dc_json_str(m->restore, "spec.move.nodeName");
+    const char *obstacle = "it does not exist", *example = wanted ? wanted : "";
+    const json_t *node, *best = NULL;
+    unsigned best_rank = 0;
+    size_t i;
+
+    json_array_foreach (m->f->nodes, i, node) {
+        if (wanted && strcmp(wanted, dc_name(node)) != 0)
+            continue;
+        example = dc_name(node);
+        obstacle = find_obstacle(m, volume, node);
+        const unsigned rank = obstacle ? 0 : rank_node(m, get_claim_name(volume), node);
+
+        if (rank > best_rank) {
+            best = node;
+            best_rank = rank;
+        }
+    }
+    if (!best)
+        return dc_wr_refuse(m->refusal, "Unschedulable",
+                            "PVC %s cannot be used on %snode %s: %s", get_claim_name(volume),
+                            wanted ? "" : "any node, such as ", example, obstacle);
+    return !chooses_node(find_class(m, volume)) ||
+           dc_json_put(volume, "nodeName", json_string(dc_name(best)));
+}
+
+bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,
+                        struct dc_ws_refusal *r)
+{
+    dc_autojson json_t *used = dc_wr_list_target_claims(restore, f->workload, f->claims);
+    const struct move m = {status, json_object_get(status, "volumes"), restore, f, used, r};
+    json_t *volume;
+    size_t i;
+
+    if (f->lacks_fence_policy)
+        return dc_wr_refuse(
+            r, "CannotMove",
+            "the admission policy " DC_WR_FENCE_POLICY " is missing, so a pod "
+            "could write during the move; ask an administrator to apply Decant's "
+            "manifests again");
+    if (dc_workload_is_vm(f->workload) && dc_workload_is_running(f->workload))
+        return dc_wr_refuse(r, "TargetRuns",
+                            "VirtualMachine %s is running; stop it, or move its disks without "
+                            "downtime with KubeVirt's updateVolumesStrategy: Migration",
+                            dc_name(f->workload));
+    json_array_foreach (m.volumes, i, volume)
+        if (!used || !prepare_volume(&m, volume) || (f->nodes && !choose_node(&m, volume)))
+            return false;
+    const char *lost = dc_wr_find_lost_node(status, f->nodes);
+
+    return !lost ||
+           dc_wr_refuse(r, "NodeNotReady",
+                        "node %s is not Ready, and its pods may still be writing; repair "
+                        "the node, or mark it as out of service",
+                        lost);
+}

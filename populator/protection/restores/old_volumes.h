@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/old_volumes.h - keeps the PVs that a restore replaces, and frees them later (I20).
+ *
+ * An old PV belongs to the restore's undo snapshot, a WorkloadSnapshot with spec.undo that lists
+ * PVs in place of VolumeSnapshots. That link is an annotation of the PV, which users cannot edit.
+ * When the undo snapshot is deleted, the PV gets its own reclaim policy back. If its driver stores
+ * snapshots inside the volume, that waits until the last of them is gone.
+ */
+#pragma once
+#include "runtime/frame/reconciler.h"
+#include "runtime/names.h"
+
+/* Keeps an undo snapshot until its PVs are freed. */
+#define DC_WR_UNDO_FINALIZER DC_PROTECTION_GROUP "/old-volumes"
+/* On a PV: the UID of the undo snapshot for which it is retained. */
+#define DC_WR_ANNOTATION_UNDO DC_PREFIX "undo-snapshot-uid"
+/*
+ * On a PV: the UID of the replaced PVC. A PV that an administrator has given to another PVC is
+ * left alone.
+ */
+#define DC_WR_ANNOTATION_REPLACED DC_PREFIX "replaced-claim-uid"
+
+/* Returns the reclaim policy that the PV would have if no restore had retained it. */
+const char *dc_wr_get_own_policy(const json_t *volume);
+/* Whether deleting the PV's PVC may destroy snapshots. `classes` has all StorageClasses. */
+bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes);
+/* Whether a restore has retained the PV for the sake of its data. */
+bool dc_wr_is_kept_for_data(const json_t *volume);
+/* Whether the PV is one of the old volumes of this undo snapshot. */
+bool dc_wr_is_old_volume_of(const json_t *volume, const json_t *undo);
+
+/* Retains an old PV for its undo snapshot or, if `undo` is NULL, until somebody frees it. */
+void dc_wr_keep_for_undo(struct dc_outcome *out, const json_t *volume, const json_t *claim,
+                         const json_t *undo);
+void dc_wr_keep_for_snapshots(struct dc_outcome *out, const json_t *volume,
+                              const json_t *claim);
+/*
+ * Gives a new PV its final reclaim policy. If `undo` is not NULL, the policy takes effect only
+ * when that undo snapshot is deleted.
+ */
+void dc_wr_settle_new_volume(struct dc_outcome *out, const json_t *volume, const char *policy,
+                             const json_t *undo);
+/* Unlinks an old or new PV from an undo snapshot that is being deleted. */
+void dc_wr_free_volume(struct dc_view *v, const json_t *volume, struct dc_outcome *out);
+
+/* Frees a PV that was kept for its snapshots, once the last one is gone. */
+extern const struct dc_reconciler dc_wr_old_volume_reconciler;
+/* Records the retained PV of a failed restore's temporary PVC as kept. */
+extern const struct dc_reconciler dc_wr_abandoned_volume_reconciler;
+/* Expires undo snapshots, frees their PVs, and binds them for readers. In undo_snapshots.c. */
+extern const struct dc_reconciler dc_wr_undo_snapshot_reconciler;

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+/* restores/sources.c - decides where each volume of a new restore gets its data. */
+#include "restores/sources.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/text_list.h"
+#include "restores/old_volumes.h"
+#include "runtime/storage/snapshot_trust.h"
+#include "runtime/storage/traits.h"
+
+bool dc_wr_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, ...)
+{
+    va_list args;
+
+    r->reason = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(r->message, sizeof r->message, fmt, args);
+    va_end(args);
+    return false;
+}
+
+bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
+{
+    return dc_ws_parse_source_kind(dc_json_at(restore, "spec.target"), ret) &&
+           *ret != DC_KUBE_PVC;
+}
+
+static const json_t *find_named(const json_t *objects, const char *name)
+{
+    return dc_json_find(objects, "metadata.name", name);
+}
+
+const json_t *dc_wr_find_volume_of(const struct dc_wr_findings *f, const char *claim)
+{
+    return json_object_get(
+        f->volumes, dc_json_text_or_empty(find_named(f->claims, claim), "spec.volumeName"));
+}
+
+/* --- The present workload and PVCs --- */
+
+json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
+                                 const json_t *claims)
+{
+    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+
+    if (!dc_json_str(restore, "spec.target.name"))
+        return json_incref(dc_json_at(restore, "spec.claimNames"));
+    return dc_ws_find_volumes(dc_json_at(restore, "spec.target"), workload, claims, &used)
+               ? json_incref(used.claims)
+               : NULL;
+}
+
+static bool add_present_claim(json_t *status, const json_t *restore, const char *name,
+                              const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    const json_t *claim = find_named(f->claims, name);
+
+    if (!claim || dc_json_is_deleting(claim))
+        return dc_wr_refuse(r, "ClaimNotFound", "PVC %s %s%s", name,
+                            claim ? "is being deleted" : "does not exist",
+                            dc_json_at(restore, "spec.backup")
+                                ? "; recreate it with kubectl decant backups recover"
+                                : "");
+    return dc_json_append(status, "volumes",
+                          json_pack("{ss so}", "claimName", name, "claim",
+                                    dc_ws_record_claim(claim, dc_wr_find_volume_of(f, name))));
+}
+
+json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings *f,
+                              struct dc_ws_refusal *r)
+{
+    const json_t *target = dc_json_at(restore, "spec.target"), *name;
+    const json_t *chosen = dc_json_at(restore, "spec.claimNames");
+    dc_autojson json_t *used = dc_wr_list_target_claims(restore, f->workload, f->claims);
+    dc_autojson json_t *status = json_object();
+    const json_t *names = chosen ? chosen : used;
+    char text[DC_WS_SOURCE_SIZE];
+    enum dc_kube_kind kind;
+    size_t i;
+
+    (void)dc_ws_source_text(target, text);
+    if (dc_wr_get_workload_kind(restore, &kind) && !f->workload)
+        (void)dc_wr_refuse(r, "TargetNotFound", "%s does not exist in this namespace%s", text,
+                           dc_json_at(restore, "spec.backup")
+                               ? "; recreate it with kubectl decant backups recover"
+                               : "");
+    else if (json_array_size(names) == 0 || json_array_size(names) > DC_WS_VOLUMES)
+        (void)dc_wr_refuse(r, "ClaimNotFound", "%s must have between 1 and %d PVCs", text,
+                           DC_WS_VOLUMES);
+    json_array_foreach (names, i, name) {
+        if (!r->reason && !dc_json_strings_contain(used, json_string_value(name)))
+            (void)dc_wr_refuse(r, "ClaimNotFound", "%s does not use PVC %s", text,
+                               json_string_value(name));
+        if (r->reason || !add_present_claim(status, restore, json_string_value(name), f, r))
+            return NULL;
+    }
+    if (r->reason ||
+        (f->workload && !dc_json_put(status, "workload", dc_ws_record_workload(f->workload))))
+        return NULL;
+    return json_pack("{s{sO} sO}", "spec", "source", target, "status", status);
+}
+
+/* --- Backups --- */
+
+/*
+ * Only the location and the credentials are taken over. An Import's ifNone: Empty would replace
+ * the user's data with an empty volume.
+ */
+bool dc_wr_add_backup_source(json_t *status, const json_t *restore,
+                             const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    const char *export = dc_json_str(restore, "spec.backup.exportName");
+    const char *name =
+        export ? export : dc_json_text_or_empty(restore, "spec.backup.importName");
+    const json_t *spec =
+        json_object_get(find_named(export ? f->exports : f->imports, name), "spec");
+    const json_t *bucket = dc_json_at(spec, export ? "destination.s3" : "backup");
+    const char *key =
+        dc_json_str(spec, export ? "destination.encryption.secretRef" : "decryption.secretRef");
+
+    if (!bucket)
+        return dc_wr_refuse(r, "BackupNotFound", "%s %s %s", export ? "VolumeExport" : "Import",
+                            name,
+                            spec ? "does not reference the backups of a schedule"
+                                 : "does not exist in this namespace");
+    json_t *import = json_pack(
+        "{s{sO sO* sO* sO* sO sO sb}}", "backup", "url", json_object_get(bucket, "url"),
+        "secretRef", json_object_get(bucket, "secretRef"), "serviceAccountName",
+        json_object_get(bucket, "serviceAccountName"), "certConfigMap",
+        json_object_get(bucket, "certConfigMap"), "schedule",
+        dc_json_at(spec, export ? "source.name" : "backup.schedule"), "name",
+        dc_json_at(restore, "spec.backup.name"), "allowMixed", true);
+
+    return dc_json_put(status, "import", import) &&
+           (!key || dc_json_put(import, "decryption", json_pack("{ss}", "secretRef", key)));
+}
+
+/* --- Snapshots --- */
+
+/* An undo snapshot's PVs are copied if they have to stay as they are, or are being read. */
+static bool must_copy_old_volumes(const json_t *restore, const struct dc_wr_findings *f)
+{
+    const json_t *taken;
+    size_t i;
+
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken)
+        if (find_named(f->claims, dc_json_text_or_empty(taken, "copyName")))
+            return true;
+    return dc_json_bool(f->snapshot, "spec.hold") ||
+           dc_json_at(restore, "spec.storageClassName");
+}
+
+static bool add_old_volume(json_t *volume, const json_t *restore, const json_t *taken,
+                           const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    const char *name = dc_json_text_or_empty(taken, "claimName");
+    const char *copy = dc_json_text_or_empty(taken, "copyName");
+    const char *recorded = dc_json_str(taken, "volumeName");
+    const json_t *pv =
+        recorded ? json_object_get(f->volumes, recorded) : dc_wr_find_volume_of(f, name);
+    /* The earlier restore has only unlabelled this PVC, or failed before it replaced it. */
+    const bool is_in_place =
+        pv &&
+        (!recorded || dc_json_text_is(taken, "claimUID", dc_uid(find_named(f->claims, name))));
+
+    if (!is_in_place && !dc_wr_is_old_volume_of(pv, f->snapshot))
+        return dc_wr_refuse(
+            r, "SnapshotNotReady",
+            "the old volume of PVC %s has been restored already, or was deleted", name);
+    if (!dc_json_text_is(volume, "claimName", name) ||
+        (!is_in_place && must_copy_old_volumes(restore, f)))
+        return dc_json_put(volume, "sourceClaimName", json_string(is_in_place ? name : copy));
+    (void)json_object_del(volume, "restoreSize"); /* May be absent. */
+    return json_object_update_new(volume,
+                                  json_pack("{sb ss ss ss}", "reused", true, "volumeName",
+                                            dc_name(pv), "copyName", copy, "reclaimPolicy",
+                                            dc_wr_get_own_policy(pv))) == 0;
+}
+
+bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t *taken,
+                             const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    json_t *claim =
+        json_object_get(taken, dc_json_at(restore, "spec.move") ? "claimName" : "copyName");
+    json_t *snapshot = json_object_get(taken, "volumeSnapshotName");
+
+    if (dc_json_at(f->snapshot, "spec.undo"))
+        return add_old_volume(volume, restore, taken, f, r);
+    if (claim)
+        return json_object_set(volume, "sourceClaimName", claim) == 0;
+    return !snapshot || json_object_set(volume, "volumeSnapshotName", snapshot) == 0;
+}
+
+bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f)
+{
+    char loss[DC_LOSS_TEXT_SIZE];
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "volumes"), i, volume) {
+        const json_t *pv = dc_wr_find_volume_of(f, dc_json_text_or_empty(volume, "nearClaim"));
+
+        if (!dc_json_at(pv, "spec.csi") || dc_json_at(volume, "sourceClaimName") ||
+            dc_json_bool(volume, "reused"))
+            continue;
+        const struct dc_storage_traits traits = dc_volume_traits(
+            pv, find_named(f->classes, dc_json_text_or_empty(pv, "spec.storageClassName")));
+
+        if (dc_describe_snapshot_loss(&traits, true, loss))
+            return dc_json_put(status, "notPreserved", json_string(loss));
+    }
+    return true;
+}

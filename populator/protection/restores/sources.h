@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/sources.h - validates a new restore and builds its initial status. Pure functions,
+ * which `decant move --dry-run` also calls.
+ *
+ * Everything needed from the source is copied into the status, so later steps depend only on the
+ * data itself. A function that returns false or NULL has either set refusal->reason, or run out of
+ * memory.
+ */
+#pragma once
+#include "snapshots/initial_status.h"
+
+/* The values of status.operation, which an undo inherits. Both replace only volumes. */
+#define DC_WR_MOVE        "Move"
+#define DC_WR_FROM_BACKUP "RestoreFromBackup"
+/* The admission policy that keeps pods away from the PVCs of a move. */
+#define DC_WR_FENCE_POLICY "decant-move-fence"
+
+/* The objects read for a new restore. A member is NULL if the object does not exist. */
+struct dc_wr_findings {
+    const json_t *snapshot; /* The WorkloadSnapshot. */
+    const json_t *workload; /* The target workload. */
+    const json_t *missing;  /* Entries of the snapshot's status.references that do not exist. */
+    /* Arrays of all such objects in the namespace. */
+    const json_t *claims, *pods, *restores, *data_volumes, *imports, *exports;
+    /* The PVs of the target's PVCs and of an undo snapshot, by name. */
+    const json_t *volumes;
+    /* Arrays of all such objects. If one is NULL, the checks that need it are skipped. */
+    const json_t *classes, *nodes, *csi_nodes;
+    bool lacks_fence_policy;
+};
+
+/* Builds the initial status, without conditions. `now` is an RFC 3339 time. */
+json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
+                                   const char *now, struct dc_ws_refusal *refusal);
+
+/* --- sources.c: backups, live PVCs and undo snapshots --- */
+
+/* Sets the refusal, and returns false. */
+bool dc_wr_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Returns true and sets *ret if the target is a workload rather than only PVCs. */
+bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret);
+/* Returns the PV of the PVC with this name, or NULL. */
+const json_t *dc_wr_find_volume_of(const struct dc_wr_findings *f, const char *claim);
+/* Returns a new array of the names of the PVCs that the target uses at present. */
+json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
+                                 const json_t *claims);
+
+/*
+ * Describes the present workload and PVCs in the form of a WorkloadSnapshot. A move and a restore
+ * from a backup take their manifests from it.
+ */
+json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings *f,
+                              struct dc_ws_refusal *r);
+/* Sets status.import to the spec of an Import that reads the restore's backup. */
+bool dc_wr_add_backup_source(json_t *status, const json_t *restore,
+                             const struct dc_wr_findings *f, struct dc_ws_refusal *r);
+/* Records where `volume`, an entry of status.volumes, gets the data of the snapshot's `taken`. */
+bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t *taken,
+                             const struct dc_wr_findings *f, struct dc_ws_refusal *r);
+/* Sets status.notPreserved if the data has passed through a snapshot that may be inexact. */
+bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f);
+
+/* --- move.c: the destination of a move --- */
+
+/* Checks a move, and writes each volume's new size, access modes and node into the status. */
+bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,
+                        struct dc_ws_refusal *r);
+/* Whether the target's pods can reach the new PV of `volume`, an entry of status.volumes. */
+bool dc_wr_can_reach_volume(const json_t *restore, const json_t *volume, const json_t *pv,
+                            const json_t *nodes);
+/* Returns a node in status.sourceNodes that is down, so its pods may still write, or NULL. */
+const char *dc_wr_find_lost_node(const json_t *status, const json_t *nodes);

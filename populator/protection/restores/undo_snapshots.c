@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/undo_snapshots.c - reconciles an undo snapshot after its restore has written it.
+ *
+ * The old PVs normally have no PVC, so they count against no quota and no pod can change them.
+ * Undoing a restore binds them under their old names. Any other reader, such as an export, gets a
+ * temporary PVC for as long as it needs one.
+ */
+#include "restores/old_volumes.h"
+
+#include "restores/objects.h"
+#include "restores/restores.h"
+#include "runtime/frame/health.h"
+#include "runtime/storage/destroy.h"
+#include "runtime/storage/new_claim.h"
+#include "shared/volumes/new_pv_binding.h"
+#include "snapshots/expiry.h"
+
+/* Who needs the old PVs. A later value takes precedence. */
+enum use { UNUSED, READ, SWAPPED };
+
+static bool reads_through_pvcs(const json_t *restore, const json_t *undo)
+{
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach (dc_json_at(undo, "status.volumes"), i, entry)
+        if (dc_json_find(dc_json_at(restore, "status.volumes"), "sourceClaimName",
+                         dc_json_text_or_empty(entry, "copyName")))
+            return true;
+    return false;
+}
+
+static bool is_export_of(const json_t *export, const json_t *undo)
+{
+    return dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
+           dc_json_text_is(export, "spec.source.name", dc_name(undo)) &&
+           !dc_json_text_is(export, "status.phase", "Succeeded") &&
+           !dc_json_text_is(export, "status.phase", "Failed") &&
+           !dc_json_text_is(export, "status.phase", "Terminated");
+}
+
+static enum use find_use(struct dc_view *v, const json_t *undo)
+{
+    const json_t *restores =
+        dc_view_in_namespace(v, DC_KUBE_WORKLOADRESTORE, dc_namespace(undo));
+    const json_t *exports = dc_view_in_namespace(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(undo));
+    enum use use = UNUSED;
+    const json_t *each;
+    size_t i;
+
+    json_array_foreach (restores, i, each) {
+        if (!dc_wr_is_active(each))
+            continue;
+        if (reads_through_pvcs(each, undo))
+            use = READ;
+        else if (dc_json_text_is(each, "spec.snapshotName", dc_name(undo)) ||
+                 dc_json_text_is(each, "status.undo.snapshotName", dc_name(undo)))
+            return SWAPPED;
+    }
+    json_array_foreach (exports, i, each)
+        if (is_export_of(each, undo) && !dc_json_is_deleting(undo))
+            use = READ;
+    return use;
+}
+
+/* --- Temporary PVCs for readers --- */
+
+static json_t *build_reader_pvc(const json_t *undo, const json_t *entry, const json_t *volume)
+{
+    return dc_object_new(DC_KUBE_PVC, dc_namespace(undo),
+                         dc_json_text_or_empty(entry, "copyName"),
+                         json_pack("{s{s{ss} s[o]} s{ss ss sO* sO* sO*}}", "metadata", "labels",
+                                   DC_LABEL_TEMPORARY, "true", "ownerReferences",
+                                   dc_owner_ref(DC_KUBE_WORKLOADSNAPSHOT, undo, false), "spec",
+                                   "volumeName", dc_name(volume), "storageClassName",
+                                   dc_json_text_or_empty(volume, "spec.storageClassName"),
+                                   "volumeMode", dc_json_at(volume, "spec.volumeMode"),
+                                   "accessModes", dc_json_at(volume, "spec.accessModes"),
+                                   "resources", dc_json_at(entry, "claim.spec.resources")));
+}
+
+static void bind_reader_pvc(const json_t *volume, const json_t *claim, struct dc_outcome *out)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+
+    dc_kube_patch_test_identity(&patch, volume, true);
+    dc_kube_patch_replace(&patch, dc_make_claim_ref(claim), "spec", "claimRef");
+    dc_kube_patch_add(&patch, json_string(dc_uid(claim)), "metadata", "annotations",
+                      DC_WR_ANNOTATION_REPLACED);
+    dc_patch(out, DC_KUBE_PV, volume, &patch);
+}
+
+static const json_t *get_volume(struct dc_view *v, const json_t *entry)
+{
+    return dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(entry, "volumeName"));
+}
+
+static void sync_reader_pvc(struct dc_view *v, const json_t *undo, const json_t *entry,
+                            enum use use, struct dc_outcome *out)
+{
+    const json_t *volume = get_volume(v, entry);
+    const json_t *claim =
+        dc_view_get(v, DC_KUBE_PVC, dc_namespace(undo), dc_json_str(entry, "copyName"));
+
+    if (claim && (dc_json_is_deleting(claim) || !dc_is_owned_by(claim, undo)))
+        return;
+    if (claim && use == UNUSED)
+        dc_destroy(out, DC_KUBE_PVC, claim, dc_owned_copy(undo));
+    if (use != READ || !dc_wr_is_old_volume_of(volume, undo) ||
+        !dc_json_text_is(volume, "status.phase", "Released"))
+        return;
+    if (!claim)
+        dc_create_claim(v, json_object_get(entry, "claim"),
+                        build_reader_pvc(undo, entry, volume), out);
+    else if (!dc_json_text_is(volume, "spec.claimRef.uid", dc_uid(claim)))
+        bind_reader_pvc(volume, claim, out);
+}
+
+/* --- The end of an undo snapshot --- */
+
+/* Whether an undo has taken all old PVs back, or an administrator has removed them. */
+static bool is_used_up(struct dc_view *v, const json_t *undo)
+{
+    const json_t *entries = dc_json_at(undo, "status.volumes"), *entry;
+    size_t i;
+
+    json_array_foreach (entries, i, entry) {
+        const json_t *volume = get_volume(v, entry);
+
+        if (!dc_json_at(entry, "volumeName") || dc_wr_is_old_volume_of(volume, undo) ||
+            dc_json_text_is(volume, "spec.claimRef.uid",
+                            dc_json_text_or_empty(entry, "claimUID")))
+            return false;
+    }
+    return json_array_size(entries) > 0;
+}
+
+static void index_by_undo(const json_t *volume, struct dc_keys *ret)
+{
+    dc_keys_add(ret, NULL, dc_json_annotation(volume, DC_WR_ANNOTATION_UNDO));
+}
+
+static void free_volumes(struct dc_view *v, const json_t *undo, struct dc_outcome *out)
+{
+    static const struct dc_index by_undo = {DC_KUBE_PV, index_by_undo};
+    const json_t *volumes = dc_view_find(v, &by_undo, NULL, dc_uid(undo)), *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        dc_wr_free_volume(v, volume, out);
+    if (json_array_size(volumes) == 0)
+        out->finalizer = DC_FINALIZER_REMOVE;
+}
+
+static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,
+                           struct dc_outcome *out)
+{
+    const enum use use = find_use(v, undo);
+    const json_t *entry;
+    size_t i;
+
+    if (use == UNUSED && dc_json_is_deleting(undo)) {
+        free_volumes(v, undo, out);
+        return;
+    }
+    if (dc_json_at(undo, "status.phase") &&
+        dc_health_is_stale(DC_KUBE_WORKLOADSNAPSHOT, undo)) {
+        dc_health_refresh(v, undo, state, out);
+        return;
+    }
+    json_array_foreach (dc_json_at(undo, "status.volumes"), i, entry)
+        sync_reader_pvc(v, undo, entry, use, out);
+    /* A restore of etcd can hide that an undo has put the old PVs back into use. */
+    if (use != UNUSED || dc_json_bool(undo, "spec.hold") ||
+        dc_json_annotation(undo, DC_ANNOTATION_ETCD_RESTORED))
+        return;
+    if (is_used_up(v, undo))
+        dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, undo,
+                             dc_user_order(undo, dc_uid(undo)));
+    else
+        dc_ws_delete_if_expired(v, undo, out);
+}
+
+/* With an outdated CRD, the snapshot has lost spec.undo, and only its finalizer is left. */
+static bool select_undo(const struct dc_runtime_config *config, const json_t *snapshot)
+{
+    (void)config;
+    return dc_json_is_deleting(snapshot) ? dc_kube_has_finalizer(snapshot, DC_WR_UNDO_FINALIZER)
+                                         : dc_json_at(snapshot, "spec.undo") != NULL;
+}
+
+const struct dc_reconciler dc_wr_undo_snapshot_reconciler = {
+    .kind = DC_KUBE_WORKLOADSNAPSHOT,
+    .selects = select_undo,
+    .finalizer = DC_WR_UNDO_FINALIZER,
+    .log_key = "snapshot",
+    .failure_event = "RequestFailed",
+    .reconcile = reconcile_undo,
+};

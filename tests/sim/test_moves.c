@@ -1,0 +1,405 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/test_moves.c - moves of a StatefulSet whose pod writes whenever it starts or stops.
+ *
+ * Most scenarios are generated: each incident happens at each stage of a move, while the controller
+ * is down. Whether the move then succeeds or fails, the workload runs again on its last write.
+ */
+#include <string.h>
+
+#include "base/num.h"
+#include "claims/controller.h"
+#include "restores/restores.h"
+#include "runtime/storage/kept_volume.h"
+#include "sim/neighbours/agent.h"
+#include "sim/neighbours/neighbours.h"
+
+#define NS     "app"
+#define CLAIM  "data-db-0"
+#define TARGET "target: {kind: StatefulSet, name: db}, targetReadinessPolicy: StopTarget"
+
+static const struct route {
+    const char *class, *mode, *spec;
+} routes[] = {
+    {"fast", "Block", "storageClassName: late, move: {size: 2Gi}"},
+    {"local", "Filesystem", "storageClassName: fast, move: {size: 512Mi}"},
+    {"local", "Filesystem", "move: {nodeName: node-2}"},
+};
+
+static struct {
+    const struct route *route;
+    const char *last_write;
+    unsigned stops;
+    const json_t *move, *old;
+} world;
+
+static const json_t *get_claim(void)
+{
+    return sim_get(DC_KUBE_PVC, NS, CLAIM);
+}
+
+static const json_t *get_volume(void)
+{
+    return sim_get(DC_KUBE_PV, NULL, dc_json_str(get_claim(), "spec.volumeName"));
+}
+
+static const json_t *get_set(void)
+{
+    return sim_get(DC_KUBE_STATEFULSET, NS, "db");
+}
+
+static bool is_running(const json_t *pod)
+{
+    return dc_json_text_is(pod, "status.phase", "Running");
+}
+
+static void await_pod(void)
+{
+    sim_await(is_running(sim_get(DC_KUBE_POD, NS, "db-0")) &&
+              !dc_json_is_deleting(sim_get(DC_KUBE_POD, NS, "db-0")));
+}
+
+/* Every pod finds the last write, and writes again when it starts and just before it ends. */
+static void write_with_pods(const struct sim_change *change)
+{
+    const json_t *pod = change->after ? change->after : change->before;
+
+    if (change->kind != DC_KUBE_POD || strcmp(sim_namespace(pod), NS) != 0 ||
+        is_running(change->before) == is_running(change->after) || !get_claim())
+        return;
+    sim_require(strcmp(sim_content(get_claim()), world.last_write) == 0,
+                "write lost: pod %s finds '%s' instead of '%s'", sim_name(pod),
+                sim_content(get_claim()), world.last_write);
+    world.stops += is_running(change->before);
+    world.last_write = sim_text("%s+", world.last_write);
+    sim_set_content(get_claim(), world.last_write);
+}
+
+static const char *format_claim_spec(void)
+{
+    return sim_text("{storageClassName: %s, volumeMode: %s, accessModes: [ReadWriteOnce], "
+                    "resources: {requests: {storage: 1Gi}}}",
+                    world.route->class, world.route->mode);
+}
+
+static void prepare(size_t route)
+{
+    world = (typeof(world)){.route = &routes[route], .last_write = ""};
+    sim_allow_faults(false);
+    sim_create("{kind: ValidatingAdmissionPolicyBinding, metadata: {name: " DC_WR_FENCE_POLICY
+               "}}");
+    sim_create_file("deploy/worker/podtemplate.yaml");
+    sim_create("{kind: StorageClass, metadata: {name: local}, provisioner: " SIM_LOCAL_PATH
+               ", volumeBindingMode: WaitForFirstConsumer}");
+    sim_create("{kind: RoleBinding, metadata: {namespace: " NS
+               ", name: restores}, roleRef: {kind: ClusterRole, name: decant-restores}, "
+               "subjects: [{kind: ServiceAccount, namespace: decant-system, name: "
+               "decant-controller}]}");
+    sim_create("{kind: StatefulSet, metadata: {namespace: " NS
+               ", name: db}, spec: {replicas: 1, persistentVolumeClaimRetentionPolicy: "
+               "{whenScaled: Delete}, "
+               "selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, "
+               "spec: {containers: [{name: c, image: none}]}}, "
+               "volumeClaimTemplates: [{metadata: {name: data}, spec: %s}]}}",
+               format_claim_spec());
+    await_pod();
+    sim_settle();
+    world.old = get_volume();
+    sim_allow_faults(true);
+}
+
+static void start(const char *spec)
+{
+    world.move = sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                            ", name: m%zu}, spec: {" TARGET ", %s}}",
+                            sim_count(DC_KUBE_WORKLOADRESTORE, NS), spec);
+}
+
+static const json_t *get_status(void)
+{
+    return json_object_get(sim_latest(world.move), "status");
+}
+
+static bool has_ended(void)
+{
+    return !sim_latest(world.move) ||
+           (dc_json_at(get_status(), "phase") &&
+            !dc_json_text_is(get_status(), "phase", "InProgress") &&
+            !dc_json_at(sim_latest(world.move), "metadata.finalizers"));
+}
+
+static void await_end(const char *reason, const char *text)
+{
+    sim_await(has_ended());
+
+    const json_t *condition = json_array_get(dc_json_at(get_status(), "conditions"), 0);
+    sim_require(dc_json_text_is(condition, "reason", reason) &&
+                    strstr(dc_json_str(condition, "message"), text),
+                "it has ended with %s", sim_dump(condition));
+}
+
+static void free_old_volumes(void)
+{
+    sim_each (undo, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        sim_delete(undo);
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 1 && sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) == 0);
+}
+
+static void finish(void)
+{
+    await_pod();
+    free_old_volumes();
+    assert_string_equal(sim_content(get_claim()), world.last_write);
+    assert_false(dc_volume_is_retained(get_volume()));
+}
+
+/* --- Generated scenarios --- */
+
+enum stage { stopping, copying, copied, swapping };
+
+static bool has_reached(enum stage stage)
+{
+    const bool reached[] = {
+        [stopping] = dc_json_bool(get_status(), "stopped"),
+        [copying] = sim_running_fills() > 0,
+        [copied] =
+            dc_json_at(json_array_get(dc_json_at(get_status(), "volumes"), 0), "volumeName"),
+        [swapping] = !get_claim(),
+    };
+
+    return reached[stage];
+}
+
+static json_t *make_job_pod(void)
+{
+    return sim_yaml("{kind: Pod, metadata: {namespace: " NS
+                    ", name: job}, spec: {containers: [{name: c, image: none}], "
+                    "volumes: [{name: d, persistentVolumeClaim: {claimName: " CLAIM "}}]}}");
+}
+
+/* It leaves no trace by the time that the controller is back. */
+static void job_runs(void)
+{
+    const json_t *pod = sim_try_create(make_job_pod());
+
+    sim_settle();
+    if (pod)
+        sim_delete(pod);
+}
+
+static void workload_restarts(void)
+{
+    sim_patch(get_set(), "{spec: {replicas: 1}}");
+}
+
+static void pvc_is_applied(void)
+{
+    if (!get_claim())
+        sim_try_create(sim_yaml("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+                                ", name: " CLAIM "}, spec: %s}",
+                                format_claim_spec()));
+}
+
+static void move_is_deleted(void)
+{
+    sim_delete(world.move);
+}
+
+static void helpers_are_deleted(void)
+{
+    sim_each (claim, DC_KUBE_PVC, NS)
+        if (dc_json_label(claim, DC_LABEL_TEMPORARY))
+            sim_delete(claim);
+    sim_each (undo, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        sim_delete(undo);
+}
+
+static void run_generated(size_t route, void (*incident)(void), enum stage stage)
+{
+    prepare(route % DC_LEN(routes));
+    sim_allow_faults(false);
+    start(world.route->spec);
+    sim_await(has_reached(stage));
+    sim_stop_controller();
+    incident();
+    sim_settle();
+    sim_start_controller(NULL);
+    sim_allow_faults(true);
+    sim_await(has_ended());
+    if (incident != move_is_deleted && incident != helpers_are_deleted)
+        await_end("Complete", "moved");
+    finish();
+}
+
+/* The route changes with both the stage and the incident's number. */
+#define EACH_STAGE(X, n, incident) \
+    X(n, incident, stopping)       \
+    X(n, incident, copying) X(n, incident, copied) X(n, incident, swapping)
+#define EACH_COMBINATION(X)             \
+    EACH_STAGE(X, 0, job_runs)          \
+    EACH_STAGE(X, 1, workload_restarts) \
+    EACH_STAGE(X, 2, move_is_deleted)   \
+    EACH_STAGE(X, 3, helpers_are_deleted) X(0, pvc_is_applied, swapping)
+#define DEFINE(n, incident, stage)                     \
+    static void incident##_when_##stage(void)          \
+    {                                                  \
+        run_generated((n) + (stage), incident, stage); \
+    }
+
+EACH_COMBINATION(DEFINE)
+
+/* --- Other scenarios --- */
+
+static void move_with_one_stop(void)
+{
+    prepare(0);
+    start(world.route->spec);
+    await_end("Complete", "moved");
+    assert_true(dc_json_text_is(get_claim(), "spec.storageClassName", "late"));
+    assert_int_equal(dc_json_quantity(get_volume(), "spec.capacity.storage"), 2 * DC_GIB);
+    assert_non_null(strstr(dc_json_annotation(get_volume(), "protection.decant.dev/lineage"),
+                           sim_uid(world.old)));
+    assert_int_equal(world.stops, 1);
+    finish();
+}
+
+static void pass_a_year(void)
+{
+    sim_shift_wall_clock((int64_t)(365 * SIM_DAY));
+    sim_run_for(11 * SIM_MINUTE);
+}
+
+static void undo_after_a_year(void)
+{
+    prepare(2);
+    sim_allow_faults(false);
+    start(world.route->spec);
+    await_end("Complete", "");
+    await_pod();
+    assert_string_equal(dc_json_str(sim_get(DC_KUBE_POD, NS, "db-0"), "spec.nodeName"),
+                        "node-2");
+    pass_a_year();
+    sim_patch(get_set(), "{spec: {template: {metadata: {labels: {version: later}}}}}");
+
+    const json_t *moved = get_volume();
+    sim_allow_faults(true);
+    start(sim_text("snapshotName: %s", dc_json_str(get_status(), "undo.snapshotName")));
+    sim_await(dc_json_bool(get_status(), "replacing"));
+    world.last_write = sim_content(world.old);
+    await_end("Complete", "");
+    assert_true(dc_json_is_same_object(get_volume(), world.old));
+    assert_non_null(dc_json_at(get_set(), "spec.template.metadata.labels.version"));
+    pass_a_year();
+    assert_non_null(sim_latest(moved));
+    finish();
+}
+
+/* Flux with force: true deletes a PVC whose immutable fields differ from its manifest. */
+static void survive_a_recreated_pvc(void)
+{
+    prepare(0);
+    start(world.route->spec);
+    await_end("Complete", "");
+    await_pod();
+    sim_delete(get_set());
+    sim_delete(get_claim());
+    sim_settle();
+    free_old_volumes();
+    assert_int_equal(sim_copies(world.last_write), 1);
+}
+
+static void await_copy_and_stop_controller(void)
+{
+    prepare(0);
+    sim_allow_faults(false);
+    start(world.route->spec);
+    sim_await(has_reached(copied));
+    sim_stop_controller();
+}
+
+static void fail_if_a_pod_gets_past_the_fence(void)
+{
+    await_copy_and_stop_controller();
+    sim_create_json(make_job_pod());
+    sim_settle();
+    sim_start_controller(NULL);
+    await_end("CopyFailed", "a pod has used it");
+    finish();
+}
+
+static void fail_if_the_node_is_lost(void)
+{
+    await_copy_and_stop_controller();
+
+    const json_t *node =
+        sim_get(DC_KUBE_NODE, NULL,
+                json_string_value(json_array_get(dc_json_at(get_status(), "sourceNodes"), 0)));
+    sim_patch(node,
+              "{spec: {taints: [{key: node.kubernetes.io/unreachable, effect: NoSchedule}]}}");
+    sim_start_controller(NULL);
+    await_end("NodeNotReady", sim_name(node));
+    sim_patch(node, "{spec: {taints: null}}");
+    finish();
+}
+
+static void restart_if_no_volume_is_provisioned(void)
+{
+    prepare(0);
+    sim_pause(&sim_provisioner, true);
+    start(world.route->spec);
+    await_end("CopyFailed", "");
+    sim_pause(&sim_provisioner, false);
+    finish();
+}
+
+static bool enforce_quota(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->dry_run ||
+        dc_json_quantity(request->body, "spec.resources.requests.storage") < 9 * DC_GIB)
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "exceeded quota");
+    return true;
+}
+
+static void refuse_before_the_stop(void)
+{
+    prepare(1);
+    start("move: {size: 9Gi}");
+    await_end("Refused", "exceeded quota");
+    sim_create("{kind: StorageClass, metadata: {name: shared}, provisioner: " SIM_DRIVER
+               ", parameters: {subDir: all}}");
+    start("storageClassName: shared, move: {}");
+    await_end("CopyFailed", "subDir");
+    sim_delete(sim_get(DC_KUBE_ADMISSIONBINDING, NULL, DC_WR_FENCE_POLICY));
+    start(world.route->spec);
+    await_end("CannotMove", DC_WR_FENCE_POLICY);
+    assert_int_equal(world.stops, 0);
+    finish();
+}
+
+static struct dc_claims_settings claims = {
+    .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
+static const struct dc_controller_entry controllers[] = {
+    {&dc_claims_controller, &claims}, {&dc_restores_controller, NULL}, {0}};
+static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
+                                                         &sim_agent, NULL};
+
+#define SCENARIO(function, ...)                                                      \
+    {                                                                                \
+        .name = #function, .controllers = controllers, .neighbours = neighbours,     \
+        .run = function, .check = write_with_pods, .certificates = true, __VA_ARGS__ \
+    }
+#define LIST(n, incident, stage) SCENARIO(incident##_when_##stage, .max_runs = 3),
+
+static const struct sim_scenario scenarios[] = {
+    SCENARIO(move_with_one_stop, .max_runs = 30),
+    SCENARIO(undo_after_a_year, .max_runs = 6),
+    SCENARIO(survive_a_recreated_pvc, .max_runs = 1),
+    SCENARIO(fail_if_a_pod_gets_past_the_fence, .max_runs = 1),
+    SCENARIO(fail_if_the_node_is_lost, .max_runs = 1),
+    SCENARIO(restart_if_no_volume_is_provisioned, .max_runs = 1),
+    SCENARIO(refuse_before_the_stop, .max_runs = 1, .serve = enforce_quota,
+             .allows = SIM_FORBIDDEN),
+    EACH_COMBINATION(LIST)};
+
+SIM_MAIN(scenarios)
