@@ -14,6 +14,7 @@
 #include "claims/sources/uploads.h"
 #include "claims/status/outages.h"
 #include "claims/status/population.h"
+#include "claims/status/restored_claims.h"
 #include "claims/status/wrong_api_group.h"
 #include "claims/upkeep/agent_health_checks.h"
 #include "claims/upkeep/autoscaler_guards.h"
@@ -257,7 +258,7 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_import_health_reconciler,   &dc_upload_health_reconciler,
     &dc_released_volume_reconciler, &dc_device_snapshot_reconciler,
     &dc_device_proxy_reconciler,    &dc_wrong_group_reconciler,
-    &dc_front_binding_reconciler};
+    &dc_front_binding_reconciler,   &dc_restored_claim_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -13,6 +13,7 @@ decant_room(runtime CONVERSION
         storage/bundle.c storage/claim_data.c storage/class_lookup.c storage/destroy.c
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c
         storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
-        storage/private_storage.c storage/storage_class.c storage/traits.c
+        storage/private_storage.c storage/restored_claim.c
+        storage/storage_class.c storage/traits.c
         storage/snapshot_trust.c storage/volume_snapshots.c
     LINK decant_base decant_web decant_net decant_kube decant_rpc PkgConfig::OPENSSL)

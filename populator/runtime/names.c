@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "kube/resource.h"
+#include "runtime/storage/restored_claim.h"
 
 const char *dc_temporary_pvc_name(const char *uid, char ret[DC_TEMPORARY_PVC_NAME_SIZE])
 {
@@ -88,15 +89,19 @@ bool dc_is_translated(const json_t *claim)
 
 bool dc_is_our_claim(const json_t *claim)
 {
-    return dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP) ||
-           dc_is_translated(claim);
+    return (dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP) ||
+            dc_is_translated(claim) || dc_needs_empty_front_volume(claim)) &&
+           !dc_is_supplied_by_data_mover(claim);
 }
 
 const char *dc_claim_source_kind(const json_t *claim)
 {
     const char *translated = find_translated_kind(claim);
 
-    if (dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM))
+    if (dc_get_recovery_snapshot(claim))
+        return "Clone";
+    if (dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM) ||
+        dc_needs_empty_front_volume(claim))
         return "Import";
     return translated ? translated : dc_json_text_or_empty(claim, "spec.dataSourceRef.kind");
 }
@@ -105,6 +110,8 @@ const char *dc_claim_source_name(const json_t *claim)
 {
     const char *import = dc_json_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
 
+    if (dc_needs_empty_front_volume(claim))
+        return DC_RECOVER_EMPTY;
     if (import)
         return import;
     return dc_is_translated(claim) ? dc_json_annotation(claim, DC_ANNOTATION_TRANSLATED)
@@ -144,7 +151,8 @@ enum dc_dropped dc_dropped_source(const json_t *claim)
     dc_autojson json_t *manifest = NULL;
     struct dc_err ignored = {0};
 
-    if (dc_json_at(claim, "spec.dataSourceRef"))
+    /* Velero removes the source itself, but restores the traces of it. */
+    if (dc_json_at(claim, "spec.dataSourceRef") || dc_is_restored_by_velero(claim))
         return DC_DROPPED_NOTHING;
     if (!text && was_set(claim, "f:dataSourceRef"))
         return DC_DROPPED_NAMESPACE;

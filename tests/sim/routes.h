@@ -61,6 +61,8 @@ enum incident {
     DELETE_NAMESPACE,
     LOSE_NODE,
     RESTORE_ETCD,
+    RECREATE_OBJECTS,
+    RESTORE_NAMESPACE,
     INCIDENTS
 };
 
@@ -88,6 +90,16 @@ unsigned draw_number(const struct combination *c, unsigned long seed, const char
 
 /* The result is valid until the next call. */
 const struct sim_scenario *generate_scenario(const struct combination *c, unsigned long seed);
+
+/* --- routes_velero.c --- */
+
+enum velero_method { WITHOUT_DATA, CSI_SNAPSHOT, FILES, FILES_WITHOUT_PLUGIN };
+
+/* Returns a VolumeSnapshotContent that outlives the PVC's namespace. */
+const json_t *take_retained_snapshot(const json_t *claim);
+/* `content` is the VolumeSnapshotContent for CSI_SNAPSHOT. Files are not copied. */
+const json_t *restore_claim(const json_t *saved, enum velero_method method,
+                            const json_t *content);
 
 /* --- routes_checks.c --- */
 

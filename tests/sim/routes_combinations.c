@@ -39,7 +39,8 @@ static const char *const sources[SOURCES] = {
 static const char *const incidents[INCIDENTS] = {
     "finish",           "upgrade",          "retry",        "edit-source",
     "delete-pvc",       "delete-temporary", "delete-class", "delete-class-and-pvc",
-    "delete-namespace", "lose-node",        "restore-etcd"};
+    "delete-namespace", "lose-node",        "restore-etcd", "recreate-objects",
+    "restore-namespace"};
 
 bool has_trait(const struct combination *c, enum storage_trait trait)
 {
@@ -116,6 +117,9 @@ static bool is_legal(const struct combination *c)
     /* An export has no target PVC, and its source cannot be edited. */
     if (is_export(c) && (has_trait(c, TARGET_ONLY) || c->incident == EDIT_SOURCE ||
                          c->incident == DELETE_PVC || c->incident == DELETE_CLASS_AND_PVC))
+        return false;
+    /* A namespace's shared directory is not empty after a restore, or is deleted too late. */
+    if (c->incident == RESTORE_NAMESPACE && (is_export(c) || has_trait(c, SHARED)))
         return false;
     return !(c->block && has_trait(c, DIRECTORIES)) && is_legal_supply(c) && is_legal_writer(c);
 }

@@ -13,6 +13,7 @@
 #include "runtime/storage/storage_class.h"
 #include "sim/etcd.h"
 #include "sim/exports_fixture.h"
+#include "sim/neighbours/backup_tool.h"
 #include "sim/neighbours/handovers.h"
 #include "sim/routes.h"
 
@@ -498,6 +499,69 @@ static void restore_etcd(void)
     sim_after(SOURCE_AVAILABLE_MS, make_source_available, NULL);
 }
 
+/* A recreated source still populates its PVCs. An export runs only when it is requested again. */
+static void recreate_objects(void)
+{
+    const json_t *saved = sim_latest(is_export(c) ? run.export : run.source);
+
+    delete_and_await(saved);
+    const json_t *copy = sim_restore_object(sim_strip_object(saved));
+    if (!is_export(c)) {
+        run.source = copy;
+        return;
+    }
+    sim_await(export_is(copy, "Terminated", "RestoredObject"));
+    delete_and_await(copy);
+    request_data();
+}
+
+static enum velero_method choose_velero_method(const json_t *saved)
+{
+    if (!dc_json_text_is(saved, "status.phase", "Bound") ||
+        (c->source == HTTP && draw("without data", 3) == 0))
+        return WITHOUT_DATA;
+    if (has_supply(FRONT) || has_supply(STATIC))
+        return draw("plugin", 2) ? FILES : FILES_WITHOUT_PLUGIN;
+    return strstr(c->storage->parameters, "lazyCopies") || draw("files", 3) == 0 ? FILES
+                                                                                 : CSI_SNAPSHOT;
+}
+
+/* The target comes back before its source, and without the volume that it was cloned from. */
+static void restore_namespace(void)
+{
+    if (c->source != HTTP || is_bound(run.targets[0]) || draw("in use", 2))
+        await_outcome();
+    const json_t *backup = sim_back_up_namespace("app"), *saved = sim_latest(run.targets[0]),
+                 *object;
+    const enum velero_method method = choose_velero_method(saved);
+    const char *expected = method == WITHOUT_DATA   ? run.content
+                           : method == CSI_SNAPSHOT ? sim_content(saved)
+                                                    : sim_source("blank")->content;
+    const json_t *content = method == CSI_SNAPSHOT ? take_retained_snapshot(saved) : NULL;
+    size_t i;
+
+    delete_namespace();
+    run.targets[0] = track_claim(restore_claim(saved, method, content), expected);
+    sim_run_for(draw("restore delay", 20) * SIM_SECOND);
+    if (waits_for_consumer())
+        create_user("target", run.targets[0], NULL);
+    json_array_foreach (backup, i, object) {
+        const int kind = sim_kind(object);
+
+        if (kind == DC_KUBE_PVC || kind == DC_KUBE_SNAPSHOT)
+            sim_require(is_tracked(object), "the backup has the temporary %s",
+                        sim_name(object));
+        else if (kind != DC_KUBE_POD)
+            sim_restore_object(sim_strip_object(object));
+    }
+    if (c->source == HTTP)
+        run.source = sim_get(DC_KUBE_IMPORT, "app", "source");
+    await_outcome();
+    sim_require_if_calm(
+        (sim_events(run.targets[0], "RestoredWithoutData") > 0) ==
+        (method == WITHOUT_DATA && dc_json_text_is(saved, "status.phase", "Bound")));
+}
+
 static void cause_incident(void)
 {
     static void (*const incidents[INCIDENTS])(void) = {
@@ -512,6 +576,8 @@ static void cause_incident(void)
         [DELETE_NAMESPACE] = delete_namespace,
         [LOSE_NODE] = lose_node,
         [RESTORE_ETCD] = restore_etcd,
+        [RECREATE_OBJECTS] = recreate_objects,
+        [RESTORE_NAMESPACE] = restore_namespace,
     };
 
     if (c->source == HTTP && !has_supply(SPARE) &&

@@ -14,6 +14,7 @@
 
 #include "base/num.h"
 #include "runtime/names.h"
+#include "runtime/storage/restored_claim.h"
 #include "spec/spec.h"
 #include "uploadtargets/uploadtargets.h"
 
@@ -63,7 +64,7 @@ static bool is_waiting(const struct dc_runtime_config *config, const json_t *cla
 {
     (void)config;
     return find_translation(claim) && !dc_json_str(claim, "spec.volumeName") &&
-           !dc_json_is_deleting(claim);
+           !dc_json_is_deleting(claim) && !dc_is_supplied_by_data_mover(claim);
 }
 
 static void create_source(const json_t *claim, const struct translation *t,
@@ -89,14 +90,15 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
     (void)snprintf(name, sizeof name, DC_CLAIM_SOURCE_PREFIX "%s", dc_uid(claim));
     const json_t *source = dc_view_get(v, t->to, ns, name);
     const char *noted = dc_json_annotation(source, ANNOTATION_ORIGINAL);
+    const bool lacks_source = !source && !dc_has_implicit_source(claim);
 
     if (v->n_answers > 0 && dc_is_refusal(v, v->answers))
         dc_add_event(out, DC_KUBE_WARNING, "InvalidSource", "%s", v->answers[0].err.msg);
-    if (!source && !original)
+    if (lacks_source && !original)
         dc_add_event(out, DC_KUBE_WARNING, "SourceObjectNotFound",
                      "waiting for %s %s in namespace %s, which does not exist",
                      dc_kube_resource(t->from)->kind, wanted, ns);
-    else if (!source)
+    else if (lacks_source)
         create_source(claim, t, original, name, out);
     else if (original && noted && strcmp(noted, dc_uid(original)) != 0)
         /* Holds no data: a source translated from a CDI object that has been replaced. */

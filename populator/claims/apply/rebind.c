@@ -24,6 +24,7 @@
 #include "decant/log.h"
 #include "runtime/cdi_names.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/restored_claim.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/source_spec.h"
 
@@ -66,8 +67,9 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
              NULL},
             NULL};
     (void)dc_source_kind(s->claim, &kind);
-    c->all[c->n++] = (struct dc_rebind_check){
-        DC_EXPECT_UNCHANGED, {kind, s->source_ns, o->claim.source_name, NULL}, s->source};
+    if (!dc_has_implicit_source(s->claim))
+        c->all[c->n++] = (struct dc_rebind_check){
+            DC_EXPECT_UNCHANGED, {kind, s->source_ns, o->claim.source_name, NULL}, s->source};
     if (!o->origin.clone)
         return;
     kind = o->origin.snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC;

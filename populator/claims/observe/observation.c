@@ -8,8 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/crypto/hash.h"
 #include "base/num.h"
+#include "runtime/storage/restored_claim.h"
 #include "shared/agent_client/pod_lookup.h"
+#include "shared/source_spec/backup_source.h"
 #include "shared/volumes/class_traits.h"
 
 /* --- Direct mode --- */
@@ -154,4 +157,30 @@ void dc_add_member_keys(const json_t *object, const char *ns, struct dc_keys *re
 
     for (const char *at = NULL; dc_next_member(object, &at, uid);)
         dc_keys_add(ret, ns, uid);
+}
+
+static json_t *build_implicit_source(enum dc_kube_kind kind, const json_t *claim)
+{
+    const char *snapshot = dc_get_recovery_snapshot(claim), *name = dc_claim_source_name(claim);
+    /* A change of the annotation counts as a replaced source. */
+    const unsigned long long uid = dc_hash_add_field(dc_hash_text(dc_uid(claim)), name);
+    /* With DC_FROM_BACKUP, a blank Filesystem volume gets no disk.img. */
+    json_t *spec =
+        snapshot ? json_pack("{s{ss ss}}", "source", "kind", "VolumeSnapshot", "name", snapshot)
+                 : json_pack("{s{} ss}", "blank", DC_FROM_BACKUP, "");
+
+    return dc_object_new(kind, dc_namespace(claim), name,
+                         json_pack("{s{so si} so}", "metadata", "uid",
+                                   json_sprintf("%llx", uid), "generation", 1, "spec", spec));
+}
+
+const json_t *dc_find_source(struct dc_view *view, const char *ns, const json_t *claim)
+{
+    enum dc_kube_kind kind;
+
+    if (!dc_source_kind(claim, &kind))
+        return NULL;
+    return dc_has_implicit_source(claim)
+               ? dc_view_hold(view, build_implicit_source(kind, claim))
+               : dc_view_get(view, kind, ns, dc_claim_source_name(claim));
 }

@@ -183,6 +183,8 @@ bool dc_source_is_upload(const struct dc_observation *s);
  * Gets the kind in a PVC's dataSourceRef. Returns false unless it is Import, Clone or Upload.
  */
 bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret);
+/* Returns the PVC's Import, Clone or Upload in `ns`, its implicit source, or NULL. */
+const json_t *dc_find_source(struct dc_view *view, const char *ns, const json_t *claim);
 /* Returns an array of the PVCs that reference this Clone or Upload. */
 const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, const char *ns,
                                   const char *name);

@@ -496,11 +496,10 @@ static int store_names(struct dc_entry *e, struct dc_view *view, struct dc_obser
                                 dc_json_text_or_empty(s->claim, "metadata.name"), source);
     else
         ok = learn_from_temporary_pvc(e, s->temporary_pvc);
-    enum dc_kube_kind kind;
     s->source_ns =
         s->claim ? dc_source_namespace(s->claim, view->config->volumes_ns) : dc_text(e->ns);
-    if (ok && dc_source_kind(s->claim, &kind))
-        s->source = dc_view_get(view, kind, s->source_ns, source);
+    if (ok)
+        s->source = dc_find_source(view, s->source_ns, s->claim);
     if (s->source)
         dc_entry_reset_if_source_changed(e, s->source,
                                          get_annotation(s->claim, DC_ANNOTATION_RETRY));

@@ -251,8 +251,7 @@ static bool references_origin(struct dc_view *view, const json_t *u, const char 
 {
     const char *ns = dc_source_namespace(u, view->config->volumes_ns);
     const char *clone = dc_claim_source_name(u);
-    const json_t *source =
-        dc_json_at(dc_view_get(view, DC_KUBE_CLONE, ns, clone), "spec.source");
+    const json_t *source = dc_json_at(dc_find_source(view, ns, u), "spec.source");
     const char *of = dc_json_str(source, "namespace");
     const char *name = dc_json_text_or_empty(source, "name");
     bool snapshot = dc_json_text_is(source, "kind", "VolumeSnapshot");

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(velero CONVERSION
-    SOURCES api_client.c related_objects.c restore.c service.c
+    SOURCES api_client.c related_objects.c restore.c service.c verdict.c
     LINK decant_base decant_runtime decant_rpc PkgConfig::OPENSSL_SSL)
 
 # It runs in Velero's container, which has other libraries, or none: linked statically, but for sanitizers.

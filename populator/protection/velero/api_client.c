@@ -17,10 +17,14 @@
 #include "base/crypto/pem.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"
+#include "kube/object.h"
+#include "runtime/crd_owner.h"
+#include "runtime/names.h"
+#include "velero/related_objects.h"
 
 #define TIMEOUT_S 10
-/* Ample: a PVC has one PodVolumeBackup of about 2 KiB per retained backup. */
-#define ANSWER_MAX (4u << 20)
+/* The longest answer lists the PVs of one restore, with about 3 KiB for each. */
+#define ANSWER_MAX (32u << 20)
 #define TOKEN_MAX  65536
 
 static void free_context_at(SSL_CTX **ctx)
@@ -155,26 +159,6 @@ static int read_list(const struct dc_velero_account *a, const char *path, json_t
 
 /* --- Queries --- */
 
-bool dc_velero_has_files(const json_t *list, const char *backup)
-{
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach (json_object_get(list, "items"), i, item)
-        if (dc_json_text_is(item, "spec.tags.backup", backup))
-            return true;
-    return false;
-}
-
-bool dc_velero_has_volume(const json_t *list)
-{
-    const json_t *volume = json_array_get(json_object_get(list, "items"), 0);
-    bool goes = dc_json_text_is(volume, "status.phase", "Released") &&
-                dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Delete");
-
-    return volume && !goes && !dc_json_is_deleting(volume);
-}
-
 /*
  * Lists the path formed by the four strings. `ns` and `value` are untrusted, and are escaped.
  */
@@ -198,16 +182,21 @@ static int check_account(const struct dc_velero_account *account, struct dc_err 
     return 0;
 }
 
+static int list_claim(const struct dc_velero_account *account, const char *ns, const char *name,
+                      json_t **ret, struct dc_err *err)
+{
+    return read_selected(account, "/api/v1/namespaces/", ns,
+                         "/persistentvolumeclaims?fieldSelector=metadata.name%3D", name, ret,
+                         err);
+}
+
 int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *claim,
                          json_t **ret, struct dc_err *err)
 {
     dc_autojson json_t *list = NULL;
 
     if (check_account(account, err) != 0 ||
-        read_selected(account, "/api/v1/namespaces/",
-                      dc_json_text_or_empty(claim, "metadata.namespace"),
-                      "/persistentvolumeclaims?fieldSelector=metadata.name%3D",
-                      dc_json_text_or_empty(claim, "metadata.name"), &list, err) != 0)
+        list_claim(account, dc_namespace(claim), dc_name(claim), &list, err) != 0)
         return -1;
     *ret = json_incref(json_array_get(json_object_get(list, "items"), 0));
     if (*ret) /* List items have no `kind` field. */
@@ -234,23 +223,80 @@ int dc_velero_read_volume(const struct dc_velero_account *account, const json_t 
     return 0;
 }
 
-int dc_velero_find_data_origin(const struct dc_velero_account *account,
-                               const json_t *from_backup, const json_t *restore,
-                               enum dc_velero_data *ret, struct dc_err *err)
+static bool has_items(const json_t *list)
 {
-    dc_autojson json_t *files = NULL, *volumes = NULL;
+    return json_array_size(json_object_get(list, "items")) > 0;
+}
 
-    if (check_account(account, err) != 0)
+/*
+ * Lists the PVC's former PV or, if that is not its own any more, the PVs of this restore: Velero
+ * may have restored it from a native snapshot under another name.
+ */
+static int read_volumes(const struct dc_velero_account *account, struct dc_velero_facts *f,
+                        struct dc_err *err)
+{
+    const char *restore = dc_name(f->restore);
+    const bool fits_label = strlen(restore) < DC_LABEL_SIZE;
+    dc_autojson json_t *former = NULL, *restored = NULL;
+
+    if (list_volume(account, f->from_backup, &former, err) != 0)
         return -1;
-    if (read_selected(account, "/apis/velero.io/v1/namespaces/",
-                      dc_json_text_or_empty(restore, "metadata.namespace"),
-                      "/podvolumebackups?labelSelector=velero.io%2Fpvc-uid%3D",
-                      dc_json_text_or_empty(from_backup, "metadata.uid"), &files, err) != 0 ||
-        list_volume(account, from_backup, &volumes, err) != 0)
+
+    json_t *volumes = json_object_get(former, "items");
+    if (dc_json_str(f->claim, "spec.volumeName") &&
+        !dc_json_find(volumes, "spec.claimRef.namespace",
+                      dc_velero_target_namespace(f->from_backup, f->restore)) &&
+        read_selected(account,
+                      "/api/v1/persistentvolumes?labelSelector=velero.io%2Frestore-name", "",
+                      fits_label ? "%3D" : "", fits_label ? restore : "", &restored, err) != 0)
         return -1;
-    if (dc_velero_has_files(files, dc_json_text_or_empty(restore, "spec.backupName")))
-        *ret = DC_VELERO_FILES;
-    else
-        *ret = dc_velero_has_volume(volumes) ? DC_VELERO_VOLUME : DC_VELERO_NO_DATA;
+    if (has_items(restored) &&
+        json_array_extend(volumes, json_object_get(restored, "items")) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of PVs");
+    f->volumes = json_incref(volumes);
     return 0;
+}
+
+/* CDI would ignore Decant's annotations, and populate the PVC from its source. */
+static int check_source_served(const struct dc_velero_account *account,
+                               struct dc_velero_facts *f, struct dc_err *err)
+{
+    const struct dc_kube_resource *r = dc_velero_source_resource(f->from_backup);
+    dc_autojson json_t *list = NULL;
+
+    if (r && read_selected(account,
+                           "/apis/apiextensions.k8s.io/v1/"
+                           "customresourcedefinitions?fieldSelector=metadata.name%3D",
+                           r->plural, ".", r->group, &list, err) != 0)
+        return -1;
+
+    const json_t *crd = json_array_get(json_object_get(list, "items"), 0);
+    f->is_source_served = crd && (!dc_references_cdi_source(f->from_backup) ||
+                                  dc_is_our_crd(DC_KUBE_IMPORTSOURCE, crd));
+    return 0;
+}
+
+int dc_velero_read_facts(const struct dc_velero_account *account, struct dc_velero_facts *f,
+                         struct dc_err *err)
+{
+    dc_autojson json_t *claims = NULL, *files = NULL;
+
+    if (check_account(account, err) != 0 ||
+        list_claim(account, dc_velero_target_namespace(f->from_backup, f->restore),
+                   dc_name(f->from_backup), &claims, err) != 0)
+        return -1;
+    f->existing = json_incref(json_array_get(json_object_get(claims, "items"), 0));
+    if (read_selected(account, "/apis/velero.io/v1/namespaces/", dc_namespace(f->restore),
+                      "/podvolumebackups?labelSelector=velero.io%2Fpvc-uid%3D",
+                      dc_uid(f->from_backup), &files, err) != 0)
+        return -1;
+    f->file_backups = json_incref(json_object_get(files, "items"));
+    return read_volumes(account, f, err) != 0 ? -1 : check_source_served(account, f, err);
+}
+
+void dc_velero_facts_done(struct dc_velero_facts *f)
+{
+    json_decref(f->existing);
+    json_decref(f->file_backups);
+    json_decref(f->volumes);
 }

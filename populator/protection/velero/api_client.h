@@ -8,7 +8,7 @@
 
 #include "base/text/json.h"
 #include "decant/err.h"
-#include "velero/restore.h"
+#include "velero/verdict.h"
 
 /* The API server's address, and the credentials of Velero's ServiceAccount. */
 struct dc_velero_account {
@@ -22,12 +22,12 @@ struct dc_velero_account {
 struct dc_velero_account dc_velero_account_of_pod(void);
 
 /*
- * Finds where a restored PVC's data comes from: DC_VELERO_FILES, DC_VELERO_VOLUME or
- * DC_VELERO_NO_DATA. On failure, *ret is unchanged.
+ * Completes `f`, whose first three fields are set. After a failure, the remaining facts are
+ * unknown. Free them with dc_velero_facts_done() in either case.
  */
-int dc_velero_find_data_origin(const struct dc_velero_account *account,
-                               const json_t *from_backup, const json_t *restore,
-                               enum dc_velero_data *ret, struct dc_err *err);
+int dc_velero_read_facts(const struct dc_velero_account *account, struct dc_velero_facts *f,
+                         struct dc_err *err);
+void dc_velero_facts_done(struct dc_velero_facts *f);
 
 /* Reads the live PVC. *ret is NULL if it does not exist. */
 int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *claim,
@@ -36,8 +36,3 @@ int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *
 /* Reads the PV that the PVC references. *ret is NULL if it does not exist. */
 int dc_velero_read_volume(const struct dc_velero_account *account, const json_t *claim,
                           json_t **ret, struct dc_err *err);
-
-/* Returns true if a PodVolumeBackup in the list belongs to this backup. */
-bool dc_velero_has_files(const json_t *list, const char *backup);
-/* Returns true if the list has a PV that is not about to be deleted. */
-bool dc_velero_has_volume(const json_t *list);

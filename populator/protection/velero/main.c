@@ -120,8 +120,12 @@ static int serve_on(const char *endpoint, struct dc_velero_plugin *plugin, const
 static int run_plugin(char **argv)
 {
     static const struct dc_log_writer writer = {.line = write_hclog_line};
-    struct dc_velero_plugin plugin = {
-        .command = argv[0], .account = dc_velero_account_of_pod(), .stop = stop_process};
+    dc_autojson json_t *failed_claims = json_object();
+    struct dc_velero_plugin plugin = {.command = argv[0],
+                                      .account = dc_velero_account_of_pod(),
+                                      .stop = stop_process,
+                                      .failed_claims = failed_claims,
+                                      .lock = PTHREAD_MUTEX_INITIALIZER};
     const char *parent = getenv("PLUGIN_UNIX_SOCKET_DIR");
     struct dc_err err = {0};
     sigset_t stop;

@@ -28,13 +28,19 @@ static const char *ns_of(const json_t *object)
 
 /* --- PVCs --- */
 
+/* Requires a UID, because a user may name an Import "datavolume-fedora". */
+static bool is_prefix_and_uid(const char *name, const char *prefix)
+{
+    const size_t len = strlen(prefix), uid = 36;
+
+    return strncmp(name, prefix, len) == 0 && strlen(name + len) == uid &&
+           strspn(name + len, "0123456789abcdef-") == uid;
+}
+
 bool dc_velero_is_temporary_source(const char *name)
 {
-    const size_t prefix = strlen(DC_DATAVOLUME_SOURCE_PREFIX), uid = 36;
-
-    /* Require a UID, because a user may name an Import "datavolume-fedora". */
-    return strncmp(name, DC_DATAVOLUME_SOURCE_PREFIX, prefix) == 0 &&
-           strlen(name + prefix) == uid && strspn(name + prefix, "0123456789abcdef-") == uid;
+    return is_prefix_and_uid(name, DC_DATAVOLUME_SOURCE_PREFIX) ||
+           is_prefix_and_uid(name, DC_CLAIM_SOURCE_PREFIX);
 }
 
 const char *dc_velero_datavolume_of(const json_t *claim)
@@ -45,36 +51,50 @@ const char *dc_velero_datavolume_of(const json_t *claim)
     return name && dc_json_text_is(claim, "metadata.name", name) ? name : NULL;
 }
 
-json_t *dc_velero_source_of(const json_t *claim)
+bool dc_velero_is_managed_by_decant(const json_t *object)
 {
-    static const char *const kinds[][2] = {
-        {"Import", "imports"}, {"Clone", "clones"}, {"Upload", "uploads"}};
-    const char *ns = dc_json_str(claim, "spec.dataSourceRef.namespace");
+    return dc_json_find(dc_json_at(object, "metadata.managedFields"), "manager",
+                        DC_CONTROLLER) != NULL;
+}
 
-    if (!dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP))
-        return NULL;
-    for (size_t i = 0; i < DC_LEN(kinds); i++)
-        if (dc_json_text_is(claim, "spec.dataSourceRef.kind", kinds[i][0]))
-            return json_pack("{ss ss ss ss}", "group", DC_KUBE_GROUP, "resource", kinds[i][1],
-                             "namespace", ns ? ns : ns_of(claim), "name",
-                             dc_json_text_or_empty(claim, "spec.dataSourceRef.name"));
+/* After a restore, a DataVolume's PVC references a VolumeSnapshot or nothing. */
+bool dc_velero_is_ours(const json_t *claim)
+{
+    return dc_json_text_is(claim, "kind", "PersistentVolumeClaim") &&
+           (dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP) ||
+            (dc_references_cdi_source(claim) &&
+             dc_json_annotation(claim, DC_ANNOTATION_TRANSLATED)) ||
+            (dc_velero_datavolume_of(claim) && dc_velero_is_managed_by_decant(claim)));
+}
+
+const struct dc_kube_resource *dc_velero_source_resource(const json_t *claim)
+{
+    static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT,      DC_KUBE_CLONE,
+                                              DC_KUBE_UPLOAD,      DC_KUBE_IMPORTSOURCE,
+                                              DC_KUBE_CLONESOURCE, DC_KUBE_UPLOADSOURCE};
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++) {
+        const struct dc_kube_resource *r = dc_kube_resource(kinds[i]);
+
+        if (dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", r->group) &&
+            dc_json_text_is(claim, "spec.dataSourceRef.kind", r->kind))
+            return r;
+    }
     return NULL;
 }
 
 static bool add_pvc_dependencies(const json_t *claim, json_t *list)
 {
-    json_t *source = dc_velero_source_of(claim);
+    const struct dc_kube_resource *r = dc_velero_source_resource(claim);
+    const char *name = dc_json_text_or_empty(claim, "spec.dataSourceRef.name");
+    const char *ns = dc_json_str(claim, "spec.dataSourceRef.namespace");
 
-    if (!source)
+    if (!dc_velero_is_ours(claim))
         return true;
-    if (!add_object(list, "cdi.kubevirt.io", "datavolumes", ns_of(claim),
-                    dc_velero_datavolume_of(claim)))
-        return false;
-    if (dc_velero_is_temporary_source(dc_json_text_or_empty(source, "name"))) {
-        json_decref(source);
-        return true;
-    }
-    return json_array_append_new(list, source) == 0;
+    return add_object(list, "cdi.kubevirt.io", "datavolumes", ns_of(claim),
+                      dc_velero_datavolume_of(claim)) &&
+           (!r || dc_velero_is_temporary_source(name) ||
+            add_object(list, r->group, r->plural, ns ? ns : ns_of(claim), name));
 }
 
 static bool add_datavolume_dependencies(const json_t *dv, json_t *list)

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #include "base/text/json.h"
+#include "kube/resource.h"
 
 /*
  * Lists the objects needed to populate or use this one, such as a PVC's source or an Import's
@@ -14,11 +15,12 @@
  * unrelated to Decant. Returns NULL if out of memory.
  */
 json_t *dc_velero_list_related(const json_t *object);
-/*
- * Returns a PVC's dataSourceRef as {"group", "resource", "namespace", "name"}, or NULL if it is
- * not a Decant source or if out of memory.
- */
-json_t *dc_velero_source_of(const json_t *claim);
+/* Returns the kind of the PVC's source, or NULL unless Decant can populate from it. */
+const struct dc_kube_resource *dc_velero_source_resource(const json_t *claim);
+/* Returns true if the object is a PVC that Decant populates. */
+bool dc_velero_is_ours(const json_t *claim);
+/* Returns true if Decant rather than CDI has written to the object. */
+bool dc_velero_is_managed_by_decant(const json_t *object);
 
 /*
  * Returns true for the name of a temporary source that exists only while a DataVolume is being

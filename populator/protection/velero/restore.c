@@ -1,24 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * velero/restore.c - adjusts PVCs and DataVolumes for a Velero restore, and skips one-time
- * objects.
- */
+/* velero/restore.c - changes PVCs and DataVolumes on their way into and out of a backup. */
 #include "velero/restore.h"
 
 #include <string.h>
 
-#include "base/num.h"
-#include "kube/resource.h"
-#include "runtime/names.h"
+#include "base/text/buf.h"
+#include "kube/object.h"
+#include "runtime/storage/restored_claim.h"
 #include "velero/related_objects.h"
-
-/*
- * The selector label of a PVC whose PV the data mover creates. See Velero's
- * pkg/apis/velero/v1/labels_annotations.go.
- */
-#define MOVED_LABEL "velero.io/dynamic-pv-restore"
-/* This annotation makes a DataVolume adopt a restored PVC. */
-#define POPULATED_FOR "cdi.kubevirt.io/storage.populatedFor"
 
 /* The annotation that saves a backed-up PVC's dataSourceRef as JSON. */
 #define SOURCE_ANNOTATION DC_PREFIX "source-in-backup"
@@ -56,7 +45,8 @@ bool dc_velero_save_source(json_t *claim, const json_t *live)
 {
     dc_autofree char *text = dc_json_text(dc_json_at(live, "spec.dataSourceRef"));
 
-    return text && annotate(claim, SOURCE_ANNOTATION, text);
+    return !dc_json_at(live, "spec.dataSourceRef") ||
+           (text && annotate(claim, SOURCE_ANNOTATION, text));
 }
 
 bool dc_velero_annotate_unpopulated(json_t *claim)
@@ -75,53 +65,6 @@ void dc_velero_restore_source(json_t *claim, json_t *from_backup)
                                   source);
     (void)json_object_del(dc_json_at(claim, "metadata.annotations"), SOURCE_ANNOTATION);
     (void)json_object_del(dc_json_at(claim, "metadata.annotations"), UNPOPULATED_ANNOTATION);
-}
-
-bool dc_velero_is_ours(const json_t *from_backup)
-{
-    return dc_json_text_is(from_backup, "kind", "PersistentVolumeClaim") &&
-           dc_json_text_is(from_backup, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP);
-}
-
-static bool had_volume(const json_t *from_backup)
-{
-    return dc_json_text_is(from_backup, "status.phase", "Bound");
-}
-
-enum dc_velero_data dc_velero_data_of(const json_t *claim, const json_t *from_backup)
-{
-    if (!had_volume(from_backup))
-        return DC_VELERO_NO_DATA;
-    if (json_object_get(dc_json_at(claim, "spec.selector.matchLabels"), MOVED_LABEL))
-        return DC_VELERO_MOVED;
-    if (dc_json_text_is(claim, "spec.dataSource.kind", "VolumeSnapshot"))
-        return DC_VELERO_SNAPSHOT;
-    return DC_VELERO_UNKNOWN;
-}
-
-struct dc_velero_plan dc_velero_plan_claim(const json_t *from_backup, enum dc_velero_data data)
-{
-    switch (data) {
-    case DC_VELERO_SNAPSHOT:
-        return (struct dc_velero_plan){DC_VELERO_LEAVE, "its data are in a VolumeSnapshot"};
-    case DC_VELERO_VOLUME:
-        return (struct dc_velero_plan){DC_VELERO_KEEP, "its PersistentVolume exists"};
-    case DC_VELERO_UNKNOWN:
-        return (struct dc_velero_plan){DC_VELERO_KEEP, "the cluster has no record of its data"};
-    case DC_VELERO_MOVED:
-        return (struct dc_velero_plan){DC_VELERO_WITHOUT_SOURCE,
-                                       "Velero's data mover fills its volume"};
-    case DC_VELERO_FILES:
-        return (struct dc_velero_plan){DC_VELERO_WITHOUT_SOURCE,
-                                       "Velero copies its files into an empty volume"};
-    case DC_VELERO_NO_DATA:
-        break;
-    }
-    if (dc_velero_datavolume_of(from_backup))
-        return (struct dc_velero_plan){
-            DC_VELERO_SKIP, "its data is not in the backup: its DataVolume creates it again"};
-    return (struct dc_velero_plan){
-        DC_VELERO_FILL, "its data is not in the backup: it is filled from its source again"};
 }
 
 /*
@@ -155,20 +98,16 @@ static void drop_source(json_t *claim)
 static bool put_source(json_t *claim, const json_t *from_backup)
 {
     json_t *spec = json_object_get(claim, "spec");
+    json_t *source = dc_json_at(from_backup, "spec.dataSourceRef");
 
     (void)json_object_del(spec, "dataSource");
-    return json_object_set(spec, "dataSourceRef",
-                           dc_json_at(from_backup, "spec.dataSourceRef")) == 0;
+    return !source || json_object_set(spec, "dataSourceRef", source) == 0;
 }
 
-/*
- * Removes a finalizer of ours, which would block deletion in a cluster without Decant. Returns
- * true if it was present.
- */
-static bool drop_finalizer(json_t *object, const char *finalizer)
+/* Removes a finalizer of ours, which would block deletion in a cluster without Decant. */
+static void drop_finalizer(json_t *object, const char *finalizer)
 {
     json_t *list = dc_json_at(object, "metadata.finalizers");
-    size_t before = json_array_size(list);
 
     for (size_t i = json_array_size(list); i-- > 0;) {
         const char *name = json_string_value(json_array_get(list, i));
@@ -176,7 +115,71 @@ static bool drop_finalizer(json_t *object, const char *finalizer)
         if (name && strcmp(name, finalizer) == 0)
             (void)json_array_remove(list, i);
     }
-    return json_array_size(list) < before;
+}
+
+static void remove_annotation(json_t *object, const char *key)
+{
+    (void)json_object_del(dc_json_at(object, "metadata.annotations"), key);
+}
+
+/* Removes what describes the volume that the PVC had, and asks for a warning. */
+static bool prepare_population(json_t *claim, const json_t *from_backup)
+{
+    (void)json_object_del(json_object_get(claim, "spec"), "volumeName");
+    if (!dc_json_text_is(from_backup, "status.phase", "Bound"))
+        return true;
+    if (dc_has_implicit_source(claim))
+        remove_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
+    remove_annotation(claim, DC_PROTECTION_GROUP "/lineage");
+    return annotate(claim, DC_ANNOTATION_HAD_DATA, "true");
+}
+
+/*
+ * A PV from an earlier restore lacks Decant's record of its source, so it is accepted by name.
+ * Velero may still discard the PV, in which case the PVC must get a warning.
+ */
+static bool prepare_binding(json_t *claim, const json_t *from_backup)
+{
+    const char *volume = dc_json_str(claim, "spec.volumeName");
+
+    if (dc_has_implicit_source(claim))
+        remove_annotation(claim, DC_ANNOTATION_RECOVER_FROM);
+    if (!volume || dc_json_annotation(from_backup, UNPOPULATED_ANNOTATION))
+        return true;
+    return annotate(claim, DC_ANNOTATION_ACCEPT_VOLUME, volume) &&
+           annotate(claim, DC_ANNOTATION_HAD_DATA, "true");
+}
+
+static bool annotate_snapshot(json_t *claim)
+{
+    dc_autofree char *from = dc_asprintf(DC_RECOVER_SNAPSHOT "%s",
+                                         dc_json_text_or_empty(claim, "spec.dataSource.name"));
+
+    return from && annotate(claim, DC_ANNOTATION_RECOVER_FROM, from);
+}
+
+static bool set_data_origin(json_t *claim, const json_t *from_backup,
+                            enum dc_velero_verdict verdict)
+{
+    switch (verdict) {
+    case DC_VELERO_FILL:
+        return put_source(claim, from_backup) && prepare_population(claim, from_backup);
+    case DC_VELERO_KEEP:
+        return put_source(claim, from_backup) && prepare_binding(claim, from_backup);
+    case DC_VELERO_FROM_SNAPSHOT:
+        return annotate_snapshot(claim) && put_source(claim, from_backup);
+    case DC_VELERO_EMPTY:
+        return annotate(claim, DC_ANNOTATION_RECOVER_FROM, DC_RECOVER_EMPTY) &&
+               put_source(claim, from_backup);
+    case DC_VELERO_WITHOUT_SOURCE:
+        drop_source(claim);
+        break;
+    case DC_VELERO_FAIL:
+    case DC_VELERO_SKIP:
+    case DC_VELERO_LEAVE:
+        break;
+    }
+    return true;
 }
 
 bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
@@ -184,59 +187,27 @@ bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
 {
     const char *datavolume = dc_velero_datavolume_of(from_backup);
 
-    (void)drop_finalizer(claim, DC_CLAIM_FINALIZER);
-    if (verdict == DC_VELERO_WITHOUT_SOURCE)
-        drop_source(claim);
-    if (verdict == DC_VELERO_FILL)
-        (void)json_object_del(json_object_get(claim, "spec"), "volumeName");
-    if ((verdict == DC_VELERO_FILL || verdict == DC_VELERO_KEEP) &&
-        !put_source(claim, from_backup))
-        return false;
-    return !datavolume || dc_json_annotation(from_backup, UNPOPULATED_ANNOTATION) ||
-           annotate(claim, POPULATED_FOR, datavolume);
+    drop_finalizer(claim, DC_CLAIM_FINALIZER);
+    return set_data_origin(claim, from_backup, verdict) &&
+           (!datavolume || dc_json_annotation(from_backup, UNPOPULATED_ANNOTATION) ||
+            annotate(claim, DC_ANNOTATION_CDI_POPULATED_FOR, datavolume));
 }
 
-/* --- Other objects --- */
+/* --- DataVolumes --- */
 
-/* Returns true if Decant rather than CDI has managed the DataVolume. */
-static bool is_served_by_decant(const json_t *datavolume)
+/*
+ * Earlier restores and KubeVirt's plugin set prePopulated, which makes a DataVolume wait for its
+ * PVC. A PVC that the DataVolume creates inherits DC_ANNOTATION_HAD_DATA.
+ */
+bool dc_velero_change_datavolume(json_t *datavolume, const json_t *from_backup,
+                                 bool has_failed_claim)
 {
-    return dc_json_find(dc_json_at(datavolume, "metadata.managedFields"), "manager",
-                        DC_CONTROLLER) != NULL;
-}
-
-bool dc_velero_change_datavolume(json_t *datavolume)
-{
-    if (!dc_json_text_is(datavolume, "kind", "DataVolume"))
-        return false;
-    bool released = drop_finalizer(datavolume, DC_DATAVOLUME_FINALIZER);
-    bool fills = is_served_by_decant(datavolume) &&
-                 json_object_del(dc_json_at(datavolume, "metadata.annotations"),
-                                 DC_ANNOTATION_CDI_PRE_POPULATED) == 0;
-
-    return released || fills;
-}
-
-struct dc_velero_plan dc_velero_plan_object(const json_t *from_backup)
-{
-    static const struct {
-        const char *group, *kind, *why;
-    } skipped[] = {
-        {DC_KUBE_GROUP, "Population", "Decant creates it for the claim"},
-        {DC_PROTECTION_GROUP, "VolumeExport", "an export lasts for hours: create another one"},
-        {DC_PROTECTION_GROUP, "WorkloadRestore", "it would replace volumes once more"},
-        {DC_PROTECTION_GROUP, "WorkloadSnapshot",
-         "it would be taken again, with what is in the volumes now"},
-    };
-    const char *version = dc_json_text_or_empty(from_backup, "apiVersion");
-
-    if (dc_velero_is_temporary_source(dc_json_text_or_empty(from_backup, "metadata.name")) &&
-        strncmp(version, DC_KUBE_GROUP, strlen(DC_KUBE_GROUP)) == 0)
-        return (struct dc_velero_plan){DC_VELERO_SKIP, "Decant creates it for the DataVolume"};
-    for (size_t i = 0; i < DC_LEN(skipped); i++)
-        if (dc_json_text_is(from_backup, "kind", skipped[i].kind) &&
-            strncmp(version, skipped[i].group, strlen(skipped[i].group)) == 0 &&
-            !dc_json_at(from_backup, "spec.schedule"))
-            return (struct dc_velero_plan){DC_VELERO_SKIP, skipped[i].why};
-    return (struct dc_velero_plan){DC_VELERO_LEAVE, "nothing to change"};
+    drop_finalizer(datavolume, DC_DATAVOLUME_FINALIZER);
+    if (has_failed_claim)
+        return annotate(datavolume, DC_ANNOTATION_CDI_PRE_POPULATED, dc_name(datavolume));
+    if (!dc_velero_is_managed_by_decant(datavolume))
+        return true;
+    remove_annotation(datavolume, DC_ANNOTATION_CDI_PRE_POPULATED);
+    return !dc_json_text_is(from_backup, "status.phase", "Succeeded") ||
+           annotate(datavolume, DC_ANNOTATION_HAD_DATA, "true");
 }

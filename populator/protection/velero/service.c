@@ -7,6 +7,7 @@
  */
 #include "velero/service.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -272,32 +273,61 @@ static int restore_applies_to(void *service, struct dc_rpc_call *call,
     return select_resources(restored, DC_LEN(restored), &r->resourceselector, err);
 }
 
-/*
- * If the API server cannot be asked, the PVC is restored with its source, so that it can still
- * be populated.
- */
-static struct dc_velero_plan plan_claim(const struct dc_velero_plugin *p, const json_t *claim,
-                                        const json_t *from_backup, const json_t *restore)
-{
-    enum dc_velero_data data = dc_velero_data_of(claim, from_backup);
-    struct dc_err err = {0};
+/* Fits a UID, a namespace and a name. */
+#define CLAIM_KEY_SIZE 384
 
-    if (data == DC_VELERO_UNKNOWN &&
-        dc_velero_find_data_origin(&p->account, from_backup, restore, &data, &err) != 0)
-        dc_log_err(DC_LOG_WARN, "velero", "cannot ask where the data of a claim is", &err,
-                   NULL);
-    return dc_velero_plan_claim(from_backup, data);
+/* A DataVolume has the same key as its PVC. */
+static const char *format_claim_key(const json_t *object, const json_t *restore,
+                                    char ret[CLAIM_KEY_SIZE])
+{
+    (void)snprintf(ret, CLAIM_KEY_SIZE, "%s/%s/%s", dc_uid(restore), dc_namespace(object),
+                   dc_name(object));
+    return ret;
 }
 
-static int restore_claim(const struct dc_velero_plugin *p, json_t *claim,
-                         const json_t *from_backup, const json_t *restore,
-                         Generated__RestoreItemActionExecuteResponse *r, struct dc_err *err)
+static int fail_claim(struct dc_velero_plugin *p, const struct dc_velero_facts *f,
+                      const char *why, struct dc_err *err)
 {
-    struct dc_velero_plan plan = plan_claim(p, claim, from_backup, restore);
+    char key[CLAIM_KEY_SIZE];
 
+    pthread_mutex_lock(&p->lock);
+    (void)dc_json_put(p->failed_claims, format_claim_key(f->from_backup, f->restore, key),
+                      json_true());
+    pthread_mutex_unlock(&p->lock);
+    return dc_fail(err, DC_PRECONDITION, 0, "the PVC is not restored: %s", why);
+}
+
+static bool has_failed_claim(struct dc_velero_plugin *p, const json_t *datavolume,
+                             const json_t *restore)
+{
+    char key[CLAIM_KEY_SIZE];
+
+    pthread_mutex_lock(&p->lock);
+    const bool has_failed =
+        json_object_get(p->failed_claims, format_claim_key(datavolume, restore, key)) != NULL;
+    pthread_mutex_unlock(&p->lock);
+    return has_failed;
+}
+
+static int restore_claim(struct dc_velero_plugin *p, json_t *claim, const json_t *from_backup,
+                         const json_t *restore, Generated__RestoreItemActionExecuteResponse *r,
+                         struct dc_err *err)
+{
+    DC_AUTO(dc_velero_facts_done)
+    struct dc_velero_facts facts = {
+        .claim = claim, .from_backup = from_backup, .restore = restore};
+    struct dc_err why = {0};
+
+    if (dc_velero_read_facts(&p->account, &facts, &why) != 0)
+        dc_log_err(DC_LOG_WARN, "velero", "cannot ask where the data of a claim is", &why,
+                   NULL);
+
+    const struct dc_velero_plan plan = dc_velero_plan_claim(&facts);
+    if (plan.verdict == DC_VELERO_FAIL)
+        return fail_claim(p, &facts, plan.why, err);
     r->skiprestore = plan.verdict == DC_VELERO_SKIP;
-    log_object(DC_LOG_INFO, r->skiprestore ? "not restored" : "restored", from_backup,
-               plan.why);
+    log_object(r->skiprestore || plan.verdict == DC_VELERO_FILL ? DC_LOG_WARN : DC_LOG_INFO,
+               r->skiprestore ? "not restored" : "restored", from_backup, plan.why);
     if (!dc_velero_change_claim(claim, from_backup, plan.verdict))
         return dc_fail(err, DC_NO_MEMORY, 0, "claim");
     if (plan.verdict == DC_VELERO_FILL) {
@@ -326,8 +356,11 @@ static int restore_object(void *service, struct dc_rpc_call *call, const Protobu
     dc_velero_restore_source(object, from_backup);
     if (dc_velero_is_ours(from_backup))
         return restore_claim(service, object, from_backup, restore, r, err);
-    if (dc_velero_change_datavolume(object))
-        return put_object(object, &r->item, err);
+    if (dc_json_text_is(object, "kind", "DataVolume"))
+        return dc_velero_change_datavolume(object, from_backup,
+                                           has_failed_claim(service, from_backup, restore))
+                   ? put_object(object, &r->item, err)
+                   : dc_fail(err, DC_NO_MEMORY, 0, "DataVolume");
 
     struct dc_velero_plan plan = dc_velero_plan_object(from_backup);
     r->skiprestore = plan.verdict == DC_VELERO_SKIP;

@@ -4,11 +4,10 @@
 
 #include <string.h>
 
-#include "runtime/names.h"
+#include "runtime/storage/restored_claim.h"
 
-#define LABEL_VELERO_RESTORE "velero.io/restore-name"
-#define FINALIZER_PREFIX     DC_PROTECTION_GROUP "/"
-#define REASON               "RestoredObject"
+#define FINALIZER_PREFIX DC_PROTECTION_GROUP "/"
+#define REASON           "RestoredObject"
 
 #define NOT_REPEATED                                                                          \
     "this object was recreated from a backup or a saved manifest, so Decant does not run it " \
@@ -41,8 +40,11 @@ static const char *get_original_uid(const json_t *object)
 static bool was_applied_from_saved_object(const json_t *object)
 {
     const char *text = dc_json_annotation(object, DC_ANNOTATION_MANIFEST);
-    dc_autojson json_t *manifest = text ? json_loads(text, 0, NULL) : NULL;
+    dc_autojson json_t *manifest = NULL;
+    struct dc_err ignored = {0};
 
+    if (text)
+        (void)dc_json_parse(text, strlen(text), &manifest, &ignored);
     return dc_uid(manifest)[0] && !dc_json_is_same_object(manifest, object);
 }
 
@@ -59,8 +61,7 @@ bool dc_is_restored_object(const json_t *object)
         return uid && strcmp(uid, dc_uid(object)) != 0;
     /* Releases up to 0.4.0 wrote no annotation, so look for traces of the restoring tool. */
     return (started || !dc_json_at(object, "status.phase")) &&
-           (dc_json_label(object, LABEL_VELERO_RESTORE) ||
-            was_applied_from_saved_object(object));
+           (dc_is_restored_by_velero(object) || was_applied_from_saved_object(object));
 }
 
 /* --- What may run --- */

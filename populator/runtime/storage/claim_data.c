@@ -44,9 +44,10 @@ static bool is_accepted(const json_t *claim)
  */
 static bool needs_volume(const json_t *claim)
 {
-    return dc_is_our_claim(claim) ||
-           (dc_json_at(claim, "spec.dataSourceRef") && !dc_json_at(claim, "spec.selector") &&
-            dc_json_annotation(claim, DC_ANNOTATION_BOUND_BY_CONTROLLER));
+    return dc_json_at(claim, "spec.dataSourceRef") &&
+           (dc_is_our_claim(claim) ||
+            (!dc_json_at(claim, "spec.selector") &&
+             dc_json_annotation(claim, DC_ANNOTATION_BOUND_BY_CONTROLLER)));
 }
 
 /*

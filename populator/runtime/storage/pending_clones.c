@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "runtime/names.h"
+#include "runtime/storage/restored_claim.h"
 
 const char *dc_source_key(const char *kind, const char *name, char ret[DC_SOURCE_KEY_SIZE])
 {
@@ -36,7 +37,10 @@ static void add_claim_key(const json_t *claim, struct dc_keys *ret)
 
     if (dc_json_text_is(claim, "status.phase", "Bound"))
         return;
-    if (dc_is_translated(claim))
+    if (dc_is_our_claim(claim) && dc_get_recovery_snapshot(claim))
+        dc_keys_add(ret, dc_namespace(claim),
+                    dc_source_key("VolumeSnapshot", dc_get_recovery_snapshot(claim), key));
+    else if (dc_is_translated(claim))
         dc_keys_add(
             ret, dc_namespace(claim),
             dc_source_key(dc_claim_source_kind(claim), dc_claim_source_name(claim), key));

@@ -360,6 +360,8 @@ static bool serve_probe(struct sim_call *call)
     Decant__V1alpha1__ProbeSourceResponse reply = DECANT__V1ALPHA1__PROBE_SOURCE_RESPONSE__INIT;
     struct dc_err err = {0};
 
+    if (req->source->kind_case != DECANT__V1ALPHA1__SOURCE__KIND_HTTP)
+        return false;
     if (!sim_bucket_is.released &&
         strstr(req->source->http->url, "/" DC_BACKUP_OWNER) == NULL &&
         strstr(req->source->http->url, "/" DC_BACKUP_MANIFESTS) == NULL) {

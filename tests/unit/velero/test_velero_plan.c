@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "velero/api_client.h"
+#include "runtime/storage/restored_claim.h"
 #include "velero/related_objects.h"
 #include "velero/restore.h"
 
@@ -25,8 +25,12 @@
 #define OBJECT(group, kind, name, spec)                                               \
     "{'apiVersion':'" group "/v1','kind':'" kind "','metadata':{'name':'" name "','n" \
     "amespace':'n'},'spec':{" spec "}}"
-#define OURS   "populator.cdi.kubevirt.io"
-#define SAFETY "protection.decant.dev"
+#define OURS "populator.cdi.kubevirt.io"
+#define CDI_SOURCE \
+    "'dataSourceRef':{'apiGroup':'cdi.kubevirt.io','kind':'VolumeImportSource','name':'i'}"
+#define NOTES(annotations) ",'annotations':{" annotations "}"
+#define HAD_DATA           "'" DC_ANNOTATION_HAD_DATA "':'true'"
+#define FROM(origin)       "'" DC_ANNOTATION_RECOVER_FROM "':'" origin "'"
 
 /* JSON with ' for ". */
 static json_t *parse(const char *text)
@@ -74,7 +78,12 @@ static void related_objects(void **state)
         {CLAIM(OF_DV, PASSING, "Bound"), "datavolumes.cdi.kubevirt.io n/c"},
         {CLAIM(OF_DV, IMPORT, "Bound"),
          "datavolumes.cdi.kubevirt.io n/c, imports." OURS " n/i"},
+        {CLAIM(OF_DV ",'managedFields':[{'manager':'decant-controller'}]", "", "Bound"),
+         "datavolumes.cdi.kubevirt.io n/c"},
+        {CLAIM(NOTES("'" DC_ANNOTATION_TRANSLATED "':'x'"), CDI_SOURCE, "Bound"),
+         "volumeimportsources.cdi.kubevirt.io n/i"},
         /* Not Decant's. */
+        {CLAIM(OF_DV, CDI_SOURCE, "Bound"), ""},
         {CLAIM("", "", "Bound"), ""},
         {CLAIM("", "'dataSourceRef':{'apiGroup':'x','kind':'Import','name':'i'}", "Bound"), ""},
         {OBJECT("apps", "Import", "i", "'http':{'secretRef':'s'}"), ""},
@@ -135,57 +144,6 @@ static void source_of_bound_claims(void **state)
     assert_null(dc_json_at(claim, "spec.dataSourceRef"));
 }
 
-/* Where its data come from, as far as the restored claim says it. */
-static void data_of_claims(void **state)
-{
-    static const struct {
-        const char *claim, *from_backup;
-        enum dc_velero_data want;
-    } cases[] = {
-        {CLAIM("", IMPORT, ""), CLAIM("", IMPORT, "Pending"), DC_VELERO_NO_DATA},
-        {CLAIM("", IMPORT ",'volumeName':'v'", ""), CLAIM("", IMPORT, "Bound"),
-         DC_VELERO_UNKNOWN},
-        {CLAIM("", "'dataSource':{'kind':'VolumeSnapshot','name':'s'}", ""),
-         CLAIM("", IMPORT, "Bound"), DC_VELERO_SNAPSHOT},
-        {CLAIM("", IMPORT ",'selector':{'matchLabels':{'velero.io/dynamic-pv-restore':'x'}}",
-               ""),
-         CLAIM("", IMPORT, "Bound"), DC_VELERO_MOVED},
-        {CLAIM("", IMPORT ",'selector':{'matchLabels':{'a':'x'}}", ""),
-         CLAIM("", IMPORT, "Bound"), DC_VELERO_UNKNOWN},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < DC_LEN(cases); i++) {
-        dc_autojson json_t *claim = parse(cases[i].claim), *from = parse(cases[i].from_backup);
-
-        assert_int_equal(dc_velero_data_of(claim, from), cases[i].want);
-    }
-}
-
-static void verdicts(void **state)
-{
-    static const struct {
-        enum dc_velero_data data;
-        enum dc_velero_verdict plain, of_datavolume;
-    } cases[] = {
-        {DC_VELERO_NO_DATA, DC_VELERO_FILL, DC_VELERO_SKIP},
-        {DC_VELERO_SNAPSHOT, DC_VELERO_LEAVE, DC_VELERO_LEAVE},
-        {DC_VELERO_MOVED, DC_VELERO_WITHOUT_SOURCE, DC_VELERO_WITHOUT_SOURCE},
-        {DC_VELERO_FILES, DC_VELERO_WITHOUT_SOURCE, DC_VELERO_WITHOUT_SOURCE},
-        {DC_VELERO_VOLUME, DC_VELERO_KEEP, DC_VELERO_KEEP},
-        {DC_VELERO_UNKNOWN, DC_VELERO_KEEP, DC_VELERO_KEEP},
-    };
-    dc_autojson json_t *plain = parse(CLAIM("", IMPORT, "Bound"));
-    dc_autojson json_t *of_datavolume = parse(CLAIM(OF_DV, PASSING, "Bound"));
-
-    (void)state;
-    for (size_t i = 0; i < DC_LEN(cases); i++) {
-        assert_int_equal(dc_velero_plan_claim(plain, cases[i].data).verdict, cases[i].plain);
-        assert_int_equal(dc_velero_plan_claim(of_datavolume, cases[i].data).verdict,
-                         cases[i].of_datavolume);
-    }
-}
-
 static void changes_of_claims(void **state)
 {
     /* As the API server stores it: dataSource is a copy. */
@@ -204,10 +162,20 @@ static void changes_of_claims(void **state)
         {DC_VELERO_WITHOUT_SOURCE, CLAIM(MANAGED, FILLED, ""), CLAIM("", FILLED, "Bound"),
          CLAIM(",'managedFields':[{'manager':'kubectl','fieldsV1':{'f:spec':{'f:size':{}}}}]",
                "'volumeName':'v','size':1", "")},
-        {DC_VELERO_FILL, CLAIM("", "'volumeName':'v'", ""), CLAIM("", FILLED, "Bound"),
-         CLAIM("", IMPORT, "")},
-        {DC_VELERO_KEEP, CLAIM("", FILLED, ""), CLAIM("", FILLED, "Bound"),
-         CLAIM("", IMPORT ",'volumeName':'v','size':1", "")},
+        {DC_VELERO_FILL,
+         CLAIM(NOTES(FROM("EmptyVolume") ",'protection.decant.dev/lineage':'x'"),
+               "'volumeName':'v'", ""),
+         CLAIM("", FILLED, "Bound"), CLAIM(NOTES(HAD_DATA), IMPORT, "")},
+        {DC_VELERO_FILL, CLAIM(NOTES(FROM("VolumeSnapshot/s")), "", ""),
+         CLAIM("", IMPORT, "Pending"), CLAIM(NOTES(FROM("VolumeSnapshot/s")), IMPORT, "")},
+        {DC_VELERO_KEEP, CLAIM(NOTES(FROM("EmptyVolume")), FILLED, ""),
+         CLAIM("", FILLED, "Bound"),
+         CLAIM(NOTES(HAD_DATA ",'" DC_ANNOTATION_ACCEPT_VOLUME "':'v'"),
+               IMPORT ",'volumeName':'v','size':1", "")},
+        {DC_VELERO_FROM_SNAPSHOT, CLAIM("", "'dataSource':{'name':'s'}", ""),
+         CLAIM("", FILLED, "Bound"), CLAIM(NOTES(FROM("VolumeSnapshot/s")), IMPORT, "")},
+        {DC_VELERO_EMPTY, CLAIM("", "", ""), CLAIM("", FILLED, "Bound"),
+         CLAIM(NOTES(FROM("EmptyVolume")), IMPORT, "")},
         {DC_VELERO_LEAVE, CLAIM("", "", ""), CLAIM(OF_DV, PASSING, "Bound"),
          CLAIM(",'annotations':{'cdi.kubevirt.io/storage.populatedFor':'c'}", "", "")},
     };
@@ -225,56 +193,33 @@ static void changes_of_claims(void **state)
     }
 }
 
-static void other_objects(void **state)
-{
-    static const struct {
-        const char *object;
-        enum dc_velero_verdict want;
-    } cases[] = {
-        {OBJECT(OURS, "Import", "i", ""), DC_VELERO_LEAVE},
-        {OBJECT(OURS, "Import", "datavolume-01234567-89ab-cdef-0123-456789abcdef", ""),
-         DC_VELERO_SKIP},
-        {OBJECT(OURS, "Population", "c", ""), DC_VELERO_SKIP},
-        {OBJECT(SAFETY, "VolumeExport", "e", ""), DC_VELERO_SKIP},
-        {OBJECT(SAFETY, "WorkloadRestore", "r", ""), DC_VELERO_SKIP},
-        {OBJECT(SAFETY, "WorkloadSnapshot", "s", ""), DC_VELERO_SKIP},
-        {OBJECT(SAFETY, "WorkloadSnapshot", "s", "'schedule':'@daily'"), DC_VELERO_LEAVE},
-        {OBJECT("other.dev", "WorkloadRestore", "r", ""), DC_VELERO_LEAVE},
-        {CLAIM("", "", "Bound"), DC_VELERO_LEAVE},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < DC_LEN(cases); i++) {
-        dc_autojson json_t *object = parse(cases[i].object);
-
-        assert_false(dc_velero_is_ours(object));
-        assert_int_equal(dc_velero_plan_object(object).verdict, cases[i].want);
-    }
-}
-
 static void datavolumes(void **state)
 {
-#define DATAVOLUME(kind, manager)                                          \
-    "{'kind':'" kind "','metadata':{'managedFields':[{'manager':'" manager \
-    "'}],'annotations':{'cdi.kubevirt.io/storage.prePopulated':'c'}}}"
+#define DATAVOLUME(manager, more) \
+    "{'metadata':{'name':'c','managedFields':[{'manager':'" manager "'}]" more "}}"
+#define WAITS NOTES("'cdi.kubevirt.io/storage.prePopulated':'c'")
     static const struct {
-        const char *object;
-        bool changed;
+        const char *object, *phase;
+        bool has_failed_claim;
+        const char *want;
     } cases[] = {
-        {DATAVOLUME("DataVolume", "decant-controller"), true},
-        {DATAVOLUME("DataVolume", "virt-cdi-controller"), false},
-        {DATAVOLUME("Import", "decant-controller"), false},
-        {"{'kind':'DataVolume','metadata':{'managedFields':[{'manager':'decant-controller'}]}}",
-         false},
-        {"{'kind':'DataVolume','metadata':{'finalizers':['" OURS "/claim-protection']}}", true},
+        {DATAVOLUME(DC_CONTROLLER, WAITS), "Pending", false,
+         DATAVOLUME(DC_CONTROLLER, NOTES(""))},
+        {DATAVOLUME(DC_CONTROLLER, WAITS), "Succeeded", false,
+         DATAVOLUME(DC_CONTROLLER, NOTES(HAD_DATA))},
+        {DATAVOLUME(DC_CONTROLLER, ""), "Succeeded", true, DATAVOLUME(DC_CONTROLLER, WAITS)},
+        {DATAVOLUME("cdi", WAITS), "Succeeded", false, DATAVOLUME("cdi", WAITS)},
+        {DATAVOLUME("cdi", ",'finalizers':['" DC_DATAVOLUME_FINALIZER "']"), "", false,
+         DATAVOLUME("cdi", ",'finalizers':[]")},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(cases); i++) {
-        dc_autojson json_t *object = parse(cases[i].object);
+        dc_autojson json_t *object = parse(cases[i].object), *want = parse(cases[i].want);
+        dc_autojson json_t *saved = json_pack("{s{ss}}", "status", "phase", cases[i].phase);
 
-        assert_int_equal(dc_velero_change_datavolume(object), cases[i].changed);
-        assert_int_equal(dc_velero_change_datavolume(object), false);
+        assert_true(dc_velero_change_datavolume(object, saved, cases[i].has_failed_claim));
+        assert_true(json_equal(object, want));
     }
 }
 
@@ -291,53 +236,13 @@ static void claim_that_was_not_filled(void **state)
     assert_int_equal(json_object_size(dc_json_at(claim, "metadata.annotations")), 0);
 }
 
-static void names_that_people_chose(void **state)
-{
-    dc_autojson json_t *import = parse(OBJECT(OURS, "Import", "datavolume-fedora", ""));
-    dc_autojson json_t *claim = parse(
-        CLAIM(",'ownerReferences':[{'kind':'DataVolume','name':'d'}]", IMPORT, "Pending"));
-
-    (void)state;
-    assert_int_equal(dc_velero_plan_object(import).verdict, DC_VELERO_LEAVE);
-    assert_int_equal(dc_velero_plan_claim(claim, DC_VELERO_NO_DATA).verdict, DC_VELERO_FILL);
-}
-
-static void lists_of_the_cluster(void **state)
-{
-#define VOLUME(policy, phase)                                                   \
-    "{'items':[{'metadata':{},'spec':{'persistentVolumeReclaimPolicy':'" policy \
-    "'},'status':{'phase':'" phase "'}}]}"
-    static const struct {
-        const char *list;
-        bool want;
-    } volumes[] = {
-        {"{'items':[]}", false},
-        {VOLUME("Retain", "Released"), true},
-        {VOLUME("Delete", "Available"), true},
-        {VOLUME("Delete", "Released"), false},
-        {"{'items':[{'metadata':{'deletionTimestamp':'t'}}]}", false},
-    };
-    dc_autojson json_t *files =
-        parse("{'items':[{'spec':{'tags':{'backup':'a'}}},{'spec':{'tags':{'backup':'b'}}}]}");
-
-    (void)state;
-    assert_true(dc_velero_has_files(files, "b"));
-    assert_false(dc_velero_has_files(files, "c"));
-    for (size_t i = 0; i < DC_LEN(volumes); i++) {
-        dc_autojson json_t *list = parse(volumes[i].list);
-
-        assert_int_equal(dc_velero_has_volume(list), volumes[i].want);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(related_objects),         cmocka_unit_test(source_of_bound_claims),
-        cmocka_unit_test(data_of_claims),          cmocka_unit_test(verdicts),
-        cmocka_unit_test(changes_of_claims),       cmocka_unit_test(other_objects),
-        cmocka_unit_test(lists_of_the_cluster),    cmocka_unit_test(datavolumes),
-        cmocka_unit_test(names_that_people_chose), cmocka_unit_test(claim_that_was_not_filled),
+        cmocka_unit_test(related_objects),           cmocka_unit_test(source_of_bound_claims),
+
+        cmocka_unit_test(changes_of_claims),         cmocka_unit_test(datavolumes),
+        cmocka_unit_test(claim_that_was_not_filled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,9 +64,10 @@ static void answer(struct api *api, SSL *ssl)
     head[len] = '\0';
     pthread_mutex_lock(&api->lock);
     (void)strncat(api->requests, head, sizeof api->requests - strlen(api->requests) - 1);
-    const char *items = strstr(head, "podvolumebackups")         ? api->files
-                        : strstr(head, "persistentvolumeclaims") ? api->claims
-                                                                 : api->volumes;
+    const char *items = strstr(head, "podvolumebackups")            ? api->files
+                        : strstr(head, "persistentvolumeclaims")    ? api->claims
+                        : strstr(head, "customresourcedefinitions") ? "{}"
+                                                                    : api->volumes;
     pthread_mutex_unlock(&api->lock);
     dc_autofree char *text =
         dc_asprintf("HTTP/1.0 %s\r\n\r\n{\"items\":[%s]}", items ? "200 OK" : "403 Forbidden",
@@ -350,39 +351,48 @@ static void keeps_together(void **state)
     protobuf_c_message_free_unpacked(&r->base, NULL);
 }
 
-/* Restore the claim from a backup in which it was Bound. Whether it still names its source. */
-static bool restore_with_source(struct host *h, const char *files, const char *volumes)
+/* Restores the object, and returns whether the result or the error contains the text. */
+static bool restore_gives(struct host *h, const char *object, const char *files,
+                          const char *volumes, const char *text)
 {
     Generated__RestoreItemActionExecuteRequest req =
         GENERATED__RESTORE_ITEM_ACTION_EXECUTE_REQUEST__INIT;
+    ProtobufCMessage *reply = NULL;
     struct dc_err err = {0};
-    dc_autojson json_t *item = NULL;
 
     pthread_mutex_lock(&h->api.lock);
+    h->api.claims = "";
     h->api.files = files;
     h->api.volumes = volumes;
     pthread_mutex_unlock(&h->api.lock);
-    req.item = bytes_of(CLAIM(SOURCE ",\"volumeName\":\"v\"", ""));
-    req.itemfrombackup = bytes_of(CLAIM(SOURCE ",\"volumeName\":\"v\"", "Bound"));
+    req.item = req.itemfrombackup = bytes_of(object);
     req.restore = bytes_of(RESTORE);
-    Generated__RestoreItemActionExecuteResponse *r =
-        (Generated__RestoreItemActionExecuteResponse *)call(
-            h, &generated__restore_item_action__descriptor, "Execute", &req.base);
-    assert_int_equal(dc_json_parse((char *)r->item.data, r->item.len, &item, &err), 0);
+    if (dc_rpc_call(h->client, &generated__restore_item_action__descriptor, "Execute",
+                    &req.base, TIMEOUT_MS, &reply, NULL, &err) != 0)
+        return strstr(err.msg, text) != NULL;
+
+    const Generated__RestoreItemActionExecuteResponse *r = (const void *)reply;
+    const bool contains = memmem(r->item.data, r->item.len, text, strlen(text)) != NULL;
     assert_false(r->skiprestore);
-    protobuf_c_message_free_unpacked(&r->base, NULL);
-    return dc_json_at(item, "spec.dataSourceRef") != NULL;
+    protobuf_c_message_free_unpacked(reply, NULL);
+    return contains;
 }
 
 static void restores(void **state)
 {
+    static const char claim[] = CLAIM(SOURCE ",\"volumeName\":\"v\"", "Bound");
+    static const char datavolume[] =
+        "{\"kind\":\"DataVolume\",\"metadata\":{\"name\":\"c\",\"namespace\":\"n\"}}";
     struct host *h = *state;
 
-    assert_false(restore_with_source(h, "{\"spec\":{\"tags\":{\"backup\":\"b\"}}}", ""));
-    assert_true(restore_with_source(h, "{\"spec\":{\"tags\":{\"backup\":\"a\"}}}", ""));
-    assert_true(restore_with_source(h, "", "{\"metadata\":{}}"));
-    /* It may not ask. */
-    assert_true(restore_with_source(h, NULL, NULL));
+    assert_true(
+        restore_gives(h, claim, "{\"spec\":{\"tags\":{\"backup\":\"b\"}}}", "", "EmptyVolume"));
+    assert_true(
+        restore_gives(h, claim, "{\"spec\":{\"tags\":{\"backup\":\"a\"}}}", "", "had-data"));
+    assert_true(restore_gives(h, claim, "", "{\"metadata\":{\"name\":\"v\"}}", "volumeName"));
+    assert_false(restore_gives(h, datavolume, "", "", "prePopulated"));
+    assert_true(restore_gives(h, claim, NULL, NULL, "Allow Velero to list"));
+    assert_true(restore_gives(h, datavolume, "", "", "prePopulated"));
     pthread_mutex_lock(&h->api.lock);
     assert_non_null(strstr(h->api.requests,
                            "GET /apis/velero.io/v1/namespaces/velero/podvolumebackups?"

@@ -176,8 +176,9 @@ claims_are_changed()
     local claim
     for claim in disk machine; do
         printf changed | cmp -n 7 - "$(backing_file "$claim")"
-        [[ $(field "pvc/$claim" .spec.dataSourceRef.kind) == VolumeSnapshot ]]
     done
+    [[ $(field pvc/machine .spec.dataSourceRef.kind) == VolumeSnapshot ]]
+    claim disk disk 32Mi # its manifest still applies
 }
 
 claims_hold() # FILE

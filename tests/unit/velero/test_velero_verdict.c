@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_velero_verdict.c - where a restored PVC's data comes from, and which objects are skipped. */
+#include "lib/scene.h"
+
+#include "velero/verdict.h"
+
+/* "c" is the PVC in the backup, "item" the same after Velero's changes, and "f" has the rest. */
+#define BASE                                                      \
+    "c.kind=PersistentVolumeClaim c.status.phase=Bound "          \
+    "item.kind=PersistentVolumeClaim item.spec.volumeName=pv "    \
+    "f.kind=ConfigMap f.served=true f.restore.spec.backupName=b " \
+    "f.files=[{'spec':{'tags':{'backup':'other'}}}] "
+#define OWNER(kind) "c.metadata.ownerReferences=[{'kind':'" kind "','name':'c'}] "
+#define DATAVOLUME  OWNER("DataVolume")
+#define SNAPSHOT    "item.spec.dataSource.kind=VolumeSnapshot "
+#define MOVED       "item.spec.selector={'matchLabels':{'velero.io/dynamic-pv-restore':'x'}} "
+#define FILES       "f.files.0.spec.tags.backup=b "
+#define SAVED       "c@velero.io/volume-snapshot-name=s "
+#define PV          "pv.kind=PersistentVolume "
+#define RESERVED    PV "pv.spec.claimRef={'namespace':'n','name':'c'} "
+#define RETAINED    RESERVED "pv.spec.claimRef.uid=c pv.spec.persistentVolumeReclaimPolicy=Retain "
+#define MAPPED      "f.restore.spec.namespaceMapping.n=copy "
+
+static void describe_plan(struct scene *s, struct dc_velero_plan plan)
+{
+    static const char *const names[] = {"fail", "skip",     "leave", "fill",
+                                        "keep", "snapshot", "empty", "no-source"};
+
+    scene_add(s, true, "%s", names[plan.verdict]);
+    scene_add(s, plan.verdict == DC_VELERO_FAIL, "(%.14s)", plan.why);
+}
+
+static void plan_claim(struct scene *s)
+{
+    const json_t *f = scene_get(s, "f");
+    dc_autojson json_t *volumes = scene_list(s, DC_KUBE_PV);
+    const struct dc_velero_facts facts = {.claim = scene_get(s, "item"),
+                                          .from_backup = scene_get(s, "c"),
+                                          .restore = dc_json_at(f, "restore"),
+                                          .is_source_served = dc_json_bool(f, "served"),
+                                          .existing = dc_json_at(f, "existing"),
+                                          .file_backups = dc_json_at(f, "files"),
+                                          .volumes =
+                                              dc_json_bool(f, "denied") ? NULL : volumes};
+
+    describe_plan(s, dc_velero_plan_claim(&facts));
+}
+
+static void a_pvc_gets_its_data_or_fails(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "fill"},
+        {DATAVOLUME, "skip"},
+        {DATAVOLUME "c.metadata.name=other", "fill"},
+        {"c.status.phase=Pending f.files=null", "fill"},
+        {SAVED SNAPSHOT, "snapshot"},
+        {SNAPSHOT DATAVOLUME, "leave"},
+        {SNAPSHOT "f.served=false", "leave"},
+        {MOVED, "keep"},
+        {MOVED DATAVOLUME, "no-source"},
+        {"item.spec.selector={'matchLabels':{'a':'x'}}", "fill"},
+        {FILES, "empty"},
+        {FILES DATAVOLUME, "no-source"},
+        {FILES "f.files.0.status.phase=Failed", "fail (the backup of )"},
+        {SAVED, "fail (the backup has)"},
+        {SAVED PV "f.restore.spec.restorePVs=true", "fail (the backup has)"},
+        {"c@velero.io/data-upload-name=u", "fail (the backup has)"},
+        {SAVED "f.restore.spec.restorePVs=false", "fill"},
+        {SAVED "f.existing.spec.volumeName=pv", "keep"},
+        {SAVED "f.existing={}", "skip"},
+        {SAVED "f.existing" DELETING, "fail (the backup has)"},
+        {"f.files=null", "fail (cannot find ou)"},
+        {"f.denied=true", "fail (cannot find ou)"},
+        {SNAPSHOT OWNER("VolumeExport"), "skip"},
+        {MOVED OWNER("VolumeExport"), "keep"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), plan_claim);
+}
+
+static void a_pv_counts_only_if_the_pvc_can_get_it(void **state)
+{
+    static const struct scene_row rows[] = {
+        {PV, "keep"},
+        {PV "pv" DELETING, "fill"},
+        {"item.spec=null", "fill"},
+        {PV "pv.metadata.name=new", "fill"},
+        {PV "pv.metadata.name=new pv@velero.io/original-pv-name=pv", "keep"},
+        {PV "pv.metadata.name=new pv@velero.io/original-pv-name=other", "fill"},
+        {RESERVED "item.spec=null", "keep"},
+        {RESERVED "pv.spec.claimRef.name=other", "fill"},
+        {RESERVED "pv.spec.claimRef.uid=c", "fill"},
+        {RESERVED MAPPED "pv.spec.claimRef.namespace=copy", "keep"},
+        {RETAINED, "keep"},
+        {RETAINED "item.spec=null", "fill"},
+        {RETAINED MAPPED DATAVOLUME, "skip"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), plan_claim);
+}
+
+static void plan_object(struct scene *s)
+{
+    describe_plan(s, dc_velero_plan_object(scene_get(s, "c")));
+}
+
+static void temporary_and_one_time_objects_are_skipped(void **state)
+{
+#define PROTECTION(kind) "c.apiVersion=" DC_PROTECTION_GROUP "/v1alpha1 c.kind=" kind " "
+    static const struct scene_row rows[] = {
+        {"", "leave"},
+        {"c.metadata.name=datavolume-fedora", "leave"},
+        {"c.metadata.name=datavolume-01234567-89ab-cdef-0123-456789abcdef", "skip"},
+        {"c.metadata.name=claim-01234567-89ab-cdef-0123-456789abcdef", "skip"},
+        {OWNER("WorkloadRestore"), "skip"},
+        {"c.kind=Population", "skip"},
+        {"c.kind=Population c.apiVersion=other.dev/v1", "leave"},
+        {PROTECTION("WorkloadRestore"), "skip"},
+        {PROTECTION("WorkloadSnapshot"), "skip"},
+        {PROTECTION("WorkloadSnapshot") "c.spec.schedule=x", "leave"},
+        {PROTECTION("VolumeExport"), "skip"},
+        {PROTECTION("VolumeExport") "c.status.phase=Scheduled", "leave"},
+    };
+
+    (void)state;
+    scene_check("c.kind=Import c.apiVersion=" DC_KUBE_GROUP "/v1alpha1 ", rows, DC_LEN(rows),
+                plan_object);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_pvc_gets_its_data_or_fails),
+        cmocka_unit_test(a_pv_counts_only_if_the_pvc_can_get_it),
+        cmocka_unit_test(temporary_and_one_time_objects_are_skipped),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
