@@ -34,7 +34,8 @@ decant_room(cli
     SOURCES options.c shell_completion.c
         ${CMAKE_CURRENT_BINARY_DIR}/crds.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
         backups/create_objects.c backups/extract_directory.c backups/files.c backups/last_copies.c backups/list.c
-        backups/options.c backups/prune.c backups/recover.c backups/rewrite_manifests.c
+        backups/options.c backups/prune.c backups/recover.c backups/recovered_claims.c
+        backups/rewrite_manifests.c
         backups/salvage.c backups/storage_classes.c backups/store.c backups/verify.c
         backups/volume_export.c backups/volume_reader.c
         common/cluster_session.c common/content_type.c common/find_installation.c

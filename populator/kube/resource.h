@@ -81,6 +81,10 @@
     /* KubeVirt's subresources of a running VM, such as freeze and unfreeze. */                \
     X(RUNNINGMACHINE, "subresources." DC_KUBEVIRT_GROUP, "v1", "virtualmachineinstances",      \
       "VirtualMachineInstance", true)                                                          \
+    X(INSTANCETYPE, "instancetype." DC_KUBEVIRT_GROUP, "v1beta1",                              \
+      "virtualmachineinstancetypes", "VirtualMachineInstancetype", true)                       \
+    X(PREFERENCE, "instancetype." DC_KUBEVIRT_GROUP, "v1beta1", "virtualmachinepreferences",   \
+      "VirtualMachinePreference", true)                                                        \
     X(VMEXPORT, "export." DC_KUBEVIRT_GROUP, "v1beta1", "virtualmachineexports",               \
       "VirtualMachineExport", true)                                                            \
     X(DATAVOLUME, "cdi.kubevirt.io", "v1beta1", "datavolumes", "DataVolume", true)             \

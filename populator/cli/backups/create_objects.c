@@ -13,6 +13,7 @@
 #include "base/text/secret_text.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
+#include "cli/backups/recovered_claims.h"
 #include "cli/backups/rewrite_manifests.h"
 #include "cli/backups/storage_classes.h"
 #include "cli/common/pvc_status.h"
@@ -24,8 +25,7 @@
 /* Interval between progress lines for a PVC whose phase and reason stay the same. */
 #define REPORT_MS 30000u
 
-/* KubeVirt's label on the PVC that holds a VM's TPM and UEFI state. */
-#define VM_STATE_LABEL "persistent-state-for"
+#define RESTORE_COMMAND "kubectl decant restore %s --stop -w %s"
 
 struct creation {
     const struct backups_settings *settings;
@@ -34,7 +34,12 @@ struct creation {
     const char *ns;
     json_t *missing; /* The objects that still have to be created. */
     json_t *items;   /* The action taken for each object, for the JSON output. */
+    /* The existing workload with the name of the backed-up one, or NULL. */
+    json_t *workload;
+    /* The names of the PVCs that an earlier run has populated. */
+    json_t *recovered_earlier;
     unsigned conflicts;
+    bool has_conflicting_claim;
     /* Exit code of a failure, or COPY_EXIT_OK to derive it from the error. */
     enum copy_exit code;
 };
@@ -76,6 +81,17 @@ static int get_object(struct creation *c, struct dc_kube_ref ref, json_t **ret,
     if (answer == DC_KUBE_NOT_FOUND)
         dc_err_clear(err);
     return answer == DC_KUBE_DONE || answer == DC_KUBE_NOT_FOUND ? 0 : -1;
+}
+
+static int read_workload(struct creation *c, struct dc_err *err)
+{
+    const json_t *stored = backups_find_workload(c->objects->documents);
+    struct dc_kube_ref ref = {.ns = c->ns, .name = name_of(stored)};
+
+    json_decref(dc_steal(c->workload));
+    if (!stored)
+        return 0;
+    return find_kind(stored, &ref.kind, err) != 0 ? -1 : get_object(c, ref, &c->workload, err);
 }
 
 static int report_object(struct creation *c, const json_t *object, const char *action,
@@ -132,7 +148,7 @@ static bool has_key(const json_t *secret, const char *name)
 static int check_vm_state_pvcs(struct creation *c, const json_t *vm, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_PVC, .ns = c->ns},
-                                         .label_selector = VM_STATE_LABEL};
+                                         .label_selector = DC_LABEL_VM_STATE};
     dc_autojson json_t *claims = NULL;
     const json_t *claim;
     size_t i;
@@ -140,7 +156,7 @@ static int check_vm_state_pvcs(struct creation *c, const json_t *vm, struct dc_e
     if (list_objects(c, &list, &claims, err) != 0)
         return -1;
     json_array_foreach (claims, i, claim) {
-        const char *of = dc_json_label(claim, VM_STATE_LABEL);
+        const char *of = dc_json_label(claim, DC_LABEL_VM_STATE);
 
         if (!dc_is_vm_state_pvc(claim, name_of(vm)) ||
             dc_json_find(c->objects->documents, "metadata.name", name_of(claim)))
@@ -149,7 +165,7 @@ static int check_vm_state_pvcs(struct creation *c, const json_t *vm, struct dc_e
         copy_print_line(
             stderr,
             "decant backups recover: PVC %s has another TPM and UEFI state for VM %s; "
-            "delete it, or remove its label " VM_STATE_LABEL,
+            "delete it, or remove its label " DC_LABEL_VM_STATE,
             name_of(claim), of);
     }
     return 0;
@@ -197,6 +213,26 @@ static int check_credentials(struct creation *c, json_t *credentials, struct dc_
                                       : "add --create-secrets, or specify another one");
 }
 
+/* Check a PVC that an earlier recovery of this backup has created. */
+static int check_recovered_claim(struct creation *c, const json_t *claim, struct dc_err *err)
+{
+    const json_t *stored = backups_find_workload(c->objects->documents);
+
+    if (stored && backups_has_outlived_workload(claim, c->workload)) {
+        c->conflicts++;
+        c->has_conflicting_claim = true;
+        copy_print_line(stderr,
+                        "decant backups recover: PVC %s is left over from an earlier %s %s, "
+                        "which may have changed its data",
+                        name_of(claim), dc_json_text_or_empty(stored, "kind"), name_of(stored));
+        return 0;
+    }
+    if (dc_json_str(claim, "spec.volumeName") && (!stored || c->workload) &&
+        json_array_append_new(c->recovered_earlier, json_string(name_of(claim))) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    return report_object(c, claim, "exists", err);
+}
+
 static int check_document(struct creation *c, json_t *document, struct dc_err *err)
 {
     dc_autojson json_t *existing = NULL;
@@ -211,6 +247,9 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
                    ? 0
                    : dc_fail(err, DC_NO_MEMORY, 0, "objects");
     const enum backups_existing is = backups_compare(document, existing);
+    if (is == BACKUPS_SAME && kind == DC_KUBE_PVC)
+        return check_recovered_claim(c, existing, err);
+    c->has_conflicting_claim |= is == BACKUPS_OTHER_DATA && kind == DC_KUBE_PVC;
     if (is == BACKUPS_SAME || (is == BACKUPS_DIFFERS && c->settings->keep_existing))
         return report_object(c, document, is == BACKUPS_SAME ? "exists" : "kept", err);
     c->conflicts++;
@@ -221,6 +260,42 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
                         ? "exists with other contents; --keep-existing goes on with it"
                         : "exists, and was not created by this recovery");
     return 0;
+}
+
+/* The roles `admin` and `edit` may create instance types, but no ControllerRevisions. */
+static int replace_forbidden_revisions(struct creation *c, struct dc_err *err)
+{
+    json_t *vm = dc_json_find(c->objects->documents, "kind", "VirtualMachine"), *revision;
+    size_t i;
+
+    json_array_foreach (c->objects->documents, i, revision) {
+        const struct dc_kube_request create = {.verb = DC_KUBE_CREATE,
+                                               .ref = {.kind = DC_KUBE_REVISION, .ns = c->ns},
+                                               .body = revision,
+                                               .dry_run = true};
+        dc_autojson json_t *made = NULL;
+
+        if (dc_json_text_is(revision, "kind", "ControllerRevision") &&
+            cli_send_request(&c->session, &create, &made, &(struct dc_err){0}) ==
+                DC_KUBE_DENIED &&
+            !backups_convert_revision(revision, vm))
+            return dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    }
+    return 0;
+}
+
+static int report_conflicts(struct creation *c, struct dc_err *err)
+{
+    c->code = COPY_EXIT_TARGET;
+    if (!c->has_conflicting_claim)
+        return dc_fail(err, DC_EXISTS, 0,
+                       "nothing was created, as namespace %s has objects in the way; resolve "
+                       "the conflicts above, or use another namespace",
+                       c->ns);
+    return dc_fail(err, DC_EXISTS, 0,
+                   "nothing was created, as namespace %s has objects in the way. Use another "
+                   "namespace, or roll back the existing PVCs with: " RESTORE_COMMAND,
+                   c->ns, c->objects->backup, c->session.kubectl_options);
 }
 
 static int check_cluster(struct creation *c, struct dc_err *err)
@@ -245,13 +320,8 @@ static int check_cluster(struct creation *c, struct dc_err *err)
     json_array_foreach (c->objects->documents, i, object)
         if (check_document(c, object, err) != 0)
             return -1;
-    if (c->conflicts > 0) {
-        c->code = COPY_EXIT_TARGET;
-        return dc_fail(err, DC_EXISTS, 0,
-                       "nothing was created, as namespace %s has objects in the way; delete "
-                       "them, or use another namespace",
-                       c->ns);
-    }
+    if (c->conflicts > 0)
+        return report_conflicts(c, err);
     json_array_foreach (classes ? c->missing : NULL, i, object)
         if (backups_is_claim(object) && backups_check_class(object, classes, err) != 0)
             return -1;
@@ -318,41 +388,35 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
     return 0;
 }
 
-/*
- * Make the VM the owner of the PVC with its TPM and UEFI state, as KubeVirt does. Otherwise a
- * later VM of the same name would inherit that state.
- */
-static int set_vm_state_owner(struct creation *c, struct dc_err *err)
+static int tie_claim_to_workload(struct creation *c, const char *name, struct dc_err *err)
 {
-    const json_t *stored = dc_json_find(c->objects->documents, "kind", "VirtualMachine"),
-                 *claim;
-    dc_autojson json_t *vm = NULL;
+    const struct dc_kube_ref ref = {DC_KUBE_PVC, c->ns, name, NULL};
+    dc_autojson json_t *claim = NULL, *made = NULL;
+
+    if (get_object(c, ref, &claim, err) != 0)
+        return -1;
+
+    dc_autojson json_t *body = backups_build_workload_patch(claim, c->workload);
+    const struct dc_kube_request patch = {
+        .verb = DC_KUBE_MERGE_PATCH, .ref = ref, .body = body};
+    if (!body)
+        return dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    return cli_send_request(&c->session, &patch, &made, err) == DC_KUBE_DONE ? 0 : -1;
+}
+
+static int tie_claims_to_workload(struct creation *c, struct dc_err *err)
+{
+    const json_t *claim;
     size_t i;
 
-    if (stored &&
-        get_object(c,
-                   (struct dc_kube_ref){DC_KUBE_VIRTUALMACHINE, c->ns, name_of(stored), NULL},
-                   &vm, err) != 0)
+    if (read_workload(c, err) != 0)
         return -1;
-    json_array_foreach (vm ? c->objects->documents : NULL, i, claim) {
-        if (!backups_is_claim(claim) || !dc_json_label(claim, VM_STATE_LABEL))
-            continue;
-        dc_autojson json_t *made = NULL;
-        dc_autojson json_t *body =
-            json_pack("{s{s[{ss ss ss ss sb}]}}", "metadata", "ownerReferences", "apiVersion",
-                      dc_json_str(stored, "apiVersion"), "kind", "VirtualMachine", "name",
-                      name_of(vm), "uid", dc_uid(vm), "controller", true);
-        const struct dc_kube_request patch = {.verb = DC_KUBE_MERGE_PATCH,
-                                              .ref = {DC_KUBE_PVC, c->ns, name_of(claim), NULL},
-                                              .body = body};
-
-        if (!body)
-            return dc_fail(err, DC_NO_MEMORY, 0, "objects");
-        if (cli_send_request(&c->session, &patch, &made, err) != DC_KUBE_DONE)
-            return dc_wrap(
-                err, "PVC %s could not be assigned to its VM; run the same command to continue",
-                name_of(claim));
-    }
+    json_array_foreach (c->workload ? c->objects->documents : NULL, i, claim)
+        if (backups_is_claim(claim) && tie_claim_to_workload(c, name_of(claim), err) != 0)
+            return dc_wrap(err,
+                           "PVC %s could not be assigned to its workload; run the same command "
+                           "to continue",
+                           name_of(claim));
     return 0;
 }
 
@@ -455,6 +519,28 @@ static int await_volumes(struct creation *c, struct dc_err *err)
 
 /* --- Running the recovery --- */
 
+static void print_result(const struct creation *c)
+{
+    const char *backup = c->objects->backup;
+    char names[200];
+
+    if (json_array_size(c->recovered_earlier) > 0)
+        copy_print_line(stdout,
+                        "These PVCs were recovered by an earlier run, and keep any changes "
+                        "made since: %s. To roll them back, run: " RESTORE_COMMAND,
+                        backups_join_names(c->recovered_earlier, names, sizeof names), backup,
+                        c->session.kubectl_options);
+    else if (c->settings->cluster.watch)
+        copy_print_line(stdout, "%s is recovered in namespace %s%s", backup, c->ns,
+                        json_array_size(c->objects->lost_volumes) > 0
+                            ? ", except for its damaged volumes"
+                            : "");
+    if (!c->settings->cluster.watch)
+        copy_print_line(
+            stdout, "%s is being recovered. To follow it, run: kubectl decant status -w -n %s",
+            backup, c->ns);
+}
+
 static int run_creation(struct creation *c, struct dc_err *err)
 {
     const struct cli_settings *cluster = &c->settings->cluster;
@@ -462,31 +548,31 @@ static int run_creation(struct creation *c, struct dc_err *err)
     if (cli_session_open(&c->session, cluster, err) != 0)
         return -1;
     c->ns = cluster->ns ? cluster->ns : c->session.config.ns;
-    if (check_cluster(c, err) != 0 || create_namespace(c, err) != 0 ||
+    if (!backups_annotate_unused(c->objects->documents))
+        return dc_fail(err, DC_NO_MEMORY, 0, "objects");
+    if (read_workload(c, err) != 0 || replace_forbidden_revisions(c, err) != 0 ||
+        check_cluster(c, err) != 0 || create_namespace(c, err) != 0 ||
         create_objects(c, true, err) != 0 || create_objects(c, false, err) != 0 ||
-        set_vm_state_owner(c, err) != 0)
+        tie_claims_to_workload(c, err) != 0)
         return -1;
     if (cluster->watch && await_volumes(c, err) != 0) {
         c->code = err->kind == DC_PRECONDITION ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return -1;
     }
-    if (c->settings->output == CLI_OUTPUT_TEXT && cluster->watch)
-        copy_print_line(stdout, "%s is recovered in namespace %s%s", c->objects->backup, c->ns,
-                        json_array_size(c->objects->lost_volumes) > 0
-                            ? ", except for its damaged volumes"
-                            : "");
-    else if (c->settings->output == CLI_OUTPUT_TEXT)
-        copy_print_line(
-            stdout, "%s is being recovered. To follow it, run: kubectl decant status -w -n %s",
-            c->objects->backup, c->ns);
+    if (c->settings->output == CLI_OUTPUT_TEXT)
+        print_result(c);
     return 0;
 }
 
 enum copy_exit backups_create(const struct backups_settings *s,
                               const struct backups_objects *objects, struct dc_err *err)
 {
-    dc_autojson json_t *missing = json_array(), *items = json_array();
-    struct creation c = {.settings = s, .objects = objects, .missing = missing, .items = items};
+    dc_autojson json_t *missing = json_array(), *items = json_array(), *earlier = json_array();
+    struct creation c = {.settings = s,
+                         .objects = objects,
+                         .missing = missing,
+                         .items = items,
+                         .recovered_earlier = earlier};
 
     if (run_creation(&c, err) != 0 && c.session.interrupted)
         (void)fputs(c.session.interrupt_message, stderr);
@@ -497,12 +583,13 @@ enum copy_exit backups_create(const struct backups_settings *s,
     }
     enum copy_exit code = c.code != COPY_EXIT_OK ? c.code : cli_exit_code_for_error(err);
     if (s->output == CLI_OUTPUT_JSON &&
-        !copy_print_json(json_pack("{ss ss ss? sO sO so}", "result", copy_exit_name(code),
+        !copy_print_json(json_pack("{ss ss ss? sO sO sO so}", "result", copy_exit_name(code),
                                    "backup", objects->backup, "namespace", c.ns, "items", items,
-                                   "lost_volumes", objects->lost_volumes, "error",
-                                   copy_error_json(err, code))) &&
+                                   "lost_volumes", objects->lost_volumes, "recovered_earlier",
+                                   earlier, "error", copy_error_json(err, code))) &&
         code == COPY_EXIT_OK)
         code = COPY_EXIT_INTERNAL;
+    json_decref(c.workload);
     cli_session_close(&c.session);
     return code;
 }

@@ -13,6 +13,7 @@
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/resource.h"
+#include "kube/vm_state.h"
 #include "runtime/names.h"
 
 bool backups_is_claim(const json_t *document)
@@ -39,7 +40,9 @@ static bool restore_data_source_ref(const struct backups_recovery *r, json_t *cl
     dc_autojson json_t *original = dc_recovery_original(claim);
     json_t *source = json_object_get(original, "dataSourceRef");
 
-    if (source && !dc_json_text_is(source, "apiGroup", DC_KUBE_GROUP))
+    /* KubeVirt creates the PVC for a VM's state, so the user has no manifest for it. */
+    if (source && !dc_json_label(claim, DC_LABEL_VM_STATE) &&
+        !dc_json_text_is(source, "apiGroup", DC_KUBE_GROUP))
         copy_print_line(
             stderr,
             "decant backups recover: PVC %s cannot keep its source, %s %s; remove that "
@@ -150,6 +153,28 @@ bool backups_rewrite(const struct backups_recovery *r, const struct backups_mani
             return false;
     }
     return true;
+}
+
+bool backups_convert_revision(json_t *revision, json_t *vm)
+{
+    const bool is_type =
+        dc_json_text_is(vm, "spec.instancetype.revisionName", dc_name(revision));
+    const struct dc_kube_resource *r =
+        dc_kube_resource(is_type ? DC_KUBE_INSTANCETYPE : DC_KUBE_PREFERENCE);
+
+    /* Another API version may have other fields, which would be dropped silently. */
+    if (!dc_json_text_is(revision, "data.apiVersion", r->api_version) ||
+        !(is_type || dc_json_text_is(vm, "spec.preference.revisionName", dc_name(revision))))
+        return true;
+    if (json_object_update_new(revision, json_pack("{ss ss sO*}", "apiVersion", r->api_version,
+                                                   "kind", r->kind, "spec",
+                                                   dc_json_at(revision, "data.spec"))) != 0)
+        return false;
+    (void)json_object_del(revision, "data");
+    (void)json_object_del(revision, "revision");
+    (void)json_object_del(json_object_get(revision, "metadata"), "labels");
+    return dc_json_put(json_object_get(vm, "spec"), is_type ? "instancetype" : "preference",
+                       json_pack("{ss ss}", "kind", r->kind, "name", dc_name(revision)));
 }
 
 /* --- Comparing manifests with existing objects --- */

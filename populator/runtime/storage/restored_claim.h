@@ -17,6 +17,10 @@
 
 /* On a restored PVC or DataVolume: it had a volume at the time of the backup. */
 #define DC_ANNOTATION_HAD_DATA DC_PREFIX "had-data-in-backup"
+/* On a PVC from `decant backups recover`: the UID of the workload that it was recovered for. */
+#define DC_ANNOTATION_RECOVERED_FOR "protection.decant.dev/recovered-for"
+/* On a backed-up or recovered PVC: the VM that owned it through dataVolumeTemplates. */
+#define DC_ANNOTATION_OWNING_VM "protection.decant.dev/owning-vm"
 
 bool dc_is_restored_by_velero(const json_t *object);
 /* Whether Velero's data mover supplies the PVC's PV. */

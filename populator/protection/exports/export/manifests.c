@@ -24,6 +24,7 @@
 #include "recovery/volumes.h"
 #include "runtime/gitops_markers.h"
 #include "runtime/names.h"
+#include "runtime/storage/restored_claim.h"
 
 /* Enough for one name of maximum length, or dozens of typical ones. */
 #define MISSING_SIZE 1024
@@ -271,6 +272,19 @@ static bool annotate_lineage(json_t *claim, const json_t *snapshot)
                        dc_recovery_lineage(claim, dc_name(snapshot), dc_name(snapshot)));
 }
 
+/* A VM that was itself recovered has no templates, but its PVCs have this annotation. */
+static bool annotate_owning_vm(json_t *claim, const json_t *recorded, const json_t *snapshot)
+{
+    const json_t *vm = dc_json_at(snapshot, "status.workload");
+    const char *owner = dc_json_find(dc_json_at(vm, "spec.dataVolumeTemplates"),
+                                     "metadata.name", dc_name(claim))
+                            ? dc_name(vm)
+                            : dc_json_annotation(recorded, DC_ANNOTATION_OWNING_VM);
+
+    return !owner || dc_json_put(dc_json_at(claim, "metadata.annotations"),
+                                 DC_ANNOTATION_OWNING_VM, json_string(owner));
+}
+
 /* Builds the PVC manifest for an entry of the WorkloadSnapshot's status.volumes. */
 static json_t *define_volume(const json_t *snapshot, const json_t *volume,
                              const json_t *workload)
@@ -289,6 +303,7 @@ static json_t *define_volume(const json_t *snapshot, const json_t *volume,
                    grow_to_restore_size(claim, volume) &&
                    annotate_original_values(claim, describe_original(snapshot, recorded)) &&
                    annotate_lineage(claim, snapshot) &&
+                   annotate_owning_vm(claim, recorded, snapshot) &&
                    dc_ex_copy_portable_metadata(metadata, "annotations",
                                                 dc_json_at(recorded, "metadata.annotations"))
                ? dc_steal(claim)
