@@ -94,6 +94,20 @@ stop_programs()
 # has_found CRD: it is there, and ours.
 has_found() { jq -e --arg name "$1" 'any(.items[]; .metadata.name == $name)' "$WORK/ours" >/dev/null; }
 
+# check_stopped_workloads: only the controller restarts a workload that it has stopped, so let a running one finish.
+check_stopped_workloads()
+{
+    local ours=protection.decant.dev busy
+    [[ -z $OTHERS ]] && has_found "workloadsnapshots.$ours" && has_found "workloadrestores.$ours" || return 0
+    busy=$(kubectl get "workloadsnapshots.$ours,workloadrestores.$ours" -A -o json | jq -r '[.items[] |
+        select(.status | .stopped or (.replacing and .phase == "InProgress")) |
+        "\(.kind) \(.metadata.namespace)/\(.metadata.name)"] | join(", ")')
+    [[ -n $busy ]] || return 0
+    ! jq -e 'any(.items[]; (.metadata.name | endswith("controller")) and .status.availableReplicas > 0)' "$WORK/ours" >/dev/null ||
+        fail "nothing was changed, because these have stopped a workload or are replacing its PVCs: $busy. Wait until they finish"
+    say "No controller is running to finish $busy. Check their PVCs, and start their workloads yourself"
+}
+
 # save_sources: what users wrote goes with the kinds, and they may want it again.
 save_sources()
 {
