@@ -12,7 +12,7 @@
 #include "profiles/profiles.h"
 #include "restores/restores.h"
 #include "sim/neighbours/agent.h"
-#include "sim/neighbours/neighbours.h"
+#include "sim/neighbours/kubevirt.h"
 #include "snapshots/controller.h"
 
 #define NS     "app"
@@ -362,6 +362,65 @@ static void warn_that_a_copy_has_no_tpm(void)
     assert_null(json_object_get(restore_to("a", "vm"), "warning"));
 }
 
+/* --- Beside KubeVirt's own operations --- */
+
+static void restore_a_clone_with_every_kind_of_disk(void)
+{
+    static const char *const disks[] = {"root", "base", "plugged", SIM_STATE_VOLUME};
+
+    sim_allow_faults(false);
+    boots_from = "first";
+    sim_create_filled_claim(NS, "root", "first");
+    sim_create_filled_claim(NS, "base", "first");
+    sim_create_filled_claim(NS, "plugged", "first");
+    bind_role(NS, "decant-restores", "namespace: decant-system, name: decant-controller");
+    const json_t *original = sim_create(
+        "{kind: VirtualMachine, metadata: {namespace: " NS
+        ", name: original}, spec: {runStrategy: Manual, instancetype: {name: small}, "
+        "template: {spec: {domain: {devices: {tpm: {persistent: true}}}, volumes: [%s]}}}}",
+        name_disk("root"));
+    sim_restore_vm(sim_snapshot_vm(original), "vm", SIM_RANDOMIZE_NAMES);
+    const json_t *vm = get_machine("vm");
+    sim_patch(vm,
+              "{spec: {runStrategy: Once, template: {spec: {volumes: [{name: root, "
+              "persistentVolumeClaim: {claimName: %s}}, "
+              "{name: base, ephemeral: {persistentVolumeClaim: {claimName: base}}}, {name: "
+              "plugged, persistentVolumeClaim: {claimName: plugged, hotpluggable: true}}]}}}}",
+              sim_name(sim_get_vm_claim(vm, "root")));
+    sim_await(sim_count(DC_KUBE_POD, NS) == 2);
+    sim_settle();
+    sim_set_content(sim_get_vm_claim(vm, SIM_STATE_VOLUME), "first");
+    take_snapshot("monday");
+    sim_migrate_vm(vm, NULL, NULL);
+    sim_settle();
+    for (size_t i = 0; i < DC_LEN(disks); i++)
+        sim_set_content(sim_get_vm_claim(vm, disks[i]), "later");
+
+    sim_allow_faults(true);
+    restore_to("monday", "vm");
+    sim_await(shows("vm", "Running"));
+    for (size_t i = 0; i < DC_LEN(disks); i++)
+        assert_string_equal(sim_content(sim_get_vm_claim(vm, disks[i])), "first");
+    assert_true(shows("original", "Stopped"));
+}
+
+static void end_snapshot_by_kubevirt(void *unused)
+{
+    (void)unused;
+    assert_true(shows("vm", "Running"));
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "root")), "later");
+    sim_patch_status(get_machine("vm"), "{snapshotInProgress: null}");
+}
+
+/* KubeVirt's webhook does not let anybody stop the VM meanwhile. */
+static void wait_for_a_snapshot_by_kubevirt(void)
+{
+    prepare_snapshot("fast");
+    sim_patch_status(get_machine("vm"), "{snapshotInProgress: other}");
+    sim_after(SIM_MINUTE, end_snapshot_by_kubevirt, NULL);
+    restore_and_start("vm", "root");
+}
+
 static struct dc_claims_settings claims = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
 static const struct dc_controller_entry controllers[] = {
@@ -395,6 +454,8 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(restore_it_without_the_image, 3),
     SCENARIO(undo_a_switch_of_claims, 3),
     SCENARIO(undo_without_an_unplugged_disk, 3),
+    SCENARIO(restore_a_clone_with_every_kind_of_disk, 3),
+    SCENARIO(wait_for_a_snapshot_by_kubevirt, 3),
     SCENARIO(warn_that_a_copy_has_no_tpm, 1),
 };
 

@@ -22,15 +22,44 @@
 static json_t *owned;
 /* The keys are "SOURCE CONTENT", for everything that a URL, Upload or location has held. */
 static json_t *versions;
+/* Maps each location and each content to the location where its history began. */
+static json_t *origins;
+/* The contents that the controller has taken a snapshot of. */
+static json_t *snapshotted;
 
 void sim_user_data_begin(void)
 {
     owned = sim_keep(json_object());
     versions = sim_keep(json_object());
+    origins = sim_keep(json_object());
+    snapshotted = sim_keep(json_object());
+}
+
+/* A location continues the history of the first data that it receives. */
+static void record_origin(const char *source, const char *content)
+{
+    json_t *origin = json_object_get(origins, source);
+
+    if (!origin)
+        origin = json_object_get(origins, content);
+    if (!origin)
+        origin = sim_keep(json_string(source));
+    json_object_set(origins, source, origin);
+    if (!json_object_get(origins, content))
+        json_object_set(origins, content, origin);
+}
+
+const char *sim_get_history(const char *content)
+{
+    return content && json_object_get(snapshotted, content)
+               ? json_string_value(json_object_get(origins, content))
+               : NULL;
 }
 
 void sim_record_version(const char *source, const char *content)
 {
+    if (content && content[0])
+        record_origin(source, content);
     if (content)
         json_object_set_new(versions, sim_text("%s %s", source, content), json_true());
 }
@@ -115,6 +144,8 @@ static void check_success(const struct sim_change *change)
         const char *content =
             sim_content(get_volume_snapshot(after, original ? original : entry));
 
+        if (content)
+            json_object_set_new(snapshotted, content, json_true());
         /* The scenario may have deleted either of them. */
         if (claim && content && content[0])
             sim_require(sim_get_handle(claim) &&

@@ -14,8 +14,9 @@
 
 /* Of the call that runs. */
 static struct removal {
-    const char *folder; /* that is being deleted; NULL: none is */
-    const char *ns;     /* of the export that asks; NULL: that is gone */
+    const char *folder;     /* that is being deleted; NULL: none is */
+    const char *ns;         /* of the export that asks; NULL: that is gone */
+    bool keeps_last_copies; /* The user has not allowed their deletion. */
 } removal;
 
 static void end_removal(void)
@@ -34,6 +35,8 @@ static int watch_delete(const char *url, struct dc_err *err)
 
     sim_require(!removal.ns || !writer || is_same(removal.ns, writer),
                 "I15: %s deletes %s, which %s has stored", removal.ns, url, writer);
+    if (removal.keeps_last_copies)
+        check_history_survives(url);
     if (!is_same(removal.folder, folder_of(url))) {
         end_removal();
         removal.folder = folder_of(url);
@@ -146,6 +149,8 @@ bool serve_store(struct sim_call *call)
                 "an agent of version 0.1 is to lock %s", url);
     (void)serve_object(call);
     if (call->err.kind == DC_OK)
+        record_complete_backup(sim_text("%s/", folder_of(url)));
+    if (call->err.kind == DC_OK)
         describe_object(url, json_pack("{ss so ss*}", "content", text, "documents",
                                        parse_documents(text), "key", key_of(req->to->http)));
     return true;
@@ -157,7 +162,11 @@ bool serve_sync(struct sim_call *call)
 
     removal = (struct removal){0};
     sim_each (export, DC_KUBE_VOLUMEEXPORT, NULL)
-        removal.ns = is_same(sim_uid(export), req->owner) ? sim_namespace(export) : removal.ns;
+        if (is_same(sim_uid(export), req->owner))
+            removal = (struct removal){.ns = sim_namespace(export),
+                                       .keeps_last_copies =
+                                           !dc_json_at(export, "spec.volumesToForget") &&
+                                           !dc_json_at(export, "spec.lastCopyTTLSeconds")};
     Decant__V1alpha1__SyncBackupsResponse *reply = run_agent(call);
     sim_bucket_is.locked_removals += reply && reply->locked;
     protobuf_c_message_free_unpacked((ProtobufCMessage *)reply, NULL);

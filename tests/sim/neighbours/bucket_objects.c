@@ -295,3 +295,26 @@ const char *sim_bucket_recover(const char *folder, const char *claim)
                ? content
                : NULL;
 }
+
+void check_history_survives(const char *url)
+{
+    const json_t *index = find_object(url);
+    const char *history = sim_get_history(sim_bucket_read(url));
+
+    if (!history || !dc_json_bool(index, "was_complete"))
+        return;
+    for (const struct memory_version *v = bucket.versions; v; v = v->next)
+        if (dc_json_bool(v->notes, "was_complete") &&
+            !is_same(folder_of(v->object.name), folder_of(url)) &&
+            is_same(history, sim_get_history(sim_bucket_read(v->object.name))))
+            return;
+    sim_fail("data lost: %s was the last backup of the volume with '%s'", url,
+             sim_bucket_read(url));
+}
+
+void record_complete_backup(const char *folder)
+{
+    for (const struct memory_version *v = bucket.versions; v; v = v->next)
+        if (dc_starts_with(v->object.name, folder) && json_object_get(v->notes, "needs"))
+            assert_true(dc_json_put(v->notes, "was_complete", json_true()));
+}

@@ -47,6 +47,11 @@ const char *version_of(const json_t *object);
 /* The agent of neighbours/agent.c reads what the bucket has now. checksum NULL: it only looks. */
 void offer_source(const Decant__V1alpha1__Source *from, const char *checksum);
 
+/* Call when the manifests are stored. `folder` ends with a slash. */
+void record_complete_backup(const char *folder);
+/* Call before a deletion. Fails if this is the index of the last backup of a volume's history. */
+void check_history_survives(const char *url);
+
 /* --- bucket_calls.c --- */
 
 /* The store in memory, with all that sim_bucket_is asks of it. */

@@ -47,3 +47,8 @@ void sim_watch_storage(void (*changed)(void));
 
 /* Records that a URL, an Upload ("NAMESPACE/NAME") or a location has held this content. */
 void sim_record_version(const char *source, const char *content);
+/*
+ * Identifies the history of a content, from how the data was really copied and not from what
+ * Decant has recorded. NULL if the controller has never taken a snapshot of it.
+ */
+const char *sim_get_history(const char *content);

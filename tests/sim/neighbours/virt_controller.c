@@ -5,9 +5,10 @@
  */
 #include <string.h>
 
-#include "sim/neighbours/neighbours.h"
+#include "sim/neighbours/kubevirt.h"
 
-#define ACCOUNT "kubevirt-controller"
+#define ACCOUNT   "kubevirt-controller"
+#define FINALIZER "kubevirt.io/virtualMachineControllerFinalize"
 
 /* Of its role, what it needs here (pkg/virt-operator/resource/generate/rbac/controller.go). */
 static void install_role(void)
@@ -161,6 +162,93 @@ static bool sync_datavolumes(const json_t *machine)
     return ready;
 }
 
+/* --- TPM and UEFI state: pkg/storage/backend-storage --- */
+
+static bool needs_state(const json_t *instance)
+{
+    return dc_json_bool(instance, "spec.domain.devices.tpm.persistent") ||
+           dc_json_bool(instance, "spec.domain.firmware.bootloader.efi.persistent");
+}
+
+static const json_t *find_state(const json_t *vm)
+{
+    const json_t *legacy =
+        sim_get(DC_KUBE_PVC, sim_namespace(vm), sim_text(SIM_STATE_LABEL "-%s", sim_name(vm)));
+
+    sim_each (claim, DC_KUBE_PVC, sim_namespace(vm))
+        if (dc_json_text_is(claim, "metadata.labels." SIM_STATE_LABEL, sim_name(vm)) &&
+            !dc_json_is_deleting(claim))
+            return claim;
+    return dc_json_is_deleting(legacy) ? NULL : legacy;
+}
+
+const json_t *sim_create_state_claim(const json_t *vm, const char *label)
+{
+    return sim_create(
+        "{kind: PersistentVolumeClaim, metadata: {namespace: %s, generateName: " SIM_STATE_LABEL
+        "-%s-, labels: {%s}, ownerReferences: %s}, "
+        "spec: {storageClassName: fast, accessModes: [ReadWriteOnce], resources: {requests: "
+        "{storage: 10Mi}}}}",
+        sim_namespace(vm), sim_name(vm), label, make_owner(vm));
+}
+
+static const json_t *provide_state(const json_t *vm)
+{
+    const char *label = sim_text(SIM_STATE_LABEL ": %s", sim_name(vm));
+    const json_t *state = find_state(vm);
+
+    if (!state)
+        return sim_create_state_claim(vm, label);
+    return dc_json_label(state, SIM_STATE_LABEL)
+               ? state
+               : sim_patch(state, "{metadata: {labels: {%s}}}", label);
+}
+
+static const char *get_claim_name(const json_t *volume)
+{
+    const char *name = dc_json_str(volume, "dataVolume.name");
+    const json_t *overlay = json_object_get(volume, "ephemeral");
+
+    return name ? name
+                : dc_json_str(overlay ? overlay : volume, "persistentVolumeClaim.claimName");
+}
+
+const json_t *sim_get_vm_claim(const json_t *vm, const char *volume)
+{
+    const json_t *volumes = dc_json_at(sim_latest(vm), "spec.template.spec.volumes");
+
+    if (strcmp(volume, SIM_STATE_VOLUME) == 0)
+        return find_state(vm);
+    return sim_get(DC_KUBE_PVC, sim_namespace(vm),
+                   get_claim_name(dc_json_find(volumes, "name", volume)));
+}
+
+/* --- Instance types and preferences: pkg/instancetype/revision --- */
+
+/* Returns false while the VM references a ControllerRevision that does not exist. */
+static bool sync_revision(const json_t *vm, const char *matcher)
+{
+    const json_t *wanted = json_object_get(json_object_get(vm, "spec"), matcher);
+    const char *name = dc_json_str(wanted, "revisionName"), *type = dc_json_str(wanted, "name");
+
+    if (!wanted)
+        return true;
+    if (!name) {
+        name = sim_text("%s-%s-%s", sim_name(vm), type, matcher);
+        if (!sim_get(DC_KUBE_REVISION, sim_namespace(vm), name))
+            sim_create(
+                "{kind: ControllerRevision, metadata: {namespace: %s, name: %s, "
+                "ownerReferences: %s}, revision: 0, "
+                "data: {apiVersion: instancetype.kubevirt.io/v1beta1, metadata: {name: %s}}}",
+                sim_namespace(vm), name, make_owner(vm), type);
+    }
+    if (!dc_json_text_is(vm, sim_text("status.%sRef.controllerRevisionRef.name", matcher),
+                         name))
+        sim_patch_status(vm, "{%sRef: {name: %s, controllerRevisionRef: {name: %s}}}", matcher,
+                         type, name);
+    return sim_get(DC_KUBE_REVISION, sim_namespace(vm), name) != NULL;
+}
+
 /* --- Instances --- */
 
 /* The claim is there, and so is a usable DataVolume if one owns it (pvc.go, VolumeReadyToAttachToNode). */
@@ -175,25 +263,60 @@ static bool can_attach(const char *ns, const char *name)
     return claim != NULL;
 }
 
-/* pkg/virt-controller/services/template.go. */
-static void create_launcher(const json_t *instance, const char *name)
+static bool has_finished(const json_t *object)
+{
+    return dc_json_text_is(object, "status.phase", "Succeeded") ||
+           dc_json_text_is(object, "status.phase", "Failed");
+}
+
+const json_t *sim_find_launcher(const json_t *vm)
+{
+    const json_t *instance = sim_get(DC_KUBE_MACHINEINSTANCE, sim_namespace(vm), sim_name(vm)),
+                 *oldest = NULL;
+
+    sim_each (pod, DC_KUBE_POD, sim_namespace(vm))
+        if (instance && sim_is_owned_by(pod, instance) && !has_finished(pod) &&
+            (!oldest || dc_json_compare_creation(pod, oldest) < 0))
+            oldest = pod;
+    return oldest;
+}
+
+static void add_pod_volume(json_t *volumes, const char *name, const char *claim)
+{
+    (void)json_array_append(
+        volumes, sim_yaml("{name: %s, persistentVolumeClaim: {claimName: %s}}", name, claim));
+}
+
+/* Returns the pod volumes for the hotplugged disks or for the others; NULL if one is not ready. */
+static json_t *list_pod_volumes(const json_t *instance, bool hotplugged)
 {
     json_t *volumes = sim_keep(json_array());
     const json_t *volume;
     size_t i;
 
     json_array_foreach (dc_json_at(instance, "spec.volumes"), i, volume) {
-        const char *claim = dc_json_str(volume, "dataVolume.name");
+        const char *claim = get_claim_name(volume);
 
-        if (!claim)
-            claim = dc_json_str(volume, "persistentVolumeClaim.claimName");
-        if (claim && !can_attach(sim_namespace(instance), claim))
-            return;
-        if (claim)
-            (void)json_array_append(
-                volumes, sim_yaml("{name: %s, persistentVolumeClaim: {claimName: %s}}",
-                                  dc_json_str(volume, "name"), claim));
+        if (!claim ||
+            hotplugged != (dc_json_bool(volume, "dataVolume.hotpluggable") ||
+                           dc_json_bool(volume, "persistentVolumeClaim.hotpluggable")))
+            continue;
+        if (!can_attach(sim_namespace(instance), claim))
+            return NULL;
+        add_pod_volume(volumes, dc_json_str(volume, "name"), claim);
     }
+    return volumes;
+}
+
+/* pkg/virt-controller/services/template.go. */
+void sim_create_launcher(const json_t *instance, const char *name, const json_t *state)
+{
+    json_t *volumes = list_pod_volumes(instance, false);
+
+    if (!volumes)
+        return;
+    if (state)
+        add_pod_volume(volumes, SIM_STATE_VOLUME, sim_name(state));
     try_create(DC_KUBE_POD,
                sim_yaml("{apiVersion: v1, kind: Pod, metadata: {namespace: %s, name: %s, "
                         "ownerReferences: %s, annotations: {kubevirt.io/domain: %s}, "
@@ -203,31 +326,101 @@ static void create_launcher(const json_t *instance, const char *name)
                         sim_dump(volumes)));
 }
 
-static void sync_machine(const json_t *machine)
+/* The launcher owns a second pod for these (pkg/virt-controller/watch/vmi/volume-hotplug.go). */
+static void attach_hotplugged_disks(const json_t *instance, const json_t *launcher)
 {
-    const char *ns = sim_namespace(machine),
-               *pod = sim_text("virt-launcher-%s", sim_name(machine));
-    const json_t *instance = sim_get(DC_KUBE_MACHINEINSTANCE, ns, sim_name(machine));
-    const bool runs = dc_json_bool(machine, "spec.running") ||
-                      dc_json_text_is(machine, "spec.runStrategy", "Always");
-    const bool ready = sync_datavolumes(machine);
+    const json_t *volumes = list_pod_volumes(instance, true);
+    const char *name = sim_text("hp-volume-%s", sim_uid(launcher));
 
-    if (!instance && runs && ready)
-        try_create(
-            DC_KUBE_MACHINEINSTANCE,
-            sim_yaml("{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: "
-                     "{namespace: %s, name: %s, ownerReferences: %s}, spec: %s}",
-                     ns, sim_name(machine), make_owner(machine),
-                     sim_dump(dc_json_at(machine, "spec.template.spec"))));
-    if (!instance || dc_json_is_deleting(instance))
-        return;
-    if (!runs) /* it stays until its pod has gone (pkg/virt-controller/watch/vmi/lifecycle.go) */
-        sim_delete_with(instance, DC_KUBE_FOREGROUND);
-    else if (!sim_get(DC_KUBE_POD, ns, pod))
-        create_launcher(instance, pod);
-    else if (dc_json_text_is(sim_get(DC_KUBE_POD, ns, pod), "status.phase", "Running") &&
-             !dc_json_at(instance, "status.phase"))
+    if (json_array_size(volumes) > 0 && !sim_get(DC_KUBE_POD, sim_namespace(instance), name))
+        try_create(DC_KUBE_POD,
+                   sim_yaml("{apiVersion: v1, kind: Pod, metadata: {namespace: %s, name: %s, "
+                            "ownerReferences: [%s], labels: {kubevirt.io: hotplug-disk}}, "
+                            "spec: {nodeName: %s, containers: [{name: hotplug-disk, image: "
+                            "virt-launcher}], volumes: %s}}",
+                            sim_namespace(instance), name, sim_owner_reference(launcher),
+                            dc_json_str(launcher, "spec.nodeName"), sim_dump(volumes)));
+}
+
+static void sync_instance(const json_t *vm, const json_t *instance)
+{
+    const json_t *pod = sim_find_launcher(instance);
+    const bool has_started = dc_json_at(instance, "status.phase");
+
+    if (!pod && has_started)
+        sim_patch_status(instance, "{phase: Failed}");
+    else if (!pod)
+        sim_create_launcher(instance, sim_text("virt-launcher-%s", sim_name(vm)),
+                            needs_state(instance) ? provide_state(vm) : NULL);
+    else if (has_started)
+        attach_hotplugged_disks(instance, pod);
+    else if (dc_json_text_is(pod, "status.phase", "Running"))
         sim_patch_status(instance, "{phase: Running}");
+}
+
+/* --- Run strategies: vm.go, syncRunStrategy --- */
+
+static const char *get_strategy(const json_t *vm)
+{
+    const char *strategy = dc_json_str(vm, "spec.runStrategy");
+
+    return strategy ? strategy : dc_json_bool(vm, "spec.running") ? "Always" : "Halted";
+}
+
+static bool has_strategy(const json_t *vm, const char *strategy)
+{
+    return strcmp(get_strategy(vm), strategy) == 0;
+}
+
+static bool should_start(const json_t *vm)
+{
+    if (dc_json_find(dc_json_at(vm, "status.stateChangeRequests"), "action", "Start"))
+        return !has_strategy(vm, "Halted");
+    return has_strategy(vm, "Always") || has_strategy(vm, "Once") ||
+           (has_strategy(vm, "RerunOnFailure") &&
+            !dc_json_text_is(vm, "status.runStrategy", "RerunOnFailure"));
+}
+
+static bool should_stop(const json_t *vm, const json_t *instance)
+{
+    return dc_json_is_deleting(vm) || has_strategy(vm, "Halted") ||
+           (has_finished(instance) &&
+            (has_strategy(vm, "Always") || has_strategy(vm, "RerunOnFailure")));
+}
+
+static void start_instance(const json_t *vm)
+{
+    try_create(DC_KUBE_MACHINEINSTANCE,
+               sim_yaml("{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: "
+                        "{namespace: %s, name: %s, ownerReferences: %s}, spec: %s}",
+                        sim_namespace(vm), sim_name(vm), make_owner(vm),
+                        sim_dump(dc_json_at(vm, "spec.template.spec"))));
+    if (dc_json_at(vm, "status.stateChangeRequests"))
+        sim_patch_status(vm, "{stateChangeRequests: null}");
+}
+
+/* The VMI stays until its pods have gone (pkg/virt-controller/watch/vmi/lifecycle.go). */
+static void stop_instance(const json_t *vm, const json_t *instance)
+{
+    if (has_strategy(vm, "RerunOnFailure") &&
+        dc_json_text_is(instance, "status.phase", "Failed"))
+        sim_patch_status(vm, "{stateChangeRequests: [{action: Start}]}");
+    sim_delete_with(instance, DC_KUBE_FOREGROUND);
+}
+
+static void sync_machine(const json_t *vm, const json_t *instance)
+{
+    const bool ready = sync_revision(vm, "instancetype") && sync_revision(vm, "preference") &&
+                       sync_datavolumes(vm);
+
+    if (!instance && ready && should_start(vm))
+        start_instance(vm);
+    if (instance && !dc_json_is_deleting(instance) && !has_finished(instance))
+        sync_instance(vm, instance);
+    if (ready && !dc_json_text_is(vm, "status.runStrategy", get_strategy(vm)))
+        sim_patch_status(vm, "{runStrategy: %s}", get_strategy(vm));
+    if (dc_json_bool(vm, "status.created") != (instance != NULL))
+        sim_patch_status(vm, "{created: %s}", instance ? "true" : "null");
 }
 
 /* --- What people are shown --- */
@@ -248,9 +441,7 @@ static bool has_error(const json_t *dv)
 static const char *choose_status(const json_t *machine)
 {
     const char *ns = sim_namespace(machine);
-    const json_t *pod =
-                     sim_get(DC_KUBE_POD, ns, sim_text("virt-launcher-%s", sim_name(machine))),
-                 *volume;
+    const json_t *pod = sim_find_launcher(machine), *volume;
     bool provisions = false;
     size_t i;
 
@@ -272,13 +463,23 @@ static const char *choose_status(const json_t *machine)
 static void sync_machines(void)
 {
     sim_each (machine, DC_KUBE_VIRTUALMACHINE, NULL) {
-        if (dc_json_is_deleting(machine))
+        const char *ns = sim_namespace(machine);
+        const json_t *instance = sim_get(DC_KUBE_MACHINEINSTANCE, ns, sim_name(machine));
+
+        if (instance && !dc_json_is_deleting(instance) && should_stop(machine, instance))
+            stop_instance(machine, instance);
+        if (!dc_json_is_deleting(machine) || !instance)
+            sim_set_finalizer(sim_latest(machine), FINALIZER, !dc_json_is_deleting(machine));
+        if (dc_json_is_deleting(machine) ||
+            dc_json_is_deleting(sim_get(DC_KUBE_NAMESPACE, NULL, ns)))
             continue;
-        sync_machine(machine);
+        sync_machine(machine, sim_get(DC_KUBE_MACHINEINSTANCE, ns, sim_name(machine)));
         if (!dc_json_text_is(machine, "status.printableStatus", choose_status(machine)))
             sim_patch_status(machine, "{printableStatus: %s}", choose_status(machine));
     }
 }
 
-const struct sim_neighbour sim_virt_controller = {
-    .name = "virt-controller", .begin = install_role, .act = sync_machines};
+const struct sim_neighbour sim_virt_controller = {.name = "virt-controller",
+                                                  .begin = install_role,
+                                                  .act = sync_machines,
+                                                  .serve = sim_validate_vm};
