@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "kube/response_status.h"
+#include "lib/fault.h"
 #include "lib/view_fixture.h"
 
 /* --- Building a scene --- */
@@ -160,6 +161,18 @@ void scene_add_outcome(struct scene *s)
 }
 
 /* --- Checking rows --- */
+
+void scene_fail_each_allocation(struct scene *s, scene_fn *run)
+{
+    bool has_failed = true;
+
+    json_set_alloc_funcs(malloc, free);
+    for (long nth = 0; has_failed; nth++) {
+        t_fault_arm(nth);
+        run(s);
+        has_failed = t_fault_disarm();
+    }
+}
 
 static char *run_row(const char *base, const char *changes, scene_fn *run)
 {

@@ -45,6 +45,9 @@ void scene_check(const char *base, const struct scene_row *rows, size_t n, scene
 void scene_check_differences(const char *base, const struct scene_row *rows, size_t n,
                              scene_fn *run);
 
+/* Calls `run` with its first allocation failing, then its second, until none fails. */
+void scene_fail_each_allocation(struct scene *s, scene_fn *run);
+
 /* Returns the object with this key, or NULL if it does not exist. */
 json_t *scene_get(const struct scene *s, const char *key);
 /* Returns a new array of the objects of one kind. */

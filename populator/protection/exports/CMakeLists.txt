@@ -4,7 +4,7 @@ decant_room(exports CONVERSION
         backups/backup_list.c backups/bucket_status.c backups/bucket_sync.c backups/drill.c
         backups/drill_record.c backups/drill_result.c backups/drill_volume.c
         backups/lock_renewal.c backups/schedule.c backups/schedule_plan.c
-        backups/sync_request.c backups/ambiguity.c
+        backups/sync_request.c backups/ambiguity.c backups/drill_plan.c backups/lock_plan.c
         export/bucket_calls.c export/download.c export/legacy_agent.c export/manifest_header.c
         export/manifests.c export/object_lock.c export/push.c export/push_plan.c
         export/related_manifests.c export/related_objects.c export/status.c

@@ -39,6 +39,7 @@ static void add_list(struct scene *s, const char *name, char *const *items, size
 static void describe_rules(struct scene *s, const Decant__V1alpha1__Retention *r)
 {
     ADD_NUMBER(r, last);
+    ADD_NUMBER(r, last_copy_ttl);
     ADD_LIST(r, volumes_to_forget);
     ADD_LIST(r, keys_to_forget);
     for (unsigned i = 0; i < r->n_periods; i++)
@@ -102,6 +103,7 @@ static void the_request_has_every_reason_to_keep_a_backup(void **state)
         {BACKUP "hold=Held", "+release"},
         {BACKUP "hold=Held e.spec.holds=['a']", "+holds=a"},
         {BACKUP "hold=Foreign", ""},
+        {"e.spec.lastCopyTTLSeconds=60", "+last_copy_ttl=60"},
         {"e.spec.snapshotsToKeep=2", "+last=2"},
         {"e.spec.retention={'daily':3,'yearly':4}", "+daily=3 +yearly=4"},
         {"e.spec.volumesToForget=['v']", "+volumes_to_forget=v"},

@@ -273,6 +273,85 @@ static void a_recreated_claim_is_no_copy(void **state)
     }
 }
 
+static struct dc_ws_schedule_plan make_plan(const struct dc_ws_scheduled *o)
+{
+    struct dc_ws_schedule_plan p;
+
+    dc_ws_plan_schedule(o, &p);
+    return p;
+}
+
+static void a_snapshot_from_the_future_counts_for_nothing(void **state)
+{
+    struct dc_ws_member taken[TAKEN_MAX];
+    struct dc_ws_scheduled o = make_schedule("@hourly", "g1 c2", taken);
+
+    (void)state;
+    o.requested = true;
+    taken[0].time_s = o.now_s + DC_SCHEDULE_SKEW_S;
+    taken[1].deadline_s = taken[0].time_s + o.deadline_s;
+    assert_int_equal(make_plan(&o).success_s, taken[0].time_s);
+    assert_int_equal(make_plan(&o).action, DC_WS_SCHEDULE_NO_ACTION);
+    o.now_s--;
+    assert_int_equal(make_plan(&o).success_s, 0);
+    assert_int_equal(make_plan(&o).action, DC_WS_SCHEDULE_TAKE);
+    assert_false(make_plan(&o).is_due);
+}
+
+static void suspending_abandons_only_a_rejected_scheduled_snapshot(void **state)
+{
+    (void)state;
+    for (unsigned bits = 0; bits < 8; bits++) {
+        struct dc_ws_member taken[TAKEN_MAX];
+        struct dc_ws_scheduled o = make_schedule("@hourly", "", taken);
+
+        o.starting = DC_WS_STARTING_ABSENT;
+        o.suspended = bits & 1;
+        o.refusal = bits & 2 ? "quota" : "";
+        o.starts_request = bits & 4;
+        assert_int_equal(make_plan(&o).is_starting, bits != 3);
+    }
+}
+
+static void the_condition_explains_what_is_kept(void **state)
+{
+    static const struct {
+        const char *taken, *obstacle, *undeleted;
+        int64_t ttl_s;
+        bool is_good;
+        const char *message;
+    } rows[] = {
+        {"", .obstacle = "no class", .message = "no class"},
+        {"r1", .is_good = true, .message = "the first snapshot is not complete yet"},
+        {"p1", .message = "the latest snapshot lacks PVC b: check 1"},
+        {"d1", .message = "the latest snapshot cannot be restored: check 1"},
+        {"g2", .undeleted = "1", .is_good = true, .message = "the latest snapshot is 2"},
+        {"g1 g2", .is_good = true, .message = "the latest snapshot is 2"},
+        {"g1 g2", .undeleted = "1", .is_good = true,
+         .message = "the latest snapshot is 2; 1 cannot be deleted: denied"},
+        {"g1 s2", .ttl_s = 1, .is_good = true,
+         .message = "the latest snapshot is 2; 1 is the last copy of PVC b, and is kept until "
+                    "spec.lastCopyTTLSeconds ends (7 bytes)"},
+    };
+    dc_autojson json_t *sized = json_pack("[{ss ss}]", "claimName", "b", "restoreSize", "7");
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_ws_member taken[TAKEN_MAX];
+        struct dc_ws_scheduled o = make_schedule("@hourly", rows[i].taken, taken);
+
+        o.keep.last = 1;
+        o.obstacle = rows[i].obstacle;
+        o.undeleted = rows[i].undeleted;
+        o.why_undeleted = "denied";
+        taken[0].volumes = sized;
+        taken[0].last_copy_ttl_s = rows[i].ttl_s;
+        const struct dc_ws_schedule_plan p = make_plan(&o);
+        assert_string_equal(p.message, rows[i].message);
+        assert_int_equal(p.is_good, rows[i].is_good);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -283,6 +362,9 @@ int main(void)
         cmocka_unit_test(a_recreated_claim_is_no_copy),
         cmocka_unit_test(a_snapshot_that_is_starting),
         cmocka_unit_test(what_a_schedule_creates),
+        cmocka_unit_test(a_snapshot_from_the_future_counts_for_nothing),
+        cmocka_unit_test(suspending_abandons_only_a_rejected_scheduled_snapshot),
+        cmocka_unit_test(the_condition_explains_what_is_kept),
     };
     dc_autojson json_t *a_and_b = json_pack("[{ss} {ss}]", "claimName", "a", "claimName", "b");
     dc_autojson json_t *a = json_pack("[{ss}]", "claimName", "a");

@@ -123,32 +123,6 @@ static json_t *choose_base(const json_t *export, const char *snapshot)
                : NULL;
 }
 
-static bool is_locked_until(const json_t *list, size_t i, int64_t until_s)
-{
-    return dc_time_s(json_array_get(list, i), "lockedUntil") >= until_s;
-}
-
-const char *dc_ex_next_to_lock(const json_t *list, int64_t until_s, const char *after)
-{
-    const char *first = "";
-    bool is_behind = false;
-
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *name = dc_json_text_or_empty(json_array_get(list, i), "name");
-        const bool is_due =
-            !dc_json_str(json_array_get(list, i), "outdated") &&
-            !is_locked_until(list, i, until_s) &&
-            (i == 0 || !continues_chain(list, i) || is_locked_until(list, i - 1, until_s));
-
-        if (is_due && is_behind)
-            return name;
-        if (is_due && !first[0])
-            first = name;
-        is_behind = is_behind || strcmp(name, after) == 0;
-    }
-    return first;
-}
-
 /* --- The child VolumeExport --- */
 
 static json_t *make_destination(const json_t *export, const char *snapshot)
@@ -372,7 +346,7 @@ bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *
     if (dc_ex_has_stored(child) && !dc_json_find(list, "name", dc_ex_source_name(child)) &&
         json_array_append_new(list, describe_stored(export, child)) != 0)
         return false;
-    for (size_t i = 0; json_array_size(list) > DC_EX_LISTED_MAX && i < json_array_size(list);) {
+    for (size_t i = 0; json_array_size(list) > DC_EX_LISTED_MAX;) {
         if (dc_json_str(json_array_get(list, i), "hold") && i < LISTED_USUAL)
             i++;
         else

@@ -59,12 +59,6 @@ size_t dc_ex_list_limit(const json_t *export);
  * out of memory.
  */
 bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list);
-/*
- * Returns the next retained backup whose lock must be extended to `until_s`, or "". An
- * incremental backup waits until its base is locked. The search starts behind the backup named
- * `after` and wraps around.
- */
-const char *dc_ex_next_to_lock(const json_t *list, int64_t until_s, const char *after);
 
 /* Returns true if the export has a rule for deleting old backups. */
 bool dc_ex_has_retention(const json_t *export);

@@ -60,11 +60,12 @@ static void show_verdict(json_t *entry, const Decant__V1alpha1__Backup *b)
 
 static json_t *begin_entry(const json_t *export, const Decant__V1alpha1__Backup *b)
 {
-    dc_autofree char *object = dc_asprintf("%s/%s", b->name, b->manifests);
+    char object[2 * FIELD_SIZE];
     const char *url = dc_json_text_or_empty(export, "spec.destination.s3.url");
 
+    (void)snprintf(object, sizeof object, "%s/%s", b->name, b->manifests);
     return json_pack("{so so sI so*}", "name", make_text(b->name), "manifests",
-                     object ? dc_recovery_join_url(url, object) : NULL, "storedBytes",
+                     dc_recovery_join_url(url, object), "storedBytes",
                      (json_int_t)b->stored_bytes, "completionTime",
                      dc_ex_format_time(b->completion_time));
 }
@@ -159,7 +160,7 @@ size_t dc_ex_count_backups_with_problem(const json_t *export, const json_t *stat
                         i, item) {
         if (!has_problem(item, harm) || dc_ex_is_acknowledged(export, item))
             continue;
-        *ret = json_is_string(item) ? json_string_value(item) : dc_json_str(item, "name");
+        *ret = harm == DC_EX_HARM_LOSS ? json_string_value(item) : dc_json_str(item, "name");
         n++;
     }
     return n;

@@ -62,3 +62,18 @@ void dc_ex_drill_advance(struct dc_ex_drill *d, struct dc_outcome *out);
 void dc_ex_drill_report(const struct dc_ex_drill *d, struct dc_outcome *out);
 /* Adds the drill's next request, unless `out` already has one. */
 void dc_ex_drill_act(struct dc_ex_drill *d, struct dc_outcome *out);
+
+/* --- From drill_plan.c, for dc_ex_drill_act() --- */
+
+enum dc_ex_drill_step {
+    DC_EX_DRILL_STEP_NONE,
+    DC_EX_DRILL_STEP_DELETE,
+    DC_EX_DRILL_STEP_LOAD,
+    DC_EX_DRILL_STEP_CREATE,
+};
+enum dc_ex_drill_step dc_ex_drill_choose_step(const struct dc_ex_drill *d);
+/*
+ * Returns the volume being tested, or NULL if the manifests are unread or all volumes are done.
+ */
+const json_t *dc_ex_drill_get_volume(const struct dc_ex_drill *d);
+void dc_ex_drill_set_timer(const struct dc_ex_drill *d, struct dc_outcome *out);

@@ -8,22 +8,9 @@
 #include <stdio.h>
 
 #include "chain/backup_names.h"
-#include "exports/backups/backup_list.h"
 #include "exports/bucket_layout.h"
 #include "exports/export/object_lock.h"
 #include "runtime/schedule/schedule.h"
-
-/*
- * Returns the end of the nth renewal period after the current one. A period is a quarter of the
- * lock duration, counted from the export's creation so that exports renew at different times.
- */
-static int64_t find_quarter_end(const struct dc_view *v, const json_t *export, int64_t n)
-{
-    const int64_t quarter_s = dc_ex_lock_duration(export) / 4;
-    const int64_t created_s = dc_time_s(export, "metadata.creationTimestamp");
-
-    return created_s + ((dc_ex_now(v) - created_s) / quarter_s + 1 + n) * quarter_s;
-}
 
 static void describe_failure(struct dc_ex_renewal *r)
 {
@@ -49,26 +36,6 @@ bool dc_ex_renewal_handle_response(struct dc_view *v, const json_t *export,
     return true;
 }
 
-bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
-                           struct dc_ex_renewal *r, json_t *list)
-{
-    json_t *done = dc_json_find(list, "name", r->done.name);
-
-    if (dc_ex_lock_duration(export) == 0)
-        return true;
-    if (done && dc_time_s(done, "lockedUntil") < r->done.until_s &&
-        !dc_json_put(done, "lockedUntil", dc_ex_format_time(r->done.until_s)))
-        return false;
-    r->due.until_s = find_quarter_end(v, export, 1);
-    (void)snprintf(r->due.name, sizeof r->due.name, "%s",
-                   dc_ex_next_to_lock(list, r->due.until_s, r->asked.name));
-    if (!r->due.name[0]) {
-        dc_ex_forget_failure(&r->failure);
-        r->problem[0] = '\0';
-    }
-    return true;
-}
-
 static void ask_to_extend(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
                           struct dc_ex_bucket *bucket, struct dc_outcome *out)
 {
@@ -91,7 +58,7 @@ void dc_ex_renewal_act(struct dc_view *v, const json_t *export, struct dc_ex_ren
 
     if (dc_ex_lock_duration(export) == 0)
         return;
-    dc_ex_wake_at(out, v, find_quarter_end(v, export, 0));
+    dc_ex_wake_at(out, v, dc_ex_find_quarter_end(v, export, 0));
     if (!r->due.name[0] || out->n_requests > 0 || out->job)
         return;
     if (dc_ex_now(v) < r->failure.retry_s) {

@@ -45,3 +45,15 @@ bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
 /* Adds the next request unless `out` already has one, so storing and deleting take priority. */
 void dc_ex_renewal_act(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
                        struct dc_ex_bucket *bucket, struct dc_outcome *out);
+
+/*
+ * Returns the end of the nth renewal period after the current one. A period is a quarter of the
+ * lock duration, counted from the export's creation so that exports renew at different times.
+ */
+int64_t dc_ex_find_quarter_end(const struct dc_view *v, const json_t *export, int64_t n);
+/*
+ * Returns the next retained backup whose lock must be extended to `until_s`, or "". An
+ * incremental backup waits until its base is locked. The search starts behind the backup named
+ * `after` and wraps around.
+ */
+const char *dc_ex_next_to_lock(const json_t *list, int64_t until_s, const char *after);

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_choose_backup.c - which backup a new PVC gets, and when it waits or starts empty. */
+#include "lib/scene.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/time/retention.h"
+#include "catalogue/choose_backup.h"
+
+#define DAY(n) "db-1970010" #n "-000000"
+/* The backups p, q and r are of the days 2, 3 and 4. Each maps its volumes to their lineages. */
+#define BACKUP(key, n) \
+    "b." #key "={'name':'" DAY(n) "','owner':'e','v':{'data':'line=a','logs':'line=l'}} "
+#define BUCKET          "url=s3://b/ " BACKUP(p, 2) BACKUP(q, 3) BACKUP(r, 4)
+#define DAMAGED(key)    "b." #key ".state=damaged b." #key ".problem=torn "
+#define UNFINISHED(key) "b." #key ".state=unfinished "
+#define OF_WEB(key)     "b." #key ".name=web-19700103-000000 "
+#define NO_DATA         "b.p.v.data=null b.q.v.data=null b.r.v.data=null "
+
+static const json_t *facts;
+
+static const char *get_text(const char *path)
+{
+    return dc_json_text_or_empty(facts, path);
+}
+
+static int fail_if_down(const char *what, struct dc_err *err)
+{
+    return strcmp(get_text("down"), what) == 0 ? dc_fail(err, DC_REMOTE, 0, "down") : 0;
+}
+
+__typeof__(dc_catalogue_read) __wrap_dc_catalogue_read;
+int __wrap_dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *backup,
+                             struct dc_err *err)
+{
+    assert_in_range(backup - c->backups, 0, c->n - 1);
+    return fail_if_down(backup->name, err);
+}
+
+__typeof__(dc_catalogue_read_markers) __wrap_dc_catalogue_read_markers;
+int __wrap_dc_catalogue_read_markers(struct dc_catalogue *c, const char *schedule, size_t n,
+                                     struct dc_err *err)
+{
+    (void)c, (void)schedule, (void)n;
+    return fail_if_down("markers", err);
+}
+
+__typeof__(dc_directory_list_versions) __wrap_dc_directory_list_versions;
+int __wrap_dc_directory_list_versions(const struct dc_store_directory *f, const char *prefix,
+                                      dc_object_fn *each, void *arg, struct dc_err *err)
+{
+    dc_autofree char *name = strdup(get_text("version"));
+
+    (void)f, (void)prefix;
+    if (fail_if_down("versions", err) != 0)
+        return -1;
+    return name[0] ? each(arg, &(struct dc_object){.name = name}, err)
+                   : dc_fail(err, DC_UNSUPPORTED, 0, "no versions");
+}
+
+static void add_backup(struct dc_catalogue *c, json_t *item)
+{
+    struct dc_backup *b = &c->backups[c->n++];
+    const char *state = dc_json_str(item, "state"), *volume;
+    json_t *lineage;
+
+    *b = (struct dc_backup){
+        .name = dc_json_str(item, "name"),
+        .volumes = json_array(),
+        .error_kind = DC_DENIED,
+        .missing = json_incref(json_object_get(item, "missing")),
+        .verdict.is_suspect = dc_json_bool(item, "suspect"),
+        .lineages = dc_json_bool(item, "old") ? NULL : json_incref(json_object_get(item, "v"))};
+    while (strcmp(dc_backup_state_name(b), state ? state : "complete") != 0)
+        b->state++;
+    b->has_manifests = b->state != DC_BACKUP_UNFINISHED;
+    b->time_s = dc_retention_parse_name_time(b->name);
+    (void)snprintf(b->owner.owner, sizeof b->owner.owner, "%s",
+                   dc_json_text_or_empty(item, "owner"));
+    (void)snprintf(b->problem, sizeof b->problem, "%s", dc_json_text_or_empty(item, "problem"));
+    json_object_foreach (json_object_get(item, "v"), volume, lineage)
+        assert_int_equal(json_array_append_new(b->volumes, json_string(volume)), 0);
+}
+
+/* Returns "CHOSEN of LATEST" as days, "empty", "error", or "waits" if the message has `says`. */
+static void choose(struct scene *s)
+{
+    facts = s->objects;
+    dc_autofree char *url = strdup(get_text("url"));
+    struct dc_store store = {.path = url};
+    DC_AUTO(dc_catalogue_done)
+    struct dc_catalogue c = {.top.store = &store,
+                             .backups = calloc(4, sizeof *c.backups),
+                             .is_in_backup = dc_json_bool(facts, "inside"),
+                             .nested_backups = json_incref(dc_json_at(facts, "nested"))};
+    const char *sibling = dc_json_str(facts, "sibling"), *export = "e", *key;
+    const struct dc_backup_criteria w = {.schedule = "db",
+                                         .volume = "data",
+                                         .up_to = get_text("up_to"),
+                                         .chosen = get_text("name"),
+                                         .as_of_s =
+                                             dc_retention_parse_name_time(get_text("as_of")),
+                                         .siblings = {&sibling, sibling != NULL},
+                                         .own_latest = get_text("own"),
+                                         .own_exports = {&export, 1},
+                                         .allows_none = !dc_json_bool(facts, "required"),
+                                         .has_stored = dc_json_bool(facts, "stored")};
+    struct dc_backup *b = c.backups;
+    struct dc_err err = {0};
+    json_t *item;
+
+    json_object_foreach (json_object_get(facts, "b"), key, item)
+        add_backup(&c, item);
+    const int rc = dc_catalogue_choose_backup(&c, &w, &b, &err);
+    const char *latest = dc_catalogue_latest(&c, &w);
+
+    assert_int_equal(rc, err.kind == DC_OK ? 0 : -1);
+    if (b)
+        scene_add(s, true, "%c of %c", b->name[10], latest[10]);
+    else
+        scene_add(s, true, "%s",
+                  rc == 0                       ? "empty"
+                  : err.kind == DC_PRECONDITION ? "waits"
+                                                : "error");
+    scene_add(s, !strstr(err.msg, get_text("says")), "%s", err.msg);
+}
+
+static void a_bad_backup_is_never_replaced_by_an_older_one(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "4 of 4"},
+        {"b.q=null b.r=null", "2 of 2"},
+        {"down=markers", "error"},
+        {"down=" DAY(4), "error"},
+        {UNFINISHED(r), "3 of 3"},
+        {OF_WEB(r) DAMAGED(r), "3 of 3"},
+        {"up_to=" DAY(3), "3 of 3"},
+        {UNFINISHED(q) "up_to=" DAY(3), "4 of 4"},
+        {"as_of=" DAY(3), "3 of 4"},
+        {"b.r.suspect=true", "4 of 4"},
+        {"b.r.problem=plain says=plain", "waits"},
+        {"b.r.state=unreadable", "error"},
+        {"b.r.state=partial b.r.v.data=null says=partial", "waits"},
+        {DAMAGED(r) "says=1970-01-03T00:00:00Z", "waits"},
+        {DAMAGED(r) "down=" DAY(3), "error"},
+        {DAMAGED(r) "b.q.state=partial says=" DAY(2), "waits"},
+        {DAMAGED(r) "b.q.suspect=true says=" DAY(2), "waits"},
+        {DAMAGED(r) UNFINISHED(q) OF_WEB(p) "says='nor can' down=" DAY(3), "waits"},
+        {DAMAGED(r) "b.r.v.data=null", "3 of 4"},
+        {DAMAGED(r) "b.r.v.data=null b.r.owner=null", "waits"},
+        {"b.r.v.data=null b.q.v.data=null b.q.state=partial", "2 of 4"},
+        {"b.r.v={'new':'line=a was=data'} says='to new'", "waits"},
+        {"b.r.v.data=line=b says=histories", "waits"},
+        {"b.r.v.data=line=b name=" DAY(4), "4 of 4"},
+        {"b.q.v.data=null name=" DAY(3), "2 of 4"},
+        {"name=typo", "waits"},
+        {"down=" DAY(3) " name=" DAY(3), "error"},
+        {UNFINISHED(q) "name=" DAY(3), "waits"},
+        {OF_WEB(q) "name=web-19700103-000000", "waits"},
+    };
+
+    (void)state;
+    scene_check(BUCKET, rows, DC_LEN(rows), choose);
+}
+
+static void an_empty_start_needs_evidence(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"stored=true inside=true", "empty"},
+        {"b.p.owner=null", "empty"},
+        {"required=true says=ifNone", "waits"},
+        {OF_WEB(q) "b.q.v.data=''", "empty"},
+        {UNFINISHED(r) "b.r.owner=null b.r.problem=x", "empty"},
+        {UNFINISHED(r) "down=" DAY(4), "error"},
+        {UNFINISHED(r) "b.r.missing=['data'] says=unfinished", "waits"},
+        {"b.r.v.data='' says='later than' as_of=" DAY(3), "waits"},
+        {UNFINISHED(p) UNFINISHED(q) UNFINISHED(r), "waits"},
+        {"b=null", "empty"},
+        {"b=null stored=true", "waits"},
+        {"b=null url=/b//db/", "waits"},
+        {"b=null inside=true", "waits"},
+        {"b=null nested.x=" DAY(2), "waits"},
+        {"b=null nested.x=web", "empty"},
+        {"b=null version=" DAY(2) "/", "waits"},
+        {"b=null version=web/", "empty"},
+        {"b=null down=versions", "error"},
+    };
+
+    (void)state;
+    scene_check(BUCKET NO_DATA, rows, DC_LEN(rows), choose);
+}
+
+#define SIBLING(from, latest) \
+    "sibling='logs line=new from=" DAY(from) " latest=" DAY(latest) "' "
+
+static void the_volumes_of_a_workload_come_from_one_backup(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "2 of 3"},
+        {"b.r.v.logs=line=new", "4 of 4"},
+        {"b.r.v.logs=null", "4 of 4"},
+        {UNFINISHED(r) "b.r.v.logs=null", "2 of 3"},
+        {OF_WEB(r) "b.r.v.logs=null", "2 of 3"},
+        {"b.q.old=true", "2 of 3"},
+        {"b.r.old=true says='restored from'", "waits"},
+        {"b.p.v.data=null", "waits"},
+        {"as_of=" DAY(3), "waits"},
+        {"name=" DAY(3), "waits"},
+        {"sibling='logs start=empty' says='started empty'", "waits"},
+        {SIBLING(4, 4) "b.r.v.data=null", "3 of 4"},
+        {"b.p=null b.r.v.data=null", "waits"},
+        {SIBLING(4, 4) UNFINISHED(q) "name=" DAY(2), "waits"},
+        {SIBLING(4, 4) OF_WEB(q) "name=" DAY(2), "waits"},
+        {SIBLING(5, 5), "waits"},
+        {NO_DATA, "empty"},
+    };
+
+    (void)state;
+    scene_check(BUCKET SIBLING(2, 3), rows, DC_LEN(rows), choose);
+}
+
+static void the_choice_agrees_with_the_namespaces_own_export(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "4 of 4"},
+        {"b.q=null", "4 of 4"},
+        {"b.r=null", "3 of 3"},
+        {"b.r=null b.q.owner=null", "3 of 3"},
+        {"b.r.owner=test says='to " DAY(3) "'", "waits"},
+        {"b.r.owner=test name=" DAY(4), "4 of 4"},
+        {"b.r.owner=test as_of=" DAY(3), "3 of 4"},
+        {"b.p=null b.r.name=" DAY(2), "2 of 2"},
+        {"b.p.owner=old " SIBLING(2, 2), "2 of 2"},
+        {"b.r=null b.q.owner=old says='not at this url'", "waits"},
+        {"b.r=null " UNFINISHED(q), "waits"},
+        {"b.r=null b.q=null as_of=" DAY(3), "waits"},
+        {"b.r=null b.q=null as_of=" DAY(2), "2 of 2"},
+        {NO_DATA, "waits"},
+        {NO_DATA "b.q=null", "waits"},
+        {"b.r.v.data=line=b says='last stored " DAY(3) "'", "waits"},
+    };
+
+    (void)state;
+    scene_check(BUCKET "own=" DAY(3), rows, DC_LEN(rows), choose);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_bad_backup_is_never_replaced_by_an_older_one),
+        cmocka_unit_test(an_empty_start_needs_evidence),
+        cmocka_unit_test(the_volumes_of_a_workload_come_from_one_backup),
+        cmocka_unit_test(the_choice_agrees_with_the_namespaces_own_export),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_bucket_status.c - what an export reports about the backups in its bucket. */
+#include "lib/scene.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "exports/backups/ambiguity.h"
+#include "exports/backups/bucket_status.h"
+
+#define AT(hour) "1970-01-01T" #hour ":00:00Z "
+#define EXPORT                                                                       \
+    "e.kind=VolumeExport e.spec.source.name=db e.spec.destination.s3.url=s3://b/db " \
+    "e.status.snapshots=[{'name':'a'},{'name':'b'}] answered={} "
+#define BACKUP "e.status.snapshots.1."
+#define HOLDS  "e.spec.holds=['b'] "
+
+/* --- The list --- */
+
+static char *get_text(const struct scene *s, const char *path)
+{
+    return dc_ex_cast_away_const(dc_json_text_or_empty(s->objects, path));
+}
+
+/* The agent reports the backups a and b. The scene's `b` describes the second. */
+static json_t *build_status(const struct scene *s)
+{
+    Decant__V1alpha1__Backup a = DECANT__V1ALPHA1__BACKUP__INIT, b = a, *both[] = {&a, &b};
+    Decant__V1alpha1__SyncBackupsResponse answer =
+        DECANT__V1ALPHA1__SYNC_BACKUPS_RESPONSE__INIT;
+    const struct dc_ex_sync sync = {.answer = dc_json_at(s->objects, "b") ? &answer : NULL,
+                                    .answered = dc_json_at(s->objects, "answered")};
+    char *names[] = {get_text(s, "b.lists"), dc_ex_cast_away_const("beyond")};
+
+    a.name = dc_ex_cast_away_const("a");
+    b.name = dc_ex_cast_away_const("b");
+    b.continues = dc_json_bool(s->objects, "b.continues");
+    b.suspect = dc_json_bool(s->objects, "b.suspect");
+    b.drill_time = b.restore_time = dc_json_int(s->objects, "b.drill");
+    b.damage = get_text(s, "b.damage");
+    b.hold = b.key = b.access = b.outdated = get_text(s, "b.texts");
+    b.missing_volumes = b.last_copy_of = b.kept_as = answer.lost = answer.unfinished = names;
+    b.n_missing_volumes = b.n_last_copy_of = b.n_kept_as = answer.n_lost = answer.n_unfinished =
+        names[0][0] != '\0';
+    answer.backups = both;
+    answer.n_backups = DC_LEN(both);
+    json_t *status =
+        json_pack("{so}", "snapshots", dc_ex_build_backup_list(scene_get(s, "e"), &sync));
+    dc_ex_add_bucket_status(scene_get(s, "e"), &sync, status);
+    return status;
+}
+
+static void add_fields(struct scene *s, json_t *object)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (object, key, value) {
+        const char *text = json_string_value(
+            json_is_array(value) ? json_array_get(value, json_array_size(value) - 1) : value);
+
+        scene_add(s, strcmp(key, "name") != 0 && strcmp(key, "snapshots") != 0, "%s%s%s", key,
+                  text ? "=" : "", text ? text : "");
+    }
+}
+
+static void check_list_is_whole(struct scene *s)
+{
+    dc_autojson json_t *status = build_status(s);
+
+    assert_true(!status || json_array_size(json_object_get(status, "snapshots")) == 2);
+}
+
+static void describe_status(struct scene *s)
+{
+    dc_autojson json_t *status = build_status(s);
+
+    assert_non_null(status);
+    add_fields(s, json_array_get(json_object_get(status, "snapshots"), 1));
+    add_fields(s, status);
+    scene_add(s, dc_ex_is_bucket_status_stored(scene_get(s, "e"), status), "unchanged");
+    if (dc_json_at(s->objects, "b"))
+        scene_fail_each_allocation(s, check_list_is_whole);
+}
+
+#define DRILLED BACKUP "suspect=true " BACKUP "drillTime=" AT(01)
+
+static void the_list_follows_the_bucket_but_keeps_newer_results(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "unchanged"},
+        {"e.status=null", ""},
+        {"b={}", "unchanged"},
+        {"b={} e.status=null", "manifests=s3://b/db/b/ storedBytes"},
+        {"b.continues=true", "changesSince=a"},
+        {"b.continues=true " BACKUP "changesSince=z", "changesSince=z unchanged"},
+        {"b={} " BACKUP "changesSince=z", ""},
+        {"b.lists=x", "missingVolumes=x lastCopyOf=x keptAs=x unfinished=x lost=x"},
+        {"b.lists=x " BACKUP "missingVolumes=['y']",
+         "missingVolumes=y lastCopyOf=x keptAs=x unfinished=x lost=x"},
+        {"b.texts=x", "hold=x key=x access=x outdated=x"},
+        {"b.damage=x b.suspect=true", "suspect damage=x"},
+        {"e.status.lost=['x'] e.status.unfinished=['y']", "unfinished=y lost=x unchanged"},
+        {"e.status.lost=['x'] b={}", ""},
+        {DRILLED "b.drill=3599", "suspect drillTime=" AT(01) "unchanged"},
+        {DRILLED "b.drill=3600 b.damage=x",
+         "suspect drillTime=" AT(01) "restoreTime=" AT(01) "damage=x"},
+        {DRILLED "b.drill=7200 b.damage=x",
+         "drillTime=" AT(02) "restoreTime=" AT(02) "damage=x"},
+        {HOLDS, "hold=Pending"},
+        {HOLDS BACKUP "hold=Foreign", "hold=Pending"},
+        {HOLDS BACKUP "hold=Marked", "hold=Marked unchanged"},
+        {"e.status.adoptedFrom=['x']", "unchanged"},
+        {"e.status.adoptedFrom=['x'] e.spec.adoptFrom=['y']", "adoptedFrom=x unchanged"},
+        {"answered.adopted=['y'] e.spec.adoptFrom=['y']", "adoptedFrom=y unchanged"},
+    };
+
+    (void)state;
+    scene_check(EXPORT, rows, DC_LEN(rows), describe_status);
+}
+
+/* --- The conditions --- */
+
+static void set_conditions(struct scene *s, const json_t *export, json_t *status)
+{
+    struct dc_ex_sync sync = {.answered = dc_json_at(s->objects, "answered"),
+                              .due_s = dc_json_int(s->objects, "due")};
+
+    (void)snprintf(sync.failure.reason, sizeof sync.failure.reason, "%s", get_text(s, "error"));
+    (void)snprintf(sync.failure.text, sizeof sync.failure.text, "%s", get_text(s, "error"));
+    dc_set_status(&s->out, json_deep_copy(status));
+    dc_ex_set_bucket_conditions(s->view, export, &sync, &s->out);
+    dc_ex_report_ambiguity(s->view, export, dc_json_str(s->objects, "ambiguity"), &s->out);
+}
+
+/* Lists the unmet conditions and the events. A message must contain the scene's `says`. */
+static void describe_conditions(struct scene *s)
+{
+    json_t *export = scene_get(s, "e"), *condition;
+    dc_autojson json_t *status = json_deep_copy(json_object_get(export, "status"));
+    size_t i;
+
+    (void)json_object_del(json_object_get(export, "status"), "snapshots");
+    set_conditions(s, export, status);
+    dc_autofree char *text = dc_json_text(json_object_get(s->out.status, "conditions"));
+    json_array_foreach (json_object_get(s->out.status, "conditions"), i, condition)
+        scene_add(s, dc_json_text_is(condition, "status", "False"), "!%s",
+                  dc_json_str(condition, "reason"));
+    scene_add(s, !strstr(text, get_text(s, "says")), "%s", text);
+    scene_add_outcome(s);
+
+    /* No event is repeated once the status is stored. */
+    assert_int_equal(json_object_set(export, "status", s->out.status), 0);
+    dc_outcome_done(&s->out);
+    s->out = (struct dc_outcome){0};
+    set_conditions(s, export, status);
+    assert_int_equal(json_array_size(s->out.events), 0);
+}
+
+static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"says=Intact", ""},
+        {"answered=null says='read yet'", "!NotRead"},
+        {"answered=null e.status.conditions=[{'type':'Intact','status':'True'}]", ""},
+        {"error=x says='read: x'", "!NotRead"},
+        {"error=x due=1", ""},
+        {BACKUP "damage=torn error=x says=torn", "!Damaged Damaged"},
+        {BACKUP "damage=x " BACKUP "outdated=x", ""},
+        {BACKUP "damage=x e.spec.drill.acknowledgedDamage=['b']", ""},
+        {BACKUP "access=KeyMissing says='backup b '", "!KeyMissing KeyMissing"},
+        {BACKUP "access=Refused says='backup b;'", "!BackupUnreadable BackupUnreadable"},
+        {BACKUP "access=Archived", ""},
+        {"e.status.lost=['y','z'] says='backup z '", "!BackupLost BackupLost"},
+        {HOLDS "says='backup b,'", "!Marking"},
+        {HOLDS BACKUP "hold=Marked", "Held"},
+        {HOLDS BACKUP "hold=Incomplete says='backup b '", "!BackupIncomplete BackupIncomplete"},
+        {"e.spec.holds=['typo','b'] says=typo", "!BackupNotFound BackupNotFound"},
+        {BACKUP "hold=Foreign e.status.snapshots.0.hold=Foreign", "HeldInBucket"},
+    };
+
+    (void)state;
+    scene_check(EXPORT, rows, DC_LEN(rows), describe_conditions);
+}
+
+#define IMPORT                                 \
+    "e.status.lastBackupTime=t i.kind=Import " \
+    "i.spec.backup={'schedule':'db','url':'s3://b/db'} "
+#define WAS_SPLIT \
+    "e.status.conditions=[{'type':'Unambiguous','reason':'HistorySplit','message':'x'}] "
+#define URL_DIFFERS "!ImportURLDiffers ImportURLDiffers"
+
+static void an_export_reports_that_a_lost_pvc_would_not_get_its_backup(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"says=Unambiguous", ""},
+        {"ambiguity=% says=%", "!HistorySplit HistorySplit"},
+        {"ambiguity=x e.status.lastBackupTime=null", ""},
+        {WAS_SPLIT, "!HistorySplit"},
+        {WAS_SPLIT "ambiguity=''", ""},
+        {"i.spec.backup.url=s3://b/db/", ""},
+        {"i.spec.backup.url=s3://b/db/old says='Import i'", URL_DIFFERS},
+        {"i.spec.backup.url=s3://b/d", URL_DIFFERS},
+        {"i.spec.backup.url=s3://c/db", URL_DIFFERS},
+        {"i.spec.backup.name=a says=backup.name", "!ImportPinned ImportPinned"},
+        {"i.spec.backup.asOf=t says=backup.asOf", "!ImportPinned ImportPinned"},
+        {"i.spec.backup.name=a i.metadata.ownerReferences=[{'kind':'WorkloadRestore'}]", ""},
+    };
+
+    (void)state;
+    scene_check(EXPORT IMPORT, rows, DC_LEN(rows), describe_conditions);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_list_follows_the_bucket_but_keeps_newer_results),
+        cmocka_unit_test(backups_are_intact_and_held_only_if_the_bucket_shows_it),
+        cmocka_unit_test(an_export_reports_that_a_lost_pvc_would_not_get_its_backup),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

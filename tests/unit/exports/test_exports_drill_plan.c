@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_drill_plan.c - when a restore test runs, and what it concludes about a backup. */
+#include "lib/scene.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "exports/backups/drill.h"
+
+#define AT(hour) "1970-01-01T" #hour ":00:00Z "
+#define DRILL    "e.status.drill."
+#define EXPORT                                                                          \
+    "e.kind=VolumeExport e.spec.drill={'schedule':'0 */2 * * *','timeoutSeconds':600} " \
+    "list=[{'name':'a'},{'name':'b'}] now=3600 "
+#define STARTED DRILL "id=7 " DRILL "enabledTime=" AT(01) DRILL "startTime=" AT(01)
+#define RUNNING                                                                              \
+    STARTED "memory={'id':7,'backup':'b','volumes':[{'name':'data'}]} volume=filling " DRILL \
+            "running.backup=b " DRILL "running.startTime=" AT(01)
+#define CHILD(reason) "child.status.conditions=[{'type':'Ready','reason':'" reason "'}] "
+#define PROVEN        "e.status.lastRestoreTime=" AT(01)
+#define FAILED \
+    DRILL "failure={'message':'denied','count':2,'retryTime':'1970-01-01T01:30:00Z'} "
+#define WAS_WAITING \
+    "e.status.conditions=[{'type':'Proven','reason':'DrillWaiting','message':'quota'}] "
+#define COPY_TEXT(to, path) \
+    (void)snprintf(to, sizeof(to), "%s", dc_json_text_or_empty(facts, path))
+
+static const json_t *facts;
+
+__typeof__(dc_ex_drill_observe_volume) __wrap_dc_ex_drill_observe_volume;
+void __wrap_dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export,
+                                       const char *name, const json_t *volume,
+                                       struct dc_ex_drill_volume *ret)
+{
+    static const char *const states[] = {"",       "absent",  "filling", "hindered",
+                                         "filled", "damaged", "failed"};
+
+    (void)v, (void)export;
+    assert_true(volume && name[0]);
+    while (!dc_json_text_is(facts, "volume", states[ret->state]))
+        ret->state++;
+    COPY_TEXT(ret->why, "volume");
+}
+
+__typeof__(dc_ex_drill_find_leftovers) __wrap_dc_ex_drill_find_leftovers;
+void __wrap_dc_ex_drill_find_leftovers(struct dc_view *v, const json_t *export,
+                                       const char *name, struct dc_ex_drill_leftovers *ret)
+{
+    (void)v, (void)export, (void)name;
+    ret->import = dc_json_at(facts, "left.import");
+    ret->remain = dc_json_at(facts, "left");
+    COPY_TEXT(ret->why, "left.why");
+}
+
+static void describe_drill(struct scene *s, const struct dc_ex_drill *d)
+{
+    static const char *const steps[] = {"", "delete", "load", "create"};
+    const json_t *status = s->out.status, *entry;
+    const json_t *proven =
+        dc_json_find(json_object_get(status, "conditions"), "type", "Proven");
+    const json_t *running = dc_json_at(status, "drill.running"),
+                 *failure = dc_json_at(status, "drill.failure");
+    size_t i;
+
+    scene_add(s, proven, "%s/%s", dc_json_str(proven, "status"), dc_json_str(proven, "reason"));
+    scene_add(s, running, "%s#%d.%d.%d", dc_json_str(running, "backup"),
+              (int)dc_json_int(status, "drill.id"), (int)dc_json_int(running, "older"),
+              (int)dc_json_int(running, "volume"));
+    scene_add(s, failure, "retry%d=%d", (int)dc_json_int(failure, "count"),
+              (int)dc_time_s(failure, "retryTime"));
+    scene_add(s, dc_json_at(status, "drill.completionTime"), "complete");
+    json_array_foreach (d->list, i, entry)
+        scene_add(s, dc_json_at(entry, "drillTime"), "%s:%s", dc_json_str(entry, "name"),
+                  dc_json_text_or_empty(entry, "damage")[0] ? "damaged"
+                  : dc_json_at(entry, "restoreTime")        ? "restored"
+                                                            : "tried");
+    scene_add(s, dc_ex_drill_choose_step(d) != DC_EX_DRILL_STEP_NONE, "%s",
+              steps[dc_ex_drill_choose_step(d)]);
+    scene_add_outcome(s);
+    assert_int_equal(dc_time_s(status, "lastRestoreTime"), d->restored_s);
+    assert_int_equal(d->name[0] != '\0', running != NULL);
+    assert_string_equal(d->memory->backup, dc_json_text_or_empty(running, "backup"));
+    assert_int_equal(d->memory->id, dc_json_int(status, "drill.id"));
+    scene_add(
+        s,
+        !strstr(dc_json_text_or_empty(proven, "message"), dc_json_text_or_empty(facts, "says")),
+        "%s", dc_json_str(proven, "message"));
+}
+
+/* The condition's message must contain the scene's `says`. */
+static void advance(struct scene *s)
+{
+    facts = s->objects;
+    DC_AUTO(dc_ex_drill_memory_done)
+    struct dc_ex_drill_memory m = {.id = dc_json_int(facts, "memory.id"),
+                                   .volumes = json_incref(dc_json_at(facts, "memory.volumes")),
+                                   .is_damage = dc_json_bool(facts, "memory.is_damage")};
+    DC_AUTO(dc_ex_drill_done)
+    struct dc_ex_drill d = {.view = s->view,
+                            .export = scene_get(s, "e"),
+                            .memory = &m,
+                            .list = dc_json_at(facts, "list"),
+                            .child = dc_json_at(facts, "child")};
+
+    COPY_TEXT(m.backup, "memory.backup");
+    COPY_TEXT(m.obstacle, "memory.obstacle");
+    COPY_TEXT(m.failure.reason, "memory.failure");
+    COPY_TEXT(m.failure.text, "memory.failure");
+    s->view->wall_ms = dc_json_int(facts, "now") * 1000;
+    dc_set_status(&s->out, json_pack("{sO}", "snapshots", d.list));
+    dc_ex_drill_advance(&d, &s->out);
+    dc_ex_drill_report(&d, &s->out);
+    if (dc_json_bool(facts, "timer"))
+        dc_ex_drill_set_timer(&d, &s->out);
+    describe_drill(s, &d);
+}
+
+static void a_drill_starts_when_it_is_due(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"timer=true says='into PVC drill-'", "False/Restoring b#3600.0.0 load wake=601000"},
+        {DRILL "id=5000", "False/Restoring b#5001.0.0 load"},
+        {"e.spec.drill=null timer=true", ""},
+        {"e.spec.drill=null left.import={}", "delete"},
+        {"e.spec.drill.schedule=never says=spec.drill",
+         "False/InvalidSchedule InvalidSchedule"},
+        {"list=[] timer=true says='no drill'", "False/NotRestored wake=11401000"},
+        {STARTED PROVEN "timer=true says=" AT(01), "True/Restored wake=3600000"},
+        {STARTED PROVEN "now=7200", "True/Restoring b#7200.0.0 load"},
+        {STARTED PROVEN FAILED "says=denied", "False/DrillFailed retry2=5400"},
+        {STARTED FAILED "now=5400", "False/DrillFailed b#5400.0.0 retry2=5400 load"},
+        {STARTED "now=15000 list=[] timer=true", "False/NotRestored wake=1000"},
+        {STARTED "now=15001 list=[] says='no backup'", "False/DrillOverdue DrillOverdue"},
+        {STARTED "now=15001 list=[] left.why=stuck says=stuck",
+         "False/DrillOverdue DrillOverdue"},
+        {STARTED FAILED "now=15001 list=[] says=denied",
+         "False/DrillOverdue retry2=5400 DrillOverdue"},
+        {STARTED "now=15001 says=running", "False/DrillOverdue b#15001.0.0 load DrillOverdue"},
+        {STARTED "now=15001 list=[] " DRILL "completionTime=" AT(03),
+         "False/NotRestored complete"},
+        {STARTED CHILD("CopyFailed"), "False/NotRestored"},
+    };
+
+    (void)state;
+    scene_check(EXPORT, rows, DC_LEN(rows), advance);
+}
+
+#define CONTINUES "False/Restoring b#7.0.0"
+#define UNDECIDED "False/DrillFailed retry1=7200 b:tried DrillFailed"
+#define TIMED_OUT "False/DrillFailed retry1=7801 b:tried DrillFailed"
+#define DAMAGED   "False/Damaged complete b:damaged BackupDamaged"
+
+static void only_a_restore_of_every_volume_is_a_success(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", CONTINUES},
+        {"volume=null", CONTINUES},
+        {FAILED "volume=filled", "True/Restored complete b:restored BackupRestored"},
+        {"volume=filled memory.volumes=[{},{}]", "False/Restoring b#7.0.1"},
+        {"volume=filled memory.id=6", CONTINUES " load"},
+        {"volume=filled memory.backup=a", CONTINUES " load"},
+        {"volume=filled e.spec.drill.olderBackups=1",
+         "True/Restoring a#3600.1.0 b:restored load BackupRestored"},
+        {"volume=filled " DRILL "running.older=1",
+         "False/NotRestored complete b:restored BackupRestored"},
+        {"volume=filled list=[{'name':'a'}] e.spec.drill.olderBackups=1",
+         "False/NotRestored complete"},
+        {PROVEN "volume=damaged says='volume data: damaged'", DAMAGED},
+        {"memory.obstacle=x memory.is_damage=true", DAMAGED},
+        {"memory.obstacle=x", UNDECIDED},
+        {"volume=failed says='volume data: failed'", UNDECIDED},
+        {"volume=failed " FAILED, "False/DrillFailed retry3=18000 b:tried DrillFailed"},
+        {"now=4200", CONTINUES},
+        {"now=4201 says='raise it'", TIMED_OUT},
+        {"now=4201 left={} says='earlier drill'", TIMED_OUT},
+        {"now=4201 says=quota " WAS_WAITING, TIMED_OUT},
+        {"now=4201 volume=hindered says=hindered " WAS_WAITING, TIMED_OUT},
+    };
+
+    (void)state;
+    scene_check(EXPORT RUNNING, rows, DC_LEN(rows), advance);
+}
+
+static void a_drill_waits_for_backups_and_leftovers(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"volume=absent", CONTINUES " create"},
+        {"volume=absent left={}", CONTINUES},
+        {"volume=absent " CHILD("Copying"), CONTINUES},
+        {CHILD("Copying"), CONTINUES},
+        {"memory.failure=denied", CONTINUES},
+        {"volume=absent memory.failure=denied says=denied",
+         "False/DrillWaiting b#7.0.0 create DrillWaiting"},
+        {"volume=hindered " CHILD("Copying"), "False/Restoring b#8.0.0 load"},
+        {CHILD("CopyStalled"), "False/DrillWaiting b#8.0.0 load DrillWaiting"},
+        {"volume=hindered " CHILD("CopyFailed"),
+         "False/DrillWaiting b#8.0.0 load DrillWaiting"},
+        {"volume=hindered " PROVEN WAS_WAITING, "True/DrillWaiting b#7.0.0"},
+        {"volume=hindered " PROVEN WAS_WAITING FAILED,
+         "False/DrillWaiting b#7.0.0 retry2=5400"},
+    };
+
+    (void)state;
+    scene_check(EXPORT RUNNING, rows, DC_LEN(rows), advance);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_drill_starts_when_it_is_due),
+        cmocka_unit_test(only_a_restore_of_every_volume_is_a_success),
+        cmocka_unit_test(a_drill_waits_for_backups_and_leftovers),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_lock_plan.c - whose object lock is extended next, and when it counts as extended. */
+#include "lib/scene.h"
+
+#include <stdio.h>
+
+#include "exports/backups/lock_renewal.h"
+#include "lib/fault.h"
+#include "runtime/schedule/schedule.h"
+
+#define AT(hour)  "1970-01-01T" #hour ":00:00Z "
+#define HOUR      INT64_C(3600)
+#define LOCKED(i) "list." #i ".lockedUntil=" AT(07)
+#define EXPORT                                                                \
+    "e.kind=VolumeExport e.spec.destination.s3.objectLock.duration=8h now=4 " \
+    "list=[{'name':'a'},{'name':'b','changesSince':'a'},{'name':'c'}] "       \
+    "e.metadata.creationTimestamp=" AT(01)
+
+static void advance(struct scene *s)
+{
+    struct dc_ex_renewal r = {
+        .done.until_s = 7 * HOUR, .problem = "denied", .failure.count = 1};
+    json_t *list = json_object_get(s->objects, "list");
+
+    (void)snprintf(r.done.name, sizeof r.done.name, "%s",
+                   dc_json_text_or_empty(s->objects, "done"));
+    (void)snprintf(r.asked.name, sizeof r.asked.name, "%s",
+                   dc_json_text_or_empty(s->objects, "asked"));
+    s->view->wall_ms = dc_json_int(s->objects, "now") * HOUR * 1000;
+    json_set_alloc_funcs(malloc, free);
+    if (dc_json_bool(s->objects, "out_of_memory"))
+        t_fault_arm(0);
+    const bool succeeded = dc_ex_renewal_advance(s->view, scene_get(s, "e"), &r, list);
+    (void)t_fault_disarm();
+    scene_add(s, !succeeded, "failure");
+    scene_add(s, r.due.name[0], "%s until %d", r.due.name, (int)(r.due.until_s / HOUR));
+    scene_add(s, r.done.name[0], "a=%d",
+              (int)(dc_time_s(json_array_get(list, 0), "lockedUntil") / HOUR));
+    scene_add(s, !r.problem[0] && r.failure.count == 0, "healthy");
+}
+
+static void a_base_is_locked_before_its_dependants(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "a until 7"},
+        {"now=5", "a until 9"},
+        {"e.spec=null", ""},
+        {"list.0.changesSince=gone", "a until 7"},
+        {"list.0.outdated=locked", "c until 7"},
+        {"asked=a", "c until 7"},
+        {"asked=c", "a until 7"},
+        {LOCKED(0), "b until 7"},
+        {LOCKED(0) LOCKED(1) LOCKED(2), "healthy"},
+        {"done=a", "b until 7 a=7"},
+        {"done=a list.0.lockedUntil=" AT(08), "b until 7 a=8"},
+        {"done=a out_of_memory=true", "failure a=0"},
+        {"done=a out_of_memory=true " LOCKED(0), "b until 7 a=7"},
+    };
+
+    (void)state;
+    scene_check(EXPORT, rows, DC_LEN(rows), advance);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_base_is_locked_before_its_dependants),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

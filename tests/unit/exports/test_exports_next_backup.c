@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_next_backup.c - what a scheduled export stores next, and when it counts as stored. */
+#include "lib/scene.h"
+
+#include "exports/backups/backup_list.h"
+
+#define DAY(n) "db-1970010" #n "-000000"
+#define EXPORT                                                                   \
+    "e.kind=VolumeExport e.spec.source={'kind':'WorkloadSnapshot','name':'db'} " \
+    "e.spec.destination.s3.url=s3://b e.status={'phase':'Scheduled','snapshots':[]} "
+#define NEW "e.status=null "
+
+static void describe_export(struct scene *s)
+{
+    const json_t *export = scene_get(s, "e");
+
+    scene_add(s, dc_ex_follows_schedule(s->view, export), "follows");
+    scene_add(s, dc_ex_expects_schedule(export), "expects");
+    scene_add(s, true, "%zu", dc_ex_list_limit(export));
+}
+
+static void only_an_export_of_a_schedule_has_retention(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"db=null", "follows expects 100"},
+        {"e.spec.destination=null", "100"},
+        {NEW, "follows 100"},
+        {NEW "db.spec=null", "100"},
+        {NEW "db=null e.spec.fullEvery=2", "expects 100"},
+        {NEW "db=null e.spec.snapshotsToKeep=2", "expects 1100"},
+        {NEW "e.status.sourceUID=u e.spec.fullEvery=2", "100"},
+        {NEW "e.spec.destination.s3.objectLock.duration=1h", "follows 1100"},
+    };
+
+    (void)state;
+    scene_check(EXPORT "db.kind=WorkloadSnapshot db.spec.schedule=@daily", rows, DC_LEN(rows),
+                describe_export);
+}
+
+static void build_child(struct scene *s)
+{
+    dc_autojson json_t *child = dc_ex_build_child_export(scene_get(s, "e"), DAY(5));
+
+    assert_true(!child || dc_json_text_is(child, "spec.destination.s3.url", "s3://b/" DAY(5)));
+}
+
+static void describe_base(struct scene *s)
+{
+    dc_autojson json_t *child = dc_ex_build_child_export(scene_get(s, "e"), DAY(5));
+    const char *base = dc_json_str(child, "spec.destination.changesSince");
+
+    assert_string_equal(dc_name(child), "e-19700105-000000");
+    scene_add(s, true, "%s", base ? base : "full");
+    scene_fail_each_allocation(s, build_child);
+}
+
+#define CHAIN \
+    "e.status.snapshots=[{'name':'" DAY(3) "'},{'name':'" DAY(4) "','changesSince':'x'}] "
+
+static void only_a_short_and_trusted_chain_is_continued(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", DAY(4)},
+        {"e.status.snapshots=[] e.spec.destination.changesSince=x", "full"},
+        {"e.status.snapshots=[{'name':'a'}] e.spec.fullEvery=2", "a"},
+        {"e.spec.snapshotsToKeep=99", DAY(4)},
+        {"e.spec.fullEvery=1", "full"},
+        {"e.spec.fullEvery=2", "full"},
+        {"e.spec.fullEvery=3 e.spec.snapshotsToKeep=1", DAY(4)},
+        {"e.spec.fullEvery=3 e.status.snapshots.0.changesSince=gone", "full"},
+        {"e.spec.snapshotsToKeep=1", "full"},
+        {"e.spec.snapshotsToKeep=1 e.spec.retention.daily=3", DAY(4)},
+        {"e.status.snapshots.0.damage=x", "full"},
+        {"e.spec.retention.monthly=1", DAY(4)},
+        {"e.spec.retention.monthly=1 e.status.snapshots=[{'name':'" DAY(4) "'}]", DAY(4)},
+        {"e.spec.retention.weekly=1", "full"},
+        {"e.spec.retention.weekly=1 e.status.timeZone=Atlantis", DAY(4)},
+    };
+
+    (void)state;
+    scene_check(EXPORT CHAIN, rows, DC_LEN(rows), describe_base);
+}
+
+static void add_backup(struct scene *s)
+{
+    dc_autojson json_t *list = json_array();
+
+    if (dc_ex_add_stored_backup(scene_get(s, "e"), scene_get(s, "c"), list))
+        assert_true(list && json_array_size(list) == dc_ex_has_stored(scene_get(s, "c")));
+}
+
+static void describe_child(struct scene *s)
+{
+    const json_t *export = scene_get(s, "e"), *child = dc_ex_find_child(s->view, export);
+    json_t *list = dc_json_at(export, "status.snapshots"), *entry;
+    size_t i;
+
+    scene_add(s, child, "present");
+    scene_add(s, true, "of:%s", dc_uid(dc_ex_find_owner(s->view, scene_get(s, "c"))));
+    assert_true(dc_ex_add_stored_backup(export, child, list));
+    json_array_foreach (list, i, entry)
+        scene_add(s, true, "listed:%zu%s",
+                  json_array_size(json_object_get(entry, "lastCopyOf")),
+                  dc_json_text_or_empty(entry, "leftOut"));
+    scene_fail_each_allocation(s, add_backup);
+}
+
+#define CHILD                                                        \
+    "e.status.backupDeadline=t e.status.storing.name=" DAY(          \
+        5) " c.kind=VolumeExport c.metadata.name=e-19700105-000000 " \
+           "c.spec.source={'kind':'WorkloadSnapshot','name':'" DAY(  \
+               5) "'} c.spec.destination.s3.url=s3://b/" DAY(5) " "
+#define STORED "c.status={'phase':'Succeeded','push':{'volumes':[{'name':'data'}]}} "
+#define LISTED "e.status.snapshots=[{'name':'" DAY(5) "'}] "
+#define OWNED  "e.status.storing=null c.metadata.ownerReferences=[{'uid':'e'}] "
+
+static void only_the_exports_own_child_adds_a_backup(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "present of:e"},
+        {"e.spec.destination.changesSince=x", "present of:e"},
+        {"c" DELETING, "of:e"},
+        {STORED, "present of:e listed:1"},
+        {STORED "c.status.contents=[{},{'name':'v','leftOut':'socket'}]",
+         "present of:e listed:1v: socket"},
+        {STORED "c" DELETING, "present of:e listed:1"},
+        {STORED LISTED, "present of:e listed:0"},
+        {STORED LISTED "c" DELETING, "of:e listed:0"},
+        {STORED "e.status.phase=Pending", "of:c"},
+        {STORED "c.spec.source.name=short", "of:c"},
+        {"c.spec.destination.changesSince=x", "of:c"},
+        {"c.spec.destination.changesSince=" DAY(4), "present of:e"},
+        {"c.spec.destination.changesSince=x e.status.snapshots=[{'name':'x'}]",
+         "present of:e listed:0"},
+        {OWNED, "of:c"},
+        {OWNED "e.status.backupDeadline=null", "present of:e"},
+    };
+
+    (void)state;
+    scene_check(EXPORT CHILD, rows, DC_LEN(rows), describe_child);
+}
+
+static void a_full_list_keeps_its_first_held_backups(void **state)
+{
+    dc_autojson json_t *list = json_array();
+
+    (void)state;
+    for (int i = 0; i < DC_EX_LISTED_MAX + 2; i++)
+        assert_int_equal(json_array_append_new(list, json_pack("{si ss*}", "i", i, "hold",
+                                                               i > 0 ? "Marked" : NULL)),
+                         0);
+    assert_true(dc_ex_add_stored_backup(NULL, NULL, list));
+    assert_int_equal(json_array_size(list), DC_EX_LISTED_MAX);
+    assert_int_equal(dc_json_int(json_array_get(list, 99), "i"), 100);
+    assert_int_equal(dc_json_int(json_array_get(list, 100), "i"), 102);
+}
+
+static void describe_deadline(struct scene *s)
+{
+    const json_t *export = scene_get(s, "e");
+
+    scene_add(s, true, "%g",
+              (double)dc_ex_deadline(export, dc_json_at(export, "status.snapshots"),
+                                     json_object_get(s->objects, "db")) /
+                  3600);
+}
+
+#define TIME(i, field, hour) \
+    "e.status.snapshots." #i "." #field "Time=1970-01-01T" #hour ":00:00Z "
+#define DAILY "db.spec.schedule=@daily " TIME(0, completion, 10) TIME(1, completion, 20)
+
+static void the_deadline_allows_for_the_slowest_recent_backup(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "30"},
+        {TIME(0, start, 08) TIME(1, start, 19), "34"},
+        {TIME(0, start, 08) TIME(1, start, 19) "e.spec.fullEvery=1", "32"},
+        {TIME(0, start, 01), "42"},
+    };
+
+    (void)state;
+    scene_check(EXPORT DAILY, rows, DC_LEN(rows), describe_deadline);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_an_export_of_a_schedule_has_retention),
+        cmocka_unit_test(only_a_short_and_trusted_chain_is_continued),
+        cmocka_unit_test(only_the_exports_own_child_adds_a_backup),
+        cmocka_unit_test(a_full_list_keeps_its_first_held_backups),
+        cmocka_unit_test(the_deadline_allows_for_the_slowest_recent_backup),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
