@@ -210,7 +210,14 @@ static void run_workload_restore(const char *source)
 
 static void restore_with_decant(void)
 {
-    run_workload_restore(sim_text("snapshotName: %s", world.latest));
+    run_workload_restore(world.export
+                             ? sim_text("backup: {name: %s, exportName: db}", world.latest)
+                             : sim_text("snapshotName: %s", world.latest));
+}
+
+static void move_with_decant(void)
+{
+    run_workload_restore(sim_text("move: {size: %uGi}", 1 + world.requests));
 }
 
 /* --- Replacements that end a history --- */
@@ -275,6 +282,7 @@ static const struct replacement {
     {"lost-state", create_vm, lose_state},
     {"random", create_vm, replace_at_random},
     {"decant-restore", create_statefulset, restore_with_decant},
+    {"decant-move", create_statefulset, move_with_decant},
     {"rebuilt-replica", create_statefulset, rebuild_replica},
     {"recreated-from-manifest", create_statefulset, recreate_from_manifest},
 };
@@ -295,6 +303,8 @@ static void run_combination(void)
                "ClusterRole, name: decant-restores}, "
                "subjects: [{kind: ServiceAccount, namespace: decant-system, name: "
                "decant-controller}]}");
+    sim_create("{kind: ValidatingAdmissionPolicyBinding, metadata: {name: " DC_WR_FENCE_POLICY
+               "}}");
     replacement->create_workload();
     world.schedule = sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
                                 ", name: db}, spec: {source: {kind: %s, name: db}, schedule: "

@@ -35,18 +35,17 @@ void sim_user_data_begin(void)
     snapshotted = sim_keep(json_object());
 }
 
-/* A location continues the history of the first data that it receives. */
+/* Known content is a copy, and brings its history. New content continues that of its location. */
 static void record_origin(const char *source, const char *content)
 {
-    json_t *origin = json_object_get(origins, source);
+    json_t *origin = json_object_get(origins, content);
 
     if (!origin)
-        origin = json_object_get(origins, content);
+        origin = json_object_get(origins, source);
     if (!origin)
         origin = sim_keep(json_string(source));
     json_object_set(origins, source, origin);
-    if (!json_object_get(origins, content))
-        json_object_set(origins, content, origin);
+    json_object_set(origins, content, origin);
 }
 
 const char *sim_get_history(const char *content)

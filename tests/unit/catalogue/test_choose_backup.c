@@ -2,6 +2,7 @@
 /* test_choose_backup.c - which backup a new PVC gets, and when it waits or starts empty. */
 #include "lib/scene.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -115,6 +116,7 @@ static void choose(struct scene *s)
     const int rc = dc_catalogue_choose_backup(&c, &w, &b, &err);
     const char *latest = dc_catalogue_latest(&c, &w);
 
+    assert_null(strstr(err.msg, strerror(EPERM)));
     assert_int_equal(rc, err.kind == DC_OK ? 0 : -1);
     if (b)
         scene_add(s, true, "%c of %c", b->name[10], latest[10]);
@@ -149,6 +151,7 @@ static void a_bad_backup_is_never_replaced_by_an_older_one(void **state)
         {DAMAGED(r) UNFINISHED(q) OF_WEB(p) "says='nor can' down=" DAY(3), "waits"},
         {DAMAGED(r) "b.r.v.data=null", "3 of 4"},
         {DAMAGED(r) "b.r.v.data=null b.r.owner=null", "waits"},
+        {"b.r.v.data=null b.q.v.data=null down=" DAY(3), "error"},
         {"b.r.v.data=null b.q.v.data=null b.q.state=partial", "2 of 4"},
         {"b.r.v={'new':'line=a was=data'} says='to new'", "waits"},
         {"b.r.v.data=line=b says=histories", "waits"},
@@ -204,7 +207,8 @@ static void the_volumes_of_a_workload_come_from_one_backup(void **state)
         {OF_WEB(r) "b.r.v.logs=null", "2 of 3"},
         {"b.q.old=true", "2 of 3"},
         {"b.r.old=true says='restored from'", "waits"},
-        {"b.p.v.data=null", "waits"},
+        {"b.p.v.data=null says='does not match'", "waits"},
+        {"name=" DAY(2), "2 of 4"},
         {"as_of=" DAY(3), "waits"},
         {"name=" DAY(3), "waits"},
         {"sibling='logs start=empty' says='started empty'", "waits"},

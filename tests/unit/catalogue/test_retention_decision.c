@@ -85,6 +85,7 @@ static struct dc_catalogue make_catalogue(const char *stored)
     c.backups[c.n] = (struct dc_backup){.name = "end",
                                         .volumes = c.backups->volumes,
                                         .stored_s = INT32_MAX,
+                                        .time_s = INT32_MAX,
                                         .has_manifests = true,
                                         .is_ours = true,
                                         .needs_unknown = true,
@@ -291,6 +292,7 @@ static void a_last_copy_expires_only_after_a_complete_backup(void **state)
 
     (void)state;
     check_row(&k, "AB.", "AB");
+    check_row(&(struct dc_prune_policy){.rules.last = 1, .last_copy_ttl_s = 1}, "AB.", "B");
     check_row(&k, "AB.C.", "C");
     check_row(&k, "A*B.C.", "AC");
     check_row(&k, "AB.C-", "ABC");

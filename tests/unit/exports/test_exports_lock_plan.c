@@ -48,6 +48,7 @@ static void a_base_is_locked_before_its_dependants(void **state)
         {"list.0.changesSince=gone", "a until 7"},
         {"list.0.outdated=locked", "c until 7"},
         {"asked=a", "c until 7"},
+        {"asked=b", "c until 7"},
         {"asked=c", "a until 7"},
         {LOCKED(0), "b until 7"},
         {LOCKED(0) LOCKED(1) LOCKED(2), "healthy"},

@@ -31,6 +31,7 @@ static inline struct dc_ws_member *observe_schedule(struct scene *s, size_t *ret
                                           .succeeded = true,
                                           .ready = true,
                                           .whole = true,
+                                          .time_s = INT32_MAX,
                                           .volumes = taken[0].volumes};
     return taken;
 }

@@ -8,17 +8,6 @@
 /* How long to wait for the caches after a request whose result is uncertain. */
 #define CACHES_S 2
 
-void dc_ex_drill_memory_done(struct dc_ex_drill_memory *m)
-{
-    json_decref(m->volumes);
-    *m = (struct dc_ex_drill_memory){0};
-}
-
-void dc_ex_drill_done(struct dc_ex_drill *d)
-{
-    json_decref(d->status);
-}
-
 /* --- Responses --- */
 
 static void handle_found_backup(struct dc_view *v, const json_t *export,

@@ -27,6 +27,17 @@
 #define DAMAGE_SIZE  300
 #define MESSAGE_SIZE 1200
 
+void dc_ex_drill_memory_done(struct dc_ex_drill_memory *m)
+{
+    json_decref(m->volumes);
+    *m = (struct dc_ex_drill_memory){0};
+}
+
+void dc_ex_drill_done(struct dc_ex_drill *d)
+{
+    json_decref(d->status);
+}
+
 static json_t *get_running(const struct dc_ex_drill *d)
 {
     return json_object_get(d->status, "running");
