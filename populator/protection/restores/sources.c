@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/text_list.h"
 #include "restores/old_volumes.h"
+#include "runtime/content_names.h"
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 
@@ -53,10 +55,25 @@ json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
                : NULL;
 }
 
+json_t *dc_wr_record_claim_with_content(const json_t *claim, const json_t *volume)
+{
+    static const char *const keys[] = {DC_ANNOTATION_CONTENT_RECORD,
+                                       DC_ANNOTATION_ACCEPT_VOLUME};
+    dc_autojson json_t *manifest = dc_ws_record_claim(claim, volume);
+
+    for (size_t i = 0; i < DC_LEN(keys); i++)
+        if (dc_json_annotation(claim, keys[i]) &&
+            !dc_json_put(
+                dc_json_object_at(json_object_get(manifest, "metadata"), "annotations"),
+                keys[i], json_string(dc_json_annotation(claim, keys[i]))))
+            return NULL;
+    return dc_steal(manifest);
+}
+
 static bool add_present_claim(json_t *status, const json_t *restore, const char *name,
                               const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
-    const json_t *claim = find_named(f->claims, name);
+    const json_t *claim = find_named(f->claims, name), *volume = dc_wr_find_volume_of(f, name);
 
     if (!claim || dc_json_is_deleting(claim))
         return dc_wr_refuse(r, "ClaimNotFound", "PVC %s %s%s", name,
@@ -66,7 +83,9 @@ static bool add_present_claim(json_t *status, const json_t *restore, const char 
                                 : "");
     return dc_json_append(status, "volumes",
                           json_pack("{ss so}", "claimName", name, "claim",
-                                    dc_ws_record_claim(claim, dc_wr_find_volume_of(f, name))));
+                                    dc_json_at(restore, "spec.move")
+                                        ? dc_wr_record_claim_with_content(claim, volume)
+                                        : dc_ws_record_claim(claim, volume)));
 }
 
 json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings *f,

@@ -47,6 +47,8 @@ const json_t *dc_wr_find_volume_of(const struct dc_wr_findings *f, const char *c
 json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
                                  const json_t *claims);
 
+/* Builds the manifest of a PVC that keeps its data, with the annotations that describe that data. */
+json_t *dc_wr_record_claim_with_content(const json_t *claim, const json_t *volume);
 /*
  * Describes the present workload and PVCs in the form of a WorkloadSnapshot. A move and a restore
  * from a backup take their manifests from it.

@@ -166,7 +166,7 @@ static json_t *record_volume(const struct dc_wr_observation *s, const json_t *cl
                      "copyName", json_sprintf(DC_WS_COPY_PREFIX "%s", dc_uid(claim)),
                      "readyToUse", true, "restoreSize",
                      dc_json_at(claim, "status.capacity.storage"), "claim",
-                     dc_ws_record_claim(claim, volume));
+                     dc_wr_record_claim_with_content(claim, volume));
 }
 
 json_t *dc_wr_build_undo_status(const struct dc_wr_observation *s, const char *now)

@@ -54,6 +54,8 @@ static void describe_start(struct scene *s)
             scene_add(s, dc_json_at(volume, fields[k]), "%s",
                       dc_json_text_or_empty(volume, fields[k]));
         scene_add(s, dc_json_at(volume, "claim.metadata.ownerReferences"), "owned");
+        scene_add(s, dc_json_annotation(json_object_get(volume, "claim"), DC_PREFIX "content"),
+                  "content");
     }
     scene_add(s, dc_json_at(status, "import"), "%s/%s key=%s",
               dc_json_text_or_empty(status, "import.backup.url"),
@@ -67,6 +69,7 @@ static void a_move_is_checked_before_anything_stops(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "data a 1Gi"},
+        {"data@" DC_PREFIX "content=v1", "data a 1Gi content"},
         {"r.spec.move.size='5Mi'", "data a 5Mi"},
         {"data.spec.volumeMode=Block", "data a 2Gi"},
         {"data.spec.volumeMode=Block r.spec.move.size='1Gi'", "CannotMove"},
@@ -118,7 +121,7 @@ static void a_move_goes_where_the_pod_can_run(void **state)
 static void a_backup_is_pinned_and_never_empty(void **state)
 {
     static const struct scene_row rows[] = {
-        {"", "1Gi u/b key="},
+        {"data@" DC_PREFIX "content=v1", "1Gi u/b key="},
         {"e.spec.destination.encryption.secretRef=k", "1Gi u/b key=k"},
         {"e=null", "BackupNotFound"},
         {"e.spec.destination=null", "BackupNotFound"},
