@@ -25,6 +25,7 @@
 #include "claims/upkeep/front_classes.h"
 #include "claims/upkeep/proxy_pvcs.h"
 #include "claims/upkeep/uninstall.h"
+#include "claims/upkeep/view_sources.h"
 #include "observe/placement.h"
 #include "runtime/frame/state_metrics.h"
 #include "runtime/process/runtime.h"
@@ -258,7 +259,8 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_import_health_reconciler,   &dc_upload_health_reconciler,
     &dc_released_volume_reconciler, &dc_device_snapshot_reconciler,
     &dc_device_proxy_reconciler,    &dc_wrong_group_reconciler,
-    &dc_front_binding_reconciler,   &dc_restored_claim_reconciler};
+    &dc_front_binding_reconciler,   &dc_restored_claim_reconciler,
+    &dc_view_source_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -14,6 +14,6 @@ decant_room(runtime CONVERSION
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c
         storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
         storage/private_storage.c storage/restored_claim.c
-        storage/storage_class.c storage/traits.c
+        storage/storage_class.c storage/traits.c storage/view_protection.c storage/views.c
         storage/snapshot_trust.c storage/volume_snapshots.c
     LINK decant_base decant_web decant_net decant_kube decant_rpc PkgConfig::OPENSSL)

@@ -47,6 +47,7 @@ enum dc_kept_reason {
     DC_KEPT_HAS_SNAPSHOTS,
     DC_KEPT_WRITER_LOST,
     DC_KEPT_REPLACED,
+    DC_KEPT_HAS_VIEWS,
     DC_KEPT_VOLUME_REASONS,
 };
 

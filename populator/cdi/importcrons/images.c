@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/pending_clones.h"
+#include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/storage_class.h"
 #include "runtime/storage/traits.h"
 
@@ -173,12 +174,13 @@ static bool has_data_of_snapshot(const json_t *claim, const json_t *snapshot)
 }
 
 /* The PV decides, because the StorageClass may have been recreated for another driver. */
-static bool snapshots_outlive_claim(struct dc_view *v, const json_t *claim)
+static bool can_snapshot_replace_claim(struct dc_view *v, const json_t *claim)
 {
     const json_t *volume =
         dc_view_get(v, DC_KUBE_PV, NULL, dc_json_text_or_empty(claim, "spec.volumeName"));
+    const struct dc_storage_traits traits = dc_volume_traits(volume, dc_class_of(v, claim));
 
-    return volume && dc_volume_traits(volume, dc_class_of(v, claim)).snapshots_outlive_volume;
+    return volume && dc_judge_snapshots(&traits) == DC_SNAPSHOT_INDEPENDENT;
 }
 
 bool dc_ic_observe_image(struct dc_view *v, const json_t *cron, const char *name,
@@ -198,8 +200,9 @@ bool dc_ic_observe_image(struct dc_view *v, const json_t *cron, const char *name
         ret->has_claim = dv && !dc_json_is_deleting(dv) &&
                          dc_ic_may_delete_datavolume(v, cron, dv) &&
                          (is_snapshot_of(snapshot, dv) || is_restored_from(dv, snapshot));
-        ret->needs_claim = ret->has_claim && !is_restored_from(dv, snapshot) &&
-                           !snapshots_outlive_claim(v, dc_view_get(v, DC_KUBE_PVC, ns, name));
+        ret->needs_claim =
+            ret->has_claim && !is_restored_from(dv, snapshot) &&
+            !can_snapshot_replace_claim(v, dc_view_get(v, DC_KUBE_PVC, ns, name));
         return true;
     }
     if (kind == DC_KUBE_PVC) {

@@ -17,6 +17,7 @@
 #include "claims/sources/pinned_version.h"
 #include "claims/sources/probe.h"
 #include "observe/clone.h"
+#include "observe/clone_exactness.h"
 #include "observe/proxy_claim.h"
 #include "observe/snapshot.h"
 #include "observe/writer.h"
@@ -84,16 +85,22 @@ static const char *choose_clone_node(const struct dc_obs_origin *o, enum dc_stra
     return o->outside_class || (o->crosses_zones && strategy == DC_STRATEGY_CSI) ? "" : o->node;
 }
 
-void dc_run_create_temporary_pvc(struct dc_action_run *run)
+/* The result may point into `loss`. */
+static struct dc_temporary_pvc_clone describe_clone(const struct dc_action_run *run,
+                                                    char loss[DC_LOSS_TEXT_SIZE])
 {
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
     const struct dc_obs_origin *o = &s->observed.origin;
-    const struct dc_temporary_pvc_clone clone = {
+
+    return (struct dc_temporary_pvc_clone){
         .strategy = a->strategy,
         .why = a->why,
         .replays = dc_writer_is_pod(a->route.writer) && o->skips_journal,
-        .read_only = a->strategy == DC_STRATEGY_CSI && o->lossy,
+        .view_of = a->strategy == DC_STRATEGY_CSI && o->becomes_view ? dc_name(s->source_volume)
+                                                                     : NULL,
+        .not_preserved =
+            o->clone ? dc_describe_clone_loss(run->view, s, a->strategy, loss) : NULL,
         .claim = o->by_volume ? dc_name(s->copy_source) : NULL,
         .expands = a->bytes > 0 && a->bytes < s->observed.claim.request_bytes,
         .snapshot = run->entry->snapshot.name,
@@ -103,6 +110,15 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
         .origin = o->uid,
         .node = choose_clone_node(o, a->strategy),
     };
+}
+
+void dc_run_create_temporary_pvc(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_action *a = run->action;
+    const struct dc_obs_origin *o = &s->observed.origin;
+    char loss[DC_LOSS_TEXT_SIZE];
+    const struct dc_temporary_pvc_clone clone = describe_clone(run, loss);
     const char *class = dc_text(s->observed.claim.class_name);
     bool at_risk = dc_could_bind_existing_pv(run->view, class);
     bool announces = at_risk || !dc_new_volume_is_retained(run->view, class);
@@ -277,7 +293,7 @@ void dc_run_create_copy_source(struct dc_action_run *run)
                            ? o->driver
                            : NULL,
         .node = dc_copy_source_node(run->view, &s->observed, run->action->node),
-        .read_only = o->lossy,
+        .view_of = o->offers_view ? dc_name(s->source_volume) : NULL,
         .block = o->block,
         .bytes = o->bytes > 0 ? o->bytes : s->observed.claim.request_bytes,
     };

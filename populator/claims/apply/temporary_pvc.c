@@ -16,10 +16,12 @@
 #include "base/text/json.h"
 #include "kube/patch.h"
 #include "observe/clone.h"
+#include "observe/clone_exactness.h"
 #include "observe/route_record.h"
 #include "observe/writer.h"
 #include "runtime/names.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/views.h"
 #include "shared/agent_client/error_json.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/volumes/cache_pvc.h"
@@ -145,6 +147,14 @@ static bool annotate_spare(json_t *annotations, const json_t *volume)
                         json_string(dc_json_annotation(volume, DC_ANNOTATION_POPULATED))));
 }
 
+static bool annotate_clone(json_t *annotations, const struct dc_temporary_pvc_clone *clone)
+{
+    return !clone ||
+           json_object_update_new(
+               annotations, json_pack("{ss* ss*}", DC_ANNOTATION_VIEW_OF, clone->view_of,
+                                      DC_ANNOTATION_NOT_PRESERVED, clone->not_preserved)) == 0;
+}
+
 static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
 {
     dc_autojson json_t *annotations = json_object();
@@ -157,7 +167,7 @@ static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
         !dc_json_put(annotations, DC_ANNOTATION_SOURCE, make_source_annotation(spec)) ||
         !dc_json_put(annotations, DC_ANNOTATION_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
         !annotate_node(annotations, spec->node, spec->source_node) ||
-        !annotate_immediate(annotations, spec) ||
+        !annotate_immediate(annotations, spec) || !annotate_clone(annotations, spec->clone) ||
         !dc_route_write(annotations, spec->route, spec->source_node) ||
         !annotate_supply(annotations, spec) || !annotate_spare(annotations, spec->spare))
         return NULL;
@@ -191,7 +201,7 @@ static json_t *make_metadata(const struct dc_temporary_pvc_spec *spec)
 static json_t *choose_access_modes(const json_t *claim,
                                    const struct dc_temporary_pvc_clone *clone)
 {
-    if (dc_is_read_only(claim) && !(clone && clone->read_only))
+    if (dc_is_read_only(claim) && !(clone && clone->view_of))
         return json_pack("[s]", "ReadWriteOnce");
     return json_deep_copy(dc_json_at(claim, "spec.accessModes"));
 }
@@ -422,19 +432,16 @@ static void copy_checksum_annotations(struct dc_kube_patch *patch, const json_t 
         set_annotation(patch, DC_ANNOTATION_INHERITED, json_string("true"));
 }
 
-/*
- * Whether an export created this PVC to read a snapshot. A user who forges such a PVC can lose
- * only that PVC's own volume.
- */
-static bool belongs_to_export(const json_t *claim)
+static void copy_clone_annotations(struct dc_kube_patch *patch, const json_t *temporary_pvc,
+                                   const json_t *claim)
 {
-    const json_t *owner = dc_find_owner(claim, "VolumeExport");
-    const char *name = dc_json_text_or_empty(claim, "metadata.name"),
-               *uid = dc_json_str(owner, "uid");
-    const size_t prefix = strlen(DC_EXPORT_ID_PREFIX);
+    const char *loss = dc_json_annotation(temporary_pvc, DC_ANNOTATION_NOT_PRESERVED);
+    const char *view_of = dc_json_annotation(temporary_pvc, DC_ANNOTATION_VIEW_OF);
 
-    return uid && strncmp(name, DC_EXPORT_ID_PREFIX, prefix) == 0 &&
-           strncmp(name + prefix, uid, strlen(uid)) == 0;
+    if (loss)
+        set_annotation(patch, DC_ANNOTATION_NOT_PRESERVED, json_string(loss));
+    if (view_of || (dc_is_read_only(claim) && dc_belongs_to_export(claim)))
+        set_annotation(patch, DC_ANNOTATION_VIEW_OF, json_string(dc_text(view_of)));
 }
 
 /* Whether a drill (a test restore of a backup) created this PVC. */
@@ -493,7 +500,7 @@ static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
         (void)dc_allow_deletion(patch, volume, permit);
         return;
     }
-    const bool is_scratch = belongs_to_export(claim) || belongs_to_drill(claim);
+    const bool is_scratch = dc_belongs_to_export(claim) || belongs_to_drill(claim);
 
     if (is_scratch && !permit.may_delete &&
         (!permit.may_release || dc_volume_is_retained(volume))) {
@@ -530,6 +537,7 @@ int dc_volume_rebind(const json_t *volume, const json_t *temporary_pvc, const js
     remove_fillable_label(&patch, volume, temporary_pvc);
     set_final_policy(&patch, volume, temporary_pvc, claim, permit);
     copy_checksum_annotations(&patch, temporary_pvc);
+    copy_clone_annotations(&patch, temporary_pvc, claim);
     json_t *lineage = dc_backup_make_lineage(claim, temporary_pvc);
     if (lineage)
         set_annotation(&patch, DC_ANNOTATION_LINEAGE, lineage);

@@ -36,8 +36,10 @@ struct dc_temporary_pvc_clone {
     const char *why;
     /* For a copy: the worker pod mounts the source writable, to replay its journal. */
     bool replays;
-    bool expands;         /* For a CSI clone: the volume is expanded after it is bound. */
-    bool read_only;       /* For a CSI clone: the volume is a read-only view of the snapshot. */
+    bool expands; /* For a CSI clone: the volume is expanded after it is bound. */
+    /* If the volume is to be a read-only view: the snapshot's source PV. Otherwise NULL. */
+    const char *view_of;
+    const char *not_preserved; /* What the clone loses, or NULL. */
     const char *snapshot; /* For a CSI clone: the VolumeSnapshot in the volumes namespace. */
     const char *claim;  /* For a CSI clone: the PVC to clone instead of a snapshot, or NULL. */
     const char *volume; /* For a copy: the PV to read. */

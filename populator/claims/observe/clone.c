@@ -13,6 +13,7 @@
 
 #include "base/num.h"
 #include "base/text/json.h"
+#include "observe/clone_exactness.h"
 #include "observe/clone_fallback.h"
 #include "observe/clone_grants.h"
 #include "observe/proxy_claim.h"
@@ -20,6 +21,7 @@
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/traits.h"
+#include "runtime/storage/volume_snapshots.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/class_traits.h"
 #include "shared/volumes/clone_source_pvc.h"
@@ -255,6 +257,7 @@ static void observe_snapshot(struct dc_view *view, struct dc_observation *s,
                               dc_json_text_or_empty(s->origin, "metadata.uid")))
         v = NULL;
     s->origin_volume = v;
+    s->source_volume = dc_find_snapshot_source(view, v);
     o->ready = json_is_true(dc_json_at(s->origin, "status.readyToUse")) &&
                dc_json_str(v, "status.snapshotHandle");
     o->problem = dc_json_text_or_empty(s->origin, "status.error.message");
@@ -322,7 +325,7 @@ static void observe_claim(struct dc_view *view, struct dc_observation *s,
     if (v && !dc_json_text_is(v, "spec.claimRef.uid",
                               dc_json_text_or_empty(s->origin, "metadata.uid")))
         v = NULL;
-    s->origin_volume = v;
+    s->origin_volume = s->source_volume = v;
     o->ready = v && dc_json_text_is(s->origin, "status.phase", "Bound");
     o->driver = dc_json_text_or_empty(v, "spec.csi.driver");
     o->volume = dc_json_text_or_empty(v, "metadata.name");
@@ -547,8 +550,7 @@ static void observe_size(const json_t *source_claim, struct dc_observation *s)
 }
 
 /*
- * Determines whether a clone by the driver would differ in file system, encryption keys or
- * metadata.
+ * Determines whether a clone by the driver would differ in file system or encryption keys.
  */
 static void observe_traits(struct dc_view *view, const json_t *source_claim,
                            struct dc_observation *s)
@@ -565,8 +567,6 @@ static void observe_traits(struct dc_view *view, const json_t *source_claim,
         !o->block && volume && !o->same_class &&
         strcmp(type ? type : dc_class_fs_type(class), dc_class_fs_type(s->class)) != 0;
     o->other_keys = volume && !o->same_class && !dc_class_has_keys_of(view, s->class, volume);
-    o->lossy = !o->block && dc_restores_lose_metadata(o->driver, class ? class : s->class);
-    o->by_volume = !o->snapshot && !o->lossy && dc_class_clones_volumes(view, s->class);
 }
 
 /* Prefers a node beside the source that the PVC's class allows. */
@@ -603,8 +603,8 @@ static void record_awaited_source(struct dc_entry *e, const struct dc_observatio
     bool waits = o->exists && o->ready && !s->temporary_pvc &&
                  !s->observed.shared_snapshot.exists &&
                  o->requested_strategy != DC_STRATEGY_COPY && !o->allocates && !o->by_volume &&
-                 !o->lossy && !dc_clone_needs_zeroing(&s->observed) && !o->other_fs &&
-                 !o->other_keys && !s->observed.class.per_tenant &&
+                 !o->lossy && !o->unrestorable && !dc_clone_needs_zeroing(&s->observed) &&
+                 !o->other_fs && !o->other_keys && !s->observed.class.per_tenant &&
                  o->refused <= DC_REFUSED_SIZE && o->block == s->observed.claim.block &&
                  strcmp(o->driver, s->observed.class.provisioner) == 0;
 
@@ -667,6 +667,7 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
     observe_size(source_claim, s);
     dc_observe_fallback(view, e, source_claim, s);
     observe_traits(view, source_claim, s);
+    dc_observe_clone_exactness(view, s);
     if (o->exists)
         observe_topology(view, s);
     observe_source_access(view, e, s);

@@ -100,6 +100,8 @@ struct dc_observation {
     const json_t *attachment; /* Our VolumeAttachment for the PV. */
     const json_t *origin;     /* The PVC or VolumeSnapshot that a Clone references. */
     const json_t *origin_volume; /* The PV or VolumeSnapshotContent of `origin`. */
+    /* The source's PV. For a snapshot, the PV that it was taken of, or NULL if that is gone. */
+    const json_t *source_volume;
     /* The ReferenceGrant or DataVolume that permits cloning from another namespace. */
     const json_t *grant;
     /* Our temporary VolumeSnapshot, and its VolumeSnapshotContent. */

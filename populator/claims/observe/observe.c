@@ -25,6 +25,7 @@
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 #include "shared/agent_client/error_json.h"
 #include "shared/agent_client/pod_lookup.h"
@@ -318,6 +319,7 @@ static void observe_volume(struct dc_view *view, const char *ns, const struct dc
         .attached =
             asked && dc_find_attached_node(view, dc_json_text_or_empty(v, "metadata.name")),
         .read_only = dc_is_read_only(v),
+        .not_preserved = dc_json_annotation(v, DC_ANNOTATION_NOT_PRESERVED),
         .populated = is_filled_for(v, s->claim),
         .block = dc_json_text_is(v, "spec.volumeMode", "Block"),
         .attributes = dc_json_text_or_empty(v, "spec.volumeAttributesClassName"),

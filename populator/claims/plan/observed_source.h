@@ -118,11 +118,17 @@ struct dc_obs_origin {
     bool other_fs;
     /* The PVC's class gives the node plugin other Secrets than the source has. */
     bool other_keys;
-    /* Restoring the snapshot loses file metadata, unless the new volume is read-only. */
+    /* Restoring a snapshot into a writable volume is known to lose file metadata. */
     bool lossy;
-    bool by_volume; /* The driver should clone the volume directly, without a snapshot. */
-    bool allocates; /* The value of spec.preallocation. */
-    bool exact;     /* spec.exact: copy the unused source itself, and verify the copy. */
+    bool unrestorable; /* The driver is known not to restore the source's snapshots. */
+    /* A copy should read a view of the snapshot, and the snapshot's volume still exists. */
+    bool offers_view;
+    /* The PVC belongs to an export, which can read such a view without a copy. */
+    bool becomes_view;
+    bool is_broken_view; /* The source PVC is a view that has lost its own source volume. */
+    bool by_volume;      /* The driver should clone the volume directly, without a snapshot. */
+    bool allocates;      /* The value of spec.preallocation. */
+    bool exact;          /* spec.exact: copy the unused source itself, and verify the copy. */
     enum dc_refused refused;
     /*
      * The allowedTopologies of the PVC's StorageClass exclude every node that can reach the
@@ -145,6 +151,13 @@ struct dc_obs_origin {
     /* The source's driver does not replay the file system's journal for read-only mounts. */
     bool skips_journal;
     bool unfilled; /* The source PVC is Bound, but was never populated from its own source. */
+};
+
+/* The temporary PVC or the copy source, if it is a view. See runtime/storage/views.h. */
+struct dc_obs_view {
+    bool exists;
+    bool has_source;   /* The volume that the snapshot was taken of still exists. */
+    bool is_protected; /* The source volume is kept even if its PVC is deleted. */
 };
 
 /*

@@ -19,8 +19,9 @@ struct dc_obs_volume {
     bool attached;  /* A VolumeAttachment other than ours references the PV. */
     bool populated; /* The PV's annotations show that Decant populated it from this source. */
     bool block, read_only;
-    const char *attributes; /* The volumeAttributesClassName. */
-    const char *claim_uid;  /* The UID in claimRef. */
+    const char *not_preserved; /* What the populated PV lacks of its source, or NULL. */
+    const char *attributes;    /* The volumeAttributesClassName. */
+    const char *claim_uid;     /* The UID in claimRef. */
     uint64_t capacity_bytes;
     enum dc_history history;
     /*

@@ -48,6 +48,7 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
         plan_take_spare,
         plan_check_cache,
         plan_discard_outdated,
+        plan_check_view,
         plan_rebind,
         plan_provision,
         write_volume,

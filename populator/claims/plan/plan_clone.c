@@ -58,6 +58,13 @@ static bool await_usable_source(const struct dc_observed *o, struct dc_action *a
             plan_origin_kind(o), s->name, s->ns);
         return plan_drop_clone_objects(o, a);
     }
+    if (s->is_broken_view) {
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
+                    "PVC %s in namespace %s is a read-only view of a deleted volume, and may "
+                    "show other volumes' files. Recreate that PVC",
+                    s->name, s->ns);
+        return plan_drop_clone_objects(o, a);
+    }
     if (s->ready && !s->unfilled)
         return false;
     if (s->ready)
@@ -89,6 +96,19 @@ bool dc_clone_needs_zeroing(const struct dc_observed *o)
              o->origin.requested_strategy != DC_STRATEGY_CSI));
 }
 
+/* Returns why a copy is better than having the driver restore a snapshot, or NULL. */
+static const char *explain_unsuitable_restore(const struct dc_obs_origin *s)
+{
+    if (s->by_volume || s->becomes_view || s->requested_strategy == DC_STRATEGY_CSI)
+        return NULL;
+    /* Without a view, a copy of a snapshot would begin with the same restore. */
+    if (s->snapshot && !s->offers_view)
+        return NULL;
+    if (s->unrestorable)
+        return "the driver cannot restore the source's snapshots";
+    return s->lossy ? "the driver's clones lose ACLs, attributes and hard links" : NULL;
+}
+
 /* Returns why a clone by the driver would be incorrect even if it succeeded, or NULL. */
 static const char *explain_incorrect_csi_clone(const struct dc_observed *o)
 {
@@ -106,9 +126,7 @@ static const char *explain_incorrect_csi_clone(const struct dc_observed *o)
                "snapshot in it";
     if (dc_clone_needs_zeroing(o))
         return "the PVC is larger than the source, and the driver may not zero the extra space";
-    if (s->lossy && !o->claim.read_only && s->requested_strategy != DC_STRATEGY_CSI)
-        return "the driver's clones lose ACLs, attributes and hard links";
-    return NULL;
+    return explain_unsuitable_restore(s);
 }
 
 /* Returns why the CSI driver cannot make the clone, or NULL if it can. */
@@ -284,4 +302,25 @@ bool plan_clone(const struct dc_observed *o, struct dc_action *a)
     if (o->class.per_tenant)
         return false;
     return o->origin.by_volume ? plan_second_volume(o, a) : plan_share_snapshot(o, a);
+}
+
+bool plan_check_view(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
+
+    if (!o->view.exists || o->view.is_protected ||
+        plan_text_equals(o->volume.claim_uid, o->claim.uid))
+        return false;
+    /* A finished copy does not read the view again. */
+    if (p->strategy == DC_STRATEGY_COPY && plan_has_text(p->populated))
+        return false;
+    if (o->view.has_source) {
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_TRANSIENT, "Provisioning",
+                    "waiting until the snapshot's source volume is protected from deletion");
+        return plan_choose_action(a, DC_ACT_REST);
+    }
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "StartingOver",
+                "starting over, because the volume behind the snapshot's read-only view may "
+                "have been deleted");
+    return plan_start_over(o, a);
 }

@@ -122,13 +122,25 @@ static bool require_scratch_class(const struct dc_observed *o, struct dc_action 
     return plan_choose_action(a, DC_ACT_REST);
 }
 
+/* Returns why a PVC that is in use cannot be copied through a snapshot, or NULL. */
+static const char *explain_no_snapshot(const struct dc_obs_origin *s)
+{
+    if (!plan_has_text(s->snapshot_class))
+        return s->snapshot_class_problem;
+    if (s->unrestorable)
+        return "the driver cannot restore it";
+    if (s->lossy && !s->offers_view)
+        return "restoring it loses file metadata. To accept that, clone a VolumeSnapshot";
+    return NULL;
+}
+
 /*
  * Whether the copy reads a restored snapshot, because the source is a snapshot or a PVC in use.
  */
 static bool needs_snapshot(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
-    bool snapshots = !s->exact && s->snapshots_known && plan_has_text(s->snapshot_class);
+    bool snapshots = !s->exact && s->snapshots_known && !explain_no_snapshot(s);
 
     return s->snapshot ||
            (plan_has_text(s->user) && snapshots && plan_has_text(o->copy_source.class));
@@ -161,7 +173,7 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
 static bool await_unused_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
-    bool named = s->exact || plan_has_text(s->snapshot_class);
+    const char *obstacle = s->exact ? NULL : explain_no_snapshot(s);
 
     if (!plan_has_text(s->user))
         return false;
@@ -169,8 +181,8 @@ static bool await_unused_source(const struct dc_observed *o, struct dc_action *a
                 "PVC %s in namespace %s has to be copied (%s) and is used by %s: waiting until "
                 "no pod uses it%s%s",
                 s->name, s->ns, a->why, s->user,
-                named ? "" : "; a snapshot cannot be used instead, because ",
-                named ? "" : s->snapshot_class_problem);
+                obstacle ? "; a snapshot cannot be used instead, because " : "",
+                obstacle ? obstacle : "");
     return plan_choose_action(a, DC_ACT_REST);
 }
 

@@ -24,9 +24,15 @@ static bool clean_up_after_binding(const struct dc_observed *o, struct dc_action
 
 static void report_populated(const struct dc_observed *o, struct dc_action *a)
 {
-    plan_report(a, DC_PHASE_Succeeded, DC_EVENT_NORMAL, "Populated",
-                "PV %s was populated from %s %s and is bound to the PVC", o->claim.volume_name,
-                o->claim.source_kind, o->claim.source_name);
+    if (o->volume.not_preserved)
+        plan_report(a, DC_PHASE_Succeeded, DC_EVENT_WARNING, "Populated",
+                    "PV %s was populated from %s %s and is bound to the PVC, but %s",
+                    o->claim.volume_name, o->claim.source_kind, o->claim.source_name,
+                    o->volume.not_preserved);
+    else
+        plan_report(a, DC_PHASE_Succeeded, DC_EVENT_NORMAL, "Populated",
+                    "PV %s was populated from %s %s and is bound to the PVC",
+                    o->claim.volume_name, o->claim.source_kind, o->claim.source_name);
 }
 
 static void report_bound_elsewhere(const struct dc_observed *o, struct dc_action *a)

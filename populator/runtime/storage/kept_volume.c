@@ -31,6 +31,12 @@ const struct dc_kept_description dc_kept_reasons[DC_KEPT_VOLUME_REASONS] = {
     [DC_KEPT_REPLACED] = {"Replaced", "a restore or a move has replaced it, and can be undone",
                           "Decant deletes it with its undo snapshot. To delete it sooner, run",
                           true},
+    [DC_KEPT_HAS_VIEWS] =
+        {"HasViews",
+         "a read-only view of its snapshot can show other volumes' files without it",
+         "Decant deletes it after the last view. If no pod will mount such a view again, you "
+         "can run",
+         true},
     [DC_KEPT_WRITER_LOST] =
         {"WriterLost", "a node that has left the cluster may still be writing to it",
          "Power that node off, erase the storage, and create the PV again after you run",

@@ -4,7 +4,11 @@
  * The traits are those of the snapshot's source volume; see traits.h.
  */
 #pragma once
+#include "runtime/names.h"
 #include "runtime/storage/drivers.h"
+
+/* On a PV that a Clone has populated inexactly: the text of dc_describe_snapshot_loss(). */
+#define DC_ANNOTATION_NOT_PRESERVED DC_PREFIX "not-preserved"
 
 enum dc_snapshot_trust {
     /* The volume may be the last exact copy, so only a person may delete it. */

@@ -4,6 +4,8 @@
  */
 #include "runtime/storage/volume_snapshots.h"
 
+#include "runtime/names.h"
+
 #define SOURCE_HANDLE "spec.source.volumeHandle"
 #define VOLUME_HANDLE "spec.csi.volumeHandle"
 
@@ -27,17 +29,34 @@ const json_t *dc_list_snapshots_of(struct dc_view *view, const json_t *volume)
                         dc_json_text_or_empty(volume, VOLUME_HANDLE));
 }
 
+/* An alias PV does not keep its storage alive. */
 static void add_handle_key(const json_t *volume, struct dc_keys *ret)
 {
-    dc_keys_add(ret, dc_json_str(volume, "spec.csi.driver"),
-                dc_json_str(volume, VOLUME_HANDLE));
+    if (!dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF))
+        dc_keys_add(ret, dc_json_str(volume, "spec.csi.driver"),
+                    dc_json_str(volume, VOLUME_HANDLE));
 }
+
+static const struct dc_index by_handle = {DC_KUBE_PV, add_handle_key};
 
 bool dc_is_snapshot_source_deleted(struct dc_view *view, const json_t *content)
 {
-    static const struct dc_index by_handle = {DC_KUBE_PV, add_handle_key};
     const char *handle = dc_json_str(content, SOURCE_HANDLE);
 
     return handle &&
            dc_view_count(view, &by_handle, dc_json_str(content, "spec.driver"), handle) == 0;
+}
+
+const json_t *dc_find_snapshot_source(struct dc_view *view, const json_t *content)
+{
+    const json_t *volumes = dc_view_find(view, &by_handle, dc_json_str(content, "spec.driver"),
+                                         dc_json_text_or_empty(content, SOURCE_HANDLE)),
+                 *volume;
+    size_t i;
+
+    /* If several PVs share the storage, the provisioned one decides when it is deleted. */
+    json_array_foreach (volumes, i, volume)
+        if (dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY))
+            return volume;
+    return json_array_get(volumes, 0);
 }

@@ -17,6 +17,7 @@
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/views.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/source_spec/import_kinds.h"
 #include "shared/source_spec/source_spec.h"
@@ -267,8 +268,9 @@ enum dc_cache_content dc_cache_content_of(struct dc_view *view, const json_t *cl
         dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
 
     *ret_volume = volume;
+    /* Version 0.4 cached views, which must not reach users. */
     if (dc_json_text_is(claim, "status.phase", "Lost") || dc_json_is_deleting(volume) ||
-        dc_count_failure_events(view, claim, DC_VOLUME_ABNORMAL) > 0)
+        dc_is_view(volume) || dc_count_failure_events(view, claim, DC_VOLUME_ABNORMAL) > 0)
         return DC_CONTENT_GONE;
     if (!volume || !dc_json_text_is(claim, "status.phase", "Bound"))
         return DC_CONTENT_AWAITED;

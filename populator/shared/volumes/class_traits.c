@@ -60,14 +60,6 @@ uint64_t dc_class_header_bytes(const json_t *class)
     return has_luks ? LUKS_HEADER_BYTES : 0;
 }
 
-bool dc_restores_lose_metadata(const char *driver, const json_t *class)
-{
-    const struct dc_storage_traits traits = dc_former_volume_traits(driver, false, class);
-
-    return traits.exact_restores == DC_LOSSY ||
-           traits.exact_restores == DC_EXACT_WHEN_READ_ONLY;
-}
-
 bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)
 {
     const char *const asked[] = {

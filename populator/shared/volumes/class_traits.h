@@ -34,12 +34,6 @@ bool dc_volume_is_zeroed(const json_t *volume, const json_t *class);
 uint64_t dc_class_header_bytes(const json_t *class);
 
 /*
- * Returns whether restoring a snapshot loses file metadata unless the new volume is
- * ReadOnlyMany.
- */
-bool dc_restores_lose_metadata(const char *driver, const json_t *class);
-
-/*
  * Returns whether PVCs of the StorageClass should be cloned directly instead of through a
  * snapshot.
  */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "kube/resource.h"
+#include "runtime/storage/views.h"
 #include "shared/volumes/new_pv_binding.h"
 
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
@@ -43,13 +44,14 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
 {
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
     json_t *meta =
-        json_pack("{ss ss s{ss ss} s{ss ss*}}", "name", dc_copy_source_name(spec->uid, name),
-                  "namespace", spec->volumes_ns, "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
-                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_ANNOTATION_ORIGIN, spec->origin,
-                  DC_ANNOTATION_SELECTED_NODE, spec->node[0] ? spec->node : NULL);
+        json_pack("{ss ss s{ss ss} s{ss ss* ss*}}", "name",
+                  dc_copy_source_name(spec->uid, name), "namespace", spec->volumes_ns, "labels",
+                  DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "annotations",
+                  DC_ANNOTATION_ORIGIN, spec->origin, DC_ANNOTATION_SELECTED_NODE,
+                  spec->node[0] ? spec->node : NULL, DC_ANNOTATION_VIEW_OF, spec->view_of);
     json_t *body = json_pack(
         "{s[s] ss ss s{s{so}} s{ss ss ss}}", "accessModes",
-        spec->read_only ? "ReadOnlyMany" : "ReadWriteOnce", "storageClassName", spec->class,
+        spec->view_of ? "ReadOnlyMany" : "ReadWriteOnce", "storageClassName", spec->class,
         "volumeMode", spec->block ? "Block" : "Filesystem", "resources", "requests", "storage",
         json_sprintf("%llu", (unsigned long long)spec->bytes), "dataSource", "apiGroup",
         DC_SNAPSHOT_GROUP, "kind", "VolumeSnapshot", "name", spec->snapshot);

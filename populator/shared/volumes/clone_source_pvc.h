@@ -44,7 +44,8 @@ struct dc_copy_source_spec {
      */
     const char *provisioner;
     const char *node; /* The node that must be able to reach the volume, or "" for any. */
-    bool read_only;   /* Request ReadOnlyMany, to get a direct view of the snapshot. */
+    /* To get a read-only view: the snapshot's source PV. Otherwise NULL. */
+    const char *view_of;
     bool block;
     uint64_t bytes;
 };

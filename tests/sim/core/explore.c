@@ -8,6 +8,7 @@
  * traced at first: a run that fails is repeated, with the trace.
  */
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,7 @@
 #include "base/num.h"
 #include "decant/logging.h"
 #include "sim/core/core.h"
+#include "sim/core/generated.h"
 
 #define SEEDS          4
 #define FAULT_RUNS_MIN 2 /* of each scenario, unless SIM_RUNS asks for a quick pass */
@@ -545,7 +547,7 @@ static bool test_scenario(const struct sim_scenario *scenario, const char *progr
 static bool is_named(const char *name, int argc, char **argv)
 {
     for (int i = 1; i < argc; i++)
-        if (strcmp(argv[i], name) == 0)
+        if (fnmatch(argv[i], name, 0) == 0)
             return true;
     return argc == 1;
 }
@@ -580,28 +582,56 @@ unsigned long sim_prepare(void)
     return sample;
 }
 
-int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **argv)
+struct tally {
+    int ran, failed;
+};
+
+static void run_if_selected(const struct sim_scenario *s, int argc, char **argv,
+                            struct tally *tally)
 {
     const char *replay = getenv("SIM_REPLAY");
-    int ran = 0, failed = 0;
+    const size_t len = strlen(s->name);
 
-    (void)sim_prepare();
-    for (const struct sim_scenario *s = scenarios; s < scenarios + n; s++) {
-        size_t len = strlen(s->name);
-
-        if (replay && strncmp(replay, s->name, len) == 0 && replay[len] == ':') {
-            trace = stdout; /* in this process, for a debugger */
-            run_once(s, read_plan(replay + len + 1));
-            return 0;
-        }
-        if (!replay && is_named(s->name, argc, argv)) {
-            ran++;
-            failed += !test_scenario(s, argv[0]);
-        }
+    if (replay && strncmp(replay, s->name, len) == 0 && replay[len] == ':') {
+        trace = stdout; /* in this process, for a debugger */
+        run_once(s, read_plan(replay + len + 1));
+        tally->ran = argc;
+    } else if (!replay && is_named(s->name, argc, argv)) {
+        tally->ran++;
+        tally->failed += !test_scenario(s, argv[0]);
     }
-    if (ran == 0 || ran < argc - 1) {
+}
+
+static int get_exit_code(struct tally tally, int argc, char **argv)
+{
+    if (tally.ran == 0 || tally.ran < argc - 1) {
         (void)fprintf(stderr, "%s: there is no such scenario\n", argv[0]);
         return 2;
     }
-    return failed > 0;
+    return tally.failed > 0;
+}
+
+int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **argv)
+{
+    struct tally tally = {0};
+
+    (void)sim_prepare();
+    for (size_t i = 0; i < n; i++)
+        run_if_selected(&scenarios[i], argc, argv, &tally);
+    return get_exit_code(tally, argc, argv);
+}
+
+int sim_main_generated(struct sim_scenario scenario,
+                       bool (*generate)(size_t number, char name[SIM_NAME_SIZE]), size_t n,
+                       int argc, char **argv)
+{
+    struct tally tally = {0};
+    char name[SIM_NAME_SIZE];
+
+    (void)sim_prepare();
+    scenario.name = name;
+    for (size_t i = 0; i < n; i++)
+        if (generate(i, name))
+            run_if_selected(&scenario, argc, argv, &tally);
+    return get_exit_code(tally, argc, argv);
 }

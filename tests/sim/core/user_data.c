@@ -11,6 +11,7 @@
 #include "base/time/clock.h"
 #include "runtime/names.h"
 #include "runtime/storage/kept_volume.h"
+#include "runtime/storage/snapshot_trust.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
 #include "sim/neighbours/storage.h"
@@ -26,11 +27,14 @@ static json_t *versions;
 static json_t *origins;
 /* The contents that the controller has taken a snapshot of. */
 static json_t *snapshotted;
+/* Like `versions`, with each content as a lossy restore would return it. */
+static json_t *lossy_versions;
 
 void sim_user_data_begin(void)
 {
     owned = sim_keep(json_object());
     versions = sim_keep(json_object());
+    lossy_versions = sim_keep(json_object());
     origins = sim_keep(json_object());
     snapshotted = sim_keep(json_object());
 }
@@ -59,8 +63,11 @@ void sim_record_version(const char *source, const char *content)
 {
     if (content && content[0])
         record_origin(source, content);
-    if (content)
-        json_object_set_new(versions, sim_text("%s %s", source, content), json_true());
+    if (!content)
+        return;
+    json_object_set_new(versions, sim_text("%s %s", source, content), json_true());
+    json_object_set_new(lossy_versions, sim_text("%s %s", source, sim_strip_metadata(content)),
+                        json_true());
 }
 
 static bool has_held(const char *source, const char *content)
@@ -111,6 +118,13 @@ static void check_new_content(const json_t *volume)
         return;
     const char *source = find_source(claim);
 
+    sim_require(!sim_is_view(sim_get_handle(volume)) ||
+                    dc_json_label(claim, DC_LABEL_TEMPORARY),
+                "wrong content: PVC %s gets a view", sim_name(claim));
+    /* A loss of metadata is acceptable only if Decant states it (I23). */
+    if (source && content && dc_json_annotation(volume, DC_ANNOTATION_NOT_PRESERVED) &&
+        json_object_get(lossy_versions, sim_text("%s %s", source, content)))
+        return;
     sim_require(content && (source ? has_held(source, content) : content[0] != '\0'),
                 "wrong content: PVC %s gets '%s', which is not from %s", sim_name(claim),
                 content ? content : "(deleted storage)", source ? source : "its source");

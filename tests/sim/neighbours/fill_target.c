@@ -26,6 +26,8 @@ const char *sim_open_volume(const json_t *pod, const char *requested, const char
             dc_json_text_is(claim, "spec.volumeName", requested))
             break;
     }
+    sim_require(!sim_is_view(opened) || strcmp(sim_content_at(opened), SIM_FOREIGN_FILES) != 0,
+                "data exposed: the view %s is mounted without its source", opened);
     sim_attach_storage(opened);
     return opened;
 }

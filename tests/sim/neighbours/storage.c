@@ -13,7 +13,7 @@
 static struct {
     /* By handle: {location, key, lazy}. Any other handle is its own location, without a key. */
     json_t *volumes;
-    /* By location: {content, key, workDirectory, snapshotOf, copyOf}. */
+    /* By location: {content, key, workDirectory, snapshotOf, copyOf, takenOf, viewOf}. */
     json_t *locations;
     json_t *traits; /* by handle */
     void (*changed)(void);
@@ -126,6 +126,9 @@ static void delete_location(const char *location)
         } else if (dc_json_text_is(data, "copyOf", location)) {
             sim_note("    %s has lost its source", other);
             set_text(data, "content", SIM_INCOMPLETE);
+        } else if (dc_json_text_is(data, "viewOf", location)) {
+            sim_note("    the view %s has lost its source", other);
+            set_text(data, "content", SIM_FOREIGN_FILES);
         }
     }
 }
@@ -212,6 +215,43 @@ static const char *expand_parameter(const json_t *class, const char *name, const
     return text;
 }
 
+const char *sim_strip_metadata(const char *content)
+{
+    static const char suffix[] = " without metadata";
+
+    return !content[0] || strstr(content, suffix) ? content : sim_text("%s%s", content, suffix);
+}
+
+bool sim_is_view(const char *handle)
+{
+    return dc_json_str(find_data(handle), "viewOf") != NULL;
+}
+
+/* Applies the parameters "restores" and "readOnlyRestores" to a new Filesystem volume. */
+static void imitate_file_share(json_t *volume, const json_t *class, const char *source)
+{
+    const char *handle = sim_get_handle(volume),
+               *taken_of = dc_json_str(find_data(source), "takenOf");
+    const bool has_views = dc_json_text_is(class, "parameters.readOnlyRestores", "view");
+    const bool is_view = has_views && taken_of &&
+                         sim_contains(dc_json_at(volume, "spec.accessModes"), "ReadOnlyMany");
+
+    /* ceph-csi: populateVolumeOptionsFromBackingSnapshot. */
+    if (has_views)
+        sim_put(volume, "spec.csi.volumeAttributes.subvolumePath",
+                !is_view                   ? json_sprintf("/volumes/csi/%s/data", handle)
+                : sim_content_at(taken_of) ? json_sprintf("/volumes/csi/%s/", taken_of)
+                                           : json_string(""));
+    if (is_view) {
+        set_text(find_data(handle), "viewOf", taken_of);
+        if (!sim_content_at(taken_of))
+            set_text(find_data(handle), "content", SIM_FOREIGN_FILES);
+    } else if (dc_json_text_is(class, "parameters.restores", "lossy") ||
+               (taken_of && dc_json_text_is(class, "parameters.restores", "archive"))) {
+        write_data(handle, sim_strip_metadata(sim_content_at(handle)), get_key(handle));
+    }
+}
+
 void sim_create_storage(json_t *volume, const json_t *claim, const json_t *class,
                         const char *source)
 {
@@ -239,6 +279,8 @@ void sim_create_storage(json_t *volume, const json_t *claim, const json_t *class
     if (sim_content_at(handle))
         return;
     json_t *data = source ? copy_data(handle, source) : write_data(handle, "", "");
+    if (!dc_json_text_is(volume, "spec.volumeMode", "Block"))
+        imitate_file_share(volume, class, source);
     if (source && lazy) {
         set_text(data, "copyOf", sim_get_location(source));
         sim_after(LAZY_COPY_MS, complete_copy, data);
@@ -251,6 +293,7 @@ void sim_snapshot_storage(const char *handle, const char *source)
         return;
     json_object_set_new(storage.volumes, handle, json_pack("{ss}", "key", get_key(source)));
     json_t *data = copy_data(handle, source);
+    set_text(data, "takenOf", sim_get_location(source));
     if (dc_json_bool(json_object_get(storage.volumes, source), "lazy"))
         set_text(data, "snapshotOf", sim_get_location(source));
 }

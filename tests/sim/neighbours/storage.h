@@ -11,6 +11,12 @@
  *                            the encrypted bytes, but a new volume uses its own class's key.
  *     lazyCopies: 'true'     As in Longhorn, a snapshot is deleted with its volume, and a new
  *                            volume needs its source for 90 s or until it is attached.
+ *     restores: lossy        As in CephFS, clones and writable restores lose file metadata.
+ *     restores: archive      As in csi-driver-nfs, all restores lose it, but clones keep it.
+ *     restores: refused      As with thick LVM, snapshots become ready but cannot be restored.
+ *     readOnlyRestores: view As in CephFS, a ReadOnlyMany restore cannot be snapshotted, and
+ *                            shows other volumes' files once its source volume is deleted.
+ *     snapshotSize: used     A snapshot's restoreSize is the space that its files take.
  */
 #pragma once
 #include "sim/sim.h"
@@ -23,6 +29,12 @@
 #define SIM_CIPHERTEXT "ciphertext"
 /* The content of a lazy copy whose source was deleted too early. */
 #define SIM_INCOMPLETE "incomplete copy"
+/* The content of a view whose source volume was deleted. */
+#define SIM_FOREIGN_FILES "files of other volumes"
+
+/* Returns what a lossy restore makes of this content. */
+const char *sim_strip_metadata(const char *content);
+bool sim_is_view(const char *handle);
 
 /* The handle of a PVC, PV, VolumeSnapshot or VolumeSnapshotContent, or NULL if it has none. */
 const char *sim_get_handle(const json_t *object);

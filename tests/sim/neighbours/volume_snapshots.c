@@ -233,13 +233,15 @@ static bool is_at_snapshot_limit(const char *volume)
     return count >= strtol(limit, NULL, 10);
 }
 
+#define USED_BYTES 620525u
+
 static void cut_snapshot(const json_t *content)
 {
     const char *volume = dc_json_str(content, "spec.source.volumeHandle");
     const char *handle = volume ? sim_text("snapshot-%s", sim_uid(content))
                                 : dc_json_str(content, "spec.source.snapshotHandle");
 
-    if (dc_json_text_is(sim_traits_at(volume), "snapshots", "false")) {
+    if (dc_json_text_is(sim_traits_at(volume), "snapshots", "false") || sim_is_view(volume)) {
         tell_error(content, "the driver takes no snapshots of this volume");
         return;
     }
@@ -257,7 +259,10 @@ static void cut_snapshot(const json_t *content)
         sim_patch_status(content,
                          "{snapshotHandle: '%s', creationTime: %" PRId64
                          "000000, restoreSize: %" PRIu64 ", readyToUse: false, error: null}",
-                         handle, sim_wall_ms(), measure_volume(volume));
+                         handle, sim_wall_ms(),
+                         dc_json_text_is(sim_traits_at(volume), "snapshotSize", "used")
+                             ? USED_BYTES
+                             : measure_volume(volume));
 }
 
 static void delete_content(const json_t *content)

@@ -387,6 +387,8 @@ static bool refuse_source(const json_t *claim)
         problem = "the source has another size";
     else if (dc_json_text_is(source, "clones", "false") && sim_kind(object) == DC_KUBE_PVC)
         problem = "the driver cannot clone";
+    else if (dc_json_text_is(source, "restores", "refused"))
+        problem = "the driver cannot restore";
     if (!problem || sim_get(DC_KUBE_EVENT, sim_namespace(claim), sim_uid(claim)))
         return problem;
     sim_create("{kind: Event, metadata: {namespace: '%s', name: '%s'}, type: Warning, "

@@ -104,8 +104,6 @@ static void test_ceph(void **state)
     assert_false(dc_volume_is_zeroed(put_volume("", "'encrypted':'1'"), NULL));
     assert_false(dc_volume_is_zeroed(
         put_volume("'" DC_ANNOTATION_BOUND_BY_CONTROLLER "':'yes'", ""), NULL));
-    assert_true(dc_restores_lose_metadata("cephfs.csi.ceph.com", NULL));
-    assert_false(dc_restores_lose_metadata(RBD, NULL));
 }
 
 /* What an administrator or the class asks for, and nothing by which a claim is known. */

@@ -20,7 +20,8 @@
     "pvc.metadata.ownerReferences=[{'kind':'DataVolume'}] " \
     "pvc.spec={'volumeName':'pv','storageClassName':'class'} " \
     "pv.kind=PersistentVolume pv.spec={'csi':{'driver':'d'},'claimRef':{'uid':'pvc'}} " \
-    "class.kind=StorageClass class@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME "='true' "
+    "class.kind=StorageClass class@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME "='true' " \
+    "class@" DC_ANNOTATION_EXACT_RESTORES "='true' "
 // clang-format on
 // clang-format off
 #define SNAPSHOT \

@@ -35,6 +35,7 @@ static void at_handed(struct dc_observed *o)
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
+#define USED     (o->origin.user = "pod db", o->copy_source.class = "slow")
 #define LAZY     o->attachment.needed = o->attachment.awaits_copy = true
 #define VERIFIED o->origin.exact = true, o->origin.requested_strategy = DC_STRATEGY_COPY
 
@@ -541,7 +542,22 @@ static void at_gone(struct dc_observed *o)
     X(encrypted_alike, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.header_bytes = 1; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes) \
     X(encrypted_copy, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes; o->claim.block = true; o->origin.requested_strategy = DC_STRATEGY_COPY) \
     X(lossy, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.lossy = o->origin.direct = true) \
-    X(lossy_view, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = o->claim.read_only = true) \
+    X(lossy_read_only, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.lossy = o->origin.offers_view = o->claim.read_only = true) \
+    X(lossy_exact_clone, clone, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", o->origin.lossy = o->origin.by_volume = true) \
+    X(lossy_snapshot, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true) \
+    X(lossy_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.lossy = true) \
+    X(unrestorable_used, clone, REST, Pending, "CloneSourceInUse", USED; o->origin.unrestorable = true) \
+    X(view_of_used, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", USED; o->origin.lossy = o->origin.offers_view = true) \
+    X(view_copied, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->copy_source.class = "slow"; o->origin.lossy = o->origin.offers_view = true) \
+    X(view_exported, snapshot, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = o->origin.offers_view = o->origin.becomes_view = true) \
+    X(view_as_source, handed, DELETE_SNAPSHOT, Failed, "CloneRefused", o->origin.is_broken_view = true) \
+    X(view_unprotected, cloned, REST, Provisioning, "Provisioning", o->view.exists = o->view.has_source = true) \
+    X(view_protected, cloned, RECORD_DONE, Rebinding, "Cloned", o->view.exists = o->view.has_source = o->view.is_protected = true) \
+    X(view_broken, cloned, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->view.exists = true; o->temporary_pvc.populated = "x") \
+    X(view_broken_in_copy, copying, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->view.exists = true; o->fill.state = DC_FILL_SUCCEEDED) \
+    X(view_broken_after_copy, copied, REBIND, Rebinding, "Rebinding", o->view.exists = true; o->temporary_pvc.populated = "x") \
+    X(view_broken_after_rebind, cloned, REST, Rebinding, "Rebinding", o->view.exists = true; o->volume.claim_uid = o->claim.uid) \
+    X(loss_reported, over, DROP_FINALIZER, Succeeded, "Populated", o->claim.finalizer = true; o->volume.not_preserved = "the storage does not preserve owners") \
     X(lossy_pinned, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = true; o->origin.requested_strategy = DC_STRATEGY_CSI) \
     X(static_copy, second_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.is_static = true; o->class.fillable_volume = "disk-7") \
     X(volume_begin, clone, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", o->origin.by_volume = true; o->origin.snapshots_known = false) \

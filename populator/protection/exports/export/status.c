@@ -9,6 +9,7 @@
 #include "exports/bucket_layout.h"
 #include "exports/export/manifests.h"
 #include "exports/reader/volume.h"
+#include "runtime/storage/snapshot_trust.h"
 
 const struct dc_ex_volume *dc_ex_get_representative_volume(const struct dc_ex_export *x)
 {
@@ -35,6 +36,20 @@ static json_t *make_stat(const struct dc_file_stat *s)
                      "mtimeNanoseconds", (json_int_t)s->mtime_ns);
 }
 
+/* Combines what the agent has skipped with what restoring the snapshot has lost, or is NULL. */
+static json_t *describe_omissions(const struct dc_ex_volume *volume)
+{
+    const char *skipped = volume->memory->content.left_out;
+    const char *loss = dc_json_annotation(volume->volume, DC_ANNOTATION_NOT_PRESERVED);
+
+    if (!loss || !volume->snapshot[0])
+        return skipped[0] ? json_string(skipped) : NULL;
+    /* The CRD limits the length. */
+    if (strlen(loss) + strlen("; ") + strlen(skipped) >= DC_LEFT_OUT_SIZE)
+        skipped = "some files could not be exported";
+    return json_sprintf("%s%s%s", loss, skipped[0] ? "; " : "", skipped);
+}
+
 static json_t *describe_content(const json_t *export, const struct dc_ex_volume *volume)
 {
     const struct dc_ex_memory *m = volume->memory;
@@ -50,9 +65,9 @@ static json_t *describe_content(const json_t *export, const struct dc_ex_volume 
     if (c->has_disk_file && (!dc_json_put(exact, "file", make_stat(&c->file)) ||
                              !dc_json_put(exact, "directory", make_stat(&c->directory))))
         return NULL;
-    return json_pack("{ss ss sO ss*}", "name", volume->name, "contentType",
+    return json_pack("{ss ss sO so*}", "name", volume->name, "contentType",
                      m->tree ? "archive" : "kubevirt", "exact", exact, "leftOut",
-                     c->left_out[0] ? c->left_out : NULL);
+                     describe_omissions(volume));
 }
 
 /*

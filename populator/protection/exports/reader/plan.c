@@ -97,6 +97,23 @@ static void copy_snapshot(const struct dc_ex_observed *o, struct dc_ex_plan *p)
         p->action = DC_EX_COPY;
 }
 
+static void replace_broken_view(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    if (!o->has_own_copy) {
+        dc_ex_plan_report(p, DC_EX_PENDING, "Unsupported",
+                          "PVC %s is a read-only view of a deleted volume, and may show other "
+                          "volumes' files. Recreate the PVC",
+                          o->claim);
+        return;
+    }
+    dc_ex_plan_report(p, DC_EX_PENDING, "Copying",
+                      "PVC %s is being replaced, because the volume behind its read-only view "
+                      "may have been deleted",
+                      o->claim);
+    if (!o->node[0] && !o->worker.remains)
+        p->action = DC_EX_DELETE_COPY;
+}
+
 bool dc_ex_waits_for_claim(const struct dc_ex_observed *o, struct dc_ex_plan *p)
 {
     if (o->snapshot[0] && !o->bound)
@@ -107,6 +124,8 @@ bool dc_ex_waits_for_claim(const struct dc_ex_observed *o, struct dc_ex_plan *p)
     else if (!o->bound)
         dc_ex_plan_report(p, DC_EX_PENDING, "SourceNotBound", "waiting for PVC %s to be bound",
                           o->claim);
+    else if (o->is_broken_view)
+        replace_broken_view(o, p);
     else if (o->unsupported[0])
         dc_ex_plan_report(p, DC_EX_PENDING, "Unsupported", "PVC %s cannot be exported: %s",
                           o->claim, o->unsupported);

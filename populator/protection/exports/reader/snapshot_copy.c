@@ -14,8 +14,8 @@
 #include "exports/bucket_layout.h"
 #include "exports/reader/volume.h"
 #include "runtime/storage/new_claim.h"
-#include "runtime/storage/storage_class.h"
-#include "shared/volumes/class_traits.h"
+#include "runtime/storage/snapshot_trust.h"
+#include "runtime/storage/traits.h"
 
 /* --- The source snapshot --- */
 
@@ -158,17 +158,17 @@ static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volum
 }
 
 /*
- * Some drivers lose file metadata when they restore a writable volume, but mount the snapshot
- * itself for a read-only one.
+ * A read-only PVC saves a copy where the snapshot has to be read through a view. The volume
+ * populator decides whether it really becomes one.
  */
 static const char *choose_access_mode(struct dc_view *v, const json_t *source)
 {
-    const json_t *class = dc_class_of(v, source);
-    const bool is_lossy =
-        !dc_json_text_is(source, "spec.volumeMode", "Block") &&
-        dc_restores_lose_metadata(dc_json_text_or_empty(class, "provisioner"), class);
+    const struct dc_storage_traits traits = dc_class_traits(dc_class_of(v, source));
 
-    return is_lossy ? "ReadOnlyMany" : "ReadWriteOnce";
+    return !dc_json_text_is(source, "spec.volumeMode", "Block") &&
+                   dc_should_read_through_view(&traits, true)
+               ? "ReadOnlyMany"
+               : "ReadWriteOnce";
 }
 
 /* Builds a PVC like the snapshot's original, enlarged to restoreSize if necessary. */

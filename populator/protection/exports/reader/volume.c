@@ -14,8 +14,10 @@
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/views.h"
 #include "shared/source_spec/credentials.h"
 #include "shared/volumes/class_traits.h"
+#include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/node_selection.h"
 
 /* A snapshot copy that takes longer than this is reported as stalled. */
@@ -72,6 +74,15 @@ static bool is_filled_copy(const struct dc_ex_volume *volume)
            dc_judge_claim_data(volume->claim, volume->volume) == DC_DATA_PRESENT;
 }
 
+/* The read-only temporary PVCs of version 0.4 are views of an unrecorded source. */
+static bool is_broken_view(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    if (dc_is_view(volume->volume))
+        return dc_is_broken_view(v, volume->volume);
+    return volume->observed.has_own_copy && dc_is_read_only(volume->claim) &&
+           !dc_json_annotation(volume->volume, DC_ANNOTATION_VIEW_OF);
+}
+
 static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
     const char *ns = dc_namespace(x->object);
@@ -109,6 +120,7 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     o->has_own_copy = copies && is_filled_copy(volume) &&
                       dc_is_owned_by(volume->claim, x->object) &&
                       dc_json_label(volume->claim, DC_LABEL_TEMPORARY);
+    o->is_broken_view = is_broken_view(x->view, volume);
     o->user = dc_name(dc_find_pod_using_claim(x->view, ns, o->claim, false));
 }
 
@@ -126,7 +138,8 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
     o->agents = dc_describe_agents(v, volume->bundle);
     o->generation = dc_json_int(server, "generation");
     o->served = m->generation == o->generation ? m->served : DC_EX_UNKNOWN;
-    o->outdated = m->generation == o->generation && (m->outdated || m->used == o->generation);
+    o->outdated = m->generation == o->generation &&
+                  (m->outdated || m->used == o->generation || o->is_broken_view);
     o->silence = m->silent_s != 0 && m->silence[0] ? m->silence : NULL;
     /* Do not switch between agent and worker pod once reading has begun. */
     if (o->node[0])
@@ -197,6 +210,9 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
     (void)dc_ex_volume_id(x->object, index, volume->id);
     observe_claim(x, volume);
     observe_server(x->view, dc_ex_get_server_status(x->object, index), volume);
+    /* What was read from a broken view stays invalid after the PVC has been replaced. */
+    if (volume->observed.is_broken_view)
+        m->used = volume->observed.generation;
 }
 
 bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,

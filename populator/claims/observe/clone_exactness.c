@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/clone_exactness.c - applies the traits of the source's storage to a Clone. */
+#include "observe/clone_exactness.h"
+
+#include <string.h>
+
+#include "runtime/storage/traits.h"
+#include "runtime/storage/views.h"
+#include "shared/volumes/class_traits.h"
+#include "shared/volumes/new_pv_binding.h"
+
+bool dc_belongs_to_export(const json_t *claim)
+{
+    const json_t *owner = dc_find_owner(claim, "VolumeExport");
+    const char *name = dc_json_text_or_empty(claim, "metadata.name"),
+               *uid = dc_json_str(owner, "uid");
+    const size_t prefix = strlen(DC_EXPORT_ID_PREFIX);
+
+    return uid && strncmp(name, DC_EXPORT_ID_PREFIX, prefix) == 0 &&
+           strncmp(name + prefix, uid, strlen(uid)) == 0;
+}
+
+static struct dc_storage_traits get_source_traits(struct dc_view *view,
+                                                  const struct dc_observation *s)
+{
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const json_t *class = dc_class_of(view, s->source_volume);
+
+    /* Without the source's StorageClass, use the one that the snapshot is restored into. */
+    if (!class)
+        class =
+            dc_json_text_is(s->class, "provisioner", o->driver)
+                ? s->class
+                : dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, s->observed.copy_source.class);
+    return s->source_volume ? dc_volume_traits(s->source_volume, class)
+                            : dc_former_volume_traits(o->driver, o->block, class);
+}
+
+/* This also finds the views of version 0.4, which did not record their source. */
+static bool requests_view(const json_t *claim)
+{
+    return dc_is_read_only(claim) && dc_json_at(claim, "spec.dataSource");
+}
+
+static void observe_view(struct dc_view *view, struct dc_observation *s)
+{
+    const json_t *claim = s->observed.temporary_pvc.ours && requests_view(s->temporary_pvc)
+                              ? s->temporary_pvc
+                              : s->copy_source;
+
+    if (!requests_view(claim))
+        return;
+    const enum dc_source_state state =
+        dc_get_source_state(view, dc_find_view_source(view, claim));
+
+    s->observed.view = (struct dc_obs_view){.exists = true,
+                                            .has_source = state != DC_VIEW_SOURCE_GONE,
+                                            .is_protected = state == DC_VIEW_SOURCE_PROTECTED};
+}
+
+void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+
+    observe_view(view, s);
+    if (!o->exists)
+        return;
+    const struct dc_storage_traits t = get_source_traits(view, s);
+
+    o->is_broken_view = !o->snapshot && dc_is_broken_view(view, s->source_volume);
+    o->lossy = t.exact_restores == DC_LOSSY || t.exact_restores == DC_EXACT_WHEN_READ_ONLY;
+    o->unrestorable = t.snapshots_restorable == DC_TRAIT_NO &&
+                      dc_class_traits(s->class).snapshots_restorable != DC_TRAIT_YES;
+    o->offers_view =
+        o->lossy && dc_should_read_through_view(
+                        &t, dc_get_source_state(view, s->source_volume) != DC_VIEW_SOURCE_GONE);
+    o->becomes_view = o->offers_view && o->snapshot && s->observed.claim.read_only &&
+                      dc_belongs_to_export(s->claim);
+    if (o->snapshot || t.exact_clones == DC_TRAIT_NO)
+        return;
+    o->by_volume =
+        (t.exact_clones == DC_TRAIT_YES && (t.exact_restores != DC_EXACT || o->unrestorable)) ||
+        (!o->lossy && dc_class_clones_volumes(view, s->class));
+}
+
+const char *dc_describe_clone_loss(struct dc_view *view, const struct dc_observation *s,
+                                   enum dc_strategy strategy, char ret[DC_LOSS_TEXT_SIZE])
+{
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const struct dc_obs_copy_source *scratch = &s->observed.copy_source;
+    struct dc_storage_traits t = get_source_traits(view, s);
+
+    if (strategy == DC_STRATEGY_COPY)
+        return scratch->ready && !scratch->deleting && !scratch->second_volume_of[0]
+                   ? dc_describe_snapshot_loss(&t, requests_view(s->copy_source), ret)
+                   : NULL;
+    if (o->by_volume && t.exact_clones == DC_TRAIT_YES)
+        return NULL;
+    /* spec.strategy demands a writable restore, although the source volume exists. */
+    if (o->offers_view && !o->becomes_view)
+        t.exact_restores = DC_LOSSY;
+    return dc_describe_snapshot_loss(&t, o->becomes_view, ret);
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/clone_exactness.h - observes which ways of cloning a source preserve its files.
+ */
+#pragma once
+#include "observe/observation.h"
+#include "runtime/storage/snapshot_trust.h"
+
+/*
+ * Whether an export created this PVC to read a snapshot. A user who forges such a PVC affects
+ * only that PVC's own volume.
+ */
+bool dc_belongs_to_export(const json_t *claim);
+
+/* The Clone's source and the copy source must have been observed already. */
+void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s);
+
+/* Returns what a clone that starts with this strategy does not preserve, or NULL. */
+const char *dc_describe_clone_loss(struct dc_view *view, const struct dc_observation *s,
+                                   enum dc_strategy strategy, char ret[DC_LOSS_TEXT_SIZE]);

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/upkeep/view_sources.h - keeps a volume for as long as read-only views depend on it.
+ * See runtime/storage/views.h.
+ */
+#pragma once
+#include "runtime/frame/reconciler.h"
+
+extern const struct dc_reconciler dc_view_source_reconciler;
+
+/* Whether any PVC has the finalizer that protects the source of a view. */
+bool dc_has_view_source_finalizers(struct dc_view *view);
