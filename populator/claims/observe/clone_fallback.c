@@ -11,7 +11,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
-#include "runtime/storage/drivers.h"
+#include "runtime/storage/traits.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/scratch_class.h"
@@ -67,7 +67,7 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
     if (s->temporary_pvc && o->temporary_pvc.phase == DC_TEMPORARY_PVC_BOUND) {
         wait_for_claim(view, e, s->temporary_pvc, "VolumeResizeFailed", o);
     } else if (s->temporary_pvc && !s->volume) {
-        w->slow = dc_driver_traits(o->class.provisioner)->restores_slowly;
+        w->slow = dc_class_traits(dc_class_of(view, s->temporary_pvc)).restores_slowly;
         wait_for_claim(view, e, s->temporary_pvc, "ProvisioningFailed", o);
     } else if (!s->temporary_pvc && h->exists && !h->ready) {
         w->slow = h->working;
@@ -75,7 +75,7 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
         w->problem = h->error;
         track_wait_start(&e->fallback, s->snapshot, "snapshot", o);
     } else if (!s->temporary_pvc && is_scratch_volume_pending(&o->copy_source)) {
-        w->slow = dc_driver_traits(o->origin.driver)->restores_slowly;
+        w->slow = dc_class_traits(dc_class_of(view, s->copy_source)).restores_slowly;
         wait_for_claim(view, e, s->copy_source, "ProvisioningFailed", o);
     }
 }

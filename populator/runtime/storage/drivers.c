@@ -130,7 +130,8 @@ static const struct dc_storage_traits drivers[] = {
      .profile = {.modes = "ObOf"}},
     /* CreateVolume refuses ReadOnlyMany, but ControllerPublishVolume shares such a volume. */
     {"driver.longhorn.io", .source = "longhorn-manager: csi/controller_server.go",
-     DISK_SNAPSHOTS, .isolates_volumes = true, .max_snapshots = 250, .restores_same_size = true,
+     .encrypts_with_luks = true, DISK_SNAPSHOTS, .isolates_volumes = true, .max_snapshots = 250,
+     .restores_same_size = true,
      .sources.outlive_volume = "longhorn-manager: syncVolume deletes them",
      .sources.max_snapshots = "longhorn-manager: MaxSnapshotNum",
      .sources.restores = "longhorn-manager: CreateVolume, verifyDataSourceForVolumeCreation",
@@ -151,19 +152,29 @@ static const struct dc_storage_traits drivers[] = {
      * OpenEBS LVM and ZFS do not stage, and allow one mount at a time, which ends with
      * NodeUnpublishVolume.
      */
-    {"local.csi.openebs.io", .source = "lvm-localpv: pkg/driver, pkg/lvm", DISK_SNAPSHOTS,
+    {"local.csi.openebs.io", .source = "lvm-localpv: pkg/driver, pkg/lvm",
+     .thin_parameter = {"thinProvision", "yes"}, .restores_same_size = true,
+     .sources.restores = "OpenEBS: designs/local-pv/lvm/snapshot-restore.md", DISK_SNAPSHOTS,
      DIRECT, .lifetime = DC_LOST_WITH_NODE,
      .sources.outlive_volume = "lvm-localpv: DeleteVolume fails while snapshots exist"},
-    {"zfs.csi.openebs.io", .source = "zfs-localpv: pkg/driver, pkg/zfs", DISK_SNAPSHOTS, DIRECT,
-     .lifetime = DC_LOST_WITH_NODE, .restores_same_size = true,
+    /*
+     * A restored dataset depends on its snapshot for life, so a temporary snapshot could not be
+     * deleted. The driver deletes the snapshot behind its own clone together with that clone.
+     */
+    {"zfs.csi.openebs.io", .source = "zfs-localpv: pkg/driver, pkg/zfs",
+     .prefers_volume_clones = true, DISK_SNAPSHOTS, DIRECT, .lifetime = DC_LOST_WITH_NODE,
+     .restores_same_size = true,
      .sources.outlive_volume = "zfs-localpv: buildVolumeDestroyArgs destroys them",
      .sources.restores = "zfs-localpv: pkg/driver/controller.go"},
     /* Mayastor connects in NodeStageVolume to the publish context's URI. */
     {"io.openebs.csi-mayastor", .source = "mayastor-control-plane: control-plane/csi-driver",
-     DISK_SNAPSHOTS, DIRECT, .restores_same_size = true,
+     .thin_parameter = {"thin", "true"}, DISK_SNAPSHOTS, DIRECT, .restores_same_size = true,
      .sources.restores = "mayastor-control-plane: control-plane/agents"},
     /* Staging does nothing, and publishing binds a directory or a loop device. */
-    {"hostpath.csi.k8s.io", .source = "csi-driver-host-path: pkg/hostpath", DIRECT,
+    {"hostpath.csi.k8s.io", .source = "csi-driver-host-path: pkg/hostpath",
+     .snapshots_atomic = DC_TRAIT_NO, .exact_restores = DC_LOSSY, .exact_clones = DC_TRAIT_YES,
+     .read_only_views = DC_TRAIT_NO, .lost_metadata = "ACLs or extended attributes",
+     .sources.exactness = "csi-driver-host-path: snapshots use tar, and clones cp -a", DIRECT,
      .was_tested = true, .lifetime = DC_LOST_WITH_NODE, .snapshots_outlive_volume = true,
      .sources.outlive_volume = "csi-driver-host-path: loadFromSnapshot reads a separate file"},
     /* A snapshot is a tar archive of the live directory, and a clone is made with "cp -a". */
@@ -175,6 +186,13 @@ static const struct dc_storage_traits drivers[] = {
      .profile = {.modes = "Xf"}},
     {"cinder.csi.openstack.org", .source = "cloud-provider-openstack: pkg/csi/cinder",
      .isolates_volumes = true, .profile = {.modes = "ObOf"}},
+    /* CreateVolume runs azcopy, without an option that preserves permissions. */
+    {"file.csi.azure.com", .source = "azurefile-csi-driver: pkg/azurefile/controllerserver.go",
+     .restores_slowly = true, .read_only_views = DC_TRAIT_NO, .profile = {.modes = "Xf"}},
+    /* The driver has neither snapshots nor clones. */
+    {"csi.hetzner.cloud", .source = "hetznercloud/csi-driver: internal/driver",
+     .isolates_volumes = true, .block_modes = DC_RWO, .filesystem_modes = DC_RWO,
+     .exact_clones = DC_TRAIT_NO, .snapshots_restorable = DC_TRAIT_NO},
 
     /* In-tree provisioners, whose calls Kubernetes translates for the CSI drivers. */
     {"kubernetes.io/aws-ebs", .source = "as for ebs.csi.aws.com", EBS_DISK, EBS_MODES,
@@ -198,7 +216,6 @@ static const struct dc_storage_traits drivers[] = {
     {"directpv-min-io", .profile = {.modes = "Of"}},
     {"k8s-sigs.io/nfs-subdir-external-provisioner", .profile = {.modes = "Xf"}},
     {"kubernetes.io/azure-file", .profile = {.modes = "Xf"}},
-    {"file.csi.azure.com", .profile = {.modes = "Xf"}},
     {"manila.csi.openstack.org", .profile = {.modes = "Xf"}},
     {"kubernetes.io/rbd", .profile = {.modes = "XbObOf"}},
     {"spectrumscale.csi.ibm.com", .profile = {.modes = "XfOf", .clone = "csi-clone"}},

@@ -85,6 +85,10 @@ struct dc_storage_traits {
 
     /* A snapshot that is ready can be restored. */
     enum dc_trait snapshots_restorable;
+    /* Snapshots can be restored only if the StorageClass has this parameter and value. */
+    struct {
+        const char *name, *value;
+    } thin_parameter;
     /* A snapshot captures one moment. Otherwise it is a copy of files that may be changing. */
     enum dc_trait snapshots_atomic;
     /* A snapshot can be restored in a different zone from its volume. */

@@ -125,6 +125,8 @@ static void override_exactness(const json_t *class, struct dc_storage_traits *t)
         t->exact_restores = DC_EXACT_WHEN_READ_ONLY;
         t->read_only_views = DC_TRAIT_YES;
     }
+    if (t->exact_restores == DC_EXACT_WHEN_READ_ONLY && t->read_only_views == DC_TRAIT_NO)
+        t->exact_restores = DC_LOSSY;
     override_trait(class, DC_ANNOTATION_EXACT_CLONES, &t->exact_clones);
 }
 
@@ -158,6 +160,26 @@ static void apply_sharing_parameters(const json_t *class, struct dc_storage_trai
         t->block_modes = t->filesystem_modes = 0;
 }
 
+static bool has_parameter(const json_t *class, const char *name, const char *value)
+{
+    const char *actual = dc_class_parameter(class, name);
+
+    return actual && strcasecmp(actual, value) == 0;
+}
+
+static void apply_snapshot_parameters(const json_t *class, struct dc_storage_traits *t)
+{
+    if (t->thin_parameter.name &&
+        !has_parameter(class, t->thin_parameter.name, t->thin_parameter.value))
+        t->snapshots_restorable = class ? DC_TRAIT_NO : DC_TRAIT_UNKNOWN;
+    /* With this parameter, ceph-csi makes a full clone in place of a view. */
+    if (has_parameter(class, "backingSnapshot", "false"))
+        t->read_only_views = DC_TRAIT_NO;
+    /* An SMB share takes its owners and modes from the mount options, so it has none to lose. */
+    if (strcmp(t->driver, "file.csi.azure.com") == 0 && has_parameter(class, "protocol", "nfs"))
+        t->exact_restores = DC_LOSSY;
+}
+
 /* What a PV, or else its StorageClass, shows about a volume. */
 struct volume_facts {
     const char *driver, *encrypted;
@@ -171,7 +193,6 @@ static void apply_disk_traits(struct dc_storage_traits *t)
 {
     t->exact_restores = DC_EXACT;
     t->read_only_views = DC_TRAIT_NO;
-    t->exact_clones = DC_TRAIT_UNKNOWN;
 }
 
 static struct dc_storage_traits resolve_traits(struct volume_facts volume, const json_t *class)
@@ -185,6 +206,7 @@ static struct dc_storage_traits resolve_traits(struct volume_facts volume, const
         (volume.is_formatted_disk && traits.exact_restores == DC_EXACTNESS_UNKNOWN))
         apply_disk_traits(&traits);
     apply_sharing_parameters(class, &traits);
+    apply_snapshot_parameters(class, &traits);
     override_volumes(class, &traits);
     override_snapshots(class, &traits);
     if (!volume.is_block)

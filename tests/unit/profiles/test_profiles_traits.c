@@ -195,6 +195,30 @@ static void snapshots_are_trusted_only_on_evidence(void **state)
     assert_int_equal(dc_judge_snapshots(&untested), DC_SNAPSHOT_NEEDS_VOLUME);
 }
 
+static void parameters_limit_snapshots(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        with_parameter("local.csi.openebs.io", "volgroup", "vg").snapshots_restorable,
+        DC_TRAIT_NO);
+    assert_int_equal(
+        with_parameter("local.csi.openebs.io", "thinprovision", "yes").snapshots_restorable,
+        DC_TRAIT_YES);
+    assert_int_equal(
+        dc_former_volume_traits("local.csi.openebs.io", true, NULL).snapshots_restorable,
+        DC_TRAIT_UNKNOWN);
+    assert_int_equal(
+        with_parameter("io.openebs.csi-mayastor", "thin", "false").snapshots_restorable,
+        DC_TRAIT_NO);
+    assert_int_equal(with_parameter(CEPHFS, "backingSnapshot", "false").exact_restores,
+                     DC_LOSSY);
+    assert_int_equal(with_parameter("file.csi.azure.com", "protocol", "nfs").exact_restores,
+                     DC_LOSSY);
+    assert_int_equal(with_parameter("driver.longhorn.io", "encrypted", "true").new_space,
+                     DC_SPACE_ERASED);
+    assert_true(with_annotation(UNKNOWN, DC_ANNOTATION_SLOW_RESTORES, "true").restores_slowly);
+}
+
 static void losses_are_described(void **state)
 {
     char text[DC_LOSS_TEXT_SIZE];
@@ -237,6 +261,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(snapshots_are_trusted_only_on_evidence),
+        cmocka_unit_test(parameters_limit_snapshots),
         cmocka_unit_test(losses_are_described),
         cmocka_unit_test(disks_are_exact),
         cmocka_unit_test(a_deleted_class_permits_no_deletion),
