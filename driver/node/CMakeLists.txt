@@ -6,7 +6,8 @@ decant_room(node
         clone/remote_source.c clone/serve_source.c
         export/push.c export/serve.c
         fill/bandwidth.c fill/completion_record.c fill/image_root.c fill/loop_threads.c
-        fill/multiple_sources.c fill/run_engine.c fill/run_files.c fill/run_fill.c
+        fill/multiple_sources.c fill/run_added_space.c fill/run_engine.c
+        fill/run_files.c fill/run_fill.c
         fill/run_probe.c fill/shared_downloads.c fill/tree_checksum.c fill/work_directory.c
         jobs/job_status.c jobs/memory_budget.c jobs/run_queue.c jobs/table.c
         service/bucket_objects.c service/fills.c service/handovers.c service/probe.c

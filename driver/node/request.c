@@ -178,7 +178,8 @@ static int convert_source(const Decant__V1alpha1__Source *msg, bool archive,
                           struct dc_err *err)
 {
     *ret_headers = NULL;
-    if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_BLANK)
+    if (msg && (msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_BLANK ||
+                msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_ADDED_SPACE))
         return blank_source(archive, ret, err);
     if (msg && msg->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD)
         return upload_source(msg->upload, ret, err);
@@ -466,6 +467,9 @@ static int check_content(const Decant__V1alpha1__StartFillRequest *req, struct d
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "files are copied into a file system and the volume is a block device; "
                        "use a PVC with volumeMode Filesystem");
+    if (req->source && req->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_ADDED_SPACE &&
+        (!req->volume || req->volume->mode != DECANT__V1ALPHA1__VOLUME_MODE__BLOCK))
+        return dc_fail(err, DC_BAD_INPUT, 0, "source.added_space: expected a BLOCK volume");
     if (blank && req->checksum[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "checksum: a blank source serves no bytes; leave it out");

@@ -206,3 +206,50 @@ void refuse_pinned_restore(void)
     expect_clone(claim, 40, "copy", 2, 1);
     await_only(2);
 }
+
+static void clone_larger_disk(const char *name, const char *spec, const char *strategy)
+{
+    const json_t *claim = create_claim(
+        name, create_clone(name, spec),
+        "storageClassName: strict, volumeMode: Block, resources: {requests: {storage: 3Gi}}");
+
+    expect_clone(claim, 30, strategy, 3, strcmp(strategy, "copy") == 0);
+}
+
+void zero_added_space(void)
+{
+    const json_t *class = create_class("strict", false, "oldData: 'true'");
+    const json_t *data =
+        sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: data}, "
+                   "spec: {storageClassName: strict, volumeMode: Block, accessModes: "
+                   "[ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}");
+
+    allow_worker_pods();
+    sim_await(is_bound(data));
+    sim_set_content(data, "v1");
+    take_snapshot();
+    clone_larger_disk("of-pvc", OF_DATA, "csi");
+    clone_larger_disk("of-snapshot", OF_SNAPSHOT, "csi");
+    /* The source's size is certain only if its PV and a snapshot agree. */
+    sim_patch(class, "{metadata: {annotations: {cdi.kubevirt.io/clone-strategy: csi-clone}}}");
+    sim_settle();
+    clone_larger_disk("without-snapshot", OF_DATA, "copy");
+    sim_delete(data);
+    sim_settle();
+    clone_larger_disk("without-volume", OF_SNAPSHOT, "copy");
+    await_only(4);
+}
+
+void zero_added_space_by_pod(void)
+{
+    zero_added_space();
+}
+
+/* The scratch volume and the clone must have room for the volume, not just for its files. */
+void ignore_used_size_of_snapshot(void)
+{
+    create_source(false, STRICT ", snapshotSize: used");
+    take_snapshot();
+    expect_clone(clone_into("disk", OF_SNAPSHOT ", strategy: copy", "fast", "1100Mi"), 10,
+                 "copy", 2, 0);
+}

@@ -70,6 +70,9 @@ void find_pool_of_snapshot(void);
 void copy_without_snapshot(void);
 void copy_without_snapshotter(void);
 void copy_by_pod_after_use(void);
+void zero_added_space(void);
+void zero_added_space_by_pod(void);
+void ignore_used_size_of_snapshot(void);
 void refuse_pinned_restore(void);
 
 /* claims_placement.c */

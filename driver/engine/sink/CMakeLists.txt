@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(sink CONVERSION
-    SOURCES content_checksum.c target.c io_request.c sinks.c pwrite_threads.c
+    SOURCES added_space.c content_checksum.c target.c io_request.c sinks.c pwrite_threads.c
         readback.c target_copy.c uring.c write_buffers.c
     LINK decant_base decant_net PkgConfig::URING)
 # Only its header: content_checksum.c compiles it in.

@@ -30,6 +30,7 @@
 #include "node/clone/clone.h"
 #include "node/clone/exact_copy.h"
 #include "node/fill/fill.h"
+#include "node/fill/run_added_space.h"
 #include "node/fill/run_engine.h"
 #include "node/fill/run_files.h"
 #include "node/fill/tree_checksum.h"
@@ -682,8 +683,8 @@ static void require_exact_copy(struct fill_run *r,
     r->spec.verify = !r->compares_trees;
 }
 
-int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
-                struct dc_err *err)
+static int fill_from_source(struct dc_agent *agent, struct dc_job *job,
+                            const struct dc_request *req, struct dc_err *err)
 {
     const Decant__V1alpha1__StartFillRequest *msg = req->msg;
     /* A blank source finishes immediately, so it needs no journal. */
@@ -747,4 +748,12 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
                                                                   : run_fill(&r, err);
     dc_shared_download_leave(r.download);
     return rc == 0 && r.spec.sums_content ? check_content(&r, msg->content_sum, err) : rc;
+}
+
+int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
+                struct dc_err *err)
+{
+    if (req->msg->source->kind_case == DECANT__V1ALPHA1__SOURCE__KIND_ADDED_SPACE)
+        return dc_run_added_space(agent, job, req->msg, err);
+    return fill_from_source(agent, job, req, err);
 }

@@ -450,6 +450,7 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     char claim[DC_CLAIM_TEXT_SIZE], checksum[CHECKSUM_SIZE], name[512];
     Decant__V1alpha1__StartFillRequest req = make_request(run, claim);
     Decant__V1alpha1__UploadSource upload = DECANT__V1ALPHA1__UPLOAD_SOURCE__INIT;
+    Decant__V1alpha1__AddedSpace added_space;
     DC_AUTO(dc_volume_message_done) struct dc_volume_message volume = {0};
     DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
     struct dc_source_message source = {0};
@@ -504,6 +505,8 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     }
     req.content_sum = cast_away_const(dc_observation_content_sum(s));
     req.preallocate = dc_json_bool(spec, "preallocation");
+    if (s->observed.temporary_pvc.strategy == DC_STRATEGY_CSI)
+        dc_request_added_space(s, &added_space, &req);
     if (is_for_worker(run))
         req.checkpoint = get_checkpoint(run);
 

@@ -68,7 +68,7 @@ static void create_claim(struct dc_action_run *run, json_t *claim,
 static struct dc_proxy_request describe_proxy(const struct dc_action_run *run)
 {
     const struct dc_obs_class *c = &run->s->observed.class;
-    const bool is_restored = run->action->route.writer == DC_WRITER_DRIVER;
+    const bool is_restored = run->action->strategy == DC_STRATEGY_CSI;
 
     if (!c->per_tenant)
         return (struct dc_proxy_request){run->view->config->volumes_ns, NULL, true};
@@ -108,6 +108,7 @@ static struct dc_temporary_pvc_clone describe_clone(const struct dc_action_run *
                       ? s->observed.copy_source.volume
                       : o->volume,
         .origin = o->uid,
+        .source_bytes = o->bytes,
         .node = choose_clone_node(o, a->strategy),
     };
 }
@@ -342,7 +343,8 @@ static void describe_worker(const struct dc_action_run *run,
         .device_nodes = dc_json_text_is(spec, "deviceNodes", "create"),
         .generation = run->action->generation,
         .source_pv = s->copied,
-        .source_claim = claim[0] ? claim : NULL,
+        .source_claim =
+            claim[0] && s->observed.temporary_pvc.strategy != DC_STRATEGY_CSI ? claim : NULL,
         .replays_journal =
             s->observed.temporary_pvc.replays_journal ||
             dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),

@@ -61,11 +61,13 @@ static json_t *make_source_annotation(const struct dc_temporary_pvc_spec *spec)
         return NULL;
     const struct dc_temporary_pvc_clone *c = spec->clone;
     if (c &&
-        !dc_json_put(note, "clone",
-                     json_pack("{ss ss ss ss so* so*}", "way", dc_strategy_name(c->strategy),
-                               "why", c->why, "volume", c->volume, "origin", c->origin,
-                               "replays", c->replays ? json_true() : NULL, "expands",
-                               c->expands ? json_true() : NULL)))
+        !dc_json_put(
+            note, "clone",
+            json_pack("{ss ss ss ss so* so* so*}", "way", dc_strategy_name(c->strategy), "why",
+                      c->why, "volume", c->volume, "origin", c->origin, "replays",
+                      c->replays ? json_true() : NULL, "expands",
+                      c->expands ? json_true() : NULL, "bytes",
+                      c->source_bytes > 0 ? json_integer((json_int_t)c->source_bytes) : NULL)))
         return NULL;
     return serialise_json(dc_steal(note));
 }

@@ -39,6 +39,7 @@ struct dc_temporary_pvc_clone {
     bool expands; /* For a CSI clone: the volume is expanded after it is bound. */
     /* If the volume is to be a read-only view: the snapshot's source PV. Otherwise NULL. */
     const char *view_of;
+    uint64_t source_bytes;     /* For a CSI clone: where the added space begins. */
     const char *not_preserved; /* What the clone loses, or NULL. */
     const char *snapshot; /* For a CSI clone: the VolumeSnapshot in the volumes namespace. */
     const char *claim;  /* For a CSI clone: the PVC to clone instead of a snapshot, or NULL. */

@@ -53,6 +53,20 @@ struct dc_zeroing dc_choose_zeroing(const struct dc_action_run *run)
     };
 }
 
+void dc_request_added_space(const struct dc_observation *s, Decant__V1alpha1__AddedSpace *space,
+                            Decant__V1alpha1__StartFillRequest *req)
+{
+    const struct dc_obs_origin *origin = &s->observed.origin;
+
+    decant__v1alpha1__added_space__init(space);
+    space->source_bytes = (uint64_t)dc_json_int(s->recorded_source, "clone.bytes");
+    /* The source may have been expanded or deleted since the clone was requested. */
+    space->is_size_certain = origin->is_size_certain && origin->bytes == space->source_bytes;
+    req->source->kind_case = DECANT__V1ALPHA1__SOURCE__KIND_ADDED_SPACE;
+    req->source->added_space = space;
+    req->sums_content = false;
+}
+
 /*
  * Estimates the total time for zeroing the space after the image. Returns 0 if it is unknown.
  */

@@ -19,3 +19,7 @@ struct dc_zeroing dc_choose_zeroing(const struct dc_action_run *run);
 
 /* Adds one event for each attempt in which zeroing beyond the image takes over a minute. */
 void dc_report_slow_zeroing(const struct dc_action_run *run);
+
+/* Turns `req` into a request that zeroes the added space of a clone. It points to `space`. */
+void dc_request_added_space(const struct dc_observation *s, Decant__V1alpha1__AddedSpace *space,
+                            Decant__V1alpha1__StartFillRequest *req);

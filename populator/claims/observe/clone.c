@@ -543,10 +543,24 @@ static uint64_t find_rounding(const json_t *source_claim, uint64_t bytes)
 static void observe_size(const json_t *source_claim, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
+    const uint64_t capacity = dc_json_quantity(s->source_volume, "spec.capacity.storage");
+    uint64_t reported = o->snapshot ? o->bytes : 0;
 
     if (o->exists && !s->observed.shared_snapshot.is_outdated)
-        o->bytes = DC_MAX(o->bytes, dc_json_quantity(s->snapshot, "status.restoreSize"));
+        reported = DC_MAX(reported, dc_json_quantity(s->snapshot, "status.restoreSize"));
+    o->bytes = DC_MAX(o->bytes, reported);
     o->rounding_bytes = find_rounding(source_claim, o->bytes);
+    /*
+     * Some drivers report the space that a snapshot uses. A round size below the volume's is more
+     * likely to mean that the volume has grown since. Cloud disks report the size of the disk.
+     */
+    if (o->bytes % DC_MIB != 0 && o->bytes < capacity) {
+        o->rounding_bytes += capacity - o->bytes;
+        o->bytes = capacity;
+    }
+    o->is_size_certain =
+        reported == o->bytes &&
+        (reported == capacity || s->observed.class.clone_tail == DC_CLONE_TAIL_NOISE);
 }
 
 /*
@@ -600,13 +614,14 @@ static void observe_topology(struct dc_view *view, struct dc_observation *s)
 static void record_awaited_source(struct dc_entry *e, const struct dc_observation *s)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
-    bool waits = o->exists && o->ready && !s->temporary_pvc &&
-                 !s->observed.shared_snapshot.exists &&
-                 o->requested_strategy != DC_STRATEGY_COPY && !o->allocates && !o->by_volume &&
-                 !o->lossy && !o->unrestorable && !dc_clone_needs_zeroing(&s->observed) &&
-                 !o->other_fs && !o->other_keys && !s->observed.class.per_tenant &&
-                 o->refused <= DC_REFUSED_SIZE && o->block == s->observed.claim.block &&
-                 strcmp(o->driver, s->observed.class.provisioner) == 0;
+    bool waits =
+        o->exists && o->ready && !s->temporary_pvc && !s->observed.shared_snapshot.exists &&
+        o->requested_strategy != DC_STRATEGY_COPY && !o->allocates && !o->by_volume &&
+        !o->lossy && !o->unrestorable &&
+        (s->observed.class.header_bytes == 0 || !dc_clone_needs_zeroing(&s->observed)) &&
+        !o->other_fs && !o->other_keys && !s->observed.class.per_tenant &&
+        o->refused <= DC_REFUSED_SIZE && o->block == s->observed.claim.block &&
+        strcmp(o->driver, s->observed.class.provisioner) == 0;
 
     (void)snprintf(e->origin, sizeof e->origin, "%s",
                    waits ? dc_json_text_or_empty(s->origin, "metadata.uid") : "");

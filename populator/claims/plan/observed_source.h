@@ -76,6 +76,7 @@ enum dc_refused {
     DC_REFUSED_EXPANSION,
     DC_REFUSED_RESTORE,
     DC_REFUSED_SNAPSHOT,
+    DC_REFUSED_ZEROING, /* The agent could not zero the added space of a larger clone. */
 };
 
 /* A Clone's wait for the driver to take a snapshot, restore it or expand the volume. */
@@ -113,6 +114,8 @@ struct dc_obs_origin {
     uint64_t bytes; /* The minimum size of a clone. */
     /* The part of `bytes` that the driver added to the source's request. */
     uint64_t rounding_bytes;
+    /* A snapshot has confirmed that `bytes` is the size of the source's device. */
+    bool is_size_certain;
     bool same_class; /* The source is known to have the same StorageClass as the PVC. */
     /* The source's file system is known to differ from that of the PVC's StorageClass. */
     bool other_fs;

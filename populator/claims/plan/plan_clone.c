@@ -84,16 +84,11 @@ static bool await_usable_source(const struct dc_observed *o, struct dc_action *a
     return plan_choose_action(a, DC_ACT_REST);
 }
 
-/*
- * If spec.strategy demands a CSI clone, refuse it only if the driver is known not to zero the
- * extra space.
- */
-bool dc_clone_needs_zeroing(const struct dc_observed *o)
+/* An encryption header makes the source's device smaller than its reported size. */
+static bool can_zero_added_space(const struct dc_observed *o)
 {
-    return o->claim.request_bytes > o->origin.bytes &&
-           (o->class.clone_tail == DC_CLONE_TAIL_NOISE ||
-            (o->class.clone_tail == DC_CLONE_TAIL_UNKNOWN &&
-             o->origin.requested_strategy != DC_STRATEGY_CSI));
+    return o->origin.bytes > 0 && o->class.header_bytes == 0 &&
+           (o->class.direct || o->worker.has_template);
 }
 
 /* Returns why a copy is better than having the driver restore a snapshot, or NULL. */
@@ -124,7 +119,7 @@ static const char *explain_incorrect_csi_clone(const struct dc_observed *o)
         (!plan_text_equals(s->ns, o->claim.ns) || !(s->snapshot || s->by_volume)))
         return "the volume must be provisioned in the PVC's namespace, and the source is not a "
                "snapshot in it";
-    if (dc_clone_needs_zeroing(o))
+    if (dc_clone_needs_zeroing(o) && !can_zero_added_space(o))
         return "the PVC is larger than the source, and the driver may not zero the extra space";
     return explain_unsuitable_restore(s);
 }

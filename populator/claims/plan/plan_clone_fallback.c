@@ -114,6 +114,7 @@ const char *plan_explain_driver_refusal(const struct dc_observed *o)
         [DC_REFUSED_EXPANSION] = "the driver did not expand the restored volume",
         [DC_REFUSED_RESTORE] = "the driver did not restore the snapshot",
         [DC_REFUSED_SNAPSHOT] = "the driver did not take a snapshot",
+        [DC_REFUSED_ZEROING] = "the extra space in the driver's clone could not be zeroed",
     };
 
     if (plan_must_expand(o) && !o->class.expands)
@@ -165,6 +166,18 @@ bool plan_copy_source_refused(const struct dc_observed *o, struct dc_action *a)
     fall_back(o, DC_REFUSED_NOTHING, what, "another of its StorageClasses is tried", a);
     a->next_class = true;
     return plan_drop_copy_source(o, a);
+}
+
+bool plan_zeroing_refused(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->temporary_pvc.strategy != DC_STRATEGY_CSI)
+        return false;
+    a->refused = DC_REFUSED_ZEROING;
+    plan_report(
+        a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "CloneFallback",
+        "discarding the driver's clone, because its extra space could not be zeroed: %.300s",
+        o->fill.message);
+    return plan_start_over(o, a);
 }
 
 static bool is_expansion_refused(const struct dc_observed *o, struct dc_action *a)

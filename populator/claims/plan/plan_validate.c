@@ -230,7 +230,7 @@ static bool create_temporary_pvc(const struct dc_observed *o, struct dc_action *
         return true;
     add_encryption_header_size(o, a);
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "requesting a volume");
-    if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED && dc_writer_is_pod(a->route.writer))
+    if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED && a->strategy == DC_STRATEGY_COPY)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
                     DC_PLAN_DEVICE_SHARED, o->origin.name, o->copy_source.problem);
     if (o->agents.new_unusable)

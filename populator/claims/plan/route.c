@@ -108,11 +108,23 @@ static enum dc_writer choose_copier(const struct dc_observed *o)
                                                                : DC_WRITER_WORKER;
 }
 
+/*
+ * If spec.strategy demands a CSI clone, zero the extra space only if the driver is known not
+ * to do so.
+ */
+bool dc_clone_needs_zeroing(const struct dc_observed *o)
+{
+    return o->claim.request_bytes > o->origin.bytes &&
+           (o->class.clone_tail == DC_CLONE_TAIL_NOISE ||
+            (o->class.clone_tail == DC_CLONE_TAIL_UNKNOWN &&
+             o->origin.requested_strategy != DC_STRATEGY_CSI));
+}
+
 static enum dc_writer choose_writer(const struct dc_observed *o, enum dc_strategy strategy)
 {
     if (o->cache.spare)
         return DC_WRITER_NONE;
-    if (strategy == DC_STRATEGY_CSI)
+    if (strategy == DC_STRATEGY_CSI && !dc_clone_needs_zeroing(o))
         return DC_WRITER_DRIVER;
     if (strategy == DC_STRATEGY_COPY)
         return choose_copier(o);

@@ -34,7 +34,7 @@ enum dc_writer {
     DC_WRITER_WORKER,
     /* One worker pod reads the source on its node, and another one writes. */
     DC_WRITER_TWO_WORKERS,
-    /* The CSI driver restores a snapshot or clones a volume. */
+    /* The CSI driver restores a snapshot or clones a volume, and nothing has to be zeroed. */
     DC_WRITER_DRIVER,
     /* The volume is a spare, which contains the data already. */
     DC_WRITER_NONE,

@@ -240,6 +240,8 @@ bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a);
  * Always returns true, and keeps the report.
  */
 bool plan_drop_clone_objects(const struct dc_observed *o, struct dc_action *a);
+/* Handles a fill's permanent failure, if that fill was zeroing a clone by the driver. */
+bool plan_zeroing_refused(const struct dc_observed *o, struct dc_action *a);
 /* Lets a read-only view be used only while its source volume is protected. */
 bool plan_check_view(const struct dc_observed *o, struct dc_action *a);
 /* Discards a running copy if its source is gone, replaced or in use. */

@@ -318,10 +318,10 @@ size_t sim_running_fills(void)
     return n;
 }
 
-static void take_volume(struct fill *f, const char *handle)
+static void take_volume(struct fill *f, const char *handle, bool is_clone)
 {
     const char *content = sim_content_at(handle);
-    bool own = false;
+    bool own = is_clone;
 
     each_fill(other) own = own || (is_same(other->id, f->id) && is_same(other->handle, handle));
     sim_require(!sim_is_being_written(handle), "I2: volume %s has a second writer", handle);
@@ -346,7 +346,17 @@ static void run_fill(struct fill *f, const json_t *pod,
 
     if (req->volume) {
         f->block = req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK;
-        take_volume(f, sim_open_volume(pod, req->volume->volume_handle, NULL));
+        take_volume(f, sim_open_volume(pod, req->volume->volume_handle, NULL),
+                    from->kind_case == KIND(ADDED_SPACE));
+    }
+    if (from->kind_case == KIND(ADDED_SPACE)) {
+        f->content = sim_content_at(f->handle);
+        if (sim_can_zero_added_space(f->handle, from->added_space->source_bytes,
+                                     from->added_space->is_size_certain))
+            f->timer = sim_after(SIM_SECOND, finish_fill, f);
+        else
+            fail_fill(f, DC_UNSUPPORTED, "the clone has data that may belong to its source");
+        return;
     }
     if ((req->sums_content || req->content_sum[0]) && !world.released)
         f->expected = sim_text("%s", req->content_sum);

@@ -62,3 +62,15 @@ void sim_close_target(const char *handle, const char *fill_id, const struct dc_e
     }
     sim_set_work_directory(handle, NULL);
 }
+
+bool sim_can_zero_added_space(const char *handle, uint64_t source_bytes, bool is_size_certain)
+{
+    const uint64_t actual = (uint64_t)dc_json_int(sim_traits_at(handle), "sourceBytes");
+
+    sim_require(actual > 0, "I3: volume %s is not a clone", handle);
+    sim_require(source_bytes <= actual, "I10: a part of volume %s is not zeroed", handle);
+    sim_require(source_bytes == actual || !is_size_certain,
+                "data lost: cloned data in volume %s is zeroed", handle);
+    return is_size_certain ||
+           (source_bytes == actual && !dc_json_at(sim_traits_at(handle), "oldData"));
+}

@@ -21,3 +21,6 @@ int sim_inspect_target(const char *handle, bool block, const char *fill_id, stru
 
 /* Removes the work directory after a success, and also the files after a permanent error. */
 void sim_close_target(const char *handle, const char *fill_id, const struct dc_err *outcome);
+
+/* As in sink/added_space.h. The StorageClass parameter oldData puts data in the added space. */
+bool sim_can_zero_added_space(const char *handle, uint64_t source_bytes, bool is_size_certain);

@@ -460,8 +460,12 @@ static void provision(const json_t *claim)
     if (is_deleted_on_release(volume))
         sim_put(volume, "metadata.finalizers", json_pack("[s]", DELETES_VOLUME));
     sim_create_storage(volume, claim, class, sim_get_handle(find_source(claim)));
-    sim_set_traits_at(sim_get_handle(volume), json_object_get(class, "parameters"),
-                      round_bytes(claim));
+    json_t *traits = sim_keep(json_pack(
+        "{sI}", "sourceBytes",
+        (json_int_t)dc_json_int(sim_traits_at(sim_get_handle(find_source(claim))), "bytes")));
+
+    (void)json_object_update(traits, json_object_get(class, "parameters"));
+    sim_set_traits_at(sim_get_handle(volume), traits, round_bytes(claim));
     start_operation(operations.create_ms, finish_creation, volume);
 }
 

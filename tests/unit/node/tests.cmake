@@ -9,7 +9,7 @@ decant_test(unit volume LINK decant_node SOURCES ${PROJECT_SOURCE_DIR}/tests/lib
 
 # The whole agent with a CSI plugin and a web server of the test's own.
 foreach(module agent agent_sandboxed agent_exact agent_export agent_faults agent_files agent_http agent_left agent_lend agent_local agent_log agent_credentials
-        agent_restart agent_next_worker agent_rates agent_registry agent_resume agent_share agent_turns agent_upload agent_volumes agent_watch)
+        agent_added_space agent_restart agent_next_worker agent_rates agent_registry agent_resume agent_share agent_turns agent_upload agent_volumes agent_watch)
     decant_test(pipeline ${module} LINK decant_node PkgConfig::OPENSSL
         SOURCES agent_fixture.c agent_plugin.c resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c
             ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c
@@ -34,6 +34,7 @@ target_link_libraries(test_agent_upload PRIVATE sandboxed_child)
 target_sources(test_agent_files PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
 target_link_options(test_agent_files PRIVATE LINKER:--wrap=fchmod)
 target_sources(test_agent_exact PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
+target_sources(test_agent_added_space PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
 target_sources(test_agent_local PRIVATE ${CMAKE_CURRENT_LIST_DIR}/local_fixture.c)
 target_link_options(test_agent_local PRIVATE LINKER:--wrap=pread)
 target_sources(test_agent_registry PRIVATE ${PROJECT_SOURCE_DIR}/tests/lib/oci_image.c

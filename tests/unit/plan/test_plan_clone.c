@@ -35,7 +35,9 @@ static void at_handed(struct dc_observed *o)
     o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true;
 }
 
-#define USED     (o->origin.user = "pod db", o->copy_source.class = "slow")
+#define USED (o->origin.user = "pod db", o->copy_source.class = "slow")
+#define LARGER \
+    (o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN, o->origin.bytes = o->claim.request_bytes - 1)
 #define LAZY     o->attachment.needed = o->attachment.awaits_copy = true
 #define VERIFIED o->origin.exact = true, o->origin.requested_strategy = DC_STRATEGY_COPY
 
@@ -536,9 +538,14 @@ static void at_gone(struct dc_observed *o)
     X(tenant_of_snapshot, snapshot, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
     X(tenant_of_volume, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.per_tenant = o->origin.by_volume = true; o->origin.ns = o->claim.ns) \
     X(tenant_copy_source, copy_source, CREATE_PROXY, Provisioning, "Provisioning", o->proxy.state = DC_PROXY_MISSING) \
-    X(encrypted_larger, clone, REST, Failed, "CloneRefused", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(encrypted_larger, clone, REST, Failed, "CloneRefused", o->class.header_bytes = 1; o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes - 1) \
     X(unknown_tail_pinned, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.requested_strategy = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN; o->origin.bytes = o->claim.request_bytes - 1) \
-    X(unknown_tail, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.requested_strategy = DC_STRATEGY_NONE; o->origin.driver = o->class.provisioner; o->origin.block = o->claim.block; o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(unknown_tail, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", LARGER) \
+    X(tail_by_pod, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", LARGER; o->class.direct = false; o->worker.has_template = true) \
+    X(tail_without_writer, handed, REST, Pending, "DriverNotDirect", LARGER; o->class.direct = false) \
+    X(tail_without_size, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", LARGER; o->origin.bytes = 0) \
+    X(tail_refused, copying, DELETE_TEMPORARY_PVC, Provisioning, "CloneFallback", o->temporary_pvc.strategy = DC_STRATEGY_CSI; o->fill.state = DC_FILL_FAILED; o->fill.reason = "Unsupported"; o->fill.message = "it has data") \
+    X(tail_copied, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", LARGER; o->origin.refused = DC_REFUSED_ZEROING) \
     X(encrypted_alike, handed, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.header_bytes = 1; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes) \
     X(encrypted_copy, copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes; o->claim.block = true; o->origin.requested_strategy = DC_STRATEGY_COPY) \
     X(lossy, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.lossy = o->origin.direct = true) \
