@@ -343,8 +343,8 @@ static void observe_cache(struct dc_view *v, struct dc_dv_observation *s)
 /* --- Defaults for fields that the spec omits --- */
 
 /*
- * Return a snapshot's size if its driver does not report one: from our annotation, or else from
- * its PVC, which may have grown since.
+ * Return the size of a snapshot's volume: from our annotation, or else from its PVC, which may
+ * have grown since.
  */
 static uint64_t find_snapshot_size(struct dc_view *v, const json_t *snapshot)
 {
@@ -371,8 +371,11 @@ static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
 
     ret->bytes =
         dc_json_quantity(origin, snapshot ? "status.restoreSize" : "status.capacity.storage");
-    if (ret->bytes == 0 && snapshot)
-        ret->bytes = find_snapshot_size(v, origin);
+    /* Some drivers report no size, or only the space that the snapshot uses. */
+    const uint64_t volume_bytes = snapshot ? find_snapshot_size(v, origin) : 0;
+
+    if (volume_bytes > ret->bytes)
+        ret->bytes = volume_bytes;
     ret->size_unreported =
         ret->bytes == 0 && snapshot && dc_json_bool(origin, "status.readyToUse");
     const char *mode = snapshot ? dc_json_annotation(origin, DC_DV_ANNOTATION_SOURCE_MODE)

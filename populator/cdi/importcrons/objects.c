@@ -204,8 +204,11 @@ static bool fit_size_to_origin(json_t *image, const json_t *origin)
     const char *noted = dc_json_annotation(origin, DC_DV_ANNOTATION_SOURCE_SIZE);
     uint64_t bytes = DC_MAX(dc_json_quantity(origin, "status.restoreSize"),
                             dc_json_quantity(origin, "status.capacity.storage"));
+    uint64_t noted_bytes;
 
-    if (bytes == 0 && !(noted && dc_parse_quantity(noted, &bytes)))
+    if (noted && dc_parse_quantity(noted, &noted_bytes))
+        bytes = DC_MAX(bytes, noted_bytes);
+    if (bytes == 0)
         return true;
     (void)json_object_del(dc_json_at(image, "spec.storage"), "resources");
     return !dc_json_at(image, "spec.pvc") ||

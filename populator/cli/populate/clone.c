@@ -48,7 +48,8 @@ static int plan_copy(struct cli_population *p, struct dc_kube_ref ref, struct dc
         ref.kind == DC_KUBE_PVC ? json_incref(source) : find_snapshot_claim(s, ref.ns, source);
     const char *class = dc_json_text_or_empty(claim, "spec.storageClassName");
     const bool from_block = dc_json_text_is(claim, "spec.volumeMode", "Block");
-    const uint64_t bytes = get_source_size(source);
+    /* Some drivers report only the space that a snapshot uses. */
+    const uint64_t bytes = DC_MAX(get_source_size(source), get_source_size(claim));
     if ((!claim && o->volume_mode == CLI_MODE_AUTO) || (bytes == 0 && o->size == 0))
         return dc_fail(
             err, DC_PRECONDITION, 0,

@@ -139,6 +139,9 @@ static void size_of_a_snapshot(void **state)
         {SNAPSHOT(NOTED, ""), DC_DV_SIZE_KNOWN, 1024, NULL},
         {SNAPSHOT("", READY), DC_DV_SIZE_KNOWN, 2048, TAKEN_OF("2026-01-01T00:00:00Z")},
         {SNAPSHOT(NOTED, READY), DC_DV_SIZE_KNOWN, 1024, TAKEN_OF("2026-01-01T00:00:00Z")},
+        {SNAPSHOT("", "\"restoreSize\":\"620\""), DC_DV_SIZE_KNOWN, 2048,
+         TAKEN_OF("2026-01-01T00:00:00Z")},
+        {SNAPSHOT(NOTED, "\"restoreSize\":\"620\""), DC_DV_SIZE_KNOWN, 1024, NULL},
         /* Another claim of that name. */
         {SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, TAKEN_OF("2026-01-03T00:00:00Z")},
         {SNAPSHOT("", READY), DC_DV_SIZE_UNREPORTED, 0, NULL},
