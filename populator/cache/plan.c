@@ -376,7 +376,7 @@ static bool admit_waiting(const struct survey *s, struct dc_cache_plan *p)
 
 /* --- Spares --- */
 
-static bool add_spare(const struct survey *s, struct dc_cache_plan *p)
+static void add_spare(const struct survey *s, struct dc_cache_plan *p)
 {
     each_item (item, s->w) {
         const struct item_state *standing = get_item_state(s, item);
@@ -395,9 +395,8 @@ static bool add_spare(const struct survey *s, struct dc_cache_plan *p)
             continue;
         (void)set_plan(p, DC_CACHE_ADD_SPARE, item, NULL);
         p->number = number;
-        return true;
+        return;
     }
-    return false;
 }
 
 bool dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *ret)
@@ -411,7 +410,8 @@ bool dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *re
         return false;
     survey_items(&s, items);
     *ret = (struct dc_cache_plan){.step = DC_CACHE_IDLE};
-    (void)(delete_useless(&s, ret) || record_use(w, ret) || enforce_limits(&s, ret) ||
-           admit_waiting(&s, ret) || add_spare(&s, ret));
+    if (!delete_useless(&s, ret) && !record_use(w, ret) && !enforce_limits(&s, ret) &&
+        !admit_waiting(&s, ret))
+        add_spare(&s, ret);
     return true;
 }

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * datavolumes/plan.c - the next action of a DataVolume, its phase, its conditions and its
- * events.
- */
+/* datavolumes/plan.c - the phase, conditions and events of a DataVolume. */
 #include "datavolumes/plan.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "datavolumes/decisions.h"
 #include "datavolumes/failure.h"
 
 /* --- Phases --- */
@@ -49,95 +47,7 @@ enum dc_dv_step dc_dv_step_of(const char *phase)
     return DC_DV_PENDING;
 }
 
-/* --- Choosing the action --- */
-
-/* Whether the Population belongs to this DataVolume, so that the status should mirror it. */
-static bool is_mirrored(const struct dc_dv_observed *o)
-{
-    if (o->claim.owner == DC_DV_NO_CLAIM)
-        return o->population.phase != DC_PHASE_NONE;
-    return o->claim.owner == DC_DV_OWN || o->pre_populated;
-}
-
-/* Whether the PVC cannot be created because sourceRef is unresolved or forbidden. */
-static bool lacks_origin(const struct dc_dv_observed *o)
-{
-    return o->claim.owner == DC_DV_NO_CLAIM && !o->pre_populated &&
-           (o->reference.state == DC_DV_REFERENCE_WAITS ||
-            o->reference.state == DC_DV_REFERENCE_FORBIDDEN);
-}
-
-static bool is_filled(const struct dc_dv_observed *o)
-{
-    return o->claim.bound && !o->claim.unverified;
-}
-
-/*
- * Whether the clone source's labels may be copied. In earlier phases, access to another
- * namespace may not have been granted yet.
- */
-static bool may_read_source(const struct dc_dv_observed *o)
-{
-    return o->origin_local || is_filled(o) || o->population.phase == DC_PHASE_Provisioning ||
-           o->population.phase == DC_PHASE_Filling ||
-           strcmp(o->population.reason, "WaitForFirstConsumer") == 0;
-}
-
-static enum dc_dv_action plan_new_claim(const struct dc_dv_observed *o)
-{
-    if (o->pre_populated)
-        return DC_DV_REST;
-    /*
-     * A rejected PVC may wait for days, by which time the old image may be deleted. Recreate
-     * the Clone for the current one.
-     */
-    if (o->reference.state == DC_DV_REFERENCE_CHANGED && o->refusal.kind != DC_DV_ACCEPTED)
-        return DC_DV_DELETE_SOURCE;
-    if (lacks_origin(o) || o->size == DC_DV_SIZE_OF_ORIGIN ||
-        o->size == DC_DV_SIZE_UNREPORTED || o->lacks_class || o->class_without_modes)
-        return o->lacks_labels && o->origin_local ? DC_DV_LABEL : DC_DV_REST;
-    if (!o->source_exists && !o->source_given)
-        return DC_DV_CREATE_SOURCE;
-    return o->size == DC_DV_SIZE_KNOWN ? DC_DV_CREATE_CLAIM : DC_DV_REST;
-}
-
-static enum dc_dv_action plan_action(const struct dc_dv_observed *o)
-{
-    if (o->deleting || o->claim.deleting)
-        return DC_DV_REST;
-    if (is_mirrored(o) && !o->claim.bound && !o->claim.lost && dc_dv_is_retried(o))
-        return dc_dv_retry_wait_ms(o) > 0 ? DC_DV_PAUSE : DC_DV_RETRY;
-    switch (o->claim.owner) {
-    case DC_DV_NO_CLAIM:
-        return plan_new_claim(o);
-    case DC_DV_ADOPTABLE:
-        return o->lacks_finalizer ? DC_DV_ADD_FINALIZER : DC_DV_ADOPT_CLAIM;
-    case DC_DV_OWN:
-        if (o->claim.prunable)
-            return DC_DV_UNMARK_CLAIM;
-        if (o->claim.bound && o->lacks_finalizer)
-            return DC_DV_ADD_FINALIZER;
-        if (o->lacks_labels && may_read_source(o))
-            return DC_DV_LABEL;
-        if (is_filled(o) && o->lacks_annotations)
-            return DC_DV_ANNOTATE;
-        return is_filled(o) && !o->claim.held && o->source_exists && !o->source_stays
-                   ? DC_DV_DELETE_SOURCE
-                   : DC_DV_REST;
-    case DC_DV_FOREIGN:
-        break;
-    }
-    return DC_DV_REST;
-}
-
 /* --- Computing the status --- */
-
-/* Whether the PVC cannot be created because its size is unknown. */
-static bool lacks_size(const struct dc_dv_observed *o)
-{
-    return o->claim.owner == DC_DV_NO_CLAIM && !o->pre_populated &&
-           (o->size == DC_DV_SIZE_OF_ORIGIN || o->size == DC_DV_SIZE_UNREPORTED);
-}
 
 static bool lacks_modes(const struct dc_dv_observed *o)
 {
@@ -170,72 +80,9 @@ static bool waits_for_source(const struct dc_dv_observed *o)
 
 static bool lacks_source(const struct dc_dv_observed *o)
 {
-    return waits_for_source(o) || (o->missing && (lacks_origin(o) || lacks_size(o)) &&
-                                   o->reference.state != DC_DV_REFERENCE_FORBIDDEN);
-}
-
-/*
- * Whether the Population's message is an error: it has failed, or the message equals its
- * lastError.
- */
-static bool has_problem(const struct dc_dv_observed *o)
-{
-    return o->population.phase == DC_PHASE_Failed ||
-           (o->population.last_error[0] &&
-            strcmp(o->population.last_error, o->population.message) == 0);
-}
-
-static enum dc_dv_step mirror_population(const struct dc_dv_observed *o)
-{
-    if (has_problem(o) && dc_dv_cannot_read(o))
-        return DC_DV_RUNNING;
-    switch (o->population.phase) {
-    case DC_PHASE_NONE:
-        /*
-         * A PVC without a Decant source may be waiting for the VM's pod, which KubeVirt starts
-         * only in the phase PendingPopulation.
-         */
-        return o->claim.provided ? DC_DV_WAITING : DC_DV_PENDING;
-    case DC_PHASE_Pending:
-        return strcmp(o->population.reason, "WaitForFirstConsumer") == 0 ? DC_DV_WAITING
-                                                                         : DC_DV_SCHEDULED;
-    case DC_PHASE_Resolving:
-    case DC_PHASE_Provisioning:
-        return DC_DV_SCHEDULED;
-    case DC_PHASE_Filling:
-        return o->source == DC_DV_UPLOAD && !o->upload_ready ? DC_DV_SCHEDULED : DC_DV_RUNNING;
-    case DC_PHASE_Rebinding:
-    case DC_PHASE_Succeeded: /* The PVC has not been seen as Bound yet. */
-        return DC_DV_RUNNING;
-    case DC_PHASE_Failed:
-        break;
-    }
-    return DC_DV_FAILED;
-}
-
-/*
- * Choose the stage. Clients mistake a phase that goes backwards for a new DataVolume, so a
- * restarted import stays in progress. The exception is PendingPopulation, the only phase in
- * which KubeVirt starts the pod that the PVC waits for.
- */
-static enum dc_dv_step plan_step(const struct dc_dv_observed *o)
-{
-    enum dc_dv_step step;
-
-    if (lacks_size(o) && o->size == DC_DV_SIZE_UNREPORTED)
-        return DC_DV_FAILED;
-    if (o->claim.owner == DC_DV_NO_CLAIM && !is_mirrored(o))
-        return o->before <= DC_DV_RUNNING ? o->before : DC_DV_PENDING;
-    if (!is_mirrored(o) || o->claim.deleting)
-        return DC_DV_PENDING;
-    if (o->claim.lost || o->claim.unfilled)
-        return DC_DV_FAILED;
-    if (is_filled(o) || (o->claim.bound && o->before == DC_DV_SUCCEEDED))
-        return DC_DV_SUCCEEDED;
-    step = mirror_population(o);
-    if (step == DC_DV_WAITING && o->population.phase == DC_PHASE_Pending)
-        return step;
-    return o->before <= DC_DV_RUNNING && step < o->before ? o->before : step;
+    return waits_for_source(o) ||
+           (o->missing && (dc_dv_lacks_origin(o) || dc_dv_lacks_size(o)) &&
+            o->reference.state != DC_DV_REFERENCE_FORBIDDEN);
 }
 
 __attribute__((format(printf, 4, 5))) static void set_condition(struct dc_dv_condition *c,
@@ -275,7 +122,7 @@ static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_conditi
 /* Compute the Bound condition, which virt-controller checks for ErrExceededQuota. */
 static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c)
 {
-    if (!is_mirrored(o) && o->refusal.kind != DC_DV_ACCEPTED)
+    if (!dc_dv_is_mirrored(o) && o->refusal.kind != DC_DV_ACCEPTED)
         set_condition(c, false,
                       o->refusal.kind == DC_DV_QUOTA ? "ErrExceededQuota" : "ErrClaimNotValid",
                       "%s", o->refusal.message);
@@ -283,25 +130,25 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
         set_condition(c, false, DC_DV_WITHOUT_SOURCE, "The source %s %s doesn't exist%s%s",
                       o->missing_snapshot ? "snapshot" : "pvc", o->missing,
                       o->reference.message[0] ? "; " : "", o->reference.message);
-    else if (lacks_origin(o))
+    else if (dc_dv_lacks_origin(o))
         set_condition(c, false,
                       o->reference.state == DC_DV_REFERENCE_WAITS ? "DataSourceNotReady"
                                                                   : "DataSourceNotAllowed",
                       "%s", o->reference.message);
-    else if (lacks_size(o) && o->size == DC_DV_SIZE_UNREPORTED)
+    else if (dc_dv_lacks_size(o) && o->size == DC_DV_SIZE_UNREPORTED)
         set_condition(
             c, false, "ErrClaimNotValid",
             "%s; create the DataVolume again with spec.storage.resources.requests.storage",
             o->source == DC_DV_CLONE
                 ? "the VolumeSnapshot does not report its size, and its PVC is gone"
                 : "the size of the image is not known until it is read");
-    else if (lacks_size(o))
+    else if (dc_dv_lacks_size(o))
         set_condition(c, false, "CloneSourceNotBound",
                       "waiting for the source of the clone, because spec.storage has no size: "
                       "it does not exist yet, or has no volume");
     else if (o->claim.owner == DC_DV_NO_CLAIM)
         report_no_claim(o, c);
-    else if (!is_mirrored(o) && o->claim.owner == DC_DV_FOREIGN)
+    else if (!dc_dv_is_mirrored(o) && o->claim.owner == DC_DV_FOREIGN)
         set_condition(c, false, "ErrResourceExists",
                       "the PVC %s already exists and does not belong to this DataVolume; "
                       "delete one of them, or annotate the DataVolume with "
@@ -330,9 +177,9 @@ static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
     dc_dv_describe_failure(o, failure);
     if (step == DC_DV_SUCCEEDED)
         set_condition(c, false, "Completed", "%s", completed[o->source]);
-    else if (!is_mirrored(o))
+    else if (!dc_dv_is_mirrored(o))
         set_condition(c, false, "", "%s", "");
-    else if (has_problem(o) && !waits_for_source(o) && !is_source_busy(o))
+    else if (dc_dv_has_problem(o) && !waits_for_source(o) && !is_source_busy(o))
         set_condition(c, false, dc_dv_failure_reason(o), "%s", failure);
     else if (step == DC_DV_RUNNING && o->population.phase >= DC_PHASE_Filling)
         set_condition(c, true, "Pod is running", "the volume is being populated");
@@ -343,7 +190,7 @@ static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
 /* Compute the Ready condition, with a reason only where CDI sets one. */
 static void plan_ready(const struct dc_dv_observed *o, struct dc_dv_plan *p)
 {
-    bool quota = !is_mirrored(o) && o->refusal.kind == DC_DV_QUOTA;
+    bool quota = !dc_dv_is_mirrored(o) && o->refusal.kind == DC_DV_QUOTA;
 
     if (quota || lacks_source(o) || lacks_modes(o))
         set_condition(&p->ready, false, p->bound.reason, "%s", p->bound.message);
@@ -354,9 +201,9 @@ static void plan_ready(const struct dc_dv_observed *o, struct dc_dv_plan *p)
 
 static void plan_event(const struct dc_dv_observed *o, struct dc_dv_plan *p)
 {
-    bool refused =
-        !is_mirrored(o) && (o->refusal.kind != DC_DV_ACCEPTED || lacks_origin(o) ||
-                            lacks_size(o) || lacks_modes(o) || o->claim.owner == DC_DV_FOREIGN);
+    bool refused = !dc_dv_is_mirrored(o) &&
+                   (o->refusal.kind != DC_DV_ACCEPTED || dc_dv_lacks_origin(o) ||
+                    dc_dv_lacks_size(o) || lacks_modes(o) || o->claim.owner == DC_DV_FOREIGN);
 
     p->event_message = p->running.message;
     p->warning = true;
@@ -364,10 +211,10 @@ static void plan_event(const struct dc_dv_observed *o, struct dc_dv_plan *p)
         p->event = o->claim.lost ? "ErrClaimLost" : p->bound.reason;
         p->event_message = p->bound.message;
         if (strcmp(p->bound.reason, DC_DV_WITHOUT_SOURCE) == 0) {
-            p->event = lacks_origin(o) ? "DataSourceNotReady" : "CloneSourceNotBound";
+            p->event = dc_dv_lacks_origin(o) ? "DataSourceNotReady" : "CloneSourceNotBound";
             p->cdi_events[0] = p->bound.reason;
         }
-    } else if (p->step != DC_DV_SUCCEEDED && is_mirrored(o) && has_problem(o)) {
+    } else if (p->step != DC_DV_SUCCEEDED && dc_dv_is_mirrored(o) && dc_dv_has_problem(o)) {
         p->event = o->population.reason;
         if (!is_source_busy(o))
             p->cdi_events[0] = waits_for_source(o) ? DC_DV_WITHOUT_SOURCE : p->running.reason;
@@ -388,7 +235,7 @@ static int64_t count_restarts(const struct dc_dv_observed *o)
 {
     const int64_t usual = o->source == DC_DV_UPLOAD ? 2 : 1;
 
-    return o->retries + (is_mirrored(o) && o->population.attempt > usual
+    return o->retries + (dc_dv_is_mirrored(o) && o->population.attempt > usual
                              ? o->population.attempt - usual
                              : 0);
 }
@@ -397,7 +244,7 @@ void dc_dv_plan_next(const struct dc_dv_observed *o, struct dc_dv_plan *ret)
 {
     const char *progress = o->population.progress;
 
-    *ret = (struct dc_dv_plan){.action = plan_action(o), .step = plan_step(o)};
+    *ret = (struct dc_dv_plan){.action = dc_dv_choose_action(o), .step = dc_dv_choose_step(o)};
     if (ret->action == DC_DV_PAUSE)
         ret->wait_ms = dc_dv_retry_wait_ms(o);
     ret->progress = ret->step == DC_DV_SUCCEEDED ? (o->pre_populated ? "N/A" : "100.0%")
