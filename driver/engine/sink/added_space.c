@@ -18,8 +18,8 @@
 #include "sink/sinks.h"
 
 /* Drivers round to whole GiB, or else to an extent, which in LVM defaults to 4 MiB. */
-#define EXTENT_MAX (16 * DC_MIB)
-#define POLL_MS    200
+#define EXTENT  (4 * DC_MIB)
+#define POLL_MS 200
 
 struct zeroing {
     const struct dc_added_space *spec;
@@ -39,7 +39,7 @@ static uint64_t get_largest_source_size(const struct dc_added_space *spec,
 {
     if (!spec->is_size_certain || device_bytes != spec->reported_bytes)
         return device_bytes;
-    const uint64_t step = device_bytes % DC_GIB == 0 ? DC_GIB : EXTENT_MAX;
+    const uint64_t step = device_bytes % DC_GIB == 0 ? DC_GIB : EXTENT;
 
     return DC_MIN(dc_align_up(spec->source_bytes, step), device_bytes);
 }
