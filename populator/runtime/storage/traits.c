@@ -250,13 +250,19 @@ struct dc_storage_traits dc_class_traits(const json_t *class)
 
 /*
  * external-provisioner's --default-fstype also gives file shares an fsType, so a volume that
- * several nodes can write does not count.
+ * names a share, or that several nodes can write, does not count.
  */
 static bool is_formatted_disk(const json_t *volume)
 {
+    static const char *const share_attributes[] = {"server", "share", "shareName",
+                                                   "subvolumePath"};
     const json_t *mode;
     size_t i;
 
+    for (i = 0; i < DC_LEN(share_attributes); i++)
+        if (json_object_get(dc_json_at(volume, "spec.csi.volumeAttributes"),
+                            share_attributes[i]))
+            return false;
     json_array_foreach (dc_json_at(volume, "spec.accessModes"), i, mode)
         if (dc_parse_access_modes(json_string_value(mode)) == DC_RWX)
             return false;

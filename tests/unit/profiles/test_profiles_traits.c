@@ -254,6 +254,9 @@ static void disks_are_exact(void **state)
             rows[i].access_mode, "csi", "driver", rows[i].driver, "fsType", rows[i].type);
 
         assert_int_equal(dc_volume_traits(volume, NULL).exact_restores, rows[i].expected);
+        dc_json_put(dc_json_at(volume, "spec.csi"), "volumeAttributes",
+                    json_pack("{ss}", "share", "/data"));
+        assert_true(i == 0 || dc_volume_traits(volume, NULL).exact_restores != DC_EXACT);
     }
 }
 
