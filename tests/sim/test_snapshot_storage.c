@@ -162,6 +162,14 @@ static void await_clone(const json_t *claim, bool is_exact)
 
 /* --- Operations --- */
 
+static void take_a_snapshot(void)
+{
+    const json_t *all = dc_json_at(snapshot_source(), "status.sourceIndications");
+
+    assert_string_equal(dc_json_text_or_empty(json_array_get(all, 0), "indication"),
+                        current.storage->indication ? current.storage->indication : "");
+}
+
 static const json_t *create_pvc_clone(void)
 {
     sim_settle();
@@ -278,6 +286,7 @@ static const struct operation {
     unsigned incidents;
     enum { NEEDS_NOTHING, NEEDS_RESTORES, NEEDS_VIEWS } needs;
 } operations[] = {
+    {"snapshot", take_a_snapshot, ONLY(KEPT), NEEDS_NOTHING},
     {"clone-idle", clone_idle_pvc, ONLY(KEPT), NEEDS_NOTHING},
     {"clone-used", clone_used_pvc, ONLY(KEPT), NEEDS_RESTORES},
     {"clone-snapshot", clone_snapshot, ALL, NEEDS_RESTORES},

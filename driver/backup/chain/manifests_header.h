@@ -20,6 +20,11 @@
 #define DC_MANIFESTS_CHECKSUM  "# Checksum of what follows: sha256:"
 #define DC_MANIFESTS_SEPARATOR "---\n"
 
+/* Flag a backup whose storage loses file metadata, may lose it, or has copied live files. */
+#define DC_INDICATION_LOSSY      "MetadataNotPreserved"
+#define DC_INDICATION_UNTESTED   "UntestedStorage"
+#define DC_INDICATION_LIVE_FILES "LiveFiles"
+
 /* Flags a backup whose volumes were snapshotted one after another while in use. */
 #define DC_INDICATION_SEPARATE "SeparateSnapshots"
 #define DC_SEPARATE_TEXT                                                                   \

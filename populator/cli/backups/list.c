@@ -73,6 +73,11 @@ static json_t *describe_problem(const struct dc_backup *b)
         return json_sprintf("a drill could not restore it: %s", b->verdict.damage);
     if (b->state == DC_BACKUP_PARTIAL)
         return json_sprintf("it lacks %s", backups_join_names(b->missing, names, sizeof names));
+    if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_LOSSY))
+        return json_string(
+            "its storage did not preserve all file metadata, such as owners or ACLs");
+    if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_LIVE_FILES))
+        return json_string("its files were copied one by one while in use");
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_SEPARATE))
         return json_string(DC_SEPARATE_TEXT);
     return b->state == DC_BACKUP_NEEDS_KEY ? json_sprintf("its key is %s", b->key)

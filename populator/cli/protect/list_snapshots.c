@@ -221,9 +221,9 @@ static json_t *describe_schedule(const json_t *exports, const struct snapshot *s
  */
 static const char *find_indication(const json_t *object)
 {
-    static const char *const warnings[] = {"PartialSnapshot", "QuiesceTimeout",
-                                           "HooksNotAllowed", "PreHookFailed",
-                                           "PostHookFailed"};
+    static const char *const warnings[] = {
+        "PartialSnapshot", "NotRestorable", "MetadataNotPreserved", "QuiesceTimeout",
+        "HooksNotAllowed", "PreHookFailed", "PostHookFailed"};
     const json_t *all = dc_json_at(object, "status.sourceIndications"), *found = NULL;
 
     for (size_t i = 0; i < DC_LEN(warnings) && !found; i++)

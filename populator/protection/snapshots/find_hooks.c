@@ -13,6 +13,7 @@
 
 #include "base/num.h"
 #include "kube/object.h"
+#include "snapshots/storage_indications.h"
 #include "snapshots/workload.h"
 
 /* --- Pods --- */
@@ -158,22 +159,25 @@ static bool add_hook(json_t *status, const char *member, const json_t *vm, int64
 bool dc_ws_add_vm_hooks(json_t *status, const json_t *vm, const json_t *instance,
                         int64_t timeout_s)
 {
+    char text[DC_WS_TEXT_SIZE];
+
     if (!instance)
         return add_source_indication(status, "Stopped", "the VM was off: its data is complete");
-    if (dc_json_has_condition(instance, "Paused"))
-        return add_source_indication(
-            status, "Paused",
-            "the VM was paused, and could not flush its caches: each volume is "
-            "crash-consistent");
-    if (!dc_json_has_condition(instance, "AgentConnected"))
-        return add_source_indication(
-            status, "NoGuestAgent",
-            dc_json_bool(status, "volumeGroupSnapshot.used")
-                ? "the VM ran without a guest agent: each volume is "
-                  "crash-consistent. Install qemu-guest-agent in it"
-                : "the VM ran without a guest agent: each volume is "
-                  "crash-consistent, and their snapshots were taken one after the "
-                  "other. Install qemu-guest-agent in it");
+    if (dc_json_has_condition(instance, "Paused")) {
+        (void)snprintf(text, sizeof text,
+                       "the VM was paused, and could not flush its caches: %s",
+                       dc_ws_describe_consistency(status));
+        return add_source_indication(status, "Paused", text);
+    }
+    if (!dc_json_has_condition(instance, "AgentConnected")) {
+        (void)snprintf(text, sizeof text,
+                       "the VM ran without a guest agent: %s%s. Install qemu-guest-agent in it",
+                       dc_ws_describe_consistency(status),
+                       dc_json_bool(status, "volumeGroupSnapshot.used")
+                           ? ""
+                           : ", and their snapshots were taken one after the other");
+        return add_source_indication(status, "NoGuestAgent", text);
+    }
     return add_source_indication(
                status, "GuestAgent",
                "the guest agent freezes the file systems while the snapshots are taken") &&

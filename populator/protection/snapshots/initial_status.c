@@ -16,9 +16,11 @@
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
+#include "runtime/storage/views.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop.h"
 #include "snapshots/lineage.h"
+#include "snapshots/storage_indications.h"
 #include "snapshots/workload.h"
 
 #define ANNOTATION_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
@@ -263,6 +265,10 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
         return add_excluded_volume(status, name, "NoCSIDriver",
                                    "its volume has no CSI driver, so it does not support "
                                    "snapshots. " DC_WS_ADVISE_STOP);
+    if (dc_is_view(volume))
+        return add_excluded_volume(status, name, "ReadOnlyView",
+                                   "its volume is a read-only view of a snapshot, which cannot "
+                                   "be snapshotted. Recreate the PVC");
     class = find_class(classes, driver, ANNOTATION_DEFAULT_CLASS, &count);
     if (!class && count == 0)
         return add_excluded_volume(
@@ -437,8 +443,9 @@ static bool add_indications(json_t *status, const json_t *pods)
     if (users > 0 &&
         !add_indication(
             status, "Online",
-            json_sprintf("%s%s: each volume is crash-consistent%s", name,
+            json_sprintf("%s%s: %s%s", name,
                          users > 1 ? " and other pods use the volumes" : " uses the volumes",
+                         dc_ws_describe_consistency(status),
                          together ? ""
                                   : ", and their snapshots are taken one after the other")))
         return false;
@@ -538,6 +545,7 @@ json_t *dc_ws_build_initial_status(const json_t *snapshot, const struct dc_ws_vo
         !check_volumes(status, source, n, refusal) ||
         !dc_json_put(status, "volumeGroupSnapshot",
                      dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f)) ||
+        !dc_ws_add_storage_indications(status, f, dc_json_at(snapshot, "spec.copy")) ||
         !add_hooks_and_indications(status, snapshot, f))
         return NULL;
     if (!add_references(status, f->workload) ||

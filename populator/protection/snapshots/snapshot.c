@@ -17,6 +17,7 @@
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/expiry.h"
 #include "snapshots/objects.h"
+#include "snapshots/storage_indications.h"
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
 #define READY_TIMEOUT_S 86400
@@ -393,7 +394,14 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
 {
     const struct dc_ws_context *c = v->context;
     const bool is_ready = strcmp(reason, "Ready") == 0;
+    const char *warning =
+        is_ready ? dc_ws_find_storage_warning(dc_json_at(snapshot, "status")) : NULL;
+    char longer[2 * DC_WS_TEXT_SIZE];
 
+    if (warning) {
+        (void)snprintf(longer, sizeof longer, "%s. %s", message, warning);
+        message = longer;
+    }
     dc_set_condition(out, v, snapshot, "Ready", is_ready, reason, message);
     if (dc_json_text_is(find_condition(snapshot), "reason", reason) ||
         strcmp(reason, "NotReadyYet") == 0 || strcmp(reason, "Stored") == 0)
@@ -402,7 +410,7 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
         dc_add_event(out, DC_KUBE_NORMAL, "SnapshotInProgress", "%s", message);
         return;
     }
-    dc_add_event(out, is_ready ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
+    dc_add_event(out, is_ready && !warning ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
                  is_ready ? "SnapshotReady" : reason, "%s", message);
     out->status_counter = dc_series_of(c->finished, is_ready ? "succeeded" : "failed");
 }
@@ -442,7 +450,7 @@ static void warn_of_deleted_volume(struct dc_view *v, const json_t *snapshot,
                        "the volume of PVC %s was deleted, and its driver may have deleted the "
                        "snapshot with it. Test a restore before you rely on this snapshot",
                        dc_json_text_or_empty(item, "claimName"));
-        if (!dc_json_text_is(find_condition(snapshot), "message", plan->message))
+        if (!strstr(dc_json_text_or_empty(find_condition(snapshot), "message"), plan->message))
             dc_add_event(out, DC_KUBE_WARNING, "SourceVolumeDeleted", "%s", plan->message);
         return;
     }

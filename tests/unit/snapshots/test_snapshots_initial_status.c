@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "runtime/names.h"
 #include "snapshots/initial_status.h"
 
 #define NOW "2026-01-31T12:00:00Z"
@@ -48,8 +49,8 @@ static json_t *begin(const char *named, const char *claims, const char *classes,
         "\"uid\":\"w\",\"annotations\":{\"kubectl.kubernetes.io/last-applied-configuration\":"
         "\"{}\"}},\"spec\":{\"replicas\":2},\"status\":{}}");
     dc_autojson json_t *all = parse(claims), *of_driver = parse(classes), *users = parse(pods);
-    dc_autojson json_t *volumes =
-        parse("{\"a\":{\"spec\":{\"csi\":{\"driver\":\"d\"}}},\"b\":{\"spec\":{}}}");
+    dc_autojson json_t *volumes = parse("{\"a\":{\"spec\":{\"csi\":{\"driver\":\"d\","
+                                        "\"fsType\":\"ext4\"}}},\"b\":{\"spec\":{}}}");
     const struct dc_ws_findings findings = {workload,  all,  users, volumes,
                                             of_driver, NULL, NULL,  .revisions = NULL};
     struct dc_ws_volumes found = {parse(named), json_array()};
@@ -174,7 +175,8 @@ static void how_a_machine_is_frozen(void **state)
         "\"phase\":"
         "\"Running\"}}]");
     dc_autojson json_t *classes = parse("[" CLASS("x", "d", "") "]");
-    dc_autojson json_t *volumes = parse("{\"a\":{\"spec\":{\"csi\":{\"driver\":\"d\"}}}}");
+    dc_autojson json_t *volumes =
+        parse("{\"a\":{\"spec\":{\"csi\":{\"driver\":\"d\",\"fsType\":\"ext4\"}}}}");
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
@@ -197,12 +199,49 @@ static void how_a_machine_is_frozen(void **state)
     }
 }
 
+static void storage_limits_are_stated(void **state)
+{
+    static const struct {
+        const char *driver, *path, *pods, *present, *absent;
+    } rows[] = {
+        {"ebs.csi.aws.com", NULL, "[" POD("db") "]", "crash-consistent", "preserve"},
+        {"nfs.csi.k8s.io", NULL, "[" POD("db") "]", "LiveFiles", "crash-consistent"},
+        {"nfs.csi.k8s.io", NULL, "[]", "does not preserve owners", "LiveFiles"},
+        {"unlisted", NULL, "[" POD("db") "]", "UntestedStorage", "crash-consistent"},
+        {"cephfs.csi.ceph.com", "/volumes/csi/a/b", "[]", "volumeSnapshotName", "preserve"},
+        {"cephfs.csi.ceph.com", "/volumes/csi/a/", "[]", "read-only view",
+         "volumeSnapshotName"},
+    };
+    dc_autojson json_t *claims = parse("[" CLAIM("a", "Bound") "]"), *snapshot = json_object();
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *pods = parse(rows[i].pods);
+        dc_autojson json_t *classes =
+            json_pack("[{s{ss} ss}]", "metadata", "name", "x", "driver", rows[i].driver);
+        dc_autojson json_t *volumes = json_pack(
+            "{s{s{s{ss}} s{s[s] s{ss s{ss*}}}}}", "a", "metadata", "annotations",
+            DC_ANNOTATION_POPULATED, "none asked", "spec", "accessModes", "ReadOnlyMany", "csi",
+            "driver", rows[i].driver, "volumeAttributes", "subvolumePath", rows[i].path);
+        const struct dc_ws_findings f = {
+            .claims = claims, .pods = pods, .volumes = volumes, .classes = classes};
+        struct dc_ws_volumes found = {json_pack("[s]", "a"), json_array()};
+        struct dc_ws_refusal refusal;
+        dc_autojson json_t *status =
+            dc_ws_build_initial_status(snapshot, &found, &f, NOW, &refusal);
+        dc_autofree char *text = status ? dc_json_text(status) : strdup(refusal.message);
+
+        dc_ws_volumes_done(&found);
+        if (!text || !strstr(text, rows[i].present) || strstr(text, rows[i].absent))
+            fail_msg("row %zu", i);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(how_a_machine_is_frozen),
-        cmocka_unit_test(refusals_say_what_to_do),
-        cmocka_unit_test(too_many_are_refused),
+        cmocka_unit_test(storage_limits_are_stated), cmocka_unit_test(how_a_machine_is_frozen),
+        cmocka_unit_test(refusals_say_what_to_do),   cmocka_unit_test(too_many_are_refused),
         cmocka_unit_test(the_record_is_complete),
     };
 

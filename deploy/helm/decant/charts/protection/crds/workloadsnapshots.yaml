@@ -383,6 +383,9 @@ spec:
                           Online: pods without hooks were using the volumes. Hooks: hooks ran in the pods.
                           HooksNotAllowed, PreHookFailed, PostHookFailed, QuiesceTimeout: the hooks did not run as
                           configured. GuestAgent, NoGuestAgent, Paused: the state of the VM. Stopped: the workload was stopped.
+                          MetadataNotPreserved, UntestedStorage: a restore loses file metadata, or may lose it.
+                          LiveFiles: the driver copied files that were in use. NotRestorable: the storage cannot
+                          restore its snapshots.
                           PartialSnapshot: volumes are missing; see excludedVolumes. ReferencesNotIncluded: Secrets,
                           ConfigMaps and ServiceAccounts are recorded only by name; see references.
                           InstanceTypeNotIncluded: the VM's instance type or preference is recorded only by name;
