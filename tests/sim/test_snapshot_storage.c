@@ -215,6 +215,38 @@ static void back_up_snapshot(void)
     check_result(sim_bucket_recover(BUCKET "/db", "data"), export, is_snapshot_exact());
 }
 
+static void restore_in_place(const char *name)
+{
+    const json_t *restore = sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                                       ", name: %s}, spec: {snapshotName: monday, target: "
+                                       "{kind: PersistentVolumeClaim, name: data}}}",
+                                       name);
+
+    sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Succeeded"));
+    sim_settle();
+    check_result(sim_content(get_source()), restore, is_snapshot_exact());
+}
+
+/* The second restore reads a snapshot whose volume the first one has replaced. */
+static void restore_twice(void)
+{
+    sim_create("{kind: RoleBinding, metadata: {namespace: " NS
+               ", name: restores}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: "
+               "ClusterRole, name: decant-restores}, subjects: [{kind: ServiceAccount, "
+               "namespace: decant-system, name: decant-controller}]}");
+    snapshot_source();
+    restore_in_place("first");
+    sim_run_for(2 * SIM_DAY); /* An undo snapshot expires after a day. */
+    sim_set_content(get_source(), "wednesday");
+    restore_in_place("second");
+    sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, "monday"));
+    sim_run_for(2 * SIM_DAY);
+    sim_require(is_snapshot_exact() || sim_copies("wednesday") > 0,
+                "I23: a lossy restore has deleted the old volume");
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        sim_delete(snapshot);
+}
+
 static void outlive_cache(void)
 {
     const json_t *import =
@@ -291,6 +323,7 @@ static const struct operation {
     {"clone-used", clone_used_pvc, ONLY(KEPT), NEEDS_RESTORES},
     {"clone-snapshot", clone_snapshot, ALL, NEEDS_RESTORES},
     {"backup", back_up_snapshot, ALL, NEEDS_RESTORES},
+    {"restore", restore_twice, ONLY(KEPT) | ONLY(DELETED_BEFORE), NEEDS_RESTORES},
     {"cache", outlive_cache, ONLY(KEPT), NEEDS_NOTHING},
     {"released-view", keep_released_view, ONLY(KEPT), NEEDS_VIEWS},
     {"released-view", refuse_broken_view, ONLY(DELETED_BEFORE), NEEDS_VIEWS},

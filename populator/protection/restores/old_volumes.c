@@ -9,12 +9,21 @@
 #include "runtime/cache_names.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
+#include "runtime/storage/views.h"
 #include "runtime/storage/volume_snapshots.h"
 #include "snapshots/lineage.h"
 
 enum { LISTING_SNAPSHOTS = 1 }; /* A value of view->step. */
 enum { ITEMS_PER_PAGE = 250, RETRY_MS = 60000, UID_LENGTH = 36 };
+
+static bool has_independent_snapshots(const json_t *volume, const json_t *class)
+{
+    const struct dc_storage_traits traits = dc_volume_traits(volume, class);
+
+    return dc_judge_snapshots(&traits) == DC_SNAPSHOT_INDEPENDENT;
+}
 
 bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes)
 {
@@ -23,8 +32,7 @@ bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes)
 
     return dc_json_at(volume, "spec.csi") &&
            dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) &&
-           !dc_volume_is_retained(volume) &&
-           !dc_volume_traits(volume, class).snapshots_outlive_volume;
+           !dc_volume_is_retained(volume) && !has_independent_snapshots(volume, class);
 }
 
 static bool is_replaced(const json_t *volume)
@@ -234,7 +242,9 @@ static void reconcile_volume(struct dc_view *v, const json_t *volume, void *stat
                              struct dc_outcome *out)
 {
     (void)state;
-    if (dc_volume_traits(volume, dc_class_of(v, volume)).snapshots_outlive_volume)
+    if (dc_has_views(v, volume))
+        return;
+    if (has_independent_snapshots(volume, dc_class_of(v, volume)))
         restore_policy(volume, out);
     else if (dc_view_has_kind(v, DC_KUBE_SNAPSHOTCONTENT) &&
              json_array_size(dc_list_snapshots_of(v, volume)) == 0)

@@ -6,6 +6,7 @@
 
 #include "restores/old_volumes.h"
 #include "runtime/condition.h"
+#include "runtime/storage/snapshot_trust.h"
 #include "workloads/run_state.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
@@ -34,6 +35,15 @@ static bool record_new_pv(json_t *volume, const struct dc_wr_objects *x, bool re
         return false;
     return replacing || strcmp(dc_wr_get_own_policy(x->old_pv), "Retain") != 0 ||
            dc_json_put(volume, "reclaimPolicy", json_string("Retain"));
+}
+
+/* Only the new PV shows a loss that depends on whether the snapshot's volume still existed. */
+static bool record_loss(json_t *status, const struct dc_wr_objects *x)
+{
+    const char *loss = dc_json_annotation(x->pv, DC_ANNOTATION_NOT_PRESERVED);
+
+    return !loss || dc_json_bool(x->volume, "reused") ||
+           dc_json_put(status, "notPreserved", json_string(loss));
 }
 
 /*
@@ -71,7 +81,8 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
 
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         if (!record_new_pv(json_array_get(json_object_get(status, "volumes"), i),
-                           &s->objects[i], s->observed.replacing))
+                           &s->objects[i], s->observed.replacing) ||
+            !record_loss(status, &s->objects[i]))
             return NULL;
     if (!record_stop(status, s, plan) || !record_unrestored_pvcs(status, s) ||
         !dc_wr_set_undo_status(status, s, plan, now) ||

@@ -7,7 +7,8 @@
 #define CSI "old.spec.csi={'driver':'d','volumeHandle':'h'} "
 #define INDEPENDENT                                                                \
     "class.kind=StorageClass class.provisioner=d old.spec.storageClassName=class " \
-    "class@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME "='true' "
+    "class@" DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME                                \
+    "='true' class@" DC_ANNOTATION_EXACT_RESTORES "='true' "
 #define KEPT                                                                      \
     "old.spec." POLICY "Retain old.status.phase=Released old@" DC_ANNOTATION_KEPT \
     "=HasSnapshots "                                                              \
@@ -111,6 +112,11 @@ static void a_pv_is_freed_only_after_a_complete_list_without_its_snapshots(void 
         {"c=" CONTENT("h") " c.kind=VolumeSnapshotContent", ""},
         {"lacks_crd=true", ""},
         {INDEPENDENT, FREES},
+        {INDEPENDENT "class@" DC_ANNOTATION_EXACT_RESTORES "=read-only",
+         "list:VolumeSnapshotContent"},
+        {INDEPENDENT "v.kind=PersistentVolume v.metadata.namespace=null v@" DC_PREFIX
+                     "view-of=old",
+         ""},
         {"old.status.phase=Bound", ""},
         {"old.spec." POLICY "Delete", ""},
         {"old" DELETING, ""},
