@@ -25,6 +25,7 @@
 #include "runtime/cdi_names.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/restored_claim.h"
+#include "runtime/storage/snapshot_trust.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/source_spec.h"
 
@@ -162,13 +163,20 @@ static json_t *make_content_annotation(const struct dc_observation *s)
 static json_t *make_missing_annotations(const struct dc_observation *s)
 {
     dc_autojson json_t *lineage = dc_backup_make_lineage(s->claim, s->temporary_pvc);
-    const char *present = dc_json_annotation(s->claim, DC_ANNOTATION_LINEAGE);
+    const char *loss = dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_NOT_PRESERVED);
+    const char *const wanted[][2] = {
+        {DC_ANNOTATION_LINEAGE, json_string_value(lineage)},
+        {DC_ANNOTATION_NOT_PRESERVED, loss ? loss : s->observed.volume.not_preserved}};
     json_t *annotations = make_content_annotation(s);
 
-    if (!lineage || (present && strcmp(present, json_string_value(lineage)) == 0))
-        return annotations;
-    annotations = annotations ? annotations : json_object();
-    (void)json_object_set(annotations, DC_ANNOTATION_LINEAGE, lineage);
+    for (size_t i = 0; i < DC_LEN(wanted); i++) {
+        const char *key = wanted[i][0], *value = wanted[i][1];
+
+        if (!value || strcmp(dc_text(dc_json_annotation(s->claim, key)), value) == 0)
+            continue;
+        annotations = annotations ? annotations : json_object();
+        (void)dc_json_put(annotations, key, json_string(value));
+    }
     return annotations;
 }
 

@@ -17,6 +17,7 @@
 #include "cli/populate/verify_content.h"
 #include "kube/object.h"
 #include "kube/patch.h"
+#include "runtime/storage/snapshot_trust.h"
 
 /*
  * How long to ignore the previous failure after a retry. Older controllers do not set
@@ -128,6 +129,10 @@ static enum cli_progress check_content(struct cli_population *p, const json_t *c
         return CLI_WAITS;
     const enum cli_progress progress =
         cli_verify_content(s, claim, p->pvc.source_kind, p->spec, p->was_bound, err);
+    const char *loss = dc_json_annotation(claim, DC_ANNOTATION_NOT_PRESERVED);
+
+    if (progress == CLI_DONE && loss)
+        cli_notify(s, "check the files, because %s", loss);
     if (progress != CLI_DONE || !p->was_bound)
         return progress;
     if (p->pvc.source_kind == DC_KUBE_IMPORT && cli_verify_version(s, claim, p->spec, err) != 0)

@@ -77,6 +77,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                                       struct dc_buf *text)
 {
     const json_t *export;
+    const char *left_out = NULL;
     size_t i, stored = 0;
 
     json_array_foreach (exports, i, export) {
@@ -86,6 +87,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         if (!is_export_of(export, schedule))
             continue;
         if (entry && json_array_size(json_object_get(entry, "missingVolumes")) == 0) {
+            left_out = left_out ? left_out : dc_json_str(entry, "leftOut");
             stored++;
             continue;
         }
@@ -110,6 +112,8 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                               ? "backup %s is stored"
                               : "snapshot %s is ready; no VolumeExport stores it in a bucket",
                           name);
+    if (left_out)
+        (void)dc_buf_addf(text, ". Left out of %s", left_out);
     return all;
 }
 

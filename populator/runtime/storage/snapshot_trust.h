@@ -7,7 +7,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/drivers.h"
 
-/* On a PV that a Clone has populated inexactly: the text of dc_describe_snapshot_loss(). */
+/* On the PV and PVC of an inexact clone: the text of dc_describe_snapshot_loss(). */
 #define DC_ANNOTATION_NOT_PRESERVED DC_PREFIX "not-preserved"
 
 enum dc_snapshot_trust {

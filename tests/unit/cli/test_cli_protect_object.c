@@ -137,6 +137,8 @@ static void progress_of_a_backup(void **state)
         {"", READY ",'excludedVolumes':[{'name':'a'}]",
          "'snapshots':[{'name':'s','missingVolumes':['a']}]", CLI_FAILED, "lacks PVC a"},
         {"", NULL, "'snapshots':[{'name':'s'}]", CLI_DONE, "backup s is stored"},
+        {"", NULL, "'snapshots':[{'name':'s','leftOut':'a: owners'}]", CLI_DONE,
+         "is stored. Left out of a: owners"},
     };
 
     (void)state;
