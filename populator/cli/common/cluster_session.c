@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/text/text.h"
 #include "cli/common/missing_kind.h"
 #include "cli/common/text_output.h"
 #include "kube/object.h"
@@ -192,6 +193,19 @@ static void reword_denial(struct cli_api_call *q)
                    user, verb, resource, ref->ns);
 }
 
+/* Drop the API server's long preamble, which would push a policy's remedy out of the message. */
+static void reword_policy_rejection(struct cli_api_call *q)
+{
+    static const char preamble_end[] = "' denied request: ";
+    /* Not our text: the API server has no field for a policy's own message. */
+    const char *policy =
+        strstr(dc_json_text_or_empty(q->body, "message"), "ValidatingAdmissionPolicy 'decant-");
+    const char *end = policy ? strstr(policy, preamble_end) : NULL;
+
+    if (end && q->answer != DC_KUBE_DONE)
+        (void)dc_escape_unprintable(end + strlen(preamble_end), q->err.msg, sizeof q->err.msg);
+}
+
 void cli_send_requests(struct cli_session *s, struct cli_api_call *q, size_t n)
 {
     dc_autofree struct dc_kube_call **calls = calloc(n, sizeof *calls);
@@ -214,6 +228,7 @@ void cli_send_requests(struct cli_session *s, struct cli_api_call *q, size_t n)
         cli_explain_missing_kind(s, &q[i]);
         reword_api_error(&q[i]);
         reword_denial(&q[i]);
+        reword_policy_rejection(&q[i]);
     }
 }
 

@@ -385,7 +385,8 @@ static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_
                       state->data ? state->data : "");
     } else if (dc_json_text_is(ready, "reason", "NoGateway")) {
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));
-    } else if (dc_json_text_or_empty(ready, "message")[0]) {
+    } else if (dc_json_text_or_empty(ready, "message")[0] &&
+               !dc_json_text_is(ready, "reason", "Provisioning")) {
         dc_buf_reset(state);
         cli_describe_condition(ready, state);
     }

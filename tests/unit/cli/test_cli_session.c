@@ -145,6 +145,23 @@ static void role_is_checked_without_access_reviews(void **state)
     end(&s, server);
 }
 
+static void policy_rejection_has_no_preamble(void **state)
+{
+    static const struct t_reply script[] = {
+        {.status = 422,
+         BODY("{\"kind\":\"Status\",\"message\":\"x is forbidden: ValidatingAdmissionPolicy "
+              "'decant-a' with binding 'decant-a' denied request: use another class\"}")}};
+    struct cli_api_call q = {.request = get};
+    struct cli_session s;
+
+    (void)state;
+    struct t_server *server = begin(&s, script, DC_LEN(script));
+    cli_send_requests(&s, &q, 1);
+    assert_string_equal(q.err.msg, "use another class");
+    cli_api_call_done(&q);
+    end(&s, server);
+}
+
 static void transfer_has_bar_rate_and_eta(void **state)
 {
     dc_autobuf struct dc_buf line = DC_BUF(4096);
@@ -202,6 +219,7 @@ int main(void)
         cmocka_unit_test(interrupted),
         cmocka_unit_test(role_is_checked_without_access_reviews),
         cmocka_unit_test(transfer_has_bar_rate_and_eta),
+        cmocka_unit_test(policy_rejection_has_no_preamble),
         cmocka_unit_test(exits),
     };
 
