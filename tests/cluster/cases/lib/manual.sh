@@ -36,7 +36,7 @@ run_tutorial_kubectl()
 # only the edit role, except for the one that installs Decant.
 follow()
 {
-    local commands config=$CLUSTER_DIR/$NS.kubeconfig
+    local commands binding="" status=0 config=$CLUSTER_DIR/$NS.kubeconfig
     commands=$(printed_blocks "$1" sh "$2") || return
     # Unlike the demo's gateway, that of a test cluster without pods has a self-signed certificate.
     [[ ! -e $CLUSTER_DIR/gateway/tls.crt ]] ||
@@ -47,6 +47,8 @@ follow()
     fi
     if [[ $1 == tutorials/* && $1 != tutorials/kind.md ]]; then
         create_editor
+        binding=$NS-port-forward
+        kubectl create rolebinding "$binding" -n decant-system --role=decant-port-forward --serviceaccount="$EDITOR_ACCOUNT" >/dev/null
         commands="ADMIN_KUBECONFIG=${config@Q} EDITOR_ACCOUNT=$EDITOR_ACCOUNT
             $(declare -f run_tutorial_kubectl)
             kubectl() { run_tutorial_kubectl \"\$@\"; }
@@ -54,7 +56,9 @@ follow()
         config=$EDITOR_KUBECONFIG
     fi
     env -C "${FOLLOW_IN:-$REPO}" KUBECONFIG="$config" DEMO="$CLUSTER_DIR" PATH="$REPO/build/bin:$PATH" \
-        timeout 900 bash -euxo pipefail -c "$commands"
+        timeout 900 bash -euxo pipefail -c "$commands" || status=$?
+    [[ ! $binding ]] || kubectl delete rolebinding "$binding" -n decant-system >/dev/null
+    return "$status"
 }
 
 # validate_manifests FILE...: the API server accepts every manifest in these Markdown files, and there is at least one.
