@@ -38,7 +38,8 @@ int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, str
             err->kind = DC_PRECONDITION;
         return -1;
     }
-    if (*ret_found && strcmp(ret->source, f->request.source_name) != 0) {
+    if (*ret_found && strcmp(ret->source, f->request.source_name) != 0 &&
+        strcmp(ret->resource, f->request.resource_name) != 0) {
         journal_done(ret);
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the journal %s is of another source; remove it to start over, or name "
@@ -47,20 +48,6 @@ int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, str
     }
     f->checkpoint.saved = *ret_found;
     return 0;
-}
-
-/*
- * Returns true for an nginx ETag, "MTIME-SIZE" in hexadecimal, which says no more than the date
- * and size do.
- */
-static bool is_etag_of_nginx(const struct dc_version *v)
-{
-    const size_t date_digits = 8;
-    char size[24];
-
-    (void)snprintf(size, sizeof size, "-%" PRIx64 "\"", v->bytes);
-    return strspn(v->etag + 1, "0123456789abcdef") == date_digits &&
-           strcmp(v->etag + 1 + date_digits, size) == 0;
 }
 
 static bool same_version(const struct dc_fill *f, const struct journal *j)
@@ -76,7 +63,7 @@ static bool same_version(const struct dc_fill *f, const struct journal *j)
         dc_version_parse(j->validators[0] ? j->validators : j->validator, j->served);
     const struct dc_version seen = dc_version_parse(f->source.validators, info->served_bytes);
     /* Versions up to 0.3.0 recorded only the date, so a changed ETag would go unnoticed. */
-    if (!known.etag[0] && seen.etag[0] && !is_etag_of_nginx(&seen) && !f->request.checksum[0])
+    if (!known.etag[0] && dc_version_needs_etag(&seen) && !f->request.checksum[0])
         return false;
     return dc_version_compare(&known, &seen) == DC_VERSION_SAME;
 }
@@ -416,6 +403,7 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
     if (!f->out.target.device) /* Trailing holes count as durable without extending the file. */
         j.length = DC_MIN(find_length(&f->out.target), written_end(&f->checkpoint.written));
     memcpy(j.source, f->request.source_name, sizeof j.source);
+    memcpy(j.resource, f->request.resource_name, sizeof j.resource);
     memcpy(j.target, f->checkpoint.target, sizeof j.target);
     /* After a mirror switch, omit the validator so that the next run starts over. */
     if (!source_has_switched_mirror(get_reading_fill(f)))

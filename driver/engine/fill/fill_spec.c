@@ -9,8 +9,10 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
+#include "files/file_options.h"
 #include "format/image_format.h"
 #include "location/source_kinds.h"
+#include "net/signed_url.h"
 
 static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
 {
@@ -83,8 +85,6 @@ static int parse_checksum(const char *checksum, struct fill_request *a, struct d
 static int copy_request(const struct dc_fill_spec *spec, struct fill_request *a,
                         struct dc_err *err)
 {
-    const char *url = spec->source.url ? spec->source.url : "", *disk = spec->source.disk;
-
     a->spec = *spec;
     a->verifies_files = spec->verify && spec->target == DC_TARGET_DIRECTORY;
     a->spec.verify = spec->verify && !a->verifies_files;
@@ -92,13 +92,33 @@ static int copy_request(const struct dc_fill_spec *spec, struct fill_request *a,
     (void)snprintf(a->id, sizeof a->id, "%s", spec->id ? spec->id : "-");
     /* Stored in normalized form in `a->checksum` and `a->algorithm`. */
     a->spec.checksum = NULL;
-    if (dc_fields_deep_copy(dc_fill_fields, &a->spec, &a->packed, err) != 0)
-        return -1;
+    return dc_fields_deep_copy(dc_fill_fields, &a->spec, &a->packed, err);
+}
+
+/* Treats a `url` of NULL as a failed allocation. */
+static int hash_source_name(const char *url, const char *disk, char ret[DC_SHA256_HEX],
+                            struct dc_err *err)
+{
     dc_autofree char *name =
-        dc_asprintf("%s%s%s", url, disk && disk[0] ? "\n" : "", disk ? disk : "");
-    if (!name)
-        return dc_fail(err, DC_NO_MEMORY, 0, "fill");
-    return dc_sha256_hex(name, strlen(name), a->source_name, err);
+        url ? dc_asprintf("%s%s%s", url, disk && disk[0] ? "\n" : "", disk ? disk : "") : NULL;
+
+    return name ? dc_sha256_hex(name, strlen(name), ret, err)
+                : dc_fail(err, DC_NO_MEMORY, 0, "fill");
+}
+
+/* With a checksum, the whole query may change, since a different file would be detected. */
+static int set_source_names(struct fill_request *a, struct dc_err *err)
+{
+    const struct dc_source_spec *source = &a->spec.source;
+    const char *url = source->url ? source->url : "";
+    dc_autofree char *resource =
+        !dc_files_is_single(url) ? strdup(url)
+        : a->checksum[0] ? dc_asprintf("%.*s %s", (int)strcspn(url, "?"), url, a->checksum)
+                         : dc_url_remove_signature(url);
+
+    if (hash_source_name(url, source->disk, a->source_name, err) != 0)
+        return -1;
+    return hash_source_name(resource, source->disk, a->resource_name, err);
 }
 
 int fill_request_make(const struct dc_fill_spec *spec, struct fill_request *ret,
@@ -108,7 +128,8 @@ int fill_request_make(const struct dc_fill_spec *spec, struct fill_request *ret,
 
     if (target_check(spec, err) != 0 || source_check(spec, err) != 0)
         return -1;
-    if (copy_request(spec, &a, err) != 0 || parse_checksum(spec->checksum, &a, err) != 0) {
+    if (copy_request(spec, &a, err) != 0 || parse_checksum(spec->checksum, &a, err) != 0 ||
+        set_source_names(&a, err) != 0) {
         fill_request_done(&a);
         return -1;
     }

@@ -19,6 +19,8 @@ struct fill_request {
     char checksum[DC_DIGEST_TEXT];   /* Expected checksum in lower case, or "". */
     char algorithm[16];              /* Digest algorithm, or "" for none. */
     char source_name[DC_SHA256_HEX]; /* Hash that identifies the source in the journal. */
+    /* Like `source_name`, but stays the same when a signed URL is renewed. */
+    char resource_name[DC_SHA256_HEX];
     /* Replaces `spec.verify` for a directory target, whose sink reads the files back itself. */
     bool verifies_files;
 };

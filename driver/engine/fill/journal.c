@@ -27,7 +27,7 @@ static json_t *journal_to_json(const struct journal *j)
     char samples[SAMPLES_TEXT];
 
     samples_print(&j->samples, samples);
-    return json_pack("{ss ss ss ss sI sI ss* ss* ss* sI ss* ss* sI ss sI ss*}", "source",
+    return json_pack("{ss ss ss ss sI sI ss* ss* ss* sI ss* ss* sI ss sI ss* ss*}", "source",
                      j->source, "target", j->target, "validator", j->validator, "format",
                      j->format, "served", (json_int_t)j->served, "volume",
                      (json_int_t)(j->bits ? 0 : j->volume), "sum", j->sum[0] ? j->sum : NULL,
@@ -35,7 +35,8 @@ static json_t *journal_to_json(const struct journal *j)
                      "digestAt", (json_int_t)j->digest_at, "digestState", j->digest_state,
                      "bits", j->bits, "bitsVolume", (json_int_t)(j->bits ? j->volume : 0),
                      "samples", samples, "length", (json_int_t)j->length, "validators",
-                     j->validators[0] ? j->validators : NULL);
+                     j->validators[0] ? j->validators : NULL, "resource",
+                     j->resource[0] ? j->resource : NULL);
 }
 
 char *journal_print(const struct journal *j, struct dc_err *err)
@@ -90,6 +91,7 @@ static bool parse_durable_ranges(const json_t *root, struct journal *j)
 static bool journal_from_json(const json_t *root, struct journal *j)
 {
     return parse_text_field(root, "source", j->source, sizeof j->source) &&
+           parse_text_field(root, "resource", j->resource, sizeof j->resource) &&
            parse_text_field(root, "target", j->target, sizeof j->target) &&
            parse_text_field(root, "validator", j->validator, sizeof j->validator) &&
            parse_text_field(root, "validators", j->validators, sizeof j->validators) &&

@@ -19,6 +19,7 @@
 
 struct journal {
     char source[DC_SHA256_HEX];       /* Hash of the URL or path. */
+    char resource[DC_SHA256_HEX];     /* The same without a signature. "" in older journals. */
     char target[256];                 /* Identity of the target, independent of its path. */
     char validator[256];              /* Version of the source. */
     char validators[DC_VERSION_TEXT]; /* The source's ETag and date. "" in older journals. */

@@ -99,6 +99,7 @@ enum fill_state fill_open_target(struct dc_fill *f)
         return fill_should_retry_target(f) ? FILL_OPEN_TARGET : FILL_ABORT;
     if (fill_sink_open(f) != 0)
         return FILL_ABORT;
+    f->source.readers[0].pipe.source->resumed_bytes = f->checkpoint.resumed;
     sharing_wake(f);
     f->out.synced_ns = dc_clock_ns();
     if (f->ranges.order == READ_IMAGE_TABLES)

@@ -14,15 +14,11 @@
 #include "fill/state.h"
 #include "fill/steps.h"
 #include "fill/vmdk_archive.h"
+#include "source/http/recovery.h"
 
-/*
- * Returns true if the error may come from combining responses of different file versions, which
- * can happen even with equal headers.
- */
 static bool may_be_mixed(const struct dc_fill *f)
 {
-    return f->source.range_outcome == DC_RANGES_JOINED &&
-           (f->err.kind == DC_CORRUPT || f->err.kind == DC_CHANGED);
+    return dc_download_may_be_mixed(f->source.range_outcome, f->source.validators, &f->err);
 }
 
 static bool needs_plain_get(const struct dc_fill *f)

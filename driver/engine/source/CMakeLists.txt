@@ -4,8 +4,9 @@ decant_room(source
         nbd_requests.c nbd_socket.c oci_archive.c push_source.c receive_buffer.c registry.c
         registry_layer.c sibling_file.c source.c stream.c vmdk_extents.c
         http/bucket_object.c http/connection_tuner.c http/fetch.c http/file_version.c
-        http/head_cache.c http/http.c http/parallel_ranges.c http/prefix_hash.c
-        http/range_test.c http/reorder_window.c http/request.c http/response.c
+        http/head_cache.c http/http.c http/http_source.c http/overlap.c
+        http/parallel_ranges.c http/prefix_hash.c
+        http/range_test.c http/recovery.c http/reorder_window.c http/request.c http/response.c
         http/stall_detection.c http/standby_response.c
     LINK PkgConfig::LIBNBD decant_location decant_store decant_chain decant_format decant_filter)
 target_include_directories(decant_source SYSTEM PRIVATE ${XXHASH_INCLUDE_DIRS})

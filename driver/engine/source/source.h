@@ -81,10 +81,11 @@ struct dc_source {
     size_t head_cache_bytes; /* Set by the caller: size limit for source/http/head_cache.h. */
     /* Set by the caller once it has read the image's tables and will rarely seek back. */
     bool reads_forward;
+    uint64_t resumed_bytes; /* Set by the caller: how much an earlier run has written. */
+    /* Set by the caller while another source has the use of `options.parallel_ranges`. */
+    bool stays_on_one_connection;
     /* `info.validator` is one mirror's ETag, which other mirrors may not share. */
     bool has_mirror_etag;
-    /* A response was rejected only because its ETag or date differed. */
-    bool validator_differs;
     /*
      * The download continued under another validator, so `info.validator` does not cover all
      * the data.
@@ -139,7 +140,7 @@ struct dc_source_options {
     uint32_t stall_timeout_s;  /* Used unless the source spec sets a timeout. */
     enum dc_range_policy ranges;
     enum dc_range_outcome *outcome; /* Optional output. Must outlive the source. */
-    uint32_t standby_ms;            /* How often the paused standby response is replaced. */
+    uint32_t standby_ms;            /* Minimum time between two standby requests. */
     /*
      * For encrypted sources: "ALG" or "ALG:HEX" checksum of the encrypted file or index, which
      * later stages never see. Copied. May be NULL.
@@ -159,6 +160,8 @@ struct dc_source_options {
      * means the whole file.
      */
     uint64_t window_at, window_bytes;
+    /* The URL pins the content, which the caller verifies. Ranges then need no validator. */
+    bool is_immutable;
     bool plain_get; /* Never send a Range header. Requires `accepts_whole_file`. */
     /* Do not retry 401 and 403 as if they meant "too many connections". */
     bool denial_is_final;

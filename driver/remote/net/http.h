@@ -103,7 +103,8 @@ struct dc_http_head {
     bool used_cached_redirect; /* The request went straight to a cached redirect target. */
     const char *etag; /* Verbatim, with quotes and W/, or NULL. Valid only during head(). */
     const char *last_modified;
-    int64_t date_s; /* The Date header as Unix time. Not positive if missing. */
+    bool is_from_nginx; /* The Server header specifies nginx or OpenResty. */
+    int64_t date_s;     /* The Date header as Unix time. Not positive if missing. */
     /* Last-Modified is old enough, compared with Date, to identify a single version. */
     bool last_modified_is_strong;
     const char *content_encoding; /* NULL if absent or "identity". Possibly truncated. */
@@ -164,6 +165,11 @@ struct dc_http_spec {
      * redirects.
      */
     const char *const *plain_headers;
+    /*
+     * Send `plain_headers` only once a redirect has left the origin. If Hugging Face sees a Range
+     * header, it signs a link that is valid for no other range.
+     */
+    bool plain_headers_after_redirect;
     const void *body; /* Copied. May be NULL. */
     size_t body_len;
     /*
@@ -205,7 +211,7 @@ struct dc_http_spec {
     unsigned max_redirects; /* If 0, a redirect is returned as an ordinary response. */
     /*
      * Cache where this URL redirects to, and go there directly next time. See
-     * dc_http_forget_redirect().
+     * dc_http_forget_redirect(). Also returns the cookies that redirects have set.
      */
     bool keep_mirror;
     /*

@@ -231,6 +231,8 @@ static void parse_header(struct http_head *h, const char *name, const char *valu
             (void)snprintf(h->content_encoding, sizeof h->content_encoding, "%s", value);
             h->parsed.content_encoding = h->content_encoding;
         }
+    } else if (strcasecmp(name, "server") == 0) {
+        h->parsed.is_from_nginx = strcasestr(value, "nginx") || strcasestr(value, "openresty");
     } else if (strcasecmp(name, "retry-after") == 0) {
         h->parsed.retry_after_s = retry_after(value);
     } else {

@@ -261,7 +261,8 @@ static int set_headers(struct dc_http_req *req, const struct dc_http_spec *spec,
         return -1;
     for (size_t i = 0; spec->plain_headers && spec->plain_headers[i]; i++) {
         if (headers_add(&req->plain_headers, spec->plain_headers[i], err) != 0 ||
-            headers_add(&req->all_headers, spec->plain_headers[i], err) != 0)
+            (!spec->plain_headers_after_redirect &&
+             headers_add(&req->all_headers, spec->plain_headers[i], err) != 0))
             return -1;
     }
     for (size_t i = 0; spec->headers && spec->headers[i]; i++) {

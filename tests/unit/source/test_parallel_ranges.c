@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "lib/http_server.h"
+#include "source/http/http_source.h"
 #include "source/http/parallel_ranges.h"
 #include "unit/source/source_fixture.h"
 
@@ -301,6 +302,7 @@ static void the_standby_is_replaced_in_time(void **state)
     begin(&s, script, DC_LEN(script));
     s.t.options.buffer_bytes = 0; /* the rest of the file must not fit */
     s.t.options.standby_ms = 20;
+    s.t.spec.url = t_server_url(s.server, "/x?token=1");
     pull_until_in_parts(&s);
     for (int i = 0; i < 6000 && t_server_requests(s.server) <= GOOD; i++)
         assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
@@ -308,6 +310,47 @@ static void the_standby_is_replaced_in_time(void **state)
     t_pull_all(&s.t, DC_OK);
     assert_memory_equal(s.t.out, body, BYTES);
     end(&s);
+}
+
+/* A reverse proxy downloads the rest of the file for each standby request. */
+static void the_standby_is_replaced_only_before_an_expiry(void **state)
+{
+#define AT_1700000000 "Date: Tue, 14 Nov 2023 22:13:20 GMT\r\n"
+#define PROXY         "Server: nginx/1.22.1\r\n" AT_1700000000
+    static const struct {
+        const char *path, *headers;
+        bool is_kept, is_scheduled;
+    } rows[] = {
+        {"/x", AT_1700000000, true, false},
+        {"/x", PROXY, false, false},
+        {"/x?token=1", PROXY, true, false},
+        {"/x?Expires=1700003600", AT_1700000000, true, true},
+        {"/x?Expires=1700003600", PROXY, false, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const struct t_reply script[] = {{STALLS, .headers = rows[i].headers}, {WHOLE}};
+        struct scene s;
+
+        begin(&s, script, DC_LEN(script));
+        s.t.options.buffer_bytes = 0; /* the rest of the file must not fit */
+        s.t.options.standby_ms = 0;
+        s.t.spec.url = t_server_url(s.server, rows[i].path);
+        pull_until_in_parts(&s);
+        struct http_standby *standby = &((struct source_http *)s.t.src)->standby;
+        assert_int_equal(standby->current.req != NULL, rows[i].is_kept);
+        assert_int_equal(standby->timer.armed, rows[i].is_scheduled);
+        assert_int_equal(count_later_streams(&s), 0);
+        if (rows[i].is_scheduled) /* Skip the hour. */
+            dc_loop_timer_arm(s.t.loop, &standby->timer, 0);
+        for (int k = 0; k < 6000 && count_later_streams(&s) < rows[i].is_scheduled; k++)
+            assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
+        t_pull_all(&s.t, DC_OK);
+        assert_memory_equal(s.t.out, body, BYTES);
+        assert_int_equal(count_later_streams(&s), rows[i].is_scheduled);
+        end(&s);
+    }
 }
 
 /* A cache without the file accepts the range, and then downloads all that comes before it. */
@@ -338,6 +381,7 @@ int main(void)
         cmocka_unit_test(parts_take_only_memory_that_is_free),
         cmocka_unit_test(a_seek_or_the_end_drops_all_parts),
         cmocka_unit_test(the_standby_is_replaced_in_time),
+        cmocka_unit_test(the_standby_is_replaced_only_before_an_expiry),
         cmocka_unit_test(no_part_precedes_the_range_test),
         cmocka_unit_test(a_share_of_one_is_one_stream),
     };

@@ -123,6 +123,13 @@ bool connection_tuner_wants_more(const struct connection_tuner *w)
     return w->pause_ms == 0 && w->stream_rate >= STREAM_SLOW && w->stream_rate < STREAM_FAST;
 }
 
+bool connection_tuner_measures_slowly(const struct connection_tuner *w)
+{
+    return w->connections == 1 && w->pause_ms == 0 && w->check.ms >= CHECK_RELIABLE_MS &&
+           w->check.bytes < CHECK_BYTES && !is_blocked(&w->check) &&
+           get_rate(&w->check) >= STREAM_SLOW;
+}
+
 /*
  * Measures the single stream, lengthening the interval until two consecutive rates agree. Short
  * samples are unreliable because of TCP slow start, the burst after a pause, and servers that

@@ -61,6 +61,8 @@ void connection_tuner_update(struct connection_tuner *w, const struct throughput
  * worthwhile.
  */
 bool connection_tuner_wants_more(const struct connection_tuner *w);
+/* Returns true if the stream is so slow that the first trial is still seconds away. */
+bool connection_tuner_measures_slowly(const struct connection_tuner *w);
 /*
  * Halves the connection count after a rejected request, which may mean "too many connections".
  */

@@ -14,6 +14,7 @@
 #include "source/http/bucket_object.h"
 #include "source/http/http_source.h"
 #include "source/http/parallel_ranges.h"
+#include "source/http/recovery.h"
 #include "source/http/response.h"
 
 /* --- Download state --- */
@@ -21,15 +22,10 @@
 enum {
     /* Cap on the failure count, and thus the backoff, while other connections make progress. */
     BUSY_SERVER_TRIES = 3,
-    FIRST_MIRRORS = 3, /* Mirrors to try before reporting a file as missing. */
-    /* Retries of a range request before resuming the paused standby response. */
-    STANDBY_TRIES = 2,
     /* How long to prefer the standby response after a rejected range request. */
     REFUSED_S = 15,
-    /* How long a seek waits for the range test, plus a few round trips. */
-    RANGE_TEST_MS = 2000,
     /* A probe waits longer for the range test, which warms a caching proxy for the fill. */
-    PROBE_TEST_MS = 20000,
+    PROBE_TEST_S = 20,
     /*
      * Stall timeout for reading image tables while the first response is still available as a
      * fallback.
@@ -41,26 +37,6 @@ enum {
 #define READ_THROUGH (128 * DC_KIB)
 /* Smaller files skip the range test, since a caching proxy fetches them quickly. */
 #define RANGE_TEST_MIN_BYTES (16 * DC_MIB)
-
-uint64_t source_http_range_end(const struct source_http *s)
-{
-    return s->total > 0 ? DC_MIN(s->to, s->total) : s->to;
-}
-
-bool source_http_received_all(const struct source_http *s)
-{
-    return s->state == HTTP_ENDED || s->got == s->to;
-}
-
-void source_http_wake(struct source_http *s)
-{
-    bool over = s->state == HTTP_FAILED || source_http_received_all(s);
-
-    if (s->wanted == 0 || (!over && !receive_buffer_ready(&s->buffer, s->wanted)))
-        return;
-    s->wanted = 0;
-    s->waker.wake(s->waker.arg);
-}
 
 bool source_http_can_rewind(const struct source_http *s)
 {
@@ -85,11 +61,11 @@ static bool has_existed(const struct source_http *s)
 static void http_fail(struct source_http *s, const struct dc_err *err)
 {
     /* A server that sends Retry-After would reject a plain GET too. */
-    if (s->ranged && s->retry_after_s == 0) {
+    if (s->ranged && s->response.retry_after_s == 0) {
         source_http_set_range_outcome(s, DC_RANGES_FAILED);
         s->src.failed_at_range = err->kind != DC_NOT_FOUND && dc_err_http_status(err) != 401;
     }
-    s->state = HTTP_FAILED;
+    source_http_enter(s, HTTP_FAILED);
     s->err = *err;
     if (dc_err_http_status(err) == 403 && has_existed(s) && !s->object &&
         !s->options.registry && !s->spec.spec.single_request) {
@@ -141,101 +117,141 @@ static void check_other_connections(struct source_http *s)
 
 static void schedule_retry(struct source_http *s, unsigned attempt, const struct dc_err *why)
 {
-    uint64_t ms = dc_retry_wait_ms(&s->options.backoff, attempt, s->retry_after_s);
+    uint64_t ms = dc_retry_wait_ms(&s->options.backoff, attempt, s->response.retry_after_s);
 
     dc_retry_describe("the source", ms, why, s->src.wait_reason, sizeof s->src.wait_reason);
     dc_loop_timer_arm(s->loop, &s->retry, ms);
-    s->state = HTTP_WAITING;
+    source_http_enter(s, HTTP_WAITING);
     s->tries++;
     s->src.retries++;
 }
 
-/*
- * Stops retrying the current request. Resumes the standby response if possible, or restarts
- * with a plain GET if the bytes received so far can be compared. Otherwise fails the source.
- */
-static void give_up_request(struct source_http *s, const struct dc_err *err)
+static void retry_immediately(struct source_http *s)
 {
-    if (source_http_fall_back(s))
-        return;
-    if (!s->ranged || !s->can_resume || s->from > 0 ||
-        s->src.on_etag_change != DC_ETAG_CHANGE_COMPARE ||
-        (err->kind == DC_CHANGED && dc_err_http_status(err) != 412)) {
-        http_fail(s, err);
-        return;
-    }
-    s->can_resume = false;
-    schedule_retry(s, 0, err);
+    struct dc_err err = {0};
+
+    if (source_http_fetch(s, &err) != 0)
+        http_fail(s, &err);
 }
 
 /*
- * Retries after a mirror lacked the file or this version, since the URL may lead to another
- * mirror.
+ * Returns true if the download may continue despite a changed validator, because a checksum or
+ * content comparison will detect a different file.
  */
-static void try_next_mirror(struct source_http *s, struct dc_err *err)
+static bool can_switch_mirror(const struct source_http *s)
 {
-    unsigned most = has_existed(s) ? s->options.max_tries
-                                   : DC_MIN(s->options.max_tries, FIRST_MIRRORS - 1u);
-
-    if (s->tries < most)
-        schedule_retry(s, 0, err);
-    else
-        give_up_request(s, err);
+    return s->src.has_info && s->can_resume && !s->src.switched_mirror &&
+           (s->src.on_etag_change == DC_ETAG_CHANGE_CONTINUE ||
+            (s->src.on_etag_change == DC_ETAG_CHANGE_COMPARE && s->from == 0));
 }
 
-/* Returns true if Retry-After is too long to wait for, and adds the retry time to `err`. */
-static bool is_retry_after_too_long(const struct source_http *s, struct dc_err *err)
+/* Returns how much finished work would be downloaded again without range requests. */
+static uint64_t count_repeated_bytes(const struct source_http *s)
+{
+    if (!source_http_reads_forward(s))
+        return s->src.resumed_bytes;
+    return http_standby_covers(s, s->got, s->got) ? s->got - s->standby.current.at : s->got;
+}
+
+static struct http_failure describe_failure(const struct source_http *s,
+                                            const struct dc_err *err, bool is_rejected)
+{
+    struct http_failure f = {
+        .kind = err->kind,
+        .status = dc_err_http_status(err),
+        .retry_after_s = s->response.retry_after_s,
+        .tries = s->tries,
+        .max_tries = s->options.max_tries,
+        .is_persistent = err->sys == DC_HTTP_PERSISTENT_ERROR,
+        .has_existed = has_existed(s),
+        .is_probe = s->options.head_bytes > 0,
+        .is_last_resort = s->options.ranges == DC_RANGES_TO_RESUME && !s->src.has_info,
+        .can_continue = s->can_resume || s->from == 0 || s->got == s->from,
+        .can_switch_mirror = can_switch_mirror(s),
+        .can_restart = s->ranged && s->can_resume && s->from == 0 &&
+                       s->src.on_etag_change == DC_ETAG_CHANGE_COMPARE,
+        .has_standby =
+            can_start_over(s) || http_standby_covers(s, s->got, source_http_range_end(s)),
+        .repeated_bytes = count_repeated_bytes(s)};
+
+    if (!is_rejected)
+        return f;
+    f.validator_differs = s->response.validator_differs;
+    f.has_challenge = s->auth.challenge != NULL;
+    f.link_is_stale = s->response.link_is_stale;
+    f.may_be_busy = err->kind == DC_DENIED && (s->others_received > 0 || s->src.has_info) &&
+                    !s->object && !s->options.denial_is_final;
+    /* Servers behind a load balancer may report different dates. */
+    f.may_have_mirrors =
+        s->response.redirected ||
+        (err->kind == DC_CHANGED && !s->src.has_info && !s->object && s->options.outcome);
+    return f;
+}
+
+/* Adds the reason why a temporary error is not retried. */
+static void explain_failure(const struct source_http *s, const struct http_failure *f,
+                            struct dc_err *err)
 {
     char at[DC_RFC3339_SIZE];
 
-    if (s->retry_after_s <= DC_RETRY_AFTER_MAX_S)
-        return false;
-    (void)dc_wrap(err, "the server wants to be asked again at %s, not before",
-                  source_http_format_time(s->retry_after_s * 1000ull, at));
-    return true;
-}
-
-static void http_retry(struct source_http *s, struct dc_err *err)
-{
-    /*
-     * Progress resets the count, because some servers and proxies cut off every response after
-     * a fixed size.
-     */
-    if (s->got > s->got_before)
-        s->tries = 0;
-    unsigned most =
-        err->sys == DC_HTTP_PERSISTENT_ERROR && !has_existed(s) ? 1 : s->options.max_tries;
-
-    /*
-     * This plain GET follows a full series of retries, so the server is probably down. Give up
-     * sooner.
-     */
-    if (s->options.ranges == DC_RANGES_TO_RESUME && !s->src.has_info && s->retry_after_s == 0)
-        most = DC_MIN(most, (unsigned)STANDBY_TRIES);
-
-    if ((s->tries >= STANDBY_TRIES || s->retry_after_s > 0 || err->kind == DC_TIMEOUT) &&
-        source_http_fall_back(s))
+    if (f->kind != DC_REMOTE && f->kind != DC_TIMEOUT && !f->may_be_busy)
         return;
-    if (is_retry_after_too_long(s, err)) {
-        http_fail(s, err);
-        return;
-    }
-    if (s->tries >= most || s->options.head_bytes > 0) {
-        if (s->tries > 0)
-            (void)dc_wrap(err, "gave up after %u tries", s->tries + 1);
-        give_up_request(s, err);
-        return;
-    }
-    if (s->got > s->from && s->from > 0 && !s->can_resume) {
+    if (f->retry_after_s > DC_RETRY_AFTER_MAX_S)
+        (void)dc_wrap(err, "the server wants to be asked again at %s, not before",
+                      source_http_format_time(f->retry_after_s * 1000ull, at));
+    else if (f->tries > 0)
+        (void)dc_wrap(err, "gave up after %u tries", f->tries + 1);
+    else if (!f->can_continue)
         (void)dc_wrap(err,
                       "the download broke at byte %" PRIu64
                       " and cannot be resumed, because the server "
                       "gives neither a strong ETag nor a Last-Modified well before its Date",
                       s->got);
+}
+
+/* Handles any error of the main request. `is_rejected` is set if its response caused `err`. */
+static void recover_download(struct source_http *s, struct dc_err *err, bool is_rejected)
+{
+    /* Progress resets the count, because some proxies cut off every response after a while. */
+    if (s->got > s->response.from)
+        s->tries = 0;
+    struct http_failure failure = describe_failure(s, err, is_rejected);
+
+    if (http_choose_recovery(&failure) == HTTP_RECOVERY_RENEW_CREDENTIALS)
+        failure.has_challenge = dc_blob_auth_renew(&s->auth);
+    switch (http_choose_recovery(&failure)) {
+    case HTTP_RECOVERY_FAIL:
+        explain_failure(s, &failure, err);
         http_fail(s, err);
-        return;
+        break;
+    case HTTP_RECOVERY_RETRY:
+        schedule_retry(s, s->tries, err);
+        break;
+    case HTTP_RECOVERY_NEXT_MIRROR:
+        schedule_retry(s, 0, err);
+        break;
+    case HTTP_RECOVERY_RENEW_CREDENTIALS:
+        source_http_enter(s, HTTP_REQUESTING); /* on_prepared() will send the request. */
+        break;
+    case HTTP_RECOVERY_NEW_LINK:
+        http_range_test_cancel(s); /* The new link may not allow other ranges. */
+        s->src.retries++;
+        retry_immediately(s); /* During a delay, another connection could cache its own link. */
+        break;
+    case HTTP_RECOVERY_SWITCH_MIRROR:
+        s->src.switched_mirror = true;
+        s->can_resume = s->src.on_etag_change == DC_ETAG_CHANGE_CONTINUE;
+        s->src.retries++;
+        retry_immediately(s);
+        break;
+    case HTTP_RECOVERY_STANDBY:
+        (void)source_http_fall_back(s);
+        break;
+    case HTTP_RECOVERY_PLAIN_GET:
+        s->can_resume = false;
+        schedule_retry(s, 0, err);
+        break;
     }
-    schedule_retry(s, s->tries, err);
 }
 
 /* --- Response callbacks --- */
@@ -243,7 +259,9 @@ static void http_retry(struct source_http *s, struct dc_err *err)
 /* Returns true if received bytes must be hashed for comparison after a restart. */
 static bool needs_prefix_hash(const struct source_http *s)
 {
-    return s->from == 0 && (!s->can_resume || s->src.on_etag_change != DC_ETAG_CHANGE_FAIL);
+    return s->from == 0 &&
+           (!s->can_resume || s->src.on_etag_change == DC_ETAG_CHANGE_UNDECIDED ||
+            s->src.on_etag_change == DC_ETAG_CHANGE_COMPARE);
 }
 
 /*
@@ -262,7 +280,8 @@ static bool must_restart(const struct source_http *s)
 static bool is_conditional_request(const struct source_http *s)
 {
     return s->ranged && !s->src.switched_mirror &&
-           (s->src.has_info ? s->can_resume : s->expected[0] == '"');
+           (s->src.has_info ? s->can_resume && !s->src.has_weak_version
+                            : s->expected[0] == '"');
 }
 
 /*
@@ -274,18 +293,6 @@ static bool differs_only_in_validator(const struct source_http *s,
 {
     return s->err.kind == DC_CHANGED && s->total > 0 &&
            http_response_get_version(head).bytes == s->total;
-}
-
-/*
- * Returns true if the download may continue despite a changed validator, because a checksum or
- * content comparison will detect a different file.
- */
-static bool can_switch_mirror(const struct source_http *s)
-{
-    return s->src.validator_differs && s->src.has_info && s->can_resume &&
-           !s->src.switched_mirror &&
-           (s->src.on_etag_change == DC_ETAG_CHANGE_CONTINUE ||
-            (s->src.on_etag_change == DC_ETAG_CHANGE_COMPARE && s->from == 0));
 }
 
 static const char *wanted_version(const struct source_http *s)
@@ -313,8 +320,10 @@ static void record_file_info(struct source_http *s, const struct dc_http_head *h
     s->src.has_info = true;
     s->src.has_mirror_etag = head->redirected && s->src.info.validator[0] == '"';
     s->src.has_weak_version = !http_has_strong_validator(head);
-    s->can_resume = !s->src.has_weak_version && s->options.ranges != DC_RANGES_NEVER;
-    s->src.info.seekable &= may_seek(s);
+    s->can_resume = (!s->src.has_weak_version || s->options.is_immutable) &&
+                    s->options.ranges != DC_RANGES_NEVER;
+    s->src.info.seekable = s->can_resume && head->accept_ranges && may_seek(s);
+    http_standby_inspect_server(s, head);
     http_response_get_content_id(head, s->object != NULL, s->src.version);
     s->total = DC_MAX(s->total, s->src.info.served_bytes);
 }
@@ -335,14 +344,11 @@ static bool on_head(void *arg, const struct dc_http_head *head)
                                           .validator = wanted_version(s)};
 
     dc_blob_auth_handle_headers(&s->auth, head);
-    s->retry_after_s = head->retry_after_s;
-    s->redirected = head->redirected;
-    /* A signed URL may be valid for only one range, one use or a short time. */
-    s->link_is_stale =
-        head->used_cached_redirect && head->status / 100 == 4 && head->status != 429;
-    if (http_response_check(head, &wish, &s->skip, &s->err) != 0) {
-        s->src.validator_differs = differs_only_in_validator(s, head);
-        s->switches_mirror = can_switch_mirror(s);
+    s->response.retry_after_s = head->retry_after_s;
+    s->response.redirected = head->redirected;
+    s->response.link_is_stale = http_is_stale_link(head);
+    if (http_response_check(head, &wish, &s->response.skip, &s->err) != 0) {
+        s->response.validator_differs = differs_only_in_validator(s, head);
         s->src.ignores_ranges =
             s->from > 0 && (s->err.kind == DC_UNSUPPORTED || s->err.kind == DC_BAD_INPUT);
         return s->object && source_object_record_error(s->object, head);
@@ -353,22 +359,30 @@ static bool on_head(void *arg, const struct dc_http_head *head)
         s->options.on_head(s->options.arg, head);
     if (!s->src.has_info)
         record_file_info(s, head, wish.validator);
+    /* A restart compares the content, and so accepts any version. */
+    const struct dc_version first = dc_version_parse(s->src.validators, 0),
+                            seen = http_response_get_version(head);
+    if (s->restarted && !s->src.has_weak_version &&
+        dc_version_compare(&first, &seen) != DC_VERSION_SAME)
+        s->src.switched_mirror = true;
     /* The first response had no length, so use Content-Range. */
     if (s->total == 0 && head->status != 200)
         s->total = head->range_total;
-    s->is_partial = head->status == 206;
-    s->response_end =
-        s->is_partial && head->range_last + 1 != s->total ? head->range_last + 1 : UINT64_MAX;
-    if (s->response_end == UINT64_MAX && source_http_reads_forward(s))
+    s->is_served_elsewhere = head->cross_origin;
+    s->response.is_partial = head->status == 206;
+    s->response.end = s->response.is_partial && head->range_last + 1 != s->total
+                          ? head->range_last + 1
+                          : UINT64_MAX;
+    if (s->response.end == UINT64_MAX && source_http_reads_forward(s))
         http_standby_close(s);
     if (s->ranged && s->got > 0)
         source_http_set_range_outcome(s, DC_RANGES_JOINED);
     const uint64_t waited_ms = dc_clock_ms() - s->requested_ms + 1;
     s->latency_ms = s->latency_ms > 0 ? DC_MIN(s->latency_ms, waited_ms) : waited_ms;
-    s->comparing = s->restarted && s->skip > 0;
-    if (s->comparing)
+    s->response.comparing = s->restarted && s->response.skip > 0;
+    if (s->response.comparing)
         source_prefix_restart(s->prefix);
-    s->state = HTTP_RECEIVING;
+    source_http_enter(s, HTTP_RECEIVING);
     return head->status != 416; /* The body of a 416 is not file data. */
 }
 
@@ -379,9 +393,9 @@ static bool on_head(void *arg, const struct dc_http_head *head)
 static bool compare_prefix(struct source_http *s, const void *data, size_t len)
 {
     source_prefix_compare(s->prefix, data, len);
-    if (len < s->skip)
+    if (len < s->response.skip)
         return true;
-    s->comparing = false;
+    s->response.comparing = false;
     if (source_prefix_same(s->prefix))
         return true;
     (void)dc_fail(&s->err, DC_CHANGED, 0,
@@ -400,8 +414,8 @@ size_t source_http_put(struct source_http *s, const char *data, size_t len)
     s->got += took;
     s->src.buffered = s->got - s->out;
     if (took < len)
-        s->rate.was_full = true;
-    if (s->rate.trickles == 0)
+        s->response.rate.was_full = true;
+    if (s->response.rate.trickles == 0)
         s->src.wait_reason[0] = '\0';
     return took;
 }
@@ -412,31 +426,32 @@ size_t source_http_put(struct source_http *s, const char *data, size_t len)
  */
 static bool pause_after_window(struct source_http *s, size_t used)
 {
-    s->skip = used;
+    s->response.skip = used;
     const bool is_kept = s->options.ranges == DC_RANGES_TESTED && http_standby_keep(s);
-    s->skip = 0;
+    s->response.skip = 0;
     if (is_kept)
-        s->state = HTTP_ENDED;
+        source_http_enter(s, HTTP_ENDED);
     return is_kept;
 }
 
 static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 {
     struct source_http *s = arg;
-    size_t skip = DC_MIN(s->skip, len);
+    size_t skip = DC_MIN(s->response.skip, len);
 
     if (s->err.kind != DC_OK)
         return source_object_read_error_body(s->object, data, len);
-    if (s->comparing && !compare_prefix(s, data, skip))
+    if (s->response.comparing && !compare_prefix(s, data, skip))
         return DC_HTTP_STOP;
-    if (!s->comparing)
+    if (!s->response.comparing)
         http_head_cache_add(&s->head_cache, s->src.reads_forward ? 0 : s->src.head_cache_bytes,
-                            s->got - s->skip, data, len);
+                            s->got - s->response.skip, data, len);
+    overlap_record(&s->stream_overlap, s->got - s->response.skip, data, len);
     size_t want = DC_MIN(len - skip, s->to - s->got);
     size_t took = source_http_put(s, (const char *)data + skip, want);
 
     /* After a pause, the whole chunk is delivered again, so skip the bytes already consumed. */
-    s->skip = took < want ? skip + took : s->skip - skip;
+    s->response.skip = took < want ? skip + took : s->response.skip - skip;
     source_http_wake(s);
     if (took < want)
         return DC_HTTP_FULL;
@@ -444,10 +459,10 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
      * Let a 206 that ends with the range finish, so that its connection can be reused. Pause or
      * abort any other response.
      */
-    const bool has_more = s->to < DC_MIN(s->response_end, s->total > 0 ? s->total : UINT64_MAX);
+    const bool has_more = s->to < DC_MIN(s->response.end, s->total > 0 ? s->total : UINT64_MAX);
     if (s->got == s->to && has_more && pause_after_window(s, skip + took))
         return DC_HTTP_FULL;
-    if (s->got == s->to && (has_more || skip + want < len || !s->is_partial))
+    if (s->got == s->to && (has_more || skip + want < len || !s->response.is_partial))
         return DC_HTTP_STOP;
     s->taken += len;
     return DC_HTTP_TAKEN;
@@ -458,98 +473,56 @@ static void http_finish(struct source_http *s)
 {
     uint64_t end = source_http_range_end(s);
     /* Truncation cannot be detected in a 200 response of unknown length. */
-    bool known = s->total > 0 || s->is_partial;
+    bool known = s->total > 0 || s->response.is_partial;
 
-    if (s->skip > 0 || (known && s->got < end && !s->options.only_head)) {
+    if (s->max_request_bytes > 0 && s->got == s->response.end && s->got < end) {
+        s->tries = 0;
+        retry_immediately(s);
+        return;
+    }
+    if (s->response.skip > 0 || (known && s->got < end && !s->options.only_head)) {
         struct dc_err err = {0};
 
         (void)dc_fail(&err, DC_REMOTE, 0, "%s ended after %" PRIu64 " of %" PRIu64 " bytes",
                       s->name, s->got, end);
-        http_retry(s, &err);
+        recover_download(s, &err, false);
         return;
     }
-    s->state = HTTP_ENDED;
+    source_http_enter(s, HTTP_ENDED);
     source_http_wake(s);
-}
-
-/* Clears the error and sends a new request immediately. */
-static void retry_immediately(struct source_http *s)
-{
-    struct dc_err err = {0};
-
-    dc_err_clear(&s->err);
-    if (source_http_fetch(s, &err) != 0)
-        http_fail(s, &err);
-}
-
-/*
- * Requests the original URL for a fresh redirect. There is no delay, during which another
- * connection could cache its own redirect target.
- */
-static void request_new_redirect(struct source_http *s)
-{
-    s->src.retries++;
-    retry_immediately(s);
-}
-
-/* Switches to the mirror that has just responded with a different validator. */
-static void switch_mirror(struct source_http *s)
-{
-    s->src.switched_mirror = true;
-    s->can_resume = s->src.on_etag_change == DC_ETAG_CHANGE_CONTINUE;
-    s->src.retries++;
-    retry_immediately(s);
 }
 
 static void on_done(void *arg, int status, const struct dc_err *err)
 {
     struct source_http *s = arg;
-    bool again = s->object && s->err.kind != DC_OK &&
-                 source_object_handle_error(s->object, s->name, &s->err);
-    struct dc_err why = s->err.kind != DC_OK ? s->err : *err;
+    const bool is_rejected = s->err.kind != DC_OK;
+    const bool again =
+        s->object && is_rejected && source_object_handle_error(s->object, s->name, &s->err);
+    struct dc_err why = is_rejected ? s->err : *err;
     /* Errors after the last required byte are ignored. */
-    bool complete =
-        s->state == HTTP_RECEIVING && s->skip == 0 && s->got == source_http_range_end(s);
+    bool complete = s->state == HTTP_RECEIVING && s->response.skip == 0 &&
+                    s->got == source_http_range_end(s);
 
     if (err->kind == DC_TIMEOUT && status == 0 && s->spec.spec.stall_timeout_s == 0 &&
         s->state == HTTP_REQUESTING && !s->src.has_info)
         s->header_timeouts = DC_MIN(s->header_timeouts + 1, (unsigned)MAX_HEADER_TIMEOUTS);
     s->req = NULL;
     s->src.wait_reason[0] = '\0';
+    dc_err_clear(&s->err);
     if (again) {
         retry_immediately(s);
         return;
     }
     dc_explain_pasted_key(s->spec.spec.user, s->spec.spec.password, &why);
-    if (s->src.validator_differs && source_http_fall_back(s))
-        return;
-    if (s->switches_mirror && can_switch_mirror(s)) {
-        switch_mirror(s);
-        return;
-    }
-    if (s->err.kind != DC_OK || err->kind == DC_TIMEOUT || s->got == s->got_before)
+    const bool accepts_mirror = s->response.validator_differs && can_switch_mirror(s);
+    if (!accepts_mirror &&
+        (is_rejected || err->kind == DC_TIMEOUT || s->got == s->response.from))
         dc_http_forget_redirect(s->http);
-
-    bool refused = s->redirected && s->err.kind != DC_OK;
     check_other_connections(s);
-    /* Some servers deny access when there are too many connections. */
-    bool busy = (s->others_received > 0 || s->src.has_info) && !s->object &&
-                !s->options.denial_is_final && s->err.kind == DC_DENIED;
-    dc_err_clear(&s->err);
     if (why.kind == DC_OK || complete)
         http_finish(s);
-    else if (dc_blob_auth_renew(&s->auth))
-        s->state = HTTP_REQUESTING; /* on_prepared() will send the request. */
-    else if (refused && s->link_is_stale)
-        request_new_redirect(s);
-    else if (why.kind == DC_REMOTE || why.kind == DC_TIMEOUT || busy)
-        http_retry(s, &why);
-    else if (refused ||
-             (why.kind == DC_CHANGED && !s->src.has_info && !s->object && s->options.outcome))
-        /* Servers behind a load balancer may report different dates. */
-        try_next_mirror(s, &why);
     else
-        give_up_request(s, &why);
+        recover_download(s, &why, is_rejected);
 }
 
 void source_http_on_rate_timer(struct dc_loop_timer *t)
@@ -571,10 +544,8 @@ static void on_prepared(void *arg, const struct dc_err *err)
     struct dc_err why = *err;
 
     s->token_request = NULL;
-    if (why.kind == DC_REMOTE || why.kind == DC_TIMEOUT)
-        http_retry(s, &why);
-    else if (why.kind != DC_OK || source_http_fetch(s, &why) != 0)
-        give_up_request(s, &why);
+    if (why.kind != DC_OK || source_http_fetch(s, &why) != 0)
+        recover_download(s, &why, false);
 }
 
 static void on_store_response(void *arg)
@@ -589,9 +560,8 @@ static void on_store_response(void *arg)
 /* Fetches the access token or the metadata needed before a bucket object can be requested. */
 static int prepare_object(struct source_http *s, struct dc_err *err)
 {
-    s->state = HTTP_REQUESTING;
-    s->retry_after_s = 0;
-    s->got_before = s->got;
+    source_http_enter(s, HTTP_REQUESTING);
+    s->response = (struct http_response_state){.from = s->got};
     if (!dc_bucket_needs_token(&s->object->bucket))
         return source_object_start_query(s->object, (struct dc_waker){on_store_response, s},
                                          err);
@@ -606,13 +576,8 @@ static struct dc_http_events get_stream_events(struct source_http *s)
 
 static void begin_response(struct source_http *s, enum http_state state)
 {
-    s->state = state;
-    s->is_partial = s->redirected = s->switches_mirror = s->comparing =
-        s->src.validator_differs = s->is_on_standby = false;
-    s->skip = 0;
-    s->retry_after_s = 0;
-    s->got_before = s->got;
-    s->rate = (struct http_rate_check){0};
+    source_http_enter(s, state);
+    s->response = (struct http_response_state){.from = s->got};
     s->src.wait_reason[0] = '\0';
     source_http_arm_rate_timer(s);
 }
@@ -624,10 +589,10 @@ static void resume_standby(struct source_http *s)
 
     begin_response(s, HTTP_RECEIVING);
     dc_err_clear(&s->err);
-    s->is_on_standby = true;
+    s->response.was_standby = true;
     s->req = paused.req;
-    s->skip = s->got - paused.at;
-    s->response_end = paused.end;
+    s->response.skip = s->got - paused.at;
+    s->response.end = paused.end;
     dc_http_set_events(s->req, &ev);
     dc_http_resume(s->req);
 }
@@ -645,7 +610,7 @@ bool source_http_fall_back(struct source_http *s)
     if (s->req)
         dc_http_cancel(s->req);
     s->refused_until_ms =
-        dc_clock_ms() + DC_MAX(s->retry_after_s, (uint32_t)REFUSED_S) * UINT64_C(1000);
+        dc_clock_ms() + DC_MAX(s->response.retry_after_s, (uint32_t)REFUSED_S) * UINT64_C(1000);
     resume_standby(s);
     return true;
 }
@@ -679,7 +644,7 @@ static bool replay_head(struct source_http *s)
     if (s->got >= end)
         return false;
     (void)source_http_put(s, s->head_cache.data + s->got, (size_t)(end - s->got));
-    s->state = s->got == source_http_range_end(s) ? HTTP_ENDED : HTTP_REPLAYING;
+    source_http_enter(s, s->got == source_http_range_end(s) ? HTTP_ENDED : HTTP_REPLAYING);
     return s->state == HTTP_ENDED || s->got < end;
 }
 
@@ -691,10 +656,11 @@ static bool wait_for_range_test(struct source_http *s)
     http_range_test_start(s);
     if (s->range_test.state != RANGE_TEST_RUNNING)
         return false;
-    s->state = HTTP_TESTING;
-    dc_loop_timer_arm(s->loop, &s->retry,
-                      (s->options.head_bytes > 0 ? PROBE_TEST_MS : RANGE_TEST_MS) +
-                          4 * s->latency_ms);
+    source_http_enter(s, HTTP_TESTING);
+    const uint64_t timeout_s = s->options.head_bytes > 0
+                                   ? PROBE_TEST_S
+                                   : http_choose_range_timeout_s(count_repeated_bytes(s));
+    dc_loop_timer_arm(s->loop, &s->retry, timeout_s * 1000 + 4 * s->latency_ms);
     return true;
 }
 
@@ -707,17 +673,22 @@ static int request_rest(struct source_http *s, struct dc_err *err)
                 (s->got > 0 || (s->to != UINT64_MAX && may_seek(s)));
     s->requested_ms = dc_clock_ms();
     begin_response(s, HTTP_REQUESTING);
-    const uint32_t timeout_s = can_start_over(s)
+    const uint32_t timeout_s = can_start_over(s) && s->src.resumed_bytes == 0
                                    ? TABLE_STALL_S + (uint32_t)(4 * s->latency_ms / 1000)
                                    : source_http_get_stall_timeout(s);
-    const struct http_wanted_range range = {s->ranged, is_conditional_request(s), s->got, s->to,
-                                            timeout_s};
+    struct http_wanted_range range = {.is_ranged = s->ranged,
+                                      .is_conditional = is_conditional_request(s),
+                                      .from = s->got,
+                                      .to = s->to,
+                                      .stall_timeout_s = timeout_s};
+    if (s->max_request_bytes > 0 && s->max_request_bytes < source_http_range_end(s) - s->got)
+        range.to = s->got + s->max_request_bytes;
     return source_http_start_request(s, &range, &ev, &s->req, err);
 }
 
 int source_http_fetch(struct source_http *s, struct dc_err *err)
 {
-    s->state = HTTP_REQUESTING;
+    source_http_enter(s, HTTP_REQUESTING);
     if (replay_head(s))
         return 0;
     if (prefers_standby(s)) {
@@ -757,17 +728,18 @@ void source_http_pause_stream(struct source_http *s)
 {
     if (!http_standby_keep(s))
         dc_http_cancel(dc_steal(s->req));
-    s->state = HTTP_IN_PARTS;
+    source_http_enter(s, HTTP_IN_PARTS);
+    http_standby_release_if_costly(s);
 }
 
 void source_http_resume_stream(struct source_http *s, struct dc_err *why,
                                uint32_t retry_after_s)
 {
     s->tries = 0;
-    s->retry_after_s = retry_after_s;
-    s->state = HTTP_WAITING;
+    s->response.retry_after_s = retry_after_s;
+    source_http_enter(s, HTTP_WAITING);
     if (why)
-        http_retry(s, why);
+        recover_download(s, why, false);
     else
         dc_loop_timer_arm(s->loop, &s->retry, 0);
 }

@@ -2,7 +2,7 @@
 /* source/http/file_version.c - compares versions of a file. */
 #include "source/http/file_version.h"
 
-#include <stdbool.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -21,6 +21,21 @@ enum dc_version_match dc_version_compare(const struct dc_version *known,
     return differs(known->etag, seen->etag) || differs(known->date, seen->date)
                ? DC_VERSION_DOUBTFUL
                : DC_VERSION_SAME;
+}
+
+bool dc_version_has_nginx_etag(const struct dc_version *v)
+{
+    const size_t date_digits = 8;
+    char size[24];
+
+    (void)snprintf(size, sizeof size, "-%" PRIx64 "\"", v->bytes);
+    return v->etag[0] == '"' && strspn(v->etag + 1, "0123456789abcdef") == date_digits &&
+           strcmp(v->etag + 1 + date_digits, size) == 0;
+}
+
+bool dc_version_needs_etag(const struct dc_version *v)
+{
+    return v->etag[0] && !dc_version_has_nginx_etag(v);
 }
 
 void dc_version_print(const struct dc_version *v, char ret[DC_VERSION_TEXT])

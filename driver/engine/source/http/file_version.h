@@ -6,6 +6,7 @@
  * expects.
  */
 #pragma once
+#include <stdbool.h>
 #include <stdint.h>
 
 struct dc_version {
@@ -27,6 +28,13 @@ enum dc_version_match {
  */
 enum dc_version_match dc_version_compare(const struct dc_version *known,
                                          const struct dc_version *seen);
+
+/*
+ * Returns true for the ETag that nginx gives to a static file: "MTIME-SIZE" in hexadecimal.
+ */
+bool dc_version_has_nginx_etag(const struct dc_version *v);
+/* Returns true if an ETag could reveal a change that the date and the size do not. */
+bool dc_version_needs_etag(const struct dc_version *v);
 
 /* A version's text form is the ETag, the date, or both separated by a space. */
 #define DC_VERSION_TEXT 320

@@ -140,7 +140,7 @@ static int http_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_
         s->to = DC_MIN(s->to, s->total);
     s->tries = 0;
     if (s->total > 0 && off == s->total) {
-        s->state = HTTP_ENDED;
+        source_http_enter(s, HTTP_ENDED);
         return 0;
     }
     return source_http_fetch(s, err);

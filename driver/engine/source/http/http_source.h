@@ -16,6 +16,7 @@
 #include "registry/client.h"
 #include "source/http/bucket_object.h"
 #include "source/http/head_cache.h"
+#include "source/http/overlap.h"
 #include "source/http/prefix_hash.h"
 #include "source/http/range_test.h"
 #include "source/http/standby_response.h"
@@ -42,6 +43,21 @@ struct http_rate_check {
     unsigned trickles;    /* Slow checks in which at least some data arrived. */
 };
 
+/* State of the main request and its response. Reset for each new one. */
+struct http_response_state {
+    uint64_t from; /* The source's position when the response began. */
+    uint64_t end;  /* End offset of the body, or UINT64_MAX for the end of the file. */
+    uint64_t skip; /* Body bytes to discard before the source's position is reached. */
+    uint32_t retry_after_s;
+    bool is_partial; /* The status is 206. */
+    bool redirected;
+    bool link_is_stale;     /* The server rejected a cached redirect target. */
+    bool validator_differs; /* Only its ETag or date made the response unacceptable. */
+    bool comparing;         /* Skipped bytes are being compared with those received earlier. */
+    bool was_standby;
+    struct http_rate_check rate;
+};
+
 struct source_http {
     struct dc_source src;
     struct dc_loop *loop;
@@ -64,7 +80,7 @@ struct source_http {
      * ends.
      */
     struct dc_err err;
-    uint32_t retry_after_s;
+    struct http_response_state response;
 
     struct receive_buffer buffer;
     uint64_t from, to; /* The file range to read. `to` is UINT64_MAX for the end of the file. */
@@ -73,33 +89,24 @@ struct source_http {
     uint64_t total;    /* File size, or 0 if unknown. */
     /* The file's version can be verified, so the download may resume with a range request. */
     bool can_resume;
-    bool ranged;         /* The request had a Range header. */
-    bool redirected;     /* The response came through a redirect. */
-    bool link_is_stale;  /* The server rejected a cached redirect target. */
-    bool is_partial;     /* The response is a 206. */
-    uint64_t skip;       /* Body bytes to discard before offset `got` is reached. */
-    uint64_t got_before; /* Value of `got` when the current response began. */
-    unsigned tries;      /* Consecutive failures. */
+    bool ranged;                /* The request had a Range header. */
+    bool is_served_elsewhere;   /* The last accepted response came from another origin. */
+    uint64_t max_request_bytes; /* Limit for each request of the stream, or 0 for none. */
+    unsigned tries;             /* Consecutive failures. */
     /* Hash of the bytes received from offset 0, for comparison after a restart. */
     struct source_prefix *prefix;
     bool restarted; /* The current request restarts the download at byte 0. */
-    /* Switch to the mirror that has just responded with a different validator. */
-    bool switches_mirror;
-    bool comparing; /* Skipped bytes are being compared with those received earlier. */
     uint64_t taken; /* Total body bytes consumed, including skipped ones. */
     /* Bytes that other users of the HTTP client had received at the last failure. */
     uint64_t others_received;
     struct dc_loop_timer rate_timer;
-    struct http_rate_check rate;
     /* Parallel download state (source/http/parallel_ranges.h), or NULL if not started. */
     struct source_parts *parts;
+    struct overlap stream_overlap; /* What the stream received where the first part begins. */
     struct http_head_cache head_cache;
     struct http_standby standby;
     struct http_range_test range_test;
     bool has_sought;
-    bool is_on_standby; /* The current response is a resumed standby response. */
-    /* End offset of the current response, or UINT64_MAX for the end of the file. */
-    uint64_t response_end;
     /* Start time of the last request, and the shortest wait for response headers so far. */
     uint64_t requested_ms, latency_ms;
     /* After a rejected range request, prefer the standby response until this time. */
@@ -110,6 +117,8 @@ struct source_http {
     size_t wanted;
 };
 
+/* Performs a state transition. No other function may change `s->state`. */
+void source_http_enter(struct source_http *s, enum http_state next);
 /* Starts fetching the rest of the current range. */
 int source_http_fetch(struct source_http *s, struct dc_err *err);
 /*
@@ -157,6 +166,7 @@ struct http_wanted_range {
     bool is_ranged, is_conditional;
     uint64_t from, to;
     uint32_t stall_timeout_s;
+    bool hides_range_from_origin; /* See `plain_headers_after_redirect` in net/http.h. */
 };
 
 /*

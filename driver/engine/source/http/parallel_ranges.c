@@ -75,7 +75,8 @@ struct source_parts {
     struct dc_loop_timer measure, queue_timer;
     /* Time and byte counters at the start of the current sample. */
     uint64_t sampled_ms, received, taken;
-    uint64_t recent_rate;
+    /* Smoothed rates of this download, and of all downloads that share its rate limit. */
+    uint64_t recent_rate, shared_rate;
     struct throughput_sample sample;
 
     /* The remaining fields are valid only while has_window() is true. */
@@ -87,6 +88,7 @@ struct source_parts {
     uint64_t next_offset; /* Offset of the first byte not yet requested. */
     uint64_t part_ms;     /* Duration of the slowest recent part, or 0 if none has completed. */
     uint64_t completed;
+    struct overlap overlap; /* The start of the first part. */
     /* How long the parts' combined rate has been below half the single-stream rate. */
     uint64_t starved_ms;
     struct dc_err slow_down; /* The 429 or 503 error that is delaying new parts, if any. */
@@ -123,6 +125,7 @@ static size_t deliver_bytes(struct source_http *s, const char *data, size_t len)
     const size_t took = source_http_put(s, data, len);
 
     s->taken += took;
+    s->parts->taken += took; /* The sample counted these bytes when they arrived. */
     source_http_set_range_outcome(s, DC_RANGES_JOINED);
     return took;
 }
@@ -155,7 +158,9 @@ static enum dc_http_take on_part_body(void *arg, const void *data, size_t len)
         return DC_HTTP_FULL;
     }
     store_bytes(p, part->got, data, len);
+    overlap_record(&p->overlap, part->got, data, len);
     part->got += len;
+    p->sample.bytes += len;
     p->sample.receiving_ms += part->last_data_ms > 0 ? now_ms - part->last_data_ms : 0;
     part->last_data_ms = now_ms;
     if (part == TAILQ_FIRST(&p->queue))
@@ -258,7 +263,7 @@ static bool can_have_parts(const struct source_http *s)
     return s->state == HTTP_RECEIVING && s->can_resume && s->src.info.seekable &&
            !s->src.switched_mirror && !s->options.accepts_whole_file && s->total > 0 &&
            source_http_range_end(s) - s->got >= least && !a->active_source &&
-           a->max_connections > 2;
+           !s->src.stays_on_one_connection && a->max_connections > 2;
 }
 
 /*
@@ -281,9 +286,10 @@ static void open_window(struct source_parts *p)
         DC_MIN(a->window_bytes, a->account_limit - DC_MIN(used, a->account_limit));
     p->next_offset =
         s->got +
-        (s->skip > 0
+        (s->response.skip > 0
              ? 0
              : DC_MIN(lead, DC_MIN(p->memory_limit, source_http_range_end(s) - s->got) / 4));
+    p->owner->stream_overlap = p->overlap = (struct overlap){.at = p->next_offset};
     p->part_ms = p->completed = p->starved_ms = 0;
     wake_parts(p);
 }
@@ -465,11 +471,16 @@ static void process_queue(struct dc_loop_timer *t)
 
     if (!has_window(p))
         return;
+    if (overlap_differs(&s->stream_overlap, &p->overlap)) {
+        connection_tuner_disable(&p->shared->tuner);
+        return_to_stream(p);
+        return;
+    }
     const bool is_same_stream = s->can_resume && !s->src.switched_mirror;
     if (is_same_stream)
         deliver_window(p);
     if (s->state == HTTP_IN_PARTS && s->got == source_http_range_end(s))
-        s->state = HTTP_ENDED;
+        source_http_enter(s, HTTP_ENDED);
     if (is_same_stream && (s->state == HTTP_IN_PARTS || s->state == HTTP_RECEIVING)) {
         continue_parts(p);
         request_parts(p);
@@ -497,7 +508,7 @@ static void check_oldest_part(struct source_parts *p, uint64_t now_ms)
     struct part *part = TAILQ_FIRST(&p->queue);
 
     if (!part || !part->req || part->waits_for > 0 ||
-        dc_http_is_limited(p->owner->http, p->recent_rate))
+        dc_http_is_limited(p->owner->http, p->shared_rate))
         return;
     const uint64_t taken_ms = now_ms - part->requested_ms;
     const uint64_t silent_ms = SILENT_MS + p->shared->tuner.latency_ms;
@@ -555,7 +566,9 @@ static void end_sample(struct source_parts *p, uint64_t now_ms)
     struct throughput_sample *sample = &p->sample;
 
     sample->ms = DC_MAX(now_ms - p->sampled_ms, UINT64_C(1));
-    sample->bytes = dc_http_received(s->http) - p->received;
+    const uint64_t shared_bytes = dc_http_received(s->http) - p->received;
+    p->shared_rate = (7 * p->shared_rate + shared_bytes * 1000 / sample->ms) / 8;
+    sample->bytes += s->taken - p->taken;
     if (s->state == HTTP_RECEIVING) {
         sample->stream_ms = sample->ms;
         sample->stream_bytes = s->taken - p->taken;
@@ -563,7 +576,7 @@ static void end_sample(struct source_parts *p, uint64_t now_ms)
     }
     sample->blocked_ms = receive_buffer_take_full_ms(&s->buffer);
     p->recent_rate = (7 * p->recent_rate + sample->bytes * 1000 / sample->ms) / 8;
-    if (dc_http_is_limited(s->http, p->recent_rate) || dc_http_wait_ms(s->http) > 0)
+    if (dc_http_is_limited(s->http, p->shared_rate) || dc_http_wait_ms(s->http) > 0)
         sample->blocked_ms = sample->ms;
 }
 
@@ -603,6 +616,24 @@ static void update_connection_count(struct source_parts *p, unsigned most)
                  (unsigned long long)(p->recent_rate / DC_KIB));
 }
 
+/*
+ * Measuring a slow stream takes seconds, during which a reverse proxy would read far ahead. Such
+ * a stream continues in limited requests instead.
+ */
+static void limit_slow_stream(struct source_parts *p)
+{
+    struct source_http *s = p->owner;
+
+    if (s->max_request_bytes > 0 || s->standby.expires_ms > 0 || !http_standby_is_costly(s) ||
+        !connection_tuner_measures_slowly(&p->shared->tuner))
+        return;
+    http_range_test_start(s);
+    if (s->range_test.state != RANGE_TEST_PASSED)
+        return;
+    source_http_pause_stream(s);
+    source_http_resume_stream(s, NULL, 0);
+}
+
 static void on_measure(struct dc_loop_timer *t)
 {
     struct source_parts *p = dc_container_of(t, struct source_parts, measure);
@@ -614,7 +645,7 @@ static void on_measure(struct dc_loop_timer *t)
     if (has_window(p)) {
         if (p->next_offset < source_http_range_end(s) && a->tuner.connections > 1)
             update_connection_count(p, a->max_connections);
-        dc_http_keep_connections(s->http, a->tuner.connections + 1);
+        dc_http_keep_connections(s->http, a->tuner.connections + 1 + a->other_connections);
         check_oldest_part(p, now_ms);
         handle_slow_parts(p);
         wake_parts(p);
@@ -622,6 +653,7 @@ static void on_measure(struct dc_loop_timer *t)
         if (a->tuner.connections == 1)
             update_connection_count(
                 p, s->range_test.state == RANGE_TEST_PASSED ? a->max_connections : 1);
+        limit_slow_stream(p);
         if (test_ranges(p))
             open_window(p);
     }

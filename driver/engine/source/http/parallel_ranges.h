@@ -28,8 +28,9 @@ struct source_http;
 struct dc_parallel_ranges {
     /* Maximum connections, including the paused standby response. May change at any time. */
     unsigned max_connections;
-    size_t part_bytes;     /* Maximum size of one range request. */
-    uint64_t window_bytes; /* Maximum bytes buffered for parts that arrive out of order. */
+    unsigned other_connections; /* Connections on which the caller downloads other files. */
+    size_t part_bytes;          /* Maximum size of one range request. */
+    uint64_t window_bytes;      /* Maximum bytes buffered for parts that arrive out of order. */
     /*
      * Parts may allocate from `account` only while its total usage stays within
      * `account_limit`.

@@ -4,12 +4,14 @@
 
 #include "decant/cleanup.h"
 #include "source/http/http_source.h"
+#include "source/http/response.h"
 
 static bool on_head(void *arg, const struct dc_http_head *head)
 {
     struct source_http *s = arg;
 
     s->range_test.retry_after_s = head->retry_after_s;
+    s->range_test.link_is_stale = http_is_stale_link(head);
     return source_http_check_range(s, head, s->total - 1, s->total, &s->range_test.err) == 0;
 }
 
@@ -30,6 +32,13 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     struct http_range_test *test = &s->range_test;
 
     test->req = NULL;
+    if (test->link_is_stale) {
+        dc_http_forget_redirect(s->http);
+        test->state = RANGE_TEST_DUE;
+        http_range_test_start(s);
+        if (test->req)
+            return;
+    }
     if (test->err.kind == DC_OK)
         test->err = *err;
     /*

@@ -16,6 +16,7 @@ struct http_range_test {
     struct dc_http_req *req;
     struct dc_err err; /* Valid in RANGE_TEST_FAILED. */
     uint32_t retry_after_s;
+    bool link_is_stale; /* The server rejected a cached redirect target. */
 };
 
 /*

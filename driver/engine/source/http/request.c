@@ -55,6 +55,7 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
                                .url = spec->url,
                                .headers = spec->headers,
                                .plain_headers = plain,
+                               .plain_headers_after_redirect = r->hides_range_from_origin,
                                .user = spec->user,
                                .password = spec->password,
                                .credentials = spec->login,
@@ -76,8 +77,11 @@ int source_http_request_range(struct source_http *s, uint64_t from, uint64_t to,
                               const struct dc_http_events *events, struct dc_http_req **ret,
                               struct dc_err *err)
 {
-    const struct http_wanted_range range = {
-        .is_ranged = true, .is_conditional = true, .from = from, .to = to};
+    const struct http_wanted_range range = {.is_ranged = true,
+                                            .is_conditional = !s->src.has_weak_version,
+                                            .from = from,
+                                            .to = to,
+                                            .hides_range_from_origin = s->is_served_elsewhere};
 
     if (!source_object_is_prepared(s->object))
         return dc_fail(err, DC_DENIED, 0, "the token for %s has expired", s->name);

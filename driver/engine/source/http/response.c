@@ -256,6 +256,11 @@ bool http_has_strong_validator(const struct dc_http_head *head)
     return has_strong_tag(head) || (head->last_modified && head->last_modified_is_strong);
 }
 
+bool http_is_stale_link(const struct dc_http_head *head)
+{
+    return head->used_cached_redirect && head->status / 100 == 4 && head->status != 429;
+}
+
 /*
  * Hashes the ETag and the redirect path. Ignores the host, which varies by mirror, and the
  * query, which may be a fresh signature.

@@ -48,5 +48,10 @@ void http_response_get_info(const struct dc_http_head *head, const char *expecte
  * Returns true if the response has a strong validator, so that ranges can be combined safely.
  */
 bool http_has_strong_validator(const struct dc_http_head *head);
+/*
+ * Returns true if a cached redirect target was rejected. A signed URL may be valid for only one
+ * range, one use or a short time.
+ */
+bool http_is_stale_link(const struct dc_http_head *head);
 /* Computes `dc_source.version`. Set `object` for a bucket object, which has no mirrors. */
 void http_response_get_content_id(const struct dc_http_head *head, bool object, char ret[256]);

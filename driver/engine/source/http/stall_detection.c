@@ -24,9 +24,9 @@ const char *source_http_format_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE])
 
 void source_http_arm_rate_timer(struct source_http *s)
 {
-    s->rate.taken = s->taken;
-    s->rate.received = dc_http_received(s->http);
-    s->rate.was_full = !receive_buffer_has_room(&s->buffer);
+    s->response.rate.taken = s->taken;
+    s->response.rate.received = dc_http_received(s->http);
+    s->response.rate.was_full = !receive_buffer_has_room(&s->buffer);
     dc_loop_timer_arm(s->loop, &s->rate_timer, CHECK_INTERVAL_S * 1000);
 }
 
@@ -35,7 +35,7 @@ static bool is_locally_throttled(const struct source_http *s)
 {
     const uint64_t limit = s->spec.spec.bytes_per_s;
 
-    return s->rate.was_full || !receive_buffer_has_room(&s->buffer) ||
+    return s->response.rate.was_full || !receive_buffer_has_room(&s->buffer) ||
            dc_http_wait_ms(s->http) > 0 || (limit > 0 && limit < 2 * SLOW_BYTES);
 }
 
@@ -45,14 +45,14 @@ static bool is_locally_throttled(const struct source_http *s)
  */
 static int give_up_connection(struct source_http *s, struct dc_err *err)
 {
-    const unsigned seconds = s->rate.slow_checks * CHECK_INTERVAL_S;
+    const unsigned seconds = s->response.rate.slow_checks * CHECK_INTERVAL_S;
 
     (void)dc_fail(err, DC_TIMEOUT, 0,
                   "%s has sent less than 1 KiB a second for %u s; check the server and the "
                   "way to it, or use another one",
                   s->name, seconds);
-    if (s->got - s->got_before < (uint64_t)SLOW_BYTES * seconds)
-        s->got_before = s->got;
+    if (s->got - s->response.from < (uint64_t)SLOW_BYTES * seconds)
+        s->response.from = s->got;
     return -1;
 }
 
@@ -78,26 +78,27 @@ static void set_wait_reason(struct source_http *s, const char *what)
  */
 static bool is_too_slow(const struct source_http *s)
 {
-    return (s->options.head_bytes > 0 && s->rate.trickles >= PROBE_MAX_SLOW_CHECKS) ||
-           ((s->rate.trickles > 0 || s->is_on_standby) && s->options.stall_timeout_s > 0 &&
-            s->rate.slow_checks * CHECK_INTERVAL_S >= s->options.stall_timeout_s);
+    return (s->options.head_bytes > 0 && s->response.rate.trickles >= PROBE_MAX_SLOW_CHECKS) ||
+           ((s->response.rate.trickles > 0 || s->response.was_standby) &&
+            s->options.stall_timeout_s > 0 &&
+            s->response.rate.slow_checks * CHECK_INTERVAL_S >= s->options.stall_timeout_s);
 }
 
 int source_http_check_rate(struct source_http *s, struct dc_err *err)
 {
-    const bool silent = s->taken == s->rate.taken;
+    const bool silent = s->taken == s->response.rate.taken;
 
     if (!s->req && s->state != HTTP_IN_PARTS)
         return 0;
     const bool held = is_locally_throttled(s);
-    if (held || dc_http_received(s->http) - s->rate.received >=
+    if (held || dc_http_received(s->http) - s->response.rate.received >=
                     (uint64_t)SLOW_BYTES * CHECK_INTERVAL_S) {
-        if (s->rate.trickles > 0)
+        if (s->response.rate.trickles > 0)
             s->src.wait_reason[0] = '\0';
-        s->rate.slow_checks = s->rate.trickles = 0;
+        s->response.rate.slow_checks = s->response.rate.trickles = 0;
     } else {
-        s->rate.slow_checks++;
-        if (!silent && s->rate.trickles++ == 0)
+        s->response.rate.slow_checks++;
+        if (!silent && s->response.rate.trickles++ == 0)
             set_wait_reason(s, "sends less than 1 KiB a second");
     }
     if (silent && !held && !s->src.wait_reason[0])

@@ -7,15 +7,18 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "net/signed_url.h"
 #include "source/http/http_source.h"
 #include "source/http/parallel_ranges.h"
+#include "source/http/response.h"
 
-enum { WAIT_MS = 50 };
-
-bool source_http_reads_forward(const struct source_http *s)
-{
-    return !s->has_sought || (s->src.reads_forward && s->state != HTTP_ENDED);
-}
+enum {
+    WAIT_MS = 50,
+    REQUESTS_PER_FILE =
+        16, /* Bounds what a proxy has read in vain when a stream is abandoned. */
+    /* Covers the request's way to the server, and the resolution of the Date header. */
+    BEFORE_EXPIRY_MS = 4000,
+};
 
 static void cancel_response(struct http_paused *paused)
 {
@@ -51,6 +54,24 @@ static void set_current(struct http_standby *standby, struct http_paused paused)
 }
 
 /* --- Replacing the standby --- */
+
+/*
+ * With a known expiry, one request is sent before it and one after. The refusal of the second
+ * moves the download to the standby while that is still open.
+ */
+static void schedule_replacement(struct source_http *s)
+{
+    struct http_standby *standby = &s->standby;
+    const uint64_t now_ms = dc_clock_ms(), interval_ms = s->options.standby_ms;
+    const uint64_t left_ms = standby->expires_ms - DC_MIN(standby->expires_ms, now_ms);
+    const uint64_t lead_ms = BEFORE_EXPIRY_MS + s->latency_ms;
+
+    if (standby->may_expire_any_time && !standby->is_buffered)
+        dc_loop_timer_arm(s->loop, &standby->timer, interval_ms);
+    else if (left_ms > 0)
+        dc_loop_timer_arm(s->loop, &standby->timer,
+                          left_ms > lead_ms + WAIT_MS ? left_ms - lead_ms : interval_ms);
+}
 
 static bool on_replacement_head(void *arg, const struct dc_http_head *head)
 {
@@ -106,7 +127,10 @@ static void replace_standby(struct dc_loop_timer *t)
     standby->needs_connection =
         ahead && ahead->running > 0 && ahead->running + 2 > ahead->max_connections;
     const bool waits = standby->needs_connection || s->range_test.state == RANGE_TEST_RUNNING;
-    dc_loop_timer_arm(s->loop, t, waits ? WAIT_MS : s->options.standby_ms);
+    if (waits)
+        dc_loop_timer_arm(s->loop, t, WAIT_MS);
+    else
+        schedule_replacement(s);
     if (waits || next->req)
         return;
     next->at = source_http_reads_forward(s) ? DC_MAX(s->got, standby->current.at)
@@ -119,21 +143,56 @@ static void replace_standby(struct dc_loop_timer *t)
 
 /* --- Called by the HTTP source --- */
 
+void http_standby_inspect_server(struct source_http *s, const struct dc_http_head *head)
+{
+    const struct dc_source_spec *spec = &s->spec.spec;
+    const struct dc_version version = http_response_get_version(head);
+    const struct dc_url_expiry expiry = dc_url_get_expiry(spec->url);
+    const int64_t now_s = head->date_s > 0 ? head->date_s : dc_clock_wall_ms() / 1000;
+
+    s->standby.is_buffered = head->is_from_nginx && !dc_version_has_nginx_etag(&version);
+    /* A header may be a session token. Registry tokens and redirects can be renewed instead. */
+    s->standby.may_expire_any_time = expiry.is_uncertain ||
+                                     (spec->headers && spec->headers[0]) ||
+                                     (expiry.at_s > 0 && expiry.at_s <= now_s);
+    if (expiry.at_s > now_s)
+        s->standby.expires_ms = dc_clock_ms() + (uint64_t)(expiry.at_s - now_s) * 1000;
+}
+
+bool http_standby_is_costly(const struct source_http *s)
+{
+    const struct http_standby *standby = &s->standby;
+    const bool expires_soon =
+        standby->expires_ms > 0 && standby->expires_ms < dc_clock_ms() + s->options.standby_ms;
+
+    return standby->is_buffered && !standby->may_expire_any_time && !expires_soon;
+}
+
+void http_standby_release_if_costly(struct source_http *s)
+{
+    if (!http_standby_is_costly(s))
+        return;
+    cancel_response(&s->standby.current);
+    /* A signed URL needs a stream that reaches the end of the file. */
+    if (s->standby.expires_ms == 0)
+        s->max_request_bytes = DC_MAX(s->total / REQUESTS_PER_FILE, DC_MIB);
+}
+
 bool http_standby_keep(struct source_http *s)
 {
     const struct http_paused *current = &s->standby.current;
-    const uint64_t at = s->got - s->skip;
+    const uint64_t at = s->got - s->response.skip;
 
-    if (!s->req || s->state != HTTP_RECEIVING || s->comparing || s->err.kind != DC_OK ||
-        (s->total > 0 && at >= DC_MIN(s->response_end, s->total)))
+    if (!s->req || s->state != HTTP_RECEIVING || s->response.comparing ||
+        s->err.kind != DC_OK || (s->total > 0 && at >= DC_MIN(s->response.end, s->total)))
         return false;
-    if (current->req && (current->end > s->response_end || !source_http_reads_forward(s)))
+    if (current->req && (current->end > s->response.end || !source_http_reads_forward(s)))
         return false;
     http_standby_close(s);
-    set_current(&s->standby, (struct http_paused){dc_steal(s->req), at, s->response_end});
+    set_current(&s->standby, (struct http_paused){dc_steal(s->req), at, s->response.end});
     s->standby.timer.fire = replace_standby;
     if (s->src.info.seekable && s->options.head_bytes == 0)
-        dc_loop_timer_arm(s->loop, &s->standby.timer, s->options.standby_ms);
+        schedule_replacement(s);
     return true;
 }
 

@@ -8,9 +8,13 @@
  * leaves its stream for ranges pauses it, and can complete on it if further requests are
  * refused.
  *
- * Servers close connections that are not read, S3 after about 20 seconds. The standby is
- * therefore replaced regularly by a new request from the download's position. The old one is
- * closed only after the new one is accepted.
+ * Servers close connections that are not read, S3 after about 20 seconds. If access can expire,
+ * the standby is therefore replaced by a new request from the download's position: once, shortly
+ * before a known expiry, and otherwise regularly. The old one is closed only after the new one is
+ * accepted.
+ *
+ * As a reverse proxy, nginx reads up to 1 GiB of each paused response from its backend. Such a
+ * server gets no regular replacements, and keeps a standby only while an expiry may be near.
  */
 #pragma once
 #include "net/http.h"
@@ -29,7 +33,17 @@ struct http_standby {
     void (*on_refused)(struct source_http *s);
     struct dc_loop_timer timer;
     bool needs_connection; /* The replacement request is waiting for a free connection. */
+    bool is_buffered;      /* A proxy downloads the paused response anyway. */
+    bool may_expire_any_time;
+    uint64_t expires_ms; /* When the URL's signature expires, by dc_clock_ms(), or 0. */
 };
+
+/* Call with the first response, to determine whether a standby is useful and what it costs. */
+void http_standby_inspect_server(struct source_http *s, const struct dc_http_head *head);
+/* Returns true if a response for the rest of the file would only cause traffic at a proxy. */
+bool http_standby_is_costly(const struct source_http *s);
+/* Call once ranges work. Closes a costly standby, and limits the size of later requests. */
+void http_standby_release_if_costly(struct source_http *s);
 
 /*
  * Pauses the current response and keeps it as the standby. Returns false, leaving `s->req`

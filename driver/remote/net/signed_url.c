@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+/* net/signed_url.c - reads the query parameters of signed URLs. */
+#include "net/signed_url.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "net/url.h"
+
+/* Each row has the parameter with the signature, followed by those that accompany it. */
+static const char *const schemes[][16] = {
+    {"X-Amz-Signature", "X-Amz-*"},
+    {"X-Goog-Signature", "X-Goog-*"},
+    {"Signature", "Expires", "*AccessKeyId", "GoogleAccessId", "Key-Pair-Id", "Policy",
+     "X-Amz-Security-Token"},
+    {"sig", "s[eiprstv]", "sip", "spr", "srt", "sdd", "sk[estv]", "sk[ot]id", "s[au]oid",
+     "scid", "expires"},
+    {"temp_url_sig", "temp_url_*"},
+};
+
+/* The next two functions return the '?' or '&' before a parameter, or the end of the query. */
+static const char *find_first_parameter(const char *url)
+{
+    return url + strcspn(url, "?#");
+}
+
+static const char *find_next_parameter(const char *at)
+{
+    return at + 1 + strcspn(at + 1, "&#");
+}
+
+static bool is_parameter(const char *at)
+{
+    return *at == '?' || *at == '&';
+}
+
+static bool has_name(const char *at, const char *pattern)
+{
+    char name[64];
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at + 1, "=&#"), at + 1);
+    return fnmatch(pattern, name, FNM_CASEFOLD) == 0;
+}
+
+static const char *find_parameter(const char *url, const char *pattern)
+{
+    const char *at = find_first_parameter(url);
+
+    while (is_parameter(at) && !has_name(at, pattern))
+        at = find_next_parameter(at);
+    return is_parameter(at) ? at : NULL;
+}
+
+bool dc_url_has_parameter(const char *url, const char *name)
+{
+    return find_parameter(url, name) != NULL;
+}
+
+static bool belongs_to_signature(const char *url, const char *at)
+{
+    for (size_t i = 0; i < DC_LEN(schemes); i++) {
+        for (const char *const *name = schemes[i]; *name; name++) {
+            if (has_name(at, *name) && find_parameter(url, schemes[i][0]))
+                return true;
+        }
+    }
+    return false;
+}
+
+char *dc_url_remove_signature(const char *url)
+{
+    const char *at = find_first_parameter(url);
+    char *copy = strdup(url);
+
+    if (!copy)
+        return NULL;
+    char *const query = copy + (at - url), *end = query;
+    for (; is_parameter(at); at = find_next_parameter(at)) {
+        if (!belongs_to_signature(url, at))
+            end = mempcpy(end, at, (size_t)(find_next_parameter(at) - at));
+    }
+    if (end > query)
+        *query = '?';
+    memcpy(end, at, strlen(at) + 1);
+    return copy;
+}
+
+/* Returns a parameter's number of seconds, or its UTC time as Unix time, or else 0. */
+static int64_t parse_seconds(const char *url, const char *pattern)
+{
+    static const char *const formats[] = {"%Y%m%dT%H%M%SZ", "%Y-%m-%dT%H:%M:%SZ",
+                                          "%Y-%m-%dT%H:%MZ", "%Y-%m-%d"};
+    const char *at = find_parameter(url, pattern);
+    dc_autofree char *escaped = at ? strndup(at, (size_t)(find_next_parameter(at) - at)) : NULL;
+    const char *equals = escaped ? strchr(escaped, '=') : NULL;
+    dc_autofree char *value = equals ? dc_url_unescape(equals + 1) : NULL;
+    uint64_t seconds = 0;
+
+    if (!value || dc_parse_u64(value, &seconds))
+        return seconds <= UINT32_MAX ? (int64_t)seconds : 0;
+    for (size_t i = 0; i < DC_LEN(formats); i++) {
+        struct tm utc = {0};
+        const char *end = strptime(value, formats[i], &utc);
+
+        if (end && !*end)
+            return DC_MAX((int64_t)timegm(&utc), INT64_C(0));
+    }
+    return 0;
+}
+
+struct dc_url_expiry dc_url_get_expiry(const char *url)
+{
+    const int64_t expires_s = parse_seconds(url, "*Expires");
+    const int64_t at_s =
+        expires_s > 0 ? parse_seconds(url, "X-*-Date") + expires_s : parse_seconds(url, "se");
+
+    /* A URL that was signed with temporary credentials also ends when those do. */
+    return (struct dc_url_expiry){
+        .at_s = at_s,
+        .is_uncertain = dc_url_has_parameter(url, at_s > 0 ? "*Security-Token" : "*")};
+}

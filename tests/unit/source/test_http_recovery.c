@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/source/test_http_recovery.c - how a download continues after each kind of error. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/err.h"
+#include "base/num.h"
+#include "net/retrying_call.h"
+#include "source/http/recovery.h"
+
+#define FAR_BEHIND .has_standby = true, .repeated_bytes = 16 * DC_MIB
+
+static const struct {
+    enum http_recovery expected;
+    struct http_failure failure;
+} failures[] = {
+    {HTTP_RECOVERY_FAIL, {.kind = DC_NOT_FOUND}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_REMOTE}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_TIMEOUT, .tries = 5}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_REMOTE, .tries = 6}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_REMOTE, .is_probe = true}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_REMOTE, .retry_after_s = DC_RETRY_AFTER_MAX_S}},
+    {HTTP_RECOVERY_FAIL,
+     {.kind = DC_REMOTE, .retry_after_s = DC_RETRY_AFTER_MAX_S + 1, .can_restart = true}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_REMOTE, .is_persistent = true}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_REMOTE, .is_persistent = true, .tries = 1}},
+    {HTTP_RECOVERY_RETRY,
+     {.kind = DC_REMOTE, .is_persistent = true, .tries = 1, .has_existed = true}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_REMOTE, .is_last_resort = true, .tries = 1}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_REMOTE, .is_last_resort = true, .tries = 2}},
+    {HTTP_RECOVERY_RETRY,
+     {.kind = DC_REMOTE, .is_last_resort = true, .tries = 2, .retry_after_s = 1}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_DENIED}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_DENIED, .may_be_busy = true}},
+    {HTTP_RECOVERY_RENEW_CREDENTIALS,
+     {.kind = DC_DENIED, .has_challenge = true, .has_standby = true}},
+    {HTTP_RECOVERY_NEW_LINK, {.kind = DC_DENIED, .link_is_stale = true, .may_be_busy = true}},
+    {HTTP_RECOVERY_NEXT_MIRROR, {.kind = DC_NOT_FOUND, .may_have_mirrors = true, .tries = 1}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_NOT_FOUND, .may_have_mirrors = true, .tries = 2}},
+    {HTTP_RECOVERY_NEXT_MIRROR,
+     {.kind = DC_NOT_FOUND, .may_have_mirrors = true, .tries = 5, .has_existed = true}},
+    {HTTP_RECOVERY_FAIL,
+     {.kind = DC_NOT_FOUND, .may_have_mirrors = true, .tries = 6, .has_existed = true}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_CHANGED, .validator_differs = true}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_CHANGED, .can_switch_mirror = true}},
+    {HTTP_RECOVERY_SWITCH_MIRROR,
+     {.kind = DC_CHANGED, .validator_differs = true, .can_switch_mirror = true}},
+    {HTTP_RECOVERY_STANDBY,
+     {.kind = DC_CHANGED,
+      .validator_differs = true,
+      .can_switch_mirror = true,
+      .has_standby = true}},
+    {HTTP_RECOVERY_FAIL, {.kind = DC_CHANGED, .can_restart = true}},
+    {HTTP_RECOVERY_PLAIN_GET, {.kind = DC_CHANGED, .can_restart = true, .status = 412}},
+    {HTTP_RECOVERY_PLAIN_GET, {.kind = DC_REMOTE, .can_restart = true, .tries = 6}},
+    {HTTP_RECOVERY_STANDBY, {.kind = DC_DENIED, .has_standby = true, .can_restart = true}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_REMOTE, .has_standby = true, .tries = 1}},
+    {HTTP_RECOVERY_STANDBY, {.kind = DC_REMOTE, .has_standby = true, .tries = 2}},
+    {HTTP_RECOVERY_STANDBY, {.kind = DC_REMOTE, .has_standby = true, .retry_after_s = 1}},
+    {HTTP_RECOVERY_STANDBY, {.kind = DC_TIMEOUT, FAR_BEHIND}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_REMOTE, FAR_BEHIND, .tries = 5}},
+    {HTTP_RECOVERY_STANDBY, {.kind = DC_REMOTE, FAR_BEHIND, .tries = 6}},
+    {HTTP_RECOVERY_RETRY, {.kind = DC_REMOTE, FAR_BEHIND, .retry_after_s = 5, .tries = 1}},
+    {HTTP_RECOVERY_STANDBY, {.kind = DC_REMOTE, FAR_BEHIND, .retry_after_s = 5, .tries = 2}},
+};
+
+static void each_failure_has_its_recovery(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(failures); i++) {
+        const enum http_recovery expected = failures[i].expected;
+        struct http_failure f = failures[i].failure;
+
+        f.max_tries = 6;
+        f.can_continue = true;
+        if (http_choose_recovery(&f) != expected)
+            fail_msg("row %zu: got %d", i, (int)http_choose_recovery(&f));
+        f.can_continue = false;
+        assert_int_equal(http_choose_recovery(&f),
+                         expected == HTTP_RECOVERY_RETRY ? HTTP_RECOVERY_FAIL : expected);
+    }
+}
+
+static void a_range_that_saves_more_gets_more_time(void **state)
+{
+    (void)state;
+    assert_int_equal(http_choose_range_timeout_s(0), 2);
+    assert_int_equal(http_choose_range_timeout_s(16 * DC_MIB), 10);
+    assert_int_equal(http_choose_range_timeout_s(UINT64_MAX), 45);
+}
+
+static void a_wrong_checksum_is_final_with_a_strong_etag(void **state)
+{
+    static const struct {
+        const char *validators;
+        enum dc_range_outcome outcome;
+        enum dc_err_kind kind;
+        bool checksum_differs, may_be_mixed;
+    } rows[] = {
+        {"\"1\" date", DC_RANGES_JOINED, DC_CORRUPT, true, false},
+        {"W/\"1\" date", DC_RANGES_JOINED, DC_CORRUPT, true, true},
+        {"date", DC_RANGES_UNUSED, DC_CORRUPT, true, false},
+        {"\"1\"", DC_RANGES_JOINED, DC_CORRUPT, false, true},
+        {"\"1\"", DC_RANGES_JOINED, DC_CHANGED, false, true},
+        {"date", DC_RANGES_JOINED, DC_DEVICE, false, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_err err = {0};
+
+        (void)dc_fail(&err, rows[i].kind, 0, "failed");
+        if (rows[i].checksum_differs)
+            (void)dc_err_set_checksum_differs(&err);
+        assert_int_equal(dc_download_may_be_mixed(rows[i].outcome, rows[i].validators, &err),
+                         rows[i].may_be_mixed);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_failure_has_its_recovery),
+        cmocka_unit_test(a_range_that_saves_more_gets_more_time),
+        cmocka_unit_test(a_wrong_checksum_is_final_with_a_strong_etag),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
