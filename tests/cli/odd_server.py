@@ -3,9 +3,12 @@
 
 import dataclasses
 import email.utils
+import hashlib
 import http.server
+import json
 import random
 import re
+import socket
 import sys
 import threading
 import time
@@ -14,10 +17,11 @@ MIB = 1 << 20
 PIECE = 128 * 1024
 NEW_YEAR = 1704067200
 
-# The first value of each trait is that of a well-behaved server. Ranges may also "trickle", which
-# is not drawn at random: a resumed download has no stream to compare them with.
+# The first value of each trait is that of a well-behaved server. Ranges may also "trickle" or have
+# "other bytes", which are not drawn at random: a resumed download has no stream to compare them
+# with. Nor are "late" ranges, which only cost time.
 TRAITS = {
-    "validators": ["both", "etag", "date", "weak", "unquoted", "none", "1970", "own dates", "own etags"],
+    "validators": ["both", "etag", "date", "weak", "unquoted", "none", "1970", "own dates", "own etags", "no length"],
     "ranges": [
         "right",
         "unannounced",
@@ -75,6 +79,7 @@ def get_validators(traits, version, backend):
         "weak": ("W/" + etag, date),
         "unquoted": (f"v{tag}", date),
         "none": (None, None),
+        "no length": (None, None),
         "1970": (None, email.utils.formatdate(1, usegmt=True)),
     }.get(traits.validators, (etag, date))
 
@@ -94,7 +99,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.send_header(name, str(value))
         self.end_headers()
 
+    def describe_model(self):
+        """Answers as the API of a Hugging Face hub, whose only model consists of the file."""
+        data, commit = self.server.versions[0], "1" * 40
+        lfs = {"oid": hashlib.sha256(data).hexdigest(), "size": len(data)}
+        entry = {"type": "file", "path": "disk.img", "oid": commit, "size": len(data), "lfs": lfs}
+        body = json.dumps([entry] if "/tree/" in self.path else {"sha": commit}).encode()
+        self.send_head(200, {"Content-Length": len(body)})
+        self.wfile.write(body)
+
     def do_GET(self):
+        if self.path.startswith("/api/"):
+            self.describe_model()
+            return
+        self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, PIECE)  # unsent bytes are no traffic
         visit = self.server.visit
         with self.server.lock:
             visit.requests += 1
@@ -157,19 +175,29 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "ETag": etag,
             "Last-Modified": date,
         }
+        is_chunked = traits.validators == "no length" and not span
+        if is_chunked:
+            fields |= {"Content-Length": None, "Transfer-Encoding": "chunked"}
+        if span and traits.ranges == "other bytes":
+            data = memoryview(self.server.versions[1])
+        if span and traits.ranges == "late":
+            time.sleep(3)
         self.send_head(206 if span else 200, fields)
         is_flaky = span and traits.ranges == "flaky" and self.server.random.random() < 0.2
         if is_flaky or (traits.access == "breaks" and number == 1):
             end = first + (end - first) // 3
             self.close_connection = True
-        self.send_body(visit, data[first:end], 64 if span and traits.ranges == "trickle" and end - first > MIB // 2 else PIECE)
+        trickles = span and traits.ranges == "trickle" and end - first > MIB // 2
+        self.send_body(visit, data[first:end], 64 if trickles else PIECE, is_chunked)
+        if is_chunked and end == size:
+            self.wfile.write(b"0\r\n\r\n")
 
-    def send_body(self, visit, body, piece_bytes):
+    def send_body(self, visit, body, piece_bytes, is_chunked):
         while body:
             piece = body[: piece_bytes if visit.sent < visit.hold_after else 64]
             with self.server.lock:
                 visit.sent += len(piece)
-            self.wfile.write(piece)
+            self.wfile.write(b"%x\r\n%b\r\n" % (len(piece), piece) if is_chunked else piece)
             body = body[len(piece) :]
             time.sleep(PIECE / self.server.rate if body else 0)
 

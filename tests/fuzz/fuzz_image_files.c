@@ -196,8 +196,8 @@ static struct dc_fill_progress fill_directory(const struct dc_fill_spec *spec,
     struct dc_files_fill *f = NULL;
     struct dc_fill_progress progress = {0};
 
-    if (dc_files_fill_open(registry.loop, spec, (struct dc_waker){.wake = ignore_wake}, &f,
-                           err) != 0)
+    if (dc_files_fill_open(registry.loop, spec, &(struct dc_source_options){0},
+                           (struct dc_waker){.wake = ignore_wake}, &f, err) != 0)
         return progress;
     while (dc_files_fill_step(f, err) == DC_PULL_WAIT)
         await_event();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/download.c - each connection claims a range, downloads and writes it, lets the response
- * finish, and claims the next.
+ * files/download.c - opens each file, passes its missing ranges from an HTTP source to the
+ * writer, and lets the response finish.
  */
 #include "files/download.h"
 
@@ -13,26 +13,15 @@
 #include "archive/entry_path.h"
 #include "base/num.h"
 #include "base/text/text.h"
-#include "base/time/clock.h"
 #include "files/s3_checksum.h"
-#include "net/connection_tuner.h"
 #include "net/http.h"
+#include "source/http/parallel_ranges.h"
 
 #define BUFFER_BYTES (256 * DC_KIB)
-/* Split each file into few ranges, because hubs rate-limit requests. */
-#define RANGES_PER_FILE 16
-#define RANGE_MIN_BYTES (16 * DC_MIB)
-
-enum {
-    /* Start with many connections, which small files need however fast each one is. */
-    CONNECTIONS_FIRST = 16,
-    SAMPLE_MS = 500,
-    /*
-     * Few retries for the fallback GET, since range requests have already failed and the server
-     * may be down.
-     */
-    FIRST_PLAIN_TRIES = 2,
-};
+/* Two write buffers, and those of the HTTP source and of curl. */
+#define BYTES_PER_FILE (2 * BUFFER_BYTES + 192 * DC_KIB)
+/* The CDN of Hugging Face refuses to send more than some tens of GB in one response. */
+#define REQUEST_MAX_BYTES (8 * DC_GIB)
 
 /*
  * How files are requested, in order of preference. Without ranges, each file uses one
@@ -45,25 +34,23 @@ enum request_mode {
     REQUEST_PLAIN_GET,
 };
 
+/* A slot for one file at a time. */
 struct open_file {
-    bool is_open;
-    struct partial_file begun; /* Its gaps are the ranges that no connection has claimed. */
-    unsigned readers;
-    uint64_t summed; /* Bytes hashed, as reported by the last write job. */
-    bool has_jobs;   /* Writing has begun, so the expected checksum cannot change. */
+    struct download *d;
+    bool is_open;              /* The file is not complete yet. */
+    bool has_connection;       /* It counts towards the connection limit. */
+    struct partial_file begun; /* Its gaps are the ranges that are not written yet. */
+    bool has_jobs;             /* Writing has begun, so the expected checksum cannot change. */
+    /* The data is not from the listed version, so no later request may add to it. */
+    bool has_other_version;
     struct s3_checksum stored;
     struct written_file out;
     char path[PATH_MAX], version[FILE_VERSION_SIZE], digest[DC_DIGEST_TEXT];
-};
 
-struct connection {
-    struct download *d;
-    struct open_file *file;   /* NULL once the whole range is written. */
-    struct dc_source *source; /* NULL once the response has ended. */
-    /* File offsets: written so far, passed to the writer, and end of the range. */
-    uint64_t written, at, end;
-    bool writes; /* The write job is running. */
+    struct dc_source *source; /* NULL between requests. May outlast the file's last write. */
+    uint64_t at, end;         /* The range that the source has yet to deliver. */
     enum request_mode mode;
+    bool writes; /* The write job is running. */
     struct write_job job;
     char *buffers; /* Two buffers: one for the write job and one for the source. */
 };
@@ -74,15 +61,9 @@ struct download {
     struct file_reader reader;
     uint64_t next; /* List position of the next file to open. */
     struct open_file files[FILES_OPEN_MAX];
-    unsigned n_open, turn;
-    struct connection connections[FILES_CONNECTIONS_MAX];
-    unsigned n_connections;           /* Connections whose buffers are allocated. */
-    struct dc_connection_tuner width; /* Decides how many connections may claim ranges. */
-    struct {
-        uint64_t ms, received;
-        uint32_t retries;
-        unsigned ranges; /* Ranges completed since the sample. */
-    } last_sample;       /* Counters at the last throughput sample. */
+    unsigned n_open, n_connected, turn;
+    struct open_file *in_parts; /* The file that may use the spare connections, or NULL. */
+    struct dc_memory_charge memory;
     enum request_mode mode;
     /* The error that ended the use of ranges. Cleared once a plain GET succeeds. */
     struct dc_err range_err;
@@ -116,12 +97,10 @@ static unsigned choose_thread(struct download *d)
     return best;
 }
 
-static struct open_file *open_file(struct download *d, const struct file_entry *e)
+static void open_file(struct open_file *f, const struct file_entry *e)
 {
-    struct open_file *f = d->files;
+    struct download *d = f->d;
 
-    while (f->is_open)
-        f++;
     f->out = (struct written_file){.entry = *e,
                                    .frame = lister_find_frame(d->lister, e),
                                    .parts = &f->stored.parts,
@@ -133,17 +112,15 @@ static struct open_file *open_file(struct download *d, const struct file_entry *
     if (file_is_generated(e->kind))
         f->out.text = e->kind == FILE_INDEX ? d->lister->index : f->version;
     f->is_open = true;
-    f->readers = 0;
-    f->summed = 0;
-    f->has_jobs = false;
+    f->has_jobs = f->has_other_version = false;
     f->stored.state = s3_checksum_is_useful(e) ? CHECKSUM_QUERYING : CHECKSUM_NOT_QUERIED;
     d->writer.backlog.expected = ++d->n_open;
-    return f;
 }
 
-/* Opens the next file in the list. Sets `*ret` to NULL at the end. */
-static int open_next_file(struct download *d, struct open_file **ret, struct dc_err *err)
+/* Opens the next file in the list, if there is one. */
+static int open_next_file(struct open_file *f, struct dc_err *err)
 {
+    struct download *d = f->d;
     struct file_entry e = {.kind = FILE_DIRECTORY};
     uint64_t position = 0;
 
@@ -152,89 +129,57 @@ static int open_next_file(struct download *d, struct open_file **ret, struct dc_
         if (file_reader_next(&d->reader, &d->next, &e, err) != 0)
             return -1;
     }
-    *ret = e.kind == FILE_DIRECTORY ? NULL : open_file(d, &e);
-    if (*ret)
-        (*ret)->begun = (struct partial_file){
-            .position = position, .gaps[0].to = e.size, .n_gaps = e.size > 0};
+    if (e.kind == FILE_DIRECTORY)
+        return 0;
+    if (d->lister->lacks_size)
+        e.size = FILE_SIZE_UNKNOWN;
+    open_file(f, &e);
+    f->begun =
+        (struct partial_file){.position = position, .gaps[0].to = e.size, .n_gaps = e.size > 0};
     return 0;
+}
+
+/* Journals up to version 0.4.0 have a gap for each connection, often next to each other. */
+static void reopen_file(struct open_file *f, const struct file_entry *e,
+                        const struct partial_file *begun)
+{
+    struct file_gap *gaps = f->begun.gaps;
+    unsigned n = 0;
+
+    open_file(f, e);
+    for (unsigned i = 0; i < begun->n_gaps; i++) {
+        if (n > 0 && gaps[n - 1].to == begun->gaps[i].from)
+            gaps[n - 1].to = begun->gaps[i].to;
+        else
+            gaps[n++] = begun->gaps[i];
+    }
+    f->begun.position = begun->position;
+    f->begun.n_gaps = n;
+    f->out.exists = (n > 0 ? gaps[0].to - gaps[0].from : 0) < e->size;
 }
 
 static int reopen_files(struct download *d, const struct resume_point *point,
                         struct dc_err *err)
 {
     for (unsigned i = 0; i < point->n_begun; i++) {
-        const struct partial_file *begun = &point->begun[i];
-        uint64_t at = begun->position, missing = 0;
+        uint64_t at = point->begun[i].position;
         struct file_entry e;
 
         if (file_reader_next(&d->reader, &at, &e, err) != 0)
             return -1;
-        struct open_file *f = open_file(d, &e);
-        f->begun = *begun;
-        for (unsigned k = 0; k < begun->n_gaps; k++)
-            missing += begun->gaps[k].to - begun->gaps[k].from;
-        f->out.exists = missing < e.size;
+        reopen_file(&d->files[i], &e, &point->begun[i]);
     }
     d->next = point->next;
     d->counts.unverified = point->unverified;
     return 0;
 }
 
-/*
- * Returns the bytes requested but not yet hashed. Keeping this even across files lets their
- * MD5s be computed together.
- */
-static uint64_t count_unhashed_bytes(const struct open_file *f)
+static void wake_download(const struct download *d)
 {
-    return f->readers == 0 ? 0
-                           : f->begun.gaps[0].from - DC_MIN(f->summed, f->begun.gaps[0].from);
+    d->lister->access.waker.wake(d->lister->access.waker.arg);
 }
 
-/*
- * Picks a file for an idle connection, or sets `*ret` to NULL. A file with nothing left to read
- * still needs one for its final write job.
- */
-static int choose_file(struct download *d, struct open_file **ret, struct dc_err *err)
-{
-    struct open_file *best = NULL, *next = NULL;
-    unsigned wanting = 0;
-
-    for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
-        if (!f->is_open ||
-            ((f->begun.n_gaps == 0 || d->mode != REQUEST_RANGE) && f->readers > 0))
-            continue;
-        wanting++;
-        best = !best || count_unhashed_bytes(f) < count_unhashed_bytes(best) ? f : best;
-    }
-    if ((!best || best->readers > 0) && wanting < d->writer.threads.n &&
-        d->n_open < FILES_OPEN_MAX && open_next_file(d, &next, err) != 0)
-        return -1;
-    *ret = next ? next : best;
-    return 0;
-}
-
-/* --- Connections --- */
-
-static void close_source(struct connection *c)
-{
-    if (!c->source)
-        return;
-    c->d->counts.retries += c->source->retries;
-    dc_stage_close(&dc_steal(c->source)->st);
-}
-
-/* Returns the offset of the file's first byte that has not been passed to the writer. */
-static uint64_t find_first_missing_byte(const struct download *d, const struct open_file *f)
-{
-    uint64_t first = f->begun.n_gaps > 0 ? f->begun.gaps[0].from : f->out.entry.size;
-
-    for (const struct connection *c = d->connections; c < d->connections + d->n_connections;
-         c++) {
-        if (c->file == f && c->at < c->end)
-            first = DC_MIN(first, c->at);
-    }
-    return first;
-}
+/* --- Writing --- */
 
 /*
  * Selects the expected checksum. One reported by the store is preferred, since an ETag may only
@@ -249,37 +194,42 @@ static void choose_expected_digest(struct open_file *f)
     f->has_jobs = true;
 }
 
-static void write_buffer(struct connection *c, size_t len)
+/* Returns the offset of the file's first byte that has not been passed to the writer. */
+static uint64_t find_first_missing_byte(const struct open_file *f)
 {
-    if (!c->file->has_jobs)
-        choose_expected_digest(c->file);
-    c->job.file = &c->file->out;
-    c->job.off = c->at;
-    c->job.len = len;
-    c->job.needs_parts = false;
-    c->at += len;
-    c->job.complete = find_first_missing_byte(c->d, c->file);
-    c->writes = true;
-    c->d->counts.pulled += len;
-    file_writer_put(&c->d->writer, &c->job);
+    if (f->begun.n_gaps > 0 && f->at < f->begun.gaps[0].to)
+        return f->at;
+    return f->begun.n_gaps > 1 ? f->begun.gaps[1].from : f->out.entry.size;
 }
 
-static void handle_completed_write(struct connection *c)
+static void write_buffer(struct open_file *f, size_t len)
 {
-    struct download *d = c->d;
-    struct open_file *f = c->file;
+    if (!f->has_jobs)
+        choose_expected_digest(f);
+    f->job.file = &f->out;
+    f->job.off = f->at;
+    f->job.len = len;
+    f->job.needs_parts = false;
+    f->at += len;
+    f->job.complete = find_first_missing_byte(f);
+    f->writes = true;
+    f->d->counts.pulled += len;
+    file_writer_put(&f->d->writer, &f->job);
+}
 
-    f->summed = c->job.summed;
-    d->counts.written += c->at - c->written;
-    c->written = c->at;
-    if (c->written < c->end)
+static void handle_completed_write(struct open_file *f)
+{
+    struct download *d = f->d;
+    struct file_gap *gaps = f->begun.gaps;
+
+    d->counts.written += f->job.len;
+    gaps[0].from = f->at;
+    if (f->begun.n_gaps > 0 && gaps[0].from == gaps[0].to)
+        memmove(gaps, gaps + 1, --f->begun.n_gaps * sizeof *gaps);
+    if (f->job.needs_parts)
+        f->stored.state = CHECKSUM_QUERYING;
+    if (f->job.needs_parts || f->begun.n_gaps > 0)
         return;
-    c->file = NULL;
-    f->readers--;
-    d->last_sample.ranges++;
-    if (c->job.complete < f->out.entry.size)
-        return;
-    assert(f->readers == 0);
     f->is_open = false;
     d->writer.backlog.expected = --d->n_open;
     d->counts.files += f->out.entry.kind == FILE_REGULAR;
@@ -289,19 +239,29 @@ static void handle_completed_write(struct connection *c)
 
 static void on_written(struct dc_loop_work *work)
 {
-    struct connection *c = dc_container_of(work, struct connection, job.completion);
-    struct download *d = c->d;
+    struct open_file *f = dc_container_of(work, struct open_file, job.completion);
+    struct download *d = f->d;
 
-    c->writes = false;
-    if (c->job.err.kind == DC_OK && c->job.needs_parts) {
-        c->file->stored.state = CHECKSUM_QUERYING;
-    } else if (c->job.err.kind == DC_OK) {
-        handle_completed_write(c);
+    f->writes = false;
+    if (f->job.err.kind == DC_OK) {
+        handle_completed_write(f);
     } else if (d->err.kind == DC_OK) {
-        d->err = c->job.err;
-        (void)add_file_to_error(c->file, &d->err);
+        d->err = f->job.err;
+        (void)add_file_to_error(f, &d->err);
     }
-    d->lister->access.waker.wake(d->lister->access.waker.arg);
+    wake_download(d);
+}
+
+/* --- Reading --- */
+
+static void close_source(struct open_file *f)
+{
+    if (!f->source)
+        return;
+    if (f->d->in_parts == f)
+        f->d->in_parts = NULL;
+    f->d->counts.retries += f->source->retries;
+    dc_stage_close(&dc_steal(f->source)->st);
 }
 
 /*
@@ -310,254 +270,226 @@ static void on_written(struct dc_loop_work *work)
  */
 static void on_file_head(void *arg, const struct dc_http_head *head)
 {
-    struct open_file *f = ((struct connection *)arg)->file;
-    struct download *d = ((struct connection *)arg)->d;
+    struct open_file *f = arg;
+    struct download *d = f->d;
 
-    if (((struct connection *)arg)->mode == REQUEST_PLAIN_GET)
+    if (f->mode == REQUEST_PLAIN_GET)
         dc_err_clear(&d->range_err);
-    if (f && d->lister->ops->check_head && d->err.kind == DC_OK)
+    if (d->lister->ops->check_head && d->err.kind == DC_OK)
         (void)d->lister->ops->check_head(d->lister, &f->out.entry, head, &d->err);
-    if (!f || f->has_jobs || f->version[0] != '"')
+    if (f->has_jobs || f->version[0] != '"')
         return;
     if (head->etag_is_opaque)
         f->digest[0] = '\0';
     s3_checksum_inspect_headers(&f->stored, &f->out.entry, head);
 }
 
-static struct file_gap claim_range(struct open_file *f, uint64_t limit)
+/* Continues the response from which the file was listed, since its URL may work only once. */
+static int adopt_source(struct open_file *f, struct dc_err *err)
 {
-    const uint64_t size = f->out.entry.size;
-    const uint64_t most =
-        DC_MIN(DC_MAX(dc_align_up(size / RANGES_PER_FILE + 1, DC_MIB), RANGE_MIN_BYTES), limit);
-    struct file_gap *gaps = f->begun.gaps, range = {size, size};
-
-    if (f->begun.n_gaps == 0)
-        return range;
-    range = (struct file_gap){gaps[0].from, DC_MIN(gaps[0].to, gaps[0].from + most)};
-    gaps[0].from = range.to;
-    if (gaps[0].from == gaps[0].to)
-        memmove(gaps, gaps + 1, --f->begun.n_gaps * sizeof *gaps);
-    return range;
+    f->source = dc_steal(f->d->lister->open_source);
+    f->source->reads_forward = true;
+    if (f->at == 0 && f->end == f->out.entry.size)
+        return 0;
+    /* A server may honour ranges without announcing them. Otherwise this response is used. */
+    f->source->info.seekable = true;
+    return dc_stage_seek(&f->source->st, f->at, f->end - f->at, err);
 }
 
-/* Claims the file's first gap together with all gaps adjacent to it. */
-static struct file_gap claim_contiguous_gaps(struct open_file *f)
+static int request_first_gap(struct open_file *f, struct dc_err *err)
 {
-    struct file_gap range = claim_range(f, UINT64_MAX);
+    struct download *d = f->d;
+    struct dc_source_options options = lister_get_download_options(d->lister);
 
-    while (f->begun.n_gaps > 0 && f->begun.gaps[0].from == range.to)
-        range.to = claim_range(f, UINT64_MAX).to;
-    return range;
-}
-
-/*
- * Inserts a gap in order. If the array is full, which only a foreign journal can cause, merges
- * all gaps into one.
- */
-static void add_gap(struct partial_file *f, struct file_gap gap)
-{
-    if (f->n_gaps == FILE_GAPS_MAX) {
-        gap = (struct file_gap){DC_MIN(gap.from, f->gaps[0].from),
-                                DC_MAX(gap.to, f->gaps[FILE_GAPS_MAX - 1].to)};
-        f->n_gaps = 0;
-    }
-    unsigned i = f->n_gaps++;
-    for (; i > 0 && f->gaps[i - 1].from > gap.from; i--)
-        f->gaps[i] = f->gaps[i - 1];
-    f->gaps[i] = gap;
-}
-
-static void give_up_ranges(struct connection *c, enum request_mode mode,
-                           const struct dc_err *why)
-{
-    struct open_file *f = dc_steal(c->file);
-
-    add_gap(&f->begun, (struct file_gap){c->at, c->end});
-    f->readers--;
-    if (mode == REQUEST_PLAIN_GET && c->d->mode != mode) {
-        c->d->range_err = *why;
-        c->d->lister->ops->explain_file(&c->d->range_err);
-        (void)add_file_to_error(f, &c->d->range_err);
-    }
-    c->d->mode = DC_MAX(c->d->mode, mode);
-    c->d->lister->access.waker.wake(c->d->lister->access.waker.arg);
-}
-
-static void begin_range(struct connection *c, struct open_file *f)
-{
-    const struct file_gap range = c->d->mode != REQUEST_RANGE
-                                      ? claim_contiguous_gaps(f)
-                                      : claim_range(f, c->d->lister->ops->max_range_bytes);
-
-    c->mode = c->d->mode;
-    c->file = f;
-    c->written = c->at = range.from;
-    c->end = range.to;
-    f->readers++;
-}
-
-static int request_range(struct connection *c, struct dc_err *err)
-{
-    struct dc_source_options options = c->d->lister->access.options;
-    struct open_file *f = c->file;
-
-    options.window_at = c->at;
-    options.window_bytes = c->end - c->at;
-    options.max_kept_buffers = 1;
-    options.accepts_whole_file = c->mode != REQUEST_RANGE;
-    options.plain_get = c->mode == REQUEST_PLAIN_GET;
-    if (options.plain_get && c->d->range_err.kind != DC_OK)
-        options.max_tries = FIRST_PLAIN_TRIES;
+    f->mode = d->mode;
+    f->at = f->begun.gaps[0].from;
+    f->end = f->begun.gaps[0].to;
+    if (d->lister->open_source)
+        return adopt_source(f, err);
+    if (f->mode == REQUEST_RANGE)
+        f->end = DC_MIN(f->end, f->at + REQUEST_MAX_BYTES);
+    options.window_at = f->at;
+    options.window_bytes = f->end - f->at;
+    options.accepts_whole_file = f->mode != REQUEST_RANGE;
+    options.plain_get = f->mode == REQUEST_PLAIN_GET;
+    if (options.plain_get)
+        options.ranges = d->range_err.kind != DC_OK ? DC_RANGES_TO_RESUME : DC_RANGES_TRUSTED;
     options.on_head = on_file_head;
-    options.arg = c;
-    return lister_open_file(c->d->lister, &f->out.entry, &options, &c->source, err) == 0
-               ? 0
-               : add_file_to_error(f, err);
+    options.arg = f;
+    if (lister_open_file(d->lister, &f->out.entry, &options, &f->source, err) != 0)
+        return -1;
+    f->source->stays_on_one_connection = true;
+    return 0;
 }
 
-/*
- * Pulls the next buffer of a range. The response is read to its end so that the connection can
- * be reused, but errors after the last byte are ignored.
- */
-static int pull_range(struct connection *c, struct dc_err *err)
+/* Call when a source has failed. Returns true if the rest can be requested in a simpler way. */
+static bool give_up_ranges(const struct open_file *f, const struct dc_err *why)
 {
-    struct dc_span span = {.buf = c->job.buf, .cap = c->job.cap, .keep = true};
+    struct download *d = f->d;
+    const bool is_ignored = f->source->ignores_ranges && f->mode == REQUEST_RANGE;
+
+    if (f->has_other_version || (!is_ignored && !f->source->failed_at_range))
+        return false;
+    if (!is_ignored && d->mode != REQUEST_PLAIN_GET)
+        d->range_err = *why;
+    d->mode = DC_MAX(d->mode, is_ignored ? REQUEST_RANGE_OR_FILE : REQUEST_PLAIN_GET);
+    return true;
+}
+
+/* Handles the end of a source, or its error `why`. Errors after the last byte are ignored. */
+static int end_request(struct open_file *f, struct dc_err *why, struct dc_err *err)
+{
+    struct download *d = f->d;
+
+    if (why->kind == DC_OK && f->end == FILE_SIZE_UNKNOWN) {
+        f->out.entry.size = f->end = f->at;
+        f->begun.n_gaps = 0;
+    }
+    if (f->at == f->end) {
+        close_source(f);
+        return 0;
+    }
+    if (why->kind == DC_OK)
+        (void)dc_fail(why, DC_CHANGED, 0,
+                      "it ends at byte %" PRIu64 ", and was listed with %" PRIu64, f->at,
+                      f->out.entry.size);
+    if (d->lister->ops->explain_file)
+        d->lister->ops->explain_file(why);
+    (void)add_file_to_error(f, why);
+    const bool continues = give_up_ranges(f, why);
+    close_source(f);
+    if (continues)
+        return 0;
+    /* If the plain GET fails too, the first error says more, unless it hides a change. */
+    const bool has_first_error = f->mode == REQUEST_PLAIN_GET && d->range_err.kind != DC_OK;
+    *err = has_first_error && (why->kind != DC_CHANGED || d->range_err.kind == DC_CHANGED)
+               ? d->range_err
+               : *why;
+    return -1;
+}
+
+static int pull_buffer(struct open_file *f, struct dc_err *err)
+{
+    struct dc_span span = {.buf = f->job.buf, .cap = f->job.cap, .keep = true};
     struct dc_err why = {0};
-    const enum dc_pull got = dc_stage_pull(&c->source->st, &span, &why);
+    const enum dc_pull got = dc_stage_pull(&f->source->st, &span, &why);
 
     if (span.buf)
-        c->job.buf = span.buf;
+        f->job.buf = span.buf;
     else
-        c->job.buf = c->buffers + (c->job.buf == c->buffers ? BUFFER_BYTES : 0);
-
-    if (got == DC_PULL_SPAN) {
-        assert(c->file && span.kind == DC_SPAN_DATA && span.len <= c->end - c->at);
-        write_buffer(c, (size_t)span.len);
-    }
-    if (got == DC_PULL_SPAN || got == DC_PULL_WAIT)
-        return 0;
-    if (c->file && c->source->ignores_ranges && c->mode == REQUEST_RANGE)
-        give_up_ranges(c, REQUEST_RANGE_OR_FILE, &why);
-    else if (c->file && c->source->failed_at_range)
-        give_up_ranges(c, REQUEST_PLAIN_GET, &why);
-    close_source(c);
-    if (!c->file)
-        return 0;
-    if (c->mode == REQUEST_PLAIN_GET && c->d->range_err.kind != DC_OK) {
-        *err = c->d->range_err;
-        return -1;
-    }
-    *err = why;
-    if (got == DC_PULL_END)
-        (void)dc_fail(err, DC_CHANGED, 0,
-                      "it ends at byte %" PRIu64 ", and was listed with %" PRIu64, c->at,
-                      c->file->out.entry.size);
-    c->d->lister->ops->explain_file(err);
-    return add_file_to_error(c->file, err);
+        f->job.buf = f->buffers + (f->job.buf == f->buffers ? BUFFER_BYTES : 0);
+    f->d->counts.switched_mirror |= f->source->switched_mirror;
+    f->has_other_version |= f->source->switched_mirror && !f->digest[0];
+    if (got != DC_PULL_SPAN)
+        return got == DC_PULL_WAIT ? 0 : end_request(f, &why, err);
+    assert(span.kind == DC_SPAN_DATA);
+    if (span.len > f->end - f->at)
+        return dc_fail(err, DC_CHANGED, 0, "the server sends more than the file's size");
+    write_buffer(f, (size_t)span.len);
+    return 0;
 }
 
-/*
- * Advances the file's checksum query. Any of the file's connections may see the result, so the
- * others are then woken.
- */
-static int await_checksum(struct download *d, struct open_file *f, struct dc_err *err)
+/* Advances a file until it has to wait, or until it is complete and its response has ended. */
+static int step_file(struct open_file *f, struct dc_err *err)
 {
-    const enum dc_pull got = s3_checksum_step(&f->stored, d->lister, &f->out.entry, err);
+    while (!f->writes && (f->is_open || f->source)) {
+        const enum dc_pull got = s3_checksum_step(&f->stored, f->d->lister, &f->out.entry, err);
 
-    if (got == DC_PULL_END)
-        d->lister->access.waker.wake(d->lister->access.waker.arg);
-    return got == DC_PULL_FAIL ? add_file_to_error(f, err) : 0;
-}
-
-static int step_range(struct connection *c, struct dc_err *err)
-{
-    if (c->file->stored.state == CHECKSUM_QUERYING)
-        return await_checksum(c->d, c->file, err);
-    if (c->at == c->end) {
-        write_buffer(c, 0);
-        return 0;
+        if (got != DC_PULL_END)
+            return got == DC_PULL_WAIT ? 0 : add_file_to_error(f, err);
+        if (f->is_open && f->begun.n_gaps == 0) {
+            f->at = f->end = f->out.entry.size;
+            write_buffer(f, 0);
+            return 0;
+        }
+        if (!f->source && request_first_gap(f, err) != 0)
+            return add_file_to_error(f, err);
+        if (pull_buffer(f, err) != 0)
+            return -1;
+        if (f->source)
+            break;
     }
-    return c->source || request_range(c, err) == 0 ? pull_range(c, err) : -1;
-}
-
-static int step_connection(struct connection *c, bool *has_work, struct dc_err *err)
-{
-    struct open_file *f = NULL;
-
-    if (c->file)
-        return step_range(c, err);
-    if (c->source && pull_range(c, err) != 0)
-        return -1;
-    if (c->source || !*has_work || c >= c->d->connections + c->d->width.connections)
-        return 0;
-    if (choose_file(c->d, &f, err) != 0)
-        return -1;
-    *has_work = f != NULL;
-    if (!f)
-        return 0;
-    begin_range(c, f);
-    return step_range(c, err);
+    return 0;
 }
 
 /* --- The download as a whole --- */
 
-static void adjust_connection_count(struct download *d, uint64_t until, unsigned most)
+/* Returns false if there is no memory for another file. */
+static bool allocate_buffers(struct open_file *f)
 {
-    const struct dc_http *http = d->lister->access.http;
-    const uint64_t now_ms = dc_clock_ms(), received = dc_http_received(http);
-    struct dc_throughput_sample look = {.now_ms = now_ms, .parts = d->last_sample.ranges};
+    struct dc_memory_charge *memory = &f->d->memory;
 
-    if (d->width.connections == 0) {
-        d->width.connections = DC_MIN((unsigned)CONNECTIONS_FIRST, most);
-    } else if (now_ms - d->last_sample.ms < SAMPLE_MS) {
-        return;
-    } else if (d->width.is_trial && download_get_counts(d).retries > d->last_sample.retries) {
-        dc_connection_tuner_shrink(&d->width, now_ms);
-    } else {
-        look.rate = (received - d->last_sample.received) * 1000 / (now_ms - d->last_sample.ms);
-        look.has_local_bottleneck =
-            d->counts.pulled >= until || dc_http_is_limited(http, look.rate);
-        dc_connection_tuner_update(&d->width, &look, most);
-    }
-    d->last_sample.ms = now_ms;
-    d->last_sample.received = received;
-    d->last_sample.retries = download_get_counts(d).retries;
-    d->last_sample.ranges = 0;
+    if (f->buffers)
+        return true;
+    if (dc_memory_grow(memory, memory->bytes + BYTES_PER_FILE, &(struct dc_err){0}) != 0 &&
+        f->d->n_connected > 0)
+        return false;
+    f->buffers = aligned_alloc(WRITE_BUFFER_ALIGN, 2 * BUFFER_BYTES);
+    f->job = (struct write_job){
+        .completion.run = on_written, .buf = f->buffers, .cap = BUFFER_BYTES};
+    return f->buffers != NULL;
 }
 
-static int add_connections(struct download *d, struct dc_err *err)
+/* Gives the slot a connection and, unless a file of an earlier run is waiting, the next file. */
+static int start_file(struct open_file *f, struct dc_err *err)
 {
-    while (d->n_connections < d->width.connections) {
-        struct connection *c = &d->connections[d->n_connections];
+    struct download *d = f->d;
 
-        c->buffers = aligned_alloc(WRITE_BUFFER_ALIGN, 2 * BUFFER_BYTES);
-        if (!c->buffers)
-            return dc_fail(err, DC_NO_MEMORY, 0, "buffers for the files");
-        c->d = d;
-        c->job = (struct write_job){
-            .completion.run = on_written, .buf = c->buffers, .cap = BUFFER_BYTES};
-        d->n_connections++;
+    if (!f->is_open && (d->n_open > d->n_connected || d->next == d->reader.list->length))
+        return 0;
+    if (!allocate_buffers(f))
+        return d->n_connected > 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "buffers for the files");
+    if (!f->is_open && open_next_file(f, err) != 0)
+        return -1;
+    f->has_connection = f->is_open;
+    d->n_connected += f->has_connection;
+    return step_file(f, err);
+}
+
+/* Lets the file with the most bytes left use the connections that no other file needs. */
+static void share_spare_connections(struct download *d, unsigned connections)
+{
+    struct dc_parallel_ranges *ranges = d->lister->access.parallel_ranges;
+    struct open_file *best = NULL;
+
+    if (!ranges || d->n_connected == 0)
+        return;
+    ranges->other_connections = DC_MIN(d->n_connected, connections) - 1;
+    ranges->max_connections = connections - ranges->other_connections;
+    if (d->in_parts || ranges->max_connections == 1)
+        return;
+    for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
+        if (f->source && f->end - f->at > BUFFER_BYTES &&
+            (!best || f->end - f->at > best->end - best->at))
+            best = f;
     }
-    return 0;
+    d->in_parts = best;
+    if (best)
+        best->source->stays_on_one_connection = false;
 }
 
 enum dc_pull download_step(struct download *d, uint64_t until, unsigned connections,
                            struct dc_err *err)
 {
-    bool has_work = true;
-
     assert(connections > 0 && connections <= FILES_CONNECTIONS_MAX);
-    adjust_connection_count(d, until, connections);
     *err = d->err;
-    if (err->kind == DC_OK)
-        (void)add_connections(d, err);
-    for (unsigned i = 0; i < d->n_connections && err->kind == DC_OK && d->counts.pulled < until;
+    for (unsigned i = 0; i < FILES_OPEN_MAX && err->kind == DC_OK && d->counts.pulled < until;
          i++) {
-        if (!d->connections[i].writes)
-            (void)step_connection(&d->connections[i], &has_work, err);
+        struct open_file *f = &d->files[i];
+
+        if (f->has_connection && step_file(f, err) == 0 && !f->is_open && !f->source) {
+            f->has_connection = false;
+            d->n_connected--;
+        }
+    }
+    for (unsigned i = 0;
+         i < FILES_OPEN_MAX && err->kind == DC_OK && d->n_connected < connections; i++) {
+        if (!d->files[i].has_connection)
+            (void)start_file(&d->files[i], err);
     }
     if (err->kind != DC_OK)
         return DC_PULL_FAIL;
+    share_spare_connections(d, connections);
     return d->n_open == 0 && d->next == d->reader.list->length ? DC_PULL_END : DC_PULL_WAIT;
 }
 
@@ -566,11 +498,10 @@ bool download_stop(struct download *d)
     bool rests = true;
 
     d->writer.stop = true;
-    for (unsigned i = 0; i < FILES_OPEN_MAX; i++)
-        s3_checksum_stop(&d->files[i].stored);
-    for (unsigned i = 0; i < d->n_connections; i++) {
-        close_source(&d->connections[i]);
-        rests = rests && !d->connections[i].writes;
+    for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
+        s3_checksum_stop(&f->stored);
+        close_source(f);
+        rests = rests && !f->writes;
     }
     if (rests)
         file_writer_close_completed(&d->writer);
@@ -583,15 +514,10 @@ void download_get_resume_point(const struct download *d, struct resume_point *re
     ret->unverified = d->counts.unverified;
     ret->n_begun = 0;
     for (const struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
-        if (!f->is_open)
-            continue;
-        struct partial_file *begun = &ret->begun[ret->n_begun++];
-        *begun = f->begun;
-        for (const struct connection *c = d->connections; c < d->connections + d->n_connections;
-             c++) {
-            if (c->file == f && c->written < c->end)
-                add_gap(begun, (struct file_gap){c->written, c->end});
-        }
+        if (f->is_open && (f->has_other_version || d->lister->lacks_size))
+            ret->next = f->begun.position; /* Only possible in a list of one file. */
+        else if (f->is_open)
+            ret->begun[ret->n_begun++] = f->begun;
     }
 }
 
@@ -600,12 +526,10 @@ struct download_counts download_get_counts(const struct download *d)
     struct download_counts counts = d->counts;
     bool all_wait = true;
 
-    for (unsigned i = 0; i < d->n_connections; i++) {
-        const struct connection *c = &d->connections[i];
-        const struct dc_source *source =
-            c->file && c->file->stored.request ? c->file->stored.request : c->source;
+    for (const struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
+        const struct dc_source *source = f->stored.request ? f->stored.request : f->source;
 
-        counts.is_writing = counts.is_writing || c->writes;
+        counts.is_writing = counts.is_writing || f->writes;
         if (!source)
             continue;
         counts.connections++;
@@ -613,6 +537,8 @@ struct download_counts download_get_counts(const struct download *d)
         counts.wait_reason = source->wait_reason;
         all_wait = all_wait && source->wait_reason[0];
     }
+    if (d->in_parts)
+        counts.connections += d->lister->access.parallel_ranges->running;
     if (!all_wait || !counts.wait_reason)
         counts.wait_reason = "";
     return counts;
@@ -625,13 +551,13 @@ void download_close(struct download *d)
     const bool rests = download_stop(d);
     assert(rests);
     file_writer_close(&d->writer);
-    for (unsigned i = 0; i < FILES_OPEN_MAX; i++) {
-        if (d->files[i].is_open)
-            written_file_close(&d->files[i].out);
-        s3_checksum_done(&d->files[i].stored);
+    for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
+        if (f->is_open)
+            written_file_close(&f->out);
+        s3_checksum_done(&f->stored);
+        free(f->buffers);
     }
-    for (unsigned i = 0; i < d->n_connections; i++)
-        free(d->connections[i].buffers);
+    dc_memory_release(&d->memory);
     free(d);
 }
 
@@ -649,6 +575,9 @@ int download_open(struct lister *lister, const struct download_request *request,
         return dc_fail(err, DC_NO_MEMORY, 0, "download");
     d->lister = lister;
     d->reader.list = request->list;
+    d->memory.account = lister->access.options.memory;
+    for (unsigned i = 0; i < FILES_OPEN_MAX; i++)
+        d->files[i].d = d;
     if (file_writer_open(&d->writer, lister->access.loop, request->dir, request->meta, err) !=
             0 ||
         reopen_files(d, request->point, err) != 0)

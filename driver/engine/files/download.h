@@ -3,8 +3,8 @@
  * files/download.h - downloads a list of files over several connections, and passes the data to
  * the writer threads.
  *
- * Each connection reads one range at a time: a small file, or a part of a large one. It has two
- * buffers, so that one can be filled while the other is written.
+ * Each file is read in order by an HTTP source, as a disk is, and has one connection. If there are
+ * fewer files than connections, they take turns using the rest (source/http/parallel_ranges.h).
  */
 #pragma once
 #include "files/lister.h"
@@ -20,6 +20,7 @@ struct download_counts {
     uint64_t unverified;
     uint32_t retries;
     unsigned connections; /* Active connections. */
+    bool switched_mirror; /* A file was continued under another ETag or date. */
     bool is_writing;      /* A write is in progress. */
     /* The reason if all connections are waiting, otherwise "". Valid until the next call. */
     const char *wait_reason;

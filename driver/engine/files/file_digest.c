@@ -74,11 +74,6 @@ void file_digest_done(struct file_digest *d)
     dc_digest_free(dc_steal(d->composite_sum.hash));
 }
 
-bool file_digest_takes_any_order(const struct file_digest *d)
-{
-    return d->crc.bytes > 0 && d->parts->n == 0 && !d->frame;
-}
-
 /* Adds the finished part's checksum, in binary form, to the composite checksum. */
 static int end_part(struct file_digest *d, struct dc_err *err)
 {
@@ -101,11 +96,6 @@ int file_digest_add(struct file_digest *d, uint64_t off, const char *data, size_
 {
     size_t done = 0;
 
-    if (file_digest_takes_any_order(d)) {
-        d->content_sum.crc ^= dc_crc_shift(&d->crc, dc_crc_add(&d->crc, 0, data, len),
-                                           d->entry->size - off - len);
-        return 0;
-    }
     while (d->part < d->parts->n && d->parts->ends[d->part] <= off + len) {
         const size_t end = (size_t)(d->parts->ends[d->part] - off);
 

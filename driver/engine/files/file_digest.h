@@ -39,8 +39,7 @@ int file_digest_init(struct file_digest *d, const struct file_entry *e,
                      const struct file_frame *frame, const struct file_parts *parts,
                      struct dc_err *err);
 void file_digest_done(struct file_digest *d); /* May be called twice. */
-/* Returns true if data may be added out of order. */
-bool file_digest_takes_any_order(const struct file_digest *d);
+/* Adds the data at `off`, which must follow the data of the previous call. */
 int file_digest_add(struct file_digest *d, uint64_t off, const char *data, size_t len,
                     struct dc_err *err);
 /*

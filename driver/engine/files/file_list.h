@@ -17,6 +17,8 @@
 
 #define FILE_LIST_MAX     10000000u
 #define FILE_VERSION_SIZE 256
+/* The size of a file that is being downloaded without a Content-Length. Never in a list. */
+#define FILE_SIZE_UNKNOWN UINT64_MAX
 
 enum file_kind {
     FILE_REGULAR,

@@ -85,20 +85,14 @@ static int sum_by_backlog(struct file_writer *w, const struct write_job *job,
     return rc;
 }
 
-static bool must_reread_for_digest(const struct written_file *f)
-{
-    return f->entry.digest[0] && (f->exists || !file_digest_takes_any_order(&f->digest));
-}
-
 static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *err)
 {
     struct written_file *f = job->file;
 
-    if (must_reread_for_digest(f))
+    if (f->entry.digest[0])
         return f->md5.digest ? sum_by_backlog(w, job, err) : sum_in_order(w, job, err);
     f->summed = job->complete;
-    return f->entry.digest[0] ? file_digest_add(&f->digest, job->off, job->buf, job->len, err)
-                              : 0;
+    return 0;
 }
 
 /* --- One job --- */
@@ -136,7 +130,8 @@ static int open_file(struct tree *t, const struct write_job *job, struct dc_err 
         return reopen_file(t, f, err);
     if (tree_make_file(t, f->entry.path, &f->fd, err) != 0)
         return -1;
-    if (job->len < f->entry.size && ftruncate(f->fd, (off_t)f->entry.size) != 0)
+    if (job->len < f->entry.size && f->entry.size != FILE_SIZE_UNKNOWN &&
+        ftruncate(f->fd, (off_t)f->entry.size) != 0)
         return dc_fail(err, tree_target_error_kind(errno == EINVAL ? EFBIG : errno), errno,
                        "make it %" PRIu64 " bytes long", f->entry.size);
     return 0;
@@ -192,7 +187,6 @@ static int run_job(struct file_writer *w, struct tree *t, struct write_job *job,
                        job->off);
     if (sum_job(w, job, err) != 0)
         return -1;
-    job->summed = f->summed;
     page_drop_behind(f->fd, f->summed, &f->dropped);
     return job->complete == f->entry.size ? finish_file(w, t, job, err) : 0;
 }

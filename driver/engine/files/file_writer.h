@@ -3,9 +3,8 @@
  * files/file_writer.h - threads that create, write and verify files.
  *
  * All jobs for a file run on one thread and complete in order. Data is hashed from the write
- * buffers where possible. It is read back from the file if it was written in an earlier run, if
- * it arrived out of order and the algorithm needs order, or if it is hashed through
- * md5_backlog.h.
+ * buffers where possible. It is read back from the file if it was written in an earlier run, or
+ * if it is hashed through md5_backlog.h.
  */
 #pragma once
 #include <sys/types.h>
@@ -25,6 +24,8 @@ struct file_meta {
     mode_t file_mode, directory_mode;
 };
 
+struct dc_fill_spec;
+int file_meta_parse(const struct dc_fill_spec *spec, struct file_meta *ret, struct dc_err *err);
 /*
  * Returns the mode for a file. An executable gets execute permission wherever it has read
  * permission.
@@ -73,7 +74,6 @@ struct write_job {
      * job.
      */
     uint64_t complete;
-    uint64_t summed; /* Output: data before this offset will not be read back again. */
     /*
      * Output: the checksum did not match with guessed part sizes. Set the real sizes and
      * resubmit the job without data.

@@ -19,21 +19,18 @@
 #include "files/files_fill.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "archive/entry_path.h"
-#include "archive/patterns.h"
-#include "archive/untar_sink.h"
 #include "base/err.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "files/download.h"
 #include "files/layer_unpack.h"
 #include "files/listing.h"
+#include "files/web_file.h"
 #include "net/connection_tuner.h"
 #include "net/http.h"
 
@@ -126,7 +123,8 @@ static void on_task_done(struct dc_loop_work *work)
     f->known.resumed = f->staging.resumed_bytes;
     f->known.files_done = f->staging.resumed_files;
     f->known.restarted = f->staging.restarted;
-    f->known.resumable = f->staging.has_journal;
+    f->known.resumable =
+        f->staging.has_journal && (f->staging.resumes_fill || f->staging.has_moved);
     f->known.touched = f->staging.has_moved;
     f->access.waker.wake(f->access.waker.arg);
 }
@@ -223,16 +221,31 @@ static bool is_checkpoint_due(const struct dc_files_fill *f)
  * Computes the journal's ID. An earlier run can be resumed only for the same files, owner and
  * modes.
  */
-static int compute_fill_id(struct dc_files_fill *f, struct dc_err *err)
+static int compute_fill_id(const struct dc_files_fill *f, const char *url, const char *content,
+                           char ret[DC_SHA256_HEX], struct dc_err *err)
 {
     const struct file_meta *m = &f->staging.meta;
     dc_autofree char *text =
-        dc_asprintf("%s\n%s %u %u %o %o", f->source.url, f->listing.digest, (unsigned)m->uid,
-                    (unsigned)m->gid, (unsigned)m->file_mode, (unsigned)m->directory_mode);
+        dc_asprintf("%s\n%s %u %u %o %o", url, content, (unsigned)m->uid, (unsigned)m->gid,
+                    (unsigned)m->file_mode, (unsigned)m->directory_mode);
 
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "journal");
-    return dc_sha256_hex(text, strlen(text), f->staging.point.fill, err);
+    return dc_sha256_hex(text, strlen(text), ret, err);
+}
+
+static int identify_fill(struct dc_files_fill *f, struct dc_err *err)
+{
+    struct lister *l = f->listing.lister;
+    struct staging *s = &f->staging;
+
+    s->resumes_fill = !l->is_single_file || web_file_can_resume(l);
+    if (!l->is_single_file)
+        return compute_fill_id(f, f->source.url, f->listing.digest, s->point.fill, err);
+    s->resumes_older_fill = s->resumes_fill && web_file_is_identified_by_list(l);
+    if (compute_fill_id(f, f->source.url, f->listing.digest, s->older_fill, err) != 0)
+        return -1;
+    return compute_fill_id(f, "", web_file_get_identity(l), s->point.fill, err);
 }
 
 static enum files_state list_files(struct dc_files_fill *f, struct dc_err *err)
@@ -242,7 +255,7 @@ static enum files_state list_files(struct dc_files_fill *f, struct dc_err *err)
 
     if (got != DC_PULL_END ||
         (list->n_archives == 0 && file_list_check_patterns(list, err) != 0) ||
-        compute_fill_id(f, err) != 0)
+        identify_fill(f, err) != 0)
         return FILES_LIST;
     f->known.total = list->bytes + list->archive_bytes;
     f->known.image = list->n_archives == 0 ? list->bytes : 0;
@@ -305,16 +318,33 @@ static bool step_download(struct dc_files_fill *f, struct dc_err *err)
     return got == DC_PULL_END && !f->task.run;
 }
 
+/* Applies the size limits to a file whose size was not known in advance. */
+static int check_growing_file(const struct dc_files_fill *f, struct dc_err *err)
+{
+    const uint64_t most =
+        DC_MIN(f->spec->max_bytes > 0 ? f->spec->max_bytes : UINT64_MAX,
+               f->spec->volume_bytes > 0 ? f->spec->volume_bytes : UINT64_MAX);
+
+    return get_counts(f).pulled <= most
+               ? 0
+               : dc_fail(err, DC_NO_SPACE, 0,
+                         "the file has more than %" PRIu64 " bytes; use a larger volume", most);
+}
+
 static enum files_state download_files(struct dc_files_fill *f, struct dc_err *err)
 {
-    if (!step_download(f, err))
+    const struct lister *l = f->listing.lister;
+
+    if ((l->lacks_size && check_growing_file(f, err) != 0) || !step_download(f, err))
         return FILES_DOWNLOAD;
+    if (l->lacks_size)
+        f->known.total = f->known.image = get_counts(f).written;
     (void)download_stop(f->download);
     if (f->listing.list.n_archives > 0) {
         download_get_resume_point(f->download, &f->staging.point);
         return start_next_layer(f);
     }
-    if (lister_verifies_version(f->listing.lister)) {
+    if (l->version[0] || l->is_single_file) {
         f->saved = download_get_counts(f->download);
         start_task(f, staging_publish);
         return FILES_PUBLISH;
@@ -534,8 +564,8 @@ static void start_cleanup(struct dc_files_fill *f, const struct dc_err *why)
         f->download ? download_get_counts(f->download) : f->saved;
     const bool has_progress = now.written > f->saved.written || now.files > f->saved.files;
     const bool is_wrong = why->kind == DC_CORRUPT || why->kind == DC_CHANGED;
-    const bool is_useless =
-        f->download && (is_wrong || f->staging.resumed_bytes + now.written == 0);
+    const bool is_useless = f->download && (is_wrong || !f->staging.resumes_fill ||
+                                            f->staging.resumed_bytes + now.written == 0);
 
     if (f->staging.has_moved)
         return;
@@ -585,6 +615,16 @@ bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
     return f->state == FILES_ENDED;
 }
 
+bool dc_files_fill_may_be_mixed(const struct dc_files_fill *f, const struct dc_err *why)
+{
+    if (!f->download || !f->listing.lister->is_single_file || f->staging.has_journal)
+        return false;
+    if (why->kind == DC_CORRUPT &&
+        (f->staging.resumed_bytes > 0 || get_counts(f).switched_mirror))
+        return true;
+    return why->kind == DC_CHANGED || web_file_may_be_mixed(f->listing.lister, why);
+}
+
 /* --- Progress reports --- */
 
 static void report_unverified(uint64_t n, struct dc_fill_progress *p)
@@ -631,87 +671,6 @@ void dc_files_fill_limit(struct dc_files_fill *f, uint64_t bytes_per_s)
 
 /* --- Starting and ending --- */
 
-/* Parses "UID:GID", or a single number for both. */
-static int parse_owner(const char *text, uid_t *ret_uid, gid_t *ret_gid, struct dc_err *err)
-{
-    const char *colon = strchr(text, ':');
-    dc_autofree char *user = strndup(text, strcspn(text, ":"));
-    uint64_t uid = 0, gid = 0;
-
-    if (!user || !dc_parse_u64(user, &uid) || !dc_parse_u64(colon ? colon + 1 : user, &gid) ||
-        uid >= UINT32_MAX || gid >= UINT32_MAX)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the owner is \"%.40s\"; expected numbers, such as 1000:1000", text);
-    *ret_uid = (uint32_t)uid;
-    *ret_gid = (uint32_t)gid;
-    return 0;
-}
-
-/*
- * Validates the owner and modes. Directories need full owner permissions, since they get their
- * mode before they are filled and moved.
- */
-static int parse_file_meta(const struct dc_fill_spec *spec, struct file_meta *ret,
-                           struct dc_err *err)
-{
-    *ret = (struct file_meta){.uid = (uid_t)-1,
-                              .gid = (gid_t)-1,
-                              .file_mode = spec->file_mode ? spec->file_mode : 0644,
-                              .directory_mode =
-                                  spec->directory_mode ? spec->directory_mode : 0755};
-    if (ret->file_mode > 0777)
-        return dc_fail(err, DC_BAD_INPUT, 0, "the mode of files is %04o; expected 0777 at most",
-                       spec->file_mode);
-    if (ret->directory_mode > 03777 || (ret->directory_mode & 0700) != 0700)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "the mode of directories is %04o; expected one with all permissions for "
-                       "the owner, such as 0750",
-                       spec->directory_mode);
-    return spec->owner ? parse_owner(spec->owner, &ret->uid, &ret->gid, err) : 0;
-}
-
-int dc_files_check_meta(const struct dc_fill_spec *spec, struct dc_err *err)
-{
-    struct file_meta meta;
-
-    return parse_file_meta(spec, &meta, err);
-}
-
-int dc_files_set_overrides(const struct dc_fill_spec *spec, struct dc_archive_options *options,
-                           struct dc_err *err)
-{
-    struct file_meta meta;
-
-    if (parse_file_meta(spec, &meta, err) != 0 ||
-        patterns_validate(spec->source.include, err) != 0 ||
-        patterns_validate(spec->source.exclude, err) != 0)
-        return -1;
-    options->owners |= spec->owner != NULL;
-    options->overrides = (struct dc_archive_overrides){.include = spec->source.include,
-                                                       .exclude = spec->source.exclude,
-                                                       .has_owner = spec->owner != NULL,
-                                                       .uid = meta.uid,
-                                                       .gid = meta.gid,
-                                                       .file_mode = spec->file_mode,
-                                                       .directory_mode = spec->directory_mode};
-    return 0;
-}
-
-int dc_files_set_directory_meta(const struct dc_fill_spec *spec, int dir, struct dc_err *err)
-{
-    struct file_meta meta;
-    struct stat st;
-
-    if (!spec->owner && spec->directory_mode == 0)
-        return 0;
-    if (fstat(dir, &st) != 0)
-        return dc_fail(err, DC_DEVICE, errno, "look at it");
-    if (parse_file_meta(spec, &meta, err) != 0)
-        return -1;
-    return file_meta_apply(
-        &meta, dir, spec->directory_mode ? meta.directory_mode : st.st_mode & 07777, err);
-}
-
 void dc_files_fill_close(struct dc_files_fill *f)
 {
     if (!f)
@@ -732,7 +691,8 @@ static void close_fill_at(struct dc_files_fill **f)
 }
 
 int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
-                       struct dc_waker waker, struct dc_files_fill **ret, struct dc_err *err)
+                       const struct dc_source_options *options, struct dc_waker waker,
+                       struct dc_files_fill **ret, struct dc_err *err)
 {
     if (spec->target != DC_TARGET_DIRECTORY || spec->format)
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -746,12 +706,14 @@ int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
     s->volume_bytes = spec->volume_bytes;
     f->spec = spec;
     f->source = spec->source;
-    if (parse_file_meta(spec, &s->meta, err) != 0 ||
+    if (file_meta_parse(spec, &s->meta, err) != 0 ||
         tree_open(spec->target_path, &s->target, err) != 0 ||
         listing_connect(loop, &f->source, waker, &f->access, err) != 0)
         return -1;
     f->access.version = spec->validator;
     f->access.checksum = spec->checksum;
+    f->access.ranges = options->ranges;
+    f->access.parallel_ranges = options->parallel_ranges;
     if (spec->retry_max_ms > 0)
         f->access.options.backoff.cap_ms = spec->retry_max_ms;
     if (listing_open(&f->listing, &f->access, s->target.root, err) != 0)

@@ -5,11 +5,12 @@
  *
  *   file_list.c, name_conflicts.c: select files and validate their names
  *   lister.c: fetches listing pages and file ranges over HTTP
- *   list_bucket.c, list_hub.c, list_artifact.c, list_web.c: one lister per source kind
+ *   list_bucket.c, list_hub.c, list_artifact.c, web_file.c: one lister per source kind
  *   listing.c: selects the lister and checks the source's version
  *   file_digest.c, s3_checksum.c: compute checksums, and query them from S3
  *   resume_point.c: the journal
  *   page_cache_eviction.c, file_writer.c: page cache eviction and the writer threads
+ *   file_meta.c: parses the owner and permissions
  *   layer_entries.c, layer_merge.c: filter a tar layer and apply it to the tree
  *   staging.c: the staging directory in the target
  *   download.c, layer_unpack.c: download files, and unpack one layer
@@ -22,10 +23,15 @@
 #include "decant/stage.h"
 
 struct dc_files_fill;
+struct dc_source_options;
 
-/* Starts a directory fill. `spec` must outlive it. */
+/*
+ * Starts a directory fill. Uses only `ranges` and `parallel_ranges` of `options`. The latter and
+ * `spec` must outlive the fill.
+ */
 int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
-                       struct dc_waker waker, struct dc_files_fill **ret, struct dc_err *err);
+                       const struct dc_source_options *options, struct dc_waker waker,
+                       struct dc_files_fill **ret, struct dc_err *err);
 /*
  * Advances the fill. After DC_PULL_WAIT, call again when the waker runs, and at least once a
  * second. DC_PULL_END means that all files are durable and in place. After DC_PULL_FAIL, call
@@ -37,6 +43,11 @@ enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err);
  * it must be called again when the waker runs.
  */
 bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why);
+/*
+ * Call after the abort. Returns true if a single file may have changed during its download, so
+ * that a new fill with one plain GET may succeed.
+ */
+bool dc_files_fill_may_be_mixed(const struct dc_files_fill *f, const struct dc_err *why);
 void dc_files_fill_limit(struct dc_files_fill *f, uint64_t bytes_per_s);
 void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progress *p);
 /* Returns true if I/O to the target is in progress. */

@@ -5,14 +5,19 @@
  */
 #include "files/files_probe.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "archive/entry_path.h"
+#include "base/time/clock.h"
 #include "files/layer_probe.h"
 #include "files/listing.h"
 #include "files/name_conflicts.h"
+#include "files/web_file.h"
 #include "location/spec_fields.h"
 #include "net/http.h"
+
+#define MEASURE_MAX_MS 120000u
 
 struct dc_files_probe {
     struct dc_source_copy spec;
@@ -20,6 +25,7 @@ struct dc_files_probe {
     struct listing listing;
     struct dc_source_info info;
     bool checks_access, is_listed;
+    uint64_t listed_ms;
     /* Error from the range request, after which a plain GET is tried. */
     struct dc_err range_err;
     struct dc_source *file;     /* The request that checks read access, or NULL. */
@@ -91,6 +97,7 @@ static enum dc_pull list_source(struct dc_files_probe *p, struct dc_err *err)
                                       .folders = has_all ? list->directories : 0};
     (void)snprintf(p->info.validator, sizeof p->info.validator, "%s", p->listing.validator);
     p->is_listed = true;
+    p->listed_ms = dc_clock_ms();
     return DC_PULL_END;
 }
 
@@ -143,12 +150,41 @@ static enum dc_pull read_layers(struct dc_files_probe *p, struct dc_err *err)
     return layer_probe_step(p->layers, &p->info, err);
 }
 
+/* Reads a single file that has no Content-Length, within the limits for counting layers. */
+static enum dc_pull measure_file(struct dc_files_probe *p)
+{
+    struct dc_source *source = p->listing.lister->open_source;
+    enum dc_pull got = DC_PULL_SPAN;
+    char piece[16 * 1024];
+
+    while (got == DC_PULL_SPAN && source->pulled < p->spec.spec.probe_bytes &&
+           dc_clock_ms() - p->listed_ms < MEASURE_MAX_MS)
+        got = dc_stage_pull(&source->st, &(struct dc_span){.buf = piece, .cap = sizeof piece},
+                            &(struct dc_err){0});
+    p->info.files = got == DC_PULL_END;
+    p->info.served_bytes = p->info.virtual_bytes = got == DC_PULL_END ? source->pulled : 0;
+    return got == DC_PULL_WAIT ? got : DC_PULL_END;
+}
+
+void dc_files_probe_get_version(const struct dc_files_probe *p, char *ret, size_t size)
+{
+    struct lister *l = p->listing.lister;
+
+    if (p->info.validator[0] && l->is_single_file)
+        (void)snprintf(ret, size, "%s %" PRIu64, web_file_get_content_id(l),
+                       p->listing.list.bytes);
+    else
+        (void)snprintf(ret, size, "%s", p->info.validator);
+}
+
 enum dc_pull dc_files_probe_step(struct dc_files_probe *p, struct dc_source_info *ret,
                                  struct dc_err *err)
 {
     enum dc_pull got = p->is_listed ? DC_PULL_END : list_source(p, err);
 
-    if (got == DC_PULL_END && p->checks_access)
+    if (got == DC_PULL_END && p->listing.lister->lacks_size)
+        got = measure_file(p);
+    if (got == DC_PULL_END && p->checks_access && !p->listing.lister->is_single_file)
         got = check_read_access(p, err);
     if (got == DC_PULL_END)
         got = read_layers(p, err);

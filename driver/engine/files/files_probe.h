@@ -25,4 +25,6 @@ void dc_files_probe_check_access(struct dc_files_probe *p);
  */
 enum dc_pull dc_files_probe_step(struct dc_files_probe *p, struct dc_source_info *ret,
                                  struct dc_err *err);
+/* Stores an identifier that changes whenever the content does, or "" if there is none. */
+void dc_files_probe_get_version(const struct dc_files_probe *p, char *ret, size_t size);
 void dc_files_probe_close(struct dc_files_probe *p); /* Accepts NULL. */

@@ -364,7 +364,6 @@ static void close_artifact(struct lister *l)
 }
 
 static const struct lister_ops artifact_ops = {
-    .max_range_bytes = DC_GIB,
     .handle_page = handle_tar_range,
     .handle_page_error = handle_tar_range_error,
     .locate = locate_layer,

@@ -214,7 +214,6 @@ static void close_bucket(struct lister *l)
 }
 
 static const struct lister_ops bucket_ops = {
-    .max_range_bytes = 16 * DC_MIB,
     .step = step_list,
     .locate = locate_object,
     .check_head = check_object_head,

@@ -408,7 +408,6 @@ static void close_hub(struct lister *l)
 }
 
 static const struct lister_ops hub_ops = {
-    .max_range_bytes = DC_GIB,
     .handle_page = handle_hub_page,
     .handle_page_error = handle_page_error,
     .locate = locate_file,

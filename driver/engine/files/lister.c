@@ -44,6 +44,8 @@ void lister_close(struct lister *l)
     if (!l)
         return;
     close_page(l);
+    if (l->open_source)
+        dc_stage_close(&l->open_source->st);
     l->ops->close(l);
     dc_buf_free(&l->text);
     free(l->url);
@@ -180,7 +182,9 @@ int lister_open_file(struct lister *l, const struct file_entry *e,
     a.spec.url = url;
     options->registry = a.registry;
     options->validator = a.validator;
-    options->total_bytes = e->size + (frame ? frame->head_len + frame->tail_len : 0);
+    options->is_immutable = l->version[0] != '\0';
+    if (!l->lacks_size)
+        options->total_bytes = e->size + (frame ? frame->head_len + frame->tail_len : 0);
     options->window_at += frame ? frame->head_len : 0;
     if (dc_source_http_open(l->access.loop, &a.spec, options, l->access.waker, ret, err) != 0)
         return -1;
@@ -189,11 +193,16 @@ int lister_open_file(struct lister *l, const struct file_entry *e,
      * verified.
      */
     (*ret)->on_etag_change =
-        lister_verifies_version(l) ? DC_ETAG_CHANGE_CONTINUE : DC_ETAG_CHANGE_FAIL;
+        options->is_immutable && e->digest[0] ? DC_ETAG_CHANGE_CONTINUE : DC_ETAG_CHANGE_FAIL;
     return 0;
 }
 
-bool lister_verifies_version(const struct lister *l)
+struct dc_source_options lister_get_download_options(const struct lister *l)
 {
-    return l->version[0] && !l->lacks_digests;
+    struct dc_source_options options = l->access.options;
+
+    options.ranges = l->access.ranges;
+    options.parallel_ranges = l->access.parallel_ranges;
+    options.max_kept_buffers = 1;
+    return options;
 }

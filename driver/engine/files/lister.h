@@ -22,6 +22,9 @@ struct lister_access {
     const char *version;
     const char *checksum; /* Required checksum of a single file on a web server, or NULL. */
     unsigned first_tries; /* Replaces `options.max_tries` for the first request. */
+    /* How the content of files is downloaded, as in `dc_source_options`. Zero for a probe. */
+    enum dc_range_policy ranges;
+    struct dc_parallel_ranges *parallel_ranges;
 };
 
 /* The request for one file. */
@@ -42,11 +45,6 @@ struct file_part {
 struct lister;
 
 struct lister_ops {
-    /*
-     * Maximum size of a range request. Out-of-order data is read back for hashing, and short
-     * ranges keep it in the page cache.
-     */
-    uint64_t max_range_bytes;
     /*
      * Optional. Does the listing itself instead of through `handle_page`, and eventually sets
      * `ended` or `err`.
@@ -72,7 +70,7 @@ struct lister_ops {
     /* Optional. May reject a file based on its response headers. */
     int (*check_head)(struct lister *l, const struct file_entry *e,
                       const struct dc_http_head *head, struct dc_err *err);
-    /* Adjusts the error from a failed file download. */
+    /* Optional for a single file. Adjusts the error from a failed file download. */
     void (*explain_file)(struct dc_err *err);
     /* Frees the lister's resources, but not the struct itself. */
     void (*close)(struct lister *l);
@@ -85,12 +83,14 @@ struct lister {
     struct file_list *list;
     bool ended;
     struct dc_err err; /* Error from an operation other than a page request. */
-    /* Version of the whole source, or "" if each file has its own. */
+    /* The commit or digest that pins all files, or "" if each has its own version. */
     char version[DC_OCI_DIGEST];
-    bool lacks_digests; /* There is a version, but the files cannot be verified against it. */
-    const char *const *headers; /* Sent with page and file requests. */
-    const char *wait_reason;    /* Why `ops->step` is waiting, or "". */
-    const char *index;          /* Content of the list's FILE_INDEX entry. */
+    bool is_single_file; /* See files/web_file.h. */
+    bool lacks_size;     /* The single file has no Content-Length, and is listed as empty. */
+    struct dc_source *open_source; /* Its unread response, until the download takes that. */
+    const char *const *headers;    /* Sent with page and file requests. */
+    const char *wait_reason;       /* Why `ops->step` is waiting, or "". */
+    const char *index;             /* Content of the list's FILE_INDEX entry. */
 
     char *url;              /* URL of the page to fetch, or NULL. */
     bool failed_at_range;   /* The last page failed on a range request. */
@@ -108,8 +108,6 @@ struct lister {
  */
 int lister_open_bucket(const struct lister_access *access, struct file_list *list,
                        struct lister **ret, struct dc_err *err);
-int lister_open_web(const struct lister_access *access, struct file_list *list,
-                    struct lister **ret, struct dc_err *err);
 int lister_open_hub(const struct lister_access *access, struct file_list *list,
                     struct lister **ret, struct dc_err *err);
 int lister_open_artifact(const struct lister_access *access, struct file_list *list,
@@ -129,6 +127,8 @@ const struct file_frame *lister_find_frame(struct lister *l, const struct file_e
 int lister_open_file(struct lister *l, const struct file_entry *e,
                      struct dc_source_options *options, struct dc_source **ret,
                      struct dc_err *err);
+/* Returns the options for a source that downloads a file into the target. */
+struct dc_source_options lister_get_download_options(const struct lister *l);
 void lister_close(struct lister *l); /* Accepts NULL. */
 
 /* --- Helpers for lister implementations --- */
@@ -145,6 +145,3 @@ struct lister *lister_new(size_t size, const struct lister_ops *ops,
 int lister_request_page(struct lister *l, char *url, struct dc_err *err);
 /* Returns true if `text` consists of exactly `digits` lower-case hexadecimal digits. */
 bool lister_is_hex(const char *text, size_t digits);
-
-/* Returns true if a file that changes during the download would fail its checksum. */
-bool lister_verifies_version(const struct lister *l);

@@ -9,6 +9,7 @@
 #include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "files/file_options.h"
+#include "files/web_file.h"
 #include "net/http.h"
 
 /* Enough retries, one minute apart, to outlast a hub's five-minute rate limit window. */
@@ -61,7 +62,7 @@ int listing_open(struct listing *l, const struct lister_access *access, int dir,
     if (dc_is_object_url(url))
         return lister_open_bucket(access, &l->list, &l->lister, err);
     if (dc_files_is_single(url))
-        return lister_open_web(access, &l->list, &l->lister, err);
+        return web_file_open(access, &l->list, &l->lister, err);
     if (strncmp(url, DC_REGISTRY_SCHEME, strlen(DC_REGISTRY_SCHEME)) == 0)
         return lister_open_artifact(access, &l->list, &l->lister, err);
     return dc_fail(
@@ -75,6 +76,11 @@ static int end_listing(struct listing *l, struct dc_err *err)
 
     if (file_list_end(&l->list, l->digest, err) != 0)
         return -1;
+    if (l->lister->is_single_file) { /* Its HTTP source has checked the version. */
+        (void)snprintf(l->validator, sizeof l->validator, "%s",
+                       web_file_get_validator(l->lister));
+        return 0;
+    }
     if (l->lister->version[0])
         (void)snprintf(l->validator, sizeof l->validator, "%s", l->lister->version);
     else
@@ -97,7 +103,8 @@ const char *listing_get_wait_reason(const struct listing *l)
 {
     if (!l->lister)
         return "";
-    return l->lister->page ? l->lister->page->wait_reason : l->lister->wait_reason;
+    const struct dc_source *source = l->lister->page ? l->lister->page : l->lister->open_source;
+    return source ? source->wait_reason : l->lister->wait_reason;
 }
 
 void listing_close(struct listing *l)

@@ -9,8 +9,9 @@ struct listing {
     struct lister *lister; /* NULL if not open. */
     struct file_list list;
     /* Set when the listing is complete. */
-    char digest[DC_DIGEST_TEXT];    /* Digest of all entries. */
-    char validator[DC_DIGEST_TEXT]; /* The source's version, or "list:HEX" if it has none. */
+    char digest[DC_DIGEST_TEXT]; /* Digest of all entries. */
+    /* The version of the source, or "list:HEX" for a bucket. May be "" for a single file. */
+    char validator[FILE_VERSION_SIZE];
 };
 
 /*

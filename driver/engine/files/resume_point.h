@@ -14,7 +14,7 @@
 
 #define FILES_CONNECTIONS_MAX DC_TUNER_MAX_CONNECTIONS
 #define FILES_OPEN_MAX        (FILES_CONNECTIONS_MAX + 4)
-/* One gap per connection, plus the rest of the file. */
+/* Versions up to 0.4.0 left one gap per connection, plus the rest of the file. */
 #define FILE_GAPS_MAX (FILES_CONNECTIONS_MAX + 1)
 
 struct file_gap {

@@ -307,6 +307,11 @@ static void resume_copy(struct staging *s)
     s->resumed_bytes += s->resumed_copy;
 }
 
+static bool is_usable_journal(const struct staging *s, const char *fill, bool may_be_partial)
+{
+    return strcmp(fill, s->point.fill) == 0 && (may_be_partial || s->point.complete);
+}
+
 /*
  * Loads the journal. Sets `has_journal` if it belongs to this fill, its positions match the
  * list and its completed files exist.
@@ -321,7 +326,9 @@ static int load_journal(struct staging *s, struct dc_err *err)
         return -1;
     memcpy(fill, s->point.fill, sizeof fill);
     const bool parsed = text && resume_point_parse(text, &s->point);
-    const bool same = parsed && strcmp(fill, s->point.fill) == 0;
+    const bool same = parsed && (is_usable_journal(s, fill, s->resumes_fill) ||
+                                 is_usable_journal(s, s->older_fill, s->resumes_older_fill));
+    memcpy(s->point.fill, fill, sizeof fill);
     if (parsed && !same && s->point.complete)
         return dc_fail(err, DC_EXISTS, 0,
                        "the target has a part of the files of another source or version; "

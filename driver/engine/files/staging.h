@@ -33,6 +33,9 @@ struct staging {
     atomic_bool stop;
     /* The progress to save. Set `point.fill` before staging_prepare(), which loads the rest. */
     struct resume_point point;
+    char older_fill[DC_SHA256_HEX]; /* The ID that version 0.4.0 gave to this fill, or "". */
+    /* Whether a journal with each ID may be used if it is not `complete`. */
+    bool resumes_fill, resumes_older_fill;
 
     int dir;          /* The locked staging directory. Initialize to -1. */
     struct tree tree; /* Initialize as closed. */

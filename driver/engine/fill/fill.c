@@ -90,6 +90,9 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
     p->waits_for = DC_WAIT_SOURCE;
     if (f->files) {
         dc_files_fill_progress(f->files, p);
+        p->pulled += total.pulled;
+        p->retries += total.retries;
+        p->restarted |= f->checkpoint.restarted;
         return;
     }
     if (fill_is_all_queued(f) && shown == DC_FILL_WRITING)
@@ -151,13 +154,8 @@ static enum fill_state fill_files(struct dc_fill *f)
 
 static enum fill_state fill_start(struct dc_fill *f)
 {
-    if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_TREE)) {
-        f->request.spec.checksum = f->request.checksum[0] ? f->request.checksum : NULL;
-        return dc_files_fill_open(f->loop, &f->request.spec, fill_waker(f), &f->files,
-                                  &f->err) == 0
-                   ? FILL_FILES
-                   : FILL_ABORT;
-    }
+    if (dc_source_has_trait(&f->request.spec.source, DC_TRAIT_TREE))
+        return fill_files_open(f, &f->err) == 0 ? FILL_FILES : FILL_ABORT;
     sharing_enter(f);
     if (f->sharing.leader) {
         fill_source_close(f); /* A rewound source may still be open. */
@@ -332,8 +330,10 @@ static enum fill_state fill_abort(struct dc_fill *f)
 {
     struct dc_err ignored = {0}; /* Only the first error is reported. */
 
+    if (f->files && !dc_files_fill_abort(f->files, &f->err))
+        return FILL_ABORT;
     if (f->files)
-        return dc_files_fill_abort(f->files, &f->err) ? FILL_FAILED : FILL_ABORT;
+        return fill_prepare_files_start_over(f) ? FILL_START : FILL_FAILED;
     if (fill_prepare_start_over(f))
         return FILL_START_OVER;
     sharing_abandon(f);
@@ -387,7 +387,8 @@ static const struct {
                    DC_FILL_WRITING},
     [FILL_VERIFY] = {"verify", fill_verify, TO(FINISH) | TO(ABORT), DC_FILL_VERIFYING},
     [FILL_FINISH] = {"finish", fill_finish, TO(DONE) | TO(ABORT), DC_FILL_FLUSHING},
-    [FILL_ABORT] = {"abort", fill_abort, TO(START_OVER) | TO(FAILED), DC_FILL_FLUSHING},
+    [FILL_ABORT] = {"abort", fill_abort, TO(START) | TO(START_OVER) | TO(FAILED),
+                    DC_FILL_FLUSHING},
     [FILL_DONE] = {"done", fill_keep_state, 0, DC_FILL_ENDED},
     [FILL_FAILED] = {"failed", fill_keep_state, 0, DC_FILL_ENDED},
 };

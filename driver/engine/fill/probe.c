@@ -157,8 +157,8 @@ static void report_version(const struct dc_probe *p)
 {
     const struct dc_source *source = p->pipe.source;
 
-    if (p->version && p->files)
-        (void)snprintf(p->version, DC_SOURCE_VERSION_SIZE, "%s", p->info.validator);
+    if (p->version && p->files && p->err.kind == DC_OK)
+        dc_files_probe_get_version(p->files, p->version, DC_SOURCE_VERSION_SIZE);
     if (p->version && source && source->version[0] && p->info.validator[0])
         (void)snprintf(p->version, DC_SOURCE_VERSION_SIZE, "%s %" PRIu64, source->version,
                        p->info.served_bytes);

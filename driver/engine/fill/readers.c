@@ -127,6 +127,14 @@ static uint64_t memory_divide(struct dc_fill *f)
     return block == FILL_BLOCK_MAX ? left : DC_MIN(left, decoders_share(2 * block * blocks));
 }
 
+int fill_files_open(struct dc_fill *f, struct dc_err *err)
+{
+    (void)memory_divide(f);
+    f->request.spec.checksum = f->request.checksum[0] ? f->request.checksum : NULL;
+    return dc_files_fill_open(f->loop, &f->request.spec, &f->source.options, fill_waker(f),
+                              &f->files, err);
+}
+
 int fill_source_open(struct dc_fill *f, struct dc_err *err)
 {
     struct pipeline *p = &f->source.readers[0].pipe;

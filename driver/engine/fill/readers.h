@@ -77,6 +77,8 @@ struct fill_source {
  * directly to the caller of dc_fill_start().
  */
 int fill_source_open(struct dc_fill *f, struct dc_err *err);
+/* Like fill_source_open(), for a single file or a tree of files. */
+int fill_files_open(struct dc_fill *f, struct dc_err *err);
 /*
  * Closes all readers. Their bytes still count as progress, but not towards the size check of
  * the next pass.

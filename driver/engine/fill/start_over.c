@@ -10,6 +10,7 @@
  * after all, given more time and no second connection.
  */
 #include "base/err.h"
+#include "decant/cleanup.h"
 #include "decant/log.h"
 #include "fill/state.h"
 #include "fill/steps.h"
@@ -120,6 +121,24 @@ bool fill_prepare_start_over(struct dc_fill *f)
     }
     dc_debug("fill", "%s: starts over: %s", f->request.id, f->err.msg);
     f->source.retries_closed++;
+    dc_err_clear(&f->err);
+    return true;
+}
+
+bool fill_prepare_files_start_over(struct dc_fill *f)
+{
+    struct dc_fill_progress progress;
+
+    if (f->cancelled || f->source.range_policy != DC_RANGES_TESTED ||
+        !dc_files_fill_may_be_mixed(f->files, &f->err))
+        return false;
+    dc_debug("fill", "%s: starts over: %s", f->request.id, f->err.msg);
+    dc_files_fill_progress(f->files, &progress);
+    dc_files_fill_close(dc_steal(f->files));
+    f->source.range_policy = DC_RANGES_TO_RESUME;
+    f->source.pulled_closed += progress.pulled;
+    f->source.retries_closed += progress.retries + 1;
+    f->checkpoint.restarted = progress.resumed > 0;
     dc_err_clear(&f->err);
     return true;
 }

@@ -68,6 +68,9 @@ struct run {
     struct t_server *server;
     unsigned connections; /* 0: as usual */
     bool is_google;
+    bool is_single_file;
+    const char *validator;
+    uint64_t volume_bytes;
     struct dc_fill *fill;
     struct dc_fill_progress progress;
     struct dc_err err;
@@ -128,10 +131,14 @@ static void start_fill(struct run *r)
 {
     dc_autofree char *url =
         dc_asprintf("%s+%s", r->is_google ? "gs" : "s3", t_server_url(r->server, "/bucket/"));
-    const struct dc_fill_spec spec = {.source = {.kind = DC_SOURCE_FILES, .url = url},
-                                      .target = DC_TARGET_DIRECTORY,
-                                      .target_path = r->dir,
-                                      .connections = r->connections};
+    const struct dc_fill_spec spec = {
+        .source = {.kind = DC_SOURCE_FILES,
+                   .url = r->is_single_file ? t_server_url(r->server, "/a") : url},
+        .validator = r->validator,
+        .volume_bytes = r->volume_bytes,
+        .target = DC_TARGET_DIRECTORY,
+        .target_path = r->dir,
+        .connections = r->connections};
     const struct dc_fill_events events = {.progress = on_progress, .done = on_done, .arg = r};
 
     r->err = (struct dc_err){0};
@@ -450,6 +457,41 @@ static void unverified_files_of_an_earlier_run_are_counted(void **state)
     assert_non_null(strstr(r->progress.note, "1 of 1 files could not be compared"));
 }
 
+/* --- A single file --- */
+
+static void a_validator_of_version_0_4_still_pins_the_file(void **state)
+{
+    static const char hashed[] = "3 web:\"t\" ";
+    const struct t_reply script[] = {{REPLY("abx"), .etag = "\"u\""},
+                                     {REPLY("abc"), .etag = "\"t\""}};
+    char validator[4 + DC_SHA256_HEX] = "web:";
+    struct run *r = *state;
+
+    assert_int_equal(dc_sha256_hex(hashed, strlen(hashed), validator + 4, &r->err), 0);
+    r->is_single_file = true;
+    r->validator = validator;
+    r->server = t_server_start(script, DC_LEN(script));
+    assert_int_equal(run_fill(r), DC_CHANGED);
+    assert_int_equal(run_fill(r), DC_OK);
+    assert_int_equal(t_server_requests(r->server), 2);
+}
+
+static void a_file_without_a_length_is_held_to_the_volume(void **state)
+{
+    static const char body[4096];
+    const struct t_reply script[] = {{.body = body, .len = sizeof body, .chunked = true}};
+    struct run *r = *state;
+
+    r->is_single_file = true;
+    r->server = t_server_start(script, DC_LEN(script));
+    r->volume_bytes = sizeof body - 1;
+    assert_int_equal(run_fill(r), DC_NO_SPACE);
+    assert_false(has_entry(r, "a") || has_entry(r, ".decant-files"));
+    r->volume_bytes++;
+    assert_int_equal(run_fill(r), DC_OK);
+    assert_int_equal(r->progress.image, sizeof body);
+}
+
 /* --- Lists --- */
 
 static void add_name(struct file_list *l, const char *name)
@@ -547,6 +589,10 @@ int main(void)
                                         begin_test, end_test),
         cmocka_unit_test_setup_teardown(long_lists_are_kept_in_a_file, begin_test, end_test),
         cmocka_unit_test(a_line_break_in_a_version_is_refused_unless_excluded),
+        cmocka_unit_test_setup_teardown(a_validator_of_version_0_4_still_pins_the_file,
+                                        begin_test, end_test),
+        cmocka_unit_test_setup_teardown(a_file_without_a_length_is_held_to_the_volume,
+                                        begin_test, end_test),
         cmocka_unit_test(folders_end_with_a_slash),
     };
 

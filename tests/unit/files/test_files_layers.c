@@ -254,7 +254,7 @@ static void a_merge_goes_on_wherever_it_ends(void **state)
     assert_int_equal(merged, 2);
 }
 
-static void a_layer_without_ranges_is_streamed(void **state)
+static void a_layer_without_ranges_takes_one_request(void **state)
 {
     struct run *r = *state;
 
@@ -262,7 +262,7 @@ static void a_layer_without_ranges_is_streamed(void **state)
     r->ignores_ranges = true;
     start_registry(r);
     assert_int_equal(run_fill(r), DC_OK);
-    assert_true(t_server_requests(r->server) > 2);
+    assert_int_equal(t_server_requests(r->server), 2);
     take_files(r, 1, LARGE);
 }
 
@@ -407,7 +407,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_merge_goes_on_wherever_it_ends, begin_test, end_test),
-        cmocka_unit_test_setup_teardown(a_layer_without_ranges_is_streamed, begin_test,
+        cmocka_unit_test_setup_teardown(a_layer_without_ranges_takes_one_request, begin_test,
                                         end_test),
         cmocka_unit_test_setup_teardown(a_copy_gives_way_whenever_the_disk_is_full, begin_test,
                                         end_test),
