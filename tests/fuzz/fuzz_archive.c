@@ -78,6 +78,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     options.choose = choice & 8 ? take_entry : NULL;
     if (size >= 2 && memcmp(data, "PK", 2) == 0)
         options.unpack = dc_unzip_run;
+    options.decoder_bytes = 16 << 20;
     scratch_dir_make(&dir);
     assert(dc_sink_archive_open(dir.path, &options, &k, &err) == 0);
     if (feed(k, data, size, pieces[choice % 4], &err) == 0)

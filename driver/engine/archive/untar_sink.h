@@ -89,6 +89,9 @@ struct dc_archive_options {
     int (*unpack)(const struct unpack_input *input, struct tree *t,
                   const struct dc_archive_options *options, struct unpack_counts *counts,
                   struct dc_err *err);
+    /* The memory limit of the decoders in `unpack`, and their account, which may be NULL. */
+    uint64_t decoder_bytes;
+    struct dc_memory_account *memory;
 };
 /*
  * Sets the defaults: eight 256 KiB buffers, no limits, `xattrs`, and `owners` if running as

@@ -11,13 +11,13 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <zlib.h>
 
 #include "archive/entry_path.h"
 #include "archive/tar_header.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/json.h"
+#include "decode/codec.h"
 #include "wrapper/zip.h"
 
 /* Offsets in a central directory header, and the values of its host field. */
@@ -34,13 +34,17 @@ struct unzip {
     uint64_t claimed;               /* Total compressed size of the entries so far. */
     enum step step;
     struct dc_buf header;
+    struct dc_codec_limits limits;
 
     /* The current entry. */
     struct zip_file file;
     uint64_t at, end, produced;
     uint32_t crc;
     bool is_complete;
-    z_stream inflater;
+    const struct dc_codec *codec; /* NULL if the entry is not compressed. */
+    void *decoder;
+    struct dc_codec_io io;
+    struct dc_memory_charge window;
 
     uint8_t in[ZIP_HEADER_MAX], out[64 * DC_KIB];
 };
@@ -96,28 +100,61 @@ static int find_directory(struct unzip *z, struct dc_err *err)
 
 /* --- Content --- */
 
-static int inflate_content(struct unzip *z, size_t *ret_len, struct dc_err *err)
+static const struct dc_codec *find_codec(unsigned method)
 {
-    z_stream *s = &z->inflater;
+    const char *name = method == ZIP_DEFLATED ? "gzip" : zip_find_codec(method);
 
-    s->next_out = z->out;
-    s->avail_out = sizeof z->out;
-    while (s->avail_out > 0 && !z->is_complete) {
-        if (s->avail_in == 0) {
-            s->next_in = z->in;
-            s->avail_in = (uInt)DC_MIN(z->end - z->at, sizeof z->in);
-            if (read_at(z, z->in, s->avail_in, z->at, err) != 0)
-                return -1;
-            z->at += s->avail_in;
-        }
-        const int rc = inflate(s, Z_NO_FLUSH);
-        if (rc == Z_MEM_ERROR)
-            return dc_fail(err, DC_NO_MEMORY, 0, "decompress the zip");
-        if (rc != Z_OK && rc != Z_STREAM_END)
-            return fail_damaged("its compressed data is invalid", err);
-        z->is_complete = rc == Z_STREAM_END;
+    return name ? dc_decode_find(name) : NULL;
+}
+
+static void close_decoder(struct unzip *z)
+{
+    if (z->codec)
+        z->codec->close(dc_steal(z->decoder));
+    dc_memory_release(&z->window);
+}
+
+/* Deflate data gets a minimal header (RFC 1952, section 2.3), so that the gzip codec reads it. */
+static int open_decoder(struct unzip *z, struct dc_err *err)
+{
+    static const uint8_t gzip_header[10] = {0x1f, 0x8b, 8};
+
+    close_decoder(z);
+    z->codec = z->file.stored > 0 ? find_codec(z->file.method) : NULL;
+    z->io = (struct dc_codec_io){
+        .in = gzip_header, .in_left = z->file.method == ZIP_DEFLATED ? sizeof gzip_header : 0};
+    return z->codec ? z->codec->open(&z->limits, &z->decoder, err) : 0;
+}
+
+static int read_compressed_data(struct unzip *z, struct dc_err *err)
+{
+    z->io.in = z->in;
+    z->io.in_left = (size_t)DC_MIN(z->end - z->at, sizeof z->in);
+    z->at += z->io.in_left;
+    z->io.last = z->at == z->end;
+    return read_at(z, z->in, z->io.in_left, z->at - z->io.in_left, err);
+}
+
+/* Decodes up to the entry's stated size. The CRC reveals a size that is too small. */
+static int decode_content(struct unzip *z, size_t *ret_len, struct dc_err *err)
+{
+    struct dc_codec_io *io = &z->io;
+
+    io->out = z->out;
+    io->out_left = *ret_len = (size_t)DC_MIN(z->file.bytes - z->produced, sizeof z->out);
+    z->is_complete = z->produced + *ret_len == z->file.bytes;
+    while (io->out_left > 0) {
+        if (io->in_left == 0 && read_compressed_data(z, err) != 0)
+            return -1;
+        const size_t left = io->in_left + io->out_left;
+        const enum dc_codec_status status = z->codec->step(z->decoder, io, err);
+
+        if (status == DC_CODEC_FAIL)
+            return dc_wrap(err, "decompress the zip");
+        if (io->in_left + io->out_left == left ||
+            (status == DC_CODEC_TRAILING && io->out_left > 0))
+            return fail_damaged("a file is shorter than its size", err);
     }
-    *ret_len = sizeof z->out - s->avail_out;
     return 0;
 }
 
@@ -132,11 +169,9 @@ static int copy_content(struct unzip *z, size_t *ret_len, struct dc_err *err)
 /* Fills z->out completely, except at the end of the entry. */
 static int read_content(struct unzip *z, size_t *ret_len, struct dc_err *err)
 {
-    const bool is_deflated = z->file.method == ZIP_DEFLATED && z->file.stored > 0;
-
-    if ((is_deflated ? inflate_content : copy_content)(z, ret_len, err) != 0)
+    if ((z->codec ? decode_content : copy_content)(z, ret_len, err) != 0)
         return -1;
-    z->crc = (uint32_t)crc32(z->crc, z->out, (uInt)*ret_len);
+    z->crc = dc_crc32_add(z->crc, z->out, *ret_len);
     z->produced += *ret_len;
     if (z->produced > z->file.bytes ||
         (z->is_complete && (z->produced != z->file.bytes || z->crc != z->file.crc)))
@@ -151,7 +186,7 @@ static int open_content(struct unzip *z, struct dc_err *err)
     if (z->file.encrypted)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "it is encrypted; create the zip without a password");
-    if (z->file.method != ZIP_STORED && z->file.method != ZIP_DEFLATED)
+    if (z->file.method != ZIP_STORED && !find_codec(z->file.method))
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "compression method %u is not supported; create the zip with Deflate",
                        z->file.method);
@@ -164,10 +199,9 @@ static int open_content(struct unzip *z, struct dc_err *err)
     z->claimed += z->file.stored;
     z->at = z->file.header + zip_record_bytes(local);
     z->end = z->at + z->file.stored;
-    z->produced = z->crc = z->inflater.avail_in = 0;
+    z->produced = z->crc = 0;
     z->is_complete = false;
-    (void)inflateReset(&z->inflater);
-    return 0;
+    return open_decoder(z, err);
 }
 
 /* --- Headers --- */
@@ -319,16 +353,22 @@ int dc_unzip_run(const struct unpack_input *input, struct tree *t,
     if (fd < 0)
         return dc_fail(err, tree_target_error_kind(errno), errno,
                        "create a temporary copy of the zip");
-    if (!z || inflateInit2(&z->inflater, -MAX_WBITS) != Z_OK)
+    if (!z)
         return dc_fail(err, DC_NO_MEMORY, 0, "zip reader");
     z->input = input;
     z->fd = fd;
+    z->window.account = options->memory;
+    z->limits = (struct dc_codec_limits){.memory = options->decoder_bytes,
+                                         .max_memory = options->decoder_bytes,
+                                         .parallel = options->decoder_bytes,
+                                         .threads = 1,
+                                         .window = &z->window};
     z->header = DC_BUF(DC_TAR_HEADER_MAX);
     if (store_zip(z, options, err) == 0 && find_directory(z, err) == 0) {
         rest.room_bytes -= rest.room_bytes > 0 ? z->size : 0;
         rc = unpack_run(&(struct unpack_input){produce_tar, z}, t, &rest, counts, err);
     }
-    (void)inflateEnd(&z->inflater);
+    close_decoder(z);
     dc_buf_free(&z->header);
     return rc;
 }

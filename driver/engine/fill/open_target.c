@@ -121,6 +121,9 @@ static int sink_open(struct dc_fill *f)
     options.is_volume_copy = f->request.spec.source.compression != NULL;
     if (strcmp(f->source.info.format, "zip") == 0 || strcmp(f->source.info.inner, "zip") == 0)
         options.unpack = dc_unzip_run;
+    options.decoder_bytes =
+        DC_MAX(f->source.unpack_bytes, f->source.readers[0].pipe.history_bytes);
+    options.memory = f->request.spec.source.memory;
     if (dc_files_set_overrides(&f->request.spec, &options, &f->err) != 0)
         return -1;
     return dc_sink_archive_open(f->request.spec.target_path, &options, &f->out.sink, &f->err);

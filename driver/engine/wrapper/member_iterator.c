@@ -129,22 +129,13 @@ static enum dc_pull read_header(struct wrapper_files *f, struct wrapper_reader *
     return got == DC_PULL_END ? fail_truncated_zip(err) : got;
 }
 
-static const char *find_codec(unsigned method)
-{
-    return method == ZIP_DEFLATE64 ? "deflate64"
-           : method == ZIP_BZIP2   ? "bzip2"
-           : method == ZIP_ZSTD    ? "zstd"
-           : method == ZIP_XZ      ? "xz"
-                                   : NULL;
-}
-
 static void describe_zip_member(const struct zip_file *z, uint64_t off,
                                 struct dc_archive_member *ret)
 {
     *ret = (struct dc_archive_member){.off = off,
                                       .zipped = true,
                                       .deflated = z->method == ZIP_DEFLATED,
-                                      .codec = find_codec(z->method),
+                                      .codec = zip_find_codec(z->method),
                                       .unsized = z->unsized};
     memcpy(ret->name, z->name, sizeof ret->name);
     if (!z->unsized) {

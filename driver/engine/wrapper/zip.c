@@ -213,3 +213,12 @@ enum dc_pull zip_unsized_read(struct zip_unsized *u, struct wrapper_reader *r, v
         "or give it as a file or from a server that supports ranges");
     return DC_PULL_FAIL;
 }
+
+const char *zip_find_codec(unsigned method)
+{
+    return method == ZIP_DEFLATE64 ? "deflate64"
+           : method == ZIP_BZIP2   ? "bzip2"
+           : method == ZIP_ZSTD    ? "zstd"
+           : method == ZIP_XZ      ? "xz"
+                                   : NULL;
+}

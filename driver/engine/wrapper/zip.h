@@ -41,6 +41,9 @@ struct zip_file {
     "the source is one of several parts of a zip archive; join them first with: zip -s 0 " \
     "PARTS.zip --out WHOLE.zip"
 
+/* Returns the dc_decode_find() name of a compression method other than Deflate, or NULL. */
+const char *zip_find_codec(unsigned method);
+
 enum zip_record { ZIP_LOCAL, ZIP_CENTRAL, ZIP_OTHER };
 
 /* Identifies a header from its first 4 bytes. */
