@@ -19,10 +19,10 @@ const char *dc_ca_bundle_find(const char *usual)
     };
     const char *named = secure_getenv("SSL_CERT_FILE");
 
+    if (named && access(named, R_OK) == 0)
+        return named;
     if (!usual || access(usual, F_OK) == 0)
         return usual;
-    if (named)
-        return named;
     for (size_t i = 0; i < DC_LEN(bundles); i++) {
         if (access(bundles[i], F_OK) == 0)
             return bundles[i];

@@ -7,8 +7,7 @@
 #pragma once
 
 /*
- * Returns `usual`, the library's built-in path, if it exists or is NULL. Otherwise tries
- * $SSL_CERT_FILE and then the paths of other distributions, falling back to `usual`. Do not
- * free the result.
+ * Returns the first that exists of $SSL_CERT_FILE, `usual` (the library's built-in path) and the
+ * paths of other distributions. Falls back to `usual`, which may be NULL. Do not free the result.
  */
 const char *dc_ca_bundle_find(const char *usual);

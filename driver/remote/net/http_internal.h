@@ -85,6 +85,7 @@ struct dc_http {
         char *from;       /* The original URL, or NULL if no redirect is cached. */
         struct dc_url to; /* The URL of the last successful response. */
         bool foreign;     /* The redirect left the origin, so no credentials are sent. */
+        struct curl_slist *cookies; /* The cookies that were set on the way. */
     } mirror;
     /* Set by dc_http_set_redirect_header(), otherwise NULL. */
     char *redirect_origin, *redirect_header;

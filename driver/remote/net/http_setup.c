@@ -426,6 +426,17 @@ static void set_auth(struct setter *s, const struct dc_http_spec *spec)
     SET(s, CURLOPT_AWS_SIGV4, scope);
 }
 
+/* Some download pages set a cookie and redirect. A Cookie header of the user takes priority. */
+static void enable_cookies(struct setter *s, const struct dc_http_spec *spec)
+{
+    for (size_t i = 0; spec->headers && spec->headers[i]; i++) {
+        if (strncasecmp(spec->headers[i], "Cookie:", strlen("Cookie:")) == 0)
+            return;
+    }
+    if (spec->keep_mirror)
+        SET(s, CURLOPT_COOKIEFILE, "");
+}
+
 int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct dc_err *err)
 {
     struct setter s = {.easy = req->easy};
@@ -458,6 +469,7 @@ int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct 
     set_limits(&s, spec);
     if (req->large && !req->http2)
         SET(&s, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    enable_cookies(&s, spec);
     set_method(&s, spec);
     set_tls(&s, spec);
     if (s.rc == CURLE_OK)

@@ -26,6 +26,7 @@
 void dc_http_forget_redirect(struct dc_http *http)
 {
     free(http->mirror.from);
+    curl_slist_free_all(http->mirror.cookies);
     dc_url_done(&http->mirror.to);
     http->mirror = (struct http_mirror){0};
 }
@@ -44,6 +45,7 @@ void http_cache_redirect(struct dc_http_req *req)
         free(m.from);
         return;
     }
+    (void)curl_easy_getinfo(req->easy, CURLINFO_COOKIELIST, &m.cookies);
     dc_http_forget_redirect(req->http);
     req->http->mirror = m;
 }
@@ -63,6 +65,8 @@ int http_use_cached_redirect(struct dc_http_req *req, struct dc_err *err)
     dc_url_done(&req->url);
     req->url = to;
     req->mirrored = true;
+    for (const struct curl_slist *cookie = m->cookies; cookie; cookie = cookie->next)
+        (void)curl_easy_setopt(req->easy, CURLOPT_COOKIELIST, cookie->data);
     req->cross_origin = m->foreign;
     if (m->foreign)
         http_forget_secrets(req);
