@@ -92,6 +92,9 @@ static void probe_tables_done(struct probe_tables *t)
 #define STALL_TIMEOUT_S 120           /* Long, because a probe does not retry. */
 #define UNPACK_BYTES    (45 * DC_MIB) /* About the same as a fill's default. */
 
+/* bzip2 decodes nothing before the end of its first block, which holds up to 900 kB. */
+#define BZIP2_HEAD_BYTES DC_MIB
+
 struct dc_probe {
     struct dc_loop *loop;
     struct dc_probe_events ev;
@@ -103,6 +106,7 @@ struct dc_probe {
     struct dc_files_probe *files; /* Used instead of `pipe` for a directory tree. */
     struct dc_source_copy spec;
     enum dc_range_policy ranges;
+    uint64_t head_bytes; /* How much to request while ranges work. */
     enum dc_range_outcome range_outcome;
     char *version; /* The caller's buffer for the version, or NULL. */
     struct dc_err err;
@@ -181,7 +185,7 @@ static int open_source(struct dc_probe *p, enum dc_range_policy ranges)
         return dc_files_probe_open(p->loop, spec, waker, &p->files, &p->err);
     dc_source_options_default(&options);
     options.memory = spec->memory;
-    options.head_bytes = ranges == DC_RANGES_TESTED ? HEAD_BYTES : PIPELINE_HEAD_MAX;
+    options.head_bytes = ranges == DC_RANGES_TESTED ? p->head_bytes : PIPELINE_HEAD_MAX;
     options.buffer_bytes = 64 * DC_KIB;
     options.stall_timeout_s = STALL_TIMEOUT_S;
     options.ranges = p->ranges = ranges;
@@ -194,6 +198,14 @@ static int open_source(struct dc_probe *p, enum dc_range_policy ranges)
     p->pipe.unpack_bytes = UNPACK_BYTES;
     p->pipe.history_bytes = PIPELINE_HISTORY;
     return 0;
+}
+
+static void reopen_source(struct dc_probe *p, enum dc_range_policy ranges)
+{
+    pipeline_close(&p->pipe);
+    p->has_head = false;
+    (void)open_source(p, ranges);
+    probe_wake(p);
 }
 
 /*
@@ -215,10 +227,20 @@ static bool retry_without_ranges(struct dc_probe *p)
     dc_err_clear(&p->err);
     if (p->tables.load)
         return false;
-    pipeline_close(&p->pipe);
-    p->has_head = false;
-    (void)open_source(p, DC_RANGES_NEVER);
-    probe_wake(p);
+    reopen_source(p, DC_RANGES_NEVER);
+    return true;
+}
+
+/* Restarts the probe if it has ended inside the first bzip2 block, and returns true if it did. */
+static bool retry_with_whole_block(struct dc_probe *p)
+{
+    if (p->err.kind != DC_CORRUPT || strcmp(p->info.format, "bzip2") != 0 || p->info.inner[0] ||
+        p->ranges != DC_RANGES_TESTED || p->head_bytes == BZIP2_HEAD_BYTES ||
+        dc_source_has_trait(&p->spec.spec, DC_TRAIT_PIPE))
+        return false;
+    dc_err_clear(&p->err);
+    p->head_bytes = BZIP2_HEAD_BYTES;
+    reopen_source(p, DC_RANGES_TESTED);
     return true;
 }
 
@@ -226,7 +248,8 @@ static void probe_run(struct dc_loop_timer *t)
 {
     struct dc_probe *p = dc_container_of(t, struct dc_probe, kick);
 
-    if ((p->err.kind == DC_OK && !inspect_source(p)) || retry_without_ranges(p))
+    if ((p->err.kind == DC_OK && !inspect_source(p)) || retry_without_ranges(p) ||
+        retry_with_whole_block(p))
         return;
     bool cut = p->pipe.n_decoders > 0 || (p->pipe.wrapper && !p->pipe.wrapper_seeks);
     /* The probe reads so little that it may not get one complete block. */
@@ -248,7 +271,8 @@ static int start_probe(struct dc_loop *loop, const struct dc_source_spec *spec,
     assert(events->done);
     if (!p)
         return dc_fail(err, DC_NO_MEMORY, 0, "probe");
-    *p = (struct dc_probe){.loop = loop, .ev = *events, .kick.fire = probe_run};
+    *p = (struct dc_probe){
+        .loop = loop, .ev = *events, .head_bytes = HEAD_BYTES, .kick.fire = probe_run};
     int rc = dc_source_copy_make(spec, &p->spec, &p->err);
     if (rc == 0)
         rc = open_source(p, spec->single_request ? DC_RANGES_NEVER : DC_RANGES_TESTED);
