@@ -154,6 +154,16 @@ static int prepare_copy(struct copy *c, struct dc_err *err)
     return copy_apply_owner_and_modes(c->s, &c->spec, err);
 }
 
+/* Adds the port to the name of a web source. Scripts that read the JSON output expect none. */
+static void add_port_to_name(const struct copy_settings *s, struct copy_source *source)
+{
+    DC_AUTO(dc_url_done) struct dc_url url = {0};
+
+    if (s->output != COPY_OUTPUT_JSON &&
+        dc_url_parse(s->source, &url, &(struct dc_err){0}) == 0)
+        memcpy(source->name, url.name, sizeof source->name);
+}
+
 enum copy_exit copy_run_copy(const struct copy_settings *s,
                              const struct dc_sandbox_options *sandbox)
 {
@@ -162,6 +172,7 @@ enum copy_exit copy_run_copy(const struct copy_settings *s,
     enum copy_exit code;
 
     if (prepare_copy(&c, &err) == 0) {
+        add_port_to_name(s, &c.source);
         c.result.s = s;
         c.result.source = c.source.name;
         c.result.kind = c.target.kind;
@@ -264,6 +275,7 @@ enum copy_exit copy_run_inspect(const struct copy_settings *s,
         copy_source_done(&source);
         return err.kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : copy_exit_code_for_error(&err, "");
     }
+    add_port_to_name(s, &source);
     source.spec.probe_bytes = DC_FILES_PROBE_BYTES;
     probe_source_and_wait(&i, sandbox, &source.spec);
     dc_err_advise(&i.err, DC_FOR_LOCAL_COMMAND);
