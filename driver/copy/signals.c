@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,6 +25,7 @@ struct copy_stop {
     const char *interrupt_message;
     pthread_t thread;
     sigset_t signals;
+    atomic_bool allows_slow_cleanup;
 };
 
 static void on_stop_requested(struct dc_loop_work *w)
@@ -69,6 +71,8 @@ static void *run_signal_thread(void *arg)
         if (got < 0)
             break; /* The grace period has expired. */
     }
+    if (s->allows_slow_cleanup && wait_for_signal(s, 0) == END_SIGNAL)
+        return NULL;
     ssize_t ignored = write(STDERR_FILENO, s->interrupt_message, strlen(s->interrupt_message));
     (void)ignored;
     _exit(COPY_EXIT_INTERRUPTED);
@@ -110,6 +114,11 @@ int copy_start_signal_thread(struct dc_loop *loop, void (*asked)(void *arg), voi
     }
     *ret = s;
     return 0;
+}
+
+void copy_allow_slow_cleanup(struct copy_stop *s)
+{
+    s->allows_slow_cleanup = true;
 }
 
 void copy_end_signal_thread(struct copy_stop *s)

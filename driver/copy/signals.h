@@ -28,5 +28,7 @@ void copy_block_signals(void);
 int copy_start_signal_thread(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
                              const char *last_words, struct copy_stop **ret,
                              struct dc_err *err);
+/* Replaces the grace period: the process then exits early only on a second, later signal. */
+void copy_allow_slow_cleanup(struct copy_stop *s);
 /* Stops the signal thread. Call this before freeing the loop. Accepts NULL. */
 void copy_end_signal_thread(struct copy_stop *s);

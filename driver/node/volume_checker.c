@@ -29,7 +29,7 @@
 #define ATTRIBUTE    "user.decant"
 #define ACL          "system.posix_acl_access"
 
-enum { OWNER = 4711, MODE = 0660, MODIFIED_S = 1000000000 };
+enum { OWNER = 4711, MODE = 0660, DIRECTORY_MODE = 0770, MODIFIED_S = 1000000000 };
 
 /*
  * An ACL in the format of include/uapi/linux/posix_acl_xattr.h: a version, then the tag,
@@ -104,13 +104,17 @@ static bool has_attribute(int fd, const char *name, const void *value, size_t le
 static int check_tree(struct witness *w)
 {
     dc_autoclose int fd = openat(w->fd, DATA, O_RDONLY | O_CLOEXEC);
-    struct stat file, link;
+    struct stat file, link, directory;
     char target[8] = "";
 
-    if (fd < 0 || fstat(fd, &file) != 0)
+    if (fd < 0 || fstat(fd, &file) != 0 || fstatat(w->fd, DIRECTORY, &directory, 0) != 0)
         return dc_fail(&w->err, errno == ENOENT ? DC_CORRUPT : DC_DEVICE, errno, "open " DATA);
-    expect_kept(w, file.st_uid == OWNER && file.st_gid == OWNER, "owners");
-    expect_kept(w, (file.st_mode & ALLPERMS) == MODE, "modes");
+    expect_kept(w, file.st_uid == OWNER && file.st_gid == OWNER && directory.st_uid == OWNER,
+                "owners");
+    expect_kept(w,
+                (file.st_mode & ALLPERMS) == MODE &&
+                    (directory.st_mode & ACCESSPERMS) == DIRECTORY_MODE,
+                "modes");
     expect_kept(w, file.st_mtime == MODIFIED_S, "times");
     expect_kept(w, has_attribute(fd, ACL, acl, sizeof acl), "ACLs");
     expect_kept(w, has_attribute(fd, ATTRIBUTE, DIRECTORY, strlen(DIRECTORY)), "attributes");
@@ -137,6 +141,8 @@ static void add_metadata(int dir, int fd)
     (void)fsetxattr(fd, ACL, acl, sizeof acl, 0);
     (void)futimens(fd, times);
     (void)!fchown(fd, OWNER, OWNER);
+    (void)!fchmodat(dir, DIRECTORY, DIRECTORY_MODE, 0);
+    (void)!fchownat(dir, DIRECTORY, OWNER, OWNER, 0);
 }
 
 static int write_tree(struct witness *w)

@@ -41,7 +41,7 @@ decant_room(cli
         common/cluster_session.c common/content_type.c common/find_installation.c
         common/manifests.c common/missing_kind.c common/new_pvc.c common/object_name.c
         common/preflight.c common/pvc_status.c common/stale_failure.c common/text_output.c
-        common/controller_lease.c common/wait.c
+        common/controller_lease.c common/storage_warnings.c common/wait.c
         doctor/check_kubelet_dir.c doctor/check_snapshot_controller.c doctor/namespace_user.c
         doctor/check_bundled_agents.c doctor/check_crds.c doctor/check_install.c
         doctor/check_leftovers.c doctor/check_pods.c doctor/check_rollouts.c
@@ -50,6 +50,7 @@ decant_room(cli
         doctor/class_test/checks.c doctor/class_test/class_test.c doctor/class_test/cleanup.c
         doctor/class_test/host_directory.c doctor/class_test/objects.c
         doctor/class_test/pods_and_commands.c doctor/class_test/report.c
+        doctor/class_test/conclusions.c doctor/class_test/driver_snapshots.c
         doctor/class_test/second_attempt.c
         doctor/support/bundle.c doctor/support/redact.c doctor/support/tarball.c
         populate/clone.c populate/import.c populate/populate.c populate/retry.c

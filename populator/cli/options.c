@@ -154,6 +154,10 @@ OPTION(tested_size, size, SIZE, "size", "SIZE", .min = 32 * DC_MIB, .max = 1024 
 OPTION(test_ns, test_ns, STRING, "proof-namespace", "NAMESPACE",
        .help = "With --storage-class: an existing namespace for the PVCs and pods, such as one "
                "with the Secrets that the StorageClass needs. Default: a new one.");
+OPTION(record, record, FLAG, "record", NULL,
+       .help =
+           "With --storage-class: annotate the StorageClass with what the test measures, so "
+           "that Decant can rely on it.");
 OPTION(support_bundle, file, STRING, "support-bundle", "FILE", .alias = "bundle",
        .help = "Also write a .tar.gz file for a bug report, with the findings, versions, and "
                "Decant's objects, events and logs. Secrets are left out, and credentials are "
@@ -332,7 +336,7 @@ static const struct command {
      .options = {&release, WAITING, &ns, CLUSTER}},
     {"decant doctor", "Check the installation, and show how to fix problems.", cli_doctor,
      .options = {&system_ns, &volumes_ns, &doctor_patience, &tested_class, &tested_size,
-                 &test_ns, &support_bundle, &forward, &ca_file, CLUSTER}},
+                 &test_ns, &record, &support_bundle, &forward, &ca_file, CLUSTER}},
 };
 static_assert(DC_LEN(commands) == CLI_COMMANDS, "CLI_COMMANDS is the length of the table");
 

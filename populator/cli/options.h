@@ -18,6 +18,7 @@ struct cli_settings {
     const char *command;                   /* Prefix for messages, such as "decant status". */
     const char *kubeconfig, *context, *ns; /* NULL if not given. */
     const char *volumes_ns, *test_ns;      /* Options of decant doctor. */
+    bool record;                           /* Record the results of a StorageClass test. */
     const char *claim;          /* Name of the PVC. For decant status, NULL means all PVCs. */
     bool all_namespaces, watch; /* --all-namespaces and --watch. */
     uint64_t stall_timeout_s;   /* --patience: how long to wait without progress. */

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/doctor/check_leftovers.c - finds what still affects the cluster after Decant's namespace
- * was deleted.
+ * cli/doctor/check_leftovers.c - finds what a deleted installation or a killed StorageClass test
+ * has left behind.
  */
 #include "cli/doctor/check.h"
 
 #include <fnmatch.h>
+#include <string.h>
 
+#include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
 #include "runtime/cdi_names.h"
 
@@ -75,4 +77,38 @@ void cli_check_leftovers(struct cli_session *session, struct cli_findings *f)
     check_finalizers(session, DC_KUBE_DATAVOLUME, f);
     check_finalizers(session, DC_KUBE_WORKLOADSNAPSHOT, f);
     check_finalizers(session, DC_KUBE_WORKLOADRESTORE, f);
+}
+
+/* --- StorageClass tests --- */
+
+static bool is_test_object(const json_t *object)
+{
+    return fnmatch(CLASS_TEST_PREFIX "*-*", dc_name(object), 0) == 0;
+}
+
+void cli_check_test_leftovers(const struct cli_observation *s, struct cli_findings *f)
+{
+    const char *reported_ns = "";
+    const json_t *object;
+    size_t i;
+
+    /* The list is sorted by namespace. */
+    json_array_foreach (s->list[CLI_CLAIMS].body, i, object) {
+        if (!is_test_object(object) || strcmp(reported_ns, dc_namespace(object)) == 0)
+            continue;
+        reported_ns = dc_namespace(object);
+        cli_add_finding(f, CLI_NOTE, TOPIC,
+                        "if the test has ended, delete its objects " CLASS_TEST_PREFIX
+                        "*. Unless its check "
+                        "\"private\" passed, first set their PVs' reclaim policy to Retain",
+                        "namespace %s contains PVCs of a StorageClass test", reported_ns);
+    }
+    json_array_foreach (s->list[CLI_CLASSES].body, i, object) {
+        dc_autofree char *advice = dc_asprintf(
+            "if the test has ended, run: kubectl delete storageclass %s", dc_name(object));
+
+        if (is_test_object(object))
+            cli_add_finding(f, CLI_NOTE, TOPIC, advice,
+                            "StorageClass %s belongs to a StorageClass test", dc_name(object));
+    }
 }

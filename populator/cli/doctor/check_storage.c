@@ -13,6 +13,7 @@
 
 #include "base/num.h"
 #include "cli/common/pvc_status.h"
+#include "cli/common/storage_warnings.h"
 #include "cli/common/text_output.h"
 #include "cli/doctor/storage_traits.h"
 #include "kube/object.h"
@@ -130,7 +131,6 @@ static void check_class_annotations(const json_t *class, struct cli_findings *f)
         {DC_ANNOTATION_FILL_MODE, "direct", "worker"},
         {DC_ANNOTATION_PER_TENANT, "true", "false"},
         {DC_ANNOTATION_ZEROED, "true", "false"},
-        {DC_ANNOTATION_EXACT_RESTORES, "true", "false"},
         {DC_ANNOTATION_PRIVATE, "true", "false"},
         {DC_ANNOTATION_BACKGROUND_RESTORES, "true", "false"},
         {DC_ANNOTATION_ZERO_BEYOND_IMAGE, "true", "false"},
@@ -170,6 +170,21 @@ static void check_zeroing(const json_t *class, struct cli_findings *f)
         "StorageClass %s: Block volumes are zeroed to their end, which is slow, although "
         "new disks of this driver contain nobody's data",
         name);
+}
+
+static void check_backups(const struct cli_observation *s, const json_t *class,
+                          struct cli_findings *f)
+{
+    const json_t *driver = dc_json_find(s->list[CLI_DRIVERS].body, "metadata.name",
+                                        dc_json_text_or_empty(class, "provisioner"));
+    const struct cli_storage_warnings w = cli_find_storage_warnings(class, driver, false);
+    dc_autofree char *test = dc_asprintf("test it: " CLI_CLASS_TEST_COMMAND, dc_name(class));
+
+    for (size_t i = 0; i < w.n; i++)
+        cli_add_finding(
+            f, CLI_NOTE, "drivers",
+            w.item[i].needs_test ? test : "see deploy/docs/reference/storage.md#storage-traits",
+            "StorageClass %s: %s", dc_name(class), w.item[i].text);
 }
 
 /* Check a StorageClass, and return whether its PVCs can apparently be populated. */
@@ -236,6 +251,7 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
             continue;
         good++;
         check_zeroing(class, f);
+        check_backups(s, class, f);
     }
     if (good == 0)
         cli_add_finding(f, CLI_WRONG, "drivers",

@@ -368,6 +368,7 @@ static void run_checks(const struct cli_observation *s, struct cli_findings *f)
         cli_check_devices,
         cli_check_claims,
         cli_check_kept_volumes,
+        cli_check_test_leftovers,
         cli_check_rollouts,
         cli_check_stuck_objects,
     };
@@ -452,6 +453,10 @@ enum copy_exit cli_doctor(const struct cli_settings *settings)
     if (settings->file && settings->storage_class) {
         fprintf(stderr,
                 "decant doctor: --support-bundle cannot be combined with --storage-class\n");
+        return COPY_EXIT_USAGE;
+    }
+    if (settings->record && !settings->storage_class) {
+        fprintf(stderr, "decant doctor: --record needs --storage-class\n");
         return COPY_EXIT_USAGE;
     }
     if (!f)

@@ -21,9 +21,11 @@ static const char *describe_expected_value(const json_t *class, const char *key)
         return dc_parse_access_modes(dc_json_annotation(class, key))
                    ? NULL
                    : "a list such as ReadWriteOnce,ReadOnlyMany";
-    return dc_annotation_equals(class, key, "true") || dc_annotation_equals(class, key, "false")
-               ? NULL
-               : "true or false";
+    if (dc_annotation_equals(class, key, "true") || dc_annotation_equals(class, key, "false"))
+        return NULL;
+    if (strcmp(key, DC_ANNOTATION_EXACT_RESTORES) != 0)
+        return "true or false";
+    return dc_annotation_equals(class, key, "read-only") ? NULL : "true, false or read-only";
 }
 
 void cli_check_trait_annotations(const json_t *class, struct cli_findings *f)
@@ -31,7 +33,10 @@ void cli_check_trait_annotations(const json_t *class, struct cli_findings *f)
     static const char *const keys[] = {
         DC_ANNOTATION_OUTLIVES_NODES,        DC_ANNOTATION_DETACH_STOPS_WRITES,
         DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME,
-        DC_ANNOTATION_MAX_SNAPSHOTS,         DC_ANNOTATION_ACCESS_MODES};
+        DC_ANNOTATION_MAX_SNAPSHOTS,         DC_ANNOTATION_ACCESS_MODES,
+        DC_ANNOTATION_EXACT_RESTORES,        DC_ANNOTATION_SNAPSHOTS_RESTORABLE,
+        DC_ANNOTATION_SNAPSHOTS_ATOMIC,      DC_ANNOTATION_READ_ONLY_VIEWS,
+        DC_ANNOTATION_EXACT_CLONES,          DC_ANNOTATION_SLOW_RESTORES};
 
     for (size_t i = 0; i < DC_LEN(keys); i++) {
         const char *value = dc_json_annotation(class, keys[i]);
@@ -50,6 +55,12 @@ struct trait {
     bool is_set;
     const char *source, *annotation;
 };
+
+static struct trait make_trait(const char *annotation, enum dc_trait value)
+{
+    return (struct trait){annotation + strlen(DC_PREFIX), dc_trait_name(value),
+                          value != DC_TRAIT_UNKNOWN, NULL, annotation};
+}
 
 static json_t *describe_source(const json_t *class, const struct trait *trait,
                                const char *driver_source)
@@ -106,6 +117,12 @@ json_t *cli_describe_traits(const json_t *class)
         {"exact-restores", dc_exactness_name(t.exact_restores),
          t.exact_restores != DC_EXACTNESS_UNKNOWN, t.sources.exactness,
          DC_ANNOTATION_EXACT_RESTORES},
+        make_trait(DC_ANNOTATION_EXACT_CLONES, t.exact_clones),
+        make_trait(DC_ANNOTATION_READ_ONLY_VIEWS, t.read_only_views),
+        make_trait(DC_ANNOTATION_SNAPSHOTS_RESTORABLE, t.snapshots_restorable),
+        make_trait(DC_ANNOTATION_SNAPSHOTS_ATOMIC, t.snapshots_atomic),
+        {"slow-restores", format_bool(t.restores_slowly), t.restores_slowly, NULL,
+         DC_ANNOTATION_SLOW_RESTORES},
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)

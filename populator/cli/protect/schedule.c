@@ -13,6 +13,7 @@
 #include "cli/common/manifests.h"
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
+#include "cli/common/storage_warnings.h"
 #include "kube/object.h"
 
 #define UNSUPPORTED "Backups without CSI snapshots are not supported"
@@ -55,8 +56,10 @@ static int check_claim_storage(struct cli_session *s, const json_t *claim, struc
 
     if (name)
         (void)cli_get(s, DC_KUBE_STORAGECLASS, name, &class, &(struct dc_err){0});
-    if (!claim || !(dc_get_real_class_name(class) || cli_find_front_class(s, name, front)))
+    if (!claim || !(dc_get_real_class_name(class) || cli_find_front_class(s, name, front))) {
+        cli_warn_about_storage(s, claim);
         return 0;
+    }
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the StorageClass of PVC %s has no CSI driver. " UNSUPPORTED,
                    dc_name(claim));

@@ -9,16 +9,12 @@
 
 #include "base/text/json.h"
 #include "base/volume/test_pattern.h"
+#include "cli/common/storage_warnings.h"
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
 #include "runtime/storage/bundle.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
-
-#define SNAPSHOTS 4
-
-#define pass_with(p, ...) \
-    ((void)snprintf((p)->success_message, sizeof(p)->success_message, __VA_ARGS__), 0)
 
 static const char *get_driver(const struct class_test *p)
 {
@@ -86,9 +82,10 @@ static int check_volume_isolation(struct class_test *p, struct dc_err *err)
     if (dc_class_shares_storage(p->class, place, sizeof place))
         return limit_to_one_volume(p, err);
     p->is_private = compare_two_volumes(p, err) == 0;
-    if (err->kind == DC_CORRUPT)
-        class_test_advise(p, DC_ANNOTATION_PRIVATE, "false",
-                          "Decant then refuses to populate its PVCs");
+    p->shares_storage = err->kind == DC_CORRUPT;
+    if (p->shares_storage)
+        class_test_conclude(p, DC_ANNOTATION_PRIVATE, "false",
+                            "Decant then refuses to populate its PVCs");
     if (!p->is_private)
         return -1;
     return pass_with(p, "two new volumes are empty, and do not see each other's files");
@@ -139,8 +136,8 @@ static int check_zeros(struct class_test *p, struct dc_err *err)
     if (err->kind != DC_CORRUPT)
         return -1;
     if (is_assumed)
-        class_test_advise(p, DC_ANNOTATION_ZEROED, "false",
-                          "otherwise populated volumes can contain old data");
+        class_test_conclude(p, DC_ANNOTATION_ZEROED, "false",
+                            "otherwise populated volumes can contain old data");
     else
         err->kind = DC_UNSUPPORTED;
     return dc_wrap(err, "a new device has to be zeroed when it is populated");
@@ -281,6 +278,17 @@ static int try_direct(struct class_test *p, bool block, struct dc_err *err)
     return -1;
 }
 
+/* An administrator's choice of worker mode is not a guess that a measurement can correct. */
+static void recommend_direct_mode(struct class_test *p)
+{
+    static const char reason[] = "imports then start without a worker pod";
+
+    if (dc_json_annotation(p->class, DC_ANNOTATION_FILL_MODE))
+        class_test_advise(p, DC_ANNOTATION_FILL_MODE, "direct", reason);
+    else
+        class_test_conclude(p, DC_ANNOTATION_FILL_MODE, "direct", reason);
+}
+
 static int check_direct_block(struct class_test *p, struct dc_err *err)
 {
     return try_direct(p, true, err);
@@ -294,8 +302,7 @@ static int check_direct_filesystem(struct class_test *p, struct dc_err *err)
         class_test_advise(p, DC_ANNOTATION_FILL_MODE, "worker",
                           "direct mode was not shown to work");
     else if (rc == 0 && strcmp(find_fill_mode(p, "disk"), "worker") == 0)
-        class_test_advise(p, DC_ANNOTATION_FILL_MODE, "direct",
-                          "imports then start without a worker pod");
+        recommend_direct_mode(p);
     return rc;
 }
 
@@ -325,12 +332,16 @@ static int check_second_attempt(struct class_test *p, struct dc_err *err)
         upload_and_verify(p, role, false, err) != 0)
         return -1;
     p->image_file_role = role;
-    if (class_test_compare_attempts(p, role, err) != 0)
+    if (class_test_compare_attempts(p, role, err) != 0) {
+        p->shares_storage = err->kind == DC_CORRUPT;
         return -1;
+    }
+    p->attempts_are_separate = true;
     if (class_test_get_object(p, DC_KUBE_PV, NULL, dc_name(p->discarded), &retained,
-                              &ignored) == 0)
-        class_test_advise(p, DC_ANNOTATION_PRIVATE, "true",
-                          "volumes of failed imports are then deleted");
+                              &ignored) == 0 ||
+        cli_class_may_keep_copies(p->session, p->class))
+        class_test_conclude(p, DC_ANNOTATION_PRIVATE, "true",
+                            "volumes of backups and failed imports are then deleted");
     return pass_with(p, "after a corrected checksum, the second attempt has its own volume");
 }
 
@@ -405,17 +416,26 @@ static int check_files(struct class_test *p, struct dc_err *err)
 
 /* --- Clones and snapshots --- */
 
-static int try_clone(struct class_test *p, const struct class_test_pvc *claim, const char *kind,
-                     const char *origin, struct dc_err *err)
+static int populate_by_clone(struct class_test *p, const struct class_test_pvc *claim,
+                             const char *kind, const char *origin, struct dc_err *err)
 {
-    dc_autojson json_t *population = NULL;
     char name[CLASS_TEST_NAME_SIZE];
     json_t *clone = json_pack("{s{s{ss ss}}}", "spec", "source", "kind", kind, "name",
                               class_test_make_name(p, origin, name));
 
     if (class_test_create_object(p, DC_KUBE_CLONE, claim->role, clone, err) != 0 ||
-        class_test_create_pvc(p, claim, err) != 0 ||
-        class_test_await(p, poll_population, claim->role, err) != 0 ||
+        class_test_create_pvc(p, claim, err) != 0)
+        return -1;
+    return class_test_await(p, poll_population, claim->role, err);
+}
+
+static int try_clone(struct class_test *p, const struct class_test_pvc *claim, const char *kind,
+                     const char *origin, struct dc_err *err)
+{
+    dc_autojson json_t *population = NULL;
+    char name[CLASS_TEST_NAME_SIZE];
+
+    if (populate_by_clone(p, claim, kind, origin, err) != 0 ||
         class_test_run_pod(p, claim->role, "check-disk", err) != 0 ||
         class_test_get_object(p, DC_KUBE_POPULATION, p->ns,
                               class_test_make_name(p, claim->role, name), &population,
@@ -437,122 +457,48 @@ static int check_clone(struct class_test *p, struct dc_err *err)
                : -1;
 }
 
-/*
- * Poll a VolumeSnapshot. Only a refusal by the driver counts as failure, because the CSI
- * sidecars also report their own update conflicts as errors.
- */
-static int poll_snapshot(struct class_test *p, const char *role, struct dc_err *err)
-{
-    dc_autojson json_t *snapshot = NULL;
-    char name[CLASS_TEST_NAME_SIZE];
-
-    if (class_test_get_object(p, DC_KUBE_SNAPSHOT, p->ns, class_test_make_name(p, role, name),
-                              &snapshot, err) != 0)
-        return 0;
-    const char *error = dc_json_text_or_empty(snapshot, "status.error.message");
-
-    /* Not our text: the CSI sidecar's message, which includes the gRPC status. */
-    const char *status = strstr(error, "code = ");
-
-    p->is_at_snapshot_limit = dc_is_snapshot_limit_error(error);
-    if (status && (p->is_at_snapshot_limit || strstr(status, "ResourceExhausted desc") ||
-                   strstr(status, "Unimplemented desc")))
-        return dc_fail(err, DC_UNSUPPORTED, 0, "the driver refuses a snapshot: %s", status);
-    return dc_json_bool(snapshot, "status.readyToUse");
-}
-
-static int take_snapshot(struct class_test *p, const char *role, const char *claim,
-                         struct dc_err *err)
-{
-    const struct dc_kube_request list = {.ref.kind = DC_KUBE_SNAPSHOTCLASS};
-    dc_autojson json_t *classes = NULL;
-    const enum dc_kube_answer answer = cli_list(p->session, &list, &classes, err);
-    const json_t *class, *chosen = NULL;
-    char name[CLASS_TEST_NAME_SIZE];
-    size_t i;
-
-    if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
-        return -1;
-    dc_err_clear(err);
-    json_array_foreach (classes, i, class)
-        if (dc_json_text_is(class, "driver", get_driver(p)) &&
-            (!chosen || dc_annotation_equals(
-                            class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
-            chosen = class;
-    if (!chosen)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "there is no VolumeSnapshotClass for this provisioner");
-    json_t *snapshot =
-        json_pack("{s{ss s{ss}}}", "spec", "volumeSnapshotClassName", dc_name(chosen), "source",
-                  "persistentVolumeClaimName", class_test_make_name(p, claim, name));
-    return class_test_create_object(p, DC_KUBE_SNAPSHOT, role, snapshot, err) == 0
-               ? class_test_await(p, poll_snapshot, role, err)
-               : -1;
-}
-
 static int check_snapshot(struct class_test *p, struct dc_err *err)
 {
     const struct class_test_pvc claim = {
         .role = "restored", .source = "Clone", .block = !p->lacks_block};
 
-    if (require_disk(p, err) != 0 || take_snapshot(p, "snapshot", "disk", err) != 0)
+    if (p->restore == CLASS_TEST_REFUSED)
+        return class_test_require_restore(p, err);
+    if (require_disk(p, err) != 0 || class_test_take_snapshot(p, "snapshot", "disk", err) != 0)
         return -1;
     return try_clone(p, &claim, "VolumeSnapshot", "snapshot", err);
 }
 
-static int check_exact_restore(struct class_test *p, struct dc_err *err)
+/* Copy the test files by the method that Decant chooses, and read the copy in a pod. */
+static int clone_files(struct class_test *p, const char *role, const char *kind,
+                       const char *origin, struct dc_err *err)
 {
-    const struct class_test_pvc claim = {.role = "exact", .source = "VolumeSnapshot"};
+    const struct class_test_pvc claim = {.role = role, .source = "Clone"};
 
-    if (take_snapshot(p, claim.role, "files", err) != 0 ||
-        class_test_create_pvc(p, &claim, err) != 0 ||
-        class_test_run_pod(p, claim.role, "check-tree", err) != 0)
+    return populate_by_clone(p, &claim, kind, origin, err) == 0
+               ? class_test_run_pod(p, role, "check-tree", err)
+               : -1;
+}
+
+static int check_file_clone(struct class_test *p, struct dc_err *err)
+{
+    if (class_test_require_allowed_directory(p, "files", err) != 0 ||
+        clone_files(p, "copy-of-pvc", "PersistentVolumeClaim", "files", err) != 0)
+        return -1;
+    return compare_metadata(p, err);
+}
+
+static int check_file_restore(struct class_test *p, struct dc_err *err)
+{
+    if (class_test_require_restore(p, err) != 0 ||
+        clone_files(p, "copy-of-snapshot", "VolumeSnapshot", "exact", err) != 0)
         return -1;
     if (compare_metadata(p, err) == 0)
         return 0;
-    if (dc_class_traits(p->class).exact_restores != DC_LOSSY &&
-        dc_class_traits(p->class).exact_restores != DC_EXACT_WHEN_READ_ONLY) {
-        class_test_advise(p, DC_ANNOTATION_EXACT_RESTORES, "false",
-                          "backups and clones then read a read-only view");
+    if (dc_class_traits(p->class).exact_restores != DC_LOSSY)
         return -1;
-    }
     err->kind = DC_UNSUPPORTED;
-    return dc_wrap(err, "Decant reads a read-only view instead");
-}
-
-static void advise_on_snapshot_limit(struct class_test *p, unsigned limit)
-{
-    char value[16];
-
-    (void)snprintf(value, sizeof value, "%u", limit);
-    class_test_advise(p, DC_ANNOTATION_CLONE_STRATEGY, "csi-clone",
-                      "clones then use up no snapshots");
-    class_test_advise(
-        p, DC_ANNOTATION_MAX_SNAPSHOTS, value,
-        p->is_at_snapshot_limit
-            ? "schedules then make room before they take a snapshot"
-            : "schedules then make room, but first rule out a full pool or quota");
-}
-
-static int check_snapshot_count(struct class_test *p, struct dc_err *err)
-{
-    const unsigned assumed = dc_class_traits(p->class).max_snapshots;
-
-    for (unsigned taken = 0; taken < SNAPSHOTS; taken++) {
-        char role[32];
-
-        (void)snprintf(role, sizeof role, "snapshot-%u", taken);
-        if (take_snapshot(p, role, "empty", err) == 0)
-            continue;
-        if (taken > 0 && err->kind == DC_UNSUPPORTED)
-            advise_on_snapshot_limit(p, taken);
-        return taken > 0 ? dc_wrap(err, "a volume has room for %u", taken) : -1;
-    }
-    if (assumed > 0 && assumed < SNAPSHOTS)
-        class_test_advise(
-            p, DC_ANNOTATION_MAX_SNAPSHOTS, "0",
-            "the assumed limit is too low; use the real one instead of 0 if you know it");
-    return pass_with(p, "a volume supports at least %d snapshots", SNAPSHOTS);
+    return dc_wrap(err, "snapshots, backups and restores report this loss");
 }
 
 const struct class_test_check *class_test_get_checks(void)
@@ -570,10 +516,13 @@ const struct class_test_check *class_test_get_checks(void)
         {"non-root", .run = check_non_root, .needs_only_one_volume = true},
         {"export", .run = check_export, .needs_only_one_volume = true},
         {"file-metadata", .run = check_files},
+        {"exact-restore", .run = class_test_check_restores},
         {"clone", .run = check_clone},
         {"snapshot", .run = check_snapshot},
-        {"exact-restore", .run = check_exact_restore},
-        {"snapshot-count", .run = check_snapshot_count},
+        {"file-clone", .run = check_file_clone},
+        {"file-restore", .run = check_file_restore},
+        {"snapshot-count", .run = class_test_check_snapshot_count},
+        {"snapshot-lifetime", .run = class_test_check_snapshot_lifetime},
         {0},
     };
 

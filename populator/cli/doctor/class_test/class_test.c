@@ -8,12 +8,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
 
 #include "base/system/files.h"
 #include "base/text/json.h"
+#include "cli/common/wait.h"
+#include "copy/signals.h"
 #include "kube/object.h"
 
 static int read_class(struct class_test *p, struct dc_err *err)
@@ -70,7 +73,7 @@ static int prepare_test(struct class_test *p, struct dc_err *err)
 
     if (getrandom(&p->seed, sizeof p->seed, 0) != sizeof p->seed)
         return dc_fail(err, DC_INTERNAL, errno, "random numbers");
-    (void)snprintf(p->id, sizeof p->id, "decant-proof-%08" PRIx32, (uint32_t)p->seed);
+    (void)snprintf(p->id, sizeof p->id, CLASS_TEST_PREFIX "%08" PRIx32, (uint32_t)p->seed);
     p->ns = p->settings->test_ns ? p->settings->test_ns : p->id;
     if (read_class(p, err) != 0 || check_no_available_pv(p, err) != 0)
         return -1;
@@ -102,24 +105,54 @@ static void run_check(struct class_test *p, const struct class_test_check *check
 
     (void)check->run(p, &result);
     class_test_add_result(p, check->name, &result);
+    /* Later checks then test the methods that Decant will use. run_checks() reports errors. */
+    (void)class_test_record(p, &(struct dc_err){0});
+}
+
+/* Deleting volumes takes longer than other commands are given after a signal. */
+static void protect_cleanup(struct class_test *p)
+{
+    copy_allow_slow_cleanup(p->session->stop);
+    (void)signal(SIGHUP, SIG_IGN);
+    (void)signal(SIGPIPE, SIG_IGN);
+    cli_set_interrupt_message(
+        p->session,
+        "decant doctor: the objects %s-* remain. To find them, run: kubectl decant doctor\n",
+        p->id);
+}
+
+/* Returns whether the test was interrupted, before or during the cleanup. */
+static bool clean_up(struct class_test *p, struct dc_err *result)
+{
+    if (!p->session->interrupted)
+        (void)class_test_clean_up(p, result);
+    if (!p->session->interrupted)
+        return false;
+    (void)fputs("Cleaning up. Interrupt again to leave the test's objects behind.\n", stderr);
+    p->session->interrupted = false;
+    dc_err_clear(result);
+    (void)class_test_clean_up(p, result);
+    return true;
 }
 
 static void run_checks(struct class_test *p)
 {
     const struct class_test_check *check = class_test_get_checks();
+    struct dc_err cleanup = {0}, record = {0};
 
     (void)fprintf(stderr,
-                  "Testing StorageClass %s in namespace %s, with up to 14 volumes, 6 "
+                  "Testing StorageClass %s in namespace %s, with up to 18 volumes, 6 "
                   "snapshots, and temporary ones for copies.\n",
                   dc_name(p->class), p->ns);
     run_check(p, check++);
     for (; check->name && !p->session->interrupted; check++)
         if (p->is_private || (p->directory_per_namespace && check->needs_only_one_volume))
             run_check(p, check);
-    const bool was_interrupted = p->session->interrupted;
+    const bool was_interrupted = clean_up(p, &cleanup);
 
-    p->session->interrupted = false;
-    run_check(p, &(struct class_test_check){"nothing-left", .run = class_test_clean_up});
+    class_test_add_result(p, "nothing-left", &cleanup);
+    if (class_test_record(p, &record) != 0)
+        class_test_add_result(p, "record", &record);
     if (was_interrupted)
         p->exit = COPY_EXIT_INTERRUPTED;
 }
@@ -142,9 +175,12 @@ enum copy_exit cli_test_storage_class(struct cli_session *session,
     struct dc_err ignored = {0};
 
     if (prepare_test(&p, err) == 0) {
+        protect_cleanup(&p);
         if (enter_namespace(&p, err) == 0) {
             run_checks(&p);
             (void)class_test_print_report(&p, err);
+        } else {
+            (void)clean_up(&p, &(struct dc_err){0});
         }
         (void)dc_dir_erase(AT_FDCWD, p.directory, &ignored);
     }

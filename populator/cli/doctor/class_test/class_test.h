@@ -12,12 +12,15 @@
  */
 #pragma once
 #include <limits.h>
+#include <stdio.h>
 
 #include "base/num.h"
 #include "cli/common/cluster_session.h"
+#include "cli/doctor/class_test/conclusions.h"
 #include "runtime/storage/storage_class.h"
 
 #define CLASS_TEST_NAME_SIZE 64
+#define CLASS_TEST_PREFIX    "decant-proof-"
 
 struct class_test {
     struct cli_session *session;
@@ -38,8 +41,12 @@ struct class_test {
     json_t *created;  /* Array of [kind, object] pairs to delete afterwards. */
 
     /* Results of earlier checks, which later ones depend on. */
-    bool is_private, lacks_block, has_disk;
-    bool direct_fails;
+    bool is_private, lacks_block, lacks_snapshots, has_disk;
+    bool direct_fails, attempts_are_separate;
+    /* Two volumes, or two attempts for one PVC, were found to use the same storage. */
+    bool shares_storage;
+    enum class_test_copy restore; /* The driver's writable restore of the snapshot "exact". */
+    size_t snapshot_classes;      /* How many VolumeSnapshotClasses the driver has. */
     /* The driver has refused the latest snapshot because its volume has too many. */
     bool is_at_snapshot_limit;
     /* All volumes of the namespace share a directory, so only one of them can be populated. */
@@ -56,7 +63,8 @@ struct class_test {
 
     char success_message[256]; /* The message to report if the current check passes. */
     json_t *lines;             /* The report: an array of {check, result, message}. */
-    json_t *advice; /* Recommended settings: an array of {annotation, value, reason}. */
+    /* Recommended settings: an array of {annotation, value, reason, measured, recorded}. */
+    json_t *advice;
     /* "KIND/NAME" of each object that remains because its policy is Retain. */
     json_t *retained;
     enum copy_exit exit;
@@ -66,6 +74,10 @@ enum copy_exit cli_test_storage_class(struct cli_session *session,
                                       const struct cli_settings *settings,
                                       const char *system_ns, const char *volumes_ns,
                                       struct dc_err *err);
+
+/* Set the message of a check that passes, and evaluate to 0. */
+#define pass_with(p, ...) \
+    ((void)snprintf((p)->success_message, sizeof(p)->success_message, __VA_ARGS__), 0)
 
 /* --- checks.c --- */
 
@@ -79,6 +91,18 @@ struct class_test_check {
  * share storage.
  */
 const struct class_test_check *class_test_get_checks(void);
+
+/* --- driver_snapshots.c --- */
+
+/* Fails with DC_UNSUPPORTED if the driver refuses, or has no VolumeSnapshotClass. */
+int class_test_take_snapshot(struct class_test *p, const char *role, const char *claim,
+                             struct dc_err *err);
+/* Fails unless class_test_check_restores() has restored the snapshot "exact". */
+int class_test_require_restore(const struct class_test *p, struct dc_err *err);
+int class_test_check_restores(struct class_test *p, struct dc_err *err);
+int class_test_check_snapshot_count(struct class_test *p, struct dc_err *err);
+/* Deletes the PVC "files" and its copies, so it must be the last check. */
+int class_test_check_snapshot_lifetime(struct class_test *p, struct dc_err *err);
 
 /* --- second_attempt.c --- */
 
@@ -118,8 +142,10 @@ int class_test_create_object(struct class_test *p, enum dc_kube_kind kind, const
 struct class_test_pvc {
     const char *role;
     const char *class;  /* StorageClass, or NULL for the one under test. */
-    const char *source; /* Kind of the data source, which has the PVC's name; or NULL. */
-    bool block, larger;
+    const char *source; /* Kind of the data source, or NULL. */
+    /* The role of a PVC or snapshot that the driver copies. Other sources have the PVC's role. */
+    const char *origin;
+    bool block, larger, read_only;
 };
 int class_test_create_pvc(struct class_test *p, const struct class_test_pvc *claim,
                           struct dc_err *err);
@@ -130,6 +156,8 @@ int class_test_create_pvc(struct class_test *p, const struct class_test_pvc *cla
  */
 bool class_test_find_event(struct class_test *p, const char *role, const char *reason,
                            struct dc_err *ret);
+/* Whether a CSI sidecar's message reports a refusal that a retry will not change. */
+bool class_test_is_final_refusal(const char *message);
 
 /*
  * Polls a condition. Returns 1 if it is met, -1 on failure, or 0 to keep waiting, in which case
@@ -168,7 +196,7 @@ int class_test_open_file(const struct class_test *p, const char *file, int flags
 
 /* --- cleanup.c --- */
 
-/* Delete a PVC, and wait until its PV is deleted or retained. */
+/* Delete a PVC, and wait for its PV. Fails with DC_UNSUPPORTED if the driver refuses. */
 int class_test_delete_pvc(struct class_test *p, const char *role, struct dc_err *err);
 /* Delete all objects of the test, and check that nothing is left behind. */
 int class_test_clean_up(struct class_test *p, struct dc_err *err);
@@ -179,4 +207,9 @@ void class_test_add_result(struct class_test *p, const char *check,
                            const struct dc_err *result);
 void class_test_advise(struct class_test *p, const char *annotation, const char *value,
                        const char *reason);
+/* Like class_test_advise(), for a setting that the test has established and --record applies. */
+void class_test_conclude(struct class_test *p, const char *annotation, const char *value,
+                         const char *reason);
+/* With --record, annotate the StorageClass with all new conclusions at once. */
+int class_test_record(struct class_test *p, struct dc_err *err);
 int class_test_print_report(struct class_test *p, struct dc_err *err);

@@ -6,9 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text/buf.h"
 #include "base/text/json.h"
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
+
+/* csi-provisioner makes this many attempts in about 15 seconds. */
+#define DELETION_TRIES 5
 
 static int delete_object(struct class_test *p, enum dc_kube_kind kind, const char *ns,
                          const char *name, struct dc_err *err)
@@ -79,6 +83,110 @@ static bool are_objects_deleted(struct class_test *p, const struct leftover_kind
     return true;
 }
 
+static int set_reclaim_policy(struct class_test *p, const json_t *volume, const char *policy,
+                              struct dc_err *err)
+{
+    dc_autojson json_t *patched = NULL;
+    dc_autojson json_t *patch = json_pack("{s{ss} s{ss}}", "metadata", "uid", dc_uid(volume),
+                                          "spec", "persistentVolumeReclaimPolicy", policy);
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_MERGE_PATCH, .ref = dc_ref_of(DC_KUBE_PV, volume), .body = patch};
+
+    if (!dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", policy) &&
+        cli_send_request(p->session, &request, &patched, err) == DC_KUBE_NOT_FOUND)
+        dc_err_clear(err);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+static enum dc_storage get_measured_storage(const struct class_test *p)
+{
+    if (p->shares_storage)
+        return DC_STORAGE_SHARED;
+    return p->is_private ? DC_STORAGE_PRIVATE : DC_STORAGE_UNKNOWN;
+}
+
+/* The discarded PV counts only in the final cleanup, once it has been compared. */
+static bool is_test_volume(const struct class_test *p, const char *role, const json_t *volume)
+{
+    if (!role[0] && p->attempts_are_separate && dc_json_is_same_object(volume, p->discarded))
+        return true;
+    return dc_json_text_is(volume, "spec.claimRef.namespace", p->ns) &&
+           is_test_object_name(p, role, dc_json_str(volume, "spec.claimRef.name"));
+}
+
+static int set_reclaim_policies(struct class_test *p, const char *role, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref.kind = DC_KUBE_PV};
+    dc_autojson json_t *volumes = NULL;
+    const json_t *volume;
+    size_t i;
+
+    if (cli_list(p->session, &list, &volumes, err) != DC_KUBE_DONE)
+        return -1;
+    json_array_foreach (volumes, i, volume) {
+        if (!is_test_volume(p, role, volume))
+            continue;
+        const bool deletes = class_test_may_delete(volume, p->class, get_measured_storage(p));
+
+        if (set_reclaim_policy(p, volume, deletes ? "Delete" : "Retain", err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/* Fail if the driver refuses to delete the PV, as some do while it has snapshots. */
+static int check_deletion_events(struct class_test *p, const char *volume, struct dc_err *err)
+{
+    dc_autofree char *fields =
+        dc_asprintf("involvedObject.name=%s,reason=VolumeFailedDelete", volume);
+    const struct dc_kube_request list = {.ref = {DC_KUBE_EVENT, "default", NULL, NULL},
+                                         .field_selector = fields};
+    dc_autojson json_t *events = NULL;
+    const json_t *event;
+    size_t i;
+
+    if (fields)
+        (void)cli_list(p->session, &list, &events, &(struct dc_err){0});
+    json_array_foreach (events, i, event) {
+        const char *message = dc_json_text_or_empty(event, "message");
+
+        /* Not our text: drivers use various gRPC codes for this. */
+        if (strcasestr(message, "snapshot") && dc_json_int(event, "count") >= DELETION_TRIES)
+            return dc_fail(err, DC_UNSUPPORTED, 0, "%s", message);
+    }
+    return 0;
+}
+
+static int poll_volume_deletion(struct class_test *p, const char *name, struct dc_err *err)
+{
+    dc_autojson json_t *volume = NULL;
+
+    if (class_test_get_object(p, DC_KUBE_PV, NULL, name, &volume, err) != 0)
+        return err->kind == DC_NOT_FOUND;
+    if (check_deletion_events(p, name, err) != 0)
+        return -1;
+    (void)dc_fail(err, DC_BUSY, 0, "PV %s is still there", name);
+    return 0;
+}
+
+int class_test_delete_pvc(struct class_test *p, const char *role, struct dc_err *err)
+{
+    dc_autojson json_t *claim = NULL;
+    char name[CLASS_TEST_NAME_SIZE];
+
+    if (class_test_get_object(p, DC_KUBE_PVC, p->ns, class_test_make_name(p, role, name),
+                              &claim, err) != 0 &&
+        err->kind != DC_NOT_FOUND)
+        return -1;
+    dc_err_clear(err);
+    if (set_reclaim_policies(p, role, err) != 0 ||
+        delete_object(p, DC_KUBE_PVC, p->ns, name, err) != 0)
+        return -1;
+    const char *volume = dc_json_str(claim, "spec.volumeName");
+
+    return volume ? class_test_await(p, poll_volume_deletion, volume, err) : 0;
+}
+
 /*
  * VolumeAttachments need no separate check, because a provisioner never deletes an attached
  * volume.
@@ -86,46 +194,13 @@ static bool are_objects_deleted(struct class_test *p, const struct leftover_kind
 static int poll_leftovers(struct class_test *p, const char *role, struct dc_err *err)
 {
     (void)json_array_clear(p->retained);
+    /* A PV can appear after its PVC was deleted. */
+    if (set_reclaim_policies(p, role, err) != 0)
+        return 0;
     for (size_t i = 0; i < DC_LEN(leftover_kinds); i++)
         if (!are_objects_deleted(p, &leftover_kinds[i], role, err))
             return 0;
     return 1;
-}
-
-int class_test_delete_pvc(struct class_test *p, const char *role, struct dc_err *err)
-{
-    char name[CLASS_TEST_NAME_SIZE];
-
-    if (delete_object(p, DC_KUBE_PVC, p->ns, class_test_make_name(p, role, name), err) != 0)
-        return -1;
-    return class_test_await(p, poll_leftovers, role, err);
-}
-
-/*
- * Set the reclaim policy of the test's PVs to Retain. They may share a directory with other
- * volumes, whose files would be deleted with them.
- */
-static int retain_volumes(struct class_test *p, struct dc_err *err)
-{
-    const struct dc_kube_request list = {.ref.kind = DC_KUBE_PV};
-    dc_autojson json_t *volumes = NULL,
-                       *patch = json_pack("{s{ss}}", "spec", "persistentVolumeReclaimPolicy",
-                                          "Retain");
-    const json_t *volume;
-    size_t i;
-
-    if (cli_list(p->session, &list, &volumes, err) != DC_KUBE_DONE)
-        return -1;
-    json_array_foreach (volumes, i, volume) {
-        const struct dc_kube_request request = {
-            .verb = DC_KUBE_MERGE_PATCH, .ref = dc_ref_of(DC_KUBE_PV, volume), .body = patch};
-        dc_autojson json_t *patched = NULL;
-
-        if (is_test_object_name(p, "", dc_json_str(volume, "spec.claimRef.name")) &&
-            cli_send_request(p->session, &request, &patched, err) != DC_KUBE_DONE)
-            return -1;
-    }
-    return 0;
 }
 
 static int delete_created(struct class_test *p, bool namespaced, struct dc_err *err)
@@ -151,7 +226,7 @@ int class_test_clean_up(struct class_test *p, struct dc_err *err)
 {
     struct dc_err later = {0};
 
-    if ((!p->is_private && retain_volumes(p, err) != 0) || delete_created(p, true, err) != 0)
+    if (set_reclaim_policies(p, "", err) != 0 || delete_created(p, true, err) != 0)
         return dc_wrap(err, "the objects %s-* stay, most in namespace %s", p->id, p->ns);
     const int rc = class_test_await(p, poll_leftovers, "", err);
 

@@ -61,28 +61,35 @@ int class_test_create_object(struct class_test *p, enum dc_kube_kind kind, const
     return cli_send_request(p->session, &request, &stored, err) == DC_KUBE_DONE ? 0 : -1;
 }
 
+static json_t *make_data_source(const struct class_test *p, const struct class_test_pvc *claim)
+{
+    const char *group = DC_KUBE_GROUP;
+    char name[CLASS_TEST_NAME_SIZE];
+
+    if (claim->origin)
+        group = strcmp(claim->source, "VolumeSnapshot") == 0 ? DC_SNAPSHOT_GROUP : NULL;
+    return json_pack(
+        "{ss* ss ss}", "apiGroup", group, "kind", claim->source, "name",
+        class_test_make_name(p, claim->origin ? claim->origin : claim->role, name));
+}
+
 int class_test_create_pvc(struct class_test *p, const struct class_test_pvc *claim,
                           struct dc_err *err)
 {
-    const bool is_ours = claim->source && strcmp(claim->source, "VolumeSnapshot") != 0;
+    const bool is_ours = claim->source && !claim->origin;
     const char *class = is_ours ? p->populator_class : dc_name(p->class);
     const uint64_t size = p->settings->size ? p->settings->size : DC_GIB;
-    char name[CLASS_TEST_NAME_SIZE];
-    json_t *source = claim->source ? json_pack("{ss ss ss}", "apiGroup",
-                                               is_ours ? DC_KUBE_GROUP : DC_SNAPSHOT_GROUP,
-                                               "kind", claim->source, "name",
-                                               class_test_make_name(p, claim->role, name))
-                                   : NULL;
+    json_t *source = claim->source ? make_data_source(p, claim) : NULL;
 
     return class_test_create_object(
         p, DC_KUBE_PVC, claim->role,
         json_pack("{s{s{ss}} s{ss ss s[s] s{s{so}} so*}}", "metadata", "annotations",
                   DC_ANNOTATION_IMMEDIATE, "true", "spec", "storageClassName",
                   claim->class ? claim->class : class, "volumeMode",
-                  claim->block ? "Block" : "Filesystem", "accessModes", "ReadWriteOnce",
-                  "resources", "requests", "storage",
-                  json_sprintf("%" PRIu64, claim->larger ? 2 * size : size), "dataSourceRef",
-                  source),
+                  claim->block ? "Block" : "Filesystem", "accessModes",
+                  claim->read_only ? "ReadOnlyMany" : "ReadWriteOnce", "resources", "requests",
+                  "storage", json_sprintf("%" PRIu64, claim->larger ? 2 * size : size),
+                  "dataSourceRef", source),
         err);
 }
 
@@ -106,6 +113,14 @@ bool class_test_find_event(struct class_test *p, const char *role, const char *r
         ret, DC_TIMEOUT, 0, "%s",
         dc_json_text_or_empty(json_array_get(events, json_array_size(events) - 1), "message"));
     return true;
+}
+
+bool class_test_is_final_refusal(const char *message)
+{
+    /* Not our text: the gRPC status, or csi-provisioner's check of the driver's capabilities. */
+    return strstr(message, "code = InvalidArgument") ||
+           strstr(message, "code = Unimplemented") || strstr(message, "code = NotFound") ||
+           strstr(message, "driver does not support");
 }
 
 int class_test_await(struct class_test *p, class_test_poll_fn *look, const char *role,

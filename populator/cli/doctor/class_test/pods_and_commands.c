@@ -17,6 +17,7 @@
 #include "base/system/files.h"
 #include "base/text/json.h"
 #include "base/text/text.h"
+#include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
@@ -113,15 +114,16 @@ static json_t *make_pod(struct class_test *p, const json_t *claim, const char *t
     if (!dc_opt_out_of_meshes(metadata))
         return NULL;
     return json_pack(
-        "{sO s{ss sb si so sO* sO* sO* so* s[o] s[{ss s{ss}}]}}", "metadata", metadata, "spec",
-        "restartPolicy", "Never", "automountServiceAccountToken", 0,
+        "{sO s{ss sb si so sO* sO* sO* so* s[o] s[{ss s{ss sb}}]}}", "metadata", metadata,
+        "spec", "restartPolicy", "Never", "automountServiceAccountToken", 0,
         "terminationGracePeriodSeconds", 1, "securityContext", make_security_context(user),
         "nodeSelector", json_object_get(worker, "nodeSelector"), "tolerations",
         json_object_get(worker, "tolerations"), "imagePullSecrets",
         json_object_get(worker, "imagePullSecrets"), "affinity",
         make_affinity(p, dc_name(claim)), "containers",
         make_container(p, task, dc_json_text_is(claim, "spec.volumeMode", "Block")), "volumes",
-        "name", "volume", "persistentVolumeClaim", "claimName", dc_name(claim));
+        "name", "volume", "persistentVolumeClaim", "claimName", dc_name(claim), "readOnly",
+        dc_json_strings_contain(dc_json_at(claim, "spec.accessModes"), "ReadOnlyMany"));
 }
 
 /*
@@ -135,14 +137,28 @@ static bool refuses_block(const char *event)
            (strcasestr(event, "support") || strstr(event, "InvalidArgument"));
 }
 
+/* Whether the pod's PVC has a data source, which the driver will not copy. */
+static bool refuses_copy(struct class_test *p, const json_t *pod, const char *event)
+{
+    dc_autojson json_t *claim = NULL;
+
+    return class_test_is_final_refusal(event) &&
+           class_test_get_object(p, DC_KUBE_PVC, p->ns, dc_name(pod), &claim,
+                                 &(struct dc_err){0}) == 0 &&
+           dc_json_at(claim, "spec.dataSource") && !dc_json_str(claim, "spec.volumeName");
+}
+
 static int poll_provisioning(struct class_test *p, const json_t *pod, const char *role,
                              struct dc_err *err)
 {
     const json_t *container =
         dc_json_find(dc_json_at(pod, "spec.containers"), "name", CONTAINER);
 
-    if (dc_json_str(pod, "spec.nodeName") || !json_object_get(container, "volumeDevices") ||
-        !class_test_find_event(p, role, "ProvisioningFailed", err) || !refuses_block(err->msg))
+    if (dc_json_str(pod, "spec.nodeName") ||
+        !class_test_find_event(p, role, "ProvisioningFailed", err))
+        return 0;
+    if (json_object_get(container, "volumeDevices") ? !refuses_block(err->msg)
+                                                    : !refuses_copy(p, pod, err->msg))
         return 0;
     err->kind = DC_UNSUPPORTED;
     return -1;

@@ -47,12 +47,54 @@ void class_test_add_result(struct class_test *p, const char *check, const struct
         p->exit = COPY_EXIT_CLUSTER;
 }
 
+static void add_setting(struct class_test *p, const char *annotation, const char *value,
+                        const char *reason, bool is_measured)
+{
+    if (!dc_annotation_equals(p->class, annotation, value))
+        (void)json_array_append_new(
+            p->advice, json_pack("{ss ss ss sb sb}", "annotation", annotation, "value", value,
+                                 "reason", reason, "measured", is_measured, "recorded", false));
+}
+
 void class_test_advise(struct class_test *p, const char *annotation, const char *value,
                        const char *reason)
 {
-    if (!dc_annotation_equals(p->class, annotation, value))
-        (void)json_array_append_new(p->advice, json_pack("{ss ss ss}", "annotation", annotation,
-                                                         "value", value, "reason", reason));
+    add_setting(p, annotation, value, reason, false);
+}
+
+void class_test_conclude(struct class_test *p, const char *annotation, const char *value,
+                         const char *reason)
+{
+    add_setting(p, annotation, value, reason, true);
+}
+
+int class_test_record(struct class_test *p, struct dc_err *err)
+{
+    dc_autojson json_t *annotations = json_object(), *class = NULL;
+    json_t *item;
+    size_t i;
+
+    json_array_foreach (p->advice, i, item)
+        if (dc_json_bool(item, "measured") && !dc_json_bool(item, "recorded") &&
+            json_object_set(annotations, dc_json_str(item, "annotation"),
+                            json_object_get(item, "value")) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "annotations");
+    if (!p->settings->record || json_object_size(annotations) == 0)
+        return 0;
+    /* The UID makes the patch fail if the StorageClass has been replaced. */
+    dc_autojson json_t *patch = json_pack("{s{ss sO}}", "metadata", "uid", dc_uid(p->class),
+                                          "annotations", annotations);
+    const struct dc_kube_request request = {.verb = DC_KUBE_MERGE_PATCH,
+                                            .ref = dc_ref_of(DC_KUBE_STORAGECLASS, p->class),
+                                            .body = patch};
+
+    if (cli_send_request(p->session, &request, &class, err) != DC_KUBE_DONE)
+        return -1;
+    json_decref(p->class);
+    p->class = dc_steal(class);
+    json_array_foreach (p->advice, i, item)
+        (void)json_object_set(item, "recorded", json_object_get(item, "measured"));
+    return 0;
 }
 
 /* Users publish these reports, so omit the values of the StorageClass's parameters. */
@@ -95,18 +137,35 @@ static void add_traits(const struct class_test *p, struct dc_buf *page)
     page->failed |= !traits;
 }
 
+static void add_settings(const struct class_test *p, bool recorded, struct dc_buf *page)
+{
+    const char *heading =
+        recorded ? "\nRecorded on the StorageClass:\n" : "\nRecommended settings:\n";
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (p->advice, i, item) {
+        if (dc_json_bool(item, "recorded") != recorded)
+            continue;
+        (void)dc_buf_addf(page, "%s  # %s\n  ", heading, dc_json_text_or_empty(item, "reason"));
+        if (!recorded)
+            (void)dc_buf_addf(page, "kubectl annotate --overwrite storageclass %s ",
+                              dc_name(p->class));
+        (void)dc_buf_addf(page, "%s=%s\n", dc_json_text_or_empty(item, "annotation"),
+                          dc_json_text_or_empty(item, "value"));
+        heading = "";
+    }
+}
+
 static void add_advice(const struct class_test *p, struct dc_buf *page)
 {
     const json_t *item;
     size_t i;
 
-    (void)dc_buf_adds(page, json_array_size(p->advice) > 0 ? "\nRecommended settings:\n"
-                                                           : "\nNo settings are needed.\n");
-    json_array_foreach (p->advice, i, item)
-        (void)dc_buf_addf(
-            page, "  # %s\n  kubectl annotate --overwrite storageclass %s %s=%s\n",
-            dc_json_text_or_empty(item, "reason"), dc_name(p->class),
-            dc_json_text_or_empty(item, "annotation"), dc_json_text_or_empty(item, "value"));
+    if (json_array_size(p->advice) == 0 && p->exit != COPY_EXIT_INTERRUPTED)
+        (void)dc_buf_adds(page, "\nNo settings are needed.\n");
+    add_settings(p, true, page);
+    add_settings(p, false, page);
     json_array_foreach (p->retained, i, item)
         (void)dc_buf_addf(page, "%s  %s\n", i == 0 ? "\nRetained, for you to remove:\n" : "",
                           json_string_value(item));

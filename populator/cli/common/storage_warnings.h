@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/common/storage_warnings.h - what to know about a StorageClass before backing it up. */
+#pragma once
+#include "cli/common/cluster_session.h"
+#include "runtime/storage/snapshot_trust.h"
+
+#define CLI_CLASS_TEST_COMMAND "kubectl decant doctor --storage-class %s --record"
+
+struct cli_storage_warnings {
+    struct {
+        char text[DC_LOSS_TEXT_SIZE];
+        bool needs_test; /* CLI_CLASS_TEST_COMMAND can settle the question. */
+    } item[2];
+    size_t n;
+};
+
+/* `csi_driver` is the StorageClass's CSIDriver object, or NULL. */
+struct cli_storage_warnings cli_find_storage_warnings(const json_t *class,
+                                                      const json_t *csi_driver, bool block);
+
+/* Prints the warnings for a PVC or volumeClaimTemplate, as far as the user may read its class. */
+void cli_warn_about_storage(struct cli_session *s, const json_t *claim);
+
+/* Like dc_class_may_keep_copies(), but reads the CSIDriver. */
+bool cli_class_may_keep_copies(struct cli_session *s, const json_t *class);

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/doctor/class_test/conclusions.c - the decisions of a StorageClass test. */
+#include "cli/doctor/class_test/conclusions.h"
+
+#include <string.h>
+
+#include "kube/object.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
+
+enum class_test_copy class_test_judge_copy(const char *original, const char *copy)
+{
+    if (strcmp(original, copy) != 0)
+        return CLASS_TEST_LOSSY;
+    return strstr(original, "owners") ? CLASS_TEST_NO_LOSS_SEEN : CLASS_TEST_EXACT;
+}
+
+enum dc_exactness class_test_judge_exactness(enum class_test_copy writable,
+                                             enum class_test_copy read_only)
+{
+    if (writable == CLASS_TEST_LOSSY)
+        return read_only == CLASS_TEST_EXACT ? DC_EXACT_WHEN_READ_ONLY : DC_LOSSY;
+    return writable == CLASS_TEST_EXACT ? DC_EXACT : DC_EXACTNESS_UNKNOWN;
+}
+
+bool class_test_may_trust_lifetime(const json_t *class, size_t snapshot_classes)
+{
+    const struct dc_storage_traits traits = dc_class_traits(class);
+
+    if (traits.snapshots_outlive_volume)
+        return true;
+    return snapshot_classes == 1 && !traits.sources.outlive_volume &&
+           !dc_json_annotation(class, DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME);
+}
+
+bool class_test_may_delete(const json_t *volume, const json_t *class, enum dc_storage measured)
+{
+    if (measured == DC_STORAGE_SHARED ||
+        !dc_json_annotation(volume, DC_ANNOTATION_PROVISIONED_BY) ||
+        dc_json_annotation(volume, DC_ANNOTATION_BOUND_BY_CONTROLLER))
+        return false;
+    return measured == DC_STORAGE_PRIVATE ||
+           dc_volume_is_private(volume, class, dc_class_traits(class).isolates_volumes);
+}
