@@ -147,6 +147,18 @@ tests:
           - {labels: '{alertname="DecantBackupLost", name="emptied"}', value: 1}
           - {labels: '{alertname="DecantBackupUnreadable", name="rekeyed"}', value: 1}
           - {labels: '{alertname="DecantDrillOverdue", name="late"}', value: 1}
+  - name: kept volumes wait for an administrator
+    interval: 1m
+    input_series:
+      - {series: 'decant_controller_leading{pod="a"}', values: '1x90'}
+      - {series: 'decant_controller_kept_volumes{pod="a",reason="MaybeShared"}', values: '2x90'}
+      - {series: 'decant_controller_kept_volumes{pod="a",reason="MaybeUsed"}', values: '1x30 0x59'}
+      - {series: 'decant_controller_kept_volumes{pod="a",reason="Replaced"}', values: '1x90'}
+    promql_expr_test:
+      - expr: count by (alertname, reason) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="DecantVolumesKept", reason="MaybeShared"}', value: 1}
   # Deadlines are seconds from the start. A follower may see a new one later than the leader.
   - name: backups and snapshots are overdue
     interval: 1m

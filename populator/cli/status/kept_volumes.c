@@ -100,6 +100,11 @@ void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings
                             "%zu PVs are kept in total", json_array_size(items));
             break;
         }
-        cli_add_finding(f, CLI_NOTE, "volumes", advice, "%s", dc_json_str(item, "message"));
+        /* Every restore keeps its old PVs for a while, so that it can be undone. */
+        const bool is_routine =
+            dc_json_text_is(item, "reason", dc_kept_reasons[DC_KEPT_REPLACED].name);
+
+        cli_add_finding(f, is_routine ? CLI_OK : CLI_NOTE, "volumes",
+                        is_routine ? NULL : advice, "%s", dc_json_str(item, "message"));
     }
 }

@@ -263,6 +263,15 @@ spec:
             description: >-
               {{ $value }} PVCs have waited for a quarter of an hour. Raise --fills and the memory limit
               of the agent, or its --limit-rate.
+        # Decant frees the PVs with the excluded reasons by itself.
+        - alert: DecantVolumesKept
+          expr: max by (reason) (decant_controller_kept_volumes{reason!~"HasSnapshots|HasViews|Replaced"}) > 0
+          for: 1h
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantvolumeskept
+            summary: '{{ $value }} released PVs use storage until you free them ({{ $labels.reason }})'
+            description: kubectl decant status -A lists each PV with the command that frees it.
         - alert: DecantImageOutdated
           expr: max by (ns, cron_name) (kubevirt_cdi_dataimportcron_outdated) > 0
           for: 1h
