@@ -2,6 +2,9 @@
 /*
  * runtime/storage/drivers.c - the table of storage traits.
  *
+ * deploy/docs/reference/storage-drivers.md is generated from this table. After a change, run
+ * `build/tests/test_driver_table --write`.
+ *
  * Profiles agree with CDI v1.66 (pkg/storagecapabilities/storagecapabilities.go), so that a
  * cluster gets the same volumes from both.
  *
@@ -257,4 +260,9 @@ const struct dc_storage_traits *dc_driver_traits(const char *driver)
             (drivers[i].is_prefixed && is_prefixed(driver, drivers[i].driver)))
             return &drivers[i];
     return &unknown;
+}
+
+const struct dc_storage_traits *dc_get_driver_row(size_t index)
+{
+    return index < DC_LEN(drivers) ? &drivers[index] : NULL;
 }

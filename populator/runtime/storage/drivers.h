@@ -123,6 +123,9 @@ struct dc_storage_traits {
 /* Returns the driver's traits, which are all zero for an unknown driver. Never returns NULL. */
 const struct dc_storage_traits *dc_driver_traits(const char *driver);
 
+/* Returns a row of the table, or NULL beyond its end. */
+const struct dc_storage_traits *dc_get_driver_row(size_t index);
+
 /* --- driver_errors.c --- */
 
 /* Whether a VolumeSnapshot's error reports that the volume has too many snapshots. */

@@ -23,3 +23,6 @@ foreach(module runtime_controllers runtime_http)
 endforeach()
 target_link_options(test_runtime_controllers PRIVATE -Wl,--wrap=dc_loop_timer_arm)
 decant_scene_test(runtime_restored_objects decant_runtime)
+decant_test(unit driver_table LINK decant_runtime)
+target_compile_definitions(test_driver_table PRIVATE
+    PAGE="${PROJECT_SOURCE_DIR}/deploy/docs/reference/storage-drivers.md")
