@@ -7,14 +7,10 @@
  * its worker pods. The orphan reconciler asks each agent for jobs whose export was deleted or
  * moved while the agent or the controller was down.
  */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/num.h"
 #include "decant/log.h"
 #include "exports/bucket_layout.h"
-#include "exports/reader/volume.h"
+#include "exports/reader/validity.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 #include "shared/agent_client/job_calls.h"
@@ -92,25 +88,10 @@ static void add_unwanted(struct state *s, const char *bundle, const char *node, 
 
 /* --- Leftovers --- */
 
-/*
- * Returns the UID of the export that a worker's pod, PVC or PV belongs to, or NULL. The
- * namespace is checked because a labelled PV may belong to another Decant installation.
- */
-static const char *get_export_uid(const struct dc_runtime_config *config, const json_t *object)
-{
-    const char *ns = dc_json_str(object, "metadata.namespace");
-
-    if (!ns)
-        ns = dc_json_str(object, "spec.claimRef.namespace");
-    return !ns || strcmp(ns, config->volumes_ns) == 0
-               ? dc_json_label(object, DC_LABEL_EXPORT_UID)
-               : NULL;
-}
-
 static void index_by_export_uid(const struct dc_runtime_config *config, const json_t *object,
                                 struct dc_keys *ret)
 {
-    dc_keys_add(ret, NULL, get_export_uid(config, object));
+    dc_keys_add(ret, NULL, dc_ex_get_export_uid(config, object));
 }
 
 /* The kinds of a worker's objects, in deletion order. */
@@ -130,7 +111,7 @@ static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
                                              kind == DC_KUBE_PV ? NULL : v->config->volumes_ns,
                                              DC_LABEL_EXPORT_UID, v->key),
                             i, object)
-            if (get_export_uid(v->config, object) && !dc_json_is_deleting(object))
+            if (dc_ex_get_export_uid(v->config, object) && !dc_json_is_deleting(object))
                 dc_destroy(out, kind, object, dc_working_copy(v, v->key));
     }
     return out->n_requests > 0;
@@ -178,26 +159,6 @@ const struct dc_reconciler dc_ex_leftover_reconciler = {
 
 /* --- Orphans --- */
 
-/* Finds the live export for an ID of the form "UID" or "UID.VOLUME-INDEX". */
-static const json_t *find_export(struct dc_view *v, const char *id)
-{
-    char uid[DC_UID_SIZE];
-
-    (void)snprintf(uid, sizeof uid, "%.*s", (int)strcspn(id, "."), id);
-    const json_t *export = dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, uid);
-    return export && !dc_json_is_deleting(export) ? export : NULL;
-}
-
-static bool is_wanted(struct dc_view *v, const char *node, const char *id)
-{
-    const size_t len = strcspn(id, ".");
-    const json_t *export = find_export(v, id);
-    const json_t *server = dc_ex_get_server_status(
-        export, id[len] ? (unsigned)strtoul(id + len + 1, NULL, 10) : 0);
-
-    return export && dc_json_text_is(server, "node", node) && !dc_json_str(server, "worker");
-}
-
 static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, struct state *s)
 {
     const Decant__V1alpha1__ListFillsResponse *list = dc_get_listed_jobs(v);
@@ -212,12 +173,13 @@ static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, st
         const char *export = dc_get_export_of_job(fill->fill_id);
 
         if (!export || fill->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED ||
-            fill->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED || is_wanted(v, node, export))
+            fill->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED ||
+            dc_ex_is_job_wanted(v, node, export))
             continue;
         dc_log(DC_LOG_INFO, "exports", "ending an orphaned export", {"export", export},
                {"node", node});
         add_unwanted(s, dc_pod_bundle(agent->pod, bundle), node, fill->fill_id,
-                     fill->generation, !find_export(v, export));
+                     fill->generation, !dc_ex_find_live_export(v, export));
     }
 }
 

@@ -11,13 +11,11 @@
 
 #include "base/num.h"
 #include "exports/bucket_layout.h"
-#include "runtime/storage/claim_data.h"
+#include "exports/reader/validity.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/storage_class.h"
-#include "runtime/storage/views.h"
 #include "shared/source_spec/credentials.h"
 #include "shared/volumes/class_traits.h"
-#include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/node_selection.h"
 
 /* A snapshot copy that takes longer than this is reported as stalled. */
@@ -63,26 +61,6 @@ static void observe_driver(struct dc_view *v, struct dc_ex_volume *volume)
                        driver ? driver : "without CSI", obstacle);
 }
 
-/*
- * Returns true if the PVC was populated from our Clone. Its name is not enough: anybody can use
- * that name, and Kubernetes may bind any Available PV.
- */
-static bool is_filled_copy(const struct dc_ex_volume *volume)
-{
-    return dc_json_text_is(volume->claim, "spec.dataSourceRef.kind", "Clone") &&
-           dc_json_text_is(volume->claim, "spec.dataSourceRef.name", volume->id) &&
-           dc_judge_claim_data(volume->claim, volume->volume) == DC_DATA_PRESENT;
-}
-
-/* The read-only temporary PVCs of version 0.4 are views of an unrecorded source. */
-static bool is_broken_view(struct dc_view *v, const struct dc_ex_volume *volume)
-{
-    if (dc_is_view(volume->volume))
-        return dc_is_broken_view(v, volume->volume);
-    return volume->observed.has_own_copy && dc_is_read_only(volume->claim) &&
-           !dc_json_annotation(volume->volume, DC_ANNOTATION_VIEW_OF);
-}
-
 static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume)
 {
     const char *ns = dc_namespace(x->object);
@@ -99,10 +77,7 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
         volume->claim = NULL;
     volume->volume =
         dc_view_get(x->view, DC_KUBE_PV, NULL, dc_json_str(volume->claim, "spec.volumeName"));
-    o->exists = volume->claim && !dc_json_is_deleting(volume->claim);
-    /* The PV's claimRef must point back to this PVC. */
-    o->bound = o->exists && dc_json_text_is(volume->claim, "status.phase", "Bound") &&
-               dc_json_text_is(volume->volume, "spec.claimRef.uid", dc_uid(volume->claim));
+    dc_ex_judge_claim(x, volume);
     o->copy_is_late =
         o->exists && copies &&
         o->now_s - dc_time_s(volume->claim, "metadata.creationTimestamp") > COPY_S;
@@ -113,14 +88,10 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     if (!o->bound)
         return;
     observe_driver(x->view, volume);
-    if (copies && !is_filled_copy(volume))
+    if (copies && !dc_ex_is_filled_copy(volume))
         (void)snprintf(volume->unsupported, sizeof volume->unsupported,
                        "it has a volume that was not populated from the snapshot; delete the "
                        "PVC, and Decant creates it again");
-    o->has_own_copy = copies && is_filled_copy(volume) &&
-                      dc_is_owned_by(volume->claim, x->object) &&
-                      dc_json_label(volume->claim, DC_LABEL_TEMPORARY);
-    o->is_broken_view = is_broken_view(x->view, volume);
     o->user = dc_name(dc_find_pod_using_claim(x->view, ns, o->claim, false));
 }
 

@@ -14,7 +14,7 @@
 
 #include "base/num.h"
 #include "exports/bucket_layout.h"
-#include "exports/reader/volume.h"
+#include "exports/reader/validity.h"
 #include "plan/plan.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
@@ -23,7 +23,6 @@
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/device_clone.h"
 #include "shared/volumes/new_pv_binding.h"
-#include "shared/volumes/unreachable_volumes.h"
 #include "shared/worker_pod/worker_launch.h"
 
 /* How often to check whether cloning a block device has timed out. */
@@ -36,47 +35,6 @@ static int64_t next_generation(const struct dc_ex_observed *o)
 }
 
 /* --- Observing --- */
-
-/*
- * Returns true if the pod's certificate may expire soon. It is no older than the worker's PVC,
- * and is deleted with it.
- */
-static bool is_certificate_expiring(const struct dc_view *v, const json_t *claim)
-{
-    return dc_ex_now(v) - dc_time_s(claim, "metadata.creationTimestamp") >
-           (int64_t)(v->config->lifetimes.leaf_s * 3 / 4);
-}
-
-/*
- * The clone was lost with its node, or the PVC may have been written since the clone was
- * served.
- */
-static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volume)
-{
-    const struct dc_ex_observed *o = &volume->observed;
-    const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
-    const bool unwatched =
-        o->served == DC_EX_UNKNOWN && dc_worker_state_of(volume->worker.pod) != DC_WORKER_RUNS;
-
-    if (dc_volume_is_lost_with_node(v, dc_new_volume_find(v, clone)))
-        return true;
-    return clone && dc_worker_generation(clone) <= o->generation && (o->outdated || unwatched);
-}
-
-static bool is_stale(struct dc_view *v, const struct dc_ex_volume *volume)
-{
-    const json_t *claim = volume->worker.claim, *second = volume->worker.volume;
-    const char *of = dc_json_annotation(second, DC_ANNOTATION_SECOND_VOLUME_OF);
-
-    if (second &&
-        (dc_json_is_deleting(second) || dc_json_text_is(second, "status.phase", "Released") ||
-         !dc_json_text_is(volume->volume, "metadata.name", of ? of : "")))
-        return true;
-    if (!claim)
-        return volume->worker.pod || volume->observed.node[0];
-    return dc_json_is_deleting(claim) || dc_json_text_is(claim, "status.phase", "Lost") ||
-           is_certificate_expiring(v, claim) || is_clone_outdated(v, volume);
-}
 
 static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
 {
@@ -113,7 +71,7 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
         w->remains = w->remains || all[i];
         w->removable = w->removable || (all[i] && !dc_json_is_deleting(all[i]));
     }
-    w->stale = w->wanted && is_stale(v, volume);
+    w->stale = w->wanted && dc_ex_is_worker_stale(v, volume);
     const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
 
     w->awaits_clone = clone && !dc_json_text_is(clone, "status.phase", "Bound");

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_reader_plan.c - when a volume is readable, and when its reader is removed. */
+#include "lib/scene.h"
+
+#include <string.h>
+
+#include "exports/reader/plan.h"
+
+#define IS(fact)     dc_json_bool(s->objects, fact)
+#define TEXT(fact)   dc_json_text_or_empty(s->objects, fact)
+#define NUMBER(fact) dc_json_int(s->objects, fact)
+
+#define BASE    "node=a asked=95 "
+#define BACKOFF "failure=F retry=101 "
+#define COPY    "node=null snapshot=s unbound=true "
+
+static enum dc_ex_served get_served(const struct scene *s)
+{
+    if (IS("restarted"))
+        return DC_EX_UNKNOWN;
+    if (IS("attaching"))
+        return DC_EX_STARTING;
+    return IS("stopped") ? DC_EX_STOPPED : DC_EX_READABLE;
+}
+
+static enum dc_worker_state get_pod_state(const struct scene *s)
+{
+    if (IS("w.none"))
+        return DC_WORKER_NONE;
+    if (IS("w.waits"))
+        return DC_WORKER_WAITS;
+    return IS("w.ended") ? DC_WORKER_ENDED : DC_WORKER_RUNS;
+}
+
+static struct dc_ex_observed observe(const struct scene *s)
+{
+    return (struct dc_ex_observed){.now_s = 100,
+                                   .asked_s = NUMBER("asked"),
+                                   .claim = "data",
+                                   .snapshot = TEXT("snapshot"),
+                                   .obstacle = TEXT("obstacle"),
+                                   .obstacle_text = "",
+                                   .exists = !IS("missing"),
+                                   .bound = !IS("unbound"),
+                                   .copy_trouble = TEXT("trouble"),
+                                   .copy_has_failed = IS("failed"),
+                                   .copy_is_late = IS("late"),
+                                   .has_own_copy = IS("ours"),
+                                   .is_broken_view = IS("broken"),
+                                   .unsupported = TEXT("unsupported"),
+                                   .user = TEXT("pod"),
+                                   .node = TEXT("node"),
+                                   .generation = 1,
+                                   .agents = "",
+                                   .choice = TEXT("choice"),
+                                   .agent_ready = !IS("unready"),
+                                   .node_gone = IS("gone"),
+                                   .silence = dc_json_str(s->objects, "silence"),
+                                   .served = get_served(s),
+                                   .outdated = IS("written"),
+                                   .failure = TEXT("failure"),
+                                   .failure_text = "",
+                                   .retry_s = NUMBER("retry"),
+                                   .worker = {.wanted = IS("worker"),
+                                              .remains = IS("w.remains"),
+                                              .removable = IS("w.remains"),
+                                              .stale = IS("w.stale"),
+                                              .state = get_pod_state(s),
+                                              .deleting = IS("w.deleting"),
+                                              .outdated = IS("w.outdated"),
+                                              .awaits_clone = IS("w.cloning"),
+                                              .generation = NUMBER("w.generation"),
+                                              .node = "w",
+                                              .reason = TEXT("w.reason"),
+                                              .message = ""}};
+}
+
+/* The result is NODE/GENERATION, followed by whatever differs from an initial plan. */
+static void plan(struct scene *s)
+{
+    static const char *const actions[] = {[DC_EX_COPY] = "copy",
+                                          [DC_EX_START] = "start",
+                                          [DC_EX_STOP] = "stop",
+                                          [DC_EX_CREATE_WORKER] = "create-worker",
+                                          [DC_EX_REPLACE_POD] = "replace-pod",
+                                          [DC_EX_REMOVE_WORKER] = "remove-worker",
+                                          [DC_EX_DELETE_COPY] = "delete-copy",
+                                          [DC_EX_DELETE] = "delete-export"};
+    const struct dc_ex_observed o = observe(s);
+    struct dc_ex_plan p = {.phase = DC_EX_READY};
+    bool readable = false;
+
+    dc_ex_plan_begin(&o, &p);
+    if (NUMBER("expires") > 0)
+        dc_ex_plan_end(&o, NUMBER("expires"), &p);
+    else if (!dc_ex_waits_for_claim(&o, &p))
+        readable = dc_ex_plan_attach(&o, 10, &p);
+    scene_add(s, true, "%s/%d", p.node, (int)p.generation);
+    scene_add(s, readable, "READABLE");
+    scene_add(s, p.action != DC_EX_NO_ACTION, "%s", actions[p.action]);
+    scene_add(s, strcmp(p.message, "the volume is being attached") != 0, "%s", p.reason);
+    scene_add(s, strchr(p.message, '!'), "explained");
+    SCENE_FLAG(s, p, unknown);
+    scene_add(s, p.wake_s != DC_EX_NEVER, "wake=%d", (int)p.wake_s);
+    assert_int_equal(strstr(p.message, "waiting for the data") != NULL,
+                     o.copy_trouble[0] != '\0');
+    assert_int_equal(p.phase, DC_EX_PENDING);
+    dc_ex_plan_report(&p, DC_EX_READY, "Ready", "ready");
+    assert_int_equal(p.phase, DC_EX_READY);
+}
+
+static void only_an_unused_bound_pvc_is_read(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"missing=true unbound=true", "a/1 stop SourceNotFound"},
+        {"unbound=true", "a/1 stop SourceNotBound"},
+        {"unsupported=!", "a/1 stop Unsupported explained"},
+        {"pod=p", "a/1 stop SourceInUse"},
+        {"snapshot=s", "a/1 READABLE wake=105"},
+        {COPY, "/1 Copying wake=700"},
+        {COPY BACKOFF "obstacle=O", "/1 Copying wake=700"},
+        {COPY "missing=true", "/1 copy Copying wake=700"},
+        {COPY "missing=true obstacle=O", "/1 O"},
+        {COPY BACKOFF "missing=true", "/1 F wake=101"},
+        {COPY "failed=true", "/1 CopyFailed wake=700"},
+        {COPY "late=true", "/1 CopyStalled wake=700"},
+        {COPY "trouble=!", "/1 Copying explained wake=700"},
+        {"broken=true node=null", "/1 Unsupported"},
+        {"broken=true ours=true unready=true", "a/1 Copying"},
+        {"broken=true ours=true node=null w.remains=true", "/1 Copying"},
+        {"broken=true ours=true node=null", "/1 delete-copy Copying"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), plan);
+}
+
+static void agents_must_confirm(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "a/1 READABLE wake=105"},
+        {"asked=100", "a/1 READABLE wake=110"},
+        {"asked=90", "a/1 READABLE start wake=100"},
+        {"asked=101", "a/1 READABLE start wake=111"},
+        {"asked=100 attaching=true", "a/1 wake=101"},
+        {"asked=100 restarted=true", "a/1 start unknown wake=101"},
+        {"stopped=true", "/1"},
+        {"gone=true", "/1"},
+        {"unready=true", "a/1 AgentLost"},
+        {"written=true", "a/1 stop"},
+        {"silence=!", "a/1 start AgentUnreachable explained"},
+        {"node=null", "/1 NoAgent"},
+        {"node=null choice=b retry=101", "b/2 start"},
+        {BACKOFF "node=null choice=b", "/1 F wake=101"},
+        {BACKOFF "node=null choice=b retry=100", "b/2 start"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), plan);
+}
+
+static void workers_belong_to_one_generation(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "w/1 READABLE wake=105"},
+        {"w.stale=true", "/1"},
+        {"w.stale=true w.remains=true", "/1 remove-worker"},
+        {"written=true", "/1"},
+        {"stopped=true", "/1"},
+        {"restarted=true w.waits=true", "/1"},
+        {"restarted=true", "w/1 start unknown wake=96"},
+        {"w.none=true", "a/1 create-worker"},
+        {"w.none=true w.cloning=true", "a/1 create-worker Starting"},
+        {BACKOFF "w.none=true", "a/1 F wake=101"},
+        {"w.deleting=true", "a/1 Starting"},
+        {BACKOFF "w.deleting=true", "a/1 F wake=101"},
+        {"node=null", "/1 replace-pod"},
+        {"w.outdated=true", "a/1 replace-pod"},
+        {BACKOFF "w.ended=true", "a/1 replace-pod F wake=101"},
+        {"w.waits=true", "a/1"},
+        {"w.waits=true w.reason=R", "a/1 R"},
+        {"node=null w.generation=2 stopped=true", "w/2 start"},
+    };
+
+    (void)state;
+    scene_check(BASE "worker=true w.generation=1", rows, DC_LEN(rows), plan);
+}
+
+static void exports_are_released_before_they_are_deleted(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "a/1 stop wake=100"},
+        {"stopped=true", "/1 delete-export wake=100"},
+        {"gone=true", "/1 delete-export wake=100"},
+        {"unready=true", "a/1 delete-export wake=100"},
+        {"node=null expires=101", "/1 wake=101"},
+        {"worker=true w.remains=true", "/1 remove-worker wake=100"},
+    };
+
+    (void)state;
+    scene_check(BASE "expires=100", rows, DC_LEN(rows), plan);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_an_unused_bound_pvc_is_read),
+        cmocka_unit_test(agents_must_confirm),
+        cmocka_unit_test(workers_belong_to_one_generation),
+        cmocka_unit_test(exports_are_released_before_they_are_deleted),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_reader_validity.c - which PVCs an export may read, and what it may remove. */
+#include "lib/scene.h"
+
+#include "exports/reader/validity.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/views.h"
+
+#define READ_ONLY "pvc.spec.accessModes=['ReadOnlyMany'] "
+#define CLONE(generation) \
+    "device-pvc.kind=PersistentVolumeClaim device-pvc#" DC_LABEL_GENERATION "='" generation "' "
+#define RUNNING                                                                        \
+    "pod.spec.containers=[{'name':'w','ports':[{'name':'fills','containerPort':1}]}] " \
+    "pod#" DC_LABEL_TEMPORARY_PVC_UID "=pvc "                                          \
+    "pod.status={'podIP':'a','containerStatuses':[{'name':'w','state':{'running':{}}}]} "
+#define ON_LOST_NODE                                                        \
+    "lost.kind=PersistentVolume "                                           \
+    "lost.spec.claimRef={'uid':'device-pvc','namespace':'decant-volumes'} " \
+    "lost.spec.nodeAffinity.required.nodeSelectorTerms=[{'matchFields':[{}]}]"
+
+static void judge_claim(struct scene *s)
+{
+    const struct dc_ex_export x = {.view = s->view, .object = scene_get(s, "e")};
+    struct dc_ex_volume v = {
+        .id = "id", .claim = scene_get(s, "pvc"), .volume = scene_get(s, "pv")};
+
+    dc_ex_judge_claim(&x, &v);
+    SCENE_FLAG(s, v.observed, exists);
+    SCENE_FLAG(s, v.observed, bound);
+    SCENE_FLAG(s, v.observed, has_own_copy);
+    SCENE_FLAG(s, v.observed, is_broken_view);
+}
+
+static void only_a_populated_copy_is_ours(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "exists bound has_own_copy"},
+        {"pvc=null", ""},
+        {"pvc" DELETING, ""},
+        {"pvc.status.phase=Pending", "exists"},
+        {"pv.spec.claimRef.uid=other", "exists"},
+        {"e.spec.source.kind=PersistentVolumeClaim", "exists bound"},
+        {"pvc.spec.dataSourceRef.kind=Import", "exists bound"},
+        {"pvc.spec.dataSourceRef.name=other", "exists bound"},
+        {"pv.metadata.annotations=null", "exists bound"},
+        {"pvc.metadata.ownerReferences=null", "exists bound"},
+        {"pvc.metadata.labels=null", "exists bound"},
+        {READ_ONLY, "exists bound has_own_copy is_broken_view"},
+        {READ_ONLY "pvc.metadata.labels=null", "exists bound"},
+        {READ_ONLY "pv@" DC_ANNOTATION_VIEW_OF "=''", "exists bound has_own_copy"},
+        {"pv@" DC_ANNOTATION_VIEW_OF "=source", "exists bound has_own_copy is_broken_view"},
+        {"pv@" DC_ANNOTATION_VIEW_OF "=source source.kind=PersistentVolume",
+         "exists bound has_own_copy"},
+    };
+
+    (void)state;
+    scene_check(
+        "e.kind=VolumeExport e.spec.source.kind=VolumeSnapshot "
+        "pvc.kind=PersistentVolumeClaim pvc.status.phase=Bound pvc#" DC_LABEL_TEMPORARY "=yes "
+        "pvc.metadata.ownerReferences=[{'uid':'e','controller':true}] "
+        "pvc.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'id'} "
+        "pv.kind=PersistentVolume pv.spec.claimRef.uid=pvc pv@" DC_ANNOTATION_POPULATED_FROM
+        "=n/id",
+        rows, DC_LEN(rows), judge_claim);
+}
+
+static void judge_worker(struct scene *s)
+{
+    static const struct dc_runtime_config config = {.volumes_ns = "decant-volumes",
+                                                    .lifetimes.leaf_s = 400};
+    const struct dc_ex_volume v = {
+        .volume = scene_get(s, "pv"),
+        .worker = {.pod = scene_get(s, "pod"),
+                   .claim = scene_get(s, "pvc"),
+                   .volume = scene_get(s, "second")},
+        .observed = {.node = dc_json_text_or_empty(s->objects, "node"),
+                     .generation = 2,
+                     .outdated = dc_json_bool(s->objects, "written"),
+                     .served = dc_json_bool(s->objects, "restarted") ? DC_EX_UNKNOWN
+                                                                     : DC_EX_READABLE}};
+
+    s->view->config = &config;
+    s->view->wall_ms = 1000 * dc_json_int(s->objects, "now");
+    scene_add(s, dc_ex_is_worker_stale(s->view, &v), "stale");
+}
+
+static void workers_never_serve_old_data(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", ""},
+        {"now=311", "stale"},
+        {"second=null", ""},
+        {"second" DELETING, "stale"},
+        {"second.status.phase=Released", "stale"},
+        {"second.metadata.annotations=null", "stale"},
+        {"pv.metadata.name=replaced", "stale"},
+        {"pvc=null", "stale"},
+        {"pvc=null pod=null", ""},
+        {"pvc=null pod=null node=a", "stale"},
+        {"pvc" DELETING, "stale"},
+        {"pvc.status.phase=Lost", "stale"},
+        {"written=true", ""},
+        {CLONE("2"), ""},
+        {CLONE("2") "written=true", "stale"},
+        {CLONE("3") "written=true", ""},
+        {CLONE("2") "restarted=true", "stale"},
+        {CLONE("2") RUNNING "restarted=true", ""},
+        {CLONE("2") ON_LOST_NODE, "stale"},
+    };
+
+    (void)state;
+    scene_check("pv.kind=PersistentVolume pod.kind=Pod pvc.kind=PersistentVolumeClaim "
+                "pvc.metadata.creationTimestamp=1970-01-01T00:00:10Z now=310 "
+                "second.kind=PersistentVolume second@" DC_ANNOTATION_SECOND_VOLUME_OF "=pv",
+                rows, DC_LEN(rows), judge_worker);
+}
+
+static void find_owner(struct scene *s)
+{
+    const char *uid = dc_ex_get_export_uid(s->view->config, json_object_get(s->objects, "x"));
+
+    if (uid)
+        scene_add(s, true, "%s", uid);
+}
+
+static void labels_count_only_in_our_namespace(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "e"},
+        {"x.metadata.namespace=decant-volumes", "e"},
+        {"x.metadata.namespace=shop", ""},
+        {"x.spec.claimRef.namespace=decant-volumes", "e"},
+        {"x.spec.claimRef.namespace=other-installation", ""},
+    };
+
+    (void)state;
+    scene_check("x#" DC_LABEL_EXPORT_UID "=e", rows, DC_LEN(rows), find_owner);
+}
+
+static void list_wanted_jobs(struct scene *s)
+{
+    static const char *const ids[] = {"e", "e.1", "e.2", "e.10", "other"};
+
+    for (size_t i = 0; i < DC_LEN(ids); i++)
+        scene_add(s, dc_ex_is_job_wanted(s->view, "a", ids[i]), "%s", ids[i]);
+}
+
+static void jobs_follow_the_status(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "e e.1"},
+        {"e.status.servers.0.node=b", "e.1"},
+        {"e.status.servers.1.worker=pod", "e"},
+        {"e.status.servers=[{},{},{},{},{},{},{},{},{},{},{'node':'a'}]", "e.10"},
+        {"e" DELETING, ""},
+    };
+
+    (void)state;
+    scene_check("e.kind=VolumeExport e.status.servers=[{'node':'a'},{'node':'a'}]", rows,
+                DC_LEN(rows), list_wanted_jobs);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_populated_copy_is_ours),
+        cmocka_unit_test(workers_never_serve_old_data),
+        cmocka_unit_test(labels_count_only_in_our_namespace),
+        cmocka_unit_test(jobs_follow_the_status),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
