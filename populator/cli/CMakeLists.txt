@@ -47,6 +47,7 @@ decant_room(cli
         doctor/check_leftovers.c doctor/check_pods.c doctor/check_rollouts.c
         doctor/check_sandbox.c doctor/check_storage.c doctor/check_stuck_objects.c
         doctor/doctor.c doctor/findings.c doctor/observe_stuck_objects.c doctor/storage_traits.c
+        doctor/check_views.c
         doctor/class_test/checks.c doctor/class_test/class_test.c doctor/class_test/cleanup.c
         doctor/class_test/host_directory.c doctor/class_test/objects.c
         doctor/class_test/pods_and_commands.c doctor/class_test/report.c

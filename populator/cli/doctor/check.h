@@ -193,6 +193,7 @@ void cli_check_devices(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
 /* Report the objects of StorageClass tests that were killed. */
 void cli_check_test_leftovers(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_views(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
 /* Report unreachable agents, failing gateways, and stuck objects other than PVCs. */
 void cli_check_stuck_objects(const struct cli_observation *s, struct cli_findings *f);

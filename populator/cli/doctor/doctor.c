@@ -368,6 +368,7 @@ static void run_checks(const struct cli_observation *s, struct cli_findings *f)
         cli_check_devices,
         cli_check_claims,
         cli_check_kept_volumes,
+        cli_check_views,
         cli_check_test_leftovers,
         cli_check_rollouts,
         cli_check_stuck_objects,

@@ -7,6 +7,7 @@
 #include "cli/doctor/class_test/conclusions.h"
 #include "lib/scene.h"
 #include "runtime/storage/traits.h"
+#include "runtime/storage/views.h"
 
 #define BASE                                                                           \
     "class={'kind':'StorageClass','provisioner':'unlisted'} pv.kind=PersistentVolume " \
@@ -107,9 +108,12 @@ static void add_leftovers(struct scene *s)
     dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
     struct cli_observation o = {
         .volumes_ns = "decant-volumes",
-        .list = {[CLI_CLAIMS].body = scene_list(s, DC_KUBE_PVC),
+        .list = {[CLI_VOLUMES].body = scene_list(s, DC_KUBE_PV),
+                 [CLI_POPULATIONS].body = scene_list(s, DC_KUBE_POPULATION),
+                 [CLI_CLAIMS].body = scene_list(s, DC_KUBE_PVC),
                  [CLI_CLASSES].body = scene_list(s, DC_KUBE_STORAGECLASS)}};
 
+    cli_check_views(&o, f);
     cli_check_test_leftovers(&o, f);
     for (size_t i = 0; i < f->n; i++)
         scene_add(s, true, "%.25s%s", f->item[i].text,
@@ -133,6 +137,35 @@ static void killed_tests_are_reported(void **state)
     scene_check(BASE, rows, DC_LEN(rows), add_leftovers);
 }
 
+#define PATH(key, path) \
+    key ".kind=PersistentVolume " key ".spec.csi.volumeAttributes.subvolumePath='" path "' "
+#define LOSSY DECLARE(EXACT_RESTORES, "false")
+
+static void views_of_earlier_versions_are_reported(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", ""},
+        {LOSSY PATH("pv", "/v/a/1"), ""},
+        {PATH("pv", "/v/a/") PATH("source", "/v/a/1"), "PVC n/data is a read-only"},
+        {PATH("pv", "/v/a/") PATH("other", "/v/b/1"), "PVC n/data is a read-only!"},
+        {PATH("pv", "") PATH("other", "/v/b/1"), "PVC n/data is a read-only!"},
+        {PATH("pv", "/v/a/") "pv@" DC_ANNOTATION_VIEW_OF "=source", ""},
+        {PATH("pv", "/v/a/") "pv.spec.claimRef.namespace=decant-volumes", ""},
+        {LOSSY, "PVC n/data is probably a "},
+        {LOSSY "data.status.strategy=copy", ""},
+        {LOSSY "pv.spec.accessModes=['ReadWriteOnce']", ""},
+        {LOSSY "pv@" DC_ANNOTATION_NOT_PRESERVED "=links", ""},
+    };
+
+    (void)state;
+    scene_check(BASE " pv.status.phase=Bound pv@" DC_ANNOTATION_POPULATED "=yes "
+                     "pv.spec={'storageClassName':'class','accessModes':['ReadOnlyMany']} "
+                     "pv.spec.claimRef={'namespace':'n','name':'data','uid':'u'} "
+                     "data={'kind':'Population','status':{'strategy':'csi'}} "
+                     "data.metadata.ownerReferences=[{'uid':'u'}]",
+                rows, DC_LEN(rows), add_leftovers);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -141,6 +174,7 @@ int main(void)
         cmocka_unit_test(only_new_private_volumes_are_deleted),
         cmocka_unit_test(unknown_storage_needs_the_test),
         cmocka_unit_test(killed_tests_are_reported),
+        cmocka_unit_test(views_of_earlier_versions_are_reported),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
