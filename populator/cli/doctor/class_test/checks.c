@@ -278,17 +278,6 @@ static int try_direct(struct class_test *p, bool block, struct dc_err *err)
     return -1;
 }
 
-/* An administrator's choice of worker mode is not a guess that a measurement can correct. */
-static void recommend_direct_mode(struct class_test *p)
-{
-    static const char reason[] = "imports then start without a worker pod";
-
-    if (dc_json_annotation(p->class, DC_ANNOTATION_FILL_MODE))
-        class_test_advise(p, DC_ANNOTATION_FILL_MODE, "direct", reason);
-    else
-        class_test_conclude(p, DC_ANNOTATION_FILL_MODE, "direct", reason);
-}
-
 static int check_direct_block(struct class_test *p, struct dc_err *err)
 {
     return try_direct(p, true, err);
@@ -302,7 +291,8 @@ static int check_direct_filesystem(struct class_test *p, struct dc_err *err)
         class_test_advise(p, DC_ANNOTATION_FILL_MODE, "worker",
                           "direct mode was not shown to work");
     else if (rc == 0 && strcmp(find_fill_mode(p, "disk"), "worker") == 0)
-        recommend_direct_mode(p);
+        class_test_advise(p, DC_ANNOTATION_FILL_MODE, "direct",
+                          "imports then start without a worker pod");
     return rc;
 }
 
