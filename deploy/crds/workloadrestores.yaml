@@ -143,7 +143,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                   items: {type: string, minLength: 1, maxLength: 253}
-                  description: "The PVCs to restore or move. Default: all PVCs of the snapshot or the target."
+                  description: "The PVCs to restore or move. With this field, a snapshot of PVCs can target the workload that uses them, which is then only stopped and started.  Default: all PVCs of the snapshot or the target."
                 targetReadinessPolicy:
                   type: string
                   enum: [FailImmediate, StopTarget]
@@ -199,8 +199,8 @@ spec:
                 restoreTime: {type: string, format: date-time, description: When the restore completed.}
                 operation:
                   type: string
-                  enum: [Move, RestoreFromBackup]
-                  description: Set for these operations and their undos, which replace only volumes.
+                  enum: [Move, RestoreVolumes]
+                  description: Set if only volumes are replaced, and not the target's definition. An undo inherits it.
                 fenced: {type: boolean, description: True while a move denies new pods that use its PVCs.}
                 sourceNodes:
                   type: array

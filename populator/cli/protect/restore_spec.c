@@ -89,6 +89,28 @@ bool cli_target_workload(struct cli_session *s, json_t *spec)
             json_object_set(spec, "target", json_array_get(users, 0)) == 0);
 }
 
+json_t *cli_make_snapshot_spec(struct cli_session *s, const char *name, const json_t *snapshot,
+                               const json_t *target)
+{
+    dc_autojson json_t *spec =
+        json_pack("{ss so}", "snapshotName", name, "target",
+                  target ? json_deep_copy(target) : cli_restore_target(snapshot));
+    const json_t *volume;
+    size_t i;
+
+    if (!cli_select_claims(spec, &s->settings->claims))
+        return NULL;
+    if (target || !s->settings->stop ||
+        !dc_json_text_is(spec, "target.kind", dc_kube_resource(DC_KUBE_PVC)->kind))
+        return dc_steal(spec);
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume)
+        if (s->settings->claims.n == 0 &&
+            !dc_json_append(spec, "claimNames",
+                            json_incref(json_object_get(volume, "claimName"))))
+            return NULL;
+    return cli_target_workload(s, spec) ? dc_steal(spec) : NULL;
+}
+
 /* --- Backups --- */
 
 /* Prefer an export that lists the backup, because a schedule can have several buckets. */

@@ -154,9 +154,8 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
                    "%s is a schedule, so this restore will fail. Choose one of its snapshots "
                    "from: kubectl decant snapshots %s",
                    name, s->kubectl_options);
-    spec = json_pack("{ss so}", "snapshotName", name, "target",
-                     target ? dc_steal(target) : cli_restore_target(snapshot));
-    if (spec && cli_select_claims(spec, &p->settings->claims))
+    spec = cli_make_snapshot_spec(s, name, snapshot, target);
+    if (spec)
         return dc_steal(spec);
     (void)dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
     return NULL;
@@ -237,15 +236,19 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
 
     if (cli_session_open(&p.session, settings, &err) == 0)
         snapshot = find_undo_snapshot(&p, &err);
-    dc_autojson json_t *target = snapshot ? cli_restore_target(snapshot) : NULL;
-    if (snapshot && cli_check_restore(&p, target, &err) == 0) {
+    dc_autojson json_t *spec =
+        snapshot ? cli_make_snapshot_spec(&p.session, dc_json_str(snapshot, "metadata.name"),
+                                          snapshot, NULL)
+                 : NULL;
+    if (snapshot && cli_check_restore(&p, json_object_get(spec, "target"), &err) == 0) {
         const struct cli_restore r = {.name = settings->name,
                                       .snapshot =
                                           dc_json_text_or_empty(snapshot, "metadata.name"),
-                                      .stop_target = settings->stop};
+                                      .stop_target = settings->stop,
+                                      .spec = spec};
 
         (void)cli_operation_create(
-            &p, cli_restore_make(p.session.ns, &r, target, dc_clock_wall_ms()), &failed, &err);
+            &p, cli_restore_make(p.session.ns, &r, NULL, dc_clock_wall_ms()), &failed, &err);
     }
     return cli_operation_end(&p, failed, &err);
 }

@@ -87,10 +87,18 @@ static bool check_snapshot(const json_t *restore, const json_t *snapshot,
     return true;
 }
 
-static bool find_names(const json_t *restore, const json_t *snapshot, struct names *ret,
+/* Whether the snapshot has only PVCs, and the target is just the workload to stop meanwhile. */
+static bool only_stops_target(const json_t *restore, const struct dc_wr_findings *f)
+{
+    return f->workload && dc_json_at(restore, "spec.claimNames") &&
+           (dc_json_text_is(f->snapshot, "spec.source.kind", "PersistentVolumeClaim") ||
+            dc_json_text_is(f->snapshot, "spec.source.kind", "Pod"));
+}
+
+static bool find_names(const json_t *restore, const struct dc_wr_findings *f, struct names *ret,
                        struct dc_ws_refusal *r)
 {
-    const json_t *volumes = dc_json_at(snapshot, "status.volumes");
+    const json_t *snapshot = f->snapshot, *volumes = dc_json_at(snapshot, "status.volumes");
     const char *kind = dc_json_text_or_empty(restore, "spec.target.kind");
     const char *name = dc_json_str(restore, "spec.target.name");
     const char *taken = dc_json_text_or_empty(snapshot, "spec.source.kind");
@@ -104,6 +112,10 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
 
         if (!dc_json_find(volumes, "claimName", claim))
             return dc_wr_refuse(r, "ClaimNotInSnapshot", "the snapshot has no PVC %s", claim);
+    }
+    if (only_stops_target(restore, f)) {
+        ret->from = ret->to;
+        return true;
     }
     if (dc_wr_get_workload_kind(restore, &ignored))
         return strcmp(kind, taken) == 0 ||
@@ -441,12 +453,15 @@ static bool warn_of_lost_vm_state(json_t *status, const struct names *n)
     return true;
 }
 
-static const char *find_operation(const json_t *restore, const json_t *snapshot)
+static const char *find_operation(const json_t *restore, const struct dc_wr_findings *f)
 {
-    if (dc_json_at(restore, "spec.move"))
-        return DC_WR_MOVE;
-    return dc_json_at(restore, "spec.backup") ? DC_WR_FROM_BACKUP
-                                              : dc_json_str(snapshot, "spec.undo.operation");
+    const char *undone = dc_json_str(f->snapshot, "spec.undo.operation");
+
+    if (undone || dc_json_at(restore, "spec.move"))
+        return undone ? undone : DC_WR_MOVE;
+    return dc_json_at(restore, "spec.backup") || only_stops_target(restore, f)
+               ? DC_WR_RESTORE_VOLUMES
+               : NULL;
 }
 
 static bool add_workload(json_t *status, const struct names *n, const struct dc_wr_findings *f)
@@ -468,12 +483,12 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
     dc_autojson json_t *status =
         json_pack("{ss ss sb ss* ss*}", "phase", "InProgress", "startTime", now, "stopped",
                   false, "targetUID", dc_json_str(f->workload, "metadata.uid"), "operation",
-                  find_operation(restore, f->snapshot));
+                  find_operation(restore, f));
     enum dc_kube_kind kind;
     struct names n;
 
-    if (!status || !find_names(restore, f->snapshot, &n, r) ||
-        !add_volumes(status, restore, &n, f, r) || !check_lock(restore, status, f, r))
+    if (!status || !find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r) ||
+        !check_lock(restore, status, f, r))
         return NULL;
     if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
         return NULL;
@@ -490,7 +505,7 @@ json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_fin
                                    const char *now, struct dc_ws_refusal *refusal)
 {
     refusal->reason = NULL;
-    if (!find_operation(restore, NULL))
+    if (!dc_json_at(restore, "spec.move") && !dc_json_at(restore, "spec.backup"))
         return check_snapshot(restore, f->snapshot, refusal)
                    ? build_status(restore, f, now, refusal)
                    : NULL;

@@ -11,8 +11,8 @@
 #include "snapshots/initial_status.h"
 
 /* The values of status.operation, which an undo inherits. Both replace only volumes. */
-#define DC_WR_MOVE        "Move"
-#define DC_WR_FROM_BACKUP "RestoreFromBackup"
+#define DC_WR_MOVE            "Move"
+#define DC_WR_RESTORE_VOLUMES "RestoreVolumes"
 /* The admission policy that keeps pods away from the PVCs of a move. */
 #define DC_WR_FENCE_POLICY "decant-move-fence"
 
