@@ -149,7 +149,8 @@ static void suggest_expansion(struct cli_session *s, const json_t *claim, const 
 }
 
 /* Prints the fields of a PVC or a PVC template that the move changes. Returns their number. */
-static unsigned print_edits(const char *what, const json_t *old, const json_t *volume)
+static unsigned print_edits(const char *what, const json_t *old, const json_t *claim,
+                            const json_t *volume)
 {
     static const char *const fields[] = {"spec.storageClassName",
                                          "spec.resources.requests.storage", "spec.accessModes"};
@@ -159,7 +160,8 @@ static unsigned print_edits(const char *what, const json_t *old, const json_t *v
         const json_t *value = dc_json_at(json_object_get(volume, "claim"), fields[i]);
         dc_autofree char *text = json_dumps(value, JSON_ENCODE_ANY);
 
-        if (!text || json_equal(value, dc_json_at(old, fields[i])))
+        if (!text || json_equal(value, dc_json_at(old, fields[i])) ||
+            json_equal(value, dc_json_at(claim, fields[i])))
             continue;
         if (n++ == 0)
             fprintf(stderr, "Update your manifest of %s %s:\n", what, dc_name(old));
@@ -197,9 +199,9 @@ static void print_all_edits(const struct cli_session *s, const json_t *status,
         const json_t *claim = dc_json_find(f->claims, "metadata.name", name);
 
         if (template && template != previous)
-            in_templates += print_edits("volumeClaimTemplate", template, volume);
+            in_templates += print_edits("volumeClaimTemplate", template, claim, volume);
         if (!template && !dc_find_owner(claim, "DataVolume"))
-            (void)print_edits("PVC", claim, volume);
+            (void)print_edits("PVC", claim, claim, volume);
         previous = template;
     }
     if (in_templates > 0)
