@@ -136,6 +136,20 @@ static bool is_used_up(struct dc_view *v, const json_t *undo)
     return json_array_size(entries) > 0;
 }
 
+/*
+ * A restore of etcd can hide that an undo has put the old PVs back into use. After a failed swap,
+ * the workload may have no other volumes.
+ */
+static bool is_pinned(struct dc_view *v, const json_t *undo)
+{
+    const json_t *restore = dc_view_get(v, DC_KUBE_WORKLOADRESTORE, dc_namespace(undo),
+                                        dc_json_str(undo, "spec.undo.restoreName"));
+
+    return dc_json_bool(undo, "spec.hold") ||
+           dc_json_annotation(undo, DC_ANNOTATION_ETCD_RESTORED) ||
+           dc_json_text_is(restore, "status.phase", "Failed");
+}
+
 static void index_by_undo(const json_t *volume, struct dc_keys *ret)
 {
     dc_keys_add(ret, NULL, dc_json_annotation(volume, DC_WR_ANNOTATION_UNDO));
@@ -171,9 +185,7 @@ static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,
     }
     json_array_foreach (dc_json_at(undo, "status.volumes"), i, entry)
         sync_reader_pvc(v, undo, entry, use, out);
-    /* A restore of etcd can hide that an undo has put the old PVs back into use. */
-    if (use != UNUSED || dc_json_bool(undo, "spec.hold") ||
-        dc_json_annotation(undo, DC_ANNOTATION_ETCD_RESTORED))
+    if (use != UNUSED || is_pinned(v, undo))
         return;
     if (is_used_up(v, undo))
         dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, undo,

@@ -191,6 +191,7 @@ static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
         {"undo.status.volumes.0.volumeName=null", "finished"},
         {"undo.status=null", "finished"},
         {"undo@" DC_ANNOTATION_ETCD_RESTORED "=x", ""},
+        {"undo.spec.undo.restoreName=r r.status.phase=Failed", ""},
         {"old=null undo.spec.hold=true", ""},
         {"old=null undo.spec=null", ""},
         {"old=null " UNDOING, ""},
