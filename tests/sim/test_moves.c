@@ -294,6 +294,21 @@ static void undo_after_a_year(void)
     finish();
 }
 
+/* An administrator's hostPath PV is not covered by the admission rule for provisioned ones. */
+static void leave_a_static_volume(void)
+{
+    prepare(1);
+    sim_patch(world.old,
+              "{metadata: {annotations: null}, spec: {persistentVolumeReclaimPolicy: Retain}}");
+    start(world.route->spec);
+    await_end("Complete", "");
+    await_pod();
+    sim_delete(sim_get(SIM_ROLEBINDING, NS, "restores"));
+    sim_delete(sim_next(DC_KUBE_WORKLOADSNAPSHOT, NS, NULL));
+    sim_await(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS) == 0);
+    assert_true(dc_volume_is_retained(sim_latest(world.old)));
+}
+
 /* Flux with force: true deletes a PVC whose immutable fields differ from its manifest. */
 static void survive_a_recreated_pvc(void)
 {
@@ -394,6 +409,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 static const struct sim_scenario scenarios[] = {
     SCENARIO(move_with_one_stop, .max_runs = 30),
     SCENARIO(undo_after_a_year, .max_runs = 6),
+    SCENARIO(leave_a_static_volume, .max_runs = 1),
     SCENARIO(survive_a_recreated_pvc, .max_runs = 1),
     SCENARIO(fail_if_a_pod_gets_past_the_fence, .max_runs = 1),
     SCENARIO(fail_if_the_node_is_lost, .max_runs = 1),

@@ -16,7 +16,8 @@
 #include "snapshots/lineage.h"
 
 enum { LISTING_SNAPSHOTS = 1 }; /* A value of view->step. */
-enum { ITEMS_PER_PAGE = 250, RETRY_MS = 60000, UID_LENGTH = 36 };
+enum { ITEMS_PER_PAGE = 250, RETRY_MS = 60000 };
+enum { UID_LENGTH = 36 };
 
 static bool has_independent_snapshots(const json_t *volume, const json_t *class)
 {

@@ -2,6 +2,8 @@
 /* test_restores_old_volumes.c - when a replaced PV is kept, and when it is freed. */
 #include "restore_scene.h"
 
+#include <string.h>
+
 #include "lib/view_fixture.h"
 
 #define CSI "old.spec.csi={'driver':'d','volumeHandle':'h'} "
@@ -56,6 +58,10 @@ static void keep_volume(struct scene *s)
     dc_wr_plan_next(&seen.observed, &plan);
     (void)dc_wr_add_requests(&s->out, &seen, &plan);
     scene_add_outcome(s);
+    scene_add(s,
+              strstr(dc_json_text_or_empty(json_array_get(s->out.events, 0), "message"),
+                     "administrator"),
+              "warns");
 }
 
 static void a_kept_pv_is_retained_and_records_why(void **state)
@@ -68,7 +74,7 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
          "reclaim-policy=Delete lineage=line=old " POLICY "Retain OldVolumeKept"},
         {UNDO "old.metadata=null",
          PATCH "annotations= kept-because=MaybeUsed kept-for=n/data replaced-claim-uid=data "
-               "reclaim-policy=Delete " POLICY "Retain OldVolumeKept"},
+               "reclaim-policy=Delete " POLICY "Retain OldVolumeKept warns"},
         {MOVE UNDO_READY REBOUND,
          "patch:new ?uid ?uid ?resourceVersion undo-snapshot-uid=undo reclaim-policy=Delete "
          "kept-because=MaybeUsed kept-for=n/data " POLICY "Retain"},
@@ -135,6 +141,10 @@ static void run_reconciler(struct scene *s, const struct dc_reconciler *r, const
     if (r->selects(s->view->config, scene_get(s, key)))
         r->reconcile(s->view, scene_get(s, key), NULL, &s->out);
     scene_add_outcome(s);
+    /* The controller lacks the permission that blockOwnerDeletion can require. */
+    for (size_t i = 0; i < s->out.n_requests; i++)
+        assert_false(dc_json_bool(dc_find_owner(s->out.requests[i].body, "WorkloadSnapshot"),
+                                  "blockOwnerDeletion"));
     scene_add(s, s->out.status, "status");
     scene_add(s, s->out.finalizer == DC_FINALIZER_REMOVE, "release");
 }
@@ -255,8 +265,10 @@ static void the_retained_pv_of_a_failed_restore_is_recorded(void **state)
         {"new.spec." POLICY "Delete", ""},
         {"new.metadata=null", ""},
         {"new@" DC_ANNOTATION_KEPT "=x", ""},
+        {HAD_PVC("restore-" UID "-"),
+         "patch:new ?uid ?uid kept-because=MaybeShared kept-for=n/restore-" UID "-"},
         {HAD_PVC("restore-" UID), ""},
-        {HAD_PVC("another-" UID "-0"), ""},
+        {HAD_PVC("unknown-" UID "-0"), ""},
     };
 
     (void)state;

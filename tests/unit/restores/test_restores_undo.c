@@ -133,6 +133,8 @@ static void describe_source(struct scene *s)
     size_t i;
 
     observe_restore(s, &seen);
+    /* The entry behind the last volume must not be read. */
+    seen.objects[1].claim = scene_get(s, "b");
     dc_autojson json_t *undo = dc_wr_build_undo_snapshot(&seen);
     dc_autojson json_t *status = dc_wr_build_undo_status(&seen, "now");
 
