@@ -114,6 +114,22 @@ static void set_interrupt_message(struct cli_operation *p, const char *name)
         r->plural, name, p->session.kubectl_options);
 }
 
+/* An outdated CRD would drop claimNames, and the restore would then replace every PVC. */
+static int check_claim_names(struct cli_session *s, struct dc_kube_request create,
+                             struct dc_err *err)
+{
+    dc_autojson json_t *stored = NULL;
+
+    create.dry_run = true;
+    if (cli_send_request(s, &create, &stored, err) != DC_KUBE_DONE)
+        return -1;
+    return dc_json_at(stored, "spec.claimNames")
+               ? 0
+               : dc_fail(err, DC_UNSUPPORTED, 0,
+                         "--pvc needs a newer WorkloadRestore CRD; ask an administrator to "
+                         "upgrade Decant");
+}
+
 int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed,
                          struct dc_err *err)
 {
@@ -129,6 +145,8 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
         return cli_print_manifests(&p->session, &(struct cli_manifest){p->kind, owned}, 1, err);
     if (p->session.interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    if (p->settings->claims.n > 0 && check_claim_names(&p->session, create, err) != 0)
+        return -1;
     const enum dc_kube_answer answer = cli_send_request(&p->session, &create, &object, err);
     if (answer == DC_KUBE_UNKNOWN)
         cli_set_interrupt_message(
