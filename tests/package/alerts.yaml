@@ -135,6 +135,7 @@ tests:
       - {series: 'decant_backup_drill_deadline_timestamp_seconds{pod="a",namespace="shop",name="late"}', values: '1800x90'}
     alert_rule_test:
       - {eval_time: 35m, alertname: DecantBackupDamaged, exp_alerts: []}
+      - {eval_time: 25m, alertname: DecantBackupAmbiguous, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantBackupLost, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantBackupUnreadable, exp_alerts: []}
       - {eval_time: 35m, alertname: DecantDrillOverdue, exp_alerts: []}

@@ -188,6 +188,58 @@ static void a_migrated_volume_continues_the_history_of_its_role(void **state)
     scene_check(REPLACED, rows, DC_LEN(rows), take_snapshot);
 }
 
+/* Lists the PVCs of a new snapshot, or the reason why it is refused. */
+static void list_volumes(struct scene *s)
+{
+    const json_t *snapshot = json_object_get(s->objects, "snapshot"), *item;
+    dc_autojson json_t *claims = scene_list(s, DC_KUBE_PVC), *pods = scene_list(s, DC_KUBE_POD);
+    dc_autojson json_t *volumes = json_object();
+    const struct dc_ws_findings f = {.workload = dc_json_at(s->objects, "vm"),
+                                     .claims = claims,
+                                     .pods = pods,
+                                     .volumes = volumes,
+                                     .classes = dc_json_at(s->objects, "classes")};
+    DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes found = {0};
+    struct dc_ws_refusal refusal = {0};
+    size_t i;
+
+    json_array_foreach (claims, i, item)
+        assert_int_equal(json_object_set(volumes, dc_name(item), scene_get(s, "pv")), 0);
+    assert_true(
+        dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"), f.workload, claims, &found));
+    dc_autojson json_t *status = dc_ws_build_initial_status(snapshot, &found, &f, "", &refusal);
+    json_array_foreach (json_object_get(status, "volumes"), i, item)
+        scene_add(s, true, "%s", dc_json_str(item, "claimName"));
+    if (refusal.reason)
+        scene_add(s, true, "%s", refusal.reason);
+}
+
+#define OF_VM                                                                \
+    "snapshot.spec.source.kind=VirtualMachine "                              \
+    "vm={'kind':'VirtualMachine','apiVersion':'v1','spec':{}} "              \
+    "pv.spec.csi.driver=d classes=[{'driver':'d','metadata':{'name':'c'}}] " \
+    "old.status.phase=Bound "
+#define LEGACY "old.metadata={'name':'persistent-state-for-vm'} "
+#define BY_SELECTOR                                              \
+    "vm=null snapshot.spec.source={'selector':{}} pod.kind=Pod " \
+    "pod.spec.volumes=[{'persistentVolumeClaim':{'claimName':'old'}}] "
+
+static void a_replaced_pvc_that_is_terminating_stops_no_snapshot(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "new old"},
+        {"old" DELETING, "new"},
+        {LEGACY, "new"},
+        {LEGACY "new=null", "persistent-state-for-vm"},
+        {LEGACY "new=null old" DELETING, "NoVolumes"},
+        {BY_SELECTOR "old" DELETING, "ClaimNotReady"},
+        {BY_SELECTOR "pod.status.phase=Succeeded old" DELETING, "new"},
+    };
+
+    (void)state;
+    scene_check(NEW OLD OF_VM "new" STATE "old" STATE, rows, DC_LEN(rows), list_volumes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +247,7 @@ int main(void)
         cmocka_unit_test(a_state_is_handed_over_only_if_both_pvcs_existed_together),
         cmocka_unit_test(a_restored_volume_continues_the_history_of_its_role),
         cmocka_unit_test(a_migrated_volume_continues_the_history_of_its_role),
+        cmocka_unit_test(a_replaced_pvc_that_is_terminating_stops_no_snapshot),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
