@@ -172,6 +172,7 @@ static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state
         {BACKUP "access=Refused says='backup b;'", "!BackupUnreadable BackupUnreadable"},
         {BACKUP "access=Archived", ""},
         {"e.status.lost=['y','z'] says='backup z '", "!BackupLost BackupLost"},
+        {"e.status.lost=['z']", "!BackupLost BackupLost"},
         {HOLDS "says='backup b,'", "!Marking"},
         {HOLDS BACKUP "hold=Marked", "Held"},
         {HOLDS BACKUP "hold=Incomplete says='backup b '", "!BackupIncomplete BackupIncomplete"},

@@ -79,6 +79,8 @@ static void describe_drill(struct scene *s, const struct dc_ex_drill *d)
     scene_add_outcome(s);
     assert_int_equal(dc_time_s(status, "lastRestoreTime"), d->restored_s);
     assert_int_equal(d->name[0] != '\0', running != NULL);
+    assert_true(!running || (dc_json_at(status, "drill.startTime") && d->due_s == DC_EX_NEVER));
+    scene_add(s, dc_json_bool(json_array_get(d->list, 1), "suspect"), "b:suspect");
     assert_string_equal(d->memory->backup, dc_json_text_or_empty(running, "backup"));
     assert_int_equal(d->memory->id, dc_json_int(status, "drill.id"));
     scene_add(
@@ -119,6 +121,7 @@ static void a_drill_starts_when_it_is_due(void **state)
 {
     static const struct scene_row rows[] = {
         {"timer=true says='into PVC drill-'", "False/Restoring b#3600.0.0 load wake=601000"},
+        {"e.spec.drill=null list.0.suspect=true list.1.changesSince=a", "b:suspect"},
         {DRILL "id=5000", "False/Restoring b#5001.0.0 load"},
         {"e.spec.drill=null timer=true", ""},
         {"e.spec.drill=null left.import={}", "delete"},
@@ -172,6 +175,8 @@ static void only_a_restore_of_every_volume_is_a_success(void **state)
         {"volume=failed " FAILED, "False/DrillFailed retry3=18000 b:tried DrillFailed"},
         {"now=4200", CONTINUES},
         {"now=4201 says='raise it'", TIMED_OUT},
+        {"now=4201 says='raise it' " WAS_WAITING "e.status.conditions.0.reason=Restoring",
+         TIMED_OUT},
         {"now=4201 left={} says='earlier drill'", TIMED_OUT},
         {"now=4201 says=quota " WAS_WAITING, TIMED_OUT},
         {"now=4201 volume=hindered says=hindered " WAS_WAITING, TIMED_OUT},

@@ -182,6 +182,29 @@ static void the_deadline_allows_for_the_slowest_recent_backup(void **state)
     scene_check(EXPORT DAILY, rows, DC_LEN(rows), describe_deadline);
 }
 
+static void compare_snapshot(struct scene *s)
+{
+    scene_add(s,
+              dc_ex_is_newer_than_backups(dc_json_at(s->objects, "e.status.snapshots"),
+                                          scene_get(s, "a")),
+              "newer");
+}
+
+#define CREATED(hour) "a.metadata.creationTimestamp=1970-01-01T" #hour ":00:00Z "
+
+static void a_snapshot_without_a_number_is_stored_once(void **state)
+{
+    static const struct scene_row rows[] = {
+        {CREATED(20), ""},
+        {CREATED(21), "newer"},
+        {CREATED(21) "e.status.snapshots.0.name=a", ""},
+    };
+
+    (void)state;
+    scene_check(EXPORT DAILY "a.kind=WorkloadSnapshot e.status.snapshots.1.name=b", rows,
+                DC_LEN(rows), compare_snapshot);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -190,6 +213,7 @@ int main(void)
         cmocka_unit_test(only_the_exports_own_child_adds_a_backup),
         cmocka_unit_test(a_full_list_keeps_its_first_held_backups),
         cmocka_unit_test(the_deadline_allows_for_the_slowest_recent_backup),
+        cmocka_unit_test(a_snapshot_without_a_number_is_stored_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

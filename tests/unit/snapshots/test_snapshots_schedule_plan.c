@@ -64,6 +64,15 @@ static struct dc_ws_scheduled make_schedule(const char *schedule, const char *te
     return o;
 }
 
+static struct dc_ws_schedule_plan make_plan(const struct dc_ws_scheduled *o)
+{
+    struct dc_ws_schedule_plan p;
+
+    dc_ws_plan_schedule(o, &p);
+    assert_int_equal(p.is_good, strcmp(p.reason, "OnSchedule") == 0);
+    return p;
+}
+
 static void when_and_which(void **state)
 {
     static const struct {
@@ -98,6 +107,8 @@ static void when_and_which(void **state)
         {"0 * * * *", "l1 l2 l3", NOON, NOON + HOUR, 0, "rest", OVERDUE, "Stalled"},
         {"0 * * * *", "l1 l2 g3 l4", NOON, NOON + HOUR, 0, "take", NOON + HOUR, "OnSchedule"},
         {"0 * * * *", "r1", NOON, OVERDUE, 0, "rest", DC_SCHEDULE_NEVER, "Overdue"},
+        {"0 * * * *", "g1 l2 l3", NOON, NOON + HOUR, 0, "take", NOON + HOUR, "OnSchedule"},
+        {"0 * * * *", "l1 l2 l3", NOON, NOON + 300, 0, "rest", NOON + HOUR, "Stalled"},
         /* What is not whole pushes out nothing that is, and does not pile up. */
         {"0 * * * *", "g1 p2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
         {"0 * * * *", "g1 d2", NOON, NOON + 60, 1, "rest", NOON + HOUR, "Incomplete"},
@@ -121,7 +132,7 @@ static void when_and_which(void **state)
         o.now_s = rows[i].now_s;
         o.last_s = rows[i].last_s;
         o.keep.last = rows[i].keep;
-        dc_ws_plan_schedule(&o, &p);
+        p = make_plan(&o);
         assert_string_equal(p.action == DC_WS_SCHEDULE_TAKE ? "take"
                             : p.victim                      ? p.victim->name
                                                             : "rest",
@@ -143,17 +154,17 @@ static void what_keeps_it_from_working(void **state)
     (void)state;
     assert_int_equal(dc_schedule_parse("@hourly", &o.schedule, &err), 0);
     o.suspended = true;
-    dc_ws_plan_schedule(&o, &p);
+    p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_NO_ACTION);
     assert_string_equal(p.reason, "Suspended");
     o.suspended = false;
     o.problem = "five fields";
-    dc_ws_plan_schedule(&o, &p);
+    p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_NO_ACTION);
     assert_string_equal(p.reason, "InvalidSchedule");
     o.problem = "";
     o.refusal = "quota";
-    dc_ws_plan_schedule(&o, &p);
+    p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_TAKE);
     assert_string_equal(p.reason, "Refused");
 }
@@ -175,7 +186,7 @@ static void when_one_is_overdue(void **state)
         const struct dc_ws_scheduled o = make_schedule(rows[i].schedule, rows[i].taken, taken);
         struct dc_ws_schedule_plan p;
 
-        dc_ws_plan_schedule(&o, &p);
+        p = make_plan(&o);
         assert_int_equal(p.success_s, rows[i].success_s);
         assert_int_equal(p.overdue_s, rows[i].overdue_s);
     }
@@ -189,7 +200,7 @@ static void the_last_copy_is_named(void **state)
 
     (void)state;
     o.keep.last = 1;
-    dc_ws_plan_schedule(&o, &p);
+    p = make_plan(&o);
     assert_non_null(strstr(p.message, "1 is the last copy of PVC b"));
 }
 
@@ -203,14 +214,14 @@ static void a_snapshot_that_is_starting(void **state)
     o.keep.last = 1;
     o.suspended = true;
     o.starting = DC_WS_STARTING_UNMARKED;
-    dc_ws_plan_schedule(&o, &p);
+    p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_MARK);
     o.starting = DC_WS_STARTING_ABSENT;
-    dc_ws_plan_schedule(&o, &p);
+    p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_CREATE);
     o.suspended = false;
     o.refusal = "quota";
-    dc_ws_plan_schedule(&o, &p);
+    p = make_plan(&o);
     assert_int_equal(p.action, DC_WS_SCHEDULE_REMOVE);
     assert_true(p.is_starting);
 }
@@ -273,14 +284,6 @@ static void a_recreated_claim_is_no_copy(void **state)
     }
 }
 
-static struct dc_ws_schedule_plan make_plan(const struct dc_ws_scheduled *o)
-{
-    struct dc_ws_schedule_plan p;
-
-    dc_ws_plan_schedule(o, &p);
-    return p;
-}
-
 static void a_snapshot_from_the_future_counts_for_nothing(void **state)
 {
     struct dc_ws_member taken[TAKEN_MAX];
@@ -322,6 +325,10 @@ static void the_condition_explains_what_is_kept(void **state)
         const char *message;
     } rows[] = {
         {"", .obstacle = "no class", .message = "no class"},
+        {"", .is_good = true, .message = "no snapshot was due yet"},
+        {"g1 s2", .is_good = true,
+         .message = "the latest snapshot is 2; 1 is the last copy of PVC b, and is kept until "
+                    "you delete it (7 bytes)"},
         {"r1", .is_good = true, .message = "the first snapshot is not complete yet"},
         {"p1", .message = "the latest snapshot lacks PVC b: check 1"},
         {"d1", .message = "the latest snapshot cannot be restored: check 1"},
@@ -352,6 +359,20 @@ static void the_condition_explains_what_is_kept(void **state)
     }
 }
 
+static void a_problem_is_reported_with_its_cause(void **state)
+{
+    struct dc_ws_member taken[TAKEN_MAX];
+    struct dc_ws_scheduled o = make_schedule("@hourly", "l1 l2 l3", taken);
+
+    (void)state;
+    o.now_s = NOON + HOUR;
+    assert_non_null(strstr(make_plan(&o).message, "check 1,"));
+    o.n_taken = 0;
+    assert_true(make_plan(&o).is_due);
+    o.problem = "unknown time zone";
+    assert_string_equal(make_plan(&o).message, o.problem);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -365,6 +386,7 @@ int main(void)
         cmocka_unit_test(a_snapshot_from_the_future_counts_for_nothing),
         cmocka_unit_test(suspending_abandons_only_a_rejected_scheduled_snapshot),
         cmocka_unit_test(the_condition_explains_what_is_kept),
+        cmocka_unit_test(a_problem_is_reported_with_its_cause),
     };
     dc_autojson json_t *a_and_b = json_pack("[{ss} {ss}]", "claimName", "a", "claimName", "b");
     dc_autojson json_t *a = json_pack("[{ss}]", "claimName", "a");
