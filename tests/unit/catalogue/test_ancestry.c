@@ -198,7 +198,8 @@ static void a_replica_is_replaced_only_while_another_keeps_its_data(void **state
         {"db-1", "a-b", "db-0", "xyx", true},    {"db-1", "abb", "fs-0", "xxx", false},
         {"db-1", "abb", "db-1-0", "xxx", false}, {"db-a", "abb", "db-b", "xxx", false},
         {"db-1", "abb", "dc-0", "xxx", false},   {"-1", "abb", "-0", "xxx", true},
-        {"db-1", "aaa", "db-0", "xyz", true},    {"data", "abb", "logs", "xxx", false},
+        {"db-1", "aaa", "db-0", "xyz", true},    {"db-1", "aaa", "fs-0", "xyz", true},
+        {"db-1", "aba", "db-0", "xyy", true},    {"data", "abb", "logs", "xxx", false},
     };
 
     (void)state;

@@ -95,18 +95,20 @@ static void choose(struct scene *s)
                              .backups = calloc(4, sizeof *c.backups),
                              .is_in_backup = dc_json_bool(facts, "inside"),
                              .nested_backups = json_incref(dc_json_at(facts, "nested"))};
-    const char *sibling = dc_json_str(facts, "sibling"), *export = "e", *key;
-    const struct dc_backup_criteria w = {.schedule = "db",
-                                         .volume = "data",
-                                         .up_to = get_text("up_to"),
-                                         .chosen = get_text("name"),
-                                         .as_of_s =
-                                             dc_retention_parse_name_time(get_text("as_of")),
-                                         .siblings = {&sibling, sibling != NULL},
-                                         .own_latest = get_text("own"),
-                                         .own_exports = {&export, 1},
-                                         .allows_none = !dc_json_bool(facts, "required"),
-                                         .has_stored = dc_json_bool(facts, "stored")};
+    const char *siblings[] = {dc_json_str(facts, "sibling"), dc_json_str(facts, "second"),
+                              NULL},
+               *export = "e", *key;
+    const struct dc_backup_criteria w = {
+        .schedule = "db",
+        .volume = "data",
+        .up_to = get_text("up_to"),
+        .chosen = get_text("name"),
+        .as_of_s = dc_retention_parse_name_time(get_text("as_of")),
+        .siblings = {siblings, siblings[1] ? 2u : siblings[0] != NULL},
+        .own_latest = get_text("own"),
+        .own_exports = {&export, 1},
+        .allows_none = !dc_json_bool(facts, "required"),
+        .has_stored = dc_json_bool(facts, "stored")};
     struct dc_backup *b = c.backups;
     struct dc_err err = {0};
     json_t *item;
@@ -205,6 +207,7 @@ static void the_volumes_of_a_workload_come_from_one_backup(void **state)
         {"b.r.v.logs=null", "4 of 4"},
         {UNFINISHED(r) "b.r.v.logs=null", "2 of 3"},
         {OF_WEB(r) "b.r.v.logs=null", "2 of 3"},
+        {"sibling='other line=u' second='logs line=new from=" DAY(2) "'", "2 of 4"},
         {"b.q.old=true", "2 of 3"},
         {"b.r.old=true says='restored from'", "waits"},
         {"b.p.v.data=null says='does not match'", "waits"},

@@ -125,7 +125,8 @@ static void owners_and_prune_agree(void **state)
         {1, "A^B", "B"},       {1, "AB^", "AB"},      {2, "A^B^C", "BC"},
         {1, "AB0", "AB"},      {1, "AB@C.", "ABC"},   {1, "ABC@", "BC"},
         {1, "A:B", "AB"},      {2, "ABC-", "ABC"},    {1, "AB^C-", "ABC"},
-        {1, "AB^C~", "ABC"},   {2, "ABC@", "ABC"},    {2, "ABC~D", "BCD"},
+        {1, "AB^C~", "ABC"},   {1, "A-B-", "B"},      {2, "ABC@", "ABC"},
+        {2, "ABC~D", "BCD"},
     };
 
     (void)state;
