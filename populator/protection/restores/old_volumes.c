@@ -165,11 +165,32 @@ static void restore_policy(const json_t *volume, struct dc_outcome *out)
     dc_wr_settle_new_volume(out, volume, dc_wr_get_own_policy(volume), NULL);
 }
 
+/* A PV that Decant has populated was provisioned under the name of a temporary PVC. */
+static void index_by_first_claim(const json_t *volume, struct dc_keys *ret)
+{
+    const char *kept_for = dc_json_annotation(volume, DC_ANNOTATION_KEPT_FOR);
+    char claim[DC_CLAIM_TEXT_SIZE];
+
+    if (!dc_json_annotation(volume, DC_ANNOTATION_POPULATED_FROM))
+        dc_keys_add(ret, NULL, kept_for ? kept_for : describe_claim(volume, claim));
+}
+
+/* If a directory is named after its PVC, a recreated PVC gets the old PV's directory (I18). */
+static bool shares_storage(struct dc_view *v, const json_t *volume)
+{
+    static const struct dc_index by_first_claim = {DC_KUBE_PV, index_by_first_claim};
+    const json_t *class = dc_class_of(v, volume);
+    const char *claim = dc_json_annotation(volume, DC_ANNOTATION_KEPT_FOR);
+    char parameter[DC_CLAIM_TEXT_SIZE];
+
+    return dc_class_shares_storage(class, parameter, sizeof parameter) ||
+           (claim && (!class || dc_class_names_storage_after_claim(class)) &&
+            dc_view_count(v, &by_first_claim, NULL, claim) > 1);
+}
+
 /* Returns true, and the reason, if the PV must outlive its undo snapshot. */
 static bool must_stay(struct dc_view *v, const json_t *volume, enum dc_kept_reason *ret)
 {
-    char parameter[DC_CLAIM_TEXT_SIZE];
-
     *ret = DC_KEPT_MAYBE_USED;
     if (!is_replaced(volume)) {
         const json_t *claim =
@@ -182,7 +203,7 @@ static bool must_stay(struct dc_view *v, const json_t *volume, enum dc_kept_reas
     if (strcmp(dc_wr_get_own_policy(volume), "Retain") == 0)
         return false;
     *ret = DC_KEPT_SHARED;
-    if (dc_class_shares_storage(dc_class_of(v, volume), parameter, sizeof parameter))
+    if (shares_storage(v, volume))
         return true;
     *ret = DC_KEPT_HAS_SNAPSHOTS;
     return dc_json_at(volume, "spec.csi") && dc_view_has_kind(v, DC_KUBE_SNAPSHOTCONTENT);
@@ -243,6 +264,10 @@ static void reconcile_volume(struct dc_view *v, const json_t *volume, void *stat
                              struct dc_outcome *out)
 {
     (void)state;
+    if (shares_storage(v, volume)) {
+        dc_wr_free_volume(v, volume, out); /* This records the PV as shared. */
+        return;
+    }
     if (dc_has_views(v, volume))
         return;
     if (has_independent_snapshots(volume, dc_class_of(v, volume)))

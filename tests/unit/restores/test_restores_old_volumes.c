@@ -19,6 +19,11 @@
 #define FREES                                                   \
     "patch:old ?uid ?uid ?resourceVersion -replaced-claim-uid " \
     "-reclaim-policy -kept-because " POLICY "Delete"
+#define BY_NAME \
+    INDEPENDENT "class.parameters.subDir=${pvc.metadata.namespace}/${pvc.metadata.name} "
+#define RECREATED                 \
+    "old@" DC_ANNOTATION_KEPT_FOR \
+    "=n/data twin.kind=PersistentVolume twin.spec.claimRef={'namespace':'n','name':'data'} "
 #define PATCH "patch:old ?uid ?uid ?resourceVersion "
 
 static void describe_dangers(struct scene *s)
@@ -116,6 +121,7 @@ static void a_pv_is_freed_only_after_a_complete_list_without_its_snapshots(void 
         {"page.metadata.continue=next", "list:VolumeSnapshotContent continue=next"},
         {"page.code=500", "wake=60000"},
         {"c=" CONTENT("h") " c.kind=VolumeSnapshotContent", ""},
+        {BY_NAME RECREATED, PATCH "kept-because=SharedStorage"},
         {"lacks_crd=true", ""},
         {INDEPENDENT, FREES},
         {INDEPENDENT "class@" DC_ANNOTATION_EXACT_RESTORES "=read-only",
@@ -174,6 +180,11 @@ static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **sta
         {EXPORT CSI "lacks_crd=true", PATCH "-replaced-claim-uid " UNLINKS "Delete"},
         {CSI "old@" DC_PREFIX "reclaim-policy=Retain",
          PATCH "-replaced-claim-uid " UNLINKS "Retain"},
+        {BY_NAME RECREATED, STAYS("SharedStorage")},
+        {RECREATED "old.spec.claimRef.name=reader", STAYS("SharedStorage")},
+        {CSI INDEPENDENT RECREATED, STAYS("HasSnapshots")},
+        {CSI BY_NAME RECREATED "twin@" DC_ANNOTATION_POPULATED_FROM "=n/copy",
+         STAYS("HasSnapshots")},
         {CSI, STAYS("HasSnapshots")},
         {INDEPENDENT "class.parameters.subDir=all", STAYS("SharedStorage")},
         {"old.spec.claimRef.uid=copy", STAYS("MaybeUsed")},
