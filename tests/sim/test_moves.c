@@ -367,6 +367,16 @@ static void restart_if_no_volume_is_provisioned(void)
     finish();
 }
 
+static void restart_if_a_pod_does_not_end(void)
+{
+    prepare(0);
+    sim_pause(&sim_kubelet, true);
+    start(world.route->spec);
+    await_end("SourceInUse", "db-0");
+    sim_pause(&sim_kubelet, false);
+    finish();
+}
+
 static bool enforce_quota(const struct sim_request *request, struct sim_reply *ret)
 {
     if (request->dry_run ||
@@ -410,6 +420,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(move_with_one_stop, .max_runs = 30),
     SCENARIO(undo_after_a_year, .max_runs = 6),
     SCENARIO(leave_a_static_volume, .max_runs = 1),
+    SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 1),
     SCENARIO(survive_a_recreated_pvc, .max_runs = 1),
     SCENARIO(fail_if_a_pod_gets_past_the_fence, .max_runs = 1),
     SCENARIO(fail_if_the_node_is_lost, .max_runs = 1),

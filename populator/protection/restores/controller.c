@@ -486,6 +486,25 @@ static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct 
     s->memory.has_stuck_copy = is_stuck;
 }
 
+static void watch_stuck_pod(const struct dc_view *v, const json_t *restore, struct state *s,
+                            struct dc_outcome *out)
+{
+    const int64_t grace_s = dc_json_int(
+        restore, "status.workload.spec.template.spec.terminationGracePeriodSeconds");
+    /* A StatefulSet stops its replicas one after the other. */
+    const uint64_t limit_ms =
+        DC_STUCK_MS +
+        (uint64_t)grace_s * (uint64_t)dc_json_int(restore, "status.replicas") * 1000;
+    const bool is_stuck =
+        dc_json_bool(restore, "status.fenced") &&
+        dc_json_find(dc_json_at(restore, "status.conditions"), "reason", "InUse") &&
+        dc_is_overdue(out, v, "pod", limit_ms);
+
+    if (is_stuck != s->memory.has_stuck_pod)
+        s->waits = false;
+    s->memory.has_stuck_pod = is_stuck;
+}
+
 static void reconcile_restore(struct dc_view *v, const json_t *restore, void *state,
                               struct dc_outcome *out)
 {
@@ -493,6 +512,7 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
     struct state *s = state;
 
     watch_stuck_copies(v, restore, s, out);
+    watch_stuck_pod(v, restore, s, out);
     if (dc_json_bool(restore, "status.replacing") && s->memory.stops >= DC_WR_STOPS_MAX &&
         v->now_ms - s->stopped_ms > STOP_AGAIN_MS) {
         s->memory.stops = DC_WR_STOPS_MAX - 1;

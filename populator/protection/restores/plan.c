@@ -204,6 +204,13 @@ static bool report_move_problem(const struct dc_wr_observed *o, struct dc_wr_pla
         set_condition_message(p, "SourceInUse",
                               "pod %s uses a PVC, and would not stop with the target",
                               o->unrelated_pod);
+    else if (o->blocking_pod[0] && o->memory->has_stuck_pod)
+        set_condition_message(p, "SourceInUse",
+                              "pod %s uses a PVC, and has not gone away; delete it",
+                              o->blocking_pod);
+    else if (o->runs && !o->may_stop)
+        set_condition_message(p, "TargetRuns",
+                              "the target was started, and the move may not stop it");
     else if (o->memory->verdict == DC_WR_DENIED && o->memory->role == DC_WR_ROLE_UNKNOWN)
         set_condition_message(p, "Refused", "the API server rejects a step of the move; %s",
                               o->memory->refusal);

@@ -73,6 +73,7 @@ static struct dc_wr_memory make_memory(const char *facts)
                              .role = IS("no-role")       ? DC_WR_ROLE_MISSING
                                      : IS("awaits-role") ? DC_WR_ROLE_AWAITED
                                                          : DC_WR_ROLE_UNKNOWN,
+                             .has_stuck_pod = IS("overdue"),
                              .stops = IS("restarted") ? DC_WR_STOPS_MAX : 0};
 
     (void)snprintf(m.refusal, sizeof m.refusal, "%s", TEXT("error"));
@@ -367,6 +368,9 @@ static void a_move_is_fenced_from_its_first_copy_until_the_swap_ends(void **stat
         {"w", "move stopped pod unrelated", "InUse stopped polls", CANCEL},
         {"w", "move pod unrelated", "SourceInUse FAILS", UNCHANGED},
         {"c", "move passed lost-node", "NodeNotReady FAILS", UNCHANGED},
+        {"w", "move stopped pod overdue", "SourceInUse FAILS stopped", UNCHANGED},
+        {"w", "move overdue may-not-stop", "Copying polls", CANCEL},
+        {"w", "move runs may-not-stop", "TargetRuns FAILS", UNCHANGED},
         {"e", "move", "CopyFailed FAILS", "cannot be moved: broken" UNCHANGED},
         {"n", "move denied", "Refused FAILS", UNCHANGED},
         {"n", "move denied awaits-role", "Copying try polls", "copied"},
