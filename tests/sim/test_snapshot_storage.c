@@ -204,6 +204,17 @@ static void clone_snapshot(void)
     await_clone(claim, is_snapshot_exact());
 }
 
+static void cache_snapshot(void)
+{
+    snapshot_source();
+    const json_t *clone = create_clone(
+        "copy", sim_text("source: {kind: VolumeSnapshot, name: %s}, cache: {spares: 1}",
+                         get_volume_snapshot_name()));
+
+    await_clone(create_claim("cloned", clone, READ_ONLY), is_snapshot_exact());
+    await_clone(create_claim("spare", clone, READ_ONLY), is_snapshot_exact());
+}
+
 static void back_up_snapshot(void)
 {
     prepare_backups(NS);
@@ -325,6 +336,7 @@ static const struct operation {
     {"backup", back_up_snapshot, ALL, NEEDS_RESTORES},
     {"restore", restore_twice, ONLY(KEPT) | ONLY(DELETED_BEFORE), NEEDS_RESTORES},
     {"cache", outlive_cache, ONLY(KEPT), NEEDS_NOTHING},
+    {"cache-snapshot", cache_snapshot, ONLY(KEPT), NEEDS_RESTORES},
     {"released-view", keep_released_view, ONLY(KEPT), NEEDS_VIEWS},
     {"released-view", refuse_broken_view, ONLY(DELETED_BEFORE), NEEDS_VIEWS},
 };

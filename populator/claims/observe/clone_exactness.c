@@ -89,7 +89,11 @@ const char *dc_describe_clone_loss(struct dc_view *view, const struct dc_observa
     const struct dc_obs_origin *o = &s->observed.origin;
     const struct dc_obs_copy_source *scratch = &s->observed.copy_source;
     struct dc_storage_traits t = get_source_traits(view, s);
+    const char *earlier = dc_json_annotation(s->source_volume, DC_ANNOTATION_NOT_PRESERVED);
 
+    /* What the cached volume has lost is missing from every clone of it. */
+    if (s->cache.clone && earlier)
+        return earlier;
     if (strategy == DC_STRATEGY_COPY)
         return scratch->ready && !scratch->deleting && !scratch->second_volume_of[0]
                    ? dc_describe_snapshot_loss(&t, requests_view(s->copy_source), ret)
