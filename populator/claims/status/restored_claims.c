@@ -19,7 +19,7 @@ static void report_claim(struct dc_view *view, const json_t *claim, void *state,
 {
     (void)view, (void)state;
     if (dc_has_implicit_source(claim))
-        dc_add_event(out, DC_KUBE_NORMAL, "AwaitingFiles",
+        dc_add_event(out, DC_KUBE_WARNING, "AwaitingFiles",
                      "the PVC gets an empty volume. If the backup contains its files, Velero "
                      "copies them when it restores the PVC's pod");
     else
