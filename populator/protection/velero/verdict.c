@@ -91,10 +91,20 @@ static struct dc_velero_plan plan_population(const json_t *from_backup)
                         "its data is not restored: it is filled from its source again");
 }
 
+/*
+ * A DataVolume's PVC has no manifest that would have to match it. But no pod ever uses a golden
+ * image, and with WaitForFirstConsumer only Decant provisions a volume without one.
+ */
+static bool needs_source(const json_t *claim)
+{
+    return !dc_velero_datavolume_of(claim) ||
+           dc_json_annotation(claim, DC_ANNOTATION_IMMEDIATE) ||
+           dc_json_annotation(claim, DC_ANNOTATION_CDI_IMMEDIATE);
+}
+
 struct dc_velero_plan dc_velero_plan_claim(const struct dc_velero_facts *f)
 {
-    /* A DataVolume's PVC has no manifest that would have to match it. */
-    const bool keeps_source = f->is_source_served && !dc_velero_datavolume_of(f->from_backup);
+    const bool keeps_source = f->is_source_served && needs_source(f->from_backup);
     const json_t *files = dc_json_find(f->file_backups, "spec.tags.backup",
                                        dc_json_text_or_empty(f->restore, "spec.backupName"));
     const bool has_failed_files = dc_json_text_is(files, "status.phase", "Failed");

@@ -2,6 +2,7 @@
 /* test_velero_verdict.c - where a restored PVC's data comes from, and which objects are skipped. */
 #include "lib/scene.h"
 
+#include "runtime/names.h"
 #include "velero/verdict.h"
 
 /* "c" is the PVC in the backup, "item" the same after Velero's changes, and "f" has the rest. */
@@ -55,6 +56,8 @@ static void a_pvc_gets_its_data_or_fails(void **state)
         {"c.status.phase=Pending f.files=null", "fill"},
         {SAVED SNAPSHOT, "snapshot"},
         {SNAPSHOT DATAVOLUME, "leave"},
+        {SNAPSHOT DATAVOLUME "c@" DC_ANNOTATION_IMMEDIATE "=x", "snapshot"},
+        {SNAPSHOT DATAVOLUME "c@" DC_ANNOTATION_CDI_IMMEDIATE "=x", "snapshot"},
         {SNAPSHOT "f.served=false", "leave"},
         {MOVED, "keep"},
         {MOVED DATAVOLUME, "no-source"},
