@@ -40,11 +40,8 @@ static const char *get_original_uid(const json_t *object)
 static bool was_applied_from_saved_object(const json_t *object)
 {
     const char *text = dc_json_annotation(object, DC_ANNOTATION_MANIFEST);
-    dc_autojson json_t *manifest = NULL;
-    struct dc_err ignored = {0};
+    dc_autojson json_t *manifest = text ? json_loads(text, JSON_ALLOW_NUL, NULL) : NULL;
 
-    if (text)
-        (void)dc_json_parse(text, strlen(text), &manifest, &ignored);
     return dc_uid(manifest)[0] && !dc_json_is_same_object(manifest, object);
 }
 
