@@ -38,6 +38,7 @@ decant_room(cli
         backups/rewrite_manifests.c
         backups/salvage.c backups/storage_classes.c backups/store.c backups/verify.c
         backups/volume_export.c backups/volume_reader.c
+        common/backup_names.c protect/snapshot_spec.c
         common/cluster_session.c common/content_type.c common/find_installation.c
         common/manifests.c common/missing_kind.c common/new_pvc.c common/object_name.c
         common/preflight.c common/pvc_status.c common/stale_failure.c common/text_output.c

@@ -35,6 +35,8 @@ static const struct dc_manual_row examples[] = {
      "command resumes the download."},
     {"kubectl decant snapshot statefulset/db -n shop -w", "Take a snapshot of a workload."},
     {"kubectl decant restore db-20260131-120000 --stop -n shop -w", "Roll the workload back."},
+    {"kubectl decant backup pvc/site --to s3://backups/site --secret bucket-login",
+     "Back up a PVC once. Add --stop if its storage has no snapshots."},
     {"kubectl decant backup db -n shop -w", "Back up now, and wait until the bucket has it."},
     {"kubectl decant doctor", "Check the installation in this cluster."},
     {"kubectl decant doctor --storage-class fast", "Test Decant with a StorageClass."},
@@ -105,8 +107,9 @@ OPTION(to_bucket, url, STRING, "to", "URL",
 OPTION(key_secret, key_secret, STRING, "key-secret", "SECRET",
        .help = "Encrypt the backups with the age identity in this Secret.");
 OPTION(keep, keep, U64, "keep", "N", .min = 1, .max = INT32_MAX,
-       .help = "Number of backups to keep, or of snapshots if there is no --to. Default: that "
-               "of the field snapshotsToKeep. With --to, the cluster keeps 3 snapshots.");
+       .help =
+           "Number of backups to keep, or of snapshots if there is no --to. Default: all "
+           "backups. The cluster keeps 1 snapshot with --stop, otherwise 3 with --to, or all.");
 OPTION(name, name, STRING, "name", "NAME",
        .help = "Name of the new object. Default: derived from the argument.");
 OPTION(to_workload, target, STRING, "to", "KIND/NAME",
@@ -132,6 +135,23 @@ OPTION(new_node, node, STRING, "node", "NODE",
 OPTION(new_access_mode, new_access_mode, CHOICE, "access-mode",
        "unchanged|ReadWriteOnce|ReadWriteMany|ReadWriteOncePod",
        .help = "Access mode of the new volumes. Default: unchanged.");
+OPTION(backup_bucket, url, STRING, "to", "URL",
+       .help = "Back up to s3://BUCKET/PREFIX or https://ENDPOINT/BUCKET/PREFIX, and wait for "
+               "it. This creates a schedule that runs only on request. Default: use an "
+               "existing schedule.");
+OPTION(
+    related, include, LIST, "include", "KINDS",
+    .help =
+        "Also back up the objects that the workload uses: a comma-separated list of Services, "
+        "ServiceAccounts, ConfigMaps, Secrets (requires --key-secret) and Schedule.");
+OPTION(stop_to_copy, stop, FLAG, "stop", NULL,
+       .help = "Stop the workload, copy its volumes locally, and start it again. Required for "
+               "storage without CSI snapshots, such as local-path.");
+OPTION(stop_timeout, stop_timeout_s, DURATION, "stop-timeout", "DURATION", .min = 1,
+       .max = 86400,
+       .help = "With --stop: give up and start the workload after this time. Default: 30m.");
+OPTION(copy_class, storage_class, STRING, "storage-class", "CLASS",
+       .help = "With --stop: StorageClass of the copies. Default: that of each PVC.");
 OPTION(release, release, FLAG, "release", NULL,
        .help = "Remove the hold, so that the retention rules apply again.");
 
@@ -254,10 +274,11 @@ OPTION(format, format, CHOICE, "format",
 #define GATEWAY  &forward, &gateway_ns, &ca_file, &insecure, &patience, &timeout, &progress
 #define WORD(field, text, ...) \
     .offset = offsetof(struct cli_settings, field), .word = {.name = text, __VA_ARGS__}
-#define WORKLOAD              \
-    WORD(object, "KIND/NAME", \
-         .help =              \
-             "Workload: vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME or pvc/NAME.")
+#define SNAPSHOT_SOURCE                                                                \
+    WORD(object, "KIND/NAME",                                                          \
+         .help = "vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME, pvc/NAME, or " \
+                 "namespace/NAME for all PVCs.")
+#define STOPPING &stop_to_copy, &stop_timeout, &copy_class
 
 static const struct command {
     const char *name, *summary;
@@ -301,8 +322,8 @@ static const struct command {
      .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant images", "Show golden images, and whether they are up to date.", cli_images,
      .options = {&ns, &all_namespaces, CLUSTER}},
-    {"decant snapshot", "Snapshot all volumes of a workload together.", cli_snapshot, WORKLOAD,
-     .options = {&name, &dry_run, WAITING, &ns, CLUSTER}},
+    {"decant snapshot", "Snapshot all volumes of a workload together.", cli_snapshot,
+     SNAPSHOT_SOURCE, .options = {STOPPING, &name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant snapshots", "Show workload snapshots, and whether they can be restored.",
      cli_snapshots, .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant restore", "Restore a workload and its volumes from a snapshot or backup.",
@@ -321,18 +342,19 @@ static const struct command {
     {"decant undo", "Bring back the data that a restore or move replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),
      .options = {&stop, &name, &dry_run, WAITING, &ns, CLUSTER}},
-    {"decant schedule",
-     "Set up scheduled backups. Storage without CSI snapshots is not supported.", cli_schedule,
-     WORKLOAD,
+    {"decant schedule", "Set up scheduled backups.", cli_schedule, SNAPSHOT_SOURCE,
      .options = {&cron, &time_zone, &to_bucket, &secret, &ca_config_map, &key_secret, &keep,
-                 &name, &dry_run, STARTING, &ns, CLUSTER}},
-    {"decant backup", "Run a scheduled backup immediately.", cli_backup_now,
-     WORD(object, "SCHEDULE", .help = "WorkloadSnapshot with a schedule."),
-     .options = {WAITING, &ns, CLUSTER}},
+                 &related, STOPPING, &name, &dry_run, STARTING, &ns, CLUSTER}},
+    {"decant backup", "Back up a workload or PVC now.", cli_backup_now,
+     WORD(object, "WHAT",
+          .help = "pvc/NAME, statefulset/NAME, deployment/NAME, vm/NAME, pod/NAME, "
+                  "namespace/NAME for all PVCs, or the name of a schedule."),
+     .options = {&backup_bucket, &secret, &ca_config_map, &key_secret, &keep, &related,
+                 STOPPING, &name, &dry_run, &no_wait, WAITING, &ns, CLUSTER}},
     {"decant hold", "Keep one snapshot or backup beyond its retention.", cli_hold,
      WORD(object, "TYPE/NAME",
-          .help =
-              "snapshot/NAME in the cluster, or backup/NAME in each bucket that contains it."),
+          .help = "snapshot/NAME in the cluster, or backup/NAME in each bucket that contains "
+                  "it. A plain NAME is the backup if there is one."),
      .options = {&release, WAITING, &ns, CLUSTER}},
     {"decant doctor", "Check the installation, and show how to fix problems.", cli_doctor,
      .options = {&system_ns, &volumes_ns, &doctor_patience, &tested_class, &tested_size,
@@ -395,6 +417,14 @@ enum copy_exit cli_run_command(size_t index, struct cli_settings *s)
                 c->name, only_warns ? "warning: " : "");
         if (!only_warns)
             return COPY_EXIT_USAGE;
+    }
+    if ((c->run == cli_snapshot || c->run == cli_schedule || c->run == cli_backup_now) &&
+        cli_get_namespace_argument(s->object)) {
+        if (s->ns && strcmp(s->ns, cli_get_namespace_argument(s->object)) != 0) {
+            fprintf(stderr, "%s: %s contradicts --namespace %s\n", c->name, s->object, s->ns);
+            return COPY_EXIT_USAGE;
+        }
+        s->ns = cli_get_namespace_argument(s->object);
     }
     if (s->claim)
         s->claim = cli_strip_kind(s->claim, DC_KUBE_PVC);

@@ -33,7 +33,8 @@ struct cli_settings {
     unsigned new_access_mode; /* For decant move. 0 keeps the access modes. */
     uint64_t undo_timeout_s;
     unsigned undo; /* An enum cli_undo, for decant restore. */
-    bool release;  /* Option of decant hold. */
+    uint64_t stop_timeout_s;
+    bool release; /* Option of decant hold. */
     /* Options mainly of decant upload and decant download. */
     const char *file, *storage_class, *checksum, *url, *gateway_ns, *ca_file;
     uint64_t size; /* In bytes, or 0 if not given. */

@@ -50,14 +50,15 @@ static enum directive offer_values(const struct cli_settings *s, const char *pla
                                         "TARGET", "DISK", "URL"};
     static const char *const workloads[] = {"vm/", "statefulset/", "deployment/", "pod/",
                                             "pvc/"};
-    const bool is_workload = strcmp(placeholder, "KIND/NAME") == 0;
+    const bool is_workload =
+        strcmp(placeholder, "KIND/NAME") == 0 || strcmp(placeholder, "WHAT") == 0;
     enum dc_kube_kind kind;
 
     for (size_t i = 0; i < DC_LEN(paths); i++)
         if (strcmp(placeholder, paths[i]) == 0)
             return OFFER_FILES;
-    if (cli_find_placeholder_kind(placeholder, &kind) ||
-        (is_workload && cli_split_workload(typed, &kind))) {
+    if ((is_workload && cli_split_workload(typed, &kind)) ||
+        cli_find_placeholder_kind(placeholder, &kind)) {
         offer_objects(s, kind, typed);
         return NO_FILES;
     }

@@ -109,10 +109,14 @@ void dc_bucket_error_explain(const struct dc_bucket_error *r, const char *name,
             continue;
         const char *text =
             !credentials && meanings[i].anonymous ? meanings[i].anonymous : meanings[i].text;
-        (void)dc_fail_http(err, meanings[i].kind, status, "%s: %s (%s: %s)", name, text,
-                           r->code, r->message);
-        if (strcmp(r->code, "InvalidAccessKeyId") == 0 ||
-            strcmp(r->code, "SignatureDoesNotMatch") == 0)
+        const bool has_wrong_key = strcmp(r->code, "InvalidAccessKeyId") == 0 ||
+                                   strcmp(r->code, "SignatureDoesNotMatch") == 0;
+        /* For these codes, the server's message only repeats ours. */
+        const bool is_brief = has_wrong_key || strcmp(r->code, "NoSuchBucket") == 0;
+
+        (void)dc_fail_http(err, meanings[i].kind, status, "%s: %s (%s%s%s)", name, text,
+                           r->code, is_brief ? "" : ": ", is_brief ? "" : r->message);
+        if (has_wrong_key)
             (void)dc_err_set_problem(err, DC_PROBLEM_CREDENTIALS);
         return;
     }

@@ -13,7 +13,9 @@
 #include "chain/manifests_header.h"
 #include "cli/backups/last_copies.h"
 #include "cli/backups/store.h"
+#include "cli/common/backup_names.h"
 #include "cli/common/text_output.h"
+#include "cli/common/wait.h"
 #include "copy/report.h"
 
 #define TEXT_SIZE 1024
@@ -80,6 +82,9 @@ static json_t *describe_problem(const struct dc_backup *b)
         return json_string("its files were copied one by one while in use");
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_SEPARATE))
         return json_string(DC_SEPARATE_TEXT);
+    if (!b->problem[0] && b->state != DC_BACKUP_NEEDS_KEY &&
+        strstr(b->record.indications, "Stopped"))
+        return json_string("taken while the workload was stopped");
     return b->state == DC_BACKUP_NEEDS_KEY ? json_sprintf("its key is %s", b->key)
                                            : json_string(b->problem);
 }
@@ -183,11 +188,12 @@ static int print_table(const struct backups_store *store, const json_t *rows,
     return 0;
 }
 
-static int print_catalogue(struct backups_store *store, struct dc_err *err)
+/* Print the table, or for -o json append the backups to `all`. */
+static int print_catalogue(struct backups_store *store, json_t *all, struct dc_err *err)
 {
     struct dc_catalogue *c = &store->catalogue;
     const bool as_json = store->settings->output == CLI_OUTPUT_JSON;
-    dc_autojson json_t *items = json_array();
+    dc_autojson json_t *items = as_json ? json_incref(all) : json_array();
 
     if (!store->single_backup[0] && dc_catalogue_read_all(c, err) != 0)
         return -1;
@@ -201,16 +207,65 @@ static int print_catalogue(struct backups_store *store, struct dc_err *err)
         if (json_array_append_new(items, as_json ? describe_backup(c, b) : make_row(c, b)) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     }
-    return as_json ? cli_print_json(json_pack("{sO}", "items", items), err)
-                   : print_table(store, items, err);
+    return as_json ? 0 : print_table(store, items, err);
 }
 
-enum copy_exit backups_list(const struct backups_settings *s)
+static enum copy_exit list_bucket(const struct backups_settings *s, json_t *items)
 {
     struct backups_store store;
     struct dc_err err = {0};
 
     if (backups_open(s, "list", &store, &err) == 0)
-        (void)print_catalogue(&store, &err);
+        (void)print_catalogue(&store, items, &err);
     return backups_end(&store, &err);
+}
+
+/* A bucket that cannot be read does not hide the others, but determines the exit code. */
+static enum copy_exit list_namespace(const struct backups_settings *s, json_t *items)
+{
+    struct cli_session session = {0};
+    dc_autojson json_t *matches = NULL;
+    struct backups_settings one = *s;
+    struct dc_err err = {0};
+
+    if (cli_session_open(&session, &s->cluster, &err) == 0 &&
+        cli_resolve_backups(&session, NULL, &matches, &err) == 0 &&
+        json_array_size(matches) == 0)
+        cli_notify(
+            &session,
+            "no VolumeExport in namespace %s stores backups. To read a bucket, specify its URL",
+            session.ns);
+    enum copy_exit code = cli_finish(&session, COPY_EXIT_OK, &err);
+
+    for (size_t i = 0; i < json_array_size(matches) && code != COPY_EXIT_INTERRUPTED; i++) {
+        one.url = dc_json_text_or_empty(json_array_get(matches, i), "export.metadata.name");
+        if (s->output != CLI_OUTPUT_JSON) {
+            printf("%sVolumeExport %s:\n", i > 0 ? "\n" : "", one.url);
+            (void)fflush(stdout);
+        }
+        const enum copy_exit listed = list_bucket(&one, items);
+
+        code = listed != COPY_EXIT_OK ? listed : code;
+    }
+    return code;
+}
+
+enum copy_exit backups_list(const struct backups_settings *s)
+{
+    dc_autojson json_t *items = json_array();
+    struct dc_err err = {0};
+
+    /* Anyone who can create a VolumeExport chooses its server. */
+    if (!s->url && s->credentials.user) {
+        copy_print_line(stderr, "decant backups list: --user requires a URL or a name");
+        return COPY_EXIT_USAGE;
+    }
+    const enum copy_exit code = s->url ? list_bucket(s, items) : list_namespace(s, items);
+
+    if (code != COPY_EXIT_OK || s->output != CLI_OUTPUT_JSON)
+        return code;
+    if (cli_print_json(json_pack("{sO}", "items", items), &err) == 0)
+        return copy_flush_stdout() ? COPY_EXIT_OK : COPY_EXIT_INTERNAL;
+    copy_print_line(stderr, "decant backups list: %s", err.msg);
+    return copy_exit_code_for_error(&err, "");
 }

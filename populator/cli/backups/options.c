@@ -292,8 +292,8 @@ static const struct {
     struct dc_opt *(*add_opts)(struct dc_opt *o, struct backups_settings *s);
 } commands[BACKUPS_COMMANDS] = {
     [BACKUPS_LIST] = {"decant backups list",
-                      "Show the backups in a bucket, and what each builds on.", NULL, NULL,
-                      NULL},
+                      "Show the backups in a bucket, or all backups of a namespace.", NULL,
+                      NULL, NULL},
     [BACKUPS_VERIFY] = {"decant backups verify",
                         "Read every block of a backup, and compare its checksums.", "NAME",
                         ONE_BACKUP, add_verify_opts},
@@ -343,9 +343,10 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
         t->words[i][0] = (struct dc_positional_arg){
             .name = "URL",
             .value = &s->url,
-            .help = "Name of a VolumeExport, whose URL, credentials, CA and "
-                    "key are then used. Or the location of the backups: "
-                    "s3://BUCKET/PREFIX, https://ENDPOINT/BUCKET/PREFIX, or a "
+            .optional = i == BACKUPS_LIST,
+            .help = "Name of a backup, schedule or VolumeExport, or a workload such as "
+                    "pvc/NAME, whose bucket and credentials are then used. Or the location of "
+                    "the backups: s3://BUCKET/PREFIX, https://ENDPOINT/BUCKET/PREFIX, or a "
                     "directory whose path begins with / or ./"};
         t->words[i][1] = (struct dc_positional_arg){.name = commands[i].word,
                                                     .value = &s->name,

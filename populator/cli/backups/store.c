@@ -16,6 +16,8 @@
 #include "bucket/object_url.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
+#include "cli/common/backup_names.h"
+#include "cli/common/object_name.h"
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/resource.h"
@@ -184,11 +186,14 @@ static int resolve_export(struct backups_store *store, struct dc_err *err)
     store->code = backups_export_read(store->settings, &store->export, err);
     if (store->code != COPY_EXIT_OK)
         return -1;
-    store->resolved = *store->settings;
-    store->settings = &store->resolved;
+    if (store->export.backup && strcmp(store->command, "prune") == 0)
+        return backups_fail(store, USAGE, err,
+                            "%s is a single backup. Specify the schedule to prune",
+                            store->export.backup);
     store->resolved.url = store->export.url;
     if (!store->resolved.name)
-        store->resolved.name = store->export.schedule;
+        store->resolved.name =
+            store->export.backup ? store->export.backup : store->export.schedule;
     dc_autofree char *marker = backups_join_url(store->export.url, DC_BACKUP_OWNER);
     if (marker && dc_object_url_normalize(DC_STORE_S3, marker, url, err) != 0)
         return -1;
@@ -252,13 +257,20 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
 int backups_open(const struct backups_settings *s, const char *command,
                  struct backups_store *ret, struct dc_err *err)
 {
-    *ret = (struct backups_store){.settings = s, .command = command};
+    *ret =
+        (struct backups_store){.settings = &ret->resolved, .resolved = *s, .command = command};
+    ret->resolved.url = cli_strip_bucket_scheme(s->url);
+    if (s->bucket_url)
+        ret->resolved.bucket_url = cli_strip_bucket_scheme(s->bucket_url);
+    if (s->name)
+        ret->resolved.name =
+            cli_strip_kind(cli_strip_backup_kind(s->name), DC_KUBE_WORKLOADSNAPSHOT);
     if (s->manifests_version &&
         (!s->oldest_versions || s->all || !dc_chain_is_version(s->manifests_version)))
         return backups_fail(ret, USAGE, err,
                             "--manifests-version takes an ID as it was shown, and goes with "
                             "--oldest-versions and one backup");
-    if ((backups_export_name(s->url) ? resolve_export : resolve_url)(ret, err) != 0) {
+    if ((cli_is_backup_reference(s->url) ? resolve_export : resolve_url)(ret, err) != 0) {
         if (ret->code == COPY_EXIT_OK && err->kind == DC_BAD_INPUT)
             ret->code = COPY_EXIT_USAGE;
         return -1;

@@ -12,7 +12,7 @@
 
 struct backups_store {
     const struct backups_settings *settings;
-    /* For a VolumeExport, `settings` points to this copy, which has its URL and schedule. */
+    /* `settings` points to this copy, in which the URL and the name are resolved. */
     struct backups_settings resolved;
     struct backups_export export;
     const char *command; /* Name of the subcommand, such as "verify". */

@@ -5,16 +5,13 @@
  */
 #include "cli/backups/volume_export.h"
 
+#include <string.h>
+#include <unistd.h>
+
 #include "base/err.h"
-#include "cli/common/cluster_session.h"
+#include "cli/common/backup_names.h"
 #include "cli/common/object_name.h"
-
-const char *backups_export_name(const char *argument)
-{
-    const char *name = cli_strip_kind(argument, DC_KUBE_VOLUMEEXPORT);
-
-    return dc_kube_is_name(name) ? name : NULL;
-}
+#include "kube/object.h"
 
 /*
  * Return the option that can replace this Secret or ConfigMap, or NULL if the user has already
@@ -61,31 +58,61 @@ static int read_destination(struct cli_session *session, const struct backups_se
     if (!e->url || !dc_json_text_is(e->object, "spec.source.kind", "WorkloadSnapshot"))
         return dc_fail(err, DC_PRECONDITION, 0,
                        "VolumeExport %s does not store a WorkloadSnapshot in a bucket",
-                       backups_export_name(s->url));
+                       dc_name(e->object));
     if (dc_json_text_is(e->object, "status.phase", "Scheduled") ||
         dc_json_at(e->object, "status.snapshots"))
         e->schedule = dc_json_str(e->object, "spec.source.name");
     return read_credentials(session, &s->credentials, e, err);
 }
 
+/* The name of a VolumeExport works without the permission to list. */
+static int find_export(struct cli_session *session, const char *argument,
+                       struct backups_export *e, struct dc_err *err)
+{
+    const char *name = cli_strip_kind(argument, DC_KUBE_VOLUMEEXPORT);
+    dc_autojson json_t *matches = NULL;
+
+    if (dc_kube_is_name(name) &&
+        cli_get_optional(session, DC_KUBE_VOLUMEEXPORT, name, &e->object, err) != 0)
+        return -1;
+    if (e->object)
+        return 0;
+    if (cli_resolve_backups(session, argument, &matches, err) != 0 ||
+        cli_require_one_match(matches, "export.metadata.name", "volumeexport", err) != 0)
+        return -1;
+    e->object = json_incref(json_object_get(json_array_get(matches, 0), "export"));
+    if (!e->object)
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "no backup in namespace %s matches %s. To list them, run: kubectl "
+                       "decant backups list %s",
+                       session->ns, argument, session->kubectl_options);
+    const char *slash = strchr(argument, '/');
+
+    if (json_object_get(json_array_get(matches, 0), "backup"))
+        e->backup = slash ? slash + 1 : argument;
+    return 0;
+}
+
 enum copy_exit backups_export_read(const struct backups_settings *s, struct backups_export *ret,
                                    struct dc_err *err)
 {
-    const char *name = backups_export_name(s->url);
+    const char *ns = cli_get_namespace_argument(s->url);
     struct cli_settings settings = s->cluster;
     struct cli_session session = {0};
 
-    settings.ns = settings.source_ns ? settings.source_ns : settings.ns;
-    if (cli_session_open(&session, &settings, err) == 0 &&
-        cli_get(&session, DC_KUBE_VOLUMEEXPORT, name, &ret->object, err) == DC_KUBE_DONE)
+    settings.ns = ns ? ns : settings.source_ns ? settings.source_ns : settings.ns;
+    const bool has_cluster = cli_session_open(&session, &settings, err) == 0;
+
+    if (has_cluster && find_export(&session, s->url, ret, err) == 0)
         (void)read_destination(&session, s, ret, err);
     cli_session_close(&session);
-    if (ret->object || name != s->url || err->kind == DC_CANCELLED)
+    if (ret->object || strchr(s->url, '/') || err->kind == DC_CANCELLED)
         return cli_exit_code_for_error(err);
-    (void)dc_wrap(err,
-                  "%s is not a URL or a path that begins with / or ./, and cannot be read as a "
-                  "VolumeExport",
-                  name);
+    if (!has_cluster || access(s->url, F_OK) == 0)
+        (void)dc_wrap(err,
+                      "%s is not a URL or a path that begins with / or ./, and cannot be read "
+                      "as a VolumeExport",
+                      s->url);
     return COPY_EXIT_USAGE;
 }
 

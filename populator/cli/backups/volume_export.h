@@ -11,12 +11,11 @@ struct backups_export {
     json_t *object;
     const char *url;
     const char *schedule; /* Name of the schedule, or NULL if a single snapshot is exported. */
+    const char *backup;   /* Name of the backup if the argument is one, or NULL. */
     /* Omits any credentials that a command-line option overrides. */
     struct dc_credentials credentials;
 };
 
-/* The name in "volumeexport/NAME" or "NAME", or NULL if the argument is something else. */
-const char *backups_export_name(const char *argument);
 /* *ret must be zeroed, and needs backups_export_done() even after a failure. */
 enum copy_exit backups_export_read(const struct backups_settings *s, struct backups_export *ret,
                                    struct dc_err *err);

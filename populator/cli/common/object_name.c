@@ -7,7 +7,8 @@
 
 #include "base/num.h"
 
-static const char *const short_names[DC_KUBE_KINDS][2] = {
+static const char *const short_names[DC_KUBE_KINDS][3] = {
+    [DC_KUBE_NAMESPACE] = {"ns"},
     [DC_KUBE_VIRTUALMACHINE] = {"vm", "vms"},
     [DC_KUBE_STATEFULSET] = {"sts"},
     [DC_KUBE_DEPLOYMENT] = {"deploy"},
@@ -15,7 +16,7 @@ static const char *const short_names[DC_KUBE_KINDS][2] = {
     [DC_KUBE_PVC] = {"pvc"},
     [DC_KUBE_SNAPSHOT] = {"vs"},
     [DC_KUBE_VOLUMEEXPORT] = {"vex"},
-    [DC_KUBE_WORKLOADSNAPSHOT] = {"wsnap", "snapshot"},
+    [DC_KUBE_WORKLOADSNAPSHOT] = {"wsnap", "snapshot", "schedule"},
     [DC_KUBE_WORKLOADRESTORE] = {"wrest", "restore"},
 };
 
@@ -27,8 +28,8 @@ static bool is_word(const char *text, size_t len, const char *word)
 const char *cli_strip_kind(const char *text, enum dc_kube_kind kind)
 {
     const struct dc_kube_resource *r = dc_kube_resource(kind);
-    const char *const names[] = {r->kind, r->plural, short_names[kind][0],
-                                 short_names[kind][1]};
+    const char *const names[] = {r->kind, r->plural, short_names[kind][0], short_names[kind][1],
+                                 short_names[kind][2]};
     const size_t slash = strcspn(text, "/"), len = strcspn(text, "./");
 
     if (!text[slash] || (len < slash && !is_word(text + len + 1, slash - len - 1, r->group)))
@@ -54,6 +55,13 @@ const char *cli_split_workload(const char *text, enum dc_kube_kind *ret_kind)
     return NULL;
 }
 
+const char *cli_get_namespace_argument(const char *text)
+{
+    const char *name = text ? cli_strip_kind(text, DC_KUBE_NAMESPACE) : NULL;
+
+    return name != text && dc_kube_is_name(name) ? name : NULL;
+}
+
 bool cli_find_placeholder_kind(const char *placeholder, enum dc_kube_kind *ret)
 {
     static const struct {
@@ -67,6 +75,7 @@ bool cli_find_placeholder_kind(const char *placeholder, enum dc_kube_kind *ret)
         {"CONFIGMAP", DC_KUBE_CONFIGMAP},
         {"SNAPSHOT", DC_KUBE_WORKLOADSNAPSHOT},
         {"SCHEDULE", DC_KUBE_WORKLOADSNAPSHOT},
+        {"WHAT", DC_KUBE_WORKLOADSNAPSHOT},
         {"RESTORE", DC_KUBE_WORKLOADRESTORE},
     };
 

@@ -9,3 +9,5 @@ const char *cli_strip_kind(const char *text, enum dc_kube_kind kind);
 const char *cli_split_workload(const char *text, enum dc_kube_kind *ret_kind);
 /* The kind that a placeholder in the help, such as "PVC", stands for. */
 bool cli_find_placeholder_kind(const char *placeholder, enum dc_kube_kind *ret);
+/* Return the name in "namespace/NAME", or NULL for any other text, including NULL. */
+const char *cli_get_namespace_argument(const char *text);

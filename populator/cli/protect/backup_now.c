@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * cli/protect/backup_now.c - decant backup: sets spec.backupRequest of a scheduled
- * WorkloadSnapshot, and can wait until the new snapshot is stored.
+ * WorkloadSnapshot, and can wait until the new snapshot is stored. With --to, it sets up that
+ * schedule first.
  */
 #include "cli/commands.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/time/clock.h"
-#include "cli/common/cluster_session.h"
+#include "cli/common/backup_names.h"
+#include "cli/protect/schedule.h"
+#include "kube/object.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
 #define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
@@ -35,7 +40,7 @@ static enum cli_progress get_snapshot_progress(const json_t *schedule, const cha
         return is_starting ? CLI_WAITS : CLI_FAILED;
     }
     const char *missing = dc_snapshot_missing_claim(snapshot);
-    if (dc_json_bool(snapshot, "status.readyToUse") && missing) {
+    if (dc_json_text_is(snapshot, "status.phase", "Succeeded") && missing) {
         (void)dc_buf_addf(text, "snapshot %s lacks PVC %s; see its status.excludedVolumes",
                           name, missing);
         return CLI_FAILED;
@@ -123,6 +128,7 @@ struct request {
     struct cli_session session;
     const struct cli_settings *settings;
     const char *ns;
+    char schedule[DC_SCHEDULED_NAME_SIZE];
     /* The value of status.lastRequest.name before this request. */
     char previous_request[DC_SCHEDULED_NAME_SIZE];
     /* Name of the new snapshot, or "" until it is known. */
@@ -151,19 +157,22 @@ static int request_backup(struct request *r, struct dc_err *err)
         dc_autojson json_t *schedule = NULL;
 
         dc_err_clear(err);
-        if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, r->settings->object,
-                             &schedule, err) != 0)
+        if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, r->schedule, &schedule,
+                             err) != 0)
             return -1;
         if (!schedule)
             return dc_fail(err, DC_NOT_FOUND, 0,
                            "there is no schedule named %s. To list schedules and their "
                            "backups, run: kubectl decant snapshots %s",
-                           r->settings->object, r->session.kubectl_options);
+                           r->schedule, r->session.kubectl_options);
         if (!dc_json_str(schedule, "spec.schedule"))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "WorkloadSnapshot %s has no schedule. To list schedules, run: "
                            "kubectl decant snapshots %s",
-                           r->settings->object, r->session.kubectl_options);
+                           r->schedule, r->session.kubectl_options);
+        if (i == 0 && dc_json_at(schedule, "spec.copy") && !r->settings->stop)
+            cli_notify(&r->session, "schedule %s stops its workload for the backup",
+                       r->schedule);
         (void)snprintf(r->previous_request, sizeof r->previous_request, "%s",
                        dc_json_text_or_empty(schedule, "status.lastRequest.name"));
         dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
@@ -173,13 +182,61 @@ static int request_backup(struct request *r, struct dc_err *err)
     return answer == DC_KUBE_DONE ? 0 : -1;
 }
 
+/* The compressed size is known only at the end. Returns 0 until every volume has begun. */
+static uint64_t estimate_stored_size(const json_t *upload)
+{
+    const json_t *volume;
+    uint64_t total = 0;
+    size_t i;
+
+    json_array_foreach (dc_json_at(upload, "status.push.volumes"), i, volume) {
+        const uint64_t percent = strtoull(dc_json_text_or_empty(volume, "progress"), NULL, 10);
+
+        if (percent == 0)
+            return 0;
+        total += (uint64_t)dc_json_int(volume, "storedBytes") * 100 / percent;
+    }
+    return total;
+}
+
+/* Replace the description of a wait with a short one, unless something is failing. */
+static void describe_routine_wait(struct request *r, const json_t *schedule,
+                                  const json_t *snapshot, const json_t *exports,
+                                  struct dc_buf *state)
+{
+    const json_t *upload = dc_json_find(exports, "spec.source.name", r->snapshot), *export;
+    const json_t *health = cli_get_condition(schedule, "Scheduled");
+    const bool is_taken = dc_json_bool(snapshot, "status.readyToUse");
+    const char *step = get_condition_message(snapshot, "Ready");
+    size_t i;
+
+    if (dc_json_text_is(health, "reason", "Refused") ||
+        dc_json_text_is(health, "reason", "Stalled"))
+        return;
+    json_array_foreach (exports, i, export)
+        if (is_taken && is_export_of(export, schedule) &&
+            !dc_json_text_is(cli_get_condition(export, "Ready"), "reason", "OnSchedule") &&
+            !dc_json_text_is(cli_get_condition(export, "Ready"), "reason", "SourceNotReady"))
+            return;
+    dc_buf_free(state);
+    const uint64_t stored = (uint64_t)dc_json_int(upload, "status.push.storedBytes");
+
+    if (stored >= DC_MIB)
+        cli_describe_transfer(&r->session, stored, estimate_stored_size(upload), state);
+    else
+        cli_describe_step(state, is_taken ? "storing the backup"
+                                 : step[0]
+                                     ? step
+                                     : "waiting for the controller to start the snapshot");
+}
+
 static int read_progress(struct request *r, enum cli_progress *ret, struct dc_buf *text,
                          struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = r->ns}};
     dc_autojson json_t *schedule = NULL, *snapshot = NULL, *exports = NULL;
 
-    if (read_snapshot(r, r->settings->object, &schedule, err) != DC_KUBE_DONE)
+    if (read_snapshot(r, r->schedule, &schedule, err) != DC_KUBE_DONE)
         return -1;
     if (!r->snapshot[0] &&
         !dc_json_text_is(schedule, "status.lastRequest.name", r->previous_request))
@@ -193,6 +250,8 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
                                        : "the snapshot has not begun",
                           get_condition_message(schedule, "Scheduled"));
         *ret = is_withdrawn ? CLI_FAILED : CLI_WAITS;
+        if (!is_withdrawn)
+            describe_routine_wait(r, schedule, NULL, NULL, text);
         return 0;
     }
     const enum dc_kube_answer answer = read_snapshot(r, r->snapshot, &snapshot, err);
@@ -202,6 +261,8 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, text);
+    if (*ret == CLI_WAITS)
+        describe_routine_wait(r, schedule, snapshot, exports, text);
     return 0;
 }
 
@@ -227,20 +288,52 @@ static int await_backup(struct request *r, enum cli_progress *ret, struct dc_err
     return err->kind == DC_OK ? 0 : -1;
 }
 
+/* Find the existing schedule that the argument refers to. */
+static int find_schedule(struct request *r, enum copy_exit *ret_code, struct dc_err *err)
+{
+    const struct cli_settings *o = r->settings;
+    dc_autojson json_t *matches = NULL;
+
+    if (o->secret || o->key_secret || o->ca_config_map || o->include.n > 0 || o->keep > 0 ||
+        o->stop || o->stop_timeout_s > 0 || o->storage_class || o->name || o->dry_run) {
+        *ret_code = COPY_EXIT_USAGE;
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "these options require --to. To run an existing schedule, omit them");
+    }
+    if (cli_session_open(&r->session, o, err) != 0)
+        return -1;
+    if (!strchr(o->object, '/'))
+        return 0;
+    if (cli_resolve_backups(&r->session, o->object, &matches, err) != 0 ||
+        cli_require_one_match(matches, "schedule", "schedule", err) != 0)
+        return -1;
+    if (json_array_size(matches) == 0)
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "no schedule covers %s. To back it up once, add --to URL --secret SECRET",
+            o->object);
+    (void)snprintf(r->schedule, sizeof r->schedule, "%s",
+                   dc_json_text_or_empty(json_array_get(matches, 0), "schedule"));
+    return 0;
+}
+
 enum copy_exit cli_backup_now(const struct cli_settings *settings)
 {
-    struct request r = {.settings = settings};
+    struct request r = {.settings = settings, .session.settings = settings};
     enum cli_progress progress = CLI_DONE;
+    enum copy_exit code = COPY_EXIT_OK;
     struct dc_err err = {0};
-    int rc = cli_session_open(&r.session, settings, &err);
 
-    r.ns = settings->ns ? settings->ns : r.session.config.ns;
-    if (rc == 0)
-        rc = request_backup(&r, &err);
-    if (rc == 0)
-        rc = settings->watch
-                 ? await_backup(&r, &progress, &err)
-                 : cli_print_result(settings->output, NULL, "a backup is requested", &err);
-    return cli_finish(&r.session,
-                      rc == 0 && progress != CLI_DONE ? COPY_EXIT_WRONG : COPY_EXIT_OK, &err);
+    (void)snprintf(r.schedule, sizeof r.schedule, "%s", cli_get_schedule_name(settings));
+    const int rc = settings->url ? cli_set_up_schedule(&r.session, settings, &code, &err)
+                                 : find_schedule(&r, &code, &err);
+
+    r.ns = r.session.ns;
+    if (rc != 0 || settings->dry_run || request_backup(&r, &err) != 0)
+        return cli_finish(&r.session, code, &err);
+    if (settings->no_wait || !(settings->watch || settings->url))
+        (void)cli_print_result(settings->output, NULL, "a backup is requested", &err);
+    else if (await_backup(&r, &progress, &err) == 0 && progress != CLI_DONE)
+        code = COPY_EXIT_WRONG;
+    return cli_finish(&r.session, code, &err);
 }

@@ -9,7 +9,8 @@
 #include <string.h>
 
 #include "base/time/clock.h"
-#include "cli/common/cluster_session.h"
+#include "cli/common/backup_names.h"
+#include "cli/common/object_name.h"
 
 #define MAX_TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 #define TEXT_SIZE 640
@@ -49,6 +50,12 @@ static enum dc_kube_answer hold_snapshot(struct hold *h, struct dc_err *err)
         return answer;
     if (dc_json_is_deleting(snapshot)) {
         (void)dc_fail(err, DC_NOT_FOUND, 0, "WorkloadSnapshot %s is being deleted", h->name);
+        return DC_KUBE_NOT_FOUND;
+    }
+    if (!h->release && dc_json_text_is(snapshot, "status.copy.phase", "Stored")) {
+        (void)dc_fail(err, DC_NOT_FOUND, 0,
+                      "the data of this snapshot is only in the bucket. Hold backup/%s instead",
+                      h->name);
         return DC_KUBE_NOT_FOUND;
     }
     return cli_set_spec(&h->session, DC_KUBE_WORKLOADSNAPSHOT, snapshot, "hold",
@@ -216,20 +223,28 @@ static int adopt_hold(struct hold *h, bool waits, struct dc_err *err)
 enum copy_exit cli_hold(const struct cli_settings *settings)
 {
     const char *what = settings->object, *slash = strchr(what, '/');
-    const bool is_backup = strncmp(what, "backup/", strlen("backup/")) == 0;
-    struct hold h = {.name = slash ? slash + 1 : "", .release = settings->release};
+    bool is_backup = strncmp(what, "backup/", strlen("backup/")) == 0;
+    struct hold h = {.name = slash ? slash + 1 : what, .release = settings->release};
     struct dc_err err = {0};
     char text[TEXT_SIZE];
 
-    if (!h.name[0] || (!is_backup && strncmp(what, "snapshot/", strlen("snapshot/")) != 0)) {
+    if (!h.name[0] ||
+        (!is_backup && cli_strip_kind(what, DC_KUBE_WORKLOADSNAPSHOT) != h.name)) {
         fprintf(stderr,
                 "decant hold: \"%s\" cannot be used; expected snapshot/NAME or backup/NAME\n",
                 what);
         return COPY_EXIT_USAGE;
     }
-    (void)snprintf(text, sizeof text, "%s is %s", what, h.release ? "released" : "held");
     int rc = cli_session_open(&h.session, settings, &err);
     h.ns = settings->ns ? settings->ns : h.session.config.ns;
+    if (rc == 0 && !slash) {
+        dc_autojson json_t *matches = NULL;
+
+        rc = cli_resolve_backups(&h.session, what, &matches, &err);
+        is_backup = dc_json_find(matches, "backup", what) != NULL;
+    }
+    (void)snprintf(text, sizeof text, "%s/%s is %s", is_backup ? "backup" : "snapshot", h.name,
+                   h.release ? "released" : "held");
     if (rc == 0 && is_backup && h.release)
         rc = adopt_hold(&h, settings->watch, &err);
     if (rc == 0)

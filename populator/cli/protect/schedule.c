@@ -3,33 +3,95 @@
  * cli/protect/schedule.c - decant schedule: a WorkloadSnapshot with a schedule, and its
  * VolumeExport.
  */
-#include "runtime/schedule/schedule.h"
+#include "cli/protect/schedule.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base/err.h"
-#include "base/text/text.h"
+#include "base/num.h"
+#include "base/time/clock.h"
 #include "cli/commands.h"
+#include "cli/common/backup_names.h"
 #include "cli/common/manifests.h"
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
 #include "cli/common/storage_warnings.h"
+#include "cli/protect/snapshot_spec.h"
 #include "kube/object.h"
+#include "runtime/schedule/schedule.h"
 
-#define UNSUPPORTED "Backups without CSI snapshots are not supported"
+#define UNSUPPORTED                                                                           \
+    "Backups without CSI snapshots are not supported while the workload runs. Add --stop to " \
+    "stop it for each backup"
 
 /* Number of snapshots to keep in the cluster when backups are stored in a bucket. */
 #define LOCAL_SNAPSHOTS 3
 
+/* Agents may be restarting. After this time, assume that the installation has none. */
+#define NO_AGENT_NS (60 * DC_NS_PER_S)
+
 struct schedule {
-    struct cli_session session;
+    struct cli_session *session;
     const char *name;
     struct cli_manifest manifests[2]; /* The WorkloadSnapshot, then the VolumeExport, if any. */
+    json_t *created[2];               /* NULL for an object that existed already. */
     size_t n;
+    uint64_t began_ns;
+    bool was_manual; /* The schedule existed, and ran only on request. */
     enum copy_exit code;
 };
 
 /* --- Checks --- */
+
+static const char *const related_kinds[] = {"Services", "ServiceAccounts", "ConfigMaps",
+                                            "Secrets", "Schedule"};
+
+/* Return the related_kinds in a comma-separated list as a bit set, or 0 if a word is unknown. */
+static unsigned parse_related_kinds(const char *text)
+{
+    unsigned all = 0;
+
+    while (*text) {
+        const size_t len = strcspn(text, ",");
+        size_t i = 0;
+
+        while (i < DC_LEN(related_kinds) && (strlen(related_kinds[i]) != len ||
+                                             strncasecmp(text, related_kinds[i], len) != 0))
+            i++;
+        if (i == DC_LEN(related_kinds))
+            return 0;
+        all |= 1u << i;
+        text += len + (text[len] == ',');
+    }
+    return all;
+}
+
+static int check_related_kinds(const struct cli_settings *s, struct dc_err *err)
+{
+    for (size_t i = 0; i < s->include.n; i++) {
+        const unsigned kinds = parse_related_kinds(s->include.item[i]);
+
+        if (kinds == 0)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "--include %s: expected Services, ServiceAccounts, ConfigMaps, "
+                           "Secrets or Schedule",
+                           s->include.item[i]);
+        if (!s->url)
+            return dc_fail(err, DC_BAD_INPUT, 0, "--include applies to a bucket. Set --to");
+        if (kinds != parse_related_kinds("Schedule") &&
+            (cli_get_namespace_argument(s->object) ||
+             cli_strip_kind(s->object, DC_KUBE_PVC) != s->object))
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "--include adds the objects that a workload uses, but %s selects "
+                           "only PVCs. Specify the workload",
+                           s->object);
+        if ((kinds & parse_related_kinds("Secrets")) && !s->key_secret)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "only encrypted backups can include Secrets. Set --key-secret");
+    }
+    return 0;
+}
 
 static int check_options(const struct cli_settings *s, struct dc_err *err)
 {
@@ -39,6 +101,10 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "--secret, --key-secret and --ca-config-map apply to a bucket. Set --to");
+    if (check_related_kinds(s, err) != 0)
+        return -1;
+    if (!s->cron || strcmp(s->cron, DC_SCHEDULE_MANUAL) == 0)
+        return 0;
     if (dc_schedule_parse(s->cron, &parsed, err) != 0)
         return dc_wrap(err, "--cron");
     return parsed.timed ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "--cron is empty");
@@ -73,7 +139,8 @@ static int check_workload(struct cli_session *s, struct dc_err *err)
     const json_t *item;
     size_t i;
 
-    if (cli_get(s, kind, name, &workload, &(struct dc_err){0}) != DC_KUBE_DONE)
+    if (!name || s->settings->stop ||
+        cli_get(s, kind, name, &workload, &(struct dc_err){0}) != DC_KUBE_DONE)
         return cli_require_object(s, kind, name, err);
     if (kind == DC_KUBE_PVC)
         return check_claim_storage(s, workload, err);
@@ -113,7 +180,8 @@ static int check_cluster(struct cli_session *s, struct dc_err *err)
 {
     const struct cli_settings *o = s->settings;
 
-    if (check_workload(s, err) != 0 || check_snapshot_support(s, err) != 0 ||
+    if (check_workload(s, err) != 0 || (!o->stop && check_snapshot_support(s, err) != 0) ||
+        cli_check_stop(s, err) != 0 ||
         cli_require_object(s, DC_KUBE_SECRET, o->secret, err) != 0 ||
         cli_require_object(s, DC_KUBE_SECRET, o->key_secret, err) != 0 ||
         cli_require_object(s, DC_KUBE_CONFIGMAP, o->ca_config_map, err) != 0)
@@ -127,18 +195,34 @@ static int check_cluster(struct cli_session *s, struct dc_err *err)
 
 /* --- Creating the objects --- */
 
-static json_t *make_snapshot_spec(const struct cli_settings *s, const json_t *source)
+static json_t *make_snapshot_spec(const struct cli_settings *s, json_t *spec)
 {
-    const json_int_t keep = s->url ? LOCAL_SNAPSHOTS : (json_int_t)s->keep;
+    /* Each copy occupies as much space as its volume. */
+    const json_int_t local = s->stop ? 1 : LOCAL_SNAPSHOTS;
+    const json_int_t keep = s->url || (s->stop && s->keep == 0) ? local : (json_int_t)s->keep;
+    json_t *timing = json_pack("{ss ss* so*}", "schedule",
+                               s->cron ? s->cron : DC_SCHEDULE_MANUAL, "timeZone", s->time_zone,
+                               "snapshotsToKeep", keep > 0 ? json_integer(keep) : NULL);
 
-    return json_pack("{s{sO ss ss* so*}}", "spec", "source", source, "schedule", s->cron,
-                     "timeZone", s->time_zone, "snapshotsToKeep",
-                     keep > 0 ? json_integer(keep) : NULL);
+    return json_object_update_new(spec, timing) == 0 ? json_pack("{sO}", "spec", spec) : NULL;
+}
+
+static bool add_related_kinds(const struct cli_settings *s, json_t *export)
+{
+    unsigned kinds = 0;
+
+    for (size_t i = 0; i < s->include.n; i++)
+        kinds |= parse_related_kinds(s->include.item[i]);
+    for (size_t i = 0; i < DC_LEN(related_kinds); i++)
+        if ((kinds & (1u << i)) && !dc_json_append(json_object_get(export, "spec"), "include",
+                                                   json_string(related_kinds[i])))
+            return false;
+    return true;
 }
 
 static json_t *make_export_spec(const struct cli_settings *s, const char *name)
 {
-    const char *url = s->url + (dc_starts_with(s->url, "s3+") ? strlen("s3+") : 0);
+    const char *url = cli_strip_bucket_scheme(s->url);
     json_t *encryption = s->key_secret ? json_pack("{ss}", "secretRef", s->key_secret) : NULL;
 
     if (s->key_secret && !encryption)
@@ -159,7 +243,22 @@ static bool contains_fields(const json_t *stored, json_t *wanted)
     json_object_foreach (wanted, key, value)
         if (!contains_fields(json_object_get(stored, key), value))
             return false;
-    return json_is_object(wanted) || json_equal(stored, wanted);
+    return json_object_size(wanted) > 0 || json_equal(stored, wanted);
+}
+
+static bool is_manual(const json_t *schedule)
+{
+    return dc_json_text_is(schedule, "spec.schedule", DC_SCHEDULE_MANUAL);
+}
+
+/* When a manual schedule gets times, --keep applies to its export if that deletes nothing. */
+static bool can_set_limit(const struct schedule *c, enum dc_kube_kind kind,
+                          const json_t *stored)
+{
+    const struct cli_settings *o = c->session->settings;
+
+    return kind == DC_KUBE_VOLUMEEXPORT && c->was_manual && o->cron && o->keep > 0 &&
+           o->keep >= json_array_size(dc_json_at(stored, "status.snapshots"));
 }
 
 /* The fields of the spec that the options would change. */
@@ -176,8 +275,16 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
      * Do not suggest our default snapshotsToKeep for an existing schedule, where it could
      * delete snapshots.
      */
-    if (m.kind == DC_KUBE_WORKLOADSNAPSHOT && c->session.settings->url)
+    if (m.kind == DC_KUBE_WORKLOADSNAPSHOT &&
+        (c->session->settings->url || c->session->settings->keep == 0))
         (void)json_object_del(changes, "snapshotsToKeep");
+    if (can_set_limit(c, m.kind, stored))
+        (void)json_object_del(changes, "snapshotsToKeep");
+    /* A single backup can use any schedule, and a manual schedule can get times. */
+    if (!c->session->settings->cron || is_manual(stored)) {
+        (void)json_object_del(changes, "schedule");
+        (void)json_object_del(changes, "timeZone");
+    }
     return changes;
 }
 
@@ -201,7 +308,7 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
     if (dc_json_is_deleting(stored))
         return dc_fail(err, DC_EXISTS, 0, "%s %s is being deleted. Try again when it is gone",
                        r->kind, c->name);
-    if (json_object_size(changes) == 0)
+    if (json_object_size(changes) == 0 && !is_unrelated)
         return 0;
     (void)dc_fail(err, DC_EXISTS, 0, "%s %s already exists with different settings. ", r->kind,
                   c->name);
@@ -210,13 +317,27 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
     else if (moves)
         dc_err_append(err,
                       "It has no backups. To replace it, first run: kubectl delete %s %s %s",
-                      r->plural, c->name, c->session.kubectl_options);
+                      r->plural, c->name, c->session->kubectl_options);
     else
         dc_err_append(
             err,
             "To change them, first run: kubectl patch %s %s %s --type=merge -p '{\"spec\":%s}'",
-            r->plural, c->name, c->session.kubectl_options, patch);
+            r->plural, c->name, c->session->kubectl_options, patch);
     return -1;
+}
+
+static int set_times(const struct schedule *c, struct dc_err *err)
+{
+    const struct cli_settings *o = c->session->settings;
+
+    if (o->url && o->keep > 0 &&
+        cli_patch_object(c->session, DC_KUBE_VOLUMEEXPORT, c->name,
+                         json_pack("{s{sI}}", "spec", "snapshotsToKeep", (json_int_t)o->keep),
+                         err) != 0)
+        return -1;
+    return cli_patch_object(
+        c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name,
+        json_pack("{s{ss ss*}}", "spec", "schedule", o->cron, "timeZone", o->time_zone), err);
 }
 
 /*
@@ -225,7 +346,7 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
  */
 static int create_objects(struct schedule *c, struct dc_err *err)
 {
-    struct cli_session *s = &c->session;
+    struct cli_session *s = c->session;
     bool exists[2] = {0};
 
     for (size_t i = 0; i < c->n; i++) {
@@ -236,14 +357,17 @@ static int create_objects(struct schedule *c, struct dc_err *err)
             (!stored && cli_validate_manifest(s, m, err) != 0))
             return -1;
         exists[i] = stored != NULL;
+        c->was_manual |= is_manual(stored);
         if (stored && check_existing(c, m, stored, err) != 0)
             return -1;
     }
     cli_set_interrupt_message(
         s, "The schedule may be incomplete. Run the same command to continue.\n");
     for (size_t i = 0; i < c->n; i++)
-        if (!exists[i] && cli_create_manifest(s, c->manifests[i], NULL, err) != 0)
+        if (!exists[i] && cli_create_manifest(s, c->manifests[i], &c->created[i], err) != 0)
             return -1;
+    if (c->was_manual && s->settings->cron && set_times(c, err) != 0)
+        return -1;
     cli_set_interrupt_message(
         s, "Schedule %s remains active. To check on it:\n  kubectl decant status %s\n", c->name,
         s->kubectl_options);
@@ -259,10 +383,47 @@ static void report_cause(const struct cli_session *s, const json_t *condition)
     const struct cli_settings *o = s->settings;
 
     cli_notify(s, "%s", dc_json_text_or_empty(condition, "message"));
+    if (dc_json_text_is(condition, "reason", "NoAgent"))
+        cli_notify(s, "an installation without node agents cannot store backups");
     if (dc_json_text_is(condition, "reason", "AccessDenied") && !o->ca_config_map && o->url &&
         strstr(o->url, "https://"))
         cli_notify(
             s, "if the server uses a private CA, provide its certificate with --ca-config-map");
+}
+
+/* Deleting a schedule or its export deletes no snapshot or backup. */
+static int delete_created_objects(struct schedule *c, struct dc_err *err)
+{
+    for (size_t i = c->n; i-- > 0;) {
+        const struct dc_kube_request request = {
+            .verb = DC_KUBE_DELETE,
+            .ref = dc_ref_of(c->manifests[i].kind, c->created[i]),
+            .uid = dc_uid(c->created[i])};
+        dc_autojson json_t *response = NULL;
+
+        if (c->created[i] &&
+            cli_send_request(c->session, &request, &response, err) != DC_KUBE_DONE)
+            return -1;
+    }
+    return 0;
+}
+
+/* A timed schedule stays if only its bucket fails, because that may recover. */
+static void report_failure(struct schedule *c, size_t i, const json_t *condition,
+                           struct dc_err *err)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(c->manifests[i].kind);
+
+    c->code = COPY_EXIT_WRONG;
+    report_cause(c->session, condition);
+    if (!c->created[i] ||
+        (c->session->settings->cron && !dc_json_text_is(condition, "reason", "CannotSnapshot")))
+        (void)dc_fail(err, DC_PRECONDITION, 0,
+                      "%s %s continues once that is fixed. To use other options, first run: "
+                      "kubectl delete %s %s %s",
+                      r->kind, c->name, r->plural, c->name, c->session->kubectl_options);
+    else if (delete_created_objects(c, err) == 0)
+        (void)dc_fail(err, DC_PRECONDITION, 0, "nothing was set up");
 }
 
 static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -270,10 +431,12 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
     struct schedule *c = arg;
 
     for (size_t i = 0; i < c->n; i++) {
-        const struct dc_kube_resource *r = dc_kube_resource(c->manifests[i].kind);
         dc_autojson json_t *object = NULL;
 
-        if (cli_get(&c->session, c->manifests[i].kind, c->name, &object, err) != DC_KUBE_DONE)
+        /* An earlier failure must not prevent another backup. */
+        if (!c->created[i] && (c->was_manual || !c->session->settings->cron))
+            continue;
+        if (cli_get(c->session, c->manifests[i].kind, c->name, &object, err) != DC_KUBE_DONE)
             return CLI_FAILED;
         const json_t *stalled = cli_get_condition(object, "Stalled"),
                      *busy = cli_get_condition(object, "Reconciling");
@@ -283,17 +446,19 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
          */
         if (!stalled && dc_json_text_is(busy, "reason", "SecretNotFound"))
             stalled = busy;
+        if (dc_json_text_is(busy, "reason", "NoAgent") &&
+            dc_clock_ns() - c->began_ns > NO_AGENT_NS)
+            stalled = busy;
         if (stalled) {
-            c->code = COPY_EXIT_WRONG;
-            report_cause(&c->session, stalled);
-            (void)dc_fail(err, DC_PRECONDITION, 0,
-                          "%s %s is failing, and keeps retrying. To start over with other "
-                          "options, first run: kubectl delete %s %s %s",
-                          r->kind, c->name, r->plural, c->name, c->session.kubectl_options);
+            report_failure(c, i, stalled, err);
             return CLI_FAILED;
         }
-        if (!busy && dc_json_text_is(cli_get_condition(object, "Intact"), "reason", "NotRead"))
-            busy = cli_get_condition(object, "Intact");
+        if (!busy &&
+            (dc_json_bool(object, "status.checkingSource") ||
+             dc_json_text_is(cli_get_condition(object, "Intact"), "reason", "NotRead"))) {
+            cli_describe_step(state, i == 0 ? "checking the volumes" : "checking the bucket");
+            return CLI_WAITS;
+        }
         if (busy || !dc_json_at(object, "status.conditions")) {
             cli_describe_condition(busy, state);
             return CLI_WAITS;
@@ -302,41 +467,69 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
     return CLI_DONE;
 }
 
-static int run_schedule(struct schedule *c, const json_t *source, struct dc_err *err)
+static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
 {
-    struct cli_session *s = &c->session;
+    struct cli_session *s = c->session;
     const struct cli_settings *o = s->settings;
-    char result[1024];
-
-    c->name = o->name ? o->name : dc_json_text_or_empty(source, "name");
     dc_autojson json_t *snapshot =
-        dc_object_new(DC_KUBE_WORKLOADSNAPSHOT, s->ns, c->name, make_snapshot_spec(o, source));
+        dc_object_new(DC_KUBE_WORKLOADSNAPSHOT, s->ns, c->name, make_snapshot_spec(o, spec));
     dc_autojson json_t *export = o->url ? dc_object_new(DC_KUBE_VOLUMEEXPORT, s->ns, c->name,
                                                         make_export_spec(o, c->name))
                                         : NULL;
+
     c->manifests[0] = (struct cli_manifest){DC_KUBE_WORKLOADSNAPSHOT, snapshot};
-    c->manifests[1] = (struct cli_manifest){DC_KUBE_VOLUMEEXPORT, export};
+    c->manifests[1] = (struct cli_manifest){DC_KUBE_VOLUMEEXPORT,
+                                            add_related_kinds(o, export) ? export : NULL};
     c->n = o->url ? 2 : 1;
     if (o->dry_run)
         return cli_print_manifests(s, c->manifests, c->n, err);
-    if (check_cluster(s, err) != 0 || create_objects(c, err) != 0 ||
-        (!o->no_wait && cli_wait(s, check_health, c, 0, err) != CLI_DONE))
+    if (check_cluster(s, err) != 0 || create_objects(c, err) != 0)
         return -1;
-    (void)snprintf(result, sizeof result,
-                   "Schedule %s is set up. To test it, run: kubectl decant backup %s -w %s",
-                   c->name, c->name, s->kubectl_options);
-    return cli_print_result(o->output, c->name, result, err);
+    return o->no_wait || cli_wait(s, check_health, c, 0, err) == CLI_DONE ? 0 : -1;
+}
+
+const char *cli_get_schedule_name(const struct cli_settings *s)
+{
+    const char *slash = strchr(s->object, '/');
+
+    return s->name ? s->name : slash ? slash + 1 : s->object;
+}
+
+int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *s,
+                        enum copy_exit *ret_code, struct dc_err *err)
+{
+    struct schedule c = {
+        .session = session, .name = cli_get_schedule_name(s), .began_ns = dc_clock_ns()};
+    dc_autojson json_t *spec = NULL;
+    int rc = -1;
+
+    session->settings = s;
+    if (cli_make_snapshot_spec(s, &spec, err) != 0 || check_options(s, err) != 0)
+        c.code = COPY_EXIT_USAGE;
+    else if (!s->cron && s->dry_run &&
+             !dc_json_put(spec, "backupRequest", json_string("first")))
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+    else if (cli_session_open(session, s, err) == 0)
+        rc = set_up_objects(&c, spec, err);
+    json_decref(c.created[0]);
+    json_decref(c.created[1]);
+    *ret_code = c.code;
+    return rc;
 }
 
 enum copy_exit cli_schedule(const struct cli_settings *s)
 {
-    struct schedule c = {.session.settings = s};
-    dc_autojson json_t *source = NULL;
+    const char *name = cli_get_schedule_name(s);
+    struct cli_session session = {0};
     struct dc_err err = {0};
+    enum copy_exit code;
+    char result[1024];
 
-    if (cli_parse_workload(s->object, &source, &err) != 0 || check_options(s, &err) != 0)
-        c.code = COPY_EXIT_USAGE;
-    else if (cli_session_open(&c.session, s, &err) == 0)
-        (void)run_schedule(&c, source, &err);
-    return cli_finish(&c.session, c.code, &err);
+    if (cli_set_up_schedule(&session, s, &code, &err) == 0 && !s->dry_run) {
+        (void)snprintf(result, sizeof result,
+                       "Schedule %s is set up. To test it, run: kubectl decant backup %s -w %s",
+                       name, name, session.kubectl_options);
+        (void)cli_print_result(s->output, name, result, &err);
+    }
+    return cli_finish(&session, code, &err);
 }

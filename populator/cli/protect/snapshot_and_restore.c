@@ -15,30 +15,13 @@
 #include "base/time/clock.h"
 #include "cli/common/object_name.h"
 #include "cli/protect/operation.h"
+#include "cli/protect/snapshot_spec.h"
 #include "copy/report.h"
 #include "kube/resource.h"
 
 /* --- Building the manifests --- */
 
 #define NAME_SIZE 254
-
-int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
-{
-    enum dc_kube_kind kind;
-    const char *name = cli_split_workload(text, &kind);
-
-    if (name && name[0]) {
-        const struct dc_kube_resource *r = dc_kube_resource(kind);
-
-        *ret = json_pack("{ss ss ss}", "apiGroup", r->group, "kind", r->kind, "name", name);
-        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "workload");
-    }
-    return dc_fail(
-        err, DC_BAD_INPUT, 0,
-        "\"%s\" cannot be used; expected vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME "
-        "or pvc/NAME",
-        text);
-}
 
 /* Append a UTC timestamp, as in "db-20260131-120000", so that names sort chronologically. */
 static const char *make_timestamped_name(const char *from, int64_t now_ms, char ret[NAME_SIZE])
@@ -69,8 +52,10 @@ json_t *cli_snapshot_make(const char *ns, const char *name, const json_t *source
 
     return make_object(
         DC_KUBE_WORKLOADSNAPSHOT, ns,
-        name ? name
-             : make_timestamped_name(dc_json_text_or_empty(source, "name"), now_ms, text),
+        name
+            ? name
+            : make_timestamped_name(
+                  dc_json_str(source, "name") ? dc_json_str(source, "name") : ns, now_ms, text),
         json_pack("{sO}", "source", source));
 }
 
@@ -105,18 +90,23 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
 {
     struct cli_operation p = {
         .settings = settings, .kind = DC_KUBE_WORKLOADSNAPSHOT, .condition = "Ready"};
-    dc_autojson json_t *source = NULL;
+    dc_autojson json_t *spec = NULL;
     struct dc_err err = {0};
     bool failed = false;
 
-    if (cli_parse_workload(settings->object, &source, &err) != 0) {
+    if (cli_make_snapshot_spec(settings, &spec, &err) != 0) {
         fprintf(stderr, "decant snapshot: %s\n", err.msg);
         return COPY_EXIT_USAGE;
     }
-    if (cli_session_open(&p.session, settings, &err) == 0)
+    if (cli_session_open(&p.session, settings, &err) == 0 &&
+        cli_check_stop(&p.session, &err) == 0) {
+        dc_autojson json_t *snapshot = cli_snapshot_make(
+            p.session.ns, settings->name, json_object_get(spec, "source"), dc_clock_wall_ms());
+
         (void)cli_operation_create(
-            &p, cli_snapshot_make(p.session.ns, settings->name, source, dc_clock_wall_ms()),
+            &p, json_object_set(snapshot, "spec", spec) == 0 ? dc_steal(snapshot) : NULL,
             &failed, &err);
+    }
     return cli_operation_end(&p, failed, &err);
 }
 

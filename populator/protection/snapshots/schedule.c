@@ -223,6 +223,11 @@ static json_t *make_time(int64_t time_s)
     return time_s > 0 ? json_string(text) : NULL;
 }
 
+static bool is_manual(const json_t *schedule)
+{
+    return dc_json_text_is(schedule, "spec.schedule", DC_SCHEDULE_MANUAL);
+}
+
 static json_t *make_status(const json_t *schedule, const json_t *members, const char *starting,
                            const struct dc_ws_schedule_plan *plan)
 {
@@ -239,6 +244,21 @@ static json_t *make_status(const json_t *schedule, const json_t *members, const 
         dc_json_at(schedule, "status.lastEviction"));
 }
 
+/*
+ * A manual schedule that is given times has missed no run. Otherwise it would take a snapshot at
+ * once, and might stop its workload for that. Returns true if it has updated the status.
+ */
+static bool start_timed_schedule(const struct dc_view *v, const json_t *schedule,
+                                 struct dc_outcome *out)
+{
+    if (!dc_json_bool(schedule, "status.manual") || is_manual(schedule))
+        return false;
+    dc_set_status(out, json_deep_copy(json_object_get(schedule, "status")));
+    (void)json_object_del(out->status, "manual");
+    out->incomplete |= !dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
+    return true;
+}
+
 /* --- The reconciler --- */
 
 static void report_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
@@ -250,6 +270,8 @@ static void report_plan(struct dc_view *v, const json_t *schedule, const json_t 
     else if (!plan->is_starting)
         m->starting[0] = '\0';
     dc_set_status(out, make_status(schedule, members, m->starting, plan));
+    if (is_manual(schedule))
+        out->incomplete |= !dc_json_put(out->status, "manual", json_true());
     dc_set_condition(out, v, schedule, "Scheduled", plan->is_good, plan->reason, plan->message);
     if (plan->action == DC_WS_SCHEDULE_TAKE && find_new_request(schedule))
         dc_add_event(out, DC_KUBE_NORMAL, "BackupRequested", "snapshot %s is taken on request",
@@ -320,7 +342,8 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "snapshots of a schedule");
         return;
     }
-    if (dc_ws_check_continue(v, schedule, &m->check, out))
+    if (dc_ws_check_continue(v, schedule, &m->check, out) ||
+        start_timed_schedule(v, schedule, out))
         return;
     /* Retention depends on the time zone, so keep all snapshots if the schedule is invalid. */
     if (dc_schedule_read(schedule, o.now_s, &o.schedule, &problem) != 0 &&
@@ -339,6 +362,10 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     o.obstacle = is_untried && m->check.problem[0] ? m->check.problem : NULL;
     dc_ws_plan_schedule(&o, &plan);
     report_plan(v, schedule, members, m, &plan, out);
+    if (is_untried && !m->check.has_result &&
+        (!dc_json_at(schedule, "status.phase") ||
+         dc_json_bool(schedule, "status.checkingSource")))
+        out->incomplete |= !dc_json_put(out->status, "checkingSource", json_true());
     if (!make_room(v, schedule, &o, m, plan.action, out))
         apply_plan(v, schedule, members, m, &plan, out);
     if (is_untried && plan.action == DC_WS_SCHEDULE_NO_ACTION)

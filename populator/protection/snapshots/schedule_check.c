@@ -44,6 +44,7 @@ bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_w
     dc_autojson json_t *status = dc_steal(out->status);
     refuse_exclusion(status, &refusal);
     check->has_passed = status && !refusal.reason;
+    check->has_result = check->has_passed || check->tries > 1;
     /*
      * The workload may be applied a moment after its schedule, and its PVCs take time to bind.
      */

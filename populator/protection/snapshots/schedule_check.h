@@ -11,6 +11,7 @@
 struct dc_ws_check {
     json_t *source; /* Owned. The responses kept between two rounds of reads. */
     bool has_passed;
+    bool has_result; /* The check has passed, or has failed repeatedly. */
     unsigned tries;
     uint64_t due_ms;
     char problem[DC_WS_TEXT_SIZE]; /* "" if no problem is known. */

@@ -313,7 +313,9 @@ int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *re
     struct dc_schedule s;
 
     *ret = (struct dc_schedule){0};
-    if (dc_schedule_parse(text, &s, err) != 0)
+    if (strcmp(text, DC_SCHEDULE_MANUAL) == 0 && dc_json_at(object, "spec.source"))
+        s = (struct dc_schedule){.timed = true, .every_s = INT64_C(36500) * 86400};
+    else if (dc_schedule_parse(text, &s, err) != 0)
         return dc_wrap(err, "spec.schedule");
     if (s.says_utc && zone[0])
         return dc_fail(err, DC_BAD_INPUT, 0,

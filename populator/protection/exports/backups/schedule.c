@@ -362,6 +362,26 @@ static void refuse_url(const struct dc_view *v, const json_t *export, struct sta
     dc_ex_record_failure(&s->failure, v, DC_EX_DIRECTORY_TAKEN, text);
 }
 
+/*
+ * Reserving the URL is the first use of a destination. Its errors begin with the URL of our
+ * marker, which means nothing to users, so point them to their own settings instead.
+ */
+static void explain_destination_error(const json_t *export, struct dc_ex_failure *failure)
+{
+    const char *secret = dc_json_str(export, "spec.destination.s3.secretRef");
+    const bool blames_secret = secret && strcmp(failure->reason, "AccessDenied") == 0;
+    char mark[TEXT_SIZE], text[sizeof failure->text];
+    const char *cause = strstr(failure->text, format_marker_name(export, mark));
+
+    if (!cause)
+        return;
+    (void)snprintf(text, sizeof text, "cannot write to %.200s%s%.100s%s",
+                   dc_json_text_or_empty(export, "spec.destination.s3.url"),
+                   blames_secret ? " with Secret " : "", blames_secret ? secret : "",
+                   cause + strlen(mark));
+    memcpy(failure->text, text, sizeof text);
+}
+
 static void handle_reservation_response(struct dc_view *v, const json_t *export,
                                         struct state *s)
 {
@@ -375,8 +395,11 @@ static void handle_reservation_response(struct dc_view *v, const json_t *export,
         s->url = DC_EX_URL_FRESH;
         dc_ex_forget_failure(&s->failure);
     }
-    if (!is)
+    if (!is) {
+        if (strcmp(s->failure.reason, DC_EX_DIRECTORY_TAKEN) != 0)
+            explain_destination_error(export, &s->failure);
         return;
+    }
     if (is_own && was_replacing)
         memcpy(s->replaced, s->rival, sizeof s->replaced);
     s->rival[0] = '\0';

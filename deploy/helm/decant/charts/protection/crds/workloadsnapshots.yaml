@@ -208,7 +208,7 @@ spec:
                   description: >-
                     Take snapshots on this schedule instead of once. The syntax is that of a CronJob: five fields,
                     or a macro such as @daily or @every 12h. Each run creates a WorkloadSnapshot whose name is this
-                    object's name followed by the time in UTC.
+                    object's name followed by the time in UTC. @manual takes snapshots only for a backupRequest.
                 timeZone:
                   type: string
                   minLength: 1
@@ -298,6 +298,8 @@ spec:
                       description: >-
                         Name of the snapshot taken for the request. Not set if the schedule was created in a
                         suspended state with this request already in its spec.
+                manual: {type: boolean, description: The schedule takes snapshots only on request.}
+                checkingSource: {type: boolean, description: The new schedule has yet to check that its source can be snapshotted.}
                 startingSnapshot: {type: string, maxLength: 253, description: The snapshot that the schedule is currently creating.}
                 adoptedUntil:
                   type: string
@@ -425,6 +427,7 @@ spec:
                       copyName: {type: string, maxLength: 253, description: The PVC that contains a copy of the volume. Set instead of volumeSnapshotName.}
                       copyUID: {type: string, maxLength: 64, description: UID of the complete copy.}
                       claimUID: {type: string, maxLength: 64, description: UID of the PVC that is copied or replaced.}
+                      emptied: {type: boolean, description: The volume has no files although an earlier copy had some.}
                       contentSum: {type: string, maxLength: 128, description: Checksum of the copy. A restore verifies it.}
                       volumeSnapshotClassName:
                         type: string

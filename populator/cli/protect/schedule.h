@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/schedule.h - sets up a schedule and its export, for decant schedule and backup. */
+#pragma once
+#include "cli/common/cluster_session.h"
+
+/*
+ * Open the session, create the objects that the command line describes, and wait for the
+ * controller's checks. Without --cron, the schedule runs only on request. With --dry-run, the
+ * objects are only printed. After a failure, *ret_code is for cli_finish().
+ */
+int cli_set_up_schedule(struct cli_session *session, const struct cli_settings *s,
+                        enum copy_exit *ret_code, struct dc_err *err);
+/* Return the name of those objects. */
+const char *cli_get_schedule_name(const struct cli_settings *s);

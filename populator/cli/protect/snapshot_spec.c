@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/snapshot_spec.c - the source of a snapshot, and the options of --stop. */
+#include "cli/protect/snapshot_spec.h"
+
+#include "base/err.h"
+#include "cli/commands.h"
+#include "cli/common/object_name.h"
+#include "cli/common/preflight.h"
+
+int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
+{
+    enum dc_kube_kind kind;
+    const char *name = cli_split_workload(text, &kind);
+
+    if (name && name[0]) {
+        const struct dc_kube_resource *r = dc_kube_resource(kind);
+
+        *ret = json_pack("{ss ss ss}", "apiGroup", r->group, "kind", r->kind, "name", name);
+        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "workload");
+    }
+    return dc_fail(
+        err, DC_BAD_INPUT, 0,
+        "\"%s\" cannot be used; expected vm/NAME, statefulset/NAME, deployment/NAME, pod/NAME "
+        "or pvc/NAME",
+        text);
+}
+
+static json_t *make_copy(const struct cli_settings *s)
+{
+    return json_pack("{ss ss* so*}", "consistency", "Stop", "storageClassName",
+                     s->storage_class, "timeoutSeconds",
+                     s->stop_timeout_s > 0 ? json_integer((json_int_t)s->stop_timeout_s)
+                                           : NULL);
+}
+
+int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc_err *err)
+{
+    json_t *source = NULL;
+
+    if (!s->stop && (s->storage_class || s->stop_timeout_s > 0))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--storage-class and --stop-timeout require --stop");
+    if (cli_get_namespace_argument(s->object)) {
+        source = json_pack("{ss s{}}", "kind", "PersistentVolumeClaim", "selector");
+    } else if (cli_parse_workload(s->object, &source, err) != 0) {
+        dc_err_append(err, ", or namespace/NAME for all PVCs");
+        return -1;
+    }
+    dc_autojson json_t *spec = json_pack("{so}", "source", source);
+
+    if (!spec || (s->stop && !dc_json_put(spec, "copy", make_copy(s))))
+        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadSnapshot");
+    *ret = dc_steal(spec);
+    return 0;
+}
+
+int cli_check_stop(struct cli_session *s, struct dc_err *err)
+{
+    const struct cli_settings *o = s->settings;
+
+    if (!o->stop || o->dry_run)
+        return 0;
+    if (o->storage_class && cli_require_class(s, o->storage_class, err) != 0)
+        return -1;
+    return cli_require_role(s, "decant-restores", "patch", DC_KUBE_STATEFULSET, err);
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/snapshot_spec.h - what decant snapshot, schedule and backup have in common. */
+#pragma once
+#include "cli/common/cluster_session.h"
+
+/*
+ * Build a WorkloadSnapshot's spec.source and spec.copy from the command line. Fails with
+ * DC_BAD_INPUT.
+ */
+int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc_err *err);
+/* With --stop, check that Decant may stop workloads, and that --storage-class exists. */
+int cli_check_stop(struct cli_session *s, struct dc_err *err);
