@@ -5,6 +5,7 @@
  * The StatefulSet db has the PVCs data-db-0 and logs-db-0, and whenScaled: Delete. The generated
  * scenarios are named INCIDENT_while_PHASE, and draw the storage and the source at random.
  */
+#include "base/volume/empty_tree.h"
 #include "claims/controller.h"
 #include "exports/controller.h"
 #include "restores/restores.h"
@@ -17,7 +18,6 @@
 #define COPY     "copy: {consistency: Stop, timeoutSeconds: 1200}"
 #define SET      "source: {kind: StatefulSet, name: db}, " COPY
 #define ALL_PVCS "source: {kind: PersistentVolumeClaim, selector: {}}, " COPY
-#define EMPTY    "4096:00000000000000000000000000000000"
 
 enum storage { LOCAL_PATH, CSI_WITHOUT_SNAPSHOTS, MIXED, STORAGES };
 
@@ -372,6 +372,47 @@ static void give_up_a_slow_copy(void)
     sim_pause(&sim_provisioner, false);
 }
 
+static const json_t *create_restore(const char *name)
+{
+    return sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                      ", name: %s}, spec: {snapshotName: monday, target: {kind: StatefulSet, "
+                      "name: db}, targetReadinessPolicy: StopTarget, undo: {policy: Never}}}",
+                      name);
+}
+
+/* The restore waits for one snapshot, and another snapshot waits for the restore. */
+static void restore_between_snapshots(void)
+{
+    prepare(LOCAL_PATH);
+    expect_end(create_snapshot("monday", SET), "Ready");
+    write_both("second");
+    const json_t *before = create_snapshot("before", SET);
+
+    sim_await(dc_json_bool(sim_latest(before), "status.stopped"));
+    const json_t *restore = create_restore("back");
+
+    sim_await(dc_json_at(sim_latest(restore), "status.phase"));
+    const json_t *after = create_snapshot("after", ALL_PVCS);
+
+    expect_end(after, "Ready");
+    assert_true(dc_json_has_condition(sim_latest(restore), "Complete"));
+    assert_string_equal(sim_content(get_part(before, 0)), "second");
+    assert_string_equal(sim_content(get_part(after, 0)), "first");
+}
+
+static void refuse_a_modified_copy(void)
+{
+    prepare(LOCAL_PATH);
+    const json_t *snapshot = create_snapshot("monday", SET);
+
+    expect_end(snapshot, "Ready");
+    sim_set_content(get_part(snapshot, 0), "modified");
+    const json_t *restore = create_restore("back");
+
+    sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Failed"));
+    assert_string_equal(sim_content(get_claim("data-db-0")), "first");
+}
+
 static const char *back_up_content(const json_t *schedule, const char *request,
                                    const char *content)
 {
@@ -395,21 +436,34 @@ static void back_up_and_expire(void)
     prepare(LOCAL_PATH);
     prepare_backups(NS);
     const json_t *schedule =
-        create_snapshot("db", SET ", schedule: '@yearly', snapshotsToKeep: 1");
-    const json_t *export = create_export(NS, "db", WORKLOAD, "db",
-                                         sim_text("%s, snapshotsToKeep: 1", to_bucket("db")));
+        create_snapshot("db", SET ", schedule: '@manual', snapshotsToKeep: 1");
+    const json_t *export =
+        create_export(NS, "db", WORKLOAD, "db",
+                      sim_text("%s, snapshotsToKeep: 1, fullEvery: 1", to_bucket("db")));
 
+    sim_await(dc_json_bool(sim_latest(schedule), "status.checkingSource"));
     sim_settle();
+    assert_false(dc_json_bool(sim_latest(schedule), "status.checkingSource"));
     const char *first = back_up_content(schedule, "a", "first");
     const char *second = back_up_content(schedule, "b", "second");
+    const json_t *with_data = sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, second);
 
     sim_await(!sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, first));
     assert_true(dc_json_has_condition(sim_latest(schedule), "Scheduled"));
-    back_up_content(schedule, "c", EMPTY);
-    back_up_content(schedule, "d", EMPTY);
+    back_up_content(schedule, "c", DC_EMPTY_TREE_SUM);
+    sim_delete(with_data);
+    back_up_content(schedule, "d", DC_EMPTY_TREE_SUM);
+    sim_shift_wall_clock(800 * SIM_DAY);
+    sim_run_for(SIM_HOUR);
+    assert_true(export_is(export, "Scheduled", "OnSchedule"));
+    assert_null(dc_json_at(sim_latest(schedule), "status.lastScheduleTime"));
+    const size_t n = sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS);
+
+    sim_patch(schedule, "{spec: {schedule: '@daily', snapshotsToKeep: 9}}");
     sim_settle();
+    assert_int_equal(sim_count(DC_KUBE_WORKLOADSNAPSHOT, NS), n);
+    assert_false(has_backup(export, first));
     assert_true(has_backup(export, second));
-    assert_non_null(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, second));
 }
 
 /* The population of the copies has simulations of its own. */
@@ -443,7 +497,10 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(crash_at_each_write, .max_runs = 20),
     SCENARIO(refuse_before_stopping, .max_runs = 3, .serve = exceed_quota,
              .allows = SIM_FORBIDDEN),
-    SCENARIO(give_up_a_slow_copy, .max_runs = 3), SCENARIO(back_up_and_expire, .max_runs = 3),
+    SCENARIO(restore_between_snapshots, .max_runs = 3),
+    SCENARIO(refuse_a_modified_copy, .max_runs = 3),
+    SCENARIO(give_up_a_slow_copy, .max_runs = 3),
+    SCENARIO(back_up_and_expire, .max_runs = 3),
     INCIDENTS(LIST)};
 
 SIM_MAIN(scenarios)

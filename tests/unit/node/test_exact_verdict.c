@@ -3,11 +3,14 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "base/volume/empty_tree.h"
 #include "node/clone/exact_verdict.h"
 
 static void judges_space(void **state)
@@ -78,11 +81,36 @@ static void equal_summaries_are_not_enough(void **state)
         assert_int_equal(errors[i].sys, 0);
 }
 
+static bool always_continue(void *arg, uint64_t bytes)
+{
+    (void)arg;
+    (void)bytes;
+    return true;
+}
+
+static void the_controller_knows_the_sum_of_an_empty_volume(void **state)
+{
+    char directory[] = "/tmp/decant-empty-XXXXXX", sum[DC_CONTENT_SUM_TEXT];
+    const struct dc_tree_sum_spec spec = {.directory = mkdtemp(directory),
+                                          .disk_sum = "",
+                                          .reads_data = true,
+                                          .should_continue = always_continue};
+    struct dc_tree_summary summary;
+
+    (void)state;
+    assert_int_equal(dc_tree_summarise(&spec, &summary, &(struct dc_err){0}), 0);
+    assert_int_equal(rmdir(directory), 0);
+    dc_tree_summary_write_content_sum(&summary, sum);
+    assert_string_equal(sum, DC_EMPTY_TREE_SUM);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(judges_space),
-                                       cmocka_unit_test(any_difference_fails),
-                                       cmocka_unit_test(equal_summaries_are_not_enough)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(judges_space),
+        cmocka_unit_test(the_controller_knows_the_sum_of_an_empty_volume),
+        cmocka_unit_test(any_difference_fails),
+        cmocka_unit_test(equal_summaries_are_not_enough)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

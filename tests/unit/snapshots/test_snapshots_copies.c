@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_snapshots_copies.c - when a copied volume is complete, and when it may be deleted. */
+#include "base/volume/empty_tree.h"
 #include "lib/scene.h"
 #include "runtime/cache_names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
@@ -19,6 +20,7 @@
 #define PENDING                                                                                \
     "c.status=null p.kind=Population p.metadata={'name':'c','ownerReferences':[{'uid':'c'}]} " \
     "p.status.conditions=[{'type':'Populated','message':'full'}] "
+#define WAS_EMPTY " t.status.volumes.0.contentSum=" DC_EMPTY_TREE_SUM
 #define EARLIER \
     "t.kind=WorkloadSnapshot t.status.volumes=[{'claimUID':'data','contentSum':'1:01'}] "
 
@@ -91,10 +93,12 @@ static void only_our_exact_copy_counts(void **state)
         {PENDING "p.status.phase=Failed p.metadata.ownerReferences=null", "claim"},
         {PENDING "p.status.failingSince=1970-01-01T00:00:10Z", "claim failure"},
         {PENDING "p.status.failingSince=1970-01-01T00:00:11Z", "claim 1000"},
-        {SUM "=1:00", "claim is_complete"},
-        {EARLIER SUM "=1:00", "claim is_complete has_become_empty"},
+        {SUM "=" DC_EMPTY_TREE_SUM, "claim is_complete"},
+        {EARLIER SUM "=" DC_EMPTY_TREE_SUM, "claim is_complete has_become_empty"},
         {EARLIER SUM "=1:02", "claim is_complete"},
-        {EARLIER SUM "=1:00 t.status.volumes.0.contentSum=1:00", "claim is_complete"},
+        {EARLIER SUM "=" DC_EMPTY_TREE_SUM WAS_EMPTY, "claim is_complete"},
+        {EARLIER SUM "=" DC_EMPTY_TREE_SUM WAS_EMPTY " t.status.volumes.0.emptied=true",
+         "claim is_complete has_become_empty"},
     };
 
     (void)state;

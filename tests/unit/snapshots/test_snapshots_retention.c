@@ -120,6 +120,9 @@ static void a_snapshot_that_is_being_read_is_kept(void **state)
         {EXPORT "e.spec.source.name=db e.spec.destination={} s1.status.schedule.request=a",
          "delete:s2"},
         {CLONE, "delete:s2"},
+        {CLONE
+         "c.spec.dataSourceRef.kind=PersistentVolumeClaim s1.status.volumes.0.copyName=v1",
+         "delete:s2"},
         {CLONE "c.metadata.namespace=m", "delete:s1"},
     };
 
@@ -172,6 +175,14 @@ static void expire_without_memory(struct scene *s)
         t_fault_arm(nth);
         assert_true(dc_ws_is_exempt_from_ttl(s->view, scene_get(s, "s3")));
         has_failed = t_fault_disarm();
+    }
+    has_failed = true;
+    for (long nth = 0; has_failed; nth++) {
+        t_fault_arm(nth);
+        const bool is_needed = dc_ws_is_held_or_read(s->view, scene_get(s, "s3"));
+
+        has_failed = t_fault_disarm();
+        assert_true(has_failed ? is_needed || s->view->incomplete : !is_needed);
     }
 }
 
@@ -237,9 +248,33 @@ static void a_last_copy_is_released_by_its_backup_or_its_ttl(void **state)
     scene_check(SCHEDULE KEEP_ONE RECREATED, rows, DC_LEN(rows), apply_retention);
 }
 
+static void describe_copies(struct scene *s)
+{
+    size_t n;
+    dc_autofree struct dc_ws_member *taken = observe_schedule(s, &n);
+
+    SCENE_FLAG(s, taken[0], ready);
+    SCENE_FLAG(s, taken[0], whole);
+    scene_add(s, dc_ws_is_held_or_read(s->view, scene_get(s, "s1")), "needed");
+}
+
+static void a_backup_can_replace_the_copies_of_a_snapshot(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", ""},
+        {"s1.status.copy.phase=Stored", "ready whole"},
+        {"s1.status.copy.phase=Stored s1.status.excludedVolumes=[{'name':'logs'}]", "ready"},
+        {RESTORE, "needed"},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE "s1.status.readyToUse=false ", rows, DC_LEN(rows), describe_copies);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_backup_can_replace_the_copies_of_a_snapshot),
         cmocka_unit_test(retention_deletes_the_oldest_dispensable_snapshot),
         cmocka_unit_test(the_last_copy_of_a_pvc_is_kept),
         cmocka_unit_test(a_snapshot_that_is_being_read_is_kept),

@@ -36,8 +36,8 @@ static void plan_stop(struct scene *s)
     static const char *const actions[] = {"wait",    "read", "again", "add-finalizer",
                                           "dry-run", "stop", "start", "remove-finalizer"};
     static const char *const words[] = {
-        "WorkloadRestore", "WorkloadSnapshot", "deadlineSeconds", "timeoutSeconds",
-        "denied",          "terminate",        "copying",         "starting"};
+        "WorkloadRestore", "WorkloadSnapshot", "deadlineSeconds", "timeoutSeconds", "denied",
+        "terminate",       "cannot",           "copying",         "starting"};
     dc_autojson json_t *workloads = scene_list(s, DC_KUBE_STATEFULSET),
                        *pods = scene_list(s, DC_KUBE_POD);
     const bool is_read = !dc_json_bool(s->objects, "unread"),
@@ -60,6 +60,7 @@ static void plan_stop(struct scene *s)
               dc_ws_copy_phase_name(plan.phase));
     scene_add(s, plan.action != DC_WS_STOP_WAIT, "%s", actions[plan.action]);
     scene_add(s, plan.failure, "%s", plan.failure);
+    assert_non_null(dc_ws_copy_phase_name(plan.phase));
     for (size_t i = 0; i < DC_LEN(words); i++)
         scene_add(s, strstr(plan.message, words[i]), "'%s'", words[i]);
 }
@@ -89,6 +90,7 @@ static void nothing_stops_before_all_checks_pass(void **state)
         {RIVAL "t.kind=WorkloadRestore t.spec=null t.status.phase=InProgress",
          "Waiting 'WorkloadRestore'"},
         {"s.metadata.deletionTimestamp=now", "Finished CopyFailed"},
+        {"s.status.copy.phase=Unknown", "remove-finalizer"},
         {"s.status.copy=null", "remove-finalizer"},
     };
 
@@ -128,7 +130,7 @@ static void starting_is_never_given_up(void **state)
     static const struct scene_row rows[] = {
         {"now=999 s.status.phase=Failed", "start"},
         {"unread=true", "read"},
-        {"rejection=denied", "start 'denied'"},
+        {"rejection=denied", "start 'denied' 'cannot'"},
         {"db.spec.replicas=1", "Finished"},
         {"db.metadata.uid=other", "Finished"},
         {"db.metadata.deletionTimestamp=now", "Finished"},

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/volume/empty_tree.h"
 #include "runtime/cache_names.h"
 #include "runtime/progress_state.h"
 #include "runtime/schedule/scheduled_snapshot.h"
@@ -46,14 +47,12 @@ static void observe_population(struct dc_view *v, struct dc_ws_copy *copy)
         copy->wait_ms = (uint64_t)(activity.failing_ms + FAILING_MS - v->wall_ms);
 }
 
-/* A content sum is "BLOCK:HEX". It is zero for a volume without files or data. */
 static bool is_sum_of_nothing(const char *sum)
 {
-    const char *colon = sum ? strchr(sum, ':') : NULL;
-
-    return colon && colon[strspn(colon, ":0")] == '\0';
+    return sum && strcmp(sum, DC_EMPTY_TREE_SUM) == 0;
 }
 
+/* Each empty copy passes the finding on, because the snapshot with data may be deleted. */
 static bool had_data(struct dc_view *v, const json_t *source)
 {
     const json_t *all = dc_view_in_namespace(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(source)),
@@ -61,11 +60,11 @@ static bool had_data(struct dc_view *v, const json_t *source)
     size_t i;
 
     json_array_foreach (all, i, other) {
-        const char *sum = dc_json_str(
-            dc_json_find(dc_json_at(other, "status.volumes"), "claimUID", dc_uid(source)),
-            "contentSum");
+        const json_t *volume =
+            dc_json_find(dc_json_at(other, "status.volumes"), "claimUID", dc_uid(source));
+        const char *sum = dc_json_str(volume, "contentSum");
 
-        if (sum && !is_sum_of_nothing(sum))
+        if (dc_json_bool(volume, "emptied") || (sum && !is_sum_of_nothing(sum)))
             return true;
     }
     return false;
