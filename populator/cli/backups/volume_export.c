@@ -66,7 +66,7 @@ static int read_destination(struct cli_session *session, const struct backups_se
 }
 
 /* The name of a VolumeExport works without the permission to list. */
-static int find_export(struct cli_session *session, const char *argument,
+static int find_export(struct cli_session *session, const char *argument, bool *ret_searched,
                        struct backups_export *e, struct dc_err *err)
 {
     const char *name = cli_strip_kind(argument, DC_KUBE_VOLUMEEXPORT);
@@ -77,8 +77,10 @@ static int find_export(struct cli_session *session, const char *argument,
         return -1;
     if (e->object)
         return 0;
-    if (cli_resolve_backups(session, argument, &matches, err) != 0 ||
-        cli_require_one_match(matches, "export.metadata.name", "volumeexport", err) != 0)
+    if (cli_resolve_backups(session, argument, &matches, err) != 0)
+        return -1;
+    *ret_searched = true;
+    if (cli_require_one_match(matches, "export.metadata.name", "volumeexport", err) != 0)
         return -1;
     e->object = json_incref(json_object_get(json_array_get(matches, 0), "export"));
     if (!e->object)
@@ -99,16 +101,16 @@ enum copy_exit backups_export_read(const struct backups_settings *s, struct back
     const char *ns = cli_get_namespace_argument(s->url);
     struct cli_settings settings = s->cluster;
     struct cli_session session = {0};
+    bool searched = false;
 
     settings.ns = ns ? ns : settings.source_ns ? settings.source_ns : settings.ns;
-    const bool has_cluster = cli_session_open(&session, &settings, err) == 0;
-
-    if (has_cluster && find_export(&session, s->url, ret, err) == 0)
+    if (cli_session_open(&session, &settings, err) == 0 &&
+        find_export(&session, s->url, &searched, ret, err) == 0)
         (void)read_destination(&session, s, ret, err);
     cli_session_close(&session);
     if (ret->object || strchr(s->url, '/') || err->kind == DC_CANCELLED)
         return cli_exit_code_for_error(err);
-    if (!has_cluster || access(s->url, F_OK) == 0)
+    if (!searched || access(s->url, F_OK) == 0)
         (void)dc_wrap(err,
                       "%s is not a URL or a path that begins with / or ./, and cannot be read "
                       "as a VolumeExport",
