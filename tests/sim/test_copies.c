@@ -178,7 +178,7 @@ static void check(const struct sim_change *change)
     sim_require(data && logs && data[0] && strcmp(data, logs) == 0,
                 "wrong content: the volumes are not from the same moment");
     sim_require(!dc_json_at(change->after, "status.workload") ||
-                    dc_json_int(change->after, "status.workload.spec.replicas") == 1,
+                    dc_workload_is_running(dc_json_at(change->after, "status.workload")),
                 "the snapshot has recorded a stopped workload");
 }
 
@@ -400,6 +400,38 @@ static void restore_between_snapshots(void)
     assert_string_equal(sim_content(get_part(after, 0)), "first");
 }
 
+static void stop_all_users_of_the_pvcs(void)
+{
+    prepare(LOCAL_PATH);
+    const json_t *web =
+        sim_create("{kind: Deployment, metadata: {namespace: " NS
+                   ", name: web}, spec: {replicas: 2, selector: {matchLabels: {app: web}}, "
+                   "template: {metadata: {labels: {app: web}}, spec: %s}}}",
+                   sim_dump(json_object_get(make_pod("logs-db-0"), "spec")));
+
+    sim_settle();
+    expect_end(create_snapshot("only-db", SET), "InUse");
+    expect_end(create_snapshot("both", ALL_PVCS), "Ready");
+    assert_int_equal(dc_json_int(sim_latest(web), "spec.replicas"), 2);
+}
+
+static void stop_a_vm(void)
+{
+    prepare(CSI_WITHOUT_SNAPSHOTS);
+    sim_create_filled_claim(NS, "a", "disk");
+    sim_create_filled_claim(NS, "b", "disk");
+    const json_t *vm = sim_create(
+        "{kind: VirtualMachine, metadata: {namespace: " NS
+        ", name: vm}, spec: {runStrategy: Always, template: {spec: {domain: {devices: {disks: "
+        "[{name: a}, {name: b}]}}, volumes: [{name: a, persistentVolumeClaim: {claimName: a}}, "
+        "{name: b, persistentVolumeClaim: {claimName: b}}]}}}}");
+
+    sim_await(sim_count(DC_KUBE_POD, NS) == 2);
+    expect_end(create_snapshot("vm", "source: {kind: VirtualMachine, name: vm}, " COPY),
+               "Ready");
+    assert_string_equal(dc_json_str(sim_latest(vm), "spec.runStrategy"), "Always");
+}
+
 static void refuse_a_modified_copy(void)
 {
     prepare(LOCAL_PATH);
@@ -481,8 +513,8 @@ static const struct dc_controller_entry controllers[] = {
     {&dc_restores_controller, NULL},
     {&dc_exports_controller, &claims.agents},
     {0}};
-static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
-                                                         &sim_agent,  &sim_bucket,   NULL};
+static const struct sim_neighbour *const neighbours[] = {
+    SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS, &sim_agent, &sim_bucket, &sim_virt_controller, NULL};
 
 #define SCENARIO(function, ...)                                                         \
     {                                                                                   \
@@ -499,6 +531,8 @@ static const struct sim_scenario scenarios[] = {
              .allows = SIM_FORBIDDEN),
     SCENARIO(restore_between_snapshots, .max_runs = 3),
     SCENARIO(refuse_a_modified_copy, .max_runs = 3),
+    SCENARIO(stop_all_users_of_the_pvcs, .max_runs = 3),
+    SCENARIO(stop_a_vm, .max_runs = 3),
     SCENARIO(give_up_a_slow_copy, .max_runs = 3),
     SCENARIO(back_up_and_expire, .max_runs = 3),
     INCIDENTS(LIST)};

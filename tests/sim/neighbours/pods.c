@@ -92,6 +92,8 @@ static void sync_replica_set(const json_t *set)
         json_t *pod = make_pod(set);
 
         sim_put(pod, "metadata.generateName", json_sprintf("%s-", sim_name(set)));
+        sim_put(pod, "metadata.labels.pod-template-hash",
+                json_string(strrchr(sim_name(set), '-') + 1));
         sim_try_create(pod);
     }
     report_replicas(set, n, ready);

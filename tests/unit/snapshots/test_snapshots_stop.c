@@ -109,6 +109,7 @@ static void volumes_are_copied_only_while_nothing_can_write(void **state)
         {"db.metadata.generation=3", "Starting TargetRestarted"},
         {"s.status.copy.workloads.0.replicas=0", "Starting TargetRestarted"},
         {"now=49", "stop"},
+        {"now=80 s.spec.deadlineSeconds=60", "Starting DeadlineExceeded 'timeoutSeconds'"},
         {"now=50 unread=true", "Starting DeadlineExceeded 'deadlineSeconds'"},
         {COPYING "now=79 lost=a", "'copying'"},
         {COPYING "now=80", "Starting DeadlineExceeded 'timeoutSeconds'"},

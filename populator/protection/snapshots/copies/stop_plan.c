@@ -5,7 +5,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/num.h"
 #include "runtime/schedule/schedule.h"
 #include "workloads/lock.h"
 #include "workloads/run_state.h"
@@ -36,15 +35,22 @@ enum dc_ws_copy_phase dc_ws_get_copy_phase(const json_t *snapshot)
     return phase;
 }
 
+/* Pods that do not terminate need not use up the whole timeout. */
+static bool has_earlier_deadline(const json_t *snapshot)
+{
+    return dc_ws_get_copy_phase(snapshot) == DC_WS_COPY_STOPPING &&
+           dc_json_int(snapshot, "spec.deadlineSeconds") <
+               dc_json_int(snapshot, "spec.copy.timeoutSeconds");
+}
+
 int64_t dc_ws_get_stop_deadline(const json_t *snapshot)
 {
-    int64_t limit_s = dc_json_int(snapshot, "spec.copy.timeoutSeconds");
+    const char *since = dc_json_bool(snapshot, "status.stopped") ? "status.copy.stopTime"
+                                                                 : "metadata.creationTimestamp";
+    const char *limit =
+        has_earlier_deadline(snapshot) ? "spec.deadlineSeconds" : "spec.copy.timeoutSeconds";
 
-    if (!dc_json_bool(snapshot, "status.stopped"))
-        return dc_time_s(snapshot, "metadata.creationTimestamp") + limit_s;
-    if (dc_ws_get_copy_phase(snapshot) == DC_WS_COPY_STOPPING)
-        limit_s = DC_MIN(limit_s, dc_json_int(snapshot, "spec.deadlineSeconds"));
-    return dc_time_s(snapshot, "status.copy.stopTime") + limit_s;
+    return dc_time_s(snapshot, since) + dc_json_int(snapshot, limit);
 }
 
 /* --- Workloads and pods --- */
@@ -214,8 +220,8 @@ static void plan_progress(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
     if (f->now_s >= dc_ws_get_stop_deadline(f->snapshot))
         report(p, "DeadlineExceeded", "timed out while %s. To allow more time, raise %s",
                dc_json_text_or_empty(f->snapshot, "status.copy.message"),
-               p->phase == DC_WS_COPY_STOPPING ? "spec.deadlineSeconds"
-                                               : "--stop-timeout (spec.copy.timeoutSeconds)");
+               has_earlier_deadline(f->snapshot) ? "spec.deadlineSeconds"
+                                                 : "--stop-timeout (spec.copy.timeoutSeconds)");
     else if (f->conflict && !is_stopped)
         wait_for_lock(f, p);
     else if (f->rejection)
