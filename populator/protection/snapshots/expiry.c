@@ -90,16 +90,25 @@ static bool is_good_backup_of(const json_t *snapshot, const json_t *backup)
 }
 
 /* The Intact condition shows that the export's list reflects the bucket. */
+const json_t *dc_ws_find_good_backup(const json_t *snapshot, const json_t *export)
+{
+    const json_t *backup =
+        dc_json_find(dc_json_at(export, "status.snapshots"), "name", dc_name(snapshot));
+
+    return dc_json_has_condition(export, "Intact") && is_good_backup_of(snapshot, backup)
+               ? backup
+               : NULL;
+}
+
 static const json_t *list_kept_in_bucket(const json_t *snapshot, const json_t *exports)
 {
     const json_t *export;
     size_t i;
 
     json_array_foreach (exports, i, export) {
-        const json_t *backup =
-            dc_json_find(dc_json_at(export, "status.snapshots"), "name", dc_name(snapshot));
+        const json_t *backup = dc_ws_find_good_backup(snapshot, export);
 
-        if (dc_json_has_condition(export, "Intact") && is_good_backup_of(snapshot, backup))
+        if (backup)
             return json_object_get(backup, "lastCopyOf");
     }
     return NULL;

@@ -24,3 +24,5 @@ bool dc_ws_is_exempt_from_ttl(struct dc_view *v, const json_t *snapshot);
 void dc_ws_delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out);
 /* Returns true if the snapshot is on hold, or a restore, export or clone needs its volumes. */
 bool dc_ws_is_held_or_read(struct dc_view *v, const json_t *snapshot);
+/* Returns the snapshot's entry in the export's status.snapshots, or NULL if it is in doubt. */
+const json_t *dc_ws_find_good_backup(const json_t *snapshot, const json_t *export);

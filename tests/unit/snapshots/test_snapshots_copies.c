@@ -37,10 +37,11 @@ static void observe_copy(struct scene *s)
     scene_add(s, copy.wait_ms > 0, "%u", (unsigned)copy.wait_ms);
 }
 
-#define STORED                                               \
-    "s.kind=WorkloadSnapshot s#" DC_LABEL_SCHEDULE           \
-    "=db s.status.schedule.uid=u e.kind=VolumeExport "       \
-    "e.spec.source={'kind':'WorkloadSnapshot','name':'db'} " \
+#define STORED                                                 \
+    "s.kind=WorkloadSnapshot s#" DC_LABEL_SCHEDULE             \
+    "=db s.status.schedule.uid=u e.kind=VolumeExport "         \
+    "e.spec.source={'kind':'WorkloadSnapshot','name':'db'} "   \
+    "e.status.conditions=[{'type':'Intact','status':'True'}] " \
     "e.status.snapshots=[{'name':'s','schedule':{'uid':'u'}}] "
 #define SECOND "f.kind=VolumeExport f.spec.source={'kind':'WorkloadSnapshot','name':'db'} "
 
@@ -113,6 +114,8 @@ static void copies_stay_until_every_bucket_has_them(void **state)
         {"s.metadata=null", ""},
         {"e=null", ""},
         {"e.status=null", ""},
+        {"e.status.conditions=null", ""},
+        {"e.status.snapshots.0.suspect=true", ""},
         {"e.status.snapshots.0.damage=lost", ""},
         {"e.status.snapshots.0.schedule.uid=other", ""},
         {SECOND, ""},

@@ -9,6 +9,7 @@
 #include "runtime/progress_state.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/claim_data.h"
+#include "snapshots/expiry.h"
 
 /* The workload is down, so a copy that keeps failing is given up after this time. */
 #define FAILING_MS 120000
@@ -110,17 +111,6 @@ struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,
     return copy;
 }
 
-/* The name is not enough, because another cluster may have stored a backup of that name. */
-static bool has_stored(const json_t *export, const json_t *snapshot)
-{
-    const json_t *backup =
-        dc_json_find(dc_json_at(export, "status.snapshots"), "name", dc_name(snapshot));
-
-    return json_equal(dc_json_at(backup, "schedule.uid"),
-                      dc_json_at(snapshot, "status.schedule.uid")) &&
-           !dc_json_at(backup, "damage");
-}
-
 bool dc_ws_are_copies_stored(struct dc_view *v, const json_t *snapshot)
 {
     const char *schedule = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
@@ -138,7 +128,7 @@ bool dc_ws_are_copies_stored(struct dc_view *v, const json_t *snapshot)
             strcmp(schedule, dc_label_value(dc_json_text_or_empty(export, "spec.source.name"),
                                             label)) != 0)
             continue;
-        if (!has_stored(export, snapshot))
+        if (!dc_ws_find_good_backup(snapshot, export))
             return false;
         is_stored = true;
     }
