@@ -83,6 +83,9 @@ void cli_warn_about_storage(struct cli_session *s, const json_t *claim)
     bool needs_test = false;
 
     for (size_t i = 0; i < w.n; i++) {
+        /* With --stop, volumes whose snapshots are known to be defective are copied. */
+        if (s->settings->stop && !w.item[i].needs_test)
+            continue;
         cli_notify(s, "warning: StorageClass %s of PVC %s: %s", dc_name(class), dc_name(claim),
                    w.item[i].text);
         needs_test |= w.item[i].needs_test;

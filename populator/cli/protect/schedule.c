@@ -122,13 +122,29 @@ static int check_claim_storage(struct cli_session *s, const json_t *claim, struc
 
     if (name)
         (void)cli_get(s, DC_KUBE_STORAGECLASS, name, &class, &(struct dc_err){0});
-    if (!claim || !(dc_get_real_class_name(class) || cli_find_front_class(s, name, front))) {
+    if (!claim || s->settings->stop ||
+        !(dc_get_real_class_name(class) || cli_find_front_class(s, name, front))) {
         cli_warn_about_storage(s, claim);
         return 0;
     }
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the StorageClass of PVC %s has no CSI driver. " UNSUPPORTED,
                    dc_name(claim));
+}
+
+/* Warn once for each StorageClass that the PVCs of the namespace use. */
+static void warn_about_namespace(struct cli_session *s)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_PVC, .ns = s->ns}};
+    dc_autojson json_t *claims = NULL;
+    const json_t *claim;
+    size_t i;
+
+    (void)cli_list(s, &list, &claims, &(struct dc_err){0});
+    json_array_foreach (claims, i, claim)
+        if (claim == dc_json_find(claims, "spec.storageClassName",
+                                  dc_json_text_or_empty(claim, "spec.storageClassName")))
+            cli_warn_about_storage(s, claim);
 }
 
 static int check_workload(struct cli_session *s, struct dc_err *err)
@@ -139,8 +155,9 @@ static int check_workload(struct cli_session *s, struct dc_err *err)
     const json_t *item;
     size_t i;
 
-    if (!name || s->settings->stop ||
-        cli_get(s, kind, name, &workload, &(struct dc_err){0}) != DC_KUBE_DONE)
+    if (cli_get_namespace_argument(s->settings->object))
+        warn_about_namespace(s);
+    if (!name || cli_get(s, kind, name, &workload, &(struct dc_err){0}) != DC_KUBE_DONE)
         return cli_require_object(s, kind, name, err);
     if (kind == DC_KUBE_PVC)
         return check_claim_storage(s, workload, err);
