@@ -89,8 +89,8 @@ bool cli_target_workload(struct cli_session *s, json_t *spec)
             json_object_set(spec, "target", json_array_get(users, 0)) == 0);
 }
 
-json_t *cli_make_snapshot_spec(struct cli_session *s, const char *name, const json_t *snapshot,
-                               const json_t *target)
+json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
+                                       const json_t *snapshot, const json_t *target)
 {
     dc_autojson json_t *spec =
         json_pack("{ss so}", "snapshotName", name, "target",

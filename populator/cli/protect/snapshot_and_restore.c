@@ -144,7 +144,7 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
                    "%s is a schedule, so this restore will fail. Choose one of its snapshots "
                    "from: kubectl decant snapshots %s",
                    name, s->kubectl_options);
-    spec = cli_make_snapshot_spec(s, name, snapshot, target);
+    spec = cli_make_snapshot_restore_spec(s, name, snapshot, target);
     if (spec)
         return dc_steal(spec);
     (void)dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
@@ -227,8 +227,8 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
     if (cli_session_open(&p.session, settings, &err) == 0)
         snapshot = find_undo_snapshot(&p, &err);
     dc_autojson json_t *spec =
-        snapshot ? cli_make_snapshot_spec(&p.session, dc_json_str(snapshot, "metadata.name"),
-                                          snapshot, NULL)
+        snapshot ? cli_make_snapshot_restore_spec(
+                       &p.session, dc_json_str(snapshot, "metadata.name"), snapshot, NULL)
                  : NULL;
     if (snapshot && cli_check_restore(&p, json_object_get(spec, "target"), &err) == 0) {
         const struct cli_restore r = {.name = settings->name,
