@@ -150,6 +150,7 @@ static void end_operation(const struct dc_view *v, const struct operation *opera
     dc_set_condition(out, v, object, operation->condition, false, REASON, message);
     out->incomplete |= !dc_json_put(out->status, "phase", json_string(operation->final_phase));
     (void)json_object_del(out->status, "stopped"); /* It would lock out other restores. */
+    (void)json_object_del(out->status, "fenced");  /* It would keep pods from starting. */
     (void)json_object_del(out->status, "links");
     dc_add_event(out, DC_KUBE_WARNING, REASON, "%s", message);
 }
@@ -177,7 +178,7 @@ static bool has_ended(const struct operation *operation, const json_t *object)
 {
     return (has_succeeded(object) ||
             dc_json_text_is(object, "status.phase", operation->final_phase)) &&
-           !dc_json_bool(object, "status.stopped");
+           !dc_json_bool(object, "status.stopped") && !dc_json_bool(object, "status.fenced");
 }
 
 static void suspend_schedule(const json_t *schedule, struct dc_outcome *out)

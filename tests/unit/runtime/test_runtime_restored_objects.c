@@ -44,7 +44,8 @@ static void run_guard(struct scene *s)
     const char *identity = dc_json_annotation(body, DC_ANNOTATION_IDENTITY);
 
     assert_true(s->out.n_requests <= 1);
-    assert_false(dc_json_at(status, "stopped") || dc_json_at(status, "links"));
+    assert_false(dc_json_at(status, "stopped") || dc_json_at(status, "fenced") ||
+                 dc_json_at(status, "links"));
     scene_add(s, status, "%s %s=%s", dc_json_text_or_empty(status, "phase"),
               dc_json_text_or_empty(condition, "type"),
               dc_json_text_or_empty(condition, "status"));
@@ -79,6 +80,8 @@ static void a_restore_runs_once(void **state)
          "Failed Complete=False halfway warns"},
         {RESTORED "o.status={'phase':'Failed','stopped':true}",
          "Failed Complete=False halfway warns"},
+        {RESTORED STARTED("t1") "o.status.fenced=true", "Failed Complete=False warns"},
+        {RESTORED "o.status={'phase':'Failed','fenced':true}", "Failed Complete=False warns"},
         {RESTORED "o.status.phase=Succeeded", ""},
         {OWN ENDED "o.metadata.finalizers=['a']", ""},
         {RESTORED ENDED
