@@ -47,12 +47,20 @@ static bool index_scheduled_backup(json_t *index, const json_t *export, const js
     return true;
 }
 
-static bool index_single_backup(json_t *index, const json_t *export)
+/* Returns when the data was captured, or NULL for the replaced volumes of an undo snapshot. */
+static const char *get_capture_time(const json_t *export, const json_t *source)
+{
+    if (!source || dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim"))
+        return dc_json_str(export, "metadata.creationTimestamp");
+    return dc_json_at(source, "spec.undo") ? NULL : dc_json_str(source, "status.creationTime");
+}
+
+static bool index_single_backup(json_t *index, const json_t *export, const json_t *source)
 {
     dc_autojson json_t *backup =
         json_pack("{ss ss ss* ss}", "export", dc_name(export), "name", dc_name(export),
-                  "startTime", dc_json_str(export, "metadata.creationTimestamp"),
-                  "completionTime", dc_json_str(export, "status.push.completionTime"));
+                  "startTime", get_capture_time(export, source), "completionTime",
+                  dc_json_str(export, "status.push.completionTime"));
     const json_t *volume;
     size_t i;
 
@@ -77,7 +85,7 @@ bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
     /* A schedule lists the backups of the VolumeExports that it owns, unless they are deleted. */
     if (dc_json_str(export, "status.push.completionTime") &&
         !dc_find_owner(export, "VolumeExport"))
-        return index_single_backup(index, export);
+        return index_single_backup(index, export, source);
     json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
         if (!index_scheduled_backup(index, export, entry, is_active))
             return false;

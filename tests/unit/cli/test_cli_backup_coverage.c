@@ -21,13 +21,14 @@
         35) "once.status.push.completionTime" AT(40)
 #define OF_PVC      ONCE "once.spec.source={'kind':'PersistentVolumeClaim','name':'data'} "
 #define OF_WORKLOAD ONCE "once.status.push.volumes=[{'name':'x'},{'name':'data'}] "
+#define TAKEN       "e.kind=null taken.kind=WorkloadSnapshot taken.status.creationTime"
 
 static void describe_coverage(struct scene *s)
 {
     dc_autojson json_t *index = json_object();
 
     assert_true(dc_index_backups(index, scene_get(s, "e"), scene_get(s, "cron")));
-    assert_true(dc_index_backups(index, scene_get(s, "once"), NULL));
+    assert_true(dc_index_backups(index, scene_get(s, "once"), scene_get(s, "taken")));
     const struct dc_coverage c = dc_judge_coverage(index, scene_get(s, "data"), 50);
     scene_add(s, true, "%s", dc_coverage_name(c.state));
     scene_add(s, c.export, "by:%s", c.export);
@@ -71,6 +72,10 @@ static void states(void **state)
         {OF_PVC "e" DELETING "once.status.push.completionTime" AT(30),
          "Unscheduled by:e new@30"},
         {OF_WORKLOAD "e.kind=null", "Unscheduled by:once once@40"},
+        {OF_WORKLOAD TAKEN AT(09), "Unprotected has_earlier_backups"},
+        {OF_WORKLOAD TAKEN AT(10), "Unscheduled by:once once@40"},
+        {OF_WORKLOAD TAKEN AT(10) "taken.spec.undo={}", "Unprotected has_earlier_backups"},
+        {OF_PVC TAKEN AT(09), "Unscheduled by:once once@40"},
         {OF_WORKLOAD "once.status.push.completionTime=null", GOOD},
         {OF_WORKLOAD "once.metadata.ownerReferences=[{'kind':'VolumeExport'}]", GOOD},
     };
