@@ -5,14 +5,14 @@
 
 readonly CLAIM_FINALIZER=$GROUP/populate-target-protection PRIME_FINALIZER=$GROUP/prime-protection
 
-# drop_finalizer NAMESPACE CLAIM FINALIZER: guarded, so that nobody else's is taken.
+# drop_finalizer NAMESPACE NAME FINALIZER [KIND]: guarded, so that nobody else's is taken. KIND defaults to pvc.
 drop_finalizer()
 {
     local at
-    at=$(kubectl -n "$1" get pvc "$2" -o json --ignore-not-found |
+    at=$(kubectl -n "$1" get "${4:-pvc}" "$2" -o json --ignore-not-found |
         jq --arg name "$3" '.metadata.finalizers // [] | index($name) // empty')
     [[ -n $at ]] || return 0
-    kubectl -n "$1" patch pvc "$2" --type=json -p "[
+    kubectl -n "$1" patch "${4:-pvc}" "$2" --type=json -p "[
         {\"op\": \"test\", \"path\": \"/metadata/finalizers/$at\", \"value\": \"$3\"},
         {\"op\": \"remove\", \"path\": \"/metadata/finalizers/$at\"}]"
 }
@@ -115,13 +115,24 @@ discard_snapshots()
     remove_made volumesnapshotcontents.snapshot.storage.k8s.io '.spec.volumeSnapshotRef.namespace == $ns'
 }
 
+# list_with_finalizer KIND FINALIZER: prints the namespace, name and UID of each such object.
+list_with_finalizer()
+{
+    kubectl get "$1" -A -o json | jq -r --arg name "$2" '.items[].metadata |
+        select(.finalizers // [] | index($name)) | "\(.namespace) \(.name) \(.uid)"'
+}
+
 free_claims()
 {
-    local namespace name
-    while read -r namespace name; do
+    local namespace name uid
+    while read -r namespace name uid; do
         drop_finalizer "$namespace" "$name" "$CLAIM_FINALIZER"
-    done < <(kubectl get pvc -A -o json | jq -r --arg name "$CLAIM_FINALIZER" '.items[] |
-        select(.metadata.finalizers // [] | index($name)) | "\(.metadata.namespace) \(.metadata.name)"')
+    done < <(list_with_finalizer pvc "$CLAIM_FINALIZER")
+    # A read-only view needs its source volume, so Retain takes the place of the finalizer.
+    while read -r namespace name uid; do
+        retain_volume "$uid" || say "could not retain the PV of PVC $namespace/$name. Keep that PVC while it has read-only views"
+        drop_finalizer "$namespace" "$name" "$GROUP/view-source"
+    done < <(list_with_finalizer pvc "$GROUP/view-source")
 }
 
 # has_other_agents: in pods that are not Decant's, beside a CSI driver that brings the agent with it. Those run on.

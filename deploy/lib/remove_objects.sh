@@ -100,7 +100,7 @@ check_stopped_workloads()
     local ours=protection.decant.dev busy
     [[ -z $OTHERS ]] && has_found "workloadsnapshots.$ours" && has_found "workloadrestores.$ours" || return 0
     busy=$(kubectl get "workloadsnapshots.$ours,workloadrestores.$ours" -A -o json | jq -r '[.items[] |
-        select(.status | .stopped or (.replacing and .phase == "InProgress")) |
+        select(.status | .stopped or .fenced or (.replacing and .phase == "InProgress")) |
         "\(.kind) \(.metadata.namespace)/\(.metadata.name)"] | join(", ")')
     [[ -n $busy ]] || return 0
     ! jq -e 'any(.items[]; (.metadata.name | endswith("controller")) and .status.availableReplicas > 0)' "$WORK/ours" >/dev/null ||
@@ -219,11 +219,22 @@ remove_snapshots()
     say "VolumeSnapshots of WorkloadSnapshots stay, and $file describes them. That file is for reference, and cannot be applied"
 }
 
+# free_undo_snapshots: their finalizer would block the deletion of a namespace. The next controller adds it again.
+free_undo_snapshots()
+{
+    local kind=workloadsnapshots.protection.decant.dev finalizer=protection.decant.dev/old-volumes namespace name
+    has_found "$kind" || return 0
+    while read -r namespace name _; do
+        drop_finalizer "$namespace" "$name" "$finalizer" "$kind"
+    done < <(list_with_finalizer "$kind" "$finalizer")
+}
+
 remove_kinds()
 {
     if keeps_kinds; then
         [[ -n $OTHERS ]] || ! is_going "$DATAVOLUMES" || remove_datavolumes
         [[ -n $OTHERS ]] || ! has_kind populations || remove "populations.$GROUP" --all -A
+        [[ -n $OTHERS ]] || free_undo_snapshots
     else
         remove_datavolumes
         remove_snapshots

@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "claims/controller.h"
+#include "restores/old_volumes.h"
 #include "restores/restores.h"
 #include "runtime/storage/kept_volume.h"
 #include "sim/neighbours/agent.h"
@@ -282,6 +283,8 @@ static void undo_after_a_year(void)
     sim_patch(get_set(), "{spec: {template: {metadata: {labels: {version: later}}}}}");
 
     const json_t *moved = get_volume();
+    assert_non_null(dc_json_label(sim_latest(world.old), DC_LABEL_NO_BACKUP));
+    assert_null(dc_json_label(moved, DC_LABEL_NO_BACKUP));
     sim_allow_faults(true);
     start(sim_text("snapshotName: %s", dc_json_str(get_status(), "undo.snapshotName")));
     sim_await(dc_json_bool(get_status(), "replacing"));
@@ -290,7 +293,8 @@ static void undo_after_a_year(void)
     assert_true(dc_json_is_same_object(get_volume(), world.old));
     assert_non_null(dc_json_at(get_set(), "spec.template.metadata.labels.version"));
     pass_a_year();
-    assert_non_null(sim_latest(moved));
+    assert_non_null(dc_json_label(sim_latest(moved), DC_LABEL_NO_BACKUP));
+    assert_null(dc_json_label(get_volume(), DC_LABEL_NO_BACKUP));
     finish();
 }
 
@@ -330,6 +334,52 @@ static void await_copy_and_stop_controller(void)
     start(world.route->spec);
     sim_await(has_reached(copied));
     sim_stop_controller();
+}
+
+static void run_uninstall_hook(void)
+{
+    static const char *const args[] = {"--release-claims", NULL};
+
+    sim_stop_controller();
+    sim_start_controller(args);
+    sim_await(!sim_runtime());
+}
+
+static const json_t *move_and_get_undo_snapshot(void)
+{
+    prepare(0);
+    sim_allow_faults(false);
+    start(world.route->spec);
+    await_end("Complete", "");
+    await_pod();
+    return sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS,
+                   dc_json_str(get_status(), "undo.snapshotName"));
+}
+
+static void uninstall_and_reinstall(void)
+{
+    const json_t *undo = move_and_get_undo_snapshot();
+
+    run_uninstall_hook();
+    assert_false(sim_has_finalizer(sim_latest(undo), DC_WR_UNDO_FINALIZER));
+    assert_true(dc_volume_is_retained(sim_latest(world.old)));
+    sim_start_controller(NULL);
+    sim_await(sim_has_finalizer(sim_latest(undo), DC_WR_UNDO_FINALIZER));
+    finish();
+}
+
+/* The hook succeeds only after it has removed the finalizer. */
+static void refuse_to_uninstall_during_a_move(void)
+{
+    const json_t *undo = move_and_get_undo_snapshot();
+
+    start("move: {size: 3Gi}");
+    sim_await(has_reached(copying));
+    run_uninstall_hook();
+    assert_true(sim_has_finalizer(sim_latest(undo), DC_WR_UNDO_FINALIZER));
+    sim_start_controller(NULL);
+    await_end("Complete", "");
+    finish();
 }
 
 static void fail_if_a_pod_gets_past_the_fence(void)
@@ -404,8 +454,10 @@ static void refuse_before_the_stop(void)
 
 static struct dc_claims_settings claims = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
-static const struct dc_controller_entry controllers[] = {
-    {&dc_claims_controller, &claims}, {&dc_restores_controller, NULL}, {0}};
+static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &claims},
+                                                         {&dc_restores_controller, NULL},
+                                                         {&dc_uninstall_controller, NULL},
+                                                         {0}};
 static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
                                                          &sim_agent, NULL};
 
@@ -422,6 +474,8 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(leave_a_static_volume, .max_runs = 1),
     SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 1),
     SCENARIO(survive_a_recreated_pvc, .max_runs = 1),
+    SCENARIO(uninstall_and_reinstall, .max_runs = 1),
+    SCENARIO(refuse_to_uninstall_during_a_move, .max_runs = 1, .allows = SIM_EXIT),
     SCENARIO(fail_if_a_pod_gets_past_the_fence, .max_runs = 1),
     SCENARIO(fail_if_the_node_is_lost, .max_runs = 1),
     SCENARIO(restart_if_no_volume_is_provisioned, .max_runs = 1),

@@ -59,7 +59,9 @@ static bool is_idle(struct dc_view *view)
     return dc_work_stats(c->work, c->reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_proxy_reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_used_spare_reconciler).entries == 0 &&
-           !dc_work_runtime(c->work)->unreleased && !dc_has_view_source_finalizers(view) &&
+           !dc_work_runtime(c->work)->unreleased &&
+           !dc_work_runtime(c->work)->has_undo_finalizers &&
+           !dc_has_view_source_finalizers(view) &&
            dc_view_count(view, &cache_snapshots, view->config->volumes_ns, "") == 0 &&
            dc_view_count(view, &half_written, view->config->volumes_ns, "") == 0;
 }

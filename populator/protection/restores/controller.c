@@ -588,6 +588,7 @@ static const struct dc_reconciler *const reconcilers[] = {&restores,
                                                           &dc_wr_undo_snapshot_reconciler,
                                                           &dc_wr_old_volume_reconciler,
                                                           &dc_wr_abandoned_volume_reconciler,
+                                                          &dc_wr_backup_exclusion_reconciler,
                                                           &dc_restore_guard};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_WORKLOADSNAPSHOT},

@@ -50,3 +50,5 @@ extern const struct dc_reconciler dc_wr_old_volume_reconciler;
 extern const struct dc_reconciler dc_wr_abandoned_volume_reconciler;
 /* Expires undo snapshots, frees their PVs, and binds them for readers. In undo_snapshots.c. */
 extern const struct dc_reconciler dc_wr_undo_snapshot_reconciler;
+/* Keeps replaced PVs out of Velero's backups. In backup_exclusion.c. */
+extern const struct dc_reconciler dc_wr_backup_exclusion_reconciler;

@@ -11,6 +11,8 @@
 #include "workloads/lock.h"
 
 extern const struct dc_controller dc_restores_controller; /* Takes no settings. */
+/* Acts only under --release-claims, and takes no settings. */
+extern const struct dc_controller dc_uninstall_controller;
 
 #define DC_WR_UNDO_NAME_SIZE 254
 

@@ -178,6 +178,11 @@ static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,
         free_volumes(v, undo, out);
         return;
     }
+    /* Uninstalling removes the finalizer. */
+    if (!dc_kube_has_finalizer(undo, DC_WR_UNDO_FINALIZER)) {
+        out->finalizer = DC_FINALIZER_ADD;
+        return;
+    }
     if (dc_json_at(undo, "status.phase") &&
         dc_health_is_stale(DC_KUBE_WORKLOADSNAPSHOT, undo)) {
         dc_health_refresh(v, undo, state, out);

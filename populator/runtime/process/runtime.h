@@ -49,6 +49,8 @@ struct dc_runtime {
     struct dc_loop_timer trim; /* Periodically returns free heap memory to the kernel. */
     bool settled;              /* Memory that only startup needed has been released. */
     bool unreleased; /* With --release-claims: some DataVolumes still have our finalizer. */
+    /* With --release-claims: some undo snapshots may still have their finalizer. */
+    bool has_undo_finalizers;
     /* UIDs of the spare PVCs that the cache may delete. Owned by the populator controller. */
     json_t *unused_spares;
     _Atomic bool ending; /* A shutdown has been requested. */

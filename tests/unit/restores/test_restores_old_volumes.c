@@ -153,6 +153,7 @@ static void run_reconciler(struct scene *s, const struct dc_reconciler *r, const
                                   "blockOwnerDeletion"));
     scene_add(s, s->out.status, "status");
     scene_add(s, s->out.finalizer == DC_FINALIZER_REMOVE, "release");
+    scene_add(s, s->out.finalizer == DC_FINALIZER_ADD, "protect");
 }
 
 static void reconcile_undo(struct scene *s)
@@ -206,6 +207,7 @@ static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
     static const struct scene_row rows[] = {
         {"", "finished"},
         {"old=null", "delete:undo"},
+        {"old=null undo.metadata.finalizers=null", "protect"},
         {"old.spec.claimRef.uid=other", "delete:undo"},
         {"old.metadata=null", "finished"},
         {"undo.status.volumes.0.claimUID=earlier", "finished"},

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/uninstall.c - prepares snapshots and restores for a cluster without Decant.
+ *
+ * This controller acts only under --release-claims, where those of snapshots and restores do not
+ * run. It fails the uninstallation if a workload would stay stopped. Otherwise it removes the
+ * finalizers of undo snapshots, which would block the deletion of their namespaces.
+ */
+#include "base/num.h"
+#include "restores/old_volumes.h"
+#include "restores/restores.h"
+#include "runtime/process/runtime.h"
+
+static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_WORKLOADRESTORE};
+
+struct context {
+    struct dc_runtime *runtime;
+    struct dc_err obstacle;
+};
+
+static bool keeps_workload_down(const json_t *operation)
+{
+    return dc_json_bool(operation, "status.stopped") ||
+           dc_json_bool(operation, "status.fenced") ||
+           (dc_json_bool(operation, "status.replacing") &&
+            dc_json_text_is(operation, "status.phase", "InProgress"));
+}
+
+static int check_operations(struct dc_view *v, struct dc_err *err)
+{
+    for (size_t k = 0; k < DC_LEN(kinds); k++) {
+        const json_t *operations = dc_view_all(v, kinds[k]), *operation;
+        size_t i;
+
+        json_array_foreach (operations, i, operation)
+            if (keeps_workload_down(operation))
+                return dc_fail(err, DC_PRECONDITION, 0,
+                               "%s %s/%s has stopped a workload or is replacing its PVCs. Try "
+                               "again when it has finished",
+                               dc_lock_get_kind(operation), dc_namespace(operation),
+                               dc_name(operation));
+    }
+    return 0;
+}
+
+static void release_undo_snapshots(struct dc_view *v, const json_t *none, void *state,
+                                   struct dc_outcome *out)
+{
+    struct context *c = v->context;
+    size_t i;
+
+    (void)none, (void)state;
+    out->finished = true;
+    if (!v->config->release || check_operations(v, &c->obstacle) != 0)
+        return;
+    const json_t *snapshots = dc_view_all(v, DC_KUBE_WORKLOADSNAPSHOT), *snapshot;
+
+    json_array_foreach (snapshots, i, snapshot) {
+        if (!dc_kube_has_finalizer(snapshot, DC_WR_UNDO_FINALIZER))
+            continue;
+        struct dc_kube_patch patch = dc_kube_patch();
+
+        (void)dc_kube_patch_finalizer_remove(&patch, snapshot, DC_WR_UNDO_FINALIZER);
+        dc_patch(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot, &patch);
+    }
+    c->runtime->has_undo_finalizers = out->n_requests > 0;
+}
+
+static void exit_on_obstacle(void *context, const json_t *none, void *state)
+{
+    const struct context *c = context;
+
+    (void)none, (void)state;
+    if (c->obstacle.kind != DC_OK)
+        dc_runtime_fail(c->runtime, &c->obstacle);
+}
+
+static int open_context(void *context, struct dc_work *work, const void *settings,
+                        struct dc_err *err)
+{
+    struct context *c = context;
+
+    (void)settings, (void)err;
+    c->runtime = dc_work_runtime(work);
+    /* Assume that finalizers remain until the snapshots have been listed. */
+    c->runtime->has_undo_finalizers = true;
+    return 0;
+}
+
+static const struct dc_reconciler release = {
+    .single = true, .reconcile = release_undo_snapshots, .act = exit_on_obstacle};
+static const struct dc_reconciler *const reconcilers[] = {&release};
+static const struct dc_watch watches[] = {{.kind = DC_KUBE_WORKLOADSNAPSHOT},
+                                          {.kind = DC_KUBE_WORKLOADRESTORE}};
+
+const struct dc_controller dc_uninstall_controller = {
+    .name = "uninstall",
+    .kinds = kinds,
+    .n_kinds = DC_LEN(kinds),
+    .optional = true,
+    .role_kind = DC_KUBE_WORKLOADRESTORE,
+    .releases = true,
+    .reconcilers = reconcilers,
+    .n_reconcilers = DC_LEN(reconcilers),
+    .watches = watches,
+    .n_watches = DC_LEN(watches),
+    .context_size = sizeof(struct context),
+    .open = open_context,
+};
