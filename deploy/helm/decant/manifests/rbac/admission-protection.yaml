@@ -123,7 +123,11 @@ spec:
     - expression: >-
         object.spec.source.kind == "VirtualMachine" ?
         authorizer.group("kubevirt.io").resource("virtualmachines").namespace(request.namespace).check("patch").allowed() :
-        authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed() &&
+        authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed()
+      message: spec.copy stops workloads, which requires the permission to patch them in this namespace
+      reason: Forbidden
+    - expression: >-
+        object.spec.source.kind == "VirtualMachine" ||
         authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed()
       message: spec.copy stops workloads, which requires the permission to patch them in this namespace
       reason: Forbidden
