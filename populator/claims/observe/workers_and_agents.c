@@ -150,7 +150,8 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
         e->worker.ended_ms = view->now_ms;
     e->worker.exists = s->worker || s->export_pod;
     s->observed.worker =
-        (struct dc_obs_worker){.has_template = s->template != NULL,
+        (struct dc_obs_worker){.state = DC_WORKER_NONE,
+                               .has_template = s->template != NULL,
                                .sets_fs_group = dc_worker_has_fs_group(s->template),
                                .name = "",
                                .node = "",

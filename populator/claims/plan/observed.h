@@ -131,6 +131,7 @@ struct dc_obs_temporary_pvc {
 };
 
 enum dc_worker_state {
+    DC_WORKER_UNKNOWN, /* The pods were not observed, so one may be writing. */
     DC_WORKER_NONE,
     DC_WORKER_WAITS, /* The pod is not running yet. */
     DC_WORKER_RUNS,  /* The pod is running, and has an address. */

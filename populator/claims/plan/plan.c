@@ -57,7 +57,7 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
 
     *ret = (struct dc_action){
         .kind = DC_ACT_REST, .node = "", .source_node = "", .why = "", .report.reason = ""};
-    if (lacks_route(&o->temporary_pvc))
+    if (lacks_route(&o->temporary_pvc) || o->worker.state == DC_WORKER_UNKNOWN)
         return;
     bool decided = false;
 

@@ -75,7 +75,8 @@ void at_resolve(struct dc_observed *o)
         .copy_source = {.volume = "", .second_volume_of = "", .class = "", .problem = ""},
         .returned = {.volume = ""},
         .attachment = {.node = "", .error = ""},
-        .worker = {.name = "", .node = "", .reason = "", .message = ""},
+        .worker =
+            {.state = DC_WORKER_NONE, .name = "", .node = "", .reason = "", .message = ""},
         .agents = {.name = "the decant-node DaemonSet",
                    .any_node = "node-1",
                    .new_node = "node-1",

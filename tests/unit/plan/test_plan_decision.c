@@ -24,6 +24,7 @@ static void unknown_facts_permit_nothing(void **state)
     assert_true(last.action.permit.may_write);
     assert_string_equal(last.action.permit.uid, "pv");
     EXPECT(fill, REST, o.temporary_pvc.route.supply = 0);
+    EXPECT(worked, REST, o.worker.state = 0);
     EXPECT(fill, REST, o.temporary_pvc.route.writer = 0, o.claim.deleting = true);
     assert_false(last.action.permit.may_release);
     EXPECT(resolve, CREATE_TEMPORARY_PVC, o.temporary_pvc.route = (struct dc_route){0});

@@ -65,6 +65,7 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
     const json_t *const all[] = {volume->worker.pod, volume->worker.claim,
                                  volume->worker.volume};
 
+    w->state = DC_WORKER_NONE;
     w->node = w->reason = w->message = "";
     for (size_t i = 0; i < DC_LEN(all); i++) {
         w->wanted = w->wanted || all[i];
