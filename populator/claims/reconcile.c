@@ -224,6 +224,8 @@ static void complete_observation(const struct dc_action_run *run, struct dc_obse
     dc_worker_share_observe(run->claims, run->entry, s);
     observe_cache_refusal(run, s);
     dc_observe_history(run->claims, run->view, s);
+    s->observed.claim.is_reported_pending =
+        dc_population_phase(run->claims, run->entry->uid) == DC_PHASE_Pending;
     dc_plan_next(&s->observed, &next);
     if (dc_plan_needs_quota(&s->observed, &next) &&
         dc_check_front_quota(run->view, s->claim, &s->quota_error) != 0) {

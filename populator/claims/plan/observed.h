@@ -18,7 +18,8 @@
 
 /* The user's PVC. */
 struct dc_obs_claim {
-    bool exists; /* A PVC with this UID exists. */
+    bool is_reported_pending; /* The phase of its Population is Pending. */
+    bool exists;              /* A PVC with this UID exists. */
     bool deleting, finalizer, lost, bind_completed, block, selector;
     bool read_only; /* The only access mode is ReadOnlyMany. */
     bool used;      /* The PVC is terminating, and a pod still references it. */

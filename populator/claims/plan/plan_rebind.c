@@ -79,6 +79,9 @@ static bool forget_claim(const struct dc_observed *o, struct dc_action *a)
 
     if (!v->populated && plan_text_equals(v->claim_uid, o->claim.uid) && !o->claim.lost)
         report_bound_elsewhere(o, a);
+    /* A recreated PVC can bind to its retained PV before it gets our finalizer. */
+    if (v->populated && o->claim.is_reported_pending && o->claim.bind_completed)
+        report_populated(o, a);
     if (plan_drop_worker(o, a) || plan_detach(o, a) || plan_drop_copy_source(o, a) ||
         plan_drop_snapshot(o, a))
         return true;

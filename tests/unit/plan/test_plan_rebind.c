@@ -85,6 +85,14 @@
     X(bound_by_us, resolve, FORGET, NONE, "", o->claim.volume_name = "old";                    \
       o->claim.finalizer = false; o->volume.exists = o->volume.populated = true;               \
       o->volume.claim_uid = "u-1")                                                             \
+    X(recreated, resolve, FORGET, Succeeded, "Populated", o->claim.volume_name = "old";        \
+      o->claim.finalizer = false;                                                              \
+      o->volume.populated = o->claim.is_reported_pending = o->claim.bind_completed = true)     \
+    X(recreated_unbound, resolve, FORGET, NONE, "", o->claim.volume_name = "old";              \
+      o->claim.finalizer = false; o->volume.populated = o->claim.is_reported_pending = true)   \
+    X(recreated_unpopulated, resolve, FORGET, NONE, "", o->claim.volume_name = "old";          \
+      o->claim.finalizer = false;                                                              \
+      o->claim.bind_completed = o->claim.is_reported_pending = true)                           \
     X(bound_unseen, resolve, FORGET, NONE, "", o->claim.volume_name = "old";                   \
       o->claim.finalizer = false; o->volume.exists = true; o->volume.claim_uid = "p-1")        \
     X(elsewhere_no_hidden, resolve, DROP_FINALIZER, Failed, "ClaimBoundElsewhere",             \
