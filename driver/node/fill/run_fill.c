@@ -616,6 +616,7 @@ static int checksum_files(struct fill_run *r, bool is_needed, struct dc_err *err
     const struct dc_tree_sum_spec spec = {.directory = r->job->record.paths.target,
                                           .disk_sum = v.progress.content_sum,
                                           .reads_data = true,
+                                          .skips_system_entries = true,
                                           .should_continue = on_checksum_progress,
                                           .arg = r};
     if (dc_tree_summarise(&spec, &summary, err) == 0) {

@@ -235,7 +235,9 @@ static int add_child(void *walk, const char *name, struct dc_err *err)
     struct walk *w = walk;
     const size_t len = strlen(w->path);
 
-    if (w->depth == 1 && dc_fs_is_system_entry(name))
+    if (w->depth == 1 &&
+        (w->spec->skips_system_entries ? dc_fs_is_system_entry(name)
+                                       : dc_is_unused_lost_found(w->dir, name, NULL)))
         return 0;
     if (len + strlen(name) + 2 > sizeof w->path)
         return dc_fail(err, DC_UNSUPPORTED, 0, "a path in the volume has more than %d bytes",

@@ -14,6 +14,8 @@ struct dc_tree_sum_spec {
     const char *disk_sum;  /* The engine's checksum of disk.img, or "" if unknown. */
     bool reads_data;       /* Otherwise DC_TREE_CONTENTS takes all files for zeros. */
     bool reads_attributes; /* Otherwise DC_TREE_ATTRIBUTES is zero. */
+    /* Skip top-level entries with names that storage systems use, such as .snapshot. */
+    bool skips_system_entries;
     /* Called for each entry and read. Return false to abort with DC_CANCELLED. */
     bool (*should_continue)(void *arg, uint64_t bytes_read);
     void *arg;
@@ -37,8 +39,8 @@ struct dc_tree_summary {
 };
 
 /*
- * Checksums all entries, without following symbolic links. Skips sockets, and entries that the
- * storage creates, such as lost+found.
+ * Checksums all entries, without following symbolic links. Like a copy, this skips sockets and
+ * an empty lost+found.
  */
 int dc_tree_summarise(const struct dc_tree_sum_spec *spec, struct dc_tree_summary *ret,
                       struct dc_err *err);

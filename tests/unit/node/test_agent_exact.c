@@ -61,12 +61,14 @@ static void summary_notices_each_change(void **state)
     up(&l, "", 0);
     agent_start(&l.f);
     create_tree(l.volume);
+    assert_int_equal(mkdir("lost+found", 0700), 0);
     struct dc_tree_summary last = summarise();
     assert_int_equal(last.entries, 7);
     data[sizeof data - 1] = 'y';
     write_file("disk.img", data, sizeof data);
     expect_change(&last, DC_TREE_CONTENTS, 0);
     expect_change(&last, DC_TREE_CONTENTS, rename("deep/soft", "soft"));
+    expect_change(&last, DC_TREE_CONTENTS, mkdir(".ckpt", 0700));
     expect_change(&last, DC_TREE_MODES, chmod("deep", 01750));
     expect_change(&last, DC_TREE_TIMES,
                   utimensat(AT_FDCWD, "deep/fifo", (struct timespec[2]){0}, 0));
