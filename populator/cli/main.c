@@ -47,7 +47,7 @@ static const struct dc_manual_row transfers[] = {
 };
 static const struct dc_manual_row protection[] = {
     {"snapshot, snapshots", "Take a snapshot of a workload; list snapshots"},
-    {"restore, undo", "Roll a workload back to a snapshot or backup; revert that"},
+    {"restore, undo", "Roll back to a snapshot or backup; revert that"},
     {"move", "Move PVCs to another StorageClass, size or node"},
     {"schedule, backup", "Set up scheduled backups; back up immediately"},
     {"backups", "List, verify and recover the backups in a bucket"},
