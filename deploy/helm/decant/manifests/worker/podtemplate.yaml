@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The template of worker pods, which fill volumes of CSI drivers that agents do not call,
 # in decant-volumes. Changes apply to the next pod, and to a pod that cannot start.
-# Without this object, such claims are not filled. What the controller adds: deploy/docs/reference/worker-pod-details.md.
+# Without this object, such claims are not filled. What the controller adds: deploy/docs/concepts/worker-pods.md.
 apiVersion: v1
 kind: PodTemplate
 metadata:
