@@ -108,16 +108,18 @@ spec:
                     archive without exact
                 - rule: >-
                     self.contentType != 'files' || has(self.folders) || has(self.huggingFace) || has(self.s3) && !has(self.s3.disk) ||
-                    has(self.http) && !has(self.http.disk) && !(has(self.http.singleRequest) && self.http.singleRequest) ||
+                    has(self.http) && !has(self.http.disk) ||
                     has(self.gcs) && !has(self.gcs.disk) || has(self.registry) && !has(self.registry.disk) &&
                     (!has(self.registry.pullMethod) || self.registry.pullMethod == 'pod')
                   message: >-
-                    contentType files requires http, s3, gcs, huggingFace or registry, without disk, singleRequest
-                    or pullMethod node
+                    contentType files requires http, s3, gcs, huggingFace or registry, without disk or
+                    pullMethod node
                 - rule: >-
                     self.contentType != 'files' ||
-                    !(has(self.checksum) && !has(self.http) || has(self.checksumFile) || has(self.decryption) || has(self.exact))
-                  message: checksum, checksumFile, decryption and exact are for a single file; remove them, or use another contentType
+                    !((has(self.checksum) || has(self.checksumFile)) && !has(self.http) || has(self.decryption) || has(self.exact))
+                  message: >-
+                    with contentType files, checksum and checksumFile are for a single file from http, and
+                    decryption and exact do not apply; remove them
                 - rule: >-
                     !has(self.folders) || self.contentType == 'files' && !(has(self.http) || has(self.s3) || has(self.gcs) ||
                     has(self.registry) || has(self.nbd) || has(self.blank) || has(self.huggingFace))
@@ -389,15 +391,15 @@ spec:
                         encrypted the backup, and may contain others.
                 checksumFile:
                   type: string
-                  maxLength: 255
+                  maxLength: 2048
                   description: >-
-                    Name of a checksum file in the same directory as the image, such as SHA256SUMS. It is read
-                    with the same credentials. Cannot be combined with checksum.
+                    A checksum file on the image's server, as a URL or relative to the image, such as SHA256SUMS
+                    or ../SHA256SUMS. It is read with the same credentials. Cannot be combined with checksum.
                   x-kubernetes-validations:
-                    - rule: self.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')
+                    - rule: "self.matches('^[!$-~]+$') && !self.matches('^[^/?]*//[^/?]*@')"
                       message: >-
-                        checksumFile cannot be used; expected only the name of a file in the directory of the image,
-                        such as SHA256SUMS, with letters, digits, ".", "_" and "-"
+                        checksumFile cannot be used; expected a path such as SHA256SUMS or ../SHA256SUMS, or a
+                        URL, without spaces or credentials
                 cache:
                   type: object
                   description: >-

@@ -6,6 +6,7 @@
 #include "base/crypto/checksum_list.h"
 #include "base/text/text.h"
 
+#include <fnmatch.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -31,14 +32,26 @@ static const char *find_file_name(char *line)
     return dc_starts_with(name, "./") ? name + 2 : name;
 }
 
+/* In ascending order of priority. */
+enum match { MATCH_NONE, MATCH_IN_OTHER_DIRECTORY, MATCH_NAME, MATCH_PATH };
+
+static enum match match_path(const char *listed, const char *wanted)
+{
+    if (strcmp(listed, wanted) == 0)
+        return MATCH_PATH;
+    if (strcmp(basename(listed), basename(wanted)) != 0)
+        return MATCH_NONE;
+    return strchr(listed, '/') ? MATCH_IN_OTHER_DIRECTORY : MATCH_NAME;
+}
+
 struct search {
     const char *name;
     /* The best checksum found for `name`, and the last checksum seen for any file. */
     char best[DC_DIGEST_TEXT], last[DC_DIGEST_TEXT];
     size_t lines; /* Number of lines that contain a checksum. */
-    /* `best` comes from a path without a directory, which takes priority over other matches. */
-    bool best_is_top_level;
-    bool has_conflict; /* Two matches of equal priority have different checksums. */
+    enum match best_match;
+    bool in_unknown_section; /* The following lines have an unsupported algorithm. */
+    bool has_conflict;       /* Two matches of equal priority have different checksums. */
 };
 
 static void match_checksum_line(struct search *s, const char *text, size_t len)
@@ -50,15 +63,19 @@ static void match_checksum_line(struct search *s, const char *text, size_t len)
         return;
     memcpy(line, text, len);
     line[len] = '\0';
-    if (dc_checksum_parse(line, sum, &ignored) != 0)
+    /* In Gentoo's DIGESTS, only the heading distinguishes BLAKE2B from SHA512. */
+    if (fnmatch("# * HASH", line, 0) == 0)
+        s->in_unknown_section =
+            fnmatch("# @(MD5|SHA?(-)@(1|256|512)) HASH", line, FNM_EXTMATCH) != 0;
+    if (s->in_unknown_section || dc_checksum_parse(line, sum, &ignored) != 0)
         return;
     s->lines++;
     memcpy(s->last, sum, sizeof sum);
-    const char *path = find_file_name(line), *slash = strrchr(path, '/');
-    if (strcmp(slash ? slash + 1 : path, s->name) != 0 || (slash && s->best_is_top_level))
+    const enum match match = match_path(find_file_name(line), s->name);
+    if (match == MATCH_NONE || match < s->best_match)
         return;
-    if (!slash && !s->best_is_top_level) {
-        s->best_is_top_level = true;
+    if (match > s->best_match) {
+        s->best_match = match;
         s->has_conflict = false;
         s->best[0] = '\0';
     }

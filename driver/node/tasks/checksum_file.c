@@ -4,59 +4,20 @@
 #include <string.h>
 
 #include "base/crypto/checksum_list.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/loop.h"
+#include "files/file_options.h"
+#include "location/checksum_url.h"
 #include "location/source_kinds.h"
-#include "net/url.h"
 #include "node/tasks/tasks.h"
 #include "source/source.h"
 
-#define LIST_MAX        ((size_t)DC_MIB) /* Enough for 5,000 lines of sha512sum output. */
-#define POLL_MS         200
-#define MAX_TRIES       2u /* Low, because the caller also retries. */
-#define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
-
-struct place {
-    char *url;        /* URL of the checksum file. */
-    char *image_name; /* The file name to look up. */
-};
-
-static void free_place(struct place *p)
-{
-    free(p->url);
-    free(p->image_name);
-}
-
-/*
- * Derives the checksum file's URL from the image's. Drops the query, such as a version or
- * signature, but keeps the fragment, which holds a bucket's region.
- */
-static int locate_checksum_file(const struct dc_checksum_file *f, struct place *ret,
-                                struct dc_err *err)
-{
-    const char *url = dc_source_has_trait(f->image, DC_TRAIT_SIBLINGS) ? f->image->url : "";
-    const char *host = strstr(url, "://");
-    size_t end = strcspn(url, "?#");
-    const char *slash = memrchr(url, '/', end);
-
-    if (!host || !slash || slash < host + 3)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "expected an image that is a file of a web server or an object in a bucket");
-    if (!f->name[0] || f->name[0] == '.' || f->name[strspn(f->name, NAME_CHARACTERS)])
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "expected the name of a file in the directory of the image");
-    while (strchr(" \t\r\n", url[end - 1])) /* Trim whitespace pasted with the URL. */
-        end--;
-    dc_autofree char *escaped = strndup(slash + 1, end - (size_t)(slash + 1 - url));
-
-    ret->url =
-        dc_asprintf("%.*s/%s%s", (int)(slash - url), url, f->name, url + strcspn(url, "#"));
-    ret->image_name = escaped ? dc_url_unescape(escaped) : NULL;
-    return ret->url && ret->image_name ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
-}
+#define LIST_MAX  ((size_t)DC_MIB) /* Enough for 5,000 lines of sha512sum output. */
+#define POLL_MS   200
+#define MAX_TRIES 2u /* Low, because the caller also retries. */
 
 static void ignore_wakeup(void *arg)
 {
@@ -111,22 +72,44 @@ static int search_list(const struct dc_task_call *call, struct dc_buf *output,
 
 const struct dc_task dc_checksum_file_task = {"checksum-file", search_list};
 
+static int read_checksum(const struct dc_sandbox_options *options,
+                         const struct dc_checksum_file *f, const char *url,
+                         const char *image_path, char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    struct dc_task_call call = {.server = *f->image,
+                                .input = image_path,
+                                .input_len = strlen(image_path) + 1,
+                                .stopped = f->stopped,
+                                .arg = f->arg};
+    dc_autobuf struct dc_buf output = {0};
+
+    call.server.kind = DC_SOURCE_HTTP;
+    call.server.url = url;
+    if (dc_loop_new(&call.loop, err) == 0 &&
+        dc_task_run(options, &dc_checksum_file_task, &call, &output, err) == 0 &&
+        dc_checksum_parse(output.data ? output.data : "", ret, err) != 0)
+        (void)dc_task_refuse_output(err);
+    dc_loop_free(call.loop);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
 int dc_checksum_file_read(const struct dc_sandbox_options *options,
                           const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
                           struct dc_err *err)
 {
-    struct dc_task_call call = {.server = *f->image, .stopped = f->stopped, .arg = f->arg};
-    DC_AUTO(free_place) struct place place = {0};
-    dc_autobuf struct dc_buf output = {0};
+    const bool is_file = dc_source_has_trait(f->image, DC_TRAIT_SIBLINGS) ||
+                         (f->image->url && dc_files_is_single(f->image->url));
+    DC_AUTO(dc_checksum_url_done) struct dc_checksum_url list = {0};
 
-    if (locate_checksum_file(f, &place, err) == 0 && dc_loop_new(&call.loop, err) == 0) {
-        call.server.url = place.url;
-        call.input = place.image_name;
-        call.input_len = strlen(place.image_name) + 1;
-        if (dc_task_run(options, &dc_checksum_file_task, &call, &output, err) == 0 &&
-            dc_checksum_parse(output.data ? output.data : "", ret, err) != 0)
-            (void)dc_task_refuse_output(err);
+    /* The image's query is the second choice, because it may select a version or a file. */
+    if (dc_checksum_url_resolve(is_file ? f->image->url : "", f->name, &list, err) == 0 &&
+        read_checksum(options, f, list.url, list.image_path, ret, err) != 0 &&
+        list.url_with_query && dc_err_http_status(err) / 100 == 4) {
+        dc_err_clear(err);
+        (void)read_checksum(options, f, list.url_with_query, list.image_path, ret, err);
     }
-    dc_loop_free(call.loop);
-    return err->kind == DC_OK ? 0 : dc_wrap(err, "checksum file %.255s", f->name);
+    return err->kind == DC_OK
+               ? 0
+               : dc_wrap(err, "checksum file %.*s",
+                         (int)DC_MIN(strcspn(f->name, "?"), (size_t)255), f->name);
 }

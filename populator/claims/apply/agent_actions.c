@@ -47,8 +47,8 @@
  */
 #define LIST_MS  3600000u
 #define START_MS 15000u
-/* The CRD limits the name of a checksum file to 255 bytes. */
-#define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 255)
+/* The CRD limits checksumFile to 2048 bytes. */
+#define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 2048)
 
 /* The agents expect this prefix in the name of a reader's certificate. */
 #define READER_PREFIX "decant-copy-"

@@ -215,7 +215,7 @@ static int check_files(const json_t *spec, const struct dc_import_kind *kind, bo
                        "volumeMode Filesystem");
     for (size_t i = 0; i < DC_LEN(of_one_file); i++)
         if (json_object_get(spec, of_one_file[i]) &&
-            !(strcmp(of_one_file[i], "checksum") == 0 && json_object_get(spec, "http")))
+            !(strstr(of_one_file[i], "checksum") && json_object_get(spec, "http")))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "spec.%s cannot be combined with contentType files; leave it out",
                            of_one_file[i]);
@@ -281,14 +281,14 @@ static int check_import(const json_t *spec, bool block, struct dc_err *err)
     if (!kind)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec must have exactly one of " DC_IMPORT_MEMBERS);
-    if (has_files(spec))
-        return check_files(spec, kind, block, err);
     if (dc_source_is_single_request(spec) &&
         (json_object_get(spec, "cache") || json_object_get(spec, "checksumFile") ||
          dc_source_is_encrypted(spec)))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.http.singleRequest cannot be combined with cache, checksumFile or "
                        "decryption; remove these fields");
+    if (has_files(spec))
+        return check_files(spec, kind, block, err);
     if (dc_json_at(spec, "backup.asOf") && dc_time_s(spec, "backup.asOf") <= 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.backup.asOf: expected a time such as 2026-01-31T02:00:00Z");

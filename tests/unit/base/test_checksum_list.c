@@ -30,6 +30,8 @@ static void finds_the_line(void **state)
         "SHA256(other.img)= " OTHER "\nSHA256(my disk.img)= " OURS "\n",
         "SHA2-256(other (1).img)= " OTHER "\nSHA2-256(./my disk.img)= " OURS "\n",
         OTHER "  old/my disk.img\n" OURS "  ./my disk.img\n" OTHER "  older/my disk.img\n",
+        "# BLAKE2S HASH\n" OTHER "  my disk.img\n# SHA256 HASH\n" OURS "  my disk.img\n"
+        "# BLAKE2B HASH\n" OTHER OTHER "  my disk.img\n",
         /* The only one. */
         OURS,
         OURS "  disk-1.2.img\n\n",
@@ -44,6 +46,18 @@ static void finds_the_line(void **state)
             fail_msg("list %zu: %s", i, err.msg);
         assert_string_equal(sum, "sha256:" OURS);
     }
+}
+
+static void prefers_the_whole_path(void **state)
+{
+    static const char list[] =
+        OTHER "  d.img\n" OURS "  ./amd64/d.img\n" OTHER "  arm64/d.img\n";
+    char sum[DC_DIGEST_TEXT] = "";
+
+    (void)state;
+    assert_int_equal(
+        dc_checksum_list_find(list, strlen(list), "amd64/d.img", sum, &(struct dc_err){0}), 0);
+    assert_string_equal(sum, "sha256:" OURS);
 }
 
 static void says_what_is_wrong(void **state)
@@ -74,6 +88,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(finds_the_line),
+        cmocka_unit_test(prefers_the_whole_path),
         cmocka_unit_test(says_what_is_wrong),
     };
 

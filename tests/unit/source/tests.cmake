@@ -36,3 +36,4 @@ decant_test(unit source_object
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
 decant_test(unit nbd LINK decant_source)
 decant_test(unit registry_disk SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tar.c LINK decant_source)
+decant_test(unit checksum_url LINK decant_location)
