@@ -91,6 +91,8 @@ spec:
                   message: >-
                     http.singleRequest cannot be combined with cache, checksumFile or decryption, which need
                     additional requests; remove these fields
+                - rule: "!has(self.trustSystemCAs) || !self.trustSystemCAs || !has(self.nbd) && !has(self.backup)"
+                  message: trustSystemCAs does not apply to nbd or backup; remove it
                 - rule: "!has(self.deviceNodes) || self.contentType == 'archive'"
                   message: >-
                     deviceNodes applies only to contentType archive; remove deviceNodes, or set contentType archive
@@ -389,6 +391,11 @@ spec:
                       description: >-
                         Name of a Secret in this namespace. Its entry "key" must contain the age identity that
                         encrypted the backup, and may contain others.
+                trustSystemCAs:
+                  type: boolean
+                  description: >-
+                    Trust the system's CAs in addition to those in certConfigMap, for example if a private server
+                    redirects to a public one. Decant sets this for DataVolumes. Default: false.
                 checksumFile:
                   type: string
                   maxLength: 2048

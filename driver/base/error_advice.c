@@ -27,7 +27,8 @@ static const char *const remedies[DC_PROBLEM_COUNT][DC_INTERFACE_COUNT] = {
         {
             [DC_FOR_LOCAL_COMMAND] = "Provide the CA certificate with --ca-file",
             [DC_FOR_IMPORT_COMMAND] = "Provide the CA certificate with --ca-config-map",
-            [DC_FOR_IMPORT] = "Provide the CA certificate with certConfigMap",
+            [DC_FOR_IMPORT] = "Provide the CA certificate with certConfigMap (which replaces "
+                              "the public CAs unless trustSystemCAs is set)",
         },
     [DC_PROBLEM_CHECKSUM] =
         {

@@ -210,6 +210,8 @@ OPTION(checksum, checksum, STRING, "checksum", "ALG:HEX",
 OPTION(checksum_file, checksum_file, STRING, "checksum-file", "PATH",
        .help = "File on the same server that lists the checksum, such as SHA256SUMS or "
                "../SHA256SUMS.");
+OPTION(trust_system_cas, trust_system_cas, FLAG, "trust-system-cas", NULL,
+       .help = "Trust the system's CAs in addition to those in --ca-config-map.");
 OPTION(owner, owner, STRING, "owner", "UID[:GID]",
        .help = "Numeric owner of the files and of the volume's root directory. Default: as in "
                "the archive or directory, otherwise root.");
@@ -295,8 +297,8 @@ static const struct command {
           .help =
               "Source: an http://, https://, s3://, gs://, docker://, hf://, nbd:// or nbds:// "
               "URL. For an S3 store other than Amazon's, use s3+https://ENDPOINT/BUCKET/KEY."),
-     .options = {NEW_PVC, CONTENT, &checksum, &checksum_file, &secret, &ca_config_map, STARTING,
-                 &ns, CLUSTER}},
+     .options = {NEW_PVC, CONTENT, &checksum, &checksum_file, &secret, &ca_config_map,
+                 &trust_system_cas, STARTING, &ns, CLUSTER}},
     {"decant clone", "Copy a PVC or a VolumeSnapshot to a new PVC.", cli_clone,
      WORD(object, "PVC",
           .help = "PVC to copy, NAMESPACE/PVC, or volumesnapshot/NAME. The copy needs another "

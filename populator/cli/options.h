@@ -48,6 +48,7 @@ struct cli_settings {
     bool no_wait, waits_for_consumer;
     const char *secret, *ca_config_map; /* Options of decant import and decant schedule. */
     const char *checksum_file;          /* Option of decant import. */
+    bool trust_system_cas;              /* Option of decant import. */
     const char *owner;                  /* Option of decant import and decant upload. */
     const char *file_name;              /* Option of decant upload. */
     struct dc_opt_list include, exclude;

@@ -92,8 +92,10 @@ json_t *dc_ut_import_spec_make(const json_t *claim)
 {
     const char *member = choose_member(claim);
     const char *content = get_annotation(claim, DC_ANNOTATION_CDI_CONTENT);
+    json_t *source = make_member(claim, member);
 
-    return json_pack("{so ss* ss* so*}", member, make_member(claim, member), "checksum",
+    return json_pack("{so so* ss* ss* so*}", member, source, "trustSystemCAs",
+                     json_object_get(source, "certConfigMap") ? json_true() : NULL, "checksum",
                      get_annotation(claim, DC_ANNOTATION_CDI_IMPORT "checksum"), "contentType",
                      content && strcmp(content, "archive") == 0 ? content : NULL,
                      "preallocation", dc_ut_preallocation(claim));

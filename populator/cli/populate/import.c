@@ -78,10 +78,11 @@ static int make_spec(const struct cli_settings *s, json_t **ret, struct dc_err *
     const enum cli_content content = choose_content(s, field);
     if (cli_check_content_options(s, content, err) != 0)
         return -1;
-    *ret = json_pack("{ss s{ss ss* ss*} ss* ss*}", "contentType", types[content], field, "url",
-                     s->url + (dc_starts_with(s->url, S3_PREFIX) ? strlen(S3_PREFIX) : 0),
-                     "secretRef", s->secret, "certConfigMap", s->ca_config_map, "checksum",
-                     s->checksum, "checksumFile", s->checksum_file);
+    *ret = json_pack(
+        "{ss s{ss ss* ss*} ss* ss* so*}", "contentType", types[content], field, "url",
+        s->url + (dc_starts_with(s->url, S3_PREFIX) ? strlen(S3_PREFIX) : 0), "secretRef",
+        s->secret, "certConfigMap", s->ca_config_map, "checksum", s->checksum, "checksumFile",
+        s->checksum_file, "trustSystemCAs", s->trust_system_cas ? json_true() : NULL);
     return cli_add_file_options(s, *ret) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifest");
 }
 

@@ -53,7 +53,8 @@ json_t *dc_describe_content_source(const json_t *source)
 /* Removes the fields that affect how the data is fetched, but not which data it is. */
 static void remove_transfer_fields(json_t *spec)
 {
-    static const char *const of_spec[] = {"cache", "decryption", "preallocation", "strategy"};
+    static const char *const of_spec[] = {"cache", "decryption", "preallocation", "strategy",
+                                          "trustSystemCAs"};
     static const char *const of_source[] = {
         "certConfigMap",      "extraHeaders", "insecureSkipVerify", "pullMethod",
         "secretExtraHeaders", "secretRef",    "serviceAccountName", "singleRequest"};

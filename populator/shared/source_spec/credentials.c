@@ -210,6 +210,7 @@ void dc_credentials_done(struct dc_credentials *c)
     dc_secret_free(&c->key);
     dc_secret_free(&c->ca_pem);
     dc_secret_free(&c->proxy_ca_pem);
+    dc_secret_free(&c->both_cas_pem);
     for (size_t i = 0; i < c->n_headers; i++)
         dc_secret_free(&c->header[i]);
     c->n_headers = 0;
@@ -422,6 +423,19 @@ static int read_ca_bundle(char **to, const struct dc_credential_ref *need, json_
     return *to ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates of ConfigMap %s", name);
 }
 
+static int join_ca_bundles(struct dc_credentials *c, const char *proxy_ca_pem,
+                           struct dc_err *err)
+{
+    for (size_t i = 0; c->directories && i < DC_DIRECTORIES_MAX; i++)
+        if (join_ca_bundles(&c->directories[i], proxy_ca_pem, err) != 0)
+            return -1;
+    if (!c->ca_pem || !proxy_ca_pem)
+        return 0;
+    dc_secret_free(&c->both_cas_pem);
+    c->both_cas_pem = dc_asprintf("%s\n%s", c->ca_pem, proxy_ca_pem);
+    return c->both_cas_pem ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates");
+}
+
 /* Reads HTTP headers from a Secret. As in CDI, each value is a complete header line. */
 static int read_secret_headers(struct dc_credentials *c, const char *name, json_t *data,
                                struct dc_err *err)
@@ -487,7 +501,8 @@ static int read_directory_credentials(struct dc_credentials *c,
         return dc_fail(err, DC_NO_MEMORY, 0, "credentials");
     int rc = need->kind == DC_NEEDS_CA ? read_ca_bundle(&own->ca_pem, need, data, err)
                                        : read_credentials(own, need, data, err);
-    return rc == 0 ? 0 : dc_wrap(err, "spec.folders[%zu]", need->directory - 1);
+    return rc == 0 ? join_ca_bundles(own, c->proxy_ca_pem, err)
+                   : dc_wrap(err, "spec.folders[%zu]", need->directory - 1);
 }
 
 int dc_credentials_read_object(struct dc_credentials *c, const struct dc_credential_ref *need,
@@ -502,9 +517,11 @@ int dc_credentials_read_object(struct dc_credentials *c, const struct dc_credent
         return read_credentials(c, need, data, err);
     case DC_NEEDS_CA:
     case DC_NEEDS_TOKEN_SERVICE_CA:
-        return read_ca_bundle(&c->ca_pem, need, data, err);
     case DC_NEEDS_PROXY_CA:
-        return read_ca_bundle(&c->proxy_ca_pem, need, data, err);
+        if (read_ca_bundle(need->kind == DC_NEEDS_PROXY_CA ? &c->proxy_ca_pem : &c->ca_pem,
+                           need, data, err) != 0)
+            return -1;
+        return join_ca_bundles(c, c->proxy_ca_pem, err);
     case DC_NEEDS_HEADERS:
         return read_secret_headers(c, need->name, data, err);
     case DC_NEEDS_KEY:

@@ -446,7 +446,7 @@ static void build_connection_message(const json_t *spec, const struct dc_credent
      */
     const char *ns = hosts && source_has_short_host(spec) ? hosts->ns : NULL;
 
-    if (!proxy && !skips && !ns)
+    if (!proxy && !skips && !ns && !c->proxy_ca_pem)
         return;
     decant__v1alpha1__connection__init(&m->connection);
     m->source.connection = &m->connection;
@@ -555,6 +555,22 @@ static void build_files_message(const json_t *spec, struct dc_source_message *m)
     m->files.owner = m->owner;
 }
 
+/*
+ * Returns a borrowed copy of `c` with spec.trustSystemCAs applied. Agents of every version add
+ * the proxy's CAs to those of the system, so the source's CAs are sent along with them.
+ */
+static struct dc_credentials choose_trusted_cas(const json_t *spec,
+                                                const struct dc_credentials *c)
+{
+    struct dc_credentials chosen = *c;
+
+    if (c->ca_pem && dc_json_bool(spec, "trustSystemCAs")) {
+        chosen.proxy_ca_pem = c->both_cas_pem ? c->both_cas_pem : c->ca_pem;
+        chosen.ca_pem = NULL;
+    }
+    return chosen;
+}
+
 void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                        const struct dc_server_settings *plain, struct dc_source_message *m)
 {
@@ -576,6 +592,8 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
     /* The caller adds spec.folders or another source. Agents reject a message that has none. */
     if (!source)
         return;
+    const struct dc_credentials chosen = choose_trusted_cas(spec, c);
+    c = &chosen;
     build_connection_message(spec, c, plain, m);
     if (dc_import_has_trait(spec, DC_IMPORT_IMAGE)) {
         build_registry_message(source, c, plain, m);
@@ -649,6 +667,7 @@ void dc_source_message_directories(const json_t *spec, const struct dc_credentia
         Decant__V1alpha1__Folder *directory = &storage->directory[i];
 
         credentials.proxy_ca_pem = c->proxy_ca_pem;
+        credentials = choose_trusted_cas(spec, &credentials);
         storage->source[i] = (struct dc_source_message){0};
         /* If `own` is NULL, this builds a message without a source, which agents reject. */
         dc_source_message(own, &credentials, plain, &storage->source[i]);

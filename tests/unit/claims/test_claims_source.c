@@ -281,6 +281,32 @@ static void test_proxy(void **state)
     assert_null(dc_import_proxy(config, web));
 }
 
+/* An agent keeps the system's CAs only if the source has none of its own. */
+static void test_system_cas_stay_on_request(void **state)
+{
+    dc_autojson json_t *spec =
+        json_pack("{sb s{ss}}", "trustSystemCAs", true, "http", "url", "https://h/a");
+    dc_autojson json_t *map =
+        json_pack("{s{ss}}", "data", "ca",
+                  "-----BEGIN CERTIFICATE-----\nPROXY\n-----END CERTIFICATE-----\n");
+    const struct dc_credential_ref proxy_ca = {.kind = DC_NEEDS_PROXY_CA, .name = "ca"};
+    DC_AUTO(dc_credentials_done) struct dc_credentials c = {.ca_pem = strdup("OWN")};
+    struct dc_source_message m = {0};
+
+    (void)state;
+    dc_source_message(spec, &c, NULL, &m);
+    assert_string_equal(m.http.ca_bundle, "");
+    assert_string_equal(m.source.connection->proxy_ca_bundle, "OWN");
+    assert_int_equal(dc_credentials_read_object(&c, &proxy_ca, map, &(struct dc_err){0}), 0);
+    dc_source_message(spec, &c, NULL, &m);
+    assert_non_null(strstr(m.connection.proxy_ca_bundle, "OWN"));
+    assert_non_null(strstr(m.connection.proxy_ca_bundle, "PROXY"));
+    json_object_del(spec, "trustSystemCAs");
+    dc_source_message(spec, &c, NULL, &m);
+    assert_string_equal(m.http.ca_bundle, "OWN");
+    assert_null(strstr(m.connection.proxy_ca_bundle, "OWN"));
+}
+
 static void test_temporary_keys_of_backups(void **state)
 {
     dc_autojson json_t *spec = parse("{\"backup\":{\"url\":\"s3://b\",\"secretRef\":\"s\"}}");
@@ -647,6 +673,7 @@ int main(void)
         cmocka_unit_test(test_contents),
         cmocka_unit_test(test_registry),
         cmocka_unit_test(test_proxy),
+        cmocka_unit_test(test_system_cas_stay_on_request),
         cmocka_unit_test(test_s3),
         cmocka_unit_test(test_other_key_names),
         cmocka_unit_test(test_temporary_keys_of_backups),

@@ -195,11 +195,11 @@ static void imports_of_annotations(void **state)
          "\"c\","
          "\"extraHeaders\":[\"A:b\"],\"secretExtraHeaders\":[\"t\"],\"secretRef\":\"s\","
          "\"url\":"
-         "\"https://h/a\"},\"preallocation\":true}"},
+         "\"https://h/a\"},\"preallocation\":true,\"trustSystemCAs\":true}"},
         {"import.endpoint=docker://h/a import.source=registry import.registryImportMethod=node "
          "import.certConfigMap=c import.extraHeaders=A:b",
          "{\"registry\":{\"certConfigMap\":\"c\",\"pullMethod\":\"node\",\"url\":\"docker://h/"
-         "a\"}}"},
+         "a\"},\"trustSystemCAs\":true}"},
         {"import.endpoint=s3://b/a import.source=S3 import.secretName=s",
          "{\"s3\":{\"secretRef\":\"s\",\"url\":\"s3://b/a\"}}"},
         {"import.endpoint=gs://b/a import.source=gcs import.certConfigMap=c",
