@@ -212,6 +212,8 @@ OPTION(checksum_file, checksum_file, STRING, "checksum-file", "PATH",
                "../SHA256SUMS.");
 OPTION(trust_system_cas, trust_system_cas, FLAG, "trust-system-cas", NULL,
        .help = "Trust the system's CAs in addition to those in --ca-config-map.");
+OPTION(disk, disk, STRING, "disk", "NAME",
+       .help = "Disk to import from an archive or container image that contains several.");
 OPTION(owner, owner, STRING, "owner", "UID[:GID]",
        .help = "Numeric owner of the files and of the volume's root directory. Default: as in "
                "the archive or directory, otherwise root.");
@@ -297,7 +299,7 @@ static const struct command {
           .help =
               "Source: an http://, https://, s3://, gs://, docker://, hf://, nbd:// or nbds:// "
               "URL. For an S3 store other than Amazon's, use s3+https://ENDPOINT/BUCKET/KEY."),
-     .options = {NEW_PVC, CONTENT, &checksum, &checksum_file, &secret, &ca_config_map,
+     .options = {NEW_PVC, CONTENT, &disk, &checksum, &checksum_file, &secret, &ca_config_map,
                  &trust_system_cas, STARTING, &ns, CLUSTER}},
     {"decant clone", "Copy a PVC or a VolumeSnapshot to a new PVC.", cli_clone,
      WORD(object, "PVC",

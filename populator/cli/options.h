@@ -47,7 +47,7 @@ struct cli_settings {
     bool from_snapshot; /* Option of decant download. */
     bool no_wait, waits_for_consumer;
     const char *secret, *ca_config_map; /* Options of decant import and decant schedule. */
-    const char *checksum_file;          /* Option of decant import. */
+    const char *checksum_file, *disk;   /* Options of decant import. */
     bool trust_system_cas;              /* Option of decant import. */
     const char *owner;                  /* Option of decant import and decant upload. */
     const char *file_name;              /* Option of decant upload. */

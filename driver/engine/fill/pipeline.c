@@ -463,6 +463,8 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
 
     bool raw = strcmp(layer->format, "raw") == 0 && len > 0;
 
+    if (raw)
+        p->disk_signature = dc_format_find_disk_signature(head, len);
     if (raw && (p->mode == PIPELINE_IMAGE ||
                 (p->mode == PIPELINE_NAMED && p->required_format->may_have_footer)))
         plan_footer_check(p);

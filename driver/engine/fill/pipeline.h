@@ -81,6 +81,7 @@ struct pipeline {
      * format.
      */
     bool raw_by_guess;
+    const char *disk_signature; /* From dc_format_find_disk_signature(). NULL unless raw. */
     /* The end could not be checked in advance, so a footer may still make this a fixed VHD. */
     bool may_have_footer;
     struct dc_stage *footer; /* The stage that checks for a footer, or NULL. */

@@ -258,6 +258,9 @@ static void probe_run(struct dc_loop_timer *t)
     /* A later fill may be redirected to a mirror with a different ETag. */
     if (p->pipe.source && p->pipe.source->has_mirror_etag)
         p->info.validator[0] = '\0';
+    if (p->spec.spec.probe_bytes > 0 && p->pipe.disk_signature && !p->pipe.head.format)
+        (void)snprintf(p->info.image.variant, sizeof p->info.image.variant, "%s",
+                       p->pipe.disk_signature);
     report_version(p);
     probe_end(p);
 }

@@ -54,3 +54,8 @@ int dc_raw_footer_check_open(struct dc_stage *up, uint64_t total, enum dc_raw_fo
  * number of delivered bytes between the disk's end and the footer.
  */
 bool dc_raw_found_vhd_footer(const struct dc_stage *st, uint64_t *ret_padding);
+
+/*
+ * Returns what shows that raw data is a disk, such as "mbr" or "ext4", or "" if nothing does.
+ */
+const char *dc_format_find_disk_signature(const void *head, size_t len);

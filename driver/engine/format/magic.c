@@ -441,3 +441,32 @@ int dc_format_check(const struct dc_source_info *info, const void *head, size_t 
                    "zstd, xz or bzip2; %s",
                    m->what, dc_image_format_names("and", names), m->hint);
 }
+
+const char *dc_format_find_disk_signature(const void *head, size_t len)
+{
+    static const struct {
+        const char *name;
+        size_t off;
+        const char *bytes;
+    } signatures[] = {
+        {"gpt", 512, "EFI PART"},
+        {"mbr", 510, "\x55\xaa"}, /* Also the boot sector of FAT and NTFS. */
+        {"lvm", 512, "LABELONE"},
+        {"luks", 0, "LUKS\xba\xbe"},
+        {"ext4", 1080, "\x53\xef"},
+        {"xfs", 0, "XFSB"},
+        {"squashfs", 0, "hsqs"},
+        {"erofs", 1024, "\xe2\xe1\xf5\xe0"},
+        {"f2fs", 1024, "\x10\x20\xf5\xf2"},
+    };
+
+    if (len < DC_IMAGE_HEAD_BYTES)
+        return "";
+    for (size_t i = 0; i < DC_LEN(signatures); i++) {
+        if (memcmp((const char *)head + signatures[i].off, signatures[i].bytes,
+                   strlen(signatures[i].bytes)) == 0)
+            return signatures[i].name;
+    }
+    /* ISO 9660, UDF, Btrfs and ZFS leave room for a boot loader. */
+    return dc_all_zero(head, len) ? "empty boot area" : "";
+}

@@ -12,17 +12,35 @@
 #include "cli/common/text_output.h"
 #include "sandbox/sandbox.h"
 
+/* Like cli_has_extension(), but also accepts a further extension for compression. */
+static bool has_inner_extension(const char *name, const char *extensions)
+{
+    const char *dot = cli_has_extension(name, ".gz .xz .zst .bz2") ? strrchr(name, '.') : NULL;
+    dc_autofree char *inner = dot ? strndup(name, (size_t)(dot - name)) : NULL;
+
+    return cli_has_extension(inner ? inner : name, extensions);
+}
+
 enum cli_content cli_guess_content(const char *name)
 {
-    if (cli_has_extension(name,
-                          ".tar .tar.gz .tgz .tar.zst .tzst .tar.xz .txz .tar.bz2 .tbz2 .zip"))
+    if (has_inner_extension(name, ".tar") ||
+        cli_has_extension(name, ".tgz .tzst .txz .tbz2 .zip"))
         return CLI_CONTENT_ARCHIVE;
-    if (cli_has_extension(
-            name, ".sql .sql.gz .sql.xz .sql.zst .sqlite .db .rdb .csv .csv.gz .tsv .json "
+    if (has_inner_extension(
+            name, ".sql .sqlite .db .rdb .csv .tsv .json "
                   ".jsonl .yaml .yml .txt .pdf .parquet .gguf .safetensors .onnx .jar .war "
                   ".sqlite3 .xml .md .log .toml .conf .css .js .png .jpg .jpeg .gif .pt .pth"))
         return CLI_CONTENT_FILES;
-    return CLI_CONTENT_IMAGE;
+    if (has_inner_extension(name, ".img .raw .iso .qcow .qcow2 .vmdk .vdi .vhd .vhdx .ova .xva "
+                                  ".box .wic .decant-chain"))
+        return CLI_CONTENT_IMAGE;
+    return CLI_CONTENT_AUTO;
+}
+
+bool cli_is_evidently_disk(const struct dc_source_info *info)
+{
+    return info->disk[0] || info->image.version > 0 ||
+           (info->image.variant[0] && !cli_is_unlike_disk(info));
 }
 
 bool cli_is_unlike_disk(const struct dc_source_info *info)

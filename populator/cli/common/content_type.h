@@ -7,11 +7,16 @@
 #include "cli/common/cluster_session.h"
 #include "decant/source.h"
 
-/* Guess the content type from the file extension. The default is CLI_CONTENT_IMAGE. */
+/* Guess the content type from the file extension. Returns CLI_CONTENT_AUTO if unknown. */
 enum cli_content cli_guess_content(const char *name);
 
 /* Extensions that raw disk images share with ordinary files. */
 #define CLI_AMBIGUOUS_EXTENSIONS ".bin .dat"
+/*
+ * Whether a probe with `probe_bytes` set has found an image header, a partition table or a file
+ * system.
+ */
+bool cli_is_evidently_disk(const struct dc_source_info *info);
 /* Whether the source has no known format, and is not a whole number of sectors. */
 bool cli_is_unlike_disk(const struct dc_source_info *info);
 

@@ -26,6 +26,16 @@
  */
 #define CONTENT_PROBE_MS 10000
 
+struct import_command {
+    struct cli_population population;
+    bool lacks_evidence; /* The spec is for a disk, but nothing has shown yet that it is one. */
+};
+
+static struct import_command *get_command(struct cli_population *p)
+{
+    return dc_container_of(p, struct import_command, population);
+}
+
 /*
  * Return the field of an Import's spec that takes this URL, such as "s3", or NULL for an
  * unknown scheme.
@@ -45,6 +55,7 @@ static const char *find_source_field(const char *url)
     return NULL;
 }
 
+/* Returns CLI_CONTENT_AUTO if neither the options nor the URL show what the source is. */
 static enum cli_content choose_content(const struct cli_settings *s, const char *field)
 {
     const bool in_bucket = strcmp(field, "s3") == 0 || strcmp(field, "gcs") == 0;
@@ -54,15 +65,31 @@ static enum cli_content choose_content(const struct cli_settings *s, const char 
         return (enum cli_content)s->content;
     if (strcmp(field, "huggingFace") == 0 || (in_bucket && dc_ends_with(s->url, "/")))
         return CLI_CONTENT_FILES;
-    const enum cli_content guess =
-        path && s->volume_mode != CLI_MODE_BLOCK ? cli_guess_content(path) : CLI_CONTENT_IMAGE;
+    if (s->disk || s->volume_mode == CLI_MODE_BLOCK)
+        return CLI_CONTENT_IMAGE;
+    const enum cli_content guess = path ? cli_guess_content(path) : CLI_CONTENT_AUTO;
     if (strcmp(field, "http") == 0 || (in_bucket && guess == CLI_CONTENT_ARCHIVE))
         return guess;
-    return cli_has_file_options(s) ? CLI_CONTENT_FILES : CLI_CONTENT_IMAGE;
+    if (cli_has_file_options(s))
+        return CLI_CONTENT_FILES;
+    return in_bucket && guess != CLI_CONTENT_IMAGE ? CLI_CONTENT_AUTO : CLI_CONTENT_IMAGE;
 }
 
-static int make_spec(const struct cli_settings *s, json_t **ret, struct dc_err *err)
+static int fail_unknown_content(struct cli_population *p, struct dc_err *err)
 {
+    p->code = COPY_EXIT_USAGE;
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "cannot tell whether the source is a disk image. Set --content image to "
+                   "write it as a disk, or %s",
+                   json_object_get(p->spec, "http")
+                       ? "--content files to store it as a file"
+                       : "import its prefix with --include to store it as a file");
+}
+
+static int make_spec(struct import_command *c, struct dc_err *err)
+{
+    const struct cli_settings *s = c->population.session.settings;
+
     static const char *const types[] = {[CLI_CONTENT_IMAGE] = "kubevirt",
                                         [CLI_CONTENT_ARCHIVE] = "archive",
                                         [CLI_CONTENT_FILES] = "files"};
@@ -75,15 +102,23 @@ static int make_spec(const struct cli_settings *s, json_t **ret, struct dc_err *
             "hf:// or nbd://. For a local file, use `kubectl decant upload`");
     if (s->checksum && s->checksum_file)
         return dc_fail(err, DC_BAD_INPUT, 0, "set either --checksum or --checksum-file");
-    const enum cli_content content = choose_content(s, field);
+    const enum cli_content chosen = choose_content(s, field);
+    const enum cli_content content = chosen == CLI_CONTENT_AUTO ? CLI_CONTENT_IMAGE : chosen;
+    c->lacks_evidence = chosen == CLI_CONTENT_AUTO;
+    if (s->disk && (content != CLI_CONTENT_IMAGE || strcmp(field, "nbd") == 0))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--disk selects a disk in an archive or container image. Remove it");
     if (cli_check_content_options(s, content, err) != 0)
         return -1;
-    *ret = json_pack(
-        "{ss s{ss ss* ss*} ss* ss* so*}", "contentType", types[content], field, "url",
-        s->url + (dc_starts_with(s->url, S3_PREFIX) ? strlen(S3_PREFIX) : 0), "secretRef",
-        s->secret, "certConfigMap", s->ca_config_map, "checksum", s->checksum, "checksumFile",
-        s->checksum_file, "trustSystemCAs", s->trust_system_cas ? json_true() : NULL);
-    return cli_add_file_options(s, *ret) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+    c->population.spec =
+        json_pack("{ss s{ss ss* ss* ss*} ss* ss* so*}", "contentType", types[content], field,
+                  "url", s->url + (dc_starts_with(s->url, S3_PREFIX) ? strlen(S3_PREFIX) : 0),
+                  "secretRef", s->secret, "certConfigMap", s->ca_config_map, "disk", s->disk,
+                  "checksum", s->checksum, "checksumFile", s->checksum_file, "trustSystemCAs",
+                  s->trust_system_cas ? json_true() : NULL);
+    return cli_add_file_options(s, c->population.spec)
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "manifest");
 }
 
 static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -102,6 +137,9 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
         const uint64_t chosen = cli_choose_pvc_size(
             (uint64_t)dc_json_int(import, "status.virtualSize"), p->pvc.block);
 
+        /* Except for raw data, only an image header or an archive gives the size of a disk. */
+        if (chosen > 0 && !dc_json_text_is(import, "status.format", "raw"))
+            get_command(p)->lacks_evidence = false;
         if (p->pvc.bytes == 0)
             p->pvc.bytes = DC_MAX(chosen, dc_align_up(required, DC_GIB));
         return CLI_DONE;
@@ -137,6 +175,7 @@ static uint64_t measure_source_locally(struct cli_population *p, struct dc_err *
     const struct cli_settings *s = p->session.settings;
     const struct copy_settings inspect = {.source = s->url,
                                           .accepts_files = true,
+                                          .disk = s->disk,
                                           .include = s->include,
                                           .exclude = s->exclude,
                                           .lists_files =
@@ -163,9 +202,11 @@ static int inspect_source(struct cli_population *p, struct dc_err *err)
     const struct cli_settings *s = p->session.settings;
     struct dc_err cause = {0};
 
-    if (!s->dry_run && !(s->no_wait && s->size > 0) &&
+    if (!s->dry_run && (!s->no_wait || s->size == 0 || get_command(p)->lacks_evidence) &&
         cli_wait(&p->session, check_probe, p, 0, err) != CLI_DONE)
         return -1;
+    if (get_command(p)->lacks_evidence)
+        return fail_unknown_content(p, err);
     if (p->pvc.bytes == 0)
         p->pvc.bytes = cli_choose_pvc_size(measure_source_locally(p, &cause), p->pvc.block);
     if (p->session.interrupted)
@@ -187,27 +228,25 @@ static const char *detect_content_type(struct cli_population *p)
 {
     const struct cli_settings *s = p->session.settings;
     const bool is_archive = dc_json_text_is(p->spec, "contentType", "archive");
-    dc_autofree char *path = strndup(s->url, strcspn(s->url, "?#"));
+    bool *lacks_evidence = &get_command(p)->lacks_evidence;
     const bool is_on_web = json_object_get(p->spec, "http") != NULL;
     DC_AUTO(copy_source_done) struct copy_source source = {0};
     struct dc_source_info info = {0};
     struct dc_err cause = {0};
 
     if (s->content != CLI_CONTENT_AUTO || s->volume_mode == CLI_MODE_BLOCK || s->device_nodes ||
-        cli_has_file_options(s) ||
-        !(is_archive ||
-          (is_on_web && path && cli_has_extension(path, CLI_AMBIGUOUS_EXTENSIONS))))
+        cli_has_file_options(s) || !(is_archive || *lacks_evidence))
         return NULL;
     if (is_on_web &&
-        copy_source_parse(&(struct copy_settings){.source = s->url}, &source, &cause) == 0)
+        copy_source_parse(&(struct copy_settings){.source = s->url}, &source, &cause) == 0) {
+        source.spec.probe_bytes = 1; /* Also look for a partition table or a file system. */
         (void)cli_probe_source(&p->session, &source.spec, CONTENT_PROBE_MS, &info, &cause);
-    if (!is_archive && cli_is_unlike_disk(&info))
-        return "files";
+    }
     if (!is_archive) {
-        cli_notify(
-            &p->session,
-            "importing a disk image. To store it as a file instead, set --content files");
-    } else if (info.disk[0]) {
+        *lacks_evidence = !cli_is_evidently_disk(&info) && !cli_is_unlike_disk(&info);
+        return cli_is_unlike_disk(&info) ? "files" : NULL;
+    }
+    if (info.disk[0]) {
         cli_notify(&p->session, "importing the disk image in this archive. To extract all "
                                 "files instead, set --content archive");
         return "kubevirt";
@@ -235,14 +274,16 @@ static int run_import(struct cli_population *p, struct dc_err *err)
 
 enum copy_exit cli_import(const struct cli_settings *s)
 {
-    struct cli_population p = {
-        .session.settings = s, .pvc.source_kind = DC_KUBE_IMPORT, .inspect = inspect_source};
+    struct import_command c = {.population = {.session.settings = s,
+                                              .pvc.source_kind = DC_KUBE_IMPORT,
+                                              .inspect = inspect_source}};
+    struct cli_population *p = &c.population;
     struct dc_err err = {0};
 
-    if (make_spec(s, &p.spec, &err) != 0)
-        p.code = COPY_EXIT_USAGE;
-    else if (cli_session_open(&p.session, s, &err) == 0)
-        (void)run_import(&p, &err);
-    json_decref(p.spec);
-    return cli_finish(&p.session, p.code, &err);
+    if (make_spec(&c, &err) != 0)
+        p->code = COPY_EXIT_USAGE;
+    else if (cli_session_open(&p->session, s, &err) == 0)
+        (void)run_import(p, &err);
+    json_decref(p->spec);
+    return cli_finish(&p->session, p->code, &err);
 }

@@ -51,8 +51,11 @@ static enum cli_content choose_disk_or_file(const struct cli_upload_claim *a,
                                             const struct cli_upload_file *file,
                                             const struct dc_source_info *info)
 {
-    if (strcmp(info->format, "raw") != 0 ||
-        !cli_has_extension(file->path, CLI_AMBIGUOUS_EXTENSIONS))
+    const bool is_ambiguous = cli_has_extension(file->path, CLI_AMBIGUOUS_EXTENSIONS) ||
+                              (cli_is_unlike_disk(info) && !file->is_stream &&
+                               cli_guess_content(file->path) == CLI_CONTENT_AUTO);
+
+    if (strcmp(info->format, "raw") != 0 || !is_ambiguous)
         return CLI_CONTENT_IMAGE;
     if (cli_has_file_options(a->settings) ||
         dc_json_text_is(a->observed, "spec.contentType", "archive") ||
