@@ -4,6 +4,7 @@ decant_room(shared CONVERSION
         agent_client/job_calls.c agent_client/pod_lookup.c agent_client/volume_message.c
         source_spec/backup_source.c source_spec/credentials.c source_spec/import_kinds.c
         source_spec/content_record.c
+        source_spec/renewed_url.c
         source_spec/source_spec.c source_spec/token_exchange.c source_spec/token_services.c
         volumes/backup_coverage.c
         volumes/cache_pvc.c volumes/class_traits.c volumes/clone_source_pvc.c

@@ -31,6 +31,7 @@
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/source_spec/backup_source.h"
 #include "shared/source_spec/import_kinds.h"
+#include "shared/source_spec/renewed_url.h"
 #include "shared/volumes/class_traits.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
@@ -522,6 +523,9 @@ static void parse_json_annotations(struct dc_view *view, struct dc_observation *
     annotation = dc_failure_read(s->temporary_pvc);
     if (annotation)
         s->failed = dc_view_hold(view, annotation);
+    annotation = s->failed ? NULL : dc_renew_recorded_source(s->recorded_source, s->source);
+    if (annotation)
+        s->recorded_source = dc_view_hold(view, annotation);
 }
 
 static bool has_temporary_pvc(struct dc_view *view, const json_t *claim)

@@ -9,6 +9,7 @@
 #include "kube/object.h"
 #include "runtime/source_version.h"
 #include "shared/source_spec/import_kinds.h"
+#include "shared/source_spec/renewed_url.h"
 
 /* Keeps the annotation small if an Import has many folders. */
 #define DESCRIPTION_MAX 4096
@@ -71,7 +72,7 @@ static void remove_transfer_fields(json_t *spec)
 /* Existing records contain this hash, so it must not change for a released spec. */
 static const char *hash_spec(const json_t *source, char ret[DC_DIGEST_TEXT])
 {
-    dc_autojson json_t *spec = json_deep_copy(json_object_get(source, "spec"));
+    dc_autojson json_t *spec = dc_copy_unsigned_spec(source);
     json_t *folder;
     size_t i;
 

@@ -11,6 +11,7 @@
 #include "base/time/clock.h"
 #include "decant/log.h"
 #include "net/retrying_call.h"
+#include "net/signed_url.h"
 #include "source/http/bucket_object.h"
 #include "source/http/http_source.h"
 #include "source/http/parallel_ranges.h"
@@ -58,6 +59,16 @@ static bool has_existed(const struct source_http *s)
     return s->src.has_info || s->expected[0];
 }
 
+/* Returns true if a URL that has worked is rejected after the expiry that it specifies. */
+static bool has_signature_expired(const struct source_http *s, const struct dc_err *err)
+{
+    const int status = dc_err_http_status(err);
+    const int64_t at_s = dc_url_get_expiry(s->spec.spec.url).at_s;
+
+    return (status == 400 || status == 401 || status == 403) && has_existed(s) &&
+           !s->spec.spec.single_request && at_s > 0 && at_s <= dc_clock_wall_ms() / 1000;
+}
+
 static void http_fail(struct source_http *s, const struct dc_err *err)
 {
     /* A server that sends Retry-After would reject a plain GET too. */
@@ -67,8 +78,13 @@ static void http_fail(struct source_http *s, const struct dc_err *err)
     }
     source_http_enter(s, HTTP_FAILED);
     s->err = *err;
-    if (dc_err_http_status(err) == 403 && has_existed(s) && !s->object &&
-        !s->options.registry && !s->spec.spec.single_request) {
+    if (has_signature_expired(s, err)) {
+        /* As a temporary error, this keeps the progress of an import until its URL is edited. */
+        (void)dc_err_set_remedy(&s->err, DC_REMEDY_RETRY);
+        (void)dc_err_set_problem(&s->err, DC_PROBLEM_NONE);
+        dc_err_append(&s->err, ". The URL has expired; replace it with a newly signed one");
+    } else if (dc_err_http_status(err) == 403 && has_existed(s) && !s->object &&
+               !s->options.registry && !s->spec.spec.single_request) {
         (void)dc_err_set_problem(&s->err, DC_PROBLEM_NONE);
         dc_err_append(&s->err, ". The URL worked before, so it may have expired; a one-time "
                                "link needs singleRequest (Import) or --single-request");

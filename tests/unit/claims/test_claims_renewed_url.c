@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_renewed_url.c - which edits of an Import keep its progress. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "shared/source_spec/renewed_url.h"
+
+static void only_a_new_signature_continues(void **state)
+{
+    static const struct {
+        const char *url, *uid, *validator, *checksum;
+        bool is_cached, continues;
+    } rows[] = {
+        {"http://h/a?id=1&sig=2", "u", "v", NULL, false, true},
+        {"http://h/a?id=1&sig=1", "u", "v", NULL, false, false},
+        {"http://h/a?id=2&sig=2", "u", "v", NULL, false, false},
+        {"http://h/b?id=1&sig=2", "u", "v", NULL, false, false},
+        {"http://h/a?id=1&sig=2", "recreated", "v", NULL, false, false},
+        {"http://h/a?id=1&sig=2", "u", "", NULL, false, false},
+        {"http://h/a?id=1&sig=2", "u", "v", "md5:1", false, false},
+        {"http://h/a?id=1&sig=2", "u", "v", NULL, true, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *cache = rows[i].is_cached ? json_object() : NULL;
+        dc_autojson json_t *recorded = json_pack(
+            "{ss si ss s{s{ss} sO*}}", "uid", "u", "generation", 1, "validator",
+            rows[i].validator, "spec", "http", "url", "http://h/a?id=1&sig=1", "cache", cache);
+        dc_autojson json_t *import = json_pack(
+            "{s{ss si} s{s{ss} ss* sO*}}", "metadata", "uid", rows[i].uid, "generation", 3,
+            "spec", "http", "url", rows[i].url, "checksum", rows[i].checksum, "cache", cache);
+        dc_autojson json_t *renewed = dc_renew_recorded_source(recorded, import);
+
+        assert_null(dc_renew_recorded_source(recorded, NULL));
+        assert_null(dc_renew_recorded_source(NULL, import));
+        assert_int_equal(renewed != NULL, rows[i].continues);
+        if (!renewed)
+            continue;
+        assert_int_equal(dc_json_int(renewed, "generation"), 3);
+        assert_true(dc_json_text_is(renewed, "spec.http.url", rows[i].url));
+        assert_true(dc_json_text_is(renewed, "validator", "v"));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_new_signature_continues),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
