@@ -38,7 +38,8 @@ spec:
           type: object
           description: >-
             An Import describes remote data with which to populate PVCs. A PVC references it in dataSourceRef,
-            and many PVCs can use the same Import. Changing the spec restarts unfinished imports.
+            and many PVCs can use the same Import. Changing the spec, except for the signature of a URL, restarts
+            unfinished imports.
           required: [spec]
           properties:
             spec:

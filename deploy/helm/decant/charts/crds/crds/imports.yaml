@@ -38,7 +38,8 @@ spec:
           type: object
           description: >-
             An Import describes remote data with which to populate PVCs. A PVC references it in dataSourceRef,
-            and many PVCs can use the same Import. Changing the spec restarts unfinished imports.
+            and many PVCs can use the same Import. Changing the spec, except for the signature of a URL, restarts
+            unfinished imports.
           required: [spec]
           properties:
             spec:
@@ -91,6 +92,8 @@ spec:
                   message: >-
                     http.singleRequest cannot be combined with cache, checksumFile or decryption, which need
                     additional requests; remove these fields
+                - rule: "!has(self.trustSystemCAs) || !self.trustSystemCAs || !has(self.nbd) && !has(self.backup)"
+                  message: trustSystemCAs does not apply to nbd or backup; remove it
                 - rule: "!has(self.deviceNodes) || self.contentType == 'archive'"
                   message: >-
                     deviceNodes applies only to contentType archive; remove deviceNodes, or set contentType archive
@@ -108,16 +111,18 @@ spec:
                     archive without exact
                 - rule: >-
                     self.contentType != 'files' || has(self.folders) || has(self.huggingFace) || has(self.s3) && !has(self.s3.disk) ||
-                    has(self.http) && !has(self.http.disk) && !(has(self.http.singleRequest) && self.http.singleRequest) ||
+                    has(self.http) && !has(self.http.disk) ||
                     has(self.gcs) && !has(self.gcs.disk) || has(self.registry) && !has(self.registry.disk) &&
                     (!has(self.registry.pullMethod) || self.registry.pullMethod == 'pod')
                   message: >-
-                    contentType files requires http, s3, gcs, huggingFace or registry, without disk, singleRequest
-                    or pullMethod node
+                    contentType files requires http, s3, gcs, huggingFace or registry, without disk or
+                    pullMethod node
                 - rule: >-
                     self.contentType != 'files' ||
-                    !(has(self.checksum) && !has(self.http) || has(self.checksumFile) || has(self.decryption) || has(self.exact))
-                  message: checksum, checksumFile, decryption and exact are for a single file; remove them, or use another contentType
+                    !((has(self.checksum) || has(self.checksumFile)) && !has(self.http) || has(self.decryption) || has(self.exact))
+                  message: >-
+                    with contentType files, checksum and checksumFile are for a single file from http, and
+                    decryption and exact do not apply; remove them
                 - rule: >-
                     !has(self.folders) || self.contentType == 'files' && !(has(self.http) || has(self.s3) || has(self.gcs) ||
                     has(self.registry) || has(self.nbd) || has(self.blank) || has(self.huggingFace))
@@ -387,17 +392,22 @@ spec:
                       description: >-
                         Name of a Secret in this namespace. Its entry "key" must contain the age identity that
                         encrypted the backup, and may contain others.
+                trustSystemCAs:
+                  type: boolean
+                  description: >-
+                    Trust the system's CAs in addition to those in certConfigMap, for example if a private server
+                    redirects to a public one. Decant sets this for DataVolumes. Default: false.
                 checksumFile:
                   type: string
-                  maxLength: 255
+                  maxLength: 2048
                   description: >-
-                    Name of a checksum file in the same directory as the image, such as SHA256SUMS. It is read
-                    with the same credentials. Cannot be combined with checksum.
+                    A checksum file on the image's server, as a URL or relative to the image, such as SHA256SUMS
+                    or ../SHA256SUMS. It is read with the same credentials. Cannot be combined with checksum.
                   x-kubernetes-validations:
-                    - rule: self.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')
+                    - rule: "self.matches('^[!$-~]+$') && !self.matches('^[^/?]*//[^/?]*@')"
                       message: >-
-                        checksumFile cannot be used; expected only the name of a file in the directory of the image,
-                        such as SHA256SUMS, with letters, digits, ".", "_" and "-"
+                        checksumFile cannot be used; expected a path such as SHA256SUMS or ../SHA256SUMS, or a
+                        URL, without spaces or credentials
                 cache:
                   type: object
                   description: >-
