@@ -184,7 +184,7 @@ static bool shares_storage(struct dc_view *v, const json_t *volume)
     char parameter[DC_CLAIM_TEXT_SIZE];
 
     return dc_class_shares_storage(class, parameter, sizeof parameter) ||
-           (claim && (!class || dc_class_names_storage_after_claim(class)) &&
+           ((!class || dc_class_names_storage_after_claim(class)) &&
             dc_view_count(v, &by_first_claim, NULL, claim) > 1);
 }
 
