@@ -161,12 +161,10 @@ static void damage_is_never_accepted(void **state)
     const size_t whole = packed_len;
     for (size_t at = 0; at < whole; at++) {
         packed[at] ^= (char)0x80;
-        (void)decode(2, 0);
+        const enum dc_err_kind result = decode(2, 0);
+        assert_true(at + 2 != whole || result == DC_CORRUPT); /* The last stream's CRC. */
         packed[at] ^= (char)0x80;
     }
-    packed[whole - 2] ^= 1; /* The last stream's CRC. */
-    assert_int_equal(decode(2, 0), DC_CORRUPT);
-    packed[whole - 2] ^= 1;
     for (packed_len = whole - 40; packed_len < whole; packed_len++)
         assert_int_equal(decode(2, 0), DC_CORRUPT);
     memcpy(packed + whole, "signature", sizeof "signature");

@@ -6,6 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+static const struct dc_obs_worker no_worker = {
+    .state = DC_WORKER_NONE, .name = "", .node = "", .reason = "", .message = ""};
+
 /* The claim with everything that it needs, and no hidden claim. */
 void at_resolve(struct dc_observed *o)
 {
@@ -75,8 +78,7 @@ void at_resolve(struct dc_observed *o)
         .copy_source = {.volume = "", .second_volume_of = "", .class = "", .problem = ""},
         .returned = {.volume = ""},
         .attachment = {.node = "", .error = ""},
-        .worker =
-            {.state = DC_WORKER_NONE, .name = "", .node = "", .reason = "", .message = ""},
+        .worker = no_worker,
         .agents = {.name = "the decant-node DaemonSet",
                    .any_node = "node-1",
                    .new_node = "node-1",
