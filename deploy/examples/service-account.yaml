@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Imports an image from Amazon S3 with the identity of a ServiceAccount instead of stored keys.
 # decant-controller needs the option --s3-token-service, and the IAM role must trust the
-# ServiceAccount. See deploy/docs/tasks/logins.md.
+# ServiceAccount. See deploy/docs/tasks/access-without-keys.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Limits a namespace to listed servers, and demands checksums: deploy/docs/tasks/policy.md.
+# Limits a namespace to listed servers, and demands checksums: deploy/docs/tasks/restrict-sources.md.
 # It acts only in namespaces with one of its two annotations, which tenants cannot edit.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # For sources and destinations with serviceAccountName. Nobody has it by default, because it is the permission to become any
 # ServiceAccount of a namespace at its cloud: give it to decant-controller in the namespaces that need it. See
-# deploy/docs/tasks/logins.md. The policy decant-logins of admission.yaml keeps the tokens from being good for the API server.
+# deploy/docs/tasks/access-without-keys.md. The policy decant-logins of admission.yaml keeps the tokens from being good for the API server.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
