@@ -41,6 +41,7 @@ void reads_around_a_refused_backup(void);
 /* exports_imports.c */
 void starts_empty_only_with_proof(void);
 void fills_claims_from_one_backup(void);
+void keeps_the_undo_of_a_lossy_backup(void);
 void restores_a_backup_in_place(void);
 void replaces_nothing_without_the_whole_backup(void);
 void waits_for_a_person_at_a_bad_backup(void);

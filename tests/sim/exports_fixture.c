@@ -125,10 +125,11 @@ const json_t *take_snapshot(struct snapshot s)
     return sim_patch_status(
         snapshot,
         "{phase: Succeeded, readyToUse: true, volumes: [%s, %s], excludedVolumes: [%s], "
-        "schedule: %s}",
+        "sourceIndications: %s, schedule: %s}",
         describe_volume(&s, "data"),
         s.lacks_logs || s.dropped_logs ? "" : describe_volume(&s, "logs"),
         s.lacks_logs ? "{name: logs, reason: NoSnapshotClass, message: none}" : "",
+        s.is_lossy ? "[{indication: MetadataNotPreserved, message: lost}]" : "null",
         s.schedule ? sim_text("{uid: %s, number: %d}", sim_uid(s.schedule), ++world.numbers)
                    : "null");
 }

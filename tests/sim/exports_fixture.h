@@ -35,6 +35,7 @@ struct snapshot {
     const json_t *schedule; /* that has taken it; NULL: none */
     const char *labels;     /* NULL: those of the schedule   */
     const char *lineage;    /* of each volume; NULL: none, as in earlier releases */
+    bool is_lossy;          /* Its storage loses the metadata of files. */
     bool lacks_logs;        /* it has the volume data alone, and says that logs is missing */
     bool dropped_logs;      /* the workload does not have logs any more */
 };

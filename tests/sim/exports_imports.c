@@ -133,6 +133,22 @@ void restores_a_backup_in_place(void)
     assert_int_equal(sim_copies("live-data"), 1);
 }
 
+/* The PVCs' present storage is exact, so only the backup itself can tell. */
+void keeps_the_undo_of_a_lossy_backup(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *name = store_in(&s, (struct snapshot){.is_lossy = true});
+
+    create_live_claims();
+    restore_backup(name, sim_text("exportName: %s", sim_name(s.export)), "may lose the owners");
+    const json_t *restore = sim_get(DC_KUBE_WORKLOADRESTORE, NS, name);
+    const json_t *undo =
+        sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, dc_json_str(restore, "status.undo.snapshotName"));
+
+    assert_non_null(undo);
+    assert_null(dc_json_at(undo, "spec.ttlSeconds"));
+}
+
 /* The user's Import would take logs from an earlier backup, or else start it empty. */
 void replaces_nothing_without_the_whole_backup(void)
 {

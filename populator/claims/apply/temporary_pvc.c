@@ -161,6 +161,7 @@ static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
 {
     dc_autojson json_t *annotations = json_object();
     const char *retry = dc_json_annotation(spec->claim, DC_ANNOTATION_RETRY);
+    const char *backup_loss = dc_json_str(spec->used_spec, "notPreserved");
 
     if (!dc_json_put(annotations, DC_ANNOTATION_CLAIM,
                      json_sprintf("%s/%s",
@@ -175,6 +176,9 @@ static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
         return NULL;
     if (spec->bundle &&
         !dc_json_put(annotations, DC_ANNOTATION_BUNDLE, json_string(spec->bundle)))
+        return NULL;
+    if (backup_loss &&
+        !dc_json_put(annotations, DC_ANNOTATION_NOT_PRESERVED, json_string(backup_loss)))
         return NULL;
     if (retry && !dc_json_put(annotations, DC_ANNOTATION_RETRY, json_string(retry)))
         return NULL;

@@ -9,6 +9,7 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
+#include "chain/manifests_header.h"
 #include "kube/object.h"
 #include "recovery/volumes.h"
 #include "runtime/frame/caches.h"
@@ -283,6 +284,19 @@ uint64_t dc_backup_volume_bytes(struct dc_view *v, const json_t *claim, const js
     return 0;
 }
 
+/* Describes what the backup's snapshot may have lost, or returns NULL if it was exact. */
+static const char *describe_loss(const json_t *choice)
+{
+    dc_autojson json_t *original = dc_recovery_original(dc_json_at(choice, "volume.claim"));
+    const char *indications = dc_json_text_or_empty(original, "indications");
+
+    if (!strstr(indications, DC_INDICATION_LOSSY) &&
+        !strstr(indications, DC_INDICATION_UNTESTED))
+        return NULL;
+    return "the backup includes storage whose snapshots may lose the owners, modes, hard links "
+           "and attributes of files";
+}
+
 json_t *dc_backup_resolve(const json_t *spec, const json_t *choice)
 {
     const struct dc_recovery_place from = {.bucket = json_object_get(spec, "backup"),
@@ -300,8 +314,9 @@ json_t *dc_backup_resolve(const json_t *spec, const json_t *choice)
                           : json_string(DC_LINEAGE_EMPTY);
 
     if (json_object_update_new(
-            made, json_pack("{ss so sO sO*}", DC_FROM_BACKUP, from.backup, "lineage", lineage,
-                            "latestBackup", json_object_get(choice, "latest"), "preallocation",
+            made, json_pack("{ss ss* so sO sO*}", DC_FROM_BACKUP, from.backup, "notPreserved",
+                            describe_loss(choice), "lineage", lineage, "latestBackup",
+                            json_object_get(choice, "latest"), "preallocation",
                             json_object_get(spec, "preallocation"))) != 0)
         return NULL;
     return dc_steal(made);
