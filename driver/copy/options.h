@@ -14,7 +14,7 @@ enum copy_progress {
     COPY_PROGRESS_JSON,
     COPY_PROGRESS_NONE
 };
-/* Commands treat YAML output as JSON. copy_set_json_formatter() converts it. */
+/* For YAML, commands build JSON, and the callback of copy_set_json_formatter() converts it. */
 enum copy_output { COPY_OUTPUT_TEXT, COPY_OUTPUT_JSON, COPY_OUTPUT_YAML };
 enum copy_format {
     COPY_FORMAT_AUTO,

@@ -34,7 +34,7 @@
 /* Well within the 60 s that deploy/node leaves between SIGTERM and SIGKILL. */
 #define STOP_MS 20000
 
-/* Interval for checking whether the certificates exist or a worker's fill was released. */
+/* Poll interval while waiting for certificates or, in a worker pod, for the ReleaseFill RPC. */
 #define POLL_NS 100000000L
 
 /* Delay between startup attempts with --sidecar. */

@@ -23,7 +23,7 @@ struct dc_task_call {
     struct dc_loop *loop; /* dc_task_run() runs this loop until the task ends. */
     struct dc_source_spec server;
     const char *volume;    /* Path of a device, file or directory to read, or NULL. */
-    bool parses_volume;    /* Use the sandbox even if there is no network server. */
+    bool parses_volume;    /* Sandbox the task even if it does not use the network. */
     uint64_t memory_bytes; /* Buffer limit, or 0 for the default of a fill. */
     const void *input;
     size_t input_len;

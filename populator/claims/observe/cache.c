@@ -19,7 +19,10 @@
 
 /* How long a PVC waits for room in the cache, or for an old cache PVC to be deleted. */
 #define CACHE_WAIT_MS 60000
-/* How often a PVC requests a cached volume. Some sources report a new version every time. */
+/*
+ * The maximum number of cache PVCs to request for one PVC. Without a limit, a source that
+ * reports a new version every time would cause endless requests.
+ */
 #define REQUESTS_MAX 3u
 
 static const char *get_annotation(const json_t *object, const char *key)
@@ -89,8 +92,8 @@ static const char *find_architecture(struct dc_view *view, const json_t *import)
 }
 
 /*
- * Returns a string that identifies the content in addition to its version. With a digest or
- * checksum, it does not matter which mirror served the file.
+ * Returns the string that is hashed with the source's version for the cache key: the digest if
+ * known, "" if spec.checksum is set, or else `variant`, which may differ between mirrors.
  */
 static const char *get_content_identity(const struct dc_probe_findings *p, const json_t *import)
 {

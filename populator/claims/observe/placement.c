@@ -120,8 +120,8 @@ static void count_temporary_pvc(struct dc_observer *observer, struct dc_view *vi
 }
 
 /*
- * Returns the PVC's selected node. For our PVCs with Immediate binding it is ignored, because
- * per-node provisioners set it even though they create no volume.
+ * Returns the PVC's selected-node annotation, or NULL if Decant populates the PVC and its
+ * binding mode is Immediate. Per-node provisioners annotate such a PVC but do not provision it.
  */
 static const char *find_selected_node(struct dc_view *view, const json_t *claim)
 {

@@ -121,7 +121,7 @@ struct dc_action {
     bool without_volume; /* Start the fill without a volume, to wait for an upload. */
     /* Record that a client is uploading, so that the volume gets attached. */
     bool upload_in_progress;
-    bool writer_stopped;   /* Record that the previous worker pod is known to have stopped. */
+    bool writer_stopped;   /* Record that the worker pod has exited or paused its upload. */
     struct dc_route route; /* The route to record on a new temporary PVC. */
     /* What the action may do to the PV of the temporary PVC. */
     struct dc_permit permit;

@@ -199,7 +199,7 @@ static uint64_t estimate_stored_size(const json_t *upload)
     return total;
 }
 
-/* Replace the description of a wait with a short one, unless something is failing. */
+/* Replaces `state` with a short progress message, unless the schedule or an export fails. */
 static void describe_routine_wait(struct request *r, const json_t *schedule,
                                   const json_t *snapshot, const json_t *exports,
                                   struct dc_buf *state)

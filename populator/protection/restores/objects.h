@@ -38,7 +38,7 @@ json_t *dc_wr_build_source(const json_t *restore, const json_t *volume);
  * cancelling the restore deletes it.
  */
 json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume);
-/* Builds the final PVC. Only a move gives it owners. */
+/* Builds the final PVC, which inherits ownerReferences only in a move. */
 json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume);
 
 /* These functions build JSON Patches for a PV. */

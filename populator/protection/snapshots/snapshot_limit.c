@@ -132,8 +132,8 @@ static const struct dc_ws_member *find_oldest_evictable(const struct dc_ws_limit
 }
 
 /*
- * Turns a snapshot into a partial one that has only its last copies, and can still be restored.
- * delete_dropped_volumes() then deletes the other VolumeSnapshots.
+ * Removes from a snapshot's status the volumes that a later snapshot also contains. The rest
+ * can still be restored. delete_dropped_volumes() deletes the removed volumes' VolumeSnapshots.
  */
 static void drop_volumes(const struct dc_ws_limit_check *c, size_t index,
                          struct dc_outcome *out)

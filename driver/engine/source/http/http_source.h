@@ -109,7 +109,7 @@ struct source_http {
     bool has_sought;
     /* Start time of the last request, and the shortest wait for response headers so far. */
     uint64_t requested_ms, latency_ms;
-    /* After a rejected range request, prefer the standby response until this time. */
+    /* After a rejected range, prefer resuming the paused download until this time. */
     uint64_t refused_until_ms;
     /* Timeouts while waiting for the first response. Each doubles the stall timeout. */
     unsigned header_timeouts;

@@ -207,7 +207,7 @@ void class_test_add_result(struct class_test *p, const char *check,
                            const struct dc_err *result);
 void class_test_advise(struct class_test *p, const char *annotation, const char *value,
                        const char *reason);
-/* Like class_test_advise(), for a setting that the test has established and --record applies. */
+/* Recommends a StorageClass annotation that the test has verified. --record applies it. */
 void class_test_conclude(struct class_test *p, const char *annotation, const char *value,
                          const char *reason);
 /* With --record, annotate the StorageClass with all new conclusions at once. */

@@ -23,7 +23,7 @@ struct dc_ws_copy {
     const json_t *claim;
     bool is_complete;
     const char *content_sum;
-    /* The copy is empty, although another snapshot has a copy of the same PVC with data. */
+    /* The copy is empty, but another snapshot shows that the same PVC once contained data. */
     bool has_become_empty;
     const char *failure; /* Why the copy is given up. */
     /* The time until a recurring error counts as a failure, or 0. */

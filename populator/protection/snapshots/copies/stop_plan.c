@@ -157,7 +157,10 @@ __attribute__((format(printf, 3, 4))) static void report(struct dc_ws_stop_plan 
     va_end(args);
 }
 
-/* Of two snapshots that are both checking, the one with precedence keeps the lock. */
+/*
+ * Waits for another operation on the same workload or PVCs. Gives up the lock if that operation
+ * has already stopped the workload, or has precedence.
+ */
 static void wait_for_lock(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
     if (dc_json_bool(f->conflict, "status.stopped") ||
