@@ -169,7 +169,7 @@ static int driver_open(struct dc_source_volume *o, struct dc_err *err)
  * Parses the seventh field, the count of 512-byte sectors written. See
  * Documentation/block/stat.rst in Linux.
  */
-static bool parse_written(const char *line, uint64_t *ret)
+static bool parse_sectors_written(const char *line, uint64_t *ret)
 {
     char word[24];
     size_t len;
@@ -198,7 +198,7 @@ static uint64_t sectors_written(int device)
     (void)snprintf(path, sizeof path, "/sys/dev/block/%u:%u/stat", major(st.st_rdev),
                    minor(st.st_rdev));
     dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || read(fd, line, sizeof line - 1) <= 0 || !parse_written(line, &n))
+    if (fd < 0 || read(fd, line, sizeof line - 1) <= 0 || !parse_sectors_written(line, &n))
         return UINT64_MAX;
     return n;
 }

@@ -284,7 +284,7 @@ const struct dc_reconciler dc_import_reconciler = {
 };
 
 /* The Import of a blank DataVolume is left out, since it would cost a write for each fill. */
-static bool has_stale_health(const struct dc_runtime_config *config, const json_t *import)
+static bool needs_health_refresh(const struct dc_runtime_config *config, const json_t *import)
 {
     return !config->release && !dc_import_needs_probe(import) &&
            !dc_find_owner(import, "DataVolume") && dc_health_is_stale(DC_KUBE_IMPORT, import);
@@ -292,7 +292,7 @@ static bool has_stale_health(const struct dc_runtime_config *config, const json_
 
 const struct dc_reconciler dc_import_health_reconciler = {
     .kind = DC_KUBE_IMPORT,
-    .selects = has_stale_health,
+    .selects = needs_health_refresh,
     .log_key = "import",
     .reconcile = dc_health_refresh,
 };

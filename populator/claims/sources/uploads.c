@@ -467,7 +467,7 @@ const struct dc_reconciler dc_upload_reconciler = {
     .reconcile = reconcile_upload,
 };
 
-static bool has_stale_health(const struct dc_runtime_config *config, const json_t *upload)
+static bool needs_health_refresh(const struct dc_runtime_config *config, const json_t *upload)
 {
     return !config->release && !has_token(config, upload) &&
            dc_health_is_stale(DC_KUBE_UPLOAD, upload);
@@ -475,7 +475,7 @@ static bool has_stale_health(const struct dc_runtime_config *config, const json_
 
 const struct dc_reconciler dc_upload_health_reconciler = {
     .kind = DC_KUBE_UPLOAD,
-    .selects = has_stale_health,
+    .selects = needs_health_refresh,
     .log_key = "upload",
     .reconcile = dc_health_refresh,
 };

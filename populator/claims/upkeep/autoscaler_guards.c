@@ -61,7 +61,7 @@ static json_t *make_spec(const json_t *worker, const char *node)
  * Builds a guard pod. The Namespace is set as its controller, because `kubectl drain` refuses
  * pods without one unless --force is given.
  */
-static json_t *make_guard(const json_t *template, const json_t *home, const json_t *node)
+static json_t *build_guard_pod(const json_t *template, const json_t *home, const json_t *node)
 {
     /*  */
     dc_autojson json_t *metadata =
@@ -85,7 +85,7 @@ static json_t *make_guard(const json_t *template, const json_t *home, const json
 /* Builds a guard pod that is scheduled like a worker pod for this PV. */
 static json_t *make_zone_guard(const json_t *template, const json_t *home, const json_t *volume)
 {
-    dc_autojson json_t *pod = make_guard(template, home, volume);
+    dc_autojson json_t *pod = build_guard_pod(template, home, volume);
     json_t *spec = json_object_get(pod, "spec");
 
     (void)json_object_del(spec, "nodeName");
@@ -197,7 +197,7 @@ static void create_guards(struct dc_view *view, json_t *places, struct dc_outcom
             dc_create(out, DC_KUBE_POD, make_zone_guard(template, home, volume));
         /* Do not recreate the guard pod on a node that is being drained. */
         if (node && !dc_json_bool(node, "spec.unschedulable") && out->n_requests < BATCH)
-            dc_create(out, DC_KUBE_POD, make_guard(template, home, node));
+            dc_create(out, DC_KUBE_POD, build_guard_pod(template, home, node));
     }
 }
 

@@ -569,7 +569,7 @@ static const struct dc_reconciler restores = {
     .reconcile = reconcile_restore,
 };
 
-static bool has_stale_health(const struct dc_runtime_config *config, const json_t *restore)
+static bool needs_health_refresh(const struct dc_runtime_config *config, const json_t *restore)
 {
     (void)config;
     return dc_json_at(restore, "status.phase") &&
@@ -578,7 +578,7 @@ static bool has_stale_health(const struct dc_runtime_config *config, const json_
 
 static const struct dc_reconciler health = {
     .kind = DC_KUBE_WORKLOADRESTORE,
-    .selects = has_stale_health,
+    .selects = needs_health_refresh,
     .log_key = "restore",
     .reconcile = dc_health_refresh,
 };

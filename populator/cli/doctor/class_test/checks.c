@@ -104,7 +104,7 @@ static int check_topology(struct class_test *p, struct dc_err *err)
     return pass_with(p, "volumes have a node affinity");
 }
 
-static int require_block(const struct class_test *p, struct dc_err *err)
+static int require_block_mode(const struct class_test *p, struct dc_err *err)
 {
     return p->lacks_block
                ? dc_fail(err, DC_UNSUPPORTED, 0, "the class does not support Block volumes")
@@ -120,7 +120,7 @@ static int check_zeros(struct class_test *p, struct dc_err *err)
         p->lacks_block = err->kind == DC_UNSUPPORTED;
         if (p->lacks_block)
             dc_err_clear(err);
-        return p->lacks_block ? require_block(p, err) : -1;
+        return p->lacks_block ? require_block_mode(p, err) : -1;
     }
     if (space == DC_SPACE_ERASED &&
         !dc_json_annotation(p->class, DC_ANNOTATION_ZERO_BEYOND_IMAGE))
@@ -237,7 +237,7 @@ static int try_mode(struct class_test *p, const char *mode, bool block, struct d
                                                           : NULL,
                                          .block = block};
 
-    if ((block && require_block(p, err) != 0) ||
+    if ((block && require_block_mode(p, err) != 0) ||
         (has_csi && copy_class(p, role, mode, err) != 0) ||
         populate_by_upload(p, claim, false, err) != 0)
         return -1;
