@@ -21,7 +21,7 @@ BACKUP = {"source": {"kind": "WorkloadSnapshot", "name": "db"}, "destination": {
 # The fields that identify an excerpt, its API version and kind, and the rest of its spec. The first match applies.
 EXCERPTS = [
     ({"destination"}, PROTECTION, "VolumeExport", {"source": {"kind": "PersistentVolumeClaim", "name": "disk"}}),
-    ({"include", "drill"}, PROTECTION, "VolumeExport", BACKUP),
+    ({"include", "drill", "retention"}, PROTECTION, "VolumeExport", BACKUP),
     ({"storage"}, CDI, "DataVolume", {}),
     ({"workload"}, CDI, "CDI", {}),
     ({"source", "schedule"}, PROTECTION, "WorkloadSnapshot", {"source": {"kind": "StatefulSet", "name": "db"}}),
