@@ -227,7 +227,8 @@ static int check_recovered_claim(struct creation *c, const json_t *claim, struct
                         name_of(claim), dc_json_text_or_empty(stored, "kind"), name_of(stored));
         return 0;
     }
-    if (dc_json_str(claim, "spec.volumeName") && (!stored || c->workload) &&
+    if (dc_json_str(claim, "spec.volumeName") &&
+        (!stored || c->workload || backups_had_unrelated_workload(claim)) &&
         json_array_append_new(c->recovered_earlier, json_string(name_of(claim))) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "objects");
     return report_object(c, claim, "exists", err);

@@ -11,6 +11,8 @@
 
 /* The value of DC_ANNOTATION_RECOVERED_FOR until the workload exists. */
 #define NO_WORKLOAD "none"
+/* Its value if the workload, kept with --keep-existing, did not reference the PVC. */
+#define UNRELATED_WORKLOAD "unrelated"
 
 const json_t *backups_find_workload(const json_t *documents)
 {
@@ -45,9 +47,15 @@ static bool has_annotation(const json_t *object, const char *key, const char *va
     return has && strcmp(has, value) == 0;
 }
 
+bool backups_had_unrelated_workload(const json_t *claim)
+{
+    return has_annotation(claim, DC_ANNOTATION_RECOVERED_FOR, UNRELATED_WORKLOAD);
+}
+
 bool backups_has_outlived_workload(const json_t *claim, const json_t *workload)
 {
-    if (has_annotation(claim, DC_ANNOTATION_RECOVERED_FOR, NO_WORKLOAD))
+    if (has_annotation(claim, DC_ANNOTATION_RECOVERED_FOR, NO_WORKLOAD) ||
+        backups_had_unrelated_workload(claim))
         return false;
     /* An unbound PVC is unused, but Kubernetes is about to delete it if its owner is gone. */
     if (!dc_json_str(claim, "spec.volumeName") && !dc_find_owner(claim, "VirtualMachine"))
@@ -76,6 +84,20 @@ static bool needs_owner(const json_t *claim, const json_t *workload)
            (dc_is_vm_state_pvc(claim, dc_name(workload)) || is_owned_disk(claim, workload));
 }
 
+/* VMs and StatefulSets also use PVCs that their templates do not list. */
+static bool may_have_used(const json_t *claim, const json_t *workload)
+{
+    const json_t *volumes = dc_json_text_is(workload, "kind", "Pod")
+                                ? dc_json_at(workload, "spec.volumes")
+                                : dc_json_at(workload, "spec.template.spec.volumes");
+
+    return dc_json_text_is(workload, "kind", "VirtualMachine") ||
+           dc_json_text_is(workload, "kind", "StatefulSet") ||
+           dc_json_annotation(workload, DC_ANNOTATION_RECOVERED_FROM) ||
+           has_annotation(claim, DC_ANNOTATION_RECOVERED_FOR, dc_uid(workload)) ||
+           dc_json_find(volumes, "persistentVolumeClaim.claimName", dc_name(claim));
+}
+
 json_t *backups_build_workload_patch(const json_t *claim, const json_t *workload)
 {
     /* A disk gets no controller, so that a DataVolume can still adopt it. */
@@ -88,5 +110,7 @@ json_t *backups_build_workload_patch(const json_t *claim, const json_t *workload
                         "controller", dc_is_vm_state_pvc(claim, dc_name(workload)));
 
     return json_pack("{s{ss s{ss} so*}}", "metadata", "uid", dc_uid(claim), "annotations",
-                     DC_ANNOTATION_RECOVERED_FOR, dc_uid(workload), "ownerReferences", owners);
+                     DC_ANNOTATION_RECOVERED_FOR,
+                     may_have_used(claim, workload) ? dc_uid(workload) : UNRELATED_WORKLOAD,
+                     "ownerReferences", owners);
 }

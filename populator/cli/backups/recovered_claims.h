@@ -12,6 +12,9 @@ const json_t *backups_find_workload(const json_t *documents);
 /* Annotates the manifests' PVCs as waiting for their workload. False means out of memory. */
 bool backups_annotate_unused(json_t *documents);
 
+/* Whether an earlier recovery kept a workload that did not reference the PVC at that time. */
+bool backups_had_unrelated_workload(const json_t *claim);
+
 /*
  * Whether an existing PVC may have been used by a workload that is gone. `workload` is the one
  * that has the backed-up workload's name, or NULL.

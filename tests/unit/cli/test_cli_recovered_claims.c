@@ -10,6 +10,7 @@
 #define FROM  "@" DC_ANNOTATION_RECOVERED_FROM "="
 #define DISK  "c@" DC_ANNOTATION_OWNING_VM "=w c" FROM "b w" FROM "b "
 #define OWNED "c.metadata.ownerReferences=[{'kind':'VirtualMachine'}] "
+#define USES  "spec.volumes=[{'persistentVolumeClaim':{'claimName':'c'}}]"
 
 static void describe_claim(struct scene *s)
 {
@@ -20,7 +21,8 @@ static void describe_claim(struct scene *s)
     const json_t *owner = dc_find_owner(patch, "VirtualMachine");
 
     assert_string_equal(dc_json_annotation(patch, DC_ANNOTATION_RECOVERED_FOR),
-                        dc_uid(workload));
+                        backups_had_unrelated_workload(patch) ? "unrelated" : dc_uid(workload));
+    scene_add(s, workload && backups_had_unrelated_workload(patch), "unrelated");
     scene_add(s, backups_has_outlived_workload(claim, workload), "outlived");
     scene_add(s, owner, "owner=%s", dc_json_text_or_empty(owner, "uid"));
     scene_add(s, dc_json_bool(owner, "controller"), "controller");
@@ -38,6 +40,12 @@ static void a_pvc_is_tied_to_its_workload(void **state)
         {FOR "w", ""},
         {FOR "w w.kind=Pod", ""},
         {FOR "w w=null", "outlived"},
+        {"w.kind=Deployment", "unrelated"},
+        {"w.kind=Deployment w.spec.template." USES, ""},
+        {"w.kind=Deployment w" FROM "b", ""},
+        {"w.kind=Pod w." USES, ""},
+        {"w.kind=StatefulSet", ""},
+        {FOR "unrelated w=null", ""},
         {FOR "earlier", "outlived"},
         {FOR "earlier c.spec=null", ""},
         {FOR "earlier c.spec=null " OWNED, "outlived"},
