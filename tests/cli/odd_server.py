@@ -16,6 +16,7 @@ import time
 MIB = 1 << 20
 PIECE = 128 * 1024
 NEW_YEAR = 1704067200
+TOMORROW = email.utils.formatdate(time.time() + 86400, usegmt=True)  # later than any download starts
 
 # The first value of each trait is that of a well-behaved server. Ranges may also "trickle" or have
 # "other bytes", which are not drawn at random: a resumed download has no stream to compare them
@@ -40,6 +41,7 @@ TRAITS = {
     ],
     "access": ["open", "once", "expires", "quota", "1 connection", "3 connections", "breaks"],
     # What reveals that the file is replaced halfway. Both versions have the same size.
+    # With "in place", which is not drawn, the running response continues with the new version.
     "change": ["none", "etag", "date", "nothing"],
 }
 
@@ -73,6 +75,8 @@ def get_validators(traits, version, backend):
     tag = version * (traits.change == "etag") + 2 * backend * (traits.validators == "own etags")
     age = version * (traits.change == "date") + 2 * backend * (traits.validators == "own dates")
     etag, date = f'"{tag}"', email.utils.formatdate(NEW_YEAR + age, usegmt=True)
+    if version and traits.change == "in place":
+        etag, date = '"overwritten"', TOMORROW
     return {
         "etag": (etag, None),
         "date": (None, date),
@@ -175,6 +179,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "ETag": etag,
             "Last-Modified": date,
         }
+        if traits.change == "in place" and not version:
+            half = size // 2
+            data = memoryview(self.server.versions[0][:half] + self.server.versions[1][half:])
         is_chunked = traits.validators == "no length" and not span
         if is_chunked:
             fields |= {"Content-Length": None, "Transfer-Encoding": "chunked"}
