@@ -117,7 +117,7 @@ static bool is_without_data(const json_t *volume)
                                         "emptyDisk",        "containerDisk",
                                         "cloudInitNoCloud", "cloudInitConfigDrive",
                                         "sysprep",          "serviceAccount",
-                                        "downwardMetrics"};
+                                        "downwardMetrics",  "containerPath"};
 
     for (size_t i = 0; i < DC_LEN(types); i++)
         if (json_object_get(volume, types[i]))
