@@ -163,6 +163,17 @@ static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *popul
            strcmp(reason, "SourceObjectNotFound") != 0;
 }
 
+/*
+ * A Population's messages end with a remedy for the temporary PVC, such as recreating it. The
+ * user would apply that to the original PVC, so prefer the error without the remedy.
+ */
+static const char *get_cause(const json_t *population, const char *message)
+{
+    const char *cause = dc_json_text_or_empty(population, "status.error.message");
+
+    return cause[0] ? cause : message;
+}
+
 static const char *find_problem(const struct dc_wr_observation *s,
                                 const struct dc_wr_objects *x, const json_t *pv)
 {
@@ -185,7 +196,8 @@ static const char *find_problem(const struct dc_wr_observation *s,
     if (is_bound(x->copy))
         return check_complete_copy(s, x, pv);
     if (waits_in_vain(s, population))
-        return dc_json_text_or_empty(find_populated_condition(population), "message");
+        return get_cause(
+            population, dc_json_text_or_empty(find_populated_condition(population), "message"));
     if (dc_json_text_is(find_populated_condition(population), "reason",
                         "CloneSourceNotFound") &&
         (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot)))
@@ -193,7 +205,7 @@ static const char *find_problem(const struct dc_wr_observation *s,
     if (!dc_json_text_is(population, "status.phase", "Failed"))
         return "";
     const char *error = dc_json_text_or_empty(population, "status.lastError");
-    return error[0] ? error : "its copy has failed";
+    return get_cause(population, error[0] ? error : "its copy has failed");
 }
 
 /*

@@ -14,6 +14,9 @@
 #define AS_BEFORE                                                                              \
     ". The workload and its PVCs are unchanged; create the restore again when the problem is " \
     "solved"
+#define NOT_MOVED                                                                              \
+    ". The workload and its PVCs are unchanged. Do not delete them; repeat the move when the " \
+    "problem is solved"
 
 static const char *const phases[] = {
     [DC_WR_NEW] = "",
@@ -551,7 +554,7 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
                               o->memory->refusal);
     } else if (!o->replacing && report_permanent_problem(o, p)) {
         p->phase = DC_WR_FAILED;
-        set_condition_message(p, NULL, AS_BEFORE);
+        set_condition_message(p, NULL, "%s", o->is_move ? NOT_MOVED : AS_BEFORE);
     } else if (!o->has_finalizer && !o->deleting) {
         p->action = DC_WR_ADD_FINALIZER;
     } else if (o->replacing) {

@@ -198,6 +198,9 @@ static void check_rows(const struct row *rows, size_t n)
     assert_true(passed);
 }
 
+#define NOT_MOVED                                                                              \
+    ". The workload and its PVCs are unchanged. Do not delete them; repeat the move when the " \
+    "problem is solved"
 #define UNCHANGED                                                                              \
     ". The workload and its PVCs are unchanged; create the restore again when the problem is " \
     "solved"
@@ -366,13 +369,13 @@ static void a_move_is_fenced_from_its_first_copy_until_the_swap_ends(void **stat
         {"ww", "move runs fenced", "Stopping stop stopped polls fenced", "stopped"},
         {"ww", "runs", "Copying polls", CANCEL},
         {"w", "move stopped pod unrelated", "InUse stopped polls", CANCEL},
-        {"w", "move pod unrelated", "SourceInUse FAILS", UNCHANGED},
-        {"c", "move passed lost-node", "NodeNotReady FAILS", UNCHANGED},
-        {"w", "move stopped pod overdue", "SourceInUse FAILS stopped", UNCHANGED},
+        {"w", "move pod unrelated", "SourceInUse FAILS", NOT_MOVED},
+        {"c", "move passed lost-node", "NodeNotReady FAILS", NOT_MOVED},
+        {"w", "move stopped pod overdue", "SourceInUse FAILS stopped", NOT_MOVED},
         {"w", "move overdue may-not-stop", "Copying polls", CANCEL},
-        {"w", "move runs may-not-stop", "TargetRuns FAILS", UNCHANGED},
-        {"e", "move", "CopyFailed FAILS", "cannot be moved: broken" UNCHANGED},
-        {"n", "move denied", "Refused FAILS", UNCHANGED},
+        {"w", "move runs may-not-stop", "TargetRuns FAILS", NOT_MOVED},
+        {"e", "move", "CopyFailed FAILS", "cannot be moved: broken" NOT_MOVED},
+        {"n", "move denied", "Refused FAILS", NOT_MOVED},
         {"n", "move denied awaits-role", "Copying try polls", "copied"},
         {"da", "move fenced replacing", "Replacing polls fenced", "events"},
         {"d", "move fenced replacing", "Complete SUCCEEDS", "moved"},
