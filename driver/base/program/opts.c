@@ -347,6 +347,22 @@ const struct dc_opt *dc_tool_parse_partial(const struct dc_command_position *pla
     return w.unfinished;
 }
 
+/* Suggests a command of a group, if `word` is the second word of its name. */
+static void report_unknown_command(const struct dc_tool *tool, const char *word,
+                                   struct dc_err *err)
+{
+    for (const struct dc_program *p = tool->commands; p->name; p++) {
+        const char *space = strchr(p->name + strlen(tool->name) + 1, ' ');
+
+        if (space && strcmp(space + 1, word) == 0) {
+            (void)dc_fail(err, DC_BAD_INPUT, 0, "unknown command \"%s\". Did you mean \"%s\"?",
+                          word, p->name);
+            return;
+        }
+    }
+    (void)dc_fail(err, DC_BAD_INPUT, 0, "unknown command \"%s\"", word);
+}
+
 /* Print the help for whatever argv selects, or else report that it selects no command. */
 static enum dc_opts_result explain_usage(const struct dc_tool *tool, int argc, char **argv,
                                          bool wants_help)
@@ -361,7 +377,7 @@ static enum dc_opts_result explain_usage(const struct dc_tool *tool, int argc, c
     if (at.command)
         dc_program_help(at.command, stdout);
     else if (unknown < argc)
-        (void)dc_fail(&err, DC_BAD_INPUT, 0, "unknown command \"%s\"", argv[unknown]);
+        report_unknown_command(tool, argv[unknown], &err);
     else if (!wants_help)
         (void)dc_fail(&err, DC_BAD_INPUT, 0, "a command is missing");
     else if (at.is_group)

@@ -27,7 +27,7 @@ enum cli_content cli_guess_content(const char *name)
         cli_has_extension(name, ".tgz .tzst .txz .tbz2 .zip"))
         return CLI_CONTENT_ARCHIVE;
     if (has_inner_extension(
-            name, ".sql .sqlite .db .rdb .csv .tsv .json "
+            name, ".sql .dump .pgdump .sqlite .db .rdb .csv .tsv .json "
                   ".jsonl .yaml .yml .txt .pdf .parquet .gguf .safetensors .onnx .jar .war "
                   ".sqlite3 .xml .md .log .toml .conf .css .js .png .jpg .jpeg .gif .pt .pth"))
         return CLI_CONTENT_FILES;

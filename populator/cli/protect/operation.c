@@ -12,6 +12,7 @@
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
+#include "snapshots/workload.h"
 
 static int print_object(const struct cli_operation *p, const json_t *object, struct dc_err *err)
 {
@@ -189,11 +190,27 @@ int cli_require_restore_role(struct cli_session *s, const json_t *target, struct
     return cli_require_role(s, role, "patch", DC_KUBE_STATEFULSET, err);
 }
 
+/* Without --watch, the user would not see that the controller rejects the restore. */
+static void warn_if_running(struct cli_session *s, const json_t *target)
+{
+    const char *name = dc_json_str(target, "name");
+    dc_autojson json_t *workload = NULL;
+    enum dc_kube_kind kind;
+
+    if (name && dc_ws_parse_source_kind(target, &kind) && kind != DC_KUBE_PVC &&
+        cli_get(s, kind, name, &workload, &(struct dc_err){0}) == DC_KUBE_DONE &&
+        (dc_json_int(workload, "spec.replicas") > 0 || dc_json_bool(workload, "status.ready")))
+        cli_notify(s, "warning: %s %s is running, so this restore will fail. Add --stop",
+                   dc_kube_resource(kind)->kind, name);
+}
+
 int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_err *err)
 {
     const char *class = p->settings->storage_class;
     struct cli_session *s = &p->session;
 
+    if (!p->settings->stop && !p->settings->watch)
+        warn_if_running(s, target);
     if (p->settings->dry_run)
         return 0;
     if ((!class || cli_require_class(s, class, err) == 0) &&

@@ -114,7 +114,8 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
  * Fail if the PVC's StorageClass has no CSI driver. `claim` may also be a volumeClaimTemplate,
  * or NULL.
  */
-static int check_claim_storage(struct cli_session *s, const json_t *claim, struct dc_err *err)
+static int check_claim_storage(struct cli_session *s, const char *what, const json_t *claim,
+                               struct dc_err *err)
 {
     const char *name = dc_json_str(claim, "spec.storageClassName");
     dc_autojson json_t *class = NULL;
@@ -128,7 +129,7 @@ static int check_claim_storage(struct cli_session *s, const json_t *claim, struc
         return 0;
     }
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the StorageClass of PVC %s has no CSI driver. " UNSUPPORTED,
+                   "the StorageClass of %s %s has no CSI driver. " UNSUPPORTED, what,
                    dc_name(claim));
 }
 
@@ -160,9 +161,9 @@ static int check_workload(struct cli_session *s, struct dc_err *err)
     if (!name || cli_get(s, kind, name, &workload, &(struct dc_err){0}) != DC_KUBE_DONE)
         return cli_require_object(s, kind, name, err);
     if (kind == DC_KUBE_PVC)
-        return check_claim_storage(s, workload, err);
+        return check_claim_storage(s, "PVC", workload, err);
     json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, item)
-        if (check_claim_storage(s, item, err) != 0)
+        if (check_claim_storage(s, "volumeClaimTemplate", item, err) != 0)
             return -1;
     json_array_foreach (dc_json_at(workload, kind == DC_KUBE_POD
                                                  ? "spec.volumes"
@@ -174,7 +175,7 @@ static int check_workload(struct cli_session *s, struct dc_err *err)
         claim_name = claim_name ? claim_name : dc_json_str(item, "dataVolume.name");
         if (claim_name)
             (void)cli_get(s, DC_KUBE_PVC, claim_name, &claim, &(struct dc_err){0});
-        if (check_claim_storage(s, claim, err) != 0)
+        if (check_claim_storage(s, "PVC", claim, err) != 0)
             return -1;
     }
     return 0;

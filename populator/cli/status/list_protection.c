@@ -47,11 +47,12 @@ static json_t *make_row(const json_t *claim, const struct dc_coverage *c, int64_
 {
     const bool was_recreated = c->state == DC_COVERAGE_UNPROTECTED && c->has_earlier_backups;
 
-    return json_pack("[sssooss]", dc_namespace(claim), dc_name(claim),
-                     dc_coverage_name(c->state), format_age(c->backup_s, now_s, ""),
-                     format_age(c->drill_s, now_s, c->is_drill_overdue ? " (overdue)" : ""),
-                     c->export ? c->export : "-",
-                     was_recreated ? "it was restored or recreated after the last backup" : "");
+    return json_pack(
+        "[sssooss]", dc_namespace(claim), dc_name(claim), dc_coverage_name(c->state),
+        was_recreated ? json_string("outdated") : format_age(c->backup_s, now_s, ""),
+        format_age(c->drill_s, now_s, c->is_drill_overdue ? " (overdue)" : ""),
+        c->export ? c->export : "-",
+        was_recreated ? "it was restored, moved or recreated after the last backup" : "");
 }
 
 static int print_table(const struct report *r, const char *ns, struct dc_err *err)
