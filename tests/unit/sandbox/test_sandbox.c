@@ -255,6 +255,7 @@ static void gathers_authorities(void **state)
     put_file(path_of("bundle", bundle), "one\ntwo\n", 8);
     put_file(path_of("0123abcd.0", path), "two\n", 4);
     put_file(path_of("0123abcd.1", path), "three\n", 6);
+    assert_int_equal(unsetenv("SSL_CERT_FILE"), 0); /* It would replace the bundle. */
     ca_bundle = bundle;
     ca_folder = dir;
     dc_autoclose int fd = sandbox_open_ca_bundle(true);
