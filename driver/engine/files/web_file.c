@@ -2,7 +2,6 @@
 /* files/web_file.c - lists a single file from the headers of its download. */
 #include "files/web_file.h"
 
-#include <curl/curl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -228,9 +227,9 @@ enum dc_pull web_file_check_unchanged(struct lister *l, struct dc_err *err)
         DC_PULL_WAIT)
         return DC_PULL_WAIT;
     const struct dc_version after = dc_version_parse(w->recheck->validators, 0);
-    const time_t modified = curl_getdate(after.date, NULL);
+    const int64_t modified = dc_http_parse_date(after.date);
 
-    if (modified <= curl_getdate(before.date, NULL) || modified < w->started - CLOCK_SKEW_S)
+    if (modified <= dc_http_parse_date(before.date) || modified < w->started - CLOCK_SKEW_S)
         return DC_PULL_END;
     (void)dc_fail(err, DC_CHANGED, 0,
                   "the file was modified while it was downloaded; try again");

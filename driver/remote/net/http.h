@@ -253,3 +253,6 @@ void dc_http_set_events(struct dc_http_req *req, const struct dc_http_events *ev
  * Cancels a request without further callbacks. Do not call this from one of its own callbacks.
  */
 void dc_http_cancel(struct dc_http_req *req);
+
+/* Returns an HTTP date in seconds since 1970, or -1 if it is invalid. */
+int64_t dc_http_parse_date(const char *text);

@@ -316,3 +316,8 @@ void http_head_parse_line(struct http_head *h, const char *line, size_t len)
     colon += 1 + strspn(colon + 1, " \t");
     parse_header(h, text, colon);
 }
+
+int64_t dc_http_parse_date(const char *text)
+{
+    return curl_getdate(text, NULL);
+}
