@@ -35,7 +35,9 @@ enum dc_restores {
      * as in csi-driver-nfs (TarUnpack in pkg/nfs/tar.go).
      */
     DC_RESTORES_ARCHIVE,
-    /* Snapshots become ready but cannot be restored, like those of OpenEBS LVM's thick volumes. */
+    /*
+     * Snapshots become ready but cannot be restored, like those of OpenEBS LVM's thick volumes.
+     */
     DC_RESTORES_REFUSED,
 };
 
@@ -77,8 +79,9 @@ struct dc_parameters {
     /* In a volume's record, this is the loss that has yet to be applied to its files. */
     enum dc_restores restores;
     /*
-     * readOnlyRestores=view: a ReadOnlyMany restore cannot be snapshotted, and shows other files
-     * once the snapshot's volume is deleted, like a snapshot-backed volume of ceph-csi 3.12.
+     * readOnlyRestores=view: a ReadOnlyMany restore cannot be snapshotted, and shows other
+     * files once the snapshot's volume is deleted, like a snapshot-backed volume of ceph-csi
+     * 3.12.
      */
     bool creates_views;
     /* For a view, the volume of its snapshot. */

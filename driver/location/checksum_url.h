@@ -11,9 +11,9 @@ struct dc_checksum_url {
 };
 
 /*
- * Resolves `reference` against the image's web or bucket URL (RFC 3986, section 5.2). Fails with
- * DC_BAD_INPUT if it leads to another server, since it is read with the image's credentials.
- * `ret` must be zeroed, and must be released even after a failure.
+ * Resolves `reference` against the image's web or bucket URL (RFC 3986, section 5.2). Fails
+ * with DC_BAD_INPUT if it leads to another server, since it is read with the image's
+ * credentials. `ret` must be zeroed, and must be released even after a failure.
  */
 int dc_checksum_url_resolve(const char *image, const char *reference,
                             struct dc_checksum_url *ret, struct dc_err *err);

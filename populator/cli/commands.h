@@ -96,7 +96,10 @@ struct cli_restore {
     bool stop_target;          /* Stop the target workload if it is running. */
     enum cli_undo undo;
     uint64_t undo_timeout_s; /* 0 for the default. */
-    /* Optional fields for the spec, including the source. `snapshot` then only provides the name. */
+    /*
+     * Optional fields for the spec, including the source. `snapshot` then only provides the
+     * name.
+     */
     json_t *spec;
 };
 json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json_t *target,

@@ -10,7 +10,9 @@
 #include "kube/resource.h"
 #include "runtime/names.h"
 
-/* Whether dataSourceRef references a snapshot, restore or export, which cannot populate a PVC. */
+/*
+ * Whether dataSourceRef references a snapshot, restore or export, which cannot populate a PVC.
+ */
 static inline bool dc_claim_references_protection(const json_t *claim)
 {
     const char *kind = dc_json_text_or_empty(claim, "spec.dataSourceRef.kind");

@@ -45,5 +45,7 @@ bool dc_history_is_of_replaced_replica(const struct dc_catalogue *c, const struc
 
 #define DC_AMBIGUITY_SIZE 900
 
-/* Explains why a restore would not simply get the latest backup with `is_ours`, or writes "". */
+/*
+ * Explains why a restore would not simply get the latest backup with `is_ours`, or writes "".
+ */
 void dc_history_describe_ambiguity(const struct dc_catalogue *c, char ret[DC_AMBIGUITY_SIZE]);

@@ -430,7 +430,9 @@ static bool allocate_buffers(struct open_file *f)
     return f->buffers != NULL;
 }
 
-/* Gives the slot a connection and, unless a file of an earlier run is waiting, the next file. */
+/*
+ * Gives the slot a connection and, unless a file of an earlier run is waiting, the next file.
+ */
 static int start_file(struct open_file *f, struct dc_err *err)
 {
     struct download *d = f->d;

@@ -3,8 +3,9 @@
  * files/download.h - downloads a list of files over several connections, and passes the data to
  * the writer threads.
  *
- * Each file is read in order by an HTTP source, as a disk is, and has one connection. If there are
- * fewer files than connections, they take turns using the rest (source/http/parallel_ranges.h).
+ * Each file is read in order by an HTTP source, as a disk is, and has one connection. If there
+ * are fewer files than connections, they take turns using the rest
+ * (source/http/parallel_ranges.h).
  */
 #pragma once
 #include "files/lister.h"

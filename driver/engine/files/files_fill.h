@@ -26,8 +26,8 @@ struct dc_files_fill;
 struct dc_source_options;
 
 /*
- * Starts a directory fill. Uses only `ranges` and `parallel_ranges` of `options`. The latter and
- * `spec` must outlive the fill.
+ * Starts a directory fill. Uses only `ranges` and `parallel_ranges` of `options`. The latter
+ * and `spec` must outlive the fill.
  */
 int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
                        const struct dc_source_options *options, struct dc_waker waker,

@@ -114,7 +114,9 @@ static void close_decoder(struct unzip *z)
     dc_memory_release(&z->window);
 }
 
-/* Deflate data gets a minimal header (RFC 1952, section 2.3), so that the gzip codec reads it. */
+/*
+ * Deflate data gets a minimal header (RFC 1952, section 2.3), so that the gzip codec reads it.
+ */
 static int open_decoder(struct unzip *z, struct dc_err *err)
 {
     static const uint8_t gzip_header[10] = {0x1f, 0x8b, 8};

@@ -696,7 +696,9 @@ int pipeline_build_image_stream(struct pipeline *p,
         archive_extents_begin(p->extents.stage, options, block_bytes);
         return zero_detect(p, block_bytes, granule, err);
     }
-    /* Image formats read a stream synchronously, which would leave the decoder's thread idle. */
+    /*
+     * Image formats read a stream synchronously, which would leave the decoder's thread idle.
+     */
     if (p->n_decoders > 0 && p->top->keeps > 0 &&
         dc_read_ahead_open(p->top, p->unpack_bytes, &p->top, err) != 0)
         return -1;

@@ -231,7 +231,9 @@ static bool retry_without_ranges(struct dc_probe *p)
     return true;
 }
 
-/* Restarts the probe if it has ended inside the first bzip2 block, and returns true if it did. */
+/*
+ * Restarts the probe if it has ended inside the first bzip2 block, and returns true if it did.
+ */
 static bool retry_with_whole_block(struct dc_probe *p)
 {
     if (p->err.kind != DC_CORRUPT || strcmp(p->info.format, "bzip2") != 0 || p->info.inner[0] ||

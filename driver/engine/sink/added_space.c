@@ -2,8 +2,8 @@
 /*
  * sink/added_space.c - checks where a clone's data ends, and zeroes the rest through a sink.
  *
- * Some drivers round a volume up without reporting it, and a partition table keeps its backup in
- * the last sectors. So wherever the source may still extend, the device must already read as
+ * Some drivers round a volume up without reporting it, and a partition table keeps its backup
+ * in the last sectors. So wherever the source may still extend, the device must already read as
  * zeros. That range is zeroed too, for the reason that io_request.h gives for partial chunks.
  */
 #include "sink/added_space.h"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/clone/exact_verdict.c - decides whether a copy of files fits, and whether it is exact. */
+/*
+ * node/clone/exact_verdict.c - decides whether a copy of files fits, and whether it is exact.
+ */
 #include "node/clone/exact_verdict.h"
 
 #include "base/err.h"

@@ -7,7 +7,8 @@
 #pragma once
 
 /*
- * Returns the first that exists of $SSL_CERT_FILE, `usual` (the library's built-in path) and the
- * paths of other distributions. Falls back to `usual`, which may be NULL. Do not free the result.
+ * Returns the first that exists of $SSL_CERT_FILE, `usual` (the library's built-in path) and
+ * the paths of other distributions. Falls back to `usual`, which may be NULL. Do not free the
+ * result.
  */
 const char *dc_ca_bundle_find(const char *usual);

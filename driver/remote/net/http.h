@@ -166,8 +166,8 @@ struct dc_http_spec {
      */
     const char *const *plain_headers;
     /*
-     * Send `plain_headers` only once a redirect has left the origin. If Hugging Face sees a Range
-     * header, it signs a link that is valid for no other range.
+     * Send `plain_headers` only once a redirect has left the origin. If Hugging Face sees a
+     * Range header, it signs a link that is valid for no other range.
      */
     bool plain_headers_after_redirect;
     const void *body; /* Copied. May be NULL. */

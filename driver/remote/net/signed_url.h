@@ -17,7 +17,8 @@ struct dc_url_expiry dc_url_get_expiry(const char *url);
 
 /*
  * Returns a copy of `url` without the query parameters that change when its signature is
- * renewed, or NULL if out of memory. Unknown parameters are kept, since they may select the file.
+ * renewed, or NULL if out of memory. Unknown parameters are kept, since they may select the
+ * file.
  */
 char *dc_url_remove_signature(const char *url);
 

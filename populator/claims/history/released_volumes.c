@@ -87,7 +87,9 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
     out->finished = true;
     dc_kube_patch_test_identity(&patch, volume, true);
     dc_save_reclaim_policy(&patch, volume);
-    /* An unused PV gets no annotation, so that it is deleted if its class is declared private. */
+    /*
+     * An unused PV gets no annotation, so that it is deleted if its class is declared private.
+     */
     if (!permit.may_release) {
         dc_keep_volume(out, volume, permit.keep_reason,
                        dc_json_text_or_empty(agents.handover, "claim"));

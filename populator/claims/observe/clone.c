@@ -551,8 +551,9 @@ static void observe_size(const json_t *source_claim, struct dc_observation *s)
     o->bytes = DC_MAX(o->bytes, reported);
     o->rounding_bytes = find_rounding(source_claim, o->bytes);
     /*
-     * Some drivers report the space that a snapshot uses. A round size below the volume's is more
-     * likely to mean that the volume has grown since. Cloud disks report the size of the disk.
+     * Some drivers report the space that a snapshot uses. A round size below the volume's is
+     * more likely to mean that the volume has grown since. Cloud disks report the size of the
+     * disk.
      */
     if (o->bytes % DC_MIB != 0 && o->bytes < capacity) {
         o->rounding_bytes += capacity - o->bytes;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/common/backup_names.c - finds the schedules, exports and backups that an argument means. */
+/*
+ * cli/common/backup_names.c - finds the schedules, exports and backups that an argument means.
+ */
 #include "cli/common/backup_names.h"
 
 #include <string.h>

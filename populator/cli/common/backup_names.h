@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/common/backup_names.h - resolves the arguments that refer to backups, so that all commands
- * accept the same ones:
+ * cli/common/backup_names.h - resolves the arguments that refer to backups, so that all
+ * commands accept the same ones:
  *
  *     NAME, backup/NAME, snapshot/NAME    a VolumeExport, a schedule, or one of its backups
  *     volumeexport/NAME, schedule/NAME
@@ -18,9 +18,9 @@ const char *cli_strip_backup_kind(const char *argument);
 bool cli_is_backup_reference(const char *argument);
 
 /*
- * Return a new array of {"export", "schedule", "backup"} with the best matches, or NULL if out of
- * memory. "export" is a VolumeExport, and is absent for a schedule without one. The others are
- * names; "backup" is set only if the argument is one. A NULL argument matches every export.
+ * Return a new array of {"export", "schedule", "backup"} with the best matches, or NULL if out
+ * of memory. "export" is a VolumeExport, and is absent for a schedule without one. The others
+ * are names; "backup" is set only if the argument is one. A NULL argument matches every export.
  */
 json_t *cli_match_backups(const char *argument, const json_t *snapshots, const json_t *exports);
 /* Call cli_match_backups() with the objects in the session's namespace. */

@@ -174,7 +174,9 @@ static void reword_api_error(struct cli_api_call *q)
                        name, kind);
 }
 
-/* Shorten an RBAC denial, which repeats the request and does not suggest a mistyped namespace. */
+/*
+ * Shorten an RBAC denial, which repeats the request and does not suggest a mistyped namespace.
+ */
 static void reword_denial(struct cli_api_call *q)
 {
     const struct dc_kube_ref *ref = &q->request.ref;
@@ -193,7 +195,9 @@ static void reword_denial(struct cli_api_call *q)
                    user, verb, resource, ref->ns);
 }
 
-/* Drop the API server's long preamble, which would push a policy's remedy out of the message. */
+/*
+ * Drop the API server's long preamble, which would push a policy's remedy out of the message.
+ */
 static void reword_policy_rejection(struct cli_api_call *q)
 {
     static const char preamble_end[] = "' denied request: ";

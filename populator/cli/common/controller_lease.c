@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/common/controller_lease.c - uses the leader election Lease to see if a controller runs. */
+/*
+ * cli/common/controller_lease.c - uses the leader election Lease to see if a controller runs.
+ */
 #include "cli/common/controller_lease.h"
 
 #include "base/time/clock.h"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/common/controller_lease.h - uses the leader election Lease to see if a controller runs. */
+/*
+ * cli/common/controller_lease.h - uses the leader election Lease to see if a controller runs.
+ */
 #pragma once
 #include "cli/common/cluster_session.h"
 

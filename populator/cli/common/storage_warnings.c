@@ -23,7 +23,9 @@ struct cli_storage_warnings cli_find_storage_warnings(const json_t *class,
     struct cli_storage_warnings w = {0};
     char loss[DC_LOSS_TEXT_SIZE];
 
-    /* The StorageClass behind a wrapper has the warnings, and static PVs are never copied to. */
+    /*
+     * The StorageClass behind a wrapper has the warnings, and static PVs are never copied to.
+     */
     if (dc_get_real_class_name(class) || dc_class_is_static(class))
         return w;
     if (!block && dc_class_may_keep_copies(class, csi_driver))

@@ -18,7 +18,9 @@ struct cli_storage_warnings {
 struct cli_storage_warnings cli_find_storage_warnings(const json_t *class,
                                                       const json_t *csi_driver, bool block);
 
-/* Prints the warnings for a PVC or volumeClaimTemplate, as far as the user may read its class. */
+/*
+ * Prints the warnings for a PVC or volumeClaimTemplate, as far as the user may read its class.
+ */
 void cli_warn_about_storage(struct cli_session *s, const json_t *claim);
 
 /* Like dc_class_may_keep_copies(), but reads the CSIDriver. */

@@ -10,9 +10,9 @@
 enum cli_progress { CLI_WAITS, CLI_DONE, CLI_FAILED };
 
 /*
- * Read the current state. With CLI_WAITS, describe it in `state`: as plain text if the user must
- * see it, and otherwise with one of the following two functions. With CLI_FAILED, set *err unless
- * the caller reports the failure itself.
+ * Read the current state. With CLI_WAITS, describe it in `state`: as plain text if the user
+ * must see it, and otherwise with one of the following two functions. With CLI_FAILED, set *err
+ * unless the caller reports the failure itself.
  */
 typedef enum cli_progress cli_check_fn(void *arg, struct dc_buf *state, struct dc_err *err);
 

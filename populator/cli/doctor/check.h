@@ -240,5 +240,7 @@ int64_t cli_sandboxing_port(const json_t *pod);
 bool cli_is_csi_node_plugin(const json_t *daemonset);
 /* Return the DaemonSet that runs the driver's node plugin, or NULL. */
 const json_t *cli_find_plugin_daemonset(const struct cli_observation *s, const char *driver);
-/* Return a driver that has a VolumeSnapshotClass and a csi-snapshotter on each node, or NULL. */
+/*
+ * Return a driver that has a VolumeSnapshotClass and a csi-snapshotter on each node, or NULL.
+ */
 const char *cli_find_per_node_snapshotter(const struct cli_observation *s);

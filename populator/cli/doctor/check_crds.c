@@ -238,7 +238,10 @@ static bool lacks_ca_bundle(const json_t *configuration)
     return false;
 }
 
-/* If a gateway is ready, the likely cause is a firewall between the control plane and the nodes. */
+/*
+ * If a gateway is ready, the likely cause is a firewall between the control plane and the
+ * nodes.
+ */
 static char *advise_on_unavailable_api(const struct cli_observation *s)
 {
     const json_t *pod;

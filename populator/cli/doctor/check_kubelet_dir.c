@@ -2,7 +2,8 @@
 /*
  * cli/doctor/check_kubelet_dir.c - checks that the node agents use kubelet's real directory.
  *
- * /var/lib/kubelet exists even where kubelet uses another directory, so the agents start anyway.
+ * /var/lib/kubelet exists even where kubelet uses another directory, so the agents start
+ * anyway.
  */
 #include "cli/doctor/check.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/doctor/check_leftovers.c - finds what a deleted installation or a killed StorageClass test
- * has left behind.
+ * cli/doctor/check_leftovers.c - finds what a deleted installation or a killed StorageClass
+ * test has left behind.
  */
 #include "cli/doctor/check.h"
 

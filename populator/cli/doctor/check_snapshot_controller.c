@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/doctor/check_snapshot_controller.c - checks that drivers with node-local volumes, such as the
- * reference driver, can take snapshots.
+ * cli/doctor/check_snapshot_controller.c - checks that drivers with node-local volumes, such as
+ * the reference driver, can take snapshots.
  *
- * With --node-deployment, csi-snapshotter handles only the snapshots that are labelled for its node.
- * The snapshot-controller adds that label only with --enable-distributed-snapshotting.
+ * With --node-deployment, csi-snapshotter handles only the snapshots that are labelled for its
+ * node. The snapshot-controller adds that label only with --enable-distributed-snapshotting.
  */
 #include "cli/doctor/check.h"
 

@@ -5,6 +5,8 @@
 
 /* Whether the user can neither search the cluster for Decant, nor see it in --namespace. */
 bool cli_is_namespace_user(struct cli_session *session);
-/* Check that Decant works for the session's namespace. `s` receives the objects that were read. */
+/*
+ * Check that Decant works for the session's namespace. `s` receives the objects that were read.
+ */
 void cli_check_user_namespace(struct cli_session *session, struct cli_observation *s,
                               struct cli_findings *f);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/populate/verify_content.c - checks that a Bound PVC has the data that a command requested. */
+/*
+ * cli/populate/verify_content.c - checks that a Bound PVC has the data that a command
+ * requested.
+ */
 #include "cli/populate/verify_content.h"
 
 #include "base/time/clock.h"

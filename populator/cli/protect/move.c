@@ -108,8 +108,8 @@ static uint64_t measure_files(struct cli_session *s, const json_t *pod, const ch
 }
 
 /*
- * The copy checks this too, but only once the workload has stopped. Even a volume of the same size
- * can be too small, because local-path and NFS do not enforce sizes.
+ * The copy checks this too, but only once the workload has stopped. Even a volume of the same
+ * size can be too small, because local-path and NFS do not enforce sizes.
  */
 static int check_fit(struct cli_session *s, const json_t *volume, const json_t *pods,
                      struct dc_err *err)

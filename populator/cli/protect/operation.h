@@ -37,15 +37,15 @@ bool cli_select_claims(json_t *spec, const struct dc_opt_list *names);
  */
 bool cli_target_workload(struct cli_session *s, json_t *spec);
 /*
- * Return a new WorkloadRestore spec with the source and target for a snapshot, or NULL if out of
- * memory. `target` is the value of --to, or NULL.
+ * Return a new WorkloadRestore spec with the source and target for a snapshot, or NULL if out
+ * of memory. `target` is the value of --to, or NULL.
  */
 json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
                                        const json_t *snapshot, const json_t *target);
 /*
  * Find the VolumeExport or Import that leads to a backup, and set *ret to a new WorkloadRestore
- * spec with its source and target. `target` is the value of --to, or NULL. Leaves *ret unchanged
- * if there is no such backup.
+ * spec with its source and target. `target` is the value of --to, or NULL. Leaves *ret
+ * unchanged if there is no such backup.
  */
 int cli_find_backup(struct cli_session *s, const char *name, const json_t *target, json_t **ret,
                     struct dc_err *err);

@@ -47,7 +47,9 @@ struct schedule {
 static const char *const related_kinds[] = {"Services", "ServiceAccounts", "ConfigMaps",
                                             "Secrets", "Schedule"};
 
-/* Return the related_kinds in a comma-separated list as a bit set, or 0 if a word is unknown. */
+/*
+ * Return the related_kinds in a comma-separated list as a bit set, or 0 if a word is unknown.
+ */
 static unsigned parse_related_kinds(const char *text)
 {
     unsigned all = 0;

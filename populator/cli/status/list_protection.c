@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/status/list_protection.c - decant protection: lists every PVC with its last backup and drill. */
+/*
+ * cli/status/list_protection.c - decant protection: lists every PVC with its last backup and
+ * drill.
+ */
 #include "cli/commands.h"
 
 #include "base/num.h"

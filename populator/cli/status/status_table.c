@@ -201,8 +201,8 @@ static void write_content(const struct cli_claim *c, struct dc_buf *out)
 }
 
 /*
- * Return why the PVC is stuck, waiting or outdated, or else its last error, or NULL. The caller frees the
- * text.
+ * Return why the PVC is stuck, waiting or outdated, or else its last error, or NULL. The caller
+ * frees the text.
  */
 static char *format_detail(const struct cli_claim *c)
 {

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/transfer/download_clone.c - the temporary clone that decant download --snapshot exports. */
+/*
+ * cli/transfer/download_clone.c - the temporary clone that decant download --snapshot exports.
+ */
 #include "cli/transfer/download_clone.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/transfer/download_clone.h - the temporary clone that decant download --snapshot exports. Its
- * VolumeExport owns it, so it is deleted even if the command is interrupted.
+ * cli/transfer/download_clone.h - the temporary clone that decant download --snapshot exports.
+ * Its VolumeExport owns it, so it is deleted even if the command is interrupted.
  */
 #pragma once
 #include "cli/common/cluster_session.h"

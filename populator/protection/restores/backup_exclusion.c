@@ -3,7 +3,8 @@
  * restores/backup_exclusion.c - keeps replaced PVs out of Velero's backups.
  *
  * Velero restores a retained PV without the UID in its claimRef (resetVolumeBindingInfo in
- * pkg/restore). That reserves it for the PVC's name, so the restored PVC would get the old data.
+ * pkg/restore). That reserves it for the PVC's name, so the restored PVC would get the old
+ * data.
  */
 #include "restores/old_volumes.h"
 

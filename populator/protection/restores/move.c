@@ -223,7 +223,9 @@ static bool lacks_driver(const struct move *m, const json_t *class, const json_t
     return is_csi;
 }
 
-/* A StatefulSet's pods have the PVCs with their ordinal, and share those in the pod template. */
+/*
+ * A StatefulSet's pods have the PVCs with their ordinal, and share those in the pod template.
+ */
 static bool share_pod(const struct move *m, const char *a, const char *b)
 {
     const json_t *shared = dc_json_at(m->f->workload, "spec.template.spec.volumes");
@@ -321,7 +323,9 @@ static const char *find_obstacle(const struct move *m, const json_t *volume, con
     return NULL;
 }
 
-/* Keeps a pod's volumes together, leaves the pod where it is, and otherwise spreads replicas. */
+/*
+ * Keeps a pod's volumes together, leaves the pod where it is, and otherwise spreads replicas.
+ */
 static unsigned rank_node(const struct move *m, const char *claim, const json_t *node)
 {
     const bool preferences[] = {

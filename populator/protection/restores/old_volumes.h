@@ -2,10 +2,10 @@
 /*
  * restores/old_volumes.h - keeps the PVs that a restore replaces, and frees them later (I20).
  *
- * An old PV belongs to the restore's undo snapshot, a WorkloadSnapshot with spec.undo that lists
- * PVs in place of VolumeSnapshots. That link is an annotation of the PV, which users cannot edit.
- * When the undo snapshot is deleted, the PV gets its own reclaim policy back. If its driver stores
- * snapshots inside the volume, that waits until the last of them is gone.
+ * An old PV belongs to the restore's undo snapshot, a WorkloadSnapshot with spec.undo that
+ * lists PVs in place of VolumeSnapshots. That link is an annotation of the PV, which users
+ * cannot edit. When the undo snapshot is deleted, the PV gets its own reclaim policy back. If
+ * its driver stores snapshots inside the volume, that waits until the last of them is gone.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"

@@ -9,8 +9,8 @@
  *    old PVC, and create a PVC of the same name.
  * 5. Restore the workload's definition, and start the workload if it was running.
  *
- * A move copies the old PVCs themselves. It fences them before step 1, and stops the workload as
- * soon as the copies wait for that. An undo skips step 1, because it reuses existing PVs.
+ * A move copies the old PVCs themselves. It fences them before step 1, and stops the workload
+ * as soon as the copies wait for that. An undo skips step 1, because it reuses existing PVs.
  *
  * Every step is visible in the cluster, so a restarted controller can resume. The PV is
  * reserved before the old PVC is deleted, so the next PVC of that name gets the restored data,
@@ -180,7 +180,9 @@ struct dc_wr_observed {
     bool namespace_deleting;
     bool replacing;
     bool is_move;
-    /* An admission policy denies new pods that use the PVCs, and foreign PVCs of their names. */
+    /*
+     * An admission policy denies new pods that use the PVCs, and foreign PVCs of their names.
+     */
     bool fenced;
     /* A node that went down while its pods used the PVCs of a move, or NULL. */
     const char *lost_node;

@@ -3,9 +3,9 @@
  * restores/sources.h - validates a new restore and builds its initial status. Pure functions,
  * which `decant move --dry-run` also calls.
  *
- * Everything needed from the source is copied into the status, so later steps depend only on the
- * data itself. A function that returns false or NULL has either set refusal->reason, or run out of
- * memory.
+ * Everything needed from the source is copied into the status, so later steps depend only on
+ * the data itself. A function that returns false or NULL has either set refusal->reason, or run
+ * out of memory.
  */
 #pragma once
 #include "snapshots/initial_status.h"
@@ -47,18 +47,23 @@ const json_t *dc_wr_find_volume_of(const struct dc_wr_findings *f, const char *c
 json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
                                  const json_t *claims);
 
-/* Builds the manifest of a PVC that keeps its data, with the annotations that describe that data. */
+/*
+ * Builds the manifest of a PVC that keeps its data, with the annotations that describe that
+ * data.
+ */
 json_t *dc_wr_record_claim_with_content(const json_t *claim, const json_t *volume);
 /*
- * Describes the present workload and PVCs in the form of a WorkloadSnapshot. A move and a restore
- * from a backup take their manifests from it.
+ * Describes the present workload and PVCs in the form of a WorkloadSnapshot. A move and a
+ * restore from a backup take their manifests from it.
  */
 json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings *f,
                               struct dc_ws_refusal *r);
 /* Sets status.import to the spec of an Import that reads the restore's backup. */
 bool dc_wr_add_backup_source(json_t *status, const json_t *restore,
                              const struct dc_wr_findings *f, struct dc_ws_refusal *r);
-/* Records where `volume`, an entry of status.volumes, gets the data of the snapshot's `taken`. */
+/*
+ * Records where `volume`, an entry of status.volumes, gets the data of the snapshot's `taken`.
+ */
 bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t *taken,
                              const struct dc_wr_findings *f, struct dc_ws_refusal *r);
 /* Sets status.notPreserved if the data has passed through a snapshot that may be inexact. */

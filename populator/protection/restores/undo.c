@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * restores/undo.c - writes the undo snapshot, which records the old PVs, their PVCs and the
- * workload's definition. The storage is not involved, so the stopped workload waits for nothing.
+ * workload's definition. The storage is not involved, so the stopped workload waits for
+ * nothing.
  *
  * The CRD gives spec.undo a default. If the field is missing, an older CRD is installed that
  * would prune status.undo, so no snapshot is written.

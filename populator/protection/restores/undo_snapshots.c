@@ -3,8 +3,8 @@
  * restores/undo_snapshots.c - reconciles an undo snapshot after its restore has written it.
  *
  * The old PVs normally have no PVC, so they count against no quota and no pod can change them.
- * Undoing a restore binds them under their old names. Any other reader, such as an export, gets a
- * temporary PVC for as long as it needs one.
+ * Undoing a restore binds them under their old names. Any other reader, such as an export, gets
+ * a temporary PVC for as long as it needs one.
  */
 #include "restores/old_volumes.h"
 
@@ -137,8 +137,8 @@ static bool is_used_up(struct dc_view *v, const json_t *undo)
 }
 
 /*
- * A restore of etcd can hide that an undo has put the old PVs back into use. After a failed swap,
- * the workload may have no other volumes.
+ * A restore of etcd can hide that an undo has put the old PVs back into use. After a failed
+ * swap, the workload may have no other volumes.
  */
 static bool is_pinned(struct dc_view *v, const json_t *undo)
 {

@@ -2,9 +2,9 @@
 /*
  * restores/uninstall.c - prepares snapshots and restores for a cluster without Decant.
  *
- * This controller acts only under --release-claims, where those of snapshots and restores do not
- * run. It fails the uninstallation if a workload would stay stopped. Otherwise it removes the
- * finalizers of undo snapshots, which would block the deletion of their namespaces.
+ * This controller acts only under --release-claims, where those of snapshots and restores do
+ * not run. It fails the uninstallation if a workload would stay stopped. Otherwise it removes
+ * the finalizers of undo snapshots, which would block the deletion of their namespaces.
  */
 #include "base/num.h"
 #include "restores/old_volumes.h"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/lineage.c - reads a volume's lineage from its PV, and records a VM state's there. */
+/*
+ * snapshots/lineage.c - reads a volume's lineage from its PV, and records a VM state's there.
+ */
 #include "snapshots/lineage.h"
 
 #include <stdio.h>

@@ -21,8 +21,8 @@
 enum dc_ws_phase { DC_WS_NEW, DC_WS_IN_PROGRESS, DC_WS_SUCCEEDED, DC_WS_FAILED };
 
 /*
- * The state of one VolumeSnapshot or copied PVC, or of the VolumeGroupSnapshot if one is used. Strings are
- * borrowed, and "" when absent.
+ * The state of one VolumeSnapshot or copied PVC, or of the VolumeGroupSnapshot if one is used.
+ * Strings are borrowed, and "" when absent.
  */
 struct dc_ws_volume {
     const char *name;

@@ -6,7 +6,8 @@
 
 /*
  * base/time/retention.h chooses which successful snapshots to keep. The last copy of a PVC is
- * kept until a bucket has it or it expires. A snapshot that is on hold or being read is kept too.
+ * kept until a bucket has it or it expires. A snapshot that is on hold or being read is kept
+ * too.
  */
 
 /*

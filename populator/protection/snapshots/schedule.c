@@ -245,8 +245,8 @@ static json_t *make_status(const json_t *schedule, const json_t *members, const 
 }
 
 /*
- * A manual schedule that is given times has missed no run. Otherwise it would take a snapshot at
- * once, and might stop its workload for that. Returns true if it has updated the status.
+ * A manual schedule that is given times has missed no run. Otherwise it would take a snapshot
+ * at once, and might stop its workload for that. Returns true if it has updated the status.
  */
 static bool start_timed_schedule(const struct dc_view *v, const json_t *schedule,
                                  struct dc_outcome *out)

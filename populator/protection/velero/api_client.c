@@ -229,8 +229,8 @@ static bool has_items(const json_t *list)
 }
 
 /*
- * Lists the PVC's former PV or, if that is not its own any more, the PVs of this restore: Velero
- * may have restored it from a native snapshot under another name.
+ * Lists the PVC's former PV or, if that is not its own any more, the PVs of this restore:
+ * Velero may have restored it from a native snapshot under another name.
  */
 static int read_volumes(const struct dc_velero_account *account, struct dc_velero_facts *f,
                         struct dc_err *err)

@@ -196,8 +196,8 @@ bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
 /* --- DataVolumes --- */
 
 /*
- * Earlier restores and KubeVirt's plugin set prePopulated, which makes a DataVolume wait for its
- * PVC. A PVC that the DataVolume creates inherits DC_ANNOTATION_HAD_DATA.
+ * Earlier restores and KubeVirt's plugin set prePopulated, which makes a DataVolume wait for
+ * its PVC. A PVC that the DataVolume creates inherits DC_ANNOTATION_HAD_DATA.
  */
 bool dc_velero_change_datavolume(json_t *datavolume, const json_t *from_backup,
                                  bool has_failed_claim)

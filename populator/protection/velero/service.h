@@ -11,7 +11,10 @@ struct dc_velero_plugin {
     struct dc_velero_account account;
     void (*stop)(void); /* Called on a worker thread when Velero asks the plugin to exit. */
 
-    /* The set of PVCs whose restore has failed, for their DataVolumes, which Velero sends later. */
+    /*
+     * The set of PVCs whose restore has failed, for their DataVolumes, which Velero sends
+     * later.
+     */
     json_t *failed_claims;
     pthread_mutex_t lock; /* Guards failed_claims. */
 };

@@ -53,7 +53,9 @@ static bool is_usable_volume(const struct dc_velero_facts *f, const json_t *volu
         !dc_json_text_is(ref, "namespace",
                          dc_velero_target_namespace(f->from_backup, f->restore)))
         return false;
-    /* A UID is that of the deleted PVC, so the PV is about to be deleted unless it is retained. */
+    /*
+     * A UID is that of the deleted PVC, so the PV is about to be deleted unless it is retained.
+     */
     return !dc_json_at(ref, "uid") ||
            (is_requested &&
             dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain"));
@@ -110,7 +112,10 @@ struct dc_velero_plan dc_velero_plan_claim(const struct dc_velero_facts *f)
     const bool has_failed_files = dc_json_text_is(files, "status.phase", "Failed");
     const char *obstacle = find_obstacle(f, has_failed_files);
 
-    /* An update by Velero could remove the annotation that tells an unbound PVC where its data is. */
+    /*
+     * An update by Velero could remove the annotation that tells an unbound PVC where its data
+     * is.
+     */
     if (f->existing && !dc_json_is_deleting(f->existing))
         return decide(dc_json_at(f->existing, "spec.volumeName") ? DC_VELERO_KEEP
                                                                  : DC_VELERO_SKIP,

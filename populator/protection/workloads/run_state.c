@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * workloads/run_state.c - stops and starts workloads. The fields of VMs are from kubevirt.io/api
- * v1.6, core/v1/types.go.
+ * workloads/run_state.c - stops and starts workloads. The fields of VMs are from
+ * kubevirt.io/api v1.6, core/v1/types.go.
  */
 #include "workloads/run_state.h"
 

@@ -13,7 +13,9 @@
 /* "NAME/UID" of the object that first had this annotation. A renamed copy is a new request. */
 #define DC_ANNOTATION_IDENTITY "protection.decant.dev/identity"
 
-/* Whether a snapshot, restore or export was recreated from a saved copy of an earlier object. */
+/*
+ * Whether a snapshot, restore or export was recreated from a saved copy of an earlier object.
+ */
 bool dc_is_restored_object(const json_t *object);
 
 /* Whether the framework may pass the object, which can be NULL, to this reconciler. */

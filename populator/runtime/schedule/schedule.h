@@ -24,7 +24,9 @@
 #include "decant/err.h"
 
 #define DC_SCHEDULE_NEVER INT64_MAX
-/* A WorkloadSnapshot with this schedule runs only on request. Its deadlines are a century away. */
+/*
+ * A WorkloadSnapshot with this schedule runs only on request. Its deadlines are a century away.
+ */
 #define DC_SCHEDULE_MANUAL "@manual"
 
 /* A parsed schedule. In each cron field, bit n is set if the value n matches. */

@@ -57,8 +57,9 @@ static bool starts_with_uid_after(const char *name, const char *prefix)
 }
 
 /*
- * Recognises the PVCs that Decant creates in users' namespaces: those of exports and drills, which
- * it populates, and proxies, which it does not. A name justifies a report, but no deletion.
+ * Recognises the PVCs that Decant creates in users' namespaces: those of exports and drills,
+ * which it populates, and proxies, which it does not. A name justifies a report, but no
+ * deletion.
  */
 static bool had_temporary_pvc(const json_t *volume)
 {

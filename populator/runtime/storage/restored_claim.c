@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/restored_claim.c - recognises PVCs that a backup tool restores. The labels are
- * from Velero's pkg/apis/velero/v1/labels_annotations.go.
+ * runtime/storage/restored_claim.c - recognises PVCs that a backup tool restores. The labels
+ * are from Velero's pkg/apis/velero/v1/labels_annotations.go.
  */
 #include "runtime/storage/restored_claim.h"
 

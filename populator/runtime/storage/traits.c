@@ -175,7 +175,9 @@ static void apply_snapshot_parameters(const json_t *class, struct dc_storage_tra
     /* With this parameter, ceph-csi makes a full clone in place of a view. */
     if (has_parameter(class, "backingSnapshot", "false"))
         t->read_only_views = DC_TRAIT_NO;
-    /* An SMB share takes its owners and modes from the mount options, so it has none to lose. */
+    /*
+     * An SMB share takes its owners and modes from the mount options, so it has none to lose.
+     */
     if (strcmp(t->driver, "file.csi.azure.com") == 0 && has_parameter(class, "protocol", "nfs"))
         t->exact_restores = DC_LOSSY;
 }

@@ -15,5 +15,7 @@ const json_t *dc_list_snapshots_of(struct dc_view *view, const json_t *volume);
 /* Whether the PV that a VolumeSnapshotContent was taken of has been deleted. */
 bool dc_is_snapshot_source_deleted(struct dc_view *view, const json_t *content);
 
-/* Returns the PV that a VolumeSnapshotContent was taken of, or NULL if it is gone or unknown. */
+/*
+ * Returns the PV that a VolumeSnapshotContent was taken of, or NULL if it is gone or unknown.
+ */
 const json_t *dc_find_snapshot_source(struct dc_view *view, const json_t *content);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* shared/source_spec/content_record.c - builds content records, and compares them with sources. */
+/*
+ * shared/source_spec/content_record.c - builds content records, and compares them with sources.
+ */
 #include "shared/source_spec/content_record.h"
 
 #include <string.h>

@@ -2,16 +2,16 @@
 /*
  * shared/source_spec/content_record.h - records what a PVC was populated from.
  *
- * The record is a JSON annotation, which passes from the temporary PVC to the PV, and from there to
- * the user's PVC. Users can edit it, so the controller never bases a decision on it.
+ * The record is a JSON annotation, which passes from the temporary PVC to the PV, and from
+ * there to the user's PVC. Users can edit it, so the controller never bases a decision on it.
  */
 #pragma once
 #include "base/text/json.h"
 #include "runtime/content_names.h"
 
 /*
- * Returns a new string that identifies the data of an Import, Clone or Upload. URLs lose their user
- * information and query, which may contain credentials.
+ * Returns a new string that identifies the data of an Import, Clone or Upload. URLs lose their
+ * user information and query, which may contain credentials.
  */
 json_t *dc_describe_content_source(const json_t *source);
 /* Returns a new record, or NULL if out of memory. `version` is "" if it is unknown. */

@@ -7,9 +7,9 @@
 json_t *dc_copy_unsigned_spec(const json_t *source);
 
 /*
- * `recorded` is the source that a temporary PVC was created for. If `import` differs from it only
- * in the signatures of its URLs, returns a new record with the Import's spec and generation, so
- * that the import continues. The recorded validator still pins the file's version. Otherwise
- * returns NULL. Accepts NULL.
+ * `recorded` is the source that a temporary PVC was created for. If `import` differs from it
+ * only in the signatures of its URLs, returns a new record with the Import's spec and
+ * generation, so that the import continues. The recorded validator still pins the file's
+ * version. Otherwise returns NULL. Accepts NULL.
  */
 json_t *dc_renew_recorded_source(const json_t *recorded, const json_t *import);

@@ -82,7 +82,9 @@ bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
     const json_t *entry;
     size_t i;
 
-    /* A schedule lists the backups of the VolumeExports that it owns, unless they are deleted. */
+    /*
+     * A schedule lists the backups of the VolumeExports that it owns, unless they are deleted.
+     */
     if (dc_json_str(export, "status.push.completionTime") &&
         !dc_find_owner(export, "VolumeExport"))
         return index_single_backup(index, export, source);

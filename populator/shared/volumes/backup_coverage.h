@@ -6,7 +6,9 @@
 #pragma once
 #include "base/text/json.h"
 
-/* If several VolumeExports have backed up a PVC, the last of their states in this list applies. */
+/*
+ * If several VolumeExports have backed up a PVC, the last of their states in this list applies.
+ */
 enum dc_coverage_state {
     DC_COVERAGE_UNPROTECTED, /* No backup of this PVC is known. */
     DC_COVERAGE_UNSCHEDULED, /* It has a backup, but no schedule includes it. */

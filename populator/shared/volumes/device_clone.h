@@ -15,8 +15,8 @@
  * The clone is owned by the second PV's PVC, and is deleted with it. A driver that cannot clone
  * is asked to restore a snapshot. If that fails too, the worker mounts the second PV.
  *
- * If the StorageClass has a key for each namespace, the clone is provisioned from the user's own
- * PVC, through a proxy PVC in its namespace (claims/upkeep/device_proxies.h).
+ * If the StorageClass has a key for each namespace, the clone is provisioned from the user's
+ * own PVC, through a proxy PVC in its namespace (claims/upkeep/device_proxies.h).
  */
 #pragma once
 #include <stdint.h>
@@ -38,11 +38,11 @@
  */
 #define DC_DEVICE_CLONE_FAILURES 5
 /* The timeout for a clone, in case the provisioner stays silent or a quota rejects the PVC. */
-#define DC_DEVICE_CLONE_TIMEOUT_MS \
-    (10 * 60 * 1000) /*
- * After this many seconds, one failure is enough to try another way. csi-provisioner
- * waits for minutes before it retries after INVALID_ARGUMENT.
+/*
+ * After this many seconds, one failure is enough to try another way. csi-provisioner waits for
+ * minutes before it retries after INVALID_ARGUMENT.
  */
+#define DC_DEVICE_CLONE_TIMEOUT_MS (10 * 60 * 1000)
 #define DC_DEVICE_CLONE_FALLBACK_S 30
 
 /* Describes the Block volume to clone. The struct does not own its pointers. */

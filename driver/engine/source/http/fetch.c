@@ -79,7 +79,9 @@ static void http_fail(struct source_http *s, const struct dc_err *err)
     source_http_enter(s, HTTP_FAILED);
     s->err = *err;
     if (has_signature_expired(s, err)) {
-        /* As a temporary error, this keeps the progress of an import until its URL is edited. */
+        /*
+         * As a temporary error, this keeps the progress of an import until its URL is edited.
+         */
         (void)dc_err_set_remedy(&s->err, DC_REMEDY_RETRY);
         (void)dc_err_set_problem(&s->err, DC_PROBLEM_NONE);
         dc_err_append(&s->err, ". The URL has expired; replace it with a newly signed one");

@@ -617,8 +617,8 @@ static void update_connection_count(struct source_parts *p, unsigned most)
 }
 
 /*
- * Measuring a slow stream takes seconds, during which a reverse proxy would read far ahead. Such
- * a stream continues in limited requests instead.
+ * Measuring a slow stream takes seconds, during which a reverse proxy would read far ahead.
+ * Such a stream continues in limited requests instead.
  */
 static void limit_slow_stream(struct source_parts *p)
 {

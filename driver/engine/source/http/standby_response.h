@@ -9,9 +9,9 @@
  * refused.
  *
  * Servers close connections that are not read, S3 after about 20 seconds. If access can expire,
- * the standby is therefore replaced by a new request from the download's position: once, shortly
- * before a known expiry, and otherwise regularly. The old one is closed only after the new one is
- * accepted.
+ * the standby is therefore replaced by a new request from the download's position: once,
+ * shortly before a known expiry, and otherwise regularly. The old one is closed only after the
+ * new one is accepted.
  *
  * As a reverse proxy, nginx reads up to 1 GiB of each paused response from its backend. Such a
  * server gets no regular replacements, and keeps a standby only while an expiry may be near.

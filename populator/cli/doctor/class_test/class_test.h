@@ -143,7 +143,9 @@ struct class_test_pvc {
     const char *role;
     const char *class;  /* StorageClass, or NULL for the one under test. */
     const char *source; /* Kind of the data source, or NULL. */
-    /* The role of a PVC or snapshot that the driver copies. Other sources have the PVC's role. */
+    /*
+     * The role of a PVC or snapshot that the driver copies. Other sources have the PVC's role.
+     */
     const char *origin;
     bool block, larger, read_only;
 };

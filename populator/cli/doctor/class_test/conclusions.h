@@ -31,7 +31,7 @@ enum dc_exactness class_test_judge_exactness(enum class_test_copy writable,
 bool class_test_may_trust_lifetime(const json_t *class, size_t snapshot_classes);
 
 /*
- * Whether the PV of one of the test's PVCs may be deleted, whatever its reclaim policy. If not, it
- * must be retained. `measured` is what the test has found out about the StorageClass so far.
+ * Whether the PV of one of the test's PVCs may be deleted, whatever its reclaim policy. If not,
+ * it must be retained. `measured` is what the test has found out about the StorageClass so far.
  */
 bool class_test_may_delete(const json_t *volume, const json_t *class, enum dc_storage measured);

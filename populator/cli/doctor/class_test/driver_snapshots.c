@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/doctor/class_test/driver_snapshots.c - measures the traits of a driver's snapshots. It uses
- * plain Kubernetes objects, so the results do not depend on what Decant assumes.
+ * cli/doctor/class_test/driver_snapshots.c - measures the traits of a driver's snapshots. It
+ * uses plain Kubernetes objects, so the results do not depend on what Decant assumes.
  */
 #include <string.h>
 

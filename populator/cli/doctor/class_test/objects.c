@@ -117,7 +117,9 @@ bool class_test_find_event(struct class_test *p, const char *role, const char *r
 
 bool class_test_is_final_refusal(const char *message)
 {
-    /* Not our text: the gRPC status, or csi-provisioner's check of the driver's capabilities. */
+    /*
+     * Not our text: the gRPC status, or csi-provisioner's check of the driver's capabilities.
+     */
     return strstr(message, "code = InvalidArgument") ||
            strstr(message, "code = Unimplemented") || strstr(message, "code = NotFound") ||
            strstr(message, "driver does not support");

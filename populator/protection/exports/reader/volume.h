@@ -65,7 +65,10 @@ struct dc_ex_memories {
 struct dc_ex_volume {
     const char *name; /* The user-visible name, or "" until the WorkloadSnapshot is ready. */
     char id[DC_EX_ID_SIZE];
-    /* The PVC into which the WorkloadSnapshot has copied the volume, or NULL. It is read directly. */
+    /*
+     * The PVC into which the WorkloadSnapshot has copied the volume, or NULL. It is read
+     * directly.
+     */
     const char *copy_name, *copy_uid;
     struct dc_ex_memory *memory;
     struct dc_ex_observed observed;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/copies/copied_volume.h - a volume that a WorkloadSnapshot captures by cloning it into
- * a PVC that the snapshot owns. In all functions, `volume` is an entry of status.volumes.
+ * snapshots/copies/copied_volume.h - a volume that a WorkloadSnapshot captures by cloning it
+ * into a PVC that the snapshot owns. In all functions, `volume` is an entry of status.volumes.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"

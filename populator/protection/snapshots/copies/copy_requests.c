@@ -105,8 +105,8 @@ bool dc_ws_record_copy(const json_t *status, json_t *volume, const struct dc_ws_
     if (!copy->is_complete || json_object_get(volume, "copyUID"))
         return true;
     /*
-     * A disk that is not mounted looks like an empty hostPath volume. With another lineage, this
-     * snapshot does not let retention delete the last one that has data.
+     * A disk that is not mounted looks like an empty hostPath volume. With another lineage,
+     * this snapshot does not let retention delete the last one that has data.
      */
     if (copy->has_become_empty &&
         !dc_json_put(dc_json_at(volume, "claim.metadata.annotations"), DC_ANNOTATION_LINEAGE,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/copies/stop.c - gathers the facts for stop_plan.c, and applies its plan. Workloads and
- * pods are read from the API server, because a stale cache could hide a writer.
+ * snapshots/copies/stop.c - gathers the facts for stop_plan.c, and applies its plan. Workloads
+ * and pods are read from the API server, because a stale cache could hide a writer.
  */
 #include "snapshots/copies/stop.h"
 
@@ -38,7 +38,9 @@ static enum dc_kube_kind get_kind(const json_t *record)
 
 /* --- Facts --- */
 
-/* The hash changes with the snapshot, and when a pod of its PVCs appears, ends or is deleted. */
+/*
+ * The hash changes with the snapshot, and when a pod of its PVCs appears, ends or is deleted.
+ */
 static uint64_t hash_caches(struct dc_view *v, const json_t *snapshot)
 {
     uint64_t hash =

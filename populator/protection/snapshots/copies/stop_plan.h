@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/copies/stop_plan.h - decides when a snapshot with spec.copy stops its workloads, and
- * when it starts them again. Pure functions.
+ * snapshots/copies/stop_plan.h - decides when a snapshot with spec.copy stops its workloads,
+ * and when it starts them again. Pure functions.
  *
  * Each phase is stored in status.copy before its requests are sent. Once status.stopped is set,
  * every path leads through Starting: success, failure, a deadline and deletion.
