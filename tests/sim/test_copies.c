@@ -362,13 +362,11 @@ static void give_up_a_slow_copy(void)
     const json_t *snapshot = create_snapshot("nightly", SET);
 
     sim_await(!is_running());
-    assert_non_null(
-        strstr(sim_metrics(), "\ndecant_snapshot_restart_deadline_timestamp_seconds 17"));
+    sim_await(strstr(sim_metrics(), "\ndecant_snapshot_restart_deadline_timestamp_seconds 17"));
     sim_within(21 * SIM_MINUTE, is_running());
     await_end(snapshot);
     assert_true(dc_json_text_is(sim_latest(snapshot), "status.phase", "Failed"));
-    assert_non_null(
-        strstr(sim_metrics(), "\ndecant_snapshot_restart_deadline_timestamp_seconds 0"));
+    sim_await(strstr(sim_metrics(), "\ndecant_snapshot_restart_deadline_timestamp_seconds 0"));
     sim_pause(&sim_provisioner, false);
 }
 
