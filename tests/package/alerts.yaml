@@ -155,6 +155,8 @@ tests:
       - {series: 'decant_controller_kept_volumes{pod="a",reason="MaybeShared"}', values: '2x90'}
       - {series: 'decant_controller_kept_volumes{pod="a",reason="MaybeUsed"}', values: '1x30 0x59'}
       - {series: 'decant_controller_kept_volumes{pod="a",reason="Replaced"}', values: '1x90'}
+    alert_rule_test:
+      - {eval_time: 59m, alertname: DecantVolumesKept, exp_alerts: []}
     promql_expr_test:
       - expr: count by (alertname, reason) (ALERTS{alertstate="firing"})
         eval_time: 70m
