@@ -398,6 +398,49 @@ static void restore_between_snapshots(void)
     assert_string_equal(sim_content(get_part(after, 0)), "first");
 }
 
+static const json_t *take_plain_snapshot(const char *name)
+{
+    const json_t *snapshot = create_snapshot(name, "source: {kind: StatefulSet, name: db}");
+
+    sim_await(dc_json_bool(sim_latest(snapshot), "status.readyToUse"));
+    return dc_json_at(sim_latest(snapshot), "status.workload");
+}
+
+/* The pod has a finalizer, so the operation cannot get past stopping the workload. */
+static void snapshot_during_stop(const char *name, const json_t *pod)
+{
+    const json_t *spec = json_object_get(get_set(), "spec");
+
+    sim_await(dc_json_int(get_set(), "spec.replicas") == 0);
+    const json_t *recorded = take_plain_snapshot(name);
+
+    sim_require(json_equal(json_object_get(recorded, "spec"), spec),
+                "the snapshot has recorded a stopped workload");
+    sim_patch(pod, "{metadata: {finalizers: null}}");
+    await_workload();
+    sim_settle();
+}
+
+static const json_t *hold_pod(void)
+{
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+
+    sim_patch(pod, "{metadata: {finalizers: [example.org/hold]}}");
+    return pod;
+}
+
+static void snapshot_a_stopped_workload(void)
+{
+    prepare(MIXED);
+    create_snapshot("monday", SET);
+    snapshot_during_stop("during-copy", hold_pod());
+    create_restore("back");
+    snapshot_during_stop("during-restore", hold_pod());
+    sim_patch(get_set(), "{spec: {replicas: 0, persistentVolumeClaimRetentionPolicy: "
+                         "{whenScaled: Retain}}}");
+    assert_false(dc_workload_is_running(take_plain_snapshot("by-user")));
+}
+
 static void stop_all_users_of_the_pvcs(void)
 {
     prepare(LOCAL_PATH);
@@ -530,6 +573,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(restore_between_snapshots, .max_runs = 3),
     SCENARIO(refuse_a_modified_copy, .max_runs = 3),
     SCENARIO(stop_all_users_of_the_pvcs, .max_runs = 3),
+    SCENARIO(snapshot_a_stopped_workload, .max_runs = 3),
     SCENARIO(stop_a_vm, .max_runs = 3),
     SCENARIO(give_up_a_slow_copy, .max_runs = 3),
     SCENARIO(back_up_and_expire, .max_runs = 3),

@@ -38,8 +38,9 @@ enum dc_ws_requests {
     DC_WS_UNLABELLING,
 };
 
-/* Adds the requests that read a new snapshot's source. */
-void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out);
+/* Adds the requests that read a new snapshot's source, and resets *kept. */
+void dc_ws_read_source(struct dc_view *v, const json_t *snapshot, json_t **kept,
+                       struct dc_outcome *out);
 /*
  * Handles the responses to dc_ws_read_source(). It adds further reads to `out`, sets the
  * initial status (without conditions), or fills *refusal. *kept stores responses between calls.

@@ -14,6 +14,8 @@
 
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/lineage.h"
+#include "workloads/run_state.h"
+#include "workloads/stopped.h"
 
 #define OBJECTS_MAX 2000 /* The most PVCs or pods that a namespace may contain. */
 
@@ -25,7 +27,8 @@ enum { CLAIMS, PODS, CLASSES, GROUP_CLASSES, WORKLOAD, INSTANCE, READS };
 
 /* --- First round: the workload and its namespace --- */
 
-void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out)
+void dc_ws_read_source(struct dc_view *v, const json_t *snapshot, json_t **kept,
+                       struct dc_outcome *out)
 {
     const json_t *source = dc_json_at(snapshot, "spec.source");
     const char *ns = dc_namespace(snapshot), *name = dc_json_str(source, "name");
@@ -60,6 +63,9 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out)
                      : kind == DC_KUBE_VIRTUALMACHINE ? READS
                                                       : INSTANCE;
 
+    json_decref(*kept);
+    *kept = json_object();
+    out->incomplete |= !dc_add_stop_records(v, *kept);
     out->step = DC_WS_READING_SOURCE;
     for (size_t i = 0; i < n; i++)
         dc_add_request(out, &requests[i], NULL);
@@ -129,7 +135,7 @@ static json_t *store_responses(const struct dc_view *v)
         json_t *body = v->answers[i].answer == DC_KUBE_DONE ? v->answers[i].body : NULL;
         json_t *value = i < WORKLOAD ? json_object_get(body, "items") : body;
 
-        if (json_array_append(kept, value ? value : json_null()) != 0)
+        if (json_array_append_new(kept, value ? json_copy(value) : json_null()) != 0)
             return NULL;
     }
     return dc_steal(kept);
@@ -140,6 +146,20 @@ static const json_t *get_stored_response(const json_t *kept, size_t read)
     const json_t *value = json_array_get(kept, read);
 
     return json_is_null(value) ? NULL : value;
+}
+
+/*
+ * If another operation has stopped the workload, records it as it normally runs. `records` is
+ * from before the workload was read, because that operation may have ended since. A snapshot
+ * with spec.copy waits for the other operation instead. Returns false if out of memory.
+ */
+static bool revert_temporary_stop(struct dc_view *v, const json_t *snapshot, json_t *records,
+                                  json_t *workload)
+{
+    if (!workload || dc_json_at(snapshot, "spec.copy"))
+        return true;
+    return dc_add_stop_records(v, records) &&
+           dc_workload_revert_stop(workload, json_object_get(records, dc_uid(workload)));
 }
 
 /* --- Second round: PVs and ControllerRevisions --- */
@@ -262,8 +282,11 @@ bool dc_ws_continue_reading(struct dc_view *v, const json_t *snapshot, json_t **
     if ((!is_first && (v->step != DC_WS_READING_VOLUMES || !source)) || has_failed(v))
         return false;
     if (is_first) {
-        json_decref(source);
+        dc_autojson json_t *records = source;
+
         source = store_responses(v);
+        out->incomplete |=
+            !revert_temporary_stop(v, snapshot, records, json_array_get(source, WORKLOAD));
     }
     if (!source || !dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"),
                                        get_stored_response(source, WORKLOAD),

@@ -54,8 +54,8 @@ bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_w
     return false;
 }
 
-void dc_ws_check_start(const struct dc_view *v, const json_t *schedule,
-                       struct dc_ws_check *check, struct dc_outcome *out)
+void dc_ws_check_start(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,
+                       struct dc_outcome *out)
 {
     if (check->has_passed)
         return;
@@ -65,6 +65,6 @@ void dc_ws_check_start(const struct dc_view *v, const json_t *schedule,
     }
     check->due_ms = v->now_ms + (RETRY_MS << DC_MIN(check->tries, DOUBLINGS_MAX));
     check->tries++;
-    dc_ws_read_source(schedule, out);
+    dc_ws_read_source(v, schedule, &check->source, out);
     out->tolerates_4xx = true;
 }

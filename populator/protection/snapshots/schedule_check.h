@@ -24,5 +24,5 @@ struct dc_ws_check {
 bool dc_ws_check_continue(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,
                           struct dc_outcome *out);
 /* Starts the next attempt, or sets a timer for it. */
-void dc_ws_check_start(const struct dc_view *v, const json_t *schedule,
-                       struct dc_ws_check *check, struct dc_outcome *out);
+void dc_ws_check_start(struct dc_view *v, const json_t *schedule, struct dc_ws_check *check,
+                       struct dc_outcome *out);

@@ -44,7 +44,7 @@ enum order {
 
 /* State that is kept only in this process. */
 struct memory {
-    json_t *source;   /* The responses from the first round in read_source.c. */
+    json_t *source;   /* What read_source.c keeps between its rounds. */
     int64_t began_ms; /* The wall time of the first attempt to read the source, or 0. */
     /* The API server's error for a VolumeSnapshot or group request, or "". */
     char refusal[DC_WS_TEXT_SIZE];
@@ -473,7 +473,7 @@ static void begin_snapshot(struct dc_view *v, const json_t *snapshot, struct mem
 
         dc_ws_plan_next(&o, &plan);
         if (plan.action == DC_WS_BEGIN) {
-            dc_ws_read_source(snapshot, out);
+            dc_ws_read_source(v, snapshot, &m->source, out);
             return;
         }
         refusal.reason = plan.reason;

@@ -58,6 +58,26 @@ bool dc_workload_record_when_scaled(json_t *record, const json_t *workload)
            dc_json_put(record, "whenScaled", json_string("Delete"));
 }
 
+bool dc_workload_revert_stop(json_t *manifest, const json_t *record)
+{
+    if (dc_json_int(record, "replicas") == 0 || dc_workload_count_replicas(manifest) > 0)
+        return true;
+    /* Other objects may share the spec. */
+    json_t *spec = json_deep_copy(json_object_get(manifest, "spec"));
+
+    if (!dc_json_put(manifest, "spec", spec))
+        return false;
+    if (json_object_get(spec, "running"))
+        return dc_json_put(spec, "running", json_true());
+    if (dc_workload_is_vm(manifest))
+        return json_object_set(spec, "runStrategy", json_object_get(record, "runStrategy")) ==
+               0;
+    return json_object_set(spec, "replicas", json_object_get(record, "replicas")) == 0 &&
+           (!dc_json_str(record, "whenScaled") ||
+            dc_json_put(dc_json_object_at(spec, "persistentVolumeClaimRetentionPolicy"),
+                        "whenScaled", json_string("Delete")));
+}
+
 static void set_run_strategy(struct dc_outcome *out, const json_t *vm, const char *strategy)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();

@@ -31,6 +31,12 @@ bool dc_workload_record_run_state(json_t *record, const json_t *workload);
 /* Records whenScaled: Delete. Call it before every stop. Returns false if out of memory. */
 bool dc_workload_record_when_scaled(json_t *record, const json_t *workload);
 
+/*
+ * Reverts the effect of dc_workload_stop() in a manifest, unless the workload has been started
+ * since. `record` may be NULL. Returns false if out of memory.
+ */
+bool dc_workload_revert_stop(json_t *manifest, const json_t *record);
+
 /* Adds one request that stops the workload, and changes whenScaled: Delete to Retain. */
 void dc_workload_stop(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *workload);
 /*

@@ -5,6 +5,7 @@
 #include "lib/scene.h"
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/lock.h"
+#include "workloads/run_state.h"
 
 /* The snapshot s is created at second 10, and stops the StatefulSet db at second 20. */
 #define SNAPSHOT                                                                      \
@@ -148,12 +149,40 @@ static void starting_is_never_given_up(void **state)
                 plan_stop);
 }
 
+static void revert_stop(struct scene *s)
+{
+    json_t *db = scene_get(s, "db");
+
+    assert_true(dc_workload_revert_stop(db, json_object_get(s->objects, "record")));
+    scene_add(s, true, "%d%s%s", (int)dc_workload_count_replicas(db),
+              dc_json_text_or_empty(db, DC_WHEN_SCALED),
+              dc_json_text_or_empty(db, "spec.runStrategy"));
+}
+
+static void a_manifest_shows_how_the_workload_ran(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "3"},
+        {"record=null", "0"},
+        {"db.spec.replicas=5", "5"},
+        {"record.whenScaled=Delete db." DC_WHEN_SCALED "=Retain", "3Delete"},
+        {"db.kind=VirtualMachine db.spec={'running':false}", "1"},
+        {"db.kind=VirtualMachine db.spec={'runStrategy':'Halted'}", "1RerunOnFailure"},
+    };
+
+    (void)state;
+    scene_check("db.kind=StatefulSet db.spec.replicas=0 "
+                "record={'replicas':3,'runStrategy':'RerunOnFailure'} ",
+                rows, DC_LEN(rows), revert_stop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_stops_before_all_checks_pass),
         cmocka_unit_test(volumes_are_copied_only_while_nothing_can_write),
         cmocka_unit_test(starting_is_never_given_up),
+        cmocka_unit_test(a_manifest_shows_how_the_workload_ran),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

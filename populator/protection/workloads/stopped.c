@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+/* workloads/stopped.c - indexes the snapshots and restores whose status.stopped is true. */
+#include "workloads/stopped.h"
+
+static void index_if_stopped(const json_t *operation, struct dc_keys *ret)
+{
+    if (dc_json_bool(operation, "status.stopped"))
+        dc_keys_add(ret, NULL, "stopped");
+}
+
+const json_t *dc_list_stopping_operations(struct dc_view *v, enum dc_kube_kind kind)
+{
+    static const struct dc_index restores = {DC_KUBE_WORKLOADRESTORE, index_if_stopped};
+    static const struct dc_index snapshots = {DC_KUBE_WORKLOADSNAPSHOT, index_if_stopped};
+
+    return dc_view_find(v, kind == DC_KUBE_WORKLOADRESTORE ? &restores : &snapshots, NULL,
+                        "stopped");
+}
+
+bool dc_add_stop_records(struct dc_view *v, json_t *records)
+{
+    const json_t *restores = dc_list_stopping_operations(v, DC_KUBE_WORKLOADRESTORE);
+    const json_t *snapshots = dc_list_stopping_operations(v, DC_KUBE_WORKLOADSNAPSHOT);
+    json_t *operation, *record;
+    size_t i, j;
+
+    json_array_foreach (restores, i, operation)
+        if (json_object_set(records, dc_json_text_or_empty(operation, "status.targetUID"),
+                            json_object_get(operation, "status")) != 0)
+            return false;
+    json_array_foreach (snapshots, i, operation)
+        json_array_foreach (dc_json_at(operation, "status.copy.workloads"), j, record)
+            if (json_object_set(records, dc_json_text_or_empty(record, "uid"), record) != 0)
+                return false;
+    return true;
+}
