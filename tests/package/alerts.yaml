@@ -192,8 +192,8 @@ tests:
   - name: a workload stays stopped after the controller has died
     interval: 1m
     input_series:
-      - {series: 'decant_snapshot_restart_deadline_timestamp_seconds{pod="a"}', values: '600x5 0x20 2400x5 stale'}
-      - {series: 'decant_snapshot_restart_deadline_timestamp_seconds{pod="b"}', values: '_x60 0x10'}
+      - {series: 'decant_workload_restart_deadline_timestamp_seconds{pod="a"}', values: '600x5 0x20 2400x5 stale'}
+      - {series: 'decant_workload_restart_deadline_timestamp_seconds{pod="b"}', values: '_x60 0x10'}
     alert_rule_test:
       - {eval_time: 20m, alertname: DecantWorkloadStopped, exp_alerts: []}
       - {eval_time: 39m, alertname: DecantWorkloadStopped, exp_alerts: []}

@@ -9,6 +9,7 @@
 #include "claims/controller.h"
 #include "exports/controller.h"
 #include "restores/restores.h"
+#include "runtime/schedule/schedule.h"
 #include "sim/exports_fixture.h"
 #include "snapshots/controller.h"
 #include "snapshots/copies/stop_plan.h"
@@ -362,11 +363,11 @@ static void give_up_a_slow_copy(void)
     const json_t *snapshot = create_snapshot("nightly", SET);
 
     sim_await(!is_running());
-    sim_await(strstr(sim_metrics(), "\ndecant_snapshot_restart_deadline_timestamp_seconds 17"));
+    sim_await(strstr(sim_metrics(), "\ndecant_workload_restart_deadline_timestamp_seconds 17"));
     sim_within(21 * SIM_MINUTE, is_running());
     await_end(snapshot);
     assert_true(dc_json_text_is(sim_latest(snapshot), "status.phase", "Failed"));
-    sim_await(strstr(sim_metrics(), "\ndecant_snapshot_restart_deadline_timestamp_seconds 0"));
+    sim_await(strstr(sim_metrics(), "\ndecant_workload_restart_deadline_timestamp_seconds 0"));
     sim_pause(&sim_provisioner, false);
 }
 
@@ -439,6 +440,25 @@ static void snapshot_a_stopped_workload(void)
     sim_patch(get_set(), "{spec: {replicas: 0, persistentVolumeClaimRetentionPolicy: "
                          "{whenScaled: Retain}}}");
     assert_false(dc_workload_is_running(take_plain_snapshot("by-user")));
+}
+
+/* The restore's copies take a while, which is no downtime. */
+static void report_a_restore_that_hangs(void)
+{
+    static const char metric[] = "\ndecant_workload_restart_deadline_timestamp_seconds ";
+
+    prepare(LOCAL_PATH);
+    expect_end(create_snapshot("monday", SET), "Ready");
+    const json_t *pod = hold_pod(), *restore = create_restore("back");
+
+    sim_await(dc_json_int(get_set(), "spec.replicas") == 0);
+    const long long stop_s = dc_time_s(sim_latest(restore), "status.stopTime");
+
+    assert_true(stop_s > dc_time_s(sim_latest(restore), "status.startTime"));
+    sim_await(strstr(sim_metrics(), sim_text("%s%lld", metric, stop_s + 1800)));
+    sim_patch(pod, "{metadata: {finalizers: null}}");
+    sim_await(strstr(sim_metrics(), sim_text("%s0", metric)));
+    await_workload();
 }
 
 static void stop_all_users_of_the_pvcs(void)
@@ -574,6 +594,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(refuse_a_modified_copy, .max_runs = 3),
     SCENARIO(stop_all_users_of_the_pvcs, .max_runs = 3),
     SCENARIO(snapshot_a_stopped_workload, .max_runs = 3),
+    SCENARIO(report_a_restore_that_hangs, .max_runs = 3),
     SCENARIO(stop_a_vm, .max_runs = 3),
     SCENARIO(give_up_a_slow_copy, .max_runs = 3),
     SCENARIO(back_up_and_expire, .max_runs = 3),

@@ -51,14 +51,15 @@ static bool record_loss(json_t *status, const struct dc_wr_objects *x)
  * restore may be hours old.
  */
 static bool record_stop(json_t *status, const struct dc_wr_observation *s,
-                        const struct dc_wr_plan *plan)
+                        const struct dc_wr_plan *plan, const char *now)
 {
     if (plan->action == DC_WR_STOP && !dc_workload_record_when_scaled(status, s->workload))
         return false;
     if (!dc_wr_has_recorded_uids(s->restore))
         return true;
     if (plan->stopped && !s->observed.stopped &&
-        !dc_workload_record_run_state(status, s->workload))
+        !(dc_workload_record_run_state(status, s->workload) &&
+          dc_json_put(status, "stopTime", json_string(now))))
         return false;
     return dc_json_put(status, "stopped", json_boolean(plan->stopped));
 }
@@ -84,7 +85,7 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
                            &s->objects[i], s->observed.replacing) ||
             !record_loss(status, &s->objects[i]))
             return NULL;
-    if (!record_stop(status, s, plan) || !record_unrestored_pvcs(status, s) ||
+    if (!record_stop(status, s, plan, now) || !record_unrestored_pvcs(status, s) ||
         !dc_wr_set_undo_status(status, s, plan, now) ||
         !dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||
         (plan->fenced != s->observed.fenced &&

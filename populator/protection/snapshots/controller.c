@@ -20,8 +20,8 @@ static const struct dc_metric finished = {
 };
 
 static const struct dc_metric restart_deadline = {
-    .name = "decant_snapshot_restart_deadline_timestamp_seconds",
-    .help = "The earliest time by which a snapshot must start a workload that it has stopped; "
+    .name = "decant_workload_restart_deadline_timestamp_seconds",
+    .help = "The earliest time by which Decant should start a workload that it has stopped; "
             "0 if none is stopped.",
     .kind = DC_METRIC_GAUGE,
 };

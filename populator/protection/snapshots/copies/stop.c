@@ -16,6 +16,7 @@
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/lock.h"
 #include "workloads/run_state.h"
+#include "workloads/stopped.h"
 
 /* Workloads are not watched, so a waiting snapshot reads them at this interval. */
 #define POLL_MS 10000
@@ -276,21 +277,27 @@ const struct dc_reconciler dc_ws_stop_reconciler = {
 
 /* --- The metric --- */
 
-static void index_if_stopped(const json_t *snapshot, struct dc_keys *ret)
+/* A restore or move has no timeout, but counts as overdue after this much downtime. */
+#define RESTORE_DOWNTIME_S 1800
+
+/* Older releases did not record stopTime. */
+static int64_t get_restore_deadline(const json_t *restore)
 {
-    if (dc_json_bool(snapshot, "status.stopped"))
-        dc_keys_add(ret, NULL, "stopped");
+    return DC_MAX(dc_time_s(restore, "status.stopTime"),
+                  dc_time_s(restore, "status.startTime")) +
+           RESTORE_DOWNTIME_S;
 }
 
 int64_t dc_ws_find_restart_deadline(struct dc_view *v)
 {
-    static const struct dc_index stopped = {DC_KUBE_WORKLOADSNAPSHOT, index_if_stopped};
-    const json_t *all = dc_view_find(v, &stopped, NULL, "stopped"), *snapshot;
-    int64_t earliest_s = 0;
+    const json_t *snapshots = dc_list_stopping_operations(v, DC_KUBE_WORKLOADSNAPSHOT);
+    const json_t *restores = dc_list_stopping_operations(v, DC_KUBE_WORKLOADRESTORE), *each;
+    int64_t earliest_s = INT64_MAX;
     size_t i;
 
-    json_array_foreach (all, i, snapshot)
-        if (i == 0 || dc_ws_get_stop_deadline(snapshot) < earliest_s)
-            earliest_s = dc_ws_get_stop_deadline(snapshot);
-    return earliest_s;
+    json_array_foreach (snapshots, i, each)
+        earliest_s = DC_MIN(earliest_s, dc_ws_get_stop_deadline(each));
+    json_array_foreach (restores, i, each)
+        earliest_s = DC_MIN(earliest_s, get_restore_deadline(each));
+    return earliest_s == INT64_MAX ? 0 : earliest_s;
 }

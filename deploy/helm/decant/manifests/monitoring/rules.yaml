@@ -183,13 +183,13 @@ spec:
               {{ $labels.namespace }} says why.
         # The subquery remembers the last value, because a workload stays stopped while no controller runs.
         - alert: DecantWorkloadStopped
-          expr: time() - (last_over_time(max(decant_snapshot_restart_deadline_timestamp_seconds)[2d:1m]) > 0) > 0
+          expr: time() - (last_over_time(max(decant_workload_restart_deadline_timestamp_seconds)[2d:1m]) > 0) > 0
           for: 2m
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantworkloadstopped
-            summary: 'A snapshot should have started its workload again {{ $value | humanizeDuration }} ago'
-            description: Check that the controller runs, and find the WorkloadSnapshot whose status.stopped is true.
+            summary: 'Decant should have started a workload again {{ $value | humanizeDuration }} ago'
+            description: Check that the controller runs, and find the snapshot or restore whose status.stopped is true.
         - alert: DecantControllerBehind
           expr: max(decant_controller_queue_oldest_seconds) > 5
           for: 5m

@@ -196,6 +196,7 @@ spec:
                   enum: [InProgress, Succeeded, Failed]
                   description: Current phase of the restore.
                 startTime: {type: string, format: date-time, description: When the restore started.}
+                stopTime: {type: string, format: date-time, description: When the restore stopped the target.}
                 restoreTime: {type: string, format: date-time, description: When the restore completed.}
                 operation:
                   type: string
