@@ -238,13 +238,18 @@ static void restore_in_place(const char *name)
     check_result(sim_content(get_source()), restore, is_snapshot_exact());
 }
 
-/* The second restore reads a snapshot whose volume the first one has replaced. */
-static void restore_twice(void)
+static void allow_restores(void)
 {
     sim_create("{kind: RoleBinding, metadata: {namespace: " NS
                ", name: restores}, roleRef: {apiGroup: rbac.authorization.k8s.io, kind: "
                "ClusterRole, name: decant-restores}, subjects: [{kind: ServiceAccount, "
                "namespace: decant-system, name: decant-controller}]}");
+}
+
+/* The second restore reads a snapshot whose volume the first one has replaced. */
+static void restore_twice(void)
+{
+    allow_restores();
     snapshot_source();
     restore_in_place("first");
     sim_run_for(2 * SIM_DAY); /* An undo snapshot expires after a day. */
@@ -256,6 +261,33 @@ static void restore_twice(void)
                 "I23: a lossy restore has deleted the old volume");
     sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
         sim_delete(snapshot);
+}
+
+/* A backup with spec.copy is exact on all storage, so its undo snapshot may expire. */
+static void restore_stopped_backup(void)
+{
+    allow_restores();
+    prepare_backups(NS);
+    create_source();
+    const json_t *export = create_export(NS, "db", WORKLOAD, "db", to_bucket("db"));
+    const json_t *schedule = sim_create(
+        "{kind: WorkloadSnapshot, metadata: {namespace: " NS
+        ", name: db}, spec: {source: {kind: PersistentVolumeClaim, name: data}, schedule: "
+        "'@manual', backupRequest: a, copy: {consistency: Stop}}}");
+
+    sim_await(count_backups(export) == 1);
+    sim_set_content(get_source(), "wednesday");
+    sim_allow_faults(true);
+    const json_t *restore =
+        sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                   ", name: back}, spec: {backup: {name: %s, exportName: db}, target: "
+                   "{kind: PersistentVolumeClaim, name: data}}}",
+                   dc_json_str(sim_latest(schedule), "status.lastRequest.snapshotName"));
+
+    sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Succeeded"));
+    check_result(sim_content(get_source()), restore, true);
+    sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, dc_json_str(restore, "spec.backup.name")));
+    sim_run_for(2 * SIM_DAY);
 }
 
 static void outlive_cache(void)
@@ -335,6 +367,7 @@ static const struct operation {
     {"clone-snapshot", clone_snapshot, ALL, NEEDS_RESTORES},
     {"backup", back_up_snapshot, ALL, NEEDS_RESTORES},
     {"restore", restore_twice, ONLY(KEPT) | ONLY(DELETED_BEFORE), NEEDS_RESTORES},
+    {"stopped-backup", restore_stopped_backup, ONLY(KEPT), NEEDS_NOTHING},
     {"cache", outlive_cache, ONLY(KEPT), NEEDS_NOTHING},
     {"cache-snapshot", cache_snapshot, ONLY(KEPT), NEEDS_RESTORES},
     {"released-view", keep_released_view, ONLY(KEPT), NEEDS_VIEWS},

@@ -180,6 +180,9 @@ static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
     if (backup_loss &&
         !dc_json_put(annotations, DC_ANNOTATION_NOT_PRESERVED, json_string(backup_loss)))
         return NULL;
+    if (dc_json_bool(spec->used_spec, "exactBackup") &&
+        !dc_json_put(annotations, DC_ANNOTATION_EXACT_BACKUP, json_string("true")))
+        return NULL;
     if (retry && !dc_json_put(annotations, DC_ANNOTATION_RETRY, json_string(retry)))
         return NULL;
     return dc_steal(annotations);
@@ -446,6 +449,8 @@ static void copy_clone_annotations(struct dc_kube_patch *patch, const json_t *te
 
     if (loss)
         set_annotation(patch, DC_ANNOTATION_NOT_PRESERVED, json_string(loss));
+    if (dc_json_annotation(temporary_pvc, DC_ANNOTATION_EXACT_BACKUP))
+        set_annotation(patch, DC_ANNOTATION_EXACT_BACKUP, json_string("true"));
     if (view_of || (dc_is_read_only(claim) && dc_belongs_to_export(claim)))
         set_annotation(patch, DC_ANNOTATION_VIEW_OF, json_string(dc_text(view_of)));
 }

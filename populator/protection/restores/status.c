@@ -47,6 +47,18 @@ static bool record_loss(json_t *status, const struct dc_wr_objects *x)
 }
 
 /*
+ * The initial status assumes that a backup has passed through the storage's snapshots, because
+ * backups of older releases do not record their losses. The new PVs can show otherwise.
+ */
+static bool is_from_exact_backup(const struct dc_wr_observation *s)
+{
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (!dc_json_annotation(s->objects[i].pv, DC_ANNOTATION_EXACT_BACKUP))
+            return false;
+    return true;
+}
+
+/*
  * Records the workload's run state at the time it is stopped. The state at the start of the
  * restore may be hours old.
  */
@@ -80,6 +92,8 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
     dc_autojson json_t *status = json_deep_copy(before);
     bool complete = plan->phase == DC_WR_SUCCEEDED;
 
+    if (is_from_exact_backup(s))
+        (void)json_object_del(status, "notPreserved"); /* May be absent. */
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         if (!record_new_pv(json_array_get(json_object_get(status, "volumes"), i),
                            &s->objects[i], s->observed.replacing) ||

@@ -9,6 +9,8 @@
 
 /* On the PV and PVC of an inexact clone: the text of dc_describe_snapshot_loss(). */
 #define DC_ANNOTATION_NOT_PRESERVED DC_PREFIX "not-preserved"
+/* On a PV: its data is from a backup that no lossy snapshot was involved in. */
+#define DC_ANNOTATION_EXACT_BACKUP DC_PREFIX "exact-backup"
 
 enum dc_snapshot_trust {
     /* The volume may be the last exact copy, so only a person may delete it. */

@@ -285,9 +285,8 @@ uint64_t dc_backup_volume_bytes(struct dc_view *v, const json_t *claim, const js
 }
 
 /* Describes what the backup's snapshot may have lost, or returns NULL if it was exact. */
-static const char *describe_loss(const json_t *choice)
+static const char *describe_loss(const json_t *original)
 {
-    dc_autojson json_t *original = dc_recovery_original(dc_json_at(choice, "volume.claim"));
     const char *indications = dc_json_text_or_empty(original, "indications");
 
     if (!strstr(indications, DC_INDICATION_LOSSY) &&
@@ -305,6 +304,7 @@ json_t *dc_backup_resolve(const json_t *spec, const json_t *choice)
                                            .backup = dc_backup_name(choice),
                                            .version = "",
                                            .compression = dc_json_str(choice, "compression")};
+    dc_autojson json_t *original = dc_recovery_original(dc_json_at(choice, "volume.claim"));
     dc_autojson json_t *made =
         from.backup[0] ? dc_recovery_import(json_object_get(choice, "volume"), &from)
                        : json_pack("{s{}}", "blank");
@@ -314,9 +314,10 @@ json_t *dc_backup_resolve(const json_t *spec, const json_t *choice)
                           : json_string(DC_LINEAGE_EMPTY);
 
     if (json_object_update_new(
-            made, json_pack("{ss ss* so sO sO*}", DC_FROM_BACKUP, from.backup, "notPreserved",
-                            describe_loss(choice), "lineage", lineage, "latestBackup",
-                            json_object_get(choice, "latest"), "preallocation",
+            made, json_pack("{ss ss* sO* so sO sO*}", DC_FROM_BACKUP, from.backup,
+                            "notPreserved", describe_loss(original), "exactBackup",
+                            json_object_get(original, "exact"), "lineage", lineage,
+                            "latestBackup", json_object_get(choice, "latest"), "preallocation",
                             json_object_get(spec, "preallocation"))) != 0)
         return NULL;
     return dc_steal(made);

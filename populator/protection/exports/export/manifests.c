@@ -251,14 +251,16 @@ static json_t *list_indications(const json_t *snapshot)
     return text.len > 0 ? json_string(text.data + 1) : NULL;
 }
 
+/* A snapshot with spec.copy is exact, because it copies the volumes of lossy storage. */
 static json_t *describe_original(const json_t *snapshot, const json_t *claim)
 {
-    return json_pack("{sO* sO* sO* ss* so*}", "storageClassName",
+    return json_pack("{sO* sO* sO* ss* so* so*}", "storageClassName",
                      dc_json_at(claim, "spec.storageClassName"), "storage",
                      dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
                      dc_json_at(claim, "spec.dataSourceRef"), "lineage",
                      dc_json_annotation(claim, DC_ANNOTATION_LINEAGE), "indications",
-                     list_indications(snapshot));
+                     list_indications(snapshot), "exact",
+                     dc_json_at(snapshot, "status.copy") ? json_true() : NULL);
 }
 
 /*
