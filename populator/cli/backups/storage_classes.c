@@ -15,6 +15,7 @@
 #include "copy/report.h"
 #include "kube/object.h"
 #include "recovery/volumes.h"
+#include "runtime/storage/storage_class.h"
 
 #define CLASS "storageClassName"
 
@@ -68,21 +69,49 @@ static bool set_class(struct mapping *m, json_t *spec, const char *old)
     return true;
 }
 
+/*
+ * Like set_class(), for a PVC or volumeClaimTemplate. If Decant populates it on storage without
+ * CSI, it gets the front class.
+ */
+static bool set_claim_class(struct mapping *m, json_t *claim, const char *old)
+{
+    json_t *spec = json_object_get(claim, "spec");
+    char front[DC_CLASS_NAME_SIZE];
+
+    if (!set_class(m, spec, old))
+        return false;
+    if (!dc_is_our_claim(claim) && !dc_references_cdi_source(claim))
+        return true;
+    const char *class = dc_json_str(spec, CLASS);
+
+    dc_front_name(
+        class ? class : dc_name(dc_default_class(m->classes, DC_ANNOTATION_DEFAULT_CLASS)),
+        front);
+    return !dc_get_real_class_name(dc_json_find(m->classes, "metadata.name", front)) ||
+           dc_json_put(spec, CLASS, json_string(front));
+}
+
+static bool map_optional_class(struct mapping *m, json_t *settings)
+{
+    const char *old = dc_json_str(settings, CLASS);
+
+    return !old || set_class(m, settings, old);
+}
+
 static bool set_classes(struct mapping *m, json_t *document)
 {
     dc_autojson json_t *original = dc_recovery_original(document);
-    json_t *drill = dc_json_at(document, "spec.drill"), *template;
+    json_t *template;
     size_t i;
 
     (void)json_object_del(dc_json_at(document, "metadata.annotations"), DC_ANNOTATION_ORIGINAL);
     if (backups_is_claim(document))
-        return set_class(m, json_object_get(document, "spec"),
-                         dc_json_text_or_empty(original, CLASS));
+        return set_claim_class(m, document, dc_json_text_or_empty(original, CLASS));
     json_array_foreach (dc_json_at(document, "spec.volumeClaimTemplates"), i, template)
-        if (!set_class(m, json_object_get(template, "spec"),
-                       dc_json_text_or_empty(original, dc_name(template))))
+        if (!set_claim_class(m, template, dc_json_text_or_empty(original, dc_name(template))))
             return false;
-    return !dc_json_str(drill, CLASS) || set_class(m, drill, dc_json_str(drill, CLASS));
+    return map_optional_class(m, dc_json_at(document, "spec.drill")) &&
+           map_optional_class(m, dc_json_at(document, "spec.copy"));
 }
 
 int backups_choose_classes(const struct dc_opt_list *given, const json_t *classes,

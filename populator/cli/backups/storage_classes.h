@@ -9,7 +9,7 @@
 #include "cli/backups/options.h"
 
 /*
- * Set the StorageClass of each PVC, volumeClaimTemplate and test restore (spec.drill) in
+ * Set the StorageClass of each PVC, volumeClaimTemplate, spec.drill and spec.copy in
  * `documents`. The order of preference is NEW of --storage-class OLD=NEW, a plain
  * --storage-class NAME, the original StorageClass, and the cluster's default, for which a
  * notice is printed.

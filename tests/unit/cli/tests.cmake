@@ -24,5 +24,6 @@ decant_test(unit cli_commands LINK decant_cli
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c)
 target_link_options(test_cli_commands PRIVATE -Wl,--wrap=cli_send_request,--wrap=cli_gateway_put)
 target_link_options(test_cli_commands PRIVATE -Wl,--wrap=cli_list,--wrap=cli_check_plugins)
+decant_scene_test(cli_recovered_classes decant_cli)
 decant_scene_test(cli_recovered_claims decant_cli)
 decant_scene_test(cli_backup_names decant_cli)
