@@ -67,8 +67,10 @@ int dc_exact_copy_check_space(struct fill_run *r, struct dc_tree_summary *ret_be
         .requested = r->capacity,
         .shrinks = r->shrinks,
         .total = (uint64_t)fs.f_blocks * fs.f_frsize,
-        .free = (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize};
+        .free = (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize,
+        .available = (uint64_t)fs.f_bavail * fs.f_frsize};
 
+    r->min_available_bytes = dc_get_min_available_bytes(&space);
     return dc_judge_copy_space(&space, err);
 }
 

@@ -7,21 +7,37 @@
 #include "base/err.h"
 #include "base/num.h"
 
-/* A large copy leaves this part of a shared disk free for the other volumes on it. */
-#define RESERVE_PERCENT 5
+/*
+ * A large copy leaves this part of a shared disk free. By default, kubelet evicts pods when
+ * nodefs.available falls below it.
+ */
+#define RESERVE_PERCENT 10
 
-/* A file system that is much larger than the PVC is shared, as with local-path or NFS. */
+/*
+ * With local-path or NFS, volumes share a file system. It is then much larger than the PVC, or
+ * contains more than the metadata of an empty file system.
+ */
 static bool is_shared_disk(const struct dc_copy_space *space)
 {
-    return space->total > space->requested + DC_GIB;
+    return space->total > space->requested + DC_GIB ||
+           space->total > space->free + space->total / 10 + DC_GIB;
+}
+
+/* A small copy must remain possible on a disk that is already fuller than the reserve. */
+static uint64_t get_reserve(const struct dc_copy_space *space)
+{
+    return DC_MIN(space->total / 100 * RESERVE_PERCENT, space->available / 2);
 }
 
 static uint64_t get_usable_bytes(const struct dc_copy_space *space)
 {
-    const uint64_t reserve = space->total / 100 * RESERVE_PERCENT;
+    return is_shared_disk(space) ? space->available - get_reserve(space) : space->free;
+}
 
-    /* A small copy must remain possible on a disk that is already fuller than that. */
-    return is_shared_disk(space) ? space->free - DC_MIN(reserve, space->free / 2) : space->free;
+/* The size of a copy is an estimate, so it may use a quarter of the reserve. */
+uint64_t dc_get_min_available_bytes(const struct dc_copy_space *space)
+{
+    return is_shared_disk(space) ? get_reserve(space) / 4 * 3 : 0;
 }
 
 int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err)

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/statvfs.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
@@ -16,6 +17,8 @@
 #include "source/source.h"
 
 #define SHARE_MS 200u
+/* A fast disk writes about 100 MB between two checks of its free space. */
+#define SPACE_CHECK_MS 50u
 
 static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
 {
@@ -170,9 +173,35 @@ static void wait_upload(struct fill_run *r)
     dc_monitor_lock(&t->monitor);
 }
 
+static bool is_disk_nearly_full(const struct fill_run *r)
+{
+    struct statvfs fs;
+
+    return r->min_available_bytes > 0 && fstatvfs(r->work.volume, &fs) == 0 &&
+           (uint64_t)fs.f_bavail * fs.f_frsize < r->min_available_bytes;
+}
+
+/* Like wait_upload(), but checks the free space. Returns true if too little is left. */
+static bool watch_free_space(struct fill_run *r)
+{
+    struct dc_table *t = r->agent->table;
+
+    if (dc_clock_ns() < r->check_ns) {
+        (void)dc_monitor_wait_until(&t->monitor, r->check_ns);
+        return false;
+    }
+    dc_monitor_unlock(&t->monitor);
+    const bool lacks_space = is_disk_nearly_full(r);
+
+    dc_monitor_lock(&t->monitor);
+    r->check_ns = dc_clock_ns() + SPACE_CHECK_MS * DC_NS_PER_MS;
+    return lacks_space;
+}
+
 static int run_and_wait(struct fill_run *r, struct dc_err *err)
 {
     struct dc_table *t = r->agent->table;
+    bool lacks_space = false;
 
     r->err = (struct dc_err){0};
     r->task.monitor = &t->monitor;
@@ -181,9 +210,11 @@ static int run_and_wait(struct fill_run *r, struct dc_err *err)
     r->bandwidth_timer.fire = on_bandwidth_timer;
     dc_loop_task_post(&r->task);
     dc_monitor_lock(&t->monitor);
-    while (!dc_loop_task_is_done(&r->task, r->job->cancel)) {
+    while (!dc_loop_task_is_done(&r->task, r->job->cancel || lacks_space)) {
         if (r->upload)
             wait_upload(r);
+        else if (r->min_available_bytes > 0 && !lacks_space)
+            lacks_space = watch_free_space(r);
         else
             dc_monitor_wait(&t->monitor);
     }
@@ -194,6 +225,9 @@ static int run_and_wait(struct fill_run *r, struct dc_err *err)
      */
     r->spec.reads_as_zeros = false;
     r->spec.zero_limit = 0;
+    if (!dc_job_cancelled(t, r->job) && (lacks_space || is_disk_nearly_full(r)))
+        return dc_fail(err, DC_NO_SPACE, 0,
+                       "the disk that the new volume shares with others is nearly full");
     *err = r->err;
     return err->kind == DC_OK ? 0 : -1;
 }

@@ -34,6 +34,8 @@ struct fill_run {
     struct dc_shared_download *download; /* The group of fills that may share this download. */
     struct dc_bandwidth_share bandwidth;
     char target[TARGET_NAME_SIZE];
+    /* Unless this is 0, the run fails when the file system has less space available. */
+    uint64_t min_available_bytes;
 
     /* Accessed only on the loop's thread. */
     struct dc_sandboxed *fill;
@@ -43,7 +45,7 @@ struct fill_run {
     /* Owned by the loop's thread while the engine runs, otherwise by the job's thread. */
     bool has_bandwidth_share; /* dc_bandwidth_join() is in effect. */
 
-    uint64_t check_ns; /* When the job's thread next checks for an idle upload. */
+    uint64_t check_ns; /* When the job's thread next checks the upload or the free space. */
 
     struct dc_err err; /* Result of the run, valid once `task` is done. */
 };

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -102,7 +103,24 @@ static void content_checksum_is_stable(void **state)
     down(&l);
 }
 
+/* The disk has 100 GiB. Another writer takes `gib_taken` after the first check. */
+static _Atomic unsigned gib_available, gib_taken;
+
+int __wrap_fstatvfs(int fd, struct statvfs *ret);
+int __wrap_fstatvfs(int fd, struct statvfs *ret)
+{
+    (void)fd;
+    *ret = (struct statvfs){.f_frsize = DC_GIB,
+                            .f_blocks = 100,
+                            .f_bfree = gib_available + 5,
+                            .f_bavail = gib_available};
+    gib_available -= gib_taken;
+    gib_taken = 0;
+    return 0;
+}
+
 struct copy_case {
+    unsigned gib_taken;
     uint64_t capacity;
     bool shrinks;
     bool has_outside_link; /* No copy can have such a hard link. */
@@ -143,6 +161,8 @@ static void copy_tree(const struct copy_case *c, bool is_remote)
     to.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_COPY;
     to.r.msg.shrinks = c->shrinks;
     to.r.volume.capacity_bytes = c->capacity;
+    gib_available = 50;
+    gib_taken = c->gib_taken;
     begin_fill(&to.f, &to.r);
     expect_end(&to.f, "fill-1", c->reason);
     assert_true(c->reason ? !holds(&to, "*") : t_same(to.file, data, sizeof data, sizeof data));
@@ -156,6 +176,8 @@ static void copies_are_checked(void **state)
         {.capacity = 400000, .shrinks = true},
         {.capacity = 200000, .shrinks = true, .reason = "VolumeTooSmall"},
         {.capacity = 200000},
+        {.capacity = CAPACITY, .gib_taken = 42},
+        {.capacity = CAPACITY, .gib_taken = 43, .reason = "VolumeTooSmall"},
         {.capacity = CAPACITY, .has_outside_link = true, .reason = "Unsupported"},
     };
 

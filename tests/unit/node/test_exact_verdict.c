@@ -13,24 +13,39 @@
 #include "base/volume/empty_tree.h"
 #include "node/clone/exact_verdict.h"
 
+#define GIB(n) ((n)*DC_GIB)
+
+static void only_a_shared_disk_is_watched(void **state)
+{
+    struct dc_copy_space space = {.total = GIB(400), .free = GIB(390), .available = GIB(370)};
+
+    (void)state;
+    assert_int_equal(dc_get_min_available_bytes(&space), GIB(30));
+    space.requested = space.total;
+    assert_int_equal(dc_get_min_available_bytes(&space), 0);
+}
+
 static void judges_space(void **state)
 {
     static const struct {
-        struct dc_copy_space space; /* needed, requested, shrinks, total, free */
+        struct dc_copy_space space; /* needed, requested, shrinks, total, free, available */
         const char *refusal;
     } cases[] = {
-        {{100, 100, true, 200, 200}, NULL},
-        {{101, 100, true, 200, 200}, "the PVC requests"},
-        {{101, 100, false, 200, 200}, NULL},
-        {{150, 200, false, 200, 150}, NULL},
-        {{151, 200, false, 200, 150}, "the new volume has room"},
-        {{151, 200, false, 0, 0}, NULL},
-        {{DC_GIB, DC_GIB, false, 2 * DC_GIB, DC_GIB}, NULL},
-        {{DC_GIB, DC_GIB, false, 2 * DC_GIB + 1, DC_GIB}, "shares with others"},
-        {{45 * DC_GIB, DC_GIB, false, 100 * DC_GIB, 50 * DC_GIB}, NULL},
-        {{45 * DC_GIB + 1, DC_GIB, false, 100 * DC_GIB, 50 * DC_GIB}, "shares with others"},
-        {{DC_GIB, DC_GIB, false, 100 * DC_GIB, 2 * DC_GIB}, NULL},
-        {{DC_GIB + 1, DC_GIB, false, 100 * DC_GIB, 2 * DC_GIB}, "shares with others"},
+        {{100, 100, true, 200, 200, 0}, NULL},
+        {{101, 100, true, 200, 200, 0}, "the PVC requests"},
+        {{101, 100, false, 200, 200, 0}, NULL},
+        {{150, 200, false, 200, 150, 0}, NULL},
+        {{151, 200, false, 200, 150, 0}, "the new volume has room"},
+        {{151, 200, false, 0, 0, 0}, NULL},
+        {{GIB(1), GIB(1), false, GIB(2), GIB(1), GIB(1)}, NULL},
+        {{GIB(1), GIB(1), false, GIB(2) + 1, GIB(1), GIB(1)}, "shares with others"},
+        {{GIB(40), GIB(1), false, GIB(100), GIB(55), GIB(50)}, NULL},
+        {{GIB(40) + 1, GIB(1), false, GIB(100), GIB(55), GIB(50)}, "shares with others"},
+        {{GIB(1), GIB(1), false, GIB(100), GIB(7), GIB(2)}, NULL},
+        {{GIB(1) + 1, GIB(1), false, GIB(100), GIB(7), GIB(2)}, "shares with others"},
+        /* The PVC requests more than the node's whole disk. */
+        {{GIB(80), GIB(500), false, GIB(100), GIB(89), GIB(84)}, NULL},
+        {{GIB(80), GIB(500), false, GIB(100), GIB(89) - 1, GIB(84)}, "shares with others"},
     };
 
     (void)state;
@@ -107,7 +122,7 @@ static void the_controller_knows_the_sum_of_an_empty_volume(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(judges_space),
+        cmocka_unit_test(judges_space), cmocka_unit_test(only_a_shared_disk_is_watched),
         cmocka_unit_test(the_controller_knows_the_sum_of_an_empty_volume),
         cmocka_unit_test(any_difference_fails),
         cmocka_unit_test(equal_summaries_are_not_enough)};
