@@ -12,6 +12,7 @@
 #include "claims/controller.h"
 #include "exports/controller.h"
 #include "restores/restores.h"
+#include "runtime/storage/traits.h"
 #include "sim/core/core.h"
 #include "sim/exports_fixture.h"
 #include "sim/neighbours/kubevirt.h"
@@ -65,6 +66,13 @@ static void create_statefulset(void)
                    "spec: {storageClassName: fast, accessModes: [ReadWriteOnce], resources: "
                    "{requests: {storage: 1Gi}}}}]}}");
     scale_to(2);
+}
+
+static void create_grouped_statefulset(void)
+{
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
+              "{metadata: {annotations: {" DC_ANNOTATION_MAX_SNAPSHOTS ": '3'}}}");
+    create_statefulset();
 }
 
 /* Both workloads have two volumes. */
@@ -284,6 +292,7 @@ static const struct replacement {
     {"decant-restore", create_statefulset, restore_with_decant},
     {"decant-move", create_statefulset, move_with_decant},
     {"rebuilt-replica", create_statefulset, rebuild_replica},
+    {"rebuilt-replica-in-group", create_grouped_statefulset, rebuild_replica},
     {"recreated-from-manifest", create_statefulset, recreate_from_manifest},
 };
 
@@ -305,6 +314,8 @@ static void run_combination(void)
                "decant-controller}]}");
     sim_create("{kind: ValidatingAdmissionPolicyBinding, metadata: {name: " DC_WR_FENCE_POLICY
                "}}");
+    if (replacement->create_workload != create_grouped_statefulset)
+        sim_delete(sim_get(DC_KUBE_GROUPSNAPSHOTCLASS, NULL, "groups"));
     replacement->create_workload();
     world.schedule = sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
                                 ", name: db}, spec: {source: {kind: %s, name: db}, schedule: "
@@ -337,7 +348,8 @@ static const struct dc_controller_entry controllers[] = {
     {&dc_restores_controller, NULL},
     {0}};
 static const struct sim_neighbour *const neighbours[] = {
-    SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS, &sim_virt_controller, &sim_agent, &sim_bucket, NULL};
+    SIM_STORAGE, SIM_SNAPSHOTS,          SIM_PODS, &sim_virt_controller, &sim_agent,
+    &sim_bucket, &sim_group_snapshotter, NULL};
 
 int main(int argc, char **argv)
 {

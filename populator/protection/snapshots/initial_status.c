@@ -140,6 +140,13 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
                          "annotation " ANNOTATION_DEFAULT_GROUP_CLASS
                          ": \"true\" on one of them",
                          driver, count));
+    if (f->blocking_group)
+        return make_no_group(
+            "SnapshotLimitReached",
+            json_sprintf("the volumes are snapshotted separately, because the snapshot limit "
+                         "leaves no room to keep another group. Delete WorkloadSnapshot %s "
+                         "once you do not need its last copy of a PVC",
+                         f->blocking_group));
     return json_pack("{sb so ss}", "used", true, "name",
                      json_sprintf("workloadsnapshot-%s", dc_uid(snapshot)),
                      "volumeGroupSnapshotClassName", class);

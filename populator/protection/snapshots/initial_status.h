@@ -25,6 +25,8 @@ struct dc_ws_findings {
     const json_t *storage_classes;
     /* All workloads in the namespace. Read only for a snapshot with spec.copy. */
     const json_t *stateful_sets, *deployments;
+    /* The result of dc_ws_find_blocking_group(), or NULL. */
+    const char *blocking_group;
 };
 
 /*

@@ -14,6 +14,7 @@
 
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/lineage.h"
+#include "snapshots/snapshot_limit.h"
 #include "workloads/run_state.h"
 #include "workloads/stopped.h"
 
@@ -236,31 +237,45 @@ static json_t *index_responses(const struct dc_view *v, enum dc_kube_kind kind,
     return dc_steal(map);
 }
 
+/* Returns NULL if the snapshot is refused, or if out of memory. */
+static json_t *build_status(struct dc_view *v, const json_t *snapshot,
+                            const struct dc_ws_volumes *found, const struct dc_ws_findings *f,
+                            struct dc_ws_refusal *refusal)
+{
+    dc_autojson json_t *status =
+        dc_ws_build_initial_status(snapshot, found, f, v->now, refusal);
+
+    return status && dc_ws_continue_histories(v, snapshot, f, status) ? dc_steal(status) : NULL;
+}
+
 static void make_first_status(struct dc_view *v, const json_t *snapshot, const json_t *kept,
                               const struct dc_ws_volumes *found, struct dc_ws_refusal *refusal,
                               struct dc_outcome *out)
 {
     dc_autojson json_t *volumes = index_responses(v, DC_KUBE_PV, "spec.claimRef.name");
     dc_autojson json_t *revisions = index_responses(v, DC_KUBE_REVISION, "metadata.name");
-    const struct dc_ws_findings findings = {
-        .workload = get_stored_response(kept, WORKLOAD),
-        .claims = get_stored_response(kept, CLAIMS),
-        .pods = get_stored_response(kept, PODS),
-        .volumes = volumes,
-        .storage_classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
-        .classes = get_stored_response(kept, CLASSES),
-        .instance = get_stored_response(kept, INSTANCE),
-        .group_classes = get_stored_response(kept, GROUP_CLASSES),
-        .stateful_sets = get_listed_workloads(v, "StatefulSetList"),
-        .deployments = get_listed_workloads(v, "DeploymentList"),
-        .revisions = revisions};
+    struct dc_ws_findings findings = {.workload = get_stored_response(kept, WORKLOAD),
+                                      .claims = get_stored_response(kept, CLAIMS),
+                                      .pods = get_stored_response(kept, PODS),
+                                      .volumes = volumes,
+                                      .storage_classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
+                                      .classes = get_stored_response(kept, CLASSES),
+                                      .instance = get_stored_response(kept, INSTANCE),
+                                      .group_classes = get_stored_response(kept, GROUP_CLASSES),
+                                      .stateful_sets =
+                                          get_listed_workloads(v, "StatefulSetList"),
+                                      .deployments = get_listed_workloads(v, "DeploymentList"),
+                                      .revisions = revisions};
     dc_autojson json_t *status =
-        volumes && revisions
-            ? dc_ws_build_initial_status(snapshot, found, &findings, v->now, refusal)
-            : NULL;
+        volumes && revisions ? build_status(v, snapshot, found, &findings, refusal) : NULL;
 
-    if (status && !dc_ws_continue_histories(v, snapshot, &findings, status))
-        out->incomplete = true;
+    findings.blocking_group = dc_ws_find_blocking_group(v, snapshot, status);
+    if (findings.blocking_group) {
+        json_decref(status);
+        status = build_status(v, snapshot, found, &findings, refusal);
+        dc_add_event(out, DC_KUBE_WARNING, "SnapshotLimitReached", "%s",
+                     dc_json_text_or_empty(status, "volumeGroupSnapshot.message"));
+    }
     dc_ws_check_copy_classes(v, snapshot, status, refusal);
     if (!refusal->reason)
         dc_set_status(out, dc_steal(status));

@@ -10,6 +10,7 @@
 #include "base/time/retention.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
+#include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
@@ -272,4 +273,79 @@ bool dc_ws_evict_if_at_limit(struct dc_view *v, const struct dc_ws_limit_check *
                                     json_pack("{ss ss*}", "neededBy", needed_by, "snapshotName",
                                               victim ? victim->name : NULL));
     return true;
+}
+
+/* --- Group snapshots that are kept as last copies --- */
+
+/* A schedule needs room for its latest snapshot, and for the next one. */
+#define WORKING_SNAPSHOTS 2
+
+static bool has_same_source(const json_t *snapshot, const json_t *other)
+{
+    return json_equal(dc_json_at(snapshot, "spec.source"), dc_json_at(other, "spec.source"));
+}
+
+/* A snapshot that is in a bucket is released as soon as the next backup is stored. */
+static bool is_in_bucket(struct dc_view *v, const json_t *snapshot)
+{
+    const json_t *exports =
+        dc_view_in_namespace(v, DC_KUBE_VOLUMEEXPORT, dc_namespace(snapshot));
+    const json_t *export;
+    size_t i;
+
+    json_array_foreach (exports, i, export)
+        if (dc_ws_find_good_backup(snapshot, export))
+            return true;
+    return false;
+}
+
+static const char *find_group_blocking_claim(struct dc_view *v, const json_t *claim,
+                                             const struct dc_ws_member *taken, size_t n)
+{
+    const json_t *volume =
+        dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
+    const unsigned limit = dc_volume_traits(volume, dc_class_of(v, volume)).max_snapshots;
+    const json_t *contents = dc_list_snapshots_of(v, volume);
+    unsigned needed = WORKING_SNAPSHOTS;
+
+    for (size_t i = n; limit > 0 && i-- > 0;) {
+        const json_t *item = dc_json_find(taken[i].volumes, "claimName", dc_name(claim));
+
+        if (!dc_json_bool(taken[i].object, "status.volumeGroupSnapshot.used") ||
+            !dc_json_find(contents, "spec.volumeSnapshotRef.name",
+                          dc_json_text_or_empty(item, "volumeSnapshotName")) ||
+            !dc_ws_find_last_copy(taken, n, i) || is_in_bucket(v, taken[i].object))
+            continue;
+        if (++needed >= limit)
+            return taken[i].name;
+    }
+    return NULL;
+}
+
+const char *dc_ws_find_blocking_group(struct dc_view *v, const json_t *snapshot,
+                                      const json_t *status)
+{
+    const char *ns = dc_namespace(snapshot), *found = NULL;
+    const char *label = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
+    const json_t *volumes = json_object_get(status, "volumes"), *item;
+    size_t i;
+
+    if (!label || !dc_json_bool(status, "volumeGroupSnapshot.used"))
+        return NULL;
+    dc_autojson json_t *members = dc_scheduled_select(
+        dc_view_labelled(v, DC_KUBE_WORKLOADSNAPSHOT, ns, DC_LABEL_SCHEDULE, label),
+        has_same_source, snapshot);
+
+    /* Only the new snapshot shows which histories have just ended. */
+    (void)json_array_append_new(members,
+                                json_pack("{s{ss sb sO}}", "status", "phase", "Succeeded",
+                                          "readyToUse", true, "volumes", volumes));
+    dc_autofree struct dc_ws_member *taken = dc_ws_observe_members(v, ns, members);
+
+    json_array_foreach (taken ? volumes : NULL, i, item)
+        if (!found)
+            found = find_group_blocking_claim(
+                v, dc_view_get(v, DC_KUBE_PVC, ns, dc_json_str(item, "claimName")), taken,
+                json_array_size(members));
+    return found;
 }

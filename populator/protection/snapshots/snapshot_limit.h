@@ -32,3 +32,11 @@ struct dc_ws_limit_check {
  */
 bool dc_ws_evict_if_at_limit(struct dc_view *v, const struct dc_ws_limit_check *check,
                              struct dc_outcome *out);
+
+/*
+ * A VolumeGroupSnapshot can be deleted only as a whole, so the last copy of one PVC occupies a
+ * snapshot of every other PVC. If one more such group would block the schedule, returns the
+ * name of one that is kept, and otherwise NULL. `status` is the new snapshot's initial status.
+ */
+const char *dc_ws_find_blocking_group(struct dc_view *v, const json_t *snapshot,
+                                      const json_t *status);

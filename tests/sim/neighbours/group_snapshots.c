@@ -19,10 +19,23 @@ static const char *name_member(const json_t *group, const json_t *claim)
     return sim_text("snapshot-%s-%s", sim_uid(group), sim_name(claim));
 }
 
+static void report_error(const json_t *group, const char *message)
+{
+    if (!dc_json_at(group, "status.error"))
+        sim_patch_status(group, "{readyToUse: false, error: {message: %s, time: '%s'}}",
+                         message, sim_timestamp());
+}
+
 static void cut_group(const json_t *group)
 {
     size_t n = 0;
 
+    sim_each (claim, DC_KUBE_PVC, sim_namespace(group))
+        if (sim_matches(dc_json_at(group, "spec.source.selector"), claim) &&
+            sim_is_at_snapshot_limit(sim_get_handle(claim))) {
+            report_error(group, "too many snapshots");
+            return;
+        }
     sim_each (claim, DC_KUBE_PVC, sim_namespace(group))
         if (sim_matches(dc_json_at(group, "spec.source.selector"), claim)) {
             sim_set_content_at(name_member(group, claim), sim_content(claim));
@@ -31,10 +44,8 @@ static void cut_group(const json_t *group)
     if (n > 0)
         sim_patch_status(group, "{readyToUse: false, creationTime: '%s', error: null}",
                          sim_timestamp());
-    else if (!dc_json_at(group, "status.error"))
-        sim_patch_status(
-            group, "{readyToUse: false, error: {message: no claim is selected, time: '%s'}}",
-            sim_timestamp());
+    else
+        report_error(group, "no claim is selected");
 }
 
 static void create_member(const json_t *group, const json_t *claim)
@@ -48,10 +59,9 @@ static void create_member(const json_t *group, const json_t *claim)
     const json_t *content = sim_create(
         "{kind: VolumeSnapshotContent, metadata: {name: %s, annotations: {" DC_GROUP_SNAPSHOTS
         "/volumeGroupSnapshotHandle: group}}, "
-        "spec: {driver: " SIM_DRIVER
-        ", deletionPolicy: Delete, source: {volumeHandle: volume}, "
+        "spec: {driver: " SIM_DRIVER ", deletionPolicy: Delete, source: {volumeHandle: '%s'}, "
         "volumeSnapshotRef: {namespace: %s, name: %s, uid: '%s'}}}",
-        name, sim_namespace(group), name, sim_uid(snapshot));
+        name, sim_get_handle(claim), sim_namespace(group), name, sim_uid(snapshot));
 
     sim_patch_status(content,
                      "{snapshotHandle: %s, volumeGroupSnapshotHandle: group, creationTime: "

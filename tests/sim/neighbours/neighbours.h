@@ -39,6 +39,8 @@ extern const struct sim_neighbour sim_snapshotter;
 extern const struct sim_neighbour sim_snapshot_uploader;
 /* Takes VolumeGroupSnapshots, and brings their class "groups". Add neighbours/group_snapshots.c to the SOURCES. */
 extern const struct sim_neighbour sim_group_snapshotter;
+/* Whether the volume with this handle has as many snapshots as its snapshotLimit allows. */
+bool sim_is_at_snapshot_limit(const char *volume);
 /* Pods of Deployments (through ReplicaSets), and pods and claims of StatefulSets. */
 extern const struct sim_neighbour sim_workloads;
 /* Returns NULL if the namespace is terminating, or a move's admission policy denies the object. */

@@ -220,7 +220,7 @@ static uint64_t measure_volume(const char *handle)
     return 0;
 }
 
-static bool is_at_snapshot_limit(const char *volume)
+bool sim_is_at_snapshot_limit(const char *volume)
 {
     const char *limit = dc_json_str(sim_traits_at(volume), "snapshotLimit");
     long count = 0;
@@ -245,7 +245,7 @@ static void cut_snapshot(const json_t *content)
         tell_error(content, "the driver takes no snapshots of this volume");
         return;
     }
-    if (volume && is_at_snapshot_limit(volume)) {
+    if (volume && sim_is_at_snapshot_limit(volume)) {
         tell_error(content, "the volume has too many snapshots");
         return;
     }

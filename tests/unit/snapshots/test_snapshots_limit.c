@@ -164,6 +164,57 @@ static void a_last_copy_gives_up_its_other_volumes(void **state)
     scene_check(FULL REJECTED CONFIRMED LAST_COPIES, rows, DC_LEN(rows), make_room);
 }
 
+/* The new snapshot lacks the PVC `a`, which the group snapshot s3 contains. */
+#define GROUPS                                                                        \
+    "new.kind=WorkloadSnapshot new.spec.source.name=db new#" DC_LABEL_SCHEDULE "=db " \
+    "first={'volumeGroupSnapshot':{'used':true},'volumes':[{'claimName':'data'}]} "   \
+    "s3.status.volumeGroupSnapshot.used=true s3.status.volumes.1.claimName=a "
+#define SECOND_GROUP "s1.status.volumeGroupSnapshot.used=true s1.status.volumes.1.claimName=b "
+#define EXPORT       "e.kind=VolumeExport e.status.conditions=[{'type':'Intact','status':'True'}] "
+
+static void find_blocking_group(struct scene *s)
+{
+    const char *name = dc_ws_find_blocking_group(s->view, scene_get(s, "new"),
+                                                 json_object_get(s->objects, "first"));
+
+    scene_add(s, name, "%s", name);
+}
+
+static void search_groups(struct scene *s)
+{
+    (void)dc_ws_find_blocking_group(s->view, scene_get(s, "new"),
+                                    json_object_get(s->objects, "first"));
+}
+
+static void search_without_memory(struct scene *s)
+{
+    scene_fail_each_allocation(s, search_groups);
+}
+
+static void no_group_is_taken_that_could_block_the_schedule(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "s3"},
+        {"first.volumes.1.claimName=a", ""},
+        {"first.volumes.1.claimName=other", "s3"},
+        {"first.volumeGroupSnapshot.used=false", ""},
+        {"new.metadata=null", ""},
+        {"s3.spec.source.name=other", ""},
+        {"s3.status.volumeGroupSnapshot.used=false", ""},
+        {"c3.spec.source.volumeHandle=previous", ""},
+        {LIMIT "'0'", ""},
+        {LIMIT "'1'", "s3"},
+        {LIMIT "'4'", ""},
+        {LIMIT "'4' " SECOND_GROUP "new" DELETING, "s1"},
+        {EXPORT, "s3"},
+        {EXPORT "e.status.snapshots=[{'name':'s3','schedule':{'uid':'db'}}]", ""},
+    };
+
+    (void)state;
+    scene_check(FULL GROUPS, rows, DC_LEN(rows), find_blocking_group);
+    scene_check(FULL GROUPS, &(struct scene_row){"", ""}, 1, search_without_memory);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +222,7 @@ int main(void)
         cmocka_unit_test(only_a_dispensable_snapshot_that_makes_room_is_evicted),
         cmocka_unit_test(an_eviction_is_not_repeated_until_it_has_helped),
         cmocka_unit_test(a_last_copy_gives_up_its_other_volumes),
+        cmocka_unit_test(no_group_is_taken_that_could_block_the_schedule),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -411,7 +411,7 @@ spec:
                       maxLength: 64
                       description: >-
                         Why no VolumeGroupSnapshot is used: OneVolume, Stopped, NoVolumeGroupSnapshots, SeveralDrivers,
-                        NoGroupSnapshotClass, SeveralGroupSnapshotClasses, GroupSnapshotFailed.
+                        NoGroupSnapshotClass, SeveralGroupSnapshotClasses, SnapshotLimitReached, GroupSnapshotFailed.
                     message: {type: string, maxLength: 32768, description: "Explains the reason, and what to do about it."}
                 volumes:
                   type: array
