@@ -65,6 +65,28 @@ node_begin()
     eventually kubectl -n "$NS" get serviceaccount default
 }
 
+fails_with() # TEXT COMMAND...
+{
+    local output
+    if output=$("${@:2}" 2>&1); then die "this has succeeded: ${*:2}"; fi
+    echo "$output"
+    grep -q -e "$1" <<<"$output"
+}
+
+# Kills the running controllers with SIGKILL. Kubernetes starts new ones.
+kill_controller_pods()
+{
+    local node container ctr
+    ctr=$("$REPO/tests/cluster/build" containerd)/ctr
+    while read -r node container; do
+        cluster on "$node" "$ctr" -n k8s.io task kill --signal KILL "${container#*//}"
+    done < <(kubectl get pods -n decant-system -l app.kubernetes.io/name=decant-controller -o json |
+        jq -r '.items[] | select(.status.containerStatuses[0].state.running) |
+            "\(.spec.nodeName) \(.status.containerStatuses[0].containerID)"')
+    # A new pod starts without a backoff, and leaves no restarts for later cases to find.
+    kubectl delete pods -n decant-system -l app.kubernetes.io/name=decant-controller --force --grace-period=0
+}
+
 # reader NAME CLAIM COMMAND [NODE]: a pod as a user has them; a Block claim is /dev/volume there, a
 # Filesystem claim is at /volume. $DISK is where the image is.
 reader()
