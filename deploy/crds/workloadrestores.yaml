@@ -206,7 +206,7 @@ spec:
                 sourceNodes:
                   type: array
                   items: {type: string, maxLength: 253}
-                  description: The nodes on which pods used the PVCs when a move began.
+                  description: The nodes on which pods used the PVCs during a move.
                 import:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true

@@ -156,11 +156,12 @@ static void finish(void)
 
 /* --- Generated scenarios --- */
 
-enum stage { stopping, copying, copied, swapping };
+enum stage { provisioning, stopping, copying, copied, swapping };
 
 static bool has_reached(enum stage stage)
 {
     const bool reached[] = {
+        [provisioning] = sim_count(DC_KUBE_PV, NULL) > 1,
         [stopping] = dc_json_bool(get_status(), "stopped"),
         [copying] = sim_running_fills() > 0,
         [copied] =
@@ -233,9 +234,10 @@ static void run_generated(size_t route, void (*incident)(void), enum stage stage
 }
 
 /* The route changes with both the stage and the incident's number. */
-#define EACH_STAGE(X, n, incident) \
-    X(n, incident, stopping)       \
-    X(n, incident, copying) X(n, incident, copied) X(n, incident, swapping)
+#define EACH_STAGE(X, n, incident)                                          \
+    X(n, incident, provisioning)                                            \
+    X(n, incident, stopping) X(n, incident, copying) X(n, incident, copied) \
+        X(n, incident, swapping)
 #define EACH_COMBINATION(X)             \
     EACH_STAGE(X, 0, job_runs)          \
     EACH_STAGE(X, 1, workload_restarts) \
@@ -407,13 +409,55 @@ static void fail_if_the_node_is_lost(void)
     finish();
 }
 
-static void restart_if_no_volume_is_provisioned(void)
+static void keep_running_if_no_volume_is_provisioned(void)
 {
     prepare(0);
     sim_pause(&sim_provisioner, true);
     start(world.route->spec);
     await_end("CopyFailed", "");
+    assert_int_equal(world.stops, 0);
     sim_pause(&sim_provisioner, false);
+    finish();
+}
+
+static void keep_running_during_slow_provisioning(void)
+{
+    prepare(1);
+    sim_delay_provisioner(4 * SIM_MINUTE, 0);
+    start(world.route->spec);
+    sim_run_for(2 * SIM_MINUTE);
+    assert_int_equal(world.stops, 0);
+    sim_delete(sim_get(DC_KUBE_POD, NS, "db-0"));
+    await_pod();
+    assert_true(dc_json_is_same_object(get_volume(), world.old));
+    await_end("Complete", "moved");
+    finish();
+}
+
+static void keep_running_if_the_volume_is_unreachable(void)
+{
+    prepare(0);
+    sim_create("{kind: StorageClass, metadata: {name: far}, provisioner: " SIM_DRIVER
+               ", parameters: {defaultNode: node-9}}");
+    start("storageClassName: far, move: {}");
+    await_end("CopyFailed", "where its pod cannot use it");
+    assert_int_equal(world.stops, 0);
+    finish();
+}
+
+/* Without the fence, a Job could write unnoticed after the copy. */
+static void copy_an_unused_pvc_only_behind_the_fence(void)
+{
+    prepare(0);
+    sim_patch(
+        get_set(),
+        "{spec: {replicas: 0, persistentVolumeClaimRetentionPolicy: {whenScaled: Retain}}}");
+    sim_settle();
+    start(world.route->spec);
+    sim_await(has_reached(copying));
+    assert_true(dc_json_bool(get_status(), "fenced"));
+    await_end("Complete", "moved");
+    workload_restarts();
     finish();
 }
 
@@ -478,7 +522,10 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(refuse_to_uninstall_during_a_move, .max_runs = 1, .allows = SIM_EXIT),
     SCENARIO(fail_if_a_pod_gets_past_the_fence, .max_runs = 1),
     SCENARIO(fail_if_the_node_is_lost, .max_runs = 1),
-    SCENARIO(restart_if_no_volume_is_provisioned, .max_runs = 1),
+    SCENARIO(keep_running_if_no_volume_is_provisioned, .max_runs = 1),
+    SCENARIO(keep_running_during_slow_provisioning, .max_runs = 12),
+    SCENARIO(keep_running_if_the_volume_is_unreachable, .max_runs = 1),
+    SCENARIO(copy_an_unused_pvc_only_behind_the_fence, .max_runs = 3),
     SCENARIO(refuse_before_the_stop, .max_runs = 1, .serve = enforce_quota,
              .allows = SIM_FORBIDDEN),
     EACH_COMBINATION(LIST)};

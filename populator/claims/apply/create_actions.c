@@ -85,9 +85,30 @@ static const char *choose_clone_node(const struct dc_obs_origin *o, enum dc_stra
     return o->outside_class || (o->crosses_zones && strategy == DC_STRATEGY_CSI) ? "" : o->node;
 }
 
-/* The result may point into `loss`. */
+/* Whether the volume is provisioned before its source can be read. */
+static bool awaits_source(const struct dc_obs_origin *o)
+{
+    return o->exact && o->user[0];
+}
+
+/* Returns the name of the PV that a copy will read, which may point into `alias`. */
+static const char *choose_copied_volume(const struct dc_action_run *run,
+                                        char alias[DC_SECOND_VOLUME_NAME_SIZE])
+{
+    const struct dc_observed *o = &run->s->observed;
+
+    if (awaits_source(&o->origin))
+        return dc_writer_is_pod(run->action->route.writer)
+                   ? dc_second_volume_name(run->entry->uid, alias)
+                   : o->origin.volume;
+    return o->copy_source.ready && !o->copy_source.deleting ? o->copy_source.volume
+                                                            : o->origin.volume;
+}
+
+/* The result may point into `loss` and `alias`. */
 static struct dc_temporary_pvc_clone describe_clone(const struct dc_action_run *run,
-                                                    char loss[DC_LOSS_TEXT_SIZE])
+                                                    char loss[DC_LOSS_TEXT_SIZE],
+                                                    char alias[DC_SECOND_VOLUME_NAME_SIZE])
 {
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
@@ -104,9 +125,8 @@ static struct dc_temporary_pvc_clone describe_clone(const struct dc_action_run *
         .claim = o->by_volume ? dc_name(s->copy_source) : NULL,
         .expands = a->bytes > 0 && a->bytes < s->observed.claim.request_bytes,
         .snapshot = run->entry->snapshot.name,
-        .volume = s->observed.copy_source.ready && !s->observed.copy_source.deleting
-                      ? s->observed.copy_source.volume
-                      : o->volume,
+        .volume = choose_copied_volume(run, alias),
+        .awaits_source = awaits_source(o),
         .origin = o->uid,
         .source_bytes = o->bytes,
         .node = choose_clone_node(o, a->strategy),
@@ -118,8 +138,8 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
     const struct dc_observation *s = run->s;
     const struct dc_action *a = run->action;
     const struct dc_obs_origin *o = &s->observed.origin;
-    char loss[DC_LOSS_TEXT_SIZE];
-    const struct dc_temporary_pvc_clone clone = describe_clone(run, loss);
+    char loss[DC_LOSS_TEXT_SIZE], alias[DC_SECOND_VOLUME_NAME_SIZE];
+    const struct dc_temporary_pvc_clone clone = describe_clone(run, loss, alias);
     const char *class = dc_text(s->observed.claim.class_name);
     bool at_risk = dc_could_bind_existing_pv(run->view, class);
     bool announces = at_risk || !dc_new_volume_is_retained(run->view, class);
@@ -138,7 +158,7 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
         .static_volume = dc_json_str(marked, "metadata.name"),
         .bytes = a->bytes,
         .node = a->node,
-        .source_node = a->source_node,
+        .source_node = clone.awaits_source ? "" : a->source_node,
         .bundle = s->bundle[0] ? s->bundle : NULL,
         .validator = dc_probe_choose_validator(
             &run->entry->probe, dc_observation_source_spec(s),

@@ -174,6 +174,9 @@ static json_t *make_annotations(const struct dc_temporary_pvc_spec *spec)
         !dc_route_write(annotations, spec->route, spec->source_node) ||
         !annotate_supply(annotations, spec) || !annotate_spare(annotations, spec->spare))
         return NULL;
+    if (spec->clone && spec->clone->awaits_source &&
+        !dc_json_put(annotations, DC_ANNOTATION_GENERATION, json_string("0")))
+        return NULL;
     if (spec->bundle &&
         !dc_json_put(annotations, DC_ANNOTATION_BUNDLE, json_string(spec->bundle)))
         return NULL;

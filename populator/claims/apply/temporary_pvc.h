@@ -36,7 +36,8 @@ struct dc_temporary_pvc_clone {
     const char *why;
     /* For a copy: the worker pod mounts the source writable, to replay its journal. */
     bool replays;
-    bool expands; /* For a CSI clone: the volume is expanded after it is bound. */
+    bool awaits_source; /* For a copy: the first fill is recorded later. */
+    bool expands;       /* For a CSI clone: the volume is expanded after it is bound. */
     /* If the volume is to be a read-only view: the snapshot's source PV. Otherwise NULL. */
     const char *view_of;
     uint64_t source_bytes;     /* For a CSI clone: where the added space begins. */

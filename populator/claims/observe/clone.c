@@ -312,6 +312,8 @@ static const char *find_user(struct dc_view *view, struct dc_observation *s, boo
     }
     node = o->volume[0] ? dc_find_attached_node(view, o->volume) : NULL;
     *ret_writes = node != NULL;
+    if (o->exact && dc_json_annotation(s->claim, DC_ANNOTATION_COPY_PAUSED))
+        return "its workload";
     return node ? describe_attached_node(s, node) : "";
 }
 
@@ -500,7 +502,8 @@ static void observe_source_access(struct dc_view *view, struct dc_entry *e,
         (e->skips_journal || dc_driver_traits(o->driver)->replays_journal == DC_TRAIT_NO);
     t->stranded = scratch && dc_volume_is_lost_with_node(view, scratch);
     t->is_outdated |= t->stranded;
-    if (t->ready && !s->temporary_pvc)
+    if (t->ready &&
+        (!s->temporary_pvc || (o->exact && s->observed.temporary_pvc.generation < 1)))
         t->device = dc_device_clone_next(&device);
     if (t->device == DC_DEVICE_CLONE_REFUSED)
         t->problem = dc_device_clone_problem(&device);

@@ -196,7 +196,7 @@ struct dc_obs_copy_source {
     bool stranded;       /* No node is left that can reach the scratch volume. */
     bool other_class;    /* Another StorageClass can be tried if the driver refuses this one. */
     const char *problem; /* The provisioner's latest error, or "". */
-    enum dc_device_clone_step device; /* Set only until the temporary PVC exists. */
+    enum dc_device_clone_step device; /* Set only until the copy can start. */
 };
 
 /*

@@ -26,7 +26,7 @@ static bool write_volume(const struct dc_observed *o, struct dc_action *a)
 
     if (!o->temporary_pvc.exists)
         return false;
-    return writers[o->temporary_pvc.route.writer](o, a);
+    return plan_await_exact_source(o, a) || writers[o->temporary_pvc.route.writer](o, a);
 }
 
 /* Without the route, it is unknown who may be writing the volume, and whose volume it is. */

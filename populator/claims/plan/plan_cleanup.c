@@ -84,7 +84,7 @@ static bool may_be_writing(const struct dc_observed *o)
     enum dc_obs_fill_state state = o->fill.state;
 
     bool begun = plan_has_text(p->volume_name) || p->awaits_volume_name;
-    if (!begun || !plan_has_text(p->node) || plan_has_text(p->populated) ||
+    if (!begun || p->generation < 1 || !plan_has_text(p->node) || plan_has_text(p->populated) ||
         p->route.writer != DC_WRITER_AGENT)
         return false;
     if (state == DC_FILL_FAILED)

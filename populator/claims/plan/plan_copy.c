@@ -10,6 +10,9 @@
  * namespace, so it gets an alias PV for the same storage. A snapshot, or a PVC in use, is read
  * through a scratch volume that is restored from a snapshot. A direct copy is discarded if a
  * pod starts to use its source.
+ *
+ * An exact copy of a PVC in use gets its volume first, so that provisioning adds nothing to the
+ * workload's downtime. Its temporary PVC has generation 0 until the source can be read.
  */
 #include "plan/steps.h"
 
@@ -140,7 +143,7 @@ static const char *explain_no_snapshot(const struct dc_obs_origin *s)
 static bool needs_snapshot(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
-    bool snapshots = !s->exact && s->snapshots_known && !explain_no_snapshot(s);
+    bool snapshots = s->snapshots_known && !explain_no_snapshot(s);
 
     return s->snapshot ||
            (plan_has_text(s->user) && snapshots && plan_has_text(o->copy_source.class));
@@ -173,7 +176,7 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
 static bool await_unused_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
-    const char *obstacle = s->exact ? NULL : explain_no_snapshot(s);
+    const char *obstacle = explain_no_snapshot(s);
 
     if (!plan_has_text(s->user))
         return false;
@@ -258,6 +261,8 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
         return plan_drop_copy_source(o, a);
     if (o->copy_source.foreign || o->copy_source.returned)
         return drop_foreign_copy_source(o, a);
+    if (o->origin.exact && plan_has_text(o->origin.user))
+        return false;
     if (o->copy_source.ready && !o->copy_source.deleting)
         return await_device_clone(o, a);
     if (needs_snapshot(o) || o->copy_source.awaits_binding) {
@@ -274,6 +279,29 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     if (why)
         await_second_volume(o, a);
     return why != NULL;
+}
+
+bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    if (!s->exact || !s->ready || o->temporary_pvc.generation > 0)
+        return false;
+    if (plan_has_text(s->user)) {
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "CloneSourceInUse",
+                    "the volume is provisioned, and PVC %s in namespace %s is used by %s: "
+                    "waiting until no pod uses it",
+                    s->name, s->ns, s->user);
+        return plan_drop_copy_source(o, a) || plan_choose_action(a, DC_ACT_REST);
+    }
+    if (!dc_writer_is_pod(o->temporary_pvc.route.writer))
+        return false;
+    if (o->copy_source.is_outdated)
+        return plan_drop_copy_source(o, a);
+    if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED)
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
+                    DC_PLAN_DEVICE_SHARED, s->name, o->copy_source.problem);
+    return plan_second_volume(o, a) || await_device_clone(o, a);
 }
 
 /* --- During the copy --- */

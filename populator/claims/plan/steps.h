@@ -244,6 +244,8 @@ bool plan_drop_clone_objects(const struct dc_observed *o, struct dc_action *a);
 bool plan_zeroing_refused(const struct dc_observed *o, struct dc_action *a);
 /* Lets a read-only view be used only while its source volume is protected. */
 bool plan_check_view(const struct dc_observed *o, struct dc_action *a);
+/* Prepares the source of an exact copy whose volume was provisioned first. */
+bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a);
 /* Discards a running copy if its source is gone, replaced or in use. */
 bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a);
 /* Plans a copy between two nodes if no single node can reach both volumes. */

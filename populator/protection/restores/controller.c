@@ -91,6 +91,17 @@ static uint64_t hash_population(uint64_t hash, const json_t *population)
                              progresses ? "" : message);
 }
 
+/* Returns the PV that the populator has provisioned for a copy and not yet bound, or NULL. */
+static const json_t *find_pending_volume(struct dc_view *v, const char *ns, const char *copy)
+{
+    char name[DC_TEMPORARY_PVC_NAME_SIZE];
+    const json_t *holder =
+        dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
+                    dc_temporary_pvc_name(dc_uid(dc_view_get(v, DC_KUBE_PVC, ns, copy)), name));
+
+    return dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(holder, "spec.volumeName"));
+}
+
 static uint64_t hash_volume(uint64_t hash, struct dc_view *v, const char *ns,
                             const json_t *volume)
 {
@@ -295,6 +306,17 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
 
 static bool add_cached_objects(struct dc_view *v, const json_t *restore, json_t *found)
 {
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
+        const char *copy = dc_json_text_or_empty(volume, "copyName");
+        const json_t *pv = find_pending_volume(v, dc_namespace(restore), copy);
+
+        if (pv &&
+            !dc_json_put(dc_json_object_at(found, "provisioned"), copy, json_pack("O", pv)))
+            return false;
+    }
     return json_object_update_new(
                found,
                json_pack(

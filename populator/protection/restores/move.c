@@ -63,27 +63,37 @@ const char *dc_wr_find_lost_node(const json_t *status, const json_t *nodes)
     return NULL;
 }
 
-/* Checks that stopping the target frees the PVC, and records the nodes of its pods. */
+bool dc_wr_record_source_nodes(json_t *status, const json_t *pods)
+{
+    const json_t *pod, *volume;
+    size_t i, k;
+
+    json_array_foreach (pods, i, pod) {
+        const char *node = dc_json_str(pod, "spec.nodeName");
+
+        json_array_foreach (json_object_get(status, "volumes"), k, volume)
+            if (node && dc_ws_pod_holds_pvc(pod, get_claim_name(volume)) &&
+                !dc_json_strings_contain(json_object_get(status, "sourceNodes"), node) &&
+                !dc_json_append(status, "sourceNodes", json_string(node)))
+                return false;
+    }
+    return true;
+}
+
+/* Checks that stopping the target frees the PVC. */
 static bool check_pods(const struct move *m, const char *claim)
 {
     const json_t *pod;
     size_t i;
 
-    json_array_foreach (m->f->pods, i, pod) {
-        const char *node = dc_json_str(pod, "spec.nodeName");
-
-        if (!dc_ws_pod_holds_pvc(pod, claim))
-            continue;
-        if (!dc_ws_pod_stops_with_workload(pod, m->f->workload))
+    json_array_foreach (m->f->pods, i, pod)
+        if (dc_ws_pod_holds_pvc(pod, claim) &&
+            !dc_ws_pod_stops_with_workload(pod, m->f->workload))
             return dc_wr_refuse(
                 m->refusal, "SourceInUse",
                 "pod %s uses PVC %s, and would not stop with the target; delete "
                 "the pod, or stop its workload",
                 dc_name(pod), claim);
-        if (node && !dc_json_strings_contain(json_object_get(m->status, "sourceNodes"), node) &&
-            !dc_json_append(m->status, "sourceNodes", json_string(node)))
-            return false;
-    }
     return true;
 }
 
@@ -391,6 +401,8 @@ bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_w
     json_array_foreach (m.volumes, i, volume)
         if (!used || !prepare_volume(&m, volume) || (f->nodes && !choose_node(&m, volume)))
             return false;
+    if (!dc_wr_record_source_nodes(status, f->pods))
+        return false;
     const char *lost = dc_wr_find_lost_node(status, f->nodes);
 
     return !lost ||

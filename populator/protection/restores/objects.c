@@ -13,6 +13,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
+#include "shared/volumes/clone_source_pvc.h"
 #include "workloads/lock.h"
 
 static const char *ns_of(const json_t *restore)
@@ -97,13 +98,15 @@ static json_t *make_claim_spec(const json_t *volume)
 
 /*
  * No pod uses the temporary PVC, so the scheduler does not place it. These annotations place it
- * near the original PVC and with the other PVCs of the same replica.
+ * near the original PVC and with the other PVCs of the same replica. The copy of a move starts
+ * paused.
  */
-static json_t *build_placement_annotations(const json_t *restore, const json_t *volume)
+static json_t *build_copy_annotations(const json_t *restore, const json_t *volume)
 {
     return json_pack(
-        "{ss ss* ss* so}", DC_ANNOTATION_IMMEDIATE, "true", DC_ANNOTATION_SELECTED_NODE,
-        dc_json_str(volume, "nodeName"), DC_ANNOTATION_NEAR_CLAIM,
+        "{ss* ss ss* ss* so}", DC_ANNOTATION_COPY_PAUSED,
+        dc_json_at(restore, "spec.move") ? "true" : NULL, DC_ANNOTATION_IMMEDIATE, "true",
+        DC_ANNOTATION_SELECTED_NODE, dc_json_str(volume, "nodeName"), DC_ANNOTATION_NEAR_CLAIM,
         dc_json_str(volume, "nearClaim"), DC_ANNOTATION_PLACEMENT,
         json_sprintf("%s/%lld", uid_of(restore), (long long)dc_json_int(volume, "replica")));
 }
@@ -123,7 +126,7 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
                      "PersistentVolumeClaim", "metadata", "name", name, "namespace",
                      ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore),
                      DC_LABEL_TEMPORARY, "true", "annotations",
-                     build_placement_annotations(restore, volume), "ownerReferences",
+                     build_copy_annotations(restore, volume), "ownerReferences",
                      dc_wr_build_owner_references(restore), "spec", spec);
 }
 

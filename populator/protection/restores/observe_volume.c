@@ -16,6 +16,7 @@
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
+#include "shared/volumes/clone_source_pvc.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
 
@@ -126,28 +127,50 @@ static bool is_used_by_pod(const struct dc_wr_observation *s, const char *claim)
     return false;
 }
 
-/* Returns why a complete copy must not replace the old PVC, or "". */
-static const char *check_complete_copy(const struct dc_wr_observation *s,
-                                       const struct dc_wr_objects *x, const json_t *pv)
+/* An Import falls back to an earlier backup if the specified one lacks the volume. */
+static const char *check_backup(const json_t *restore, const json_t *pv)
 {
     const struct dc_lineage lineage =
         dc_lineage_parse(dc_json_annotation(pv, DC_ANNOTATION_LINEAGE));
-    const char *backup = dc_json_str(s->restore, "spec.backup.name");
+    const char *backup = dc_json_str(restore, "spec.backup.name");
 
-    /* An Import falls back to an earlier backup if the specified one lacks the volume. */
     if (backup && strcmp(lineage.from, backup) != 0)
         return "it is not in that backup; select the other PVCs with claimNames (--pvc)";
-    if (!s->observed.is_move)
-        return "";
-    if (is_used_by_pod(s, dc_name(x->claim)))
-        return "a pod has used it since it was copied";
-    if (!dc_wr_can_reach_volume(s->restore, x->volume, pv, json_object_get(s->found, "nodes")))
-        return "the new volume was provisioned where its pod cannot use it";
     return "";
 }
 
+static bool is_paused(const json_t *copy)
+{
+    return dc_json_annotation(copy, DC_ANNOTATION_COPY_PAUSED) != NULL;
+}
+
+/* An exact Clone reports this only after its volume has passed the populator's checks. */
+static bool is_provisioned(const struct dc_wr_observation *s, const json_t *copy)
+{
+    return dc_json_text_is(find_populated_condition(find_population(s, copy)), "reason",
+                           "CloneSourceInUse");
+}
+
+/* Returns why the copy of a move must not replace the old PVC, or NULL. */
+static const char *check_move(const struct dc_wr_observation *s, const struct dc_wr_objects *x,
+                              const json_t *pv)
+{
+    if (!s->observed.is_move || !x->copy)
+        return NULL;
+    if (!s->observed.fenced && !is_paused(x->copy))
+        return "somebody has started its copy while pods could still write";
+    if (is_bound(x->copy) && is_used_by_pod(s, dc_name(x->claim)))
+        return "a pod has used it since it was copied";
+    if (!pv && is_provisioned(s, x->copy))
+        pv = x->pending_pv;
+    if (!dc_wr_can_reach_volume(s->restore, x->volume, pv, json_object_get(s->found, "nodes")))
+        return "the new volume was provisioned where its pod cannot use it; check the free "
+               "capacity and the topology of the StorageClass";
+    return NULL;
+}
+
 /*
- * Whether to give up a copy that is waiting. A move keeps its workload down meanwhile, and a
+ * Whether to give up a copy that is waiting. A move may keep its workload down, and a
  * restore must not start by surprise when somebody repairs its backup.
  */
 static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *population)
@@ -193,8 +216,12 @@ static const char *find_problem(const struct dc_wr_observation *s,
         return "the Clone of its copy references a source other than the snapshot";
     if (dc_json_text_is(x->copy, "status.phase", "Lost"))
         return "its new volume was deleted";
+    const char *obstacle = check_move(s, x, pv);
+
+    if (obstacle)
+        return obstacle;
     if (is_bound(x->copy))
-        return check_complete_copy(s, x, pv);
+        return check_backup(s->restore, pv);
     if (waits_in_vain(s, population))
         return get_cause(
             population, dc_json_text_or_empty(find_populated_condition(population), "message"));
@@ -224,14 +251,6 @@ static const char *get_wait_message(const struct dc_wr_observation *s, const jso
         !dc_json_text_is(population, "status.lastError", message))
         return "";
     return message;
-}
-
-static bool is_accepted(const struct dc_wr_observation *s, const json_t *copy)
-{
-    const json_t *population = find_population(s, copy);
-
-    return is_bound(copy) || dc_json_text_is(population, "status.phase", "Filling") ||
-           dc_json_text_is(find_populated_condition(population), "reason", "CloneSourceInUse");
 }
 
 /* --- The user's PVC and the new PV --- */
@@ -347,6 +366,7 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
         .copy = find_in_list(s, "claims", copy_name),
         .claim = find_in_list(s, "claims", name),
         .data_volume = find_in_list(s, "dataVolumes", name),
+        .pending_pv = json_object_get(json_object_get(s->found, "provisioned"), copy_name),
         .pv = is_available(s, volume, pv) && (noted || is_populated_for_restore(s, volume, pv))
                   ? pv
                   : NULL,
@@ -358,7 +378,8 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
                  .bound = is_bound(x->copy),
                  .lacks_source = !find_in_list(
                      s, dc_kube_resource(dc_wr_get_source_kind(s->restore))->plural, copy_name),
-                 .accepted = is_accepted(s, x->copy),
+                 .paused = is_paused(x->copy),
+                 .provisioned = is_provisioned(s, x->copy),
                  .problem = find_problem(s, x, pv),
                  .wait = get_wait_message(s, x->copy)},
         .is_reused = dc_json_bool(volume, "reused"),

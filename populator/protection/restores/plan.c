@@ -463,10 +463,10 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 
 /* --- The restore as a whole --- */
 
-static bool are_copies_accepted(const struct dc_wr_observed *o)
+static bool are_copies_provisioned(const struct dc_wr_observed *o)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
-        if (!o->volumes[i].copy.accepted)
+        if (!o->volumes[i].copy.provisioned)
             return false;
     return true;
 }
@@ -480,9 +480,11 @@ static void plan_copies(const struct dc_wr_observed *o, enum dc_wr_step step,
         p->action = DC_WR_DRY_RUN;
     } else if (!is_waiting(step)) {
         p->action = DC_WR_STEP;
-        p->fenced = o->is_move;
-    } else if (o->is_move && are_copies_accepted(o)) {
+    } else if (o->fenced) {
         (void)plan_stop(o, p);
+    } else {
+        /* Until then, the workload can replace a pod that is evicted. */
+        p->fenced = o->is_move && are_copies_provisioned(o);
     }
 }
 

@@ -9,8 +9,9 @@
  *    old PVC, and create a PVC of the same name.
  * 5. Restore the workload's definition, and start the workload if it was running.
  *
- * A move copies the old PVCs themselves. It fences them before step 1, and stops the workload
- * as soon as the copies wait for that. An undo skips step 1, because it reuses existing PVs.
+ * A move copies the old PVCs themselves. Its copies are paused until all have a volume. It then
+ * fences the PVCs, resumes the copies and stops the workload. An undo skips step 1, because it
+ * reuses existing PVs.
  *
  * Every step is visible in the cluster, so a restarted controller can resume. The PV is
  * reserved before the old PVC is deleted, so the next PVC of that name gets the restored data,
@@ -48,9 +49,9 @@ struct dc_wr_volume {
     const char *name; /* The name of the final PVC. */
     struct {
         bool exists, deleting, bound;
-        bool lacks_source; /* The Clone or Import does not exist. */
-        /* The copy has passed its checks, and is running or waits only for its source. */
-        bool accepted;
+        bool lacks_source;   /* The Clone or Import does not exist. */
+        bool paused;         /* Nothing is copied until the restore removes an annotation. */
+        bool provisioned;    /* The copy has its volume, and waits only for its source. */
         const char *problem; /* Why the temporary PVC cannot be populated. */
         const char *wait;    /* What the temporary PVC is waiting for. */
     } copy;
@@ -86,6 +87,7 @@ struct dc_wr_volume {
 enum dc_wr_step {
     DC_WR_STEP_UNKNOWN,
     DC_WR_COPY,
+    DC_WR_RESUME_COPY,
     DC_WR_WAIT_FOR_COPY,
     DC_WR_RECORD_PV, /* Record the new PV in the next status update. */
     DC_WR_RETAIN_NEW_PV,

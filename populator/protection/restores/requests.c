@@ -54,6 +54,12 @@ static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objec
     return dc_wr_volume_policy_patch(x->pv, "Retain");
 }
 
+static void resume_copy(struct dc_outcome *out, const json_t *copy)
+{
+    dc_merge(out, DC_KUBE_PVC, copy,
+             json_pack("{s{s{sn}}}", "metadata", "annotations", DC_ANNOTATION_COPY_PAUSED));
+}
+
 /* Adds the requests for one volume's step, which must not be a waiting step. */
 static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
                      enum dc_wr_step step)
@@ -66,6 +72,8 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
         if (!x->copy)
             dc_create_claim(s->view, json_object_get(x->volume, "claim"),
                             dc_wr_build_temporary_pvc(s->restore, x->volume), out);
+    } else if (step == DC_WR_RESUME_COPY) {
+        resume_copy(out, x->copy);
     } else if (step == DC_WR_KEEP_FOR_UNDO) {
         dc_wr_keep_for_undo(out, x->old_pv, x->claim, dc_wr_get_undo_record(s));
     } else if (step == DC_WR_KEEP_FOR_SNAPSHOTS) {

@@ -25,6 +25,7 @@ extern const struct dc_controller dc_uninstall_controller;
  *   namespace, snapshot, workload  single objects
  *   copyingSnapshot                a WorkloadSnapshot that holds the lock
  *   volumes, revisions, undos      PVs, ControllerRevisions and the undo snapshot, by name
+ *   provisioned                    the PVs of unfinished copies, by the name of the copy
  *   classes, nodes                 arrays of all StorageClasses and, for a move, Nodes
  */
 struct dc_wr_observation {
@@ -35,8 +36,9 @@ struct dc_wr_observation {
     struct dc_wr_objects {
         const json_t *volume; /* The entry of status.volumes. */
         const json_t *copy, *claim, *data_volume;
-        const json_t *pv;     /* The new PV, once it is populated. */
-        const json_t *old_pv; /* The PV of the PVC that is replaced. */
+        const json_t *pv;         /* The new PV, once it is populated. */
+        const json_t *pending_pv; /* The new PV, while it is being populated. */
+        const json_t *old_pv;     /* The PV of the PVC that is replaced. */
         /* The undo snapshot until whose deletion the new PV stays retained, or NULL. */
         const json_t *guard;
         struct dc_permit permit; /* What the restore may do with the new PV. */

@@ -77,5 +77,7 @@ bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_w
 /* Whether the target's pods can reach the new PV of `volume`, an entry of status.volumes. */
 bool dc_wr_can_reach_volume(const json_t *restore, const json_t *volume, const json_t *pv,
                             const json_t *nodes);
+/* Adds the nodes of the pods that use the PVCs to status.sourceNodes. */
+bool dc_wr_record_source_nodes(json_t *status, const json_t *pods);
 /* Returns a node in status.sourceNodes that is down, so its pods may still write, or NULL. */
 const char *dc_wr_find_lost_node(const json_t *status, const json_t *nodes);

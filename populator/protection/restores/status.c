@@ -99,6 +99,10 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
                            &s->objects[i], s->observed.replacing) ||
             !record_loss(status, &s->objects[i]))
             return NULL;
+    /* A pod may have gone to another node while the volumes were being provisioned. */
+    if (s->observed.is_move && !plan->replacing &&
+        !dc_wr_record_source_nodes(status, json_object_get(s->found, "pods")))
+        return NULL;
     if (!record_stop(status, s, plan, now) || !record_unrestored_pvcs(status, s) ||
         !dc_wr_set_undo_status(status, s, plan, now) ||
         !dc_json_put(status, "phase", json_string(dc_wr_phase_name(plan->phase))) ||

@@ -83,6 +83,8 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
         return DC_WR_DONE;
     if (v->claim.is == DC_WR_NEW_CLAIM && o->replacing)
         return finish_claim(v);
+    if (v->copy.paused && o->fenced)
+        return DC_WR_RESUME_COPY;
     if (!v->is_pv_recorded && v->copy.bound)
         return DC_WR_RECORD_PV;
     if (!v->is_pv_recorded)

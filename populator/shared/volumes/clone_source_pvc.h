@@ -17,6 +17,7 @@
 #include "base/text/json.h"
 #include "decant/err.h"
 #include "runtime/frame/view.h"
+#include "runtime/move_names.h"
 #include "runtime/names.h"
 
 /* Formats the name of the temporary source PVC, "source-<uid>", and returns `ret`. */

@@ -138,6 +138,16 @@ static void at_twinned(struct dc_observed *o)
     o->copy_source.second_volume_of = "v-0";
 }
 
+/* An exact copy has got its volume, and then its alias PV. No pod has started. */
+static void at_provisioned_first(struct dc_observed *o)
+{
+    at_twinned(o);
+    VERIFIED;
+    o->temporary_pvc.generation = 0;
+    o->worker.state = DC_WORKER_NONE;
+    o->fill.state = DC_FILL_UNKNOWN;
+}
+
 /* A snapshot of another driver, from which a volume can be made there. */
 static void at_copy_source(struct dc_observed *o)
 {
@@ -346,10 +356,23 @@ static void at_gone(struct dc_observed *o)
       (o->origin.block = o->claim.block = false, o->claim.request_bytes = DC_MIB)) \
     X(verified_device_shrinks, clone, REST, Failed, "ClaimTooSmall", \
       (VERIFIED, o->claim.request_bytes = DC_MIB)) \
-    X(verified_takes_no_snapshot, clone, REST, Pending, "CloneSourceInUse", \
-      (VERIFIED, o->origin.user = "pod web", o->copy_source.class = "fast")) \
-    X(verified_misses_no_snapshot, clone, REST, Pending, "CloneSourceInUse", \
-      (VERIFIED, o->origin.user = "pod web", o->origin.snapshot_class = "")) \
+    X(verified_takes_no_snapshot, clone, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", (VERIFIED, USED)) \
+    X(verified_provisions_first, pod_copy, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", (VERIFIED, USED)) \
+    X(verified_unused, pod_copy, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", VERIFIED) \
+    X(verified_waits, copied, REST, Provisioning, "CloneSourceInUse", (VERIFIED, USED)) \
+    X(verified_begins, copied, RECORD_FILL, NONE, "", VERIFIED) \
+    X(verified_disturbed, copying, CANCEL_FILL, Pending, "CloneSourceInUse", (VERIFIED, USED)) \
+    X(verified_source_gone, copied, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", \
+      (VERIFIED, USED, o->origin.ready = false, o->temporary_pvc.node = "node-1")) \
+    X(early_without_alias, provisioned_first, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
+      o->copy_source.exists = o->copy_source.ready = false) \
+    X(early_used_again, provisioned_first, DELETE_COPY_SOURCE, Provisioning, "CloneSourceInUse", USED) \
+    X(early_alias_outdated, provisioned_first, DELETE_COPY_SOURCE, NONE, "", o->copy_source.is_outdated = true) \
+    X(early_device, provisioned_first, CLONE_DEVICE, Provisioning, "CloningDevice", \
+      o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
+    X(early_device_refused, provisioned_first, RECORD_FILL, Provisioning, "DeviceShared", \
+      (o->copy_source.device = DC_DEVICE_CLONE_REFUSED, o->copy_source.problem = "no clones")) \
+    X(early_begins, provisioned_first, RECORD_FILL, NONE, "", ) \
     X(copied, copied, RECORD_FILL, NONE, "", ) \
     X(copy_apart, copied, REST, Filling, "CloneSourceElsewhere", \
       (o->agents.suitable_node = "", o->agents.volume_only_node = "node-1")) \

@@ -48,7 +48,8 @@
     "old.spec." POLICY "Retain old@" DC_WR_ANNOTATION_UNDO \
     "=undo old@" DC_WR_ANNOTATION_REPLACED "=data old@" DC_PREFIX "reclaim-policy=Delete "
 #define UNDO_READY UNDO "r.status.undo.phase=Ready "
-#define MOVE       "r.spec.snapshotName=null r.spec.move={} r.status.operation=Move "
+#define MOVE \
+    "r.spec.snapshotName=null r.spec.move={} r.status.operation=Move r.status.fenced=true "
 
 #define REPLACING "r.status.replacing=true "
 #define RESERVED  "copy=null new.spec.claimRef={'namespace':'n','name':'data'} "
@@ -71,6 +72,8 @@ static inline void observe_restore(struct scene *s, struct dc_wr_observation *re
         "undos", "r-undo-r", scene_get(s, "undo"));
 
     assert_true(dc_json_put(found, "nodes", scene_list(s, DC_KUBE_NODE)));
+    assert_true(
+        dc_json_put(found, "provisioned", json_pack("{sO*}", "copy", scene_get(s, "new"))));
     (void)json_object_set(found, "namespace", scene_get(s, "ns"));
     memory = (struct dc_wr_memory){
         .verdict = dc_json_bool(s->objects, "memory.untried") ? DC_WR_UNTRIED : DC_WR_PASSED,

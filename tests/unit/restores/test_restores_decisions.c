@@ -33,7 +33,7 @@ static struct dc_wr_volume make_volume(char is, const char *name)
                  .deleting = strchr("xX", is),
                  .bound = strchr("bkcxlf", is),
                  .problem = is == 'e' ? "broken" : "",
-                 .accepted = is == 'w',
+                 .provisioned = is == 'w',
                  .wait = strchr("wbu", is) ? "slow" : ""},
         .claim = {.is = strchr("ad", is)   ? DC_WR_NEW_CLAIM
                         : strchr("fF", is) ? DC_WR_FOREIGN_CLAIM
@@ -360,19 +360,20 @@ static void success_needs_every_volume_and_the_workload(void **state)
     check_rows(rows, DC_LEN(rows));
 }
 
-static void a_move_is_fenced_from_its_first_copy_until_the_swap_ends(void **state)
+static void a_move_is_fenced_from_its_stop_until_the_swap_ends(void **state)
 {
     static const struct row rows[] = {
         {"n", "move runs", "Copying try polls", "copied"},
-        {"n", "move runs passed", "Copying step polls fenced", "copied"},
-        {"pw", "move runs fenced", "Copying polls fenced", CANCEL},
+        {"n", "move runs passed", "Copying step polls", "copied"},
+        {"pw", "move runs", "Copying polls", CANCEL},
+        {"ww", "move runs", "Copying polls fenced", CANCEL},
         {"ww", "move runs fenced", "Stopping stop stopped polls fenced", "stopped"},
         {"ww", "runs", "Copying polls", CANCEL},
-        {"w", "move stopped pod unrelated", "InUse stopped polls", CANCEL},
+        {"w", "move fenced stopped pod unrelated", "InUse stopped polls fenced", CANCEL},
         {"w", "move pod unrelated", "SourceInUse FAILS", NOT_MOVED},
         {"c", "move passed lost-node", "NodeNotReady FAILS", NOT_MOVED},
         {"w", "move stopped pod overdue", "SourceInUse FAILS stopped", NOT_MOVED},
-        {"w", "move overdue may-not-stop", "Copying polls", CANCEL},
+        {"w", "move overdue may-not-stop", "Copying polls fenced", CANCEL},
         {"w", "move runs may-not-stop", "TargetRuns FAILS", NOT_MOVED},
         {"e", "move", "CopyFailed FAILS", "cannot be moved: broken" NOT_MOVED},
         {"n", "move denied", "Refused FAILS", NOT_MOVED},
@@ -427,7 +428,7 @@ int main(void)
         cmocka_unit_test(replacing_needs_the_undo_snapshot),
         cmocka_unit_test(an_old_pvc_is_not_deleted_while_it_is_used),
         cmocka_unit_test(success_needs_every_volume_and_the_workload),
-        cmocka_unit_test(a_move_is_fenced_from_its_first_copy_until_the_swap_ends),
+        cmocka_unit_test(a_move_is_fenced_from_its_stop_until_the_swap_ends),
         cmocka_unit_test(a_long_message_is_truncated),
         cmocka_unit_test(a_rollback_keeps_the_undo_snapshot_once_data_was_replaced),
     };

@@ -19,7 +19,11 @@
 #define OF_PVC VOLUME "sourceClaimName=vs clone.spec.source.kind=PersistentVolumeClaim "
 #define REASON PENDING "p.status.conditions.0.reason="
 #define USED   "fails: a pod has used it since it was copied"
-#define NO_PV  "-exists -kept -disposable"
+#define PAUSED "copy@" DC_PREFIX "copy-paused=yes "
+#define UNREACHABLE                                                                      \
+    "fails: the new volume was provisioned where its pod cannot use it; check the free " \
+    "capacity and the topology of the StorageClass"
+#define NO_PV "-exists -kept -disposable"
 
 static void describe_claims(struct scene *s)
 {
@@ -36,7 +40,7 @@ static void describe_claims(struct scene *s)
     SCENE_FLAG(s, v.claim, endangers_data);
     SCENE_FLAG(s, v, copy.exists);
     SCENE_FLAG(s, v, copy.lacks_source);
-    scene_add(s, v.copy.exists && !v.copy.accepted, "unchecked");
+    SCENE_FLAG(s, v.copy, provisioned);
 }
 
 static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
@@ -60,9 +64,8 @@ static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
         {UNDO, "+endangers_data"},
         {UNDO LINKED, ""},
         {UNDO "r.spec.undo.policy=Never", ""},
-        {PENDING, "+unchecked"},
-        {PENDING POPULATION "p.status.phase=Filling", ""},
-        {POPULATION REASON "CloneSourceInUse", ""},
+        {POPULATION REASON "Provisioning", ""},
+        {POPULATION REASON "CloneSourceInUse", "+provisioned"},
         {UNDO "old.spec.claimRef.uid=other", ""},
         {UNDO VOLUME "replacedUID=other", "-old +foreign"},
         {"copy.metadata=null", "-copy.exists"},
@@ -182,17 +185,21 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {MOVE PENDING "memory.stuck=true", "why"},
         {MOVE PENDING "p.status.failingSince=x", "why"},
         {MOVE REASON "CloneSourceInUse", "why"},
+        {MOVE REASON "CloneSourceInUse new.spec.nodeAffinity={}", UNREACHABLE},
+        {MOVE REASON "VolumeNotNew new.spec.nodeAffinity={}", "why"},
+        {MOVE PENDING POD PAUSED "r.status.fenced=null", "why"},
+        {MOVE PENDING "copy=null r.status.fenced=null", ""},
+        {MOVE "r.status.fenced=null",
+         "fails: somebody has started its copy while pods could still write"},
         {POD, "why"},
         {MOVE POD, USED},
         {MOVE POD "pod" DELETING, USED},
         {MOVE POD "pod.status.phase=Succeeded", USED},
         {MOVE POD "pod.status.phase=Succeeded pod" DELETING, "why"},
         {MOVE POD "pod.spec.nodeName=null", "why"},
-        {MOVE "new.spec.nodeAffinity={}",
-         "fails: the new volume was provisioned where its pod cannot use it"},
+        {MOVE "new.spec.nodeAffinity={}", UNREACHABLE},
         {MOVE "new.spec.nodeAffinity={} a.kind=Node", "why"},
-        {MOVE "new.spec.nodeAffinity={} a.kind=Node " VOLUME "nodeName=b",
-         "fails: the new volume was provisioned where its pod cannot use it"},
+        {MOVE "new.spec.nodeAffinity={} a.kind=Node " VOLUME "nodeName=b", UNREACHABLE},
         {NO_SOURCE, "why"},
         {NO_SOURCE "snapshot=null", TOO_LATE},
         {NO_SOURCE "snapshot" DELETING, TOO_LATE},
@@ -207,6 +214,7 @@ static void describe_step(struct scene *s)
     static const char *const steps[] = {
         [DC_WR_STEP_UNKNOWN] = "unknown",
         [DC_WR_COPY] = "copy",
+        [DC_WR_RESUME_COPY] = "resume",
         [DC_WR_WAIT_FOR_COPY] = "await copy",
         [DC_WR_RECORD_PV] = "record",
         [DC_WR_RETAIN_NEW_PV] = "retain",
@@ -243,6 +251,9 @@ static void nothing_is_deleted_before_the_replacement_begins(void **state)
         {UNRECORDED "copy=null", "copy"},
         {PENDING "clone=null", "copy"},
         {PENDING, "await copy"},
+        {PENDING PAUSED, "await copy"},
+        {PENDING PAUSED "r.status.fenced=true", "resume"},
+        {PENDING "r.status.fenced=true", "await copy"},
         {UNRECORDED, "record"},
         {"new.spec." POLICY "Delete", "retain"},
         {OTHER_LOST, "copied"},

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/move_names.h - the annotations of PVCs that are moved, or copied while unused. */
+#pragma once
+#include "runtime/names.h"
+
+/*
+ * While the PVC of an exact Clone has this annotation, its source counts as in use. The volume
+ * is provisioned, but nothing is copied.
+ */
+#define DC_ANNOTATION_COPY_PAUSED DC_PREFIX "copy-paused"
