@@ -270,6 +270,7 @@ static void restore_twice_at_once(void)
 static void give_up_after_the_stop(void)
 {
     prepare(1, 2, "Delete");
+    sim_patch(get_set(), "{spec: {template: {spec: {terminationGracePeriodSeconds: 300}}}}");
 
     const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
     sim_set_finalizer(pod, SLOW, true);
@@ -289,6 +290,24 @@ static void give_up_after_the_stop(void)
                             get_set(), "spec.persistentVolumeClaimRetentionPolicy.whenScaled"),
                         "Delete");
     await_volumes(2);
+}
+
+static void restart_if_a_pod_does_not_end(void)
+{
+    prepare(1, 2, "Delete");
+    sim_patch(get_set(), "{spec: {template: {spec: {terminationGracePeriodSeconds: 300}}}}");
+
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+    sim_set_finalizer(pod, SLOW, true);
+
+    const json_t *restore = create_restore("back", STOP);
+    sim_run_for(14 * SIM_MINUTE);
+    assert_true(says(restore, "InProgress", "InUse", "pod db-0"));
+    await_end(restore, "Failed", "SourceInUse", "pod db-0");
+    sim_await(runs(1));
+    sim_set_finalizer(pod, SLOW, false);
+    await_volumes(2);
+    assert_true(holds(claim_of("db", 0), "later-0"));
 }
 
 /* Before etcd was restored, the restore may have finished, and its copy be the live volume. */
@@ -763,6 +782,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(restore_twice_at_once, .max_runs = 12),
     SCENARIO(keep_copies_after_an_etcd_restore, .max_runs = 3),
     SCENARIO(give_up_after_the_stop, .max_runs = 10),
+    SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 3),
     SCENARIO(keep_what_is_not_restored, .max_runs = 3),
     SCENARIO(restore_under_another_name, .max_runs = 3),
     SCENARIO(name_what_is_in_the_way, .max_runs = 3, .allows = SIM_FORBIDDEN),

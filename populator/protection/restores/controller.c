@@ -53,6 +53,7 @@ struct state {
     enum dc_wr_action action; /* The action in progress. */
     size_t n_surplus;         /* The result of dc_wr_add_requests() for `action`. */
     uint64_t stopped_ms;      /* When the workload was last stopped. */
+    int64_t grace_s; /* The grace period of the present workload, not of the restored one. */
     /*
      * Hashes of the cached objects at the start of the last read, and of the workload that was
      * read.
@@ -279,6 +280,7 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
 
     dc_wr_observe(restore, found, &s->memory, &seen);
     dc_wr_plan_next(&seen.observed, &plan);
+    s->grace_s = dc_json_int(seen.workload, "spec.template.spec.terminationGracePeriodSeconds");
     if (s->memory.has_stuck_copy && strcmp(plan.reason, "Copying") == 0)
         plan.reason = "CopyStalled";
 
@@ -511,14 +513,12 @@ static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct 
 static void watch_stuck_pod(const struct dc_view *v, const json_t *restore, struct state *s,
                             struct dc_outcome *out)
 {
-    const int64_t grace_s = dc_json_int(
-        restore, "status.workload.spec.template.spec.terminationGracePeriodSeconds");
     /* A StatefulSet stops its replicas one after the other. */
     const uint64_t limit_ms =
         DC_STUCK_MS +
-        (uint64_t)grace_s * (uint64_t)dc_json_int(restore, "status.replicas") * 1000;
+        (uint64_t)s->grace_s * (uint64_t)dc_json_int(restore, "status.replicas") * 1000;
     const bool is_stuck =
-        dc_json_bool(restore, "status.fenced") &&
+        (dc_json_bool(restore, "status.stopped") || dc_json_bool(restore, "status.fenced")) &&
         dc_json_find(dc_json_at(restore, "status.conditions"), "reason", "InUse") &&
         dc_is_overdue(out, v, "pod", limit_ms);
 

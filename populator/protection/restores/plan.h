@@ -166,7 +166,7 @@ struct dc_wr_memory {
         DC_WR_ROLE_MISSING,
     } role;
     bool has_stuck_copy;
-    /* A pod has used an old PVC for much longer than its grace period. */
+    /* A pod has kept the workload down for much longer than its grace period. */
     bool has_stuck_pod;
     /* The error from creating or deleting the undo snapshot, or "". */
     char undo_refusal[DC_WS_TEXT_SIZE];

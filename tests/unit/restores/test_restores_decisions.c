@@ -241,6 +241,7 @@ static void a_permanent_problem_fails_before_anything_is_replaced(void **state)
         {"n", "denied no-role error", "PermissionDenied FAILS", "solved: error"},
         {"r", "replacing no-role", "Replacing step polls", "replaced"},
         {"c", "invalid", "Refused FAILS", "solved"},
+        {"c", "stopped pod overdue", "SourceInUse FAILS stopped", UNCHANGED},
         {"c", "passed runs restarted", "TargetRestarted FAILS", "solved"},
         {"c", "passed terminating", "NamespaceDeleted FAILS", "deleted"},
         {"c", "passed rival first", "RestoreInProgress FAILS", "complete"},
