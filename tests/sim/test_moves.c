@@ -137,6 +137,7 @@ static void await_end(const char *reason, const char *text)
     sim_require(dc_json_text_is(condition, "reason", reason) &&
                     strstr(dc_json_str(condition, "message"), text),
                 "it has ended with %s", sim_dump(condition));
+    assert_null(strcasestr(dc_json_str(condition, "message"), "recreate"));
 }
 
 static void free_old_volumes(void)
@@ -234,10 +235,10 @@ static void run_generated(size_t route, void (*incident)(void), enum stage stage
 }
 
 /* The route changes with both the stage and the incident's number. */
-#define EACH_STAGE(X, n, incident)                                          \
-    X(n, incident, provisioning)                                            \
-    X(n, incident, stopping) X(n, incident, copying) X(n, incident, copied) \
-        X(n, incident, swapping)
+#define EACH_STAGE(X, n, incident) \
+    X(n, incident, provisioning)   \
+    X(n, incident, stopping)       \
+    X(n, incident, copying) X(n, incident, copied) X(n, incident, swapping)
 #define EACH_COMBINATION(X)             \
     EACH_STAGE(X, 0, job_runs)          \
     EACH_STAGE(X, 1, workload_restarts) \

@@ -79,6 +79,7 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
         .bind_completed = dc_json_annotation(u, DC_ANNOTATION_BIND_COMPLETED) != NULL,
         .block = dc_json_text_is(u, "spec.volumeMode", "Block"),
         .selector = dc_claim_selects_volumes(u),
+        .is_internal = dc_json_label(u, DC_LABEL_TEMPORARY) != NULL,
         .has_provisioner_annotation = dc_json_annotation(u, DC_ANNOTATION_PROVISIONER) != NULL,
         .immediate = is_requested(u, DC_ANNOTATION_IMMEDIATE) ||
                      is_requested(u, DC_ANNOTATION_CDI_IMMEDIATE),

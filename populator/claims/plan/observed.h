@@ -21,8 +21,9 @@ struct dc_obs_claim {
     bool is_reported_pending; /* The phase of its Population is Pending. */
     bool exists;              /* A PVC with this UID exists. */
     bool deleting, finalizer, lost, bind_completed, block, selector;
-    bool read_only; /* The only access mode is ReadOnlyMany. */
-    bool used;      /* The PVC is terminating, and a pod still references it. */
+    bool is_internal; /* Decant created the PVC for a restore, a snapshot or an export. */
+    bool read_only;   /* The only access mode is ReadOnlyMany. */
+    bool used;        /* The PVC is terminating, and a pod still references it. */
     /* Kubernetes has set the storage-provisioner annotation. */
     bool has_provisioner_annotation;
     bool immediate; /* An annotation requests populating without waiting for a consumer. */

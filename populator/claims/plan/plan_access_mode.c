@@ -10,9 +10,9 @@
 static void report_unsupported(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "AccessModeUnsupported",
-                "StorageClass %s does not support ReadOnlyMany, so no pod could use this PVC. "
-                "Recreate the PVC with ReadWriteOnce",
+                "StorageClass %s does not support ReadOnlyMany, so no pod could use this PVC",
                 o->claim.class_name);
+    plan_advise_owner(o, a, ". Recreate the PVC with ReadWriteOnce");
 }
 
 bool plan_refuse_access_mode(const struct dc_observed *o, struct dc_action *a)

@@ -102,6 +102,20 @@ void plan_report(struct dc_action *a, enum dc_phase phase, enum dc_event_type ev
     (void)dc_escape_unprintable(text, a->report.message, sizeof a->report.message);
 }
 
+void plan_advise_owner(const struct dc_observed *o, struct dc_action *a, const char *fmt, ...)
+{
+    const struct dc_report was = a->report;
+    char advice[sizeof was.message] = "";
+    va_list ap;
+
+    if (o->claim.is_internal)
+        return;
+    va_start(ap, fmt);
+    (void)vsnprintf(advice, sizeof advice, fmt, ap);
+    va_end(ap);
+    plan_report(a, was.phase, was.event, was.reason, "%s%s", was.message, advice);
+}
+
 bool plan_secrets(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a)
 {
     const struct dc_obs_secrets *s = &o->secrets;
@@ -191,6 +205,8 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
                     "%.300s. %s set spec.http.url in Import %s to a new link", message,
                     advise_on_one_time_link(remedy, cause), name);
+    else if (o->claim.is_internal)
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason, "%s", message);
     else if (remedy == DC_REMEDY_LARGER_VOLUME)
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
                     "%.400s; recreate the PVC with a larger size", message);

@@ -213,13 +213,13 @@ static bool reject_small_claim(const struct dc_observed *o, struct dc_action *a)
 
     if (o->claim.request_bytes >= get_minimum_bytes(o, s->bytes - s->rounding_bytes))
         return false;
-    plan_report(
-        a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
-        "the PVC requests %s, but %s %s has %s%s: recreate the PVC with at least %llu bytes",
-        dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
-        dc_size_text(s->bytes, holds),
-        s->block != o->claim.block ? ", and the file system itself needs room" : "",
-        (unsigned long long)get_needed_bytes(o));
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
+                "the PVC requests %s, but %s %s has %s%s",
+                dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
+                dc_size_text(s->bytes, holds),
+                s->block != o->claim.block ? ", and the file system itself needs room" : "");
+    plan_advise_owner(o, a, ": recreate the PVC with at least %llu bytes",
+                      (unsigned long long)get_needed_bytes(o));
     plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_choose_action(a, DC_ACT_REST);
 }

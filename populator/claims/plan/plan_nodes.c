@@ -113,9 +113,9 @@ bool plan_await_source_agent(const struct dc_observed *o, struct dc_action *a)
                 "waiting for the decant-node agent on node %s, from which PV %s is copied: it "
                 "is not ready; %s",
                 l->node, o->temporary_pvc.copied,
-                l->gone
-                    ? "bring it back, or delete the PVC if the volume was lost with its node"
-                    : plan_agent_advice(l->down));
+                l->gone ? "bring it back" : plan_agent_advice(l->down));
+    if (l->gone)
+        plan_advise_owner(o, a, ", or delete the PVC if the volume was lost with its node");
     return plan_choose_action(a, DC_ACT_REST);
 }
 

@@ -48,25 +48,31 @@ static bool reject_mismatched_volume(const struct dc_observed *o, struct dc_acti
     const struct dc_obs_volume *v = &o->volume;
     char has[DC_SIZE_TEXT], wants[DC_SIZE_TEXT];
 
-    if (v->capacity_bytes < o->claim.request_bytes)
-        return plan_give_up(a, "VolumeTooSmall",
-                            "the driver provisioned PV %s with %s, but the PVC requests %s, so "
-                            "they cannot be bound; request a size that the driver supports",
-                            o->temporary_pvc.volume_name, dc_size_text(v->capacity_bytes, has),
-                            dc_size_text(o->claim.request_bytes, wants));
-    if (v->block != o->claim.block)
-        return plan_give_up(a, "VolumeModeMismatch",
-                            "the driver provisioned PV %s with a different volumeMode than the "
-                            "PVC's, so they cannot be bound; recreate the PVC with a "
-                            "StorageClass that supports its volumeMode",
-                            o->temporary_pvc.volume_name);
-    if (!plan_text_equals(v->attributes, o->claim.attributes))
-        return plan_give_up(a, "AttributesClassMismatch",
-                            "PV %s has volumeAttributesClassName \"%s\", but the PVC requests "
-                            "\"%s\", so they cannot be bound; recreate the PVC with a class "
-                            "that the driver and its provisioner support",
-                            o->temporary_pvc.volume_name, v->attributes, o->claim.attributes);
-    return false;
+    if (v->capacity_bytes < o->claim.request_bytes) {
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "VolumeTooSmall",
+                    "the driver provisioned PV %s with %s, but the PVC requests %s, so they "
+                    "cannot be bound; request a size that the driver supports",
+                    o->temporary_pvc.volume_name, dc_size_text(v->capacity_bytes, has),
+                    dc_size_text(o->claim.request_bytes, wants));
+    } else if (v->block != o->claim.block) {
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "VolumeModeMismatch",
+                    "the driver provisioned PV %s with a different volumeMode than the PVC's, "
+                    "so they cannot be bound",
+                    o->temporary_pvc.volume_name);
+        plan_advise_owner(
+            o, a, "; recreate the PVC with a StorageClass that supports its volumeMode");
+    } else if (!plan_text_equals(v->attributes, o->claim.attributes)) {
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "AttributesClassMismatch",
+                    "PV %s has volumeAttributesClassName \"%s\", but the PVC requests \"%s\", "
+                    "so they cannot be bound",
+                    o->temporary_pvc.volume_name, v->attributes, o->claim.attributes);
+        plan_advise_owner(
+            o, a,
+            "; recreate the PVC with a class that the driver and its provisioner support");
+    } else {
+        return false;
+    }
+    return plan_choose_action(a, DC_ACT_RECORD_FAILED);
 }
 
 static bool check_bound(const struct dc_observed *o, struct dc_action *a)
@@ -88,9 +94,9 @@ static bool check_bound(const struct dc_observed *o, struct dc_action *a)
     }
     if (!plan_text_equals(v->claim_uid, p->uid)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "VolumeTaken",
-                    "PV %s was bound to another PVC (uid %s) while it was being populated; "
-                    "delete the PVC and create it again",
+                    "PV %s was bound to another PVC (uid %s) while it was being populated",
                     p->volume_name, plan_has_text(v->claim_uid) ? v->claim_uid : "none");
+        plan_advise_owner(o, a, "; delete the PVC and create it again");
         return plan_drop_worker(o, a) || plan_choose_action(a, DC_ACT_REST);
     }
     return plan_expand(o, a) || reject_mismatched_volume(o, a);

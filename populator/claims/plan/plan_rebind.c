@@ -40,16 +40,16 @@ static void report_bound_elsewhere(const struct dc_observed *o, struct dc_action
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimBoundElsewhere",
                 "the PVC was bound to PV %s, which was not populated from %s %s. Check for an "
                 "Available volume of the same class, or a provisioner that ignores "
-                "dataSourceRef, then delete the PVC and create it again",
+                "dataSourceRef",
                 o->claim.volume_name, o->claim.source_kind, o->claim.source_name);
+    plan_advise_owner(o, a, ", then delete the PVC and create it again");
 }
 
 static void report_lost(const struct dc_observed *o, struct dc_action *a)
 {
-    plan_report(
-        a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimLost",
-        "the PVC has lost its PV %s and the data on it: delete the PVC and create it again",
-        o->claim.volume_name);
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimLost",
+                "the PVC has lost its PV %s and the data on it", o->claim.volume_name);
+    plan_advise_owner(o, a, ": delete the PVC and create it again");
 }
 
 /*

@@ -33,14 +33,14 @@ static bool reject_invalid_claim(const struct dc_observed *o, struct dc_action *
     }
     if (u->selector) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SelectorUnsupported",
-                    "the PVC has a selector, which dynamic provisioning does not support: "
-                    "recreate the PVC without it");
+                    "the PVC has a selector, which dynamic provisioning does not support");
+        plan_advise_owner(o, a, ": recreate the PVC without it");
         return plan_choose_action(a, DC_ACT_REST);
     }
     if (u->class_name && !plan_has_text(u->class_name)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "NoDynamicProvisioning",
-                    "storageClassName is \"\", which disables dynamic provisioning: recreate "
-                    "the PVC with a StorageClass");
+                    "storageClassName is \"\", which disables dynamic provisioning");
+        plan_advise_owner(o, a, ": recreate the PVC with a StorageClass");
         return plan_choose_action(a, DC_ACT_REST);
     }
     return false;
@@ -202,12 +202,12 @@ static bool reject_small_claim(const struct dc_observed *o, struct dc_action *a)
     if (o->claim.request_bytes >= least)
         return false;
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
-                "the PVC requests %s, which is too small for the %s%s: recreate the PVC with "
-                "at least %lluMi",
+                "the PVC requests %s, which is too small for the %s%s",
                 dc_size_text(o->claim.request_bytes, has),
                 o->probe.files > 0 ? "source" : "image",
-                o->claim.block ? "" : " and the file system overhead",
-                (unsigned long long)(needed / DC_MIB));
+                o->claim.block ? "" : " and the file system overhead");
+    plan_advise_owner(o, a, ": recreate the PVC with at least %lluMi",
+                      (unsigned long long)(needed / DC_MIB));
     plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_choose_action(a, DC_ACT_REST);
 }
@@ -307,18 +307,19 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
     char has[DC_SIZE_TEXT];
 
     if (plan_has_text(name) && o->source.backup.block != o->claim.block) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource",
-            "in backup %s the volume has volumeMode %s: recreate the PVC with that volumeMode",
-            name, o->claim.block ? "Filesystem" : "Block");
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource",
+                    "in backup %s the volume has volumeMode %s", name,
+                    o->claim.block ? "Filesystem" : "Block");
+        plan_advise_owner(o, a, ": recreate the PVC with that volumeMode");
         return plan_choose_action(a, DC_ACT_REST);
     }
     if (o->source.backup.claim_bytes > o->claim.request_bytes) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
-                    "the PVC requests %s, but the volume had grown by the time of backup %s: "
-                    "recreate the PVC with at least %lluMi",
-                    dc_size_text(o->claim.request_bytes, has), name,
-                    (unsigned long long)((o->source.backup.claim_bytes - 1) / DC_MIB + 1));
+                    "the PVC requests %s, but the volume had grown by the time of backup %s",
+                    dc_size_text(o->claim.request_bytes, has), name);
+        plan_advise_owner(
+            o, a, ": recreate the PVC with at least %lluMi",
+            (unsigned long long)((o->source.backup.claim_bytes - 1) / DC_MIB + 1));
         plan_add_error(a, "", PLAN_TOO_SMALL);
         return plan_choose_action(a, DC_ACT_REST);
     }

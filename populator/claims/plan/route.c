@@ -28,26 +28,33 @@ static bool refuse_class(const struct dc_observed *o, struct dc_action *a)
     if (!c->csi && !c->uses_front_class) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NotCSI",
                     "StorageClass %s uses provisioner %s, for which there is no CSIDriver "
-                    "object: install the driver or, if it is not a CSI provisioner and "
-                    "StorageClass %s-decant exists, recreate the PVC with that class",
-                    o->claim.class_name, c->provisioner, o->claim.class_name);
+                    "object: install the driver",
+                    o->claim.class_name, c->provisioner);
+        plan_advise_owner(o, a,
+                          " or, if it is not a CSI provisioner and StorageClass %s-decant "
+                          "exists, recreate the PVC with that class",
+                          o->claim.class_name);
         return plan_choose_action(a, DC_ACT_REST);
     }
     if (plan_has_text(c->shared) && !c->directory_per_namespace) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SharedStorage",
                     "StorageClass %s would put the populated volumes of all namespaces into "
                     "one directory (%.200s), where they would overwrite and delete each "
-                    "other's data. Recreate the PVC with a class that includes the name of the "
-                    "PV or the PVC in that path",
+                    "other's data",
                     o->claim.class_name, c->shared);
+        plan_advise_owner(o, a,
+                          ". Recreate the PVC with a class that includes the name of the PV or "
+                          "the PVC in that path");
         return plan_choose_action(a, DC_ACT_REST);
     }
     if (plan_has_text(c->secret)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SecretOfClaim",
                     "StorageClass %s derives Secret names from the PVC (%.200s), so Decant's "
-                    "temporary PVC would get the wrong Secrets. Recreate the PVC with a class "
-                    "that derives them from the PVC's namespace or annotations",
+                    "temporary PVC would get the wrong Secrets",
                     o->claim.class_name, c->secret);
+        plan_advise_owner(o, a,
+                          ". Recreate the PVC with a class that derives them from the PVC's "
+                          "namespace or annotations");
         return plan_choose_action(a, DC_ACT_REST);
     }
     return false;

@@ -284,6 +284,14 @@ void plan_report(struct dc_action *a, enum dc_phase phase, enum dc_event_type ev
                  const char *reason, const char *fmt, ...)
     __attribute__((format(printf, 5, 6)));
 
+/*
+ * Appends advice to delete or recreate the PVC, unless Decant created it. The report then
+ * appears in a restore or export, where users would apply the advice to the PVC with their
+ * data.
+ */
+void plan_advise_owner(const struct dc_observed *o, struct dc_action *a, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
 /* Attaches a structured error to the report. Call it after plan_report(). */
 void plan_add_error(struct dc_action *a, const char *error, struct dc_cause cause);
 #define PLAN_TOO_SMALL ((struct dc_cause){.remedy = DC_REMEDY_LARGER_VOLUME})
@@ -297,8 +305,3 @@ bool plan_record_fill(const char *node, int64_t generation, struct dc_action *a)
  * Records the next generation on the same node. `sends` means that an upload needs the volume.
  */
 bool plan_record_next_generation(const struct dc_observed *o, bool sends, struct dc_action *a);
-
-/* Records a permanent failure on the temporary PVC. */
-#define plan_give_up(a, reason, ...)                                             \
-    (plan_report((a), DC_PHASE_Failed, DC_EVENT_WARNING, (reason), __VA_ARGS__), \
-     plan_choose_action((a), DC_ACT_RECORD_FAILED))

@@ -90,9 +90,9 @@ bool plan_acquire_provisioned(const struct dc_observed *o, struct dc_action *a)
     /* Not our text: the provisioner records the gRPC status of the driver. */
     if (o->class.lacks_many_writers && strstr(p->problem, "code = InvalidArgument")) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
-                    "StorageClass %s does not support ReadWriteMany (%.300s). Recreate the PVC "
-                    "with ReadWriteOnce",
+                    "StorageClass %s does not support ReadWriteMany (%.300s)",
                     o->claim.class_name, p->problem);
+        plan_advise_owner(o, a, ". Recreate the PVC with ReadWriteOnce");
         return plan_choose_action(a, DC_ACT_REST);
     }
     const char *driver =

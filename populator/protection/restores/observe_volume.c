@@ -187,8 +187,8 @@ static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *popul
 }
 
 /*
- * A Population's messages end with a remedy for the temporary PVC, such as recreating it. The
- * user would apply that to the original PVC, so prefer the error without the remedy.
+ * A Population's message may promise a retry, which a failed restore does not make, so prefer
+ * the plain error.
  */
 static const char *get_cause(const json_t *population, const char *message)
 {

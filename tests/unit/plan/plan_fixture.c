@@ -336,6 +336,21 @@ static void compare(const char *path, const char *got)
         fail_msg("%s\nexpected: no more\nanswered: %s", path, got);
 }
 
+/* Decant's own PVCs have neither a one-time link nor a source that the API server drops. */
+static void check_advice_for_internal_pvc(const struct plan_case *c, struct dc_observed *o)
+{
+    struct dc_action a;
+
+    if (o->source.single_request || o->claim.source_was_dropped)
+        return;
+    o->claim.is_internal = true;
+    dc_plan_next(o, &a);
+    assert_int_equal(a.kind, c->action);
+    if (strcasestr(a.report.message, "recreate the PVC") ||
+        strcasestr(a.report.message, "delete the PVC"))
+        fail_msg("%s: a restore would report: %s", c->name, a.report.message);
+}
+
 void plan_table(const char *name, const struct plan_case *cases, size_t n)
 {
     const char *needs = getenv("PLAN_GOLDEN");
@@ -353,6 +368,7 @@ void plan_table(const char *name, const struct plan_case *cases, size_t n)
         dc_plan_next(&o, &a);
         check_row(&cases[i], &a);
         write_row(out, &cases[i], &a);
+        check_advice_for_internal_pvc(&cases[i], &o);
     }
     fclose(out);
     (void)snprintf(path, sizeof path, PLAN_GOLDEN_DIR "/plan_%s.txt", name);
