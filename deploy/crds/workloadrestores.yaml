@@ -155,7 +155,7 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  description: "StorageClass of the new PVCs. Default: the one recorded in the snapshot, or else the present one."
+                  description: "StorageClass of the new PVCs. Default: the one recorded in the snapshot. A backup, a move and a PVC that has been moved use the present one."
                 undo:
                   type: object
                   default: {}
@@ -266,7 +266,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                         description: Labels, annotations and spec of the PVC.
-                warning: {type: string, maxLength: 512, description: Describes state of the original VM that its copy does not receive.}
+                warning: {type: string, maxLength: 512, description: "Describes state that the copy of a VM does not receive, or what the restore reverts of a move."}
                 claimsNotRestored:
                   type: array
                   maxItems: 256

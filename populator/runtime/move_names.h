@@ -8,3 +8,9 @@
  * is provisioned, but nothing is copied.
  */
 #define DC_ANNOTATION_COPY_PAUSED DC_PREFIX "copy-paused"
+
+/*
+ * Marks a PVC that has been moved. The value lists the fields that its moves have changed, as
+ * in "spec.storageClassName,spec.accessModes", and may be empty.
+ */
+#define DC_WR_ANNOTATION_MOVED "protection.decant.dev/moved"

@@ -14,6 +14,7 @@
 #include "runtime/storage/kept_volume.h"
 #include "sim/neighbours/agent.h"
 #include "sim/neighbours/neighbours.h"
+#include "snapshots/controller.h"
 
 #define NS     "app"
 #define CLAIM  "data-db-0"
@@ -83,9 +84,9 @@ static const char *format_claim_spec(void)
                     world.route->class, world.route->mode);
 }
 
-static void prepare(size_t route)
+static void prepare_route(const struct route *route)
 {
-    world = (typeof(world)){.route = &routes[route], .last_write = ""};
+    world = (typeof(world)){.route = route, .last_write = ""};
     sim_allow_faults(false);
     sim_create("{kind: ValidatingAdmissionPolicyBinding, metadata: {name: " DC_WR_FENCE_POLICY
                "}}");
@@ -107,6 +108,11 @@ static void prepare(size_t route)
     sim_settle();
     world.old = get_volume();
     sim_allow_faults(true);
+}
+
+static void prepare(size_t route)
+{
+    prepare_route(&routes[route]);
 }
 
 static void start(const char *spec)
@@ -299,6 +305,33 @@ static void undo_after_a_year(void)
     assert_non_null(dc_json_label(sim_latest(moved), DC_LABEL_NO_BACKUP));
     assert_null(dc_json_label(get_volume(), DC_LABEL_NO_BACKUP));
     finish();
+}
+
+static void restore_a_snapshot_from_before_the_move(void)
+{
+    static const struct route shrink = {
+        "late", "Filesystem", "storageClassName: local, move: {size: 512Mi, nodeName: node-2}"};
+
+    prepare_route(&shrink);
+    const char *taken = world.last_write;
+    const json_t *snapshot =
+        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
+                   ", name: before}, spec: {source: {kind: StatefulSet, name: db}}}");
+    sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
+    start(shrink.spec);
+    await_end("Complete", "");
+    await_pod();
+    start("snapshotName: before");
+    sim_await(dc_json_at(get_status(), "warning"));
+    assert_int_equal(world.stops, 1);
+    sim_await(dc_json_bool(get_status(), "replacing"));
+    world.last_write = taken;
+    await_end("Complete", "a volume of 1");
+    assert_true(dc_json_text_is(get_claim(), "spec.storageClassName", "local"));
+    assert_true(dc_json_text_is(get_claim(), "spec.resources.requests.storage", "512Mi"));
+    finish();
+    assert_string_equal(dc_json_str(sim_get(DC_KUBE_POD, NS, "db-0"), "spec.nodeName"),
+                        "node-2");
 }
 
 /* An administrator's hostPath PV is not covered by the admission rule for provisioned ones. */
@@ -501,6 +534,7 @@ static struct dc_claims_settings claims = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
 static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &claims},
                                                          {&dc_restores_controller, NULL},
+                                                         {&dc_snapshots_controller, NULL},
                                                          {&dc_uninstall_controller, NULL},
                                                          {0}};
 static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
@@ -516,6 +550,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 static const struct sim_scenario scenarios[] = {
     SCENARIO(move_with_one_stop, .max_runs = 30),
     SCENARIO(undo_after_a_year, .max_runs = 6),
+    SCENARIO(restore_a_snapshot_from_before_the_move, .max_runs = 3),
     SCENARIO(leave_a_static_volume, .max_runs = 1),
     SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 1),
     SCENARIO(survive_a_recreated_pvc, .max_runs = 1),

@@ -94,6 +94,10 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
             describe_undo(p, object);
         return print_object(p, object, err) != 0 || failed ? CLI_FAILED : CLI_DONE;
     }
+    if (dc_json_str(object, "status.warning") && !p->has_printed_warning) {
+        cli_notify(&p->session, "warning: %s", dc_json_str(object, "status.warning"));
+        p->has_printed_warning = true;
+    }
     if (p->kind == DC_KUBE_WORKLOADRESTORE && condition &&
         !dc_json_has_condition(object, "Stalled"))
         describe_restore(&p->session, object, condition, state);

@@ -10,6 +10,7 @@ struct cli_operation {
     enum dc_kube_kind kind;
     const char *condition;
     char name[254];
+    bool has_printed_warning;
 };
 
 /* Create the object, taking ownership of `body`. With --watch, wait for the result. */

@@ -208,8 +208,10 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
         dc_add_event(out, DC_KUBE_WARNING, "ClaimsNotRestored",
                      "the workload has PVCs that are not in the snapshot and are left "
                      "unchanged; see status.claimsNotRestored");
+    /* Only the warning about a copied VM is in the initial status. */
     if (dc_json_str(status, "warning") && !dc_json_str(before, "warning"))
-        dc_add_event(out, DC_KUBE_WARNING, "StateNotCopied", "%s",
+        dc_add_event(out, DC_KUBE_WARNING,
+                     dc_json_at(before, "phase") ? "MoveReverted" : "StateNotCopied", "%s",
                      dc_json_str(status, "warning"));
     if (dc_json_str(status, "undo.message") && !dc_json_str(before, "undo.message"))
         dc_add_event(out, DC_KUBE_WARNING, "UndoSkipped",

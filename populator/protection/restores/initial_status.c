@@ -325,6 +325,9 @@ static bool keep_annotations(json_t *claim, const json_t *replaced)
     json_t *annotations = dc_json_at(present, "metadata.annotations");
 
     (void)json_object_del(annotations, DC_ANNOTATION_LINEAGE); /* May be absent. */
+    if (json_object_get(annotations, DC_WR_ANNOTATION_MOVED))
+        (void)json_object_del(dc_json_at(claim, "metadata.annotations"),
+                              DC_WR_ANNOTATION_MOVED);
     return json_object_size(annotations) == 0 ||
            json_object_update_missing(
                dc_json_object_at(dc_json_object_at(claim, "metadata"), "annotations"),
@@ -383,6 +386,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
         json_t *volume = make_volume(restore, n, f, i);
 
         if (!dc_json_append(status, "volumes", volume) ||
+            !dc_wr_keep_moved_spec(volume, restore, f) ||
             !dc_wr_add_volume_source(volume, restore, taken, f, r))
             return false;
     }

@@ -161,6 +161,35 @@ static bool keep_owners(json_t *claim, const json_t *old)
     return true;
 }
 
+const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS] = {
+    "spec.storageClassName", "spec.resources.requests.storage", "spec.accessModes"};
+
+bool dc_wr_has_moved_field(const json_t *claim, const char *field)
+{
+    const char *fields = dc_json_annotation(claim, DC_WR_ANNOTATION_MOVED);
+
+    return fields && strstr(fields, field);
+}
+
+static bool record_moved_fields(json_t *claim, const json_t *old)
+{
+    json_t *list = json_string("");
+
+    for (size_t i = 0; list && i < DC_WR_MOVED_FIELDS; i++) {
+        const char *field = dc_wr_moved_fields[i];
+
+        if (!dc_wr_has_moved_field(old, field) &&
+            json_equal(dc_json_at(claim, field), dc_json_at(old, field)))
+            continue;
+        dc_autojson json_t *before = list;
+
+        list = json_sprintf("%s%s%s", json_string_value(before),
+                            json_string_length(before) ? "," : "", field);
+    }
+    return dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
+                       DC_WR_ANNOTATION_MOVED, list);
+}
+
 static bool prepare_volume(const struct move *m, json_t *volume)
 {
     const json_t *old = find_named(m->f->claims, get_claim_name(volume));
@@ -186,7 +215,8 @@ static bool prepare_volume(const struct move *m, json_t *volume)
         (void)json_object_del(spec, "selector");
     }
     return set_size(m, spec, old) && keep_owners(json_object_get(volume, "claim"), old) &&
-           (!modes || json_object_set(spec, "accessModes", modes) == 0);
+           (!modes || json_object_set(spec, "accessModes", modes) == 0) &&
+           record_moved_fields(json_object_get(volume, "claim"), old);
 }
 
 /* --- The node --- */

@@ -10,10 +10,10 @@
 #include "chain/lineage.h"
 #include "kube/patch.h"
 #include "runtime/cache_names.h"
+#include "runtime/move_names.h"
 #include "runtime/names.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
-#include "shared/volumes/clone_source_pvc.h"
 #include "workloads/lock.h"
 
 static const char *ns_of(const json_t *restore)
@@ -134,7 +134,11 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
 
 json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume)
 {
-    dc_autojson json_t *spec = make_claim_spec(volume);
+    /* A PVC that was shrunk must keep matching its manifest, so only its PV is larger. */
+    dc_autojson json_t *spec =
+        dc_json_annotation(json_object_get(volume, "claim"), DC_WR_ANNOTATION_MOVED)
+            ? json_deep_copy(dc_json_at(volume, "claim.spec"))
+            : make_claim_spec(volume);
     dc_autojson json_t *labels = json_deep_copy(dc_json_at(volume, "claim.metadata.labels"));
 
     if (!labels)

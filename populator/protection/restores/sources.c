@@ -13,6 +13,8 @@
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
 
+#define REQUEST "spec.resources.requests.storage"
+
 bool dc_wr_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, ...)
 {
     va_list args;
@@ -211,6 +213,57 @@ bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t
     if (claim)
         return json_object_set(volume, "sourceClaimName", claim) == 0;
     return !snapshot || json_object_set(volume, "volumeSnapshotName", snapshot) == 0;
+}
+
+bool dc_wr_keep_moved_spec(json_t *volume, const json_t *restore,
+                           const struct dc_wr_findings *f)
+{
+    const json_t *present = find_named(f->claims, dc_json_text_or_empty(volume, "claimName"));
+    json_t *claim = json_object_get(volume, "claim");
+
+    if (!dc_json_annotation(present, DC_WR_ANNOTATION_MOVED) ||
+        !dc_json_at(restore, "spec.snapshotName") || dc_json_at(f->snapshot, "spec.undo") ||
+        !json_equal(dc_json_at(present, "spec.volumeMode"),
+                    dc_json_at(claim, "spec.volumeMode")))
+        return true;
+    dc_autojson json_t *manifest = dc_ws_record_claim(present, NULL);
+    const bool is_request_larger =
+        dc_json_quantity(claim, REQUEST) > dc_json_quantity(volume, "restoreSize");
+
+    return json_object_update_new(
+               volume, json_pack("{sO*}", "restoreSize",
+                                 is_request_larger ? dc_json_at(claim, REQUEST) : NULL)) == 0 &&
+           json_object_set(claim, "spec", json_object_get(manifest, "spec")) == 0 &&
+           json_object_update_new(json_object_get(claim, "spec"),
+                                  json_pack("{sO*}", "storageClassName",
+                                            dc_json_at(restore, "spec.storageClassName"))) == 0;
+}
+
+bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const json_t *volume,
+                                 const json_t *old, const json_t *pv)
+{
+    const json_t *claim = json_object_get(volume, "claim");
+
+    if (!dc_json_annotation(old, DC_WR_ANNOTATION_MOVED) || dc_json_at(status, "warning") ||
+        dc_json_at(restore, "spec.move") || dc_json_at(restore, "spec.storageClassName"))
+        return true;
+    for (size_t i = 0; i < DC_WR_MOVED_FIELDS; i++)
+        if (!json_equal(dc_json_at(claim, dc_wr_moved_fields[i]),
+                        dc_json_at(old, dc_wr_moved_fields[i])))
+            return dc_json_put(
+                status, "warning",
+                json_sprintf("PVC %.150s gets its earlier spec back (%s of StorageClass "
+                             "%.150s), so update your manifests",
+                             dc_name(old), dc_json_text_or_empty(claim, REQUEST),
+                             dc_json_text_or_empty(claim, "spec.storageClassName")));
+    if (dc_json_quantity(pv, "spec.capacity.storage") <=
+        dc_json_quantity(old, "status.capacity.storage"))
+        return true;
+    return dc_json_put(status, "warning",
+                       json_sprintf("PVC %s gets a volume of %s, because the data is from "
+                                    "before it shrank. Move it afterwards to shrink it again",
+                                    dc_name(old),
+                                    dc_json_text_or_empty(pv, "spec.capacity.storage")));
 }
 
 bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f)

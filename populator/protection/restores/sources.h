@@ -8,6 +8,7 @@
  * out of memory.
  */
 #pragma once
+#include "runtime/move_names.h"
 #include "snapshots/initial_status.h"
 
 /* The values of status.operation, which an undo inherits. Both replace only volumes. */
@@ -66,10 +67,28 @@ bool dc_wr_add_backup_source(json_t *status, const json_t *restore,
  */
 bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t *taken,
                              const struct dc_wr_findings *f, struct dc_ws_refusal *r);
+/*
+ * Gives `volume` the spec of the PVC that it replaces, if that PVC has been moved. The PV still
+ * gets at least the size in the snapshot.
+ */
+bool dc_wr_keep_moved_spec(json_t *volume, const json_t *restore,
+                           const struct dc_wr_findings *f);
+/*
+ * Sets status.warning if a restore returns the moved PVC `old` to an earlier StorageClass or
+ * size. `pv` is the new PV, or NULL.
+ */
+bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const json_t *volume,
+                                 const json_t *old, const json_t *pv);
 /* Sets status.notPreserved if the data has passed through a snapshot that may be inexact. */
 bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f);
 
 /* --- move.c: the destination of a move --- */
+
+/* The paths of the fields of a PVC that a move can change. */
+#define DC_WR_MOVED_FIELDS 3
+extern const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS];
+/* Whether any move of the PVC has changed this field. */
+bool dc_wr_has_moved_field(const json_t *claim, const char *field);
 
 /* Checks a move, and writes each volume's new size, access modes and node into the status. */
 bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,

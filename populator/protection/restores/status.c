@@ -46,6 +46,14 @@ static bool record_loss(json_t *status, const struct dc_wr_objects *x)
            dc_json_put(status, "notPreserved", json_string(loss));
 }
 
+/* The size in a backup is known only once the new PV has been provisioned. */
+static bool record_warning(json_t *status, const json_t *restore, const struct dc_wr_objects *x)
+{
+    return dc_json_bool(status, "replacing") ||
+           dc_wr_warn_of_reverted_move(status, restore, x->volume, x->claim,
+                                       x->pv ? x->pv : x->pending_pv);
+}
+
 /*
  * The initial status assumes that a backup has passed through the storage's snapshots, because
  * backups of older releases do not record their losses. The new PVs can show otherwise.
@@ -97,7 +105,8 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         if (!record_new_pv(json_array_get(json_object_get(status, "volumes"), i),
                            &s->objects[i], s->observed.replacing) ||
-            !record_loss(status, &s->objects[i]))
+            !record_loss(status, &s->objects[i]) ||
+            !record_warning(status, s->restore, &s->objects[i]))
             return NULL;
     /* A pod may have gone to another node while the volumes were being provisioned. */
     if (s->observed.is_move && !plan->replacing &&

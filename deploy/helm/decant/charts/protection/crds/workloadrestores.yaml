@@ -155,7 +155,7 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  description: "StorageClass of the new PVCs. Default: the one recorded in the snapshot, or else the present one."
+                  description: "StorageClass of the new PVCs. Default: the one recorded in the snapshot. A backup, a move and a PVC that has been moved use the present one."
                 undo:
                   type: object
                   default: {}
@@ -206,7 +206,7 @@ spec:
                 sourceNodes:
                   type: array
                   items: {type: string, maxLength: 253}
-                  description: The nodes on which pods used the PVCs when a move began.
+                  description: The nodes on which pods used the PVCs during a move.
                 import:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
@@ -266,7 +266,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                         description: Labels, annotations and spec of the PVC.
-                warning: {type: string, maxLength: 512, description: Describes state of the original VM that its copy does not receive.}
+                warning: {type: string, maxLength: 512, description: "Describes state that the copy of a VM does not receive, or what the restore reverts of a move."}
                 claimsNotRestored:
                   type: array
                   maxItems: 256
