@@ -4,18 +4,14 @@
  * creates a WorkloadRestore with spec.move, and prints the edits that manifests need.
  */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "cli/commands.h"
+#include "cli/protect/move.h"
 #include "cli/protect/operation.h"
 #include "kube/object.h"
-#include "kube/pod_exec.h"
-#include "restores/sources.h"
-
-#define POLL_MS 50
+#include "shared/volumes/quota.h"
 
 /* --- The manifest --- */
 
@@ -52,85 +48,6 @@ static json_t *build_move(struct cli_session *s, json_t *target)
     return cli_restore_make(s->ns, &r, NULL, dc_clock_wall_ms());
 }
 
-/* --- Whether the files fit --- */
-
-struct usage {
-    bool done;
-    uint64_t bytes;
-};
-
-static void store_usage(void *arg, int exit_code, const char *output, const struct dc_err *err)
-{
-    struct usage *usage = arg;
-
-    (void)exit_code;
-    usage->done = true;
-    /* After an error, du reports only what it could read, which is still a lower limit. */
-    for (const char *line = err->kind == DC_OK ? output : NULL; line;
-         line = strchr(line + 1, '\n')) {
-        const uint64_t bytes = strtoull(line, NULL, 10) * 1024;
-
-        usage->bytes = DC_MAX(usage->bytes, bytes);
-        if (!line[0])
-            break;
-    }
-}
-
-/* Runs du in a container of the pod that mounts the PVC. Returns 0 if that is not possible. */
-static uint64_t measure_files(struct cli_session *s, const json_t *pod, const char *claim)
-{
-    const json_t *volume = dc_json_find(dc_json_at(pod, "spec.volumes"),
-                                        "persistentVolumeClaim.claimName", claim),
-                 *container;
-    size_t i;
-
-    json_array_foreach (dc_json_at(pod, "spec.containers"), i, container) {
-        const json_t *mount = dc_json_find(json_object_get(container, "volumeMounts"), "name",
-                                           dc_json_text_or_empty(volume, "name"));
-        const char *const command[] = {"du", "-skx", dc_json_str(mount, "mountPath"), NULL};
-        const struct dc_kube_exec_spec spec = {s->ns, dc_name(pod),
-                                               dc_json_str(container, "name"), command, 0};
-        struct dc_kube_exec *exec = NULL;
-        struct dc_err ignored = {0};
-        struct usage usage = {0};
-
-        if (!mount ||
-            dc_kube_exec_start(s->kube, &spec, store_usage, &usage, &exec, &ignored) != 0)
-            continue;
-        while (!usage.done && cli_pause(s, POLL_MS, &ignored) == 0)
-            continue;
-        if (!usage.done)
-            dc_kube_exec_cancel(exec);
-        if (usage.bytes > 0)
-            return usage.bytes;
-    }
-    return 0;
-}
-
-/*
- * The copy checks this too, but only once the workload has stopped. Even a volume of the same
- * size can be too small, because local-path and NFS do not enforce sizes.
- */
-static int check_fit(struct cli_session *s, const json_t *volume, const json_t *pods,
-                     struct dc_err *err)
-{
-    const char *claim = dc_json_text_or_empty(volume, "claimName");
-    const json_t *requests = dc_json_at(volume, "claim.spec.resources.requests"), *pod;
-    uint64_t bytes = 0;
-    size_t i;
-
-    json_array_foreach (pods, i, pod)
-        if (bytes == 0 && dc_json_text_is(pod, "status.phase", "Running"))
-            bytes = measure_files(s, pod, claim);
-    if (bytes <= dc_json_quantity(requests, "storage"))
-        return 0;
-    return dc_fail(
-        err, DC_PRECONDITION, 0,
-        "the files of PVC %s take %lluMi, and do not fit into %s; specify a larger --size",
-        claim, (unsigned long long)((bytes + DC_MIB - 1) / DC_MIB),
-        dc_json_text_or_empty(requests, "storage"));
-}
-
 /* --- Advice --- */
 
 static void suggest_expansion(struct cli_session *s, const json_t *claim, const json_t *classes)
@@ -146,71 +63,6 @@ static void suggest_expansion(struct cli_session *s, const json_t *claim, const 
                    "PVC %s can also grow without a move, if you increase its "
                    "spec.resources.requests.storage",
                    dc_name(claim));
-}
-
-/* Prints the fields of a PVC or a PVC template that the move changes. Returns their number. */
-static unsigned print_edits(const char *what, const json_t *old, const json_t *claim,
-                            const json_t *volume)
-{
-    static const char *const fields[] = {"spec.storageClassName",
-                                         "spec.resources.requests.storage", "spec.accessModes"};
-    unsigned n = 0;
-
-    for (size_t i = 0; old && i < DC_LEN(fields); i++) {
-        const json_t *value = dc_json_at(json_object_get(volume, "claim"), fields[i]);
-        dc_autofree char *text = json_dumps(value, JSON_ENCODE_ANY);
-
-        if (!text || json_equal(value, dc_json_at(old, fields[i])) ||
-            json_equal(value, dc_json_at(claim, fields[i])))
-            continue;
-        if (n++ == 0)
-            fprintf(stderr, "Update your manifest of %s %s:\n", what, dc_name(old));
-        fprintf(stderr, "  %s: %s\n", fields[i], text);
-    }
-    return n;
-}
-
-static json_t *find_claim_template(const json_t *workload, const char *claim)
-{
-    const char *ordinal = strrchr(claim, '-');
-    json_t *template;
-    char name[800];
-    size_t i;
-
-    json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, template) {
-        (void)snprintf(name, sizeof name, "%s-%s%s", dc_name(template), dc_name(workload),
-                       ordinal ? ordinal : "");
-        if (strcmp(name, claim) == 0)
-            return template;
-    }
-    return NULL;
-}
-
-static void print_all_edits(const struct cli_session *s, const json_t *status,
-                            const struct dc_wr_findings *f)
-{
-    const json_t *volume, *previous = NULL;
-    unsigned in_templates = 0;
-    size_t i;
-
-    json_array_foreach (json_object_get(status, "volumes"), i, volume) {
-        const char *name = dc_json_text_or_empty(volume, "claimName");
-        const json_t *template = find_claim_template(f->workload, name);
-        const json_t *claim = dc_json_find(f->claims, "metadata.name", name);
-
-        if (template && template != previous)
-            in_templates += print_edits("volumeClaimTemplate", template, claim, volume);
-        if (!template && !dc_find_owner(claim, "DataVolume"))
-            (void)print_edits("PVC", claim, claim, volume);
-        previous = template;
-    }
-    if (in_templates > 0)
-        fprintf(stderr,
-                "New replicas use the old template until you recreate the StatefulSet. After "
-                "the move, run\n"
-                "this command, which keeps its pods and PVCs, and apply the updated manifest:\n"
-                "  kubectl delete statefulset %s --cascade=orphan %s\n",
-                dc_name(f->workload), s->kubectl_options);
 }
 
 /* --- The command --- */
@@ -231,6 +83,19 @@ static json_t *read_volumes(struct cli_session *s, const json_t *move, const jso
             (void)dc_json_put(volumes, pv, volume);
     }
     return volumes;
+}
+
+/* All new PVCs exist beside the old ones, which a server-side dry run would not add up. */
+static int check_quotas(struct cli_session *s, const json_t *status, struct dc_err *err)
+{
+    dc_autojson json_t *quotas = cli_try_list(s, DC_KUBE_RESOURCEQUOTA), *claims = json_array();
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        if (json_array_append(claims, json_object_get(volume, "claim")) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
+    return dc_check_quotas_for_copies(quotas, claims, err);
 }
 
 static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, struct dc_err *err)
@@ -266,10 +131,11 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
     if (!status)
         return dc_fail(err, refusal.reason ? DC_PRECONDITION : DC_NO_MEMORY, 0, "%s",
                        refusal.message);
-    if (cli_require_restore_role(s, dc_json_at(move, "spec.target"), err) != 0)
+    if (cli_require_restore_role(s, dc_json_at(move, "spec.target"), err) != 0 ||
+        check_quotas(s, status, err) != 0)
         return -1;
     json_array_foreach (json_object_get(status, "volumes"), i, volume) {
-        if (check_fit(s, volume, pods, err) != 0)
+        if (cli_check_fit(s, volume, &f, err) != 0)
             return -1;
         suggest_expansion(
             s, dc_json_find(claims, "metadata.name", dc_json_str(volume, "claimName")),
@@ -278,7 +144,7 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
     if (cli_operation_create(p, json_incref(move), ret_failed, err) != 0)
         return -1;
     if (!*ret_failed)
-        print_all_edits(s, status, &f);
+        cli_print_move_edits(stderr, move, status, &f, s->kubectl_options);
     return 0;
 }
 

@@ -89,13 +89,14 @@ static void free_limits(struct limits *limits)
     free(limits->all);
 }
 
-static const char *get_limit_text(const json_t *quota, struct resource r)
+/* `list` is the path of a list of resources in the quota, such as "spec.hard". */
+static const char *get_amount_text(const json_t *quota, const char *list, struct resource r)
 {
     char key[DC_CLASS_NAME_SIZE + 64];
 
     (void)snprintf(key, sizeof key, "%s%s%s", r.class ? r.class : "",
                    r.class ? ".storageclass.storage.k8s.io/" : "", unit_names[r.unit]);
-    return json_string_value(json_object_get(dc_json_at(quota, "spec.hard"), key));
+    return json_string_value(json_object_get(dc_json_at(quota, list), key));
 }
 
 /*
@@ -114,7 +115,8 @@ static bool find_limits(struct dc_view *v, const json_t *claim,
         return false;
     json_array_foreach (quotas, i, quota) {
         for (size_t r = 0; r < n; r++) {
-            struct limit limit = {quota, resources[r], get_limit_text(quota, resources[r]), 0};
+            struct limit limit = {quota, resources[r],
+                                  get_amount_text(quota, "spec.hard", resources[r]), 0};
 
             if (limit.text && is_in_scope(quota, claim) &&
                 dc_parse_quantity(limit.text, &limit.left))
@@ -235,6 +237,59 @@ bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes
             return false;
     return fits_quotas(v, claim, bytes) && is_cache_synced(v, DC_KUBE_RESOURCEQUOTA) &&
            is_cache_synced(v, DC_KUBE_LIMITRANGE);
+}
+
+/* --- PVCs that do not exist yet --- */
+
+static int check_remainder(const json_t *quota, struct resource r, const json_t *claims,
+                           struct dc_err *err)
+{
+    const char *hard = get_amount_text(quota, "spec.hard", r),
+               *used = get_amount_text(quota, "status.used", r);
+    uint64_t limit, taken, needed = 0;
+    char text[DC_SIZE_TEXT];
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim)
+        if (is_in_scope(quota, claim) &&
+            (!r.class || dc_json_text_is(claim, "spec.storageClassName", r.class)))
+            needed += r.unit == CLAIMS ? 1 : get_request(claim);
+    if (!hard || !used || !dc_parse_quantity(hard, &limit) ||
+        !dc_parse_quantity(used, &taken) || needed <= limit - DC_MIN(limit, taken))
+        return 0;
+    (void)snprintf(text, sizeof text, "%u", (unsigned)needed);
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "exceeded quota %s: %s%s%s is at %s of %s, and the copies need %s more; "
+                   "raise the quota",
+                   dc_name(quota), unit_names[r.unit], r.class ? " of StorageClass " : "",
+                   r.class ? r.class : "", used, hard,
+                   r.unit == CLAIMS ? text : dc_size_text(needed, text));
+}
+
+static int check_remainders(const json_t *quotas, const char *class, const json_t *claims,
+                            struct dc_err *err)
+{
+    const json_t *quota;
+    size_t i;
+
+    json_array_foreach (quotas, i, quota)
+        if (check_remainder(quota, (struct resource){class, CLAIMS}, claims, err) != 0 ||
+            check_remainder(quota, (struct resource){class, BYTES}, claims, err) != 0)
+            return -1;
+    return 0;
+}
+
+int dc_check_quotas_for_copies(const json_t *quotas, const json_t *claims, struct dc_err *err)
+{
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim)
+        if (check_remainders(quotas, dc_json_str(claim, "spec.storageClassName"), claims,
+                             err) != 0)
+            return -1;
+    return check_remainders(quotas, NULL, claims, err);
 }
 
 /* --- Front classes, which delegate provisioning to another StorageClass --- */

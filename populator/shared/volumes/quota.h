@@ -19,3 +19,9 @@ bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes
  * been listed yet.
  */
 int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *err);
+
+/*
+ * Fails with DC_PRECONDITION if the PVCs in `claims` together exceed what is left of one of
+ * the ResourceQuotas in `quotas`.
+ */
+int dc_check_quotas_for_copies(const json_t *quotas, const json_t *claims, struct dc_err *err);

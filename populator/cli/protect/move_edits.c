@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/protect/move_edits.c - prints the edits that manifests need after a move. */
+#include "cli/protect/move.h"
+
+#include <string.h>
+
+#include "decant/cleanup.h"
+#include "kube/object.h"
+
+static json_t *find_claim_template(const json_t *workload, const char *claim)
+{
+    const char *ordinal = strrchr(claim, '-');
+    json_t *template;
+    char name[800];
+    size_t i;
+
+    json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, template) {
+        (void)snprintf(name, sizeof name, "%s-%s%s", dc_name(template), dc_name(workload),
+                       ordinal ? ordinal : "");
+        if (strcmp(name, claim) == 0)
+            return template;
+    }
+    return NULL;
+}
+
+/* A template that omits its StorageClass is correct until a move changes the class. */
+static bool needs_edit(const json_t *claim, const json_t *template, const char *field)
+{
+    const json_t *present = dc_json_at(template, field);
+
+    return present ? !json_equal(present, dc_json_at(claim, field))
+                   : dc_wr_has_moved_field(claim, field);
+}
+
+/*
+ * Print the edits for a moved PVC, or for its template. Adds the template to `printed`, and
+ * skips one that is in there already.
+ */
+static void print_edits(FILE *out, const char *name, const json_t *claim,
+                        const struct dc_wr_findings *f, json_t *printed)
+{
+    const json_t *template = find_claim_template(f->workload, name);
+    unsigned n = 0;
+
+    if (!dc_json_annotation(claim, DC_WR_ANNOTATION_MOVED) ||
+        json_object_get(printed, dc_name(template)) ||
+        dc_find_owner(dc_json_find(f->claims, "metadata.name", name), "DataVolume"))
+        return;
+    for (size_t i = 0; i < DC_WR_MOVED_FIELDS; i++) {
+        const char *field = dc_wr_moved_fields[i];
+        dc_autofree char *text = json_dumps(dc_json_at(claim, field), JSON_ENCODE_ANY);
+
+        if (!text || !needs_edit(claim, template, field))
+            continue;
+        if (n++ == 0)
+            fprintf(out, "Update your manifest of %s %s:\n",
+                    template ? "volumeClaimTemplate" : "PVC",
+                    template ? dc_name(template) : name);
+        fprintf(out, "  %s: %s\n", field, text);
+    }
+    if (template && n > 0)
+        (void)dc_json_put(printed, dc_name(template), json_true());
+}
+
+void cli_print_move_edits(FILE *out, const json_t *move, const json_t *status,
+                          const struct dc_wr_findings *f, const char *kubectl_options)
+{
+    dc_autojson json_t *used = dc_wr_list_target_claims(move, f->workload, f->claims);
+    dc_autojson json_t *printed = json_object();
+    const json_t *volumes = json_object_get(status, "volumes"), *each;
+    size_t i;
+
+    json_array_foreach (volumes, i, each)
+        print_edits(out, dc_json_text_or_empty(each, "claimName"),
+                    json_object_get(each, "claim"), f, printed);
+    json_array_foreach (used, i, each) {
+        const char *name = json_string_value(each);
+
+        if (!dc_json_find(volumes, "claimName", name))
+            print_edits(out, name, dc_json_find(f->claims, "metadata.name", name), f, printed);
+    }
+    if (json_object_size(printed) > 0)
+        fprintf(out,
+                "New replicas use the old template until you recreate the StatefulSet. After "
+                "the move, run\n"
+                "this command, which keeps its pods and PVCs, and apply the updated manifest:\n"
+                "  kubectl delete statefulset %s --cascade=orphan %s\n",
+                dc_name(f->workload), kubectl_options);
+}
