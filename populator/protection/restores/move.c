@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/text/text.h"
 #include "base/text/text_list.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/volumes/node_selection.h"
@@ -269,14 +270,14 @@ static bool lacks_driver(const struct move *m, const json_t *class, const json_t
 static bool share_pod(const struct move *m, const char *a, const char *b)
 {
     const json_t *shared = dc_json_at(m->f->workload, "spec.template.spec.volumes");
-    const char *ordinal_a = strrchr(a, '-'), *ordinal_b = strrchr(b, '-');
+    const char *dash = strrchr(a, '-'), *ordinal = dash ? dash : a;
 
     if (!m->f->workload)
         return strcmp(a, b) == 0;
     return !dc_json_text_is(m->f->workload, "kind", "StatefulSet") ||
            dc_json_find(shared, "persistentVolumeClaim.claimName", a) ||
            dc_json_find(shared, "persistentVolumeClaim.claimName", b) ||
-           (ordinal_a && ordinal_b && strcmp(ordinal_a, ordinal_b) == 0);
+           dc_ends_with(b, ordinal);
 }
 
 /* Whether the pod template forbids two replicas on one node. */
@@ -435,8 +436,9 @@ bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_w
         return false;
     const char *lost = dc_wr_find_lost_node(status, f->nodes);
 
-    return !lost ||
-           dc_wr_refuse(r, "NodeNotReady",
+    if (!lost)
+        return true;
+    return dc_wr_refuse(r, "NodeNotReady",
                         "node %s is not Ready, and its pods may still be writing; repair "
                         "the node, or mark it as out of service",
                         lost);
