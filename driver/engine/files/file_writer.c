@@ -8,11 +8,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <sched.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/num.h"
+#include "base/system/cgroup.h"
 #include "base/system/files.h"
 #include "base/text/text.h"
 
@@ -212,10 +212,7 @@ static void run_thread(void *arg, unsigned index)
 int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
                      const struct file_meta *meta, struct dc_err *err)
 {
-    cpu_set_t processors;
-
-    if (sched_getaffinity(0, sizeof processors, &processors) == 0 &&
-        CPU_COUNT(&processors) <= FILE_WRITER_THREADS)
+    if (dc_count_processors() <= FILE_WRITER_THREADS)
         /* If this allocation fails, hashing is only slower. */
         w->chunks = aligned_alloc(WRITE_BUFFER_ALIGN, FILE_WRITER_THREADS * sizeof *w->chunks);
     md5_backlog_init(&w->backlog);
