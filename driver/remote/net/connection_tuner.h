@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * net/connection_tuner.h - tunes the number of parallel connections of a transfer. The caller
- * supplies the measurements.
+ * net/connection_tuner.h - tunes the number of parallel connections of a push. The caller
+ * supplies one measurement for each round of completed parts. Downloads can measure each
+ * connection continuously, and use source/http/connection_tuner.h.
  *
  * Stores and registries throttle each connection, so the count is doubled while throughput
  * improves, and halved when the server rejects a request. Networks change, so more connections
