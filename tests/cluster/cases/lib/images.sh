@@ -6,6 +6,7 @@
 #                              so that something can happen in mid-fill, however slow this machine is
 #   $HTTP/slow/NAME            4 MiB/s a connection
 #   $HTTP/auth/NAME            user "decant", password "let-me-in"
+#   $HTTP/signed/NAME          404 without the query parameter sig=a%2Bb, as for an Azure SAS token
 #   $HTTP/norange/NAME         Range is ignored
 #   $HTTP/demo/NAME            96 MiB/s, slow enough to watch
 #   $HTTP/broken               503
@@ -92,6 +93,7 @@ http {
         ssl_certificate_key $1/tls.key;
         root $IMAGES;
         location /slow/ { alias $IMAGES/; limit_rate 4m; $NO_PARTS }
+        location /signed/ { alias $IMAGES/; if (\$arg_sig != "a%2Bb") { return 404; } }
         location /norange/ { alias $IMAGES/; max_ranges 0; }
         location /held/ { alias $IMAGES/; include $1/held.conf; }
         location /auth/ {
