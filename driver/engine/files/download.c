@@ -49,6 +49,7 @@ struct open_file {
 
     struct dc_source *source; /* NULL between requests. May outlast the file's last write. */
     uint64_t at, end;         /* The range that the source has yet to deliver. */
+    bool is_checking;         /* The source has ended, and checks that the file is unchanged. */
     enum request_mode mode;
     bool writes; /* The write job is running. */
     struct write_job job;
@@ -336,6 +337,16 @@ static bool give_up_ranges(const struct open_file *f, const struct dc_err *why)
     return true;
 }
 
+static int check_and_close_source(struct open_file *f, struct dc_err *err)
+{
+    const enum dc_pull got = dc_source_check_unchanged(f->source, err);
+
+    f->is_checking = got == DC_PULL_WAIT;
+    if (!f->is_checking)
+        close_source(f);
+    return got == DC_PULL_FAIL ? -1 : 0;
+}
+
 /* Handles the end of a source, or its error `why`. Errors after the last byte are ignored. */
 static int end_request(struct open_file *f, struct dc_err *why, struct dc_err *err)
 {
@@ -345,10 +356,8 @@ static int end_request(struct open_file *f, struct dc_err *why, struct dc_err *e
         f->out.entry.size = f->end = f->at;
         f->begun.n_gaps = 0;
     }
-    if (f->at == f->end) {
-        close_source(f);
-        return 0;
-    }
+    if (f->at == f->end)
+        return check_and_close_source(f, err);
     if (why->kind == DC_OK)
         (void)dc_fail(why, DC_CHANGED, 0,
                       "it ends at byte %" PRIu64 ", and was listed with %" PRIu64, f->at,
@@ -404,7 +413,7 @@ static int step_file(struct open_file *f, struct dc_err *err)
         }
         if (!f->source && request_first_gap(f, err) != 0)
             return add_file_to_error(f, err);
-        if (pull_buffer(f, err) != 0)
+        if ((f->is_checking ? check_and_close_source(f, err) : pull_buffer(f, err)) != 0)
             return -1;
         if (f->source)
             break;
@@ -492,6 +501,8 @@ enum dc_pull download_step(struct download *d, uint64_t until, unsigned connecti
     if (err->kind != DC_OK)
         return DC_PULL_FAIL;
     share_spare_connections(d, connections);
+    if (d->lister->access.options.detects_overwrite && d->n_connected > 0)
+        return DC_PULL_WAIT;
     return d->n_open == 0 && d->next == d->reader.list->length ? DC_PULL_END : DC_PULL_WAIT;
 }
 

@@ -344,13 +344,11 @@ static enum files_state download_files(struct dc_files_fill *f, struct dc_err *e
         download_get_resume_point(f->download, &f->staging.point);
         return start_next_layer(f);
     }
-    if (l->version[0]) {
+    if (l->version[0] || l->is_single_file) {
         f->saved = download_get_counts(f->download);
         start_task(f, staging_publish);
         return FILES_PUBLISH;
     }
-    if (l->is_single_file)
-        return FILES_LIST_AGAIN;
     start_checkpoint(f);
     f->access.version = f->listing.validator;
     if (listing_open(&f->again, &f->access, -1, err) != 0)
@@ -361,13 +359,8 @@ static enum files_state download_files(struct dc_files_fill *f, struct dc_err *e
 
 static enum files_state list_again(struct dc_files_fill *f, struct dc_err *err)
 {
-    struct lister *l = f->listing.lister;
-    const enum dc_pull got =
-        l->is_single_file ? web_file_check_unchanged(l, err) : listing_step(&f->again, err);
-
-    if (got != DC_PULL_END || f->task.run)
+    if (listing_step(&f->again, err) != DC_PULL_END || f->task.run)
         return FILES_LIST_AGAIN;
-    f->saved = download_get_counts(f->download);
     start_task(f, staging_publish);
     return FILES_PUBLISH;
 }

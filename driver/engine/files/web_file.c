@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/num.h"
 #include "base/text/text.h"
@@ -17,9 +16,6 @@
 
 /* Keeps an ETag from being mistaken for that of an S3 object. */
 #define VERSION_PREFIX "web:"
-/* How far the server's clock may lag. An older date belongs to another mirror's copy. */
-#define CLOCK_SKEW_S      600
-#define RECHECK_TIMEOUT_S 10u
 
 struct web_file {
     struct lister l;
@@ -27,9 +23,6 @@ struct web_file {
     struct dc_source first; /* What the source reported after its first response. */
     enum dc_range_outcome range_outcome;
     char identity[DC_SHA256_HEX];
-    time_t started;
-    bool has_old_date;         /* The file was not generated for this request. */
-    struct dc_source *recheck; /* The request after the download, or NULL. */
 };
 
 static struct web_file *get_web_file(struct lister *l)
@@ -135,10 +128,8 @@ static void on_head(void *arg, const struct dc_http_head *head)
 {
     struct lister *l = arg;
 
-    if (!l->open_source || l->open_source->has_info)
-        return;
-    l->lacks_size = head->content_length < 0;
-    get_web_file(l)->has_old_date = head->last_modified && head->last_modified_is_strong;
+    if (l->open_source && !l->open_source->has_info)
+        l->lacks_size = head->content_length < 0;
 }
 
 static void await_headers(struct lister *l)
@@ -163,11 +154,7 @@ static void locate_file(struct lister *l, const struct file_entry *e, struct fil
 
 static void close_file(struct lister *l)
 {
-    struct web_file *w = get_web_file(l);
-
-    if (w->recheck)
-        dc_stage_close(&w->recheck->st);
-    free(w->name);
+    free(get_web_file(l)->name);
 }
 
 static const struct lister_ops web_ops = {
@@ -189,59 +176,14 @@ static char *get_file_name(const char *url)
     return slash ? dc_url_unescape(slash + 1) : NULL;
 }
 
-static struct dc_source_spec get_http_spec(const struct lister *l)
-{
-    struct dc_source_spec spec = *l->access.spec;
-
-    spec.kind = DC_SOURCE_HTTP;
-    spec.include = spec.exclude = NULL;
-    return spec;
-}
-
-static int start_recheck(struct web_file *w, struct dc_err *err)
-{
-    const struct lister_access *access = &w->l.access;
-    struct dc_source_options options = access->options;
-    struct dc_source_spec spec = get_http_spec(&w->l);
-
-    spec.stall_timeout_s = RECHECK_TIMEOUT_S;
-    options.head_bytes = 1;
-    options.outcome = NULL;
-    return dc_source_http_open(access->loop, &spec, &options, access->waker, &w->recheck, err);
-}
-
-enum dc_pull web_file_check_unchanged(struct lister *l, struct dc_err *err)
-{
-    struct web_file *w = get_web_file(l);
-    const struct dc_version before =
-        dc_version_parse(w->first.validators, w->first.info.served_bytes);
-    struct dc_err refusal = {0};
-    char byte;
-
-    if (l->access.checksum || l->access.spec->single_request ||
-        (!w->has_old_date && !dc_version_has_nginx_etag(&before)))
-        return DC_PULL_END;
-    if (!w->recheck && start_recheck(w, err) != 0)
-        return DC_PULL_FAIL;
-    if (dc_stage_pull(&w->recheck->st, &(struct dc_span){.buf = &byte, .cap = 1}, &refusal) ==
-        DC_PULL_WAIT)
-        return DC_PULL_WAIT;
-    const struct dc_version after = dc_version_parse(w->recheck->validators, 0);
-    const int64_t modified = dc_http_parse_date(after.date);
-
-    if (modified <= dc_http_parse_date(before.date) || modified < w->started - CLOCK_SKEW_S)
-        return DC_PULL_END;
-    (void)dc_fail(err, DC_CHANGED, 0,
-                  "the file was modified while it was downloaded; try again");
-    return DC_PULL_FAIL;
-}
-
 static int request_file(struct lister *l, struct dc_err *err)
 {
     const struct lister_access *access = &l->access;
     struct dc_source_options options = lister_get_download_options(l);
-    const struct dc_source_spec spec = get_http_spec(l);
+    struct dc_source_spec spec = *access->spec;
 
+    spec.kind = DC_SOURCE_HTTP;
+    spec.include = spec.exclude = NULL;
     options.max_tries = access->first_tries;
     options.validator = expects_hash(l) ? NULL : access->version;
     options.on_head = on_head;
@@ -265,9 +207,9 @@ int web_file_open(const struct lister_access *access, struct file_list *list,
     if (!l)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     struct web_file *w = get_web_file(l);
-    w->started = time(NULL);
     l->is_single_file = true;
     l->access.options.denial_is_final = false;
+    l->access.options.detects_overwrite = !access->checksum;
     l->access.options.outcome = &w->range_outcome;
     w->name = get_file_name(access->spec->url);
     if (!w->name || !w->name[0] || strchr(w->name, '/'))

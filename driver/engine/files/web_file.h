@@ -24,9 +24,3 @@ bool web_file_can_resume(struct lister *l);
 bool web_file_is_identified_by_list(struct lister *l);
 /* See dc_download_may_be_mixed(). */
 bool web_file_may_be_mixed(struct lister *l, const struct dc_err *err);
-/*
- * Call after the download, until it stops returning DC_PULL_WAIT. Fails with DC_CHANGED if the
- * file was modified meanwhile, since a server may then send parts of both versions in one
- * response. A server that refuses this request proves nothing, as its link may have expired.
- */
-enum dc_pull web_file_check_unchanged(struct lister *l, struct dc_err *err);

@@ -6,6 +6,8 @@
  */
 #include "fill/readers.h"
 
+#include <string.h>
+
 #include "base/num.h"
 #include "fill/state.h"
 
@@ -44,14 +46,34 @@ static bool take_missing_range(struct dc_fill *f, uint64_t *ret_from, uint64_t *
 }
 
 /*
- * Marks the reader as finished and closes it if possible, since an idle connection would only
- * time out.
+ * An extraction cannot start over, so it would fail even if its archive was replaced
+ * atomically. That is needless if the format's own checksums reveal a mixture.
  */
-static void finish_reader(struct dc_fill *f, struct reader *c)
+static bool extracts_checksummed_archive(const struct dc_fill *f)
 {
+    static const char *const formats[] = {"gzip", "bzip2", "xz", "zip"};
+
+    for (size_t i = 0; i < DC_LEN(formats); i++) {
+        if (strcmp(f->source.info.format, formats[i]) == 0)
+            return f->request.spec.target == DC_TARGET_DIRECTORY;
+    }
+    return false;
+}
+
+enum dc_pull reader_finish(struct dc_fill *f, struct reader *c, struct dc_err *err)
+{
+    const bool needs_check = c->pipe.source && !extracts_checksummed_archive(f);
+    const enum dc_pull got =
+        needs_check ? dc_source_check_unchanged(c->pipe.source, err) : DC_PULL_END;
+
+    if (got != DC_PULL_END)
+        return got;
+    c->is_finishing = false;
     c->finished = true;
+    /* An idle connection would only time out. */
     if ((f->ranges.order == READ_RANGES || f->tables.map) && !c->pipe.digest)
         reader_close(f, c);
+    return got;
 }
 
 static int read_range(struct dc_fill *f, struct reader *c, uint64_t from, uint64_t end,
@@ -75,7 +97,7 @@ int reader_start_next_range(struct dc_fill *f, struct reader *c, struct dc_err *
 
     if (f->ranges.order == READ_RANGES && take_missing_range(f, &from, &end))
         return read_range(f, c, from, end, err);
-    finish_reader(f, c);
+    c->is_finishing = true;
     return 0;
 }
 

@@ -23,6 +23,7 @@ struct dc_fill;
 #define MAX_READERS 2
 struct reader {
     struct pipeline pipe; /* `pipe.top` is NULL while closed. */
+    bool is_finishing;    /* All data has been read, and reader_finish() is due. */
     bool finished;        /* Nothing is left to read. */
     bool digest_only;     /* This reader only computes the digest. */
     /* Image range left to read. `end` is OPEN_END to read until the source ends. */
@@ -64,6 +65,7 @@ struct fill_source {
     enum dc_range_outcome range_outcome;
     struct dc_err range_err; /* The error that made the fill stop using ranges. */
     bool is_rewound;         /* The first reader's source has been rewound for reuse. */
+    bool was_overwritten;    /* The fill has started over because the file was modified. */
     struct dc_memory_charge buffers, tables; /* Reservations in the spec's memory account. */
     uint64_t unpack_bytes;                   /* Memory limit for decoders and tables. */
     uint64_t pulled_closed; /* Bytes pulled by readers that have been closed. */
@@ -128,5 +130,7 @@ struct read_ranges {
 
 /* Gives the reader its first range. */
 int readers_begin(struct dc_fill *f, struct dc_err *err);
-/* Gives the reader its next range, or marks it as finished. */
+/* Gives the reader its next range, or sets `is_finishing`. */
 int reader_start_next_range(struct dc_fill *f, struct reader *c, struct dc_err *err);
+/* Checks that the source has not changed. With DC_PULL_END, the reader is finished. */
+enum dc_pull reader_finish(struct dc_fill *f, struct reader *c, struct dc_err *err);

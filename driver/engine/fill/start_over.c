@@ -22,6 +22,17 @@ static bool may_be_mixed(const struct dc_fill *f)
     return dc_download_may_be_mixed(f->source.range_outcome, f->source.validators, &f->err);
 }
 
+static bool was_overwritten(const struct dc_fill *f)
+{
+    for (unsigned i = 0; i < MAX_READERS; i++) {
+        const struct dc_source *source = f->source.readers[i].pipe.source;
+
+        if (source && source->was_overwritten)
+            return true;
+    }
+    return false;
+}
+
 static bool needs_plain_get(const struct dc_fill *f)
 {
     /* The reorder buffer for parallel ranges may have taken memory that a decoder needs. */
@@ -77,6 +88,11 @@ static bool choose_retry_strategy(struct dc_fill *f)
 
     if (f->verify.suspects_earlier_run) {
         f->checkpoint.restarted = true;
+    } else if (was_overwritten(f)) {
+        if (f->source.was_overwritten)
+            return false;
+        f->source.was_overwritten = true;
+        dc_vmdk_layout_unref(dc_steal(f->source.retry_layout));
     } else if (late) {
         f->source.retry_layout = dc_vmdk_layout_ref(late);
     } else if (needs_plain_get(f)) {

@@ -372,6 +372,11 @@ static enum step reader_step(struct dc_fill *f, struct reader *c)
 {
     struct dc_span span = {0};
 
+    if (c->is_finishing) {
+        const enum dc_pull got = reader_finish(f, c, &f->err);
+
+        return got == DC_PULL_END ? STEP_MOVED : got == DC_PULL_WAIT ? STEP_WAIT : STEP_FAIL;
+    }
     if (!c->zero_closed && c->pos >= c->end && c->zero_len > 0)
         c->zero_closed = true;
     if (!c->zero_closed && c->pos >= c->end)

@@ -102,7 +102,16 @@ struct dc_source {
     char digest[DC_DIGEST_TEXT];
     /* An identifier that changes whenever the content does, or "" if none is available. */
     char version[256];
+    /* Implements dc_source_check_unchanged(). NULL if the source needs no such check. */
+    enum dc_pull (*check_unchanged)(struct dc_source *src, struct dc_err *err);
+    bool was_overwritten; /* The source failed because that check found a change. */
 };
+
+/*
+ * Call after the last pull, until the result is not DC_PULL_WAIT. Fails with DC_CHANGED if the
+ * data may be a mixture of two versions. Afterwards, the source can only be closed.
+ */
+enum dc_pull dc_source_check_unchanged(struct dc_source *src, struct dc_err *err);
 
 /* Returns the value to pass as `options.validator` to open the same version again. */
 const char *dc_source_get_validators(const struct dc_source *src);
@@ -146,6 +155,7 @@ struct dc_source_options {
      * later stages never see. Copied. May be NULL.
      */
     const char *checksum;
+    bool detects_overwrite; /* Enables source/http/overwrite_check.h. */
     /* Memory limits for decompressing image layers. See `dc_decode_options`. */
     uint64_t unpack_bytes, history_bytes;
     struct dc_memory_account *memory; /* Account charged for the source's decoders. */

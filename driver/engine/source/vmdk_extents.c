@@ -45,6 +45,7 @@ struct extent_files {
     struct dc_source *file;        /* The open extent file, or NULL. */
     /* Next offset in `file`, and end of the range requested from it. */
     uint64_t file_pos, file_end;
+    bool is_checking; /* `file` has been read, and is being checked for changes. */
 };
 
 bool dc_extents_is_validator(const char *validator)
@@ -318,6 +319,22 @@ static enum dc_pull pull_file(struct extent_files *s, struct dc_span *span, stru
     return s->file_pos == s->file_end ? finish_file(s, err) : got;
 }
 
+/* Checks that the open file has not changed, and closes it. */
+static enum dc_pull check_open_file(struct dc_source *src, struct dc_err *err)
+{
+    struct extent_files *s = (struct extent_files *)src;
+
+    if (!s->file)
+        return DC_PULL_END;
+    const enum dc_pull got = dc_source_check_unchanged(s->file, err);
+
+    s->is_checking = got == DC_PULL_WAIT;
+    src->was_overwritten = s->file->was_overwritten;
+    if (!s->is_checking)
+        close_file(s, &s->file);
+    return got;
+}
+
 static enum dc_pull extents_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct extent_files *s = (struct extent_files *)st;
@@ -326,6 +343,12 @@ static enum dc_pull extents_pull(struct dc_stage *st, struct dc_span *span, stru
     s->end = DC_MIN(s->end, count_bytes(s->layout));
     if (s->pos >= s->end)
         return DC_PULL_END;
+    /* After its tables, a file is opened again for its data, which compares its version. */
+    if (s->is_checking || (s->src.reads_forward && find_file(s) != s->extent)) {
+        got = check_open_file(&s->src, err);
+        if (got != DC_PULL_END)
+            return got;
+    }
     do {
         got = seek_extent_file(s, err) == 0 ? pull_file(s, span, err) : DC_PULL_FAIL;
         if (got == DC_PULL_FAIL && s->file && s->file->ignores_ranges) {
@@ -395,6 +418,7 @@ int dc_source_extents_open(struct dc_loop *loop, const struct dc_source_spec *sp
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "extents of a VMDK image");
     *s = (struct extent_files){.src.st.ops = &extents_ops,
+                               .src.check_unchanged = check_open_file,
                                .loop = loop,
                                .waker = waker,
                                .options = *options,

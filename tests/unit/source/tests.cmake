@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit http_response LINK decant_source)
 decant_test(unit http_recovery LINK decant_source)
+decant_test(unit overwrite_evidence LINK decant_source)
 decant_test(unit source_version LINK decant_source)
 decant_test(unit source_connection_tuner LINK decant_source)
 decant_test(unit sibling_file LINK decant_source)

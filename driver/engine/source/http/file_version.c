@@ -75,3 +75,8 @@ void dc_source_copy_version(struct dc_source *src, const struct dc_source *inner
     memcpy(src->validators, inner->validators, sizeof src->validators);
     src->has_weak_version = inner->has_weak_version;
 }
+
+enum dc_pull dc_source_check_unchanged(struct dc_source *src, struct dc_err *err)
+{
+    return src->check_unchanged ? src->check_unchanged(src, err) : DC_PULL_END;
+}

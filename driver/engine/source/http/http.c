@@ -154,6 +154,7 @@ static void http_close(struct dc_stage *st)
     source_http_stop(s);
     http_standby_close(s);
     http_range_test_cancel(s);
+    http_overwrite_check_cancel(&s->overwrite_check);
     http_head_cache_done(&s->head_cache);
     if (s->owns_http)
         dc_http_free(s->http);
@@ -241,6 +242,7 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         return dc_fail(err, DC_NO_MEMORY, 0, "http source");
     *s = (struct source_http){.src.st.ops = &http_ops,
                               .src.st.keeps = options->max_kept_buffers,
+                              .src.check_unchanged = http_overwrite_check_step,
                               .loop = loop,
                               .waker = waker,
                               .options = *options,

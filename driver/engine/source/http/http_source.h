@@ -17,6 +17,7 @@
 #include "source/http/bucket_object.h"
 #include "source/http/head_cache.h"
 #include "source/http/overlap.h"
+#include "source/http/overwrite_check.h"
 #include "source/http/prefix_hash.h"
 #include "source/http/range_test.h"
 #include "source/http/standby_response.h"
@@ -106,6 +107,7 @@ struct source_http {
     struct http_head_cache head_cache;
     struct http_standby standby;
     struct http_range_test range_test;
+    struct http_overwrite_check overwrite_check;
     bool has_sought;
     /* Start time of the last request, and the shortest wait for response headers so far. */
     uint64_t requested_ms, latency_ms;
@@ -164,6 +166,7 @@ void source_http_set_range_outcome(struct source_http *s, enum dc_range_outcome 
  */
 struct http_wanted_range {
     bool is_ranged, is_conditional;
+    bool only_head; /* Use the HEAD method. */
     uint64_t from, to;
     uint32_t stall_timeout_s;
     bool hides_range_from_origin; /* See `plain_headers_after_redirect` in net/http.h. */

@@ -51,7 +51,7 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
         snprintf(same, sizeof same, "If-%s: %s", match ? "Match" : "Range", condition);
         plain[n++] = same;
     }
-    struct dc_http_spec ask = {.method = s->options.only_head ? "HEAD" : NULL,
+    struct dc_http_spec ask = {.method = s->options.only_head || r->only_head ? "HEAD" : NULL,
                                .url = spec->url,
                                .headers = spec->headers,
                                .plain_headers = plain,

@@ -10,6 +10,7 @@
 #include "base/crypto/hash.h"
 #include "base/err.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 
 /* Weak ETags must not be used to combine ranges (RFC 9110, section 8.8). */
 static bool has_strong_tag(const struct dc_http_head *head)
@@ -31,6 +32,21 @@ struct dc_version http_response_get_version(const struct dc_http_head *head)
     if (head->last_modified && !strchr(head->last_modified, '"'))
         (void)snprintf(v.date, sizeof v.date, "%s", head->last_modified);
     return v;
+}
+
+struct http_file_status http_response_get_file_status(const struct dc_http_head *head)
+{
+    const struct dc_version version = http_response_get_version(head);
+
+    return (struct http_file_status){
+        .modified_s = dc_http_parse_date(version.date),
+        .responded_s = head->date_s > 0 ? head->date_s : dc_clock_wall_ms() / 1000,
+        .bytes = version.bytes,
+        .type_hash = dc_hash_text(head->content_type ? head->content_type : ""),
+        .is_redirected = head->redirected,
+        .accepts_ranges = head->accept_ranges,
+        .has_strong_date = head->last_modified_is_strong,
+        .has_nginx_etag = dc_version_has_nginx_etag(&version)};
 }
 
 static int fail_changed(const struct http_expectation *wish, const struct dc_version *seen,

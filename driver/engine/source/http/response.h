@@ -10,6 +10,7 @@
 #include "decant/source.h"
 #include "net/http.h"
 #include "source/http/file_version.h"
+#include "source/http/overwrite_evidence.h"
 
 /* The request that a response is checked against. Offsets are relative to the whole file. */
 struct http_expectation {
@@ -36,6 +37,7 @@ int http_response_check(const struct dc_http_head *head, const struct http_expec
                         uint64_t *ret_skip, struct dc_err *err);
 
 struct dc_version http_response_get_version(const struct dc_http_head *head);
+struct http_file_status http_response_get_file_status(const struct dc_http_head *head);
 
 /*
  * Extracts the size and validator from the first valid response. `expected` is the validator
