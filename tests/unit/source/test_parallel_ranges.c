@@ -369,6 +369,33 @@ static void no_part_precedes_the_range_test(void **state)
     end(&s);
 }
 
+static void parts_continue_where_a_limited_request_ends(void **state)
+{
+    const struct t_reply script[] = {{WHOLE, .part_max = PART, .hold_after = PART / 2},
+                                     {WHOLE}};
+    struct scene s;
+
+    (void)state;
+    begin(&s, script, DC_LEN(script));
+    s.ahead.tuner.stream_rate = PART;
+    s.ahead.tuner.check_ms = 2000; /* Without the limit, the parts would begin further ahead. */
+    s.t.options.window_bytes = BYTES;
+    t_pull_open(&s.t);
+    struct source_http *source = (struct source_http *)s.t.src;
+    source->max_request_bytes = PART;
+    for (int i = 0; i < 6000 && t_server_requests(s.server) < 2; i++) {
+        parallel_ranges_on_pull(source);
+        assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
+    }
+    t_server_go(s.server);
+    for (int i = 0; i < 6000 && source->state == HTTP_RECEIVING; i++)
+        assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
+    assert_int_equal(source->state, HTTP_IN_PARTS);
+    t_pull_all(&s.t, DC_OK);
+    assert_memory_equal(s.t.out, body, BYTES);
+    end(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -383,6 +410,7 @@ int main(void)
         cmocka_unit_test(the_standby_is_replaced_in_time),
         cmocka_unit_test(the_standby_is_replaced_only_before_an_expiry),
         cmocka_unit_test(no_part_precedes_the_range_test),
+        cmocka_unit_test(parts_continue_where_a_limited_request_ends),
         cmocka_unit_test(a_share_of_one_is_one_stream),
     };
     return cmocka_run_group_tests(tests, make_bodies, NULL);

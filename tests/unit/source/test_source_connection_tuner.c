@@ -194,9 +194,36 @@ static void refusals_are_obeyed(void **state)
     assert_int_equal(run_for(&d, throttled, 3600), 1);
 }
 
+static void requests_are_limited_only_where_that_costs_little(void **state)
+{
+    static const struct {
+        bool expected;
+        struct connection_tuner tuner;
+    } rows[] = {
+        {true, {.latency_ms = 2, .check = {.ms = 20, .bytes = 100000}}},
+        {true, {.latency_ms = 2, .check_ms = 40, .stream_rate = 20 * DC_MIB}},
+        {true, {.latency_ms = 100, .check = {.ms = 200, .bytes = 100000}}},
+        {false, {.latency_ms = 100, .check = {.ms = 20, .bytes = 10000}}},
+        {false, {.latency_ms = 20, .check_ms = 40, .stream_rate = 90 * DC_MIB}},
+        {false, {.latency_ms = 1, .check = {.ms = 20, .bytes = 10 * DC_MIB}}},
+        {false, {.latency_ms = 2, .check = {.ms = 20, .blocked_ms = 20}}},
+        {false, {.latency_ms = 2, .check_ms = 40}},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct connection_tuner tuner = rows[i].tuner;
+
+        tuner.connections = 1;
+        if (connection_tuner_allows_limit(&tuner, 8 * DC_MIB) != rows[i].expected)
+            fail_msg("row %zu", i);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(requests_are_limited_only_where_that_costs_little),
         cmocka_unit_test(settles_where_more_gain_nothing),
         cmocka_unit_test(connections_are_closed_when_the_gain_ends),
         cmocka_unit_test(fewer_connections_are_tried),

@@ -27,6 +27,10 @@ enum {
     PAUSE_MS = 15000,
     MAX_DOUBLINGS = 6, /* The pause doubles up to about 15 minutes. */
     GROWTH = 4,
+    /* With more latency than this, the first samples show only TCP slow start. */
+    NEAR_MS = 20,
+    /* A limited request must last this many round trips, so that its own hardly matters. */
+    LIMITED_REQUEST_TRIPS = 10,
     /*
      * The link counts as saturated this many percentage points below
      * get_required_rate_percent().
@@ -123,11 +127,18 @@ bool connection_tuner_wants_more(const struct connection_tuner *w)
     return w->pause_ms == 0 && w->stream_rate >= STREAM_SLOW && w->stream_rate < STREAM_FAST;
 }
 
-bool connection_tuner_measures_slowly(const struct connection_tuner *w)
+bool connection_tuner_allows_limit(const struct connection_tuner *w, uint64_t request_bytes)
 {
-    return w->connections == 1 && w->pause_ms == 0 && w->check.ms >= CHECK_RELIABLE_MS &&
-           w->check.bytes < CHECK_BYTES && !is_blocked(&w->check) &&
-           get_rate(&w->check) >= STREAM_SLOW;
+    if (w->connections > 1 || w->pause_ms > 0 || is_blocked(&w->check))
+        return false;
+    if (w->check.ms >= CHECK_RELIABLE_MS && w->check.bytes < CHECK_BYTES)
+        return get_rate(&w->check) >= STREAM_SLOW;
+    const bool is_measured = w->check_ms > 0;
+    const uint64_t rate = is_measured ? w->stream_rate : get_rate(&w->check);
+
+    return w->latency_ms <= NEAR_MS &&
+           (is_measured ? connection_tuner_wants_more(w) : rate < STREAM_FAST) &&
+           rate * w->latency_ms * LIMITED_REQUEST_TRIPS / 1000 <= request_bytes;
 }
 
 /*

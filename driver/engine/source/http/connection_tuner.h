@@ -61,8 +61,11 @@ void connection_tuner_update(struct connection_tuner *w, const struct throughput
  * worthwhile.
  */
 bool connection_tuner_wants_more(const struct connection_tuner *w);
-/* Returns true if the stream is so slow that the first trial is still seconds away. */
-bool connection_tuner_measures_slowly(const struct connection_tuner *w);
+/*
+ * Returns true if a trial is likely to follow, and the stream loses little speed by continuing
+ * in requests of `request_bytes`.
+ */
+bool connection_tuner_allows_limit(const struct connection_tuner *w, uint64_t request_bytes);
 /*
  * Halves the connection count after a rejected request, which may mean "too many connections".
  */

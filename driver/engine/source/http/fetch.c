@@ -497,7 +497,8 @@ static void http_finish(struct source_http *s)
 
     if (s->max_request_bytes > 0 && s->got == s->response.end && s->got < end) {
         s->tries = 0;
-        retry_immediately(s);
+        if (!s->continue_in_parts(s))
+            retry_immediately(s);
         return;
     }
     if (s->response.skip > 0 || (known && s->got < end && !s->options.only_head)) {

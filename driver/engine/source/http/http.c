@@ -250,6 +250,7 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                               .total = options->total_bytes,
                               .retry.fire = source_http_on_retry_timer,
                               .rate_timer.fire = source_http_on_rate_timer,
+                              .continue_in_parts = parallel_ranges_take_over,
                               .standby.on_refused = stop_using_ranges,
                               .to = options->head_bytes ? options->head_bytes : UINT64_MAX};
     if (spec->stall_timeout_s > 0)

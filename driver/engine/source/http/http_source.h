@@ -103,6 +103,7 @@ struct source_http {
     struct dc_loop_timer rate_timer;
     /* Parallel download state (source/http/parallel_ranges.h), or NULL if not started. */
     struct source_parts *parts;
+    bool (*continue_in_parts)(struct source_http *s); /* See parallel_ranges_take_over(). */
     struct overlap stream_overlap; /* What the stream received where the first part begins. */
     struct http_head_cache head_cache;
     struct http_standby standby;

@@ -289,6 +289,8 @@ static void open_window(struct source_parts *p)
         (s->response.skip > 0
              ? 0
              : DC_MIN(lead, DC_MIN(p->memory_limit, source_http_range_end(s) - s->got) / 4));
+    if (s->max_request_bytes > 0)
+        p->next_offset = DC_MIN(p->next_offset, s->response.end);
     p->owner->stream_overlap = p->overlap = (struct overlap){.at = p->next_offset};
     p->part_ms = p->completed = p->starved_ms = 0;
     wake_parts(p);
@@ -617,15 +619,15 @@ static void update_connection_count(struct source_parts *p, unsigned most)
 }
 
 /*
- * Measuring a slow stream takes seconds, during which a reverse proxy would read far ahead.
- * Such a stream continues in limited requests instead.
+ * While a stream is measured, a reverse proxy reads far ahead, in vain if parts take over. The
+ * stream therefore continues in limited requests, unless they would slow it down.
  */
 static void limit_slow_stream(struct source_parts *p)
 {
     struct source_http *s = p->owner;
 
     if (s->max_request_bytes > 0 || s->standby.expires_ms > 0 || !http_standby_is_costly(s) ||
-        !connection_tuner_measures_slowly(&p->shared->tuner))
+        !connection_tuner_allows_limit(&p->shared->tuner, http_standby_get_request_limit(s)))
         return;
     http_range_test_start(s);
     if (s->range_test.state != RANGE_TEST_PASSED)
@@ -692,6 +694,17 @@ void parallel_ranges_on_pull(struct source_http *s)
     const struct part *first = TAILQ_FIRST(&s->parts->queue);
     if (first && first->from <= s->got && first->got > s->got)
         wake_parts(s->parts);
+}
+
+bool parallel_ranges_take_over(struct source_http *s)
+{
+    const struct part *first = s->parts ? TAILQ_FIRST(&s->parts->queue) : NULL;
+
+    if (!first || first->from > s->got || !s->can_resume || s->src.switched_mirror)
+        return false;
+    source_http_enter(s, HTTP_IN_PARTS);
+    wake_parts(s->parts);
+    return true;
 }
 
 void parallel_ranges_stop(struct source_http *s)

@@ -50,5 +50,7 @@ struct dc_parallel_ranges {
 
 /* Call after each pull, which may have freed space in the receive buffer. */
 void parallel_ranges_on_pull(struct source_http *s);
+/* Call when a limited request has ended. Returns true if the parts continue from there. */
+bool parallel_ranges_take_over(struct source_http *s);
 /* Cancels all parallel range requests and discards their data. */
 void parallel_ranges_stop(struct source_http *s);

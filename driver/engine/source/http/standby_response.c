@@ -168,6 +168,11 @@ bool http_standby_is_costly(const struct source_http *s)
     return standby->is_buffered && !standby->may_expire_any_time && !expires_soon;
 }
 
+uint64_t http_standby_get_request_limit(const struct source_http *s)
+{
+    return DC_MAX(s->total / REQUESTS_PER_FILE, DC_MIB);
+}
+
 void http_standby_release_if_costly(struct source_http *s)
 {
     if (!http_standby_is_costly(s))
@@ -175,7 +180,7 @@ void http_standby_release_if_costly(struct source_http *s)
     cancel_response(&s->standby.current);
     /* A signed URL needs a stream that reaches the end of the file. */
     if (s->standby.expires_ms == 0)
-        s->max_request_bytes = DC_MAX(s->total / REQUESTS_PER_FILE, DC_MIB);
+        s->max_request_bytes = http_standby_get_request_limit(s);
 }
 
 bool http_standby_keep(struct source_http *s)
