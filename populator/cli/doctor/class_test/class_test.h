@@ -38,7 +38,7 @@ struct class_test {
      */
     char populator_class[DC_CLASS_NAME_SIZE];
     json_t *template; /* The worker PodTemplate, whose image the test pods use. */
-    json_t *created;  /* Array of [kind, object] pairs to delete afterwards. */
+    json_t *created;  /* Array of [kind, object, UID if known] to delete afterwards. */
 
     /* Results of earlier checks, which later ones depend on. */
     bool is_private, lacks_block, lacks_snapshots, has_disk;

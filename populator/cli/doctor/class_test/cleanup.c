@@ -83,6 +83,44 @@ static bool are_objects_deleted(struct class_test *p, const struct leftover_kind
     return true;
 }
 
+/* Whether the test took the VolumeSnapshot, or Decant did for one of its clones or exports. */
+static bool is_test_snapshot(const struct class_test *p, const json_t *snapshot)
+{
+    const char *origin = dc_json_annotation(snapshot, DC_ANNOTATION_ORIGIN);
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach (p->created, i, entry) {
+        const char *uid = json_string_value(json_array_get(entry, 2));
+
+        if (origin && uid && strcmp(origin, uid) == 0)
+            return true;
+    }
+    return is_test_object_name(p, "",
+                               dc_json_str(snapshot, "spec.source.persistentVolumeClaimName"));
+}
+
+/* A finalizer can keep a VolumeSnapshot whose content is retained, deleted or never created. */
+static bool are_snapshots_deleted(struct class_test *p, const char *ns, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {DC_KUBE_SNAPSHOT, ns, NULL, NULL}};
+    dc_autojson json_t *snapshots = NULL;
+    const enum dc_kube_answer answer = cli_list(p->session, &list, &snapshots, err);
+    const json_t *snapshot;
+    size_t i;
+
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
+        return false;
+    dc_err_clear(err);
+    json_array_foreach (snapshots, i, snapshot)
+        if (is_test_snapshot(p, snapshot)) {
+            (void)dc_fail(err, DC_BUSY, 0, "VolumeSnapshot %s/%s is still there", ns,
+                          dc_name(snapshot));
+            return false;
+        }
+    return true;
+}
+
 static int set_reclaim_policy(struct class_test *p, const json_t *volume, const char *policy,
                               struct dc_err *err)
 {
@@ -200,7 +238,7 @@ static int poll_leftovers(struct class_test *p, const char *role, struct dc_err 
     for (size_t i = 0; i < DC_LEN(leftover_kinds); i++)
         if (!are_objects_deleted(p, &leftover_kinds[i], role, err))
             return 0;
-    return 1;
+    return are_snapshots_deleted(p, p->ns, err) && are_snapshots_deleted(p, p->volumes_ns, err);
 }
 
 static int delete_created(struct class_test *p, bool namespaced, struct dc_err *err)

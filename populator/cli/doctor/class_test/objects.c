@@ -56,9 +56,13 @@ int class_test_create_object(struct class_test *p, enum dc_kube_kind kind, const
      * Record the object for cleanup first, since it may be created even if the response is
      * lost.
      */
-    if (json_array_append_new(p->created, json_pack("[iO]", (int)kind, object)) != 0)
+    dc_autojson json_t *entry = json_pack("[iO]", (int)kind, object);
+    if (json_array_append(p->created, entry) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "%s", name);
-    return cli_send_request(p->session, &request, &stored, err) == DC_KUBE_DONE ? 0 : -1;
+    if (cli_send_request(p->session, &request, &stored, err) != DC_KUBE_DONE)
+        return -1;
+    (void)json_array_append(entry, dc_json_at(stored, "metadata.uid"));
+    return 0;
 }
 
 static json_t *make_data_source(const struct class_test *p, const struct class_test_pvc *claim)
