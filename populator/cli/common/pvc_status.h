@@ -115,9 +115,11 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
 extern const enum dc_kube_kind cli_protection_kinds[CLI_PROTECTION_KINDS];
 /*
  * Append the health of an object of one of cli_protection_kinds to `items`. Returns false if
- * out of memory.
+ * out of memory. Add the kinds in their order, because `manual_schedules`, a JSON object that
+ * starts empty, carries the schedules' names over to their exports.
  */
-bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t *object);
+bool cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_kube_kind kind,
+                             const json_t *object);
 /*
  * Set *ret to a new array with the health of the snapshots, exports and restores in `ns`, or in
  * all namespaces if that is NULL.

@@ -63,13 +63,31 @@ static json_t *make_overdue_condition(enum dc_kube_kind kind, const json_t *obje
                                   dc_json_str(object, path)));
 }
 
-bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t *object)
+/* Whether the object is a schedule that runs only on request, or stores the snapshots of one. */
+static bool track_manual_schedule(json_t *manual_schedules, const json_t *object)
+{
+    const bool is_manual = dc_json_text_is(object, "spec.schedule", DC_SCHEDULE_MANUAL);
+
+    if (!is_manual && !dc_json_text_is(object, "spec.source.kind", "WorkloadSnapshot"))
+        return false;
+    dc_autofree char *key = dc_asprintf(
+        "%s/%s", dc_namespace(object),
+        is_manual ? dc_name(object) : dc_json_text_or_empty(object, "spec.source.name"));
+
+    if (is_manual)
+        (void)json_object_set_new(manual_schedules, key, json_true());
+    return json_object_get(manual_schedules, key) != NULL;
+}
+
+bool cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_kube_kind kind,
+                             const json_t *object)
 {
     const json_t *condition;
     const char *health = get_health(object, &condition);
     const struct dc_activity activity = dc_activity_of(object);
     const enum dc_state state = dc_state_at(&activity, dc_clock_wall_ms(), DC_STUCK_MS);
     dc_autojson json_t *overdue = make_overdue_condition(kind, object);
+    const bool is_manual = track_manual_schedule(manual_schedules, object);
 
     if (overdue && strcmp(health, "Failing") != 0) {
         health = "Failing";
@@ -81,12 +99,13 @@ bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t
          dc_json_text_is(object, "status.copy.phase", "Stored")))
         return true;
     return json_array_append_new(
-               items, json_pack("{ss ss ss ss ss ss ss ss}", "namespace", dc_namespace(object),
-                                "name", dc_name(object), "kind", dc_kube_resource(kind)->kind,
-                                "type", get_type(kind, object), "health", health, "state",
-                                dc_state_name(state), "reason",
+               items, json_pack("{ss ss ss ss ss ss ss ss so*}", "namespace",
+                                dc_namespace(object), "name", dc_name(object), "kind",
+                                dc_kube_resource(kind)->kind, "type", get_type(kind, object),
+                                "health", health, "state", dc_state_name(state), "reason",
                                 dc_json_text_or_empty(condition, "reason"), "message",
-                                dc_json_text_or_empty(condition, "message"))) == 0;
+                                dc_json_text_or_empty(condition, "message"), "manual",
+                                is_manual ? json_true() : NULL)) == 0;
 }
 
 static void mark_schedules_unknown(json_t *items)
@@ -106,7 +125,7 @@ static void mark_schedules_unknown(json_t *items)
 int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, struct dc_err *err)
 {
     const enum dc_kube_kind *kinds = cli_protection_kinds;
-    dc_autojson json_t *items = json_array();
+    dc_autojson json_t *items = json_array(), *manual_schedules = json_object();
 
     for (size_t k = 0; k < CLI_PROTECTION_KINDS; k++) {
         const struct dc_kube_request list = {.ref = {.kind = kinds[k], .ns = ns}};
@@ -119,7 +138,8 @@ int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, str
             cli_notify(s, "%ss are not shown: %s", dc_kube_resource(kinds[k])->kind, err->msg);
         dc_err_clear(err);
         for (size_t i = 0; i < json_array_size(objects); i++)
-            if (!cli_add_protection_item(items, kinds[k], json_array_get(objects, i)))
+            if (!cli_add_protection_item(items, manual_schedules, kinds[k],
+                                         json_array_get(objects, i)))
                 return dc_fail(err, DC_NO_MEMORY, 0, "status");
     }
     if (s->has_no_controller)
@@ -141,6 +161,13 @@ static const char *describe_health(const json_t *item)
     return dc_json_str(item, "health");
 }
 
+static const char *describe_reason(const json_t *item)
+{
+    return dc_json_bool(item, "manual") && dc_json_text_is(item, "reason", "OnSchedule")
+               ? "OnRequest"
+               : dc_json_str(item, "reason");
+}
+
 void cli_format_protection(const struct cli_text *how, const json_t *items, struct dc_buf *out)
 {
     static const char *const head[] = {"NAMESPACE", "TYPE", "NAME", "HEALTH", "REASON"};
@@ -152,13 +179,13 @@ void cli_format_protection(const struct cli_text *how, const json_t *items, stru
         return;
     json_array_foreach (items, i, item)
         (void)json_array_append_new(
-            rows, json_pack("[ssssss]", dc_json_str(item, "namespace"),
-                            dc_json_str(item, "type"), dc_json_str(item, "name"),
-                            describe_health(item), dc_json_str(item, "reason"),
-                            dc_json_text_is(item, "health", "OK") &&
-                                    !dc_json_text_is(item, "type", "backup")
-                                ? ""
-                                : dc_json_str(item, "message")));
+            rows,
+            json_pack("[ssssss]", dc_json_str(item, "namespace"), dc_json_str(item, "type"),
+                      dc_json_str(item, "name"), describe_health(item), describe_reason(item),
+                      dc_json_text_is(item, "health", "OK") &&
+                              !dc_json_text_is(item, "type", "backup")
+                          ? ""
+                          : dc_json_str(item, "message")));
     (void)dc_buf_adds(out, "\n");
     cli_format_table(how, head, DC_LEN(head), rows, out);
 }
