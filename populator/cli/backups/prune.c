@@ -14,12 +14,14 @@
 #include "cli/backups/last_copies.h"
 #include "cli/backups/store.h"
 #include "copy/report.h"
+#include "store/directory/directory.h"
 
 struct prune {
     struct backups_store store;
     struct dc_prune_policy keeping;
     struct dc_zone zone;
     json_t *items;
+    json_t *links; /* The result of dc_store_list_links() before any deletion. */
     unsigned deleted;
     uint64_t bytes;
 };
@@ -83,6 +85,25 @@ static int use_latest_backup_settings(struct prune *p, struct dc_err *err)
     return dc_wrap(err, "set --time-zone, because that of %s cannot be used", latest->name);
 }
 
+/* The links are the user's, so they are reported but not removed. */
+static void report_broken_links(const struct prune *p, const struct dc_backup *deleted)
+{
+    const size_t len = strlen(deleted->name);
+    const char *name;
+    json_t *value;
+
+    json_object_foreach (p->links, name, value) {
+        const char *target = json_string_value(value);
+
+        if (strcspn(target, "/") == len && strncmp(target, deleted->name, len) == 0)
+            copy_print_line(stderr,
+                            "decant backups prune: the symbolic link %s points to backup %s, "
+                            "which %s deleted. Update or remove the link",
+                            name, deleted->name,
+                            p->store.settings->dry_run ? "would be" : "was");
+    }
+}
+
 static int report_backup(void *arg, const struct dc_backup *b, const struct dc_removed *removed,
                          struct dc_err *err)
 {
@@ -108,6 +129,8 @@ static int report_backup(void *arg, const struct dc_backup *b, const struct dc_r
         copy_print_line(stdout, "%s  %s", s->dry_run ? "would delete" : "deleted     ",
                         b->name);
     (void)fflush(stdout); /* Write errors are checked before the command exits. */
+    if (!reason)
+        report_broken_links(p, b);
     if (json_array_append_new(p->items, json_pack("{ss sb ss?}", "name", b->name, "kept",
                                                   reason != NULL, "reason", reason)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "result");
@@ -119,6 +142,7 @@ static int prune_catalogue(struct prune *p, struct dc_err *err)
     struct backups_store *store = &p->store;
     struct dc_catalogue *c = &store->catalogue;
 
+    p->links = dc_store_list_links(&DC_DIRECTORY_CALL(&c->top, LIST, ""));
     p->keeping.now_s = dc_store_now(store->objects);
     if (backups_check_one_schedule(store, err) != 0 || dc_catalogue_read_all(c, err) != 0 ||
         choose_owners(p, err) != 0 || use_latest_backup_settings(p, err) != 0 ||
@@ -171,6 +195,7 @@ enum copy_exit backups_prune(const struct backups_settings *s)
     }
     if (backups_open(s, "prune", &p.store, &err) == 0)
         (void)prune_catalogue(&p, &err);
+    json_decref(p.links);
     const enum copy_exit code = backups_end(&p.store, &err);
 
     return print_result(&p, code, &err) || code != COPY_EXIT_OK ? code : COPY_EXIT_INTERNAL;

@@ -121,6 +121,38 @@ char *dc_store_resolve_links(const struct dc_store_call *c)
     return strdup(strncmp(real, path.data, len) == 0 ? real + len : real);
 }
 
+struct link_search {
+    struct dc_store_call call;
+    json_t *links;
+};
+
+static int add_link(void *arg, const char *name, struct dc_err *err)
+{
+    struct link_search *search = arg;
+
+    (void)err;
+    search->call.name = name;
+    dc_autofree char *target = dc_store_resolve_links(&search->call);
+    if (target)
+        (void)json_object_set_new(search->links, name, json_string(target));
+    return 0;
+}
+
+json_t *dc_store_list_links(const struct dc_store_call *c)
+{
+    const char *name;
+
+    if (c->store->type != &dc_store_directory)
+        return NULL;
+    dc_autoclose int fd = directory_open_directory(c, false, &name);
+    dc_autojson json_t *links = json_object();
+    struct link_search search = {*c, links};
+
+    return fd >= 0 && dc_dir_each(fd, add_link, &search, &(struct dc_err){0}) == 0
+               ? dc_steal(links)
+               : NULL;
+}
+
 static int open_store(struct dc_store *s, struct dc_err *err)
 {
     const char *url = s->access.spec->url, *slash = strrchr(url, '/');

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <sys/stat.h>
 
+#include "base/text/json.h"
 #include "decant/err.h"
 #include "store/object.h"
 #include "store/store.h"
@@ -25,6 +26,12 @@ bool dc_is_explicit_path(const char *word);
  * if the name is already the real one or does not exist, and for other types of store.
  */
 char *dc_store_resolve_links(const struct dc_store_call *c);
+
+/*
+ * Returns a new map from each symbolic link directly in the call's directory to its result of
+ * dc_store_resolve_links(). Returns NULL for other types of store, and after an error.
+ */
+json_t *dc_store_list_links(const struct dc_store_call *c);
 
 /* --- Internal to this store --- */
 
