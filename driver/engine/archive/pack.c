@@ -20,9 +20,6 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* Maximum directory depth. Each level holds a descriptor and a readdir() buffer. */
-#define LEVELS_MAX 256
-
 #define CHUNK (256 * DC_KIB)
 
 struct level {
@@ -37,7 +34,7 @@ struct dc_pack {
     struct archive_entry *entry;
     struct pack_links links;
     struct dc_left_out left;
-    struct level level[LEVELS_MAX];
+    struct level level[DC_PACK_DEPTH_MAX];
     unsigned depth;
     char path[PATH_MAX];
     bool unwanted; /* The consumer has stopped reading. */
@@ -203,12 +200,12 @@ static int level_enter(struct dc_pack *p, int fd, struct dc_err *err)
 
 static int dir_write(struct dc_pack *p, int fd, struct dc_err *err)
 {
-    if (p->depth == LEVELS_MAX)
+    if (p->depth == DC_PACK_DEPTH_MAX)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
             "it is more than %d directories deep: move it up, or clone the volume by "
             "its driver",
-            LEVELS_MAX);
+            DC_PACK_DEPTH_MAX);
     return header_write(p, err) == 0 ? level_enter(p, fd, err) : -1;
 }
 

@@ -15,6 +15,9 @@
 #include "base/volume/volume_content.h"
 #include "decant/err.h"
 
+/* Maximum directory depth. Each level holds a descriptor and a readdir() buffer. */
+#define DC_PACK_DEPTH_MAX 256
+
 /* Receives the archive. put() may block, and returns false to cancel. */
 struct dc_pack_out {
     bool (*put)(void *arg, const void *data, size_t len);

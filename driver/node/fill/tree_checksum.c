@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "archive/entry_path.h"
+#include "archive/pack.h"
 #include "archive/pack_entry.h"
 #include "archive/xattrs.h"
 #include "base/err.h"
@@ -24,8 +25,6 @@
 
 #define BLOCK  4096u
 #define BUFFER (256 * DC_KIB)
-/* Each level holds two descriptors. Deeper trees cannot be copied either. */
-#define DEPTH_MAX 256
 
 struct walk {
     const struct dc_tree_sum_spec *spec;
@@ -203,10 +202,11 @@ static int add_children(struct walk *w, const char *name, struct dc_err *err)
 
     if (dir < 0)
         return fail_entry(w, "open", err);
-    if (w->depth == DEPTH_MAX)
+    /* Each level holds two descriptors. Deeper trees cannot be copied either. */
+    if (w->depth == DC_PACK_DEPTH_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the volume has directories that are more than %d levels deep",
-                       DEPTH_MAX);
+                       DC_PACK_DEPTH_MAX);
     w->dir = dir;
     w->depth++;
     const int rc = dc_dir_each(dir, add_child, w, err);
