@@ -67,7 +67,7 @@ start_images()
     local http https
     http=$(free_port)
     https=$(free_port)
-    mkdir -p "$IMAGES" "$1/tmp"
+    mkdir -p "$IMAGES"
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 \
         -subj /CN=image-server -addext "subjectAltName=DNS:localhost,IP:127.0.0.1,IP:${IMAGES_ADDRESS:-127.0.0.1}" \
         -keyout "$1/tls.key" -out "$IMAGES_CA" 2>/dev/null
@@ -84,8 +84,7 @@ http {
     sendfile on;
     etag on;
     $(map_parts)
-    client_body_temp_path $1/tmp; proxy_temp_path $1/tmp; fastcgi_temp_path $1/tmp;
-    uwsgi_temp_path $1/tmp; scgi_temp_path $1/tmp;
+    $(nginx_temp_paths "$1")
     server {
         listen ${IMAGES_ADDRESS:-127.0.0.1}:$http;
         listen ${IMAGES_ADDRESS:-127.0.0.1}:$https ssl;

@@ -14,8 +14,7 @@ run_nginx()
     cat >"$1/$2.conf" <<END
 daemon off; master_process off; pid $1/$2.pid; events {}
 http {
-    access_log $1/$2.access; client_body_temp_path $1/tmp; proxy_temp_path $1/tmp; fastcgi_temp_path $1/tmp;
-    uwsgi_temp_path $1/tmp; scgi_temp_path $1/tmp;
+    access_log $1/$2.access; $(nginx_temp_paths "$1")
     server { $3 }
 }
 END
