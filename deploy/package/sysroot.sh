@@ -3,7 +3,7 @@
 # Build for an architecture against a sysroot: Debian's current packages for it, unpacked into a folder
 # of the cache. This machine's own packages stay as they are. Sourced after tests/lib/prepare.sh.
 
-readonly SYSROOTS=${DECANT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/decant}/sysroots
+readonly SYSROOTS=$CACHE/sysroots
 
 # The packages that programs are compiled with, and those that deploy/image/stage.sh copies from.
 list_sysroot_packages()

@@ -6,10 +6,12 @@
 # each fault, nothing when there is none, and exits with 1 or 0.
 
 cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.." || exit 2
+# shellcheck source-path=SCRIPTDIR source=../lib/cache.sh
+source tests/lib/cache.sh
 
 # Where the compile commands are, and what passed before (see once).
 BUILD=${DECANT_BUILD:-build/debug}
-STAMPS=${DECANT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/decant}/lint
+STAMPS=$CACHE/lint
 
 # sources PATTERN...: our files, tracked or not yet, of these names.
 sources()
