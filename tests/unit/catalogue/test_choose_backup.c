@@ -84,17 +84,27 @@ static void add_backup(struct dc_catalogue *c, json_t *item)
         assert_int_equal(json_array_append_new(b->volumes, json_string(volume)), 0);
 }
 
+static void release_backups(struct dc_catalogue *c)
+{
+    dc_catalogue_foreach (c, b) {
+        json_decref(b->volumes);
+        json_decref(b->missing);
+        json_decref(b->lineages);
+    }
+}
+
 /* Returns "CHOSEN of LATEST" as days, "empty", "error", or "waits" if the message has `says`. */
 static void choose(struct scene *s)
 {
     facts = s->objects;
     dc_autofree char *url = strdup(get_text("url"));
     struct dc_store store = {.path = url};
-    DC_AUTO(dc_catalogue_done)
+    struct dc_backup slots[5];
+    DC_AUTO(release_backups)
     struct dc_catalogue c = {.top.store = &store,
-                             .backups = calloc(4, sizeof *c.backups),
+                             .backups = slots + 1,
                              .is_in_backup = dc_json_bool(facts, "inside"),
-                             .nested_backups = json_incref(dc_json_at(facts, "nested"))};
+                             .nested_backups = dc_json_at(facts, "nested")};
     const char *siblings[] = {dc_json_str(facts, "sibling"), dc_json_str(facts, "second"),
                               NULL},
                *export = "e", *key;
@@ -115,9 +125,13 @@ static void choose(struct scene *s)
 
     json_object_foreach (json_object_get(facts, "b"), key, item)
         add_backup(&c, item);
+    /* A loop that leaves the list finds a backup that changes its result. */
+    slots[0] = slots[c.n + 1] = (struct dc_backup){
+        .name = DAY(9), .has_manifests = true, .volumes = dc_json_at(facts, "outside")};
     const int rc = dc_catalogue_choose_backup(&c, &w, &b, &err);
     const char *latest = dc_catalogue_latest(&c, &w);
 
+    assert_string_not_equal(latest, slots[0].name);
     assert_null(strstr(err.msg, strerror(EPERM)));
     assert_int_equal(rc, err.kind == DC_OK ? 0 : -1);
     if (b)
@@ -184,6 +198,8 @@ static void an_empty_start_needs_evidence(void **state)
         {"b=null", "empty"},
         {"b=null stored=true", "waits"},
         {"b=null url=/b//db/", "waits"},
+        {"b=null url=https://host/b/", "empty"},
+        {"b=null url=https://host/b//", "waits"},
         {"b=null inside=true", "waits"},
         {"b=null nested.x=" DAY(2), "waits"},
         {"b=null nested.x=web", "empty"},
@@ -203,6 +219,8 @@ static void the_volumes_of_a_workload_come_from_one_backup(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "2 of 3"},
+        {"outside=['data']", "2 of 3"},
+        {SIBLING(4, 4) UNFINISHED(r), "waits"},
         {"b.r.v.logs=line=new", "4 of 4"},
         {"b.r.v.logs=null", "4 of 4"},
         {UNFINISHED(r) "b.r.v.logs=null", "2 of 3"},

@@ -101,6 +101,7 @@ static void the_rules_apply_to_each_source(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "r t"},
+        {FROM(s, x) FROM(t, x), "t"},
         {"last=2", "q r s t"},
         {"daily=2 b.p.v.disk.time=1 b.q.v.disk.time=2 b.r.v.disk.time=900000", "p r s t"},
         {"forget=disk b.t.v.disk.source=x", "t"},

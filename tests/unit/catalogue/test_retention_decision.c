@@ -301,6 +301,30 @@ static void a_last_copy_expires_only_after_a_complete_backup(void **state)
     check_row(&k, "AB.C.@", "ABC");
 }
 
+static void a_wrong_clock_in_an_earlier_backup_expires_nothing(void **state)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue("AB");
+
+    (void)state;
+    c.backups[0].time_s = INT32_MAX;
+    assert_false(dc_backup_is_outlived(&c, &c.backups[1], DAY));
+}
+
+static void a_last_copy_with_a_long_name_can_be_forgotten(void **state)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue("AB");
+    char name[254] = "", path[2 * sizeof name];
+    const char *forgotten = path;
+    const struct dc_prune_policy k = {.rules.last = 1, .volumes_to_forget = {&forgotten, 1}};
+
+    (void)state;
+    c.backups->name = memset(name, 'a', sizeof name - 1);
+    assert_int_equal(json_array_append_new(c.backups->volumes, json_string(name)), 0);
+    (void)snprintf(path, sizeof path, "%s/%s", name, name);
+    assert_int_equal(dc_catalogue_apply_retention(&k, &c, &(struct dc_err){0}), 0);
+    assert_null(c.backups->keep_reason);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -314,6 +338,8 @@ int main(void)
         cmocka_unit_test(a_damaged_day_does_not_count),
         cmocka_unit_test(a_verdict_that_is_not_understood_is_a_suspicion),
         cmocka_unit_test(a_last_copy_expires_only_after_a_complete_backup),
+        cmocka_unit_test(a_wrong_clock_in_an_earlier_backup_expires_nothing),
+        cmocka_unit_test(a_last_copy_with_a_long_name_can_be_forgotten),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

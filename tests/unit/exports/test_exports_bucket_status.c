@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chain/names.h"
 #include "exports/backups/ambiguity.h"
 #include "exports/backups/bucket_status.h"
 
@@ -212,12 +213,31 @@ static void an_export_reports_that_a_lost_pvc_would_not_get_its_backup(void **st
     scene_check(EXPORT IMPORT, rows, DC_LEN(rows), describe_conditions);
 }
 
+static void the_longest_name_keeps_its_manifests(void **state)
+{
+    char name[DC_CHAIN_NAME + 1] = "";
+    Decant__V1alpha1__Backup b = DECANT__V1ALPHA1__BACKUP__INIT, *backups[] = {&b};
+    Decant__V1alpha1__SyncBackupsResponse answer =
+        DECANT__V1ALPHA1__SYNC_BACKUPS_RESPONSE__INIT;
+
+    (void)state;
+    b.name = memset(name, 'b', DC_CHAIN_NAME);
+    b.manifests = dc_ex_cast_away_const("manifests.yaml");
+    answer.backups = backups;
+    answer.n_backups = DC_LEN(backups);
+    dc_autojson json_t *list =
+        dc_ex_build_backup_list(NULL, &(struct dc_ex_sync){.answer = &answer});
+    assert_non_null(strstr(dc_json_text_or_empty(json_array_get(list, 0), "manifests"),
+                           "b/manifests.yaml"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_list_follows_the_bucket_but_keeps_newer_results),
         cmocka_unit_test(backups_are_intact_and_held_only_if_the_bucket_shows_it),
         cmocka_unit_test(an_export_reports_that_a_lost_pvc_would_not_get_its_backup),
+        cmocka_unit_test(the_longest_name_keeps_its_manifests),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -209,12 +209,25 @@ static void a_drill_waits_for_backups_and_leftovers(void **state)
     scene_check(EXPORT RUNNING, rows, DC_LEN(rows), advance);
 }
 
+static void a_drill_releases_its_references(void **state)
+{
+    dc_autojson json_t *value = json_array();
+    struct dc_ex_drill_memory m = {.id = 7, .volumes = json_incref(value)};
+
+    (void)state;
+    dc_ex_drill_done(&(struct dc_ex_drill){.status = json_incref(value)});
+    dc_ex_drill_memory_done(&m);
+    assert_int_equal(value->refcount, 1);
+    assert_int_equal(m.id, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_drill_starts_when_it_is_due),
         cmocka_unit_test(only_a_restore_of_every_volume_is_a_success),
         cmocka_unit_test(a_drill_waits_for_backups_and_leftovers),
+        cmocka_unit_test(a_drill_releases_its_references),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -57,6 +57,13 @@ static void describe_base(struct scene *s)
 #define CHAIN \
     "e.status.snapshots=[{'name':'" DAY(3) "'},{'name':'" DAY(4) "','changesSince':'x'}] "
 
+#define CHANGES "{'name':'" DAY(4) "','changesSince':'x'}"
+#define BUSY_DAY                                                                               \
+    "e.spec.retention.daily=30 e.status.snapshots=[{'name':'" DAY(4) "'}," CHANGES "," CHANGES \
+                                                                     "," CHANGES "," CHANGES   \
+                                                                     "," CHANGES "," CHANGES   \
+                                                                     "," CHANGES "] "
+
 static void only_a_short_and_trusted_chain_is_continued(void **state)
 {
     static const struct scene_row rows[] = {
@@ -74,6 +81,8 @@ static void only_a_short_and_trusted_chain_is_continued(void **state)
         {"e.spec.retention.monthly=1", DAY(4)},
         {"e.spec.retention.monthly=1 e.status.snapshots=[{'name':'" DAY(4) "'}]", DAY(4)},
         {"e.spec.retention.weekly=1", "full"},
+        {BUSY_DAY, "full"},
+        {BUSY_DAY "e.status.snapshots.0.name=" DAY(3), DAY(4)},
         {"e.spec.retention.weekly=1 e.status.timeZone=Atlantis", DAY(4)},
     };
 
@@ -128,6 +137,9 @@ static void only_the_exports_own_child_adds_a_backup(void **state)
         {STORED LISTED "c" DELETING, "of:e listed:0"},
         {STORED "e.status.phase=Pending", "of:c"},
         {STORED "c.spec.source.name=short", "of:c"},
+        {"c.spec.source.name=short e.status.storing.name=short c.metadata.name=e-short "
+         "c.spec.destination.s3.url=s3://b/short",
+         "present of:e"},
         {"c.spec.destination.changesSince=x", "of:c"},
         {"c.spec.destination.changesSince=" DAY(4), "present of:e"},
         {"c.spec.destination.changesSince=x e.status.snapshots=[{'name':'x'}]",
@@ -176,6 +188,8 @@ static void the_deadline_allows_for_the_slowest_recent_backup(void **state)
         {TIME(0, start, 08) TIME(1, start, 19), "34"},
         {TIME(0, start, 08) TIME(1, start, 19) "e.spec.fullEvery=1", "32"},
         {TIME(0, start, 01), "42"},
+        /* Without a complete backup in the list, the last recorded one counts. */
+        {"e.status.snapshots=[] e.status.lastBackupTime=1970-01-02T10:00:00Z", "54"},
     };
 
     (void)state;

@@ -14,6 +14,8 @@
     "new.kind=PersistentVolumeClaim new.spec.volumeName=pv new.status.phase=Bound " \
     "pv.kind=PersistentVolume pv.spec.claimRef.uid=new new" CREATED(5)
 
+#define LONGEST_NAMESPACE "n123456789n123456789n123456789n123456789n123456789n123456789n12"
+
 static void read_lineage(struct scene *s)
 {
     dc_autojson json_t *text = dc_ws_get_lineage(scene_get(s, "new"), scene_get(s, "pv"));
@@ -32,6 +34,9 @@ static void the_annotation_of_a_pvc_needs_evidence_on_its_pv(void **state)
         {"new" LINEAGE "line=a " POPULATED "n/seed", "line=pv"},
         {"new" LINEAGE "line=a " POPULATED "n/restore-1-0", "line=a"},
         {"new" LINEAGE "line=a " POPULATED "n/restore-1-0 new" BY_BINDER, "line=pv"},
+        {"new" LINEAGE "line=a " POPULATED LONGEST_NAMESPACE
+         "/seed new.metadata.namespace=" LONGEST_NAMESPACE,
+         "line=pv"},
         {"new" LINEAGE "after=a@1", "line=pv"},
         {"new" LINEAGE "after=a@1 " POPULATED "n/data", "line=pv after=a@1"},
         {"new" LINEAGE "after=a@1 " POPULATED "n/data pv" BY_BINDER, "line=pv"},

@@ -373,6 +373,24 @@ static void a_problem_is_reported_with_its_cause(void **state)
     assert_string_equal(make_plan(&o).message, o.problem);
 }
 
+static void a_long_message_is_cut(void **state)
+{
+    struct dc_ws_member taken[TAKEN_MAX];
+    struct dc_ws_scheduled o = make_schedule("@hourly", "g1 s2 s3", taken);
+    char refusal[DC_WS_TEXT_SIZE - 1] = "";
+
+    (void)state;
+    o.keep.last = 1;
+    o.refusal = memset(refusal, 'x', sizeof refusal - 1);
+    o.undeleted = "2";
+    o.why_undeleted = "denied";
+    for (o.n_taken = 2; o.n_taken <= 3; o.n_taken++) {
+        const struct dc_ws_schedule_plan p = make_plan(&o);
+
+        assert_int_equal(strnlen(p.message, sizeof p.message), sizeof p.message - 1);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -387,6 +405,7 @@ int main(void)
         cmocka_unit_test(suspending_abandons_only_a_rejected_scheduled_snapshot),
         cmocka_unit_test(the_condition_explains_what_is_kept),
         cmocka_unit_test(a_problem_is_reported_with_its_cause),
+        cmocka_unit_test(a_long_message_is_cut),
     };
     dc_autojson json_t *a_and_b = json_pack("[{ss} {ss}]", "claimName", "a", "claimName", "b");
     dc_autojson json_t *a = json_pack("[{ss}]", "claimName", "a");

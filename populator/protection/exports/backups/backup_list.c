@@ -146,7 +146,7 @@ static const char *format_child_name(const json_t *export, const char *snapshot,
 
     (void)snprintf(ret, NAME_SIZE, "%.200s-%.15s",
                    dc_json_text_or_empty(export, "metadata.name"),
-                   snapshot + (len > time ? len - time : 0));
+                   snapshot + len - DC_MIN(len, time));
     return ret;
 }
 
