@@ -273,7 +273,7 @@ static bool share_pod(const struct move *m, const char *a, const char *b)
     const char *dash = strrchr(a, '-'), *ordinal = dash ? dash : a;
 
     if (!m->f->workload)
-        return strcmp(a, b) == 0;
+        return false;
     return !dc_json_text_is(m->f->workload, "kind", "StatefulSet") ||
            dc_json_find(shared, "persistentVolumeClaim.claimName", a) ||
            dc_json_find(shared, "persistentVolumeClaim.claimName", b) ||
@@ -364,30 +364,32 @@ static const char *find_obstacle(const struct move *m, const json_t *volume, con
     return NULL;
 }
 
+/* Appends a preference that counts less than each of those in `rank`. */
+static unsigned add_preference(unsigned rank, bool is_met)
+{
+    return rank + rank + is_met;
+}
+
 /*
  * Keeps a pod's volumes together, leaves the pod where it is, and otherwise spreads replicas.
  */
 static unsigned rank_node(const struct move *m, const char *claim, const json_t *node)
 {
-    const bool preferences[] = {
-        has_pod_on(m, claim, node), count_neighbours(m, claim, node, true) > 0,
-        dc_node_availability(node, dc_json_at(m->f->workload, "spec.template.spec")) ==
-            DC_NODE_USABLE,
-        dc_volume_fits_node(dc_wr_find_volume_of(m->f, claim), node),
-        count_neighbours(m, claim, node, false) == 0};
-    unsigned rank = 1;
+    const json_t *pod_spec = dc_json_at(m->f->workload, "spec.template.spec");
+    unsigned rank = has_pod_on(m, claim, node);
 
-    for (size_t i = 0; i < sizeof preferences / sizeof *preferences; i++)
-        rank = 2 * rank + preferences[i];
-    return rank;
+    rank = add_preference(rank, count_neighbours(m, claim, node, true) > 0);
+    rank = add_preference(rank, dc_node_availability(node, pod_spec) == DC_NODE_USABLE);
+    rank = add_preference(rank, dc_volume_fits_node(dc_wr_find_volume_of(m->f, claim), node));
+    return add_preference(rank, count_neighbours(m, claim, node, false) == 0);
 }
 
 static bool choose_node(const struct move *m, json_t *volume)
 {
+    const char *claim = get_claim_name(volume);
     const char *wanted = dc_json_str(m->restore, "spec.move.nodeName");
     const char *obstacle = "it does not exist", *example = wanted ? wanted : "";
     const json_t *node, *best = NULL;
-    unsigned best_rank = 0;
     size_t i;
 
     json_array_foreach (m->f->nodes, i, node) {
@@ -395,16 +397,12 @@ static bool choose_node(const struct move *m, json_t *volume)
             continue;
         example = dc_name(node);
         obstacle = find_obstacle(m, volume, node);
-        const unsigned rank = obstacle ? 0 : rank_node(m, get_claim_name(volume), node);
-
-        if (rank > best_rank) {
+        if (!obstacle && (!best || rank_node(m, claim, node) > rank_node(m, claim, best)))
             best = node;
-            best_rank = rank;
-        }
     }
     if (!best)
         return dc_wr_refuse(m->refusal, "Unschedulable",
-                            "PVC %s cannot be used on %snode %s: %s", get_claim_name(volume),
+                            "PVC %s cannot be used on %snode %s: %s", claim,
                             wanted ? "" : "any node, such as ", example, obstacle);
     return !chooses_node(find_class(m, volume)) ||
            dc_json_put(volume, "nodeName", json_string(dc_name(best)));

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/num.h"
 #include "base/text/text_list.h"
 #include "restores/old_volumes.h"
 #include "runtime/content_names.h"
@@ -57,18 +56,20 @@ json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
                : NULL;
 }
 
+static bool copy_annotation(json_t *manifest, const json_t *claim, const char *key)
+{
+    return !dc_json_annotation(claim, key) ||
+           dc_json_put(dc_json_object_at(json_object_get(manifest, "metadata"), "annotations"),
+                       key, json_string(dc_json_annotation(claim, key)));
+}
+
 json_t *dc_wr_record_claim_with_content(const json_t *claim, const json_t *volume)
 {
-    static const char *const keys[] = {DC_ANNOTATION_CONTENT_RECORD,
-                                       DC_ANNOTATION_ACCEPT_VOLUME};
     dc_autojson json_t *manifest = dc_ws_record_claim(claim, volume);
 
-    for (size_t i = 0; i < DC_LEN(keys); i++)
-        if (dc_json_annotation(claim, keys[i]) &&
-            !dc_json_put(
-                dc_json_object_at(json_object_get(manifest, "metadata"), "annotations"),
-                keys[i], json_string(dc_json_annotation(claim, keys[i]))))
-            return NULL;
+    if (!copy_annotation(manifest, claim, DC_ANNOTATION_CONTENT_RECORD) ||
+        !copy_annotation(manifest, claim, DC_ANNOTATION_ACCEPT_VOLUME))
+        return NULL;
     return dc_steal(manifest);
 }
 

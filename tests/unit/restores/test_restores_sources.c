@@ -83,6 +83,9 @@ static void summarise_volume(const struct scene *s, const json_t *volume, char r
              json_string_value(json_array_get(dc_json_at(claim, "spec.accessModes"), 0)));
     add_word(ret, "", owner ? "owned" : NULL);
     add_word(ret, "", dc_json_annotation(claim, DC_PREFIX "content") ? "content" : NULL);
+    add_word(ret, "accepts=", dc_json_annotation(claim, DC_ANNOTATION_ACCEPT_VOLUME));
+    if (dc_json_bool(s->objects, "show.replica"))
+        add_word(ret, "", dc_json_int(volume, "replica") > 0 ? "later" : "first");
     if (dc_json_bool(s->objects, "show.class"))
         add_word(ret, "", dc_json_str(claim, "spec.storageClassName"));
     if (dc_json_bool(s->objects, "show.moved"))
@@ -161,6 +164,8 @@ static void a_move_is_checked_before_anything_stops(void **state)
         {"", "data a 1Gi"},
         {"data@" DC_PREFIX "content=v1 oom=true", "data a 1Gi content"},
         {"db=null r.spec.target={'kind':'Unknown'}", "ClaimNotFound"},
+        {"data@" DC_ANNOTATION_ACCEPT_VOLUME "=old oom=true", "data a 1Gi accepts=old"},
+        {REPLICAS "show.replica=true", "d-db-0 a 1Gi first d-db-1 b later"},
         {"unfenced=true", "CannotMove"},
         {"hidden=true r.spec.move.nodeName=typo", "data 1Gi"},
         {"r.spec.move.accessModes=['RWX'] r.spec.move.size='5Mi' show.moved=true oom=true",
@@ -253,6 +258,10 @@ static void a_move_goes_where_the_pod_can_run(void **state)
         {REPLICAS "db.spec.volumeClaimTemplates.1.metadata.name=e copy.metadata.name=e-db-0",
          "d-db-0 a 1Gi e-db-0 a"},
         {REPLICAS APART "db.spec.template#app=db", "d-db-0 a 1Gi d-db-1 b"},
+        {LOGS ON("new",
+                 "b") "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine " TEMPLATE
+                      "volumes=[{'dataVolume':{'name':'data'}},{'dataVolume':{'name':'copy'}}]",
+         "data b 1Gi"},
         {EXPRESSION "key=app", "Unschedulable"},
         {EXPRESSION "key=other", "d-db-0 b 1Gi d-db-1 b"},
         {EXPRESSION "operator=NotIn", "d-db-0 b 1Gi d-db-1 b"},
@@ -272,7 +281,8 @@ static void a_backup_is_pinned_and_never_empty(void **state)
 {
     static const struct scene_row rows[] = {
         {"data@" DC_PREFIX "content=v1", "1Gi u b"},
-        {MOVED "=x", "1Gi u b"},
+        {MOVED "=x data.spec.volumeMode=Block", "1Gi u b"},
+        {"old.spec.csi.driver=cephfs.csi.ceph.com", "1Gi u b"},
         {"db=null says=recover", "TargetNotFound"},
         {"data=null says=recover", "ClaimNotFound"},
         {"r.spec.backup={'importName':'i'} says='Import i'", "BackupNotFound"},
@@ -297,6 +307,9 @@ static void an_undo_reuses_only_its_own_pvs(void **state)
 {
     static const struct scene_row rows[] = {
         {"", "old Delete"},
+        {MOVED
+         "=x data.spec.volumeMode=Block undo.status.volumes.0.claim.spec.volumeMode=Block",
+         "old Delete"},
         {"undo.status.volumes.0.restoreSize='3Gi' new.spec.csi.driver=nfs.csi.k8s.io " MOVED
          "=x",
          "old Delete"},
@@ -415,6 +428,26 @@ static void a_move_does_not_begin_with_an_incomplete_status(void **state)
                 describe_preparation);
 }
 
+static void describe_source_nodes(struct scene *s)
+{
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen = {0};
+
+    observe_restore(s, &seen);
+    dc_autojson json_t *status =
+        dc_wr_build_status(&seen, &(struct dc_wr_plan){.reason = ""}, "now");
+
+    scene_add(s, true, "%zu", json_array_size(json_object_get(status, "sourceNodes")));
+}
+
+static void a_move_follows_its_pod_to_another_node(void **state)
+{
+    static const struct scene_row rows[] = {{"", "1"}, {OWN_POD, "2"}};
+
+    (void)state;
+    scene_check(RESTORE MOVE "r.status.sourceNodes=['a'] ", rows, DC_LEN(rows),
+                describe_source_nodes);
+}
+
 static void describe_reach(struct scene *s)
 {
     scene_add(s,
@@ -466,6 +499,7 @@ int main(void)
         cmocka_unit_test(a_restore_reports_what_it_reverts_of_a_move),
         cmocka_unit_test(the_pod_must_reach_the_new_volume),
         cmocka_unit_test(a_move_does_not_begin_with_an_incomplete_status),
+        cmocka_unit_test(a_move_follows_its_pod_to_another_node),
         cmocka_unit_test(an_inactive_state_pvc_is_deleted_with_its_vm),
     };
 
