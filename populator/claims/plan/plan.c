@@ -26,7 +26,9 @@ static bool write_volume(const struct dc_observed *o, struct dc_action *a)
 
     if (!o->temporary_pvc.exists)
         return false;
-    return plan_await_exact_source(o, a) || writers[o->temporary_pvc.route.writer](o, a);
+    if (plan_await_exact_source(o, a))
+        return true;
+    return writers[o->temporary_pvc.route.writer](o, a);
 }
 
 /* Without the route, it is unknown who may be writing the volume, and whose volume it is. */

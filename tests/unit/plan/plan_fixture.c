@@ -339,13 +339,16 @@ static void compare(const char *path, const char *got)
 /* Decant's own PVCs have neither a one-time link nor a source that the API server drops. */
 static void check_advice_for_internal_pvc(const struct plan_case *c, struct dc_observed *o)
 {
-    struct dc_action a;
+    struct dc_action a, usual;
 
     if (o->source.single_request || o->claim.source_was_dropped)
         return;
+    dc_plan_next(o, &usual);
     o->claim.is_internal = true;
     dc_plan_next(o, &a);
     assert_int_equal(a.kind, c->action);
+    assert_int_equal(a.report.phase, c->phase);
+    assert_int_equal(a.report.event, usual.report.event);
     if (strcasestr(a.report.message, "recreate the PVC") ||
         strcasestr(a.report.message, "delete the PVC"))
         fail_msg("%s: a restore would report: %s", c->name, a.report.message);

@@ -364,6 +364,8 @@ static void at_gone(struct dc_observed *o)
     X(verified_disturbed, copying, CANCEL_FILL, Pending, "CloneSourceInUse", (VERIFIED, USED)) \
     X(verified_source_gone, copied, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", \
       (VERIFIED, USED, o->origin.ready = false, o->temporary_pvc.node = "node-1")) \
+    X(source_gone_without_node, copied, DELETE_TEMPORARY_PVC, Pending, "CloneSourceGone", \
+      (o->origin.ready = false, o->temporary_pvc.generation = 1)) \
     X(early_without_alias, provisioned_first, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       o->copy_source.exists = o->copy_source.ready = false) \
     X(early_used_again, provisioned_first, DELETE_COPY_SOURCE, Provisioning, "CloneSourceInUse", USED) \

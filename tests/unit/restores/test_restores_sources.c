@@ -281,7 +281,7 @@ static void a_backup_is_pinned_and_never_empty(void **state)
 {
     static const struct scene_row rows[] = {
         {"data@" DC_PREFIX "content=v1", "1Gi u b"},
-        {MOVED "=x data.spec.volumeMode=Block", "1Gi u b"},
+        {MOVED "=x data.spec.volumeMode=Block r.spec.snapshotName=null", "1Gi u b"},
         {"old.spec.csi.driver=cephfs.csi.ceph.com", "1Gi u b"},
         {"db=null says=recover", "TargetNotFound"},
         {"data=null says=recover", "ClaimNotFound"},
