@@ -467,6 +467,9 @@ static void share_spare_connections(struct download *d, unsigned connections)
         return;
     ranges->other_connections = DC_MIN(d->n_connected, connections) - 1;
     ranges->max_connections = connections - ranges->other_connections;
+    /* A file's last write may take long, because it completes the checksum. */
+    if (d->in_parts && d->in_parts->at == d->in_parts->end)
+        d->in_parts = NULL;
     if (d->in_parts || ranges->max_connections == 1)
         return;
     for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
