@@ -293,8 +293,8 @@ static void run_incident(void (*incident)(const json_t *snapshot), enum dc_ws_co
 
 /* clang-format off */
 #define PHASES(X, incident, allowed) \
-    X(incident, CHECKING, allowed) X(incident, STOPPING, allowed) \
-    X(incident, COPYING, allowed) X(incident, STARTING, allowed)
+    X(incident, CHECKING, allowed) X(incident, PROVISIONING, allowed) \
+    X(incident, STOPPING, allowed) X(incident, COPYING, allowed) X(incident, STARTING, allowed)
 #define INCIDENTS(X) \
     PHASES(X, crash, 0) PHASES(X, outage, 0) PHASES(X, deletion, 0) PHASES(X, scale_up, 0) \
     PHASES(X, sync_from_git, 0) PHASES(X, unseen_writer, 0) PHASES(X, unfenced_writer, 0) \
@@ -356,19 +356,50 @@ static void refuse_before_stopping(void)
     assert_non_null(sim_latest(pod));
 }
 
-static void give_up_a_slow_copy(void)
+static void keep_running_without_a_volume(void)
 {
-    prepare(LOCAL_PATH);
+    prepare(MIXED);
+    sim_pause(&sim_provisioner, true);
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0"),
+                 *snapshot = create_snapshot("nightly", SET);
+
+    await_end(snapshot);
+    assert_true(dc_json_text_is(sim_latest(snapshot), "status.phase", "Failed"));
+    assert_non_null(sim_latest(pod));
+    sim_pause(&sim_provisioner, false);
+    sim_await(sim_count(DC_KUBE_PVC, NULL) == 2 && sim_count(DC_KUBE_PV, NULL) == 2);
+}
+
+static void change_the_workload_while_provisioning(void)
+{
+    prepare(MIXED);
     sim_pause(&sim_provisioner, true);
     const json_t *snapshot = create_snapshot("nightly", SET);
 
+    sim_await(sim_count(DC_KUBE_PVC, NS) >= 3);
+    sim_patch(get_set(), "{spec: {minReadySeconds: 1}}");
+    sim_run_for(30 * SIM_SECOND);
+    write_both("second");
+    sim_pause(&sim_provisioner, false);
+    expect_end(snapshot, "Ready");
+    assert_string_equal(sim_content(get_part(snapshot, 0)), "second");
+}
+
+static void give_up_a_slow_copy(void)
+{
+    prepare(LOCAL_PATH);
+    const json_t *snapshot = create_snapshot("nightly", SET);
+
     sim_await(!is_running());
+    sim_pause(&sim_scheduler, true);
     sim_await(strstr(sim_metrics(), "\ndecant_workload_restart_deadline_timestamp_seconds 17"));
-    sim_within(21 * SIM_MINUTE, is_running());
+    sim_await(dc_json_int(get_set(), "spec.replicas") == 0);
+    sim_within(21 * SIM_MINUTE, dc_json_int(get_set(), "spec.replicas") == 1);
     await_end(snapshot);
     assert_true(dc_json_text_is(sim_latest(snapshot), "status.phase", "Failed"));
     sim_await(strstr(sim_metrics(), "\ndecant_workload_restart_deadline_timestamp_seconds 0"));
-    sim_pause(&sim_provisioner, false);
+    sim_pause(&sim_scheduler, false);
+    await_workload();
 }
 
 static const json_t *create_restore(const char *name)
@@ -457,8 +488,9 @@ static void report_a_restore_that_hangs(void)
     assert_true(stop_s > dc_time_s(sim_latest(restore), "status.startTime"));
     sim_await(strstr(sim_metrics(), sim_text("%s%lld", metric, stop_s + 1800)));
     sim_patch(pod, "{metadata: {finalizers: null}}");
-    sim_await(strstr(sim_metrics(), sim_text("%s0", metric)));
     await_workload();
+    sim_settle();
+    sim_await(strstr(sim_metrics(), sim_text("%s0", metric)));
 }
 
 static void stop_all_users_of_the_pvcs(void)
@@ -596,6 +628,8 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(snapshot_a_stopped_workload, .max_runs = 3),
     SCENARIO(report_a_restore_that_hangs, .max_runs = 3),
     SCENARIO(stop_a_vm, .max_runs = 3),
+    SCENARIO(keep_running_without_a_volume, .max_runs = 3),
+    SCENARIO(change_the_workload_while_provisioning, .max_runs = 3),
     SCENARIO(give_up_a_slow_copy, .max_runs = 3),
     SCENARIO(back_up_and_expire, .max_runs = 3),
     INCIDENTS(LIST)};

@@ -257,6 +257,14 @@ static void plan_failed_thaw(const struct dc_ws_observed *o, struct dc_ws_plan *
 
 /* --- Snapshots that stop their workload --- */
 
+static enum dc_ws_action choose_capture_action(const struct dc_ws_observed *o,
+                                               enum dc_ws_action planned)
+{
+    if (o->copy.phase == DC_WS_COPY_COPYING)
+        return o->copy.has_paused_copy ? DC_WS_RESUME : planned;
+    return o->copy.phase == DC_WS_COPY_PROVISIONING ? DC_WS_PROVISION : DC_WS_NO_ACTION;
+}
+
 /* Volumes are captured only while it is stopped, and count only if it has stayed stopped. */
 static void plan_capture(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
@@ -264,8 +272,7 @@ static void plan_capture(const struct dc_ws_observed *o, struct dc_ws_plan *p)
         *p = (struct dc_ws_plan){.phase = DC_WS_FAILED, .reason = o->copy.failure};
         (void)snprintf(p->message, sizeof p->message, "%s", o->copy.message);
     } else if (o->copy.phase != DC_WS_COPY_FINISHED && p->phase != DC_WS_FAILED) {
-        keep_in_progress(o->copy.phase == DC_WS_COPY_COPYING ? p->action : DC_WS_NO_ACTION,
-                         o->copy.message, p);
+        keep_in_progress(choose_capture_action(o, p->action), o->copy.message, p);
     }
 }
 

@@ -85,6 +85,7 @@ struct dc_ws_observed {
         char message[DC_WS_TEXT_SIZE];
         /* The snapshot is in every bucket, and nothing needs its copies. */
         bool is_dispensable;
+        bool has_paused_copy;
     } copy;
     const char *reason, *message; /* From the current Ready condition. */
 };
@@ -104,6 +105,8 @@ enum dc_ws_action {
     DC_WS_GROUP_DELETE,
     DC_WS_GROUP_CLEAN, /* Remove the group label from the PVCs. */
     DC_WS_GROUP_NAME,  /* Record the names of the group's VolumeSnapshots. */
+    DC_WS_PROVISION,   /* Create the missing copies, which start paused. */
+    DC_WS_RESUME,      /* Resume the paused copies. */
 };
 
 /* How to update the freeze state in the status. */

@@ -266,6 +266,7 @@ static void observe_copies(struct dc_view *v, const struct memory *m, struct obs
                                               .cut = copy->is_complete,
                                               .ready = copy->is_complete,
                                               .error = ""};
+        o->copy.has_paused_copy |= copy->is_paused;
         dc_wake_in(out, copy->wait_ms);
         if (copy->is_complete && copy->has_become_empty)
             dc_add_event(out, DC_KUBE_WARNING, "VolumeEmptied",
@@ -570,6 +571,17 @@ static void change_volumes(struct dc_view *v, const struct observation *s, bool 
     }
 }
 
+static void advance_copies(struct dc_view *v, const struct observation *s,
+                           enum dc_ws_action action, struct dc_outcome *out)
+{
+    out->step = DC_WS_CHANGING_VOLUMES;
+    for (size_t i = 0; i < s->observed.n_volumes; i++)
+        if (action == DC_WS_RESUME && s->copies[i].is_paused)
+            dc_ws_resume_copy(s->copies[i].claim, out);
+        else if (s->volumes[i].is_copy)
+            change_copy(v, s, i, true, out);
+}
+
 static void label_claims(const json_t *snapshot, bool add, struct dc_outcome *out)
 {
     const json_t *volume;
@@ -597,6 +609,10 @@ static void apply_action(struct dc_view *v, const struct observation *s,
     case DC_WS_CREATE:
     case DC_WS_DELETE:
         change_volumes(v, s, action == DC_WS_CREATE, out);
+        break;
+    case DC_WS_PROVISION:
+    case DC_WS_RESUME:
+        advance_copies(v, s, action, out);
         break;
     case DC_WS_ADD_FINALIZER:
     case DC_WS_REMOVE_FINALIZER:

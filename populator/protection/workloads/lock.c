@@ -18,7 +18,8 @@ static bool is_restoring(const json_t *operation)
  */
 bool dc_lock_is_held(const json_t *operation)
 {
-    if (dc_json_text_is(operation, "status.copy.phase", "Checking"))
+    if (dc_json_text_is(operation, "status.copy.phase", "Checking") ||
+        dc_json_text_is(operation, "status.copy.phase", "Provisioning"))
         return dc_json_text_is(operation, "status.phase", "InProgress");
     return is_restoring(operation) || dc_json_bool(operation, "status.stopped");
 }

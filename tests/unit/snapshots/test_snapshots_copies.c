@@ -3,6 +3,7 @@
 #include "base/volume/empty_tree.h"
 #include "lib/scene.h"
 #include "runtime/cache_names.h"
+#include "runtime/move_names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop.h"
@@ -20,6 +21,7 @@
 #define PENDING                                                                                \
     "c.status=null p.kind=Population p.metadata={'name':'c','ownerReferences':[{'uid':'c'}]} " \
     "p.status.conditions=[{'type':'Populated','message':'full'}] "
+#define PAUSED    "s.status=null c@" DC_ANNOTATION_COPY_PAUSED "=yes "
 #define WAS_EMPTY " t.status.volumes.0.contentSum=" DC_EMPTY_TREE_SUM
 #define EARLIER \
     "t.kind=WorkloadSnapshot t.status.volumes=[{'claimUID':'data','contentSum':'1:01'}] "
@@ -31,6 +33,8 @@ static void observe_copy(struct scene *s)
         dc_ws_observe_copy(s->view, scene_get(s, "s"), json_object_get(s->objects, "v"));
 
     SCENE_FLAG(s, copy, claim);
+    SCENE_FLAG(s, copy, is_paused);
+    SCENE_FLAG(s, copy, is_provisioned);
     SCENE_FLAG(s, copy, is_complete);
     SCENE_FLAG(s, copy, has_become_empty);
     SCENE_FLAG(s, copy, failure);
@@ -77,7 +81,11 @@ static void only_our_exact_copy_counts(void **state)
     static const struct scene_row rows[] = {
         {"", "claim is_complete"},
         {"c=null", ""},
-        {"s.status=null", "failure"},
+        {"s.status=null", "claim failure"},
+        {PAUSED, "claim is_paused failure"},
+        {PENDING "s.status=null c.spec.volumeName=null", "claim failure"},
+        {PENDING PAUSED "c.spec.volumeName=null", "claim is_paused"},
+        {PENDING "p.status.conditions.0.reason=CloneSourceInUse", "claim is_provisioned"},
         {"c.metadata=null", "failure"},
         {"c.spec.dataSourceRef.kind=Import", "failure"},
         {"c.spec.dataSourceRef.name=other", "failure"},

@@ -30,7 +30,7 @@ static void describe_plan(struct scene *s, const struct dc_ws_plan *p)
     static const char *const actions[] = {
         "",        "begin", "refuse",           "create", "delete",       "add-finalizer",
         "freeze",  "thaw",  "remove-finalizer", "label",  "create-group", "delete-group",
-        "unlabel", "name"};
+        "unlabel", "name",  "provision",        "resume"};
     static const char *const marks[] = {"", "frozen", "thawed", "again", "without"};
     static const char *const words[] = {"rival", "less time", "file systems",      "solve",
                                         "guest", "cause",     "hooks are running", "backup"};
@@ -86,7 +86,8 @@ static void plan_snapshot(struct scene *s)
         .copy = {.phase = dc_ws_get_copy_phase(s->objects),
                  .failure = dc_json_str(s->objects, "failure"),
                  .message = "cause",
-                 FLAG(is_dispensable)},
+                 FLAG(is_dispensable),
+                 FLAG(has_paused_copy)},
     };
     struct dc_ws_plan plan;
 
@@ -185,6 +186,9 @@ static void the_finalizer_stays_until_all_is_undone(void **state)
 static void a_stopped_workload_starts_before_the_snapshot_succeeds(void **state)
 {
     static const struct scene_row rows[] = {
+        {"status.copy.phase=Provisioning has_paused_copy=true", "provision 'cause'"},
+        {"status.copy.phase=Stopping has_paused_copy=true", "'cause'"},
+        {"status.copy.phase=Copying has_paused_copy=true", "resume 'cause'"},
         {"status.copy.phase=Stopping", "'cause'"},
         {"status.copy.phase=Copying", "create 'cause'"},
         {"status.copy.phase=Copying was_cut=true is_copy=true",

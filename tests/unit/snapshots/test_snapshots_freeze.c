@@ -158,6 +158,8 @@ static void act(struct world *w, enum dc_ws_action action)
     case DC_WS_NO_ACTION:
     case DC_WS_BEGIN:
     case DC_WS_REFUSE:
+    case DC_WS_PROVISION:
+    case DC_WS_RESUME:
         break;
     case DC_WS_GROUP_LABEL:
     case DC_WS_GROUP_CREATE:

@@ -19,7 +19,8 @@
 #define STOPPING                                          \
     "s.status.stopped=true s.status.copy.phase=Stopping " \
     "s.status.copy.stopTime=1970-01-01T00:00:20Z "
-#define SCALED "db.metadata.generation=2 db.spec.replicas=0 "
+#define PROVISIONING "s.status.copy.phase=Provisioning "
+#define SCALED       "db.metadata.generation=2 db.spec.replicas=0 "
 #define COPYING                                    \
     STOPPING SCALED "s.status.copy.phase=Copying " \
                     "s.status.copy.startTime=1970-01-01T00:00:25Z "
@@ -37,8 +38,9 @@ static void plan_stop(struct scene *s)
     static const char *const actions[] = {"wait",    "read", "again", "add-finalizer",
                                           "dry-run", "stop", "start", "remove-finalizer"};
     static const char *const words[] = {
-        "WorkloadRestore", "WorkloadSnapshot", "deadlineSeconds", "timeoutSeconds", "denied",
-        "terminate",       "cannot",           "copying",         "starting"};
+        "WorkloadRestore", "WorkloadSnapshot", "deadlineSeconds", "timeoutSeconds",
+        "denied",          "terminate",        "cannot",          "copying",
+        "starting",        "provisioning"};
     dc_autojson json_t *workloads = scene_list(s, DC_KUBE_STATEFULSET),
                        *pods = scene_list(s, DC_KUBE_POD);
     const bool is_read = !dc_json_bool(s->objects, "unread"),
@@ -52,6 +54,7 @@ static void plan_stop(struct scene *s)
         .lost_node = dc_json_str(s->objects, "lost"),
         .rejection = dc_json_str(s->objects, "rejection"),
         .passed_dry_run = !dc_json_bool(s->objects, "untried"),
+        .are_copies_provisioned = !dc_json_bool(s->objects, "pending"),
         .workloads = is_read ? workloads : NULL,
         .pods = is_read ? pods : NULL};
     struct dc_ws_stop_plan plan;
@@ -77,6 +80,14 @@ static void nothing_stops_before_all_checks_pass(void **state)
         {"lost=a", "Finished NodeNotReady"},
         {"now=69", "Stopping"},
         {"now=70", "Finished DeadlineExceeded 'timeoutSeconds'"},
+        {"pending=true", "Provisioning 'provisioning'"},
+        {PROVISIONING "pending=true", "'provisioning'"},
+        {PROVISIONING RIVAL "untried=true", "Stopping"},
+        {PROVISIONING SCALED, "again"},
+        {PROVISIONING POD, "Finished InUse"},
+        {PROVISIONING "now=70", "Finished DeadlineExceeded 'timeoutSeconds'"},
+        {PROVISIONING "now=70 s.spec.deadlineSeconds=61", "Stopping"},
+        {RIVAL "t.status.copy.phase=Provisioning", "'WorkloadSnapshot'"},
         {"db=null", "again"},
         {SCALED, "again"},
         {"s.status.copy.phase=Waiting", "again"},

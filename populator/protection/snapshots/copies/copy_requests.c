@@ -6,6 +6,7 @@
 
 #include "chain/lineage.h"
 #include "kube/response_status.h"
+#include "runtime/move_names.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/storage_class.h"
@@ -79,10 +80,11 @@ void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *
     const char *class = dc_json_str(snapshot, "spec.copy.storageClassName");
     dc_autojson json_t *metadata = build_metadata(snapshot, volume);
 
-    out->incomplete |= !dc_json_put(metadata, "annotations",
-                                    json_pack("{ss ss}", DC_ANNOTATION_IMMEDIATE, "true",
-                                              DC_ANNOTATION_NEAR_CLAIM,
-                                              dc_json_text_or_empty(volume, "claimName")));
+    out->incomplete |=
+        !dc_json_put(metadata, "annotations",
+                     json_pack("{ss ss ss}", DC_ANNOTATION_COPY_PAUSED, "true",
+                               DC_ANNOTATION_IMMEDIATE, "true", DC_ANNOTATION_NEAR_CLAIM,
+                               dc_json_text_or_empty(volume, "claimName")));
     json_t *spec = json_pack(
         "{ss* sO* s[s] s{s{sO}} s{ss ss ss} so}", "storageClassName",
         class ? class : dc_json_str(source, "spec.storageClassName"), "volumeMode",
@@ -95,6 +97,13 @@ void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *
                     json_pack("{ss ss sO so}", "apiVersion", "v1", "kind",
                               "PersistentVolumeClaim", "metadata", metadata, "spec", spec),
                     out);
+}
+
+void dc_ws_resume_copy(const json_t *claim, struct dc_outcome *out)
+{
+    dc_merge(out, DC_KUBE_PVC, claim,
+             json_pack("{s{ss s{sn}}}", "metadata", "uid", dc_uid(claim), "annotations",
+                       DC_ANNOTATION_COPY_PAUSED));
 }
 
 bool dc_ws_record_copy(const json_t *status, json_t *volume, const struct dc_ws_copy *copy)

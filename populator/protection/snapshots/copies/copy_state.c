@@ -6,12 +6,13 @@
 
 #include "base/volume/empty_tree.h"
 #include "runtime/cache_names.h"
+#include "runtime/move_names.h"
 #include "runtime/progress_state.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/claim_data.h"
 #include "snapshots/expiry.h"
 
-/* The workload is down, so a copy that keeps failing is given up after this time. */
+/* The workload may be down, so a copy that keeps failing is given up after this time. */
 #define FAILING_MS 120000
 
 /* A PVC that was created again from the same Clone would contain later data. */
@@ -19,7 +20,7 @@ static bool is_own_claim(const json_t *snapshot, const json_t *volume, const jso
 {
     if (dc_json_str(volume, "copyUID"))
         return dc_json_text_is(volume, "copyUID", dc_uid(claim));
-    return dc_json_str(snapshot, "status.copy.startTime") && dc_is_owned_by(claim, snapshot) &&
+    return dc_is_owned_by(claim, snapshot) &&
            dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone") &&
            dc_json_text_is(claim, "spec.dataSourceRef.name", dc_name(claim));
 }
@@ -36,14 +37,16 @@ static void observe_population(struct dc_view *v, struct dc_ws_copy *copy)
     const json_t *population =
         dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(copy->claim), dc_name(copy->claim));
     const struct dc_activity activity = dc_activity_of(population);
+    const json_t *condition =
+        dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
 
     if (!dc_is_owned_by(population, copy->claim))
         return;
-    if (dc_json_text_is(population, "status.phase", "Failed") ||
-        dc_state_at(&activity, v->wall_ms, FAILING_MS) == DC_STATE_STUCK)
-        copy->failure = dc_json_text_or_empty(
-            dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated"),
-            "message");
+    if (dc_json_text_is(condition, "reason", "CloneSourceInUse"))
+        copy->is_provisioned = true;
+    else if (dc_json_text_is(population, "status.phase", "Failed") ||
+             dc_state_at(&activity, v->wall_ms, FAILING_MS) == DC_STATE_STUCK)
+        copy->failure = dc_json_text_or_empty(condition, "message");
     else if (activity.failing_ms != 0)
         copy->wait_ms = (uint64_t)(activity.failing_ms + FAILING_MS - v->wall_ms);
 }
@@ -104,7 +107,11 @@ struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,
         return copy;
     if (!is_own_claim(snapshot, volume, copy.claim))
         return (struct dc_ws_copy){.failure = "an unrelated PVC has the name of its copy"};
-    if (dc_json_str(volume, "copyUID"))
+    copy.is_paused = dc_json_annotation(copy.claim, DC_ANNOTATION_COPY_PAUSED) != NULL;
+    if (!dc_json_str(snapshot, "status.copy.startTime") &&
+        (!copy.is_paused || dc_json_str(copy.claim, "spec.volumeName")))
+        copy.failure = "somebody has started its copy while pods could still write";
+    else if (dc_json_str(volume, "copyUID"))
         copy.is_complete = dc_json_text_is(copy.claim, "status.phase", "Bound");
     else
         observe_new_copy(v, volume, &copy);

@@ -114,6 +114,12 @@ static void observe_caches(struct dc_view *v, struct dc_ws_stop_facts *f)
     json_array_foreach (dc_json_at(f->snapshot, "status.copy.nodes"), i, each)
         if (dc_node_is_down(dc_view_get(v, DC_KUBE_NODE, NULL, dc_json_str(each, "name"))))
             f->lost_node = dc_json_str(each, "name");
+    f->are_copies_provisioned = true;
+    if (dc_json_bool(f->snapshot, "status.stopped"))
+        return;
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, each)
+        if (dc_ws_is_copied(each) && !dc_ws_observe_copy(v, f->snapshot, each).is_provisioned)
+            f->are_copies_provisioned = false;
 }
 
 /* --- Applying the plan --- */
@@ -184,7 +190,11 @@ static void send_dry_run(struct dc_view *v, const struct dc_ws_stop_facts *f, st
 
     scale_workloads(f, false, out);
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, volume) {
-        if (!dc_ws_is_copied(volume))
+        /* A snapshot that has begun again may already have its copies. */
+        if (!dc_ws_is_copied(volume) ||
+            dc_is_owned_by(dc_view_get(v, DC_KUBE_CLONE, dc_namespace(f->snapshot),
+                                       dc_json_str(volume, "copyName")),
+                           f->snapshot))
             continue;
         dc_ws_create_clone(f->snapshot, volume, out);
         dc_ws_create_copy(v, f->snapshot, volume, out);

@@ -13,6 +13,7 @@ static const char *const phases[] = {
     [DC_WS_COPY_NONE] = "",
     [DC_WS_COPY_WAITING] = "Waiting",
     [DC_WS_COPY_CHECKING] = "Checking",
+    [DC_WS_COPY_PROVISIONING] = "Provisioning",
     [DC_WS_COPY_STOPPING] = "Stopping",
     [DC_WS_COPY_COPYING] = "Copying",
     [DC_WS_COPY_STARTING] = "Starting",
@@ -35,12 +36,17 @@ enum dc_ws_copy_phase dc_ws_get_copy_phase(const json_t *snapshot)
     return phase;
 }
 
-/* Pods that do not terminate need not use up the whole timeout. */
-static bool has_earlier_deadline(const json_t *snapshot)
+/*
+ * Pods that do not terminate need not use up the whole timeout. Provisioning causes no
+ * downtime, so a short timeout does not apply to it.
+ */
+static bool uses_snapshot_deadline(const json_t *snapshot)
 {
-    return dc_ws_get_copy_phase(snapshot) == DC_WS_COPY_STOPPING &&
-           dc_json_int(snapshot, "spec.deadlineSeconds") <
-               dc_json_int(snapshot, "spec.copy.timeoutSeconds");
+    const bool is_earlier = dc_json_int(snapshot, "spec.deadlineSeconds") <
+                            dc_json_int(snapshot, "spec.copy.timeoutSeconds");
+
+    return dc_ws_get_copy_phase(snapshot) ==
+           (is_earlier ? DC_WS_COPY_STOPPING : DC_WS_COPY_PROVISIONING);
 }
 
 int64_t dc_ws_get_stop_deadline(const json_t *snapshot)
@@ -48,7 +54,7 @@ int64_t dc_ws_get_stop_deadline(const json_t *snapshot)
     const char *since = dc_json_bool(snapshot, "status.stopped") ? "status.copy.stopTime"
                                                                  : "metadata.creationTimestamp";
     const char *limit =
-        has_earlier_deadline(snapshot) ? "spec.deadlineSeconds" : "spec.copy.timeoutSeconds";
+        uses_snapshot_deadline(snapshot) ? "spec.deadlineSeconds" : "spec.copy.timeoutSeconds";
 
     return dc_time_s(snapshot, since) + dc_json_int(snapshot, limit);
 }
@@ -170,6 +176,13 @@ static void wait_for_lock(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
            dc_lock_get_kind(f->conflict), dc_name(f->conflict));
 }
 
+static void plan_provisioning(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
+{
+    p->phase = f->are_copies_provisioned ? DC_WS_COPY_STOPPING : DC_WS_COPY_PROVISIONING;
+    report(p, NULL, "%s",
+           f->are_copies_provisioned ? "stopping the workload" : "provisioning the copies");
+}
+
 static void plan_checks(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
     const char *pod = find_writer(f, true);
@@ -183,10 +196,10 @@ static void plan_checks(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan
                pod);
     else if (!dc_kube_has_finalizer(f->snapshot, DC_WS_START_FINALIZER))
         p->action = DC_WS_STOP_ADD_FINALIZER;
-    else if (!f->passed_dry_run)
+    else if (!f->passed_dry_run && p->phase == DC_WS_COPY_CHECKING)
         p->action = DC_WS_STOP_DRY_RUN;
     else
-        p->phase = DC_WS_COPY_STOPPING;
+        plan_provisioning(f, p);
 }
 
 static void plan_stopped(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
@@ -223,9 +236,10 @@ static void plan_progress(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
     if (f->now_s >= dc_ws_get_stop_deadline(f->snapshot))
         report(p, "DeadlineExceeded", "timed out while %s. To allow more time, raise %s",
                dc_json_text_or_empty(f->snapshot, "status.copy.message"),
-               has_earlier_deadline(f->snapshot) ? "spec.deadlineSeconds"
-                                                 : "--stop-timeout (spec.copy.timeoutSeconds)");
-    else if (f->conflict && !is_stopped)
+               uses_snapshot_deadline(f->snapshot)
+                   ? "spec.deadlineSeconds"
+                   : "--stop-timeout (spec.copy.timeoutSeconds)");
+    else if (f->conflict && p->phase < DC_WS_COPY_PROVISIONING)
         wait_for_lock(f, p);
     else if (f->rejection)
         report(p, "NotAllowed", "%s", f->rejection);

@@ -17,6 +17,7 @@ enum dc_ws_copy_phase {
     DC_WS_COPY_NONE,
     DC_WS_COPY_WAITING, /* Another operation holds the lock. */
     DC_WS_COPY_CHECKING,
+    DC_WS_COPY_PROVISIONING, /* The copies get their volumes while the workloads run. */
     DC_WS_COPY_STOPPING,
     DC_WS_COPY_COPYING, /* An admission policy rejects new pods that use the PVCs. */
     DC_WS_COPY_STARTING,
@@ -37,6 +38,7 @@ struct dc_ws_stop_facts {
     /* Why the API server rejected the last writes. */
     const char *rejection;
     bool passed_dry_run;
+    bool are_copies_provisioned;
     /* Arrays that were read from the API server after `snapshot` was stored, or NULL. */
     const json_t *workloads, *pods;
 };

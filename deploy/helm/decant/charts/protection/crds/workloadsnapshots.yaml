@@ -323,7 +323,7 @@ spec:
                   properties:
                     phase:
                       type: string
-                      enum: [Waiting, Checking, Stopping, Copying, Starting, Finished, Stored]
+                      enum: [Waiting, Checking, Provisioning, Stopping, Copying, Starting, Finished, Stored]
                       description: Stored means that the snapshot is in a bucket, and that its copies are deleted.
                     failure: {type: string, maxLength: 64, description: The reason for which the snapshot was given up.}
                     message: {type: string, maxLength: 1024, description: The current step or the cause of the failure.}
