@@ -36,6 +36,7 @@ install_decant()
 }
 
 is_installed() { kubectl get -n decant-system daemonset/decant-node >/dev/null 2>&1; }
+has_no_reference_volumes() { kubectl get pv -o json | jq -e 'all(.items[]; .spec.csi.driver != "csi.decant.dev")'; }
 
 # node_begin_empty: a case that installs Decant itself begins with nothing of it, whatever the last one has left.
 node_begin_empty()
@@ -43,6 +44,7 @@ node_begin_empty()
     local node
     trap case_failed ERR
     if is_installed; then
+        eventually 200 has_no_reference_volumes # Those of a failed case are still being deleted.
         (cd "$CLUSTER_DIR" && "$REPO/deploy/uninstall" --with-csi --yes) >"$CLUSTER_DIR/log/uninstall.log" 2>&1 ||
             die "uninstall failed: $(<"$CLUSTER_DIR/log/uninstall.log")"
     fi
