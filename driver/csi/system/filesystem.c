@@ -187,6 +187,20 @@ static int copy_path(const char *device, char *ret, size_t size, struct dc_err *
     return 0;
 }
 
+/*
+ * xfsprogs 6.5 and later enable nrext64, which kernels before 5.19 cannot mount. The second
+ * command is for xfsprogs before 5.19, which rejects the option.
+ */
+static int make_xfs(char *device, int image, struct dc_err *err)
+{
+    char *const portable[] = {"mkfs.xfs", "-q", "-f", "-K", "-i", "nrext64=0", device, NULL};
+    char *const plain[] = {"mkfs.xfs", "-q", "-f", "-K", device, NULL};
+
+    if (run_on_device(portable, device, image, 0, &(struct dc_err){0}) == 0)
+        return 0;
+    return run_on_device(plain, device, image, 0, err);
+}
+
 int dc_make_fs(const char *fs, const char *device, int image, struct dc_err *err)
 {
     char path[64];
@@ -199,9 +213,10 @@ int dc_make_fs(const char *fs, const char *device, int image, struct dc_err *err
      * a data volume.
      */
     char *const ext4[] = {"mkfs.ext4", "-q", "-F", "-m", "0", "-E", "nodiscard", path, NULL};
-    char *const xfs[] = {"mkfs.xfs", "-q", "-f", "-K", path, NULL};
 
-    return run_on_device(strcmp(fs, "xfs") == 0 ? xfs : ext4, device, image, 0, err);
+    if (strcmp(fs, "xfs") == 0)
+        return make_xfs(path, image, err);
+    return run_on_device(ext4, device, image, 0, err);
 }
 
 int dc_enlarge_ext4(const char *device, int image, struct dc_err *err)

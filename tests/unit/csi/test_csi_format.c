@@ -164,6 +164,20 @@ static void test_too_small_for_xfs(void **state)
     assert_int_equal(b->err.kind, DC_NO_SPACE);
 }
 
+static void test_xfs_has_only_features_of_linux_5_10(void **state)
+{
+    /* The low byte of sb_features_incompat; ftype, sparse inodes, meta UUID and bigtime. */
+    enum { INCOMPATIBLE_FEATURES_AT = 219, KNOWN_FEATURES = 0x0f };
+    struct bench *b = *state;
+    uint8_t superblock[512];
+
+    assert_int_equal(ftruncate(b->image, 320 * DC_MIB), 0);
+    assert_int_equal(dc_make_fs("xfs", b->device, b->image, &b->err), 0);
+    assert_int_equal(pread(b->image, superblock, sizeof superblock, 0), sizeof superblock);
+    assert_memory_equal(superblock, "XFSB", 4);
+    assert_int_equal(superblock[INCOMPATIBLE_FEATURES_AT] & ~KNOWN_FEATURES, 0);
+}
+
 static void test_mkfs_says_why(void **state)
 {
     struct bench *b = *state;
@@ -209,6 +223,7 @@ int main(void)
         TEST(test_foreign_file_system_is_recognised),
         TEST(test_cut_short_is_made_anew),
         TEST(test_too_small_for_xfs),
+        TEST(test_xfs_has_only_features_of_linux_5_10),
         TEST(test_mkfs_says_why),
         TEST(test_former_mkfs_is_waited_for),
     };
