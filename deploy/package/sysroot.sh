@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Build for an architecture against a sysroot: Debian's current packages for it, unpacked into a folder
 # of the cache. This machine's own packages stay as they are. Sourced after tests/lib/prepare.sh.
+# A target is a Debian suite and an architecture, such as trixie-arm64.
 
 readonly SYSROOTS=$CACHE/sysroots
 
@@ -12,12 +13,24 @@ list_sysroot_packages()
     packages_of build | grep -E -- '-dev$'
 }
 
-# apt_for ARCH ARGUMENT...: apt-get with a state of its own, in which nothing is installed.
+# print_sources SUITE: apt's sources for a Debian release, on the mirrors that this machine uses.
+print_sources()
+{
+    # shellcheck disable=SC2016 # apt's own variables
+    apt-get indextargets --no-release-info --format '$(REPO_URI) $(RELEASE)' | sort -u | awk -v suite="$1" '
+        $2 ~ /-updates$/ && !updates++ {print "deb", $1, suite, "main"; print "deb", $1, suite "-updates main"}
+        $2 ~ /-security$/ && !security++ {print "deb", $1, suite "-security main"}
+        END {exit !(updates && security)}' || fail "apt's sources must include Debian's updates and security updates"
+}
+
+# apt_for TARGET ARGUMENT...: apt-get with a state of its own, in which nothing is installed.
 apt_for()
 {
-    local state=$SYSROOTS/apt-$1
+    local state=$SYSROOTS/apt-$1 arch=${1#*-}
     mkdir -p "$state"/{lists,archives}/partial
-    apt-get -qq -o APT::Architecture="$1" -o APT::Architectures="$1" -o APT::Install-Recommends=false \
+    print_sources "${1%-*}" >"$state/sources.list"
+    apt-get -qq -o APT::Architecture="$arch" -o APT::Architectures="$arch" -o APT::Install-Recommends=false \
+        -o Dir::Etc::SourceList="$state/sources.list" -o Dir::Etc::SourceParts=/dev/null \
         -o Dir::State="$state" -o Dir::State::status=/dev/null -o Dir::Cache="$state" \
         -o APT::Sandbox::User="$(id -un)" -o Debug::NoLocking=1 "${@:2}"
 }
@@ -38,7 +51,7 @@ unpack_package()
     rm -r "$database/control"
 }
 
-# unpack_sysroot ARCH ROOT: from the packages that apt has downloaded.
+# unpack_sysroot TARGET ROOT: from the packages that apt has downloaded.
 unpack_sysroot()
 {
     local root=$2 path
@@ -56,38 +69,38 @@ unpack_sysroot()
     awk 1 "$root"/usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
 }
 
-# make_sysroot ARCH: prints its folder, which is named by the versions of its packages.
+# make_sysroot TARGET: prints its folder, which is named by the versions of its packages.
 make_sysroot()
 (
     set -e
-    local arch=$1 packages hash root
+    local target=$1 packages hash root
     umask 022
     mkdir -p "$SYSROOTS"
-    exec 9>"$SYSROOTS/$arch.lock"
+    exec 9>"$SYSROOTS/$target.lock"
     flock 9
     mapfile -t packages < <(list_sysroot_packages)
-    apt_for "$arch" update >&2
-    apt_for "$arch" clean
-    hash=$(apt_for "$arch" --print-uris install "${packages[@]}" | cut -d ' ' -f 2 | LC_ALL=C sort | sha256sum)
-    root=$(realpath "$SYSROOTS")/$arch-${hash:0:16}
+    apt_for "$target" update >&2
+    apt_for "$target" clean
+    hash=$(apt_for "$target" --print-uris install "${packages[@]}" | cut -d ' ' -f 2 | LC_ALL=C sort | sha256sum)
+    root=$(realpath "$SYSROOTS")/$target-${hash:0:16}
     if [[ ! -e $root/complete ]]; then
-        apt_for "$arch" --download-only install "${packages[@]}" >&2
-        unpack_sysroot "$arch" "$root"
-        apt_for "$arch" clean
+        apt_for "$target" --download-only install "${packages[@]}" >&2
+        unpack_sysroot "$target" "$root"
+        apt_for "$target" clean
         touch "$root/complete"
     fi
     echo "$root"
 )
 
-# build_for ARCH DIR [CMAKE-OPTION...]
+# build_for TARGET DIR [CMAKE-OPTION...]
 build_for()
 {
-    local arch=$1 dir=$2 root triplet
-    root=$(make_sysroot "$arch")
+    local target=$1 arch=${1#*-} dir=$2 root triplet
+    root=$(make_sysroot "$target")
     triplet=$(dpkg-architecture -a "$arch" -q DEB_HOST_GNU_TYPE 2>/dev/null)
     # CMake keeps the paths of the libraries that it has found in another sysroot.
     grep -qsxF "DECANT_SYSROOT:PATH=$root" "$dir/CMakeCache.txt" || rm -rf "$dir"
-    step "configured for $arch" cmake -S "$REPO" -B "$dir" -G Ninja --toolchain "$REPO/deploy/package/sysroot.cmake" \
+    step "configured for $target" cmake -S "$REPO" -B "$dir" -G Ninja --toolchain "$REPO/deploy/package/sysroot.cmake" \
         -DDECANT_SYSROOT:PATH="$root" -DDECANT_TRIPLET:STRING="$triplet" -DDECANT_ARCH:STRING="$arch" "${@:3}"
-    step "built for $arch" cmake --build "$dir"
+    step "built for $target" cmake --build "$dir"
 }
