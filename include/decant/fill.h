@@ -117,7 +117,7 @@ struct dc_fill_spec {
 
     /*
      * The limit on parallel connections to the source. Several are used only if that is faster.
-     * The default is 32.
+     * The default is 32, which is also the maximum.
      */
     unsigned connections;
 
@@ -172,8 +172,8 @@ struct dc_fill_spec {
     bool outside_links;
 
     /*
-     * Use up to 136 MiB of extra memory for parallel xz decompression and for servers with high
-     * latency. Ignored if `memory_bytes` is set.
+     * Use up to 136 MiB of extra memory for parallel xz and bzip2 decompression, and for
+     * servers with high latency. Ignored if `memory_bytes` is set.
      */
     bool fast_unpack;
 
@@ -219,9 +219,11 @@ struct dc_fill_spec {
 
     /*
      * On a block device, zero the space after the image only up to this offset, which must be a
-     * multiple of 4096. Holes are then zeroed without being read first. Unlike `keep_tail`,
-     * this guarantees nothing about the rest of the device, so downloads can still be shared. 0
-     * means the end of the device.
+     * multiple of 4096. 0 means the end of the device.
+     *
+     * With a limit, holes in the image are zeroed without first checking whether they already
+     * read as zeros. Unlike `keep_tail`, a limit does not promise to preserve the rest of the
+     * device, so the fill can still share a download (see dc_fill_group_new()).
      */
     uint64_t zero_limit;
 };
@@ -300,13 +302,14 @@ DC_API void dc_fill_cancel(struct dc_fill *fill);
  * missed from that fill's target.
  *
  * Two fills share only if their URL, credentials, headers, certificates, rate limit, address
- * lists, checksum, validator, format and `verify` are equal. Archives, streams, fills with
- * `keep_tail` and fills with an existing journal never share.
+ * lists, checksum, validator, format and `verify` are equal. Fills into a directory, fills from
+ * a stream and fills with `keep_tail` never share.
  *
  * An error of the source fails all fills that share it. If the downloading fill is cancelled or
- * its target fails, the others start over and one of them downloads. The downloading fill does
- * not end until the others have what they need from it. The others keep no journal and report 0
- * in `pulled`, and their `durable` count drops if they start over.
+ * its target fails, the others restart and one of them downloads. Each fill with a
+ * `journal_path` keeps its own journal, and resumes from it if possible. Otherwise its
+ * `durable` count drops when it restarts. The downloading fill does not end until the others
+ * have what they need from it, and it alone counts the shared data in `pulled`.
  *
  * Returns 0 and stores the group in `*ret`; free it with dc_fill_group_free(). On failure,
  * returns -1 with DC_NO_MEMORY. All fills of a group must run on the same loop.

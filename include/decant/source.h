@@ -181,9 +181,13 @@ struct dc_source_spec {
     struct dc_temporary_login *login;
 
     /*
-     * Lets a probe of an OCI artifact download its tar layers to count their files, if their
-     * total size is at most this. After 2 minutes, the probe ends without the count. If 0,
-     * layers are not downloaded.
+     * How many bytes a probe may download to measure a DC_SOURCE_FILES source, or 0 for none.
+     * The probe counts the files in an OCI artifact's tar layers if their total size is within
+     * this limit, and reads a single file that has no Content-Length. After 2 minutes, it ends
+     * without the measurement.
+     *
+     * Any value above 0 also makes the probe of a raw image report its partition table or file
+     * system, in `image.variant` of struct dc_source_info.
      */
     uint64_t probe_bytes;
 
@@ -206,7 +210,10 @@ struct dc_source_spec {
     uint32_t stall_timeout_s;
 };
 
-/* Information from a disk image's header. All members are 0 or "" if there is no header. */
+/*
+ * Information from a disk image's header. If there is no header, all members are 0 or "",
+ * except as described for `variant`.
+ */
 struct dc_image_info {
     /* The version of the format, such as 2 or 3 for qcow2. */
     uint32_t version;
@@ -229,7 +236,13 @@ struct dc_image_info {
     /* The image uses the encryption of its format. */
     bool encrypted;
 
-    /* The subformat, such as "dynamic" or "fixed", or "" if the format has only one. */
+    /*
+     * The subformat, such as "dynamic" or "fixed", or "" if the format has only one.
+     *
+     * For a raw image that is probed with `probe_bytes` set, this is the signature at its
+     * start, such as "gpt", "mbr" or "ext4". It is "empty boot area" if the image starts with
+     * zeros, and "" if nothing is recognised.
+     */
     char variant[24];
 };
 
