@@ -33,8 +33,9 @@ static void free_message_at(ProtobufCMessage **msg)
 #define automessage DC_AUTO(free_message_at)
 
 /*
- * Updates the attach state after a call. Some drivers leave a mount behind despite a final
- * error, so the step is not reverted if one was `seen`.
+ * Updates the attach state after a CSI call: to `done` if it succeeded, and back to `nothing`
+ * if it certainly had no effect. Some drivers leave a mount behind despite a final error, so
+ * the step is not reverted if the caller found one (`seen`).
  */
 static void record_outcome(struct dc_csi_attach_state *attach_state,
                            enum dc_csi_outcome outcome, bool seen, enum dc_csi_step done,
