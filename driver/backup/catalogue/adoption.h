@@ -18,7 +18,10 @@ struct dc_adoption {
     const char *owner, *owner_name;
     const char *schedule; /* Only consider backups named after this schedule. */
     struct dc_names from;
-    /* Backups known to belong to the owner, unless their marker names another. */
+    /*
+     * The backups that the caller has on record as its own. They count as owned unless their
+     * ownership marker specifies another owner.
+     */
     struct dc_names listed;
 };
 

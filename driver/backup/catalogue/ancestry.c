@@ -26,7 +26,10 @@ bool dc_backup_is_up_to(const struct dc_catalogue *c, const struct dc_backup *b,
     return listed ? b <= listed : b->time_s <= dc_retention_parse_name_time(limit);
 }
 
-/* Adopting or pruning the backups of several owners together makes them one series. */
+/*
+ * Returns whether two backups count as having the same owner. That includes the backups of
+ * several owners that are adopted or pruned together.
+ */
 static bool shares_owner(const struct dc_backup *later, const struct dc_backup *earlier)
 {
     return !earlier->owner.owner[0] || (later->is_ours && earlier->is_ours) ||
@@ -73,7 +76,10 @@ static bool is_present(const struct dc_backup *b)
     return b->has_manifests && b->state != DC_BACKUP_GONE;
 }
 
-/* Owners help to choose only if the backups have several. */
+/*
+ * Returns "; owner ID" for a message that lists backups to choose from. Returns "" unless the
+ * catalogue has several owners, since the ID would not tell the backups apart.
+ */
 static const char *describe_owner(const struct dc_catalogue *c, const struct dc_backup *b,
                                   char ret[DC_OWNER_SIZE])
 {

@@ -173,9 +173,9 @@ static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
 }
 
 /*
- * Returns the backup that the sibling volume was restored from. Returns NULL if a later backup
- * may also be consistent with the sibling, because it was taken from that sibling, does not
- * include it, or is new and has no lineage.
+ * For an already restored volume of the same workload (a sibling), returns the backup that it
+ * was restored from. Returns NULL if a later backup may also be consistent with the sibling,
+ * because it was taken from that sibling, does not include it, or is new and has no lineage.
  */
 static struct dc_backup *find_sibling_backup(const struct dc_catalogue *c,
                                              const struct dc_backup_criteria *w,
@@ -223,7 +223,10 @@ static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_cr
 
 /* --- The namespace's own VolumeExports --- */
 
-/* Release 0.1 wrote no ownership markers. */
+/*
+ * Returns whether b is a finished backup from one of this namespace's VolumeExports. A backup
+ * without an owner also counts, because release 0.1 wrote no ownership markers.
+ */
 static bool is_own_backup(const struct dc_backup_criteria *w, const struct dc_backup *b)
 {
     return b && b->has_manifests &&
@@ -231,8 +234,10 @@ static bool is_own_backup(const struct dc_backup_criteria *w, const struct dc_ba
 }
 
 /*
- * Fails if the choice b, which is NULL for an empty volume, is stale or another cluster's.
- * Names alone do not show that, because two clusters with one schedule use the same names.
+ * Checks the chosen backup b, or NULL for starting empty, against the latest backup that this
+ * namespace has stored. Fails if that backup is not at this URL, or if b is NULL or a newer
+ * backup of another owner. Owners are compared because two clusters with the same schedule give
+ * their backups the same names.
  */
 static int check_own_latest(const struct dc_catalogue *c, const struct dc_backup_criteria *w,
                             const struct dc_backup *b, struct dc_err *err)

@@ -11,8 +11,9 @@
 /* --- Dates in directory names --- */
 
 /*
- * Returns the length of the match of a pattern, or 0. In a pattern, a digit matches the digits
- * up to it, and '-' an optional separator. Letters match in either case.
+ * Returns the length of the prefix of `text` that matches `pattern`, or 0. In a pattern, a
+ * digit N matches any digit from 0 to N, and '-' matches an optional separator. Letters match
+ * in either case.
  */
 static size_t match_pattern(const char *text, const char *pattern)
 {
@@ -29,7 +30,10 @@ static size_t match_pattern(const char *text, const char *pattern)
     return isdigit((unsigned char)*at) ? 0 : (size_t)(at - text);
 }
 
-/* Other numbers are not dates, because "vm101" and "vm102" are probably different disks. */
+/*
+ * Returns the length of the date or weekday at the start of `text`, or 0. Plain numbers do not
+ * count, because "vm101" and "vm102" are probably different disks.
+ */
 static size_t match_date(const char *text)
 {
     static const char *const patterns[] = {
@@ -74,8 +78,8 @@ const char *dc_push_get_source(const struct dc_backup *b, const char *volume)
 }
 
 /*
- * Names such as web-DATE and db-DATE count even if the sources are equal, because a script may
- * attach one disk after another at the same path.
+ * Backups named web-DATE and db-DATE count as different disks even if their recorded sources
+ * are equal, because a script may attach one disk after another at the same path.
  */
 bool dc_push_has_same_source(const struct dc_backup *a, const struct dc_backup *b,
                              const char *volume)

@@ -9,17 +9,27 @@
 
 #include "catalogue/catalogue.h"
 
-/* Returns the readable part of the source that the push has recorded, or NULL. */
+/*
+ * Returns the display name of the disk or directory from which "decant push" read this volume,
+ * or NULL if the backup does not record it.
+ */
 const char *dc_push_get_source(const struct dc_backup *b, const char *volume);
 
 /*
- * Returns whether both backups have this volume from the same source. Releases up to 0.4
- * recorded none, so their directories must have the same name apart from a date.
+ * Returns whether both backups contain this volume, pushed from the same disk or directory.
+ * Releases up to 0.4 did not record the source. If either backup lacks it, the two backup names
+ * must be equal apart from a date.
  */
 bool dc_push_has_same_source(const struct dc_backup *a, const struct dc_backup *b,
                              const char *volume);
 
-/* Returns the time of the volume's push, which may differ from that of its directory. */
+/*
+ * Returns the Unix time at which the volume was pushed. The volumes in one backup directory can
+ * be pushed at different times.
+ */
 int64_t dc_push_get_time(const struct dc_backup *b, const char *volume);
-/* Returns whether the volume was pushed to a after b. Both must be in the same catalogue. */
+/*
+ * Returns whether the volume's copy in backup `a` is newer than its copy in backup `b`. Both
+ * must be in the same catalogue.
+ */
 bool dc_push_is_later(const struct dc_backup *a, const struct dc_backup *b, const char *volume);

@@ -48,8 +48,8 @@ static int add_name(json_t *names, const char *text, size_t len, struct dc_err *
 }
 
 /*
- * Records that b needs the directory in which `path` begins, and also the one that it leads to
- * through symbolic links.
+ * Records that b depends on the backup named by the first component of `path`. If the path goes
+ * through a symbolic link, b also depends on the backup that the link points to.
  */
 static int add_dependency(const struct dc_catalogue *c, struct dc_backup *b, const char *path,
                           struct dc_err *err)
@@ -194,7 +194,10 @@ static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
     return 0;
 }
 
-/* Each volume of a directory is pushed at its own time, and from its own source. */
+/*
+ * Parses the marker that "decant push" wrote for one volume. The time and source are stored per
+ * volume, because the volumes of a backup directory are pushed separately.
+ */
 static int parse_push_marker(struct dc_backup *b, const char *marker, const char *text,
                              struct dc_err *err)
 {
@@ -214,7 +217,10 @@ static int parse_push_marker(struct dc_backup *b, const char *marker, const char
     return 0;
 }
 
-/* A volume without an index is still being pushed, or its push was interrupted. */
+/*
+ * Reads the marker that "decant push" wrote for one volume. A volume without an index counts as
+ * missing: it is still being pushed, or its push was interrupted.
+ */
 static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const char *marker,
                             struct dc_err *err)
 {
@@ -366,7 +372,10 @@ static int load_index_head(const struct dc_store_directory *f, const char *name,
                                           : 0;
 }
 
-/* Returns a listing entry for an object in a linked directory, which listings omit, or NULL. */
+/*
+ * Builds a listing entry for an object that is reached through a symbolic link, since listings
+ * skip linked directories. Returns NULL if the path has no link or the lookup fails.
+ */
 static json_t *describe_linked_object(const struct dc_catalogue *c, const char *path)
 {
     dc_autofree char *real = dc_catalogue_resolve_links(c, path);

@@ -141,8 +141,8 @@ static const char *find_keep_reason(const struct dc_prune_policy *k,
         if (rules & 1u << period)
             return dc_retention_reason(period);
     /*
-     * If the key was replaced by accident, the old key may be the only one that the user has
-     * saved.
+     * Keep a backup that the current keys cannot decrypt. If the key was replaced by accident,
+     * the old key may be the only one that the user has saved.
      */
     if (b->state == DC_BACKUP_NEEDS_KEY && !dc_names_contain(k->keys_to_forget, b->key) &&
         !dc_names_contain(k->keys_to_forget, b->name))
@@ -244,7 +244,7 @@ static void select_all(const struct dc_catalogue *c, struct series *s)
     }
 }
 
-/* Selects the pushes from the same source as a volume of `last`. */
+/* Fills `s` with the backups in which `volume` was pushed from the same disk as in `last`. */
 static void select_source(const struct dc_catalogue *c, const struct dc_backup *last,
                           const char *volume, struct series *s)
 {
@@ -264,8 +264,9 @@ static void select_source(const struct dc_catalogue *c, const struct dc_backup *
 }
 
 /*
- * Disks that share a URL must not use up each other's rules. A disk that was dropped from a
- * directory's set of disks keeps only its last copy.
+ * Applies the retention rules to each pushed disk separately, so that the backups of one disk
+ * do not displace those of another at the same URL. If several disks were pushed together and
+ * only some of them still are, the others keep only their last backup.
  */
 static void apply_rules_to_each_source(const struct dc_prune_policy *k,
                                        const struct dc_catalogue *c, struct series *s)

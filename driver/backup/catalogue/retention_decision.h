@@ -23,7 +23,10 @@ struct dc_prune_policy {
     struct dc_retention rules;
     /* Volumes whose last backup may be deleted, each as VOLUME or BACKUP/VOLUME. */
     struct dc_names volumes_to_forget;
-    /* A last copy expires when a complete backup is this much newer. 0 means never. */
+    /*
+     * The last backup of a volume is kept beyond the retention rules, until there is a complete
+     * backup that is this many seconds newer. 0 keeps it indefinitely.
+     */
     int64_t last_copy_ttl_s;
     /*
      * Key or backup names. Matching backups may be deleted even though they cannot be
@@ -52,14 +55,14 @@ int dc_catalogue_apply_retention(const struct dc_prune_policy *k, struct dc_cata
  */
 bool dc_backup_is_owned_and_good(const struct dc_catalogue *c, const struct dc_backup *b);
 /*
- * Returns a new array of b's volumes that no later healthy, owned backup continues, or NULL if
- * out of memory.
+ * Returns a new array of the volumes for which b is the last backup, because no healthy, owned
+ * backup holds a later state of their data. Returns NULL if out of memory.
  */
 json_t *dc_backup_list_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);
 
 /*
- * Returns whether a complete backup that is at least `by_s` newer than b exists. A history that
- * this backup does not continue has ended.
+ * Returns whether there is a complete, healthy, owned backup that is at least `by_s` seconds
+ * newer than b. This shows that backups went on without the volumes whose last copy is in b.
  */
 bool dc_backup_is_outlived(const struct dc_catalogue *c, const struct dc_backup *b,
                            int64_t by_s);

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * chain/lineage.h - records where a volume's data came from, as KEY=VALUE words.
+ * chain/lineage.h - a volume's lineage records where its data came from, as KEY=VALUE words. A
+ * "history" is the series of backups of one volume.
  *
- *   line=UID            identifies one volume's history; the same in all its backups
+ *   line=UID            identifies the history; the same in all its backups
  *   start=empty         the volume started empty because an Import found no backup
  *   from=BACKUP         the backup that the volume was restored from
  *   latest=BACKUP       the newest backup considered for that restore
- *   after=UID@TIME,...  earlier histories that it continues, each up to the backup at TIME
- *   alias=UID           another identifier of the same history: that of a PV that took it over
- *   was=NAME            the first name of the history's PVC, if it has been replaced by another
+ *   after=UID@TIME,...  the histories that it was restored from, each with the backup's time
+ *   alias=UID           if the data has moved to another PV, the `line` that this PV would
+ *                       have had by itself; it identifies the same history
+ *   was=NAME            if the data has moved to another PVC, the original PVC's name
  *
  * The lineage is copied from the PV to each snapshot, then to the backup's marker and
  * manifests, and finally to the restored PV. Unknown words are ignored.
@@ -40,16 +42,26 @@ const char *dc_lineage_format(const struct dc_lineage *l, char ret[DC_LINEAGE_SI
  */
 struct dc_lineage dc_lineage_derive(const struct dc_lineage *parent, const char *backup,
                                     const char *latest);
-/* Returns whether l descends from `backup`, which belongs to the earlier history `line`. */
+/*
+ * Returns whether the volume with lineage l was restored, directly or indirectly, from `backup`
+ * or from a later backup of the history `line`.
+ */
 bool dc_lineage_descends(const struct dc_lineage *l, const char *line, const char *backup);
-/* Returns whether both identify the same history. False if either has no `line`. */
+/*
+ * Returns whether two lineages belong to the same history, which means that the `line` of one
+ * is the `line` or `alias` of the other. Empty values never match.
+ */
 bool dc_lineage_is_same(const struct dc_lineage *a, const struct dc_lineage *b);
-/* Returns whether `later` continues the data that had the lineage `earlier` in `backup`. */
+/*
+ * Returns whether the volume with lineage `later` holds a later state of the volume that
+ * `backup` stores with lineage `earlier`: it is the same volume, or was restored from it.
+ */
 bool dc_lineage_continues(const struct dc_lineage *later, const struct dc_lineage *earlier,
                           const char *backup);
 
 /*
- * Returns the name that a PVC with this lineage shares with the PVCs that it has replaced. A
- * copy has a first name of its own, so it never counts as a later state of its original.
+ * Returns the name of the original PVC if the PVC `claim`, whose lineage is l, has replaced it.
+ * Otherwise returns `claim`. A mere copy replaces nothing and keeps its own name, so it never
+ * counts as a later state of its original.
  */
 const char *dc_lineage_first_name(const struct dc_lineage *l, const char *claim);

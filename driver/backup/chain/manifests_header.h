@@ -20,7 +20,11 @@
 #define DC_MANIFESTS_CHECKSUM  "# Checksum of what follows: sha256:"
 #define DC_MANIFESTS_SEPARATOR "---\n"
 
-/* Flag a backup whose storage loses file metadata, may lose it, or has copied live files. */
+/*
+ * Warnings ("indications") that are recorded with a backup. In order: the storage's snapshots
+ * lose file metadata; it is unknown whether they do; the CSI driver copied the files one by one
+ * while they were in use.
+ */
 #define DC_INDICATION_LOSSY      "MetadataNotPreserved"
 #define DC_INDICATION_UNTESTED   "UntestedStorage"
 #define DC_INDICATION_LIVE_FILES "LiveFiles"
