@@ -16,6 +16,7 @@
  * What must change before a failed operation can succeed. The string codes are stored and sent
  * between processes.
  */
+/* Fix the StorageClass or its server. */
 #define DC_REMEDIES(X)                                                        \
     X(RETRY, "Retry")                   /* The error may be transient. */     \
     X(SOURCE, "CorrectSource")          /* Fix the file or its URL. */        \
@@ -23,7 +24,7 @@
     X(SPEC, "CorrectSpec")              /* Fix the file or the spec. */       \
     X(CONTENT, "CorrectContent")        /* Fix the file or its checksum. */   \
     X(LARGER_VOLUME, "UseLargerVolume") /* Request a larger PVC. */           \
-    X(STORAGE, "CorrectStorage")        /* Fix the StorageClass or its server. */
+    X(STORAGE, "CorrectStorage")
 
 enum dc_remedy {
     DC_REMEDY_NONE, /* No error, or an unknown code. */

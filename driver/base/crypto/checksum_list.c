@@ -32,7 +32,7 @@ static const char *find_file_name(char *line)
     return dc_starts_with(name, "./") ? name + 2 : name;
 }
 
-/* In ascending order of priority. */
+/* How closely a line's file name matches the wanted one, from worst to best. */
 enum match { MATCH_NONE, MATCH_IN_OTHER_DIRECTORY, MATCH_NAME, MATCH_PATH };
 
 static enum match match_path(const char *listed, const char *wanted)

@@ -12,8 +12,9 @@
 #define DC_CHECKSUM_IN_FILE "file:"
 
 /*
- * Finds the checksum of `name`, a path relative to the list, and writes it as "ALG:HEX". If
- * several lines match, the longest checksum wins. A list with one checksum matches any name.
+ * Finds the checksum of `name`, a path relative to the list, and writes it as "ALG:HEX". A line
+ * with the whole path takes priority over one that matches only the file name. Among equal
+ * matches, the longest checksum wins. A list with one checksum matches any name.
  *
  * Accepts the output of sha256sum and similar tools, with or without --tag, and skips other
  * lines, such as a PGP signature. Fails with DC_NOT_FOUND if nothing matches, and with

@@ -347,7 +347,10 @@ const struct dc_opt *dc_tool_parse_partial(const struct dc_command_position *pla
     return w.unfinished;
 }
 
-/* Suggests a command of a group, if `word` is the second word of its name. */
+/*
+ * Reports an unknown command. If `word` is the second word of a two-word command, suggests that
+ * command.
+ */
 static void report_unknown_command(const struct dc_tool *tool, const char *word,
                                    struct dc_err *err)
 {

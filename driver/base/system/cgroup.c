@@ -65,7 +65,7 @@ static uint64_t find_lowest_limit(const char *root, const char *hierarchy, char 
     return lowest;
 }
 
-/* Modifies the comma-separated list. */
+/* Returns whether the comma-separated list contains the cgroup controller. Modifies `list`. */
 static bool lists_controller(char *list, const char *controller)
 {
     while (list)

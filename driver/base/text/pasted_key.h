@@ -4,8 +4,9 @@
 #include "decant/err.h"
 
 /*
- * If *err is an HTTP 400, 401 or 403, and user or password contains quotes, a comment or odd
- * spaces, put that in front of the message. Such values can be valid, so they are always tried
- * first. Either may be NULL, and neither is shown.
+ * Prepends a hint to an HTTP 400, 401 or 403 error if `user` or `password` looks badly pasted,
+ * with quotes, a comment or odd spaces. Such values can be valid, so they are not rejected in
+ * advance. Neither value appears in the message. Either may be NULL, and there is no hint
+ * without a `user`.
  */
 void dc_explain_pasted_key(const char *user, const char *password, struct dc_err *err);

@@ -4,7 +4,10 @@
 
 static bool is_unused(const struct dc_volume_facts *f)
 {
-    /* An import must work while agents are down (I21), but cleaning up can wait for them. */
+    /*
+     * Populating a PVC must not depend on all node agents being up (invariant I21), so it
+     * accepts an unverified history. Cleaning up after a deleted PVC can wait for the agents.
+     */
     if (f->holder == DC_HOLDER_DECANT)
         return f->history == DC_HISTORY_UNUSED || f->history == DC_HISTORY_UNVERIFIED;
     return f->holder == DC_HOLDER_DELETED && f->history == DC_HISTORY_UNUSED;
@@ -17,7 +20,10 @@ static bool must_retain(const struct dc_volume_facts *f, enum dc_kept_reason *re
         *ret = DC_KEPT_SHARED;
         return true;
     }
-    /* The plan gives up a user's own volume only after the user has deleted the PVC. */
+    /*
+     * A PV that was handed over to the waiting PVC needs no protection here, because the
+     * controller releases it only after the user has deleted that PVC.
+     */
     if (f->holder == DC_HOLDER_DECANT && f->history == DC_HISTORY_GIVEN_TO_CLAIM)
         return false;
     if (!is_unused(f))

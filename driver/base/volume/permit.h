@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/volume/permit.h - decides whether a controller may write, bind or delete a PV (I20).
+ * base/volume/permit.h - decides whether a controller may write, bind or delete a PV.
  *
- * The zero value of each enum means "unknown", and a zeroed permit allows nothing.
+ * The result is a "permit". The zero value of each enum means "unknown", and a zeroed permit
+ * allows nothing. This implements invariant I20 of
+ * deploy/docs/contributing/invariants-and-layout.md.
  */
 #pragma once
 #include <stdbool.h>
@@ -22,18 +24,24 @@ enum dc_holder {
 enum dc_history {
     DC_HISTORY_UNKNOWN,
     DC_HISTORY_UNUSED,
-    /* The API shows the PV as unused, but too few agents were able to confirm that. */
+    /*
+     * The Kubernetes objects show the PV as unused, but too few node agents, which keep their
+     * own record of handovers, could confirm that.
+     */
     DC_HISTORY_UNVERIFIED,
-    /* The agents have not answered yet. */
+    /* The node agents have not yet reported whether they recorded a handover of the PV. */
     DC_HISTORY_PENDING,
     /* This PV was fully populated, and was handed over to the PVC that is waiting for it. */
     DC_HISTORY_GIVEN_TO_CLAIM,
-    /* The PVC's user may have had the storage, and its content is unknown. */
+    /*
+     * The underlying storage may already have been handed over to the PVC's user, for example
+     * before etcd was restored, so it may contain the user's data.
+     */
     DC_HISTORY_MAYBE_USED,
     DC_HISTORY_GIVEN_TO_OTHER,
 };
 
-/* Whether deleting a PV could delete the data of another PV (I18). */
+/* Whether deleting a PV could delete the data of another PV (invariant I18). */
 enum dc_storage { DC_STORAGE_UNKNOWN, DC_STORAGE_PRIVATE, DC_STORAGE_SHARED };
 
 /* Why a PV is kept instead of being deleted. dc_kept_reasons[] describes each value. */
@@ -58,7 +66,7 @@ struct dc_volume_facts {
     enum dc_storage storage;
     /* The PV was provisioned with the reclaim policy Delete. */
     bool deletes_by_default;
-    /* An administrator created the PV, so its reclaim policy must not change (I3). */
+    /* An administrator created the PV, so its reclaim policy must not change (invariant I3). */
     bool is_static;
     /* The volume contains files that Decant cannot account for. */
     bool has_foreign_files;
