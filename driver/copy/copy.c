@@ -154,7 +154,10 @@ static int prepare_copy(struct copy *c, struct dc_err *err)
     return copy_apply_owner_and_modes(c->s, &c->spec, err);
 }
 
-/* Adds the port to the name of a web source. Scripts that read the JSON output expect none. */
+/*
+ * Adds the port to the display name of a web source, except in JSON output, where scripts
+ * expect a name without it.
+ */
 static void add_port_to_name(const struct copy_settings *s, struct copy_source *source)
 {
     DC_AUTO(dc_url_done) struct dc_url url = {0};
