@@ -76,15 +76,18 @@ struct dc_parameters {
      * driver's subDir.
      */
     char directory[DC_POOL_SIZE];
-    /* In a volume's record, this is the loss that has yet to be applied to its files. */
+    /*
+     * restores: which file metadata a restore or clone loses. A new volume's record keeps this
+     * value until that metadata has been removed from its files.
+     */
     enum dc_restores restores;
     /*
-     * readOnlyRestores=view: a ReadOnlyMany restore cannot be snapshotted, and shows other
-     * files once the snapshot's volume is deleted, like a snapshot-backed volume of ceph-csi
-     * 3.12.
+     * readOnlyRestores=view: a ReadOnlyMany restore is only a "view" of the snapshot, like a
+     * snapshot-backed volume of ceph-csi 3.12. It cannot be snapshotted, and shows unrelated
+     * files once the snapshot's source volume is deleted.
      */
     bool creates_views;
-    /* For a view, the volume of its snapshot. */
+    /* If this volume is a view of a snapshot, the ID of the snapshot's source volume. */
     char view_of[DC_POOL_SIZE];
     /* snapshotSize=used: report the size of a snapshot's data, like csi-driver-nfs. */
     bool reports_used_size;

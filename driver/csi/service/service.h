@@ -62,7 +62,8 @@ int dc_csi_snapshot_parameters(size_t n, void *entries, struct dc_err *err);
 bool dc_csi_is_call_cancelled(const void *call);
 /*
  * Loads a volume and checks that it may be snapshotted. Fails with DC_UNSUPPORTED if its
- * StorageClass disables snapshots, or DC_EXHAUSTED at its limit.
+ * StorageClass disables snapshots, DC_EXHAUSTED at its snapshot limit, or DC_BAD_INPUT if it is
+ * a read-only view of a snapshot.
  */
 int dc_csi_load_for_snapshot(const struct dc_csi_driver *d, const char *id,
                              struct dc_volume *ret, struct dc_err *err);

@@ -52,7 +52,10 @@ int dc_shared_directory(const struct dc_store *store, const struct dc_volume *v,
         return dc_fail(err, dc_file_error_kind(errno), errno, "create %s", ret);
     if (v->parameters.directory[0])
         return 0;
-    /* A broken view looks like the root of CephFS, but exposes no real volume. */
+    /*
+     * The volume is a view of a snapshot whose source was deleted. Imitate the root of CephFS,
+     * which ceph-csi then shows, but without exposing any real volume.
+     */
     dc_autoclose int root = open(ret, O_DIRECTORY | O_CLOEXEC);
 
     if (root < 0 || (mkdirat(root, "volumes", 0755) != 0 && errno != EEXIST))
@@ -100,7 +103,7 @@ bool dc_has_pending_loss(const struct dc_volume *v)
     return v->source[0] && v->parameters.restores != DC_RESTORES_EXACT;
 }
 
-/* Replaces one name of a file with a copy. */
+/* Replaces the hard link at `path` with an independent copy of the file. */
 static int break_hard_link(const char *path, const struct stat *st)
 {
     const struct timespec times[] = {st->st_atim, st->st_mtim};

@@ -21,10 +21,17 @@ int dc_shared_directory(const struct dc_store *store, const struct dc_volume *v,
 /* Returns the size to report for a snapshot of the volume, or 0 to report its capacity. */
 int64_t dc_simulate_snapshot_size(const struct dc_store *store, const struct dc_volume *v);
 
-/* Decides what a new copy loses, and whether it is a view. Fails if restores are refused. */
+/*
+ * Applies the parameters `restores` and `readOnlyRestores` to a new clone or restored volume:
+ * records in `v` which file metadata it will lose, and whether it is only a view of its
+ * snapshot. Fails with DC_UNSUPPORTED for a restore with restores=refused.
+ */
 int dc_choose_restore_quirks(const struct dc_store *store, struct dc_volume *v, bool read_only,
                              struct dc_err *err);
 bool dc_has_pending_loss(const struct dc_volume *v);
-/* Applies the pending loss to the volume's files, which are mounted at `path`. */
+/*
+ * Removes the file metadata that the `restores` parameter says is lost, from the volume mounted
+ * at `path`. Updates the volume's record so that this happens only once.
+ */
 int dc_simulate_lossy_restore(const struct dc_store *store, struct dc_volume *v,
                               const char *path, struct dc_err *err);

@@ -66,7 +66,10 @@ static int add_option(struct dc_mount_opts *opts, const char *option, struct dc_
                    sizeof opts->data - strlen(option) - 2);
 }
 
-/* Uses a mount of its own, so that a volume that is staged read-only shows the loss too. */
+/*
+ * Removes the file metadata that an emulated lossy restore drops, unless that has been done.
+ * Uses a temporary read-write mount, because the volume may be staged read-only.
+ */
 static int apply_pending_loss(struct dc_session *session, const char *device, const char *path,
                               struct dc_err *err)
 {
