@@ -9,7 +9,7 @@
 
 #include "decant/err.h"
 
-/* Return false to stop. */
+/* Called for each entry of the archive. Returns false to stop the listing. */
 typedef bool dc_archive_visit_fn(void *arg, const char *path, uint64_t size);
 
 /* Call visit for each entry. A compressed tar is read completely. Moves the offset of fd. */

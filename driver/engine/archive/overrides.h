@@ -14,10 +14,14 @@ struct overrides {
     char previous[PATH_MAX]; /* the last path whose parent directories were adjusted */
 };
 
-/* Whether to extract the entry. If so, its owner and permissions are replaced. */
+/*
+ * Returns whether the include and exclude patterns select the entry. If so, applies the user's
+ * owner and permissions, if any, to `e`.
+ */
 bool overrides_select_entry(struct overrides *o, const char *path, struct archive_entry *e);
 /*
- * Adjust the directories that lead to path, because an archive need not have entries for them.
+ * Creates the parent directories of `path` with the user's owner and permissions, if any were
+ * given. An archive need not have entries for these directories.
  */
 int overrides_adjust_parents(struct overrides *o, struct tree *t, const char *path,
                              struct dc_err *err);

@@ -275,7 +275,10 @@ static enum resume_result compare_target(const struct dc_fill *f, const struct j
     if (samples_compare(&j->samples, &f->out.target, &same, err) != 0)
         return RESUME_FAILED;
     const bool is_renumbered = same && j->sum[0] && !f->request.spec.journal_target;
-    /* Zeros cannot identify a target, and are cheap to write again. */
+    /*
+     * Without samples, only zeros were written, which cannot show that this is the same target.
+     * They are cheap to write again.
+     */
     if (is_renumbered && j->samples.n == 0 && strcmp(j->target, f->checkpoint.target) != 0)
         return RESUME_START_OVER;
     if (is_renumbered || strcmp(j->target, f->checkpoint.target) == 0)

@@ -95,7 +95,10 @@ static int copy_request(const struct dc_fill_spec *spec, struct fill_request *a,
     return dc_fields_deep_copy(dc_fill_fields, &a->spec, &a->packed, err);
 }
 
-/* Treats a `url` of NULL as a failed allocation. */
+/*
+ * Hashes the URL and the name of the selected disk. A NULL `url` means that the caller failed
+ * to allocate it.
+ */
 static int hash_source_name(const char *url, const char *disk, char ret[DC_SHA256_HEX],
                             struct dc_err *err)
 {
@@ -106,7 +109,11 @@ static int hash_source_name(const char *url, const char *disk, char ret[DC_SHA25
                 : dc_fail(err, DC_NO_MEMORY, 0, "fill");
 }
 
-/* With a checksum, the whole query may change, since a different file would be detected. */
+/*
+ * Computes the two hashes that identify the source in the journal. `resource_name` ignores the
+ * URL's signature, so that a renewed URL can resume. With an expected checksum it ignores the
+ * whole query, since a different file would be detected.
+ */
 static int set_source_names(struct fill_request *a, struct dc_err *err)
 {
     const struct dc_source_spec *source = &a->spec.source;

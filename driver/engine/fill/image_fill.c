@@ -22,7 +22,10 @@
 #define USUAL_CLUSTER (64 * DC_KIB)
 /* Every image reserves memory for this many clusters, which is enough for BASE_THREADS. */
 enum { CLUSTERS_HELD = 48, BASE_THREADS = 4 };
-/* Each further thread needs this much for its decoder and input, besides three clusters. */
+/*
+ * Each decompression thread beyond BASE_THREADS needs this much memory for its decoder and
+ * input, plus three clusters.
+ */
 #define THREAD_BYTES (512 * DC_KIB)
 
 static bool is_run_durable(void *arg, const struct dc_image_run *run, uint64_t at,

@@ -18,8 +18,9 @@
 #include "source/http/file_version.h"
 
 struct journal {
-    char source[DC_SHA256_HEX];       /* Hash of the URL or path. */
-    char resource[DC_SHA256_HEX];     /* The same without a signature. "" in older journals. */
+    char source[DC_SHA256_HEX]; /* Hash of the URL or path. */
+    /* Like `source`, but unchanged when a signed URL is renewed. "" in older journals. */
+    char resource[DC_SHA256_HEX];
     char target[256];                 /* Identity of the target, independent of its path. */
     char validator[256];              /* Version of the source. */
     char validators[DC_VERSION_TEXT]; /* The source's ETag and date. "" in older journals. */

@@ -81,7 +81,11 @@ struct pipeline {
      * format.
      */
     bool raw_by_guess;
-    const char *disk_signature; /* From dc_format_find_disk_signature(). NULL unless raw. */
+    /*
+     * The partition table or file system at the start of a raw image, as returned by
+     * dc_format_find_disk_signature(). NULL for other formats.
+     */
+    const char *disk_signature;
     /* The end could not be checked in advance, so a footer may still make this a fixed VHD. */
     bool may_have_footer;
     struct dc_stage *footer; /* The stage that checks for a footer, or NULL. */

@@ -106,7 +106,7 @@ struct dc_probe {
     struct dc_files_probe *files; /* Used instead of `pipe` for a directory tree. */
     struct dc_source_copy spec;
     enum dc_range_policy ranges;
-    uint64_t head_bytes; /* How much to request while ranges work. */
+    uint64_t head_bytes; /* How many leading bytes to request, if range requests are used. */
     enum dc_range_outcome range_outcome;
     char *version; /* The caller's buffer for the version, or NULL. */
     struct dc_err err;

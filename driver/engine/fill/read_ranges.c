@@ -79,7 +79,10 @@ enum dc_pull reader_finish(struct dc_fill *f, struct reader *c, struct dc_err *e
 static int read_range(struct dc_fill *f, struct reader *c, uint64_t from, uint64_t end,
                       struct dc_err *err)
 {
-    /* No seek is needed if the stream is already there. take_range() stops it at `end`. */
+    /*
+     * No seek is needed if the stream is already at `from`. clip_and_write_span() in transfer.c
+     * stops it at `end`.
+     */
     bool there = c->pos == from && c->end == OPEN_END;
 
     if (!there && dc_stage_seek(c->pipe.top, from, end - from, err) != 0)

@@ -102,7 +102,8 @@ struct checkpoint {
     uint64_t next_ns; /* Earliest time at which a follower saves its journal again. */
     char target[256]; /* The target's identity in the journal. */
     /*
-     * Read the earlier run's ranges from the source again, and compare the two checksums below.
+     * After resuming, the data that an earlier run wrote is read from the source again. Its
+     * checksum, `source_sum`, must equal `earlier_sum` from the journal.
      */
     bool rechecks;
     struct dc_sum earlier_sum, source_sum;

@@ -31,7 +31,10 @@ enum fill_state fill_verify(struct dc_fill *f);
  * true.
  */
 bool fill_prepare_start_over(struct dc_fill *f);
-/* The same for `f->files`, once its abort is complete. Closes it if the result is true. */
+/*
+ * Like fill_prepare_start_over(), for a fill of a directory tree. Call once `f->files` has
+ * finished aborting. Closes `f->files` if the result is true.
+ */
 bool fill_prepare_files_start_over(struct dc_fill *f);
 
 /* --- shared_follower.c --- */

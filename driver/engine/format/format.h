@@ -56,6 +56,8 @@ int dc_raw_footer_check_open(struct dc_stage *up, uint64_t total, enum dc_raw_fo
 bool dc_raw_found_vhd_footer(const struct dc_stage *st, uint64_t *ret_padding);
 
 /*
- * Returns what shows that raw data is a disk, such as "mbr" or "ext4", or "" if nothing does.
+ * Returns the name of the partition table, file system or volume header at the start of raw
+ * data, such as "mbr" or "ext4". Returns "empty boot area" if `head` is all zeros, and "" if
+ * nothing is recognised or `len` is less than DC_IMAGE_HEAD_BYTES.
  */
 const char *dc_format_find_disk_signature(const void *head, size_t len);

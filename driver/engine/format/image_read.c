@@ -740,7 +740,10 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                          struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
 {
     const unsigned threads = unpack_threads_choose_count(options->threads);
-    /* The tasks being read, a running one per thread, and a few queued ones. */
+    /*
+     * One decompression task for each input buffer being read, one for each thread, and up to
+     * four that wait in the queue.
+     */
     unsigned tasks =
         dc_image_map_has_compressed(map) ? up->keeps + 1 + threads + DC_MIN(threads, 4u) : 0;
     /* One extra buffer is enough for gaps, because it is always reused first. */

@@ -109,7 +109,10 @@ struct unpack_threads_spec {
     struct dc_wakeup *wakeup; /* Signalled when a task completes. */
 };
 
-/* Returns the number of threads to use, from 1 to 4. If `asked` is 0, uses one per CPU. */
+/*
+ * Returns the number of decompression threads: `asked` or, if that is 0, one per available CPU.
+ * The result is at most DC_IMAGE_THREADS_MAX.
+ */
 unsigned unpack_threads_choose_count(unsigned asked);
 int unpack_threads_new(const struct unpack_threads_spec *spec, struct unpack_threads **ret,
                        struct dc_err *err);

@@ -467,6 +467,6 @@ const char *dc_format_find_disk_signature(const void *head, size_t len)
                    strlen(signatures[i].bytes)) == 0)
             return signatures[i].name;
     }
-    /* ISO 9660, UDF, Btrfs and ZFS leave room for a boot loader. */
+    /* ISO 9660, UDF, Btrfs and ZFS can start with zeros, to leave room for a boot loader. */
     return dc_all_zero(head, len) ? "empty boot area" : "";
 }

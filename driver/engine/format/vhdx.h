@@ -7,10 +7,10 @@
  * block allocation table (BAT) gives each block's location.
  *
  *   dc_vhdx_parse_headers()      locates the regions
- *   dc_vhdx_check_log()        checks that the log, if any, is empty
- *   dc_vhdx_parse_metadata()   reads the sizes
- *   dc_vhdx_check()            checks that the image is valid and supported
- *   dc_vhdx_decode_bat_entry()            decodes a BAT entry
+ *   dc_vhdx_check_log()          checks that the log, if any, is empty
+ *   dc_vhdx_parse_metadata()     reads the sizes
+ *   dc_vhdx_check()              checks that the image is valid and supported
+ *   dc_vhdx_decode_bat_entry()   decodes a BAT entry
  *
  * Invalid images give DC_CORRUPT, and valid but unsupported ones give DC_UNSUPPORTED.
  */

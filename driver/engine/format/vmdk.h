@@ -7,10 +7,10 @@
  * a stream-optimized image, each grain is compressed and preceded by a marker with its disk
  * offset.
  *
- *   dc_vmdk_parse()    extracts the header fields without validating them
- *   dc_vmdk_check()    checks that a header or footer is valid and supported
- *   dc_vmdk_locate_grain()    decodes a grain table entry
- *   dc_vmdk_marker()   decodes a marker
+ *   dc_vmdk_parse()          extracts the header fields without validating them
+ *   dc_vmdk_check()          checks that a header or footer is valid and supported
+ *   dc_vmdk_locate_grain()   decodes a grain table entry
+ *   dc_vmdk_marker()         decodes a marker
  *
  * Invalid images give DC_CORRUPT, and valid but unsupported ones give DC_UNSUPPORTED.
  */

@@ -2,9 +2,11 @@
 /*
  * sink/added_space.c - checks where a clone's data ends, and zeroes the rest through a sink.
  *
- * Some drivers round a volume up without reporting it, and a partition table keeps its backup
- * in the last sectors. So wherever the source may still extend, the device must already read as
- * zeros. That range is zeroed too, for the reason that io_request.h gives for partial chunks.
+ * The source may be larger than reported, because some CSI drivers round a volume up silently,
+ * and its last sectors may hold the backup of a partition table. The range that could still
+ * belong to the source must therefore already read as zeros, or nothing is written. That range
+ * is then zeroed too, because a thin pool can expose old data in a chunk that is only partly
+ * written (see io_request.h).
  */
 #include "sink/added_space.h"
 
@@ -17,7 +19,7 @@
 #include "sink/io_request.h"
 #include "sink/sinks.h"
 
-/* Drivers round to whole GiB, or else to an extent, which in LVM defaults to 4 MiB. */
+/* CSI drivers round volume sizes up to whole GiB or to an LVM extent, by default 4 MiB. */
 #define EXTENT  (4 * DC_MIB)
 #define POLL_MS 200
 
@@ -118,7 +120,10 @@ int dc_zero_added_space(const struct dc_added_space *spec, struct dc_err *err)
     if (dc_target_open_device(spec->path, &z.target, err) != 0 ||
         dc_sink_threads_open(&z.target, &options, &z.sink, err) != 0)
         return -1;
-    /* A smaller device has a hidden header, or still has to be expanded. */
+    /*
+     * Refuse a device that is smaller than the CSI driver reported. The driver either uses part
+     * of it for a header, or has not expanded it yet.
+     */
     if (spec->source_bytes == 0 || spec->source_bytes % z.sink->block != 0 ||
         z.target.size < DC_MAX(spec->reported_bytes, spec->source_bytes))
         return dc_fail(err, DC_UNSUPPORTED, 0,

@@ -17,7 +17,8 @@ struct dc_added_space {
 };
 
 /*
- * Blocks until the zeros are durable. Fails with DC_UNSUPPORTED, before it writes anything, if
- * it finds data that may belong to the source.
+ * Zeroes the device from `source_bytes` to its end, and blocks until that is durable. Fails
+ * with DC_UNSUPPORTED, before it writes anything, if the sizes do not match the device or the
+ * range contains data that may belong to the source.
  */
 int dc_zero_added_space(const struct dc_added_space *spec, struct dc_err *err);

@@ -20,7 +20,10 @@ enum { MAX_FILES = 256 };
 static void add_name(struct disk_selection *c, const char *path)
 {
     size_t room = sizeof c->names - c->n_names, len = strlen(path) + 2;
-    /* The user has to choose among disks, but two examples are enough for other files. */
+    /*
+     * The error message lists as many names as fit if the user has to choose one. To show that
+     * an archive has no disk, two file names are enough.
+     */
     const bool has_examples =
         c->disks == 0 && !c->any_file && !(c->wanted && c->wanted[0]) && strstr(c->names, ", ");
 
