@@ -308,7 +308,7 @@ struct push {
         uint64_t starved_ms; /* Time that connections spent waiting for the reader. */
     } round;
     bool replaces_chain;
-    const char *base; /* The real name of the base backup, or NULL. */
+    const char *base; /* The base backup's name with symbolic links resolved, or NULL. */
     char base_buffer[DC_CHAIN_NAME + 1];
     struct dc_err new_chain; /* Why the base backup could not be continued. */
     struct dc_push_result result;

@@ -308,7 +308,8 @@ struct removing {
     char version[DC_VERSION_SIZE]; /* The marker's version ID, or "" without versioning. */
     const char *owner_name;        /* Display name for a marker that has to be created. */
     /*
-     * A denial can only mean a missing permission, so falling back to delete markers is safe.
+     * If deleting versions is denied, the cause is a missing permission rather than a lock or
+     * legal hold, so it is safe to add delete markers instead.
      */
     bool may_hide;
     /* Results of the latest listing. */
@@ -599,8 +600,8 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
     if (mark.is_taken)
         return 0;
     /*
-     * Check the protection of all versions, because hiding one that predates the marker would
-     * also break the backup.
+     * Check all versions for locks and legal holds, even those older than the ownership marker.
+     * Hiding one of those behind a delete marker would also break the backup.
      */
     const struct dc_own_versions all = {r->directory, is_own_name, r, 0};
     struct dc_protection protection;

@@ -55,7 +55,11 @@ struct dc_push_spec {
      */
     const char *changes_since;
     bool is_standalone; /* No VolumeExport has reserved the directory. See push/standalone.h. */
-    const char *source_id; /* For a standalone push, from dc_standalone_identify_source(). */
+    /*
+     * With `is_standalone`, identifies the disk or directory that is pushed. See
+     * dc_standalone_identify_source().
+     */
+    const char *source_id;
     /* The Object Lock for everything that a restore needs, including base backups. */
     struct dc_object_lock lock;
     /*

@@ -55,8 +55,8 @@ static const char *name_object(const struct dc_store_directory *f, const char *e
 /* --- The source and the base --- */
 
 /*
- * A device keeps the name by which it was given, because the kernel's names, such as dm-7, pass
- * from one disk to another.
+ * Names the pushed disk by host and path. Symbolic links within /dev are not resolved, because
+ * kernel names such as dm-7 are reused for other disks.
  */
 static char *name_source(const char *path)
 {
@@ -117,7 +117,11 @@ struct search {
     char path[NAME_SIZE];
 };
 
-/* Releases up to 0.4 referenced a base by the name of a symbolic link to it. */
+/*
+ * Returns whether `text`, an index or ETag list, references the directory being pushed to.
+ * Resolves symbolic links, because releases up to 0.4 recorded a base backup by the link's
+ * name.
+ */
 static bool references_target(const struct search *s, const char *text)
 {
     char name[NAME_SIZE];
