@@ -25,8 +25,9 @@ static size_t measure_directory(const char *url, size_t len)
 }
 
 /*
- * Consumes the start of `*reference`, and returns how much of `image` precedes the rest. `root`
- * is the length of "SCHEME://HOST/".
+ * Skips a leading origin, "/", "./" or "../" in `*reference`. Returns the length of the prefix
+ * of the URL `image` to which the remaining reference must be appended. `root` is the length of
+ * "SCHEME://HOST/".
  */
 static size_t find_base(const char *image, size_t root, const char **reference)
 {

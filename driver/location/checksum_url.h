@@ -5,7 +5,10 @@
 
 struct dc_checksum_url {
     char *url;
-    /* The same with the image's query, which may be a token for the directory. May be NULL. */
+    /*
+     * `url` with the query string of the image's URL, which may hold an access token for the
+     * whole directory. NULL if there is no query to add.
+     */
     char *url_with_query;
     char *image_path; /* The image's path relative to the checksum file, or else its name. */
 };
