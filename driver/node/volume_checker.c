@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * node/volume_checker.c - decant-witness TASK PATH SEED: checks a volume from an ordinary pod,
- * for `decant doctor --storage-class`. The result becomes the pod's termination message.
+ * for `decant doctor --storage-class`.
  *
- * Exits with 0 on success, 1 if the content is wrong, 2 if it could not be checked, and 3 if
- * the pod has no permission to open PATH.
+ * The result becomes the pod's termination message. Exits with 0 on success, 1 if the content
+ * is wrong, 2 if it could not be checked, and 3 if the pod has no permission to open PATH.
  *
- * `decant-witness wait` sleeps until it is killed. Guard pods run it.
+ * `decant-witness wait` sleeps until it is killed. It runs in guard pods, the placeholders that
+ * keep an autoscaler from removing a busy node.
  */
 #include <errno.h>
 #include <fcntl.h>

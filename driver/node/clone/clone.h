@@ -64,7 +64,11 @@ int dc_remote_source_open(struct dc_agent *agent, struct dc_job *job,
                           struct dc_remote_source **ret, struct dc_err *err);
 void dc_remote_source_close(struct dc_remote_source *r); /* Accepts NULL. */
 
-/* These have the other agent summarise its tree. The reader thread must not be running. */
+/*
+ * These start a scan of the source's files on the remote agent, and wait for the resulting
+ * checksums. Without `reads_data`, only metadata is read. Do not call them between
+ * dc_remote_source_begin() and dc_remote_source_end().
+ */
 int dc_remote_source_start_scan(struct dc_remote_source *r, bool reads_data,
                                 struct dc_err *err);
 int dc_remote_source_await_scan(struct dc_remote_source *r, struct dc_tree_summary *ret,

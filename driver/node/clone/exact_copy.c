@@ -34,7 +34,7 @@ static int await_scan(const struct fill_run *r, struct dc_tree_scan *scan,
 }
 
 /*
- * Starts to summarise the source. `*ret` stays NULL if the source is on another node, whose
+ * Starts scanning the source's files. `*ret` stays NULL if the source is on another node, whose
  * agent does the work.
  */
 static int start_source_scan(const struct fill_run *r, bool reads_data,

@@ -44,7 +44,10 @@ int dc_judge_copy_space(const struct dc_copy_space *space, struct dc_err *err)
 {
     char needed[DC_SIZE_TEXT], available[DC_SIZE_TEXT];
 
-    /* Storage that enforces no sizes lets a source outgrow its PVC, and so may its copy. */
+    /*
+     * Enforce the requested size only if the new PVC is smaller. On storage without quotas, the
+     * source may hold more than its PVC requests, and its copy is allowed to do the same.
+     */
     if (space->shrinks && space->needed > space->requested)
         return dc_fail(err, DC_NO_SPACE, 0, "the files take %s, but the PVC requests %s",
                        dc_size_text(space->needed, needed),

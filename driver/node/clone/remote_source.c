@@ -54,11 +54,12 @@ struct dc_remote_source {
     char validator[256];
     struct dc_push_source *push_source;
     pthread_t thread;
-    _Atomic uint64_t ended_ns; /* When the engine ended, until the reader has stopped. */
+    /* When the engine run ended. Nonzero only while the reader thread is being stopped. */
+    _Atomic uint64_t ended_ns;
     struct dc_monitor monitor;
     struct read_call ahead[READ_AHEAD_CALLS];
     Decant__V1alpha1__TreeScan scan;
-    bool is_scanning; /* Calls request `scan` instead of data. */
+    bool is_scanning; /* ReadVolume calls ask for the result of `scan` instead of data. */
 };
 
 static void sleep_ns(uint64_t ns)
@@ -354,7 +355,7 @@ int dc_remote_source_start_scan(struct dc_remote_source *r, bool reads_data, str
     if (request_range(r, 0, &got, err) == 0)
         protobuf_c_message_free_unpacked(&got->base, NULL);
     else if (is_unreachable(err))
-        dc_err_clear(err); /* Waiting for the result repeats the request. */
+        dc_err_clear(err); /* dc_remote_source_await_scan() repeats the request. */
     return err->kind == DC_OK ? 0 : -1;
 }
 

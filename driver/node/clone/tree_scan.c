@@ -14,7 +14,8 @@ struct dc_tree_scan {
     _Atomic uint64_t bytes_read;
     atomic_bool is_cancelled;
     struct dc_monitor monitor;
-    bool has_ended; /* Protected by the monitor. Until then, the thread owns the result. */
+    /* Protected by `monitor`. Until it is set, only the scan thread may access the results. */
+    bool has_ended;
     struct dc_tree_summary summary;
     struct dc_err err;
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/clone/tree_scan.h - summarises a directory tree in a background thread. */
+/*
+ * node/clone/tree_scan.h - computes the size and checksums of a directory tree in a background
+ * thread.
+ */
 #pragma once
 #include "node/fill/tree_checksum.h"
 

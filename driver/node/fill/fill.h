@@ -105,8 +105,8 @@ uint64_t dc_bandwidth_get_share(struct dc_bandwidth *l, const struct dc_bandwidt
 /* Returns how many connections each download may currently use, at least 1. */
 unsigned dc_bandwidth_get_connections(struct dc_bandwidth *l);
 /*
- * Reserves an eighth of the connections (at least 1) for a push, and returns that number. It is
- * fixed because a running push cannot be adjusted.
+ * Reserves an eighth of the connections (at least 1, at most 32) for a push, and returns that
+ * number. It is fixed because a running push cannot be adjusted.
  */
 unsigned dc_bandwidth_begin_push(struct dc_bandwidth *l);
 void dc_bandwidth_end_push(struct dc_bandwidth *l);

@@ -9,7 +9,10 @@ struct run {
     struct dc_job *job;
 };
 
-/* Nothing is durable before the final flush, so the work counts as verified bytes. */
+/*
+ * Reports the progress as verified bytes, because no bytes count as durable before the final
+ * flush. Returns false if the job is cancelled.
+ */
 static bool report_progress(void *arg, uint64_t bytes)
 {
     const struct run *r = arg;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_added_space.h - the fill whose source is an AddedSpace message. */
+/*
+ * node/fill/run_added_space.h - zeroes the extra space of a Block volume that the CSI driver
+ * has cloned from a smaller one. See AddedSpace in decant.proto.
+ */
 #pragma once
 #include "node/agent.h"
 

@@ -669,8 +669,8 @@ static bool is_only_running_fill(struct dc_agent *agent)
 #define ALWAYS_ZEROED_BYTES DC_MIB
 
 /*
- * Chooses how to verify an exact copy. The engine reads a disk back, whereas files are compared
- * with their source.
+ * Chooses how to verify an exact copy. The engine verifies a disk by reading it back. Files are
+ * instead checksummed on both volumes and compared.
  */
 static void require_exact_copy(struct fill_run *r,
                                const Decant__V1alpha1__StartFillRequest *msg)

@@ -153,7 +153,10 @@ static void add_metadata(struct walk *w, const struct stat *st)
                             DC_MAX(st->st_nlink, 1u);
     add_numbers(w, DC_TREE_OWNERS, st->st_uid, st->st_gid);
     add_numbers(w, DC_TREE_TIMES, (uint64_t)st->st_mtime, 0);
-    /* File systems differ in the modes of symbolic links and the link counts of directories. */
+    /*
+     * Skip the modes of symbolic links and the link counts of directories, which depend on the
+     * file system.
+     */
     if (!S_ISLNK(st->st_mode))
         add_numbers(w, DC_TREE_MODES, st->st_mode, is_device ? st->st_rdev : 0);
     if (!S_ISDIR(st->st_mode))

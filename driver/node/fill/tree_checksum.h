@@ -11,9 +11,11 @@
 
 struct dc_tree_sum_spec {
     const char *directory;
-    const char *disk_sum;  /* The engine's checksum of disk.img, or "" if unknown. */
-    bool reads_data;       /* Otherwise DC_TREE_CONTENTS takes all files for zeros. */
-    bool reads_attributes; /* Otherwise DC_TREE_ATTRIBUTES is zero. */
+    const char *disk_sum; /* The engine's checksum of disk.img, or "" if unknown. */
+    /* Read the files' data. If false, each file is checksummed as if it held only zeros. */
+    bool reads_data;
+    /* Read ACLs and extended attributes. If false, the DC_TREE_ATTRIBUTES checksum is zero. */
+    bool reads_attributes;
     /* Skip top-level entries with names that storage systems use, such as .snapshot. */
     bool skips_system_entries;
     /* Called for each entry and read. Return false to abort with DC_CANCELLED. */
@@ -21,7 +23,10 @@ struct dc_tree_sum_spec {
     void *arg;
 };
 
-/* Agents exchange the checksums in this order, so it must not change. */
+/*
+ * The properties of a directory tree that each get their own checksum. Agents exchange the
+ * checksums in this order, so it must not change.
+ */
 enum dc_tree_aspect {
     DC_TREE_CONTENTS, /* Names, types, sizes, data and the targets of symbolic links. */
     DC_TREE_OWNERS,

@@ -101,7 +101,10 @@ int dc_checksum_file_read(const struct dc_sandbox_options *options,
                          (f->image->url && dc_files_is_single(f->image->url));
     DC_AUTO(dc_checksum_url_done) struct dc_checksum_url list = {0};
 
-    /* The image's query is the second choice, because it may select a version or a file. */
+    /*
+     * Try without the query string of the image's URL first, because it may select a version or
+     * a file. After a 4xx response, retry with it in case it holds an access token.
+     */
     if (dc_checksum_url_resolve(is_file ? f->image->url : "", f->name, &list, err) == 0 &&
         read_checksum(options, f, list.url, list.image_path, ret, err) != 0 &&
         list.url_with_query && dc_err_http_status(err) / 100 == 4) {

@@ -192,8 +192,9 @@ static int find_owned_backups(struct sync *s, struct dc_err *err)
 /* --- Holds and restore test results --- */
 
 /*
- * Requires an explicit release if the controller sends those. A cluster restored from an etcd
- * snapshot lacks later holds, but has not released them.
+ * Returns whether the hold on b may be removed. If the controller is able to request releases,
+ * it must have requested this one: a cluster that was restored from an etcd snapshot does not
+ * know of later holds, but has not released them.
  */
 static bool is_released(const struct sync *s, const struct dc_backup *b)
 {

@@ -13,13 +13,13 @@
 /* The NULL-terminated task list to pass to dc_sandboxed_main(). */
 extern const struct dc_task *const dc_agent_tasks[];
 
-/* --- checksum_file.c: the checksum of an image, from a file beside it on its server --- */
+/* --- checksum_file.c: the checksum of an image, from a file on the image's server --- */
 
 extern const struct dc_task dc_checksum_file_task;
 
 /*
- * A checksum file. It must be in the image's directory, so that the image's credentials go to
- * no other host.
+ * A checksum file such as SHA256SUMS. `name` is resolved against the image's URL, and must stay
+ * on the same server so that the image's credentials go to no other host.
  */
 struct dc_checksum_file {
     const struct dc_source_spec *image; /* The address policy must already be applied. */
@@ -30,7 +30,8 @@ struct dc_checksum_file {
 
 /*
  * Downloads the checksum file and returns the image's checksum. Blocks. Fails with DC_BAD_INPUT
- * if the image's URL has no directory or `name` is a path, or with a download error.
+ * if the image is not on a web server or in a bucket, or if `name` is not a file on the same
+ * server. Can also fail with a download error, or like dc_checksum_list_find().
  */
 int dc_checksum_file_read(const struct dc_sandbox_options *options,
                           const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
