@@ -44,7 +44,7 @@ struct dc_exchange;
 
 /*
  * Starts an exchange. Unless cancelled, `done` is called once from the loop, after *ret has
- * been freed. It takes ownership of the strings in *login, which is zeroed on failure.
+ * been freed. It takes ownership of the strings in *credentials, which is zeroed on failure.
  * DC_DENIED means that the service refused. Error messages never contain parts of a token.
  */
 int dc_exchange_start(struct dc_http *http, const struct dc_exchange_spec *spec,

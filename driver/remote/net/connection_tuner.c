@@ -60,8 +60,8 @@ static void evaluate_trial(struct dc_connection_tuner *w,
     } else if (w->parts >= w->connections &&
                ++w->samples_without_gain >= MAX_SAMPLES_WITHOUT_GAIN) {
         /*
-         * Give up only after as many parts as connections, since new connections deliver
-         * nothing during their handshake.
+         * The extra connections did not help. This is decided only after one completed part per
+         * connection, since new connections deliver nothing during their handshake.
          */
         end_trial(w, beats_stream ? w->connections_before : 1, look->now_ms);
     }

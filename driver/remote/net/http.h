@@ -211,7 +211,7 @@ struct dc_http_spec {
     unsigned max_redirects; /* If 0, a redirect is returned as an ordinary response. */
     /*
      * Cache where this URL redirects to, and go there directly next time. See
-     * dc_http_forget_redirect(). Also returns the cookies that redirects have set.
+     * dc_http_forget_redirect(). Cookies that the redirects set are sent with later requests.
      */
     bool keep_mirror;
     /*

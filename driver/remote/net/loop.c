@@ -185,7 +185,10 @@ int dc_loop_step(struct dc_loop *loop, int max_wait_ms, struct dc_err *err)
     int n = epoll_wait(loop->epfd, loop->batch, BATCH, wait_ms);
     loop->awake_ns = dc_clock_ns();
     if (n < 0 && errno != EINTR) {
-        dc_err_clear(err); /* Not on entry: a callback may have stored its own error there. */
+        /*
+         * Clear `err` only on failure, because a callback may have stored its own error in it.
+         */
+        dc_err_clear(err);
         return dc_fail(err, DC_INTERNAL, errno, "epoll_wait");
     }
 

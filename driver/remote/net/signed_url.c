@@ -11,7 +11,10 @@
 #include "decant/cleanup.h"
 #include "net/url.h"
 
-/* Each row has the parameter with the signature, followed by those that accompany it. */
+/*
+ * The query parameters of each URL signing scheme, as patterns. The first holds the signature,
+ * and the others may change when it is renewed.
+ */
 static const char *const schemes[][16] = {
     {"X-Amz-Signature", "X-Amz-*"},
     {"X-Goog-Signature", "X-Goog-*"},
@@ -89,7 +92,10 @@ char *dc_url_remove_signature(const char *url)
     return copy;
 }
 
-/* Returns a parameter's number of seconds, or its UTC time as Unix time, or else 0. */
+/*
+ * Parses a query parameter that is a number of seconds or a UTC date, which is returned as Unix
+ * time. Returns 0 if it is missing or invalid.
+ */
 static int64_t parse_seconds(const char *url, const char *pattern)
 {
     static const char *const formats[] = {"%Y%m%dT%H%M%SZ", "%Y-%m-%dT%H:%M:%SZ",
@@ -118,7 +124,7 @@ struct dc_url_expiry dc_url_get_expiry(const char *url)
     const int64_t at_s =
         expires_s > 0 ? parse_seconds(url, "X-*-Date") + expires_s : parse_seconds(url, "se");
 
-    /* A URL that was signed with temporary credentials also ends when those do. */
+    /* A URL that was signed with temporary credentials stops working when they expire. */
     return (struct dc_url_expiry){
         .at_s = at_s,
         .is_uncertain = dc_url_has_parameter(url, at_s > 0 ? "*Security-Token" : "*")};

@@ -8,8 +8,11 @@
 #include <stdint.h>
 
 struct dc_url_expiry {
-    int64_t at_s; /* The Unix time that the URL specifies, or 0. */
-    /* The URL has a query, and may stop working at a time that it does not specify. */
+    int64_t at_s; /* When the URL's signature expires, as Unix time, or 0 if unknown. */
+    /*
+     * The URL may expire at an unknown time: it has a query without a recognised expiry, or was
+     * signed with temporary credentials.
+     */
     bool is_uncertain;
 };
 

@@ -25,8 +25,8 @@ enum {
     STALL_S = 30,
     RENEW_AGAIN_S = 10, /* Delay before retrying a failed token renewal. */
     /*
-     * A blob may need three: another download's token, a fresh token, and a token for a
-     * redirect target.
+     * A blob download may need three token renewals: another download's token, a fresh token,
+     * and a token for a redirect target.
      */
     MAX_RENEWALS = 3,
     REPORT_WAIT_MS = 1000,

@@ -102,7 +102,10 @@ static bool is_link(const struct level *l, const char *name)
     return fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISLNK(st.st_mode);
 }
 
-/* A search for backups follows no link, because it would find one backup under two names. */
+/*
+ * Returns whether the listing descends into the subdirectory. A listing with a depth limit
+ * searches for backups, and skips symbolic links so that no backup appears under two names.
+ */
 static bool wants_directory(const struct dc_store_call *c, const char *name)
 {
     unsigned depth = 0;
