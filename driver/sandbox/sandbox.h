@@ -7,17 +7,18 @@
  * secret was read. It reads its job, drops its privileges and runs the engine. The parent opens
  * files and connections for it, and treats all its messages as untrusted.
  *
- *   job.c, messages.c                 the protocol between parent and child
- *   seccomp_filter.c, chroot.c, drop_privileges.c   the restrictions on the child
- *   child.c, child_broker.c           the child's main function and its requests
- *   requests.c, network.c             how the parent checks and serves requests
- *   ca_bundle.c, push_source_proxy.c            CA certificates and uploaded data for the child
- *   process.c                         starting, logging and reaping the child
- *   spare_process.c                           a child that is started in advance
- *   supervisor.c                      the life cycle of a child's jobs
- *   child_tree.c, tree_reader_proxy.c              reading a volume's files in a child
- *   child_task.c, task.c              other work with a server, such as a push
- *   sandbox.c                         deciding whether a job needs a child
+ *   job.c, messages.c                   the protocol between parent and child
+ *   seccomp_filter.c, chroot.c, drop_privileges.c
+ *                                       the restrictions on the child
+ *   child.c, child_broker.c             the child's main function and its requests
+ *   requests.c, network.c               how the parent checks and serves requests
+ *   ca_bundle.c, push_source_proxy.c    CA certificates and uploaded data for the child
+ *   process.c                           starting, logging and reaping the child
+ *   spare_process.c                     a child that is started in advance
+ *   supervisor.c                        the life cycle of a child's jobs
+ *   child_tree.c, tree_reader_proxy.c   reading a volume's files in a child
+ *   child_task.c, task.c                other work with a server, such as a push
+ *   sandbox.c                           deciding whether a job needs a child
  */
 #pragma once
 #include <stdbool.h>
@@ -71,9 +72,9 @@ struct dc_sandboxed_group {
 };
 
 /*
- * Creates a spare: after the first job, one child is always started in advance to reduce
- * latency. Several loops may share it. It must outlive them, and none of their threads may exit
- * while another has a job.
+ * Creates a holder for a "spare" child process, which is started in advance to reduce the next
+ * job's latency. One is kept ready after the first job. Several loops may share the holder. It
+ * must outlive them, and none of their threads may exit while another has a job.
  *
  * `program` is borrowed, and is as in struct dc_sandbox_options. Returns NULL if out of memory.
  */
