@@ -33,8 +33,8 @@ struct dc_web_route {
 struct dc_web;
 
 /*
- * Starts serving on "ADDRESS:PORT". See web_listen() for the syntax and errors. `routes` must
- * outlive the server.
+ * Starts serving on "ADDRESS:PORT". See web_listen() in http_server.c for the syntax and
+ * errors. `routes` must outlive the server.
  */
 int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct dc_web **ret,
                  struct dc_err *err);
