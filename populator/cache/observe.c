@@ -50,7 +50,7 @@ static bool has_clone_source(const json_t *claim)
 /* Summary of the Imports or Clones that have a cached PVC's source. */
 struct sources {
     const json_t *best; /* The one that requests the most spares, or NULL. */
-    bool named;         /* They include the one that the PVC's dataSourceRef references. */
+    bool named; /* One of the sources is the object that the PVC's dataSourceRef references. */
 };
 
 /*

@@ -20,7 +20,10 @@ struct dc_cache_limits {
 /* One PVC of the cache. Strings are borrowed, and times are in milliseconds since the epoch. */
 struct dc_cache_item {
     const char *ns, *source, *version;
-    /* For a spare or copy: the original cached volume, or NULL if that is gone. */
+    /*
+     * For a spare (pre-populated clone) or a node-local copy: the cached volume that it was
+     * made from, or NULL if that is gone.
+     */
     const struct dc_cache_item *parent;
     uint64_t bytes; /* The size that counts against the limits. */
     /* When the PVC was created, its source version seen, and it was last used (0 for never). */
@@ -36,7 +39,9 @@ struct dc_cache_item {
     bool unwanted; /* No Import or Clone has this source, or Decant is being uninstalled. */
     bool lost;     /* The volume is lost, damaged, modified, or bound to another PVC. */
     bool replaced; /* The Clone's source has been deleted or replaced, or is being written. */
-    /* This spare may have been handed to a user, so the cache must not delete it. */
+    /*
+     * This pre-populated spare may already belong to a user, so the cache must not delete it.
+     */
     bool maybe_used;
     bool given_up;
     bool changed; /* Abandoned because the source's version has changed. */
