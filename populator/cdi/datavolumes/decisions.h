@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/decisions.h - the part of plan.h that decides about deletion and success. */
+/*
+ * datavolumes/decisions.h - pure functions that choose a DataVolume's next action and stage,
+ * including when to delete its source and when to report success.
+ */
 #pragma once
 #include "datavolumes/plan.h"
 

@@ -35,7 +35,10 @@ static enum dc_ic_obstacle find_obstacle(struct dc_view *v, const json_t *dv)
     return DC_IC_NO_OBSTACLE;
 }
 
-/* Any other unbound PVC may be waiting for its data from a backup. */
+/*
+ * Whether this DataVolume created the PVC. An unbound PVC that it did not create may be waiting
+ * for its data from a backup.
+ */
 static bool is_created_by(const json_t *claim, const json_t *dv)
 {
     const char *creator = dc_json_annotation(claim, DC_DV_ANNOTATION_CREATED_FOR);
@@ -165,7 +168,10 @@ static bool is_restored_from(const json_t *object, const json_t *snapshot)
     return origin && strcmp(origin, dc_uid(snapshot)) == 0;
 }
 
-/* This examines the PVC, because a DataVolume can adopt a PVC or create another one. */
+/*
+ * Whether the PVC was restored from the snapshot, or the snapshot was taken of it. Checking the
+ * DataVolume is not enough, because it can adopt a PVC or create another one.
+ */
 static bool has_data_of_snapshot(const json_t *claim, const json_t *snapshot)
 {
     return claim && (is_restored_from(claim, snapshot) ||

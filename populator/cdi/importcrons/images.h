@@ -32,9 +32,9 @@ const json_t *dc_ic_find_image(struct dc_view *v, const char *ns, const char *na
 bool dc_ic_observe_image(struct dc_view *v, const json_t *cron, const char *name,
                          struct dc_ic_image *ret);
 /*
- * For a snapshot image that should be a PVC, replaces *image with its DataVolume once that is
- * complete, provided that one was created from the other. Returns false if there is no
- * DataVolume.
+ * For an image that is being converted from a VolumeSnapshot to a PVC: makes *image describe
+ * the DataVolume once that is complete and has the snapshot's data. Returns false if the
+ * DataVolume does not exist.
  */
 bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *image);
 /*

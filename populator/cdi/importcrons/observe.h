@@ -16,7 +16,8 @@ struct dc_ic_memory {
     /* The error from recording a poll's result or deleting its Import. */
     char poll_refusal[DC_IC_TEXT_SIZE];
     char removal_refusal[DC_IC_TEXT_SIZE];
-    bool poll_gives_way; /* The last request was for the poll, and was rejected. */
+    /* The API server rejected the last request, which concerned polling the source. */
+    bool poll_gives_way;
 };
 
 /* The plan's input. Pointers are borrowed from the view and from struct dc_ic_memory. */

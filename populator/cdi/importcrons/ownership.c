@@ -26,7 +26,8 @@ static bool has_image_name(const json_t *cron, const json_t *object, const char 
     const char *given = dc_json_annotation(object, DC_ANNOTATION_IMAGE_NAME);
     char plain[DC_IC_IMAGE_NAME_SIZE], of_class[DC_IC_IMAGE_NAME_SIZE];
 
-    if (given && strcmp(given, name) == 0) /* Even if managedDataSource has changed. */
+    /* The recorded name stays valid even if spec.managedDataSource has changed. */
+    if (given && strcmp(given, name) == 0)
         return true;
     if (!digits || strspn(digits, "0123456789abcdef-") < DC_IC_DIGITS)
         return false;

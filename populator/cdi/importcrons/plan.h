@@ -93,12 +93,17 @@ struct dc_ic_observed {
     int64_t asked_s;     /* The nextCronTime annotation requests a poll at this time. */
     /* The source is a PVC. The digest derives from its UID, and nothing is polled. */
     bool follows_claim;
-    const char *digest;     /* The desired image's digest. */
-    bool digest_was_polled; /* False during a rollback. */
+    const char *digest; /* The desired image's digest. */
+    /* The desired digest is the one that the last poll found. False during a rollback. */
+    bool digest_was_polled;
     struct {
         enum dc_ic_poll state;
-        bool shared;    /* Another DataImportCron owns the poll and deletes it. */
-        bool gives_way; /* The poll is stuck, so one image action may go first. */
+        bool shared; /* Another DataImportCron owns the poll and deletes it. */
+        /*
+         * The API server is rejecting the poll's requests, so one action on the images runs
+         * before the next retry.
+         */
+        bool gives_way;
         int64_t begun_s;
         const char *digest, *problem;
     } poll;

@@ -9,7 +9,7 @@
 #include "runtime/ignored_settings.h"
 #include "runtime/names.h"
 
-/* Decant's default file system overhead, as in plan/plan_size.c. */
+/* Decant's default file system overhead, as in driver/base/volume/claim_size.c. */
 #define DEFAULT_OVERHEAD "0.06"
 
 /* --- CDIConfig --- */

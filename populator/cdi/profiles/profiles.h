@@ -31,7 +31,7 @@ extern const struct dc_controller dc_profiles_controller; /* Takes no settings. 
 #define DC_CDI_ANNOTATION_IMAGE_SNAPSHOT_CLASS "cdi.kubevirt.io/snapshotClassForDataImportCron"
 #define DC_CDI_ANNOTATION_IMAGE_RWO            "cdi.kubevirt.io/useReadWriteOnceForDataImportCron"
 
-/* In all these functions, `class` and `profile` may be NULL. */
+/* In the dc_profile_ functions and dc_clone_strategy(), `class` and `profile` may be NULL. */
 
 /*
  * Return the claimPropertySets in order of preference, as a new reference, or NULL if out of

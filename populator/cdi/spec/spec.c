@@ -54,7 +54,8 @@ json_t *dc_dv_import_spec_make(const json_t *dv)
             (void)json_object_del(member, "insecureSkipVerify");
         if (!dc_json_str(member, "platform.architecture"))
             (void)json_object_del(member, "platform");
-        if (json_object_get(member, "certConfigMap")) /* CDI adds it to the system's CAs. */
+        /* CDI trusts the CAs in certConfigMap in addition to the system's. */
+        if (json_object_get(member, "certConfigMap"))
             (void)json_object_set_new(spec, "trustSystemCAs", json_true());
         (void)json_object_set_new(spec, members[i], member);
     }

@@ -6,7 +6,7 @@
 #pragma once
 #include "runtime/frame/controller.h"
 
-/* Neither takes settings. */
+/* These two controllers take no settings. */
 extern const struct dc_controller dc_uploadtargets_controller, dc_volumesources_controller;
 extern const struct dc_reconciler dc_upload_targets, dc_ca_bundles;
 
