@@ -28,7 +28,10 @@ struct dc_probes {
     TAILQ_HEAD(, dc_entry) running, waiting;
 };
 
-/* The state of the handover queries to the agents. See claims/history/handover_queries.h. */
+/*
+ * The state of asking the agents which PVs have been bound to users' PVCs. See
+ * claims/history/handover_queries.h.
+ */
 struct dc_handover_queries {
     /*
      * Maps each handover key to {"number", "asked", "handover"}, or to true if no query is
@@ -38,7 +41,7 @@ struct dc_handover_queries {
     uint64_t last_number;
     struct dc_loop_timer batch_timer;
 
-    /* Whether the fields below are up to date. */
+    /* Whether `answers` and `slowest_node` are up to date. */
     bool is_counted;
     struct dc_agent_answers answers;
     char slowest_node[DC_LABEL_SIZE];

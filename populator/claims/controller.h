@@ -13,7 +13,10 @@ struct dc_claims_settings {
     /* The caches that namespaces may share. See dc_cache_is_shared(). */
     const struct dc_opt_list *shared_caches;
     uint64_t token_s; /* The lifetime of an upload token. */
-    /* How long a fill runs before its node gets a guard pod. 0 disables guard pods. */
+    /*
+     * How long a fill runs before its node gets an idle pod that keeps autoscalers from
+     * removing the node. 0 disables these pods.
+     */
     uint64_t guard_s;
     /*
      * The interval between health checks of an agent. With 0, each agent is checked only once.

@@ -318,7 +318,10 @@ static void delete_temporary_pvc(struct dc_action_run *run)
                       was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName")
                                   : "");
     (void)dc_text_set(&e->last.rejected, a->rejects_node ? s->observed.temporary_pvc.node : "");
-    /* Without a finalizer, no later action would release the fill. */
+    /*
+     * The agent is normally told to forget the fill when our finalizer is removed, so do that
+     * now if there is none.
+     */
     if (!s->observed.temporary_pvc.finalizer)
         dc_release_fill_later(run);
     dc_destroy_claim(run->out, s->temporary_pvc, s->volume, a->permit);

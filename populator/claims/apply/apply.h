@@ -25,9 +25,13 @@ enum dc_step {
     DC_STEP_EXPORT,      /* Have another node serve the source volume of a copy. */
     DC_STEP_CHECKS, /* Before the rebind, read the cached objects again from the API server. */
     DC_STEP_LABELS, /* Before the rebind, copy the image's labels to the PVC. */
-    DC_STEP_HANDOVER, /* An agent records that the volume goes to its user. */
+    /* Have an agent record on its disk that the PV is being bound to the user's PVC. */
+    DC_STEP_HANDOVER,
 
-    /* Not part of an action: see claims/sources/secret_changes.h. */
+    /*
+     * Check whether a failed import's Secrets have changed. This belongs to no action; see
+     * claims/sources/secret_changes.h.
+     */
     DC_STEP_POLL_SECRETS,
 };
 
@@ -74,7 +78,10 @@ void dc_run_start_fill(struct dc_action_run *run);
 void dc_run_cancel_fill(struct dc_action_run *run);
 /* Processes an agent's response to a probe, start or cancel request. */
 void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_answer *answer);
-/* Remembers the agent of the attempt, if it has one, for dc_release_fill(). */
+/*
+ * Remembers which agent, if any, ran the temporary PVC's fill, so that dc_release_fill() can
+ * tell it to forget the fill.
+ */
 void dc_release_fill_later(struct dc_action_run *run);
 /*
  * Tells the agent to forget a finished fill, if dc_release_fill_later() or the end of an export

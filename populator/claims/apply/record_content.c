@@ -21,7 +21,10 @@ void dc_record_content_on_temporary_pvc(const struct dc_action_run *run, const c
                           DC_ANNOTATION_CONTENT_RECORD, json_string(text));
 }
 
-/* Without `text`, removes any record that was copied or is left over from an earlier use. */
+/*
+ * Sets the content record annotation to `text`. If that is NULL, removes any record that was
+ * copied or is left over from an earlier use.
+ */
 static void patch_record(const json_t *object, const char *text, json_t *ops)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();

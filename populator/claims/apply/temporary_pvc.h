@@ -40,8 +40,10 @@ struct dc_temporary_pvc_clone {
     bool expands;       /* For a CSI clone: the volume is expanded after it is bound. */
     /* If the volume is to be a read-only view: the snapshot's source PV. Otherwise NULL. */
     const char *view_of;
-    uint64_t source_bytes;     /* For a CSI clone: where the added space begins. */
-    const char *not_preserved; /* What the clone loses, or NULL. */
+    /* For a CSI clone: the source's size, which is where any extra space begins. */
+    uint64_t source_bytes;
+    /* Describes the file metadata that the clone may lose, or NULL. */
+    const char *not_preserved;
     const char *snapshot; /* For a CSI clone: the VolumeSnapshot in the volumes namespace. */
     const char *claim;  /* For a CSI clone: the PVC to clone instead of a snapshot, or NULL. */
     const char *volume; /* For a copy: the PV to read. */
@@ -60,7 +62,9 @@ struct dc_temporary_pvc_spec {
     const char *suggested_node; /* With Immediate binding, where to provision; or NULL. */
     /* The node that serves the source, or "" or NULL if no second node is involved. */
     const char *source_node;
-    /* The bundle that the agents belong to, or NULL for Decant's own agents. */
+    /*
+     * Identifies the agents that ship with the CSI driver, or NULL to use Decant's own agents.
+     */
     const char *bundle;
     const char *validator; /* The version of the source that the probe found. */
     json_t *labels;        /* The labels that the source provides for the PVC, or NULL. */
@@ -74,7 +78,7 @@ struct dc_temporary_pvc_spec {
      * the Import of a backup.
      */
     const json_t *used_spec;
-    const json_t *spare; /* The PV of the spare to take, or NULL. */
+    const json_t *spare; /* The pre-populated PV (spare) to take from the cache, or NULL. */
     /* The provisioner to annotate the PVC with, or NULL to leave that to Kubernetes. */
     const char *provisioner;
     /*

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/handover_queries.h - asks all agents which handovers they have recorded. See
- * claims/history/handovers.h.
+ * claims/history/handover_queries.h - asks all agents whether they have recorded that a PV was
+ * bound to a user's PVC (a handover; see claims/history/handovers.h).
  *
- * Each key that is asked about gets the next number, and each agent works through the numbers
- * in batches. An agent that appears later is asked too.
+ * Queries are numbered consecutively, and each agent answers them in order, in batches. An
+ * agent that appears later is asked too.
  */
 #pragma once
 #include "claims/context.h"
@@ -31,6 +31,9 @@ struct dc_handover_result {
 struct dc_handover_result dc_query_handover(struct dc_claims *c, struct dc_view *view,
                                             const char *key, const json_t *writer);
 
-/* This process has followed the key's volume from the start, so no agent is asked. */
+/*
+ * Skips the agent queries for `key`, because this process has watched the volume since its
+ * creation and knows that no user has had it.
+ */
 void dc_trust_handover_key(struct dc_claims *c, const char *key);
 void dc_forget_handover_key(struct dc_claims *c, const char *key);

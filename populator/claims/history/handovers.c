@@ -155,7 +155,7 @@ bool dc_record_handover(struct dc_action_run *run)
     handover.digest = cast_away_const(s->observed.temporary_pvc.populated);
     dc_call_agent(run->out, run->claims->agents, &agents[e->last.handover_failures % n],
                   "RecordHandover", &handover.base, CALL_MS);
-    if (n > 1) /* The second copy is not waited for. */
+    if (n > 1) /* A second agent stores the record too, but its response is not awaited. */
         dc_agents_notify(run->claims->agents, &agents[(e->last.handover_failures + 1) % n],
                          "RecordHandover", &handover.base, CALL_MS);
     run->out->step = DC_STEP_HANDOVER;

@@ -27,8 +27,9 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
 void dc_trust_new_attempt(struct dc_action_run *run, const json_t *temporary_pvc);
 
 /*
- * Has agents record the handover, as a step of the rebind. Returns true when one has done so,
- * or when none is able to (I21).
+ * Has agents record that the PV goes to the user's PVC, as a step of the rebind. Returns true
+ * when the rebind may proceed: an agent has confirmed the record, no agent can store it
+ * (invariant I21), or the PVC belongs to the cache and needs none.
  */
 bool dc_record_handover(struct dc_action_run *run);
 /* Drops the cached query for a static PV. Call it just before the rebind is sent. */

@@ -20,7 +20,11 @@ static bool has_claim_name_prefix(const json_t *volume, const char *prefix)
                    strlen(prefix)) == 0;
 }
 
-/* Only the controller creates PVCs in its namespace, and these two kinds never go to a user. */
+/*
+ * Whether the PV held a temporary copy of a clone's or export's source. Such PVs never go to a
+ * user. The PVC's name can be trusted, because only the controller creates PVCs in its
+ * namespace.
+ */
 static bool is_scratch_volume(const json_t *volume)
 {
     return has_claim_name_prefix(volume, DC_COPY_SOURCE_NAME_PREFIX) ||
@@ -56,7 +60,8 @@ static bool is_private(struct dc_view *view, const json_t *volume)
     const json_t *class = dc_class_of(view, volume);
 
     /*
-     * Older releases gave all attempts one name, so the user's volume may have this directory.
+     * Older releases used one PVC name for all attempts, so a directory that is named after the
+     * PVC may also hold the user's volume.
      */
     if (dc_class_names_storage_after_claim(class) && !is_scratch_volume(volume))
         return false;
@@ -88,7 +93,8 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
     dc_kube_patch_test_identity(&patch, volume, true);
     dc_save_reclaim_policy(&patch, volume);
     /*
-     * An unused PV gets no annotation, so that it is deleted if its class is declared private.
+     * Do not annotate an unused PV as kept, so that it is still deleted if an administrator
+     * later declares that its StorageClass shares no storage.
      */
     if (!permit.may_release) {
         dc_keep_volume(out, volume, permit.keep_reason,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/used_spares.c - keeps the volume of a used spare, and tells the cache which
- * are unused.
+ * claims/history/used_spares.c - retains pre-populated volumes (spares) that a user already
+ * has, and tells the cache which ones are unused.
  */
 #include "claims/history/used_spares.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/history/used_spares.h - takes spares that have reached a user out of the cache. See
- * handovers.h.
+ * claims/history/used_spares.h - removes pre-populated volumes (spares) from the cache if a
+ * user already has them, as can happen after an etcd restore. See handovers.h.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"

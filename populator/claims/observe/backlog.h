@@ -46,7 +46,10 @@ struct dc_backlog {
     uint64_t until_ms;
 };
 
-/* Whether the report describes only a normal wait for provisioning or binding. */
+/*
+ * Whether the PVC is in a phase before or after the data transfer, is unfinished, and has no
+ * Event to report other than a transient one.
+ */
 bool dc_backlog_is_routine(const struct dc_report *report);
 
 /* Updates the backlog with the plan's latest report about a PVC. */

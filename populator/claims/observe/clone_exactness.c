@@ -91,7 +91,7 @@ const char *dc_describe_clone_loss(struct dc_view *view, const struct dc_observa
     struct dc_storage_traits t = get_source_traits(view, s);
     const char *earlier = dc_json_annotation(s->source_volume, DC_ANNOTATION_NOT_PRESERVED);
 
-    /* What the cached volume has lost is missing from every clone of it. */
+    /* File metadata that the cached volume has lost is also missing from its clones. */
     if (s->cache.clone && earlier)
         return earlier;
     if (strategy == DC_STRATEGY_COPY)
@@ -100,7 +100,10 @@ const char *dc_describe_clone_loss(struct dc_view *view, const struct dc_observa
                    : NULL;
     if (o->by_volume && t.exact_clones == DC_TRAIT_YES)
         return NULL;
-    /* spec.strategy demands a writable restore, although the source volume exists. */
+    /*
+     * Mounting the snapshot in place would keep the file metadata, but spec.strategy demands a
+     * writable restore, which loses it.
+     */
     if (o->offers_view && !o->becomes_view)
         t.exact_restores = DC_LOSSY;
     return dc_describe_snapshot_loss(&t, o->becomes_view, ret);

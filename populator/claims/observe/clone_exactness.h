@@ -12,9 +12,12 @@
  */
 bool dc_belongs_to_export(const json_t *claim);
 
-/* The Clone's source and the copy source must have been observed already. */
+/*
+ * Observes whether the driver can clone the source with all file metadata. Call it after
+ * observing the Clone's source and the PVC that a copy reads from.
+ */
 void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s);
 
-/* Returns what a clone that starts with this strategy does not preserve, or NULL. */
+/* Describes the file metadata that a clone with this strategy may lose, or returns NULL. */
 const char *dc_describe_clone_loss(struct dc_view *view, const struct dc_observation *s,
                                    enum dc_strategy strategy, char ret[DC_LOSS_TEXT_SIZE]);

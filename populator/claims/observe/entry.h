@@ -25,13 +25,14 @@ struct dc_last_action {
     unsigned handover_failures;            /* Consecutive failures to record the handover. */
     enum dc_action_kind refused;           /* The last action that the API server rejected. */
     char *refusal;                         /* The error message of the rejected action. */
-    char *rejected;       /* The node on which no volume could be provisioned. */
-    char *refused_by;     /* The StorageClass whose driver rejected the agent. */
-    char *export_node;    /* The node that was told to stop serving the source. */
-    char *release_node;   /* The node whose agent should forget the fill. */
-    char *release_bundle; /* The bundle of the agent on `release_node`. */
-    json_t *pod_sharers;  /* The other temporary PVCs that share the new worker pod. */
-    json_t *reader;       /* The {certificate, key, ca} for a copy from another node. */
+    char *rejected;     /* The node on which no volume could be provisioned. */
+    char *refused_by;   /* The StorageClass whose driver rejected the agent. */
+    char *export_node;  /* The node that was told to stop serving the source. */
+    char *release_node; /* The node whose agent should forget the fill. */
+    /* The set of agents (bundle) to which the agent on `release_node` belongs. */
+    char *release_bundle;
+    json_t *pod_sharers; /* The other temporary PVCs that share the new worker pod. */
+    json_t *reader;      /* The {certificate, key, ca} for a copy from another node. */
 };
 
 /* Whether an entry has one of the limited probe slots. See claims/sources/probe.h. */
@@ -93,7 +94,10 @@ struct dc_entry {
 
     struct {
         unsigned requests; /* How often the PVC has requested a cached volume. */
-        /* The PVC found no spare, and is committed to a node-local copy. */
+        /*
+         * The PVC found no pre-populated spare, and waits for a node-local copy of the cached
+         * volume even if a spare appears later.
+         */
         bool awaits_local_copy;
         uint64_t seen_ms; /* When a cached volume was last seen. */
         uint64_t tried;   /* A hash of the UID of the cache PVC that `trouble` refers to. */
@@ -105,14 +109,21 @@ struct dc_entry {
     json_t *rejected; /* Maps each node that we chose to its number of provisioning failures. */
     json_t *replaced; /* Maps the UID of each temporary PVC that kept failing to its node. */
     uint64_t placing_ms; /* When the search for a node began, or 0. */
-    uint64_t unheld_ms;  /* Since when no temporary PVC has referenced the returned PV, or 0. */
-    uint64_t settle_ms;  /* When the PVC began to wait for its final status update, or 0. */
-    uint64_t yield_ms;   /* When the PVC began to wait for the end of a burst, or 0. */
+    /*
+     * For a PV that was bound by accident and given back: since when no temporary PVC has
+     * referenced it, or 0.
+     */
+    uint64_t unheld_ms;
+    uint64_t settle_ms;   /* When the PVC began to wait for its final status update, or 0. */
+    uint64_t yield_ms;    /* When the PVC began to wait for the end of a burst, or 0. */
     uint64_t deleting_ms; /* When the PVC was first seen terminating, or 0. */
     /* Since when our attachment has waited for Kubernetes to take it over, or 0. */
     uint64_t offered_ms;
     struct dc_stall stall;
-    /* Since when the PVC's selected node has waited for the volume, or 0. */
+    /*
+     * Since when the PVC has been progressing with a selected node but without a worker pod, or
+     * 0. Autoscalers should keep that node meanwhile.
+     */
     uint64_t holds_node_ms;
     bool awaits_zone; /* The PV is in a zone that has no ready node. */
     struct dc_backlog_claim backlog;

@@ -40,14 +40,20 @@ struct dc_probe_findings {
     enum dc_probe_state state;
     uint64_t virtual_bytes;
     uint64_t files; /* The number of files for contentType files, or else 0. */
-    uint64_t room_bytes, directories; /* As in ProbeSourceResponse. */
-    char format[32];                  /* For example "qcow2", or "" if unknown. */
+    /*
+     * The peak space needed to unpack an image's layers (0 if they were not read), and the
+     * number of directories in the source.
+     */
+    uint64_t room_bytes, directories;
+    char format[32]; /* For example "qcow2", or "" if unknown. */
     char reason[64];
     char *validator, *message;
-    char *node;     /* The node of the last probe. */
-    char *digest;   /* The digest of the source as the server sends it. */
-    char *version;  /* As in ProbeSourceResponse. Set only with spec.cache. */
-    char *variant;  /* As in ProbeSourceResponse. */
+    char *node;   /* The node of the last probe. */
+    char *digest; /* The digest of the source as the server sends it. */
+    /* A value that changes whenever the source does. Set only with spec.cache. */
+    char *version;
+    /* Further data by which the server identifies the file. It may differ between mirrors. */
+    char *variant;
     json_t *labels; /* The labels that the source provides for the PVC, or NULL. */
     json_t *backup; /* The chosen backup (see shared/source_spec/backup_source.h), or NULL. */
     bool is_of_backup;
@@ -84,10 +90,17 @@ struct dc_fill_findings {
     } tail;
     char reason[64], format[32];
     char *digest, *message;
-    char *labels, *content_sum; /* As in FillStatus. */
-    char *refused_by;           /* The CSI driver that denied the agent access to a volume. */
+    /*
+     * After a success: the image's labels, one per line, and the checksum of the volume's
+     * content.
+     */
+    char *labels, *content_sum;
+    char *refused_by; /* The CSI driver that denied the agent access to a volume. */
     bool retryable, volume_missing;
-    unsigned repeats;          /* dc_fill_count_repeats() of the previous try. */
+    /*
+     * How many tries in a row, up to the previous one, failed in the same way without progress.
+     */
+    unsigned repeats;
     uint64_t repeated_failure; /* A hash of how the previous try failed. */
     struct dc_cause cause;
     unsigned contact_failures;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/node_tally.c - counts PVCs by group and node, in two hash tables. */
+/* observe/node_tally.c - counts PVCs by group and node. */
 #include "observe/node_tally.h"
 
 #include <inttypes.h>

@@ -162,7 +162,10 @@ void dc_add_member_keys(const json_t *object, const char *ns, struct dc_keys *re
 static json_t *build_implicit_source(enum dc_kube_kind kind, const json_t *claim)
 {
     const char *snapshot = dc_get_recovery_snapshot(claim), *name = dc_claim_source_name(claim);
-    /* A change of the annotation counts as a replaced source. */
+    /*
+     * Derive the UID from the source's name, so that editing the recover-from annotation looks
+     * like a replaced source.
+     */
     const unsigned long long uid = dc_hash_add_field(dc_hash_text(dc_uid(claim)), name);
     /* With DC_FROM_BACKUP, a blank Filesystem volume gets no disk.img. */
     json_t *spec =

@@ -121,7 +121,8 @@ struct dc_observation {
     const json_t *copied;          /* The PV that is being copied. */
     const json_t *recorded_source; /* The parsed "source" annotation of the temporary PVC. */
     const json_t *failed;          /* The failure that is recorded on the temporary PVC. */
-    const char *bundle;            /* The bundle whose agents serve this PVC. */
+    /* The set of agents that serves this PVC. See runtime/storage/bundle.h. */
+    const char *bundle;
     /* The agents that are recorded on the temporary PVC have been uninstalled. */
     bool is_retired;
     const char *source_ns; /* The namespace of the source and its Secrets. */

@@ -126,7 +126,10 @@ static bool wants_many_writers(const struct dc_observation *s)
     return dc_json_strings_contain(dc_json_at(s->claim, "spec.accessModes"), "ReadWriteMany");
 }
 
-/* The provisioner checks every mode but ReadOnlyMany, because the temporary PVC requests it. */
+/*
+ * Checks the PVC's access mode against the storage's traits. Only ReadOnlyMany may need a test:
+ * the temporary PVC requests every other mode itself, so the provisioner checks those.
+ */
 static void observe_access_modes(const struct dc_observation *s, struct dc_obs_class *ret)
 {
     const struct dc_storage_traits traits = dc_class_traits(s->class);

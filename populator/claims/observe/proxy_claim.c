@@ -11,7 +11,10 @@
 #include "shared/volumes/device_clone.h"
 #include "shared/volumes/new_pv_binding.h"
 
-/* The label of a proxy: the UID of the user's PVC, or of a device's clone. */
+/*
+ * Label on a proxy PVC: the UID of the PVC that it serves, which is the user's PVC or the
+ * temporary clone of a Block volume.
+ */
 #define LABEL_OWNER DC_PREFIX "provisions-for"
 /*
  * This annotation makes the proxy PVC take its name from the temporary PVC's UID, which differs

@@ -29,7 +29,10 @@ struct dc_proxy_request {
  */
 bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request);
 
-/* Whether a PVC looks like a proxy. Users can forge one. */
+/*
+ * Whether a PVC has the name, and the label or finalizer, of a proxy PVC. Users can forge
+ * these.
+ */
 bool dc_is_proxy_claim(const json_t *claim);
 
 struct dc_obs_proxy dc_find_proxy(struct dc_view *view, const struct dc_observer *observer,
@@ -37,7 +40,7 @@ struct dc_obs_proxy dc_find_proxy(struct dc_view *view, const struct dc_observer
 void dc_create_proxy_for(struct dc_view *view, const json_t *requester, const char *owner_uid,
                          struct dc_outcome *out);
 
-/* Sets s->observed.proxy. */
+/* Observes the proxy PVC, if the volume is provisioned through one, in s->observed.proxy. */
 void dc_observe_proxy(struct dc_view *view, struct dc_observation *s);
 void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
                      struct dc_outcome *out);

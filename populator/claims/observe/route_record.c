@@ -135,7 +135,10 @@ struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation 
     if (!parse_route(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_ROUTE), &route))
         route = (struct dc_route){derive_supply(s->temporary_pvc), derive_writer(s),
                                   derive_storage(s, class)};
-    /* The route is recorded before there is a PV, which can show more than its StorageClass. */
+    /*
+     * The storage type was recorded before provisioning. The PV may now show that it is a
+     * separate disk, even if its StorageClass did not.
+     */
     if (route.storage == DC_STORAGE_UNKNOWN && route.supply != DC_SUPPLY_STATIC &&
         dc_volume_is_private_disk(view, s->volume))
         route.storage = DC_STORAGE_PRIVATE;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/route_record.h - the route of plan/route.h as an annotation of the temporary PVC.
+ * observe/route_record.h - records on the temporary PVC how its volume is obtained and who
+ * writes it (the route; see plan/route.h).
  *
- * The value is "SUPPLY/WRITER/STORAGE", for example "provisioned/agent/private".
+ * The annotation's value is "SUPPLY/WRITER/STORAGE", for example "provisioned/agent/private".
  */
 #pragma once
 #include "observe/observation.h"
@@ -21,5 +22,8 @@ bool dc_route_write(json_t *annotations, struct dc_route route, const char *wait
  */
 struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation *s);
 
-/* Returns whether a new volume of this StorageClass gets private or shared storage. */
+/*
+ * Returns whether a new volume of this StorageClass gets storage of its own or shares it with
+ * other PVs, or DC_STORAGE_UNKNOWN if neither is certain.
+ */
 enum dc_storage dc_storage_of_class(struct dc_view *view, const json_t *class, bool is_block);

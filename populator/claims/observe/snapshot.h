@@ -83,8 +83,8 @@ int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t *
 int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
                                     const char *snapshot_uid, json_t **ret, struct dc_err *err);
 /*
- * The content is named after `snapshot_uid` if the source is a PVC. Otherwise pass NULL, and it
- * is named after the snapshot.
+ * dc_shared_snapshot_content_name() names the VolumeSnapshotContent after `snapshot_uid` if the
+ * source is a PVC. Otherwise pass NULL, and it uses the snapshot's name.
  */
 #define DC_CONTENT_NAME_SIZE (DC_SHARED_SNAPSHOT_NAME_SIZE + 16)
 const char *dc_shared_snapshot_content_name(const char *name, const char *snapshot_uid,

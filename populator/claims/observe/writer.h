@@ -5,11 +5,14 @@
 
 /*
  * On the temporary PVC: the node of the last worker pod that was allowed to write, or "" once
- * that pod is known to have stopped. The default is DC_ANNOTATION_NODE. The pod itself is no
- * record, because Kubernetes removes the pods of a lost node while they run.
+ * that pod is known to have stopped. The default is DC_ANNOTATION_NODE. Looking for the pod is
+ * not enough, because Kubernetes deletes the Pod objects of a lost node while they still run.
  */
 #define DC_ANNOTATION_WRITER_NODE DC_PREFIX "writer-node"
-/* On the temporary PVC: a generation before which no try has stored any data. */
+/*
+ * On the temporary PVC: all tries with a fencing generation below this value failed without
+ * storing any data.
+ */
 #define DC_ANNOTATION_EMPTY_BEFORE DC_PREFIX "empty-before"
 /* On the temporary PVC: the attempt must be discarded, even if the cause has gone away. */
 #define DC_ANNOTATION_GIVEN_UP DC_PREFIX "given-up"

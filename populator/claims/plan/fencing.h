@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/fencing.h - decides whether a volume's last writer may still be writing (I2). */
+/*
+ * plan/fencing.h - decides whether a volume's last writer may still be writing. A volume must
+ * never have two writers (invariant I2).
+ */
 #pragma once
 #include "plan/observed.h"
 

@@ -79,7 +79,8 @@ enum dc_history dc_judge_spare_history(struct dc_history_verdict agents, bool et
     if (etcd_was_restored)
         return DC_HISTORY_GIVEN_TO_OTHER;
     /*
-     * One agent may have the only record, and PVCs can do without spares, so all must answer.
+     * Wait for all agents, because one may have the only record that a user had this volume.
+     * PVCs can be populated without spares meanwhile.
      */
     return agents.all_have_answered ? DC_HISTORY_UNUSED : DC_HISTORY_UNKNOWN;
 }
@@ -100,7 +101,10 @@ static bool is_cached_volume(const struct dc_observed *o, const struct dc_histor
     return o->cache.is_cache_pvc && !f->is_spare;
 }
 
-/* Asking even before there is a PV puts all queries of a new leader into one batch. */
+/*
+ * The agents are asked even before the PV exists, so that a new leader sends all its queries in
+ * one batch.
+ */
 bool dc_needs_history_query(const struct dc_observed *o, const struct dc_history_facts *f)
 {
     return is_our_attempt(o, f) && !is_cached_volume(o, f);
@@ -118,7 +122,10 @@ static enum dc_history interpret_handover(const struct dc_observed *o,
 {
     if (!plan_text_equals(f->recorded_claim_uid, o->claim.uid))
         return DC_HISTORY_GIVEN_TO_OTHER;
-    /* Another PV may have the same storage as the recorded one, or new and empty storage. */
+    /*
+     * If the PV is not the recorded one, it is unknown whether it has the user's storage or
+     * new, empty storage.
+     */
     if (o->volume.exists && plan_text_equals(f->recorded_volume_uid, o->volume.uid))
         return DC_HISTORY_GIVEN_TO_CLAIM;
     return DC_HISTORY_MAYBE_USED;

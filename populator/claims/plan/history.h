@@ -22,7 +22,10 @@ struct dc_agent_progress {
 bool dc_apply_query_result(struct dc_agent_progress *agent, bool has_reply,
                            enum dc_err_kind error);
 
-/* The last query that each group of agents has answered. */
+/*
+ * The highest query number that has been answered by all reachable agents, by all agents but
+ * one, and by all agents.
+ */
 struct dc_agent_answers {
     uint64_t by_reachable, by_all_but_one, by_all;
     /* At least one agent records handovers. */
@@ -37,20 +40,23 @@ void dc_add_agent_answers(struct dc_agent_answers *all, const struct dc_agent_pr
 struct dc_history_query {
     /* This process has watched the volume since its creation, so no agent is asked. */
     bool is_trusted;
-    /* 0 if the query could not be registered. */
+    /* The query's sequence number, or 0 if it could not be registered. */
     uint64_t number;
     uint64_t waited_ms;
-    /* An agent has reported a handover. */
+    /* An agent has a record that the PV was bound to a user's PVC. */
     bool has_handover;
     /* The agent that was writing the volume, or NULL. */
     const struct dc_agent_progress *writer;
 };
 
 struct dc_history_verdict {
-    /* Any handover gives DC_HISTORY_GIVEN_TO_OTHER, because a query is not about one PVC. */
+    /*
+     * DC_HISTORY_GIVEN_TO_OTHER if any user's PVC has had the PV. dc_judge_attempt_history()
+     * then checks whether that was the PVC being populated.
+     */
     enum dc_history history;
     bool all_have_answered;
-    /* The history is pending because the writer has not answered. */
+    /* The result is pending because the agent that wrote the volume has not answered. */
     bool awaits_writer;
 };
 
@@ -62,7 +68,9 @@ struct dc_history_verdict dc_judge_history(const struct dc_agent_answers *all,
 struct dc_history_facts {
     /* The UID of the PVC that should hold the PV: the temporary PVC or the spare's PVC. */
     const char *holder_uid;
-    /* A spare is being populated or taken. */
+    /*
+     * The PV is being pre-populated for the cache, or is being taken from it as such a spare.
+     */
     bool is_spare;
     /* An administrator has annotated the holder as restored from a backup of etcd. */
     bool etcd_was_restored;

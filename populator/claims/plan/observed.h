@@ -50,29 +50,41 @@ enum dc_clone_tail {
     DC_CLONE_TAIL_NOISE,
 };
 
-/* The PVC's StorageClass and its CSI driver. The route is chosen from this. */
+/*
+ * The PVC's StorageClass and its CSI driver, which determine how the volume is obtained and who
+ * writes it.
+ */
 struct dc_obs_class {
     bool exists, wait_for_consumer;
-    bool expands;          /* The value of allowVolumeExpansion. */
-    bool csi;              /* The CSI driver is installed. */
-    bool uses_front_class; /* The PVC references this StorageClass through its front class. */
-    bool is_static;        /* The StorageClass has no provisioner, only static PVs. */
-    bool per_tenant;       /* PVs must be provisioned for a PVC in the user's namespace. */
-    bool direct;           /* Agents may call the driver. Otherwise worker pods write. */
-    bool listed; /* An administrator has chosen direct mode, which rules out a fallback. */
-    /* With the usual name, this attempt could get the same storage as an earlier one. */
+    bool expands; /* The value of allowVolumeExpansion. */
+    bool csi;     /* The CSI driver is installed. */
+    /*
+     * The PVC references this StorageClass through Decant's wrapper StorageClass (front class).
+     */
+    bool uses_front_class;
+    bool is_static;  /* The StorageClass has no provisioner, only static PVs. */
+    bool per_tenant; /* PVs must be provisioned for a PVC in the user's namespace. */
+    bool direct;     /* Agents may call the driver. Otherwise worker pods write. */
+    bool listed;     /* An administrator has chosen direct mode, which rules out a fallback. */
+    /*
+     * The PV must be provisioned under a new PVC name, because with the usual name it could get
+     * the same storage as an earlier attempt.
+     */
     bool needs_unique_name;
     /* The StorageClass gives each namespace its own directory. */
     bool directory_per_namespace;
     /* Whether the driver accepts ReadOnlyMany. A writable PVC gets DC_READ_ONLY_WORKS. */
     enum { DC_READ_ONLY_UNTESTED, DC_READ_ONLY_WORKS, DC_READ_ONLY_REFUSED } read_only;
-    bool lacks_many_writers; /* The PVC requests ReadWriteMany, which the traits do not list. */
+    /* The PVC requests ReadWriteMany, which the storage is known not to support. */
+    bool lacks_many_writers;
     enum dc_storage storage;
     enum dc_clone_tail clone_tail;
     const char *provisioner;
     const char *secret; /* The parameter that selects a Secret by the PVC's name, or "". */
     const char *shared; /* The parameter that puts several volumes in one place, or "". */
-    /* The name of a suitable static PV that is labelled as fillable, or "". */
+    /*
+     * The name of a suitable static PV that an administrator allows Decant to overwrite, or "".
+     */
     const char *fillable_volume;
     uint64_t header_bytes; /* The size of the encryption header on a block device. */
 };
@@ -119,10 +131,11 @@ struct dc_obs_temporary_pvc {
     enum dc_strategy strategy; /* Set only for a Clone. */
     /* The reason for the strategy, and the UID of the cloned object ("" if unknown). */
     const char *why, *origin;
-    const char *copied;    /* For a copy: the PV that is read. */
-    const char *retry;     /* The user's retry annotation when the temporary PVC was created. */
-    const char *populated; /* The completion marker, which contains the digest. */
-    const char *problem;   /* The provisioner's latest error message. */
+    const char *copied; /* For a copy: the PV that is read. */
+    const char *retry;  /* The user's retry annotation when the temporary PVC was created. */
+    /* The completion marker (DC_ANNOTATION_POPULATED), or "" until the volume is populated. */
+    const char *populated;
+    const char *problem;                        /* The provisioner's latest error message. */
     const char *failed_reason, *failed_message; /* Set if the fill has failed permanently. */
     /* `failed_message` without its advice, or NULL if no structured error was recorded. */
     const char *failed_error;
@@ -274,13 +287,14 @@ struct dc_obs_writer {
     bool can_be_fenced;
     /* Seconds since the pod was scheduled, or the attachment was requested. */
     int64_t starting_s;
-    unsigned replacements; /* Attempts of the PVC that were given up for failing. */
-    bool given_up;         /* An earlier action has given up this attempt. */
+    /* How many of the PVC's temporary PVCs were discarded because they kept failing. */
+    unsigned replacements;
+    bool given_up; /* The temporary PVC is annotated as abandoned, and must be discarded. */
 
-    /* The rest is observed only while the fill fails. */
+    /* The remaining fields are set only while the fill is failing. */
     unsigned repeats;    /* Tries in a row that have failed in the same way without progress. */
     bool volume_missing; /* The CSI driver does not know the volume. */
-    bool nothing_stored; /* No try has made a byte durable. */
+    bool nothing_stored; /* No try has flushed any data to the volume. */
     bool unreachable;    /* The agent also fails the controller's regular checks. */
     bool has_other_node; /* A new attempt could run on a node that has not failed. */
 };

@@ -119,19 +119,26 @@ struct dc_obs_origin {
     bool same_class; /* The source is known to have the same StorageClass as the PVC. */
     /* The source's file system is known to differ from that of the PVC's StorageClass. */
     bool other_fs;
-    /* The PVC's class gives the node plugin other Secrets than the source has. */
+    /* The PVC's StorageClass has other node Secrets or encryption settings than the source. */
     bool other_keys;
     /* Restoring a snapshot into a writable volume is known to lose file metadata. */
     bool lossy;
     bool unrestorable; /* The driver is known not to restore the source's snapshots. */
-    /* A copy should read a view of the snapshot, and the snapshot's volume still exists. */
+    /*
+     * To keep all file metadata, a copy should mount the snapshot in place (a read-only view).
+     * That is possible because the snapshot's source volume still exists.
+     */
     bool offers_view;
-    /* The PVC belongs to an export, which can read such a view without a copy. */
+    /*
+     * The PVC belongs to a VolumeExport, and can itself be a read-only view of the snapshot, so
+     * nothing is copied.
+     */
     bool becomes_view;
-    bool is_broken_view; /* The source PVC is a view that has lost its own source volume. */
-    bool by_volume;      /* The driver should clone the volume directly, without a snapshot. */
-    bool allocates;      /* The value of spec.preallocation. */
-    bool exact;          /* spec.exact: copy the unused source itself, and verify the copy. */
+    /* The source PVC mounts a snapshot in place, and that snapshot's source volume is gone. */
+    bool is_broken_view;
+    bool by_volume; /* The driver should clone the volume directly, without a snapshot. */
+    bool allocates; /* The value of spec.preallocation. */
+    bool exact;     /* spec.exact: copy the unused source itself, and verify the copy. */
     enum dc_refused refused;
     /*
      * The allowedTopologies of the PVC's StorageClass exclude every node that can reach the
@@ -156,7 +163,10 @@ struct dc_obs_origin {
     bool unfilled; /* The source PVC is Bound, but was never populated from its own source. */
 };
 
-/* The temporary PVC or the copy source, if it is a view. See runtime/storage/views.h. */
+/*
+ * The temporary PVC or the PVC that a copy reads from, if it mounts a snapshot in place (a
+ * read-only view). See runtime/storage/views.h.
+ */
 struct dc_obs_view {
     bool exists;
     bool has_source;   /* The volume that the snapshot was taken of still exists. */

@@ -19,13 +19,15 @@ struct dc_obs_volume {
     bool attached;  /* A VolumeAttachment other than ours references the PV. */
     bool populated; /* The PV's annotations show that Decant populated it from this source. */
     bool block, read_only;
-    const char *not_preserved; /* What the populated PV lacks of its source, or NULL. */
-    const char *attributes;    /* The volumeAttributesClassName. */
-    const char *claim_uid;     /* The UID in claimRef. */
+    /* Describes the source's file metadata that the populated PV may lack, or NULL. */
+    const char *not_preserved;
+    const char *attributes; /* The volumeAttributesClassName. */
+    const char *claim_uid;  /* The UID in claimRef. */
     uint64_t capacity_bytes;
     enum dc_history history;
     /*
-     * While the history is pending: since when, and the node of an agent that has not answered.
+     * With DC_HISTORY_PENDING: when the agents were asked whether a user has had the PV, and
+     * the node of one that has not answered.
      */
     uint64_t asked_ms;
     const char *silent_agent;
@@ -61,7 +63,11 @@ struct dc_obs_attachment {
     /* A pod that uses the PVC is on the attachment's node, or is about to be. */
     bool pod_is_due;
     enum dc_successor successor;
-    uint64_t offered_ms; /* Since when the volume has belonged to the PVC. */
+    /*
+     * When the PV was first seen to belong to the user's PVC, which starts the wait for
+     * Kubernetes to take over the attachment.
+     */
+    uint64_t offered_ms;
     bool exists, deleting, attached;
     const char *node;
     const char *error; /* The last attach or detach error, or "". */

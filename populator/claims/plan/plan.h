@@ -122,7 +122,7 @@ struct dc_action {
     /* Record that a client is uploading, so that the volume gets attached. */
     bool upload_in_progress;
     bool writer_stopped;   /* Record that the worker pod has exited or paused its upload. */
-    struct dc_route route; /* The route to record on a new temporary PVC. */
+    struct dc_route route; /* How a new temporary PVC gets its volume, and who writes it. */
     /* What the action may do to the PV of the temporary PVC. */
     struct dc_permit permit;
     /* For DC_ACT_RECORD_DONE: also remove our finalizer from the temporary PVC. */
@@ -133,8 +133,13 @@ struct dc_action {
     bool discards;
     /* The temporary PVC is deleted because provisioning failed on the node that we chose. */
     bool rejects_node;
-    bool gives_up;           /* The attempt must not continue, even if the cause goes away. */
-    const char *failed_node; /* The attempt is given up for failing on this node, or NULL. */
+    /*
+     * Annotate the temporary PVC as abandoned, so that it is discarded even if the error goes
+     * away.
+     */
+    bool gives_up;
+    /* The node on which the abandoned attempt kept failing, or NULL. */
+    const char *failed_node;
     /* Direct mode has failed, so the next temporary PVC must use a worker pod. */
     bool needs_worker_pod;
     enum dc_strategy strategy; /* The strategy to record on the new temporary PVC of a Clone. */
@@ -229,7 +234,10 @@ struct dc_stall {
 void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_t pulled_bytes,
                     struct dc_action *a);
 
-/* Whether a clone must be copied so that the space beyond the source's size is zeroed. */
+/*
+ * Whether Decant must zero the extra space of a clone that is larger than its source. It does
+ * so in the driver's clone if it can, and otherwise copies the source.
+ */
 bool dc_clone_needs_zeroing(const struct dc_observed *o);
 
 /* Tracks one PVC's problems with the cache. Initialise it with zeros. */

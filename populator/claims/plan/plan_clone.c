@@ -96,7 +96,10 @@ static const char *explain_unsuitable_restore(const struct dc_obs_origin *s)
 {
     if (s->by_volume || s->becomes_view || s->requested_strategy == DC_STRATEGY_CSI)
         return NULL;
-    /* Without a view, a copy of a snapshot would begin with the same restore. */
+    /*
+     * Unless the snapshot can be mounted in place, copying it would need the same restore
+     * first.
+     */
     if (s->snapshot && !s->offers_view)
         return NULL;
     if (s->unrestorable)

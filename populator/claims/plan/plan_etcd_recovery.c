@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_etcd_recovery.c - a volume that may have reached a user, although the API shows it
- * as ours.
+ * plan/plan_etcd_recovery.c - handles a PV that may already belong to a user, although the API
+ * shows it as Decant's.
  *
  * That happens when etcd is restored from a backup. Such a volume is never written or deleted
- * (I20).
+ * (invariant I20).
  */
 #include "plan/steps.h"
 

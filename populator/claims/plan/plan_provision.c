@@ -9,10 +9,9 @@
 #define UNHELD_MS 5000u
 
 /*
- * Reports a permanent failure until the user requests a retry. plan_discard_outdated() handles
- * a changed source.
+ * Whether the PV must be set to Retain because it contains somebody else's files. They must
+ * survive even if the temporary PVC is deleted while Decant is not running.
  */
-/* Somebody else's files must survive even if the temporary PVC is deleted without Decant. */
 static bool must_protect_files(const struct dc_observed *o)
 {
     return plan_text_equals(o->temporary_pvc.failed_reason, dc_err_reason(DC_NOT_EMPTY)) &&
@@ -20,6 +19,10 @@ static bool must_protect_files(const struct dc_observed *o)
            !o->volume.retain;
 }
 
+/*
+ * Reports a permanent failure until the user requests a retry. plan_discard_outdated() handles
+ * a changed source.
+ */
 static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;

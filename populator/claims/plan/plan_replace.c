@@ -138,7 +138,8 @@ bool plan_retry_stuck(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_worker *w = &o->worker;
     /*
-     * Cleaning up removes the symptom, so an attempt that was given up still counts as stuck.
+     * An abandoned attempt still counts as stuck, because its cleanup deletes the pod or
+     * attachment that showed the error.
      */
     const bool is_stuck =
         o->writer.given_up || is_attach_failing(o) ||

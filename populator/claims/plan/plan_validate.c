@@ -361,7 +361,7 @@ bool plan_validate(const struct dc_observed *o, struct dc_action *a)
 /*
  * Warns about a PVC that gets an empty volume because the API server silently dropped its
  * source. That happens to custom kinds in dataSource, and to a dataSourceRef with a namespace
- * unless that feature is enabled. Only kubectl's last-applied annotation reveals it.
+ * unless that feature is enabled. See dc_dropped_source() for how it is detected.
  */
 bool plan_warn_dropped_source(const struct dc_observed *o, struct dc_action *a)
 {

@@ -108,7 +108,10 @@ static enum dc_writer choose_copier(const struct dc_observed *o)
 {
     if (!plan_why_no_agent_copies(o))
         return DC_WRITER_AGENT;
-    /* A pod that only reads needs no fsGroup, so a writable source keeps its owners. */
+    /*
+     * Replaying the journal needs a writable mount, on which fsGroup would change the group of
+     * the source's files. A separate pod for reading needs no fsGroup.
+     */
     if (o->origin.skips_journal && o->worker.sets_fs_group)
         return DC_WRITER_TWO_WORKERS;
     return plan_is_source_unreachable(o) || o->class.is_static ? DC_WRITER_TWO_WORKERS

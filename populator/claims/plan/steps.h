@@ -22,7 +22,7 @@ typedef bool plan_step(const struct dc_observed *o, struct dc_action *a);
 
 /* --- The main steps, in the order in which plan.c runs them --- */
 
-/* A foreign volume was given back, and is still reserved. */
+/* A PV that was bound by accident has been given back, but is still reserved. */
 plan_step plan_free_returned_volume;
 plan_step plan_deleted_claim;       /* The PVC is being deleted, or is gone. */
 plan_step plan_uninstall;           /* Decant is being uninstalled. */
@@ -38,18 +38,20 @@ plan_step plan_validate;         /* There is no temporary PVC yet. */
 
 /* --- Choosing the route --- */
 
-/* Reports why no route can work in the PVC's StorageClass. */
+/* Reports why Decant cannot populate the PVC in its StorageClass, if that is so. */
 plan_step plan_refuse_route;
 struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy strategy);
-/* Returns NULL if an agent can copy the source of a Clone. */
+/* Returns why a worker pod must copy the source of a Clone, or NULL if an agent can. */
 const char *plan_why_no_agent_copies(const struct dc_observed *o);
 /* Selects the node whose agent waits for the first bytes of an upload on a->route. */
 void plan_place_upload(const struct dc_observed *o, struct dc_action *a);
 
-/* --- Supplies: these run while the temporary PVC is Pending --- */
+/* --- Obtaining the PV: these steps run while the temporary PVC is Pending --- */
 
 plan_step plan_acquire_provisioned, plan_acquire_deferred, plan_acquire_static;
-/* Waits for a fillable static volume, if a->route needs one. */
+/*
+ * If the PVC needs a static PV, waits for one that an administrator allows Decant to overwrite.
+ */
 plan_step plan_await_fillable_volume;
 /* Creates the proxy PVC and waits for its volume, if one is needed. */
 plan_step plan_await_proxy;
@@ -61,7 +63,7 @@ plan_step plan_await_late_volume;
 /* Delays deleting the copy source, which has no finalizer, while its PV may still arrive. */
 plan_step plan_await_late_scratch_volume;
 
-/* --- Writers: these always decide --- */
+/* --- Writing the data: these steps always return true --- */
 
 plan_step plan_write_by_agent, plan_write_by_worker, plan_write_by_driver;
 /* Handles a fill that has succeeded, failed or been cancelled. */
@@ -73,8 +75,8 @@ plan_step plan_report_upload_wait;
 /* --- Shared steps --- */
 
 /*
- * Holds back the planned action until the agents have reported whether the PV was ever handed
- * over.
+ * Holds back the planned action until the agents have reported whether the PV was ever bound to
+ * a user's PVC.
  */
 void plan_await_history(const struct dc_observed *o, struct dc_action *a);
 /* Holds back an action that allocates storage while the namespace has no quota for it. */
@@ -137,12 +139,15 @@ plan_step plan_attach_anywhere;
  */
 plan_step plan_refuse_access_mode, plan_test_access_mode;
 /*
- * Deletes our VolumeAttachment, or waits for that. Returns false once it is gone. Changes the
- * report only on errors.
+ * Deletes our VolumeAttachment, or lets Kubernetes take it over for the user's pod, and waits
+ * for that. Returns false once it is gone. Changes the report only on errors.
  */
 bool plan_detach(const struct dc_observed *o, struct dc_action *a);
 
-/* Whether our attachment stays through the rebind, for the PVC's pod. */
+/*
+ * Whether to leave the volume attached while its PV moves to the user's PVC, because a pod is
+ * about to use it on the same node.
+ */
 bool plan_keeps_attachment(const struct dc_observed *o);
 /*
  * Deletes the worker pod, or waits for that. Returns false once it is gone. Changes the report
@@ -240,9 +245,15 @@ bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a);
  * Always returns true, and keeps the report.
  */
 bool plan_drop_clone_objects(const struct dc_observed *o, struct dc_action *a);
-/* Handles a fill's permanent failure, if that fill was zeroing a clone by the driver. */
+/*
+ * Discards a CSI clone whose extra space could not be zeroed, so that the source is copied
+ * instead. Call it after a permanent failure. Returns false unless the driver made the clone.
+ */
 bool plan_zeroing_refused(const struct dc_observed *o, struct dc_action *a);
-/* Lets a read-only view be used only while its source volume is protected. */
+/*
+ * For a volume that mounts a snapshot in place: waits until the snapshot's source volume is
+ * protected from deletion, or starts over if that volume is gone.
+ */
 bool plan_check_view(const struct dc_observed *o, struct dc_action *a);
 /* Prepares the source of an exact copy whose volume was provisioned first. */
 bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a);

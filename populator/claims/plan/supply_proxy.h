@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/supply_proxy.h - the life of a proxy PVC after its creation. See observe/proxy_claim.h.
+ * plan/supply_proxy.h - decides when a proxy PVC passes its PV to the temporary PVC, and when
+ * it is deleted. See observe/proxy_claim.h.
  */
 #pragma once
 #include <stdbool.h>
@@ -16,7 +17,11 @@ struct dc_proxy_facts {
         DC_REQUESTER_WAITS,
         DC_REQUESTER_SERVED
     } requester;
-    /* Users can edit and copy a proxy (I11). Its volume is used only if these three hold. */
+    /*
+     * Users can edit and copy a proxy PVC (invariant I11). Its PV is used only if the PVC has
+     * the expected namespace, name and spec, and still has the annotation that prevents
+     * binding.
+     */
     bool in_expected_place, has_expected_spec, is_unbindable;
     /* The PV whose claimRef is the proxy. */
     enum {
@@ -27,7 +32,10 @@ struct dc_proxy_facts {
         DC_PROXY_VOLUME_FOREIGN
     } volume;
     bool volume_is_kept;
-    /* Another PV may have the same directory: the namespace's, or one with the proxy's name. */
+    /*
+     * Another PV may use the same directory, because the StorageClass has one per namespace or
+     * names it after the PVC.
+     */
     bool may_share_storage;
     bool provisioning_has_failed;
     bool has_finalizer, deleting;
@@ -45,8 +53,8 @@ enum dc_proxy_step {
 
 enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f);
 
-/* Whether the proxy is still as the controller created it for a temporary PVC that waits. */
+/* Whether the proxy PVC is unmodified, and its temporary PVC is still waiting for a PV. */
 bool dc_proxy_is_valid(const struct dc_proxy_facts *f);
 
-/* Returns the permit for the proxy's PV, which has this UID. */
+/* Returns whether the proxy's PV, which has this UID, may be written, bound or deleted. */
 struct dc_permit dc_judge_proxy_volume(const struct dc_proxy_facts *f, const char *uid);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/volume_disposal.h - decides what happens to the PV of an abandoned attempt (I20).
+ * plan/volume_disposal.h - decides whether the PV of a discarded temporary PVC is deleted or
+ * kept (invariant I20).
  *
  * The decision uses only the temporary PVC with its recorded route, the PV, and the writer's
  * report. It cannot depend on the user's PVC or on the StorageClass, which may be gone.
@@ -13,7 +14,7 @@ enum dc_disposal {
     DC_DISPOSE_KEEP,
     /* The PV's own reclaim policy decides. */
     DC_DISPOSE_BY_POLICY,
-    /* The volume is private and has never reached a user, so it is deleted despite Retain. */
+    /* The PV shares no storage and no user has ever had it, so it is deleted despite Retain. */
     DC_DISPOSE_DELETE,
 };
 

@@ -283,7 +283,10 @@ const struct dc_reconciler dc_import_reconciler = {
     .reconcile = reconcile_import,
 };
 
-/* The Import of a blank DataVolume is left out, since it would cost a write for each fill. */
+/*
+ * Selects Imports whose health fields are outdated and that need no probe. Imports of
+ * DataVolumes are skipped, since each blank one would cost an extra write.
+ */
 static bool needs_health_refresh(const struct dc_runtime_config *config, const json_t *import)
 {
     return !config->release && !dc_import_needs_probe(import) &&

@@ -12,7 +12,8 @@
 #include "runtime/source_version.h"
 
 /*
- * The successful probe has reset the count of failures. This count gives a pause of a minute.
+ * The failure count to report for a wrong version, which gives a back-off of one minute. The
+ * real count is useless, because each successful probe resets it.
  */
 #define TRIES_FOR_LONGEST_BACKOFF 8
 

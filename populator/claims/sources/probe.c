@@ -165,8 +165,8 @@ const char *dc_probe_choose_validator(const struct dc_probe_findings *p, const j
         return etag;
     }
     /*
-     * After a restart, accept any version, because the probe and the fill may always reach
-     * different mirrors. A fill never mixes versions.
+     * If the PVC has already started over, accept any version, because the probe and the fill
+     * may always reach different mirrors. A fill never mixes versions.
      */
     return !version[0] && restarts > 0 ? "" : dc_text(p->validator);
 }

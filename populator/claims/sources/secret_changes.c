@@ -93,8 +93,8 @@ bool dc_claim_awaits_secrets(const struct dc_observation *s, const struct dc_act
 }
 
 /*
- * A restarted controller does not know which versions have failed. The annotation contains the
- * versions, so that it retries at most once for each of them.
+ * A restarted controller does not know which Secret versions have failed. The retry annotation
+ * contains their hash, so that each set of versions is retried at most once.
  */
 void dc_retry_on_secret_change(struct dc_action_run *run)
 {

@@ -24,7 +24,10 @@ struct dc_status_facts {
     const char *why;           /* The reason for the strategy. Borrowed. */
     int64_t attempt;
 
-    /* For status.failedWith. secret_versions is NULL unless a change of them starts a retry. */
+    /*
+     * The inputs of a failed attempt, for status.failedWith. `secret_versions` is NULL unless
+     * editing the Secrets would trigger a retry.
+     */
     const char *retry, *secret_versions;
     int64_t source_generation;
 };
@@ -47,7 +50,7 @@ enum dc_phase dc_population_phase(const struct dc_claims *c, const char *uid);
  * claims/status/failure_tracking.h.
  */
 enum dc_state dc_population_state(const struct dc_claims *c, const char *uid, int64_t wall_ms);
-/* Whether all that was reported has been written. */
+/* Whether the PVC's Population has no status update queued or in flight. */
 bool dc_population_is_written(const struct dc_claims *c, const char *uid);
 
 /* Builds the Population for a PVC. Returns a new reference, or NULL if out of memory. */

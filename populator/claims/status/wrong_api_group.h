@@ -9,6 +9,7 @@
 extern const struct dc_reconciler dc_wrong_group_reconciler;
 
 /*
- * Counts those PVCs, and the ones that were bound after Kubernetes ignored their data source.
+ * Counts the PVCs with a wrong API group in dataSourceRef, and those that were bound after
+ * Kubernetes ignored their data source.
  */
 size_t dc_count_misconfigured_claims(struct dc_view *view);

@@ -61,7 +61,7 @@ static json_t *find_orphans(struct dc_view *view,
     for (size_t i = 0; i < list->n_fills; i++) {
         const char *id = list->fills[i]->fill_id;
 
-        /* Exports have a controller of their own. */
+        /* Skip export jobs, which the VolumeExport controller cleans up. */
         if (!dc_get_export_of_job(id) && !dc_view_by_uid(view, DC_KUBE_PVC, id))
             (void)json_object_set_new(orphans, id, json_integer(list->fills[i]->generation));
     }

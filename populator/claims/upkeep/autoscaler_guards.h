@@ -14,7 +14,10 @@
 
 extern const struct dc_reconciler dc_guard_reconciler;
 
-/* Records in the entry whether the planned action needs a guard pod. */
+/*
+ * Records in the entry whether the PVC needs an idle pod that makes autoscalers keep or add a
+ * node.
+ */
 void dc_guards_record_plan(struct dc_entry *e, const struct dc_observed *o,
                            const struct dc_action *a);
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/upkeep/device_proxies.c - creates the proxy PVC of a device's clone, or gives up. */
+/*
+ * claims/upkeep/device_proxies.c - creates the PVC in the user's namespace through which a
+ * Block volume is cloned, or records why that failed.
+ */
 #include "claims/upkeep/device_proxies.h"
 
 #include <string.h>
@@ -18,7 +21,10 @@ static bool select_clone(const struct dc_runtime_config *config, const json_t *c
            dc_json_annotation(claim, DC_ANNOTATION_MADE_IN) && dc_new_volume_is_awaited(claim);
 }
 
-/* Withdraws the request too, so that the proxy is deleted and frees the user's quota. */
+/*
+ * Records the error on the clone's PVC, and withdraws its request for a proxy PVC, which is
+ * then deleted and frees the user's quota.
+ */
 static void record_refusal(const json_t *clone, const char *problem, struct dc_outcome *out)
 {
     dc_merge(out, DC_KUBE_PVC, clone,

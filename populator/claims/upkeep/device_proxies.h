@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/upkeep/device_proxies.h - has the clone of shared/volumes/device_clone.h provisioned
- * in the user's namespace, for exports as well as for copies.
+ * claims/upkeep/device_proxies.h - provisions the temporary clone of a Block volume through a
+ * PVC in the user's namespace, for StorageClasses with a key per namespace. Both exports and
+ * copies use it. See shared/volumes/device_clone.h.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/upkeep/device_snapshots.h - deletes the snapshot of shared/volumes/device_clone.h
- * along with its PVC.
+ * claims/upkeep/device_snapshots.h - deletes the temporary snapshot of a Block volume along
+ * with the PVC that it was taken of. See shared/volumes/device_clone.h.
  *
  * The garbage collector would wait for the PVC, which is protected until the snapshot is ready.
  */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/upkeep/front_classes.h - maintains a front class for each StorageClass without a CSI
- * driver. A front class has no provisioner, so its PVCs wait for Decant.
+ * claims/upkeep/front_classes.h - maintains a wrapper StorageClass ("front class") for each
+ * StorageClass without a CSI driver. No external provisioner serves the wrapper, so its PVCs
+ * wait for Decant.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"

@@ -41,7 +41,10 @@ static void update_protection(const struct dc_view *view, const json_t *volume,
         break;
     case DC_PROTECTION_RETAIN_VOLUME:
         dc_kube_patch_test_identity(&patch, volume, true);
-        /* A cached volume has saved its StorageClass's policy, but must return to Delete. */
+        /*
+         * Overwrite any saved reclaim policy with the current one. A cached volume has its
+         * StorageClass's policy saved there, but must return to Delete.
+         */
         dc_kube_patch_add(&patch,
                           json_incref(dc_json_at(volume, "spec.persistentVolumeReclaimPolicy")),
                           "metadata", "annotations", DC_ANNOTATION_RECLAIM_POLICY);

@@ -8,5 +8,5 @@
 
 extern const struct dc_reconciler dc_view_source_reconciler;
 
-/* Whether any PVC has the finalizer that protects the source of a view. */
+/* Whether any PVC has the finalizer that keeps its volume while a snapshot of it is mounted. */
 bool dc_has_view_source_finalizers(struct dc_view *view);
