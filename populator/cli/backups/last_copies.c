@@ -7,7 +7,10 @@
 #include "catalogue/retention_decision.h"
 #include "copy/report.h"
 
-/* The latest backups of two schedules at one URL are both current. */
+/*
+ * Whether the same schedule has a later good backup. Another schedule's backups at the same URL
+ * do not supersede `b`.
+ */
 static bool has_successor(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)

@@ -255,7 +255,10 @@ enum copy_exit backups_list(const struct backups_settings *s)
     dc_autojson json_t *items = json_array();
     struct dc_err err = {0};
 
-    /* Anyone who can create a VolumeExport chooses its server. */
+    /*
+     * Do not send the user's credentials to every VolumeExport's server, since anyone who can
+     * create an export could collect them.
+     */
     if (!s->url && s->credentials.user) {
         copy_print_line(stderr, "decant backups list: --user requires a URL or a name");
         return COPY_EXIT_USAGE;

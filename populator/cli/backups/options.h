@@ -16,7 +16,8 @@ struct backups_settings {
     const char *name;                 /* Name of a backup or a schedule. */
     struct copy_settings credentials; /* --user, --ca-file, --insecure and --key. */
     unsigned output;                  /* An enum cli_output. */
-    bool oldest_versions;             /* For all subcommands except `prune`. */
+    /* In a versioned bucket, read the objects as first stored. Not for `prune`. */
+    bool oldest_versions;
     const char *manifests_version;
     bool salvage;                   /* For the subcommands `files`, `extract` and `recover`. */
     bool all;                       /* For the subcommand `verify`. */

@@ -11,7 +11,10 @@
 
 /* The value of DC_ANNOTATION_RECOVERED_FOR until the workload exists. */
 #define NO_WORKLOAD "none"
-/* Its value if the workload, kept with --keep-existing, did not reference the PVC. */
+/*
+ * The value of DC_ANNOTATION_RECOVERED_FOR if the workload, kept with --keep-existing, did not
+ * reference the PVC.
+ */
 #define UNRELATED_WORKLOAD "unrelated"
 
 const json_t *backups_find_workload(const json_t *documents)

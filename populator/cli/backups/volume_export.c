@@ -65,7 +65,10 @@ static int read_destination(struct cli_session *session, const struct backups_se
     return read_credentials(session, &s->credentials, e, err);
 }
 
-/* The name of a VolumeExport works without the permission to list. */
+/*
+ * Find the VolumeExport that the argument refers to. Try it as a name first, which needs no
+ * permission to list.
+ */
 static int find_export(struct cli_session *session, const char *argument, bool *ret_searched,
                        struct backups_export *e, struct dc_err *err)
 {

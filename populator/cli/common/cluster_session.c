@@ -392,7 +392,10 @@ bool cli_find_front_class(struct cli_session *s, const char *class,
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_STORAGECLASS};
     dc_autojson json_t *classes = NULL;
-    /* Users who may not list StorageClasses learn the right one from the admission policy. */
+    /*
+     * If the user may not list StorageClasses, the admission policy's error names the one to
+     * use.
+     */
     struct dc_err ignored = {0};
 
     (void)cli_list(s, &list, &classes, &ignored);

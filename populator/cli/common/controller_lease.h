@@ -5,7 +5,10 @@
 #pragma once
 #include "cli/common/cluster_session.h"
 
-/* Return the milliseconds since the Lease expired, or a negative value if it is still held. */
+/*
+ * Return the milliseconds since the Lease expired, allowing for clock skew, or a negative value
+ * if it is still held. Returns `now_ms` if it has no holder or no valid renewTime.
+ */
 int64_t cli_lease_stale_ms(const json_t *lease, int64_t now_ms);
 /*
  * Find the most recently renewed Lease in any namespace, which all users may read. The caller

@@ -24,7 +24,8 @@ struct cli_storage_warnings cli_find_storage_warnings(const json_t *class,
     char loss[DC_LOSS_TEXT_SIZE];
 
     /*
-     * The StorageClass behind a wrapper has the warnings, and static PVs are never copied to.
+     * Skip wrappers, whose real StorageClass gets the warnings, and classes of static PVs,
+     * which never receive temporary copies.
      */
     if (dc_get_real_class_name(class) || dc_class_is_static(class))
         return w;

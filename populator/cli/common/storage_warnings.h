@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/common/storage_warnings.h - what to know about a StorageClass before backing it up. */
+/*
+ * cli/common/storage_warnings.h - warns about StorageClasses whose snapshots are unreliable, or
+ * whose backups leave PVs behind.
+ */
 #pragma once
 #include "cli/common/cluster_session.h"
 #include "runtime/storage/snapshot_trust.h"
@@ -9,12 +12,16 @@
 struct cli_storage_warnings {
     struct {
         char text[DC_LOSS_TEXT_SIZE];
-        bool needs_test; /* CLI_CLASS_TEST_COMMAND can settle the question. */
+        /* Running CLI_CLASS_TEST_COMMAND would show whether the warning applies. */
+        bool needs_test;
     } item[2];
     size_t n;
 };
 
-/* `csi_driver` is the StorageClass's CSIDriver object, or NULL. */
+/*
+ * Returns the warnings about backing up volumes of this StorageClass. `csi_driver` is its
+ * CSIDriver object, or NULL.
+ */
 struct cli_storage_warnings cli_find_storage_warnings(const json_t *class,
                                                       const json_t *csi_driver, bool block);
 

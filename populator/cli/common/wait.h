@@ -45,7 +45,8 @@ void cli_notify(const struct cli_session *s, const char *fmt, ...)
 
 /*
  * Report err and any unfinished operation, and close the session. Returns `code`, or for
- * COPY_EXIT_OK the exit code that corresponds to err.
+ * COPY_EXIT_OK the exit code that corresponds to err. Any failure after --timeout has expired
+ * returns COPY_EXIT_CLUSTER.
  */
 enum copy_exit cli_finish(struct cli_session *s, enum copy_exit code, const struct dc_err *err);
 

@@ -47,7 +47,10 @@ static bool was_restored_by_driver(const struct cli_observation *s, const json_t
     return false;
 }
 
-/* Other drivers' PVs do not show it. A writable restore would have recorded its loss. */
+/*
+ * Guess whether a PV of a driver other than CephFS mounts a snapshot in place, which such a PV
+ * does not show. A writable restore would have DC_ANNOTATION_NOT_PRESERVED.
+ */
 static bool is_probable_view(const struct cli_observation *s, const json_t *volume)
 {
     const json_t *modes = dc_json_at(volume, "spec.accessModes");

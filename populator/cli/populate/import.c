@@ -137,7 +137,10 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
         const uint64_t chosen = cli_choose_pvc_size(
             (uint64_t)dc_json_int(import, "status.virtualSize"), p->pvc.block);
 
-        /* Except for raw data, only an image header or an archive gives the size of a disk. */
+        /*
+         * A known size in any format but raw comes from an image header or an archive, which
+         * shows that the source is a disk.
+         */
         if (chosen > 0 && !dc_json_text_is(import, "status.format", "raw"))
             get_command(p)->lacks_evidence = false;
         if (p->pvc.bytes == 0)

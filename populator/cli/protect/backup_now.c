@@ -182,7 +182,10 @@ static int request_backup(struct request *r, struct dc_err *err)
     return answer == DC_KUBE_DONE ? 0 : -1;
 }
 
-/* The compressed size is known only at the end. Returns 0 until every volume has begun. */
+/*
+ * Estimate the backup's compressed size from its progress. Returns 0 until every volume has
+ * begun.
+ */
 static uint64_t estimate_stored_size(const json_t *upload)
 {
     const json_t *volume;

@@ -271,7 +271,10 @@ static bool is_manual(const json_t *schedule)
     return dc_json_text_is(schedule, "spec.schedule", DC_SCHEDULE_MANUAL);
 }
 
-/* When a manual schedule gets times, --keep applies to its export if that deletes nothing. */
+/*
+ * Whether --keep may update an existing export: --cron is being added to a schedule that ran
+ * only on request, and the limit deletes no backup.
+ */
 static bool can_set_limit(const struct schedule *c, enum dc_kube_kind kind,
                           const json_t *stored)
 {
@@ -300,7 +303,10 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
         (void)json_object_del(changes, "snapshotsToKeep");
     if (can_set_limit(c, m.kind, stored))
         (void)json_object_del(changes, "snapshotsToKeep");
-    /* A single backup can use any schedule, and a manual schedule can get times. */
+    /*
+     * The cron expression is no conflict for a one-off backup, or if the existing schedule runs
+     * only on request.
+     */
     if (!c->session->settings->cron || is_manual(stored)) {
         (void)json_object_del(changes, "schedule");
         (void)json_object_del(changes, "timeZone");
@@ -428,7 +434,10 @@ static int delete_created_objects(struct schedule *c, struct dc_err *err)
     return 0;
 }
 
-/* A timed schedule stays if only its bucket fails, because that may recover. */
+/*
+ * Report the failure, and delete what this command created. A schedule with --cron stays if
+ * only its bucket fails, because that may recover.
+ */
 static void report_failure(struct schedule *c, size_t i, const json_t *condition,
                            struct dc_err *err)
 {

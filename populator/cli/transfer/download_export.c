@@ -116,7 +116,10 @@ static int export_clone(struct cli_export *e, struct dc_err *err)
     if (!e->created)
         cli_notify(e->session, "continuing with the snapshot from %s",
                    dc_json_text_or_empty(export, "metadata.creationTimestamp"));
-    /* Delete it afterwards in any case, so that the next download gets current data. */
+    /*
+     * Delete the export afterwards even if an earlier run created it, so that the next download
+     * gets current data.
+     */
     e->created = true;
     return cli_provide_download_clone(e->session, e->claim, export, err);
 }

@@ -105,7 +105,10 @@ static void run_check(struct class_test *p, const struct class_test_check *check
 
     (void)check->run(p, &result);
     class_test_add_result(p, check->name, &result);
-    /* Later checks then test the methods that Decant will use. run_checks() reports errors. */
+    /*
+     * With --record, annotate the StorageClass at once, so that later checks test the methods
+     * that Decant will use. run_checks() reports errors.
+     */
     (void)class_test_record(p, &(struct dc_err){0});
 }
 

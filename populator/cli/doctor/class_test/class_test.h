@@ -45,8 +45,9 @@ struct class_test {
     bool direct_fails, attempts_are_separate;
     /* Two volumes, or two attempts for one PVC, were found to use the same storage. */
     bool shares_storage;
-    enum class_test_copy restore; /* The driver's writable restore of the snapshot "exact". */
-    size_t snapshot_classes;      /* How many VolumeSnapshotClasses the driver has. */
+    /* The result of restoring the test snapshot named "exact" into a writable volume. */
+    enum class_test_copy restore;
+    size_t snapshot_classes; /* How many VolumeSnapshotClasses the driver has. */
     /* The driver has refused the latest snapshot because its volume has too many. */
     bool is_at_snapshot_limit;
     /* All volumes of the namespace share a directory, so only one of them can be populated. */

@@ -143,7 +143,10 @@ static enum dc_storage get_measured_storage(const struct class_test *p)
     return p->is_private ? DC_STORAGE_PRIVATE : DC_STORAGE_UNKNOWN;
 }
 
-/* The discarded PV counts only in the final cleanup, once it has been compared. */
+/*
+ * Whether the PV belongs to the test. The PV of the discarded attempt counts only in the final
+ * cleanup, and only if it was found to share no storage with the next attempt.
+ */
 static bool is_test_volume(const struct class_test *p, const char *role, const json_t *volume)
 {
     if (!role[0] && p->attempts_are_separate && dc_json_is_same_object(volume, p->discarded))

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/doctor/class_test/conclusions.h - what the observations of a StorageClass test justify.
- * Recorded traits let Decant delete volumes, so they need the same care as a deletion (I23).
+ * cli/doctor/class_test/conclusions.h - decides which storage traits the results of a
+ * StorageClass test establish.
+ *
+ * Recorded traits let Decant delete volumes, so they need the same care as a deletion
+ * (invariant I23).
  */
 #pragma once
 #include "base/volume/permit.h"
 #include "runtime/storage/drivers.h"
 
-/* What happened to the test files in one kind of copy by the driver. */
+/* Whether the test files kept their metadata when the CSI driver restored or cloned them. */
 enum class_test_copy {
     CLASS_TEST_NOT_TRIED,
     CLASS_TEST_REFUSED,
@@ -17,16 +20,19 @@ enum class_test_copy {
     CLASS_TEST_EXACT,
 };
 
-/* The arguments list the kinds of metadata that the original and its copy lack. */
+/*
+ * Decides whether a copy has kept all file metadata. The arguments list the kinds of metadata
+ * that are missing in the original and in the copy.
+ */
 enum class_test_copy class_test_judge_copy(const char *original, const char *copy);
 
 enum dc_exactness class_test_judge_exactness(enum class_test_copy writable,
                                              enum class_test_copy read_only);
 
 /*
- * Whether one restore after a deletion shows that snapshots outlive their volume. It does not
- * overrule a statement to the contrary, because storage may delete snapshots later. Nor does it
- * speak for the driver's other VolumeSnapshotClasses.
+ * Whether one successful restore after the source volume's deletion is enough to conclude that
+ * snapshots outlive their volume. It is not if the driver table or an annotation denies that,
+ * because storage may delete snapshots later, or if the driver has other VolumeSnapshotClasses.
  */
 bool class_test_may_trust_lifetime(const json_t *class, size_t snapshot_classes);
 

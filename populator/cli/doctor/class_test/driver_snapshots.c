@@ -137,7 +137,10 @@ static void conclude_trait(struct class_test *p, const char *annotation, enum dc
         class_test_conclude(p, annotation, dc_trait_name(trait), reason);
 }
 
-/* A limitation is a failure only while Decant does not know about it. */
+/*
+ * A storage limitation fails the test only if Decant neither knows about it nor is about to
+ * record it.
+ */
 static enum dc_err_kind classify_limitation(const struct class_test *p, bool is_known)
 {
     return is_known || p->settings->record ? DC_UNSUPPORTED : DC_CORRUPT;
@@ -228,7 +231,10 @@ int class_test_require_restore(const struct class_test *p, struct dc_err *err)
 
 /* --- Snapshots of a deleted volume --- */
 
-/* The copies go first: they could keep the snapshot alive, and a view would break. */
+/*
+ * Delete the restored and cloned PVCs before their source. They could keep the snapshot alive,
+ * and one that mounts the snapshot in place would break.
+ */
 static int delete_copies(struct class_test *p, struct dc_err *err)
 {
     const char *const roles[] = {read_only.role, writable.role, cloned.role, "copy-of-pvc",
@@ -246,7 +252,10 @@ static int report_dependent_snapshots(struct class_test *p, struct dc_err *err)
 
     if (err->kind == DC_OK)
         (void)dc_fail(err, DC_CORRUPT, 0, "the files have lost %s", p->success_message);
-    /* Drivers report a lost snapshot in many ways, so a timeout does not contradict Decant. */
+    /*
+     * Drivers report a lost snapshot in many ways, so accept a timeout as one if Decant already
+     * expects the loss.
+     */
     if (err->kind != DC_CORRUPT && err->kind != DC_UNSUPPORTED &&
         !(err->kind == DC_TIMEOUT && is_known))
         return -1;
