@@ -11,8 +11,8 @@
 struct dc_kube_plugin;
 
 /*
- * Run the plugin for the first time with dc_kube_exec(). *ret receives the credentials, and
- * owns the plugin's state.
+ * Run the plugin for the first time with dc_kube_run_credential_plugin(). *ret receives the
+ * credentials, and owns the plugin's state.
  */
 int dc_kube_plugin_new(const char *dir, const json_t *exec, const json_t *cluster,
                        struct dc_kube_config *ret, struct dc_err *err);
