@@ -42,8 +42,8 @@ const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE]);
  */
 const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
 /*
- * Returns the name of the PVC to read: the source itself, or the temporary PVC made from a
- * snapshot.
+ * Returns the name of the PVC to read: the source itself, the copy that a WorkloadSnapshot has
+ * made, or the temporary PVC that is restored from a snapshot.
  */
 const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
 

@@ -43,7 +43,7 @@ int dc_coverage_metrics_init(struct dc_coverage_metrics *m, struct dc_metrics *a
 static void index_export(void *arg, const json_t *export)
 {
     struct measurement *m = arg;
-    /* A view of its own releases each WorkloadSnapshot after use. */
+    /* Use a separate view, so that each parsed WorkloadSnapshot is freed right after use. */
     DC_AUTO(dc_view_close) struct dc_view v = dc_view_open(m->view->caches, m->view->config);
     const json_t *source = dc_view_get(&v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(export),
                                        dc_json_str(export, "spec.source.name"));

@@ -122,7 +122,10 @@ static void remove_annotation(json_t *object, const char *key)
     (void)json_object_del(dc_json_at(object, "metadata.annotations"), key);
 }
 
-/* Removes what describes the volume that the PVC had, and asks for a warning. */
+/*
+ * Removes the PVC's references to its former volume. If it was Bound, annotates it so that the
+ * controller warns that its data was not restored.
+ */
 static bool prepare_population(json_t *claim, const json_t *from_backup)
 {
     (void)json_object_del(json_object_get(claim, "spec"), "volumeName");

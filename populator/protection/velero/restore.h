@@ -22,8 +22,9 @@ bool dc_velero_annotate_unpopulated(json_t *claim);
 void dc_velero_restore_source(json_t *claim, json_t *from_backup);
 
 /*
- * Prepares a DataVolume for a restore, and returns false if out of memory. If the restore of
- * its PVC has failed, it waits for another one. Otherwise it recreates a missing PVC.
+ * Prepares a DataVolume for a restore, and returns false if out of memory. If Velero failed to
+ * restore its PVC, the DataVolume will wait for that PVC. Otherwise a DataVolume that Decant
+ * manages will recreate a missing PVC.
  */
 bool dc_velero_change_datavolume(json_t *datavolume, const json_t *from_backup,
                                  bool has_failed_claim);

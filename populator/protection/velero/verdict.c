@@ -54,7 +54,8 @@ static bool is_usable_volume(const struct dc_velero_facts *f, const json_t *volu
                          dc_velero_target_namespace(f->from_backup, f->restore)))
         return false;
     /*
-     * A UID is that of the deleted PVC, so the PV is about to be deleted unless it is retained.
+     * A claimRef with a UID refers to the deleted PVC, so the PV is about to be deleted unless
+     * it is retained.
      */
     return !dc_json_at(ref, "uid") ||
            (is_requested &&
@@ -94,8 +95,9 @@ static struct dc_velero_plan plan_population(const json_t *from_backup)
 }
 
 /*
- * A DataVolume's PVC has no manifest that would have to match it. But no pod ever uses a golden
- * image, and with WaitForFirstConsumer only Decant provisions a volume without one.
+ * Whether the restored PVC must keep its dataSourceRef. A user's PVC must match its manifest,
+ * whereas a DataVolume's PVC has none. But a PVC that must bind without a pod, such as a golden
+ * image, keeps it too: with WaitForFirstConsumer, only Decant would provision it.
  */
 static bool needs_source(const json_t *claim)
 {

@@ -19,7 +19,7 @@ struct dc_velero_facts {
     json_t *existing;      /* The PVC of that name in the target namespace, or NULL. */
     /* The PVC's PodVolumeBackups from all backups, or NULL if they could not be listed. */
     json_t *file_backups;
-    /* Its former PV and the PVs of this restore, or NULL if they could not be listed. */
+    /* The PVC's former PV and the PVs of this restore, or NULL if they could not be listed. */
     json_t *volumes;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups/ambiguity.h - the Unambiguous condition, which reports whether a lost PVC
- * would get this export's latest backup, before anybody needs it to.
+ * exports/backups/ambiguity.h - the Unambiguous condition, which reports in advance whether
+ * restoring a lost PVC would select this export's latest backup.
  */
 #pragma once
 #include "runtime/frame/reconciler.h"

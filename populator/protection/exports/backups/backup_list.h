@@ -55,8 +55,8 @@ bool dc_ex_is_newer_than_backups(const json_t *list, const json_t *snapshot);
 size_t dc_ex_list_limit(const json_t *export);
 
 /*
- * Adds the child's finished backup to the list, unless it is there already. Returns false if
- * out of memory.
+ * Adds the child's finished backup to the list, unless it is there already, and drops old
+ * entries beyond DC_EX_LISTED_MAX. Returns false if out of memory.
  */
 bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *list);
 

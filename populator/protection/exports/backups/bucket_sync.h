@@ -21,11 +21,19 @@ struct dc_ex_sync {
     json_t *asked, *answered;
     bool deletion_deferred; /* Deletion has been blocked during or since the last call. */
     int64_t due_s;
-    ProtobufCBinaryData summary; /* Owned. Passed from each response to the next request. */
-    uint64_t full_read_ms;       /* When a request without a summary last forced a full read. */
+    /*
+     * Opaque, owned data from the last response. Sending it back saves the agent from rereading
+     * unchanged backups.
+     */
+    ProtobufCBinaryData summary;
+    /* When the agent was last asked to reread the metadata of all backups. */
+    uint64_t full_read_ms;
     char locked[DC_SCHEDULED_NAME_SIZE]; /* An outdated backup that is still locked, or "". */
     int64_t locked_until_s;
-    char ambiguity[900]; /* From the last response. */
+    /*
+     * Why a restore could not choose a backup by itself, according to the last response; or "".
+     */
+    char ambiguity[900];
     struct dc_ex_failure failure;
 };
 

@@ -90,7 +90,7 @@ static void end_drill(struct dc_ex_drill *d, const char *failure)
 
     (void)json_object_del(d->status, "running");
     if (!failure) {
-        (void)json_object_del(d->status, "failure"); /* May be absent. */
+        (void)json_object_del(d->status, "failure");
         put_field(d, d->status, "completionTime", dc_ex_format_time(now_s));
         return;
     }

@@ -144,7 +144,7 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
         return false;
     if (verdict == DC_EX_UNDECIDED)
         return true;
-    (void)json_object_del(entry, "suspect"); /* May be absent. */
+    (void)json_object_del(entry, "suspect");
     if (verdict == DC_EX_RESTORED) {
         (void)json_object_del(entry, "damage");
         return dc_json_put(entry, "restoreTime", dc_ex_format_time(now_s));

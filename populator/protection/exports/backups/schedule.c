@@ -181,7 +181,10 @@ __attribute__((format(printf, 4, 5))) static void set_problem(struct dc_ex_sched
     va_end(args);
 }
 
-/* Without these fields, reading the bucket only refreshes the status. */
+/*
+ * Whether the spec can require changes in the bucket. Otherwise a sync only refreshes the
+ * status.
+ */
 static bool needs_sync(const json_t *export)
 {
     return dc_ex_has_retention(export) || dc_json_at(export, "spec.holds") ||

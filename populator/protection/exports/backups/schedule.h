@@ -103,7 +103,10 @@ struct dc_ex_schedule_plan {
 
 void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *ret);
 
-/* `child` may be NULL. `source_exists` is true if the snapshot that it stores still exists. */
+/*
+ * Returns the state of the child VolumeExport, which may be NULL. `source_exists` is true if
+ * the snapshot that it stores still exists.
+ */
 enum dc_ex_child dc_ex_classify_child(const json_t *export, const json_t *child,
                                       bool source_exists);
 /*

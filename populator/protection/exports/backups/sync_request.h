@@ -32,5 +32,8 @@ bool dc_ex_wants_adoption(const json_t *export);
  * this cluster, or NULL.
  */
 const char *dc_ex_find_living_owner(struct dc_view *v, const json_t *export);
-/* Returns true if the export owns the URL, and would not adopt an existing export's backups. */
+/*
+ * Returns true if the export may take over the backups in spec.adoptFrom: it owns the URL, and
+ * their previous VolumeExports do not exist in this cluster.
+ */
 bool dc_ex_may_adopt(const struct dc_ex_syncing *s);

@@ -98,7 +98,7 @@ static bool is_state_pvc_of_vm(const json_t *vm, const json_t *claim)
     const json_t *domain = dc_json_at(vm, "spec.template.spec.domain");
     const char *of = dc_json_label(claim, "persistent-state-for");
 
-    /* A preference can enable either. */
+    /* A VM preference can also make the TPM or the UEFI variables persistent. */
     return of && dc_json_text_is(vm, "metadata.name", of) &&
            (dc_json_bool(domain, "devices.tpm.persistent") ||
             dc_json_bool(domain, "firmware.bootloader.efi.persistent") ||
@@ -274,7 +274,10 @@ static bool annotate_lineage(json_t *claim, const json_t *snapshot)
                        dc_recovery_lineage(claim, dc_name(snapshot), dc_name(snapshot)));
 }
 
-/* A VM that was itself recovered has no templates, but its PVCs have this annotation. */
+/*
+ * Annotates the PVC with the VM that owns it through dataVolumeTemplates. A VM that was itself
+ * recovered has no templates, so the PVC's earlier annotation is kept.
+ */
 static bool annotate_owning_vm(json_t *claim, const json_t *recorded, const json_t *snapshot)
 {
     const json_t *vm = dc_json_at(snapshot, "status.workload");
@@ -339,7 +342,7 @@ static bool make_statefulset_portable(json_t *set)
         (void)json_object_set(classes, dc_name(template),
                               dc_json_at(template, "spec.storageClassName"));
         (void)json_object_del(json_object_get(template, "spec"), "storageClassName");
-        (void)json_object_del(template, "status"); /* May be absent. */
+        (void)json_object_del(template, "status");
     }
     return annotate_original_values(set, classes);
 }
@@ -357,7 +360,7 @@ static bool make_pod_portable(json_t *pod, const json_t *snapshot)
      * The scheduler sets nodeName, a new pod may not have ephemeralContainers, and admission
      * rejects a priority that differs from its own result.
      */
-    (void)json_object_del(spec, "nodeName"); /* May be absent. */
+    (void)json_object_del(spec, "nodeName");
     (void)json_object_del(spec, "ephemeralContainers");
     (void)json_object_del(spec, "priority");
     /* With this label, a ReplicaSet would adopt the pod and delete it as surplus. */
@@ -442,7 +445,6 @@ static bool annotate_missing_revisions(json_t *vm)
     bool preference =
         json_object_get(spec, "preference") && !dc_json_str(spec, "preference.revisionName");
 
-    /* May be absent. */
     (void)json_object_del(json_object_get(metadata, "annotations"), DC_ANNOTATION_NOT_EXPORTED);
     if (!metadata || (!type && !preference))
         return true;

@@ -66,7 +66,8 @@ static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t
     const int64_t stored_s = volume->observed.stored_s;
     char percent[8] = "100%";
 
-    if (dc_json_str(before, "completionTime")) /* It may predate a restart. */
+    /* Keep a finished entry, which a restarted controller could not rebuild. */
+    if (dc_json_str(before, "completionTime"))
         return json_deep_copy(before);
     if (stored_s == 0 && m->size == 0)
         return before ? json_deep_copy(before) : NULL;
@@ -262,7 +263,9 @@ static bool has_progressed(const struct dc_ex_transfer *before,
 void dc_ex_record_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
                            int64_t now_s)
 {
-    /* The count stays, so that the pauses between attempts keep growing. */
+    /*
+     * Progress clears the error but not the failure count, so that the backoff keeps growing.
+     */
     if (has_progressed(&m->transfer, status))
         m->failure.reason[0] = '\0';
     dc_ex_record_content(m, status);
@@ -320,7 +323,7 @@ static void handle_push_response(const struct dc_view *v, const json_t *export, 
     if (!answered)
         return;
     dc_ex_record_transfer(m, &status, dc_ex_now(v));
-    /* Recheck the likely causes. */
+    /* After a failure, reload the credentials and check again who owns the prefix. */
     if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) {
         s->bucket.has_credentials = false;
         s->directory = DIRECTORY_UNKNOWN;
@@ -527,7 +530,11 @@ static void handle_manifests_response(struct dc_view *v, struct state *s,
     if (s->found_manifests)
         return;
     if (!dc_ex_get_agent_reply(v, &s->bucket, NULL, failure)) {
-        if (s->bucket.outdated == 0) /* Otherwise retry with the next agent. */
+        /*
+         * Check again who owns the prefix, unless the agent was merely too old and the next one
+         * is tried.
+         */
+        if (s->bucket.outdated == 0)
             s->directory = DIRECTORY_UNKNOWN;
         return;
     }

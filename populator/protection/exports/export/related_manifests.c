@@ -130,7 +130,7 @@ static json_t *define_service_spec(const json_t *service)
     size_t i;
 
     if (!dc_json_text_is(spec, "clusterIP", "None"))
-        (void)json_object_del(spec, "clusterIP"); /* May be absent. */
+        (void)json_object_del(spec, "clusterIP");
     for (i = 0; i < DC_LEN(assigned); i++)
         (void)json_object_del(spec, assigned[i]);
     json_array_foreach (json_object_get(spec, "ports"), i, port)
@@ -189,7 +189,7 @@ json_t *dc_ex_build_schedule_manifest(const json_t *schedule)
     dc_autojson json_t *made = begin_definition(DC_KUBE_WORKLOADSNAPSHOT, schedule);
     dc_autojson json_t *spec = json_deep_copy(json_object_get(schedule, "spec"));
 
-    (void)json_object_del(spec, "backupRequest"); /* May be absent. */
+    (void)json_object_del(spec, "backupRequest");
     return dc_json_put(spec, "suspend", json_true()) && json_object_set(made, "spec", spec) == 0
                ? dc_steal(made)
                : NULL;
@@ -204,7 +204,7 @@ json_t *dc_ex_build_export_manifest(const json_t *export)
     dc_autojson json_t *made = begin_definition(DC_KUBE_VOLUMEEXPORT, export);
     json_t *spec = json_deep_copy(json_object_get(export, "spec"));
 
-    (void)json_object_del(spec, "adoptFrom"); /* May be absent. */
+    (void)json_object_del(spec, "adoptFrom");
     (void)json_object_del(spec, "holds");
     (void)json_object_del(json_object_get(spec, "drill"), "acknowledgedDamage");
     return dc_json_put(made, "spec", spec) ? dc_steal(made) : NULL;

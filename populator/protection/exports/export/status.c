@@ -36,7 +36,10 @@ static json_t *make_stat(const struct dc_file_stat *s)
                      "mtimeNanoseconds", (json_int_t)s->mtime_ns);
 }
 
-/* Combines what the agent has skipped with what restoring the snapshot has lost, or is NULL. */
+/*
+ * Describes the files that the agent skipped and the metadata that the snapshot's restore lost.
+ * Returns NULL if nothing is missing.
+ */
 static json_t *describe_omissions(const struct dc_ex_volume *volume)
 {
     const char *skipped = volume->memory->content.left_out;

@@ -58,10 +58,11 @@ struct dc_ex_observed {
     const char *copy_trouble; /* The current error in populating the temporary PVC, or "". */
     bool copy_has_failed;     /* Populating the temporary PVC failed and needs user action. */
     bool has_own_copy;        /* We created the PVC from a snapshot and may delete it. */
-    bool is_broken_view;      /* The volume is a read-only view that must not be mounted. */
-    bool copy_is_late;        /* The temporary PVC was created hours ago. */
-    const char *unsupported;  /* Why the volume cannot be exported, or "". */
-    const char *user;         /* A pod that uses the PVC, or "". */
+    /* The volume mounts a snapshot whose source volume may be gone, so it must not be read. */
+    bool is_broken_view;
+    bool copy_is_late;       /* The temporary PVC was created hours ago. */
+    const char *unsupported; /* Why the volume cannot be exported, or "". */
+    const char *user;        /* A pod that uses the PVC, or "". */
 
     /* From status.servers. */
     const char *node; /* "" if the volume is not attached. */

@@ -158,8 +158,8 @@ static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volum
 }
 
 /*
- * A read-only PVC saves a copy where the snapshot has to be read through a view. The volume
- * populator decides whether it really becomes one.
+ * Requests ReadOnlyMany if the snapshot must be mounted in place to keep its metadata, which
+ * avoids a copy. The volume populator decides whether the PVC really is such a view.
  */
 static const char *choose_access_mode(struct dc_view *v, const json_t *source)
 {

@@ -22,7 +22,10 @@ bool dc_ex_is_filled_copy(const struct dc_ex_volume *volume)
            dc_judge_claim_data(volume->claim, volume->volume) == DC_DATA_PRESENT;
 }
 
-/* The read-only temporary PVCs of version 0.4 are views of an unrecorded source. */
+/*
+ * Whether the PV mounts a snapshot whose source volume may be gone. That includes the read-only
+ * temporary PVCs of Decant 0.4, which did not record their source.
+ */
 static bool is_broken_view(struct dc_view *v, const struct dc_ex_volume *volume)
 {
     if (dc_is_view(volume->volume))

@@ -6,7 +6,10 @@
 #pragma once
 #include "exports/reader/volume.h"
 
-/* Sets `exists`, `bound`, `has_own_copy` and `is_broken_view` in volume->observed. */
+/*
+ * Checks whether the PVC to export is usable, and whether Decant may delete it. Sets `exists`,
+ * `bound`, `has_own_copy` and `is_broken_view` in volume->observed.
+ */
 void dc_ex_judge_claim(const struct dc_ex_export *x, struct dc_ex_volume *volume);
 /*
  * Returns true if the PVC was populated from our Clone. Its name is not enough: anybody can use
@@ -25,5 +28,8 @@ const char *dc_ex_get_export_uid(const struct dc_runtime_config *config, const j
 
 /* Finds the live export for an ID of the form "UID" or "UID.VOLUME-INDEX". */
 const json_t *dc_ex_find_live_export(struct dc_view *v, const char *id);
-/* Returns true if that export's status assigns the volume to the agent on `node`. */
+/*
+ * Returns true if the job's VolumeExport exists, and its status assigns the volume to the agent
+ * on `node`. `id` is as for dc_ex_find_live_export().
+ */
 bool dc_ex_is_job_wanted(struct dc_view *v, const char *node, const char *id);

@@ -181,7 +181,10 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
     (void)dc_ex_volume_id(x->object, index, volume->id);
     observe_claim(x, volume);
     observe_server(x->view, dc_ex_get_server_status(x->object, index), volume);
-    /* What was read from a broken view stays invalid after the PVC has been replaced. */
+    /*
+     * Data from a snapshot mount that lost its source volume stays invalid, even after the PVC
+     * has been replaced.
+     */
     if (volume->observed.is_broken_view)
         m->used = volume->observed.generation;
 }
