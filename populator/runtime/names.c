@@ -151,7 +151,10 @@ enum dc_dropped dc_dropped_source(const json_t *claim)
     dc_autojson json_t *manifest = NULL;
     struct dc_err ignored = {0};
 
-    /* Velero removes the source itself, but restores the traces of it. */
+    /*
+     * Velero removes the source on purpose, but restores the managedFields and annotation that
+     * mention it.
+     */
     if (dc_json_at(claim, "spec.dataSourceRef") || dc_is_restored_by_velero(claim))
         return DC_DROPPED_NOTHING;
     if (!text && was_set(claim, "f:dataSourceRef"))

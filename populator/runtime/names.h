@@ -72,10 +72,10 @@
  */
 #define DC_ANNOTATION_RETRY DC_PREFIX "retry"
 /* Completion marker, also set on the PV: the digest, or a note that none was requested. */
-/* A permanent failure, as {"reason", "message"}. */
 #define DC_ANNOTATION_POPULATED \
     DC_PREFIX                   \
     "populated"
+/* A permanent failure, as {"reason", "message", "error"}. */
 #define DC_ANNOTATION_FAILED DC_PREFIX "failed"
 /* The worker pod's checkpoint, from which another pod can resume. */
 #define DC_ANNOTATION_CHECKPOINT DC_PREFIX "checkpoint"
@@ -234,8 +234,9 @@ bool dc_is_translated(const json_t *claim);
 bool dc_references_cdi_source(const json_t *claim);
 
 /*
- * Whether the PVC's dataSourceRef references a kind in Decant's API group, or has been
- * translated to one.
+ * Whether Decant provides the PVC's volume. It does if dataSourceRef is in Decant's API group
+ * or has been translated to it, or if dc_needs_empty_front_volume() is true. It never does if
+ * Velero's data mover supplies the PV.
  */
 bool dc_is_our_claim(const json_t *claim);
 
@@ -245,8 +246,9 @@ bool dc_is_our_claim(const json_t *claim);
  */
 #define DC_ANNOTATION_RECOVER_FROM DC_PREFIX "recover-from"
 /*
- * Return the kind or name of the PVC's source, from the two annotations above or else from
- * dataSourceRef. "" if it has none.
+ * Return the kind or name of the PVC's source, or "" if it has none.
+ * DC_ANNOTATION_RECOVER_FROM, DC_ANNOTATION_TRANSLATED and the in-memory sources of
+ * storage/restored_claim.h take precedence over dataSourceRef.
  */
 const char *dc_claim_source_kind(const json_t *claim);
 const char *dc_claim_source_name(const json_t *claim);

@@ -30,7 +30,10 @@ static inline const char *dc_explain_wrong_group(const json_t *claim)
            "with apiGroup: " DC_KUBE_GROUP;
 }
 
-/* Other populators may have kinds with the same names, so unrelated groups are left alone. */
+/*
+ * Whether an unbound PVC references one of Decant's kinds in a wrong but similar API group.
+ * Unrelated groups are ignored, because other populators may have kinds with the same names.
+ */
 static inline bool dc_claim_has_wrong_group(const json_t *claim)
 {
     const json_t *ref = dc_json_at(claim, "spec.dataSourceRef");

@@ -222,7 +222,10 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
 
     if (r->leaf[DC_LEAF_CONTROLLER].owner == DC_OWNER_OTHER &&
         r->leaf[DC_LEAF_NODE].owner == DC_OWNER_OTHER) {
-        /* No CA is needed if an administrator supplies both certificates. */
+        /*
+         * No CA is needed if an administrator supplies the controller's and the agents'
+         * certificates.
+         */
         *ret_due_s = INT64_MAX;
         return DC_ROTATION_REST;
     }

@@ -74,7 +74,10 @@ struct dc_outcome {
      * provided that the object has not changed since it was read.
      */
     json_t *status;
-    /* Tells health.c that this is a failure, where waiting has the same reason. */
+    /*
+     * Report the object as Stalled, for condition reasons that can mean either a failure or a
+     * normal wait. See health.c.
+     */
     bool is_failing;
     /* Optional counter to increment when the status changes. */
     struct dc_series *status_counter;

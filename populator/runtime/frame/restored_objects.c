@@ -69,7 +69,10 @@ static bool is_recurring(const json_t *object)
            dc_json_text_is(object, "status.phase", "Scheduled");
 }
 
-/* An export follows a schedule if its WorkloadSnapshot turns out to be one. */
+/*
+ * Whether the object is an export that would store scheduled backups if its source
+ * WorkloadSnapshot has a schedule.
+ */
 static bool may_follow_schedule(const json_t *object)
 {
     return dc_json_at(object, "spec.destination") &&
@@ -149,8 +152,10 @@ static void end_operation(const struct dc_view *v, const struct operation *opera
 
     dc_set_condition(out, v, object, operation->condition, false, REASON, message);
     out->incomplete |= !dc_json_put(out->status, "phase", json_string(operation->final_phase));
-    (void)json_object_del(out->status, "stopped"); /* It would lock out other restores. */
-    (void)json_object_del(out->status, "fenced");  /* It would keep pods from starting. */
+    /* status.stopped would block other restores of the workload. */
+    (void)json_object_del(out->status, "stopped");
+    /* status.fenced would keep the workload's pods from starting. */
+    (void)json_object_del(out->status, "fenced");
     (void)json_object_del(out->status, "links");
     dc_add_event(out, DC_KUBE_WARNING, REASON, "%s", message);
 }
@@ -237,7 +242,10 @@ bool dc_may_reconcile(struct dc_view *v, const struct dc_reconciler *r, const js
 {
     if (!object || !operations[r->kind].condition || r->selects == needs_guard)
         return true;
-    /* An operation that is already running, as during an upgrade, does not wait. */
+    /*
+     * A new operation waits for its identity annotation. One that is already running, as during
+     * an upgrade, does not.
+     */
     if (needs_annotation(object) && !dc_json_at(object, "status.phase"))
         return false;
     return judge_object(v, r->kind, object) == RUN;

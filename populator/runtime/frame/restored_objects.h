@@ -22,8 +22,8 @@ bool dc_is_restored_object(const json_t *object);
 bool dc_may_reconcile(struct dc_view *v, const struct dc_reconciler *r, const json_t *object);
 
 /*
- * These reconcilers write the annotation and the final status. The controller of each kind must
- * list its guard, or its objects never start.
+ * These reconcilers write DC_ANNOTATION_IDENTITY, and the final status of a restored object.
+ * Each kind's controller must list its own, or its objects are never reconciled.
  */
 extern const struct dc_reconciler dc_snapshot_guard, dc_restore_guard, dc_export_guard,
     dc_vmexport_guard;

@@ -255,8 +255,8 @@ static bool serves_disabled_kind(const struct dc_runtime *rt, const struct dc_co
 static int start_slot(struct slot *s, struct dc_err *err)
 {
     /*
-     * A populator-only installation may not get CRDs, and need not: its own cannot belong to
-     * another project.
+     * A populator-only installation has no permission to read CRDs. It needs none, because its
+     * CRDs cannot belong to another project.
      */
     const bool is_populator_only = !dc_caches_have_kind(s->runtime->caches, DC_KUBE_DATAVOLUME);
 

@@ -23,9 +23,16 @@ struct dc_evidence dc_working_copy(const struct dc_view *view, const char *owner
 struct dc_evidence dc_managed_copy(const struct dc_view *view);
 /* Decant created the object for `owner`, and gave it an owner reference. */
 struct dc_evidence dc_owned_copy(const json_t *owner);
-/* A user's `order` covers one object in its namespace. Take `uid` from the order itself. */
+/*
+ * Evidence that a user requested the deletion through the object `order`, such as a
+ * WorkloadRestore. It covers only the object with `uid` in the same namespace. Take `uid` from
+ * `order`, not from the object to delete.
+ */
 struct dc_evidence dc_user_order(const json_t *order, const char *uid);
-/* A schedule, snapshot or restore covers the objects with its label in its namespace. */
+/*
+ * Evidence that covers the objects with this label in the namespace of `owner`, such as a
+ * schedule, snapshot or restore.
+ */
 struct dc_evidence dc_labelled_by(const json_t *owner, const char *label, const char *value);
 
 /*
@@ -62,9 +69,15 @@ void dc_restore_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume
 /* Sets Retain, or the PV's original reclaim policy, which the caller has saved elsewhere. */
 void dc_set_original_policy(struct dc_kube_patch *patch, const char *policy);
 
-/* Retains the PV, and records why. `owner` is the "NAMESPACE/NAME" of the user's PVC, or "". */
+/*
+ * Records why the PV is kept, and sets its reclaim policy to Retain unless it is a static PV.
+ * `owner` is the "NAMESPACE/NAME" of the user's PVC, or "".
+ */
 void dc_keep_volume(struct dc_outcome *out, const json_t *volume, enum dc_kept_reason reason,
                     const char *owner);
-/* Like dc_keep_volume(), as part of a patch that ensures that the PV has annotations. */
+/*
+ * Like dc_keep_volume(), but adds to a patch. The PV must have metadata.annotations, or the
+ * patch must already add them.
+ */
 void dc_mark_volume_kept(struct dc_kube_patch *patch, const json_t *volume,
                          enum dc_kept_reason reason, const char *owner);

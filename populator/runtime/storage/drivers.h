@@ -10,7 +10,7 @@
 
 #include "base/text/json.h"
 
-/* For traits of which "no" has other consequences than "unknown". */
+/* A storage property for which Decant must distinguish "no" from "unknown". */
 enum dc_trait { DC_TRAIT_UNKNOWN, DC_TRAIT_NO, DC_TRAIT_YES };
 
 enum dc_volume_lifetime { DC_LIFETIME_UNKNOWN, DC_OUTLIVES_NODES, DC_LOST_WITH_NODE };
@@ -70,7 +70,7 @@ struct dc_storage_traits {
     /* A detach takes the disk away from its machine, even one that does not respond. */
     bool detach_stops_writes;
     enum dc_new_space new_space;
-    /* Whatever new_space is, a clone reads as zeros beyond the size of its source. */
+    /* A clone reads as zeros beyond the size of its source, even if new volumes do not. */
     bool clones_end_in_zeros;
     /* The access modes that can work, for each volume mode. 0 if they are not known. */
     unsigned block_modes, filesystem_modes;

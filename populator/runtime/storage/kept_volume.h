@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/kept_volume.h - PVs that were not deleted for lack of evidence (I20). */
+/*
+ * runtime/storage/kept_volume.h - PVs that Decant keeps because it cannot tell that deleting
+ * them is safe (invariant I20).
+ */
 #pragma once
 #include "base/volume/permit.h"
 #include "runtime/names.h"
@@ -7,7 +10,10 @@
 /* Annotations of a PV: why it is kept, and the "NAMESPACE/NAME" of the PVC concerned. */
 #define DC_ANNOTATION_KEPT     DC_PREFIX "kept-because"
 #define DC_ANNOTATION_KEPT_FOR DC_PREFIX "kept-for"
-/* An administrator's annotation on a PVC of ours: its volume may have reached a user. */
+/*
+ * Administrators set this on one of Decant's PVCs after an etcd restore, to say that its volume
+ * may already belong to a user.
+ */
 #define DC_ANNOTATION_ETCD_RESTORED DC_PREFIX "etcd-restored"
 
 extern const struct dc_kept_description {

@@ -41,5 +41,8 @@ bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver
 bool dc_volume_is_attached_disk(const json_t *volume, const json_t *csi_driver);
 /* Whether the driver is known or declared to give each PV its own storage. */
 bool dc_driver_isolates_volumes(const char *driver, const json_t *csi_driver);
-/* Whether temporary Filesystem volumes of this StorageClass may have to be kept. */
+/*
+ * Whether temporary Filesystem PVs of this StorageClass may be left behind, because it has the
+ * policy Retain and its volumes are not known to have separate storage.
+ */
 bool dc_class_may_keep_copies(const json_t *class, const json_t *csi_driver);

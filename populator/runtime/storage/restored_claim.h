@@ -25,7 +25,10 @@
 bool dc_is_restored_by_velero(const json_t *object);
 /* Whether Velero's data mover supplies the PVC's PV. */
 bool dc_is_supplied_by_data_mover(const json_t *claim);
-/* Whether a PVC without a data source has asked a front class for a volume. */
+/*
+ * Whether the PVC uses a wrapper StorageClass (front class) without a data source, so that
+ * Decant must provide an empty volume.
+ */
 bool dc_needs_empty_front_volume(const json_t *claim);
 
 /* Returns the VolumeSnapshot that the PVC is restored from, or NULL. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/snapshot_trust.h - how far a storage snapshot can replace its volume (I23).
+ * runtime/storage/snapshot_trust.h - decides whether a storage snapshot is an exact and
+ * independent copy of its volume (invariant I23).
+ *
  * The traits are those of the snapshot's source volume; see traits.h.
  */
 #pragma once
@@ -24,10 +26,16 @@ enum dc_snapshot_trust {
 /* Judges a snapshot that is ready, and was taken while nothing wrote to the volume. */
 enum dc_snapshot_trust dc_judge_snapshots(const struct dc_storage_traits *traits);
 
-/* Whether a snapshot is read through a view, because a writable restore would lose metadata. */
+/*
+ * Whether to mount a snapshot in place (a read-only view), because a writable restore may lose
+ * file metadata.
+ */
 bool dc_should_read_through_view(const struct dc_storage_traits *traits, bool volume_exists);
 
-/* Returns the exactness of the best way to read a snapshot. Never DC_EXACT_WHEN_READ_ONLY. */
+/*
+ * Returns whether file metadata survives if a snapshot is read in the best available way:
+ * mounted in place, or else restored. Never returns DC_EXACT_WHEN_READ_ONLY.
+ */
 enum dc_exactness dc_get_best_exactness(const struct dc_storage_traits *traits,
                                         bool volume_exists);
 

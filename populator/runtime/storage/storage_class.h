@@ -67,8 +67,8 @@ const char *dc_class_parameter(const json_t *class, const char *name);
 const char *dc_class_fs_type(const json_t *class);
 
 /*
- * Any value other than "false" counts as on, because ceph-csi accepts every spelling of Go's
- * ParseBool.
+ * Whether a boolean StorageClass parameter is set to anything but "false". ceph-csi accepts
+ * every spelling of Go's ParseBool.
  */
 bool dc_parameter_is_on(const char *value);
 
@@ -95,7 +95,8 @@ bool dc_class_is_static(const json_t *class);
 /* Whether the provisioner has a name that no CSI driver can have. */
 bool dc_class_lacks_csi(const json_t *class);
 /*
- * Returns the name of the real StorageClass behind a front class, or NULL for any other class.
+ * Returns the name of the real StorageClass behind a wrapper (front class), or NULL for any
+ * other class.
  */
 const char *dc_get_real_class_name(const json_t *class);
 const char *dc_front_name(const char *class, char ret[DC_CLASS_NAME_SIZE]);

@@ -108,8 +108,8 @@ static void override_trait(const json_t *class, const char *annotation, enum dc_
 }
 
 /*
- * "false" describes only writable restores. Unless more is known, a view is then the better
- * guess, but does not count as exact.
+ * Applies the exact-restores annotation. "false" describes only writable restores. Unless more
+ * is known, mounting the snapshot read-only is then preferred, but does not count as exact.
  */
 static void override_exactness(const json_t *class, struct dc_storage_traits *t)
 {
@@ -141,7 +141,7 @@ static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
         !dc_get_bool_annotation(class, DC_ANNOTATION_BACKGROUND_RESTORES, !t->restores_at_once);
     t->restores_slowly =
         dc_get_bool_annotation(class, DC_ANNOTATION_SLOW_RESTORES, t->restores_slowly);
-    /* Snapshots that stay usable without their volume are usable. */
+    /* If snapshots are known to outlive their volume, they can evidently be restored. */
     if (t->snapshots_outlive_volume && t->snapshots_restorable == DC_TRAIT_UNKNOWN)
         t->snapshots_restorable = DC_TRAIT_YES;
     override_trait(class, DC_ANNOTATION_SNAPSHOTS_RESTORABLE, &t->snapshots_restorable);
@@ -190,7 +190,9 @@ struct volume_facts {
     bool is_formatted_disk;
 };
 
-/* The storage of a disk cannot see files, so it cannot lose their metadata. */
+/*
+ * Snapshots of a block device are taken below the file system, so they keep all file metadata.
+ */
 static void apply_disk_traits(struct dc_storage_traits *t)
 {
     t->exact_restores = DC_EXACT;

@@ -7,7 +7,10 @@
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
 
-/* storage_class.h has the annotations for zeros and restores. */
+/*
+ * StorageClass annotations that override the driver's traits. storage_class.h has further ones,
+ * for zeroing and restores.
+ */
 #define DC_ANNOTATION_OUTLIVES_NODES           DC_PREFIX "outlives-nodes"
 #define DC_ANNOTATION_SNAPSHOTS_CROSS_ZONES    DC_PREFIX "snapshots-cross-zones"
 #define DC_ANNOTATION_SNAPSHOTS_OUTLIVE_VOLUME DC_PREFIX "snapshots-outlive-volume"
@@ -20,7 +23,10 @@
 #define DC_ANNOTATION_EXACT_CLONES             DC_PREFIX "exact-clones"
 #define DC_ANNOTATION_SLOW_RESTORES            DC_PREFIX "slow-restores"
 
-/* Exactness, atomicity and views are those of the StorageClass's Filesystem volumes. */
+/*
+ * Returns the traits of a StorageClass. Whether restores are exact, snapshots are atomic, and
+ * snapshots can be mounted in place is reported for Filesystem volumes.
+ */
 struct dc_storage_traits dc_class_traits(const json_t *class);
 
 /*
@@ -38,8 +44,8 @@ const char *dc_trait_name(enum dc_trait trait);
 const char *dc_exactness_name(enum dc_exactness exactness);
 
 /*
- * Returns false, and leaves *ret alone, if max-snapshots is missing or invalid. 0 means no
- * limit.
+ * Reads the StorageClass's max-snapshots annotation, where 0 means no limit. Returns false, and
+ * leaves *ret unchanged, if it is missing or invalid.
  */
 bool dc_get_declared_snapshot_limit(const json_t *class, unsigned *ret);
 

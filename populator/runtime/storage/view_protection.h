@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/view_protection.h - decides how to keep the source volume of a view.
+ * runtime/storage/view_protection.h - decides how to keep a volume while one of its snapshots
+ * is mounted in place (a read-only view; see views.h).
  *
- * The source's PVC gets a finalizer. When the PVC is deleted, its PV is retained and the
+ * The volume's PVC gets a finalizer. When the PVC is deleted, its PV is retained and the
  * finalizer is removed, so a deletion is not delayed. The PV is not retained any earlier,
  * because an administrator's own change to Retain would then be invisible, and later undone.
  */
@@ -15,7 +16,9 @@
 enum dc_source_state {
     /* The volume is deleted, or its deletion cannot be prevented. */
     DC_VIEW_SOURCE_GONE,
-    /* A view may be created, but not mounted yet. */
+    /*
+     * The volume is not protected from deletion yet, so a view may be created but not mounted.
+     */
     DC_VIEW_SOURCE_UNPROTECTED,
     DC_VIEW_SOURCE_PROTECTED,
 };
@@ -28,7 +31,10 @@ enum dc_protection_step {
     DC_PROTECTION_RESTORE_POLICY,
 };
 
-/* `claim` is the PVC that `volume` is bound to. Either may be NULL. */
+/*
+ * Returns whether the PV is protected from deletion, as mounting its snapshots requires.
+ * `claim` is the PVC that it is bound to. Either may be NULL.
+ */
 enum dc_source_state dc_judge_view_source(const json_t *volume, const json_t *claim);
 enum dc_protection_step dc_choose_protection_step(const json_t *volume, const json_t *claim,
                                                   bool has_views, bool is_uninstalling);

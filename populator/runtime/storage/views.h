@@ -17,7 +17,10 @@
  */
 #define DC_ANNOTATION_VIEW_OF DC_PREFIX "view-of"
 
-/* Whether a PV or temporary PVC is a view. This includes the CephFS PVs of version 0.4. */
+/*
+ * Whether a PV or temporary PVC mounts a snapshot in place. This also recognises the CephFS PVs
+ * that Decant 0.4 created without DC_ANNOTATION_VIEW_OF.
+ */
 bool dc_is_view(const json_t *object);
 
 /* Returns the source PV of a view, or NULL if it is gone or unknown. */
@@ -32,6 +35,9 @@ enum dc_source_state dc_get_source_state(struct dc_view *v, const json_t *volume
 /* Whether the object is a view that has lost its source, and must never be mounted. */
 bool dc_is_broken_view(struct dc_view *v, const json_t *object);
 
-/* Returns the PVs that views depend on, as an object by name that `v` holds. */
+/*
+ * Returns the PVs whose snapshots are mounted in place, as a JSON object keyed by name, which
+ * `v` owns.
+ */
 const json_t *dc_list_view_sources(struct dc_view *v);
 bool dc_has_views(struct dc_view *v, const json_t *volume);
