@@ -36,8 +36,8 @@ bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret);
 bool dc_is_own_agent(const struct dc_runtime_config *config, const json_t *pod);
 bool dc_is_worker(const struct dc_runtime_config *config, const json_t *pod);
 /*
- * Also accepts any pod with a bundle label, which users can set. Check dc_is_agent() before
- * connecting to the pod.
+ * Whether the pod is one of Decant's agents, or is labelled as a CSI driver's bundled agent.
+ * Users can set that label, so check dc_is_agent() before connecting to the pod.
  */
 bool dc_may_be_agent(const struct dc_runtime_config *config, const json_t *pod);
 bool dc_may_be_ready_agent(const struct dc_runtime_config *config, const json_t *pod);

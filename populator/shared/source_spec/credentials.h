@@ -24,7 +24,7 @@ struct dc_credentials {
     char *user, *password;
     char *key; /* The age identities (private keys) for an encrypted backup. */
     char *ca_pem, *proxy_ca_pem;
-    char *both_cas_pem; /* The concatenation of these two, if both are set. */
+    char *both_cas_pem; /* The concatenation of `ca_pem` and `proxy_ca_pem`, if both are set. */
     char *header[DC_MAX_HEADERS];
     size_t n_headers;
     /*

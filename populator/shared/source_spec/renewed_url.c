@@ -24,7 +24,10 @@ json_t *dc_copy_unsigned_spec(const json_t *source)
 
 json_t *dc_renew_recorded_source(const json_t *recorded, const json_t *import)
 {
-    /* A cached volume belongs to the exact spec. */
+    /*
+     * An Import with spec.cache starts over, because the cache key includes the URL's
+     * signature.
+     */
     if (!dc_json_text_or_empty(recorded, "validator")[0] ||
         dc_json_at(recorded, "spec.cache") ||
         json_equal(json_object_get(recorded, "spec"), json_object_get(import, "spec")))

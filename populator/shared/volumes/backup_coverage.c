@@ -83,7 +83,7 @@ bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
     size_t i;
 
     /*
-     * A schedule lists the backups of the VolumeExports that it owns, unless they are deleted.
+     * Skip the child exports of a schedule. Their parent lists each backup until it is deleted.
      */
     if (dc_json_str(export, "status.push.completionTime") &&
         !dc_find_owner(export, "VolumeExport"))

@@ -268,7 +268,7 @@ enum dc_cache_content dc_cache_content_of(struct dc_view *view, const json_t *cl
         dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
 
     *ret_volume = volume;
-    /* Version 0.4 cached views, which must not reach users. */
+    /* Decant 0.4 could cache a PV that mounts a snapshot in place, which users must not get. */
     if (dc_json_text_is(claim, "status.phase", "Lost") || dc_json_is_deleting(volume) ||
         dc_is_view(volume) || dc_count_failure_events(view, claim, DC_VOLUME_ABNORMAL) > 0)
         return DC_CONTENT_GONE;

@@ -29,8 +29,8 @@ const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAM
 bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const char **ret);
 
 /*
- * Returns whether the source PV is a scratch volume restored for this copy, and so may be
- * modified.
+ * Returns whether the source PV is a writable scratch volume that was restored for this copy,
+ * and so may be modified.
  */
 bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns);
 
@@ -45,7 +45,10 @@ struct dc_copy_source_spec {
      */
     const char *provisioner;
     const char *node; /* The node that must be able to reach the volume, or "" for any. */
-    /* To get a read-only view: the snapshot's source PV. Otherwise NULL. */
+    /*
+     * To mount the snapshot in place (a read-only view): the name of the PV that it was taken
+     * of. Otherwise NULL.
+     */
     const char *view_of;
     bool block;
     uint64_t bytes;

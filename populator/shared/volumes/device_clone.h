@@ -29,7 +29,10 @@
 
 #define DC_DEVICE_CLONE_PREFIX    "device-"
 #define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 20)
-/* An annotation of the clone's PVC: why its proxy got no volume. */
+/*
+ * An annotation on the clone's PVC: why no volume could be provisioned for it in the user's
+ * namespace.
+ */
 #define DC_ANNOTATION_CLONE_REFUSED DC_PREFIX "clone-refused"
 
 /*
@@ -38,11 +41,11 @@
  */
 #define DC_DEVICE_CLONE_FAILURES 5
 /* The timeout for a clone, in case the provisioner stays silent or a quota rejects the PVC. */
+#define DC_DEVICE_CLONE_TIMEOUT_MS (10 * 60 * 1000)
 /*
  * After this many seconds, one failure is enough to try another way. csi-provisioner waits for
  * minutes before it retries after INVALID_ARGUMENT.
  */
-#define DC_DEVICE_CLONE_TIMEOUT_MS (10 * 60 * 1000)
 #define DC_DEVICE_CLONE_FALLBACK_S 30
 
 /* Describes the Block volume to clone. The struct does not own its pointers. */
@@ -54,7 +57,7 @@ struct dc_device_clone_spec {
     int64_t generation;   /* The export's generation, which becomes a label of the clone. */
 };
 
-/* Whether a PVC in the volumes namespace is such a clone. */
+/* Whether a PVC in the volumes namespace is the temporary clone of a Block volume. */
 bool dc_is_device_clone(const json_t *claim);
 
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec);

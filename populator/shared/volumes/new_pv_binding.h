@@ -85,8 +85,9 @@ bool dc_is_read_only(const json_t *object);
 json_t *dc_make_claim_ref(const json_t *claim);
 
 /*
- * Returns whether the PVC is bound to a PV that was neither provisioned for it nor labelled as
- * fillable.
+ * Returns whether the PVC is bound to a PV that is not meant for it. A PVC that uses a static
+ * PV needs one with DC_LABEL_FILLABLE, and any other PVC needs a PV that was provisioned for
+ * it.
  */
 bool dc_volume_is_foreign(const json_t *volume, const json_t *claim);
 /*

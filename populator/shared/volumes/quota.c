@@ -295,7 +295,8 @@ int dc_check_quotas_for_copies(const json_t *quotas, const json_t *claims, struc
 /* --- Front classes, which delegate provisioning to another StorageClass --- */
 
 /*
- * Whether Kubernetes counts the PVC, or it has a volume, or a temporary PVC holds one for it.
+ * Whether the PVC counts against this StorageClass's quota: it specifies the class itself, is
+ * Bound, or has a temporary PVC.
  */
 static bool uses_storage(struct dc_view *v, const json_t *claim, const char *class)
 {

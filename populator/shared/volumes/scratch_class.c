@@ -13,7 +13,7 @@
 
 #define CSI_PREFIX "csi.storage.k8s.io/"
 
-/* The Secrets that a node plugin receives, as a class and a PV reference them. */
+/* The CSI node Secrets: their StorageClass parameters, and the matching field of a PV. */
 static const struct {
     const char *name, *ns, *in_volume;
 } node_secrets[] = {

@@ -31,7 +31,8 @@ struct dc_second_volume_request {
     struct dc_second_volume_spec spec;
     const json_t *volume; /* The second PV, or NULL if it does not exist yet. */
     const json_t *user;   /* The PVC whose labels the cluster's policies may require. */
-    bool labels_claim;    /* The new PVC gets spec.label too. */
+    /* Put the owner label from `spec` on the new PVC as well as on the PV. */
+    bool labels_claim;
 };
 
 /*

@@ -64,10 +64,11 @@ bool dc_worker_has_fs_group(const json_t *template);
 struct dc_worker_spec {
     const json_t *template; /* The PodTemplate decant-worker. */
     const json_t *temporary_pvc;
-    bool block;              /* The volume is a block device. */
-    bool archive;            /* The worker unpacks files and sets their owners. */
-    bool device_nodes;       /* The unpacked files may include device nodes. */
-    int64_t generation;      /* The attempt number of the pod's first fill. */
+    bool block;        /* The volume is a block device. */
+    bool archive;      /* The worker unpacks files and sets their owners. */
+    bool device_nodes; /* The unpacked files may include device nodes. */
+    /* The fencing generation with which the pod first writes or serves the volume. */
+    int64_t generation;
     const json_t *source_pv; /* The source PV of a clone, or NULL. */
     /* The PVC through which the pod mounts the source, or NULL for the default name. */
     const char *source_claim;
@@ -153,5 +154,5 @@ void dc_worker_report(const json_t *pod, const json_t *template, const char *pro
 enum dc_worker_state dc_worker_state_of(const json_t *pod);
 /* Returns whether the worker's container has ever started. */
 bool dc_worker_has_started(const json_t *pod);
-/* Returns the attempt number from the pod's generation label, or 0 if there is none. */
+/* Returns the fencing generation in the pod's label, or 0 if there is none. */
 int64_t dc_worker_generation(const json_t *pod);
