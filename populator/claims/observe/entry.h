@@ -36,7 +36,7 @@ struct dc_last_action {
 };
 
 /* Whether an entry has one of the limited probe slots. See claims/sources/probe.h. */
-enum dc_probe_turn { DC_QUEUE_ACTION_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
+enum dc_probe_turn { DC_TURN_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
 
 struct dc_entry {
     char uid[DC_UID_SIZE];

@@ -25,7 +25,7 @@
 
 void dc_refusals_add(struct dc_refusals *r, const char *class, uint64_t now_ms)
 {
-    struct dc_bucket_error *to = &r->item[0];
+    struct dc_refused_class *to = &r->item[0];
 
     for (size_t i = 0; i < DC_LEN(r->item); i++) {
         if (strcmp(r->item[i].class, class) == 0) {

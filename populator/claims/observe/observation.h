@@ -32,7 +32,7 @@
 
 /* A set of StorageClasses to avoid for a while. It is lost when the controller restarts. */
 struct dc_refusals {
-    struct dc_bucket_error {
+    struct dc_refused_class {
         char class[DC_CLASS_NAME_SIZE]; /* "" marks a free slot. */
         uint64_t until_ms;
     } item[DC_REFUSALS_MAX];

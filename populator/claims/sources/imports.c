@@ -89,7 +89,7 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
         return true;
     }
     /* The status update after the probe wakes the PVC. */
-    if (may && own->probe_turn != DC_QUEUE_ACTION_NONE) {
+    if (may && own->probe_turn != DC_TURN_NONE) {
         dc_wake_in(out, claim->share_until_ms - view->now_ms);
         return true;
     }
@@ -217,7 +217,7 @@ static void probe_import(struct dc_action_run *run, const json_t *import, struct
         const struct dc_probe_findings skipped = {.state = DC_PROBE_OK};
 
         dc_set_status(run->out, dc_import_make_status(import, &skipped, run->view->now));
-    } else if (claim && (claim->probe_turn != DC_QUEUE_ACTION_NONE || claim->listing.leader)) {
+    } else if (claim && (claim->probe_turn != DC_TURN_NONE || claim->listing.leader)) {
         dc_wake_in(run->out, CLAIM_MS);
     } else {
         dc_plan_import(&run->s->observed, &action);

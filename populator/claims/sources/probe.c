@@ -51,7 +51,7 @@ void dc_probes_release_slot(struct dc_probes *p, struct dc_entry *e)
         TAILQ_REMOVE(&p->running, e, probe_link);
     else if (e->probe_turn == DC_TURN_AWAITED)
         TAILQ_REMOVE(&p->waiting, e, probe_link);
-    e->probe_turn = DC_QUEUE_ACTION_NONE;
+    e->probe_turn = DC_TURN_NONE;
     e->probe_deadline_ms = 0;
 }
 
@@ -64,9 +64,9 @@ static void assign_slot(struct dc_probes *p, struct dc_entry *e)
 
 bool dc_probes_acquire_slot(struct dc_probes *p, struct dc_entry *e)
 {
-    if (e->probe_turn == DC_QUEUE_ACTION_NONE && has_room(p, e)) {
+    if (e->probe_turn == DC_TURN_NONE && has_room(p, e)) {
         assign_slot(p, e);
-    } else if (e->probe_turn == DC_QUEUE_ACTION_NONE) {
+    } else if (e->probe_turn == DC_TURN_NONE) {
         TAILQ_INSERT_TAIL(&p->waiting, e, probe_link);
         e->probe_turn = DC_TURN_AWAITED;
     }
