@@ -20,6 +20,7 @@
 #include "chain/lineage.h"
 #include "chain/manifests_header.h"
 #include "push/standalone.h"
+#include "store/directory/directory.h"
 
 /*
  * An index is read in pieces of this size until its block list starts. A piece covers one
@@ -373,17 +374,24 @@ static int load_index_head(const struct dc_store_directory *f, const char *name,
 }
 
 /*
- * Builds a listing entry for an object that is reached through a symbolic link, since listings
- * skip linked directories. Returns NULL if the path has no link or the lookup fails.
+ * A listing does not follow symbolic links, so this looks up an object that it lacks. Sets *ret
+ * to a new listing entry if the object exists.
  */
-static json_t *describe_linked_object(const struct dc_catalogue *c, const char *path)
+static int describe_linked_object(const struct dc_catalogue *c, const char *path, json_t **ret,
+                                  struct dc_err *err)
 {
-    dc_autofree char *real = dc_catalogue_resolve_links(c, path);
     struct dc_store_call call = DC_DIRECTORY_CALL(&c->top, STAT, path);
 
-    if (!real || dc_store_run(&call, NULL, NULL, &(struct dc_err){0}) != 0)
-        return NULL;
-    return json_pack("{sI}", "size", (json_int_t)call.object.size);
+    if (call.store->type != &dc_store_directory)
+        return 0;
+    if (dc_store_run(&call, NULL, NULL, err) == 0) {
+        *ret = json_pack("{sI}", "size", (json_int_t)call.object.size);
+        return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    }
+    if (err->kind != DC_NOT_FOUND)
+        return -1;
+    dc_err_clear(err);
+    return 0;
 }
 
 /*
@@ -402,7 +410,9 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
     char path[2 * NAME_SIZE];
 
     (void)snprintf(path, sizeof path, "%.*s/%s", (int)len, directory, name);
-    dc_autojson json_t *linked = listed ? NULL : describe_linked_object(c, path);
+    dc_autojson json_t *linked = NULL;
+    if (!listed && describe_linked_object(c, path, &linked, err) != 0)
+        return -1;
     listed = listed ? listed : linked;
     /*
      * When reading oldest versions, the index may refer to a newer version than the listed one.
