@@ -46,23 +46,25 @@ static bool take_missing_range(struct dc_fill *f, uint64_t *ret_from, uint64_t *
 }
 
 /*
- * An extraction cannot start over, so it would fail even if its archive was replaced
- * atomically. That is needless if the format's own checksums reveal a mixture.
+ * Whether the format's own checksums would have revealed a mixture of two versions. Such a
+ * download is valid even if the file has been replaced meanwhile.
  */
-static bool extracts_checksummed_archive(const struct dc_fill *f)
+static bool is_verified_by_format(const struct dc_fill *f)
 {
-    static const char *const formats[] = {"gzip", "bzip2", "xz", "zip"};
+    static const char *const formats[] = {"gzip", "bzip2", "xz"};
+    const char *format = f->source.info.format;
 
     for (size_t i = 0; i < DC_LEN(formats); i++) {
-        if (strcmp(f->source.info.format, formats[i]) == 0)
-            return f->request.spec.target == DC_TARGET_DIRECTORY;
+        if (strcmp(format, formats[i]) == 0)
+            return true;
     }
-    return false;
+    /* A disk in a zip file may be read in ranges, without its CRC. */
+    return strcmp(format, "zip") == 0 && f->request.spec.target == DC_TARGET_DIRECTORY;
 }
 
 enum dc_pull reader_finish(struct dc_fill *f, struct reader *c, struct dc_err *err)
 {
-    const bool needs_check = c->pipe.source && !extracts_checksummed_archive(f);
+    const bool needs_check = c->pipe.source && !is_verified_by_format(f);
     const enum dc_pull got =
         needs_check ? dc_source_check_unchanged(c->pipe.source, err) : DC_PULL_END;
 
