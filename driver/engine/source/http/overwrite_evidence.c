@@ -30,16 +30,17 @@ enum overwrite_evidence http_find_overwrite_evidence(const struct http_file_stat
         return OVERWRITE_UNKNOWN;
     if (after->modified_s < before->modified_s)
         return OVERWRITE_NOT_SHOWN;
+    const bool is_resized =
+        before->bytes > 0 && after->bytes > 0 && after->bytes != before->bytes;
+    /* Dates have whole seconds, within which a file on a disk can grow. */
     if (after->modified_s == before->modified_s)
-        return OVERWRITE_RULED_OUT;
+        return is_resized && before->has_nginx_etag ? OVERWRITE_SHOWN : OVERWRITE_RULED_OUT;
     const bool date_follows_clock =
         !before->has_nginx_etag &&
         llabs(get_age_s(after) - get_age_s(before)) <= AGE_TOLERANCE_S;
     if (date_follows_clock)
         return OVERWRITE_NOT_SHOWN;
     /* Tools such as "cp -p" give the new version a date from before the download. */
-    const bool is_resized =
-        before->bytes > 0 && after->bytes > 0 && after->bytes != before->bytes;
     return is_resized || after->modified_s >= before->responded_s - CLOCK_SKEW_S
                ? OVERWRITE_SHOWN
                : OVERWRITE_NOT_SHOWN;
