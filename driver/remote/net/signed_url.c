@@ -118,6 +118,23 @@ static int64_t parse_seconds(const char *url, const char *pattern)
     return 0;
 }
 
+/* Whether a path segment is long and has digits, like the token of a share link. */
+static bool has_token_in_path(const char *url)
+{
+    enum { TOKEN_MIN = 15, JWT_MIN = 100 };
+    const char *end = url + strcspn(url, "?#");
+
+    for (const char *at = url; (at = memchr(at, '/', (size_t)(end - at)));) {
+        const size_t len = strcspn(++at, "/?#");
+        /* File names have a dot, and the digests of registries a colon. */
+        const bool is_name = strcspn(at, len < JWT_MIN ? ".:" : ":") < len;
+
+        if (len >= TOKEN_MIN && !is_name && strcspn(at, "0123456789") < len)
+            return true;
+    }
+    return false;
+}
+
 struct dc_url_expiry dc_url_get_expiry(const char *url)
 {
     const int64_t expires_s = parse_seconds(url, "*Expires");
@@ -127,5 +144,5 @@ struct dc_url_expiry dc_url_get_expiry(const char *url)
     /* A URL that was signed with temporary credentials stops working when they expire. */
     return (struct dc_url_expiry){
         .at_s = at_s,
-        .is_uncertain = dc_url_has_parameter(url, at_s > 0 ? "*Security-Token" : "*")};
+        .is_uncertain = at_s > 0 ? dc_url_has_parameter(url, "*Security-Token") : dc_url_has_parameter(url, "*") || has_token_in_path(url)};
 }

@@ -10,8 +10,8 @@
 struct dc_url_expiry {
     int64_t at_s; /* When the URL's signature expires, as Unix time, or 0 if unknown. */
     /*
-     * The URL may expire at an unknown time: it has a query without a recognised expiry, or was
-     * signed with temporary credentials.
+     * The URL may expire at an unknown time: it has a query or a token in its path but no
+     * recognised expiry, or was signed with temporary credentials.
      */
     bool is_uncertain;
 };

@@ -21,6 +21,10 @@ static void signatures_are_recognized(void **state)
         bool is_uncertain;
     } rows[] = {
         {"/a", "/a", 0, false},
+        {"/s/a1B2c3D4e5F6g7H/a", "/s/a1B2c3D4e5F6g7H/a", 0, true},
+        {"/a1B2c3D4e5F6g7H#.", "/a1B2c3D4e5F6g7H#.", 0, true},
+        {"/20240101-1234/debian-13-amd64.raw", "/20240101-1234/debian-13-amd64.raw", 0, false},
+        {"/virtual-machines/sha256:0123456789", "/virtual-machines/sha256:0123456789", 0, false},
         {"/a#b?sig=1", "/a#b?sig=1", 0, false},
         {"/a?id=7&st=2&token=3", "/a?id=7&st=2&token=3", 0, true},
         {"/a?" S3, "/a", 1700000000, false},

@@ -43,8 +43,12 @@ static void each_pair_of_responses_has_its_evidence(void **state)
         {OVERWRITE_SHOWN, {BEFORE(OLD)}, {AFTER(END)}},
         {OVERWRITE_SHOWN, {BEFORE(OLD)}, {AFTER(START - 60)}},
         /* The size changes within one second. */
-        {OVERWRITE_SHOWN, {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true}, {AFTER(OLD), .bytes = 2}},
-        {OVERWRITE_RULED_OUT, {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true}, {AFTER(OLD), .bytes = 1}},
+        {OVERWRITE_SHOWN,
+         {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true},
+         {AFTER(OLD), .bytes = 2}},
+        {OVERWRITE_RULED_OUT,
+         {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true},
+         {AFTER(OLD), .bytes = 1}},
         {OVERWRITE_RULED_OUT, {BEFORE(OLD), .bytes = 1}, {AFTER(OLD), .bytes = 2}},
         /* The page for an expired link. */
         {OVERWRITE_UNKNOWN, {BEFORE(OLD)}, {AFTER(0)}},
