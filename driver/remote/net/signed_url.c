@@ -144,5 +144,6 @@ struct dc_url_expiry dc_url_get_expiry(const char *url)
     /* A URL that was signed with temporary credentials stops working when they expire. */
     return (struct dc_url_expiry){
         .at_s = at_s,
-        .is_uncertain = at_s > 0 ? dc_url_has_parameter(url, "*Security-Token") : dc_url_has_parameter(url, "*") || has_token_in_path(url)};
+        .is_uncertain = at_s > 0 ? dc_url_has_parameter(url, "*Security-Token")
+                                 : dc_url_has_parameter(url, "*") || has_token_in_path(url)};
 }
