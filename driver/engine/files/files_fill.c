@@ -712,6 +712,7 @@ int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
         return -1;
     f->access.version = spec->validator;
     f->access.checksum = spec->checksum;
+    f->access.options.follows_change = options->follows_change;
     f->access.ranges = options->ranges;
     f->access.parallel_ranges = options->parallel_ranges;
     if (spec->retry_max_ms > 0)

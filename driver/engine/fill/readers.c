@@ -121,6 +121,7 @@ static uint64_t memory_divide(struct dc_fill *f)
         f->source.options.backoff.cap_ms = f->request.spec.retry_max_ms;
     f->source.options.ranges = f->source.range_policy;
     f->source.options.detects_overwrite = !f->request.checksum[0];
+    f->source.options.follows_change = f->source.follows_change;
     f->source.options.outcome = &f->source.range_outcome;
     configure_parallel_ranges(f, total);
     const uint64_t left = total - DC_MIN(total, block * blocks);

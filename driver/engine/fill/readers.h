@@ -65,6 +65,7 @@ struct fill_source {
     enum dc_range_outcome range_outcome;
     struct dc_err range_err; /* The error that made the fill stop using ranges. */
     bool is_rewound;         /* The first reader's source has been rewound for reuse. */
+    bool follows_change;     /* See `dc_source_options`. */
     bool was_overwritten;    /* The fill has started over because the file was modified. */
     struct dc_memory_charge buffers, tables; /* Reservations in the spec's memory account. */
     uint64_t unpack_bytes;                   /* Memory limit for decoders and tables. */

@@ -137,6 +137,7 @@ bool fill_prepare_start_over(struct dc_fill *f)
     }
     dc_debug("fill", "%s: starts over: %s", f->request.id, f->err.msg);
     f->source.retries_closed++;
+    f->source.follows_change |= f->err.kind == DC_CHANGED;
     dc_err_clear(&f->err);
     return true;
 }
@@ -155,6 +156,7 @@ bool fill_prepare_files_start_over(struct dc_fill *f)
     f->source.pulled_closed += progress.pulled;
     f->source.retries_closed += progress.retries + 1;
     f->checkpoint.restarted = progress.resumed > 0;
+    f->source.follows_change |= f->err.kind == DC_CHANGED;
     dc_err_clear(&f->err);
     return true;
 }

@@ -156,6 +156,7 @@ struct dc_source_options {
      */
     const char *checksum;
     bool detects_overwrite; /* Enables source/http/overwrite_check.h. */
+    bool follows_change;    /* The previous attempt failed because the file changed. */
     /* Memory limits for decompressing image layers. See `dc_decode_options`. */
     uint64_t unpack_bytes, history_bytes;
     struct dc_memory_account *memory; /* Account charged for the source's decoders. */

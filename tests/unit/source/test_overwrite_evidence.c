@@ -23,6 +23,7 @@ static void only_stored_files_with_a_date_are_checked(void **state)
         {true, {BEFORE(OLD), .has_strong_date = true}},
         {true, {BEFORE(START), .has_nginx_etag = true}},
         {true, {BEFORE(1), .accepts_ranges = true}},
+        {true, {BEFORE(START), .follows_change = true}},
         {false, {BEFORE(START)}},
         {false, {BEFORE(0), .accepts_ranges = true}},
     };
@@ -50,6 +51,9 @@ static void each_pair_of_responses_has_its_evidence(void **state)
          {BEFORE(OLD), .bytes = 1, .has_nginx_etag = true},
          {AFTER(OLD), .bytes = 1}},
         {OVERWRITE_RULED_OUT, {BEFORE(OLD), .bytes = 1}, {AFTER(OLD), .bytes = 2}},
+        /* The file that caused a restart is still being written. */
+        {OVERWRITE_SHOWN, {BEFORE(START), .bytes = 1, .follows_change = true}, {AFTER(END), .bytes = 2}},
+        {OVERWRITE_NOT_SHOWN, {BEFORE(START), .follows_change = true}, {AFTER(END)}},
         /* The page for an expired link. */
         {OVERWRITE_UNKNOWN, {BEFORE(OLD)}, {AFTER(0)}},
         {OVERWRITE_UNKNOWN, {BEFORE(OLD)}, {AFTER(END), .type_hash = 1}},
@@ -79,11 +83,24 @@ static void each_pair_of_responses_has_its_evidence(void **state)
     }
 }
 
+static void only_a_file_that_has_just_changed_needs_time(void **state)
+{
+    const struct http_file_status changed = {BEFORE(START - 4), .follows_change = true},
+                                  settled = {BEFORE(START - 5), .follows_change = true},
+                                  fresh = {BEFORE(START)};
+
+    (void)state;
+    assert_int_equal(http_get_settling_time_s(&changed), 5);
+    assert_int_equal(http_get_settling_time_s(&settled), 0);
+    assert_int_equal(http_get_settling_time_s(&fresh), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_stored_files_with_a_date_are_checked),
         cmocka_unit_test(each_pair_of_responses_has_its_evidence),
+        cmocka_unit_test(only_a_file_that_has_just_changed_needs_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

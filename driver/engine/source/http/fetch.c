@@ -375,8 +375,10 @@ static bool on_head(void *arg, const struct dc_http_head *head)
         source_object_record_success(s->object);
     if (s->options.on_head)
         s->options.on_head(s->options.arg, head);
-    if (!s->src.has_info || s->restarted)
+    if (!s->src.has_info || s->restarted) {
         s->overwrite_check.before = http_response_get_file_status(head);
+        s->overwrite_check.before.follows_change = s->options.follows_change;
+    }
     if (!s->src.has_info)
         record_file_info(s, head, wish.validator);
     /* A restart compares the content, and so accepts any version. */

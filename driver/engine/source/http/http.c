@@ -154,7 +154,7 @@ static void http_close(struct dc_stage *st)
     source_http_stop(s);
     http_standby_close(s);
     http_range_test_cancel(s);
-    http_overwrite_check_cancel(&s->overwrite_check);
+    http_overwrite_check_cancel(&s->overwrite_check, s->loop);
     http_head_cache_done(&s->head_cache);
     if (s->owns_http)
         dc_http_free(s->http);

@@ -67,6 +67,29 @@ static int send_request(struct source_http *s, struct dc_err *err)
     return source_http_start_request(s, &range, &ev, &s->overwrite_check.req, err);
 }
 
+static void on_settled(struct dc_loop_timer *t)
+{
+    struct source_http *s = dc_container_of(t, struct source_http, overwrite_check.settling_timer);
+
+    s->overwrite_check.has_settled = true;
+    s->waker.wake(s->waker.arg);
+}
+
+/* Returns true while the check has to wait. */
+static bool await_settling(struct source_http *s)
+{
+    struct http_overwrite_check *check = &s->overwrite_check;
+    const uint64_t seconds = http_get_settling_time_s(&check->before);
+
+    if (seconds == 0 || check->has_settled)
+        return false;
+    if (!check->settling_timer.fire) {
+        check->settling_timer.fire = on_settled;
+        dc_loop_timer_arm(s->loop, &check->settling_timer, seconds * 1000);
+    }
+    return true;
+}
+
 enum dc_pull http_overwrite_check_step(struct dc_source *src, struct dc_err *err)
 {
     struct source_http *s = dc_container_of(src, struct source_http, src);
@@ -76,6 +99,8 @@ enum dc_pull http_overwrite_check_step(struct dc_source *src, struct dc_err *err
     if (!s->options.detects_overwrite || s->object || s->spec.spec.single_request ||
         !http_can_detect_overwrite(&check->before))
         return DC_PULL_END;
+    if (await_settling(s))
+        return DC_PULL_WAIT;
     if (!check->req && needs_request(check) && send_request(s, err) != 0)
         return DC_PULL_FAIL;
     if (check->req)
@@ -87,8 +112,9 @@ enum dc_pull http_overwrite_check_step(struct dc_source *src, struct dc_err *err
     return DC_PULL_FAIL;
 }
 
-void http_overwrite_check_cancel(struct http_overwrite_check *check)
+void http_overwrite_check_cancel(struct http_overwrite_check *check, struct dc_loop *loop)
 {
+    dc_loop_timer_disarm(loop, &check->settling_timer);
     if (check->req)
         dc_http_cancel(dc_steal(check->req));
 }

@@ -19,10 +19,12 @@ struct http_overwrite_check {
     struct http_file_status before;
     struct dc_http_req *req; /* The request in flight, or NULL. */
     unsigned requests;       /* Number of requests so far. */
+    struct dc_loop_timer settling_timer;
+    bool has_settled;
     enum overwrite_evidence evidence;
     bool is_server_busy; /* A request timed out, or was answered with Retry-After. */
 };
 
 /* Implements dc_source_check_unchanged() for an HTTP source. */
 enum dc_pull http_overwrite_check_step(struct dc_source *src, struct dc_err *err);
-void http_overwrite_check_cancel(struct http_overwrite_check *check);
+void http_overwrite_check_cancel(struct http_overwrite_check *check, struct dc_loop *loop);

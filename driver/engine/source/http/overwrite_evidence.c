@@ -9,17 +9,23 @@ enum {
     CLOCK_SKEW_S = 60,
     /* Both dates of a response are rounded down, and are taken at different moments. */
     AGE_TOLERANCE_S = 2,
+    SETTLING_S = 5,
 };
 
 bool http_can_detect_overwrite(const struct http_file_status *before)
 {
     return before->modified_s > 0 &&
-           (before->has_strong_date || before->has_nginx_etag || before->accepts_ranges);
+           (before->has_strong_date || before->has_nginx_etag || before->accepts_ranges || before->follows_change);
 }
 
 static int64_t get_age_s(const struct http_file_status *status)
 {
     return status->responded_s - status->modified_s;
+}
+
+unsigned http_get_settling_time_s(const struct http_file_status *before)
+{
+    return before->follows_change && get_age_s(before) < SETTLING_S ? SETTLING_S : 0;
 }
 
 enum overwrite_evidence http_find_overwrite_evidence(const struct http_file_status *before,
@@ -32,9 +38,11 @@ enum overwrite_evidence http_find_overwrite_evidence(const struct http_file_stat
         return OVERWRITE_NOT_SHOWN;
     const bool is_resized =
         before->bytes > 0 && after->bytes > 0 && after->bytes != before->bytes;
-    /* Dates have whole seconds, within which a file on a disk can grow. */
+    /* A file that is being written grows within a second, and its date follows the clock. */
+    if (is_resized && (before->has_nginx_etag || before->follows_change))
+        return OVERWRITE_SHOWN;
     if (after->modified_s == before->modified_s)
-        return is_resized && before->has_nginx_etag ? OVERWRITE_SHOWN : OVERWRITE_RULED_OUT;
+        return OVERWRITE_RULED_OUT;
     const bool date_follows_clock =
         !before->has_nginx_etag &&
         llabs(get_age_s(after) - get_age_s(before)) <= AGE_TOLERANCE_S;

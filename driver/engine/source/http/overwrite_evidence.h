@@ -20,6 +20,7 @@ struct http_file_status {
     bool accepts_ranges;
     bool has_strong_date;
     bool has_nginx_etag; /* The date is certainly that of a file on a disk. */
+    bool follows_change; /* The file has changed during the previous attempt. */
 };
 
 enum overwrite_evidence {
@@ -31,5 +32,10 @@ enum overwrite_evidence {
 
 /* Returns false if the file has no date, or may be generated for each request. */
 bool http_can_detect_overwrite(const struct http_file_status *before);
+/*
+ * Returns how long to wait before the second response. A file that has just changed may be half
+ * written, and its writer needs time to show that.
+ */
+unsigned http_get_settling_time_s(const struct http_file_status *before);
 enum overwrite_evidence http_find_overwrite_evidence(const struct http_file_status *before,
                                                      const struct http_file_status *after);
