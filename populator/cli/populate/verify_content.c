@@ -109,11 +109,12 @@ int cli_verify_version(struct cli_session *s, const json_t *claim, const json_t 
 
     if (s->interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
-    if (dc_compare_content(record, import) == DC_CONTENT_OTHER_VERSION)
+    const enum dc_content_match match = dc_compare_content(record, import);
+    if (match == DC_CONTENT_OTHER_VERSION)
         return dc_fail(err, DC_EXISTS, 0,
                        "the source has changed since PVC %s was populated at %.30s. " REMEDY,
                        dc_name(claim), dc_json_text_or_empty(record, "time"));
-    if (!dc_json_text_or_empty(import, "status.validator")[0])
+    if (match == DC_CONTENT_UNKNOWN || !dc_json_text_or_empty(import, "status.validator")[0])
         cli_notify(
             s,
             "warning: cannot check whether the source has changed since the PVC was populated");

@@ -4,17 +4,22 @@
  */
 #include "shared/source_spec/content_record.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "kube/object.h"
+#include "net/http.h"
 #include "runtime/source_version.h"
 #include "shared/source_spec/import_kinds.h"
 #include "shared/source_spec/renewed_url.h"
 
 /* Keeps the annotation small if an Import has many folders. */
 #define DESCRIPTION_MAX 4096
+/* A file that is dated longer than this before its PVC was populated was not new then. */
+#define FRESH_IMPORT_MAX_S 3600
 
 static void add_public_url(struct dc_buf *out, const char *url)
 {
@@ -105,6 +110,32 @@ json_t *dc_read_content_record(const json_t *object)
     return dc_json_str(record, "source") ? dc_steal(record) : NULL;
 }
 
+static bool is_shortly_before(uint64_t date_s, uint64_t populated_s)
+{
+    return date_s <= populated_s && populated_s - date_s <= FRESH_IMPORT_MAX_S;
+}
+
+/*
+ * A web server's file is identified by its ETag during its first minute, and by its date after
+ * that. The ETags of nginx begin with that date.
+ */
+static enum dc_content_match compare_etag_with_date(const json_t *record, const char *etag,
+                                                    int64_t date_s)
+{
+    const uint64_t etag_s = strtoull(etag + 1, NULL, 16);
+    int64_t populated_ms = 0;
+
+    if (etag_s == (uint64_t)date_s)
+        return DC_CONTENT_CURRENT;
+    (void)dc_clock_parse(dc_json_text_or_empty(record, "time"), &populated_ms);
+    const uint64_t populated_s = (uint64_t)populated_ms / 1000;
+    const bool etag_has_other_date = is_shortly_before(etag_s, populated_s);
+
+    return !etag_has_other_date && is_shortly_before((uint64_t)date_s, populated_s)
+               ? DC_CONTENT_UNKNOWN
+               : DC_CONTENT_OTHER_VERSION;
+}
+
 enum dc_content_match dc_compare_content(const json_t *record, const json_t *source)
 {
     const char *version = dc_json_str(record, "version");
@@ -116,8 +147,11 @@ enum dc_content_match dc_compare_content(const json_t *record, const json_t *sou
     if (!dc_json_text_is(record, "specHash", hash_spec(source, hash)))
         return DC_CONTENT_OTHER_SPEC;
     /* A checksum identifies the data, whatever ETag or date a mirror reports. */
-    if (version && offered[0] && !dc_json_str(source, "spec.checksum") &&
-        strcmp(version, offered) != 0)
-        return DC_CONTENT_OTHER_VERSION;
-    return DC_CONTENT_CURRENT;
+    if (!version || !offered[0] || dc_json_str(source, "spec.checksum") ||
+        strcmp(version, offered) == 0)
+        return DC_CONTENT_CURRENT;
+    const int64_t date_s = offered[0] == '"' ? 0 : dc_http_parse_date(offered);
+
+    return version[0] == '"' && date_s > 0 ? compare_etag_with_date(record, version, date_s)
+                                           : DC_CONTENT_OTHER_VERSION;
 }

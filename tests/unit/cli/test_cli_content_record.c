@@ -68,6 +68,31 @@ static void only_other_data_is_outdated(void **state)
                 rows, DC_LEN(rows), compare_with_record);
 }
 
+static void a_new_file_does_not_change_by_ageing(void **state)
+{
+    static const struct {
+        const char *etag, *date;
+        enum dc_content_match expected;
+    } rows[] = {
+        {"\"6553f100-10\"", "Tue, 14 Nov 2023 22:13:20 GMT", DC_CONTENT_CURRENT},
+        {"\"6553f100-10\"", "Tue, 14 Nov 2023 22:13:21 GMT", DC_CONTENT_OTHER_VERSION},
+        {"\"opaque\"", "Tue, 14 Nov 2023 22:13:20 GMT", DC_CONTENT_UNKNOWN},
+        {"\"opaque\"", "Tue, 14 Nov 2023 22:14:01 GMT", DC_CONTENT_OTHER_VERSION},
+        {"\"opaque\"", "Mon, 13 Nov 2023 22:13:20 GMT", DC_CONTENT_OTHER_VERSION},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *import =
+            json_pack("{s{s{ss}} s{ss}}", "spec", "http", "url", "https://h/v1", "status",
+                      "validator", rows[i].date);
+        dc_autojson json_t *record = dc_make_content_record(import, rows[i].etag);
+
+        assert_true(dc_json_put(record, "time", json_string("2023-11-14T22:14:00Z")));
+        assert_int_equal(dc_compare_content(record, import), rows[i].expected);
+    }
+}
+
 /* Another hash would mark every existing PVC as outdated after an upgrade. */
 static void stored_record_stays_current(void **state)
 {
@@ -94,6 +119,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(source_has_no_credentials),
         cmocka_unit_test(only_other_data_is_outdated),
+        cmocka_unit_test(a_new_file_does_not_change_by_ageing),
         cmocka_unit_test(stored_record_stays_current),
     };
 
