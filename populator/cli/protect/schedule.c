@@ -5,11 +5,13 @@
  */
 #include "cli/protect/schedule.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/err.h"
 #include "base/num.h"
+#include "base/text/text.h"
 #include "base/time/clock.h"
 #include "cli/commands.h"
 #include "cli/common/backup_names.h"
@@ -135,6 +137,19 @@ static int check_claim_storage(struct cli_session *s, const char *what, const js
                    dc_name(claim));
 }
 
+/* Checks the first replica's PVC if it exists, because a move leaves the template unchanged. */
+static int check_template_storage(struct cli_session *s, const json_t *set,
+                                  const json_t *template, struct dc_err *err)
+{
+    dc_autofree char *name = dc_asprintf("%s-%s-%" PRId64, dc_name(template), dc_name(set),
+                                         dc_json_int(set, "spec.ordinals.start"));
+    dc_autojson json_t *claim = NULL;
+
+    if (name && cli_get(s, DC_KUBE_PVC, name, &claim, &(struct dc_err){0}) == DC_KUBE_DONE)
+        return check_claim_storage(s, "PVC", claim, err);
+    return check_claim_storage(s, "volumeClaimTemplate", template, err);
+}
+
 /* Warn once for each StorageClass that the PVCs of the namespace use. */
 static void warn_about_namespace(struct cli_session *s)
 {
@@ -165,7 +180,7 @@ static int check_workload(struct cli_session *s, struct dc_err *err)
     if (kind == DC_KUBE_PVC)
         return check_claim_storage(s, "PVC", workload, err);
     json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, item)
-        if (check_claim_storage(s, "volumeClaimTemplate", item, err) != 0)
+        if (check_template_storage(s, workload, item, err) != 0)
             return -1;
     json_array_foreach (dc_json_at(workload, kind == DC_KUBE_POD
                                                  ? "spec.volumes"
