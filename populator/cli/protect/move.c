@@ -98,6 +98,28 @@ static int check_quotas(struct cli_session *s, const json_t *status, struct dc_e
     return dc_check_quotas_for_copies(quotas, claims, err);
 }
 
+/* Whether the command repeats a move that has finished. A PVC does not show its node. */
+static bool is_already_moved(const struct cli_settings *o, const json_t *status,
+                             const json_t *claims)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "volumes"), i, volume) {
+        const json_t *old =
+            dc_json_find(claims, "metadata.name", dc_json_str(volume, "claimName"));
+
+        if (!dc_json_annotation(old, DC_WR_ANNOTATION_MOVED) ||
+            (o->size > 0 && dc_json_quantity(old, "status.capacity.storage") > o->size))
+            return false;
+        for (size_t k = 0; k < DC_WR_MOVED_FIELDS; k++)
+            if (!json_equal(dc_json_at(json_object_get(volume, "claim"), dc_wr_moved_fields[k]),
+                            dc_json_at(old, dc_wr_moved_fields[k])))
+                return false;
+    }
+    return !o->node;
+}
+
 static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, struct dc_err *err)
 {
     struct cli_session *s = &p->session;
@@ -131,6 +153,10 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
     if (!status)
         return dc_fail(err, refusal.reason ? DC_PRECONDITION : DC_NO_MEMORY, 0, "%s",
                        refusal.message);
+    if (!s->settings->name && is_already_moved(s->settings, status, claims)) {
+        cli_notify(s, "the PVCs have already been moved there. To copy them again, add --name");
+        return 0;
+    }
     if (cli_require_restore_role(s, dc_json_at(move, "spec.target"), err) != 0 ||
         check_quotas(s, status, err) != 0)
         return -1;

@@ -52,7 +52,9 @@ static void each_pair_of_responses_has_its_evidence(void **state)
          {AFTER(OLD), .bytes = 1}},
         {OVERWRITE_RULED_OUT, {BEFORE(OLD), .bytes = 1}, {AFTER(OLD), .bytes = 2}},
         /* The file that caused a restart is still being written. */
-        {OVERWRITE_SHOWN, {BEFORE(START), .bytes = 1, .follows_change = true}, {AFTER(END), .bytes = 2}},
+        {OVERWRITE_SHOWN,
+         {BEFORE(START), .bytes = 1, .follows_change = true},
+         {AFTER(END), .bytes = 2}},
         {OVERWRITE_NOT_SHOWN, {BEFORE(START), .follows_change = true}, {AFTER(END)}},
         /* The page for an expired link. */
         {OVERWRITE_UNKNOWN, {BEFORE(OLD)}, {AFTER(0)}},

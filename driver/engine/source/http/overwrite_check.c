@@ -69,7 +69,8 @@ static int send_request(struct source_http *s, struct dc_err *err)
 
 static void on_settled(struct dc_loop_timer *t)
 {
-    struct source_http *s = dc_container_of(t, struct source_http, overwrite_check.settling_timer);
+    struct source_http *s =
+        dc_container_of(t, struct source_http, overwrite_check.settling_timer);
 
     s->overwrite_check.has_settled = true;
     s->waker.wake(s->waker.arg);

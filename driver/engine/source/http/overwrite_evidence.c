@@ -14,8 +14,8 @@ enum {
 
 bool http_can_detect_overwrite(const struct http_file_status *before)
 {
-    return before->modified_s > 0 &&
-           (before->has_strong_date || before->has_nginx_etag || before->accepts_ranges || before->follows_change);
+    return before->modified_s > 0 && (before->has_strong_date || before->has_nginx_etag ||
+                                      before->accepts_ranges || before->follows_change);
 }
 
 static int64_t get_age_s(const struct http_file_status *status)
