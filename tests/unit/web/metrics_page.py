@@ -82,7 +82,7 @@ def is_of_schedule(name):
 
 def program_of(name):
     """decant_node of decant_node_fills; None for what all programs have."""
-    if is_of_schedule(name) or name.startswith("decant_snapshot_"):
+    if is_of_schedule(name) or name.startswith(("decant_snapshot_", "decant_workload_")):
         return "decant_controller_"
     found = re.match(r"decant_(controller|node|gateway)_", name)
     return found and found.group()
