@@ -63,7 +63,7 @@ static json_t *make_overdue_condition(enum dc_kube_kind kind, const json_t *obje
                                   dc_json_str(object, path)));
 }
 
-/* Whether the object is a schedule that runs only on request, or stores the snapshots of one. */
+/* Whether the object is a schedule that runs only on request, or the export of one. */
 static bool track_manual_schedule(json_t *manual_schedules, const json_t *object)
 {
     const bool is_manual = dc_json_text_is(object, "spec.schedule", DC_SCHEDULE_MANUAL);
