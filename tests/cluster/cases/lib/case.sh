@@ -113,6 +113,9 @@ eventually()
     done
 }
 
+# await_next_second: Kubernetes timestamps have whole seconds. Whatever is created after this call is newer than all before it.
+await_next_second() { sleep 1; }
+
 # busy_ms: for how long the threads of the cluster's processes have run or waited for a processor, all added up.
 busy_ms()
 {
