@@ -151,7 +151,7 @@ static int port_of(int fd, int *ret, struct dc_err *err)
  * IPv4, even on a kernel without IPv6. Port 0 picks a free port.
  *
  * The caller owns `*ret_fd`, which is non-blocking and close-on-exec. Fails with DC_BAD_INPUT,
- * DC_BUSY (port in use), DC_DENIED or DC_UNAVAILABLE.
+ * DC_BUSY (port in use), DC_DENIED, DC_UNAVAILABLE or DC_INTERNAL.
  */
 static int web_listen(const char *endpoint, int *ret_fd, int *ret_port, struct dc_err *err)
 {

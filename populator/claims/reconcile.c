@@ -38,7 +38,10 @@
 
 /* How long a populated PVC keeps our finalizer while its Population is being written. */
 #define SETTLE_MS 2000
-/* The longest delays in a burst: for adding our finalizer, and for deleting a temporary PVC. */
+/*
+ * While many PVCs are created or deleted at once, adding our finalizer and deleting a temporary
+ * PVC are postponed for at most this long. See observe/backlog.h.
+ */
 #define FINALIZER_DELAY_MS 400
 #define CLEANUP_DELAY_MS   60000
 

@@ -55,7 +55,7 @@
 
 /* Annotations on a temporary PVC. */
 #define DC_ANNOTATION_CLAIM DC_PREFIX "claim" /* "namespace/name" of the user's PVC. */
-/* A record of the Import, Clone or Upload as it was used; see claims/apply/temporary_pvc.h. */
+/* The temporary PVC's copy of its Import, Clone or Upload; see claims/apply/temporary_pvc.h. */
 #define DC_ANNOTATION_SOURCE DC_PREFIX "source"
 #define DC_ANNOTATION_NODE   DC_PREFIX "node" /* The node that populates the volume. */
 /* The node whose agent exports the source, or waits for the upload. */

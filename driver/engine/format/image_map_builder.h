@@ -60,7 +60,7 @@ struct map_builder {
     /* Pending extent that the next one may extend. Empty if `len` is 0. */
     struct image_extent open;
     size_t n, room; /* Runs used and allocated. */
-    /* Runs before this one belong to earlier windows, if there are any. */
+    /* If the map is built in parts (windows), runs before this one belong to earlier parts. */
     struct dc_image_run from;
     uint64_t data_end; /* `data_end` of the previous window's map, or 0. */
 };

@@ -94,8 +94,8 @@ struct dc_source {
     /* All HTTP validators, in dc_version_print() format. If "", use `info.validator`. */
     char validators[DC_VERSION_TEXT];
     /*
-     * The validators are unreliable: another version may have the same ones, such as a date in
-     * 1970.
+     * The file may change while its ETag and Last-Modified stay the same, for example if the
+     * server sends only a fixed date in 1970.
      */
     bool has_weak_version;
     /* The checksum requested by `options.checksum`, or "" until it has been computed. */

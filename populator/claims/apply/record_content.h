@@ -3,7 +3,7 @@
  * claims/apply/record_content.h - passes the annotation that records a volume's source (the
  * content record) from the temporary PVC to the PV, and on to the user's PVC.
  *
- * Each step extends a write that is needed anyway. The record is left out if memory runs out.
+ * The record is added to API requests that are sent anyway, and is left out if memory runs out.
  */
 #pragma once
 #include "claims/apply/apply.h"

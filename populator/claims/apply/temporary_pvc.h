@@ -121,7 +121,7 @@ struct dc_fill_result {
 int dc_temporary_pvc_record_done(const json_t *temporary_pvc,
                                  const struct dc_fill_result *result, bool releases,
                                  json_t **ret, struct dc_err *err);
-/* Whether the temporary PVC's digest was taken over from a cached volume. */
+/* Whether the recorded checksum was copied from a cached volume, not computed for this PVC. */
 bool dc_temporary_pvc_inherits_digest(const json_t *temporary_pvc);
 int dc_temporary_pvc_record_writer(const json_t *temporary_pvc, const char *node, json_t **ret,
                                    struct dc_err *err);

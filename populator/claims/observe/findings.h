@@ -131,7 +131,7 @@ struct dc_fill_findings {
     bool starting;   /* StartFill is in flight. */
     /* The agent has not mentioned this fill since the stream's current call began. */
     bool is_unreported;
-    enum dc_fill_wait waits_for; /* The category of the wait that `download_waits` describes. */
+    enum dc_fill_wait waits_for; /* The resource that a stalled fill is waiting for. */
 };
 
 /* Tracks the termination of a PVC's worker pod. */

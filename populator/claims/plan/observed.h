@@ -269,7 +269,7 @@ struct dc_obs_fill {
      */
     enum dc_volume_use use;
     const char *download_waits;  /* Explains why a running fill is paused, or NULL. */
-    enum dc_fill_wait waits_for; /* The category of the wait that `download_waits` describes. */
+    enum dc_fill_wait waits_for; /* The resource that a stalled fill is waiting for. */
     bool changed; /* The fill failed because the source has changed since the probe. */
     /* The fill failed because the agent restarted. The same generation may resume. */
     bool restarted;

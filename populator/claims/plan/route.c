@@ -61,8 +61,8 @@ static bool refuse_class(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * Reports that neither an agent nor a worker pod can write. Clones may need neither, so
- * plan_copy.c checks them later.
+ * Returns true, and reports a warning, if neither an agent nor a worker pod can populate the
+ * PVC. Skips clones, which may need neither: plan_copy.c checks those that must be copied.
  */
 static bool lacks_writer(const struct dc_observed *o, struct dc_action *a)
 {

@@ -66,12 +66,12 @@ const char *dc_ex_manifests_name(const json_t *export)
     return dc_ex_is_encrypted(export) ? DC_BACKUP_MANIFESTS_AGE : DC_BACKUP_MANIFESTS;
 }
 
-/* --- Names --- */
-
 bool dc_ex_has_pvc_source(const json_t *export)
 {
     return dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim");
 }
+
+/* --- Names --- */
 
 const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE])
 {

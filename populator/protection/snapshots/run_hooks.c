@@ -527,8 +527,8 @@ json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns
 }
 
 /*
- * Returns true if the target belongs in status.pendingThaws, because frozenSince alone would
- * not tell a restarted controller to thaw it.
+ * Returns true if the target belongs in status.pendingThaws: a late pre hook may yet freeze it,
+ * or it awaits a thaw and frozenSince is unset. A restarted controller would otherwise miss it.
  */
 static bool is_reported(const struct dc_ws_target *s, bool is_frozen)
 {
