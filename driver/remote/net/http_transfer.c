@@ -377,5 +377,12 @@ void http_resume_all(struct dc_http *http)
             continue;
         req->flow = HTTP_FLOWS;
         (void)curl_easy_pause(req->easy, CURLPAUSE_CONT); /* a failure ends the transfer */
+        /*
+         * Delivering curl's buffered data may have paused the request again. curl 8.14 still
+         * reads the socket once unless both directions are paused, so its buffer would grow
+         * with every attempt.
+         */
+        if (req->flow != HTTP_FLOWS)
+            (void)curl_easy_pause(req->easy, CURLPAUSE_ALL);
     }
 }

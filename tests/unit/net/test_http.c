@@ -402,6 +402,35 @@ static void headers_that_trickle_are_a_stall(void **state)
     (void)close(listener);
 }
 
+/* Whatever the server sends beyond the socket buffers would pile up in curl's memory. */
+static void a_receiver_that_stays_full_stops_the_server(void **state)
+{
+    static char body[256 * DC_MIB];
+    static const struct t_reply script[] = {
+        {.body = body, .len = sizeof body, .fragment = 64 * DC_KIB}};
+    struct t_server *s = t_server_start(script, DC_LEN(script));
+    struct fetch f = {0};
+
+    (void)state;
+    fetch_open(&f);
+    fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"), .large_body = true});
+    for (unsigned resumes = 0; resumes < 4000; resumes++) {
+        f.answer = DC_HTTP_FULL;
+        for (unsigned turns = 0; f.answer == DC_HTTP_FULL && turns < 60; turns++)
+            fetch_turn(&f, 1000);
+        fetch_turn(&f, 0);
+        assert_int_equal(f.answer, DC_HTTP_TAKEN);
+        dc_http_resume(f.req);
+    }
+    assert_int_equal(f.len, 0);
+    assert_in_range(t_server_sent(s), 0, sizeof body / 4);
+    fetch_wait(&f);
+    assert_int_equal(f.err.kind, DC_OK);
+    assert_int_equal(f.len, sizeof body);
+    fetch_close(&f);
+    t_server_stop(s);
+}
+
 /* A receiver that is full for longer than the stall timeout is nobody's fault. */
 static void a_full_receiver_is_no_stall(void **state)
 {
@@ -514,6 +543,7 @@ int main(void)
         cmocka_unit_test(failures_have_kinds_and_texts),
         cmocka_unit_test(stalls_and_timeouts),
         cmocka_unit_test(headers_that_trickle_are_a_stall),
+        cmocka_unit_test(a_receiver_that_stays_full_stops_the_server),
         cmocka_unit_test(a_full_receiver_is_no_stall),
         cmocka_unit_test(the_receiver_may_stop),
         cmocka_unit_test(callbacks_may_cancel_and_free),
