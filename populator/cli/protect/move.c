@@ -110,12 +110,9 @@ static bool is_already_moved(const struct cli_settings *o, const json_t *status,
             dc_json_find(claims, "metadata.name", dc_json_str(volume, "claimName"));
 
         if (!dc_json_annotation(old, DC_WR_ANNOTATION_MOVED) ||
+            !dc_wr_are_moved_fields_equal(json_object_get(volume, "claim"), old) ||
             (o->size > 0 && dc_json_quantity(old, "status.capacity.storage") > o->size))
             return false;
-        for (size_t k = 0; k < DC_WR_MOVED_FIELDS; k++)
-            if (!json_equal(dc_json_at(json_object_get(volume, "claim"), dc_wr_moved_fields[k]),
-                            dc_json_at(old, dc_wr_moved_fields[k])))
-                return false;
     }
     return !o->node;
 }

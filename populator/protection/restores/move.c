@@ -162,9 +162,6 @@ static bool keep_owners(json_t *claim, const json_t *old)
     return true;
 }
 
-const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS] = {
-    "spec.storageClassName", "spec.resources.requests.storage", "spec.accessModes"};
-
 bool dc_wr_has_moved_field(const json_t *claim, const char *field)
 {
     const char *fields = dc_json_annotation(claim, DC_WR_ANNOTATION_MOVED);

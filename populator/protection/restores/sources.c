@@ -240,6 +240,18 @@ bool dc_wr_keep_moved_spec(json_t *volume, const json_t *restore,
                                             dc_json_at(restore, "spec.storageClassName"))) == 0;
 }
 
+const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS] = {
+    "spec.storageClassName", "spec.resources.requests.storage", "spec.accessModes"};
+
+bool dc_wr_are_moved_fields_equal(const json_t *a, const json_t *b)
+{
+    for (size_t i = 0; i < DC_WR_MOVED_FIELDS; i++)
+        if (!json_equal(dc_json_at(a, dc_wr_moved_fields[i]),
+                        dc_json_at(b, dc_wr_moved_fields[i])))
+            return false;
+    return true;
+}
+
 bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const json_t *volume,
                                  const json_t *old, const json_t *pv)
 {
@@ -248,15 +260,13 @@ bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const js
     if (!dc_json_annotation(old, DC_WR_ANNOTATION_MOVED) || dc_json_at(status, "warning") ||
         dc_json_at(restore, "spec.move") || dc_json_at(restore, "spec.storageClassName"))
         return true;
-    for (size_t i = 0; i < DC_WR_MOVED_FIELDS; i++)
-        if (!json_equal(dc_json_at(claim, dc_wr_moved_fields[i]),
-                        dc_json_at(old, dc_wr_moved_fields[i])))
-            return dc_json_put(
-                status, "warning",
-                json_sprintf("PVC %.150s gets its earlier spec back (%s of StorageClass "
-                             "%.150s), so update your manifests",
-                             dc_name(old), dc_json_text_or_empty(claim, REQUEST),
-                             dc_json_text_or_empty(claim, "spec.storageClassName")));
+    if (!dc_wr_are_moved_fields_equal(claim, old))
+        return dc_json_put(
+            status, "warning",
+            json_sprintf("PVC %.150s gets its earlier spec back (%s of StorageClass "
+                         "%.150s), so update your manifests",
+                         dc_name(old), dc_json_text_or_empty(claim, REQUEST),
+                         dc_json_text_or_empty(claim, "spec.storageClassName")));
     if (dc_json_quantity(pv, "spec.capacity.storage") <=
         dc_json_quantity(old, "status.capacity.storage"))
         return true;

@@ -67,6 +67,11 @@ bool dc_wr_add_backup_source(json_t *status, const json_t *restore,
  */
 bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t *taken,
                              const struct dc_wr_findings *f, struct dc_ws_refusal *r);
+/* The paths of the fields of a PVC that a move can change. */
+#define DC_WR_MOVED_FIELDS 3
+extern const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS];
+/* Whether two PVCs are equal in all of these fields. */
+bool dc_wr_are_moved_fields_equal(const json_t *a, const json_t *b);
 /*
  * Gives `volume` the spec of the PVC that it replaces, if that PVC has been moved. The PV still
  * gets at least the size in the snapshot.
@@ -84,10 +89,7 @@ bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f);
 
 /* --- move.c: the destination of a move --- */
 
-/* The paths of the fields of a PVC that a move can change. */
-#define DC_WR_MOVED_FIELDS 3
-extern const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS];
-/* Whether any move of the PVC has changed this field. */
+/* Whether any move of the PVC has changed this one of dc_wr_moved_fields. */
 bool dc_wr_has_moved_field(const json_t *claim, const char *field);
 
 /* Checks a move, and writes each volume's new size, access modes and node into the status. */
