@@ -430,6 +430,27 @@ static void restore_between_snapshots(void)
     assert_string_equal(sim_content(get_part(after, 0)), "first");
 }
 
+static void back_up_after_a_restore_gets_no_volume(void)
+{
+    prepare(LOCAL_PATH);
+    expect_end(create_snapshot("monday", SET), "Ready");
+    write_both("second");
+    sim_allow_faults(false);
+    sim_pause(&sim_provisioner, true);
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0"), *restore = create_restore("back");
+
+    sim_run_for(SIM_MINUTE);
+    const json_t *snapshot = create_snapshot("tuesday", SET);
+
+    sim_await(strstr(dc_json_text_or_empty(get_ready(snapshot), "message"),
+                     "waiting for WorkloadRestore back"));
+    sim_within(15 * SIM_MINUTE, dc_json_text_is(sim_latest(restore), "status.phase", "Failed"));
+    assert_non_null(sim_latest(pod));
+    sim_pause(&sim_provisioner, false);
+    expect_end(snapshot, "Ready");
+    assert_string_equal(sim_content(get_part(snapshot, 0)), "second");
+}
+
 static const json_t *take_plain_snapshot(const char *name)
 {
     const json_t *snapshot = create_snapshot(name, "source: {kind: StatefulSet, name: db}");
@@ -623,6 +644,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(refuse_before_stopping, .max_runs = 3, .serve = exceed_quota,
              .allows = SIM_FORBIDDEN),
     SCENARIO(restore_between_snapshots, .max_runs = 3),
+    SCENARIO(back_up_after_a_restore_gets_no_volume, .max_runs = 1),
     SCENARIO(refuse_a_modified_copy, .max_runs = 3),
     SCENARIO(stop_all_users_of_the_pvcs, .max_runs = 3),
     SCENARIO(snapshot_a_stopped_workload, .max_runs = 3),

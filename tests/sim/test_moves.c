@@ -448,7 +448,8 @@ static void keep_running_if_no_volume_is_provisioned(void)
     prepare(0);
     sim_pause(&sim_provisioner, true);
     start(world.route->spec);
-    await_end("CopyFailed", "");
+    sim_within(16 * SIM_MINUTE, dc_json_text_is(get_status(), "phase", "Failed"));
+    await_end("CopyFailed", "to provision a volume");
     assert_int_equal(world.stops, 0);
     sim_pause(&sim_provisioner, false);
     finish();

@@ -171,13 +171,19 @@ static const char *check_move(const struct dc_wr_observation *s, const struct dc
 
 /*
  * Whether to give up a copy that is waiting. A move may keep its workload down, and a
- * restore must not start by surprise when somebody repairs its backup.
+ * restore must not start by surprise when somebody repairs its backup. Both block snapshots
+ * with spec.copy, so neither waits indefinitely for an empty volume. A driver may need hours to
+ * provision a volume from a VolumeSnapshot.
  */
-static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *population)
+static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *volume,
+                          const json_t *population)
 {
     const char *reason = dc_json_text_or_empty(find_populated_condition(population), "reason");
+    const bool awaits_empty_volume =
+        dc_json_text_is(population, "status.phase", "Provisioning") &&
+        !dc_json_at(volume, "volumeSnapshotName");
 
-    if (s->observed.is_move && s->observed.memory->has_stuck_copy &&
+    if ((s->observed.is_move || awaits_empty_volume) && s->observed.memory->has_stuck_copy &&
         dc_json_at(population, "status.failingSince"))
         return true;
     /* The populator may see the temporary PVC before its Clone or Import. */
@@ -222,7 +228,7 @@ static const char *find_problem(const struct dc_wr_observation *s,
         return obstacle;
     if (is_bound(x->copy))
         return check_backup(s->restore, pv);
-    if (waits_in_vain(s, population))
+    if (waits_in_vain(s, x->volume, population))
         return get_cause(
             population, dc_json_text_or_empty(find_populated_condition(population), "message"));
     if (dc_json_text_is(find_populated_condition(population), "reason",

@@ -148,6 +148,9 @@ static void describe_problem(struct scene *s)
         scene_add(s, v.copy.wait[0], "%.11s", v.copy.wait);
 }
 
+#define STUCK       PENDING "memory.stuck=true p.status.failingSince=x "
+#define NO_SNAPSHOT VOLUME "volumeSnapshotName=null clone=null "
+
 static void a_copy_must_come_from_the_snapshot(void **state)
 {
     static const struct scene_row rows[] = {
@@ -180,8 +183,11 @@ static void a_copy_must_come_from_the_snapshot(void **state)
          "fails: it is not in that backup; select the other PVCs with claimNames (--pvc)"},
         {BACKUP REASON "NoUsableBackup", "fails: why"},
         {BACKUP REASON "SourceObjectNotFound", "why"},
-        {BACKUP PENDING "memory.stuck=true p.status.failingSince=x", "why"},
-        {MOVE PENDING "memory.stuck=true p.status.failingSince=x", "fails: why"},
+        {BACKUP STUCK NO_SNAPSHOT, "why"},
+        {BACKUP STUCK NO_SNAPSHOT "p.status.phase=Provisioning", "fails: why"},
+        {BACKUP PENDING NO_SNAPSHOT "p.status.phase=Provisioning", "why"},
+        {STUCK "p.status.phase=Provisioning", "why"},
+        {MOVE STUCK, "fails: why"},
         {MOVE PENDING "memory.stuck=true", "why"},
         {MOVE PENDING "p.status.failingSince=x", "why"},
         {MOVE REASON "CloneSourceInUse", "why"},
