@@ -96,6 +96,7 @@ static void nothing_stops_before_all_checks_pass(void **state)
         {POD "pod.metadata.deletionTimestamp=now", "Stopping"},
         {POD "pod.status.phase=Succeeded", "Stopping"},
         {RIVAL, "'WorkloadSnapshot'"},
+        {RIVAL "now=70", "Finished DeadlineExceeded 'WorkloadSnapshot'"},
         {RIVAL "t.status.copy.phase=Waiting", "Stopping"},
         {RIVAL "t.status.phase=Failed", "Stopping"},
         {RIVAL "t.status.stopped=true", "Waiting 'WorkloadSnapshot'"},

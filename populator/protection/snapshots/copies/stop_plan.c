@@ -232,14 +232,21 @@ static void plan_stopped(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pla
 static void plan_progress(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
     const bool is_stopped = p->phase >= DC_WS_COPY_STOPPING;
+    const bool is_overdue = f->now_s >= dc_ws_get_stop_deadline(f->snapshot);
+    const bool is_locked_out = f->conflict && p->phase < DC_WS_COPY_PROVISIONING;
 
-    if (f->now_s >= dc_ws_get_stop_deadline(f->snapshot))
+    if (is_overdue && is_locked_out)
+        report(p, "DeadlineExceeded",
+               "timed out while waiting for %s %s, which uses the same workload or PVCs. Check "
+               "its status",
+               dc_lock_get_kind(f->conflict), dc_name(f->conflict));
+    else if (is_overdue)
         report(p, "DeadlineExceeded", "timed out while %s. To allow more time, raise %s",
                dc_json_text_or_empty(f->snapshot, "status.copy.message"),
                uses_snapshot_deadline(f->snapshot)
                    ? "spec.deadlineSeconds"
                    : "--stop-timeout (spec.copy.timeoutSeconds)");
-    else if (f->conflict && p->phase < DC_WS_COPY_PROVISIONING)
+    else if (is_locked_out)
         wait_for_lock(f, p);
     else if (f->rejection)
         report(p, "NotAllowed", "%s", f->rejection);
