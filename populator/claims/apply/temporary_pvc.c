@@ -26,6 +26,7 @@
 #include "shared/source_spec/backup_source.h"
 #include "shared/volumes/cache_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/quantity.h"
 
 /* Copies the member `key`, if `from` has it. Returns false if out of memory. */
 static bool copy_member(json_t *to, const json_t *from, const char *key)
@@ -243,7 +244,7 @@ static json_t *make_spec(const struct dc_temporary_pvc_spec *spec)
                                              "volumeName", spec->static_volume)) != 0)
         return NULL;
     if (spec->bytes > 0 && !dc_json_put(dc_json_at(to, "resources.requests"), "storage",
-                                        json_sprintf("%" PRIu64, spec->bytes)))
+                                        dc_format_quantity(spec->bytes)))
         return NULL;
     if (clone && clone->strategy == DC_STRATEGY_CSI &&
         !dc_json_put(to, "dataSource", make_data_source(clone)))

@@ -2,7 +2,7 @@
 /* cli/common/new_pvc.c - the PVC that import, upload and clone create. */
 #include "cli/common/new_pvc.h"
 
-#include <inttypes.h>
+#include <stdio.h>
 
 #include "base/num.h"
 #include "base/time/clock.h"
@@ -10,6 +10,7 @@
 #include "cli/common/preflight.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
+#include "shared/volumes/quantity.h"
 
 int cli_plan_pvc(struct cli_session *s, const char *class, struct cli_new_pvc *pvc,
                  struct dc_err *err)
@@ -42,14 +43,6 @@ uint64_t cli_choose_pvc_size(uint64_t data_bytes, bool block)
         DC_GIB);
 }
 
-static json_t *format_quantity(uint64_t bytes)
-{
-    if (bytes % DC_GIB == 0)
-        return json_sprintf("%" PRIu64 "Gi", bytes >> 30);
-    return bytes % DC_MIB == 0 ? json_sprintf("%" PRIu64 "Mi", bytes >> 20)
-                               : json_sprintf("%" PRIu64, bytes);
-}
-
 json_t *cli_make_pvc(const struct cli_settings *s, const char *ns,
                      const struct cli_new_pvc *pvc)
 {
@@ -62,7 +55,7 @@ json_t *cli_make_pvc(const struct cli_settings *s, const char *ns,
                   s->claim, "volumeMode", pvc->block ? "Block" : "Filesystem",
                   "storageClassName", pvc->storage_class[0] ? pvc->storage_class : NULL,
                   "accessModes", access[s->access_mode], "resources", "requests", "storage",
-                  format_quantity(pvc->bytes)));
+                  dc_format_quantity(pvc->bytes)));
 
     if (!s->waits_for_consumer &&
         !dc_json_put(json_object_get(claim, "metadata"), "annotations",

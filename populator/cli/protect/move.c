@@ -5,25 +5,15 @@
  */
 #include <stdio.h>
 
-#include "base/num.h"
 #include "base/time/clock.h"
 #include "cli/commands.h"
 #include "cli/protect/move.h"
 #include "cli/protect/operation.h"
 #include "kube/object.h"
+#include "shared/volumes/quantity.h"
 #include "shared/volumes/quota.h"
 
 /* --- The manifest --- */
-
-static json_t *format_size(uint64_t bytes)
-{
-    static const char *const units[] = {"", "Ki", "Mi", "Gi", "Ti"};
-    size_t i = 0;
-
-    for (; i + 1 < DC_LEN(units) && bytes % 1024 == 0; i++)
-        bytes /= 1024;
-    return json_sprintf("%llu%s", (unsigned long long)bytes, units[i]);
-}
 
 static json_t *build_move(struct cli_session *s, json_t *target)
 {
@@ -33,8 +23,8 @@ static json_t *build_move(struct cli_session *s, json_t *target)
     const char *mode = modes[o->new_access_mode];
     dc_autojson json_t *spec =
         json_pack("{sO s{so* ss* so*}}", "target", target, "move", "size",
-                  o->size > 0 ? format_size(o->size) : NULL, "nodeName", o->node, "accessModes",
-                  mode ? json_pack("[s]", mode) : NULL);
+                  o->size > 0 ? dc_format_quantity(o->size) : NULL, "nodeName", o->node,
+                  "accessModes", mode ? json_pack("[s]", mode) : NULL);
     char stem[200];
     const struct cli_restore r = {.name = o->name,
                                   .snapshot = stem,

@@ -88,6 +88,25 @@ static void test_make(void **state)
     assert_null(dc_json_label(p, "app"));
 }
 
+/* local-path copies the text of the request into the PV, where users see it. */
+static void test_size_has_a_unit(void **state)
+{
+    dc_autojson json_t *claim = parse(claim_text), *source = parse(source_text), *pvc = NULL;
+    const struct dc_temporary_pvc_spec spec = {
+        .claim = claim,
+        .route = {.supply = DC_SUPPLY_PROVISIONED, .writer = DC_WRITER_AGENT},
+        .source = source,
+        .volumes_ns = "hidden",
+        .node = "",
+        .validator = "",
+        .bytes = 134217728};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_temporary_pvc_make(&spec, &pvc, &err), 0);
+    assert_string_equal(dc_json_str(pvc, "spec.resources.requests.storage"), "128Mi");
+}
+
 static json_t *with_modes(const char *one, const char *other)
 {
     json_t *claim = parse(claim_text);
@@ -480,6 +499,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_make),
+        cmocka_unit_test(test_size_has_a_unit),
         cmocka_unit_test(test_node),
         cmocka_unit_test(test_modes),
         cmocka_unit_test(test_source),
