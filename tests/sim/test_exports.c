@@ -349,6 +349,31 @@ static void serves_by_a_worker(void)
     assert_string_equal(sim_content(claim), "tuesday");
 }
 
+static void reject_worker(const char *message)
+{
+    sim_patch_status(sim_next(DC_KUBE_POD, HIDDEN, NULL),
+                     "{conditions: [{type: PodScheduled, status: 'False', reason: "
+                     "Unschedulable, message: %s}]}",
+                     message);
+    sim_run_for(5 * SIM_SECOND);
+}
+
+static void awaits_the_pvc_of_a_worker(void)
+{
+    sim_create_file("deploy/worker/podtemplate.yaml");
+    sim_create_filled_claim("shop", "disk", "monday");
+    sim_pause(&sim_scheduler, true);
+    const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
+
+    sim_await(sim_count(DC_KUBE_POD, HIDDEN) == 1);
+    reject_worker("pod has unbound immediate PersistentVolumeClaims");
+    assert_true(export_is(export, "Pending", "Starting"));
+    reject_worker("Insufficient memory");
+    assert_true(export_is(export, "Pending", "WorkerUnschedulable"));
+    sim_pause(&sim_scheduler, false);
+    sim_await(serves(export, "monday"));
+}
+
 /* --- Pushes --- */
 
 static void pushes_a_claim(void)
@@ -686,6 +711,8 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(pushes_from_another_node, .max_runs = 1),
     WITH_CLAIMS(serves_a_rounded_snapshot, .max_runs = 2),
     WITH_CLAIMS(reports_a_refused_snapshot, .max_runs = 1),
+    SCENARIO(awaits_the_pvc_of_a_worker, .controllers = with_workers, .certificates = true,
+             .max_runs = 1),
     SCENARIO(serves_by_a_worker, .controllers = with_workers, .serve = repeat_binding,
              .certificates = true, .max_runs = 4),
     WITH_AGENTS(pushes_a_claim, .max_runs = 12),

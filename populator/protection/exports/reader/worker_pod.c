@@ -36,6 +36,14 @@ static int64_t next_generation(const struct dc_ex_observed *o)
 
 /* --- Observing --- */
 
+/* The pod is created right after its PVC, so the scheduler often sees that PVC unbound. */
+static bool is_awaiting_binding(const struct dc_worker_report *report)
+{
+    /* Not our text: the scheduler uses the same reason for every cause. */
+    return report->state == DC_WORKER_WAITS &&
+           strstr(report->message, "unbound immediate PersistentVolumeClaims");
+}
+
 static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
 {
     const json_t *pod = volume->worker.pod;
@@ -45,7 +53,7 @@ static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
     dc_inspect_worker(v, pod, dc_worker_template(v), report);
     w->state = report->state;
     w->outdated = report->outdated;
-    w->reason = report->reason;
+    w->reason = is_awaiting_binding(report) ? "" : report->reason;
     w->message = report->message;
     w->deleting = dc_json_is_deleting(pod);
     w->generation = dc_worker_generation(pod);
