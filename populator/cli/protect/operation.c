@@ -84,8 +84,16 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     struct cli_operation *p = arg;
     dc_autojson json_t *object = NULL;
 
-    if (cli_get(&p->session, p->kind, p->name, &object, err) != DC_KUBE_DONE)
+    if (cli_get_optional(&p->session, p->kind, p->name, &object, err) != 0)
         return CLI_FAILED;
+    if (!object) {
+        (void)dc_fail(err, DC_NOT_FOUND, 0, "%s %s was deleted%s",
+                      dc_kube_resource(p->kind)->kind, p->name,
+                      p->kind == DC_KUBE_WORKLOADRESTORE
+                          ? ", which cancels it unless it had begun to replace the volumes"
+                          : "");
+        return CLI_FAILED;
+    }
     const bool failed = dc_json_text_is(object, "status.phase", "Failed");
     const json_t *condition = cli_get_condition(object, p->condition);
 
@@ -119,6 +127,20 @@ static void set_interrupt_message(struct cli_operation *p, const char *name)
         r->plural, name, p->session.kubectl_options);
 }
 
+static enum dc_kube_answer send_create(struct cli_session *s,
+                                       const struct dc_kube_request *create, json_t **ret,
+                                       struct dc_err *err)
+{
+    const enum dc_kube_answer answer = cli_send_request(s, create, ret, err);
+
+    if (answer == DC_KUBE_EXISTS) {
+        dc_err_clear(err);
+        (void)dc_fail(err, DC_EXISTS, 0, "%s %s already exists. Choose another --name",
+                      dc_kube_resource(create->ref.kind)->kind, dc_name(create->body));
+    }
+    return answer;
+}
+
 /* An outdated CRD would drop claimNames, and the restore would then replace every PVC. */
 static int check_claim_names(struct cli_session *s, struct dc_kube_request create,
                              struct dc_err *err)
@@ -126,7 +148,7 @@ static int check_claim_names(struct cli_session *s, struct dc_kube_request creat
     dc_autojson json_t *stored = NULL;
 
     create.dry_run = true;
-    if (cli_send_request(s, &create, &stored, err) != DC_KUBE_DONE)
+    if (send_create(s, &create, &stored, err) != DC_KUBE_DONE)
         return -1;
     return dc_json_at(stored, "spec.claimNames")
                ? 0
@@ -152,7 +174,7 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     if (p->settings->claims.n > 0 && check_claim_names(&p->session, create, err) != 0)
         return -1;
-    const enum dc_kube_answer answer = cli_send_request(&p->session, &create, &object, err);
+    const enum dc_kube_answer answer = send_create(&p->session, &create, &object, err);
     if (answer == DC_KUBE_UNKNOWN)
         cli_set_interrupt_message(
             &p->session,

@@ -17,6 +17,7 @@
 #include "cli/protect/operation.h"
 #include "cli/protect/snapshot_spec.h"
 #include "copy/report.h"
+#include "kube/object.h"
 #include "kube/resource.h"
 
 /* --- Building the manifests --- */
@@ -178,6 +179,30 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
     return cli_operation_end(&p, failed, &err);
 }
 
+/* An undo snapshot outlives its restore. If the name was reused, suggest the latest one. */
+static void advise_on_missing_restore(struct cli_session *s, const char *name,
+                                      struct dc_err *err)
+{
+    dc_autojson json_t *snapshots = cli_try_list(s, DC_KUBE_WORKLOADSNAPSHOT);
+    const json_t *snapshot, *latest = NULL;
+    size_t i;
+
+    json_array_foreach (snapshots, i, snapshot)
+        if (dc_json_text_is(snapshot, "spec.undo.restoreName", name) &&
+            !dc_json_is_deleting(snapshot) &&
+            strcmp(dc_json_text_or_empty(snapshot, "status.creationTime"),
+                   dc_json_text_or_empty(latest, "status.creationTime")) > 0)
+            latest = snapshot;
+    if (latest)
+        dc_err_append(err,
+                      ", but its undo snapshot does. To go back to the old volumes, run: "
+                      "kubectl decant restore %s --stop -w %s",
+                      dc_name(latest), s->kubectl_options);
+    else
+        dc_err_append(err, ". To list the restores, run: kubectl get workloadrestores %s",
+                      s->kubectl_options);
+}
+
 /*
  * Return the WorkloadSnapshot that a restore took of the data it replaced, or NULL with `err`
  * set.
@@ -191,8 +216,7 @@ static json_t *find_undo_snapshot(struct cli_operation *p, struct dc_err *err)
     json_t *snapshot = NULL;
 
     if (cli_send_request(&p->session, &get, &restore, err) == DC_KUBE_NOT_FOUND)
-        dc_err_append(err, ". To list the restores, run: kubectl get workloadrestores %s",
-                      p->session.kubectl_options);
+        advise_on_missing_restore(&p->session, name, err);
     if (!restore)
         return NULL;
     if (!dc_json_text_is(restore, "status.undo.phase", "Ready")) {
@@ -216,6 +240,20 @@ static json_t *find_undo_snapshot(struct cli_operation *p, struct dc_err *err)
     return snapshot;
 }
 
+/*
+ * Shorten the undo snapshot's name "RESTORE-undo-ID" to "WORKLOAD-undo-ID". Otherwise each undo
+ * of an undo would get a longer name.
+ */
+static const char *shorten_undo_name(const json_t *snapshot, char ret[NAME_SIZE])
+{
+    const char *workload = dc_json_str(snapshot, "spec.source.name");
+    const char *id = strrchr(dc_name(snapshot), '-');
+
+    (void)snprintf(ret, NAME_SIZE, "%.180s-undo%.9s", workload ? workload : "pvcs",
+                   id ? id : "");
+    return ret;
+}
+
 enum copy_exit cli_undo(const struct cli_settings *settings)
 {
     struct cli_operation p = {
@@ -230,10 +268,12 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
         snapshot ? cli_make_snapshot_restore_spec(
                        &p.session, dc_json_str(snapshot, "metadata.name"), snapshot, NULL)
                  : NULL;
-    if (snapshot && cli_check_restore(&p, json_object_get(spec, "target"), &err) == 0) {
+    if (snapshot && !spec)
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    if (spec && cli_check_restore(&p, json_object_get(spec, "target"), &err) == 0) {
+        char stem[NAME_SIZE];
         const struct cli_restore r = {.name = settings->name,
-                                      .snapshot =
-                                          dc_json_text_or_empty(snapshot, "metadata.name"),
+                                      .snapshot = shorten_undo_name(snapshot, stem),
                                       .stop_target = settings->stop,
                                       .spec = spec};
 
