@@ -299,6 +299,15 @@ static bool can_set_limit(const struct schedule *c, enum dc_kube_kind kind,
            o->keep >= json_array_size(dc_json_at(stored, "status.snapshots"));
 }
 
+/*
+ * Whether to add --stop to an existing schedule, as is needed after a move to storage without
+ * snapshots. One that runs by itself would then cause downtime that nobody has asked for.
+ */
+static bool can_add_stop(const struct schedule *c, const json_t *stored)
+{
+    return c->session->settings->stop && is_manual(stored) && !dc_json_at(stored, "spec.copy");
+}
+
 /* The fields of the spec that the options would change. */
 static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
                             const json_t *stored)
@@ -316,6 +325,8 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     if (m.kind == DC_KUBE_WORKLOADSNAPSHOT &&
         (c->session->settings->url || c->session->settings->keep == 0))
         (void)json_object_del(changes, "snapshotsToKeep");
+    if (can_add_stop(c, stored))
+        (void)json_object_del(changes, "copy");
     if (can_set_limit(c, m.kind, stored))
         (void)json_object_del(changes, "snapshotsToKeep");
     /*
@@ -361,10 +372,24 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
                       r->plural, c->name, c->session->kubectl_options);
     else
         dc_err_append(
-            err,
-            "To change them, first run: kubectl patch %s %s %s --type=merge -p '{\"spec\":%s}'",
+            err, "To %s, first run: kubectl patch %s %s %s --type=merge -p '{\"spec\":%s}'",
+            json_object_get(changes, "copy") && !dc_json_at(stored, "spec.copy")
+                ? "stop the workload for every scheduled snapshot"
+                : "change them",
             r->plural, c->name, c->session->kubectl_options, patch);
     return -1;
+}
+
+static int add_stop(const struct schedule *c, struct dc_err *err)
+{
+    json_t *copy = dc_json_at(c->manifests[0].object, "spec.copy");
+
+    if (cli_patch_object(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name,
+                         json_pack("{s{sO}}", "spec", "copy", copy), err) != 0)
+        return -1;
+    cli_notify(c->session, "schedule %s will also stop the workload for later backups",
+               c->name);
+    return 0;
 }
 
 static int set_times(const struct schedule *c, struct dc_err *err)
@@ -388,7 +413,7 @@ static int set_times(const struct schedule *c, struct dc_err *err)
 static int create_objects(struct schedule *c, struct dc_err *err)
 {
     struct cli_session *s = c->session;
-    bool exists[2] = {0};
+    bool exists[2] = {0}, adds_stop = false;
 
     for (size_t i = 0; i < c->n; i++) {
         const struct cli_manifest m = c->manifests[i];
@@ -399,6 +424,7 @@ static int create_objects(struct schedule *c, struct dc_err *err)
             return -1;
         exists[i] = stored != NULL;
         c->was_manual |= is_manual(stored);
+        adds_stop |= can_add_stop(c, stored);
         if (stored && check_existing(c, m, stored, err) != 0)
             return -1;
     }
@@ -407,6 +433,8 @@ static int create_objects(struct schedule *c, struct dc_err *err)
     for (size_t i = 0; i < c->n; i++)
         if (!exists[i] && cli_create_manifest(s, c->manifests[i], &c->created[i], err) != 0)
             return -1;
+    if (adds_stop && add_stop(c, err) != 0)
+        return -1;
     if (c->was_manual && s->settings->cron && set_times(c, err) != 0)
         return -1;
     cli_set_interrupt_message(
