@@ -7,8 +7,9 @@
 
 #include "base/time/clock.h"
 #include "cli/commands.h"
-#include "cli/protect/move.h"
+#include "cli/protect/move_edits.h"
 #include "cli/protect/operation.h"
+#include "cli/protect/space_checks.h"
 #include "kube/object.h"
 #include "shared/volumes/quantity.h"
 #include "shared/volumes/quota.h"

@@ -211,12 +211,12 @@ static int check_snapshot_support(struct cli_session *s, struct dc_err *err)
     return 0;
 }
 
-static int check_cluster(struct cli_session *s, struct dc_err *err)
+static int check_cluster(struct cli_session *s, const json_t *spec, struct dc_err *err)
 {
     const struct cli_settings *o = s->settings;
 
     if (check_workload(s, err) != 0 || (!o->stop && check_snapshot_support(s, err) != 0) ||
-        cli_check_stop(s, err) != 0 ||
+        cli_check_stop(s, spec, err) != 0 ||
         cli_require_object(s, DC_KUBE_SECRET, o->secret, err) != 0 ||
         cli_require_object(s, DC_KUBE_SECRET, o->key_secret, err) != 0 ||
         cli_require_object(s, DC_KUBE_CONFIGMAP, o->ca_config_map, err) != 0)
@@ -555,7 +555,7 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
     c->n = o->url ? 2 : 1;
     if (o->dry_run)
         return cli_print_manifests(s, c->manifests, c->n, err);
-    if (check_cluster(s, err) != 0 || create_objects(c, err) != 0)
+    if (check_cluster(s, spec, err) != 0 || create_objects(c, err) != 0)
         return -1;
     return o->no_wait || cli_wait(s, check_health, c, 0, err) == CLI_DONE ? 0 : -1;
 }

@@ -100,7 +100,7 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
         return COPY_EXIT_USAGE;
     }
     if (cli_session_open(&p.session, settings, &err) == 0 &&
-        cli_check_stop(&p.session, &err) == 0) {
+        cli_check_stop(&p.session, spec, &err) == 0) {
         dc_autojson json_t *snapshot = cli_snapshot_make(
             p.session.ns, settings->name, json_object_get(spec, "source"), dc_clock_wall_ms());
 

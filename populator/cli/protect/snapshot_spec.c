@@ -6,6 +6,7 @@
 #include "cli/commands.h"
 #include "cli/common/object_name.h"
 #include "cli/common/preflight.h"
+#include "cli/protect/space_checks.h"
 
 int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
 {
@@ -54,13 +55,16 @@ int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc
     return 0;
 }
 
-int cli_check_stop(struct cli_session *s, struct dc_err *err)
+int cli_check_stop(struct cli_session *s, const json_t *spec, struct dc_err *err)
 {
     const struct cli_settings *o = s->settings;
 
     if (!o->stop || o->dry_run)
         return 0;
     if (o->storage_class && cli_require_class(s, o->storage_class, err) != 0)
+        return -1;
+    if (!o->storage_class &&
+        cli_check_room_for_copies(s, json_object_get(spec, "source"), err) != 0)
         return -1;
     return cli_require_role(s, "decant-restores", "patch", DC_KUBE_STATEFULSET, err);
 }

@@ -8,5 +8,5 @@
  * DC_BAD_INPUT.
  */
 int cli_make_snapshot_spec(const struct cli_settings *s, json_t **ret, struct dc_err *err);
-/* With --stop, check that Decant may stop workloads, and that --storage-class exists. */
-int cli_check_stop(struct cli_session *s, struct dc_err *err);
+/* With --stop, check that Decant may stop workloads, and that the copies have storage. */
+int cli_check_stop(struct cli_session *s, const json_t *spec, struct dc_err *err);

@@ -2,7 +2,8 @@
 /* test_cli_move.c - what decant move checks before a move, and prints after it. */
 #include <string.h>
 
-#include "cli/protect/move.h"
+#include "cli/protect/move_edits.h"
+#include "cli/protect/space_checks.h"
 #include "lib/scene.h"
 #include "shared/volumes/quota.h"
 
