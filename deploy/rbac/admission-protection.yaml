@@ -338,7 +338,8 @@ spec:
   validationActions: [Deny]
 ---
 # A restore stops a StatefulSet with whenScaled: Retain. A GitOps tool that put Delete back while the pods end would have
-# Kubernetes delete their claims. Together with the replicas, Delete may come back.
+# Kubernetes delete their claims. Together with the replicas, Delete may come back. So it may after a failed swap, which
+# leaves the StatefulSet without pods.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -360,7 +361,8 @@ spec:
         oldObject.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") != "Delete"
   validations:
     - expression: >-
-        params.?status.?targetUID.orValue("") != object.metadata.uid || params.status.phase != "InProgress" ||
+        params.?status.?targetUID.orValue("") != object.metadata.uid ||
+        (params.status.phase != "InProgress" && params.status.?replacing.orValue(false)) ||
         !params.status.stopped || object.spec.replicas >= params.status.replicas
       messageExpression: >-
         "WorkloadRestore " + params.metadata.name + " has stopped this StatefulSet, and whenScaled: Delete would delete " +

@@ -216,7 +216,7 @@ static void scale_up(const json_t *snapshot)
 }
 
 /* A GitOps tool reverts whenScaled, but leaves the replicas alone. */
-static void sync_from_git(const json_t *snapshot)
+static void revert_when_scaled(void)
 {
     (void)is_admitted((struct sim_request){
         .verb = DC_KUBE_MERGE_PATCH,
@@ -226,6 +226,11 @@ static void sync_from_git(const json_t *snapshot)
             sim_yaml("{spec: {persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}")});
     assert_true(dc_json_int(get_set(), "spec.replicas") == 1 ||
                 dc_json_text_is(get_set(), DC_WHEN_SCALED, "Retain"));
+}
+
+static void sync_from_git(const json_t *snapshot)
+{
+    revert_when_scaled();
     expect_end(snapshot, "Ready");
 }
 
@@ -514,6 +519,22 @@ static void report_a_restore_that_hangs(void)
     sim_await(strstr(sim_metrics(), sim_text("%s0", metric)));
 }
 
+static void sync_from_git_after_a_restore_fails(void)
+{
+    prepare(LOCAL_PATH);
+    expect_end(create_snapshot("monday", SET), "Ready");
+    const json_t *pod = hold_pod(), *restore = create_restore("back");
+
+    sim_await(dc_json_text_is(sim_latest(restore), "status.phase", "Failed"));
+    sim_stop_controller();
+    assert_int_equal(dc_json_int(get_set(), "spec.replicas"), 0);
+    revert_when_scaled();
+    sim_patch(pod, "{metadata: {finalizers: null}}");
+    sim_start_controller(NULL);
+    await_workload();
+    assert_string_equal(sim_content(get_claim("data-db-0")), "first");
+}
+
 static void stop_all_users_of_the_pvcs(void)
 {
     prepare(LOCAL_PATH);
@@ -649,6 +670,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(stop_all_users_of_the_pvcs, .max_runs = 3),
     SCENARIO(snapshot_a_stopped_workload, .max_runs = 3),
     SCENARIO(report_a_restore_that_hangs, .max_runs = 3),
+    SCENARIO(sync_from_git_after_a_restore_fails, .max_runs = 1),
     SCENARIO(stop_a_vm, .max_runs = 3),
     SCENARIO(keep_running_without_a_volume, .max_runs = 3),
     SCENARIO(change_the_workload_while_provisioning, .max_runs = 3),
