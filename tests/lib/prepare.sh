@@ -71,7 +71,7 @@ descendants_of()
     for pid in "$@"; do
         echo "$pid"
         # shellcheck disable=SC2046 # process IDs
-        descendants_of $(pgrep -P "$pid")
+        descendants_of $(pgrep -P "$pid" || true)
     done
 }
 
