@@ -9,9 +9,9 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
-#include "base/time/clock.h"
 #include "kube/object.h"
 #include "net/http.h"
+#include "runtime/schedule/schedule.h"
 #include "runtime/source_version.h"
 #include "shared/source_spec/import_kinds.h"
 #include "shared/source_spec/renewed_url.h"
@@ -123,12 +123,10 @@ static enum dc_content_match compare_etag_with_date(const json_t *record, const 
                                                     int64_t date_s)
 {
     const uint64_t etag_s = strtoull(etag + 1, NULL, 16);
-    int64_t populated_ms = 0;
+    const uint64_t populated_s = (uint64_t)dc_time_s(record, "time");
 
     if (etag_s == (uint64_t)date_s)
         return DC_CONTENT_CURRENT;
-    (void)dc_clock_parse(dc_json_text_or_empty(record, "time"), &populated_ms);
-    const uint64_t populated_s = (uint64_t)populated_ms / 1000;
     const bool etag_has_other_date = is_shortly_before(etag_s, populated_s);
 
     return !etag_has_other_date && is_shortly_before((uint64_t)date_s, populated_s)
