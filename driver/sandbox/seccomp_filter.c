@@ -249,7 +249,7 @@ static void add_test(struct filter *f, unsigned value, unsigned char skip)
     add_step(f, BPF_JMP | BPF_JEQ | BPF_K, value, skip);
 }
 
-static void add_result(struct filter *f, unsigned result)
+static void add_return_step(struct filter *f, unsigned result)
 {
     add_step(f, BPF_RET | BPF_K, result, 0);
 }
@@ -263,14 +263,14 @@ static void add_rule(struct filter *f, const struct rule *r)
         add_step(f, BPF_ALU | BPF_AND | BPF_K, r->when[i].mask, 0);
         add_test(f, r->when[i].value, i == 0 ? 4 : 1);
     }
-    add_result(f, SECCOMP_RET_ALLOW);
+    add_return_step(f, SECCOMP_RET_ALLOW);
 }
 
 static void add_calls(struct filter *f, const unsigned *calls, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         add_test(f, calls[i], 1);
-        add_result(f, SECCOMP_RET_ALLOW);
+        add_return_step(f, SECCOMP_RET_ALLOW);
     }
 }
 
@@ -297,15 +297,15 @@ static void add_refusals(struct filter *f)
     const char *strict = getenv(SANDBOX_STRICT_VARIABLE);
 
     if (!strict || !strict[0] || sigaction(SIGSYS, &reports, NULL) != 0) {
-        add_result(f, SECCOMP_RET_ERRNO | EPERM);
+        add_return_step(f, SECCOMP_RET_ERRNO | EPERM);
         return;
     }
     add_load(f, offsetof(struct seccomp_data, nr));
     for (size_t i = 0; i < DC_LEN(harmless); i++) {
         add_test(f, harmless[i], 1);
-        add_result(f, SECCOMP_RET_ERRNO | EPERM);
+        add_return_step(f, SECCOMP_RET_ERRNO | EPERM);
     }
-    add_result(f, SECCOMP_RET_TRAP);
+    add_return_step(f, SECCOMP_RET_TRAP);
 }
 
 bool sandbox_filter_syscalls(const struct sandbox_job *job)
@@ -318,7 +318,7 @@ bool sandbox_filter_syscalls(const struct sandbox_job *job)
 
     add_load(&f, offsetof(struct seccomp_data, arch));
     f.step[f.n++] = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCHITECTURE, 1, 0);
-    add_result(&f, SECCOMP_RET_KILL_PROCESS);
+    add_return_step(&f, SECCOMP_RET_KILL_PROCESS);
     add_load(&f, offsetof(struct seccomp_data, nr));
     add_calls(&f, network_syscalls, has_network ? DC_LEN(network_syscalls) : 0);
     add_calls(&f, common_syscalls, DC_LEN(common_syscalls));
@@ -333,7 +333,7 @@ bool sandbox_filter_syscalls(const struct sandbox_job *job)
      * seccomp cannot inspect the flags of clone3(2). ENOSYS makes glibc fall back to clone(2).
      */
     add_test(&f, SYS_clone3, 1);
-    add_result(&f, SECCOMP_RET_ERRNO | ENOSYS);
+    add_return_step(&f, SECCOMP_RET_ERRNO | ENOSYS);
     add_rules(&f, rules_of_ring, sandbox_job_has_ring(job) ? DC_LEN(rules_of_ring) : 0);
     add_rules(&f, rules_of_all, DC_LEN(rules_of_all));
     add_rules(&f, rules_of_engine, reads_tree ? 0 : DC_LEN(rules_of_engine));

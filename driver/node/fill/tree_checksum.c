@@ -135,7 +135,7 @@ static int add_contents(struct walk *w, const char *name, struct stat *st, struc
     return 0;
 }
 
-static void add_numbers(struct walk *w, enum dc_tree_aspect aspect, uint64_t a, uint64_t b)
+static void hash_numbers(struct walk *w, enum dc_tree_aspect aspect, uint64_t a, uint64_t b)
 {
     const uint64_t head[] = {htole64(a), htole64(b)};
 
@@ -151,16 +151,16 @@ static void add_metadata(struct walk *w, const struct stat *st)
     if (S_ISREG(st->st_mode))
         w->summary.bytes += DC_MIN(allocated, dc_align_up((uint64_t)st->st_size, BLOCK)) /
                             DC_MAX(st->st_nlink, 1u);
-    add_numbers(w, DC_TREE_OWNERS, st->st_uid, st->st_gid);
-    add_numbers(w, DC_TREE_TIMES, (uint64_t)st->st_mtime, 0);
+    hash_numbers(w, DC_TREE_OWNERS, st->st_uid, st->st_gid);
+    hash_numbers(w, DC_TREE_TIMES, (uint64_t)st->st_mtime, 0);
     /*
      * Skip the modes of symbolic links and the link counts of directories, which depend on the
      * file system.
      */
     if (!S_ISLNK(st->st_mode))
-        add_numbers(w, DC_TREE_MODES, st->st_mode, is_device ? st->st_rdev : 0);
+        hash_numbers(w, DC_TREE_MODES, st->st_mode, is_device ? st->st_rdev : 0);
     if (!S_ISDIR(st->st_mode))
-        add_numbers(w, DC_TREE_LINKS, st->st_nlink, 0);
+        hash_numbers(w, DC_TREE_LINKS, st->st_nlink, 0);
 }
 
 /*

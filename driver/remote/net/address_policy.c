@@ -304,7 +304,8 @@ bool dc_addresses_has_deny_rules(const struct dc_addresses *a)
     return a && a->n_deny > 0;
 }
 
-static bool list_same(const struct block *a, size_t n_a, const struct block *b, size_t n_b)
+static bool are_blocks_equal(const struct block *a, size_t n_a, const struct block *b,
+                             size_t n_b)
 {
     for (size_t i = 0; n_a == n_b && i < n_a; i++) {
         if (strcmp(a[i].text, b[i].text) != 0)
@@ -317,8 +318,8 @@ bool dc_addresses_same(const struct dc_addresses *a, const struct dc_addresses *
 {
     if (!dc_addresses_has_deny_rules(a) || !dc_addresses_has_deny_rules(b))
         return dc_addresses_has_deny_rules(a) == dc_addresses_has_deny_rules(b);
-    return list_same(a->allow, a->n_allow, b->allow, b->n_allow) &&
-           list_same(a->deny, a->n_deny, b->deny, b->n_deny);
+    return are_blocks_equal(a->allow, a->n_allow, b->allow, b->n_allow) &&
+           are_blocks_equal(a->deny, a->n_deny, b->deny, b->n_deny);
 }
 
 bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
