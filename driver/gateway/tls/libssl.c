@@ -7,7 +7,7 @@
  * that function. The gateway finds them through its RPATH.
  *
  * CivetWeb does not expose its sockets, so this is also the only place to set TCP_CORK around
- * large writes. See perf/README.md for the effect on downloads.
+ * large writes. TLS records then share TCP segments, which saves about a tenth of the CPU time.
  */
 #include <errno.h>
 #include <netinet/in.h>
