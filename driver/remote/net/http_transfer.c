@@ -370,6 +370,16 @@ void http_fail_all(struct dc_http *http, const struct dc_err *err)
     }
 }
 
+/* Includes the bytes in curl's buffer. Always false without a Content-Length. */
+static bool has_read_whole_body(const struct dc_http_req *req)
+{
+    curl_off_t received = 0, length = -1;
+
+    (void)curl_easy_getinfo(req->easy, CURLINFO_SIZE_DOWNLOAD_T, &received);
+    (void)curl_easy_getinfo(req->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    return received == length;
+}
+
 void http_resume_all(struct dc_http *http)
 {
     for (struct dc_http_req *req = http->first; req; req = req->next) {
@@ -380,9 +390,9 @@ void http_resume_all(struct dc_http *http)
         /*
          * Delivering curl's buffered data may have paused the request again. curl 8.14 still
          * reads the socket once unless both directions are paused, so its buffer would grow
-         * with every attempt.
+         * with every attempt. After the last byte, pausing both would make it poll in a loop.
          */
-        if (req->flow != HTTP_FLOWS)
+        if (req->flow != HTTP_FLOWS && !has_read_whole_body(req))
             (void)curl_easy_pause(req->easy, CURLPAUSE_ALL);
     }
 }

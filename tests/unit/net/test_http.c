@@ -402,6 +402,37 @@ static void headers_that_trickle_are_a_stall(void **state)
     (void)close(listener);
 }
 
+static void refuse_next_chunk(struct fetch *f)
+{
+    f->answer = DC_HTTP_FULL;
+    for (unsigned turns = 0; f->answer == DC_HTTP_FULL && turns < 60; turns++)
+        fetch_turn(f, 1000);
+    assert_int_equal(f->answer, DC_HTTP_TAKEN);
+}
+
+static void a_pause_after_the_last_byte_leaves_the_loop_idle(void **state)
+{
+    static const struct t_reply script[] = {{.body = "hello", .len = 5}};
+    struct t_server *s = t_server_start(script, DC_LEN(script));
+    struct fetch f = {0};
+    unsigned turns = 0;
+
+    (void)state;
+    fetch_open(&f);
+    fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"), .large_body = true});
+    refuse_next_chunk(&f);
+    dc_http_resume(f.req);
+    refuse_next_chunk(&f);
+    for (const uint64_t end_ms = dc_clock_ms() + 300; dc_clock_ms() < end_ms; turns++)
+        fetch_turn(&f, 100);
+    assert_in_range(turns, 0, 30);
+    dc_http_resume(f.req);
+    fetch_wait(&f);
+    assert_int_equal(f.len, 5);
+    fetch_close(&f);
+    t_server_stop(s);
+}
+
 /* Whatever the server sends beyond the socket buffers would pile up in curl's memory. */
 static void a_receiver_that_stays_full_stops_the_server(void **state)
 {
@@ -415,11 +446,8 @@ static void a_receiver_that_stays_full_stops_the_server(void **state)
     fetch_open(&f);
     fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"), .large_body = true});
     for (unsigned resumes = 0; resumes < 4000; resumes++) {
-        f.answer = DC_HTTP_FULL;
-        for (unsigned turns = 0; f.answer == DC_HTTP_FULL && turns < 60; turns++)
-            fetch_turn(&f, 1000);
+        refuse_next_chunk(&f);
         fetch_turn(&f, 0);
-        assert_int_equal(f.answer, DC_HTTP_TAKEN);
         dc_http_resume(f.req);
     }
     assert_int_equal(f.len, 0);
@@ -543,6 +571,7 @@ int main(void)
         cmocka_unit_test(failures_have_kinds_and_texts),
         cmocka_unit_test(stalls_and_timeouts),
         cmocka_unit_test(headers_that_trickle_are_a_stall),
+        cmocka_unit_test(a_pause_after_the_last_byte_leaves_the_loop_idle),
         cmocka_unit_test(a_receiver_that_stays_full_stops_the_server),
         cmocka_unit_test(a_full_receiver_is_no_stall),
         cmocka_unit_test(the_receiver_may_stop),
