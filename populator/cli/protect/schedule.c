@@ -211,12 +211,25 @@ static int check_snapshot_support(struct cli_session *s, struct dc_err *err)
     return 0;
 }
 
-static int check_cluster(struct cli_session *s, const json_t *spec, struct dc_err *err)
+/* An existing schedule may already specify another StorageClass for its copies. */
+static int check_stop(const struct schedule *c, const json_t *spec, struct dc_err *err)
 {
+    dc_autojson json_t *stored = NULL;
+
+    if (!c->session->settings->stop)
+        return 0;
+    if (cli_get_optional(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name, &stored, err) != 0)
+        return -1;
+    return cli_check_stop(c->session, stored ? json_object_get(stored, "spec") : spec, err);
+}
+
+static int check_cluster(const struct schedule *c, const json_t *spec, struct dc_err *err)
+{
+    struct cli_session *s = c->session;
     const struct cli_settings *o = s->settings;
 
     if (check_workload(s, err) != 0 || (!o->stop && check_snapshot_support(s, err) != 0) ||
-        cli_check_stop(s, spec, err) != 0 ||
+        check_stop(c, spec, err) != 0 ||
         cli_require_object(s, DC_KUBE_SECRET, o->secret, err) != 0 ||
         cli_require_object(s, DC_KUBE_SECRET, o->key_secret, err) != 0 ||
         cli_require_object(s, DC_KUBE_CONFIGMAP, o->ca_config_map, err) != 0)
@@ -387,7 +400,8 @@ static int add_stop(const struct schedule *c, struct dc_err *err)
     if (cli_patch_object(c->session, DC_KUBE_WORKLOADSNAPSHOT, c->name,
                          json_pack("{s{sO}}", "spec", "copy", copy), err) != 0)
         return -1;
-    cli_notify(c->session, "schedule %s will also stop the workload for later backups",
+    cli_notify(c->session,
+               "schedule %s will also stop the workload and copy its volumes for later backups",
                c->name);
     return 0;
 }
@@ -555,7 +569,7 @@ static int set_up_objects(struct schedule *c, json_t *spec, struct dc_err *err)
     c->n = o->url ? 2 : 1;
     if (o->dry_run)
         return cli_print_manifests(s, c->manifests, c->n, err);
-    if (check_cluster(s, spec, err) != 0 || create_objects(c, err) != 0)
+    if (check_cluster(c, spec, err) != 0 || create_objects(c, err) != 0)
         return -1;
     return o->no_wait || cli_wait(s, check_health, c, 0, err) == CLI_DONE ? 0 : -1;
 }

@@ -63,7 +63,7 @@ int cli_check_stop(struct cli_session *s, const json_t *spec, struct dc_err *err
         return 0;
     if (o->storage_class && cli_require_class(s, o->storage_class, err) != 0)
         return -1;
-    if (!o->storage_class &&
+    if (!o->storage_class && !dc_json_at(spec, "copy.storageClassName") &&
         cli_check_room_for_copies(s, json_object_get(spec, "source"), err) != 0)
         return -1;
     return cli_require_role(s, "decant-restores", "patch", DC_KUBE_STATEFULSET, err);
