@@ -338,8 +338,8 @@ spec:
   validationActions: [Deny]
 ---
 # A restore stops a StatefulSet with whenScaled: Retain. A GitOps tool that put Delete back while the pods end would have
-# Kubernetes delete their claims. Together with the replicas, Delete may come back. So it may after a failed swap, which
-# leaves the StatefulSet without pods.
+# Kubernetes delete their claims. Together with the replicas, Delete may come back. It is also allowed after a failed
+# swap, which leaves the StatefulSet without pods.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
