@@ -170,10 +170,25 @@ static const char *check_move(const struct dc_wr_observation *s, const struct dc
 }
 
 /*
+ * A driver that needs many minutes for a volume, such as a file share, reports errors until it
+ * is done. Waiting for it is harmless while the workload can run.
+ */
+static bool can_await_slow_driver(const json_t *restore, const json_t *population)
+{
+    const char *message =
+        dc_json_text_or_empty(find_populated_condition(population), "message");
+
+    if (dc_json_bool(restore, "status.stopped") || dc_json_bool(restore, "status.fenced"))
+        return false;
+    /* Not our text: the provisioner records the gRPC status of the driver. */
+    return strstr(message, "code = DeadlineExceeded") || strstr(message, "code = Aborted");
+}
+
+/*
  * Whether to give up a copy that is waiting. A move may keep its workload down, and a
  * restore must not start by surprise when somebody repairs its backup. Both block snapshots
- * with spec.copy, so neither waits indefinitely for an empty volume. A driver may need hours to
- * provision a volume from a VolumeSnapshot.
+ * with spec.copy, so neither waits indefinitely for a failing provisioner. A driver may need
+ * hours to provision a volume from a VolumeSnapshot.
  */
 static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *volume,
                           const json_t *population)
@@ -183,6 +198,8 @@ static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *volum
         dc_json_text_is(population, "status.phase", "Provisioning") &&
         !dc_json_at(volume, "volumeSnapshotName");
 
+    if (awaits_empty_volume && can_await_slow_driver(s->restore, population))
+        return false;
     if ((s->observed.is_move || awaits_empty_volume) && s->observed.memory->has_stuck_copy &&
         dc_json_at(population, "status.failingSince"))
         return true;

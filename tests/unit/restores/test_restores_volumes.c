@@ -149,6 +149,8 @@ static void describe_problem(struct scene *s)
 }
 
 #define STUCK       PENDING "memory.stuck=true p.status.failingSince=x "
+#define RUNNING     PAUSED "r.status.stopped=false r.status.fenced=false "
+#define CREATING    "p.status.phase=Provisioning p.status.conditions.0.message="
 #define NO_SNAPSHOT VOLUME "volumeSnapshotName=null clone=null "
 
 static void a_copy_must_come_from_the_snapshot(void **state)
@@ -188,6 +190,15 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {BACKUP PENDING NO_SNAPSHOT "p.status.phase=Provisioning", "why"},
         {STUCK "p.status.phase=Provisioning", "why"},
         {MOVE STUCK, "fails: why"},
+        {BACKUP STUCK NO_SNAPSHOT RUNNING CREATING "'code = Aborted'", "code = Abor"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = DeadlineExceeded'", "code = Dead"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = Internal'", "fails: code = Internal"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = Aborted' r.status.stopped=true",
+         "fails: code = Aborted"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = Aborted' r.status.fenced=true",
+         "fails: code = Aborted"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = Aborted' p.status.phase=Filling",
+         "fails: code = Aborted"},
         {MOVE PENDING "memory.stuck=true", "why"},
         {MOVE PENDING "p.status.failingSince=x", "why"},
         {MOVE REASON "CloneSourceInUse", "why"},
