@@ -42,6 +42,7 @@ struct dc_entry {
     char uid[DC_UID_SIZE];
     bool import;           /* The entry belongs to an Import instead of a PVC. */
     bool needs_worker_pod; /* Direct mode has failed, so a worker pod must write the volume. */
+    bool awaits_zone;      /* The PV is in a zone that has no ready node. */
     char *ns, *name;       /* NULL until the PVC or Import has been observed. */
     char *source_name;
     /* The UID of the last temporary PVC, which agents use as the fill's ID. */
@@ -106,6 +107,7 @@ struct dc_entry {
 
     unsigned restarts, rejections;
     uint64_t discarded_ms, rejected_ms;
+    uint64_t read_only_ms; /* When the PV was first seen with ReadOnlyMany, or 0. */
     json_t *rejected; /* Maps each node that we chose to its number of provisioning failures. */
     json_t *replaced; /* Maps the UID of each temporary PVC that kept failing to its node. */
     uint64_t placing_ms; /* When the search for a node began, or 0. */
@@ -125,7 +127,6 @@ struct dc_entry {
      * 0. Autoscalers should keep that node meanwhile.
      */
     uint64_t holds_node_ms;
-    bool awaits_zone; /* The PV is in a zone that has no ready node. */
     struct dc_backlog_claim backlog;
     /* The UID of the Upload whose status this PVC updates, or "". */
     char upload_uid[DC_UID_SIZE];

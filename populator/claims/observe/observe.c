@@ -706,6 +706,11 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     o->temporary_pvc.used = is_used(view, view->config->volumes_ns, ret->temporary_pvc);
     dc_observe_taken_spare(view, ret);
     observe_volume(view, view->config->volumes_ns, ret, &o->volume);
+    if (!o->volume.read_only)
+        e->read_only_ms = 0;
+    else if (e->read_only_ms == 0)
+        e->read_only_ms = view->now_ms;
+    o->read_only_ms = e->read_only_ms;
     dc_observe_attachment(ret->attachment, &o->attachment);
     o->attachment.needed = dc_attach_needed(view, ret->volume);
     o->attachment.awaits_upload =

@@ -310,6 +310,7 @@ struct dc_observed {
     unsigned rejections; /* How often provisioning has failed on a node that we chose. */
     /* The times of the last restart and the last rejection. */
     uint64_t discarded_ms, rejected_ms;
+    uint64_t read_only_ms;      /* When the PV was first seen with ReadOnlyMany, or 0. */
     bool has_node_restrictions; /* The CDI object restricts the nodes on which fills run. */
     bool releasing; /* Decant is being uninstalled, so unfinished PVCs are released. */
     /* The comma-separated values of --direct-driver, for messages. */

@@ -7,6 +7,12 @@
  */
 #include "plan/steps.h"
 
+/*
+ * external-attacher reads the PV from its cache. If the VolumeAttachment arrived there before
+ * the new access mode, the test would pass with the old one.
+ */
+enum { ATTACHER_CACHE_MS = 2000 };
+
 static void report_unsupported(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "AccessModeUnsupported",
@@ -32,6 +38,8 @@ bool plan_test_access_mode(const struct dc_observed *o, struct dc_action *a)
                 o->temporary_pvc.volume_name);
     if (!o->volume.read_only)
         return plan_detach(o, a) || plan_choose_action(a, DC_ACT_SET_ACCESS_MODE);
+    if (plan_must_wait(o, o->read_only_ms, ATTACHER_CACHE_MS, a))
+        return plan_choose_action(a, DC_ACT_REST);
     /* Not our text: external-attacher records the gRPC status of the driver. */
     if (strstr(o->attachment.error, "code = InvalidArgument")) {
         report_unsupported(o, a);

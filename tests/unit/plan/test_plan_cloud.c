@@ -61,6 +61,8 @@
       o->claim.read_only = o->volume.attached = true)                                         \
     X(set_mode, populated, SET_ACCESS_MODE, Rebinding, "Rebinding", UNTESTED;                 \
       o->attachment.needed = true)                                                            \
+    X(mode_just_set, populated, REST, Rebinding, "Rebinding", UNTESTED;                       \
+      o->attachment.needed = o->volume.read_only = true; o->read_only_ms = AT_MS - 500)       \
     X(try_mode, populated, ATTACH, Filling, "Attaching", UNTESTED;                            \
       o->attachment.needed = o->volume.read_only = true)                                      \
     X(mode_works, attached, RECORD_ACCESS_MODE, Rebinding, "Rebinding", UNTESTED;             \
