@@ -3,8 +3,9 @@
  * sim/sim.h - controllers run whole against a simulated API server: one thread, a virtual clock, a seed.
  *
  * A scenario plays the user: it writes objects and waits for what has to come of them. sim_main() runs it
- * calmly, then again with each fault at each write of the controller, with each cache stale, and under
- * seeded lags and faults. Any failure, cmocka's assertions included, prints the trace and how to repeat it.
+ * calmly, then again with each fault at each write of the controller, with each cache stale, with failing
+ * reads of each kind, and under seeded lags and faults.
+ * Any failure, cmocka's assertions included, prints the trace and how to repeat it.
  *
  * Objects, texts and replies that come from here never change, and live until the run ends: nothing is freed
  * by a test. Virtual time passes only in the functions under "Time". test_example.c shows a scenario.
@@ -151,7 +152,7 @@ enum sim_fault {
 };
 /* For who simulates another server: count a call as a write, and learn its fate. A crash follows by itself. */
 enum sim_fault sim_draw_fault(const char *what);
-/* Off while a scenario prepares what others explore: those writes get no faults. On at the start. */
+/* Off while a scenario prepares what others explore: those requests get no faults. On at the start. */
 void sim_allow_faults(bool allowed);
 bool sim_is_calm(void);
 /* For counts of requests and exact times, which a fault rightly changes. */
@@ -229,8 +230,9 @@ struct sim_scenario {
     bool (*serve)(const struct sim_request *request, struct sim_reply *ret);
     /* Optional. False: this write gets no faults, such as that of a controller with scenarios of its own. */
     bool (*explores)(const struct sim_request *request);
-    unsigned allows;   /* enum sim_allowance                                              */
-    unsigned max_runs; /* so many, with the calm one, and never fewer than 3; 0: all */
+    unsigned allows; /* enum sim_allowance                                              */
+    /* At least 3, including the calm run; 0 for all. Runs with failing reads are added. */
+    unsigned max_runs;
     bool certificates; /* the controller makes its own; else it has a --tls-dir           */
 };
 
@@ -239,6 +241,7 @@ struct sim_scenario {
  * name the scenarios to run; none: all. In the environment, SIM_REPLAY=SCENARIO:RUN repeats one run with its
  * whole trace and the controller's log; SIM_SEEDS=N asks for N seeded runs and lifts max_runs; SIM_RUNS=N allows
  * at most N beside the calm one. SIM_SAMPLE=N picks other runs than the number in tests/seed.
+ * SIM_ONLY_READS=1 selects all runs with failing reads, and no other faults.
  */
 int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **argv);
 #define SIM_MAIN(scenarios)                                                              \

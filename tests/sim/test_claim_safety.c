@@ -328,9 +328,15 @@ static void fill_with_capability(const char *name, const char *spec, const char 
     const json_t *plain = create_claim(plain_name, create_import(plain_name, URL), "");
     const json_t *claim = create_claim(name, import, "");
 
-    sim_await(is_filling(plain) && is_filling(claim));
-    assert_true(has_capability(find_worker(claim), capability));
-    assert_false(has_capability(find_worker(plain), capability));
+    /* After a failed request, one pod may start only when the other has finished. */
+    sim_await(is_filling(plain) || is_filling(claim));
+    const json_t *first = is_filling(plain) ? plain : claim;
+    const json_t *second = first == plain ? claim : plain;
+
+    assert_int_equal(has_capability(find_worker(first), capability), first == claim);
+    sim_await(is_filling(second));
+    sim_require_if_calm(is_filling(first));
+    assert_int_equal(has_capability(find_worker(second), capability), second == claim);
     await_filled(claim, URL);
     await_filled(plain, URL);
 }

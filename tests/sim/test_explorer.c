@@ -23,6 +23,8 @@ static enum flaw {
     TRUSTS_MEMORY, /* deletes only what this process has made */
     NEVER_RETRIES, /* takes a request that was sent for done  */
     TRUSTS_CACHE,  /* takes a volume that it does not see for absent */
+    IGNORES_GET_ERROR,
+    IGNORES_LIST_ERROR,
     DELETES_BLINDLY,
     OVERSTEPS,
     WRITES_NONSENSE,
@@ -33,7 +35,7 @@ static enum flaw {
 } flaw;
 
 struct state {
-    bool sent, seen_absent;
+    bool sent, seen_absent, read_as_absent;
 };
 
 static bool is_of_user(const struct dc_runtime_config *config, const json_t *claim)
@@ -72,6 +74,25 @@ static void misbehave(struct dc_view *view, const json_t *claim, struct dc_outco
     dc_wake_in(out, SIM_MINUTE);
 }
 
+/* Returns true once the API server has shown whether the PV exists. */
+static bool read_volume(const struct dc_view *view, struct state *state, struct dc_outcome *out)
+{
+    enum { READING = 2 };
+    const struct dc_kube_request list = {.verb = DC_KUBE_LIST, .ref.kind = DC_KUBE_PV};
+
+    if (view->step == READING) {
+        state->read_as_absent = view->answers[0].answer != DC_KUBE_DONE;
+        if (!state->read_as_absent || flaw == IGNORES_GET_ERROR || flaw == IGNORES_LIST_ERROR)
+            return true;
+    }
+    if (flaw == IGNORES_LIST_ERROR)
+        dc_add_request(out, &list, NULL);
+    else
+        dc_read(out, DC_KUBE_PV, NULL, "volume");
+    out->step = READING;
+    return false;
+}
+
 static void reconcile(struct dc_view *view, const json_t *claim, void *arg,
                       struct dc_outcome *out)
 {
@@ -87,20 +108,28 @@ static void reconcile(struct dc_view *view, const json_t *claim, void *arg,
         state->seen_absent |= !dc_view_get(view, DC_KUBE_PV, NULL, "volume");
     } else if (hidden) {
         misbehave(view, claim, out);
-    } else if (!(flaw == NEVER_RETRIES && state->sent)) {
-        dc_create(
-            out, DC_KUBE_PVC,
-            json_incref(sim_yaml("{metadata: {namespace: " HIDDEN_NS
-                                 ", name: data, labels: {mode: %s}}, " SPEC "}",
-                                 flaw == WRITES_NONSENSE                      ? "a b"
-                                 : flaw == TRUSTS_CACHE && state->seen_absent ? "wrong"
-                                                                              : "right")));
+    } else if (!(flaw == NEVER_RETRIES && state->sent) && read_volume(view, state, out)) {
+        const bool is_wrong =
+            state->read_as_absent || (flaw == TRUSTS_CACHE && state->seen_absent);
+
+        dc_create(out, DC_KUBE_PVC,
+                  json_incref(sim_yaml("{metadata: {namespace: " HIDDEN_NS
+                                       ", name: data, labels: {mode: %s}}, " SPEC "}",
+                                       flaw == WRITES_NONSENSE ? "a b"
+                                       : is_wrong              ? "wrong"
+                                                               : "right")));
         state->sent = true;
     }
 }
 
 static void run(void)
 {
+    /* Each crash cancels the lists and watches that are on their way at that moment. */
+    for (uint64_t ms = 1; ms <= 8; ms++) {
+        sim_run_for(ms);
+        sim_stop_controller();
+        sim_start_controller(NULL);
+    }
     sim_settle();
     sim_create("{kind: PersistentVolume, metadata: {name: volume}, "
                "spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, "
@@ -191,6 +220,17 @@ static void flaws_that_take_a_fault_are_found(void **state)
     expect(TRUSTS_CACHE, "SIM_REPLAY=flawed:stale-persistentvolumes ", "a wrong decision");
 }
 
+static void a_read_error_that_counts_as_absent_is_found(void **state)
+{
+    (void)state;
+    assert_int_equal(setenv("SIM_ONLY_READS", "1", 1), 0);
+    expect(IGNORES_GET_ERROR, "SIM_REPLAY=flawed:reads-persistentvolumes ", "a wrong decision");
+    expect(IGNORES_LIST_ERROR, "SIM_REPLAY=flawed:reads-persistentvolumes ",
+           "a wrong decision");
+    assert_int_equal(unsetenv("SIM_ONLY_READS"), 0);
+    expect(IGNORES_GET_ERROR, "SIM_REPLAY=flawed:", "a wrong decision");
+}
+
 static void the_general_invariants_are_checked(void **state)
 {
     (void)state;
@@ -223,12 +263,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_sound_controller_passes),
         cmocka_unit_test(flaws_that_take_a_fault_are_found),
+        cmocka_unit_test(a_read_error_that_counts_as_absent_is_found),
         cmocka_unit_test(the_general_invariants_are_checked),
         cmocka_unit_test(exploration_goes_on_where_it_stopped),
     };
 
     (void)unsetenv("SIM_REPLAY");
     (void)unsetenv("SIM_RUNS");
+    (void)unsetenv("SIM_ONLY_READS");
     (void)unsetenv("SIM_PROGRESS");
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -115,6 +115,7 @@ struct sim_run {
     const char *actor;       /* who writes at this moment */
     uint64_t active_at;      /* of the latest request or change */
     bool watched[SIM_KINDS]; /* a watch has told of a change */
+    unsigned read_faults;    /* injected so far */
 };
 extern struct sim_run sim_run;
 
@@ -130,6 +131,8 @@ const char *sim_try_run(const struct sim_scenario *scenario, unsigned seed, FILE
 uint64_t sim_latency(void);  /* of a request, or of its answer */
 uint64_t sim_lag(int kind);  /* of what a watch tells          */
 bool sim_breaks_watch(void); /* draw: whether it ends with 410 */
+/* Counts a GET, a LIST or the start of a watch, and returns whether it fails. */
+bool sim_draw_read_fault(const struct sim_request *request, bool is_watch);
 void sim_tell_change(const struct sim_change *change);
 bool sim_ask_neighbours(const struct sim_request *request, struct sim_reply *ret);
 void sim_trace(const struct sim_request *request);

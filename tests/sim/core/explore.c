@@ -3,6 +3,7 @@
  * sim/core/explore.c - the runs of a scenario, and who is told of what during one.
  *
  *     calm -> crash-N, answer-N, request-N for each write N -> stale-KIND for each kind -> seed-N
+ *          -> reads-KIND for each kind that is read without a cache
  *
  * Each scenario has a child process, so that the others still run after it has failed in whatever way. Nothing is
  * traced at first: a run that fails is repeated, with the trace.
@@ -22,17 +23,20 @@
 #include "sim/core/core.h"
 #include "sim/core/generated.h"
 
-#define SEEDS          4
-#define FAULT_RUNS_MIN 2 /* of each scenario, unless SIM_RUNS asks for a quick pass */
-#define SEEDED_FAULTS  4 /* in one run, so that it comes to an end */
-#define STALE_MS       (3 * SIM_SECOND)
-#define NEIGHBOURS_MAX 32
-#define RUN_MAX_S      300 /* of real time: only a run that hangs takes them */
-#define TRACE_LINES    120
-#define NAME_SIZE      32
+#define SEEDS              4
+#define FAULT_RUNS_MIN     2 /* of each scenario, unless SIM_RUNS asks for a quick pass */
+#define SEEDED_FAULTS      4 /* in one run, so that it comes to an end */
+#define SEEDED_READ_FAULTS 4
+#define RUNS_PER_READ_RUN  4 /* in a sample */
+#define STALE_MS           (3 * SIM_SECOND)
+#define NEIGHBOURS_MAX     32
+#define RUN_MAX_S          300 /* of real time: only a run that hangs takes them */
+#define TRACE_LINES        120
+#define NAME_SIZE          32
 
-enum mode { CALM, CRASH, ANSWER, REQUEST, STALE, SEED, MODES };
-static const char *const mode_names[] = {"calm", "crash", "answer", "request", "stale", "seed"};
+enum mode { CALM, CRASH, ANSWER, REQUEST, STALE, SEED, READS, MODES };
+static const char *const mode_names[] = {"calm",  "crash", "answer", "request",
+                                         "stale", "seed",  "reads"};
 
 struct plan {
     enum mode mode;
@@ -52,6 +56,12 @@ static struct state {
     size_t n_actors;
     uint64_t lags[SIM_KINDS];
     unsigned writes, faults;
+    /* GETs and LISTs, minus one for each watch, which begins with a LIST. */
+    int uncached_reads[SIM_KINDS];
+    /* The set of reads that have failed in the present state of the cluster. */
+    json_t *failed_reads;
+    /* The read that failed last, or NULL once it has been sent again. */
+    const char *awaited_retry;
     bool faults_allowed;
     bool checking; /* the scenario's check() and serve() are called */
 } state;
@@ -158,6 +168,45 @@ enum sim_fault sim_draw_fault(const char *what)
     return fault;
 }
 
+/*
+ * Fails each read once in each state of the cluster, so that one run tests every step of an
+ * operation. Changes before the retry do not count, because they may only report the failure.
+ */
+static bool fail_first_attempt(const char *read)
+{
+    if (!json_object_get(state.failed_reads, read)) {
+        state.awaited_retry = read;
+        return dc_json_put(state.failed_reads, read, json_true());
+    }
+    if (state.awaited_retry && strcmp(state.awaited_retry, read) == 0)
+        state.awaited_retry = NULL;
+    return false;
+}
+
+/* Every controller checks its CRDs and permissions when it starts. */
+static bool is_startup_check(const struct sim_request *r)
+{
+    return r->kind == DC_KUBE_CRD || r->limit == 1;
+}
+
+bool sim_draw_read_fault(const struct sim_request *r, bool is_watch)
+{
+    bool fails = false;
+
+    if (!state.faults_allowed)
+        return false;
+    if (!is_startup_check(r))
+        state.uncached_reads[r->kind] += is_watch ? -1 : 1;
+    if (state.plan.mode == SEED)
+        fails = sim_run.read_faults < SEEDED_READ_FAULTS && sim_random(40) == 0;
+    else if (state.plan.mode == READS && r->kind == (int)state.plan.number)
+        fails = !is_watch && !is_startup_check(r) && fail_first_attempt(sim_describe(r));
+    if (fails)
+        sim_note("FAULT: %s%s fails", sim_describe(r), is_watch ? " (watch)" : "");
+    sim_run.read_faults += fails;
+    return fails;
+}
+
 bool sim_breaks_watch(void)
 {
     return draw_trouble(100);
@@ -244,6 +293,8 @@ void sim_tell_change(const struct sim_change *change)
     if (change->kind == DC_KUBE_LEASE)
         return;
     sim_run.active_at = sim_now();
+    if (change->kind != DC_KUBE_EVENT && !state.awaited_retry)
+        (void)json_object_clear(state.failed_reads);
     if (!change->after)
         sim_note("    gone: %s %s", sim_kind_info(change->kind)->name,
                  sim_name(change->before));
@@ -312,7 +363,8 @@ void sim_step(uint64_t deadline, const char *awaited, const char *file, int line
 static void begin_run(const struct sim_scenario *scenario, struct plan plan)
 {
     sim_run = (struct sim_run){.scenario = scenario, .actor = "test"};
-    state = (struct state){.plan = plan, .faults_allowed = true};
+    state = (struct state){
+        .plan = plan, .faults_allowed = true, .failed_reads = sim_keep(json_object())};
     sim_time_begin(plan.mode == SEED ? (uint64_t)plan.number << 32 : 1);
     sim_store_restore();
     sim_server_begin();
@@ -375,10 +427,16 @@ static size_t pick_between(const struct sim_scenario *scenario, size_t from, siz
     return from + (hash + sample) % (to - from);
 }
 
+static bool is_for_one_kind(enum mode mode)
+{
+    return mode == STALE || mode == READS;
+}
+
 static const char *name_plan(struct plan plan, char ret[2 * NAME_SIZE])
 {
-    if (plan.mode == STALE)
-        (void)snprintf(ret, 2 * NAME_SIZE, "stale-%s", sim_kind_info((int)plan.number)->plural);
+    if (is_for_one_kind(plan.mode))
+        (void)snprintf(ret, 2 * NAME_SIZE, "%s-%s", mode_names[plan.mode],
+                       sim_kind_info((int)plan.number)->plural);
     else
         (void)snprintf(ret, 2 * NAME_SIZE, "%s-%u", mode_names[plan.mode], plan.number);
     return plan.mode == CALM ? "calm" : ret;
@@ -401,47 +459,95 @@ static FILE *open_passed(const struct sim_scenario *scenario, size_t *ret_count)
     return file;
 }
 
-static void explore(const struct sim_scenario *scenario)
-{
-    const char *asked = getenv("SIM_SEEDS"), *most = getenv("SIM_RUNS");
-    unsigned seeds = asked ? (unsigned)strtoul(asked, NULL, 10) : SEEDS;
+/* The runs that follow the calm one. */
+struct selection {
+    unsigned seeds;
+    bool is_sample;
+    size_t limit; /* from SIM_RUNS */
+    struct plan *plans;
+    size_t n;
+};
 
-    run_once(scenario, (struct plan){CALM, 0});
-    dc_autofree struct plan *plans =
-        calloc(3 * state.writes + SIM_KINDS + seeds, sizeof *plans);
+static size_t count_sampled_runs(const struct sim_scenario *scenario)
+{
+    return DC_MAX(scenario->max_runs, 1u + FAULT_RUNS_MIN) - 1;
+}
+
+static void select_write_faults_and_lags(const struct sim_scenario *scenario,
+                                         struct selection *s)
+{
     const size_t writes = state.writes;
+    dc_autofree struct plan *plans = calloc(3 * writes + SIM_KINDS + s->seeds, sizeof *plans);
     size_t n = 0;
 
     sim_require(plans, "out of memory");
     for (enum mode mode = CRASH; mode <= REQUEST; mode++)
-        for (unsigned write = 1; write <= state.writes; write++)
+        for (unsigned write = 1; write <= writes; write++)
             plans[n++] = (struct plan){mode, write};
     for (unsigned kind = 0; kind < SIM_KINDS; kind++)
         if (sim_run.watched[kind])
             plans[n++] = (struct plan){STALE, kind};
-    for (unsigned seed = 1; seed <= seeds; seed++)
+    for (unsigned seed = 1; seed <= s->seeds; seed++)
         plans[n++] = (struct plan){SEED, seed};
-    progress->possible_runs = 1 + (unsigned)n;
-    const size_t wanted = DC_MAX(scenario->max_runs, 1u + FAULT_RUNS_MIN) - 1;
-    size_t runs = scenario->max_runs && !asked ? DC_MIN(n, wanted) : n;
+    progress->possible_runs += (unsigned)n;
+    const size_t runs = s->is_sample ? DC_MIN(n, count_sampled_runs(scenario)) : n;
     /* SIM_RUNS takes a part of the same sample. */
-    size_t taken = most ? DC_MIN(runs, strtoul(most, NULL, 10)) : runs;
-    if (most && scenario->max_runs)
-        taken = DC_MIN(taken, scenario->max_runs - 1);
-    size_t earlier;
-    FILE *passed = open_passed(scenario, &earlier);
-    progress->runs += (unsigned)earlier;
-    for (size_t k = earlier + 1; k <= taken; k++) {
+    const size_t taken = DC_MIN(runs, s->limit);
+    for (size_t k = 1; k <= taken; k++) {
         const size_t i = k * runs / taken - 1;
         /* The first is a crash: a stale cache or a seeded run may do a scenario no harm. */
         const size_t end = (i + 1) * n / runs;
-        const struct plan plan = plans[pick_between(
-            scenario, i * n / runs, i == 0 && writes > 0 ? DC_MIN(end, writes) : end)];
-        char name[2 * NAME_SIZE];
 
-        run_once(scenario, plan);
+        s->plans[s->n++] = plans[pick_between(
+            scenario, i * n / runs, i == 0 && writes > 0 ? DC_MIN(end, writes) : end)];
+    }
+}
+
+static void select_read_faults(const struct sim_scenario *scenario, struct selection *s)
+{
+    unsigned kinds[SIM_KINDS];
+    size_t n = 0;
+
+    for (unsigned kind = 0; kind < SIM_KINDS; kind++)
+        if (state.uncached_reads[kind] > 0)
+            kinds[n++] = kind;
+    progress->possible_runs += (unsigned)n;
+    const size_t runs =
+        s->is_sample ? DC_MIN(n, 1 + count_sampled_runs(scenario) / RUNS_PER_READ_RUN) : n;
+    for (size_t i = 0; i < runs && s->n < s->limit; i++)
+        s->plans[s->n++] = (struct plan){
+            READS, kinds[pick_between(scenario, i * n / runs, (i + 1) * n / runs)]};
+}
+
+static void explore(const struct sim_scenario *scenario)
+{
+    const char *seeds = getenv("SIM_SEEDS"), *limit = getenv("SIM_RUNS");
+    struct selection s = {.seeds = seeds ? (unsigned)strtoul(seeds, NULL, 10) : SEEDS,
+                          .is_sample = scenario->max_runs && !seeds,
+                          .limit = limit ? strtoul(limit, NULL, 10) : SIZE_MAX};
+    char name[2 * NAME_SIZE];
+    size_t earlier;
+
+    if (limit && scenario->max_runs)
+        s.limit = DC_MIN(s.limit, scenario->max_runs - 1);
+    run_once(scenario, (struct plan){CALM, 0});
+    dc_autofree struct plan *plans =
+        calloc(3 * state.writes + 2 * SIM_KINDS + s.seeds, sizeof *plans);
+    sim_require(plans, "out of memory");
+    s.plans = plans;
+    progress->possible_runs = 1;
+    if (!getenv("SIM_ONLY_READS"))
+        select_write_faults_and_lags(scenario, &s);
+    else
+        s.is_sample = false;
+    select_read_faults(scenario, &s);
+
+    FILE *passed = open_passed(scenario, &earlier);
+    progress->runs += (unsigned)earlier;
+    for (size_t i = earlier; i < s.n; i++) {
+        run_once(scenario, plans[i]);
         if (passed)
-            (void)dprintf(fileno(passed), "%s\n", name_plan(plan, name));
+            (void)dprintf(fileno(passed), "%s\n", name_plan(plans[i], name));
     }
     if (passed)
         (void)fclose(passed);
@@ -453,15 +559,16 @@ static struct plan read_plan(const char *name)
     unsigned number = dash ? (unsigned)strtoul(dash + 1, NULL, 10) : 0;
     char known[2 * NAME_SIZE];
 
-    for (unsigned kind = 0; kind < SIM_KINDS; kind++)
-        if (strcmp(name_plan((struct plan){STALE, kind}, known), name) == 0)
-            return (struct plan){STALE, kind};
     for (enum mode mode = CALM; mode < MODES; mode++)
-        if (strcmp(name_plan((struct plan){mode, number}, known), name) == 0)
-            return (struct plan){mode, number};
-    sim_fail(
-        "%s is no run: expected calm, crash-N, answer-N, request-N, stale-PLURAL or seed-N",
-        name);
+        for (unsigned kind = 0; kind < SIM_KINDS; kind++) {
+            const struct plan plan = {mode, is_for_one_kind(mode) ? kind : number};
+
+            if (strcmp(name_plan(plan, known), name) == 0)
+                return plan;
+        }
+    sim_fail("%s is no run: expected calm, crash-N, answer-N, request-N, stale-PLURAL, "
+             "reads-PLURAL or seed-N",
+             name);
 }
 
 /* One run, or all if plan is NULL. *ret_seconds: of the processor. */

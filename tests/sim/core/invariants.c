@@ -50,14 +50,17 @@ static void count_request(const char *key)
     const json_t *old = json_object_get(recent, key);
     json_int_t since = json_integer_value(json_array_get(old, 0));
     json_int_t n = json_integer_value(json_array_get(old, 1)) + 1;
+    json_int_t earlier_faults = json_integer_value(json_array_get(old, 2));
 
     if (!old || sim_now() - (uint64_t)since > HOT_MS) {
         since = (json_int_t)sim_now();
         n = 1;
+        earlier_faults = sim_run.read_faults;
     }
-    if (n > HOT_REQUESTS)
+    /* After a failed read, a controller may repeat all the reads that it sent with it. */
+    if (n > HOT_REQUESTS + sim_run.read_faults - earlier_faults)
         sim_violate(SIM_HOT_LOOP, "a hot loop: %s, %d times within 10 s", key, HOT_REQUESTS);
-    json_object_set_new(recent, key, json_pack("[II]", since, n));
+    json_object_set_new(recent, key, json_pack("[III]", since, n, earlier_faults));
 }
 
 static void count_repeat(const char *key)

@@ -5,7 +5,8 @@
  *     a request: sent -> (latency) -> arrives, and meets its fault -> (latency) -> answered
  *     a watch:   sent -> (latency) -> open -> each change of its kind is told after its lag
  *
- * What is cancelled on its way may still arrive. Watches stay open and send no bookmarks, so that idle time is free.
+ * A write that is cancelled on its way may still arrive. Watches stay open and send no
+ * bookmarks, so that idle time is free.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -268,23 +269,60 @@ static struct sim_reply serve_request(const struct dc_http_req *req)
     return reply;
 }
 
-static bool can_fail(const struct sim_request *r)
+/* Includes watches. */
+static bool is_read(const struct sim_request *r)
+{
+    return r->verb == DC_KUBE_GET || r->verb == DC_KUBE_LIST;
+}
+
+static bool is_explored_write(const struct sim_request *r)
 {
     const struct sim_scenario *scenario = sim_run.scenario;
 
-    return r->verb != DC_KUBE_GET && r->verb != DC_KUBE_LIST && r->kind != DC_KUBE_LEASE &&
-           r->kind != DC_KUBE_EVENT && (!scenario->explores || scenario->explores(r));
+    return !is_read(r) && r->kind != DC_KUBE_LEASE && r->kind != DC_KUBE_EVENT &&
+           (!scenario->explores || scenario->explores(r));
+}
+
+/* The body of a server error is a Status, which the controller could mistake for the object. */
+static struct sim_reply make_read_error(void)
+{
+    return sim_random(2) ? sim_refusal(500, "InternalError", "etcdserver: leader changed")
+                         : (struct sim_reply){0};
+}
+
+static void answer_read(struct dc_http_req *req)
+{
+    const struct sim_request *r = &req->request;
+    const bool fails = r->kind != DC_KUBE_LEASE && sim_draw_read_fault(r, req->watch);
+    const struct sim_reply reply = fails ? make_read_error() : serve_request(req);
+
+    /* The receiver of a cancelled request has been freed. */
+    if (req->watch && reply.status == 200 && !req->cancelled)
+        open_watch(req);
+    else
+        reply_later(req, reply);
+}
+
+static void answer_write(struct dc_http_req *req)
+{
+    const enum sim_fault fault = is_explored_write(&req->request) && !req->cancelled
+                                     ? sim_draw_fault("this request")
+                                     : SIM_NO_FAULT;
+    struct sim_reply reply = {0};
+
+    if (fault != SIM_REQUEST_LOST)
+        reply = serve_request(req);
+    reply_later(req, fault == SIM_NO_FAULT ? reply : (struct sim_reply){0});
 }
 
 static void arrive(void *arg)
 {
     struct dc_http_req *req = arg;
     const struct sim_request *r = &req->request;
-    struct sim_reply reply = {0};
 
     req->arrived = true;
     if (r->kind != DC_KUBE_LEASE && sim_now() < cut_until) {
-        reply_later(req, reply);
+        reply_later(req, (struct sim_reply){0});
         return;
     }
     if (!req->watch) {
@@ -293,14 +331,10 @@ static void arrive(void *arg)
     }
     if (r->kind != DC_KUBE_LEASE && r->kind != DC_KUBE_CRD)
         sim_run.active_at = sim_now();
-    enum sim_fault fault =
-        can_fail(r) && !req->cancelled ? sim_draw_fault("this request") : SIM_NO_FAULT;
-    if (fault != SIM_REQUEST_LOST)
-        reply = serve_request(req);
-    if (req->watch && reply.status == 200)
-        open_watch(req);
+    if (is_read(r))
+        answer_read(req);
     else
-        reply_later(req, fault == SIM_NO_FAULT ? reply : (struct sim_reply){0});
+        answer_write(req);
 }
 
 static struct dc_http_req *start_req(const struct dc_http_req *wanted, uint32_t timeout_ms)
@@ -320,7 +354,7 @@ static struct dc_http_req *start_req(const struct dc_http_req *wanted, uint32_t 
 static void cancel_req(struct dc_http_req *req)
 {
     req->cancelled = true;
-    if (req->arrived || !can_fail(&req->request) || sim_random(2) == 0)
+    if (req->arrived || !is_explored_write(&req->request) || sim_random(2) == 0)
         free_req(req);
 }
 
