@@ -22,10 +22,12 @@ TOMORROW = email.utils.formatdate(time.time() + 86400, usegmt=True)  # later tha
 # "other bytes", which are not drawn at random: a resumed download has no stream to compare them
 # with. Nor are "late" ranges, which only cost time.
 TRAITS = {
-    "validators": ["both", "etag", "date", "weak", "unquoted", "none", "1970", "own dates", "own etags", "no length"],
+    "validators": ["both", "etag", "date", "weak", "unquoted", "none", "1970", "own dates", "own etags"],
     "ranges": [
         "right",
         "unannounced",
+        "none",
+        "no total",
         "ignored",
         "ignored later",
         "begin earlier",
@@ -43,6 +45,8 @@ TRAITS = {
     # What reveals that the file is replaced halfway. Both versions have the same size.
     # With "in place", which is not drawn, the running response continues with the new version.
     "change": ["none", "etag", "date", "nothing"],
+    # What marks the end of a body. With "chunked whole", only ranges have a Content-Length.
+    "framing": ["length", "chunked", "chunked whole", "close"],
 }
 
 
@@ -52,6 +56,7 @@ class Traits:
     ranges: str = "right"
     access: str = "open"
     change: str = "none"
+    framing: str = "length"
 
 
 @dataclasses.dataclass
@@ -83,7 +88,6 @@ def get_validators(traits, version, backend):
         "weak": ("W/" + etag, date),
         "unquoted": (f"v{tag}", date),
         "none": (None, None),
-        "no length": (None, None),
         "1970": (None, email.utils.formatdate(1, usegmt=True)),
     }.get(traits.validators, (etag, date))
 
@@ -145,7 +149,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def choose_span(self, visit, span, size, validators):
         ranges = visit.traits.ranges
-        if not span or ranges == "ignored" or (ranges == "ignored later" and visit.is_late()):
+        if not span or ranges in ("none", "ignored") or (ranges == "ignored later" and visit.is_late()):
             return None
         if ranges != "unconditional" and self.headers["If-Range"] not in (None, *validators):
             return None
@@ -172,31 +176,32 @@ class Handler(http.server.BaseHTTPRequestHandler):
         etag, date = get_validators(traits, version, number % 2)
         span = self.choose_span(visit, span, size, (etag, date))
         first, end = span or (0, size)
+        is_chunked = traits.framing == "chunked" or (traits.framing == "chunked whole" and not span)
         fields = {
-            "Accept-Ranges": None if traits.ranges == "unannounced" else "bytes",
-            "Content-Length": end - first,
-            "Content-Range": span and f"bytes {first}-{end - 1}/{size}",
+            "Accept-Ranges": None if traits.ranges in ("none", "unannounced") else "bytes",
+            "Connection": "close" if traits.framing == "close" else None,
+            "Transfer-Encoding": "chunked" if is_chunked else None,
+            "Content-Length": None if is_chunked or traits.framing == "close" else end - first,
+            "Content-Range": span and f"bytes {first}-{end - 1}/{'*' if traits.ranges == 'no total' else size}",
             "ETag": etag,
             "Last-Modified": date,
         }
         if traits.change == "in place" and not version:
             half = size // 2
             data = memoryview(self.server.versions[0][:half] + self.server.versions[1][half:])
-        is_chunked = traits.validators == "no length" and not span
-        if is_chunked:
-            fields |= {"Content-Length": None, "Transfer-Encoding": "chunked"}
         if span and traits.ranges == "other bytes":
             data = memoryview(self.server.versions[1])
         if span and traits.ranges == "late":
             time.sleep(3)
         self.send_head(206 if span else 200, fields)
         is_flaky = span and traits.ranges == "flaky" and self.server.random.random() < 0.2
-        if is_flaky or (traits.access == "breaks" and number == 1):
+        breaks = is_flaky or (traits.access == "breaks" and number == 1)
+        if breaks:
             end = first + (end - first) // 3
             self.close_connection = True
         trickles = span and traits.ranges == "trickle" and end - first > MIB // 2
         self.send_body(visit, data[first:end], 64 if trickles else PIECE, is_chunked)
-        if is_chunked and end == size:
+        if is_chunked and not breaks:
             self.wfile.write(b"0\r\n\r\n")
 
     def send_body(self, visit, body, piece_bytes, is_chunked):

@@ -120,6 +120,7 @@ static uint64_t memory_divide(struct dc_fill *f)
     if (f->request.spec.retry_max_ms > 0)
         f->source.options.backoff.cap_ms = f->request.spec.retry_max_ms;
     f->source.options.ranges = f->source.range_policy;
+    f->source.options.requests_size = f->source.requests_size;
     f->source.options.detects_overwrite = !f->request.checksum[0];
     f->source.options.follows_change = f->source.follows_change;
     f->source.options.outcome = &f->source.range_outcome;

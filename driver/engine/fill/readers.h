@@ -63,10 +63,12 @@ struct fill_source {
     /* State for restarting the fill after fill_source_close(). See fill/start_over.c. */
     enum dc_range_policy range_policy;
     enum dc_range_outcome range_outcome;
-    struct dc_err range_err; /* The error that made the fill stop using ranges. */
-    bool is_rewound;         /* The first reader's source has been rewound for reuse. */
-    bool follows_change;     /* See `dc_source_options`. */
-    bool was_overwritten;    /* The fill has started over because the file was modified. */
+    struct dc_err range_err;  /* The error that made the fill change its range policy. */
+    bool requests_size;       /* See `dc_source_options`. */
+    char streamed_format[16]; /* With `requests_size`, the format that the plain GET found. */
+    bool is_rewound;          /* The first reader's source has been rewound for reuse. */
+    bool follows_change;      /* See `dc_source_options`. */
+    bool was_overwritten;     /* The fill has started over because the file was modified. */
     struct dc_memory_charge buffers, tables; /* Reservations in the spec's memory account. */
     uint64_t unpack_bytes;                   /* Memory limit for decoders and tables. */
     uint64_t pulled_closed; /* Bytes pulled by readers that have been closed. */

@@ -7,8 +7,11 @@
  *   DC_RANGES_TESTED -> DC_RANGES_TO_RESUME -> DC_RANGES_TRUSTED
  *
  * The last step is for the few images that cannot be read as a stream. Their ranges may work
- * after all, given more time and no second connection.
+ * after all, given more time and no second connection. If the plain GET had no Content-Length,
+ * that step also obtains the size from a range response.
  */
+#include <string.h>
+
 #include "base/err.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -43,13 +46,21 @@ static bool needs_plain_get(const struct dc_fill *f)
            (f->source.range_outcome == DC_RANGES_FAILED || may_be_mixed(f) || lacks_memory);
 }
 
+static bool streams_for_lack_of_size(const struct dc_fill *f)
+{
+    const struct dc_source *source = f->source.readers[0].pipe.source;
+
+    return f->source.range_policy != DC_RANGES_TRUSTED && source && source->needs_size_to_seek;
+}
+
 static bool needs_ranges(const struct dc_fill *f)
 {
     const bool streams_for_digest = f->source.range_policy == DC_RANGES_TESTED &&
                                     f->ranges.order == READ_IMAGE_TABLES && !f->tables.map &&
                                     !f->tables.load;
 
-    return (f->source.range_policy == DC_RANGES_TO_RESUME || streams_for_digest) &&
+    return (f->source.range_policy == DC_RANGES_TO_RESUME || streams_for_digest ||
+            streams_for_lack_of_size(f)) &&
            f->source.readers[0].pipe.n_decoders == 0 &&
            (f->err.kind == DC_UNSUPPORTED || f->err.kind == DC_EXHAUSTED);
 }
@@ -103,7 +114,11 @@ static bool choose_retry_strategy(struct dc_fill *f)
     } else if (needs_sum_first(f)) {
         f->source.sum_first = true;
     } else if (needs_ranges(f)) {
+        f->source.requests_size = streams_for_lack_of_size(f);
+        memcpy(f->source.streamed_format, f->source.info.format,
+               sizeof f->source.streamed_format);
         f->source.range_policy = DC_RANGES_TRUSTED;
+        f->source.range_err = f->err;
     } else {
         return false;
     }
@@ -111,16 +126,19 @@ static bool choose_retry_strategy(struct dc_fill *f)
 }
 
 /*
- * If the plain GET gets no valid response either, reports the original error, which is more
- * informative.
+ * If the plain GET or the request for the size gets no valid response, reports the original
+ * error, which is more informative.
  */
 static void restore_first_error(struct dc_fill *f)
 {
     const struct dc_source *source = f->source.readers[0].pipe.source;
 
-    if (f->source.range_policy == DC_RANGES_TO_RESUME && source && !source->has_info &&
-        f->err.kind != DC_CHANGED)
+    if (!source || source->has_info || f->err.kind == DC_CHANGED)
+        return;
+    if (f->source.range_policy == DC_RANGES_TO_RESUME || f->source.requests_size)
         f->err = f->source.range_err;
+    if (f->source.requests_size)
+        memcpy(f->source.info.format, f->source.streamed_format, sizeof f->source.info.format);
 }
 
 bool fill_prepare_start_over(struct dc_fill *f)

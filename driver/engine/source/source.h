@@ -77,6 +77,8 @@ struct dc_source {
      */
     bool ignores_ranges;
     bool failed_at_range; /* A range request failed, so a plain GET may succeed. */
+    /* The server offers ranges but reported no size, so `options.requests_size` may help. */
+    bool needs_size_to_seek;
     enum dc_etag_change on_etag_change; /* Set by the caller. */
     size_t head_cache_bytes; /* Set by the caller: size limit for source/http/head_cache.h. */
     /* Set by the caller once it has read the image's tables and will rarely seek back. */
@@ -148,6 +150,8 @@ struct dc_source_options {
     struct dc_backoff backoff; /* Delay between retries. */
     uint32_t stall_timeout_s;  /* Used unless the source spec sets a timeout. */
     enum dc_range_policy ranges;
+    /* Begin with a range request, because Content-Range contains the size of the file. */
+    bool requests_size;
     enum dc_range_outcome *outcome; /* Optional output. Must outlive the source. */
     uint32_t standby_ms;            /* Minimum time between two standby requests. */
     /*
@@ -194,10 +198,10 @@ void dc_source_options_default(struct dc_source_options *ret);
  * while remote errors are reported by pulls. After DC_PULL_WAIT, `waker` runs on `loop`, never
  * inside a pull.
  *
- * A seekable source accepts any offset up to `served_bytes`. An HTTP source is seekable if the
- * server supports ranges and sends a strong validator (see source/http/http.c). It can also
- * seek before its first response, and can always seek to 0. Sources that share `options->http`
- * must have the same `allow`, `deny` and `bytes_per_s`.
+ * A seekable source has a known size, and accepts any offset up to it. An HTTP source also
+ * needs a server that supports ranges and sends a strong validator (see source/http/http.c). It
+ * can seek before its first response, and can always seek to 0. Sources that share
+ * `options->http` must have the same `allow`, `deny` and `bytes_per_s`.
  *
  * Pulls fail with:
  *   DC_NOT_FOUND, DC_DENIED, DC_BAD_INPUT

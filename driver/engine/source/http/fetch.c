@@ -183,7 +183,9 @@ static struct http_failure describe_failure(const struct source_http *s,
         .is_persistent = err->sys == DC_HTTP_PERSISTENT_ERROR,
         .has_existed = has_existed(s),
         .is_probe = s->options.head_bytes > 0,
-        .is_last_resort = s->options.ranges == DC_RANGES_TO_RESUME && !s->src.has_info,
+        .is_last_resort =
+            (s->options.ranges == DC_RANGES_TO_RESUME || s->options.requests_size) &&
+            !s->src.has_info,
         .can_continue = s->can_resume || s->from == 0 || s->got == s->from,
         .can_switch_mirror = can_switch_mirror(s),
         .can_restart = s->ranged && s->can_resume && s->from == 0 &&
@@ -340,10 +342,12 @@ static void record_file_info(struct source_http *s, const struct dc_http_head *h
     s->src.has_weak_version = !http_has_strong_validator(head);
     s->can_resume = (!s->src.has_weak_version || s->options.is_immutable) &&
                     s->options.ranges != DC_RANGES_NEVER;
-    s->src.info.seekable = s->can_resume && head->accept_ranges && may_seek(s);
     http_standby_inspect_server(s, head);
     http_response_get_content_id(head, s->object != NULL, s->src.version);
     s->total = DC_MAX(s->total, s->src.info.served_bytes);
+    const bool has_ranges = s->can_resume && head->accept_ranges;
+    s->src.info.seekable = has_ranges && s->total > 0 && may_seek(s);
+    s->src.needs_size_to_seek = has_ranges && s->total == 0;
 }
 
 static bool on_head(void *arg, const struct dc_http_head *head)
@@ -692,8 +696,9 @@ static int request_rest(struct source_http *s, struct dc_err *err)
     const struct dc_http_events ev = get_stream_events(s);
 
     s->restarted = must_restart(s);
-    s->ranged = !s->restarted && !s->options.plain_get &&
-                (s->got > 0 || (s->to != UINT64_MAX && may_seek(s)));
+    s->ranged =
+        !s->restarted && !s->options.plain_get &&
+        (s->got > 0 || s->options.requests_size || (s->to != UINT64_MAX && may_seek(s)));
     s->requested_ms = dc_clock_ms();
     begin_response(s, HTTP_REQUESTING);
     const uint32_t timeout_s = can_start_over(s) && s->src.resumed_bytes == 0

@@ -261,7 +261,7 @@ static bool can_have_parts(const struct source_http *s)
                                : REMAINING_MIN_BYTES;
 
     return s->state == HTTP_RECEIVING && s->can_resume && s->src.info.seekable &&
-           !s->src.switched_mirror && !s->options.accepts_whole_file && s->total > 0 &&
+           !s->src.switched_mirror && !s->options.accepts_whole_file &&
            source_http_range_end(s) - s->got >= least && !a->active_source &&
            !s->src.stays_on_one_connection && a->max_connections > 2;
 }

@@ -34,7 +34,7 @@ struct http_failure {
 
     bool has_existed;       /* This source or an earlier attempt has seen the file. */
     bool is_probe;          /* Probes leave retrying to their caller. */
-    bool is_last_resort;    /* This plain GET follows a full series of failed range requests. */
+    bool is_last_resort;    /* Another way of reading the file has already failed. */
     bool can_continue;      /* Another response can be joined to the bytes received so far. */
     bool can_switch_mirror; /* A checksum or a comparison would reveal a different file. */
     bool can_restart;       /* A plain GET can replace this range request. */
