@@ -57,6 +57,9 @@ class Traits:
     access: str = "open"
     change: str = "none"
     framing: str = "length"
+    # nginx, "buffering" each response at once, or with an "empty cache" that fetches the file from
+    # its start for each request.
+    proxy: str = "none"
 
 
 @dataclasses.dataclass
@@ -70,6 +73,7 @@ class Visit:
     ranges: int = 0
     active: int = 0
     sent: int = 0
+    fetched: int = 0  # bytes that the proxy has read from its backend
     is_replaced: bool = False
 
     def is_late(self):
@@ -98,6 +102,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
+
+    def version_string(self):
+        return "odd" if self.server.visit.traits.proxy == "none" else "nginx"
 
     def send_head(self, status, fields):
         self.server.log.append(f"{self.headers['Range']}: {status}")
@@ -194,6 +201,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if span and traits.ranges == "late":
             time.sleep(3)
         self.send_head(206 if span else 200, fields)
+        with self.server.lock:
+            visit.fetched += size if traits.proxy == "empty cache" else end - first
+        if traits.proxy == "empty cache":
+            time.sleep(4 * first / size)
         is_flaky = span and traits.ranges == "flaky" and self.server.random.random() < 0.2
         breaks = is_flaky or (traits.access == "breaks" and number == 1)
         if breaks:

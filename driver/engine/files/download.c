@@ -13,15 +13,21 @@
 #include "archive/entry_path.h"
 #include "base/num.h"
 #include "base/text/text.h"
+#include "files/proxy_test.h"
 #include "files/s3_checksum.h"
 #include "net/http.h"
 #include "source/http/parallel_ranges.h"
+#include "source/http/request_limit.h"
 
 #define BUFFER_BYTES (256 * DC_KIB)
 /* Two write buffers, and those of the HTTP source and of curl. */
 #define BYTES_PER_FILE (2 * BUFFER_BYTES + 192 * DC_KIB)
 /* The CDN of Hugging Face refuses to send more than some tens of GB in one response. */
 #define REQUEST_MAX_BYTES (8 * DC_GIB)
+/* Smaller files hardly ever switch to parallel ranges, so their requests need no limit. */
+#define LIMITED_FILE_MIN_BYTES (4 * DC_MIB)
+/* Each connection abandons only its last response, so this bounds the waste to an eighth. */
+#define REQUESTS_PER_CONNECTION 8
 
 /*
  * How files are requested, in order of preference. Without ranges, each file uses one
@@ -63,6 +69,8 @@ struct download {
     uint64_t next; /* List position of the next file to open. */
     struct open_file files[FILES_OPEN_MAX];
     unsigned n_open, n_connected, turn;
+    unsigned max_connections;
+    struct proxy_test proxy_test;
     struct open_file *in_parts; /* The file that may use the spare connections, or NULL. */
     struct dc_memory_charge memory;
     enum request_mode mode;
@@ -297,6 +305,30 @@ static int adopt_source(struct open_file *f, struct dc_err *err)
     return dc_stage_seek(&f->source->st, f->at, f->end - f->at, err);
 }
 
+/* Returns the size of the file's first request behind a reverse proxy, or 0 for no limit. */
+static uint64_t choose_request_limit(const struct open_file *f)
+{
+    const struct download *d = f->d;
+    const uint64_t missing = f->begun.gaps[0].to - f->begun.gaps[0].from;
+    const uint64_t limit =
+        DC_MAX(http_choose_first_request_limit(missing),
+               d->reader.list->bytes / d->max_connections / REQUESTS_PER_CONNECTION);
+
+    if (d->mode != REQUEST_RANGE || d->lister->is_single_file ||
+        d->max_connections < PARALLEL_MIN_CONNECTIONS)
+        return 0;
+    return missing > DC_MAX(limit, LIMITED_FILE_MIN_BYTES) ? limit : 0;
+}
+
+/* Returns true while the file's request has to wait. */
+static bool await_proxy_test(const struct open_file *f)
+{
+    if (choose_request_limit(f) == 0)
+        return false;
+    proxy_test_start(&f->d->proxy_test, &f->out.entry);
+    return f->d->proxy_test.verdict == PROXY_TESTING;
+}
+
 static int request_first_gap(struct open_file *f, struct dc_err *err)
 {
     struct download *d = f->d;
@@ -311,6 +343,8 @@ static int request_first_gap(struct open_file *f, struct dc_err *err)
         f->end = DC_MIN(f->end, f->at + REQUEST_MAX_BYTES);
     options.window_at = f->at;
     options.window_bytes = f->end - f->at;
+    if (d->proxy_test.verdict == PROXY_LIMIT_REQUESTS)
+        options.request_bytes = choose_request_limit(f);
     options.accepts_whole_file = f->mode != REQUEST_RANGE;
     options.plain_get = f->mode == REQUEST_PLAIN_GET;
     if (options.plain_get)
@@ -411,6 +445,8 @@ static int step_file(struct open_file *f, struct dc_err *err)
             write_buffer(f, 0);
             return 0;
         }
+        if (!f->source && await_proxy_test(f))
+            return 0;
         if (!f->source && request_first_gap(f, err) != 0)
             return add_file_to_error(f, err);
         if ((f->is_checking ? check_and_close_source(f, err) : pull_buffer(f, err)) != 0)
@@ -470,7 +506,8 @@ static void share_spare_connections(struct download *d, unsigned connections)
     /* A file's last write may take long, because it completes the checksum. */
     if (d->in_parts && d->in_parts->at == d->in_parts->end)
         d->in_parts = NULL;
-    if (d->in_parts || ranges->max_connections == 1)
+    /* While a cache is loading, each further range would make it fetch the file again. */
+    if (d->in_parts || ranges->max_connections == 1 || d->proxy_test.request)
         return;
     for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
         if (f->source && f->end - f->at > BUFFER_BYTES &&
@@ -487,6 +524,8 @@ enum dc_pull download_step(struct download *d, uint64_t until, unsigned connecti
 {
     assert(connections > 0 && connections <= FILES_CONNECTIONS_MAX);
     *err = d->err;
+    d->max_connections = connections;
+    proxy_test_step(&d->proxy_test);
     for (unsigned i = 0; i < FILES_OPEN_MAX && err->kind == DC_OK && d->counts.pulled < until;
          i++) {
         struct open_file *f = &d->files[i];
@@ -514,6 +553,7 @@ bool download_stop(struct download *d)
     bool rests = true;
 
     d->writer.stop = true;
+    proxy_test_stop(&d->proxy_test);
     for (struct open_file *f = d->files; f < d->files + FILES_OPEN_MAX; f++) {
         s3_checksum_stop(&f->stored);
         close_source(f);
@@ -589,7 +629,7 @@ int download_open(struct lister *lister, const struct download_request *request,
 
     if (!d)
         return dc_fail(err, DC_NO_MEMORY, 0, "download");
-    d->lister = lister;
+    d->lister = d->proxy_test.lister = lister;
     d->reader.list = request->list;
     d->memory.account = lister->access.options.memory;
     for (unsigned i = 0; i < FILES_OPEN_MAX; i++)

@@ -84,7 +84,7 @@ void s3_checksum_inspect_headers(struct s3_checksum *s, const struct file_entry 
         on_object_head(s, head);
     if (s->digest[0])
         s->state = CHECKSUM_DONE;
-    else if (head->etag_is_opaque)
+    else if (head->etag_is_opaque || !has_all_bytes(e, head))
         s->state = CHECKSUM_QUERYING;
 }
 

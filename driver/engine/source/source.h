@@ -175,6 +175,8 @@ struct dc_source_options {
      * means the whole file.
      */
     uint64_t window_at, window_bytes;
+    /* Read the window in requests of at least this size (source/http/request_limit.h), or 0. */
+    uint64_t request_bytes;
     /* The URL pins the content, which the caller verifies. Ranges then need no validator. */
     bool is_immutable;
     bool plain_get; /* Never send a Range header. Requires `accepts_whole_file`. */

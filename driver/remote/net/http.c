@@ -141,6 +141,11 @@ void *dc_http_attached(const struct dc_http *http)
     return http->attached;
 }
 
+bool dc_http_has_reached_nginx(const struct dc_http *http)
+{
+    return http->has_reached_nginx;
+}
+
 void dc_http_resume(struct dc_http_req *req)
 {
     if (req->flow != HTTP_FULL)

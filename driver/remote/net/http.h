@@ -51,6 +51,8 @@ void dc_http_set_rate_limit(struct dc_http *http, uint64_t bytes_per_s);
 bool dc_http_is_limited(const struct dc_http *http, uint64_t bytes_per_s);
 /* Returns the total body bytes received by the pool's requests. */
 uint64_t dc_http_received(const struct dc_http *http);
+/* Returns whether any of the pool's responses had `is_from_nginx` set. */
+bool dc_http_has_reached_nginx(const struct dc_http *http);
 /*
  * These let other protocols share the rate limit. The first returns how long to wait before
  * reading more, and the second charges bytes to the limit.

@@ -98,6 +98,7 @@ struct dc_http {
     bool curl_initialized;  /* curl_global_init() has succeeded */
     const void *closed_tls; /* The SSL object that most recently received close_notify. */
     uint64_t received;      /* Total body bytes delivered. */
+    bool has_reached_nginx;
     bool http2;     /* A server rejected HTTP/1.1, so offer HTTP/2 for large bodies too. */
     void *attached; /* Set by dc_http_attach(). */
     void (*free_attached)(void *what);

@@ -186,6 +186,7 @@ static size_t on_header(char *line, size_t size, size_t n, void *arg)
 
     http_record_tls_connection(req);
     http_cache_redirect(req);
+    req->http->has_reached_nginx |= req->head.parsed.is_from_nginx;
     req->head.parsed.redirected = req->redirects > 0 || req->mirrored;
     req->head.parsed.cross_origin = req->cross_origin;
     req->head.parsed.used_cached_redirect = req->mirrored;

@@ -352,6 +352,23 @@ static void objects_of_kms_have_a_checksum_all_the_same(void **state)
     assert_string_equal(r->progress.note, "");
 }
 
+/* A store reports the checksum only with the whole object, or in response to HEAD. */
+static void an_object_in_limited_requests_is_held_to_its_checksum(void **state)
+{
+#define NGINX "Server: nginx\r\n"
+    static const char list[] = LIST(OBJECT("a", 5242880, "t"));
+    dc_autofree char *zeros = calloc(5, DC_MIB);
+    const struct t_reply script[] = {
+        {REPLY(list), .headers = NGINX},
+        {.body = zeros, .len = 5 * DC_MIB, .etag = "\"t\"", .headers = NGINX CRC_OF_ABC}};
+    struct run *r = *state;
+
+    r->server = t_server_start(script, DC_LEN(script));
+    assert_int_equal(run_fill(r), DC_CORRUPT);
+    assert_non_null(strstr(t_server_request(r->server, 2), "bytes=0-1048575\r\n"));
+    stop_server(r);
+}
+
 static void small_objects_bring_their_checksum_along(void **state)
 {
     static const char list[] = LIST(OBJECT("a", 3, OTHER_MD5));
@@ -579,6 +596,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(etags_of_kms_are_no_md5, begin_test, end_test),
         cmocka_unit_test_setup_teardown(objects_of_kms_have_a_checksum_all_the_same, begin_test,
                                         end_test),
+        cmocka_unit_test_setup_teardown(an_object_in_limited_requests_is_held_to_its_checksum,
+                                        begin_test, end_test),
         cmocka_unit_test_setup_teardown(small_objects_bring_their_checksum_along, begin_test,
                                         end_test),
         cmocka_unit_test_setup_teardown(a_store_without_checksums_is_asked_once, begin_test,

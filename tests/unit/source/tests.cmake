@@ -38,3 +38,4 @@ decant_test(unit source_object
 decant_test(unit nbd LINK decant_source)
 decant_test(unit registry_disk SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tar.c LINK decant_source)
 decant_test(unit checksum_url LINK decant_location)
+decant_test(unit request_limit LINK decant_source)

@@ -467,6 +467,8 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 
     if (s->err.kind != DC_OK)
         return source_object_read_error_body(s->object, data, len);
+    if (s->response.first_byte_ms == 0)
+        s->response.first_byte_ms = dc_clock_ms();
     if (s->response.comparing && !compare_prefix(s, data, skip))
         return DC_HTTP_STOP;
     if (!s->response.comparing)
@@ -503,6 +505,7 @@ static void http_finish(struct source_http *s)
 
     if (s->max_request_bytes > 0 && s->got == s->response.end && s->got < end) {
         s->tries = 0;
+        source_http_adapt_request_limit(s);
         if (!s->continue_in_parts(s))
             retry_immediately(s);
         return;
@@ -533,6 +536,8 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     if (err->kind == DC_TIMEOUT && status == 0 && s->spec.spec.stall_timeout_s == 0 &&
         s->state == HTTP_REQUESTING && !s->src.has_info)
         s->header_timeouts = DC_MIN(s->header_timeouts + 1, (unsigned)MAX_HEADER_TIMEOUTS);
+    if (err->kind == DC_TIMEOUT) /* A cache may be fetching the whole file for each request. */
+        s->max_request_bytes = 0;
     s->req = NULL;
     s->src.wait_reason[0] = '\0';
     dc_err_clear(&s->err);

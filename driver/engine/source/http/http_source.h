@@ -46,9 +46,10 @@ struct http_rate_check {
 
 /* State of the main request and its response. Reset for each new one. */
 struct http_response_state {
-    uint64_t from; /* The source's position when the response began. */
-    uint64_t end;  /* End offset of the body, or UINT64_MAX for the end of the file. */
-    uint64_t skip; /* Body bytes to discard before the source's position is reached. */
+    uint64_t from;          /* The source's position when the response began. */
+    uint64_t end;           /* End offset of the body, or UINT64_MAX for the end of the file. */
+    uint64_t skip;          /* Body bytes to discard before the source's position is reached. */
+    uint64_t first_byte_ms; /* When the body began, by dc_clock_ms(), or 0. */
     uint32_t retry_after_s;
     bool is_partial; /* The status is 206. */
     bool redirected;
@@ -188,6 +189,8 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
 int source_http_request_range(struct source_http *s, uint64_t from, uint64_t to,
                               const struct dc_http_events *events, struct dc_http_req **ret,
                               struct dc_err *err);
+/* Call when a limited request has ended, to size the next one. */
+void source_http_adapt_request_limit(struct source_http *s);
 /* Checks that `head` is a valid response to source_http_request_range(). */
 int source_http_check_range(const struct source_http *s, const struct dc_http_head *head,
                             uint64_t from, uint64_t to, struct dc_err *err);

@@ -16,6 +16,7 @@
 #include "decant/log.h"
 #include "source/http/http_source.h"
 #include "source/http/reorder_window.h"
+#include "source/http/request_limit.h"
 
 enum {
     SAMPLE_MS = 20,
@@ -263,7 +264,7 @@ static bool can_have_parts(const struct source_http *s)
     return s->state == HTTP_RECEIVING && s->can_resume && s->src.info.seekable &&
            !s->src.switched_mirror && !s->options.accepts_whole_file &&
            source_http_range_end(s) - s->got >= least && !a->active_source &&
-           !s->src.stays_on_one_connection && a->max_connections > 2;
+           !s->src.stays_on_one_connection && a->max_connections >= PARALLEL_MIN_CONNECTIONS;
 }
 
 /*
@@ -627,7 +628,8 @@ static void limit_slow_stream(struct source_parts *p)
     struct source_http *s = p->owner;
 
     if (s->max_request_bytes > 0 || s->standby.expires_ms > 0 || !http_standby_is_costly(s) ||
-        !connection_tuner_allows_limit(&p->shared->tuner, http_standby_get_request_limit(s)))
+        !connection_tuner_allows_limit(&p->shared->tuner,
+                                       http_choose_first_request_limit(s->total)))
         return;
     http_range_test_start(s);
     if (s->range_test.state != RANGE_TEST_PASSED)

@@ -21,6 +21,8 @@
 
 struct source_http;
 
+enum { PARALLEL_MIN_CONNECTIONS = 3 }; /* Two parts and the standby response. */
+
 /*
  * State for parallel downloads. The sources of a fill take turns using it, and it must outlive
  * them.

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "source/http/http_source.h"
+#include "source/http/request_limit.h"
 #include "source/http/response.h"
 
 enum { MAX_REDIRECTS = 10 };
@@ -86,6 +87,19 @@ int source_http_request_range(struct source_http *s, uint64_t from, uint64_t to,
     if (!source_object_is_prepared(s->object))
         return dc_fail(err, DC_DENIED, 0, "the token for %s has expired", s->name);
     return source_http_start_request(s, &range, events, ret, err);
+}
+
+void source_http_adapt_request_limit(struct source_http *s)
+{
+    const struct http_request_timing last = {
+        .bytes = s->got - s->response.from,
+        .waiting_ms = s->response.first_byte_ms - s->requested_ms,
+        .receiving_ms = dc_clock_ms() - s->response.first_byte_ms,
+        .latency_ms = s->latency_ms};
+
+    /* A limit that the source has set itself already follows a measurement of the stream. */
+    if (s->options.request_bytes > 0)
+        s->max_request_bytes = http_choose_next_request_limit(&last, s->options.request_bytes);
 }
 
 int source_http_check_range(const struct source_http *s, const struct dc_http_head *head,

@@ -10,12 +10,11 @@
 #include "net/signed_url.h"
 #include "source/http/http_source.h"
 #include "source/http/parallel_ranges.h"
+#include "source/http/request_limit.h"
 #include "source/http/response.h"
 
 enum {
     WAIT_MS = 50,
-    REQUESTS_PER_FILE =
-        16, /* Bounds what a proxy has read in vain when a stream is abandoned. */
     /* Covers the request's way to the server, and the resolution of the Date header. */
     BEFORE_EXPIRY_MS = 4000,
 };
@@ -168,19 +167,18 @@ bool http_standby_is_costly(const struct source_http *s)
     return standby->is_buffered && !standby->may_expire_any_time && !expires_soon;
 }
 
-uint64_t http_standby_get_request_limit(const struct source_http *s)
-{
-    return DC_MAX(s->total / REQUESTS_PER_FILE, DC_MIB);
-}
-
 void http_standby_release_if_costly(struct source_http *s)
 {
+    if (s->max_request_bytes > 0) { /* A limited response could not finish the download. */
+        http_standby_close(s);
+        return;
+    }
     if (!http_standby_is_costly(s))
         return;
     cancel_response(&s->standby.current);
     /* A signed URL needs a stream that reaches the end of the file. */
     if (s->standby.expires_ms == 0)
-        s->max_request_bytes = http_standby_get_request_limit(s);
+        s->max_request_bytes = http_choose_first_request_limit(s->total);
 }
 
 bool http_standby_keep(struct source_http *s)

@@ -42,8 +42,6 @@ struct http_standby {
 void http_standby_inspect_server(struct source_http *s, const struct dc_http_head *head);
 /* Returns true if a response for the rest of the file would only cause traffic at a proxy. */
 bool http_standby_is_costly(const struct source_http *s);
-/* Returns the size of each request of a stream whose standby was too costly to keep. */
-uint64_t http_standby_get_request_limit(const struct source_http *s);
 /* Call once ranges work. Closes a costly standby, and limits the size of later requests. */
 void http_standby_release_if_costly(struct source_http *s);
 
