@@ -99,7 +99,9 @@ struct dc_http {
     const void *closed_tls; /* The SSL object that most recently received close_notify. */
     uint64_t received;      /* Total body bytes delivered. */
     bool has_reached_nginx;
-    bool http2;     /* A server rejected HTTP/1.1, so offer HTTP/2 for large bodies too. */
+    bool http2; /* A server rejected HTTP/1.1, so offer HTTP/2 for large bodies too. */
+    /* Hash of the origin that last answered a download in HTTP/1.1. */
+    uint64_t answering_origin;
     void *attached; /* Set by dc_http_attach(). */
     void (*free_attached)(void *what);
 };

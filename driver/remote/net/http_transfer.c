@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "net/http_internal.h"
 
@@ -187,6 +188,8 @@ static size_t on_header(char *line, size_t size, size_t n, void *arg)
     http_record_tls_connection(req);
     http_cache_redirect(req);
     req->http->has_reached_nginx |= req->head.parsed.is_from_nginx;
+    if (req->large && !req->http2)
+        req->http->answering_origin = dc_hash_text(req->url.origin);
     req->head.parsed.redirected = req->redirects > 0 || req->mirrored;
     req->head.parsed.cross_origin = req->cross_origin;
     req->head.parsed.used_cached_redirect = req->mirrored;
@@ -252,18 +255,29 @@ void http_separate_streams(struct dc_http *http)
 }
 
 /*
- * Restarts the request with HTTP/2 enabled if the server rejected HTTP/1.1, by a TLS alert or
- * by disconnecting. Returns whether it restarts.
+ * A server that only speaks HTTP/2 sends a TLS alert, disconnects, or answers with a binary
+ * frame. The error code of a disconnection depends on its timing and on the version of curl.
  */
+static bool may_have_rejected_http1(const struct dc_http_req *req, CURLcode rc)
+{
+    if (http_is_alpn_error(rc, req->detail))
+        return true;
+    if (req->head.parsed.status != 0 ||
+        req->http->answering_origin == dc_hash_text(req->url.origin))
+        return false;
+    return rc == CURLE_GOT_NOTHING || rc == CURLE_RECV_ERROR || rc == CURLE_SEND_ERROR ||
+           rc == CURLE_UNSUPPORTED_PROTOCOL || rc == CURLE_WEIRD_SERVER_REPLY;
+}
+
+/* Returns true if the request restarts with HTTP/2 enabled, because the server may need it. */
 static bool offer_http2(struct dc_http_req *req, CURLcode rc)
 {
-    bool alert = http_is_alpn_error(rc, req->detail);
-
     if (!req->large || req->http2 || !req->url.https || req->ev.send ||
-        (!alert && rc != CURLE_GOT_NOTHING) ||
+        !may_have_rejected_http1(req, rc) ||
         curl_easy_setopt(req->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS) !=
             CURLE_OK)
         return false;
+    http_head_done(&req->head);
     req->http2 = true;
     req->http->http2 = true;
     http_separate_streams(req->http);
