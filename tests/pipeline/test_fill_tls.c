@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
+#include "base/time/clock.h"
 #include "lib/image.h"
 #include "lib/skip.h"
 #include "net/http.h"
@@ -298,6 +299,67 @@ static void a_server_may_speak_http2_alone(void **state)
     assert_true(t_same(t->target, t->image, BYTES, BYTES));
 }
 
+struct receiver {
+    bool is_full, has_ended;
+    unsigned refusals;
+    size_t bytes;
+};
+
+static enum dc_http_take receive_body(void *arg, const void *data, size_t len)
+{
+    struct receiver *r = arg;
+
+    (void)data;
+    r->refusals += r->is_full;
+    r->bytes += r->is_full ? 0 : len;
+    return r->is_full ? DC_HTTP_FULL : DC_HTTP_TAKEN;
+}
+
+static void end_body(void *arg, int status, const struct dc_err *err)
+{
+    assert_string_equal(err->msg, "");
+    assert_int_equal(status, 200);
+    ((struct receiver *)arg)->has_ended = true;
+}
+
+static void a_paused_http2_response_leaves_the_loop_idle(void **state)
+{
+    enum { SMALL_BYTES = 1000 };
+    struct tls *t = *state;
+    struct receiver r = {.is_full = true};
+    const struct dc_http_spec ask = {.url = t->url, .ca_pem = t->pem};
+    const struct dc_http_events events = {.body = receive_body, .done = end_body, .arg = &r};
+    struct dc_err err = {0};
+    struct dc_loop *loop;
+    struct dc_http *http;
+    struct dc_http_req *req;
+
+    if (!t_has_program("nghttpd"))
+        skip_without("nghttpd");
+    tls_stop(t);
+    http2_serve(t);
+    assert_int_equal(truncate(t->moved_path, SMALL_BYTES), 0);
+    assert_int_equal(dc_loop_new(&loop, &err), 0);
+    assert_int_equal(dc_http_new(loop, &http, &err), 0);
+    assert_int_equal(dc_http_start(http, &ask, &events, &req, &err), 0);
+    for (unsigned resumes = 0; resumes < 3; resumes++) {
+        unsigned turns = 0;
+
+        while (r.refusals == resumes)
+            assert_int_equal(dc_loop_step(loop, 1000, &err), 0);
+        for (const uint64_t end_ms = dc_clock_ms() + 300; dc_clock_ms() < end_ms; turns++)
+            assert_int_equal(dc_loop_step(loop, 100, &err), 0);
+        assert_in_range(turns, 0, 30);
+        dc_http_resume(req);
+    }
+    r.is_full = false;
+    while (!r.has_ended)
+        assert_int_equal(dc_loop_step(loop, 1000, &err), 0);
+    assert_int_equal(r.bytes, SMALL_BYTES);
+    dc_http_free(http);
+    dc_loop_free(loop);
+}
+
 static void a_server_of_other_protocols_is_named(void **state)
 {
     struct tls *t = *state;
@@ -343,6 +405,7 @@ int main(void)
         TEST(a_ca_that_is_none_is_refused),
         TEST(the_server_need_not_be_verified),
         TEST(a_server_may_speak_http2_alone),
+        TEST(a_paused_http2_response_leaves_the_loop_idle),
         TEST(a_server_of_other_protocols_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -141,6 +141,7 @@ static void socket_ready(struct dc_loop_fd *w, uint32_t events)
     if (events & (EPOLLERR | EPOLLHUP))
         mask |= CURL_CSELECT_ERR;
     http_enter(http);
+    http_end_idling(http);
     (void)curl_multi_socket_action(http->multi, w->fd, mask, &running); /* This may free s. */
     complete_finished_transfers(http);
     http_leave(http);
@@ -229,6 +230,7 @@ static void timer_fire(struct dc_loop_timer *t)
 
     http_enter(http);
     (void)curl_multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
+    http_delay_idle_timer(http);
     complete_finished_transfers(http);
     http_leave(http);
 }

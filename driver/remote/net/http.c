@@ -122,6 +122,7 @@ int dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
         req->added = true;
     }
     req_link(req);
+    http_end_idling(http);
     if (req->stall_timeout_s > 0)
         dc_loop_timer_arm(http->loop, &req->stall,
                           req->stall_timeout_s * 1000u / CHECKS_PER_STALL);

@@ -91,7 +91,8 @@ struct dc_http {
     char *redirect_origin, *redirect_header;
     struct dc_rate rate;             /* Rate limit shared by all response bodies. */
     struct dc_loop_timer rate_timer; /* Fires when the rate limit allows more data. */
-    unsigned busy;                   /* Nesting depth of http_enter(). */
+    unsigned idle_timeouts; /* Consecutive timeouts of curl in which nothing happened. */
+    unsigned busy;          /* Nesting depth of http_enter(). */
     bool broken;            /* Watching a socket failed, so the multi handle is unusable. */
     bool dying;             /* The outermost http_leave() will free the pool. */
     bool used;              /* A request has been started, so connections may be open. */
@@ -110,6 +111,13 @@ struct dc_http {
 int http_ensure_multi(struct dc_http *http, struct dc_err *err);
 void http_enter(struct dc_http *http);
 void http_leave(struct dc_http *http);
+
+/* --- curl_idle.c --- */
+
+/* Call after curl has handled a timeout. */
+void http_delay_idle_timer(struct dc_http *http);
+/* Call when curl may have new work, so that its timer is not delayed. */
+void http_end_idling(struct dc_http *http);
 
 /* --- http_transfer.c --- */
 

@@ -218,6 +218,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
     case DC_HTTP_TAKEN:
         req->received += len;
         req->http->received += len;
+        http_end_idling(req->http);
         dc_rate_spend(&req->http->rate, len);
         return len;
     case DC_HTTP_FULL:
@@ -241,6 +242,7 @@ static size_t on_send(char *to, size_t size, size_t n, void *arg)
     if (got <= 0)
         return CURL_READFUNC_ABORT;
     req->received += (size_t)got;
+    http_end_idling(req->http);
     return (size_t)got;
 }
 
@@ -355,6 +357,7 @@ static void req_add(struct dc_http_req *req)
 
     if (rc == CURLM_OK) {
         req->added = true;
+        http_end_idling(req->http);
         return;
     }
     (void)dc_fail(&err, DC_NO_MEMORY, 0, "%s: %s", req->url.name, curl_multi_strerror(rc));
@@ -385,29 +388,20 @@ void http_fail_all(struct dc_http *http, const struct dc_err *err)
     }
 }
 
-/* Includes the bytes in curl's buffer. Always false without a Content-Length. */
-static bool has_read_whole_body(const struct dc_http_req *req)
-{
-    curl_off_t received = 0, length = -1;
-
-    (void)curl_easy_getinfo(req->easy, CURLINFO_SIZE_DOWNLOAD_T, &received);
-    (void)curl_easy_getinfo(req->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    return received == length;
-}
-
 void http_resume_all(struct dc_http *http)
 {
     for (struct dc_http_req *req = http->first; req; req = req->next) {
         if (req->flow != HTTP_RESUMES || req->dead)
             continue;
         req->flow = HTTP_FLOWS;
+        http_end_idling(http);
         (void)curl_easy_pause(req->easy, CURLPAUSE_CONT); /* a failure ends the transfer */
         /*
          * Delivering curl's buffered data may have paused the request again. curl 8.14 still
          * reads the socket once unless both directions are paused, so its buffer would grow
-         * with every attempt. After the last byte, pausing both would make it poll in a loop.
+         * with every attempt.
          */
-        if (req->flow != HTTP_FLOWS && !has_read_whole_body(req))
+        if (req->flow != HTTP_FLOWS)
             (void)curl_easy_pause(req->easy, CURLPAUSE_ALL);
     }
 }

@@ -412,25 +412,41 @@ static void refuse_next_chunk(struct fetch *f)
 
 static void a_pause_after_the_last_byte_leaves_the_loop_idle(void **state)
 {
-    static const struct t_reply script[] = {{.body = "hello", .len = 5}};
-    struct t_server *s = t_server_start(script, DC_LEN(script));
-    struct fetch f = {0};
-    unsigned turns = 0;
+    static const struct {
+        const char *name;
+        struct t_reply reply;
+    } rows[] = {
+        {"with a length", {.body = "hello", .len = 5}},
+        {"close-delimited", {.body = "hello", .len = 5, .no_length = true}},
+        {"chunked, in one packet",
+         {.headers = "Transfer-Encoding: chunked\r\n",
+          .body = "5\r\nhello\r\n0\r\n\r\n",
+          .len = 15,
+          .no_length = true}},
+    };
 
     (void)state;
-    fetch_open(&f);
-    fetch_start(&f, &(struct dc_http_spec){.url = t_server_url(s, "/x"), .large_body = true});
-    refuse_next_chunk(&f);
-    dc_http_resume(f.req);
-    refuse_next_chunk(&f);
-    for (const uint64_t end_ms = dc_clock_ms() + 300; dc_clock_ms() < end_ms; turns++)
-        fetch_turn(&f, 100);
-    assert_in_range(turns, 0, 30);
-    dc_http_resume(f.req);
-    fetch_wait(&f);
-    assert_int_equal(f.len, 5);
-    fetch_close(&f);
-    t_server_stop(s);
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct t_server *s = t_server_start(&rows[i].reply, 1);
+        struct fetch f = {0};
+        unsigned turns = 0;
+
+        fetch_open(&f);
+        fetch_start(&f,
+                    &(struct dc_http_spec){.url = t_server_url(s, "/x"), .large_body = true});
+        refuse_next_chunk(&f);
+        dc_http_resume(f.req);
+        refuse_next_chunk(&f);
+        for (const uint64_t end_ms = dc_clock_ms() + 300; dc_clock_ms() < end_ms; turns++)
+            fetch_turn(&f, 100);
+        if (turns > 30)
+            fail_msg("%s: the loop ran %u times", rows[i].name, turns);
+        dc_http_resume(f.req);
+        fetch_wait(&f);
+        assert_int_equal(f.len, 5);
+        fetch_close(&f);
+        t_server_stop(s);
+    }
 }
 
 /* Whatever the server sends beyond the socket buffers would pile up in curl's memory. */
