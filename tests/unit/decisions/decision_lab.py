@@ -3,12 +3,13 @@
 
 The commands come from the Ninja build directory $BUILD, in which the tests must be up to date.
 """
+import collections
 import functools
 import json
 import os
 import pathlib
+import re
 import shlex
-import signal
 import subprocess
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -16,8 +17,10 @@ TOP = HERE.parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("BUILD", TOP / "build")).resolve()
 PLAN = TOP / "populator/claims/plan"
 WORLD = "test_plan_world"  # the exhaustive search, which is slow and is not a table
-CPU_SECONDS = 120  # for the search: ten times what it takes
-TABLE_CPU_SECONDS = 10
+ENVIRONMENT = {name: value for name, value in os.environ.items() if name != "PLAN_GOLDEN"}
+
+# `start` and `end` are the offsets of the body, with its braces.
+Function = collections.namedtuple("Function", "name start end")
 
 
 def expand(directory, pattern):
@@ -27,25 +30,52 @@ def expand(directory, pattern):
     return found
 
 
-def decisions(words=()):
-    """{source: its test programs}, for the sources whose path contains one of the words."""
+@functools.cache
+def read_files():
+    """{source: (its test programs, the functions to check or [] for the whole file)}"""
     found = {}
-    for line in (HERE / "files.txt").read_text().splitlines():
+    for line in (HERE / "files.txt").read_text().replace("\n ", " ").splitlines():
         if not line or line.startswith("#"):
             continue
-        pattern, *programs = line.split()
-        tests = [p.stem for name in programs for p in expand(HERE.parent, f"*/{name}.c")]
+        pattern, *words = line.split()
+        names = [word.removesuffix("()") for word in words if word.endswith("()")]
+        tests = [p.stem for word in words if not word.endswith("()") for p in expand(HERE.parent, f"*/{word}.c")]
         for source in expand(TOP, pattern):
-            if not words or any(w in str(source.relative_to(TOP)) for w in words):
-                # The test that is named after the source is the most likely to fail.
-                found[source] = sorted(tests, key=lambda t: (t == WORLD, not t.endswith(source.stem)))
+            # The test that is named after the source is the most likely to fail.
+            found[source] = sorted(tests, key=lambda t: (t == WORLD, not t.endswith(source.stem))), names
+    return found
+
+
+def decisions(words=()):
+    """{source: its test programs}, for the sources whose path contains one of the words."""
+    found = {source: tests for source, (tests, _) in read_files().items()
+             if not words or any(w in str(source.relative_to(TOP)) for w in words)}
     if not found:
         raise SystemExit(f"files.txt lists no file that matches {' '.join(words)}")
     return found
 
 
+def find_functions(text):
+    """Relies on the format of our C, in which only a function's braces have lines of their own."""
+    pattern = r"(\w+)\((?:[^(){};]|\([^(){};]*\))*\)\n(\{\n.*?^\})$"
+    return [Function(m[1], *m.span(2)) for m in re.finditer(pattern, text, re.S | re.M)]
+
+
+@functools.cache
+def checked_lines(source):
+    """The numbers of the lines that files.txt selects."""
+    text = source.read_text()
+    _, names = read_files()[source]
+    functions = {f.name: f for f in find_functions(text)}
+    for name in set(names) - set(functions):
+        raise SystemExit(f"files.txt: {source.relative_to(TOP)} has no function {name}")
+    spans = [functions[name][1:] for name in names] or [(0, len(text))]
+    return {n + 1 for start, end in spans for n in range(text.count("\n", 0, start), text.count("\n", 0, end) + 1)}
+
+
 def run(*command):
-    done = subprocess.run([str(c) for c in command], cwd=BUILD, capture_output=True, text=True)
+    done = subprocess.run([str(c) for c in command], cwd=BUILD, env=ENVIRONMENT, capture_output=True, text=True,
+                          errors="replace")
     if done.returncode != 0:
         raise SystemExit(f"{' '.join(str(c) for c in command)}\n{done.stdout}{done.stderr}")
     return done.stdout
@@ -65,27 +95,19 @@ def compiler(source):
 
 
 @functools.cache
-def link_command(test):
-    line = run("ninja", "-t", "commands", "-s", f"tests/{test}")
-    words = shlex.split(next(part for part in line.split(" && ") if " -o " in part))
-    return [w for w in words if "--dependency-file" not in w]
+def link_commands():
+    """{test program: its command}. Ninja takes long to load, so it is asked only once."""
+    tests = {f"tests/{test}" for tests in decisions().values() for test in tests}
+    found = {}
+    for line in run("ninja", "-t", "commands", "-s", *tests).splitlines():
+        words = shlex.split(next(part for part in line.split(" && ") if " -o " in part))
+        found[pathlib.Path(words[words.index("-o") + 1]).name] = [w for w in words if "--dependency-file" not in w]
+    return found
 
 
-def run_test(test, directory, *objects):
-    """Runs a test with these objects in place of the libraries' own. Returns None, or how it failed."""
-    cc, *arguments = link_command(test)
+def link_test(test, directory, *objects):
+    """Links a test with these objects in place of the libraries' own, and returns its path."""
+    cc, *arguments = link_commands()[test]
     program = arguments[arguments.index("-o") + 1] = pathlib.Path(directory, test)
     run(cc, *objects, *arguments, "-s")
-    env = {name: value for name, value in os.environ.items() if name != "PLAN_GOLDEN"}
-    seconds = CPU_SECONDS if test == WORLD else TABLE_CPU_SECONDS
-    limited = ["sh", "-c", f'ulimit -t {seconds}; exec "$0"', program]
-    done = subprocess.run(limited, env=env, capture_output=True, text=True, errors="replace")
-    if done.returncode == 0:
-        return None
-    if done.returncode in (-signal.SIGXCPU, -signal.SIGKILL):
-        return f"no end within {seconds} s of CPU time"
-    for line in (done.stdout + done.stderr).splitlines():
-        if line.startswith("ERROR: ") or "[  ERROR   ]" in line:
-            text = line.replace("[  ERROR   ] ---", "").replace("ERROR: ", "").strip()
-            return text[:60] or "an assertion"
-    return f"ended with {done.returncode}"
+    return program
