@@ -2,10 +2,12 @@
 /* tests/lib/fault.c - see fault.h. Faults hit only the thread that asked for them. */
 #include "lib/fault.h"
 
+#include <errno.h>
 #include <stddef.h>
+#include <stdlib.h>
 
 static _Thread_local long left = -1;
-static _Thread_local bool fired;
+static _Thread_local bool fired, paused;
 
 void *__real_malloc(size_t size);
 void *__real_calloc(size_t n, size_t size);
@@ -13,6 +15,7 @@ char *__real_strdup(const char *s);
 void *__wrap_malloc(size_t size);
 void *__wrap_calloc(size_t n, size_t size);
 char *__wrap_strdup(const char *s);
+void *__wrap_reallocarray(void *old, size_t n, size_t size);
 
 void t_fault_arm(long nth)
 {
@@ -26,11 +29,17 @@ bool t_fault_disarm(void)
     return fired;
 }
 
+void t_fault_pause(bool pause)
+{
+    paused = pause;
+}
+
 static bool fails(void)
 {
-    if (left < 0 || left-- > 0)
+    if (paused || left < 0 || left-- > 0)
         return false;
     fired = true;
+    errno = ENOMEM;
     return true;
 }
 
@@ -47,4 +56,12 @@ void *__wrap_calloc(size_t n, size_t size)
 char *__wrap_strdup(const char *s)
 {
     return fails() ? NULL : __real_strdup(s);
+}
+
+/* Not every program wraps this function, so it cannot call __real_reallocarray(). */
+void *__wrap_reallocarray(void *old, size_t n, size_t size)
+{
+    size_t bytes;
+
+    return fails() || __builtin_mul_overflow(n, size, &bytes) ? NULL : realloc(old, bytes);
 }

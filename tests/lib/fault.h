@@ -10,3 +10,5 @@
 void t_fault_arm(long nth);
 /* No more faults. Whether it has happened. */
 bool t_fault_disarm(void);
+/* While paused, allocations succeed and are not counted. This is for a test's own code. */
+void t_fault_pause(bool pause);

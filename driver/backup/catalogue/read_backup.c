@@ -3,6 +3,7 @@
  * catalogue/read_backup.c - determines a backup's state and dependencies without reading its
  * data blocks.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -55,10 +56,13 @@ static int add_name(json_t *names, const char *text, size_t len, struct dc_err *
 static int add_dependency(const struct dc_catalogue *c, struct dc_backup *b, const char *path,
                           struct dc_err *err)
 {
+    errno = 0;
     dc_autofree char *real = path[0] ? dc_catalogue_resolve_links(c, path) : NULL;
     const char *const paths[] = {path, real};
     char name[NAME_SIZE];
 
+    if (errno == ENOMEM)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     for (size_t i = 0; i < DC_LEN(paths) && paths[i]; i++) {
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(paths[i], "/"), paths[i]);
         if ((dc_chain_is_name(name) || (name[0] && json_object_get(c->directories, name))) &&
@@ -181,17 +185,23 @@ static int parse_marker(const struct dc_catalogue *c, struct dc_backup *b, const
     return parse_lineages(b, mark, err);
 }
 
-/* Derives the volume names from the object names, because version 0.1.0 wrote no markers. */
+/*
+ * Derives the volume names from the object names, because the marker may be unreadable, and
+ * version 0.1.0 wrote none. Only its index completes a pushed volume.
+ */
 static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
 {
+    static const char *const endings[] = {DC_CHAIN_ENDING, DC_CHAIN_CHANGES,
+                                          DC_CHAIN_CHANGES DC_AGE_ENDING};
+    const size_t n_endings = b->is_pushed ? 1 : DC_LEN(endings);
     const char *name;
     json_t *object;
 
     json_object_foreach (b->objects, name, object)
-        if ((dc_ends_with(name, DC_CHAIN_ENDING) ||
-             (!b->is_pushed && dc_ends_with(name, DC_CHAIN_CHANGES))) &&
-            add_name(b->volumes, name, (size_t)(strrchr(name, '.') - name), err) != 0)
-            return -1;
+        for (size_t i = 0; i < n_endings; i++)
+            if (dc_ends_with(name, endings[i]) &&
+                add_name(b->volumes, name, strlen(name) - strlen(endings[i]), err) != 0)
+                return -1;
     return 0;
 }
 
@@ -209,11 +219,12 @@ static int parse_push_marker(struct dc_backup *b, const char *marker, const char
     dc_marker_get_value(text, DC_MARKER_SOURCE, source, sizeof source);
     if (!b->pushes)
         b->pushes = json_object();
-    if (json_object_setn_new_nocheck(
-            b->pushes, marker, strlen(marker) - strlen(DC_BACKUP_PUSH),
-            json_pack("{ss* sI sI}", "source", source[0] ? source : NULL, "time",
-                      (json_int_t)b->record.time_s, "clock", (json_int_t)b->record.clock_ms)) !=
-        0)
+
+    json_t *push = json_pack("{sI sI}", "time", (json_int_t)b->record.time_s, "clock",
+                             (json_int_t)b->record.clock_ms);
+    if (json_object_setn_new_nocheck(b->pushes, marker, strlen(marker) - strlen(DC_BACKUP_PUSH),
+                                     push) != 0 ||
+        (source[0] && !dc_json_put(push, "source", json_string(source))))
         return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     return 0;
 }
@@ -501,12 +512,11 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
 
 /* --- Reading a whole backup --- */
 
-static int apply_cached_summary(struct dc_backup *b, struct dc_err *err)
+static void apply_cached_summary(struct dc_backup *b)
 {
     (void)snprintf(b->key, sizeof b->key, "%s", dc_json_text_or_empty(b->summary, "key"));
-    return json_array_extend(b->needs, json_object_get(b->summary, "needs")) == 0
-               ? 0
-               : dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    json_decref(b->needs);
+    b->needs = json_incref(json_object_get(b->summary, "needs"));
 }
 
 int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
@@ -519,14 +529,16 @@ int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *b, struct dc_err
         return 0;
     b->missing = json_array();
     b->needs = json_array();
+    if (!b->needs)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
     if (read_marker(c, b, err) != 0 || read_text(c, b, DC_BACKUP_VERDICT, &verdict, err) != 0 ||
         (b->is_pushed && read_push_markers(c, b, err) != 0) ||
         (b->has_manifests && !b->summary && read_manifests(c, b, err) != 0))
         return -1;
     if (verdict)
         dc_verdict_parse(verdict, &b->verdict);
-    if (b->summary && apply_cached_summary(b, err) != 0)
-        return -1;
+    if (b->summary)
+        apply_cached_summary(b);
     json_array_foreach (b->summary ? NULL : b->volumes, i, volume)
         if (read_index(c, b, json_string_value(volume), err) != 0)
             return -1;

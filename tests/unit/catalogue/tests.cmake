@@ -6,3 +6,13 @@ decant_scene_test(pushed_disks "decant_catalogue;decant_runtime")
 decant_scene_test(choose_backup "decant_catalogue;decant_runtime")
 target_link_options(test_choose_backup PRIVATE
     -Wl,--wrap=dc_catalogue_read -Wl,--wrap=dc_catalogue_read_markers -Wl,--wrap=dc_directory_list_versions)
+
+add_library(bucket_tables STATIC
+    ${CMAKE_CURRENT_LIST_DIR}/bucket_tables.c ../lib/memory_store.c ../lib/fault.c ../lib/dir_fixture.c)
+target_include_directories(bucket_tables PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+target_link_libraries(bucket_tables PUBLIC decant_catalogue PkgConfig::CMOCKA)
+target_link_options(bucket_tables INTERFACE LINKER:--wrap=malloc,--wrap=calloc,--wrap=strdup,--wrap=reallocarray)
+foreach(module catalogue read_backup remove_backup)
+    decant_test(unit ${module} LINK bucket_tables)
+endforeach()
+decant_test(unit sync_backups LINK bucket_tables decant_node)
