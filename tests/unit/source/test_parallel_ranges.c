@@ -369,24 +369,49 @@ static void no_part_precedes_the_range_test(void **state)
     end(&s);
 }
 
-static void parts_continue_where_a_limited_request_ends(void **state)
+/* The server holds a limited request halfway, and the first part begins at that request's end. */
+static struct source_http *start_parts_after_a_limited_request(struct scene *s)
 {
-    const struct t_reply script[] = {{WHOLE, .part_max = PART, .hold_after = PART / 2},
-                                     {WHOLE}};
+    static const struct t_reply script[] = {{WHOLE, .part_max = PART, .hold_after = PART / 2},
+                                            {WHOLE}};
+
+    begin(s, script, DC_LEN(script));
+    s->ahead.tuner.stream_rate = PART;
+    s->ahead.tuner.check_ms =
+        2000; /* Without the limit, the parts would begin further ahead. */
+    s->t.options.window_bytes = BYTES;
+    t_pull_open(&s->t);
+    struct source_http *source = (struct source_http *)s->t.src;
+    source->max_request_bytes = PART;
+    for (int i = 0; i < 6000 && t_server_requests(s->server) < 2; i++) {
+        parallel_ranges_on_pull(source);
+        assert_int_equal(dc_loop_step(s->t.loop, 10, &s->t.err), 0);
+    }
+    assert_true(t_server_requests(s->server) >= 2);
+    return source;
+}
+
+static void parts_do_not_take_over_across_a_gap(void **state)
+{
     struct scene s;
+    struct source_http *source = start_parts_after_a_limited_request(&s);
 
     (void)state;
-    begin(&s, script, DC_LEN(script));
-    s.ahead.tuner.stream_rate = PART;
-    s.ahead.tuner.check_ms = 2000; /* Without the limit, the parts would begin further ahead. */
-    s.t.options.window_bytes = BYTES;
-    t_pull_open(&s.t);
-    struct source_http *source = (struct source_http *)s.t.src;
-    source->max_request_bytes = PART;
-    for (int i = 0; i < 6000 && t_server_requests(s.server) < 2; i++) {
-        parallel_ranges_on_pull(source);
-        assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
-    }
+    assert_true(source->got < PART);
+    assert_false(parallel_ranges_take_over(source));
+    assert_int_equal(source->state, HTTP_RECEIVING);
+    t_server_go(s.server);
+    t_pull_all(&s.t, DC_OK);
+    assert_memory_equal(s.t.out, body, BYTES);
+    end(&s);
+}
+
+static void parts_continue_where_a_limited_request_ends(void **state)
+{
+    struct scene s;
+    struct source_http *source = start_parts_after_a_limited_request(&s);
+
+    (void)state;
     t_server_go(s.server);
     for (int i = 0; i < 6000 && source->state == HTTP_RECEIVING; i++)
         assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
@@ -410,6 +435,7 @@ int main(void)
         cmocka_unit_test(the_standby_is_replaced_in_time),
         cmocka_unit_test(the_standby_is_replaced_only_before_an_expiry),
         cmocka_unit_test(no_part_precedes_the_range_test),
+        cmocka_unit_test(parts_do_not_take_over_across_a_gap),
         cmocka_unit_test(parts_continue_where_a_limited_request_ends),
         cmocka_unit_test(a_share_of_one_is_one_stream),
     };
