@@ -10,6 +10,9 @@
 #include "lib/fault.h"
 #include "lib/view_fixture.h"
 
+#define OUT_OF_MEMORY "out-of-memory"
+#define NO_FAULT      (-1)
+
 /* --- Building a scene --- */
 
 static json_t *enter_field(json_t *parent, const char *key)
@@ -93,6 +96,17 @@ json_t *scene_get(const struct scene *s, const char *key)
     return dc_json_str(object, "kind") ? object : NULL;
 }
 
+void scene_change(struct scene *s, const char *changes)
+{
+    const char *key;
+    json_t *object;
+
+    apply_changes(s->objects, changes);
+    json_object_foreach (s->objects, key, object)
+        if (scene_get(s, key))
+            put_object(s->view, key, object);
+}
+
 json_t *scene_list(const struct scene *s, enum dc_kube_kind kind)
 {
     json_t *list = json_array(), *object;
@@ -174,19 +188,29 @@ void scene_fail_each_allocation(struct scene *s, scene_fn *run)
     }
 }
 
-static char *run_row(const char *base, const char *changes, scene_fn *run)
+/* The caches end the process if they cannot build an index, so a first run builds them all. */
+static void prepare_fault(struct scene *s, const char *changes, scene_fn *run, long nth)
+{
+    run(s);
+    scene_change(s, changes);
+    dc_outcome_done(&s->out);
+    dc_buf_free(&s->result);
+    s->result = DC_BUF(4096);
+    t_fault_arm(nth);
+}
+
+static char *run_row(const char *base, const char *changes, scene_fn *run,
+                     long failing_allocation)
 {
     dc_autojson json_t *objects = json_object();
     struct scene s = {.objects = objects, .view = view_begin(), .result = DC_BUF(4096)};
-    const char *key;
-    json_t *object;
 
     apply_changes(objects, base);
-    apply_changes(objects, changes);
-    json_object_foreach (objects, key, object)
-        if (scene_get(&s, key))
-            put_object(s.view, key, object);
+    scene_change(&s, changes);
+    if (failing_allocation != NO_FAULT)
+        prepare_fault(&s, changes, run, failing_allocation);
     run(&s);
+    scene_add(&s, s.lacked_memory, OUT_OF_MEMORY);
     dc_outcome_done(&s.out);
     view_end(s.view);
     return s.result.data ? dc_buf_steal(&s.result) : strdup("");
@@ -219,7 +243,7 @@ void scene_check(const char *base, const struct scene_row *rows, size_t n, scene
     bool passed = true;
 
     for (size_t i = 0; i < n; i++) {
-        dc_autofree char *result = run_row(base, rows[i].changes, run);
+        dc_autofree char *result = run_row(base, rows[i].changes, run, NO_FAULT);
 
         passed &= check_result(&rows[i], result);
     }
@@ -229,11 +253,11 @@ void scene_check(const char *base, const struct scene_row *rows, size_t n, scene
 void scene_check_differences(const char *base, const struct scene_row *rows, size_t n,
                              scene_fn *run)
 {
-    dc_autofree char *first = run_row(base, rows[0].changes, run);
+    dc_autofree char *first = run_row(base, rows[0].changes, run, NO_FAULT);
     bool passed = check_result(rows, first);
 
     for (size_t i = 1; i < n; i++) {
-        dc_autofree char *result = run_row(base, rows[i].changes, run);
+        dc_autofree char *result = run_row(base, rows[i].changes, run, NO_FAULT);
         dc_autobuf struct dc_buf difference = DC_BUF(4096);
 
         add_extra_words(&difference, '-', first, result);
@@ -241,4 +265,62 @@ void scene_check_differences(const char *base, const struct scene_row *rows, siz
         passed &= check_result(&rows[i], difference.data ? difference.data : "");
     }
     assert_true(passed);
+}
+
+/* --- Tables with named cases --- */
+
+/* `nth` is the first allocation to fail, or NO_FAULT for a single run. */
+static bool check_case(const struct scene_table *t, const struct scene_case *c, long nth)
+{
+    for (bool has_failed = true; has_failed; nth++) {
+        t_fault_pause(true);
+        t_fault_arm(NO_FAULT);
+        dc_autofree char *result = run_row(t->base, c->changes, t->run, nth);
+
+        has_failed = t_fault_disarm();
+        t_fault_pause(false);
+        if (strcmp(result, c->expected) == 0 || (has_failed && strstr(result, OUT_OF_MEMORY)))
+            continue;
+        if (has_failed)
+            print_error("allocation %ld fails: ", nth);
+        print_error("%s\n got      %s\n expected %s\n", c->name, result, c->expected);
+        return false;
+    }
+    return true;
+}
+
+static void check_table(void **state)
+{
+    const struct scene_table *t = *state;
+    bool passed = true;
+
+    for (size_t i = 0; i < t->n; i++)
+        passed &= check_case(t, &t->cases[i], NO_FAULT);
+    assert_true(passed);
+}
+
+static void check_table_with_low_memory(void **state)
+{
+    const struct scene_table *t = *state;
+    bool passed = true;
+
+    for (size_t i = 0; i < t->n; i++)
+        passed &= !strstr(t->cases[i].changes, LOW_MEMORY) || check_case(t, &t->cases[i], 0);
+    assert_true(passed);
+}
+
+/* The slower tests with faults come last, because most mutants fail before them. */
+int scene_run_tables(const struct scene_table *tables, size_t n)
+{
+    dc_autofree struct CMUnitTest *tests = calloc(2 * n, sizeof *tests);
+
+    if (!tests)
+        return 1;
+    json_set_alloc_funcs(malloc, free);
+    for (size_t i = 0; i < 2 * n; i++)
+        tests[i] =
+            (struct CMUnitTest){.name = tables[i % n].name,
+                                .test_func = i < n ? check_table : check_table_with_low_memory,
+                                .initial_state = (void *)(uintptr_t)&tables[i % n]};
+    return _cmocka_run_group_tests("tables", tests, 2 * n, NULL, NULL);
 }

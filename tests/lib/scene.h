@@ -21,6 +21,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "lib/fault.h"
 #include "runtime/frame/reconciler.h"
 
 #define DELETING ".metadata.deletionTimestamp=2026-01-01T00:00:00Z "
@@ -30,6 +31,7 @@ struct scene {
     struct dc_view *view; /* Contains the objects. */
     struct dc_outcome out;
     struct dc_buf result;
+    bool lacked_memory; /* The code under test has reported a failed allocation. */
 };
 
 struct scene_row {
@@ -44,6 +46,34 @@ void scene_check(const char *base, const struct scene_row *rows, size_t n, scene
 /* Like scene_check(), but later rows list the words that differ from the first: "-a +b". */
 void scene_check_differences(const char *base, const struct scene_row *rows, size_t n,
                              scene_fn *run);
+
+struct scene_case {
+    const char *name, *changes, *expected;
+};
+
+struct scene_table {
+    const char *name;
+    const struct scene_case *cases;
+    size_t n;
+    const char *base;
+    scene_fn *run;
+};
+#define SCENE_TABLE(cases, base, run)           \
+    {                                           \
+#cases, cases, DC_LEN(cases), base, run \
+    }
+
+/*
+ * Runs each table as a test, and returns the program's exit code. A case with LOW_MEMORY runs
+ * again with each allocation in SCENE_CALL() failing. It must then set `lacked_memory`, or give
+ * the same result.
+ */
+int scene_run_tables(const struct scene_table *tables, size_t n);
+#define LOW_MEMORY       "lowMemory=true "
+#define SCENE_CALL(call) (t_fault_pause(false), (void)(call), t_fault_pause(true))
+
+/* Changes the objects, and updates the view. */
+void scene_change(struct scene *s, const char *changes);
 
 /* Calls `run` with its first allocation failing, then its second, until none fails. */
 void scene_fail_each_allocation(struct scene *s, scene_fn *run);

@@ -5,7 +5,8 @@
 # A table test that uses lib/scene.h, and can make allocations fail.
 function(decant_scene_test name library)
     set(lib ${PROJECT_SOURCE_DIR}/tests/lib)
-    decant_test(unit ${name} LINK ${library} SOURCES ${lib}/scene.c ${lib}/view_fixture.c ${lib}/fault.c)
+    decant_test(unit ${name} LINK ${library}
+        SOURCES ${lib}/scene.c ${lib}/scene_server.c ${lib}/view_fixture.c ${lib}/fault.c)
     target_link_options(test_${name} PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 endfunction()
 

@@ -136,7 +136,10 @@ static json_t *store_responses(const struct dc_view *v)
         json_t *body = v->answers[i].answer == DC_KUBE_DONE ? v->answers[i].body : NULL;
         json_t *value = i < WORKLOAD ? json_object_get(body, "items") : body;
 
-        if (json_array_append_new(kept, value ? json_copy(value) : json_null()) != 0)
+        value = value ? value : json_null();
+        /* revert_temporary_stop() changes the workload. */
+        if (json_array_append_new(kept, i == WORKLOAD ? json_deep_copy(value)
+                                                      : json_incref(value)) != 0)
             return NULL;
     }
     return dc_steal(kept);

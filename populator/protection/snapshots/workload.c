@@ -7,6 +7,7 @@
  */
 #include "snapshots/workload.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -153,19 +154,32 @@ const char *dc_ws_get_claim_name(const json_t *volume)
     return name;
 }
 
-/* `pod` is the pod's name, or NULL if the volume comes from a pod template. */
+#define VOLUME_TEXT_SIZE 512
+
+/*
+ * Like dc_ws_get_claim_name(), but includes the PVC of a pod's ephemeral volume. `pod` is the
+ * pod's name, or NULL if the volume comes from a pod template.
+ */
+static const char *get_pod_claim_name(const json_t *volume, const char *pod,
+                                      char buffer[VOLUME_TEXT_SIZE])
+{
+    const char *claim = dc_ws_get_claim_name(volume);
+
+    if (claim || !pod || !json_object_get(volume, "ephemeral"))
+        return claim;
+    (void)snprintf(buffer, VOLUME_TEXT_SIZE, "%s-%s", pod,
+                   dc_json_text_or_empty(volume, "name"));
+    return buffer;
+}
+
 static bool add_volume(struct dc_ws_volumes *v, const json_t *volume, const char *pod)
 {
     const char *name = dc_json_text_or_empty(volume, "name");
-    const char *claim = dc_ws_get_claim_name(volume);
-    char text[512];
+    char text[VOLUME_TEXT_SIZE];
+    const char *claim = get_pod_claim_name(volume, pod, text);
 
     if (claim)
         return add_claim(v, claim);
-    if (json_object_get(volume, "ephemeral") && pod) {
-        (void)snprintf(text, sizeof text, "%s-%s", pod, name);
-        return add_claim(v, text);
-    }
     if (json_object_get(volume, "ephemeral"))
         return exclude_volume(v, name, "EphemeralVolume",
                               "each pod has its own, which is deleted with the pod");
@@ -342,18 +356,20 @@ json_t *dc_ws_declared_source(const json_t *claim)
 
 bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim)
 {
-    const char *phase = dc_json_text_or_empty(pod, "status.phase");
-    struct dc_ws_volumes v = {json_array(), json_array()};
-    const json_t *name;
-    bool uses = false;
+    char buffer[VOLUME_TEXT_SIZE];
+    const json_t *volume;
     size_t i;
 
-    if (strcmp(phase, "Succeeded") != 0 && strcmp(phase, "Failed") != 0 && v.claims &&
-        add_pod_volumes(&v, dc_json_at(pod, "spec.volumes"), dc_name(pod)))
-        json_array_foreach (v.claims, i, name)
-            uses = uses || strcmp(json_string_value(name), claim) == 0;
-    dc_ws_volumes_done(&v);
-    return uses;
+    if (dc_json_text_is(pod, "status.phase", "Succeeded") ||
+        dc_json_text_is(pod, "status.phase", "Failed"))
+        return false;
+    json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume) {
+        const char *name = get_pod_claim_name(volume, dc_name(pod), buffer);
+
+        if (name && strcmp(name, claim) == 0)
+            return true;
+    }
+    return false;
 }
 
 #define ANNOTATION_DOMAIN "kubevirt.io/domain" /* The VM's name, on its launcher pod. */
@@ -514,6 +530,7 @@ const char *dc_ws_matcher(size_t i)
 {
     static const char *const matchers[DC_WS_MATCHERS] = {"instancetype", "preference"};
 
+    assert(i < DC_WS_MATCHERS);
     return matchers[i];
 }
 

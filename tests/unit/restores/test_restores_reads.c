@@ -1,0 +1,349 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * test_restores_reads.c - what a restore does with the API server's responses. Only a 404 shows
+ * that an object is absent, and only a success that a step is possible.
+ */
+#include "restore_scene.h"
+
+#include <string.h>
+
+#include "lib/scene_server.h"
+#include "runtime/storage/snapshot_trust.h"
+#include "workloads/run_state.h"
+
+#define SAME_TEMPLATE "db.spec.template={} "
+#define RUNNING       "r.status.stopped=false db.spec.replicas=2 "
+#define REPLACED      REPLACING REBOUND "new.spec." POLICY "Delete "
+#define OWN_POD       POD "pod.metadata.ownerReferences=[{'uid':'db'}] "
+#define OLD_RELEASE   "r.status.stopped=null r.status.targetUID=null "
+
+/* --- The reconciler --- */
+
+static const char *get_reason(const json_t *status)
+{
+    return dc_json_text_or_empty(
+        dc_json_find(json_object_get(status, "conditions"), "type", "Complete"), "reason");
+}
+
+/* Reconciles until the restore writes to another object, passes a milestone, or waits. */
+static void reconcile_restore(struct scene *s)
+{
+    static const char *const milestones[] = {"phase", "stopped", "replacing", NULL};
+    const struct dc_controller *controller = &dc_restores_controller;
+    struct dc_family *finished = scene_get_counter();
+
+    /* The controller's context consists of this counter. */
+    assert_int_equal(controller->context_size, sizeof(void *));
+    s->view->context = &finished;
+    scene_reconcile_until(s, controller->reconcilers[0], "r", milestones);
+    s->view->context = NULL;
+    scene_add_status_changes(s, "r", milestones);
+    scene_add_writes(s);
+    assert_true(s->out.failure.kind == DC_OK || s->out.n_requests == 0);
+    if (s->result.len == 0 || dc_json_text_is(s->out.status, "phase", "Failed"))
+        scene_add(
+            s, true, "%s",
+            get_reason(s->out.status ? s->out.status : dc_json_at(s->objects, "r.status")));
+}
+
+#define RIVAL(key)                   \
+    key ".kind=WorkloadRestore " key \
+        ".status={'phase':'InProgress','volumes':[{'claimName':'data'}]} "
+#define CREATE_DENIED "write.persistentvolumeclaims=denied failingVerb=create "
+#define DENIED        "error=DENIED"
+
+static const struct scene_case nothing_is_replaced_on_unknown_facts[] = {
+    {"all reads succeed", "", "replacing=true"},
+    {"a pod uses the PVC", POD, "InUse"},
+    {"the pods time out", "read.pods=timeout", "retries"},
+    {"the pods are denied", "read.pods=denied", DENIED},
+    {"the list of pods is incomplete", "paged=pods", "error=EXHAUSTED"},
+    {"the PVCs are denied", "read.persistentvolumeclaims=denied", DENIED},
+    {"the other restores time out", "read.workloadrestores=timeout", "retries"},
+    {"the other restores are denied", "read.workloadrestores=denied", DENIED},
+    {"the workload times out", "read.statefulsets=timeout", "retries"},
+    {"the workload is denied", "read.statefulsets=denied", DENIED},
+    {"the snapshot is denied", "read.workloadsnapshots=denied", DENIED},
+    {"the PVs time out", "read.persistentvolumes=timeout", "retries"},
+    {"the PVs are denied", "read.persistentvolumes=denied", DENIED},
+    {"the PVs are read at the second attempt", "read.persistentvolumes=timeout once=true",
+     "replacing=true"},
+    {"the new PV was deleted", "new=null", "phase=Failed CopyFailed"},
+    {"DataVolumes are not installed", "read.datavolumes=missing", "replacing=true"},
+    {"the Namespace may not be read", "read.namespaces=denied", "replacing=true"},
+    {"the Namespace is rejected otherwise", "read.namespaces=invalid", "error=UNAVAILABLE"},
+    {"the Namespace is being deleted", "n.kind=Namespace n" DELETING,
+     "phase=Failed NamespaceDeleted"},
+    {"an earlier restore has the same PVC", RIVAL("a"), "phase=Failed RestoreInProgress"},
+    {"a later one has", RIVAL("z"), "Copying"},
+    {"the only PV is denied", "data=null read.persistentvolumes=denied", DENIED},
+    {"a new restore's snapshot is denied", "r.status=null read.workloadsnapshots=denied",
+     DENIED},
+    {"a new restore's snapshot is missing", "r.status=null snapshot=null",
+     "phase=Failed SnapshotNotFound"},
+    {"a snapshot is copying the PVC",
+     "t.kind=WorkloadSnapshot t.spec.source={} "
+     "t.status={'stopped':true,'volumes':[{'claimName':'data'}]}",
+     "Copying"},
+    {"the list is older than the cache",
+     "meanwhile='r.metadata.resourceVersion=02 r.status.replicas=1 db.spec.replicas=1'",
+     "patch:db replicas=0"},
+    {"the cache is older than the list",
+     "r.metadata.resourceVersion='30' meanwhile=r.metadata.resourceVersion=02", ""},
+};
+
+static const struct scene_case a_workload_stops_only_after_a_successful_dry_run[] = {
+    {"it succeeds", "", "stopped=true"},
+    {"the old PVC still has the name", "write.persistentvolumeclaims=exists", "stopped=true"},
+    {"it times out", "write.statefulsets=timeout", "retries"},
+    {"it has a conflict", "write.statefulsets=conflict", "Copying"},
+    {"the workload has just been deleted", "write.statefulsets=missing", "Copying"},
+    {"it is denied", "write.statefulsets=denied", DENIED},
+    {"its kind is not installed", "write.statefulsets=missing errorBody.details={}",
+     "error=UNAVAILABLE"},
+    {"a quota counts the old PVC too", CREATE_DENIED, "stopped=true"},
+    {"a policy rejects the new PVC", CREATE_DENIED "errorBody.details.causes=[]", DENIED},
+    {"a role for it is missing",
+     CREATE_DENIED "errorBody.message='decant-controller needs the role'", DENIED},
+    {"it is invalid", "write.statefulsets=invalid", "error=UNAVAILABLE"},
+    {"an unrelated pod uses the PVC", POD, "InUse"},
+};
+
+static const struct scene_case success_needs_a_running_workload[] = {
+    {"it is stopped", "", "patch:db replicas=1"},
+    {"it runs again", "db.spec.replicas=1", "phase=Succeeded stopped=false"},
+    {"it times out", "read.statefulsets=timeout", "retries"},
+    {"it is denied after a move", MOVE "read.statefulsets=denied", DENIED},
+    {"its definition cannot be written",
+     "db.spec.replicas=1 db.spec.template.changed=true write.statefulsets=timeout", "retries"},
+    {"somebody else has just created it",
+     "db.spec.replicas=1 db.spec.template.changed=true write.statefulsets=exists", "retries"},
+    {"a failed restore cannot read it", "r.status.phase=Failed read.statefulsets=denied",
+     DENIED},
+};
+
+/* --- Which objects are read --- */
+
+static void answer_reads(struct scene *s, bool shows_kinds)
+{
+    s->lacked_memory |= s->out.incomplete;
+    if (s->lacked_memory)
+        dc_outcome_done(&s->out);
+    scene_answer_requests(s);
+    for (size_t i = 0; i < s->view->n_answers; i++) {
+        const struct dc_kube_request *r = &s->out.requests[i];
+
+        assert_int_equal(r->ref.ns != NULL, dc_kube_resource(r->ref.kind)->namespaced);
+        assert_true(r->ref.kind != DC_KUBE_SECRET || r->metadata_only);
+        scene_add(s, shows_kinds, "%s",
+                  r->ref.name ? r->ref.name : dc_kube_resource(r->ref.kind)->plural);
+    }
+    dc_outcome_done(&s->out);
+}
+
+/* Shows the reads of one round, which the scene's key `round` selects. */
+static void list_reads(struct scene *s)
+{
+    const json_t *restore = scene_get(s, "r"), *reference;
+    dc_autojson json_t *found = json_object();
+    struct dc_err err = {0};
+    size_t i;
+    int rc;
+
+    dc_wr_read_namespace(&s->out, restore);
+    answer_reads(s, dc_json_int(s->objects, "round") == 1);
+    SCENE_CALL(rc = dc_wr_store_namespace_responses(found, restore, s->view, &err));
+    if (rc == 0) {
+        SCENE_CALL(dc_wr_read_referenced_objects(&s->out, restore, found));
+        answer_reads(s, dc_json_int(s->objects, "round") == 2);
+        SCENE_CALL(rc = dc_wr_store_referenced_responses(found, s->view, &err));
+    }
+    assert_int_equal(rc, err.kind == DC_OK ? 0 : -1);
+    s->lacked_memory |= err.kind == DC_NO_MEMORY;
+    scene_add(s, rc != 0, "error=%s", dc_err_name(err.kind));
+    scene_add(s, dc_json_at(found, "volumes.old"), "found=old");
+    json_array_foreach (json_object_get(found, "missing"), i, reference)
+        scene_add(s, true, "missing=%s", dc_json_str(reference, "name"));
+}
+
+#define ALWAYS      "workloadrestores persistentvolumeclaims pods populations "
+#define NEW_RESTORE "r.status=null "
+#define REFERENCES                                                                             \
+    NEW_RESTORE "snapshot.status.references=[{'kind':'Secret','name':'key'},{'kind':'Other','" \
+                "name':'x'},{'kind':'ServiceAccount','name':'account'}] "
+#define NOT_COPIED VOLUME "volumeName=null copy=null "
+
+static const struct scene_case every_object_that_matters_is_read[] = {
+    {"a restore from a snapshot", "round=1",
+     ALWAYS "clones datavolumes n snapshot db found=old"},
+    {"a restore of a PVC from a backup",
+     "round=1 r.spec={'backup':{},'target':{'kind':'PersistentVolumeClaim','name':'data'}}",
+     ALWAYS "imports volumeexports datavolumes n found=old"},
+    {"the new and the old PV", LOW_MEMORY, "new old found=old"},
+    {"a list fails", "read.pods=denied", DENIED},
+    {"the PVs fail", "read.persistentvolumes=denied", "new old " DENIED},
+    {"the old PV does not matter yet", NOT_COPIED, ""},
+    {"it always matters to a move", MOVE NOT_COPIED, "old found=old"},
+    {"the undo snapshot",
+     NOT_COPIED "r.status.undo.snapshotName=undo undo.kind=WorkloadSnapshot snapshot=null "
+                "r.spec.snapshotName=null read.workloadsnapshots=denied",
+     "undo " DENIED},
+    {"a VM's revisions",
+     NOT_COPIED
+     "r.status.revisions=[{'name':'a'},{'name':'in/valid'}] db.spec.preference.revisionName=b",
+     "a b"},
+    {"a new restore reads the snapshot's PVs",
+     NEW_RESTORE "snapshot.status.volumes=[{'claimName':'data','volumeName':'kept'}]",
+     "old kept found=old"},
+    {"a new move reads the workload's PVs", MOVE NEW_RESTORE,
+     "old " DC_WR_FENCE_POLICY " found=old"},
+    {"references are missing", LOW_MEMORY REFERENCES,
+     "key account missing=key missing=account"},
+    {"a denied Secret is not missing", REFERENCES "read.secrets=denied",
+     "key account missing=account"},
+    {"PVCs have no references", REFERENCES "r.spec.target.kind=PersistentVolumeClaim", ""},
+};
+
+/* --- Workloads and pods --- */
+
+static void describe_workload(struct scene *s)
+{
+    static const char *const states[] = {"unknown", "none",      "missing", "deleting",
+                                         "foreign", "different", "restored"};
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
+    const struct dc_wr_observed *o = &seen.observed;
+
+    observe_restore(s, &seen);
+    scene_add(s, true, "%s", states[o->workload]);
+    scene_add(s, o->runs || o->replicas > 0, "%s=%d", o->runs ? "runs" : "replicas",
+              (int)o->replicas);
+    scene_add(s, !o->stopped || o->wanted != 1, "no-restart");
+    scene_add(s, o->deletes_claims.is, "deletes-pvcs");
+    scene_add(s, o->deletes_claims.was, "deleted-pvcs");
+    scene_add(s, o->blocking_pod[0], "waits-for=%s", o->blocking_pod);
+    scene_add(s, o->warning, "warning");
+    scene_add(s, o->unrelated_pod[0], "unrelated");
+}
+
+#define RECREATED "db.metadata.uid=other "
+#define BY_US     "db@" DC_WR_LABEL_UID "=r "
+#define VM                                                      \
+    "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine " \
+    "r.status.workload.kind=VirtualMachine "
+#define USES(claim) "pod.spec.volumes.0.persistentVolumeClaim.claimName=" claim " "
+#define STATE_PVC                                                               \
+    VM "state.kind=PersistentVolumeClaim state#persistent-state-for=db " VOLUME \
+       "claim#persistent-state-for=db "
+
+static const struct scene_case only_the_recorded_workload_is_stopped_and_started[] = {
+    {"it differs from the snapshot", "db.spec.replicas=2", "different runs=2"},
+    {"it matches the snapshot", SAME_TEMPLATE "db.spec.replicas=1", "restored runs=1"},
+    {"we have updated it", "memory.updated=true", "restored"},
+    {"a VM differs outside its template", VM SAME_TEMPLATE "db.spec.instancetype={}",
+     "different"},
+    {"only PVCs are restored", "r.status.workload=null", "none"},
+    {"it does not exist", "db=null", "missing"},
+    {"it is being deleted", "db.spec.replicas=2 db" DELETING, "deleting"},
+    {"a move keeps its definition", MOVE, "restored"},
+    {"a move does not recreate it", MOVE "db=null", "none"},
+    {"it was missing from the start", MOVE "db=null r.status.targetUID=null", "missing"},
+    {"somebody has recreated it", RECREATED REPLACING "db.spec.replicas=2", "foreign"},
+    {"we have created it", RECREATED REPLACING BY_US, "restored"},
+    {"another restore has created it", RECREATED REPLACING "db@" DC_WR_LABEL_UID "=q",
+     "foreign"},
+    {"we cannot have created it yet", RECREATED BY_US, "foreign"},
+    {"an older release recorded no UID", OLD_RELEASE, "different"},
+    {"the status has a warning", "r.status.warning=text", "different warning"},
+    {"we have not stopped it", "r.status.stopped=false", "different no-restart"},
+    {"a volume is lost", "r.status.conditions=[{'type':'Complete','reason':'VolumeLost'}]",
+     "different no-restart"},
+    {"scaling would delete its PVCs", "db." DC_WHEN_SCALED "=Delete", "different deletes-pvcs"},
+    {"we have turned that off", "r.status.whenScaled=Delete", "different deleted-pvcs"},
+    {"its pod uses the old PVC", OWN_POD, "different waits-for=pod"},
+    {"an unrelated pod is reported first",
+     POD "z={'kind':'Pod','metadata':{'ownerReferences':[{'uid':'db'}]},'spec':{'volumes':[{'"
+         "persistentVolumeClaim':{'claimName':'data'}}]}}",
+     "different waits-for=pod unrelated"},
+    {"a finished pod holds the PVC", POD "pod.status.phase=Succeeded",
+     "different waits-for=pod unrelated"},
+    {"a pod uses the temporary PVC", POD USES("copy"), "different waits-for=pod unrelated"},
+    {"a pod uses the restored PVC", POD REPLACED, "different"},
+    {"a pod uses a VM's outdated state", STATE_PVC POD USES("state"),
+     "different waits-for=pod unrelated"},
+    {"a pod uses another PVC", STATE_PVC POD USES("logs"), "different"},
+};
+
+/* --- The facts in the status --- */
+
+static void record_facts(struct scene *s)
+{
+    static const char *const fields[] = {
+        "stopped",      "stopTime",          "replicas", "whenScaled",
+        "notPreserved", "sourceNodes",       "fenced",   "replacing",
+        "restoreTime",  "claimsNotRestored", NULL};
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
+    struct dc_wr_plan plan;
+
+    observe_restore(s, &seen);
+    dc_wr_plan_next(&seen.observed, &plan);
+    SCENE_CALL(s->out.status = dc_wr_build_status(&seen, &plan, "now"));
+    s->lacked_memory = !s->out.status;
+
+    const json_t *volume = json_array_get(json_object_get(s->out.status, "volumes"), 0);
+    scene_add(s, !json_equal(volume, seen.objects[0].volume), "%s:%s",
+              dc_json_text_or_empty(volume, "volumeName"),
+              dc_json_text_or_empty(volume, "reclaimPolicy"));
+    scene_add_status_changes(s, "r", fields);
+    assert_true(s->lacked_memory || strcmp(get_reason(s->out.status), plan.reason) == 0);
+}
+
+#define WAITING "memory.untried=true "
+#define LOSSY   "new@" DC_ANNOTATION_NOT_PRESERVED "=owners "
+#define UNRECORDED \
+    VOLUME "volumeName=null " VOLUME "reclaimPolicy=null new.spec." POLICY "Delete "
+#define OLD_RETAINED "old.spec." POLICY "Retain "
+
+static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
+    {"the new PV", LOW_MEMORY UNRECORDED, "new:Delete"},
+    {"there is none yet", NOT_COPIED, ""},
+    {"it inherits Retain", LOW_MEMORY WAITING OLD_RETAINED, "new:Retain"},
+    {"the policy is final during the replacement", REPLACING OLD_RETAINED, ""},
+    {"a reused PV keeps its record", WAITING OLD_RETAINED LOSSY VOLUME "reused=true", ""},
+    {"the copy has lost metadata", LOW_MEMORY WAITING LOSSY, "notPreserved=owners"},
+    {"an assumed loss remains", WAITING "r.status.notPreserved=owners", ""},
+    {"an exact backup disproves it",
+     WAITING "r.status.notPreserved=owners new@" DC_ANNOTATION_EXACT_BACKUP "=yes",
+     "notPreserved=null"},
+    {"the replicas at the time of the stop", LOW_MEMORY RUNNING "db." DC_WHEN_SCALED "=Delete",
+     "stopped=true stopTime=now replicas=2 whenScaled=Delete"},
+    {"nothing before the stop", WAITING RUNNING "db." DC_WHEN_SCALED "=Delete", ""},
+    {"a second stop keeps the record", "db.spec.replicas=5", ""},
+    {"an older release's status keeps its form", OLD_RELEASE "db.spec.replicas=5", ""},
+    {"a move follows a pod to its node", LOW_MEMORY MOVE OWN_POD, "sourceNodes=[node]"},
+    {"it ignores pods on the new volume", MOVE OWN_POD REPLACED, "fenced=false"},
+    {"a restore needs no nodes", OWN_POD, ""},
+    {"the replacement begins", LOW_MEMORY, "replacing=true"},
+    {"a move ends", LOW_MEMORY MOVE REPLACED "db.spec.replicas=1",
+     "stopped=false fenced=false restoreTime=now"},
+    {"the end is recorded once", "r.status.phase=Succeeded r.status.restoreTime=then", ""},
+    {"a PVC is not in the snapshot",
+     LOW_MEMORY WAITING "db.spec.template.spec.volumes.1.persistentVolumeClaim.claimName=logs",
+     "claimsNotRestored=[logs]"},
+};
+
+int main(void)
+{
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(every_object_that_matters_is_read, RESTORE "round=2 ", list_reads),
+        SCENE_TABLE(only_the_recorded_workload_is_stopped_and_started, RESTORE,
+                    describe_workload),
+        SCENE_TABLE(the_status_records_what_later_steps_rely_on, RESTORE, record_facts),
+        SCENE_TABLE(nothing_is_replaced_on_unknown_facts, RESTORE, reconcile_restore),
+        SCENE_TABLE(a_workload_stops_only_after_a_successful_dry_run, RESTORE RUNNING,
+                    reconcile_restore),
+        SCENE_TABLE(success_needs_a_running_workload, RESTORE REPLACED SAME_TEMPLATE,
+                    reconcile_restore),
+    };
+
+    return scene_run_tables(tables, DC_LEN(tables));
+}

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * test_snapshots_downtime.c - how a snapshot stops and starts a workload, from the API server's
+ * responses to the writes.
+ */
+#include "lib/scene_server.h"
+
+#include "runtime/move_names.h"
+#include "snapshots/copies/stop.h"
+#include "snapshots/copies/stop_plan.h"
+
+#define AT(second) "1970-01-01T00:00:" #second "Z"
+// clang-format off
+#define CHECKING \
+    "now=30 s.kind=WorkloadSnapshot s.metadata.creationTimestamp=" AT(10) " " \
+    "s.metadata.finalizers=['" DC_WS_START_FINALIZER "'] " \
+    "s.spec={'source':{},'deadlineSeconds':60,'copy':{'timeoutSeconds':60}} " \
+    "s.status={'phase':'InProgress','stopped':false,'volumes':[{'claimName':'data'}]} " \
+    "s.status.copy={'phase':'Checking','nodes':[{'name':'node'}],'workloads':[" \
+    "{'kind':'Deployment','name':'db','uid':'db','generation':1,'replicas':2}]} " \
+    "db.kind=Deployment db.metadata.generation=1 db.spec.replicas=2 node.kind=Node "
+#define STOPPING \
+    "s.status.stopped=true s.status.copy.phase=Stopping s.status.copy.stopTime=" AT(20) " "
+#define SCALED   "db.metadata.generation=2 db.spec.replicas=0 "
+#define COPYING  STOPPING SCALED "s.status.copy.phase=Copying s.status.copy.startTime=" AT(25) " "
+#define COPIED   COPYING "s.status.creationTime=then "
+#define STARTING COPYING "s.status.copy.phase=Starting "
+#define SECOND_WORKLOAD \
+    "web.kind=StatefulSet s.status.copy.workloads.1.kind=StatefulSet " \
+    "s.status.copy.workloads.1.name=web s.status.copy.workloads.1.uid=web "
+#define POD_SPEC \
+    "pod.spec={'nodeName':'node','volumes':[{'persistentVolumeClaim':{'claimName':'data'}}]} "
+#define POD "pod.kind=Pod " POD_SPEC
+#define WITH_COPY "s.status.volumes.0.copyName=copy s.status.volumes.0.restoreSize=1Gi "
+#define OWNED_BY(uid) ".metadata.ownerReferences=[{'uid':'" uid "','controller':true}] "
+#define PROVISIONED \
+    WITH_COPY "s.status.volumes.0.claimUID=data data.kind=PersistentVolumeClaim " \
+    "copy.kind=PersistentVolumeClaim copy@" DC_ANNOTATION_COPY_PAUSED "=yes copy" OWNED_BY("s") \
+    "copy.spec.dataSourceRef={'kind':'Clone','name':'copy'} " \
+    "clone.kind=Clone clone.metadata.name=copy clone" OWNED_BY("s") \
+    "clone.spec={'exact':true,'source':{'name':'data'}} " \
+    "p.kind=Population p.metadata.name=copy p" OWNED_BY("copy") \
+    "p.status.conditions=[{'type':'Populated','reason':'CloneSourceInUse'}] "
+// clang-format on
+#define RIVAL "other.status={'stopped':true,'volumes':[{'claimName':'data'}]} other.kind="
+
+#define STOPS           "copy.phase=Stopping stopped=true"
+#define FINISHES        "copy.phase=Finished stopped=false"
+#define REFUSES(reason) "copy.phase=Finished copy.failure=" reason
+
+static void describe_step(struct scene *s)
+{
+    static const char *const fields[] = {"copy.phase", "stopped", "copy.failure", NULL};
+
+    scene_reconcile(s, &dc_ws_stop_reconciler, "s");
+    scene_add_status_changes(s, "s", fields);
+    scene_add_writes(s);
+}
+
+static const struct scene_case nothing_stops_until_every_check_has_passed[] = {
+    {"all checks pass", LOW_MEMORY "s.status.stopped=null", STOPS},
+    {"the finalizer is missing", "s.metadata.finalizers=null", "add-finalizer"},
+    {"reading the workload times out", "read.deployments=timeout", "retries"},
+    {"listing the pods times out", "read.pods=timeout", "retries"},
+    {"listing the pods is denied", "read.pods=denied", "retries"},
+    {"a read succeeds at the second attempt", "read.deployments=denied once=true", STOPS},
+    {"an unrelated pod uses the PVC", LOW_MEMORY POD, REFUSES("InUse")},
+    {"the workload has changed", SCALED, "copy.phase=null stopped=null"},
+    {"the dry run times out", "write.deployments=timeout", "retries"},
+    {"the dry run has a conflict", "write.deployments=conflict", "retries"},
+    {"the dry run is denied", "write.deployments=denied", REFUSES("NotAllowed")},
+    {"the Clone is invalid", WITH_COPY "write.clones=invalid", REFUSES("NotAllowed")},
+    {"the copy's name is taken", WITH_COPY "write.persistentvolumeclaims=exists",
+     REFUSES("NotAllowed")},
+    {"the copy has no volume yet", WITH_COPY, "copy.phase=Provisioning"},
+    {"our own copy is ready", PROVISIONED "write.clones=exists", STOPS},
+    {"a stopped workload needs no dry run", "db.spec.replicas=0 write.deployments=denied",
+     STOPS},
+    {"the node is unreachable", "node.spec.taints=[{'key':'node.kubernetes.io/unreachable'}]",
+     REFUSES("NodeNotReady")},
+    {"a restore has stopped the workload", RIVAL "WorkloadRestore", "copy.phase=Waiting"},
+    {"another snapshot has stopped it", RIVAL "WorkloadSnapshot", "copy.phase=Waiting"},
+};
+
+static const struct scene_case a_copy_counts_only_if_no_pod_could_write[] = {
+    {"the workload is running", "", "patch:db replicas=0"},
+    {"only running workloads are scaled",
+     SECOND_WORKLOAD "s.status.copy.workloads.1.replicas=1", "patch:db replicas=0"},
+    {"scaling is denied", "write.deployments=denied",
+     "copy.phase=Starting copy.failure=NotAllowed"},
+    {"an unreadable workload is not a stopped one", "read.deployments=timeout", "retries"},
+    {"it has stopped", SCALED, "copy.phase=Copying"},
+    {"its pod remains", SCALED POD, ""},
+    {"unknown pods are not absent ones", SCALED "read.pods=timeout", "retries"},
+    {"a pod appears during the read", SCALED POD_SPEC "meanwhile=pod.kind=Pod", ""},
+    {"the snapshot changes during the read",
+     SCALED "meanwhile='s.metadata.resourceVersion=two db.spec.replicas=1'",
+     "copy.phase=Starting copy.failure=TargetRestarted"},
+    {"the copy is complete", COPIED, "copy.phase=Starting"},
+    {"the pods cannot be checked afterwards", COPIED "read.pods=timeout", "retries"},
+    {"the workload cannot be checked afterwards", COPIED "read.deployments=denied", "retries"},
+    {"failing reads do not extend the downtime", COPIED "read.pods=timeout now=80",
+     "copy.phase=Starting copy.failure=DeadlineExceeded"},
+};
+
+static const struct scene_case only_a_deleted_workload_is_not_started_again[] = {
+    {"it is stopped", LOW_MEMORY, "patch:db replicas=2"},
+    {"it is running again", "db.spec.replicas=2", FINISHES},
+    {"it was deleted", "db=null", FINISHES},
+    {"reading it times out", "read.deployments=timeout", "retries"},
+    {"reading it is denied", "read.deployments=denied", "retries"},
+    {"reading it is rejected", "read.deployments=invalid", "retries"},
+    {"a second workload cannot be read",
+     SECOND_WORKLOAD "db.spec.replicas=2 read.statefulsets=timeout", "retries"},
+    {"a second workload is already running", SECOND_WORKLOAD "web.spec.replicas=1",
+     "patch:db replicas=2"},
+    {"the pods cannot be listed", "read.pods=timeout", "patch:db replicas=2"},
+    {"scaling is denied", "write.deployments=denied", "retries"},
+    {"the snapshot is being deleted", "s" DELETING, "patch:db replicas=2"},
+    {"somebody has removed the finalizer", "s.metadata.finalizers=null", "patch:db replicas=2"},
+    {"it has been started", "s.status.copy.phase=Finished", "remove-finalizer"},
+    {"nothing is left to do", "s.status.copy.phase=Finished s.metadata.finalizers=null",
+     "not-selected"},
+    {"the snapshot stops nothing", "s.status.copy=null s.metadata.finalizers=null",
+     "not-selected"},
+};
+
+/* Also plays the reconciler that records the workloads again when the status was discarded. */
+static void reconcile_and_record_again(struct dc_view *v, const json_t *snapshot, void *state,
+                                       struct dc_outcome *out)
+{
+    dc_ws_stop_reconciler.reconcile(v, snapshot, state, out);
+    if (out->status && !json_object_get(out->status, "copy")) {
+        scene_change(v->context, "s.status.copy.workloads.0.generation=2");
+        dc_wake_in(out, 1);
+    }
+}
+
+static void begin_again(struct scene *s)
+{
+    struct dc_reconciler reconciler = dc_ws_stop_reconciler;
+
+    reconciler.reconcile = reconcile_and_record_again;
+    s->view->context = s;
+    scene_reconcile(s, &reconciler, "s");
+    scene_add(s, true, "%s", dc_json_text_or_empty(s->out.status, "copy.phase"));
+}
+
+static const struct scene_case a_changed_workload_needs_its_own_dry_run[] = {
+    {"it passes", "", "Stopping"},
+    {"it is denied", "write.deployments=denied", "Finished"},
+};
+
+static void describe_reports(struct scene *s)
+{
+    static const char *const fields[] = {"copy.stopTime", "copy.startTime", "copy.endTime",
+                                         "copy.message", NULL};
+    const json_t *event;
+    size_t i;
+
+    scene_reconcile(s, &dc_ws_stop_reconciler, "s");
+    scene_add_status_changes(s, "s", fields);
+    json_array_foreach (s->out.events, i, event)
+        scene_add(s, true, "(%s)", dc_json_str(event, "message"));
+}
+
+#define STARTED       "copy.endTime=" AT(30) " "
+#define STARTED_EVENT "(the workloads were scaled back after 10 s)"
+
+static const struct scene_case the_user_learns_of_the_downtime[] = {
+    {"stopping", LOW_MEMORY,
+     "copy.stopTime=" AT(30) " copy.message=stopping the workload (stopping the workloads in "
+                             "status.copy.workloads)"},
+    {"there is no workload", "s.status.copy.workloads=null",
+     "copy.stopTime=" AT(30) " copy.message=stopping the workload"},
+    {"a refusal", "write.deployments=denied", "copy.endTime=" AT(30) " copy.message=denied"},
+    {"waiting for a pod", STOPPING SCALED POD, "copy.message=waiting for pod pod to terminate"},
+    {"copying", STOPPING SCALED, "copy.startTime=" AT(30) " copy.message=copying the volumes"},
+    {"starting is denied", STARTING "write.deployments=denied",
+     "retries copy.message=the workload cannot be started: denied"},
+    {"an earlier failure keeps its message",
+     STARTING "write.deployments=denied s.status.copy.failure=InUse", "retries"},
+    {"started", STARTING "db.spec.replicas=2 s.status.copy.message=old",
+     STARTED "copy.message=null " STARTED_EVENT},
+    {"started after a failure",
+     STARTING "db.spec.replicas=2 s.status.copy.message=old s.status.copy.failure=InUse",
+     STARTED STARTED_EVENT},
+};
+
+static void describe_timer(struct scene *s)
+{
+    scene_reconcile(s, &dc_ws_stop_reconciler, "s");
+    scene_add(s, true, "%llu ms", (unsigned long long)s->out.wake_ms);
+}
+
+static const struct scene_case a_wait_ends_at_the_deadline[] = {
+    {"long before it", "", "10000 ms"},
+    {"shortly before it", "now=77", "3000 ms"},
+    {"after it", "now=90", "1000 ms"},
+    {"at a realistic date", "s.status.copy.stopTime=2026-01-01T00:00:00Z now=1767225657",
+     "3000 ms"},
+};
+
+static void find_restart_deadline(struct scene *s)
+{
+    scene_add(s, true, "%lld", (long long)dc_ws_find_restart_deadline(s->view));
+}
+
+#define RESTORE "r.kind=WorkloadRestore r.status.stopped=true r.status.startTime=" AT(01) " "
+
+static const struct scene_case the_alert_uses_the_earliest_deadline[] = {
+    {"nothing is stopped", "", "0"},
+    {"a restore", RESTORE "r.status.stopTime=" AT(05), "1805"},
+    {"a restore without a stop time", RESTORE, "1801"},
+    {"two snapshots",
+     STOPPING "t.kind=WorkloadSnapshot t.status.stopped=true t.spec.copy.timeoutSeconds=99",
+     "80"},
+    {"a snapshot and a restore", STOPPING RESTORE, "80"},
+};
+
+int main(void)
+{
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(nothing_stops_until_every_check_has_passed, CHECKING, describe_step),
+        SCENE_TABLE(a_copy_counts_only_if_no_pod_could_write, CHECKING STOPPING, describe_step),
+        SCENE_TABLE(only_a_deleted_workload_is_not_started_again, CHECKING STARTING,
+                    describe_step),
+        SCENE_TABLE(a_changed_workload_needs_its_own_dry_run,
+                    CHECKING "db.metadata.generation=2", begin_again),
+        SCENE_TABLE(the_user_learns_of_the_downtime, CHECKING, describe_reports),
+        SCENE_TABLE(a_wait_ends_at_the_deadline, CHECKING COPYING, describe_timer),
+        SCENE_TABLE(the_alert_uses_the_earliest_deadline, CHECKING, find_restart_deadline),
+    };
+
+    return scene_run_tables(tables, DC_LEN(tables));
+}

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * test_snapshots_read_source.c - what a new snapshot records about its source. A failed read
+ * must not make it omit a volume, a hook or a workload to stop.
+ */
+#include "lib/scene_server.h"
+
+#include <string.h>
+
+#include "snapshots/controller.h"
+#include "snapshots/copies/stop.h"
+
+#define USES_DATA "volumes=[{'persistentVolumeClaim':{'claimName':'data'}}] "
+#define WORKLOAD(key, kind)                                                 \
+    key ".kind=" kind " " key ".apiVersion=v1 " key ".spec.replicas=2 " key \
+        ".spec.template.spec." USES_DATA
+// clang-format off
+#define SOURCE \
+    "s.kind=WorkloadSnapshot s.spec.source={'kind':'Deployment','name':'db'} " \
+    WORKLOAD("db", "Deployment") \
+    "data.kind=PersistentVolumeClaim data.spec.volumeName=pv data.status.phase=Bound " \
+    "pv.kind=PersistentVolume pv.spec={'csi':{'driver':'d'},'claimRef':{'name':'data'}} " \
+    "class.kind=VolumeSnapshotClass class.driver=d "
+#define OF_PVC "s.spec.source={'kind':'PersistentVolumeClaim','name':'data'} "
+#define OF_VM  "s.spec.source.kind=VirtualMachine db.kind=VirtualMachine db.spec.replicas=null "
+#define STOP   "s.spec.copy.storageClassName=copies copies.kind=StorageClass "
+#define POD(key) key ".kind=Pod " key ".spec.nodeName=node " key ".spec." USES_DATA
+#define STOPPED_BY_RESTORE \
+    "db.spec.replicas=0 r.kind=WorkloadRestore " \
+    "r.status={'stopped':true,'targetUID':'db','replicas':3} "
+// clang-format on
+
+static void read_source(struct dc_view *v, const json_t *snapshot, void *state,
+                        struct dc_outcome *out)
+{
+    struct dc_ws_refusal *refusal = v->context;
+
+    if (!dc_ws_continue_reading(v, snapshot, state, refusal, out))
+        dc_ws_read_source(v, snapshot, state, out);
+}
+
+static void free_responses(void *context, void *state)
+{
+    (void)context;
+    json_decref(*(json_t **)state);
+}
+
+static void add_each(struct scene *s, const char *label, const json_t *list, const char *key)
+{
+    const json_t *each;
+    size_t i;
+
+    json_array_foreach (list, i, each)
+        scene_add(s, true, "%s%s", label, dc_json_str(each, key));
+}
+
+static void add_refusal(struct scene *s, const struct dc_ws_refusal *refusal)
+{
+    scene_add(s, refusal->reason, "%s", refusal->reason);
+    assert_int_equal(refusal->reason != NULL, refusal->message[0] != '\0');
+}
+
+static void begin_snapshot(struct scene *s)
+{
+    static const struct dc_reconciler reader = {
+        .state_size = sizeof(json_t *), .reconcile = read_source, .clear = free_responses};
+    static const char *const fields[] = {"workload.spec.replicas", NULL};
+    struct dc_ws_refusal refusal = {0};
+
+    s->view->context = &refusal;
+    scene_reconcile(s, &reader, "s");
+    s->view->context = NULL;
+    add_refusal(s, &refusal);
+    if (!s->lacked_memory &&
+        !strstr(refusal.message, dc_json_text_or_empty(s->objects, "message")))
+        fail_msg("%s", refusal.message);
+    assert_true(s->out.failure.kind == DC_OK || s->out.n_requests == 0);
+    add_each(s, "", json_object_get(s->out.status, "volumes"), "claimName");
+    add_each(s, "revision=", json_object_get(s->out.status, "revisions"), "name");
+    add_each(s, "stops=", dc_json_at(s->out.status, "copy.workloads"), "name");
+    scene_add_status_changes(s, "s", fields);
+    scene_add_writes(s);
+}
+
+#define WITH_REPLICAS(n) "data workload.spec.replicas=" #n
+
+static const struct scene_case a_snapshot_begins_only_with_every_response[] = {
+    {"all reads succeed", LOW_MEMORY, WITH_REPLICAS(2)},
+    {"the workload does not exist", "db=null message='Deployment db does'", "SourceNotFound"},
+    {"the workload times out", "read.deployments=timeout", "retries"},
+    {"the workload is denied", "read.deployments=denied", "NotAllowed"},
+    {"the PVCs time out", "read.persistentvolumeclaims=timeout", "retries"},
+    {"the selector is invalid", "read.persistentvolumeclaims=invalid", "NotAllowed"},
+    {"the pods time out", "read.pods=timeout", "retries"},
+    {"the pods are denied", "read.pods=denied", "NotAllowed"},
+    {"the list of PVCs is incomplete", "paged=persistentvolumeclaims", "TooManyObjects"},
+    {"the list of pods is incomplete", "paged=pods", "TooManyObjects"},
+    {"the first problem is reported", "db=null read.pods=denied", "SourceNotFound"},
+    {"the snapshot classes time out", "read.volumesnapshotclasses=timeout", "retries"},
+    {"snapshots are not installed", "read.volumesnapshotclasses=missing", "NoVolumeSnapshots"},
+    {"group snapshots are not installed", "read.volumegroupsnapshotclasses=missing",
+     WITH_REPLICAS(2)},
+    {"the group classes time out", "read.volumegroupsnapshotclasses=timeout", "retries"},
+    {"the PV times out", "read.persistentvolumes=timeout", "retries"},
+    {"the PV is denied", "read.persistentvolumes=denied", "retries"},
+    {"the PV is read at the second attempt", "read.persistentvolumes=timeout once=true",
+     WITH_REPLICAS(2)},
+    {"the PV was deleted", "pv=null", "NoVolumes"},
+    {"the PVC has no volume", "data.spec={} data.status=null", "ClaimNotReady"},
+    {"a PVC is the source", OF_PVC "read.deployments=denied", "data"},
+    {"a VM without an instance", OF_VM, "data"},
+    {"a VM's instance times out", OF_VM "read.virtualmachineinstances=timeout", "retries"},
+    {"a VM's instance type times out",
+     OF_VM "db.spec.instancetype.revisionName=x read.controllerrevisions=timeout", "retries"},
+    {"an invalid name is not requested",
+     OF_VM "db.spec.instancetype.revisionName=a/b read.controllerrevisions=timeout", "data"},
+    {"a restore has stopped the workload", LOW_MEMORY STOPPED_BY_RESTORE, WITH_REPLICAS(3)},
+    {"that restore ends during the read", STOPPED_BY_RESTORE "meanwhile=r.status.stopped=false",
+     WITH_REPLICAS(3)},
+    {"it stops the workload during the read",
+     LOW_MEMORY STOPPED_BY_RESTORE "r.status.stopped=false meanwhile=r.status.stopped=true",
+     WITH_REPLICAS(3)},
+    {"another snapshot has stopped it",
+     LOW_MEMORY "db.spec.replicas=0 t.kind=WorkloadSnapshot "
+                "t.status={'stopped':true,'copy':{'workloads':[{'uid':'db','replicas':3}]}}",
+     WITH_REPLICAS(3)},
+    {"the user has stopped it", STOPPED_BY_RESTORE "r.status.stopped=false", WITH_REPLICAS(0)},
+};
+
+static const struct scene_case a_stop_needs_the_list_of_all_workloads[] = {
+    {"both kinds use the PVC", WORKLOAD("set", "StatefulSet"), "data stops=set stops=db"},
+    {"the StatefulSets time out", "read.statefulsets=timeout", "retries"},
+    {"the PVC has no PV to read", WORKLOAD("set", "StatefulSet") "data.spec={}",
+     "data stops=set stops=db"},
+    {"the Deployments time out", "read.deployments=timeout", "retries"},
+    {"the Deployments are denied", "read.deployments=denied", "NotAllowed"},
+    {"snapshots are not installed", "read.volumesnapshotclasses=missing", "data stops=db"},
+    {"the copy's StorageClass is missing", "class=null copies=null", "CopyFailed"},
+    {"it waits for a restore instead",
+     STOPPED_BY_RESTORE "s.spec.source={'kind':'Deployment','name':'db'}",
+     "data stops=db workload.spec.replicas=0"},
+};
+
+static void record_workloads(struct scene *s)
+{
+    dc_autojson json_t *deployments = scene_list(s, DC_KUBE_DEPLOYMENT),
+                       *sets = scene_list(s, DC_KUBE_STATEFULSET),
+                       *pods = scene_list(s, DC_KUBE_POD);
+    dc_autojson json_t *status = json_pack("{s[{ss}]}", "volumes", "claimName", "data");
+    const struct dc_ws_findings f = {.workload = scene_get(s, "source"),
+                                     .deployments = deployments,
+                                     .stateful_sets = sets,
+                                     .pods = pods};
+    struct dc_ws_refusal refusal = {0};
+    const json_t *record;
+    size_t i;
+
+    SCENE_CALL(s->lacked_memory = !dc_ws_record_workloads(status, &f, &refusal));
+    assert_true(s->lacked_memory || !refusal.reason);
+    s->lacked_memory &= !refusal.reason;
+    add_refusal(s, &refusal);
+    add_each(s, "on=", dc_json_at(status, "copy.nodes"), "name");
+    json_array_foreach (dc_json_at(status, "copy.workloads"), i, record) {
+        scene_add(s, true, "%s=%d", dc_json_str(record, "name"),
+                  (int)dc_json_int(record, "replicas"));
+        scene_add(s, dc_json_str(record, "runStrategy"), "%s",
+                  dc_json_str(record, "runStrategy"));
+        scene_add(s, dc_json_str(record, "whenScaled"), "%s",
+                  dc_json_str(record, "whenScaled"));
+    }
+}
+
+#define VM "source.kind=VirtualMachine source.spec."
+
+static const struct scene_case the_record_shows_how_to_start_each_workload[] = {
+    {"a Deployment", LOW_MEMORY, "db=2"},
+    {"it has one replica", "db.spec.replicas=1", "db=1"},
+    {"it uses another PVC",
+     "db.spec.template.spec.volumes.0.persistentVolumeClaim.claimName=logs", ""},
+    {"it is being deleted", "db" DELETING, ""},
+    {"scaling would delete the PVCs",
+     LOW_MEMORY
+     "db.kind=StatefulSet db.spec.persistentVolumeClaimRetentionPolicy.whenScaled=Delete",
+     "db=2 Delete"},
+    {"two pods on one node", LOW_MEMORY POD("a") POD("b"), "on=node db=2"},
+    {"a pod without a node", POD("a") "a.spec.nodeName=null", "db=2"},
+    {"a finished pod", POD("a") "a.status.phase=Succeeded", "db=2"},
+    {"a pod is the source", "source.kind=Pod", ""},
+    {"a VM that always runs", LOW_MEMORY VM "runStrategy=Always", "source=1 Always"},
+    {"a VM with spec.running", VM "running=true", "source=1 Always"},
+    {"a halted VM that is shutting down", VM "running=false source.status.created=true",
+     "source=0"},
+    {"a manual VM that is off", VM "runStrategy=Manual", "source=0"},
+    {"a manual VM that runs", VM "runStrategy=Manual source.status.created=true", "InUse"},
+};
+
+static void describe_pod(struct scene *s)
+{
+    const json_t *pod = scene_get(s, "pod");
+    bool writes, holds;
+
+    SCENE_CALL(writes = dc_ws_pod_uses_pvc(pod, "pod-data"));
+    SCENE_CALL(holds = dc_ws_pod_holds_pvc(pod, "pod-data"));
+    scene_add(s, writes, "may-write");
+    scene_add(s, holds, "blocks-deletion");
+    scene_add(s, dc_ws_pod_stops_with_workload(pod, scene_get(s, "db")), "stops");
+}
+
+#define RUNNING_POD                                                                            \
+    "pod.kind=Pod "                                                                            \
+    "pod.spec={'nodeName':'node','volumes':[{'persistentVolumeClaim':{'claimName':'pod-data'}" \
+    "}]} "
+#define IN_USE "may-write blocks-deletion"
+#define OF_DEPLOYMENT                             \
+    "db.kind=Deployment pod#pod-template-hash=h " \
+    "pod.metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}] "
+
+static const struct scene_case every_pod_that_can_write_is_found[] = {
+    {"a running pod", LOW_MEMORY, IN_USE},
+    {"its node is unreachable", "pod.status.phase=Unknown", IN_USE},
+    {"it is terminating", "pod" DELETING, IN_USE},
+    {"it is not scheduled", "pod.spec.nodeName=null", IN_USE},
+    {"it has succeeded", "pod.status.phase=Succeeded", "blocks-deletion"},
+    {"it has failed without a node", "pod.status.phase=Failed pod.spec.nodeName=null", ""},
+    {"another PVC", "pod.spec.volumes.0.persistentVolumeClaim.claimName=logs", ""},
+    {"an ephemeral volume", "pod.spec.volumes=[{'name':'data','ephemeral':{}}]", IN_USE},
+    {"a volume without a PVC", "pod.spec.volumes=[{'name':'data','emptyDir':{}}]", ""},
+    {"a StatefulSet's pod", "db.kind=StatefulSet pod.metadata.ownerReferences=[{'uid':'db'}]",
+     IN_USE " stops"},
+    {"another StatefulSet's pod", "db.kind=StatefulSet", IN_USE},
+    {"an owner without a UID", "pod.metadata.ownerReferences=[{'uid':''}]", IN_USE},
+    {"a Deployment's pod", OF_DEPLOYMENT, IN_USE " stops"},
+    {"another Deployment's pod", OF_DEPLOYMENT "db.metadata.name=web", IN_USE},
+    {"a plain ReplicaSet's pod", OF_DEPLOYMENT "pod.metadata.labels=null", IN_USE},
+    {"a Deployment's evicted pod", OF_DEPLOYMENT "pod.status.phase=Failed", "blocks-deletion"},
+    {"a Deployment's finished pod", OF_DEPLOYMENT "pod.status.phase=Succeeded",
+     "blocks-deletion"},
+    {"a VM's pod", "db.kind=VirtualMachine pod@kubevirt.io/domain=db", IN_USE " stops"},
+    {"another VM's pod", "db.kind=VirtualMachine pod@kubevirt.io/domain=web", IN_USE},
+};
+
+int main(void)
+{
+    static const struct scene_table tables[] = {
+        SCENE_TABLE(every_pod_that_can_write_is_found, RUNNING_POD, describe_pod),
+        SCENE_TABLE(the_record_shows_how_to_start_each_workload, WORKLOAD("db", "Deployment"),
+                    record_workloads),
+        SCENE_TABLE(a_snapshot_begins_only_with_every_response, SOURCE, begin_snapshot),
+        SCENE_TABLE(a_stop_needs_the_list_of_all_workloads, SOURCE OF_PVC STOP, begin_snapshot),
+    };
+
+    return scene_run_tables(tables, DC_LEN(tables));
+}
