@@ -254,8 +254,8 @@ static char *list_snapshot_users(const struct dc_action_run *run)
 }
 
 /*
- * Creates the VolumeSnapshot or its VolumeSnapshotContent. observe/snapshot.h explains the
- * order.
+ * Creates the VolumeSnapshot or its VolumeSnapshotContent. For the order, see
+ * shared/volumes/temporary_snapshot.h.
  */
 void dc_run_share_snapshot(struct dc_action_run *run)
 {
