@@ -82,8 +82,54 @@ discard_claims()
         "\($m.namespace) \($m.name) \($m.uid) \($data) \(.spec.volumeName // "")"')
 }
 
+# list_unsafe_duplicates: prints an array of our duplicate PVs whose deletion would make the driver destroy the volume.
+list_unsafe_duplicates()
+{
+    kubectl get pv,storageclasses -o json | jq -c --arg group "$GROUP" --arg ns "$VOLUMES" '
+        (.items | INDEX("\(.kind)/\(.metadata.name)")) as $all |
+        [.items[] | .metadata.annotations["\($group)/twin-of"] as $original |
+            select($original and .spec.claimRef.namespace == $ns) |
+            $all["PersistentVolume/\($original)"].spec.storageClassName as $class |
+            ($all["StorageClass/\($class)"].metadata.annotations["\($group)/safe-duplicate-pvs"] // "" | ascii_downcase) as $safe |
+            select($safe == "false" or ($safe != "true" and
+                (.spec.vsphereVolume or (.spec.csi.driver | IN("io.openebs.csi-mayastor", "csi.vsphere.vmware.com")))))]'
+}
+
+# check_duplicates: a terminating duplicate is deleted as soon as its PVC is.
+check_duplicates()
+{
+    local names
+    names=$(list_unsafe_duplicates | jq -r 'map(.metadata | select(.deletionTimestamp).name) | join(", ")')
+    [[ -z $names ]] || fail "nothing was changed, because uninstalling would delete PV $names, and the driver would then" \
+        "destroy a user's volume. See deploy/docs/tasks/kept-volumes.md#duplicate-pvs"
+}
+
+# keep_unsafe_duplicates: does what the controller's dc_second_volume_remove() does.
+keep_unsafe_duplicates()
+{
+    local names name
+    names=$(list_unsafe_duplicates | jq -r '.[].metadata.name')
+    for name in $names; do
+        kubectl patch pv "$name" --type=merge -p "{
+            \"metadata\": {\"annotations\": {\"$GROUP/kept-because\": \"Duplicate\"},
+                \"labels\": {\"$GROUP/managed-by\": null, \"$GROUP/claim-uid\": null, \"protection.decant.dev/export-uid\": null}},
+            \"spec\": {\"claimRef\": {\"name\": \"kept-duplicate\", \"uid\": null, \"resourceVersion\": null}}}"
+        say "PV $name stays, because deleting it can destroy a user's volume. See deploy/docs/tasks/kept-volumes.md#duplicate-pvs"
+    done
+}
+
+# unlock_volumes: detaches the users' volumes that agents were reading. Pods are denied until that is done.
+unlock_volumes()
+{
+    remove volumeattachments -l "$GROUP/reads-volume" --timeout=120s >/dev/null ||
+        fail "some volumes are not detached yet. Run this command again when these are gone: kubectl get volumeattachments -l $GROUP/reads-volume"
+    kubectl annotate pv -l "$GROUP/read-by" "$GROUP"/read-{on,generation,for}- >/dev/null
+    kubectl label pv -l "$GROUP/read-by" "$GROUP/read-by-" >/dev/null
+}
+
 discard_hidden()
 {
+    keep_unsafe_duplicates
     discard_claims -n "$VOLUMES" -l "$MADE"
     discard_claims --all-namespaces -l "$GROUP/provisions-for"
     kubectl delete storageclasses -l "$MADE" --wait=false >/dev/null
@@ -169,5 +215,6 @@ release_claims()
         discard_hidden
         discard_snapshots
     fi
+    [[ -n $OTHERS ]] || unlock_volumes
     [[ -n $OTHERS ]] || free_claims
 }

@@ -42,6 +42,11 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]
     verbs: [get, list, watch, create, patch, delete]
+  # A user's volume is attached for an agent only if the policy that keeps pods away from it is in force.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicybindings]
+    resourceNames: [decant-read-fence]
+    verbs: [get]
   # Which nodes can reach a volume (labels), and whether a node is gone for good.
   - apiGroups: [""]
     resources: [nodes]

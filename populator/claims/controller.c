@@ -24,6 +24,7 @@
 #include "claims/upkeep/front_class_binding.h"
 #include "claims/upkeep/front_classes.h"
 #include "claims/upkeep/proxy_pvcs.h"
+#include "claims/upkeep/read_locks.h"
 #include "claims/upkeep/uninstall.h"
 #include "claims/upkeep/view_sources.h"
 #include "observe/placement.h"
@@ -260,7 +261,8 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_released_volume_reconciler, &dc_device_snapshot_reconciler,
     &dc_device_proxy_reconciler,    &dc_wrong_group_reconciler,
     &dc_front_binding_reconciler,   &dc_restored_claim_reconciler,
-    &dc_view_source_reconciler};
+    &dc_view_source_reconciler,     &dc_read_lock_reconciler,
+    &dc_read_fence_reconciler,      &dc_device_content_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -32,6 +32,8 @@
 #include "observe/storage_shortage.h"
 #include "observe/workers_and_agents.h"
 #include "plan/plan_quota.h"
+#include "runtime/read_lock_names.h"
+#include "shared/agent_client/job_calls.h"
 #include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/quota.h"
@@ -358,8 +360,10 @@ static void add_claim_owner(const struct dc_runtime_config *config, const json_t
 static void add_volume_owner(const struct dc_runtime_config *config, const json_t *volume,
                              struct dc_keys *ret)
 {
-    const char *uid;
+    const char *reader = dc_json_label(volume, DC_LABEL_READ_BY), *uid;
 
+    if (reader && !dc_get_export_of_job(reader))
+        add_owner(ret, reader);
     if (dc_volume_is_returned(volume, config->volumes_ns, &uid) ||
         (dc_second_volume_of(volume)[0] && dc_is_ours(volume, &uid)))
         add_owner(ret, uid);

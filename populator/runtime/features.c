@@ -10,7 +10,7 @@ const char *dc_get_feature(enum dc_kube_kind kind)
 
     if (strcmp(group, DC_PROTECTION_GROUP) == 0 || kind == DC_KUBE_VMEXPORT)
         return DC_FEATURE_PROTECTION;
-    /* The only admission policy that the controller reads is the one for DataVolumes. */
+    /* The only admission policy that the controller watches is the one for DataVolumes. */
     if (strcmp(group, "cdi.kubevirt.io") == 0 || kind == DC_KUBE_ADMISSIONPOLICY ||
         kind == DC_KUBE_ADMISSIONBINDING)
         return DC_FEATURE_CDI;

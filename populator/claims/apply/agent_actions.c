@@ -39,6 +39,7 @@
 #include "shared/source_spec/source_spec.h"
 #include "shared/volumes/class_traits.h"
 #include "shared/volumes/clone_source_pvc.h"
+#include "shared/volumes/read_lock.h"
 #include "shared/worker_pod/worker_pod.h"
 
 /*
@@ -330,7 +331,8 @@ static int describe_volume(const struct dc_action_run *run, const json_t *volume
         .claim = run->s->claim,
         .temporary =
             copied && dc_copy_source_is_temporary(volume, run->view->config->volumes_ns),
-        .attachment = copied ? NULL : run->s->attachment,
+        .attachment = copied ? dc_read_lock_find_attachment(run->view, dc_uid(volume))
+                             : run->s->attachment,
         .driver = dc_view_get(run->view, DC_KUBE_CSIDRIVER, NULL,
                               dc_json_str(volume, "spec.csi.driver")),
         .pod = callee->pod,

@@ -23,6 +23,7 @@
 #include "observe/proxy_claim.h"
 #include "observe/writer.h"
 #include "runtime/storage/destroy.h"
+#include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 
 /* The back-off for new volumes is reset if no volume has been discarded for this long. */
@@ -341,25 +342,21 @@ static void detach_volume(struct dc_action_run *run)
     dc_delete(run->out, DC_KUBE_VOLUMEATTACHMENT, run->s->attachment);
 }
 
-/*
- * Removes our VolumeAttachment without detaching the volume. external-attacher 4 detaches only
- * if the object has its finalizer (csi_handler.go, syncDetach).
- */
 static void hand_over_attachment(struct dc_action_run *run)
 {
-    const json_t *ours = run->s->attachment;
-    /* Holds no data: a VolumeAttachment. The version shows that it still has no finalizer. */
-    const struct dc_kube_request deletion = {.verb = DC_KUBE_DELETE,
-                                             .ref = dc_ref_of(DC_KUBE_VOLUMEATTACHMENT, ours),
-                                             .uid = dc_uid(ours),
-                                             .resource_version =
-                                                 dc_json_str(ours, "metadata.resourceVersion")};
+    dc_attachment_hand_over(run->s->attachment, run->out);
+}
 
-    if (json_array_size(dc_json_at(ours, "metadata.finalizers")) > 0)
-        dc_merge(run->out, DC_KUBE_VOLUMEATTACHMENT, ours,
-                 json_pack("{s{sn}}", "metadata", "finalizers"));
-    else
-        dc_add_request(run->out, &deletion, NULL);
+static void lock_source(struct dc_action_run *run)
+{
+    const struct dc_read_lock_request request = dc_describe_source_lock(run->s);
+
+    dc_read_lock_acquire(&request, DC_KUBE_PVC, run->s->claim, run->out);
+}
+
+static void unlock_source(struct dc_action_run *run)
+{
+    dc_read_lock_release(run->view, run->entry->uid, run->out);
 }
 
 static void set_access_mode(struct dc_action_run *run)
@@ -403,8 +400,8 @@ static void delete_worker(struct dc_action_run *run)
 static void delete_copy_source(struct dc_action_run *run)
 {
     if (run->s->second_volume && !dc_json_is_deleting(run->s->second_volume))
-        dc_destroy(run->out, DC_KUBE_PV, run->s->second_volume,
-                   dc_working_copy(run->view, run->entry->uid));
+        dc_second_volume_remove(run->view, run->s->second_volume,
+                                dc_working_copy(run->view, run->entry->uid), run->out);
     else
         dc_destroy(run->out, DC_KUBE_PVC, run->s->copy_source, dc_managed_copy(run->view));
 }
@@ -499,6 +496,8 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_STRIP_NODE] = patch_claim,
     [DC_ACT_RECORD_FILL] = record_on_temporary_pvc,
     [DC_ACT_ATTACH] = attach_volume,
+    [DC_ACT_LOCK_SOURCE] = lock_source,
+    [DC_ACT_UNLOCK_SOURCE] = unlock_source,
     [DC_ACT_CREATE_WORKER] = dc_run_create_worker,
     [DC_ACT_RECORD_WRITER] = record_on_temporary_pvc,
     [DC_ACT_START_FILL] = dc_run_start_fill,

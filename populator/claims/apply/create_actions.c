@@ -86,21 +86,28 @@ static const char *choose_clone_node(const struct dc_obs_origin *o, enum dc_stra
 }
 
 /* Whether the volume is provisioned before its source can be read. */
-static bool awaits_source(const struct dc_obs_origin *o)
+static bool awaits_source(const struct dc_action_run *run)
 {
-    return o->exact && o->user[0];
+    const struct dc_obs_origin *o = &run->s->observed.origin;
+
+    return o->exact && (o->user[0] ||
+                        (o->forbids_duplicates && dc_writer_is_pod(run->action->route.writer)));
 }
 
-/* Returns the name of the PV that a copy will read, which may point into `alias`. */
+/*
+ * Returns the name of the PV that a copy will read, which may point into `alias`. Returns "" for
+ * a scratch volume that will be restored later.
+ */
 static const char *choose_copied_volume(const struct dc_action_run *run,
                                         char alias[DC_SECOND_VOLUME_NAME_SIZE])
 {
     const struct dc_observed *o = &run->s->observed;
 
-    if (awaits_source(&o->origin))
-        return dc_writer_is_pod(run->action->route.writer)
-                   ? dc_second_volume_name(run->entry->uid, alias)
-                   : o->origin.volume;
+    if (awaits_source(run) && !dc_writer_is_pod(run->action->route.writer))
+        return o->origin.volume;
+    if (awaits_source(run))
+        return o->origin.forbids_duplicates ? ""
+                                            : dc_second_volume_name(run->entry->uid, alias);
     return o->copy_source.ready && !o->copy_source.deleting ? o->copy_source.volume
                                                             : o->origin.volume;
 }
@@ -126,7 +133,7 @@ static struct dc_temporary_pvc_clone describe_clone(const struct dc_action_run *
         .expands = a->bytes > 0 && a->bytes < s->observed.claim.request_bytes,
         .snapshot = run->entry->snapshot.name,
         .volume = choose_copied_volume(run, alias),
-        .awaits_source = awaits_source(o),
+        .awaits_source = awaits_source(run),
         .origin = o->uid,
         .source_bytes = o->bytes,
         .node = choose_clone_node(o, a->strategy),
@@ -226,6 +233,9 @@ static void add_snapshot_user(const struct dc_action_run *run, struct dc_entry *
 {
     const struct dc_entry *own = run->entry;
 
+    /* An exact copy has to delete its snapshot as soon as the source is used. */
+    if (run->s->observed.origin.exact)
+        return;
     if (e == own || *n == DC_CLONE_MEMBERS_MAX || !e->origin[0] ||
         strcmp(e->origin, own->origin) != 0 || e->needs_idle_source != own->needs_idle_source ||
         (e->snapshot.name[0] && strcmp(e->snapshot.name, own->snapshot.name) != 0))
@@ -288,6 +298,7 @@ void dc_run_share_snapshot(struct dc_action_run *run)
         .class = dc_view_get(run->view, DC_KUBE_SNAPSHOTCLASS, NULL, class),
         .node = dc_find_node_of_volume(run->view, s->origin_volume, o->snapshot),
         .snapshot = o->snapshot,
+        .is_owned = is_of_cache,
     };
     bool content = !s->content && (o->snapshot || s->snapshot);
 

@@ -619,3 +619,20 @@ int dc_attachment_make(const json_t *temporary_pvc, const json_t *volume, const 
     *ret = made;
     return 0;
 }
+
+/* external-attacher 4 detaches only if the object has its finalizer (syncDetach). */
+void dc_attachment_hand_over(const json_t *ours, struct dc_outcome *out)
+{
+    /* Holds no data: a VolumeAttachment. The version shows that it still has no finalizer. */
+    const struct dc_kube_request deletion = {.verb = DC_KUBE_DELETE,
+                                             .ref = dc_ref_of(DC_KUBE_VOLUMEATTACHMENT, ours),
+                                             .uid = dc_uid(ours),
+                                             .resource_version =
+                                                 dc_json_str(ours, "metadata.resourceVersion")};
+
+    if (json_array_size(dc_json_at(ours, "metadata.finalizers")) > 0)
+        dc_merge(out, DC_KUBE_VOLUMEATTACHMENT, ours,
+                 json_pack("{s{sn}}", "metadata", "finalizers"));
+    else
+        dc_add_request(out, &deletion, NULL);
+}

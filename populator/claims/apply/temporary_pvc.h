@@ -174,3 +174,5 @@ const char *dc_attachment_name(const char *temporary_pvc_uid, const char *node,
  */
 int dc_attachment_make(const json_t *temporary_pvc, const json_t *volume, const char *node,
                        json_t **ret, struct dc_err *err);
+/* Takes the next step to remove our VolumeAttachment without detaching the volume. */
+void dc_attachment_hand_over(const json_t *ours, struct dc_outcome *out);

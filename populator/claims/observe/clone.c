@@ -54,6 +54,18 @@ struct dc_device_clone_spec dc_device_clone_of_copy(struct dc_view *view,
                                          .volume = s->origin_volume};
 }
 
+struct dc_read_lock_request dc_describe_source_lock(const struct dc_observation *s)
+{
+    const struct dc_obs_temporary_pvc *p = &s->observed.temporary_pvc;
+    const char *from = dc_text(dc_json_annotation(s->temporary_pvc, DC_ANNOTATION_FROM));
+
+    return (struct dc_read_lock_request){
+        .volume = p->route.writer == DC_WRITER_AGENT ? s->copied : NULL,
+        .reader = s->observed.claim.uid,
+        .node = from[0] ? from : p->node,
+        .generation = p->generation};
+}
+
 const char *dc_copy_source_node(struct dc_view *view, const struct dc_observed *o,
                                 const char *asked)
 {
@@ -453,6 +465,7 @@ static void observe_copy_volume(struct dc_view *view, struct dc_observation *s)
         s->copy_source_volume = dc_view_get(view, DC_KUBE_PV, NULL, t->volume);
     t->awaits_binding = t->awaits_binding && s->copy_source_volume;
     t->foreign = !dc_second_volume_of(s->copy_source_volume)[0] &&
+                 !dc_is_kept_duplicate(s->copy_source_volume) &&
                  dc_volume_is_foreign(s->copy_source_volume, s->copy_source);
     t->returned = dc_volume_is_returned(s->copy_source_volume, view->config->volumes_ns, &of);
 }
@@ -466,7 +479,11 @@ static void observe_copy_source(struct dc_view *view, const struct dc_entry *e,
 
     s->copy_source = dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
                                  dc_copy_source_name(e->uid, name));
-    if (!dc_copy_source_is_ours(s->copy_source, view->config->volumes_ns, &uid))
+    t->is_deferred = s->observed.temporary_pvc.strategy == DC_STRATEGY_COPY &&
+                     !s->observed.temporary_pvc.copied[0];
+    t->is_blocked = dc_claim_shields_volume(view, s->copy_source);
+    if (t->is_blocked ||
+        !dc_copy_source_is_ours(s->copy_source, view->config->volumes_ns, &uid))
         s->copy_source = NULL;
     t->exists = s->copy_source != NULL;
     t->deleting = dc_json_is_deleting(s->copy_source);
@@ -653,6 +670,19 @@ static bool is_snapshot_gone(struct dc_view *view, const struct dc_observation *
     return !snapshot || dc_json_is_deleting(snapshot);
 }
 
+static void observe_copied_volume(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_observed *o = &s->observed;
+
+    if (o->copy_source.is_deferred && o->copy_source.ready)
+        o->temporary_pvc.copied = o->copy_source.volume;
+    if (o->temporary_pvc.strategy == DC_STRATEGY_COPY && o->temporary_pvc.copied[0])
+        s->copied = dc_view_get(view, DC_KUBE_PV, NULL, o->temporary_pvc.copied);
+    const struct dc_read_lock_request lock = dc_describe_source_lock(s);
+
+    o->read_lock = dc_read_lock_observe(view, &lock);
+}
+
 void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
@@ -690,9 +720,7 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
     if (o->exists)
         observe_topology(view, s);
     observe_source_access(view, e, s);
-    if (s->observed.temporary_pvc.strategy == DC_STRATEGY_COPY &&
-        s->observed.temporary_pvc.copied[0])
-        s->copied = dc_view_get(view, DC_KUBE_PV, NULL, s->observed.temporary_pvc.copied);
+    observe_copied_volume(view, s);
     if (o->clone && s->temporary_pvc) {
         dc_temporary_pvc_origin(view, s, s->made_from);
         s->observed.temporary_pvc.origin = s->made_from;

@@ -6,6 +6,7 @@
 #pragma once
 #include "observe/observation.h"
 #include "shared/volumes/device_clone.h"
+#include "shared/volumes/read_lock.h"
 
 /* Returns DC_STRATEGY_NONE for an unknown name. */
 enum dc_strategy dc_parse_strategy(const char *name);
@@ -43,3 +44,6 @@ struct dc_device_clone_spec dc_device_clone_of_copy(struct dc_view *view,
  */
 const char *dc_copy_source_node(struct dc_view *view, const struct dc_observed *o,
                                 const char *asked);
+
+/* Describes the lock that the current attempt needs if its source has to be attached. */
+struct dc_read_lock_request dc_describe_source_lock(const struct dc_observation *s);

@@ -4,9 +4,12 @@
 
 #include <string.h>
 
+#include "runtime/read_lock_names.h"
+#include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
 #include "shared/volumes/class_traits.h"
+#include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 
 bool dc_belongs_to_export(const json_t *claim)
@@ -58,6 +61,22 @@ static void observe_view(struct dc_view *view, struct dc_observation *s)
                                             .is_protected = state == DC_VIEW_SOURCE_PROTECTED};
 }
 
+static void observe_storage_without_duplicates(struct dc_view *view,
+                                               const struct dc_storage_traits *t,
+                                               struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+
+    dc_view_subscribe(view, DC_READ_FENCE_POLICY);
+    o->forbids_duplicates = true;
+    o->lacks_read_fence = s->observer->lacks_read_fence;
+    /* A scratch volume has the source's StorageClass, whatever the target's can restore. */
+    o->unrestorable = t->snapshots_restorable == DC_TRAIT_NO;
+    o->has_exact_scratch =
+        t->exact_restores == DC_EXACT &&
+        !dc_class_names_storage_after_claim(dc_class_of(view, s->source_volume));
+}
+
 void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
@@ -76,6 +95,11 @@ void dc_observe_clone_exactness(struct dc_view *view, struct dc_observation *s)
                         &t, dc_get_source_state(view, s->source_volume) != DC_VIEW_SOURCE_GONE);
     o->becomes_view = o->offers_view && o->snapshot && s->observed.claim.read_only &&
                       dc_belongs_to_export(s->claim);
+    if (!o->snapshot && dc_volume_forbids_duplicates(view, s->source_volume))
+        observe_storage_without_duplicates(view, &t, s);
+    /* Only a proxy PVC in the source's namespace can be cloned without an alias PV. */
+    if (o->forbids_duplicates && !s->observed.class.per_tenant)
+        return;
     if (o->snapshot || t.exact_clones == DC_TRAIT_NO)
         return;
     o->by_volume =

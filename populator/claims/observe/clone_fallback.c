@@ -61,20 +61,21 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
     struct dc_observed *o = &s->observed;
     const struct dc_obs_shared_snapshot *h = &o->shared_snapshot;
     struct dc_obs_driver_wait *w = &o->driver_wait;
+    const bool prepares_source = !s->temporary_pvc || o->copy_source.is_deferred;
 
-    if (s->temporary_pvc && o->temporary_pvc.strategy != DC_STRATEGY_CSI)
+    if (!prepares_source && o->temporary_pvc.strategy != DC_STRATEGY_CSI)
         return;
-    if (s->temporary_pvc && o->temporary_pvc.phase == DC_TEMPORARY_PVC_BOUND) {
+    if (!prepares_source && o->temporary_pvc.phase == DC_TEMPORARY_PVC_BOUND) {
         wait_for_claim(view, e, s->temporary_pvc, "VolumeResizeFailed", o);
-    } else if (s->temporary_pvc && !s->volume) {
+    } else if (!prepares_source && !s->volume) {
         w->slow = dc_class_traits(dc_class_of(view, s->temporary_pvc)).restores_slowly;
         wait_for_claim(view, e, s->temporary_pvc, "ProvisioningFailed", o);
-    } else if (!s->temporary_pvc && h->exists && !h->ready) {
+    } else if (prepares_source && h->exists && !h->ready) {
         w->slow = h->working;
         w->failures = h->error[0] != '\0';
         w->problem = h->error;
         track_wait_start(&e->fallback, s->snapshot, "snapshot", o);
-    } else if (!s->temporary_pvc && is_scratch_volume_pending(&o->copy_source)) {
+    } else if (prepares_source && is_scratch_volume_pending(&o->copy_source)) {
         w->slow = dc_class_traits(dc_class_of(view, s->copy_source)).restores_slowly;
         wait_for_claim(view, e, s->copy_source, "ProvisioningFailed", o);
     }

@@ -58,6 +58,7 @@ struct dc_asked_snapshot {
  * `shared_caches`.
  */
 struct dc_observer {
+    bool lacks_read_fence; /* The admission policy for read locks is missing. */
     const struct dc_agent_settings *agents;
     struct dc_copied_keys copied;
     const struct dc_opt_list *shared_caches;

@@ -322,6 +322,7 @@ struct dc_observed {
     struct dc_obs_origin origin;
     struct dc_obs_shared_snapshot shared_snapshot;
     struct dc_obs_copy_source copy_source;
+    struct dc_obs_read_lock read_lock;
     struct dc_obs_view view;
     struct dc_obs_driver_wait driver_wait;
     struct dc_obs_secrets secrets;

@@ -150,8 +150,14 @@ struct dc_obs_origin {
     bool on_selected; /* The PVC's selected node can reach the source. */
     /* A node that can reach the source, or "" if the source is not tied to nodes. */
     const char *node;
-    bool direct;      /* Agents may call the source's CSI driver. */
-    bool attaches;    /* The source's driver requires a VolumeAttachment. */
+    bool direct;   /* Agents may call the source's CSI driver. */
+    bool attaches; /* The source's driver requires a VolumeAttachment. */
+    /* The source is a PVC, and deleting an alias PV would harm its volume. */
+    bool forbids_duplicates;
+    /* The admission policy that keeps pods away from a locked PV is not in force. */
+    bool lacks_read_fence;
+    /* A scratch volume is known to equal the source, and needs no proxy PVC. */
+    bool has_exact_scratch;
     const char *user; /* Who is using the source PVC, such as "pod web-0", or "". */
     /*
      * Something can write to the source, and this is a CDI clone, which requires an idle
@@ -200,6 +206,10 @@ struct dc_obs_copy_source {
     /* The source PV that the alias PV stands for, or "" for a scratch volume. */
     const char *second_volume_of;
     bool lacks_pvc; /* The alias PV exists, but its PVC does not. */
+    /* An exact copy has got its volume first, and reads a snapshot that is taken later. */
+    bool is_deferred;
+    /* The name is taken by a PVC that must stay. See dc_claim_shields_volume(). */
+    bool is_blocked;
     /* The PVC must be replaced: it holds an earlier source, or its PV is unusable. */
     bool is_outdated;
     const char *class;   /* The StorageClass for a scratch volume, or "" if there is none. */

@@ -72,3 +72,25 @@ struct dc_obs_attachment {
     const char *node;
     const char *error; /* The last attach or detach error, or "". */
 };
+
+enum dc_read_lock_state {
+    DC_READ_LOCK_NONE,
+    DC_READ_LOCK_BUSY, /* Another reader has locked the PV. */
+    DC_READ_LOCK_ATTACHING,
+    DC_READ_LOCK_ATTACHED,
+    DC_READ_LOCK_MISPLACED, /* The reader holds a lock for another PV or node. */
+    DC_READ_LOCK_RELEASING,
+};
+
+/* The lock under which an agent reads a user's own PV. See shared/volumes/read_lock.h. */
+struct dc_obs_read_lock {
+    bool needed;
+    enum dc_read_lock_state state;
+    const char *error; /* Why the driver cannot attach or detach the PV, or NULL. */
+};
+
+/* Whether the reader holds a lock, or has not finished releasing it. */
+static inline bool dc_read_lock_exists(const struct dc_obs_read_lock *lock)
+{
+    return lock->state > DC_READ_LOCK_BUSY;
+}

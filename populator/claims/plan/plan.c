@@ -26,7 +26,7 @@ static bool write_volume(const struct dc_observed *o, struct dc_action *a)
 
     if (!o->temporary_pvc.exists)
         return false;
-    if (plan_await_exact_source(o, a))
+    if (plan_require_read_fence(o, a) || plan_await_exact_source(o, a))
         return true;
     return writers[o->temporary_pvc.route.writer](o, a);
 }
@@ -44,6 +44,7 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
         plan_free_returned_volume,
         plan_deleted_claim,
         plan_uninstall,
+        plan_drop_unused_lock,
         plan_warn_dropped_source,
         plan_bound_claim,
         plan_recover,

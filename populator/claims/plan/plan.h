@@ -36,6 +36,8 @@
     X(STRIP_NODE, "remove the PVC's selected node, which the provisioner has rejected")    \
     X(RECORD_FILL, "record node and generation on the temporary PVC before a fill starts") \
     X(ATTACH, "create a VolumeAttachment for `node`")                                      \
+    X(LOCK_SOURCE, "lock the source's PV, to have it attached for an agent")               \
+    X(UNLOCK_SOURCE, "release the lock on the source's PV")                                \
     X(CREATE_WORKER, "create the worker pod, or both pods of a copy, with a certificate")  \
     X(RECORD_WRITER, "record the node of the worker pod, before that pod may write")       \
     X(START_FILL, "start the fill on `node` unless it is running, and watch it")           \

@@ -110,3 +110,63 @@ bool plan_detach(const struct dc_observed *o, struct dc_action *a)
     }
     return plan_choose_action(a, DC_ACT_DETACH);
 }
+
+/* --- The source of a copy, which is attached under a read lock --- */
+
+bool plan_unlock_source(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_read_lock *lock = &o->read_lock;
+
+    if (!dc_read_lock_exists(lock))
+        return false;
+    if (lock->state != DC_READ_LOCK_RELEASING)
+        return plan_choose_action(a, DC_ACT_UNLOCK_SOURCE);
+    if (lock->error)
+        plan_report(a, a->report.phase, DC_EVENT_WARNING, "DetachFailed",
+                    "pods cannot use the source until it is detached; the cluster retries "
+                    "automatically: %.300s",
+                    lock->error);
+    return plan_choose_action(a, DC_ACT_REST);
+}
+
+static bool await_source_detach(const struct dc_observed *o, struct dc_action *a)
+{
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "WaitingForDetach",
+                "waiting until the source is detached");
+    return plan_unlock_source(o, a);
+}
+
+bool plan_drop_unused_lock(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
+    const bool may_read = p->ours && p->route.writer == DC_WRITER_AGENT && p->generation > 0 &&
+                          !plan_has_text(p->populated) && !plan_has_text(p->failed_reason);
+
+    return dc_read_lock_exists(&o->read_lock) && !may_read && await_source_detach(o, a);
+}
+
+bool plan_lock_source(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_read_lock *lock = &o->read_lock;
+    const char *volume = o->temporary_pvc.copied;
+
+    if (!lock->needed || lock->state == DC_READ_LOCK_ATTACHED)
+        return false;
+    if (lock->state == DC_READ_LOCK_MISPLACED || lock->state == DC_READ_LOCK_RELEASING)
+        return await_source_detach(o, a);
+    if (lock->state == DC_READ_LOCK_BUSY)
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Attaching",
+                    "waiting for another clone or export to finish reading PV %s", volume);
+    else if (lock->error)
+        plan_report(
+            a, DC_PHASE_Filling, DC_EVENT_WARNING, "AttachFailed",
+            "the source PV %s cannot be attached; the cluster retries automatically: %.300s",
+            volume, lock->error);
+    else
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Attaching",
+                    "attaching the source PV %s once no pod references it; new pods cannot use "
+                    "it until it is copied",
+                    volume);
+    return plan_choose_action(a, lock->state == DC_READ_LOCK_NONE ? DC_ACT_LOCK_SOURCE
+                                                                  : DC_ACT_REST);
+}

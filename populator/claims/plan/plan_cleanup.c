@@ -62,6 +62,12 @@ bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a)
                               h->deleting || h->taking ? DC_ACT_REST : DC_ACT_DELETE_SNAPSHOT);
 }
 
+bool plan_drop_clone_objects(const struct dc_observed *o, struct dc_action *a)
+{
+    return plan_drop_copy_source(o, a) || plan_drop_snapshot(o, a) ||
+           plan_choose_action(a, DC_ACT_REST);
+}
+
 /* If deleting the snapshot may be slow, do it after the PVC's finalizer has been removed. */
 static bool drop_last_snapshot(const struct dc_observed *o, struct dc_action *a)
 {
@@ -100,7 +106,8 @@ bool plan_can_abandon_agent(const struct dc_observed *o)
 {
     return o->fill.contact_failures >= UNANSWERED_CALLS && o->writer.unreachable &&
            o->writer.has_other_node && o->temporary_pvc.route.storage == DC_STORAGE_PRIVATE &&
-           o->temporary_pvc.route.supply != DC_SUPPLY_STATIC && !o->attachment.exists;
+           o->temporary_pvc.route.supply != DC_SUPPLY_STATIC && !o->attachment.exists &&
+           !dc_read_lock_exists(&o->read_lock);
 }
 
 bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
@@ -131,7 +138,7 @@ bool plan_stop_writer(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (may_be_writing(o) && plan_cancel_fill(o, a))
         return true;
-    return plan_end_export(o, a) || plan_detach(o, a);
+    return plan_end_export(o, a) || plan_unlock_source(o, a) || plan_detach(o, a);
 }
 
 /*
@@ -153,8 +160,8 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
 
     if (!p->ours) /* A pod or attachment can remain if the temporary PVC was force-deleted. */
-        return plan_drop_worker(o, a) || plan_detach(o, a) || plan_drop_copy_source(o, a) ||
-               drop_last_snapshot(o, a);
+        return plan_drop_worker(o, a) || plan_unlock_source(o, a) || plan_detach(o, a) ||
+               plan_drop_copy_source(o, a) || drop_last_snapshot(o, a);
     if (plan_stop_writer(o, a))
         return true;
     if (is_bound_to_temporary_pvc(o) && o->volume.foreign)

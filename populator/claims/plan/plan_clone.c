@@ -34,12 +34,6 @@ bool plan_await_grant(const struct dc_observed *o, enum dc_phase phase, struct d
     return plan_choose_action(a, DC_ACT_REST);
 }
 
-bool plan_drop_clone_objects(const struct dc_observed *o, struct dc_action *a)
-{
-    return plan_drop_copy_source(o, a) || plan_drop_snapshot(o, a) ||
-           plan_choose_action(a, DC_ACT_REST);
-}
-
 static bool await_usable_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;

@@ -51,7 +51,8 @@ static const char *get_problem(const struct dc_observed *o)
 static bool has_own_volume(const struct dc_observed *o)
 {
     return o->origin.requested_strategy != DC_STRATEGY_CSI && o->origin.exists &&
-           !o->origin.snapshot;
+           !o->origin.snapshot &&
+           !(o->origin.forbids_duplicates && plan_explain_no_direct_read(o));
 }
 
 static bool can_copy_own_volume(const struct dc_observed *o)
@@ -161,6 +162,10 @@ bool plan_copy_source_refused(const struct dc_observed *o, struct dc_action *a)
 
     if (o->driver_wait.failures == 0 || !is_refused(o, true, a))
         return false;
+    if (o->origin.forbids_duplicates && can_copy_own_volume(o)) {
+        fall_back(o, DC_REFUSED_SNAPSHOT, what, "the source itself is read", a);
+        return plan_drop_copy_source(o, a);
+    }
     if (!o->copy_source.other_class)
         return report_stuck(o, what, a);
     fall_back(o, DC_REFUSED_NOTHING, what, "another of its StorageClasses is tried", a);

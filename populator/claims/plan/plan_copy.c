@@ -11,6 +11,9 @@
  * through a scratch volume that is restored from a snapshot. A direct copy is discarded if a
  * pod starts to use its source.
  *
+ * If the driver forbids alias PVs, a worker pod always reads a scratch volume. Without usable
+ * snapshots, an agent attaches the source under a read lock, or else the copy is refused.
+ *
  * An exact copy of a PVC in use gets its volume first, so that provisioning adds nothing to the
  * workload's downtime. Its temporary PVC has generation 0 until the source can be read.
  */
@@ -125,25 +128,13 @@ static bool require_scratch_class(const struct dc_observed *o, struct dc_action 
     return plan_choose_action(a, DC_ACT_REST);
 }
 
-/* Returns why a PVC that is in use cannot be copied through a snapshot, or NULL. */
-static const char *explain_no_snapshot(const struct dc_obs_origin *s)
-{
-    if (!plan_has_text(s->snapshot_class))
-        return s->snapshot_class_problem;
-    if (s->unrestorable)
-        return "the driver cannot restore it";
-    if (s->lossy && !s->offers_view)
-        return "restoring it loses file metadata. To accept that, clone a VolumeSnapshot";
-    return NULL;
-}
-
 /*
  * Whether the copy reads a restored snapshot, because the source is a snapshot or a PVC in use.
  */
 static bool needs_snapshot(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
-    bool snapshots = s->snapshots_known && !explain_no_snapshot(s);
+    bool snapshots = s->snapshots_known && !plan_explain_no_snapshot(s);
 
     return s->snapshot ||
            (plan_has_text(s->user) && snapshots && plan_has_text(o->copy_source.class));
@@ -173,10 +164,19 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
         (void)plan_choose_action(a, DC_ACT_CREATE_COPY_SOURCE);
 }
 
+/* Takes the snapshot, and restores it. Always returns true. */
+static bool prepare_scratch_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!plan_share_snapshot(o, a) && !plan_copy_source_refused(o, a) &&
+        (o->copy_source.is_deferred || !plan_await_proxy(o, a)))
+        await_restore(o, a);
+    return true;
+}
+
 static bool await_unused_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
-    const char *obstacle = explain_no_snapshot(s);
+    const char *obstacle = plan_explain_no_snapshot(s);
 
     if (!plan_has_text(s->user))
         return false;
@@ -229,13 +229,13 @@ static bool await_device_clone(const struct dc_observed *o, struct dc_action *a)
                               step == DC_DEVICE_CLONE_WAIT ? DC_ACT_REST : DC_ACT_CLONE_DEVICE);
 }
 
-/* Whether the alias PV must be deleted, because the source is in use or has a different PV. */
+/* Whether the alias PV must go: it is forbidden, or the source is in use or has another PV. */
 static bool is_second_volume_obsolete(const struct dc_observed *o)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
 
     return plan_has_text(t->second_volume_of) &&
-           (plan_has_text(o->origin.user) ||
+           (plan_has_text(o->origin.user) || o->origin.forbids_duplicates ||
             !plan_text_equals(t->second_volume_of, o->origin.volume));
 }
 
@@ -249,28 +249,52 @@ static bool drop_foreign_copy_source(const struct dc_observed *o, struct dc_acti
     return plan_drop_copy_source(o, a);
 }
 
+static bool refuse_unreadable_source(const struct dc_observed *o, struct dc_action *a)
+{
+    const char *no_scratch = plan_explain_no_scratch_volume(o),
+               *no_agent = plan_explain_no_direct_read(o);
+
+    if (!o->origin.forbids_duplicates || !no_scratch || !no_agent)
+        return false;
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
+                "PVC %s cannot be read safely: its driver does not allow a duplicate PV, a "
+                "snapshot cannot be used because %s, and no agent can read it because %s. See "
+                "deploy/docs/reference/storage.md#duplicate-pvs",
+                o->origin.name, no_scratch, no_agent);
+    return plan_drop_clone_objects(o, a);
+}
+
+/* Prepares a source that a worker pod would otherwise read through an alias PV. */
+static bool prepare_without_duplicate(const struct dc_observed *o, struct dc_action *a)
+{
+    if (plan_attaches_source(o))
+        return plan_drop_copy_source(o, a) || (!o->origin.exact && await_unused_source(o, a));
+    /* The source may have been written since the snapshot of an earlier attempt. */
+    if (o->origin.exact)
+        return plan_drop_copy_source(o, a) || plan_drop_snapshot(o, a);
+    return (!o->copy_source.ready || o->copy_source.deleting) && prepare_scratch_volume(o, a);
+}
+
 bool plan_copy(const struct dc_observed *o, struct dc_action *a)
 {
     const char *why = plan_why_no_agent_copies(o);
 
     a->route = plan_choose_route(o, DC_STRATEGY_COPY);
-    if (require_scratch_class(o, a) ||
+    if (require_scratch_class(o, a) || refuse_unreadable_source(o, a) ||
         (why ? await_pod_template(o, why, a) : choose_source_node(o, a) || await_agent(o, a)))
         return true;
     if (is_second_volume_obsolete(o))
         return plan_drop_copy_source(o, a);
     if (o->copy_source.foreign || o->copy_source.returned)
         return drop_foreign_copy_source(o, a);
+    if (o->origin.forbids_duplicates && (why || o->origin.attaches))
+        return prepare_without_duplicate(o, a);
     if (o->origin.exact && plan_has_text(o->origin.user))
         return false;
     if (o->copy_source.ready && !o->copy_source.deleting)
         return await_device_clone(o, a);
-    if (needs_snapshot(o) || o->copy_source.awaits_binding) {
-        if (!plan_share_snapshot(o, a) && !plan_copy_source_refused(o, a) &&
-            !plan_await_proxy(o, a))
-            await_restore(o, a);
-        return true;
-    }
+    if (needs_snapshot(o) || o->copy_source.awaits_binding)
+        return prepare_scratch_volume(o, a);
     if (await_unused_source(o, a))
         return true;
     /* Delete a failing scratch volume, since the source can now be read directly. */
@@ -281,12 +305,58 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     return why != NULL;
 }
 
+/* Starts over if an exact copy cannot read its source in the way that it has recorded. */
+static bool change_exact_method(const struct dc_observed *o, struct dc_action *a)
+{
+    const bool is_obsolete =
+        o->copy_source.is_deferred
+            ? plan_explain_no_scratch_volume(o) || plan_attaches_source(o)
+            : o->origin.forbids_duplicates && dc_writer_is_pod(o->temporary_pvc.route.writer);
+
+    if (!is_obsolete)
+        return false;
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
+                "starting over, because PVC %s has to be read in another way", o->origin.name);
+    return plan_start_over(o, a);
+}
+
+static bool await_exact_scratch_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_temporary_pvc *p = &o->temporary_pvc;
+
+    if (o->copy_source.foreign || o->copy_source.returned)
+        return drop_foreign_copy_source(o, a);
+    if (o->copy_source.ready && !o->copy_source.deleting)
+        return false;
+    a->strategy = p->strategy;
+    a->route = p->route;
+    a->why = p->why;
+    a->node = p->selected_node;
+    return prepare_scratch_volume(o, a);
+}
+
+static bool discard_for_user(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
+                "PVC %s in namespace %s is used by %s, and the copy is not complete; starting "
+                "over when no pod uses it",
+                s->name, s->ns, s->user);
+    a->gives_up = true;
+    return plan_discard(o, a);
+}
+
 bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
 
     if (!s->exact || !s->ready || o->temporary_pvc.generation > 0)
         return false;
+    if (change_exact_method(o, a))
+        return true;
+    if (plan_has_text(s->user) && o->copy_source.is_deferred && o->shared_snapshot.exists)
+        return discard_for_user(o, a);
     if (plan_has_text(s->user)) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "CloneSourceInUse",
                     "the volume is provisioned, and PVC %s in namespace %s is used by %s: "
@@ -298,6 +368,8 @@ bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (o->copy_source.is_outdated)
         return plan_drop_copy_source(o, a);
+    if (o->copy_source.is_deferred)
+        return await_exact_scratch_volume(o, a);
     if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
                     DC_PLAN_DEVICE_SHARED, s->name, o->copy_source.problem);
@@ -305,6 +377,15 @@ bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
 }
 
 /* --- During the copy --- */
+
+bool plan_require_read_fence(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->read_lock.needed || !o->origin.lacks_read_fence)
+        return false;
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
+                "starting over, because the admission policy decant-read-fence is missing");
+    return plan_start_over(o, a);
+}
 
 bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a)
 {
@@ -320,9 +401,12 @@ bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a)
         return plan_discard(o, a);
     }
     if (o->copy_source.ready && plan_text_equals(o->copy_source.volume, read)) {
-        if (!plan_has_text(o->copy_source.second_volume_of))
+        if (o->copy_source.is_deferred)
+            read = s->volume; /* An exact copy must equal the source when it ends. */
+        else if (plan_has_text(o->copy_source.second_volume_of))
+            read = o->copy_source.second_volume_of;
+        else
             return false; /* Only Decant uses a scratch volume. */
-        read = o->copy_source.second_volume_of;
     }
     if (!s->exists || !s->ready || !plan_text_equals(s->volume, read)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceGone",
@@ -333,10 +417,5 @@ bool plan_discard_invalid_copy(const struct dc_observed *o, struct dc_action *a)
     }
     if (!plan_has_text(s->user))
         return false;
-    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
-                "PVC %s in namespace %s is used by %s, and the copy is not complete; starting "
-                "over when no pod uses it",
-                s->name, s->ns, s->user);
-    a->gives_up = true;
-    return plan_discard(o, a);
+    return discard_for_user(o, a);
 }

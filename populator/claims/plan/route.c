@@ -94,13 +94,59 @@ bool plan_refuse_route(const struct dc_observed *o, struct dc_action *a)
     return refuse_class(o, a) || plan_refuse_access_mode(o, a) || lacks_writer(o, a);
 }
 
-const char *plan_why_no_agent_copies(const struct dc_observed *o)
+const char *plan_explain_no_snapshot(const struct dc_obs_origin *s)
+{
+    if (!plan_has_text(s->snapshot_class))
+        return s->snapshot_class_problem;
+    if (s->unrestorable)
+        return "the driver cannot restore it";
+    if (s->lossy && !s->offers_view)
+        return "restoring it loses file metadata. To accept that, clone a VolumeSnapshot";
+    return NULL;
+}
+
+const char *plan_explain_no_scratch_volume(const struct dc_observed *o)
+{
+    const char *obstacle = plan_explain_no_snapshot(&o->origin);
+
+    if (obstacle)
+        return obstacle;
+    if (!plan_has_text(o->copy_source.class))
+        return "there is no StorageClass with the source's parameters to restore it into";
+    if (o->origin.exact && !o->origin.has_exact_scratch)
+        return "restoring it is not known to give an exact copy";
+    return o->copy_source.is_blocked ? "an earlier attempt for this PVC has left a duplicate PV"
+                                     : NULL;
+}
+
+const char *plan_explain_no_direct_read(const struct dc_observed *o)
 {
     if (!o->class.direct)
         return "the driver of the PVC's StorageClass is not enabled for direct mode "
                "(--direct-driver)";
     if (!o->origin.direct)
         return "the source's driver is not enabled for direct mode (--direct-driver)";
+    return o->origin.attaches && o->origin.lacks_read_fence
+               ? "the admission policy decant-read-fence is missing"
+               : NULL;
+}
+
+/* A snapshot is preferred, because it lets pods start during the copy. */
+bool plan_attaches_source(const struct dc_observed *o)
+{
+    const struct dc_obs_origin *s = &o->origin;
+
+    return s->forbids_duplicates && s->attaches && !plan_explain_no_direct_read(o) &&
+           (plan_explain_no_scratch_volume(o) || s->refused >= DC_REFUSED_SNAPSHOT ||
+            !o->worker.has_template);
+}
+
+const char *plan_why_no_agent_copies(const struct dc_observed *o)
+{
+    const char *obstacle = plan_explain_no_direct_read(o);
+
+    if (obstacle || plan_attaches_source(o))
+        return obstacle;
     return o->origin.attaches ? "the source's driver requires a VolumeAttachment" : NULL;
 }
 

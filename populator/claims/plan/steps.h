@@ -26,6 +26,7 @@ typedef bool plan_step(const struct dc_observed *o, struct dc_action *a);
 plan_step plan_free_returned_volume;
 plan_step plan_deleted_claim;       /* The PVC is being deleted, or is gone. */
 plan_step plan_uninstall;           /* Decant is being uninstalled. */
+plan_step plan_drop_unused_lock;    /* No agent is reading the source that we have locked. */
 plan_step plan_warn_dropped_source; /* The API server has dropped the PVC's source. */
 plan_step plan_bound_claim;         /* The PVC has a volume. */
 plan_step plan_recover;     /* The volume may have reached a user before etcd was restored. */
@@ -43,6 +44,14 @@ plan_step plan_refuse_route;
 struct dc_route plan_choose_route(const struct dc_observed *o, enum dc_strategy strategy);
 /* Returns why a worker pod must copy the source of a Clone, or NULL if an agent can. */
 const char *plan_why_no_agent_copies(const struct dc_observed *o);
+/* Returns why a source PVC cannot be copied through a snapshot, or NULL. */
+const char *plan_explain_no_snapshot(const struct dc_obs_origin *s);
+/* Returns why a worker pod cannot read a snapshot in place of an alias PV, or NULL. */
+const char *plan_explain_no_scratch_volume(const struct dc_observed *o);
+/* Returns why no agent can read the source's own PV, even under a read lock, or NULL. */
+const char *plan_explain_no_direct_read(const struct dc_observed *o);
+/* Whether the copy has to attach the source's own PV, under a read lock. */
+bool plan_attaches_source(const struct dc_observed *o);
 /* Selects the node whose agent waits for the first bytes of an upload on a->route. */
 void plan_place_upload(const struct dc_observed *o, struct dc_action *a);
 
@@ -88,6 +97,12 @@ void plan_share_worker(const struct dc_observed *o, struct dc_action *a);
  * done.
  */
 plan_step plan_stop_writer;
+/* Starts over if the source has to be attached, but pods cannot be kept away from it. */
+plan_step plan_require_read_fence;
+/* Locks the source if it has to be attached for the agent, and waits until it is attached. */
+plan_step plan_lock_source;
+/* Releases the lock on the source, and waits until pods can use it again. */
+plan_step plan_unlock_source;
 /* Reports on a running fill. Returns false if it only waits for an upload. */
 bool plan_report_progress(const struct dc_observed *o, const char *node, struct dc_action *a);
 /* Starts over with a new volume if the agents that began the fill were removed. */

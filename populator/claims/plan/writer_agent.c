@@ -227,7 +227,7 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
     }
     a->without_volume = o->attachment.awaits_upload || p->deferred;
     if (!a->without_volume && (await_free_attach_slot(o, a) || plan_attach(o, a) ||
-                               plan_secrets(o, DC_PHASE_Filling, a)))
+                               plan_lock_source(o, a) || plan_secrets(o, DC_PHASE_Filling, a)))
         return true;
     if (o->fill.contact_failures == 0)
         report_start(o, a);

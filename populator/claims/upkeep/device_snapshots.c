@@ -32,3 +32,27 @@ const struct dc_reconciler dc_device_snapshot_reconciler = {
     .selects = select_claim,
     .reconcile = reconcile_claim,
 };
+
+static bool select_content(const struct dc_runtime_config *config, const json_t *content)
+{
+    return dc_json_label(content, DC_LABEL_MANAGED_BY) && !dc_json_is_deleting(content) &&
+           dc_json_text_is(content, "spec.volumeSnapshotRef.namespace", config->volumes_ns) &&
+           strncmp(dc_json_text_or_empty(content, "spec.volumeSnapshotRef.name"),
+                   DC_DEVICE_CLONE_PREFIX, strlen(DC_DEVICE_CLONE_PREFIX)) == 0;
+}
+
+static void reconcile_content(struct dc_view *view, const json_t *content, void *state,
+                              struct dc_outcome *out)
+{
+    (void)state;
+    out->finished = true;
+    if (!dc_view_by_uid(view, DC_KUBE_SNAPSHOT,
+                        dc_json_str(content, "spec.volumeSnapshotRef.uid")))
+        dc_destroy(out, DC_KUBE_SNAPSHOTCONTENT, content, dc_managed_copy(view));
+}
+
+const struct dc_reconciler dc_device_content_reconciler = {
+    .kind = DC_KUBE_SNAPSHOTCONTENT,
+    .selects = select_content,
+    .reconcile = reconcile_content,
+};

@@ -9,3 +9,8 @@
 #include "runtime/frame/reconciler.h"
 
 extern const struct dc_reconciler dc_device_snapshot_reconciler;
+/*
+ * Deletes the content of a placeholder's snapshot. snapshot-controller does not do that if the
+ * VolumeSnapshot was deleted before the two were bound.
+ */
+extern const struct dc_reconciler dc_device_content_reconciler;

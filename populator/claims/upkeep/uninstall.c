@@ -9,9 +9,11 @@
 #include "base/num.h"
 #include "claims/history/used_spares.h"
 #include "claims/upkeep/proxy_pvcs.h"
+#include "claims/upkeep/read_locks.h"
 #include "claims/upkeep/view_sources.h"
 #include "decant/log.h"
 #include "observe/snapshot.h"
+#include "shared/volumes/clone_source_pvc.h"
 
 #define POLL_MS   500u
 #define SETTLE_MS 1000u /* Time to send the last Events. */
@@ -59,11 +61,29 @@ static bool is_idle(struct dc_view *view)
     return dc_work_stats(c->work, c->reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_proxy_reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_used_spare_reconciler).entries == 0 &&
+           dc_work_stats(c->work, &dc_read_lock_reconciler).entries == 0 &&
            !dc_work_runtime(c->work)->unreleased &&
            !dc_work_runtime(c->work)->has_undo_finalizers &&
            !dc_has_view_source_finalizers(view) &&
            dc_view_count(view, &cache_snapshots, view->config->volumes_ns, "") == 0 &&
            dc_view_count(view, &half_written, view->config->volumes_ns, "") == 0;
+}
+
+/* Holds up the uninstall if deleting the volumes namespace would destroy a volume. */
+static void check_shielding_claims(struct dc_view *view, struct dc_err *err)
+{
+    const json_t *claims = dc_view_in_namespace(view, DC_KUBE_PVC, view->config->volumes_ns),
+                 *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim)
+        if (dc_claim_shields_volume(view, claim)) {
+            (void)dc_fail(err, DC_PRECONDITION, 0,
+                          "deleting PVC %s/%s would make the driver destroy a user's volume; "
+                          "see \"Duplicate PVs\" in deploy/docs/tasks/kept-volumes.md",
+                          dc_namespace(claim), dc_name(claim));
+            return;
+        }
 }
 
 static void reconcile_release(struct dc_view *view, const json_t *object, void *state,
@@ -79,7 +99,8 @@ static void reconcile_release(struct dc_view *view, const json_t *object, void *
     if (a)
         r->namespace_settled = a->answer != DC_KUBE_UNKNOWN && !dc_json_is_deleting(a->body);
     dc_wake_in(out, POLL_MS);
-    if (!is_idle(view)) {
+    check_shielding_claims(view, &out->failure);
+    if (out->failure.kind != DC_OK || !is_idle(view)) {
         r->idle_ms = 0;
     } else if (r->namespace_settled) {
         r->idle_ms = r->idle_ms ? r->idle_ms : view->now_ms;

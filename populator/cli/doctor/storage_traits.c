@@ -36,7 +36,8 @@ void cli_check_trait_annotations(const json_t *class, struct cli_findings *f)
         DC_ANNOTATION_MAX_SNAPSHOTS,         DC_ANNOTATION_ACCESS_MODES,
         DC_ANNOTATION_EXACT_RESTORES,        DC_ANNOTATION_SNAPSHOTS_RESTORABLE,
         DC_ANNOTATION_SNAPSHOTS_ATOMIC,      DC_ANNOTATION_READ_ONLY_VIEWS,
-        DC_ANNOTATION_EXACT_CLONES,          DC_ANNOTATION_SLOW_RESTORES};
+        DC_ANNOTATION_EXACT_CLONES,          DC_ANNOTATION_SLOW_RESTORES,
+        DC_ANNOTATION_SAFE_DUPLICATES};
 
     for (size_t i = 0; i < DC_LEN(keys); i++) {
         const char *value = dc_json_annotation(class, keys[i]);
@@ -123,6 +124,8 @@ json_t *cli_describe_traits(const json_t *class)
         make_trait(DC_ANNOTATION_SNAPSHOTS_ATOMIC, t.snapshots_atomic),
         {"slow-restores", format_bool(t.restores_slowly), t.restores_slowly, NULL,
          DC_ANNOTATION_SLOW_RESTORES},
+        {"safe-duplicate-pvs", format_bool(!t.forbids_duplicates), t.forbids_duplicates,
+         t.sources.duplicates, DC_ANNOTATION_SAFE_DUPLICATES},
     };
 
     for (size_t i = 0; i < DC_LEN(traits); i++)

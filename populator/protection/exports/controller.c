@@ -297,6 +297,8 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_POPULATION},
     {.kind = DC_KUBE_SNAPSHOT},
     {.kind = DC_KUBE_SNAPSHOTCLASS},
+    {.kind = DC_KUBE_SNAPSHOTCONTENT},
+    {.kind = DC_KUBE_VOLUMEATTACHMENT},
     {.kind = DC_KUBE_WORKLOADSNAPSHOT},
 };
 

@@ -211,7 +211,9 @@ static void dry_run_second_volume(struct dc_outcome *out, const struct dc_wr_obs
                                                .value = dc_uid(s->restore)};
     json_t *volume = NULL;
 
-    if (dc_second_volume_make(&spec, &volume, &out->failure) == 0)
+    /* If duplicates are forbidden, the copy's Population explains why it cannot be made. */
+    if (!dc_volume_forbids_duplicates(s->view, x->old_pv) &&
+        dc_second_volume_make(s->view, &spec, &volume, &out->failure) == 0)
         dc_create(out, DC_KUBE_PV, volume);
 }
 

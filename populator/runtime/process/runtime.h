@@ -51,6 +51,8 @@ struct dc_runtime {
     bool unreleased; /* With --release-claims: some DataVolumes still have our finalizer. */
     /* With --release-claims: some undo snapshots may still have their finalizer. */
     bool has_undo_finalizers;
+    /* The admission policy for read locks is missing. Set by the populator controller. */
+    bool lacks_read_fence;
     /* UIDs of the spare PVCs that the cache may delete. Owned by the populator controller. */
     json_t *unused_spares;
     _Atomic bool ending; /* A shutdown has been requested. */

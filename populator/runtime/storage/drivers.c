@@ -130,6 +130,7 @@ static const struct dc_storage_traits drivers[] = {
      .sources.outlive_volume = "vsphere-csi-driver: DeleteVolume fails while snapshots exist",
      .sources.max_snapshots = "vsphere-csi-driver: DefaultGlobalMaxSnapshotsPerBlockVolume",
      .sources.restores = "vsphere-csi-driver: pkg/csi/service/vanilla/controller.go",
+     .forbids_duplicates = true, .sources.duplicates = "vsphere-csi-driver: csiPVDeleted",
      .profile = {.modes = "ObOf"}},
     /* CreateVolume refuses ReadOnlyMany, but ControllerPublishVolume shares such a volume. */
     {"driver.longhorn.io", .source = "longhorn-manager: csi/controller_server.go",
@@ -172,7 +173,8 @@ static const struct dc_storage_traits drivers[] = {
     /* Mayastor connects in NodeStageVolume to the publish context's URI. */
     {"io.openebs.csi-mayastor", .source = "mayastor-control-plane: control-plane/csi-driver",
      .thin_parameter = {"thin", "true"}, DISK_SNAPSHOTS, DIRECT, .restores_same_size = true,
-     .sources.restores = "mayastor-control-plane: control-plane/agents"},
+     .sources.restores = "mayastor-control-plane: control-plane/agents",
+     .forbids_duplicates = true, .sources.duplicates = "mayastor-control-plane: pvwatcher.rs"},
     /* Staging does nothing, and publishing binds a directory or a loop device. */
     {"hostpath.csi.k8s.io", .source = "csi-driver-host-path: pkg/hostpath",
      .snapshots_atomic = DC_TRAIT_NO, .exact_restores = DC_LOSSY, .exact_clones = DC_TRAIT_YES,
@@ -206,7 +208,7 @@ static const struct dc_storage_traits drivers[] = {
      .block_modes = DC_RWO | DC_ROX, .filesystem_modes = DC_RWO | DC_ROX,
      .sources.modes = "csi-translation-lib: plugins/gce_pd.go", .profile = {.modes = "ObOf"}},
     {"kubernetes.io/vsphere-volume", .source = "as for csi.vsphere.vmware.com",
-     .lifetime = DC_OUTLIVES_NODES},
+     .lifetime = DC_OUTLIVES_NODES, .forbids_duplicates = true},
 
     /* For the remaining drivers, only the StorageProfile defaults are known. */
     {"kubevirt.io.hostpath-provisioner", .profile = {.modes = "Of"}},

@@ -2,8 +2,9 @@
 /*
  * runtime/storage/drivers.h - what is known about the storage of each driver.
  *
- * An unknown driver gets zero for every trait, which means unknown and permits nothing. To
- * include what a PV shows and what an administrator has declared, use traits.h.
+ * An unknown driver gets zero for every trait, which means unknown and permits nothing beyond
+ * what Kubernetes guarantees. To include what a PV shows and what an administrator has
+ * declared, use traits.h.
  */
 #pragma once
 #include <stdbool.h>
@@ -58,6 +59,7 @@ struct dc_storage_traits {
     struct {
         const char *lifetime, *new_space, *modes;
         const char *cross_zones, *outlive_volume, *max_snapshots, *restores, *exactness;
+        const char *duplicates;
     } sources;
 
     /* Agents can call the driver's node plugin in the same way as kubelet. */
@@ -82,6 +84,11 @@ struct dc_storage_traits {
     bool encrypts_with_luks;
     /* A read-only mount replays the journal. If this is unknown, the mount is examined. */
     enum dc_trait replays_journal;
+    /*
+     * The driver deletes or unregisters a volume when any PV with its handle is deleted, even
+     * one with the Retain policy.
+     */
+    bool forbids_duplicates;
 
     /* A snapshot that is ready can be restored. */
     enum dc_trait snapshots_restorable;

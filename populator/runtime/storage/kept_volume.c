@@ -41,6 +41,10 @@ const struct dc_kept_description dc_kept_reasons[DC_KEPT_VOLUME_REASONS] = {
         {"WriterLost", "a node that has left the cluster may still be writing to it",
          "Power that node off, erase the storage, and create the PV again after you run",
          false},
+    [DC_KEPT_DUPLICATE] =
+        {"Duplicate",
+         "it duplicates another PV, and deleting it can make the driver destroy their volume",
+         "Only after the PV in its twin-of annotation has been deleted, run", false},
 };
 
 bool dc_volume_is_retained(const json_t *volume)
@@ -72,8 +76,18 @@ static bool had_temporary_pvc(const json_t *volume)
            starts_with_uid_after(name, DC_COPY_SOURCE_NAME_PREFIX);
 }
 
+bool dc_is_kept_duplicate(const json_t *volume)
+{
+    return dc_annotation_equals(volume, DC_ANNOTATION_KEPT,
+                                dc_kept_reasons[DC_KEPT_DUPLICATE].name);
+}
+
 bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kept_reason *ret)
 {
+    if (dc_is_kept_duplicate(volume)) {
+        *ret = DC_KEPT_DUPLICATE;
+        return true;
+    }
     if (!dc_json_text_is(volume, "status.phase", "Released") ||
         !dc_volume_is_retained(volume) || dc_json_is_deleting(volume) ||
         dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF))

@@ -24,6 +24,8 @@ extern const struct dc_kept_description {
 } dc_kept_reasons[DC_KEPT_VOLUME_REASONS];
 
 bool dc_volume_is_retained(const json_t *volume);
+/* Whether this is a second PV that is out of use, but that would be harmful to delete. */
+bool dc_is_kept_duplicate(const json_t *volume);
 
 /* Whether the PV is one that we have released and that waits for an administrator. */
 bool dc_volume_is_kept(const json_t *volume, const char *volumes_ns, enum dc_kept_reason *ret);

@@ -53,6 +53,8 @@ static void override_volumes(const json_t *class, struct dc_storage_traits *t)
 
     t->detach_stops_writes = dc_get_bool_annotation(class, DC_ANNOTATION_DETACH_STOPS_WRITES,
                                                     t->detach_stops_writes);
+    t->forbids_duplicates =
+        !dc_get_bool_annotation(class, DC_ANNOTATION_SAFE_DUPLICATES, !t->forbids_duplicates);
     if (dc_annotation_equals(class, DC_ANNOTATION_OUTLIVES_NODES, "true"))
         t->lifetime = DC_OUTLIVES_NODES;
     if (dc_annotation_equals(class, DC_ANNOTATION_OUTLIVES_NODES, "false"))
@@ -294,11 +296,19 @@ static bool selects_nodes_by_name(const json_t *volume)
     return json_array_size(json_object_get(term, "matchFields")) > 0;
 }
 
+/* vSphere's CSI driver also manages in-tree volumes that have no StorageClass. */
+static const char *find_provisioner(const json_t *volume, const json_t *class)
+{
+    return dc_json_at(volume, "spec.vsphereVolume")
+               ? "kubernetes.io/vsphere-volume"
+               : dc_json_text_or_empty(class, "provisioner");
+}
+
 struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class)
 {
     const char *driver = dc_json_str(volume, "spec.csi.driver");
     const struct volume_facts facts = {
-        .driver = driver ? driver : dc_json_text_or_empty(class, "provisioner"),
+        .driver = driver ? driver : find_provisioner(volume, class),
         .encrypted = dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"),
         .is_block = dc_json_text_is(volume, "spec.volumeMode", "Block"),
         .is_formatted_disk = is_formatted_disk(volume)};

@@ -22,6 +22,7 @@
 #define DC_ANNOTATION_READ_ONLY_VIEWS          DC_PREFIX "read-only-views"
 #define DC_ANNOTATION_EXACT_CLONES             DC_PREFIX "exact-clones"
 #define DC_ANNOTATION_SLOW_RESTORES            DC_PREFIX "slow-restores"
+#define DC_ANNOTATION_SAFE_DUPLICATES          DC_PREFIX "safe-duplicate-pvs"
 
 /*
  * Returns the traits of a StorageClass. Whether restores are exact, snapshots are atomic, and

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "kube/resource.h"
+#include "runtime/storage/traits.h"
 #include "runtime/storage/views.h"
 #include "shared/volumes/new_pv_binding.h"
 
@@ -85,6 +86,50 @@ const char *dc_second_volume_of(const json_t *volume)
     return of && dc_is_ours(volume, &uid) ? of : "";
 }
 
+bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume)
+{
+    const json_t *original = dc_view_get(
+        view, DC_KUBE_PV, NULL, dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF));
+
+    return dc_volume_traits(volume, dc_class_of(view, original ? original : volume))
+        .forbids_duplicates;
+}
+
+/*
+ * Reserving the PV for a PVC that never exists makes it Available. Mayastor ignores the
+ * deletion of such a PV, and scripts that delete Released PVs do not find it.
+ */
+static void keep_second_volume(const json_t *volume, struct dc_outcome *out)
+{
+    dc_merge(out, DC_KUBE_PV, volume,
+             json_pack("{s{sO s{sn sn sn} s{ss}} s{s{ss sn sn}}}", "metadata",
+                       "resourceVersion", dc_json_at(volume, "metadata.resourceVersion"),
+                       "labels", DC_LABEL_MANAGED_BY, DC_LABEL_CLAIM_UID, DC_LABEL_EXPORT_UID,
+                       "annotations", DC_ANNOTATION_KEPT,
+                       dc_kept_reasons[DC_KEPT_DUPLICATE].name, "spec", "claimRef", "name",
+                       "kept-duplicate", "uid", "resourceVersion"));
+}
+
+void dc_second_volume_remove(struct dc_view *view, const json_t *volume,
+                             struct dc_evidence evidence, struct dc_outcome *out)
+{
+    if (dc_volume_forbids_duplicates(view, volume))
+        keep_second_volume(volume, out);
+    else
+        dc_destroy(out, DC_KUBE_PV, volume, evidence);
+}
+
+bool dc_claim_shields_volume(struct dc_view *view, const json_t *claim)
+{
+    const json_t *volume =
+        dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
+
+    return dc_json_is_deleting(volume) &&
+           dc_json_annotation(volume, DC_ANNOTATION_SECOND_VOLUME_OF) &&
+           dc_json_text_is(volume, "spec.claimRef.uid", dc_uid(claim)) &&
+           dc_volume_forbids_duplicates(view, volume);
+}
+
 /*
  * Copies a PV's access modes. ReadWriteOncePod becomes ReadWriteOnce, since the worker is an
  * additional pod.
@@ -109,12 +154,9 @@ static json_t *make_volume_name(const struct dc_second_volume_spec *spec)
     return json_sprintf(DC_SECOND_VOLUME_PREFIX "%s", spec->claim);
 }
 
-/*
- * The new PV has the Retain policy and no provisioner, so deleting it never affects the
- * storage.
- */
-int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
-                          struct dc_err *err)
+/* The new PV has the Retain policy and no provisioner, so Kubernetes never deletes its data. */
+int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_spec *spec,
+                          json_t **ret, struct dc_err *err)
 {
     static const char *const same[] = {
         "capacity", "volumeMode", "mountOptions", "nodeAffinity", "csi", "hostPath", "local",
@@ -122,6 +164,11 @@ int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret
         /* In-tree types, which Kubernetes hands to CSI drivers. */
         "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "gcePersistentDisk",
         "portworxVolume", "vsphereVolume"};
+
+    if (dc_volume_forbids_duplicates(view, spec->origin))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the driver of PV %s does not allow a duplicate PV",
+                       dc_name(spec->origin));
     json_t *body = json_pack(
         "{so ss s{ss ss ss ss}}", "accessModes", copy_access_modes(spec->origin),
         "persistentVolumeReclaimPolicy", "Retain", "claimRef", "apiVersion", "v1", "kind",
@@ -153,13 +200,14 @@ int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret
     return 0;
 }
 
-int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
-                                struct dc_err *err)
+/* Takes ownership of `volume_name`. */
+static int make_claim(const struct dc_second_volume_spec *spec, json_t *volume_name,
+                      json_t **ret, struct dc_err *err)
 {
     const char *mode = dc_json_str(spec->origin, "spec.volumeMode");
     json_t *body =
         json_pack("{so ss so ss s{s{ss}}}", "accessModes", copy_access_modes(spec->origin),
-                  "storageClassName", "", "volumeName", make_volume_name(spec), "volumeMode",
+                  "storageClassName", "", "volumeName", volume_name, "volumeMode",
                   mode ? mode : "Filesystem", "resources", "requests", "storage",
                   dc_json_text_or_empty(spec->origin, "spec.capacity.storage"));
     json_t *made = json_pack("{ss ss s{ss ss s{ss ss}} so}", "apiVersion", "v1", "kind",
@@ -171,4 +219,30 @@ int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t
         return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", spec->claim);
     *ret = made;
     return 0;
+}
+
+int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
+                                struct dc_err *err)
+{
+    return make_claim(spec, make_volume_name(spec), ret, err);
+}
+
+/* --- Placeholders --- */
+
+/* The prefix of a placeholder's volumeName. No PV has such a name. */
+#define PLACEHOLDER_PREFIX "decant-placeholder-"
+
+int dc_placeholder_make(const struct dc_second_volume_spec *spec, json_t **ret,
+                        struct dc_err *err)
+{
+    return make_claim(spec, json_sprintf(PLACEHOLDER_PREFIX "%s", dc_uid(spec->origin)), ret,
+                      err);
+}
+
+const char *dc_placeholder_get_origin(const json_t *claim)
+{
+    const char *name = dc_json_text_or_empty(claim, "spec.volumeName");
+    const size_t length = strlen(PLACEHOLDER_PREFIX);
+
+    return strncmp(name, PLACEHOLDER_PREFIX, length) == 0 ? name + length : NULL;
 }

@@ -6,7 +6,8 @@
  * There are two kinds. For a snapshot or a PVC in use, the CSI driver restores a scratch volume
  * from Decant's snapshot. For a worker pod, which can mount only PVCs of its own namespace, a
  * "second PV" points to the source's existing storage, without provisioning or deleting
- * anything.
+ * anything. Some drivers destroy the volume when such a duplicate is deleted, so it is created
+ * and deleted only here.
  *
  * Both are named after the user's PVC, so at most one exists. They have no finalizer, and are
  * recognised by name and by Decant's usual labels.
@@ -19,6 +20,7 @@
 #include "runtime/frame/view.h"
 #include "runtime/move_names.h"
 #include "runtime/names.h"
+#include "runtime/storage/destroy.h"
 
 /* Formats the name of the temporary source PVC, "source-<uid>", and returns `ret`. */
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE]);
@@ -67,6 +69,22 @@ const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAM
  */
 const char *dc_second_volume_of(const json_t *volume);
 
+/* Whether deleting a second PV would harm the storage of this PV, which may be a second PV. */
+bool dc_volume_forbids_duplicates(struct dc_view *view, const json_t *volume);
+
+/*
+ * Deletes a second PV. If that would harm its storage, the PV loses Decant's labels instead,
+ * and is kept for an administrator.
+ */
+void dc_second_volume_remove(struct dc_view *view, const json_t *volume,
+                             struct dc_evidence evidence, struct dc_outcome *out);
+
+/*
+ * Whether the harmful deletion of a second PV has been requested, and is held up only by this
+ * PVC, which therefore must not be deleted.
+ */
+bool dc_claim_shields_volume(struct dc_view *view, const json_t *claim);
+
 struct dc_second_volume_spec {
     const json_t *origin; /* The user's PV, whose storage the new PV points to. */
     const char *volumes_ns;
@@ -74,7 +92,17 @@ struct dc_second_volume_spec {
     const char *claim;
     const char *label, *value; /* A label that identifies the owner of the new PV. */
 };
-int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
-                          struct dc_err *err);
+/* Fails with DC_PRECONDITION if the storage forbids duplicates. */
+int dc_second_volume_make(struct dc_view *view, const struct dc_second_volume_spec *spec,
+                          json_t **ret, struct dc_err *err);
 int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
                                 struct dc_err *err);
+
+/*
+ * Builds a placeholder: a PVC like that of a second PV, which stays Pending. Where duplicates
+ * are forbidden, it owns a worker pod's objects, including the snapshot that the pod reads.
+ */
+int dc_placeholder_make(const struct dc_second_volume_spec *spec, json_t **ret,
+                        struct dc_err *err);
+/* Returns the UID of the PV that a placeholder stands for, or NULL for any other PVC. */
+const char *dc_placeholder_get_origin(const json_t *claim);

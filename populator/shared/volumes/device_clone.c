@@ -15,13 +15,21 @@
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 #include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/node_selection.h"
 #include "shared/volumes/scratch_class.h"
+#include "shared/volumes/temporary_snapshot.h"
 
 /* The suffix of the snapshot, and of the PVC that is restored from it. */
 #define SNAPSHOT_SUFFIX "-snapshot"
+/*
+ * csi-snapshotter finishes deleting a content only if it has this annotation, which
+ * snapshot-controller cannot add once the VolumeSnapshot is gone. It has no other effect.
+ */
+#define MAY_BE_DELETED "snapshot.storage.kubernetes.io/volumesnapshot-being-deleted"
 
 static const char *get_name(const json_t *claim, const char *suffix,
                             char ret[DC_DEVICE_CLONE_NAME_SIZE])
@@ -94,9 +102,18 @@ static const char *choose_class(const struct dc_device_clone_spec *spec)
 }
 
 /*
- * Chooses a VolumeSnapshotClass of the driver, preferring the default. Classes with Retain are
- * skipped, because each read would leave a snapshot behind.
+ * With Retain, each read would leave a snapshot behind. For a placeholder, Decant creates the
+ * content itself: it then chooses the policy, but cannot expand the name of a Secret.
  */
+static bool is_usable_snapshot_class(const struct dc_device_clone_spec *spec,
+                                     const json_t *class)
+{
+    return !spec->claim || dc_placeholder_get_origin(spec->claim)
+               ? !dc_class_has_secret_template(class)
+               : dc_json_text_is(class, "deletionPolicy", "Delete");
+}
+
+/* Chooses a VolumeSnapshotClass of the driver, preferring the default. */
 static const json_t *choose_snapshot_class(const struct dc_device_clone_spec *spec)
 {
     const json_t *classes = dc_view_all(spec->view, DC_KUBE_SNAPSHOTCLASS), *class,
@@ -105,11 +122,36 @@ static const json_t *choose_snapshot_class(const struct dc_device_clone_spec *sp
 
     json_array_foreach (classes, i, class)
         if (dc_json_text_is(class, "driver", get_driver(spec)) &&
-            dc_json_text_is(class, "deletionPolicy", "Delete") &&
+            is_usable_snapshot_class(spec, class) &&
             (!best || dc_annotation_equals(
                           class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
             best = class;
     return best;
+}
+
+const char *dc_device_clone_explain_no_snapshot(struct dc_view *view, const json_t *volume)
+{
+    const struct dc_device_clone_spec spec = {.view = view, .volume = volume};
+    const struct dc_storage_traits traits = dc_volume_traits(volume, dc_class_of(view, volume));
+
+    if (!choose_snapshot_class(&spec))
+        return "it has no usable VolumeSnapshotClass";
+    if (traits.snapshots_restorable == DC_TRAIT_NO)
+        return "its snapshots cannot be restored";
+    if (traits.exact_restores != DC_EXACT)
+        return "its snapshots are not known to be exact";
+    return choose_scratch_class(&spec)[0] ? NULL
+                                          : "it has no StorageClass for temporary volumes";
+}
+
+static const json_t *find_content(const struct dc_device_clone_spec *spec)
+{
+    const json_t *snapshot = dc_device_snapshot_find(spec->view, spec->claim);
+    char name[DC_CONTENT_NAME_SIZE];
+
+    return snapshot ? dc_view_get(spec->view, DC_KUBE_SNAPSHOTCONTENT, NULL,
+                                  dc_shared_snapshot_content_name("", dc_uid(snapshot), name))
+                    : NULL;
 }
 
 /* --- Choosing the next step --- */
@@ -164,11 +206,27 @@ static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec
                : DC_DEVICE_CLONE_WAIT;
 }
 
+/* Returns the next step for a placeholder that has no clone PVC yet. */
+static enum dc_device_clone_step check_snapshot(const struct dc_device_clone_spec *spec)
+{
+    const json_t *content = find_content(spec);
+
+    if (!content ||
+        dc_json_bool(dc_device_snapshot_find(spec->view, spec->claim), "status.readyToUse"))
+        return DC_DEVICE_CLONE_CREATE;
+    return is_overdue(spec) ||
+                   (dc_json_at(content, "status.error") && !is_recent(spec->view, content))
+               ? DC_DEVICE_CLONE_REFUSED
+               : DC_DEVICE_CLONE_WAIT;
+}
+
 /* Local PVs need no clone, because the kubelet identifies them by PV name. */
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec)
 {
-    if (!spec->claim || dc_json_at(spec->volume, "spec.local") ||
-        !dc_json_text_is(spec->volume, "spec.volumeMode", "Block"))
+    const bool is_placeholder = dc_placeholder_get_origin(spec->claim) != NULL;
+
+    if (!is_placeholder && (!spec->claim || dc_json_at(spec->volume, "spec.local") ||
+                            !dc_json_text_is(spec->volume, "spec.volumeMode", "Block")))
         return DC_DEVICE_CLONE_NONE;
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
 
@@ -178,6 +236,8 @@ enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec
         return check_bound(spec, clone);
     if (clone && dc_new_volume_find(spec->view, clone))
         return DC_DEVICE_CLONE_BIND;
+    if (is_placeholder && !clone)
+        return check_snapshot(spec);
     if (is_overdue(spec))
         return DC_DEVICE_CLONE_REFUSED;
     if (clone)
@@ -194,6 +254,8 @@ const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec)
     const char *refusal = dc_json_annotation(clone, DC_ANNOTATION_CLONE_REFUSED);
     const char *problem = refusal ? refusal : dc_latest_failure_message(spec->view, clone);
 
+    if (!clone)
+        problem = dc_json_text_or_empty(find_content(spec), "status.error.message");
     if (!choose_class(spec)[0])
         return "it has no StorageClass for temporary volumes";
     return problem[0] ? problem : "nothing was reported in time";
@@ -274,7 +336,8 @@ static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t 
         make_metadata(spec, get_name(spec->claim, snapshot ? SNAPSHOT_SUFFIX : "", name),
                       choose_node(spec, class)),
         "spec", "accessModes", "ReadWriteOnce", "storageClassName", class, "volumeMode",
-        "Block", "resources", dc_json_at(spec->claim, "spec.resources"), "dataSource", source);
+        dc_json_text_is(spec->volume, "spec.volumeMode", "Block") ? "Block" : "Filesystem",
+        "resources", dc_json_at(spec->claim, "spec.resources"), "dataSource", source);
     json_t *annotations = dc_json_at(clone, "metadata.annotations");
 
     if (tenant &&
@@ -283,6 +346,35 @@ static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t 
     return dc_annotate_for_new_volume(annotations, tenant ? NULL : get_driver(spec))
                ? dc_steal(clone)
                : NULL;
+}
+
+/* Creates a placeholder's VolumeSnapshot or, once that exists, its content. */
+static void snapshot_original(const struct dc_device_clone_spec *spec, const json_t *snapshot,
+                              struct dc_outcome *out)
+{
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+    const char *node = dc_json_at(spec->volume, "spec.nodeAffinity.required")
+                           ? choose_node(spec, choose_class(spec))
+                           : NULL;
+    const struct dc_shared_snapshot_spec request = {
+        .volumes_ns = dc_namespace(spec->claim),
+        .name = get_name(spec->claim, SNAPSHOT_SUFFIX, name),
+        .members = "",
+        .origin = spec->claim,
+        .origin_volume = spec->volume,
+        .class = choose_snapshot_class(spec),
+        .node = node ? node : "",
+        .is_owned = true};
+    json_t *object = NULL;
+
+    if (!snapshot && dc_shared_snapshot_make(&request, &object, &out->failure) == 0)
+        dc_create(out, DC_KUBE_SNAPSHOT, object);
+    if (!snapshot || dc_shared_snapshot_make_content(&request, dc_uid(snapshot), &object,
+                                                     &out->failure) != 0)
+        return;
+    out->incomplete |= !dc_json_put(dc_json_at(object, "metadata.annotations"), MAY_BE_DELETED,
+                                    json_string("yes"));
+    dc_create(out, DC_KUBE_SNAPSHOTCONTENT, object);
 }
 
 void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_outcome *out)
@@ -294,6 +386,8 @@ void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_
 
     if (volume)
         dc_new_volume_bind(clone, volume, out);
+    else if (dc_placeholder_get_origin(spec->claim) && !find_content(spec))
+        snapshot_original(spec, snapshot, out);
     else if (clone && !snapshot)
         dc_create(out, DC_KUBE_SNAPSHOT, make_snapshot(spec));
     else

@@ -15,6 +15,9 @@
  * The clone is owned by the second PV's PVC, and is deleted with it. A driver that cannot clone
  * is asked to restore a snapshot. If that fails too, the worker mounts the second PV.
  *
+ * If the driver forbids a second PV, an export has a placeholder instead of that PV's PVC. The
+ * clone is then always restored from a snapshot of the user's volume, in either volume mode.
+ *
  * If the StorageClass has a key for each namespace, the clone is provisioned from the user's
  * own PVC, through a proxy PVC in its namespace (claims/upkeep/device_proxies.h).
  */
@@ -59,6 +62,9 @@ struct dc_device_clone_spec {
 
 /* Whether a PVC in the volumes namespace is the temporary clone of a Block volume. */
 bool dc_is_device_clone(const json_t *claim);
+
+/* Returns why a placeholder's clone cannot be made from this PV, or NULL. */
+const char *dc_device_clone_explain_no_snapshot(struct dc_view *view, const json_t *volume);
 
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec);
 

@@ -18,6 +18,7 @@
 #include "base/text/text_list.h"
 #include "decant/cleanup.h"
 #include "runtime/names.h"
+#include "runtime/read_lock_names.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/agent_client/pod_lookup.h"
 
@@ -201,11 +202,16 @@ bool dc_placement_allows(const json_t *placement, const json_t *node)
     return any_term_matches(json_object_get(required, "nodeSelectorTerms"), node);
 }
 
-static void add_volume_key(const json_t *attachment, struct dc_keys *ret)
+static bool is_own_attachment(const json_t *attachment)
 {
     const char *of;
 
-    if (!dc_is_ours(attachment, &of))
+    return dc_is_ours(attachment, &of) || dc_json_label(attachment, DC_LABEL_READS_VOLUME);
+}
+
+static void add_volume_key(const json_t *attachment, struct dc_keys *ret)
+{
+    if (!is_own_attachment(attachment))
         dc_keys_add(ret, NULL, dc_json_str(attachment, "spec.source.persistentVolumeName"));
 }
 

@@ -146,9 +146,8 @@ int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t *
     json_t *made =
         json_pack("{ss ss so so}", "apiVersion", CONTENT_VERSION, "kind", "VolumeSnapshot",
                   "metadata", make_metadata(spec, spec->volumes_ns, spec->name), "spec", body);
-    if (dc_is_cache_snapshot(spec->name) &&
-        !dc_json_append(json_object_get(made, "metadata"), "ownerReferences",
-                        dc_owner_ref(DC_KUBE_PVC, spec->origin, false)))
+    if (spec->is_owned && !dc_json_append(json_object_get(made, "metadata"), "ownerReferences",
+                                          dc_owner_ref(DC_KUBE_PVC, spec->origin, false)))
         json_decref(dc_steal(made));
     if (!made)
         return dc_fail(err, DC_NO_MEMORY, 0, "VolumeSnapshot %s", spec->name);

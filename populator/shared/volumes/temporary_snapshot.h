@@ -61,6 +61,7 @@ struct dc_shared_snapshot_spec {
     const json_t *class;
     const char *node; /* A node that can reach the source, or "" for any. */
     bool snapshot;
+    bool is_owned; /* The snapshot is deleted with `origin`, which is a PVC. */
 };
 /*
  * These return a new object in `*ret`, or fail with DC_NO_MEMORY. `snapshot_uid` is used only

@@ -72,13 +72,14 @@ int dc_launch_second_volume(struct dc_view *view,
     const struct dc_second_volume_spec *spec = &request->spec;
     dc_autojson json_t *object = NULL;
 
-    if (!request->volume) {
-        if (dc_second_volume_make(spec, &object, err) != 0)
+    if (!request->volume && !request->is_placeholder) {
+        if (dc_second_volume_make(view, spec, &object, err) != 0)
             return -1;
         dc_create(out, DC_KUBE_PV, dc_steal(object));
         return 0;
     }
-    if (dc_second_volume_make_claim(spec, &object, err) != 0)
+    if ((request->is_placeholder ? dc_placeholder_make(spec, &object, err)
+                                 : dc_second_volume_make_claim(spec, &object, err)) != 0)
         return -1;
     if (request->labels_claim && !dc_json_put(dc_json_at(object, "metadata.labels"),
                                               spec->label, json_string(spec->value)))

@@ -33,6 +33,7 @@ struct dc_second_volume_request {
     const json_t *user;   /* The PVC whose labels the cluster's policies may require. */
     /* Put the owner label from `spec` on the new PVC as well as on the PV. */
     bool labels_claim;
+    bool is_placeholder; /* Create a placeholder PVC, and no PV. */
 };
 
 /*

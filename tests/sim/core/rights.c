@@ -137,7 +137,7 @@ struct sim_reply sim_review_access(const json_t *review)
 
 /* --- Admission policies --- */
 
-static json_t *policies; /* and their bindings, which have no selectors */
+static json_t *policies; /* and their bindings, which select only parameters */
 
 void sim_add_policy(const json_t *object)
 {
@@ -193,7 +193,13 @@ static bool is_refused_for_any_params(const json_t *policy, const char *ns, json
 {
     if (!dc_json_at(policy, "spec.paramKind"))
         return is_refused(policy, variables);
-    sim_each (params, sim_kind(dc_json_at(policy, "spec.paramKind")), ns) {
+    const json_t *binding = dc_json_find(policies, "spec.policyName", sim_name(policy));
+    const json_t *selector = dc_json_at(binding, "spec.paramRef.selector");
+    const int kind = sim_kind(dc_json_at(policy, "spec.paramKind"));
+
+    sim_each (params, kind, sim_kind_info(kind)->namespaced ? ns : NULL) {
+        if (selector && !sim_matches(selector, params))
+            continue;
         json_object_set(variables, "params", (json_t *)params);
         if (is_refused(policy, variables))
             return true;

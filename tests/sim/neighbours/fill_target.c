@@ -7,6 +7,24 @@
 #include "base/err.h"
 #include "sim/neighbours/neighbours.h"
 
+/* Kubernetes attaches the volumes of worker pods, and the controller those of agents. */
+static void require_attachment(const json_t *pod, const char *handle)
+{
+    if (!dc_json_text_is(sim_traits_at(handle), "watchesPVs", "true") ||
+        dc_json_text_is(pod, "metadata.namespace", "decant-volumes"))
+        return;
+    sim_each (attachment, DC_KUBE_VOLUMEATTACHMENT, NULL) {
+        const json_t *volume = sim_get(
+            DC_KUBE_PV, NULL, dc_json_str(attachment, "spec.source.persistentVolumeName"));
+
+        if (dc_json_text_is(volume, "spec.csi.volumeHandle", handle) &&
+            sim_equal(attachment, pod, "spec.nodeName") &&
+            dc_json_bool(attachment, "status.attached"))
+            return;
+    }
+    sim_fail("%s opens %s, which is not attached to its node", sim_name(pod), handle);
+}
+
 const char *sim_open_volume(const json_t *pod, const char *requested, const char *excluded)
 {
     const char *opened = sim_text("%s", requested);
@@ -28,6 +46,7 @@ const char *sim_open_volume(const json_t *pod, const char *requested, const char
     }
     sim_require(!sim_is_view(opened) || strcmp(sim_content_at(opened), SIM_FOREIGN_FILES) != 0,
                 "data exposed: the view %s is mounted without its source", opened);
+    require_attachment(pod, opened);
     sim_attach_storage(opened);
     return opened;
 }

@@ -43,7 +43,7 @@ extern const struct sim_neighbour sim_group_snapshotter;
 bool sim_is_at_snapshot_limit(const char *volume);
 /* Pods of Deployments (through ReplicaSets), and pods and claims of StatefulSets. */
 extern const struct sim_neighbour sim_workloads;
-/* Returns NULL if the namespace is terminating, or a move's admission policy denies the object. */
+/* Returns NULL if the namespace is terminating, or an admission policy denies the object. */
 const json_t *sim_try_create(const json_t *object);
 /* Chooses nodes for pods and their late claims. It brings the nodes "node-1" and "node-2" with their CSINodes. */
 extern const struct sim_neighbour sim_scheduler;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runtime/read_lock_names.h"
 #include "sim/core/core.h"
 #include "sim/neighbours/neighbours.h"
 
@@ -15,6 +16,14 @@
 
 /* --- Workloads --- */
 
+static bool has_read_lock(void)
+{
+    sim_each (volume, DC_KUBE_PV, NULL)
+        if (dc_json_label(volume, DC_LABEL_READ_BY))
+            return true;
+    return false;
+}
+
 const json_t *sim_try_create(const json_t *object)
 {
     const struct sim_request request = {.user = "neighbour",
@@ -22,9 +31,9 @@ const json_t *sim_try_create(const json_t *object)
                                         .kind = sim_kind(object),
                                         .ns = sim_namespace(object)};
 
-    /* Only a move's policy concerns these objects, and evaluating policies is slow. */
+    /* Only moves and read locks deny these objects, and evaluating policies is slow. */
     if (dc_json_is_deleting(sim_get(DC_KUBE_NAMESPACE, NULL, request.ns)) ||
-        (sim_count(DC_KUBE_WORKLOADRESTORE, request.ns) > 0 &&
+        ((sim_count(DC_KUBE_WORKLOADRESTORE, request.ns) > 0 || has_read_lock()) &&
          sim_admit(&request, object, NULL)))
         return NULL;
     return sim_create_json(object);

@@ -17,6 +17,8 @@
  *     readOnlyRestores: view As in CephFS, a ReadOnlyMany restore cannot be snapshotted, and
  *                            shows other volumes' files once its source volume is deleted.
  *     snapshotSize: used     A snapshot's restoreSize is the space that its files take.
+ *     watchesPVs: 'true'     As in Mayastor and vSphere, a volume is lost when any PV with its
+ *                            handle and the policy Retain is deleted.
  */
 #pragma once
 #include "sim/sim.h"

@@ -514,8 +514,22 @@ static void install_driver(void)
                "volumeBindingMode: WaitForFirstConsumer}");
 }
 
-const struct sim_neighbour sim_provisioner = {
-    .name = "provisioner", .act = provision_all, .begin = install_driver};
+/* Mayastor 2.7: process_object in pvwatcher.rs. vSphere: csiPVDeleted. */
+static void watch_pv_deletions(const struct sim_change *change)
+{
+    if (change->kind != DC_KUBE_PV || change->after ||
+        !dc_json_text_is(change->before, "spec.persistentVolumeReclaimPolicy", "Retain"))
+        return;
+    const char *handle = dc_json_str(change->before, "spec.csi.volumeHandle");
+
+    if (dc_json_text_is(sim_traits_at(handle), "watchesPVs", "true"))
+        sim_set_content_at(handle, NULL);
+}
+
+const struct sim_neighbour sim_provisioner = {.name = "provisioner",
+                                              .act = provision_all,
+                                              .changed = watch_pv_deletions,
+                                              .begin = install_driver};
 
 /* --- The resizer: external-resizer 2.1, pkg/controller/expand_and_recover.go --- */
 

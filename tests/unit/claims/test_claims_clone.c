@@ -14,6 +14,7 @@
 #include "observe/clone.h"
 #include "observe/clone_grants.h"
 #include "observe/snapshot.h"
+#include "observe_fixture.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/clone_source_pvc.h"
@@ -102,8 +103,8 @@ static void make(bool snapshot, json_t **ret_snapshot, json_t **ret_content)
     dc_autojson json_t *origin = parse(origin_text);
     dc_autojson json_t *volume = parse(snapshot ? content_text : pv_text);
     dc_autojson json_t *class = parse(class_text);
-    const struct dc_shared_snapshot_spec spec = {"hidden", "clone-u-1", "u-1 u-2", origin,
-                                                 volume,   class,       "node-1",  snapshot};
+    const struct dc_shared_snapshot_spec spec = {
+        "hidden", "clone-u-1", "u-1 u-2", origin, volume, class, "node-1", snapshot, false};
     struct dc_err err = {0};
 
     assert_int_equal(dc_shared_snapshot_make(&spec, ret_snapshot, &err), 0);
@@ -250,8 +251,9 @@ static void second_volume(void **state)
                                                DC_LABEL_CLAIM_UID, "u-1"};
     const char *uid;
 
-    (void)state;
-    assert_int_equal(dc_second_volume_make(&spec, &volume, &err), 0);
+    struct observe_world *w = *state;
+
+    assert_int_equal(dc_second_volume_make(w->view, &spec, &volume, &err), 0);
     assert_string_equal(dc_json_str(volume, "metadata.name"), "decant-source-u-1");
     assert_true(dc_is_ours(volume, &uid));
     assert_string_equal(uid, "u-1");
@@ -401,17 +403,18 @@ static void pods_with_very_many_claims(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(grants),
-                                       cmocka_unit_test(of_claim),
-                                       cmocka_unit_test(of_snapshot),
-                                       cmocka_unit_test(snapshot_names),
-                                       cmocka_unit_test(members),
-                                       cmocka_unit_test(copy_source),
-                                       cmocka_unit_test(second_volume),
-                                       cmocka_unit_test(secret_templates),
-                                       cmocka_unit_test(pods),
-                                       cmocka_unit_test(pods_that_write),
-                                       cmocka_unit_test(pods_with_very_many_claims)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(grants),
+        cmocka_unit_test(of_claim),
+        cmocka_unit_test(of_snapshot),
+        cmocka_unit_test(snapshot_names),
+        cmocka_unit_test(members),
+        cmocka_unit_test(copy_source),
+        cmocka_unit_test_setup_teardown(second_volume, observe_setup, observe_teardown),
+        cmocka_unit_test(secret_templates),
+        cmocka_unit_test(pods),
+        cmocka_unit_test(pods_that_write),
+        cmocka_unit_test(pods_with_very_many_claims)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

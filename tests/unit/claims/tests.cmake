@@ -29,3 +29,4 @@ decant_scene_test(claims_released_volumes decant_claims)
 target_link_options(test_claims_released_volumes PRIVATE
     -Wl,--wrap=dc_query_handover,--wrap=dc_forget_handover_key)
 decant_test(unit claims_renewed_url LINK decant_shared)
+decant_scene_test(claims_duplicates decant_claims)

@@ -32,6 +32,18 @@ static enum dc_worker_state get_pod_state(const struct scene *s)
     return IS("w.ended") ? DC_WORKER_ENDED : DC_WORKER_RUNS;
 }
 
+static struct dc_obs_read_lock get_lock(const struct scene *s)
+{
+    static const char *const states[] = {"none",     "busy",      "attaching",
+                                         "attached", "misplaced", "releasing"};
+    struct dc_obs_read_lock lock = {.needed = TEXT("lock")[0],
+                                    .error = dc_json_str(s->objects, "error")};
+
+    while (lock.needed && strcmp(TEXT("lock"), states[lock.state]) != 0)
+        lock.state++;
+    return lock;
+}
+
 static struct dc_ex_observed observe(const struct scene *s)
 {
     return (struct dc_ex_observed){.now_s = 100,
@@ -57,6 +69,7 @@ static struct dc_ex_observed observe(const struct scene *s)
                                    .node_gone = IS("gone"),
                                    .silence = dc_json_str(s->objects, "silence"),
                                    .served = get_served(s),
+                                   .read_lock = get_lock(s),
                                    .outdated = IS("written"),
                                    .failure = TEXT("failure"),
                                    .failure_text = "",
@@ -81,6 +94,8 @@ static void plan(struct scene *s)
     static const char *const actions[] = {[DC_EX_COPY] = "copy",
                                           [DC_EX_START] = "start",
                                           [DC_EX_STOP] = "stop",
+                                          [DC_EX_LOCK] = "lock",
+                                          [DC_EX_UNLOCK] = "unlock",
                                           [DC_EX_CREATE_WORKER] = "create-worker",
                                           [DC_EX_REPLACE_POD] = "replace-pod",
                                           [DC_EX_REMOVE_WORKER] = "remove-worker",
@@ -95,11 +110,13 @@ static void plan(struct scene *s)
         dc_ex_plan_end(&o, NUMBER("expires"), &p);
     else if (!dc_ex_waits_for_claim(&o, &p))
         readable = dc_ex_plan_attach(&o, 10, &p);
+    dc_ex_plan_read_lock(&o, &p);
     scene_add(s, true, "%s/%d", p.node, (int)p.generation);
     scene_add(s, readable, "READABLE");
     scene_add(s, p.action != DC_EX_NO_ACTION, "%s", actions[p.action]);
     scene_add(s, strcmp(p.message, "the volume is being attached") != 0, "%s", p.reason);
     scene_add(s, strchr(p.message, '!'), "explained");
+    scene_add(s, strstr(p.message, "another export"), "queued");
     SCENE_FLAG(s, p, unknown);
     scene_add(s, p.wake_s != DC_EX_NEVER, "wake=%d", (int)p.wake_s);
     assert_int_equal(strstr(p.message, "waiting for the data") != NULL,
@@ -201,11 +218,33 @@ static void exports_are_released_before_they_are_deleted(void **state)
     scene_check(BASE "expires=100", rows, DC_LEN(rows), plan);
 }
 
+static void agents_read_attached_volumes_only_under_a_lock(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"lock=none node=null choice=b", "b/2 lock Starting wake=130"},
+        {"lock=busy restarted=true", "a/1 Starting queued wake=130"},
+        {"lock=attaching restarted=true", "a/1 Starting wake=130"},
+        {"lock=attaching restarted=true error=no!", "a/1 AttachFailed explained wake=130"},
+        {"lock=attached restarted=true", "a/1 start unknown wake=96"},
+        {"lock=attaching attaching=true", "a/1 stop Starting wake=130"},
+        {"lock=misplaced restarted=true", "a/1 stop Starting wake=130"},
+        {"lock=attaching pod=db", "a/1 stop SourceInUse"},
+        {"lock=attached stopped=true", "/1"},
+        {"lock=misplaced node=null choice=b", "/1 unlock"},
+        {"lock=misplaced worker=true w.waits=true w.generation=1", "a/1 unlock"},
+        {"lock=releasing node=null choice=b", "b/2 Starting wake=130"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), plan);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_an_unused_bound_pvc_is_read),
         cmocka_unit_test(agents_must_confirm),
+        cmocka_unit_test(agents_read_attached_volumes_only_under_a_lock),
         cmocka_unit_test(workers_belong_to_one_generation),
         cmocka_unit_test(exports_are_released_before_they_are_deleted),
     };

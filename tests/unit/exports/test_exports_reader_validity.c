@@ -90,6 +90,8 @@ static void workers_never_serve_old_data(void **state)
         {"", ""},
         {"now=311", "stale"},
         {"second=null", ""},
+        {"second=null pvc.spec.volumeName=decant-placeholder-pv", ""},
+        {"second=null pvc.spec.volumeName=decant-placeholder-replaced", "stale"},
         {"second" DELETING, "stale"},
         {"second.status.phase=Released", "stale"},
         {"second.metadata.annotations=null", "stale"},

@@ -171,6 +171,50 @@ static void at_gone(struct dc_observed *o)
     o->claim.deleting = true;
 }
 
+static void forbid_duplicates(struct dc_observed *o)
+{
+    o->origin.forbids_duplicates = o->origin.attaches = o->origin.has_exact_scratch = true;
+    o->origin.direct = o->class.direct = o->worker.has_template = true;
+    o->origin.snapshot_class = "snap";
+    o->copy_source.class = "slow";
+}
+
+static void at_no_duplicates(struct dc_observed *o)
+{
+    at_copy(o);
+    forbid_duplicates(o);
+}
+
+/* An exact copy has got its volume, and has yet to take its snapshot. */
+static void at_snapshot_due(struct dc_observed *o)
+{
+    at_provisioned_first(o);
+    forbid_duplicates(o);
+    o->origin.driver = "csi.example";
+    o->copy_source.is_deferred = true;
+    o->copy_source.exists = o->copy_source.ready = false;
+    o->copy_source.second_volume_of = "";
+}
+
+static void at_lock_due(struct dc_observed *o)
+{
+    at_copying(o);
+    o->fill.state = DC_FILL_UNKNOWN;
+    o->read_lock.needed = true;
+}
+
+#define LOCK(is)  o->read_lock.state = DC_READ_LOCK_##is
+#define THICK     o->origin.unrestorable = true
+#define NO_AGENTS o->origin.direct = false
+#define SNAPPED \
+    o->shared_snapshot.exists = o->shared_snapshot.complete = o->shared_snapshot.ready = true
+#define RESTORED o->copy_source.exists = o->copy_source.ready = true
+#define FAILING                                                              \
+    o->driver_wait = (struct dc_obs_driver_wait)                             \
+    {                                                                        \
+        .waits = true, .failures = 5, .problem = "no", .since_ms = o->now_ms \
+    }
+
 /* clang-format off */
 #define CASES(X) \
     X(not_granted, clone, REST, Pending, "CloneNotGranted", \
@@ -595,7 +639,61 @@ static void at_gone(struct dc_observed *o)
     X(volume_begin, clone, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", o->origin.by_volume = true; o->origin.snapshots_known = false) \
     X(volume_ready, by_volume, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->copy_source.device = DC_DEVICE_CLONE_REFUSED) \
     X(volume_going, by_volume, REST, NONE, "", o->copy_source.deleting = true) \
-    X(volume_other, by_volume, DELETE_COPY_SOURCE, NONE, "", o->copy_source.second_volume_of = "other")
+    X(volume_other, by_volume, DELETE_COPY_SOURCE, NONE, "", o->copy_source.second_volume_of = "other") \
+    X(idle_source_is_snapshotted, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", ) \
+    X(pod_without_attachment_reads_snapshot, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", NO_AGENTS; o->origin.attaches = false) \
+    X(agent_without_attachment_reads_source, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.attaches = false; o->origin.lacks_read_fence = true) \
+    X(scratch_replaces_duplicate, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", RESTORED) \
+    X(terminating_scratch_is_not_read, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", RESTORED; o->copy_source.deleting = true) \
+    X(forbidden_duplicate_is_dropped, no_duplicates, DELETE_COPY_SOURCE, NONE, "", RESTORED; o->copy_source.second_volume_of = "v-0") \
+    X(thick_source_is_attached, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", THICK) \
+    X(source_is_attached_without_template, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->worker.has_template = false) \
+    X(source_is_attached_after_refusal, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", o->origin.refused = DC_REFUSED_SNAPSHOT) \
+    X(attaching_drops_scratch, no_duplicates, DELETE_COPY_SOURCE, NONE, "", THICK; RESTORED) \
+    X(used_source_is_not_attached, no_duplicates, REST, Pending, "CloneSourceInUse", THICK; USED) \
+    X(exact_attachment_provisions_first, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", THICK; USED; VERIFIED) \
+    X(thick_without_agent_is_refused, no_duplicates, REST, Failed, "CloneRefused", THICK; NO_AGENTS) \
+    X(thick_without_policy_is_refused, no_duplicates, REST, Failed, "CloneRefused", THICK; USED; VERIFIED; o->origin.lacks_read_fence = true) \
+    X(no_scratch_class_is_refused, no_duplicates, REST, Failed, "CloneRefused", NO_AGENTS; o->copy_source.class = "") \
+    X(inexact_scratch_is_refused, no_duplicates, REST, Failed, "CloneRefused", NO_AGENTS; VERIFIED; o->origin.has_exact_scratch = false) \
+    X(inexact_scratch_serves_plain_copy, no_duplicates, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.has_exact_scratch = false) \
+    X(blocked_scratch_is_refused, no_duplicates, REST, Failed, "CloneRefused", NO_AGENTS; o->copy_source.is_blocked = true) \
+    X(failed_restore_falls_back_to_source, no_duplicates, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", SNAPPED; FAILING; o->copy_source.exists = true) \
+    X(failed_restore_has_no_fallback, no_duplicates, REST, Provisioning, "Restoring", SNAPPED; FAILING; NO_AGENTS; o->copy_source.exists = true) \
+    X(exact_snapshot_provisions_first, no_duplicates, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", VERIFIED) \
+    X(exact_drops_old_scratch, no_duplicates, DELETE_COPY_SOURCE, NONE, "", VERIFIED; RESTORED) \
+    X(exact_drops_old_snapshot, no_duplicates, DELETE_SNAPSHOT, NONE, "", VERIFIED; SNAPPED) \
+    X(exact_takes_snapshot, snapshot_due, SHARE_SNAPSHOT, Provisioning, "Snapshotting", ) \
+    X(exact_snapshot_awaits_stop, snapshot_due, REST, Provisioning, "CloneSourceInUse", USED) \
+    X(exact_snapshot_is_discarded_on_use, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "CloneSourceInUse", USED; SNAPPED) \
+    X(exact_restores_beside_target, snapshot_due, CREATE_COPY_SOURCE, Provisioning, "Restoring", SNAPPED; o->temporary_pvc.selected_node = "node-2") \
+    X(exact_scratch_is_copied, snapshot_due, RECORD_FILL, NONE, "", RESTORED) \
+    X(exact_scratch_is_terminating, snapshot_due, SHARE_SNAPSHOT, Provisioning, "Snapshotting", RESTORED; o->copy_source.deleting = true) \
+    X(exact_scratch_is_foreign, snapshot_due, RETURN_VOLUME, Provisioning, "VolumeNotNew", o->copy_source.exists = o->copy_source.foreign = true) \
+    X(exact_scratch_is_returned, snapshot_due, DELETE_COPY_SOURCE, Provisioning, "VolumeNotNew", o->copy_source.exists = o->copy_source.returned = true) \
+    X(exact_scratch_is_discarded_on_use, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "CloneSourceInUse", RESTORED; USED; o->temporary_pvc.generation = 1) \
+    X(exact_loses_snapshots, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", THICK; NO_AGENTS) \
+    X(exact_changes_to_attachment, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->origin.refused = DC_REFUSED_SNAPSHOT) \
+    X(exact_expects_forbidden_duplicate, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->copy_source.is_deferred = false) \
+    X(exact_attachment_awaits_stop, copied, REST, Provisioning, "CloneSourceInUse", forbid_duplicates(o); VERIFIED; USED; SNAPPED) \
+    X(source_is_locked, lock_due, LOCK_SOURCE, Filling, "Attaching", ) \
+    X(lock_of_another_reader, lock_due, REST, Filling, "Attaching", LOCK(BUSY)) \
+    X(lock_is_attaching, lock_due, REST, Filling, "Attaching", LOCK(ATTACHING)) \
+    X(lock_fails_to_attach, lock_due, REST, Filling, "AttachFailed", LOCK(ATTACHING); o->read_lock.error = "no") \
+    X(lock_is_attached, lock_due, START_FILL, Filling, "Filling", LOCK(ATTACHED)) \
+    X(lock_for_another_node, lock_due, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(MISPLACED)) \
+    X(lock_is_releasing, lock_due, REST, Filling, "WaitingForDetach", LOCK(RELEASING)) \
+    X(lock_fails_to_detach, lock_due, REST, Filling, "DetachFailed", LOCK(RELEASING); o->read_lock.error = "no") \
+    X(lock_loses_policy, lock_due, CANCEL_FILL, Pending, "StartingOver", LOCK(ATTACHED); o->origin.lacks_read_fence = true) \
+    X(policy_is_not_needed, lock_due, START_FILL, Filling, "Filling", o->read_lock.needed = false; o->origin.lacks_read_fence = true) \
+    X(lock_ends_before_rebind, lock_due, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(ATTACHED); o->temporary_pvc.populated = "x") \
+    X(lock_ends_on_failure, lock_due, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(ATTACHED); o->temporary_pvc.failed_reason = "Corrupt") \
+    X(lock_without_attempt, lock_due, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(ATTACHED); o->temporary_pvc.ours = false) \
+    X(lock_without_fill, copied, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(MISPLACED)) \
+    X(lock_without_agent, twinned, UNLOCK_SOURCE, Filling, "WaitingForDetach", LOCK(MISPLACED)) \
+    X(lock_ends_after_cancellation, lock_due, UNLOCK_SOURCE, Failed, "ClaimDeleted", LOCK(ATTACHED); o->claim.deleting = true; o->fill.state = DC_FILL_CANCELLED) \
+    X(lock_outlasts_silent_agent, lock_due, REST, Failed, "ClaimDeleted", LOCK(ATTACHED); o->claim.deleting = o->writer.unreachable = o->writer.has_other_node = true; o->fill.contact_failures = 17; o->fill.at_ms = o->now_ms; o->temporary_pvc.route.storage = DC_STORAGE_PRIVATE) \
+    X(lock_of_deleted_claim, gone, UNLOCK_SOURCE, Failed, "ClaimDeleted", LOCK(MISPLACED))
 /* clang-format on */
 
 CASES(PLAN_CHANGE)

@@ -74,6 +74,7 @@ void dc_ex_plan_serve(const struct dc_ex_observed *o, const struct dc_ex_serving
         dc_ex_plan_report(ret, DC_EX_TERMINATED, "Expired",
                           "the export has expired (spec.ttlDuration); create another one");
         dc_ex_plan_end(o, s->expires_s + KEEP_S, ret);
+        dc_ex_plan_read_lock(o, ret);
         return;
     }
     if (!s->url) {
@@ -88,6 +89,7 @@ void dc_ex_plan_serve(const struct dc_ex_observed *o, const struct dc_ex_serving
         if (o->now_s >= s->token_s)
             ret->action = DC_EX_READ_TOKEN;
     }
+    dc_ex_plan_read_lock(o, ret);
     ret->wake_s = DC_MIN(ret->wake_s, s->expires_s);
 }
 

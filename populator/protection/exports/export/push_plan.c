@@ -114,4 +114,5 @@ void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing 
         plan_manifests(o, p, is_first && p->all_stored, ret);
     else
         plan_end(o, p, ret);
+    dc_ex_plan_read_lock(o, ret);
 }

@@ -14,6 +14,7 @@
 #include "shared/agent_client/job_calls.h"
 #include "shared/agent_client/volume_message.h"
 #include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/read_lock.h"
 
 #define START_MS 15000u
 
@@ -38,6 +39,7 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     const struct dc_volume_objects objects = {
         .volume = volume->volume,
         .claim = volume->claim,
+        .attachment = dc_read_lock_find_attachment(x->view, dc_uid(volume->volume)),
         .temporary = volume->snapshot[0] && !dc_is_read_only(volume->volume),
         .driver = dc_view_get(x->view, DC_KUBE_CSIDRIVER, NULL,
                               dc_json_str(volume->volume, "spec.csi.driver")),

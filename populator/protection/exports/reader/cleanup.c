@@ -7,13 +7,17 @@
  * its worker pods. The orphan reconciler asks each agent for jobs whose export was deleted or
  * moved while the agent or the controller was down.
  */
+#include <stdio.h>
+#include <string.h>
+
 #include "base/num.h"
 #include "decant/log.h"
 #include "exports/bucket_layout.h"
 #include "exports/reader/validity.h"
 #include "runtime/process/runtime.h"
-#include "runtime/storage/destroy.h"
 #include "shared/agent_client/job_calls.h"
+#include "shared/volumes/node_selection.h"
+#include "shared/volumes/read_lock.h"
 
 /*
  * Each agent is checked for orphans when it becomes ready and then at this interval, in case a
@@ -32,6 +36,7 @@ struct state {
     unsigned tries;     /* Failed attempts of the current call. */
     uint64_t search_ms; /* When the next orphan search is due. */
     uint64_t turn_ms;
+    char stopping[DC_EX_ID_SIZE]; /* The job that was last stopped to release its read lock. */
 };
 
 static void clear_state(void *context, void *state)
@@ -88,10 +93,25 @@ static void add_unwanted(struct state *s, const char *bundle, const char *node, 
 
 /* --- Leftovers --- */
 
+/* Adds the UID of the export that holds a read lock on the PV. */
+static void add_lock_holder(const json_t *volume, struct dc_keys *ret)
+{
+    const char *reader = dc_json_label(volume, DC_LABEL_READ_BY);
+    const char *id = reader ? dc_get_export_of_job(reader) : NULL;
+    char uid[DC_UID_SIZE];
+
+    if (!id || !dc_json_annotation(volume, DC_ANNOTATION_READ_ON))
+        return;
+    (void)snprintf(uid, sizeof uid, "%.*s", (int)strcspn(id, "."), id);
+    dc_keys_add(ret, NULL, uid);
+}
+
 static void index_by_export_uid(const struct dc_runtime_config *config, const json_t *object,
                                 struct dc_keys *ret)
 {
     dc_keys_add(ret, NULL, dc_ex_get_export_uid(config, object));
+    if (!dc_namespace(object)[0])
+        add_lock_holder(object, ret);
 }
 
 /* The kinds of a worker's objects, in deletion order. */
@@ -112,9 +132,44 @@ static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
                                              DC_LABEL_EXPORT_UID, v->key),
                             i, object)
             if (dc_ex_get_export_uid(v->config, object) && !dc_json_is_deleting(object))
-                dc_destroy(out, kind, object, dc_working_copy(v, v->key));
+                dc_ex_remove_worker_object(v, kind, object, out);
     }
     return out->n_requests > 0;
+}
+
+/*
+ * Releases a read lock once its agent has confirmed the stop, or its node is gone. Returns false
+ * if the export has no lock left.
+ */
+static bool release_next_lock(struct dc_view *v, struct state *s, struct dc_outcome *out)
+{
+    static const struct dc_index by_holder = {DC_KUBE_PV, add_lock_holder};
+    const json_t *volume = json_array_get(dc_view_find(v, &by_holder, NULL, v->key), 0);
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+    struct dc_agent_pod agent;
+    uint64_t generation = 0;
+
+    if (!volume)
+        return false;
+    const char *id = dc_json_label(volume, DC_LABEL_READ_BY);
+    const char *node = dc_json_annotation(volume, DC_ANNOTATION_READ_ON);
+    const char *bundle =
+        dc_get_driver_bundle(v, dc_json_text_or_empty(volume, "spec.csi.driver"));
+    const char *recorded = dc_json_annotation(volume, DC_ANNOTATION_READ_GENERATION);
+    const bool is_answered = answer && strcmp(s->stopping, id) == 0;
+
+    if ((is_answered && (answer->reply || answer->err.kind == DC_FENCED)) ||
+        !dc_read_lock_find_attachment(v, dc_uid(volume)) ||
+        dc_node_is_gone(dc_view_get(v, DC_KUBE_NODE, NULL, node))) {
+        dc_read_lock_release(v, id, out);
+    } else if (is_answered) {
+        out->failure = answer->err;
+    } else if (dc_find_agent_on_node(v, bundle, node, &agent)) {
+        (void)dc_parse_u64(recorded ? recorded : "", &generation);
+        (void)snprintf(s->stopping, sizeof s->stopping, "%s", id);
+        dc_ex_stop(v, &agent, id, (int64_t)generation, true, out);
+    }
+    return true;
 }
 
 static void list_servers(const json_t *export, struct state *s)
@@ -142,7 +197,8 @@ static void reconcile_leftovers(struct dc_view *v, const json_t *export, void *s
     }
     if (!s->unwanted)
         list_servers(export ? export : v->gone, s);
-    if (!repeats_call(v, s, out) && !delete_workers(v, out) && !stop_next(v, s, out))
+    if (!repeats_call(v, s, out) && !delete_workers(v, out) && !stop_next(v, s, out) &&
+        !release_next_lock(v, s, out))
         out->forget = !export;
 }
 

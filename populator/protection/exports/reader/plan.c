@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #define ATTACH_S 1   /* The polling interval while an agent attaches the volume. */
+#define LOCK_S   30  /* How often to check for the admission policy while attaching. */
 #define COPY_S   600 /* How often to check whether a snapshot copy has stalled. */
 
 void dc_ex_plan_report(struct dc_ex_plan *p, enum dc_ex_phase phase, const char *reason,
@@ -251,4 +252,47 @@ bool dc_ex_plan_attach(const struct dc_ex_observed *o, int64_t poll_s, struct dc
         return keep_attached(o, poll_s, p);
     choose_agent(o, p);
     return false;
+}
+
+/* --- Read locks --- */
+
+static void await_attachment(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    const struct dc_obs_read_lock *lock = &o->read_lock;
+
+    p->unknown = false;
+    p->wake_s = o->now_s + LOCK_S;
+    p->action = lock->state == DC_READ_LOCK_NONE ? DC_EX_LOCK : DC_EX_NO_ACTION;
+    /* The agent must let go of a volume that has been replaced, or detached by somebody. */
+    if (o->node[0] && (lock->state == DC_READ_LOCK_MISPLACED || o->served != DC_EX_UNKNOWN))
+        p->action = DC_EX_STOP;
+    if (lock->state == DC_READ_LOCK_BUSY)
+        dc_ex_plan_report(p, DC_EX_PENDING, "Starting",
+                          "waiting for another export or clone to finish reading PVC %s",
+                          o->claim);
+    else if (lock->error)
+        dc_ex_plan_report(
+            p, DC_EX_PENDING, "AttachFailed",
+            "PVC %s cannot be attached to node %s; the cluster retries automatically: %.300s",
+            o->claim, p->node, lock->error);
+    else
+        dc_ex_plan_report(p, DC_EX_PENDING, "Starting",
+                          "attaching PVC %s once no pod references it; new pods cannot use it "
+                          "during the export",
+                          o->claim);
+}
+
+void dc_ex_plan_read_lock(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    const struct dc_obs_read_lock *lock = &o->read_lock;
+
+    if (dc_read_lock_exists(lock) && lock->state != DC_READ_LOCK_RELEASING &&
+        (!o->node[0] || o->worker.wanted)) {
+        p->node = o->node;
+        p->generation = o->generation;
+        p->action = DC_EX_UNLOCK;
+    } else if (p->action == DC_EX_START && lock->needed &&
+               lock->state != DC_READ_LOCK_ATTACHED) {
+        await_attachment(o, p);
+    }
 }

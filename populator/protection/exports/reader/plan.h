@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "exports/controller.h"
+#include "plan/observed_volume.h"
 #include "shared/worker_pod/worker_pod.h"
 
 #define DC_EX_TEXT_SIZE 640
@@ -74,6 +75,7 @@ struct dc_ex_observed {
     bool node_gone;      /* `node` is permanently unavailable. */
     const char *silence; /* The error if the agent has been unreachable for a while, or NULL. */
     struct dc_ex_worker worker;
+    struct dc_obs_read_lock read_lock;
     enum dc_ex_served served;
     int64_t asked_s; /* When the agent last reported its state. */
     /* The export must restart, because the volume was written or the token changed. */
@@ -93,6 +95,8 @@ enum dc_ex_action {
     DC_EX_COPY,  /* Create the temporary PVC from the snapshot. */
     DC_EX_START, /* Start the export on the agent, or poll it. */
     DC_EX_STOP,
+    DC_EX_LOCK, /* Lock the PV, to have it attached for the agent. */
+    DC_EX_UNLOCK,
     DC_EX_CREATE_WORKER, /* Create the worker's next missing object. */
     DC_EX_REPLACE_POD,   /* Delete only the worker pod. */
     DC_EX_REMOVE_WORKER, /* Delete the worker's next remaining object. */
@@ -144,3 +148,8 @@ bool dc_ex_plan_attach(const struct dc_ex_observed *o, int64_t poll_s, struct dc
 void dc_ex_plan_release(const struct dc_ex_observed *o, struct dc_ex_plan *p);
 /* Like dc_ex_plan_release(), but also deletes the export at `delete_s`. */
 void dc_ex_plan_end(const struct dc_ex_observed *o, int64_t delete_s, struct dc_ex_plan *p);
+/*
+ * Adjusts a finished plan, so that a volume that needs attaching is locked before its agent
+ * starts, and is unlocked once the status has no node.
+ */
+void dc_ex_plan_read_lock(const struct dc_ex_observed *o, struct dc_ex_plan *p);

@@ -9,6 +9,7 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/views.h"
+#include "shared/volumes/clone_source_pvc.h"
 #include "shared/volumes/device_clone.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "shared/volumes/unreachable_volumes.h"
@@ -82,7 +83,10 @@ bool dc_ex_is_worker_stale(struct dc_view *v, const struct dc_ex_volume *volume)
 {
     const json_t *claim = volume->worker.claim, *second = volume->worker.volume;
     const char *of = dc_json_annotation(second, DC_ANNOTATION_SECOND_VOLUME_OF);
+    const char *origin = dc_placeholder_get_origin(claim);
 
+    if (origin && strcmp(origin, dc_uid(volume->volume)) != 0)
+        return true;
     if (second &&
         (dc_json_is_deleting(second) || dc_json_text_is(second, "status.phase", "Released") ||
          !dc_json_text_is(volume->volume, "metadata.name", of ? of : "")))

@@ -12,11 +12,15 @@
 #include "base/num.h"
 #include "exports/bucket_layout.h"
 #include "exports/reader/validity.h"
+#include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/source_spec/credentials.h"
 #include "shared/volumes/class_traits.h"
+#include "shared/volumes/clone_source_pvc.h"
+#include "shared/volumes/device_clone.h"
 #include "shared/volumes/node_selection.h"
+#include "shared/volumes/read_lock.h"
 
 /* A snapshot copy that takes longer than this is reported as stalled. */
 #define COPY_S (3 * 3600)
@@ -41,10 +45,57 @@ static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *v
         return "is not in direct mode";
     if (mode == DC_MODE_KNOWN && volume->memory->refused)
         return "has refused the node agent";
-    if (dc_attach_needed(v, volume->volume))
+    if (dc_attach_needed(v, volume->volume) && !volume->forbids_duplicates)
         return "has to attach volumes";
     return dc_add_volume_secret_refs(volume->volume, true, needs, 0) > 0 ? "needs Secrets"
                                                                          : NULL;
+}
+
+static const char *explain_no_snapshot(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    return dc_worker_template(v) ? dc_device_clone_explain_no_snapshot(v, volume->volume)
+                                 : "there is no PodTemplate " DC_WORKER_TEMPLATE
+                                   " to read a snapshot";
+}
+
+/* Returns why no agent can read a volume whose driver forbids duplicate PVs, or NULL. */
+static const char *explain_no_agent(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    const struct dc_ex_context *c = v->context;
+    const char *driver = dc_json_text_or_empty(volume->volume, "spec.csi.driver");
+    const char *obstacle = find_obstacle(v, volume);
+    const struct dc_node_requirements needs = {.driver = driver,
+                                               .bundle = dc_get_driver_bundle(v, driver),
+                                               .volume = volume->volume,
+                                               .after = ""};
+
+    if (obstacle)
+        return obstacle;
+    if (dc_attach_needed(v, volume->volume) && dc_work_runtime(c->work)->lacks_read_fence)
+        return "needs the missing admission policy " DC_READ_FENCE_POLICY;
+    /* Without a snapshot to fall back to, the export waits for an agent. */
+    return dc_choose_node(v, &needs)[0] || explain_no_snapshot(v, volume) ? NULL
+                                                                          : "has no agent";
+}
+
+/*
+ * Attaching a volume for an agent keeps pods away from it, so a user's PVC is better read
+ * through a snapshot. No pod needs a PVC that is itself a copy.
+ */
+static void choose_reader_without_duplicate(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const char *no_agent = explain_no_agent(v, volume),
+               *no_snapshot = explain_no_snapshot(v, volume);
+    const bool prefers_snapshot = dc_attach_needed(v, volume->volume) && !volume->snapshot[0] &&
+                                  !volume->copy_name && !volume->memory->snapshot_failed;
+
+    volume->observed.worker.wanted = !no_snapshot && (no_agent || prefers_snapshot);
+    if (no_agent && no_snapshot)
+        (void)snprintf(
+            volume->unsupported, sizeof volume->unsupported,
+            "its driver does not allow a duplicate PV, %s, and no agent can read it because "
+            "the driver %s. See deploy/docs/reference/storage.md#duplicate-pvs",
+            no_snapshot, no_agent);
 }
 
 /* Decides between a node agent and a worker pod. */
@@ -87,7 +138,11 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
         dc_ex_observe_fill(x->view, volume);
     if (!o->bound)
         return;
-    observe_driver(x->view, volume);
+    volume->forbids_duplicates = dc_volume_forbids_duplicates(x->view, volume->volume);
+    if (volume->forbids_duplicates)
+        choose_reader_without_duplicate(x->view, volume);
+    else
+        observe_driver(x->view, volume);
     if (copies && !dc_ex_is_filled_copy(volume))
         (void)snprintf(volume->unsupported, sizeof volume->unsupported,
                        "it has a volume that was not populated from the snapshot; delete the "
@@ -136,11 +191,25 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
      * As with imports, fall back to a worker pod unless the driver is explicitly configured for
      * direct mode.
      */
-    o->worker.wanted =
-        !o->choice[0] && get_mode(v, volume->volume) != DC_MODE_LISTED && dc_worker_template(v);
+    o->worker.wanted = !o->choice[0] && !volume->forbids_duplicates &&
+                       get_mode(v, volume->volume) != DC_MODE_LISTED && dc_worker_template(v);
     /* A chosen agent is always ready. */
     if (o->choice[0])
         (void)dc_find_agent_on_node(v, volume->bundle, o->choice, &volume->agent);
+}
+
+static void observe_read_lock(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const struct dc_ex_context *c = v->context;
+    struct dc_ex_observed *o = &volume->observed;
+    const struct dc_read_lock_request request = {o->worker.wanted ? NULL : volume->volume,
+                                                 volume->id, o->node, o->generation};
+
+    o->read_lock = dc_read_lock_observe(v, &request);
+    /* The volume will not be attached, so choose the reader again. */
+    if (o->read_lock.state == DC_READ_LOCK_ATTACHING &&
+        dc_work_runtime(c->work)->lacks_read_fence)
+        o->outdated = true;
 }
 
 /* --- All volumes --- */
@@ -181,6 +250,7 @@ static void observe_volume(const struct dc_ex_export *x, unsigned index)
     (void)dc_ex_volume_id(x->object, index, volume->id);
     observe_claim(x, volume);
     observe_server(x->view, dc_ex_get_server_status(x->object, index), volume);
+    observe_read_lock(x->view, volume);
     /*
      * Data from a snapshot mount that lost its source volume stays invalid, even after the PVC
      * has been replaced.
@@ -270,11 +340,17 @@ void dc_ex_apply_action(const struct dc_ex_export *x, struct dc_ex_volume *volum
                         struct dc_outcome *out)
 {
     const enum dc_ex_action action = volume->plan.action;
+    const struct dc_read_lock_request lock = {volume->volume, volume->id, volume->plan.node,
+                                              volume->plan.generation};
 
     if (action == DC_EX_COPY)
         dc_ex_copy_snapshot(x, volume, out);
     else if (action == DC_EX_STOP)
         dc_ex_stop(x->view, &volume->agent, volume->id, volume->plan.generation, false, out);
+    else if (action == DC_EX_LOCK)
+        dc_read_lock_acquire(&lock, DC_KUBE_VOLUMEEXPORT, x->object, out);
+    else if (action == DC_EX_UNLOCK)
+        dc_read_lock_release(x->view, volume->id, out);
     else if (action == DC_EX_CREATE_WORKER)
         dc_ex_create_worker(x, volume, out);
     else if (action == DC_EX_REPLACE_POD || action == DC_EX_REMOVE_WORKER)

@@ -21,7 +21,9 @@ struct dc_ex_memory {
     int64_t generation, asked_s;
     int64_t used; /* The generation during which a pod used the PVC. */
     bool outdated;
-    bool refused;         /* The CSI driver refused the node agent. */
+    bool refused; /* The CSI driver refused the node agent. */
+    bool
+        snapshot_failed; /* The CSI driver did not take or restore the snapshot for a worker. */
     bool is_legacy_agent; /* The agent is version 0.1 and lacks StartExport. */
     int64_t silent_s;     /* Since when calls to the agent have been failing, or 0. */
     char silence[256];    /* The last error, once calls have been failing for a while. */
@@ -76,6 +78,7 @@ struct dc_ex_volume {
     enum { DC_EX_NO_DELAY, DC_EX_SLOW_ATTACH, DC_EX_RETRYING } delay;
 
     const json_t *claim, *volume;
+    bool forbids_duplicates;   /* A worker pod must read a snapshot instead of a second PV. */
     const char *bundle;        /* The agent's bundle (the CSI driver that embeds it), or "". */
     struct dc_agent_pod agent; /* The agent on observed.node or the worker pod, if ready. */
     struct {
@@ -86,7 +89,7 @@ struct dc_ex_volume {
         const char *snapshot;       /* The VolumeSnapshot's name. */
         const json_t *size, *claim; /* Its restoreSize, and its original PVC. */
     } copy;                         /* Set while the temporary PVC has yet to be created. */
-    char unsupported[256], snapshot[300], obstacle[DC_EX_TEXT_SIZE];
+    char unsupported[384], snapshot[300], obstacle[DC_EX_TEXT_SIZE];
 };
 
 struct dc_ex_export {
@@ -137,6 +140,9 @@ void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume
 void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume);
 void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                          struct dc_outcome *out);
+/* Deletes a worker's pod, PVC or second PV, unless that would harm the user's volume. */
+void dc_ex_remove_worker_object(struct dc_view *v, enum dc_kube_kind kind, const json_t *object,
+                                struct dc_outcome *out);
 /* Carries out DC_EX_REPLACE_POD and DC_EX_REMOVE_WORKER. */
 void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume,
                          struct dc_outcome *out);

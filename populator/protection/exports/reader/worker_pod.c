@@ -6,8 +6,10 @@
  * The pod runs in Decant's namespace, where users cannot read its TLS key. It therefore needs a
  * second PV for the same storage, a PVC there and a certificate, which are created in that
  * order and deleted in reverse. They are named after the volume's ID and labelled with
- * DC_LABEL_EXPORT_UID. The second PV has the Retain policy, so deleting it never affects the
- * data.
+ * DC_LABEL_EXPORT_UID.
+ *
+ * If the driver forbids a second PV, the PVC is a placeholder, and the pod reads a restored
+ * snapshot (see shared/volumes/device_clone.h).
  */
 #include <stdio.h>
 #include <string.h>
@@ -70,6 +72,10 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
     volume->worker.pod = dc_view_get(v, DC_KUBE_POD, v->config->volumes_ns, volume->id);
     volume->worker.claim = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns, volume->id);
     volume->worker.volume = dc_view_get(v, DC_KUBE_PV, NULL, second);
+    if (dc_is_kept_duplicate(volume->worker.volume))
+        volume->worker.volume = NULL;
+    const bool is_placeholder = dc_placeholder_get_origin(volume->worker.claim) != NULL;
+    const bool yields_to_agent = is_placeholder && !w->wanted && !volume->worker.pod;
     const json_t *const all[] = {volume->worker.pod, volume->worker.claim,
                                  volume->worker.volume};
 
@@ -80,10 +86,11 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
         w->remains = w->remains || all[i];
         w->removable = w->removable || (all[i] && !dc_json_is_deleting(all[i]));
     }
-    w->stale = w->wanted && dc_ex_is_worker_stale(v, volume);
+    w->stale = yields_to_agent || (w->wanted && dc_ex_is_worker_stale(v, volume));
     const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
 
-    w->awaits_clone = clone && !dc_json_text_is(clone, "status.phase", "Bound");
+    w->awaits_clone =
+        (clone || is_placeholder) && !dc_json_text_is(clone, "status.phase", "Bound");
     if (volume->worker.pod)
         observe_pod(v, volume);
 }
@@ -97,6 +104,7 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
 static bool needs_writable(const struct dc_ex_volume *volume)
 {
     return (volume->snapshot[0] && !dc_is_read_only(volume->volume)) ||
+           dc_placeholder_get_origin(volume->worker.claim) ||
            dc_driver_traits(dc_json_text_or_empty(volume->volume, "spec.csi.driver"))
                    ->replays_journal == DC_TRAIT_NO ||
            strcmp(volume->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
@@ -143,18 +151,25 @@ static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char
 static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out,
                          struct dc_err *err)
 {
+    const bool is_placeholder = dc_placeholder_get_origin(volume->worker.claim) != NULL;
     /* A temporary PVC needs no clone, because no user pod will share its device. */
-    const struct dc_device_clone_spec spec = {.view = v,
-                                              .claim = volume->worker.claim,
-                                              .volume =
-                                                  volume->snapshot[0] ? NULL : volume->volume,
-                                              .generation = next_generation(&volume->observed)};
+    const struct dc_device_clone_spec spec = {
+        .view = v,
+        .claim = volume->worker.claim,
+        .volume = volume->snapshot[0] && !is_placeholder ? NULL : volume->volume,
+        .generation = next_generation(&volume->observed)};
     const enum dc_device_clone_step step = dc_device_clone_next(&spec);
     char name[DC_DEVICE_CLONE_NAME_SIZE];
 
     if (step == DC_DEVICE_CLONE_WAIT) {
         dc_wake_in(out, CLONE_MS);
         return 0;
+    }
+    if (step == DC_DEVICE_CLONE_REFUSED && is_placeholder) {
+        volume->memory->snapshot_failed = true;
+        return dc_fail(err, DC_UNAVAILABLE, 0,
+                       "the driver has not taken or restored a snapshot of PVC %s: %.300s",
+                       volume->observed.claim, dc_device_clone_problem(&spec));
     }
     if (step == DC_DEVICE_CLONE_REFUSED)
         dc_add_event(out, DC_KUBE_WARNING, "DeviceShared", DC_PLAN_DEVICE_SHARED,
@@ -174,7 +189,8 @@ static int create_next(const struct dc_ex_export *x, struct dc_ex_volume *volume
                  dc_uid(x->object)},
         .volume = volume->worker.volume,
         .user = volume->claim,
-        .labels_claim = true};
+        .labels_claim = true,
+        .is_placeholder = volume->forbids_duplicates && !volume->worker.volume};
 
     if (volume->worker.claim)
         return create_reader(x->view, volume, out, err);
@@ -195,6 +211,15 @@ void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volu
 
 /* --- Deleting --- */
 
+void dc_ex_remove_worker_object(struct dc_view *v, enum dc_kube_kind kind, const json_t *object,
+                                struct dc_outcome *out)
+{
+    if (kind == DC_KUBE_PV)
+        dc_second_volume_remove(v, object, dc_working_copy(v, v->key), out);
+    else if (!dc_claim_shields_volume(v, object))
+        dc_destroy(out, kind, object, dc_working_copy(v, v->key));
+}
+
 void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out)
 {
     /* The deletion order. Kubernetes keeps the PVC and PV until they are unused. */
@@ -208,7 +233,7 @@ void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume, struct 
         dc_ex_record_failure(&volume->memory->failure, v, w->reason, w->message);
     for (size_t i = 0; i < DC_LEN(kinds); i++)
         if (all[i] && !dc_json_is_deleting(all[i])) {
-            dc_destroy(out, kinds[i], all[i], dc_working_copy(v, v->key));
+            dc_ex_remove_worker_object(v, kinds[i], all[i], out);
             return;
         }
 }

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_claims_duplicates.c - on which storage a second PV is created and deleted (I26). */
+#include "lib/scene.h"
+
+#include "runtime/storage/traits.h"
+#include "shared/volumes/clone_source_pvc.h"
+
+#define MAYASTOR        "pv.spec.csi.driver=io.openebs.csi-mayastor "
+#define DECLARED(value) "class@" DC_ANNOTATION_SAFE_DUPLICATES "='" value "' "
+#define BASE                                                                           \
+    "class.kind=StorageClass pv.kind=PersistentVolume pv.spec.storageClassName=class " \
+    "pv.spec.csi.driver=other "
+
+static void create_and_remove(struct scene *s)
+{
+    const struct dc_second_volume_spec spec = {scene_get(s, "pv"), "decant-volumes", "source-u",
+                                               DC_LABEL_CLAIM_UID, "u"};
+    dc_autojson json_t *made = NULL;
+    dc_autojson json_t *old =
+        json_pack("{s{ss ss ss s{ss} s{ss}} s{sO* sO* s{ss}}}", "metadata", "name", "old",
+                  "uid", "old", "resourceVersion", "1", "labels", DC_LABEL_CLAIM_UID, "u",
+                  "annotations", DC_ANNOTATION_SECOND_VOLUME_OF, "pv", "spec", "csi",
+                  dc_json_at(spec.origin, "spec.csi"), "vsphereVolume",
+                  dc_json_at(spec.origin, "spec.vsphereVolume"), "claimRef", "namespace",
+                  spec.volumes_ns);
+
+    scene_add(s, true,
+              dc_second_volume_make(s->view, &spec, &made, &(struct dc_err){0}) == 0
+                  ? "created"
+                  : "refused");
+    dc_second_volume_remove(s->view, old, dc_working_copy(s->view, "u"), &s->out);
+    assert_int_equal(s->out.n_requests, 1);
+    scene_add(s, true, s->out.requests[0].verb == DC_KUBE_DELETE ? "deleted" : "kept");
+}
+
+static void known_drivers_forbid_duplicates_with_any_class(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "created deleted"},
+        {MAYASTOR, "refused kept"},
+        {MAYASTOR "pv.spec.storageClassName=null", "refused kept"},
+        {"pv.spec.csi.driver=csi.vsphere.vmware.com class=null", "refused kept"},
+        {"pv.spec={'vsphereVolume':{'volumePath':'a.vmdk'}}", "refused kept"},
+        {"pv.spec={'gcePersistentDisk':{'pdName':'a'}}", "created deleted"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), create_and_remove);
+}
+
+static void the_class_of_the_original_overrides_the_driver(void **state)
+{
+    static const struct scene_row rows[] = {
+        {DECLARED("false"), "refused kept"},
+        {MAYASTOR DECLARED("true"), "created deleted"},
+        {MAYASTOR DECLARED("perhaps"), "refused kept"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), create_and_remove);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(known_drivers_forbid_duplicates_with_any_class),
+        cmocka_unit_test(the_class_of_the_original_overrides_the_driver),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
