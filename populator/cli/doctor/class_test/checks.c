@@ -504,6 +504,7 @@ const struct class_test_check *class_test_get_checks(void)
         {"worker-filesystem", .run = check_worker_filesystem},
         {"start-over", .run = check_second_attempt},
         {"non-root", .run = check_non_root, .needs_only_one_volume = true},
+        {"duplicate-pv", .run = class_test_check_duplicate},
         {"export", .run = check_export, .needs_only_one_volume = true},
         {"file-metadata", .run = check_files},
         {"exact-restore", .run = class_test_check_restores},

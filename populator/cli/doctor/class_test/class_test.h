@@ -116,6 +116,10 @@ int class_test_discard_first_attempt(struct class_test *p, const char *role,
 /* Fail if the PVC's PV has the same storage as the discarded one. */
 int class_test_compare_attempts(struct class_test *p, const char *role, struct dc_err *err);
 
+/* --- duplicate_pv.c --- */
+
+int class_test_check_duplicate(struct class_test *p, struct dc_err *err);
+
 /* --- host_directory.c --- */
 
 /*

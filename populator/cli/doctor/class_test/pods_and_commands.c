@@ -21,6 +21,7 @@
 #include "base/time/clock.h"
 #include "cli/doctor/class_test/class_test.h"
 #include "kube/object.h"
+#include "runtime/read_lock_names.h"
 #include "runtime/sidecars.h"
 #include "runtime/storage/storage_class.h"
 
@@ -205,6 +206,19 @@ static int remove_pod(struct class_test *p, const char *role, struct dc_err *err
     return cli_send_request(p->session, &request, &pod, err) == DC_KUBE_NOT_FOUND;
 }
 
+/* Pods are denied until an agent that has read the volume has been detached from it. */
+static int poll_read_lock(struct class_test *p, const char *role, struct dc_err *err)
+{
+    dc_autojson json_t *volume = NULL;
+
+    if (class_test_get_pv(p, role, &volume, err) != 0)
+        return 0;
+    if (!dc_json_label(volume, DC_LABEL_READ_BY))
+        return 1;
+    (void)dc_fail(err, DC_BUSY, 0, "Decant is still reading PV %s", dc_name(volume));
+    return 0;
+}
+
 /*
  * Run a test pod, and delete it afterwards. It has the same name as its PVC, so one query finds
  * the events of both.
@@ -218,6 +232,8 @@ static int run_test_pod(struct class_test *p, const char *role, const char *task
 
     if (class_test_get_object(p, DC_KUBE_PVC, p->ns, class_test_make_name(p, role, name),
                               &claim, err) != 0 ||
+        (dc_json_str(claim, "spec.volumeName") &&
+         class_test_await(p, poll_read_lock, role, err) != 0) ||
         class_test_create_object(p, DC_KUBE_POD, role, make_pod(p, claim, task, user), err) !=
             0)
         return -1;
