@@ -50,6 +50,15 @@ function(decant_test layer name)
         ENVIRONMENT_MODIFICATION PATH=path_list_append:/usr/sbin)
 endfunction()
 
+# The layer debian13 repeats the tests with this label on the libraries of the released images.
+add_custom_target(debian13)
+function(label_directory_for_debian13)
+    get_property(tests DIRECTORY PROPERTY TESTS)
+    get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
+    set_property(TEST ${tests} APPEND PROPERTY LABELS debian13)
+    add_dependencies(debian13 ${targets})
+endfunction()
+
 add_library(stages_of_tests STATIC lib/fault_stage.c lib/memory_source.c)
 target_include_directories(stages_of_tests PRIVATE ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(stages_of_tests PUBLIC decant_source)

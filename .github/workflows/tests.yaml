@@ -39,6 +39,7 @@ jobs:
           path: |
             ${{ env.DECANT_CACHE }}/*
             !${{ env.DECANT_CACHE }}/go-cache
+            !${{ env.DECANT_CACHE }}/debian13
             !${{ env.DECANT_CACHE }}/unpacked-*
           key: decant-${{ matrix.share }}-${{ hashFiles('tests/cluster/**/go.sum', 'tests/packages.txt') }}
           restore-keys: decant-${{ matrix.share }}-

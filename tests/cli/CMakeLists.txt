@@ -49,3 +49,4 @@ set_tests_properties(pipeline/cli-agent-store PROPERTIES LABELS pipeline TIMEOUT
 if(NOT DECANT_SANITIZE)
     set_tests_properties(pipeline/cli-confinement PROPERTIES LABELS "pipeline;plain")
 endif()
+label_directory_for_debian13()

@@ -27,6 +27,9 @@ function(has_threads room ret)
     endforeach()
 endfunction()
 
+# The directories whose code relies on libcurl, OpenSSL, libarchive or a compression library.
+set(on_debian13 age archive bucket catalogue chain decode export files net push registry roundtrip sandbox source store wrapper)
+
 add_custom_target(threads) # the programs of the tests that are labelled so
 file(GLOB rooms CONFIGURE_DEPENDS */tests.cmake)
 foreach(room IN LISTS rooms)
@@ -35,16 +38,23 @@ foreach(room IN LISTS rooms)
     include(${room})
     cmake_path(GET room PARENT_PATH folder)
     cmake_path(GET folder FILENAME name)
+    get_property(tests DIRECTORY PROPERTY TESTS)
+    get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
+    list(REMOVE_ITEM tests ${tests_before} csi/descriptors)
+    list(REMOVE_ITEM targets ${targets_before} rpc_bench agent_bench tree_bench)
     has_threads(${name} threaded)
     if(threaded)
-        get_property(tests DIRECTORY PROPERTY TESTS)
-        get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
-        list(REMOVE_ITEM tests ${tests_before} csi/descriptors)
-        list(REMOVE_ITEM targets ${targets_before} rpc_bench agent_bench tree_bench)
         set_property(TEST ${tests} APPEND PROPERTY LABELS threads)
         add_dependencies(threads ${targets})
     endif()
+    if(name IN_LIST on_debian13)
+        set_property(TEST ${tests} APPEND PROPERTY LABELS debian13)
+        add_dependencies(debian13 ${targets})
+    endif()
 endforeach()
+# It depends on the version of Abseil.
+set_property(TEST unit/deadlock_detection APPEND PROPERTY LABELS debian13)
+add_dependencies(debian13 test_deadlock_detection)
 
 # The programs that decisions/coverage and decisions/mutants link again.
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/decisions/files.txt rows REGEX "^[a-z]")

@@ -125,8 +125,12 @@ make_images()
 {
     local bin=$1 image sidecar
     mkdir -p "$DIR/images"
-    "$REPO/deploy/image/build" --bin "$bin" "$DIR/images" >>"$DIR/log/images.log" 2>&1 ||
-        { tail -n 5 "$DIR/log/images.log" >&2 && die "cannot make the images of $bin; see $DIR/log/images.log"; }
+    if [[ ${DECANT_IMAGES:-} ]]; then
+        cp "$DECANT_IMAGES"/*.tar "$DIR/images"
+    elif ! "$REPO/deploy/image/build" --bin "$bin" "$DIR/images" >>"$DIR/log/images.log" 2>&1; then
+        tail -n 5 "$DIR/log/images.log" >&2
+        die "cannot make the images of $bin; see $DIR/log/images.log"
+    fi
     for sidecar in csi-provisioner csi-snapshotter; do
         image=$(sed -nE "s/^ *image: (.*$sidecar:.*)/\1/p" "$REPO/deploy/csi/daemonset.yaml")
         "$CLUSTER_SRC/lib/image" "$image" "$DIR/images/$sidecar.tar" $sidecar "$PROGRAMS/$sidecar"

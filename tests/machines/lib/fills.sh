@@ -95,7 +95,7 @@ start_worker()
     stop_worker
     # By its folder: a user who is not root may not be able to go the whole way there.
     # shellcheck disable=SC2086 # words
-    env -C "$REPO/build" $1 bin/decant-node --worker --node-name guest --listen 127.0.0.1:$WORKER_PORT --tls-dir $INPUTS/tls/node \
+    env -C "${WORKER_BUILD:-$REPO/build}" $1 bin/decant-node --worker --node-name guest --listen 127.0.0.1:$WORKER_PORT --tls-dir $INPUTS/tls/node \
         --state-dir "${STATE:-$PWD/state.$workers}" --allow-address 127.0.0.1/32 "${@:2}" >worker.log 2>&1 &
     worker=$! workers=$((workers + 1))
     eventually is_worker_up
