@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # What users install: each script is a test. 77 is "cannot be tried on this machine".
 # SCRIPT-VERSION holds this version against that release.
-set(older_releases abi-0.1.0 abi-0.2.0 abi-0.3.0 journals-0.1.0 journals-0.2.0 journals-0.3.0)
-foreach(name IN ITEMS ${older_releases} abi-0.4.0 journals-0.4.0 chart images manifests monitoring openshift debian
+set(older_releases abi-0.1.0 abi-0.2.0 abi-0.3.0 abi-0.4.0 journals-0.1.0 journals-0.2.0 journals-0.3.0 journals-0.4.0)
+foreach(name IN ITEMS ${older_releases} abi-0.5.0 journals-0.5.0 chart images manifests monitoring openshift debian
         installers plugin workflows clone dockerfile release)
     string(REPLACE - ";" command ${name})
     add_test(NAME package/${name} CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${command})
