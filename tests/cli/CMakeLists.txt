@@ -31,6 +31,13 @@ add_test(NAME pipeline/cli-directory CONFIGURATIONS prepared COMMAND ${CMAKE_CUR
     $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object> $<TARGET_FILE:test_store_contract>)
 set_tests_properties(pipeline/cli-stores pipeline/cli-directory PROPERTIES LABELS pipeline TIMEOUT 900)
 
+add_executable(signed_request signed_request.c)
+target_link_libraries(signed_request decant_net)
+set_target_properties(signed_request PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_test(NAME pipeline/cli-s3-signatures CONFIGURATIONS prepared
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/s3-signatures $<TARGET_FILE:signed_request>)
+set_tests_properties(pipeline/cli-s3-signatures PROPERTIES LABELS pipeline TIMEOUT 900 SKIP_RETURN_CODE 77)
+
 # A whole agent, as in tests/unit/node/tests.cmake.
 set(unit ${PROJECT_SOURCE_DIR}/tests/unit/node)
 tests_share(objects ${unit}/agent_fixture.c ${unit}/agent_plugin.c ${unit}/resume_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c

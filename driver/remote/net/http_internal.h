@@ -22,6 +22,7 @@
 #include "net/http.h"
 #include "net/http_head.h"
 #include "net/proxy.h"
+#include "net/s3_signature.h"
 #include "net/service_name.h"
 #include "net/url.h"
 
@@ -150,8 +151,9 @@ struct dc_http_req {
     struct dc_url url; /* The current URL, updated by redirects. */
     /* All headers, and the subset that may be sent to other origins. */
     struct curl_slist *all_headers, *plain_headers;
-    /* The non-secret headers plus http->redirect_header, or NULL. */
-    struct curl_slist *redirect_headers;
+    /* The headers for the current URL if it gets a signature or http->redirect_header. */
+    struct curl_slist *url_headers;
+    struct dc_s3_signer signer;    /* Zeroed unless the request is signed. */
     struct curl_slist *connect_to; /* The CURLOPT_CONNECT_TO list, or NULL. */
     struct http_head head;
     /* The SSL object if the body ends when the connection closes, otherwise NULL. */

@@ -10,6 +10,7 @@
 #include "base/num.h"
 #include "base/system/sandbox_broker.h"
 #include "base/text/buf.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "net/ca_bundle.h"
 #include "net/http_internal.h"
@@ -225,39 +226,23 @@ static int headers_add(struct curl_slist **list, const char *line, struct dc_err
 
 /*
  * Sends "Expect: 100-continue" only for streamed bodies, because it costs a second if the
- * server ignores it. curl's own choice depends on its version. S3 requests are left alone: curl
- * omits the header when there is no body, and would sign the line that suppresses it.
+ * server ignores it. curl's own choice depends on its version.
  */
 static int set_expect(struct dc_http_req *req, const struct dc_http_spec *spec,
                       struct dc_err *err)
 {
     const char *line = spec->send_bytes > 0 ? "Expect: 100-continue" : "Expect:";
 
-    if (spec->s3_region)
-        return 0;
     return headers_add(&req->plain_headers, line, err) == 0
                ? headers_add(&req->all_headers, line, err)
                : -1;
-}
-
-/* Adds x-amz-content-sha256, which S3 requires in the signature and curl 7.88 does not add. */
-static int set_s3_body(struct dc_http_req *req, const struct dc_http_spec *spec,
-                       struct dc_err *err)
-{
-    char line[96];
-
-    if (!spec->s3_region)
-        return 0;
-    (void)snprintf(line, sizeof line, "x-amz-content-sha256: %s",
-                   spec->s3_body ? spec->s3_body : NO_BODY);
-    return headers_add(&req->all_headers, line, err);
 }
 
 /* Builds the header lists. `renewed`, if not NULL, replaces any header of the same name. */
 static int set_headers(struct dc_http_req *req, const struct dc_http_spec *spec,
                        const char *renewed, struct dc_err *err)
 {
-    if (set_expect(req, spec, err) != 0 || set_s3_body(req, spec, err) != 0)
+    if (set_expect(req, spec, err) != 0)
         return -1;
     for (size_t i = 0; spec->plain_headers && spec->plain_headers[i]; i++) {
         if (headers_add(&req->plain_headers, spec->plain_headers[i], err) != 0 ||
@@ -371,13 +356,29 @@ static int add_redirect_header(struct dc_http_req *req, struct dc_err *err)
 
     if (!req->cross_origin || !origin || strcmp(origin, req->url.origin) != 0)
         return 0;
-    curl_slist_free_all(dc_steal(req->redirect_headers));
-    int rc = headers_add(&req->redirect_headers, req->http->redirect_header, err);
+    curl_slist_free_all(dc_steal(req->url_headers));
+    int rc = headers_add(&req->url_headers, req->http->redirect_header, err);
     for (const struct curl_slist *h = req->plain_headers; rc == 0 && h; h = h->next)
-        rc = headers_add(&req->redirect_headers, h->data, err);
+        rc = headers_add(&req->url_headers, h->data, err);
     /* This only stores the pointer, so it cannot fail. */
-    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->redirect_headers);
+    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->url_headers);
     return rc;
+}
+
+/* The signature covers the URL, so each redirect within the origin needs a new one. */
+static int add_signature(struct dc_http_req *req, struct dc_err *err)
+{
+    struct curl_slist *headers = NULL;
+
+    if (!req->signer.access_key)
+        return 0;
+    if (dc_s3_sign_request(&req->signer, req->url.text, req->all_headers, dc_clock_wall_ms(),
+                           &headers, err) != 0)
+        return -1;
+    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, headers);
+    curl_slist_free_all(req->url_headers);
+    req->url_headers = headers;
+    return 0;
 }
 
 int http_setup_url(struct dc_http_req *req, struct dc_err *err)
@@ -385,7 +386,7 @@ int http_setup_url(struct dc_http_req *req, struct dc_err *err)
     struct setter s = {.easy = req->easy};
 
     if (route_to_service(req, err) != 0 || http_proxy_setup(req, err) != 0 ||
-        add_redirect_header(req, err) != 0)
+        add_redirect_header(req, err) != 0 || add_signature(req, err) != 0)
         return -1;
     SET(&s, CURLOPT_URL, req->url.text);
     if (req->url.https && req->shares_trust && http_trust_open(req->http)) {
@@ -402,9 +403,8 @@ int http_setup_url(struct dc_http_req *req, struct dc_err *err)
 
 void http_forget_secrets(struct dc_http_req *req)
 {
+    dc_s3_signer_done(&req->signer);
     /* Clearing options cannot fail. */
-    curl_easy_setopt(req->easy, CURLOPT_AWS_SIGV4, NULL);
-    curl_easy_setopt(req->easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
     curl_easy_setopt(req->easy, CURLOPT_USERNAME, NULL);
     curl_easy_setopt(req->easy, CURLOPT_PASSWORD, NULL);
     curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->plain_headers);
@@ -414,26 +414,45 @@ void http_forget_secrets(struct dc_http_req *req)
     curl_easy_setopt(req->easy, CURLOPT_SSLKEY_BLOB, NULL);
 }
 
-static void set_auth(struct setter *s, const struct dc_http_spec *spec)
+static bool has_header(const struct dc_http_spec *spec, const char *name_and_colon)
 {
-    char scope[100];
+    for (size_t i = 0; spec->headers && spec->headers[i]; i++) {
+        if (strncasecmp(spec->headers[i], name_and_colon, strlen(name_and_colon)) == 0)
+            return true;
+    }
+    return false;
+}
 
+/* An Authorization header of the user takes priority. */
+static void set_auth(struct setter *s, struct dc_http_req *req, const struct dc_http_spec *spec,
+                     const char *user, const char *password)
+{
+    struct dc_s3_signer *signer = &req->signer;
+
+    if (has_header(spec, "Authorization:"))
+        return;
     if (!spec->s3_region) {
         SET(s, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
+        SET(s, CURLOPT_USERNAME, user);
+        SET(s, CURLOPT_PASSWORD, password);
         return;
     }
-    (void)snprintf(scope, sizeof scope, "aws:amz:%s:s3", spec->s3_region);
-    SET(s, CURLOPT_AWS_SIGV4, scope);
+    *signer = (struct dc_s3_signer){
+        .method = strdup(spec->method ? spec->method : "GET"),
+        .region = strdup(spec->s3_region),
+        .access_key = strdup(user),
+        .secret_key = strdup(password),
+        .body_sha256 = strdup(spec->s3_body ? spec->s3_body : NO_BODY),
+    };
+    if (!signer->method || !signer->region || !signer->access_key || !signer->secret_key ||
+        !signer->body_sha256)
+        s->rc = CURLE_OUT_OF_MEMORY;
 }
 
 /* Some download pages set a cookie and redirect. A Cookie header of the user takes priority. */
 static void enable_cookies(struct setter *s, const struct dc_http_spec *spec)
 {
-    for (size_t i = 0; spec->headers && spec->headers[i]; i++) {
-        if (strncasecmp(spec->headers[i], "Cookie:", strlen("Cookie:")) == 0)
-            return;
-    }
-    if (spec->keep_mirror)
+    if (spec->keep_mirror && !has_header(spec, "Cookie:"))
         SET(s, CURLOPT_COOKIEFILE, "");
 }
 
@@ -461,11 +480,8 @@ int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct 
     SET(&s, CURLOPT_ERRORBUFFER, req->detail);
     SET(&s, CURLOPT_USERAGENT, "decant/" DECANT_VERSION);
     SET(&s, CURLOPT_HTTPHEADER, req->all_headers);
-    if (user) {
-        set_auth(&s, spec);
-        SET(&s, CURLOPT_USERNAME, user);
-        SET(&s, CURLOPT_PASSWORD, password ? password : "");
-    }
+    if (user)
+        set_auth(&s, req, spec, user, password ? password : "");
     set_limits(&s, spec);
     if (req->large && !req->http2)
         SET(&s, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);

@@ -88,7 +88,8 @@ void http_free_request(struct dc_http_req *req)
         curl_easy_cleanup(req->easy);
     curl_slist_free_all(req->all_headers);
     curl_slist_free_all(req->plain_headers);
-    curl_slist_free_all(req->redirect_headers);
+    curl_slist_free_all(req->url_headers);
+    dc_s3_signer_done(&req->signer);
     curl_slist_free_all(req->connect_to);
     dc_url_done(&req->url);
     http_head_done(&req->head);

@@ -189,6 +189,20 @@ char *dc_url_unescape(const char *text)
     return plain && strlen(plain) == (size_t)len ? strdup(plain) : NULL;
 }
 
+char *dc_url_host_header(const char *text)
+{
+    autocurlu CURLU *u = curl_url();
+    dc_autofree char *host = NULL, *port = NULL;
+
+    if (!u || curl_url_set(u, CURLUPART_URL, text, 0) != CURLUE_OK ||
+        url_part(u, CURLUPART_PORT, CURLU_NO_DEFAULT_PORT, &port) != 0)
+        return NULL;
+    /* If a name has no ASCII form, leave it to the request to report that. */
+    if (url_part(u, CURLUPART_HOST, CURLU_PUNYCODE, &host) != 0 || !host)
+        (void)url_part(u, CURLUPART_HOST, 0, &host);
+    return host && port ? dc_asprintf("%s:%s", host, port) : dc_steal(host);
+}
+
 bool dc_url_same_origin(const struct dc_url *a, const struct dc_url *b)
 {
     return strcmp(a->origin, b->origin) == 0;

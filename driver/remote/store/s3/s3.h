@@ -90,7 +90,6 @@ struct s3_action {
     const char *document; /* The expected root element of the response, or NULL for any. */
     /* A truncated response is acceptable if this element is complete. */
     const char *sufficient_element;
-    /* Must add the parameters in sorted order, as signing requires. */
     void (*add_query)(const struct s3_call *s, struct dc_buf *query);
     void (*add_body)(const struct s3_call *s, struct dc_buf *body);
     /* Handles a successful response. */
