@@ -121,6 +121,24 @@ static int set_text(char **ret, const char *from, size_t len, struct dc_err *err
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
 }
 
+/* Users paste version IDs unescaped, and a server would read a "+" in one as a space. */
+static int set_query(struct dc_object_url *u, const char *from, size_t len, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf query = DC_BUF(3 * len);
+    bool is_version = false;
+
+    for (size_t i = 0; i < len; i++) {
+        if (i == 0 || from[i - 1] == '&')
+            is_version = dc_starts_with(from + i, "versionId=");
+        if (is_version && from[i] == '+')
+            (void)dc_buf_adds(&query, "%2B");
+        else
+            (void)dc_buf_add(&query, from + i, 1);
+    }
+    u->query = dc_buf_steal(&query);
+    return u->query ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
+}
+
 /* Parses the part after the host: path[?query][#region]. */
 static int parse_path_and_query(struct dc_object_url *u, const char *rest, struct dc_err *err)
 {
@@ -131,7 +149,7 @@ static int parse_path_and_query(struct dc_object_url *u, const char *rest, struc
         return fail_region(region + 1, err);
     if (region)
         set_region(u, region + 1, strlen(region + 1));
-    if (query[0] == '?' && set_text(&u->query, query + 1, strcspn(query + 1, "#"), err) != 0)
+    if (query[0] == '?' && set_query(u, query + 1, strcspn(query + 1, "#"), err) != 0)
         return -1;
     return set_path(u, rest, path, err);
 }

@@ -26,6 +26,9 @@ static void urls(void **state)
         {"s3://my.images/a.img", "https://s3.amazonaws.com/my.images/a.img", ""},
         {"s3://images/a.img?versionId=x.Y_z#eu-west-1",
          "https://images.s3.eu-west-1.amazonaws.com/a.img?versionId=x.Y_z", "eu-west-1"},
+        {"s3://images/a.img?a=b+c&versionId=3/x+y%2Bz&d=e+f",
+         "https://images.s3.amazonaws.com/a.img?a=b+c&versionId=3/x%2By%2Bz&d=e+f", ""},
+        {"s3://images/a.img?", "https://images.s3.amazonaws.com/a.img?", ""},
         /* Keys as S3 signs them, however they are written. */
         {"s3://images/a b+c%20d%2Be%25.img",
          "https://images.s3.amazonaws.com/a%20b%2Bc%20d%2Be%25.img", ""},
