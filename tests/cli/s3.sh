@@ -18,6 +18,8 @@ start_s3()
     wait_for "$name.address" ^127
     at=$(grep ^127 "$name.address") || { cat "$name.log"; exit 1; }
 }
+# bare_ids: removes what opaque_ids.go adds to version IDs and upload IDs, since curl may sign it wrongly.
+bare_ids() { sed -E 's,3/Lq\+mSp|\+Xd/Hw==,,g' "$@"; }
 # request METHOD PATH ARGUMENT...: signed by curl.
 request()
 {

@@ -118,5 +118,5 @@ func main() {
 		log.Fatal(err)
 	}
 	go report(*address)
-	log.Fatal(embedgw.RunVersityGW(context.Background(), holdingStore{be, *hold}, cfg))
+	log.Fatal(embedgw.RunVersityGW(context.Background(), opaqueIDStore{holdingStore{be, *hold}}, cfg))
 }
