@@ -195,6 +195,7 @@ static int misuse_ring(const char *path)
     if (fd < 0) /* this machine has none */
         return errno == EPERM || errno == ENOSYS ? 0 : __LINE__;
     MUST(io_uring_queue_mmap(fd, &params, &ring) == 0);
+    ring.ring_fd = ring.enter_ring_fd = fd; /* Not every version of liburing sets these. */
     for (unsigned i = 0; i < params.sq_entries; i++)
         ring.sq.array[i] = i;
     MUST(write_by_ring(&ring, 0, IOSQE_FIXED_FILE) == 4096);
