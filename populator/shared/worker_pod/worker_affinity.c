@@ -133,6 +133,14 @@ static bool tolerate_node(json_t *spec, const json_t *node)
     return true;
 }
 
+/* Lets a worker read a volume from a node that is being retired. */
+static bool tolerate_cordon(json_t *spec)
+{
+    return dc_json_append(spec, "tolerations",
+                          json_pack("{ss ss ss}", "key", "node.kubernetes.io/unschedulable",
+                                    "operator", "Exists", "effect", "NoSchedule"));
+}
+
 /*
  * Keeps workers that read the same device on different nodes. If two pods on a node use one
  * device through different PVs, one never starts (see device_clone.h).
@@ -155,12 +163,13 @@ static bool place_pod(struct dc_view *view, json_t *pod)
     json_t *spec = json_object_get(pod, "spec");
     dc_autojson json_t *lacking = json_array();
     struct node_constraints d = {0};
-    size_t i;
+    size_t i, n_reaching = 0;
 
     collect_node_constraints(view, pod, &d);
     json_array_foreach (nodes, i, node) {
         if (!reaches_all_volumes(&d, node) || !dc_placement_allows(spec, node))
             continue;
+        n_reaching++;
         if (!has_drivers(view, &d, node)) {
             if (json_array_append_new(lacking, exclude_node(dc_name(node))) != 0)
                 return false;
@@ -174,6 +183,9 @@ static bool place_pod(struct dc_view *view, json_t *pod)
      * only be restarting.
      */
     if (best && json_array_size(lacking) > 0 && !avoid_nodes(spec, lacking))
+        return false;
+    if (d.is_local && (n_reaching == 1 || dc_json_bool(best, "spec.unschedulable")) &&
+        !tolerate_cordon(spec))
         return false;
     node = dc_view_get(view, DC_KUBE_NODE, NULL, d.selected);
     return tolerate_node(spec, node || !d.is_local ? node : best) &&

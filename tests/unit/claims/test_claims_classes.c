@@ -268,6 +268,42 @@ static void test_worker_nodes(void **state)
     assert_non_null(dc_json_at(spec, "affinity.podAntiAffinity"));
 }
 
+static void put_node_in_zone(const char *name, const char *zone, const char *spec)
+{
+    view_put_text(view, DC_KUBE_NODE,
+                  "{'metadata':{'name':'%s','labels':{'zone':'%s'}},'spec':{%s}}", name, zone,
+                  spec);
+}
+
+static bool tolerates_cordon(const json_t *spec)
+{
+    return dc_json_find(json_object_get(spec, "tolerations"), "key",
+                        "node.kubernetes.io/unschedulable") != NULL;
+}
+
+static void test_worker_tolerates_a_cordon_if_its_volume_is_nowhere_else(void **state)
+{
+    (void)state;
+    view_put_text(
+        view, DC_KUBE_PVC,
+        "{'metadata':{'namespace':'hidden','name':'source'},'spec':{'volumeName':'pv'}}");
+    view_put_text(view, DC_KUBE_PV,
+                  "{'metadata':{'name':'pv'},'spec':{'nodeAffinity':{'required':{"
+                  "'nodeSelectorTerms':[{'matchExpressions':["
+                  "{'key':'zone','operator':'In','values':['a']}]}]}}}}");
+    put_node_in_zone("elsewhere", "b", "");
+    /* The only node may be cordoned before the pod is scheduled. */
+    put_node_in_zone("first", "a", "");
+    assert_true(tolerates_cordon(create_worker()));
+
+    put_node_in_zone("first", "a", "'unschedulable':true");
+    put_node_in_zone("second", "a", "");
+    assert_false(tolerates_cordon(create_worker()));
+
+    put_node_in_zone("second", "a", "'unschedulable':true");
+    assert_true(tolerates_cordon(create_worker()));
+}
+
 static void test_short_names(void **state)
 {
     static const struct {
@@ -312,6 +348,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_quota_scopes, begin, end),
         cmocka_unit_test_setup_teardown(test_quota_behind_front_class, begin, end),
         cmocka_unit_test_setup_teardown(test_worker_nodes, begin, end),
+        cmocka_unit_test_setup_teardown(
+            test_worker_tolerates_a_cordon_if_its_volume_is_nowhere_else, begin, end),
         cmocka_unit_test(test_short_names),
     };
 
