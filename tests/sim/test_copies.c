@@ -633,6 +633,36 @@ static void back_up_and_expire(void)
     assert_true(has_backup(export, second));
 }
 
+/* Each edit is made at noon, and leaves a run in the morning that has not taken place. */
+static void wait_for_the_next_run_after_an_edit(void)
+{
+    static const struct {
+        const char *before, *edit;
+    } rows[] = {
+        {"schedule: '0 20 * * *'", "schedule: '0 4 * * *'"},
+        {"schedule: '0 13 * * *'", "timeZone: Asia/Tokyo"},
+        {"schedule: '0 4 * * *', suspend: true", "suspend: false"},
+    };
+
+    prepare(CSI_WITHOUT_SNAPSHOTS);
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        const json_t *schedule =
+            create_snapshot(sim_text("db%zu", i), sim_text(SET ", %s", rows[i].before));
+        const char *pod = sim_uid(sim_get(DC_KUBE_POD, NS, "db-0"));
+
+        sim_run_for(12 * SIM_HOUR);
+        sim_patch(schedule, "{spec: {%s}}", rows[i].edit);
+        sim_run_for(15 * SIM_HOUR);
+        sim_require(dc_json_text_is(sim_get(DC_KUBE_POD, NS, "db-0"), "metadata.uid", pod),
+                    "%s has stopped the workload", rows[i].edit);
+        assert_true(dc_json_has_condition(sim_latest(schedule), "Scheduled"));
+        sim_within(2 * SIM_HOUR, dc_json_at(sim_latest(schedule), "status.lastSuccessfulTime"));
+        await_workload();
+        sim_delete(schedule);
+        sim_run_for(SIM_DAY - sim_now() % SIM_DAY);
+    }
+}
+
 /* The population of the copies has simulations of its own. */
 static bool is_explored(const struct sim_request *request)
 {
@@ -676,6 +706,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(change_the_workload_while_provisioning, .max_runs = 3),
     SCENARIO(give_up_a_slow_copy, .max_runs = 3),
     SCENARIO(back_up_and_expire, .max_runs = 3),
+    SCENARIO(wait_for_the_next_run_after_an_edit, .max_runs = 1),
     INCIDENTS(LIST)};
 
 SIM_MAIN(scenarios)

@@ -234,28 +234,46 @@ static json_t *make_status(const json_t *schedule, const json_t *members, const 
     const bool takes = plan->action == DC_WS_SCHEDULE_TAKE;
 
     return json_pack(
-        "{ss sb so* so* ss* so* so so sO*}", "phase", "Scheduled", "readyToUse", false,
+        "{ss sb so* so* ss* so* so so sO* sO*}", "phase", "Scheduled", "readyToUse", false,
         "lastRequest", make_request(schedule, takes ? starting : NULL), "lastScheduleTime",
         takes && plan->is_due ? make_time(plan->due_s)
                               : json_incref(dc_json_at(schedule, "status.lastScheduleTime")),
         "startingSnapshot", starting[0] ? starting : NULL, "lastSuccessfulTime",
         make_time(plan->success_s), "overdueTime", make_time(plan->overdue_s), "adoptedUntil",
         make_time(dc_scheduled_find_adopted_until(schedule, members)), "lastEviction",
-        dc_json_at(schedule, "status.lastEviction"));
+        dc_json_at(schedule, "status.lastEviction"), "skippedUntil",
+        dc_json_at(schedule, "status.skippedUntil"));
+}
+
+/* Builds status.timing, from the fields that decide when the schedule runs. */
+static json_t *make_timing(const json_t *schedule)
+{
+    return json_pack("{sO sO* sb}", "schedule", dc_json_at(schedule, "spec.schedule"),
+                     "timeZone", dc_json_at(schedule, "spec.timeZone"), "suspend",
+                     dc_json_bool(schedule, "spec.suspend"));
 }
 
 /*
- * A manual schedule that is given times has missed no run. Otherwise it would take a snapshot
- * at once, and might stop its workload for that. Returns true if it has updated the status.
+ * An edit can put a run into the past. Catching up would stop the workload at a time that nobody
+ * chose, and a schedule that was manual has missed nothing. Returns true if it has updated the
+ * status to skip such runs.
  */
-static bool start_timed_schedule(const struct dc_view *v, const json_t *schedule,
-                                 struct dc_outcome *out)
+static bool skip_runs_before_edit(const struct dc_view *v, const json_t *schedule,
+                                  struct dc_outcome *out)
 {
-    if (!dc_json_bool(schedule, "status.manual") || is_manual(schedule))
+    const json_t *recorded = dc_json_at(schedule, "status.timing");
+    dc_autojson json_t *timing = make_timing(schedule);
+    const bool would_stop = recorded && !json_equal(recorded, timing) &&
+                            dc_json_at(schedule, "spec.copy") &&
+                            !dc_json_bool(schedule, "spec.suspend");
+
+    if (is_manual(schedule) || !(would_stop || dc_json_bool(schedule, "status.manual")))
         return false;
     dc_set_status(out, json_deep_copy(json_object_get(schedule, "status")));
     (void)json_object_del(out->status, "manual");
-    out->incomplete |= !dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
+    out->incomplete |= !dc_json_put(out->status, "timing", dc_steal(timing)) ||
+                       !dc_json_put(out->status, "skippedUntil", json_string(v->now)) ||
+                       !dc_json_put(out->status, "lastScheduleTime", json_string(v->now));
     return true;
 }
 
@@ -270,6 +288,7 @@ static void report_plan(struct dc_view *v, const json_t *schedule, const json_t 
     else if (!plan->is_starting)
         m->starting[0] = '\0';
     dc_set_status(out, make_status(schedule, members, m->starting, plan));
+    out->incomplete |= !dc_json_put(out->status, "timing", make_timing(schedule));
     if (is_manual(schedule))
         out->incomplete |= !dc_json_put(out->status, "manual", json_true());
     dc_set_condition(out, v, schedule, "Scheduled", plan->is_good, plan->reason, plan->message);
@@ -343,7 +362,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         return;
     }
     if (dc_ws_check_continue(v, schedule, &m->check, out) ||
-        start_timed_schedule(v, schedule, out))
+        skip_runs_before_edit(v, schedule, out))
         return;
     /* Retention depends on the time zone, so keep all snapshots if the schedule is invalid. */
     if (dc_schedule_read(schedule, o.now_s, &o.schedule, &problem) != 0 &&

@@ -326,6 +326,7 @@ int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *re
     if (s.timed && dc_schedule_next(&s, now_s) == DC_SCHEDULE_NEVER)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.schedule: \"%s\" specifies a date that does not exist", text);
+    s.skipped_until_s = dc_time_s(object, "status.skippedUntil");
     *ret = s;
     return 0;
 }
@@ -351,7 +352,8 @@ int64_t dc_schedule_due(const struct dc_schedule *s, int64_t last_s, int64_t now
 
 int64_t dc_schedule_overdue(const struct dc_schedule *s, int64_t last_s, int64_t grace_min_s)
 {
-    const int64_t due_s = dc_schedule_next(s, last_s);
+    const int64_t next_s = dc_schedule_next(s, last_s);
+    const int64_t due_s = next_s <= s->skipped_until_s ? dc_schedule_next(s, next_s) : next_s;
 
     if (due_s == DC_SCHEDULE_NEVER)
         return due_s;

@@ -299,6 +299,14 @@ spec:
                         Name of the snapshot taken for the request. Not set if the schedule was created in a
                         suspended state with this request already in its spec.
                 manual: {type: boolean, description: The schedule takes snapshots only on request.}
+                timing:
+                  type: object
+                  description: The fields of the spec from which the next run was calculated.
+                  properties:
+                    schedule: {type: string, description: The cron expression.}
+                    timeZone: {type: string, description: The time zone.}
+                    suspend: {type: boolean, description: Whether the schedule was suspended.}
+                skippedUntil: {type: string, format: date-time, description: Runs up to this time were skipped because the schedule was edited.}
                 checkingSource: {type: boolean, description: The new schedule has yet to check that its source can be snapshotted.}
                 startingSnapshot: {type: string, maxLength: 253, description: The snapshot that the schedule is currently creating.}
                 adoptedUntil:
