@@ -19,11 +19,18 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
-  # The directories on nodes whose volumes may be cloned and exported: those of local-path-provisioner by itself, in kind and
-  # in k3s, and of OpenEBS. No such resource exists; admission.yaml asks for the permission.
+  # The directories on nodes whose volumes may be cloned and exported. No such resource exists; admission.yaml asks for
+  # the permission.
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [hostdirectories]
-    resourceNames: [/opt/local-path-provisioner/, /var/local-path-provisioner/, /var/lib/rancher/k3s/storage/, /var/openebs/local/]
+    resourceNames:
+      - /opt/local-path-provisioner/
+      - /var/local-path-provisioner/ # kind
+      - /var/lib/rancher/k3s/storage/
+      - /var/openebs/local/
+      - /var/mnt/local-path-provisioner/ # Talos
+      - /tmp/hostpath-provisioner/*/ # minikube
+      - /var/lib/k8s-pvs/*/ # Docker Desktop
     verbs: [use]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -39,11 +39,25 @@ static int explain_refusal(const struct class_test *p, const char *directory,
                    p->directory_per_namespace ? "" : ", and test one with --proof-namespace");
 }
 
+static int review_entry(struct class_test *p, const char *entry, bool *ret_allowed,
+                        struct dc_err *err)
+{
+    dc_autojson json_t *review = make_review(p, entry), *answer = NULL;
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = review};
+
+    if (cli_send_request(p->session, &request, &answer, err) != DC_KUBE_DONE)
+        return -1;
+    *ret_allowed = dc_json_bool(answer, "status.allowed");
+    return 0;
+}
+
 int class_test_require_allowed_directory(struct class_test *p, const char *role,
                                          struct dc_err *err)
 {
-    dc_autojson json_t *volume = NULL, *answer = NULL;
-    char directory[PATH_MAX];
+    dc_autojson json_t *volume = NULL;
+    char directory[PATH_MAX], wildcard[PATH_MAX];
+    bool is_allowed = false;
 
     if (class_test_get_pv(p, role, &volume, err) != 0)
         return -1;
@@ -53,11 +67,14 @@ int class_test_require_allowed_directory(struct class_test *p, const char *role,
     if (!slash)
         return 0;
     (void)snprintf(directory, sizeof directory, "%.*s", (int)(slash - path + 1), path);
-
-    dc_autojson json_t *review = make_review(p, directory);
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = review};
-    if (cli_send_request(p->session, &request, &answer, err) != DC_KUBE_DONE)
+    if (review_entry(p, directory, &is_allowed, err) != 0)
         return -1;
-    return dc_json_bool(answer, "status.allowed") ? 0 : explain_refusal(p, directory, err);
+
+    const char *parent_end = memrchr(path, '/', (size_t)(slash - path));
+    if (!is_allowed && parent_end) {
+        (void)snprintf(wildcard, sizeof wildcard, "%.*s/*/", (int)(parent_end - path), path);
+        if (review_entry(p, wildcard, &is_allowed, err) != 0)
+            return -1;
+    }
+    return is_allowed ? 0 : explain_refusal(p, directory, err);
 }

@@ -54,6 +54,10 @@ spec:
       expression: object.spec.?hostPath.?path.orValue(object.spec.?local.?path.orValue("/"))
     - name: directory
       expression: variables.path.find("^.*/")
+    # For /a/b/c, this is /a/*/. Such an entry is for provisioners that group their volumes in subdirectories.
+    # The entry /a/ must not allow that path, because b would then be a volume, and c could be a user's symbolic link.
+    - name: wildcard
+      expression: variables.directory.find("^.*/[^/]").find("^.*/") + "*/"
   validations:
     - expression: "!variables.isSecret || object.type in ['Opaque', 'kubernetes.io/tls']"
       message: decant-controller writes Secrets of type Opaque and kubernetes.io/tls only
@@ -82,7 +86,9 @@ spec:
         has(object.spec.cinder) || has(object.spec.gcePersistentDisk) || has(object.spec.portworxVolume) ||
         has(object.spec.vsphereVolume) ||
         variables.path.matches("./[^/.][^/]*$") &&
-        authorizer.group("populator.cdi.kubevirt.io").resource("hostdirectories").name(variables.directory).check("use").allowed()
+        (authorizer.group("populator.cdi.kubevirt.io").resource("hostdirectories").name(variables.directory).check("use").allowed() ||
+        variables.directory.matches("./[^/.][^/]*/$") &&
+        authorizer.group("populator.cdi.kubevirt.io").resource("hostdirectories").name(variables.wildcard).check("use").allowed())
       messageExpression: >-
         "decant-controller writes PersistentVolumes of CSI drivers only, of NFS, and of listed directories; to have volumes in " +
         variables.directory + " read, an administrator applies deploy/optional/host-directories.yaml with it " +
