@@ -100,6 +100,8 @@ static void check(const struct sim_change *change)
 {
     if (!world.volume)
         return;
+    sim_require(sim_content(world.volume) || !sim_latest(world.claim),
+                "I26: the source is lost");
     if (change->kind == DC_KUBE_PV && !change->before && !world.allows_duplicates)
         sim_require(!dc_json_annotation(change->after, DC_ANNOTATION_SECOND_VOLUME_OF),
                     "I26: the duplicate PV %s is created", sim_name(change->after));

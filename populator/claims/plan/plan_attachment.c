@@ -142,7 +142,9 @@ bool plan_drop_unused_lock(const struct dc_observed *o, struct dc_action *a)
     const bool may_read = p->ours && p->route.writer == DC_WRITER_AGENT && p->generation > 0 &&
                           !plan_has_text(p->populated) && !plan_has_text(p->failed_reason);
 
-    return dc_read_lock_exists(&o->read_lock) && !may_read && await_source_detach(o, a);
+    if (!dc_read_lock_exists(&o->read_lock) || may_read)
+        return false;
+    return await_source_detach(o, a);
 }
 
 bool plan_lock_source(const struct dc_observed *o, struct dc_action *a)

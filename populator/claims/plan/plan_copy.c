@@ -272,7 +272,9 @@ static bool prepare_without_duplicate(const struct dc_observed *o, struct dc_act
     /* The source may have been written since the snapshot of an earlier attempt. */
     if (o->origin.exact)
         return plan_drop_copy_source(o, a) || plan_drop_snapshot(o, a);
-    return (!o->copy_source.ready || o->copy_source.deleting) && prepare_scratch_volume(o, a);
+    if (o->copy_source.ready && !o->copy_source.deleting)
+        return false;
+    return prepare_scratch_volume(o, a);
 }
 
 bool plan_copy(const struct dc_observed *o, struct dc_action *a)

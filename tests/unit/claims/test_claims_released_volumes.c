@@ -79,6 +79,7 @@ static void delete_or_report(void **state)
         {"handover.claim=shop/db", KEPT("kept-for=shop/db ")},
         {PVC("cache-1"), "MaybeShared"},
         {"pv.status.phase=Bound", ""},
+        {"pv.status.phase=Available pv@" DC_ANNOTATION_KEPT "=Duplicate", "Duplicate"},
         {"pv.spec.persistentVolumeReclaimPolicy=Delete", ""},
         {"pv@" DC_ANNOTATION_PRIVATE "=False", "SharedStorage"},
         {"pv#" DC_LABEL_FILLABLE "=yes", "Static"},

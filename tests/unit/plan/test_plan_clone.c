@@ -676,6 +676,12 @@ static void at_lock_due(struct dc_observed *o)
     X(exact_changes_to_attachment, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->origin.refused = DC_REFUSED_SNAPSHOT) \
     X(exact_expects_forbidden_duplicate, snapshot_due, DELETE_TEMPORARY_PVC, Pending, "StartingOver", o->copy_source.is_deferred = false) \
     X(exact_attachment_awaits_stop, copied, REST, Provisioning, "CloneSourceInUse", forbid_duplicates(o); VERIFIED; USED; SNAPPED) \
+    X(failed_snapshot_falls_back_to_duplicate, handed, DELETE_SNAPSHOT, Provisioning, "CloneFallback", NO_AGENTS; FAILING; o->shared_snapshot.ready = false) \
+    X(failed_restore_needs_no_lock_elsewhere, copy, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", SNAPPED; FAILING; o->copy_source.exists = o->copy_source.awaits_binding = o->copy_source.other_class = true) \
+    X(exact_scratch_ignores_proxy_of_target, snapshot_due, CREATE_COPY_SOURCE, Provisioning, "Restoring", SNAPPED; o->proxy.state = DC_PROXY_PENDING) \
+    X(exact_restores_away_from_target, snapshot_due, CREATE_COPY_SOURCE, Provisioning, "Restoring", SNAPPED; o->temporary_pvc.selected_node = "node-2"; o->temporary_pvc.route.writer = DC_WRITER_TWO_WORKERS) \
+    X(exact_keeps_snapshot_without_agent, snapshot_due, SHARE_SNAPSHOT, Provisioning, "Snapshotting", NO_AGENTS; o->origin.refused = DC_REFUSED_SNAPSHOT) \
+    X(exact_keeps_snapshot_without_attachments, snapshot_due, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.attaches = false; o->origin.refused = DC_REFUSED_SNAPSHOT) \
     X(source_is_locked, lock_due, LOCK_SOURCE, Filling, "Attaching", ) \
     X(lock_of_another_reader, lock_due, REST, Filling, "Attaching", LOCK(BUSY)) \
     X(lock_is_attaching, lock_due, REST, Filling, "Attaching", LOCK(ATTACHING)) \
@@ -742,11 +748,25 @@ static void denied_is_denied(void **state)
     assert_int_equal(there.kind, absent.kind);
 }
 
+/* The pod may be gone before the attempt is, and its snapshot must not be read then. */
+static void use_of_source_is_recorded(void **state)
+{
+    struct dc_observed observed, *o = &observed;
+    struct dc_action a;
+
+    (void)state;
+    at_snapshot_due(o);
+    USED;
+    SNAPPED;
+    dc_plan_next(o, &a);
+    assert_true(a.gives_up);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(table),
-                                       cmocka_unit_test(names_its_strategy),
-                                       cmocka_unit_test(denied_is_denied)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(table), cmocka_unit_test(names_its_strategy),
+        cmocka_unit_test(use_of_source_is_recorded), cmocka_unit_test(denied_is_denied)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
