@@ -113,9 +113,9 @@ const struct dc_reconciler dc_released_volume_reconciler = {
 
 static void add_released_key(const json_t *volume, struct dc_keys *ret)
 {
-    if ((dc_json_text_is(volume, "status.phase", "Released") &&
-         dc_volume_is_retained(volume)) ||
-        dc_is_kept_duplicate(volume))
+    const bool is_released = dc_json_text_is(volume, "status.phase", "Released");
+
+    if (is_released || dc_is_kept_duplicate(volume))
         dc_keys_add(ret, NULL, "Released");
 }
 
