@@ -3,10 +3,10 @@
  * node/main.c - decant-node: options, signals, startup and shutdown.
  *
  * Exit codes:
- *   0  stopped by a signal, or the worker's fill was released
+ *   0  an agent was stopped by a signal, or a worker's work has succeeded or was released
  *   1  could not start
  *   2  invalid options
- *   3  a worker was stopped before its fill was released; the journal is kept
+ *   3  a worker was stopped before its work had succeeded; the journal is kept
  */
 #include <assert.h>
 #include <fcntl.h>
@@ -183,8 +183,8 @@ static struct dc_opt *add_other_options(struct dc_opt *o, struct settings *s)
                         .kind = DC_OPT_FLAG,
                         .value = &s->worker,
                         .help = "Run as a worker pod: fill the volume in --volume, then exit. "
-                                "The exit code is 0 once the controller has released the fill, "
-                                "and 3 if the process was stopped before. Default: off."};
+                                "The exit code is 0 if its work has succeeded or was released, "
+                                "and 3 if it was stopped before that. Default: off."};
     *o++ = (struct dc_opt){
         .name = "volume",
         .kind = DC_OPT_STRING,
@@ -349,8 +349,9 @@ static int await_certificates(const char *dir, const sigset_t *signals)
     return got < 0 ? 0 : got;
 }
 
-/* Waits for a stop signal and returns it. Returns -1 when a worker's fill has been released. */
-static int wait_for_shutdown(const struct dc_agent *agent, const sigset_t *signals, bool worker)
+/* Waits for a stop signal, or until a worker's fill has been released. */
+static void wait_for_shutdown(const struct dc_agent *agent, const sigset_t *signals,
+                              bool worker)
 {
     const struct timespec look = {.tv_nsec = POLL_NS};
     int got;
@@ -363,7 +364,6 @@ static int wait_for_shutdown(const struct dc_agent *agent, const sigset_t *signa
     else
         dc_log(DC_LOG_INFO, "node", "stopping: ending fills and detaching their volumes",
                {"signal", got == SIGTERM ? "TERM" : "INT"});
-    return got;
 }
 
 /* Validates the proxy variables at startup, rather than failing the first fill. */
@@ -442,8 +442,8 @@ static int run_agent(const struct settings *s, const sigset_t *signals)
     dc_log(DC_LOG_INFO, "node", "serving", {"node", s->agent.node_name}, {"port", port},
            {"http", s->agent.http_endpoint}, {"version", DECANT_VERSION});
 
-    int got = wait_for_shutdown(agent, signals, s->worker);
-    int code = s->worker && got >= 0 ? EXIT_INTERRUPTED : 0;
+    wait_for_shutdown(agent, signals, s->worker);
+    int code = s->worker && dc_table_has_unfinished_work(agent->table) ? EXIT_INTERRUPTED : 0;
     if (!dc_agent_stop(agent)) {
         dc_log(DC_LOG_WARN, "node",
                "a CSI driver does not answer: the next start detaches what is still attached");

@@ -524,6 +524,26 @@ bool dc_table_is_finished(struct dc_table *t)
     return over;
 }
 
+static bool is_unfinished(const struct dc_job *job)
+{
+    const bool serves = job->kind == DC_JOB_CLONE_SOURCE ||
+                        (job->kind == DC_JOB_EXPORT && job->status.export.token_digest[0]);
+
+    if (serves && (!has_ended(job) || job->status.err.kind == DC_CANCELLED))
+        return false;
+    return job->status.phase != DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED;
+}
+
+bool dc_table_has_unfinished_work(struct dc_table *t)
+{
+    dc_monitor_lock(&t->monitor);
+    bool unfinished = t->single_fill && !t->begun;
+    for (const struct dc_job *job = t->jobs; job && !unfinished; job = job->next)
+        unfinished = is_unfinished(job);
+    dc_monitor_unlock(&t->monitor);
+    return unfinished;
+}
+
 static void end_job(struct dc_table *t, struct dc_job *job, const struct dc_err *err)
 {
     for (size_t i = 0; i < DC_CREDENTIALS_MAX; i++)

@@ -204,6 +204,11 @@ bool dc_table_wait_idle(struct dc_table *t, uint32_t timeout_ms);
  * Returns true if the table accepts only one fill, and that fill has ended and been released.
  */
 bool dc_table_is_finished(struct dc_table *t);
+/*
+ * Returns true if a job has failed or is incomplete, or if the table's only fill has not been
+ * started. Serving a volume has no end of its own, so it never counts as incomplete.
+ */
+bool dc_table_has_unfinished_work(struct dc_table *t);
 
 /* --- A job --- */
 

@@ -462,14 +462,66 @@ static void restarted_go_first(void **state)
     dc_table_free(t);
 }
 
+static void only_failed_or_interrupted_work_is_unfinished(void **state)
+{
+    enum { RUNS = -1 };
+    static const struct {
+        const char *name;
+        enum dc_job_kind kind;
+        bool serves_downloads;
+        int result;
+        bool unfinished;
+    } rows[] = {
+        {"running fill", DC_JOB_FILL, false, RUNS, true},
+        {"cancelled fill", DC_JOB_FILL, false, DC_CANCELLED, true},
+        {"successful fill", DC_JOB_FILL, false, DC_OK, false},
+        {"running push", DC_JOB_EXPORT, false, RUNS, true},
+        {"successful push", DC_JOB_EXPORT, false, DC_OK, false},
+        {"offered download", DC_JOB_EXPORT, true, RUNS, false},
+        {"withdrawn download", DC_JOB_EXPORT, true, DC_CANCELLED, false},
+        {"offered clone source", DC_JOB_CLONE_SOURCE, false, RUNS, false},
+        {"unreadable clone source", DC_JOB_CLONE_SOURCE, false, DC_DEVICE, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_job *tested = job("a", 1, "v"), *done = job("b", 1, "w"), *other = NULL;
+        struct dc_err err = {0};
+        struct dc_table *t;
+
+        assert_int_equal(dc_table_new(&t, &err), 0);
+        assert_false(dc_table_has_unfinished_work(t));
+        tested->kind = rows[i].kind;
+        assert_int_equal(dc_table_admit(t, tested, &other, &err), DC_ADMIT_NEW);
+        assert_int_equal(dc_table_admit(t, done, &other, &err), DC_ADMIT_NEW);
+        dc_job_end(t, done, &err);
+        if (rows[i].serves_downloads)
+            dc_job_export_progress(t, tested,
+                                   &(struct dc_export_progress){.token_digest = "x"});
+        if (rows[i].result != RUNS)
+            dc_job_end(t, tested, &(struct dc_err){.kind = (enum dc_err_kind)rows[i].result});
+        if (dc_table_has_unfinished_work(t) != rows[i].unfinished)
+            fail_msg("%s", rows[i].name);
+        if (rows[i].result == RUNS)
+            dc_job_end(t, tested, &err);
+        dc_table_free(t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(restarted_go_first),    cmocka_unit_test(tell_stories),
-        cmocka_unit_test(nobody_fills_it),       cmocka_unit_test(ended_are_bounded),
-        cmocka_unit_test(released_do_not_count), cmocka_unit_test(released_is_not_shown),
-        cmocka_unit_test(restarted_is_shown),    cmocka_unit_test(drivers_are_apart),
-        cmocka_unit_test(fences_are_bounded),    cmocka_unit_test(views),
+        cmocka_unit_test(restarted_go_first),
+        cmocka_unit_test(tell_stories),
+        cmocka_unit_test(nobody_fills_it),
+        cmocka_unit_test(ended_are_bounded),
+        cmocka_unit_test(released_do_not_count),
+        cmocka_unit_test(released_is_not_shown),
+        cmocka_unit_test(restarted_is_shown),
+        cmocka_unit_test(drivers_are_apart),
+        cmocka_unit_test(fences_are_bounded),
+        cmocka_unit_test(views),
+        cmocka_unit_test(only_failed_or_interrupted_work_is_unfinished),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -144,16 +144,20 @@ static void released(void **unused)
     assert_int_equal(exit_code(&w), 0);
 }
 
-static void told_to_stop(void **unused)
+static void stop_is_an_error_only_before_success(void **unused)
 {
     struct worker w;
 
     (void)unused;
     spawn(&w, volume);
     assert_non_null(w.client);
-    fill(&w);
     assert_int_equal(kill(w.pid, SIGTERM), 0);
     assert_int_equal(exit_code(&w), 3);
+    spawn(&w, volume);
+    assert_non_null(w.client);
+    fill(&w);
+    assert_int_equal(kill(w.pid, SIGTERM), 0);
+    assert_int_equal(exit_code(&w), 0);
     spawn(&w, volume); /* knows what has ended, and waits to be released */
     assert_non_null(w.client);
     fill(&w);
@@ -254,7 +258,8 @@ static int teardown(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {TEST(released), TEST(told_to_stop), TEST(killed),
+    const struct CMUnitTest tests[] = {TEST(released),
+                                       TEST(stop_is_an_error_only_before_success), TEST(killed),
                                        TEST(for_one_fill), TEST(no_volume)};
 
     dc_rpc_init();
