@@ -6,8 +6,8 @@ decant_room(claims CONVERSION
         apply/record_content.c apply/zeroing.c
         history/handover_queries.c history/handovers.c history/released_volumes.c
         history/used_spares.c
-        sources/imports.c sources/pinned_version.c sources/probe.c sources/secret_changes.c
-        sources/shared_listings.c sources/uploads.c
+        sources/imports.c sources/pinned_version.c sources/probe.c sources/probe_pods.c
+        sources/secret_changes.c sources/shared_listings.c sources/uploads.c
         status/failure_tracking.c status/metrics.c status/outages.c status/population.c
         status/restored_claims.c status/wrong_api_group.c
         upkeep/agent_health_checks.c upkeep/autoscaler_guards.c upkeep/bundle_secrets.c

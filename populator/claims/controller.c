@@ -11,6 +11,7 @@
 #include "claims/reconcile.h"
 #include "claims/sources/imports.h"
 #include "claims/sources/probe.h"
+#include "claims/sources/probe_pods.h"
 #include "claims/sources/uploads.h"
 #include "claims/status/outages.h"
 #include "claims/status/population.h"
@@ -262,7 +263,8 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_device_proxy_reconciler,    &dc_wrong_group_reconciler,
     &dc_front_binding_reconciler,   &dc_restored_claim_reconciler,
     &dc_view_source_reconciler,     &dc_read_lock_reconciler,
-    &dc_read_fence_reconciler,      &dc_device_content_reconciler};
+    &dc_read_fence_reconciler,      &dc_device_content_reconciler,
+    &dc_probe_pod_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -20,6 +20,7 @@
 #include "claims/history/handovers.h"
 #include "claims/sources/imports.h"
 #include "claims/sources/probe.h"
+#include "claims/sources/probe_pods.h"
 #include "claims/sources/secret_changes.h"
 #include "claims/sources/shared_listings.h"
 #include "claims/sources/uploads.h"
@@ -228,6 +229,7 @@ static void complete_observation(const struct dc_action_run *run, struct dc_obse
 
     dc_worker_share_observe(run->claims, run->entry, s);
     observe_cache_refusal(run, s);
+    dc_observe_probe_pod(run, &s->observed.probe_pod);
     dc_observe_history(run->claims, run->view, s);
     s->observed.claim.is_reported_pending =
         dc_population_phase(run->claims, run->entry->uid) == DC_PHASE_Pending;

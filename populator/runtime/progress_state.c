@@ -158,7 +158,7 @@ static struct dc_activity classify_reconciling(const json_t *object, const json_
     struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, reconciling);
     const int64_t since_ms = get_time_ms(reconciling, "lastTransitionTime");
 
-    /* In an installation without agents, an Import is not probed until a PVC references it. */
+    /* Missing agents and worker pods are reported for the PVCs that need them. */
     if (needs_user(a.reason) ||
         dc_json_text_is(find_condition(object, "type", "Probed"), "reason", "NoAgent"))
         a.state = DC_STATE_WAITING;

@@ -18,7 +18,8 @@
 
 /* test_cdi.c gives each the controllers, their arguments and the neighbours. */
 extern const struct sim_scenario datavolume_scenarios[], writer_scenarios[], source_scenarios[],
-    kind_scenarios[], cron_scenarios[], version_scenarios[]; /* no name ends them */
+    kind_scenarios[], cron_scenarios[], version_scenarios[],
+    agentless_scenarios[]; /* no name ends them */
 #define SCENARIO(function) .name = #function, .run = function
 /* Of every scenario; one that has its own check calls it. */
 void check_invariants(const struct sim_change *change);

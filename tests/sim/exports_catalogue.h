@@ -40,6 +40,7 @@ void reads_around_a_refused_backup(void);
 
 /* exports_imports.c */
 void starts_empty_only_with_proof(void);
+void chooses_a_backup_without_agents(void);
 void fills_claims_from_one_backup(void);
 void keeps_the_undo_of_a_lossy_backup(void);
 void restores_a_backup_in_place(void);

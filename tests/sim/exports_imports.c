@@ -88,6 +88,22 @@ void starts_empty_only_with_proof(void)
     await_empty(claim);
 }
 
+void chooses_a_backup_without_agents(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *name = store_in(&s, (struct snapshot){0});
+
+    lose_cluster(&s);
+    sim_each (pod, DC_KUBE_POD, "decant-system")
+        sim_delete(pod);
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
+              "{metadata: {annotations: {" DC_KUBE_GROUP "/fill-mode: worker}}}");
+    sim_create_file("deploy/worker/podtemplate.yaml");
+    sim_settle();
+    create_import("", "");
+    await_backup(create_claim("data"), name);
+}
+
 static void create_live_claims(void)
 {
     for (const char *const *name = (const char *const[]){"data", "logs", NULL}; *name; name++) {

@@ -181,17 +181,23 @@ static bool is_own_write(const struct sim_request *r)
 int main(int argc, char **argv)
 {
     static const char *const args[] = {"--upload-url=https://gateway.example.org", NULL};
-    const struct sim_scenario *const lists[] = {datavolume_scenarios, writer_scenarios,
-                                                source_scenarios,     kind_scenarios,
-                                                cron_scenarios,       version_scenarios};
+    const struct sim_scenario *const lists[] = {
+        datavolume_scenarios, writer_scenarios,  source_scenarios,   kind_scenarios,
+        cron_scenarios,       version_scenarios, agentless_scenarios};
     struct sim_scenario all[128];
+    static struct dc_claims_settings no_direct_drivers = {.token_s = 3600};
+    struct dc_controller_entry without_direct_drivers[DC_LEN(controllers)];
     size_t n = 0;
 
+    memcpy(without_direct_drivers, controllers, sizeof controllers);
+    without_direct_drivers[0].settings = &no_direct_drivers;
     for (size_t i = 0; i < DC_LEN(lists); i++)
         for (const struct sim_scenario *s = lists[i]; s->name && n < DC_LEN(all); s++) {
             all[n] = *s;
-            all[n].controllers = controllers;
+            all[n].controllers =
+                lists[i] == agentless_scenarios ? without_direct_drivers : controllers;
             all[n].args = args;
+            all[n].certificates |= lists[i] == agentless_scenarios;
             all[n].explores = s->explores ? s->explores : is_own_write;
             all[n].neighbours = neighbours;
             all[n++].check = s->check ? s->check : check_invariants;

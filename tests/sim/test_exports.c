@@ -770,6 +770,7 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(locks_by_two_clocks, .max_runs = 2),
     WITH_AGENTS(reads_around_a_refused_backup, .max_runs = 2),
     DRILL(starts_empty_only_with_proof, .max_runs = 3),
+    DRILL(chooses_a_backup_without_agents, .certificates = true, .max_runs = 3),
     DRILL(keeps_the_undo_of_a_lossy_backup, .max_runs = 1),
     DRILL(restores_a_backup_in_place, .max_runs = 6),
     DRILL(replaces_nothing_without_the_whole_backup, .max_runs = 1),

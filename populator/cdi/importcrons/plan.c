@@ -279,7 +279,7 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
                       o->poll.problem[0]
                           ? o->poll.problem
                           : "polling the source is overdue by an hour or more; check the "
-                            "Import dataimportcron-UID and the node agents");
+                            "Import dataimportcron-UID");
     else if (o->datasource.refusal && o->datasource.state != DC_IC_UNMANAGED &&
              !dc_ic_is_image_current(o))
         set_condition(c, false, "Outdated", "DataSource %s cannot be pointed at %s: %s",

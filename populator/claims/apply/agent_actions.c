@@ -25,6 +25,7 @@
 #include "claims/apply/zeroing.h"
 #include "claims/sources/pinned_version.h"
 #include "claims/sources/probe.h"
+#include "claims/sources/probe_pods.h"
 #include "claims/sources/secret_changes.h"
 #include "claims/sources/shared_listings.h"
 #include "rpc/fill_error.h"
@@ -373,12 +374,13 @@ void dc_run_probe(struct dc_action_run *run)
     run->needs_probe_slot = true;
     e->probe.is_of_backup = run->s->observed.source.backup.wanted;
     struct dc_probes *probes = e->import ? &run->claims->import_probes : &run->claims->probes;
-    if (!dc_probes_acquire_slot(probes, e))
+    const bool uses_pod = !run->action->node[0];
+    if (!dc_probes_acquire_slot(probes, e) || (uses_pod && !dc_acquire_probe_pod(run, &pod)))
         return;
-    (void)dc_text_set(&e->probe.node, run->action->node);
+    (void)dc_text_set(&e->probe.node, uses_pod ? pod.node : run->action->node);
     if (e->probe.tries > 0)
         dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_PROBE);
-    if (find_agent_to_call(run, &pod, &err) != 0 ||
+    if ((!uses_pod && find_agent_to_call(run, &pod, &err) != 0) ||
         describe_source(run, &directories, &source, &err) != 0) {
         fail_call(run, &err);
         return;

@@ -119,8 +119,9 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
             "images; set registry.platform.architecture";
         return false;
     }
-    /* Without an agent, the source's version cannot be checked again. */
-    return dc_choose_node(view, &any)[0] && e->probe.state == DC_PROBE_OK && e->probe.version &&
+    /* Without an agent or a probe pod, the source's version cannot be checked again. */
+    return (s->observed.probe_pod.is_allowed || dc_choose_node(view, &any)[0]) &&
+           e->probe.state == DC_PROBE_OK && e->probe.version &&
            dc_cache_hash_version(e->probe.version, get_content_identity(&e->probe, s->source),
                                  architecture, version);
 }

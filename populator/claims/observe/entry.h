@@ -40,7 +40,9 @@ enum dc_probe_turn { DC_TURN_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
 
 struct dc_entry {
     char uid[DC_UID_SIZE];
-    bool import;           /* The entry belongs to an Import instead of a PVC. */
+    bool import; /* The entry belongs to an Import instead of a PVC. */
+    /* The entry has a probe slot, and uses a probe pod or is waiting for one. */
+    bool needs_probe_pod;
     bool needs_worker_pod; /* Direct mode has failed, so a worker pod must write the volume. */
     bool awaits_zone;      /* The PV is in a zone that has no ready node. */
     char *ns, *name;       /* NULL until the PVC or Import has been observed. */

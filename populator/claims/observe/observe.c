@@ -21,6 +21,7 @@
 #include "observe/route_record.h"
 #include "observe/workers_and_agents.h"
 #include "observe/writer.h"
+#include "runtime/source_version.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/new_claim.h"
@@ -661,6 +662,18 @@ static void observe_bundle(struct dc_view *view, struct dc_observation *s)
         s->bundle = dc_choose_any_bundle(view);
 }
 
+static void observe_probe_needs(struct dc_view *view, struct dc_observation *s)
+{
+    const json_t *spec = json_object_get(s->source, "spec");
+    struct dc_observed *o = &s->observed;
+
+    o->source.requires_probe =
+        dc_json_annotation(s->source, DC_ANNOTATION_PINNED_VERSION) ||
+        (dc_import_has_trait(spec, DC_IMPORT_IMAGE) && !o->source.node_pulls);
+    o->probe_pod.is_allowed = !o->class.direct && !dc_import_has_trait(spec, DC_IMPORT_ZEROS) &&
+                              dc_worker_template(view);
+}
+
 static void format_driver_list(const struct dc_opt_list *list, char *ret, size_t size)
 {
     size_t used = 0;
@@ -702,6 +715,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_source(view, e, ret);
     observe_temporary_pvc(view, ret, e, &o->temporary_pvc);
     observe_bundle(view, ret);
+    observe_probe_needs(view, ret);
     o->claim.used = is_used(view, o->claim.ns, ret->claim);
     o->temporary_pvc.used = is_used(view, view->config->volumes_ns, ret->temporary_pvc);
     dc_observe_taken_spare(view, ret);
@@ -759,6 +773,10 @@ int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *afte
         dc_source_is_single_request(json_object_get(import, "spec"));
     ret->observed.has_node_restrictions = any.placement != NULL;
     ret->observed.agents.any_node = dc_choose_node(view, &any);
+    /* Wait for agents that are restarting, because workers may be denied other addresses. */
+    ret->observed.probe_pod.is_allowed = !ret->observed.agents.any_node[0] &&
+                                         dc_count_all_agents(view, false) == 0 &&
+                                         dc_worker_template(view);
     observe_stored_results(view, e, ret);
     return 0;
 }

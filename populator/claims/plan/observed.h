@@ -327,6 +327,7 @@ struct dc_observed {
     struct dc_obs_driver_wait driver_wait;
     struct dc_obs_secrets secrets;
     struct dc_obs_probe probe;
+    struct dc_obs_probe_pod probe_pod;
     struct dc_obs_temporary_pvc temporary_pvc;
     struct dc_obs_proxy proxy;
     struct dc_obs_volume volume;

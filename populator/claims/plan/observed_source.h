@@ -27,6 +27,8 @@ struct dc_obs_source {
     bool lists;
     /* The URL may be a one-time link, so the source is never probed. */
     bool single_request;
+    /* Only a probe can read the image's labels, or confirm the version that the Import pins. */
+    bool requires_probe;
     const char *secret; /* The source's secretRef, or NULL. */
     /* The backup that the probe has chosen for spec.backup. */
     struct {
@@ -61,6 +63,12 @@ struct dc_obs_probe {
     uint64_t at_ms;       /* When the probe finished. */
     uint64_t directories; /* The number of directories that contain the files. */
     const char *node;     /* The node on which the probe failed. */
+};
+
+/* The worker pod that probes the source if no agent is ready. */
+struct dc_obs_probe_pod {
+    bool is_allowed;
+    const char *reason, *message; /* Why the pod does not work. `reason` is NULL otherwise. */
 };
 
 /* Whether the CSI driver clones the volume, or Decant copies it. */

@@ -20,7 +20,7 @@
     X(FORGET, "drop the in-memory state of the PVC")                                       \
     X(ADD_FINALIZER, "add Decant's finalizer to the PVC")                                  \
     X(READ_SECRETS, "read the Secrets and ConfigMaps that the source references")          \
-    X(PROBE, "have the agent on `node` inspect the source")                                \
+    X(PROBE, "have the agent on `node`, or a probe pod, inspect the source")               \
     X(SHARE_SNAPSHOT, "make the source's snapshot available in the volumes namespace")     \
     X(CREATE_COPY_SOURCE, "restore the snapshot to a scratch volume, for `node` if set")   \
     X(CREATE_SECOND_VOLUME, "create a second PV for the source, for a worker pod to read") \

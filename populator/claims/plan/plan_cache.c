@@ -62,7 +62,7 @@ bool plan_cache(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_cache *c = &o->cache;
 
     if (c->outdated) {
-        if (c->of_clone || (o->probe.state == DC_PROBE_OK && plan_has_text(o->agents.any_node)))
+        if (c->of_clone || (o->probe.state == DC_PROBE_OK && plan_can_probe(o)))
             plan_report(a, DC_PHASE_Failed, DC_EVENT_NORMAL, "SourceChanged",
                         "the source changed before it was cached");
         else

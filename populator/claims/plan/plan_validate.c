@@ -7,9 +7,11 @@
 #include "base/volume/claim_size.h"
 #include "plan/steps.h"
 
-/* After this many failed probes of a registry, the node tries to pull the image anyway. */
-#define PROBE_TRIES_BEFORE_PULL 2
-#define HOUR_MS                 3600000u
+/* After this many failures of an optional probe, the PVC's own node tries the source. */
+#define OPTIONAL_PROBE_TRIES 2
+#define HOUR_MS              3600000u
+
+#define PROBE_POD_PROBLEM "waiting for the worker pod that inspects the source: %s"
 
 /* Rejects a PVC whose immutable spec is invalid. Such a PVC gets no finalizer. */
 static bool reject_invalid_claim(const struct dc_observed *o, struct dc_action *a)
@@ -73,7 +75,7 @@ static bool await_node(const struct dc_observed *o, struct dc_action *a)
 {
     const char *selected = o->claim.selected_node;
 
-    if ((o->class.direct || o->source.backup.wanted) && !plan_has_text(o->agents.any_node)) {
+    if ((o->class.direct || o->source.backup.wanted) && !plan_can_probe(o)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
                     "no decant-node agent is ready on any node: check %s", o->agents.name);
         return plan_choose_action(a, DC_ACT_REST);
@@ -107,11 +109,14 @@ static bool await_node(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-/* In worker mode the PVC's node may have no agent, so any agent probes. */
+/* In worker mode the PVC's node may have no agent, so any agent or a probe pod probes. */
 static bool start_probe(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->class.direct)
         a->node = o->agents.any_node;
+    if (o->probe_pod.reason)
+        plan_report(a, DC_PHASE_Resolving, DC_EVENT_WARNING, o->probe_pod.reason,
+                    PROBE_POD_PROBLEM, o->probe_pod.message);
     return plan_choose_action(a, DC_ACT_PROBE);
 }
 
@@ -138,7 +143,7 @@ static bool can_pull_without_probe(const struct dc_observed *o)
     if (!o->source.node_pulls || plan_text_equals(p->reason, "Unsupported") ||
         plan_text_equals(p->reason, "SourceCorrupt"))
         return false;
-    return !p->retryable || p->tries >= PROBE_TRIES_BEFORE_PULL;
+    return !p->retryable || p->tries >= OPTIONAL_PROBE_TRIES;
 }
 
 static bool handle_failed_probe(const struct dc_observed *o, struct dc_action *a)
@@ -167,12 +172,23 @@ static bool handle_failed_probe(const struct dc_observed *o, struct dc_action *a
     return start_probe(o, a);
 }
 
+/*
+ * Whether to continue although the probe pod does not run or cannot reach the source. The PVC's
+ * own worker pod may run elsewhere, and validates the source before it writes.
+ */
+static bool can_bypass_probe_pod(const struct dc_observed *o)
+{
+    if (plan_has_text(o->agents.any_node) || o->source.requires_probe ||
+        o->source.backup.wanted || o->cache.wanted)
+        return false;
+    if (o->probe.state == DC_PROBE_FAILED && !o->probe.retryable)
+        return false;
+    return o->probe_pod.reason || o->probe.tries >= OPTIONAL_PROBE_TRIES;
+}
+
 static bool probe_source(const struct dc_observed *o, struct dc_action *a)
 {
-    if (o->source.single_request)
-        return false;
-    /* Without any agent, the worker pod validates the source before it writes. */
-    if (!o->class.direct && !plan_has_text(o->agents.any_node))
+    if (o->source.single_request || !plan_can_probe(o) || can_bypass_probe_pod(o))
         return false;
     switch (o->probe.state) {
     case DC_PROBE_OK:
@@ -402,7 +418,7 @@ void dc_plan_import(const struct dc_observed *o, struct dc_action *ret)
         plan_add_error(ret, "", (struct dc_cause){.remedy = DC_REMEDY_SPEC});
         return;
     }
-    if (!plan_has_text(o->agents.any_node)) {
+    if (!plan_can_probe(o)) {
         plan_report(
             ret, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
             "no decant-node agent is ready to inspect the source; its format and size are "
@@ -412,6 +428,9 @@ void dc_plan_import(const struct dc_observed *o, struct dc_action *ret)
     }
     if (must_wait_for_source(o, ret) || plan_secrets(o, DC_PHASE_Resolving, ret))
         return;
+    if (o->probe_pod.reason)
+        plan_report(ret, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent", PROBE_POD_PROBLEM,
+                    o->probe_pod.message);
     ret->node = o->agents.any_node;
     (void)plan_choose_action(ret, DC_ACT_PROBE);
 }

@@ -18,6 +18,12 @@ static inline bool plan_has_text(const char *s)
     return s[0] != '\0';
 }
 
+/* Whether an agent is ready to probe the source, or a probe pod may be started. */
+static inline bool plan_can_probe(const struct dc_observed *o)
+{
+    return plan_has_text(o->agents.any_node) || o->probe_pod.is_allowed;
+}
+
 typedef bool plan_step(const struct dc_observed *o, struct dc_action *a);
 
 /* --- The main steps, in the order in which plan.c runs them --- */

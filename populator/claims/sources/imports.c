@@ -7,6 +7,7 @@
 
 #include "claims/apply/apply.h"
 #include "claims/sources/probe.h"
+#include "claims/sources/probe_pods.h"
 #include "claims/sources/secret_changes.h"
 #include "claims/sources/shared_listings.h"
 #include "decant/log.h"
@@ -229,7 +230,7 @@ static void probe_import(struct dc_action_run *run, const json_t *import, struct
         if (action.kind != DC_ACT_PROBE || !run->out->job)
             return;
         dc_log(DC_LOG_INFO, "control", "probing an Import", {"import", dc_name(import)},
-               {"ns", dc_namespace(import)}, {"node", action.node});
+               {"ns", dc_namespace(import)}, {"node", i->entry.probe.node});
         (void)snprintf(run->claims->last_probe_node, sizeof run->claims->last_probe_node, "%s",
                        action.node);
     }
@@ -252,6 +253,7 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
         dc_observe_import(view, e, run.claims->last_probe_node, &s, &out->failure) == 0) {
         if (i->found.state != DC_PROBE_NONE && i->generation == e->source_generation)
             dc_set_status(out, dc_import_make_status(import, &i->found, view->now));
+        dc_observe_probe_pod(&run, &s.observed.probe_pod);
         probe_import(&run, import, i);
     }
     dc_end_reconcile(&run);

@@ -21,8 +21,6 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
                            struct dc_outcome *out);
 /* Passes the result of a PVC's probe on to the status of its Import. */
 void dc_import_record_probe(struct dc_claims *c, const struct dc_entry *claim);
-/*
- * Fills in an Import's status from a finished fill, in case no agent was available to probe it.
- */
+/* Fills in an Import's status from a finished fill, in case it could not be probed. */
 void dc_import_record_fill(struct dc_claims *c, const struct dc_entry *claim,
                            const struct dc_observation *s);

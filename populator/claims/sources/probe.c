@@ -53,6 +53,7 @@ void dc_probes_release_slot(struct dc_probes *p, struct dc_entry *e)
         TAILQ_REMOVE(&p->waiting, e, probe_link);
     e->probe_turn = DC_TURN_NONE;
     e->probe_deadline_ms = 0;
+    e->needs_probe_pod = false;
 }
 
 static void assign_slot(struct dc_probes *p, struct dc_entry *e)

@@ -158,9 +158,7 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
                       cli_advise_import(p->session.settings, import, advice));
         return CLI_FAILED;
     }
-    /*
-     * Without node agents, the source is first read by the worker pod that populates the PVC.
-     */
+    /* If nothing can probe the source, the worker pod that populates the PVC reads it first. */
     p->has_no_agent = dc_json_text_is(probed, "reason", "NoAgent");
     if (p->has_no_agent)
         return CLI_DONE;

@@ -103,12 +103,12 @@ static bool avoid_nodes(json_t *spec, const json_t *fields)
     return true;
 }
 
-bool dc_worker_avoid_failed_nodes(json_t *pod, const struct dc_worker_spec *spec)
+bool dc_worker_avoid_failed_nodes(json_t *pod, json_t *failed_nodes)
 {
     const char *key;
     json_t *node;
 
-    json_object_foreach (spec->failed_nodes, key, node)
+    json_object_foreach (failed_nodes, key, node)
         if (json_string_length(node) > 0 &&
             !dc_json_append(get_node_affinity(json_object_get(pod, "spec")), PREFERRED,
                             json_pack("{si s{s[o]}}", "weight", 100, "preference",
@@ -188,8 +188,10 @@ static bool place_pod(struct dc_view *view, json_t *pod)
         !tolerate_cordon(spec))
         return false;
     node = dc_view_get(view, DC_KUBE_NODE, NULL, d.selected);
-    return tolerate_node(spec, node || !d.is_local ? node : best) &&
-           (!d.device || avoid_other_readers(pod, d.device));
+    /* A probe pod has no volume, and must run even if all nodes are dedicated. */
+    if (!node && (d.is_local || d.n == 0))
+        node = best;
+    return tolerate_node(spec, node) && (!d.device || avoid_other_readers(pod, d.device));
 }
 
 void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome *out)

@@ -46,7 +46,7 @@ static int create_pod(struct dc_view *view, const struct dc_worker_spec *spec,
                        "a pod named %s exists in the volumes namespace but was not created by "
                        "Decant; an administrator has to delete it",
                        dc_name(pod));
-    if (!dc_worker_avoid_failed_nodes(pod, spec))
+    if (!dc_worker_avoid_failed_nodes(pod, spec->failed_nodes))
         return dc_fail(err, DC_NO_MEMORY, 0, "pod %s", dc_name(pod));
     dc_worker_create(view, dc_steal(pod), out);
     return 0;

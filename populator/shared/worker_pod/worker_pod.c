@@ -331,22 +331,26 @@ static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_s
                      !device && !has_writable_source(spec));
 }
 
-static bool add_tls(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
+static bool add_tls(json_t *pod, json_t *container, const char *secret)
 {
-    const char *uid = dc_json_text_or_empty(spec->temporary_pvc, "metadata.uid");
-    char name[DC_WORKER_SECRET_SIZE];
     /* The files of a Secret volume belong to root and to the fsGroup. */
     bool is_readable = dc_json_at(pod, "securityContext.fsGroup") ||
                        dc_json_int(pod, "securityContext.runAsUser") == 0;
 
-    dc_worker_secret_name(uid, spec->generation, name);
     return dc_json_append(container, "volumeMounts",
                           json_pack("{ss ss sb}", "name", "decant-tls", "mountPath", TLS_DIR,
                                     "readOnly", 1)) &&
            dc_json_append(pod, "volumes",
                           json_pack("{ss s{ss si}}", "name", "decant-tls", "secret",
-                                    "secretName", name, "defaultMode",
+                                    "secretName", secret, "defaultMode",
                                     is_readable ? 0400 : 0444));
+}
+
+static bool add_shared_args(json_t *container, const char *volumes_option)
+{
+    return dc_json_append(container, "args", json_string("--worker")) &&
+           dc_json_append(container, "args", json_string(volumes_option)) &&
+           dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
 }
 
 static bool add_args(json_t *container, const struct dc_worker_spec *spec)
@@ -357,11 +361,8 @@ static bool add_args(json_t *container, const struct dc_worker_spec *spec)
     const char *volume = spec->block ? "--volume=" BLOCK_PATH : "--volume=" VOLUME_PATH;
 
     if (spec->additional_pvcs)
-        return dc_json_append(container, "args", json_string("--worker")) &&
-               dc_json_append(container, "args",
-                              json_string(spec->block ? "--volumes=" BLOCKS_PATH
-                                                      : "--volumes=" VOLUMES_PATH)) &&
-               dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
+        return add_shared_args(container, spec->block ? "--volumes=" BLOCKS_PATH
+                                                      : "--volumes=" VOLUMES_PATH);
     return dc_json_append(container, "args", json_string("--worker")) &&
            dc_json_append(container, "args",
                           json_string(spec->serves_source ? "--lend" : volume)) &&
@@ -430,31 +431,24 @@ static bool annotate_shared_pvcs(json_t *annotations, const struct dc_worker_spe
 
 static bool add_labels(json_t *labels, const struct dc_worker_spec *spec)
 {
-    return labels &&
-           set_default(labels, "app.kubernetes.io/name", json_string(DC_WORKER_TEMPLATE)) &&
-           dc_json_put(labels, DC_LABEL_MANAGED_BY, json_string(DC_CONTROLLER)) &&
-           copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_NS) &&
+    return copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_NS) &&
            copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_NAME) &&
            copy_label(labels, spec->temporary_pvc, DC_LABEL_CLAIM_UID) &&
            copy_label(labels, spec->temporary_pvc, DC_LABEL_EXPORT_UID) &&
-           dc_json_put(labels, DC_LABEL_NO_BACKUP, json_string("true")) &&
            dc_json_put(
                labels, DC_LABEL_TEMPORARY_PVC_UID,
                json_string(dc_json_text_or_empty(spec->temporary_pvc, "metadata.uid"))) &&
            dc_json_put(labels, DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation));
 }
 
-static json_t *make_metadata(const struct dc_worker_spec *spec)
+/* Builds the metadata that all worker pods have. */
+static json_t *make_common_metadata(const json_t *template, const char *ns, const char *name)
 {
-    const json_t *from = dc_json_at(spec->template, "template.metadata");
-    const char *claim = dc_json_annotation(spec->temporary_pvc, DC_ANNOTATION_CLAIM);
-    dc_autojson json_t *meta = json_object();
-    char hash[DC_WORKER_HASH_SIZE], export_pod[DC_EXPORT_POD_NAME_SIZE];
-    const char *name = spec->serves_source && !spec->serves_volume_export
-                           ? dc_export_pod_name(claim_uid(spec), export_pod)
-                           : temporary_pvc_name(spec);
+    const json_t *from = dc_json_at(template, "template.metadata");
+    dc_autojson json_t *meta = json_pack("{ss ss}", "name", name, "namespace", ns);
+    char hash[DC_WORKER_HASH_SIZE];
 
-    dc_worker_hash_template(spec->template, hash);
+    dc_worker_hash_template(template, hash);
     for (size_t i = 0; i < 2; i++) {
         const char *key = i ? "annotations" : "labels";
         const json_t *theirs = json_object_get(from, key);
@@ -462,18 +456,51 @@ static json_t *make_metadata(const struct dc_worker_spec *spec)
         if (!dc_json_put(meta, key, theirs ? json_deep_copy(theirs) : json_object()))
             return NULL;
     }
-    json_t *annotations = json_object_get(meta, "annotations");
-    if (!dc_json_put(meta, "name", json_string(name)) ||
-        !dc_json_put(
-            meta, "namespace",
-            json_string(dc_json_text_or_empty(spec->temporary_pvc, "metadata.namespace"))) ||
-        !dc_json_put(meta, "ownerReferences", make_all_owners(spec)) ||
-        !add_labels(json_object_get(meta, "labels"), spec) ||
-        !dc_json_put(annotations, DC_ANNOTATION_CLAIM, json_string(claim ? claim : "")) ||
-        !dc_json_put(annotations, DC_ANNOTATION_TEMPLATE, json_string(hash)) ||
-        !annotate_shared_pvcs(annotations, spec))
+    json_t *labels = json_object_get(meta, "labels");
+    if (!set_default(labels, "app.kubernetes.io/name", json_string(DC_WORKER_TEMPLATE)) ||
+        !dc_json_put(labels, DC_LABEL_MANAGED_BY, json_string(DC_CONTROLLER)) ||
+        !dc_json_put(labels, DC_LABEL_NO_BACKUP, json_string("true")) ||
+        !dc_json_put(json_object_get(meta, "annotations"), DC_ANNOTATION_TEMPLATE,
+                     json_string(hash)) ||
+        !dc_opt_out_of_meshes(meta))
         return NULL;
     return dc_steal(meta);
+}
+
+/* Builds the part of a Pod that all workers have. Returns NULL on failure. */
+static json_t *instantiate_template(const json_t *template, const char *ns, const char *name,
+                                    struct dc_err *err)
+{
+    dc_autojson json_t *pod = json_deep_copy(dc_json_at(template, "template.spec"));
+    json_t *made = NULL;
+
+    if (!dc_find_worker_container(pod)) {
+        (void)dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "PodTemplate " DC_WORKER_TEMPLATE
+            " has no container; apply deploy/worker, or upgrade the chart, to restore it");
+        return NULL;
+    }
+    /* With OnFailure, the kubelet restarts a killed container in the same pod. */
+    if (dc_json_put(pod, "restartPolicy", json_string("OnFailure")) &&
+        dc_json_put(pod, "automountServiceAccountToken", json_false()) &&
+        set_default(pod, "enableServiceLinks", json_false()))
+        made = json_pack("{ss ss so sO}", "apiVersion", "v1", "kind", "Pod", "metadata",
+                         make_common_metadata(template, ns, name), "spec", pod);
+    if (!made)
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "worker pod");
+    return made;
+}
+
+static bool add_metadata(json_t *meta, const struct dc_worker_spec *spec)
+{
+    const char *claim = dc_json_annotation(spec->temporary_pvc, DC_ANNOTATION_CLAIM);
+    json_t *annotations = json_object_get(meta, "annotations");
+
+    return dc_json_put(meta, "ownerReferences", make_all_owners(spec)) &&
+           add_labels(json_object_get(meta, "labels"), spec) &&
+           dc_json_put(annotations, DC_ANNOTATION_CLAIM, json_string(claim ? claim : "")) &&
+           annotate_shared_pvcs(annotations, spec);
 }
 
 static bool add_host(json_t *pod, const struct dc_worker_spec *spec)
@@ -485,38 +512,111 @@ static bool add_host(json_t *pod, const struct dc_worker_spec *spec)
             dc_json_put(pod, "subdomain", json_string(DC_WORKER_SERVICE)));
 }
 
-static bool add_spec(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
+static bool add_spec(json_t *pod, const struct dc_worker_spec *spec)
 {
+    json_t *container = dc_find_worker_container(pod);
     bool root = runs_as_root(spec, pod);
+    char secret[DC_WORKER_SECRET_SIZE];
 
-    /* With OnFailure, the kubelet restarts a killed container in the same pod. */
-    return dc_json_put(pod, "restartPolicy", json_string("OnFailure")) &&
-           dc_json_put(pod, "automountServiceAccountToken", json_false()) &&
-           set_default(pod, "enableServiceLinks", json_false()) && secure_pod(pod, root) &&
+    dc_worker_secret_name(dc_uid(spec->temporary_pvc), spec->generation, secret);
+    return secure_pod(pod, root) &&
            (!spec->serves_source || !has_writable_source(spec) || drop_fs_group(pod)) &&
            secure_container(container, spec, root) && add_args(container, spec) &&
            add_host(pod, spec) && add_volumes(pod, container, spec) &&
            (!spec->image[0] || dc_worker_add_image(pod, container, spec)) &&
-           add_tls(pod, container, spec);
+           add_tls(pod, container, secret);
 }
 
 int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err)
 {
-    dc_autojson json_t *pod = json_deep_copy(dc_json_at(spec->template, "template.spec"));
+    char export_pod[DC_EXPORT_POD_NAME_SIZE];
+    const char *name = spec->serves_source && !spec->serves_volume_export
+                           ? dc_export_pod_name(claim_uid(spec), export_pod)
+                           : temporary_pvc_name(spec);
+    dc_autojson json_t *pod =
+        instantiate_template(spec->template, dc_namespace(spec->temporary_pvc), name, err);
+
+    if (!pod)
+        return -1;
+    if (!add_metadata(json_object_get(pod, "metadata"), spec) ||
+        !add_spec(json_object_get(pod, "spec"), spec))
+        return dc_fail(err, DC_NO_MEMORY, 0, "worker pod");
+    *ret = dc_steal(pod);
+    return 0;
+}
+
+/* --- Probe pods --- */
+
+/*
+ * A probe pod is a worker whose directory of volumes is empty, so it rejects every fill. Unlike
+ * an emptyDir, an empty downwardAPI volume does not block kubectl drain.
+ */
+static bool add_probe_spec(json_t *pod, const char *secret)
+{
     json_t *container = dc_find_worker_container(pod);
 
-    if (!container)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "PodTemplate " DC_WORKER_TEMPLATE
-            " has no container; apply deploy/worker, or upgrade the chart, to restore it");
-    dc_autojson json_t *meta = make_metadata(spec);
-    bool ok = meta && dc_opt_out_of_meshes(meta) && add_spec(pod, container, spec);
-    json_t *made = ok ? json_pack("{ss ss sO sO}", "apiVersion", "v1", "kind", "Pod",
-                                  "metadata", meta, "spec", pod)
-                      : NULL;
-    if (!made)
-        return dc_fail(err, DC_NO_MEMORY, 0, "worker pod");
+    return secure_pod(pod, false) &&
+           secure_container(container, &(struct dc_worker_spec){0}, false) &&
+           add_shared_args(container, "--volumes=" VOLUMES_PATH) &&
+           dc_json_append(
+               container, "volumeMounts",
+               json_pack("{ss ss}", "name", "decant-empty", "mountPath", VOLUMES_PATH)) &&
+           dc_json_append(pod, "volumes",
+                          json_pack("{ss s{}}", "name", "decant-empty", "downwardAPI")) &&
+           add_tls(pod, container, secret);
+}
+
+int dc_worker_make_probe_pod(const struct dc_probe_pod_spec *spec, json_t **ret,
+                             struct dc_err *err)
+{
+    dc_autojson json_t *pod =
+        instantiate_template(spec->template, spec->volumes_ns, spec->name, err);
+    json_t *labels = dc_json_at(pod, "metadata.labels");
+
+    if (!pod)
+        return -1;
+    if (!dc_json_put(labels, DC_LABEL_CLAIM_NS, json_string(spec->source_ns)) ||
+        !dc_json_put(labels, DC_LABEL_TEMPORARY_PVC_UID, json_string(spec->name)) ||
+        (spec->owner && !dc_json_append(json_object_get(pod, "metadata"), "ownerReferences",
+                                        dc_owner_ref(DC_KUBE_NAMESPACE, spec->owner, false))) ||
+        !add_probe_spec(json_object_get(pod, "spec"), spec->name))
+        return dc_fail(err, DC_NO_MEMORY, 0, "probe pod");
+    *ret = dc_steal(pod);
+    return 0;
+}
+
+/* --- Certificates --- */
+
+struct secret_spec {
+    const char *ns, *name;
+    json_t *owners;
+    struct dc_leaf_spec leaf;
+};
+
+static int make_secret(const struct secret_spec *spec, const struct dc_rotation *ca,
+                       int64_t now_s, json_t **ret, struct dc_err *err)
+{
+    dc_autofree char *bundle = dc_rotation_bundle(ca);
+    DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
+
+    if (!ca->ca.now.crt || !ca->ca.now.key ||
+        dc_ca_issue(&ca->ca.now, &spec->leaf, now_s, &pair, err) != 0) {
+        dc_err_clear(err);
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "cannot issue a certificate for a worker pod: Secret " DC_CA_SECRET
+                       " has no valid CA certificate and key in tls.crt and tls.key");
+    }
+    /* The Secret is immutable, so that the kubelet does not have to watch it (KEP-1412). */
+    json_t *made = json_pack("{ss ss ss sb s{ss ss s{ss ss} sO} s{ss ss ss}}", "apiVersion",
+                             "v1", "kind", "Secret", "type", "kubernetes.io/tls", "immutable",
+                             1, "metadata", "name", spec->name, "namespace", spec->ns, "labels",
+                             DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
+                             "ownerReferences", spec->owners, "stringData", "ca.crt",
+                             bundle ? bundle : "", "tls.crt", pair.crt, "tls.key", pair.key);
+    if (!bundle || !made) {
+        json_decref(made);
+        return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a worker pod");
+    }
     *ret = made;
     return 0;
 }
@@ -524,41 +624,36 @@ int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct d
 int dc_worker_make_secret(const struct dc_worker_spec *spec, const struct dc_rotation *ca,
                           uint64_t life_s, int64_t now_s, json_t **ret, struct dc_err *err)
 {
-    const json_t *temporary_pvc = spec->temporary_pvc;
-    const char *uid = dc_json_text_or_empty(temporary_pvc, "metadata.uid");
-    dc_autofree char *bundle = dc_rotation_bundle(ca);
-    DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
-    char name[DC_WORKER_NAME_SIZE], secret[DC_WORKER_SECRET_SIZE], host[DC_UPLOAD_HOST_SIZE];
+    const char *uid = dc_uid(spec->temporary_pvc);
+    dc_autojson json_t *owners = make_all_owners(spec);
+    char name[DC_WORKER_NAME_SIZE], secret_name[DC_WORKER_SECRET_SIZE],
+        host[DC_UPLOAD_HOST_SIZE];
     char names[DC_WORKER_NAME_SIZE + DC_UPLOAD_HOST_SIZE + 16];
-    bool upload = get_upload_host(temporary_pvc, host);
-    const struct dc_leaf_spec leaf = {dc_worker_name(uid, name), true, life_s,
-                                      upload ? names : NULL};
+    bool upload = get_upload_host(spec->temporary_pvc, host);
+    const struct secret_spec secret = {
+        .ns = dc_namespace(spec->temporary_pvc),
+        .name = dc_worker_secret_name(uid, spec->generation, secret_name),
+        .owners = owners,
+        .leaf = {dc_worker_name(uid, name), true, life_s, upload ? names : NULL}};
 
     if (upload)
         (void)snprintf(names, sizeof names, "DNS:%s,DNS:%s", name, host);
-    if (!ca->ca.now.crt || !ca->ca.now.key ||
-        dc_ca_issue(&ca->ca.now, &leaf, now_s, &pair, err) != 0) {
-        dc_err_clear(err);
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "cannot issue a certificate for a worker pod: Secret " DC_CA_SECRET
-                       " has no valid CA certificate and key in tls.crt and tls.key");
-    }
-    dc_autojson json_t *owner = make_all_owners(spec);
-    /* The Secret is immutable, so that the kubelet does not have to watch it (KEP-1412). */
-    json_t *made =
-        json_pack("{ss ss ss sb s{ss ss s{ss ss} sO} s{ss ss ss}}", "apiVersion", "v1", "kind",
-                  "Secret", "type", "kubernetes.io/tls", "immutable", 1, "metadata", "name",
-                  dc_worker_secret_name(uid, spec->generation, secret), "namespace",
-                  dc_json_text_or_empty(temporary_pvc, "metadata.namespace"), "labels",
-                  DC_LABEL_MANAGED_BY, DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true",
-                  "ownerReferences", owner, "stringData", "ca.crt", bundle ? bundle : "",
-                  "tls.crt", pair.crt, "tls.key", pair.key);
-    if (!bundle || !made) {
-        json_decref(made);
-        return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a worker pod");
-    }
-    *ret = made;
-    return 0;
+    return make_secret(&secret, ca, now_s, ret, err);
+}
+
+int dc_worker_make_probe_secret(const json_t *pod, const struct dc_rotation *ca,
+                                uint64_t life_s, int64_t now_s, json_t **ret,
+                                struct dc_err *err)
+{
+    dc_autojson json_t *owners = json_pack("[o]", dc_owner_ref(DC_KUBE_POD, pod, false));
+    char name[DC_WORKER_NAME_SIZE];
+    const struct secret_spec secret = {
+        .ns = dc_namespace(pod),
+        .name = dc_name(pod),
+        .owners = owners,
+        .leaf = {dc_worker_name(dc_name(pod), name), true, life_s, NULL}};
+
+    return make_secret(&secret, ca, now_s, ret, err);
 }
 
 int dc_temporary_pvc_source(const json_t *temporary_pvc, json_t **ret, struct dc_err *err)

@@ -95,10 +95,10 @@ struct dc_worker_spec {
 /* Builds the worker's Pod object. Fails with DC_BAD_INPUT if the template has no container. */
 int dc_worker_make_pod(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err);
 /*
- * Asks the scheduler to prefer nodes other than `spec->failed_nodes`. Returns false if out of
- * memory.
+ * Asks the scheduler to prefer nodes other than the values of the object `failed_nodes`.
+ * Returns false if out of memory.
  */
-bool dc_worker_avoid_failed_nodes(json_t *pod, const struct dc_worker_spec *spec);
+bool dc_worker_avoid_failed_nodes(json_t *pod, json_t *failed_nodes);
 /*
  * Restricts the pod to nodes that can mount its volumes, and queues its creation. Takes
  * ownership of `pod`.
@@ -124,6 +124,23 @@ void dc_worker_hash_template(const json_t *template, char ret[DC_WORKER_HASH_SIZ
  * invalid.
  */
 int dc_temporary_pvc_source(const json_t *temporary_pvc, json_t **ret, struct dc_err *err);
+
+/* --- A worker without a volume, which only probes sources --- */
+
+struct dc_probe_pod_spec {
+    const json_t *template;
+    const char *name; /* Shorter than DC_UID_SIZE. It also identifies the pod's certificate. */
+    const char *volumes_ns, *source_ns;
+    /* The volumes Namespace, or NULL. kubectl drain needs --force for unowned pods. */
+    const json_t *owner;
+};
+/* Like dc_worker_make_pod(). */
+int dc_worker_make_probe_pod(const struct dc_probe_pod_spec *spec, json_t **ret,
+                             struct dc_err *err);
+/* Like dc_worker_make_secret(), for a probe pod that exists. The pod owns the Secret. */
+int dc_worker_make_probe_secret(const json_t *pod, const struct dc_rotation *ca,
+                                uint64_t life_s, int64_t now_s, json_t **ret,
+                                struct dc_err *err);
 
 /* --- A container image that the node pulls --- */
 
@@ -152,6 +169,8 @@ struct dc_worker_report {
 void dc_worker_report(const json_t *pod, const json_t *template, const char *problem,
                       struct dc_worker_report *ret);
 enum dc_worker_state dc_worker_state_of(const json_t *pod);
+/* Returns whether the PodTemplate has changed since the pod was created. */
+bool dc_worker_is_outdated(const json_t *pod, const json_t *template);
 /* Returns whether the worker's container has ever started. */
 bool dc_worker_has_started(const json_t *pod);
 /* Returns the fencing generation in the pod's label, or 0 if there is none. */

@@ -129,7 +129,7 @@ enum dc_worker_state dc_worker_state_of(const json_t *pod)
     return dc_worker_pod_runs(pod, &found) ? DC_WORKER_RUNS : DC_WORKER_WAITS;
 }
 
-static bool is_outdated(const json_t *pod, const json_t *template)
+bool dc_worker_is_outdated(const json_t *pod, const json_t *template)
 {
     const char *made = dc_json_annotation(pod, DC_ANNOTATION_TEMPLATE);
     char hash[DC_WORKER_HASH_SIZE];
@@ -144,7 +144,7 @@ void dc_worker_report(const json_t *pod, const json_t *template, const char *pro
                       struct dc_worker_report *ret)
 {
     *ret = (struct dc_worker_report){.state = dc_worker_state_of(pod), .reason = ""};
-    ret->outdated = ret->state == DC_WORKER_WAITS && is_outdated(pod, template);
+    ret->outdated = ret->state == DC_WORKER_WAITS && dc_worker_is_outdated(pod, template);
     if (ret->state == DC_WORKER_WAITS)
         report_waiting(ret, problem, pod, find_waiting_container(pod));
     else if (ret->state == DC_WORKER_ENDED)

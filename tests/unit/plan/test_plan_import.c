@@ -6,6 +6,10 @@
     X(all_there, PROBE, "", )                                                              \
     X(bad_spec, REST, "InvalidSource", o->source.refusal = "no url")                       \
     X(no_agent, REST, "NoAgent", o->agents.any_node = "")                                  \
+    X(probe_pod, PROBE, "", o->agents.any_node = ""; o->probe_pod.is_allowed = true)       \
+    X(probe_pod_refused, PROBE, "NoAgent", o->agents.any_node = "";                        \
+      o->probe_pod.is_allowed = true; o->probe_pod.reason = "WorkerRefused";               \
+      o->probe_pod.message = "quota")                                                      \
     X(secrets_unread, READ_SECRETS, "", o->secrets.state = DC_SECRETS_UNREAD)              \
     X(secret_missing, REST, "SecretNotFound", o->secrets.state = DC_SECRETS_MISSING;       \
       o->secrets.problem = "waiting for Secret login"; o->secrets.tries = 1;               \

@@ -11,6 +11,23 @@ static void at_backup(struct dc_observed *o)
     o->source.backup.claim_bytes = o->claim.request_bytes;
 }
 
+static void use_probe_pod(struct dc_observed *o, const char *problem)
+{
+    o->class.direct = false;
+    o->worker.has_template = true;
+    o->agents.any_node = "";
+    o->probe.state = DC_PROBE_NONE;
+    o->probe_pod = (struct dc_obs_probe_pod){true, problem, "exceeded quota"};
+}
+
+static void fail_in_probe_pod(struct dc_observed *o, const char *reason, unsigned tries)
+{
+    use_probe_pod(o, NULL);
+    o->probe.state = DC_PROBE_FAILED;
+    o->probe.reason = reason;
+    o->probe.tries = tries;
+}
+
 #define CASES(X)                                                                               \
     X(all_there, resolve, CREATE_TEMPORARY_PVC, Provisioning, "Provisioning", )                \
     X(finalizer_first, resolve, ADD_FINALIZER, NONE, "", o->claim.finalizer = false)           \
@@ -113,6 +130,25 @@ static void at_backup(struct dc_observed *o)
     X(probe_for_long, resolve, PROBE, Resolving, "Timeout", o->probe.state = DC_PROBE_FAILED;  \
       o->probe.reason = "Timeout"; o->probe.retryable = true; o->probe.tries = 1000;           \
       o->probe.at_ms = 0)                                                                      \
+    X(probe_pod, resolve, PROBE, Resolving, "Probing", use_probe_pod(o, NULL))                 \
+    X(refused_probe_pod_is_bypassed, resolve, CREATE_TEMPORARY_PVC, Provisioning,              \
+      "Provisioning", use_probe_pod(o, "WorkerRefused"))                                       \
+    X(labels_wait_for_probe_pod, resolve, PROBE, Resolving, "WorkerRefused",                   \
+      use_probe_pod(o, "WorkerRefused");                                                       \
+      o->source.requires_probe = true)                                                         \
+    X(cache_waits_for_probe_pod, resolve, PROBE, Resolving, "WorkerRefused",                   \
+      use_probe_pod(o, "WorkerRefused");                                                       \
+      o->cache.wanted = true)                                                                  \
+    X(backup_waits_for_probe_pod, backup, PROBE, Resolving, "WorkerRefused",                   \
+      use_probe_pod(o, "WorkerRefused"))                                                       \
+    X(probe_pod_tries_again, resolve, PROBE, Resolving, "Timeout",                             \
+      fail_in_probe_pod(o, "Timeout", 1);                                                      \
+      o->probe.retryable = true)                                                               \
+    X(probe_pod_cannot_reach_source, resolve, CREATE_TEMPORARY_PVC, Provisioning,              \
+      "Provisioning", fail_in_probe_pod(o, "Timeout", 2);                                      \
+      o->probe.retryable = true)                                                               \
+    X(probe_pod_rejects_source, resolve, REST, Failed, "SourceNotFound",                       \
+      fail_in_probe_pod(o, "SourceNotFound", 2))                                               \
     X(backup, backup, CREATE_TEMPORARY_PVC, Provisioning, "BackupChosen", )                    \
     X(backup_none, backup, CREATE_TEMPORARY_PVC, Provisioning, "StartsEmpty",                  \
       o->source.backup.name = "";                                                              \

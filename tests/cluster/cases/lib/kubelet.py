@@ -131,6 +131,9 @@ class Pod:
         for name, value in secret["data"].items():
             with open(f"{self.home}/tls/{name}", "wb") as out:
                 out.write(base64.b64decode(value))
+        if "decant-empty" in volumes:
+            self.targets["--volumes"] = f"{self.home}/volumes"
+            os.makedirs(self.targets["--volumes"])
         devices = [d["name"] for d in container.get("volumeDevices", ())]
         for name, file in files.items():
             target = self.attach(name, file, name in devices)
@@ -221,6 +224,15 @@ class Pod:
         shutil.rmtree(self.home, ignore_errors=True)
 
 
+def publish_names(path, pods):
+    """What the cluster's DNS does for pods with a subdomain. The file may be bind-mounted."""
+    text = "".join(f"{p.address} {p.pod['spec']['hostname']}.{p.pod['spec']['subdomain']}\n"
+                   for p in pods if "subdomain" in p.pod["spec"])
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o644), "w") as hosts:
+        hosts.write(text)
+        hosts.truncate()
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--data", required=True, nargs="+")
@@ -259,6 +271,7 @@ def main():
                 there = {p["metadata"]["uid"] for p in seen}
                 for uid in [u for u in pods if u not in there]:
                     pods.pop(uid).stop()
+            publish_names(options.work + "/hosts", pods.values())
             time.sleep(0.1)
     finally:
         for pod in pods.values():
