@@ -108,7 +108,7 @@ class Pod:
         target = f"{self.home}/{name}"
         os.makedirs(target)
         if subprocess.run(["blkid", device], capture_output=True).returncode != 0:
-            run("mkfs.ext4", "-q", device)
+            run("mkfs.ext4", "-q", "-m0", device)  # No blocks for root only, as in decant-csi.
         run("mount", *(["-o", "ro"] if name == "decant-source" else []), device, target)
         self.mounts.append(target)
         if "fsGroup" in self.pod["spec"]["securityContext"]:

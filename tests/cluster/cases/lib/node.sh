@@ -43,7 +43,7 @@ node_begin_empty()
 {
     local node
     trap case_failed ERR
-    if is_installed; then
+    if is_installed || kubectl get -n decant-system deployment/decant-controller >/dev/null 2>&1; then
         eventually 200 has_no_reference_volumes # Those of a failed case are still being deleted.
         (cd "$CLUSTER_DIR" && "$REPO/deploy/uninstall" --with-csi --yes) >"$CLUSTER_DIR/log/uninstall.log" 2>&1 ||
             die "uninstall failed: $(<"$CLUSTER_DIR/log/uninstall.log")"
