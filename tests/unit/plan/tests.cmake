@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 set(parts validate import cache clone cloud fallback provision proxy quota fill worker shared_worker rebind replace cleanup history stall
-    agent_history fencing decision world)
+    agent_history fencing decision steps world)
 if(DECANT_SANITIZE)
     list(REMOVE_ITEM parts world) # it explores for minutes then, where the tables run the same code
 endif()

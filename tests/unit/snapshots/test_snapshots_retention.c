@@ -230,6 +230,7 @@ static void a_last_copy_is_released_by_its_backup_or_its_ttl(void **state)
 {
     static const struct scene_row rows[] = {
         {STORED, "delete:s1"},
+        {STORED "another.kind=VolumeExport", "delete:s1"},
         {STORED "s1.spec.hold=true", ""},
         {STORED "e.status.conditions.0.status='False'", "spare:s1"},
         {BACKUP "name=s2", "spare:s1"},
