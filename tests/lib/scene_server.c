@@ -44,6 +44,15 @@ static struct dc_answer make_error(const char *error, const char *name)
     return a;
 }
 
+/* The only field selector is that for the name. */
+static bool is_selected(const struct dc_kube_request *r, const json_t *object)
+{
+    dc_autofree char *selector = dc_asprintf("metadata.name=%s", dc_name(object));
+
+    return (!r->ref.ns || strcmp(r->ref.ns, dc_namespace(object)) == 0) &&
+           (!r->field_selector || strcmp(r->field_selector, selector) == 0);
+}
+
 static struct dc_answer read_objects(const struct scene *s, const struct dc_kube_request *r)
 {
     dc_autojson json_t *all = scene_list(s, r->ref.kind), *items = json_array();
@@ -51,7 +60,7 @@ static struct dc_answer read_objects(const struct scene *s, const struct dc_kube
     size_t i;
 
     json_array_foreach (all, i, object)
-        if (!r->ref.ns || strcmp(r->ref.ns, dc_namespace(object)) == 0)
+        if (is_selected(r, object))
             assert_int_equal(json_array_append_new(items, json_deep_copy(object)), 0);
     if (r->verb == DC_KUBE_LIST) {
         const bool is_paged =

@@ -148,10 +148,79 @@ static void test_starts_over(void **state)
     dc_runtime_metrics_free(shared);
 }
 
+#define PHASE(name) DECANT__V1ALPHA1__FILL_PHASE__##name
+
+static void only_the_agents_current_report_completes_a_fill(void **state)
+{
+    static struct {
+        const char *name;
+        char id[8];
+        unsigned generation, change, phase;
+        enum dc_obs_fill_state before, after;
+    } rows[] = {
+        {"a success", FILL, 2, 5, PHASE(SUCCEEDED), DC_FILL_RUNNING, DC_FILL_SUCCEEDED},
+        {"of another fill", "fill-0", 2, 5, PHASE(SUCCEEDED), DC_FILL_RUNNING, DC_FILL_RUNNING},
+        {"of an earlier try", FILL, 1, 5, PHASE(SUCCEEDED), DC_FILL_RUNNING, DC_FILL_RUNNING},
+        {"overtaken", FILL, 2, 4, PHASE(SUCCEEDED), DC_FILL_RUNNING, DC_FILL_RUNNING},
+        {"after cancelling", FILL, 2, 5, PHASE(SUCCEEDED), DC_FILL_CANCELLED,
+         DC_FILL_CANCELLED},
+        {"still flushing", FILL, 2, 5, PHASE(FLUSHING), DC_FILL_UNKNOWN, DC_FILL_RUNNING},
+        {"still detaching", FILL, 2, 5, PHASE(RELEASING), DC_FILL_UNKNOWN, DC_FILL_RUNNING},
+        {"an unknown phase", FILL, 2, 5, 99, DC_FILL_UNKNOWN, DC_FILL_RUNNING},
+        {"a failure without a cause", FILL, 2, 5, PHASE(FAILED), DC_FILL_RUNNING,
+         DC_FILL_FAILED},
+    };
+    struct dc_runtime_metrics *shared = NULL;
+    struct dc_claims c = {0};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_runtime_metrics_new(&shared, &err), 0);
+    assert_int_equal(dc_claims_metrics_new(shared, &c.metrics, &err), 0);
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
+        struct dc_entry e = {.fill = {.temporary_pvc_uid = FILL,
+                                      .generation = 2,
+                                      .change = 5,
+                                      .state = rows[i].before}};
+
+        status.fill_id = rows[i].id;
+        status.generation = rows[i].generation;
+        status.change = rows[i].change;
+        status.phase = rows[i].phase;
+        dc_fill_on_status(&c, &e, &status);
+        if (e.fill.state != rows[i].after)
+            fail_msg("%s: the state is %d", rows[i].name, e.fill.state);
+        dc_fill_forget(&e.fill);
+    }
+    dc_claims_metrics_free(c.metrics);
+    dc_runtime_metrics_free(shared);
+}
+
+static void an_unreachable_agent_may_still_be_writing(void **state)
+{
+    static const enum dc_err_kind kinds[] = {DC_REMOTE, DC_UNAVAILABLE, DC_TIMEOUT,
+                                             DC_CANCELLED, DC_BAD_INPUT};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(kinds); i++) {
+        struct dc_entry e = {.fill.state = DC_FILL_RUNNING};
+
+        dc_fill_record_error(&e, &(struct dc_err){.kind = kinds[i]});
+        assert_int_equal(e.fill.state,
+                         kinds[i] == DC_BAD_INPUT ? DC_FILL_FAILED : DC_FILL_UNKNOWN);
+        dc_fill_forget(&e.fill);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_order),
-                                       cmocka_unit_test(test_starts_over)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_order),
+        cmocka_unit_test(test_starts_over),
+        cmocka_unit_test(only_the_agents_current_report_completes_a_fill),
+        cmocka_unit_test(an_unreachable_agent_may_still_be_writing),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

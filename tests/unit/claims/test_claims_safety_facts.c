@@ -27,6 +27,7 @@
     observe_merge(w, DC_KUBE_NODE, NULL, "node-1", \
                   "{'spec':{'taints':[{'key':'node.kubernetes.io/" key "'}]}}")
 #define NODE_DELETED view_drop(w->view, DC_KUBE_NODE, NULL, "node-1")
+#define PVC_DELETED  view_drop(w->view, DC_KUBE_PVC, "ns", "disk")
 #define ATTACHES \
     observe_merge(w, DC_KUBE_CSIDRIVER, NULL, "csi.example", "{'spec':{'attachRequired':true}}")
 #define DETACH_FENCES EDIT_CLASS(WITH_ANNOTATION(DC_ANNOTATION_DETACH_STOPS_WRITES, "true"))
@@ -117,6 +118,15 @@ static void storage_is_private_only_on_evidence(void **state)
            EDIT_VOLUME(WITH_LABEL(DC_LABEL_FILLABLE, "true")));
     EXPECT(ROUTE(PROXY, AGENT, SHARED), RECORD(DC_ANNOTATION_MADE_IN, "ns"), FILESYSTEM,
            view_drop(w->view, DC_KUBE_STORAGECLASS, NULL, "fast"));
+    EXPECT(ROUTE(PROXY, AGENT, UNKNOWN), RECORD(DC_ANNOTATION_MADE_IN, "ns"), FILESYSTEM,
+           EDIT_TEMPORARY("{'spec':{'storageClassName':'fast'}}"));
+    EXPECT(ROUTE(PROVISIONED, AGENT, UNKNOWN),
+           EDIT_TEMPORARY("{'spec':{'volumeName':'missing'}}"));
+    EXPECT(ROUTE(PROXY, AGENT, SHARED), RECORD(DC_ANNOTATION_ROUTE, "proxy/agent/shared"),
+           EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_PRIVATE, "false")));
+    EXPECT(o->class.storage == DC_STORAGE_PRIVATE,
+           EDIT_CLASS("{'provisioner':'ebs.csi.aws.com'}"),
+           observe_merge(w, DC_KUBE_PVC, "ns", "disk", "{'spec':{'volumeMode':'Filesystem'}}"));
     EXPECT(o->class.storage == DC_STORAGE_PRIVATE, (void)0);
     EXPECT(o->class.storage == DC_STORAGE_UNKNOWN,
            EDIT_CLASS("{'provisioner':'kubernetes.io/no-provisioner'}"));
@@ -152,8 +162,28 @@ static void a_volume_is_ours_and_populated_only_on_evidence(void **state)
            EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_POPULATED_FROM, "ns/image")));
     EXPECT(!o->volume.populated,
            EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_POPULATED_FROM, "ns/other")));
+    EXPECT(!o->volume.populated,
+           EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_POPULATED_FROM, "image")));
+    EXPECT(o->volume.populated, PVC_DELETED,
+           EDIT_VOLUME(WITH_ANNOTATION(DC_ANNOTATION_POPULATED_FROM, "ns/other")));
+    EXPECT(!o->volume.populated, PVC_DELETED);
     EXPECT(!o->temporary_pvc.reuses_volume, RECORD(DC_ANNOTATION_STATIC, "true"));
     EXPECT(o->attachment.awaits_copy, ATTACHES);
+}
+
+#define RELEASED_BY(ns, name, uid)                                                           \
+    EDIT_VOLUME(WITH_LABEL(DC_LABEL_FILLABLE, "true")),                                      \
+        EDIT_VOLUME(                                                                         \
+            "{'spec':{'persistentVolumeReclaimPolicy':'Retain','claimRef':{'namespace':'" ns \
+            "','name':'" name "','uid':'" uid "'}}}")
+
+static void a_static_volume_is_reused_only_after_our_own_attempt(void **state)
+{
+    (void)state;
+    EXPECT(o->volume.reusable, RELEASED_BY("hidden", "prime-u-1", "p-0"));
+    EXPECT(!o->volume.reusable, RELEASED_BY("hidden", "prime-u-1", "p-1"));
+    EXPECT(!o->volume.reusable, RELEASED_BY("hidden", "prime-u-2", "p-0"));
+    EXPECT(!o->volume.reusable, RELEASED_BY("ns", "prime-u-1", "p-0"));
 }
 
 int main(void)
@@ -161,6 +191,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lost_writer_is_fenced_only_by_an_exclusive_disk),
         cmocka_unit_test(only_current_reports_count),
+        cmocka_unit_test(a_static_volume_is_reused_only_after_our_own_attempt),
         cmocka_unit_test(an_attached_disk_is_private),
         cmocka_unit_test(storage_is_private_only_on_evidence),
         cmocka_unit_test(a_volume_is_ours_and_populated_only_on_evidence),

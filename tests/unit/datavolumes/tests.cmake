@@ -4,3 +4,4 @@ foreach(module datavolumes_plan datavolumes_choose_class datavolumes_failure dat
     decant_test(unit ${module} SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c
         LINK decant_datavolumes)
 endforeach()
+decant_scene_test(datavolumes_pvc_protection decant_datavolumes)

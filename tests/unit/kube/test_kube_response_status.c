@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "base/text/buf.h"
 #include "base/text/json.h"
 #include "kube/response_status.h"
 
@@ -110,9 +111,34 @@ static void test_again(void **state)
     assert_false(dc_kube_status_is_retryable(200, 1));
 }
 
+static void only_a_404_means_absent_and_only_a_2xx_means_done(void **state)
+{
+    static const struct {
+        const char *statuses;
+        enum dc_kube_answer answer;
+    } errors[] = {{"401 403", DC_KUBE_DENIED},
+                  {"404", DC_KUBE_NOT_FOUND},
+                  {"409", DC_KUBE_CONFLICT},
+                  {"410", DC_KUBE_EXPIRED},
+                  {"400 405 406 413 415 422", DC_KUBE_INVALID}};
+    const struct dc_kube_request_summary asked = {.verb = "get"};
+
+    (void)state;
+    for (int status = 100; status < 600; status++) {
+        enum dc_kube_answer expected = status / 100 == 2 ? DC_KUBE_DONE : DC_KUBE_UNKNOWN;
+        dc_autofree char *text = dc_asprintf("%d", status);
+
+        for (size_t i = 0; i < DC_LEN(errors); i++)
+            expected = strstr(errors[i].statuses, text) ? errors[i].answer : expected;
+        if (dc_kube_classify_response(&asked, status, NULL) != expected)
+            fail_msg("%d is not %s", status, dc_kube_answer_name(expected));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_404_means_absent_and_only_a_2xx_means_done),
         cmocka_unit_test(test_answers),
         cmocka_unit_test(test_crd_hint),
         cmocka_unit_test(test_again),

@@ -299,8 +299,8 @@ static void follow_drills(struct dc_ex_drill *d, json_t *spec, struct dc_outcome
 
     d->status = before ? json_deep_copy(before)
                        : json_pack("{so}", "enabledTime", dc_ex_format_time(now_s));
-    d->incomplete |= !timed;
     (void)dc_schedule_read(timed, now_s, &d->cron, &d->invalid);
+    d->incomplete |= !timed || d->invalid.kind == DC_NO_MEMORY;
     if (get_running(d)) {
         follow_backup(d, out);
     } else if (find_due_time(d) <= now_s) {
