@@ -4,7 +4,6 @@
  */
 #include "archive/virtual_tar.h"
 
-#include <archive.h>
 #include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,233 +17,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/entry_cache.h"
 #include "archive/entry_path.h"
 #include "archive/omitted_items.h"
 #include "archive/pack_entry.h"
 #include "archive/safe_paths.h"
+#include "archive/virtual_entry.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
-
-/*
- * One file's representation in the archive:
- *
- *   header and sparse map | data extents | zero padding to 512 bytes
- */
-
-struct tar_entry {
-    struct archive_entry *entry;
-    int fd; /* Open for a regular file or directory, otherwise -1. */
-    char *head;
-    size_t head_len, head_cap;
-    bool has_head;       /* The header is complete. */
-    uint64_t data, size; /* Size of the data alone, and with header and padding. */
-};
-
-#define BLOCK 512u
-
-static la_ssize_t append_header_bytes(struct archive *a, void *arg, const void *data,
-                                      size_t len)
-{
-    struct tar_entry *e = arg;
-
-    if (e->has_head)
-        return -1;
-    if (e->head_cap - e->head_len < len) {
-        size_t cap = DC_MAX(2 * e->head_cap, e->head_len + len);
-        char *more = realloc(e->head, cap);
-
-        if (!more) {
-            archive_set_error(a, ENOMEM, "out of memory");
-            return -1;
-        }
-        e->head = more;
-        e->head_cap = cap;
-    }
-    memcpy(e->head + e->head_len, data, len);
-    e->head_len += len;
-    return (la_ssize_t)len;
-}
-
-static void free_writer(struct archive **a)
-{
-    if (*a)
-        (void)archive_write_free(*a);
-}
-
-static bool is_ascii(const char *text)
-{
-    while (text && *text > 0)
-        text++;
-    return !text || !*text;
-}
-
-/*
- * Returns whether all names are ASCII. Only other entries get hdrcharset=BINARY, because GNU
- * tar warns about it.
- */
-static bool has_plain_names(struct archive_entry *e)
-{
-    return is_ascii(archive_entry_pathname(e)) && is_ascii(archive_entry_symlink(e)) &&
-           is_ascii(archive_entry_hardlink(e));
-}
-
-/*
- * Generates the header. libarchive emits the sparse map on the first data write, so do an empty
- * one.
- */
-static int generate_header(struct tar_entry *e, struct dc_err *err)
-{
-    DC_AUTO(free_writer) struct archive *a = archive_write_new();
-
-    if (!a)
-        return dc_fail(err, DC_NO_MEMORY, 0, "a tar header");
-    bool made = archive_write_set_format_pax(a) == ARCHIVE_OK &&
-                (has_plain_names(e->entry) ||
-                 archive_write_set_options(a, "hdrcharset=BINARY") == ARCHIVE_OK) &&
-                archive_write_set_bytes_per_block(a, 0) == ARCHIVE_OK &&
-                archive_write_open(a, e, NULL, append_header_bytes, NULL) == ARCHIVE_OK &&
-                archive_write_header(a, e->entry) >= ARCHIVE_WARN &&
-                (e->fd < 0 || archive_write_data(a, "", 0) >= 0);
-    const char *text = archive_error_string(a);
-    /*
-     * Reject further output, since freeing the writer would emit zeros for the file's contents.
-     */
-    e->has_head = true;
-    if (made)
-        return 0;
-    return dc_fail(err, archive_errno(a) == ENOMEM ? DC_NO_MEMORY : DC_UNSUPPORTED, 0,
-                   "it cannot be packed: %s", text ? text : "no reason given");
-}
-
-static int measure_file_data(struct tar_entry *e, const struct stat *st, struct dc_err *err)
-{
-    uint64_t size = (uint64_t)st->st_size;
-    la_int64_t at, len;
-
-    if (pack_add_sparse_map(e->entry, e->fd, size, err) != 0)
-        return -1;
-    if (archive_entry_sparse_reset(e->entry) == 0) {
-        e->data = size;
-        return 0;
-    }
-    while (archive_entry_sparse_next(e->entry, &at, &len) == ARCHIVE_OK)
-        e->data += (uint64_t)len;
-    return 0;
-}
-
-static int fill_entry_metadata(struct tar_entry *e, int dir, const char *name, const char *link,
-                               struct dc_left_out *left, struct dc_err *err)
-{
-    struct stat st;
-    char to[PATH_MAX];
-
-    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
-        pack_open(dir, name, &st, &e->fd, err) != 0)
-        return err->kind != DC_OK ? -1 : dc_fail(err, DC_REMOTE, errno, "look at it");
-    pack_stat(e->entry, &st);
-    if (pack_attributes(e->entry, dir, name, link ? NULL : left, err) != 0)
-        return -1;
-    if (link) {
-        archive_entry_set_hardlink(e->entry, link);
-        archive_entry_set_size(e->entry, 0);
-    } else if (S_ISLNK(st.st_mode)) {
-        if (pack_read_symlink(dir, name, to, err) != 0)
-            return -1;
-        archive_entry_set_symlink(e->entry, to);
-    } else if (S_ISREG(st.st_mode)) {
-        return measure_file_data(e, &st, err);
-    }
-    return 0;
-}
-
-/*
- * Prepares the entry for `name` in dir, archived as `path`. `link` is the hard link target, or
- * NULL. Omitted attributes go to `left`, which may be NULL.
- *
- * Fails with DC_CHANGED, DC_UNSUPPORTED, DC_NO_MEMORY, or DC_REMOTE for a read error. Close the
- * entry even after a failure.
- */
-static int tar_entry_open(int dir, const char *name, const char *path, const char *link,
-                          struct dc_left_out *left, struct tar_entry *ret, struct dc_err *err)
-{
-    *ret = (struct tar_entry){.entry = archive_entry_new(), .fd = -1};
-    if (!ret->entry)
-        return dc_fail(err, DC_NO_MEMORY, 0, "a tar header");
-    archive_entry_set_pathname(ret->entry, path);
-    if (fill_entry_metadata(ret, dir, name, link, left, err) != 0 ||
-        generate_header(ret, err) != 0)
-        return -1;
-    ret->size = ret->head_len + (ret->data + BLOCK - 1) / BLOCK * BLOCK;
-    return 0;
-}
-
-static void tar_entry_close(struct tar_entry *e)
-{
-    archive_entry_free(e->entry);
-    dc_close_at(&e->fd);
-    free(e->head);
-    *e = (struct tar_entry){.fd = -1};
-}
-
-/* --- Reading an entry --- */
-
-static int read_file(int fd, uint64_t at, char *to, size_t len, struct dc_err *err)
-{
-    size_t done = dc_file_read_at(fd, to, len, at);
-
-    if (done == len)
-        return 0;
-    if (errno == 0)
-        return dc_fail(err, DC_CHANGED, 0, "it became shorter while it was read");
-    return dc_fail(err, DC_REMOTE, errno, "read its bytes at %llu",
-                   (unsigned long long)(at + done));
-}
-
-/* Reads file data. off counts only data extents, not holes. */
-static int read_data(const struct tar_entry *e, uint64_t off, char *to, size_t len,
-                     struct dc_err *err)
-{
-    la_int64_t at = 0, has = 0;
-
-    if (archive_entry_sparse_reset(e->entry) == 0)
-        return read_file(e->fd, off, to, len, err);
-    while (len > 0 && archive_entry_sparse_next(e->entry, &at, &has) == ARCHIVE_OK) {
-        if (off >= (uint64_t)has) {
-            off -= (uint64_t)has;
-            continue;
-        }
-        size_t n = (size_t)DC_MIN(len, (uint64_t)has - off);
-        if (read_file(e->fd, (uint64_t)at + off, to, n, err) != 0)
-            return -1;
-        to += n;
-        len -= n;
-        off = 0;
-    }
-    return 0;
-}
-
-/* Reads len bytes at off. The range must lie within the entry. */
-static int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, size_t len,
-                          struct dc_err *err)
-{
-    size_t n = off < e->head_len ? (size_t)DC_MIN(len, e->head_len - off) : 0;
-
-    if (n > 0)
-        memcpy(to, e->head + off, n);
-    off += n;
-    to += n;
-    len -= n;
-    uint64_t at = off - e->head_len; /* This may wrap around, but only if len is 0. */
-    n = len > 0 && at < e->data ? (size_t)DC_MIN(len, e->data - at) : 0;
-    if (n > 0 && read_data(e, at, to, n, err) != 0)
-        return -1;
-    memset(to + n, 0, len - n);
-    return 0;
-}
-
-/* --- The tree --- */
 
 /* Memory limit for the file list, enough for over a million files. */
 #define INDEX_MAX (64 * DC_MIB)
@@ -268,6 +50,7 @@ struct dc_tar_file {
     size_t names_len, names_cap;
     uint64_t size;
     struct dc_left_out left;
+    struct entry_cache *open_entries;
 };
 
 /* --- The list of files --- */
@@ -416,7 +199,7 @@ static int add_file(struct listing *l, FTSENT *found, struct dc_err *err)
         return -1;
     int rc = open_file(t, i, &l->place, &t->left, &e, err);
     t->size += rc == 0 ? e.size : 0;
-    t->files[i].head = (uint32_t)(e.head_len / BLOCK);
+    t->files[i].head = (uint32_t)(e.head_len / TAR_ENTRY_BLOCK);
     tar_entry_close(&e);
     return rc;
 }
@@ -479,6 +262,9 @@ int dc_tar_file_open(const char *directory, const struct dc_export_cancel_hook *
     if (!t)
         return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     t->root.root = t->root.cached_dir = -1;
+    t->open_entries = entry_cache_new();
+    if (!t->open_entries)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
     if (tree_open(directory, &t->root, err) != 0)
         return tree_convert_to_source_error(err);
     FTS *walk = fts_open(paths, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
@@ -498,6 +284,7 @@ void dc_tar_file_close(struct dc_tar_file *t)
 {
     if (!t)
         return;
+    entry_cache_free(t->open_entries);
     tree_close(&t->root);
     free(t->files);
     free(t->names);
@@ -583,7 +370,7 @@ struct dc_tar_member dc_tar_file_member(const struct dc_tar_file *t, size_t i)
     const struct file *f = &t->files[i];
 
     return (struct dc_tar_member){.start = f->at,
-                                  .content = f->at + (uint64_t)f->head * BLOCK,
+                                  .content = f->at + (uint64_t)f->head * TAR_ENTRY_BLOCK,
                                   .end = i + 1 < t->n ? f[1].at : t->size - END_SIZE,
                                   .path_hash = hash_path(t, i)};
 }
@@ -609,13 +396,16 @@ static int read_entry_range(const struct dc_tar_file *t, uint32_t i, struct plac
 {
     uint64_t end = i + 1 < t->n ? t->files[i + 1].at : t->size - END_SIZE;
     struct tar_entry e = {.fd = -1};
-    int rc = open_file(t, i, p, NULL, &e, err);
+    int rc = entry_cache_take(t->open_entries, i, &e) ? 0 : open_file(t, i, p, NULL, &e, err);
 
     if (rc == 0 && e.size != end - t->files[i].at)
         rc = dc_fail(err, DC_CHANGED, 0, "a file changed while the volume was read");
     if (rc == 0)
         rc = tar_entry_read(&e, off - t->files[i].at, to, len, err);
-    tar_entry_close(&e);
+    if (rc == 0 && len < e.data)
+        entry_cache_put(t->open_entries, i, &e);
+    else
+        tar_entry_close(&e);
     return rc;
 }
 

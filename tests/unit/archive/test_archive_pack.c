@@ -258,6 +258,55 @@ static void tar_file_changed(void **state)
     fixture_remove(dir);
 }
 
+static unsigned scans_for_holes;
+
+struct archive_entry;
+int __real_pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size,
+                               struct dc_err *err);
+int __wrap_pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size,
+                               struct dc_err *err);
+int __wrap_pack_add_sparse_map(struct archive_entry *e, int fd, uint64_t size,
+                               struct dc_err *err)
+{
+    scans_for_holes++;
+    return __real_pack_add_sparse_map(e, fd, size, err);
+}
+
+/* There are more files than stay open, and they are read backwards in unaligned pieces. */
+static void file_read_in_pieces_is_scanned_for_holes_once(void **state)
+{
+    enum { FILES = 20, EXTENTS = 9, PIECE = 3001 };
+    char dir[FIXTURE_DIR], piece[PIECE];
+    struct dc_tar_file *t = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    fixture_dir(dir);
+    for (int i = 0; i < FILES * EXTENTS; i++)
+        put(dir, (char[]){(char)('a' + i / EXTENTS), '\0'}, &i, sizeof i, i % EXTENTS * DC_MIB);
+    assert_int_equal(dc_tar_file_open(dir, &watch, &t, &err), 0);
+    dc_autofree char *whole = malloc(dc_tar_file_size(t));
+    assert_int_equal(dc_tar_file_read(t, 0, whole, dc_tar_file_size(t), &err), 0);
+
+    scans_for_holes = 0;
+    for (uint64_t end = dc_tar_file_size(t); end >= PIECE; end -= PIECE) {
+        assert_int_equal(dc_tar_file_read(t, end - PIECE, piece, PIECE, &err), 0);
+        assert_memory_equal(piece, whole + end - PIECE, PIECE);
+    }
+    assert_int_equal(scans_for_holes, FILES);
+
+    /* A change is noticed although the file is still open. */
+    put(dir, "a", "x", 1, EXTENTS * DC_MIB);
+    assert_int_equal(dc_tar_file_read(t, dc_tar_file_member(t, 1).content, piece, PIECE, &err),
+                     -1);
+    assert_int_equal(err.kind, DC_CHANGED);
+    assert_int_equal(unlink(at(dir, "b")), 0);
+    assert_int_equal(dc_tar_file_read(t, dc_tar_file_member(t, 2).content, piece, PIECE, &err),
+                     -1);
+    dc_tar_file_close(t);
+    fixture_remove(dir);
+}
+
 /* An export has no more attributes than an import reads. ext4 holds too few, tmpfs none before Linux 6.6. */
 static const char many_names[] =
     "user.a\0user.b\0user.c\0user.d\0user.e\0user.f\0user.g\0user.h";
@@ -438,10 +487,15 @@ static void stopped_at_hard_link(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whole_tree),       cmocka_unit_test(tar_file_changed),
-        cmocka_unit_test(heavy_attributes), cmocka_unit_test(access_lists),
-        cmocka_unit_test(changed),          cmocka_unit_test(many_pieces),
-        cmocka_unit_test(too_deep),         cmocka_unit_test(stopped_at_hard_link),
+        cmocka_unit_test(whole_tree),
+        cmocka_unit_test(tar_file_changed),
+        cmocka_unit_test(heavy_attributes),
+        cmocka_unit_test(access_lists),
+        cmocka_unit_test(changed),
+        cmocka_unit_test(many_pieces),
+        cmocka_unit_test(too_deep),
+        cmocka_unit_test(stopped_at_hard_link),
+        cmocka_unit_test(file_read_in_pieces_is_scanned_for_holes_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

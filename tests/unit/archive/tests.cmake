@@ -10,7 +10,7 @@ endforeach()
 target_link_options(test_archive PRIVATE -Wl,--wrap=syscall -Wl,--wrap=syncfs)
 target_link_options(test_archive_entry_metadata PRIVATE -Wl,--wrap=fsetxattr -Wl,--wrap=fstatvfs -Wl,--wrap=syncfs)
 target_link_libraries(test_archive_pack PRIVATE decant_export)
-target_link_options(test_archive_pack PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=llistxattr -Wl,--wrap=lgetxattr)
+target_link_options(test_archive_pack PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=llistxattr -Wl,--wrap=lgetxattr -Wl,--wrap=pack_add_sparse_map)
 target_link_options(test_archive_sink PRIVATE -Wl,--wrap=syncfs)
 foreach(call calloc fchmod fchmodat fchownat fsetxattr fstatat fstatvfs ftruncate futimens linkat malloc
         mkdirat mknodat openat pthread_create pwrite realloc symlinkat syncfs unlinkat utimensat)
