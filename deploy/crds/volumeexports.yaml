@@ -491,6 +491,7 @@ spec:
                   description: The scheduled snapshot that is currently being stored.
                   properties:
                     name: {type: string, maxLength: 253, description: Name of the WorkloadSnapshot.}
+                    captureTime: {type: string, format: date-time, description: When the snapshot began.}
                     schedule: &taken
                       type: object
                       description: For internal use. The schedule that took the snapshot.
@@ -498,6 +499,7 @@ spec:
                         uid: {type: string, maxLength: 64, description: UID of the schedule.}
                         number: {type: integer, format: int64, description: Sequence number. Later snapshots have higher numbers.}
                 givenUp: *taken
+                readError: {type: string, maxLength: 64, description: "The reason why the backups could not be read at the last check, such as DestinationNotFound or SecretNotFound."}
                 timeZone: {type: string, maxLength: 64, description: "Time zone of the schedule, which also applies to drills and retention periods."}
                 unfinished:
                   type: array
@@ -581,6 +583,7 @@ spec:
                           yet. Marked: the marker is stored. Incomplete: part of the backup had already been
                           deleted. Foreign: someone else created the marker.
                       schedule: *taken
+                      captureTime: {type: string, format: date-time, description: When the snapshot began.}
                       startTime: {type: string, format: date-time, description: When the backup started.}
                       completionTime: {type: string, format: date-time, description: When the transfer completed.}
                 links:

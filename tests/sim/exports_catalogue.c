@@ -135,6 +135,7 @@ void notices_an_emptied_bucket(void)
     sim_allow_faults(true);
     sim_bucket_is.denies = true;
     sim_within(62 * SIM_MINUTE, intact_is(&s, "NotRead", "denies"));
+    assert_non_null(get_status(&s, "readError"));
     assert_true(has_backup(s.export, name));
     sim_bucket_is.denies = false;
     sim_bucket_erase(BUCKET);
@@ -245,6 +246,20 @@ void verdicts_and_holds_outlive_the_cluster(void)
     sim_await(dc_json_text_is(find_entry(&s, held), "hold", "Marked"));
     sim_patch(s.export, "{spec: {holds: null}}");
     sim_await(sim_bucket_count(in_folder(held, "")) == 0);
+}
+
+void notices_a_deleted_key(void)
+{
+    give_key(first_key);
+    const struct shop s = open_shop(to_encrypted("db", ""), "");
+
+    store(&s);
+    sim_allow_faults(true);
+    sim_delete(sim_get(DC_KUBE_SECRET, NS, "key"));
+    sim_within(70 * SIM_MINUTE,
+               intact_is(&s, "NotRead", "Secret key") && get_status(&s, "readError"));
+    give_key(first_key);
+    sim_await(intact_is(&s, "Intact", "") && !get_status(&s, "readError"));
 }
 
 void notices_a_replaced_key(void)

@@ -27,6 +27,7 @@ const char *in_folder(const char *backup, const char *object);
 void counts_only_what_the_bucket_has(void);
 void notices_an_emptied_bucket(void);
 void verdicts_and_holds_outlive_the_cluster(void);
+void notices_a_deleted_key(void);
 void notices_a_replaced_key(void);
 void recognises_its_backup_after_an_outage(void);
 void reports_mistakes_before_the_first_backup(void);

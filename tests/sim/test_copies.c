@@ -615,6 +615,11 @@ static void back_up_and_expire(void)
     const char *second = back_up_content(schedule, "b", "second");
     const json_t *with_data = sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, second);
 
+    assert_true(
+        json_equal(dc_json_at(with_data, "status.startTime"),
+                   dc_json_at(dc_json_find(dc_json_at(sim_latest(export), "status.snapshots"),
+                                           "name", second),
+                              "captureTime")));
     sim_await(!sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, first));
     assert_true(dc_json_has_condition(sim_latest(schedule), "Scheduled"));
     back_up_content(schedule, "c", DC_EMPTY_TREE_SUM);

@@ -763,6 +763,7 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(counts_only_what_the_bucket_has, .max_runs = 3),
     WITH_AGENTS(notices_an_emptied_bucket, .max_runs = 2),
     DRILL(verdicts_and_holds_outlive_the_cluster, .max_runs = 3),
+    WITH_AGENTS(notices_a_deleted_key, .max_runs = 2),
     WITH_AGENTS(notices_a_replaced_key, .max_runs = 2),
     WITH_AGENTS(obeys_legal_holds, .max_runs = 2),
     WITH_AGENTS(keeps_the_base_of_a_single_export, .max_runs = 2),

@@ -8,6 +8,7 @@
 #include "shared/volumes/backup_coverage.h"
 
 #include "base/num.h"
+#include "base/time/retention.h"
 #include "kube/object.h"
 #include "runtime/cache_names.h"
 #include "runtime/names.h"
@@ -17,6 +18,18 @@ static bool add_backup(json_t *index, const json_t *export, const char *claim, j
 {
     return dc_json_append(dc_json_object_at(index, dc_namespace(export)), claim,
                           json_incref(backup));
+}
+
+/* Adopted backups and those of releases up to 0.5.0 have only the due time in their name. */
+static int64_t get_scheduled_capture_time(const json_t *entry)
+{
+    const int64_t due_s = dc_retention_parse_name_time(dc_json_text_or_empty(entry, "name"));
+
+    if (dc_json_str(entry, "captureTime"))
+        return dc_time_s(entry, "captureTime");
+    if (due_s > 0)
+        return due_s;
+    return dc_time_s(entry, dc_json_str(entry, "startTime") ? "startTime" : "completionTime");
 }
 
 static bool index_scheduled_backup(json_t *index, const json_t *export, const json_t *entry,
@@ -34,11 +47,11 @@ static bool index_scheduled_backup(json_t *index, const json_t *export, const js
     const json_int_t drill_s =
         DC_MAX(dc_time_s(entry, "restoreTime"), dc_time_s(schedule, "status.lastRestoreTime"));
     dc_autojson json_t *backup = json_pack(
-        "{ss ss* ss* ss* sb sI ss* ss*}", "export", dc_name(export), "name",
-        dc_json_str(entry, "name"), "startTime",
-        dc_json_str(entry, dc_json_str(entry, "startTime") ? "startTime" : "completionTime"),
-        "completionTime", dc_json_str(entry, "completionTime"), "damaged", is_damaged, "drill",
-        drill_s, "deadline", dc_json_str(schedule, "status.backupDeadline"), "drillDeadline",
+        "{ss ss* sI ss* ss* sb sI ss* ss*}", "export", dc_name(export), "name",
+        dc_json_str(entry, "name"), "captured", (json_int_t)get_scheduled_capture_time(entry),
+        "readError", dc_json_str(export, "status.readError"), "completionTime",
+        dc_json_str(entry, "completionTime"), "damaged", is_damaged, "drill", drill_s,
+        "deadline", dc_json_str(schedule, "status.backupDeadline"), "drillDeadline",
         dc_json_str(schedule, "status.drill.deadline"));
 
     json_array_foreach (json_object_get(entry, "lastCopyOf"), i, name)
@@ -47,19 +60,19 @@ static bool index_scheduled_backup(json_t *index, const json_t *export, const js
     return true;
 }
 
-/* Returns when the data was captured, or NULL for the replaced volumes of an undo snapshot. */
-static const char *get_capture_time(const json_t *export, const json_t *source)
+/* Returns when the data was captured, or 0 for the replaced volumes of an undo snapshot. */
+static int64_t get_capture_time(const json_t *export, const json_t *source)
 {
     if (!source || dc_json_text_is(export, "spec.source.kind", "PersistentVolumeClaim"))
-        return dc_json_str(export, "metadata.creationTimestamp");
-    return dc_json_at(source, "spec.undo") ? NULL : dc_json_str(source, "status.creationTime");
+        return dc_time_s(export, "metadata.creationTimestamp");
+    return dc_json_at(source, "spec.undo") ? 0 : dc_time_s(source, "status.creationTime");
 }
 
 static bool index_single_backup(json_t *index, const json_t *export, const json_t *source)
 {
     dc_autojson json_t *backup =
-        json_pack("{ss ss ss* ss}", "export", dc_name(export), "name", dc_name(export),
-                  "startTime", get_capture_time(export, source), "completionTime",
+        json_pack("{ss ss sI ss}", "export", dc_name(export), "name", dc_name(export),
+                  "captured", (json_int_t)get_capture_time(export, source), "completionTime",
                   dc_json_str(export, "status.push.completionTime"));
     const json_t *volume;
     size_t i;
@@ -96,7 +109,7 @@ bool dc_index_backups(json_t *index, const json_t *export, const json_t *source)
 
 static enum dc_coverage_state judge_backup(const json_t *backup, int64_t now_s)
 {
-    if (dc_json_bool(backup, "damaged"))
+    if (dc_json_bool(backup, "damaged") || dc_json_str(backup, "readError"))
         return DC_COVERAGE_DAMAGED;
     if (!dc_json_str(backup, "deadline"))
         return DC_COVERAGE_UNSCHEDULED;
@@ -118,19 +131,22 @@ struct dc_coverage dc_judge_coverage(const json_t *index, const json_t *claim, i
         const bool is_latest_of_export =
             !dc_json_text_is(json_array_get(backups, i + 1), "export", export);
 
-        if (dc_time_s(backup, "startTime") < created_s) {
+        if (dc_json_int(backup, "captured") < created_s) {
             c.has_earlier_backups = true;
             continue;
         }
         if (is_latest_of_export && state > c.state) {
             c.state = state;
             c.export = export;
+            c.read_error = dc_json_str(backup, "readError");
             c.deadline_s = dc_time_s(backup, "deadline");
             c.is_drill_overdue = dc_json_str(backup, "drillDeadline") &&
                                  now_s > dc_time_s(backup, "drillDeadline");
         }
-        if (state != DC_COVERAGE_DAMAGED && dc_time_s(backup, "completionTime") > c.backup_s) {
+        if (!dc_json_bool(backup, "damaged") &&
+            dc_time_s(backup, "completionTime") > c.backup_s) {
             c.backup = dc_json_str(backup, "name");
+            c.capture_s = dc_json_int(backup, "captured");
             c.backup_s = dc_time_s(backup, "completionTime");
         }
         if (dc_json_int(backup, "drill") > created_s)

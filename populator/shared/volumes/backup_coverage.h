@@ -21,10 +21,13 @@ enum dc_coverage_state {
 /* Times are in seconds since the epoch, or 0. Strings are borrowed from the index, or NULL. */
 struct dc_coverage {
     enum dc_coverage_state state;
-    const char *export; /* The VolumeExport that determines the state. */
+    const char *export;     /* The VolumeExport that determines the state. */
+    const char *read_error; /* Why that export cannot read its bucket. */
     int64_t deadline_s;
     const char *backup; /* The latest usable backup. */
-    int64_t backup_s, drill_s;
+    int64_t capture_s;  /* When its data was captured. */
+    int64_t backup_s;   /* When its upload finished. */
+    int64_t drill_s;
     bool is_drill_overdue;
     bool has_earlier_backups; /* An earlier PVC with the same name was backed up. */
 };

@@ -84,6 +84,34 @@ static void states(void **state)
     scene_check(BASE, rows, DC_LEN(rows), describe_coverage);
 }
 
+static void describe_usability(struct scene *s)
+{
+    dc_autojson json_t *index = json_object();
+
+    assert_true(dc_index_backups(index, scene_get(s, "e"), scene_get(s, "cron")));
+    const struct dc_coverage c = dc_judge_coverage(index, scene_get(s, "data"), 50);
+    scene_add(s, true, "%s", dc_coverage_name(c.state));
+    scene_add(s, c.backup, "captured@%d stored@%d", (int)c.capture_s, (int)c.backup_s);
+    scene_add(s, c.read_error, "%s", c.read_error);
+}
+
+/* The PVC was created at 10. */
+static void only_a_readable_backup_of_this_volume_protects_it(void **state)
+{
+    static const struct scene_row rows[] = {
+        {LAST "captureTime" AT(10), "Protected captured@10 stored@30"},
+        {LAST "captureTime" AT(09), "Unprotected"},
+        {LAST "name=db-19700101-000001", "Unprotected"},
+        {LAST "name=db-19700101-000012", "Protected captured@12 stored@30"},
+        {LAST "name=db-19700101-000001 " LAST "captureTime" AT(15),
+         "Protected captured@15 stored@30"},
+        {"e.status.readError=SecretNotFound", "Damaged captured@25 stored@30 SecretNotFound"},
+    };
+
+    (void)state;
+    scene_check(BASE LAST "startTime" AT(25), rows, DC_LEN(rows), describe_usability);
+}
+
 static void describe_failures(struct scene *s)
 {
     scene_add(s, !dc_index_backups(NULL, scene_get(s, "e"), scene_get(s, "cron")), "e");
@@ -116,6 +144,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(states),
+        cmocka_unit_test(only_a_readable_backup_of_this_volume_protects_it),
         cmocka_unit_test(failed_allocation_is_reported),
         cmocka_unit_test(working_copies_are_left_out),
     };

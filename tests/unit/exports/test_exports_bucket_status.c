@@ -29,10 +29,12 @@ static json_t *build_status(const struct scene *s)
     Decant__V1alpha1__Backup a = DECANT__V1ALPHA1__BACKUP__INIT, b = a, *both[] = {&a, &b};
     Decant__V1alpha1__SyncBackupsResponse answer =
         DECANT__V1ALPHA1__SYNC_BACKUPS_RESPONSE__INIT;
-    const struct dc_ex_sync sync = {.answer = dc_json_at(s->objects, "b") ? &answer : NULL,
-                                    .answered = dc_json_at(s->objects, "answered")};
+    struct dc_ex_sync sync = {.read_failed = dc_json_bool(s->objects, "read_failed"),
+                              .answer = dc_json_at(s->objects, "b") ? &answer : NULL,
+                              .answered = dc_json_at(s->objects, "answered")};
     char *names[] = {get_text(s, "b.lists"), dc_ex_cast_away_const("beyond")};
 
+    (void)snprintf(sync.failure.reason, sizeof sync.failure.reason, "%s", get_text(s, "error"));
     a.name = dc_ex_cast_away_const("a");
     b.name = dc_ex_cast_away_const("b");
     b.continues = dc_json_bool(s->objects, "b.continues");
@@ -92,6 +94,10 @@ static void the_list_follows_the_bucket_but_keeps_newer_results(void **state)
         {"", "unchanged"},
         {"e.status=null", ""},
         {"b={}", "unchanged"},
+        {"read_failed=true error=x", "readError=x unchanged"},
+        {"e.status.readError=old read_failed=true", "readError=old unchanged"},
+        {"e.status.readError=old answered=null", "readError=old unchanged"},
+        {"e.status.readError=old error=DeletionDenied", "unchanged"},
         {"b={} e.status=null", "manifests=s3://b/db/b/ storedBytes"},
         {"b.continues=true", "changesSince=a"},
         {"b.continues=true " BACKUP "changesSince=z", "changesSince=z unchanged"},
@@ -125,6 +131,7 @@ static void the_list_follows_the_bucket_but_keeps_newer_results(void **state)
 static void set_conditions(struct scene *s, const json_t *export, json_t *status)
 {
     struct dc_ex_sync sync = {.answered = dc_json_at(s->objects, "answered"),
+                              .read_failed = dc_json_bool(s->objects, "read_failed"),
                               .due_s = dc_json_int(s->objects, "due")};
 
     (void)snprintf(sync.failure.reason, sizeof sync.failure.reason, "%s", get_text(s, "error"));
@@ -166,6 +173,7 @@ static void backups_are_intact_and_held_only_if_the_bucket_shows_it(void **state
         {"answered=null e.status.conditions=[{'type':'Intact','status':'True'}]", ""},
         {"error=x says='read: x'", "!NotRead"},
         {"error=x due=1", ""},
+        {"error=x due=1 read_failed=true", "!NotRead"},
         {BACKUP "damage=torn error=x says=torn", "!Damaged Damaged"},
         {BACKUP "damage=x " BACKUP "outdated=x", ""},
         {BACKUP "damage=x e.spec.drill.acknowledgedDamage=['b']", ""},

@@ -322,11 +322,12 @@ static json_t *describe_stored(const json_t *export, const json_t *child)
 {
     const json_t *push = dc_json_at(child, "status.push");
 
-    return json_pack("{sO sO* sO* sO* sO* sO* sO* sO* sO* so* so}", "name",
+    return json_pack("{sO sO* sO* sO* sO* sO* sO* sO* sO* sO* so* so}", "name",
                      dc_json_at(child, "spec.source.name"), "changesSince",
                      dc_json_at(child, "spec.destination.changesSince"), "manifests",
                      json_object_get(push, "manifests"), "storedBytes",
-                     json_object_get(push, "storedBytes"), "startTime",
+                     json_object_get(push, "storedBytes"), "captureTime",
+                     dc_json_at(export, "status.storing.captureTime"), "startTime",
                      dc_json_at(child, "metadata.creationTimestamp"), "completionTime",
                      json_object_get(push, "completionTime"), "lockedUntil",
                      json_object_get(push, "lockedUntil"), "schedule",

@@ -110,6 +110,15 @@ json_t *dc_ex_build_backup_list(const json_t *export, const struct dc_ex_sync *y
     return dc_steal(list);
 }
 
+/* Returns status.readError, which only a successful read clears. */
+static json_t *make_read_error(const json_t *export, const struct dc_ex_sync *y)
+{
+    if (y->read_failed && y->failure.reason[0])
+        return make_text(y->failure.reason);
+    return y->answered && !y->read_failed ? NULL
+                                          : json_incref(dc_json_at(export, "status.readError"));
+}
+
 void dc_ex_add_bucket_status(const json_t *export, const struct dc_ex_sync *y, json_t *status)
 {
     const Decant__V1alpha1__SyncBackupsResponse *a = y->answer;
@@ -121,6 +130,7 @@ void dc_ex_add_bucket_status(const json_t *export, const struct dc_ex_sync *y, j
     set_field(status, "lost",
               a ? make_names(a->lost, a->n_lost)
                 : json_incref(dc_json_at(export, "status.lost")));
+    set_field(status, "readError", make_read_error(export, y));
     if (dc_json_at(export, "spec.adoptFrom"))
         set_field(status, "adoptedFrom",
                   json_incref(adopted ? adopted : dc_json_at(export, "status.adoptedFrom")));
@@ -218,7 +228,7 @@ static void set_intact_condition(const struct dc_view *v, const json_t *export,
     if (reason && !dc_json_text_is(before, "message", text))
         dc_add_event(out, DC_KUBE_WARNING, reason, "%s", text);
     if (!reason &&
-        (y->failure.reason[0] ? y->due_s == 0
+        (y->failure.reason[0] ? y->due_s == 0 || y->read_failed
                               : !y->answered && !dc_json_text_is(before, "status", "True"))) {
         reason = "NotRead";
         (void)snprintf(text, sizeof text, "the bucket has not been read%s%s",

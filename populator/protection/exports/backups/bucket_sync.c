@@ -170,13 +170,16 @@ static void report_ownership_changes(const json_t *export, const struct dc_ex_sy
 bool dc_ex_sync_handle_response(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
                                 struct dc_ex_bucket *bucket, struct dc_outcome *out)
 {
-    if (v->step == DC_EX_STEP_SYNC_CREDENTIALS)
+    if (v->step == DC_EX_STEP_SYNC_CREDENTIALS) {
         dc_ex_handle_credentials_response(v, export, bucket, &y->failure);
+        y->read_failed |= !bucket->has_credentials;
+    }
     if (v->step != DC_EX_STEP_SYNC)
         return v->step == DC_EX_STEP_SYNC_CREDENTIALS;
     const ProtobufCMessage *reply = dc_ex_get_agent_reply(v, bucket, NULL, &y->failure);
 
     dc_ex_sync_drop_answer(y);
+    y->read_failed = !reply;
     y->answer = reply ? dc_msg_copy(reply) : NULL;
     if (!y->answer)
         return true;

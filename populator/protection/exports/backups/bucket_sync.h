@@ -35,6 +35,8 @@ struct dc_ex_sync {
      */
     char ambiguity[900];
     struct dc_ex_failure failure;
+    /* The last attempt got no list of backups. `failure` also covers failed deletions. */
+    bool read_failed;
 };
 
 /* The inputs for one reconcile. All pointers are borrowed. */

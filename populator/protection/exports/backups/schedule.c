@@ -256,7 +256,8 @@ static json_t *make_storing(const json_t *export, const json_t *newest, const ch
     const json_t *snapshot = dc_json_text_is(newest, "metadata.name", name) ? newest : NULL;
     json_t *uid = dc_json_at(snapshot, "status.schedule.uid");
     return json_pack(
-        "{ss so*}", "name", name, "schedule",
+        "{ss sO* so*}", "name", name, "captureTime", dc_json_at(snapshot, "status.startTime"),
+        "schedule",
         uid ? json_pack("{sO sI}", "uid", uid, "number",
                         (json_int_t)dc_json_int(snapshot, "status.schedule.number"))
             : NULL);
