@@ -13,7 +13,10 @@ struct entry_cache;
 struct entry_cache *entry_cache_new(void);        /* Returns NULL if out of memory. */
 void entry_cache_free(struct entry_cache *cache); /* Accepts NULL. */
 
-/* Moves the entry of file `index` to *ret. Returns false if there is none, or the file has changed. */
+/*
+ * Moves the entry of file `index` to *ret. Returns false if there is none, or the file has
+ * changed.
+ */
 bool entry_cache_take(struct entry_cache *cache, uint32_t index, struct tar_entry *ret);
 /* Takes over *entry, and closes the least recently used one if the cache is full. */
 void entry_cache_put(struct entry_cache *cache, uint32_t index, const struct tar_entry *entry);

@@ -235,7 +235,9 @@ static bool add_canonical_request(struct dc_buf *out, const struct dc_s3_signer 
            dc_buf_adds(out, signer->body_sha256);
 }
 
-/* A chain of HMACs, each the key of the next: four derive the signing key, and the last signs. */
+/*
+ * A chain of HMACs, each the key of the next: four derive the signing key, and the last signs.
+ */
 static bool compute_signature(const struct dc_s3_signer *signer, const struct signing_time *now,
                               const char *request_sha256, char ret[DC_SHA256_HEX])
 {

@@ -32,7 +32,9 @@ int dc_url_follow(const struct dc_url *base, const char *location, struct dc_url
  * %00.
  */
 char *dc_url_unescape(const char *text);
-/* Returns the malloc'ed value of the Host header for a URL's `text`, or NULL if out of memory. */
+/*
+ * Returns the malloc'ed value of the Host header for a URL's `text`, or NULL if out of memory.
+ */
 char *dc_url_host_header(const char *text);
 bool dc_url_same_origin(const struct dc_url *a, const struct dc_url *b);
 void dc_url_done(struct dc_url *url); /* Accepts a zeroed struct. */

@@ -254,9 +254,9 @@ static json_t *make_timing(const json_t *schedule)
 }
 
 /*
- * An edit can put a run into the past. Catching up would stop the workload at a time that nobody
- * chose, and a schedule that was manual has missed nothing. Returns true if it has updated the
- * status to skip such runs.
+ * An edit can put a run into the past. Catching up would stop the workload at a time that
+ * nobody chose, and a schedule that was manual has missed nothing. Returns true if it has
+ * updated the status to skip such runs.
  */
 static bool skip_runs_before_edit(const struct dc_view *v, const json_t *schedule,
                                   struct dc_outcome *out)

@@ -37,7 +37,10 @@ struct dc_schedule {
     bool any_day, any_weekday; /* The field is "*" or "?". */
     bool says_utc;             /* The expression has a TZ= or CRON_TZ= prefix. */
     struct dc_zone zone;
-    /* From status.skippedUntil. One run up to this time was skipped on purpose, and is not late. */
+    /*
+     * From status.skippedUntil. One run up to this time was skipped on purpose, and is not
+     * late.
+     */
     int64_t skipped_until_s;
 };
 
