@@ -75,6 +75,8 @@ static void states(void **state)
         {OF_WORKLOAD TAKEN AT(09), "Unprotected has_earlier_backups"},
         {OF_WORKLOAD TAKEN AT(10), "Unscheduled by:once once@40"},
         {OF_WORKLOAD TAKEN AT(10) "taken.spec.undo={}", "Unprotected has_earlier_backups"},
+        {OF_WORKLOAD TAKEN AT(10) "taken.spec.undo={} data.metadata.creationTimestamp" AT(01),
+         "Unprotected has_earlier_backups"},
         {OF_PVC TAKEN AT(09), "Unscheduled by:once once@40"},
         {OF_WORKLOAD "once.status.push.completionTime=null", GOOD},
         {OF_WORKLOAD "once.metadata.ownerReferences=[{'kind':'VolumeExport'}]", GOOD},
