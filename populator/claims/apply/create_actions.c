@@ -95,8 +95,8 @@ static bool awaits_source(const struct dc_action_run *run)
 }
 
 /*
- * Returns the name of the PV that a copy will read, which may point into `alias`. Returns "" for
- * a scratch volume that will be restored later.
+ * Returns the name of the PV that a copy will read, which may point into `alias`. Returns ""
+ * for a scratch volume that will be restored later.
  */
 static const char *choose_copied_volume(const struct dc_action_run *run,
                                         char alias[DC_SECOND_VOLUME_NAME_SIZE])

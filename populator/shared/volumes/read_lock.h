@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * shared/volumes/read_lock.h - lets an agent read a user's own PV whose driver attaches volumes.
+ * shared/volumes/read_lock.h - lets an agent read a user's own PV that has to be attached.
  *
  * Detaching a volume takes it away from every pod on that node, so no pod may use it while it
  * is attached for us. The reader labels the PV, which makes an admission policy deny new pods.

@@ -138,8 +138,8 @@ static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
 }
 
 /*
- * Releases a read lock once its agent has confirmed the stop, or its node is gone. Returns false
- * if the export has no lock left.
+ * Releases a read lock once its agent has confirmed the stop, or its node is gone. Returns
+ * false if the export has no lock left.
  */
 static bool release_next_lock(struct dc_view *v, struct state *s, struct dc_outcome *out)
 {
