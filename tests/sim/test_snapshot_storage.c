@@ -384,6 +384,8 @@ static void run_scenario(void)
                ", metadata: {name: own, annotations: {%s}}, parameters: {%s}}",
                current.storage->annotations, current.storage->parameters);
     current.run();
+    if (!sim_is_calm()) /* A failed list of snapshots delays freeing an old PV by a minute. */
+        sim_run_for(5 * SIM_MINUTE);
     sim_settle();
     sim_each (claim, DC_KUBE_PVC, NULL)
         assert_false(sim_has_finalizer(claim, DC_VIEW_SOURCE_FINALIZER));
