@@ -134,8 +134,10 @@ static int read_object(struct dc_store_call *c, const char *path, struct dc_err 
         const bool is_data = r->at < v->data.len;
 
         len = DC_MIN(end - r->at, is_data ? v->data.len - r->at : sizeof zeros);
-        if (r->take(r, is_data ? v->data.data + r->at : zeros, len, err) != 0)
+        if (r->take(r, is_data ? v->data.data + r->at : zeros, len, err) != 0) {
+            assert(err->kind != DC_OK);
             return -1;
+        }
     }
     return 0;
 }

@@ -319,8 +319,8 @@ int scene_run_tables(const struct scene_table *tables, size_t n)
     json_set_alloc_funcs(malloc, free);
     for (size_t i = 0; i < 2 * n; i++)
         tests[i] =
-            (struct CMUnitTest){.name = tables[i % n].name,
+            (struct CMUnitTest){.name = tables[i < n ? i : i - n].name,
                                 .test_func = i < n ? check_table : check_table_with_low_memory,
-                                .initial_state = (void *)(uintptr_t)&tables[i % n]};
+                                .initial_state = (void *)(uintptr_t)&tables[i < n ? i : i - n]};
     return _cmocka_run_group_tests("tables", tests, 2 * n, NULL, NULL);
 }

@@ -21,6 +21,7 @@ static void plan_push(struct scene *s)
                                          [DC_EX_SUCCEEDED] = "SUCCEEDED"};
     static const char *const actions[] = {[DC_EX_START] = "start",
                                           [DC_EX_STOP] = "stop",
+                                          [DC_EX_UNLOCK] = "unlock",
                                           [DC_EX_DELETE_COPY] = "delete-copy",
                                           [DC_EX_DELETE] = "delete-export",
                                           [DC_EX_READ_CREDENTIALS] = "credentials",
@@ -45,6 +46,8 @@ static void plan_push(struct scene *s)
                      .outdated = IS("written"),
                      .has_own_copy = IS("copy"),
                      .worker.remains = IS("worker"),
+                     .read_lock.state =
+                         IS("locked") ? DC_READ_LOCK_ATTACHED : DC_READ_LOCK_NONE,
                      .failure = TEXT("failure"),
                      .failure_text = "",
                      .retry_s = dc_json_int(s->objects, "retry")},
@@ -72,6 +75,7 @@ static void an_upload_needs_an_unused_pvc_and_a_reserved_prefix(void **state)
         {"", "running Pushing"},
         {"verifies=true", "running Verifying"},
         {"node=null", "pending Starting start"},
+        {"node=null locked=true", "pending Starting unlock"},
         {"pod=p", "pending SourceInUse stop"},
         {"anonymous=true", "pending Starting credentials unknown"},
         {"anonymous=true " BACKOFF, "pending Timeout"},

@@ -127,6 +127,10 @@ static void a_problem_is_a_warning_in_the_right_phase(void **state)
     CASE("no agent may inspect it", resolve,
          (o->agents.any_node = "", o->has_node_restrictions = true, dc_plan_import(o, a)),
          REPORTS(Pending, WARNING) && MENTIONS("spec.workload"));
+    CASE("its probe pod does not start", resolve,
+         (o->probe_pod.reason = o->probe_pod.message = "WorkerUnschedulable",
+          dc_plan_import(o, a)),
+         REPORTS(Pending, WARNING));
     CASE("its Secret is missing", resolve,
          (o->secrets.state = DC_SECRETS_MISSING, dc_plan_import(o, a)),
          REPORTS(Resolving, WARNING));
