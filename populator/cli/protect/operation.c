@@ -12,7 +12,7 @@
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 static int print_object(const struct cli_operation *p, const json_t *object, struct dc_err *err)
 {

@@ -7,7 +7,7 @@
 #include "catalogue/catalogue.h"
 #include "cli/commands.h"
 #include "kube/object.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind)
 {

@@ -12,7 +12,7 @@
 #include "kube/object.h"
 #include "kube/pod_exec.h"
 #include "runtime/storage/storage_class.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #define POLL_MS 50
 

@@ -7,7 +7,7 @@
 #include "base/text/text_list.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 /*
  * The most objects of one kind that a namespace may contain. The limit is higher once a restore

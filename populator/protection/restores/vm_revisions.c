@@ -9,7 +9,7 @@
 
 #include "kube/resource.h"
 #include "runtime/names.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 /* The name depends on the VM and the snapshot, so a repeated restore reuses the revision. */
 static json_t *make_name(const json_t *status, const json_t *snapshot, const char *matcher)

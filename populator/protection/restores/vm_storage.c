@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "runtime/names.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 /*
  * Lets a DataVolume adopt a PVC, even one that had no DataVolume when the snapshot was taken.

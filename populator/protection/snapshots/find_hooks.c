@@ -14,7 +14,7 @@
 #include "base/num.h"
 #include "kube/object.h"
 #include "snapshots/storage_indications.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 /* --- Pods --- */
 

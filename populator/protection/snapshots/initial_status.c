@@ -21,7 +21,7 @@
 #include "snapshots/copies/stop.h"
 #include "snapshots/lineage.h"
 #include "snapshots/storage_indications.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #define ANNOTATION_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
 #define ANNOTATION_DEFAULT_GROUP_CLASS "groupsnapshot.storage.kubernetes.io/is-default-class"

@@ -9,7 +9,7 @@
 #pragma once
 #include "base/text/json.h"
 #include "runtime/names.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 /* The objects read for a new snapshot. A member is NULL if the object does not exist. */
 struct dc_ws_findings {

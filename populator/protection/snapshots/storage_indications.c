@@ -7,7 +7,7 @@
 #include "kube/object.h"
 #include "runtime/storage/snapshot_trust.h"
 #include "runtime/storage/traits.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #define NOT_RESTORABLE "NotRestorable"
 

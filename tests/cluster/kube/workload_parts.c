@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 int main(void)
 {

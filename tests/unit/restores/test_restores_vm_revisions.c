@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "restores/objects.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #define TYPE "instancetype.kubevirt.io/v1beta1"
 

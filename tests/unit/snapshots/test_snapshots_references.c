@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #define TEMPLATE(spec) "{\"spec\":{\"template\":{\"spec\":{" spec "}}}}"
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #define VOLUME(claim) "{\"name\":\"v\",\"persistentVolumeClaim\":{\"claimName\":\"" claim "\"}}"
 #define SET(spec)                                                          \

@@ -18,7 +18,7 @@
 #include "exports/export/related_manifests.h"
 #include "kube/yaml_write.h"
 #include "recovery/volumes.h"
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #define SERVICES_PAGE 200
 #define PAGES_MAX     50

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/workload.h - pure functions that find a workload's PVCs and the other objects that
+ * workloads/workload.h - pure functions that find a workload's PVCs and the other objects that
  * it needs.
  */
 #pragma once

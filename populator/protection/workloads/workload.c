@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/workload.c - finds the PVCs, pods and other objects that belong to a workload.
+ * workloads/workload.c - finds the PVCs, pods and other objects that belong to a workload.
  *
  * PVC names and PodSpec fields follow Kubernetes v1.36. VM fields, labels and annotations
  * follow kubevirt.io/api v1.9, core/v1/types.go and schema.go.
  */
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #include <assert.h>
 #include <stdio.h>

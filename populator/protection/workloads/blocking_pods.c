@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/blocking_pods.c - finds the pods that block a PVC's deletion, and whether they stop
+ * workloads/blocking_pods.c - finds the pods that block a PVC's deletion, and whether they stop
  * with the workload. See Kubernetes v1.36: pkg/controller/volume/pvcprotection and
  * pkg/controller/deployment.
  */
-#include "snapshots/workload.h"
+#include "workloads/workload.h"
 
 #include <stdio.h>
 
