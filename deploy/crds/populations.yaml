@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Population: the progress of one claim. Decant creates it with the name of the claim, which owns it,
-# and never reads it back.
+# Population: the progress of one claim. Decant creates it with the name of the claim, which owns it.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -138,7 +137,9 @@ spec:
                   x-kubernetes-list-map-keys: [type]
                   description: >-
                     The Populated condition reports whether the PVC is populated, or what it is waiting for.
-                    Reconciling is present while work is in progress, and Stalled after a failure.
+                    Reconciling is present while work is in progress, and Stalled after a failure. Prepared is True while an
+                    exact Clone waits only for its source. It is False while the CSI driver is still creating the
+                    volume (DriverWorking), or if the worker pod would be rejected (DryRunRejected).
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

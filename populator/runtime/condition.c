@@ -19,3 +19,26 @@ json_t *dc_condition_make(const char *type, bool is, const char *reason, const c
                      "message", message, "lastTransitionTime", since, "lastHeartbeatTime",
                      heard);
 }
+
+bool dc_condition_put(json_t *status, const char *type, const char *value, const char *reason,
+                      const char *message, const char *now)
+{
+    json_t *old = dc_json_find(json_object_get(status, "conditions"), "type", type);
+    json_t *condition = json_pack("{ss ss ss ss ss}", "type", type, "status", value, "reason",
+                                  reason, "message", message, "lastTransitionTime",
+                                  dc_json_text_is(old, "status", value)
+                                      ? dc_json_text_or_empty(old, "lastTransitionTime")
+                                      : now);
+
+    return old ? json_object_update_new(old, condition) == 0
+               : dc_json_append(status, "conditions", condition);
+}
+
+void dc_condition_remove(json_t *status, const char *type)
+{
+    json_t *all = json_object_get(status, "conditions");
+
+    for (size_t i = 0; i < json_array_size(all); i++)
+        if (dc_json_text_is(json_array_get(all, i), "type", type))
+            (void)json_array_remove(all, i);
+}

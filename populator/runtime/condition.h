@@ -11,3 +11,11 @@
  */
 json_t *dc_condition_make(const char *type, bool is, const char *reason, const char *message,
                           const json_t *before, const char *now);
+
+/*
+ * Add or replace a condition in `status`, without CDI's lastHeartbeatTime. `value` is "True",
+ * "False" or "Unknown". Returns false if out of memory.
+ */
+bool dc_condition_put(json_t *status, const char *type, const char *value, const char *reason,
+                      const char *message, const char *now);
+void dc_condition_remove(json_t *status, const char *type);

@@ -45,10 +45,11 @@ static void record_action_failure(struct dc_action_run *run, const struct dc_err
     dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_ACTION);
     if (!lasts && err->kind != DC_DENIED && err->kind != DC_BAD_INPUT && !no_namespace)
         return;
-    (void)snprintf(text, sizeof text, "retrying automatically%s: %.500s",
-                   no_namespace ? "; an administrator has to create the volumes namespace again"
-                                : "",
-                   err->msg);
+    (void)snprintf(
+        text, sizeof text, "%s%s: %.500s",
+        last->kind == DC_ACT_DRY_RUN_WORKER ? "a dry run has failed" : "retrying automatically",
+        no_namespace ? "; an administrator has to create the volumes namespace again" : "",
+        err->msg);
     last->refused = last->kind;
     (void)dc_text_set(&last->refusal, text);
     /* Wake the PVCs that are waiting for this cached volume. */
@@ -113,6 +114,7 @@ static void finish_action(struct dc_action_run *run)
     if (e->last.kind == e->last.refused)
         free(dc_steal(e->last.refusal));
     json_decref(dc_steal(e->last.pod_sharers));
+    e->worker.has_passed_dry_run |= e->last.kind == DC_ACT_DRY_RUN_WORKER;
     if (written && e->last.kind == DC_ACT_CREATE_TEMPORARY_PVC) {
         (void)snprintf(e->unwritten, sizeof e->unwritten, "%s", dc_uid(view->answers[0].body));
         dc_trust_new_attempt(run, view->answers[0].body);
@@ -498,6 +500,7 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_ATTACH] = attach_volume,
     [DC_ACT_LOCK_SOURCE] = lock_source,
     [DC_ACT_UNLOCK_SOURCE] = unlock_source,
+    [DC_ACT_DRY_RUN_WORKER] = dc_run_dry_run_worker,
     [DC_ACT_CREATE_WORKER] = dc_run_create_worker,
     [DC_ACT_RECORD_WRITER] = record_on_temporary_pvc,
     [DC_ACT_START_FILL] = dc_run_start_fill,

@@ -341,17 +341,23 @@ void dc_run_create_copy_source(struct dc_action_run *run)
         create_claim(run, claim, has_keys || proxy.has_unique_name ? &proxy : NULL);
 }
 
-void dc_run_create_second_volume(struct dc_action_run *run)
+/* Creates the second PV if `volume` is NULL, and otherwise its PVC. */
+static void create_second_volume(struct dc_action_run *run, const json_t *volume)
 {
     const char *uid = run->entry->uid;
     char claim[DC_SHARED_SNAPSHOT_NAME_SIZE];
     const struct dc_second_volume_request request = {
         .spec = {run->s->origin_volume, run->view->config->volumes_ns,
                  dc_copy_source_name(uid, claim), DC_LABEL_CLAIM_UID, uid},
-        .volume = run->s->second_volume,
+        .volume = volume,
         .user = run->s->claim};
 
     (void)dc_launch_second_volume(run->view, &request, run->out, &run->out->failure);
+}
+
+void dc_run_create_second_volume(struct dc_action_run *run)
+{
+    create_second_volume(run, run->s->second_volume);
 }
 
 /* --- Worker pods --- */
@@ -420,4 +426,34 @@ void dc_run_create_worker(struct dc_action_run *run)
         out->step = DC_STEP_CERTIFICATE;
         out->tolerates_4xx = true;
     }
+}
+
+static void add_worker_pod(struct dc_action_run *run, const struct dc_worker_spec *spec)
+{
+    json_t *pod = NULL;
+
+    if (run->out->failure.kind == DC_OK &&
+        dc_worker_make_pod(spec, &pod, &run->out->failure) == 0)
+        dc_worker_create(run->view, pod, run->out);
+}
+
+/* The source's own PV stands in for the second PV, which does not exist yet. */
+void dc_run_dry_run_worker(struct dc_action_run *run)
+{
+    char source_claim[DC_DEVICE_CLONE_NAME_SIZE];
+    struct dc_outcome *out = run->out;
+    struct dc_worker_spec spec;
+
+    describe_worker(run, source_claim, &spec);
+    spec.source_pv = run->s->origin_volume;
+    if (!run->s->observed.copy_source.is_deferred) {
+        create_second_volume(run, NULL);
+        create_second_volume(run, spec.source_pv);
+    }
+    add_worker_pod(run, &spec);
+    spec.serves_source = true;
+    if (spec.two_pods)
+        add_worker_pod(run, &spec);
+    for (size_t i = 0; i < out->n_requests; i++)
+        out->requests[i].dry_run = true;
 }

@@ -134,9 +134,9 @@ struct dc_fill_findings {
     enum dc_fill_wait waits_for; /* The resource that a stalled fill is waiting for. */
 };
 
-/* Tracks the termination of a PVC's worker pod. */
+/* Tracks a PVC's worker pod. */
 struct dc_worker_findings {
-    bool exists;
+    bool exists, has_passed_dry_run;
     uint64_t terminating_uid_hash; /* A hash of the terminating pod's UID. */
     uint64_t overdue_ms, ended_ms;
 };

@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "observe/placement.h"
+#include "runtime/move_names.h"
 #include "runtime/sidecars.h"
 #include "shared/agent_client/pod_lookup.h"
 #include "shared/volumes/unreachable_volumes.h"
@@ -149,15 +150,17 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
     if (e->worker.exists && !s->worker && !s->export_pod)
         e->worker.ended_ms = view->now_ms;
     e->worker.exists = s->worker || s->export_pod;
-    s->observed.worker =
-        (struct dc_obs_worker){.state = DC_WORKER_NONE,
-                               .has_template = s->template != NULL,
-                               .sets_fs_group = dc_worker_has_fs_group(s->template),
-                               .name = "",
-                               .node = "",
-                               .reason = "",
-                               .message = "",
-                               .ended_ms = e->worker.ended_ms};
+    s->observed.worker = (struct dc_obs_worker){
+        .state = DC_WORKER_NONE,
+        .has_template = s->template != NULL,
+        .sets_fs_group = dc_worker_has_fs_group(s->template),
+        .needs_dry_run = !e->worker.has_passed_dry_run &&
+                         dc_json_annotation(s->claim, DC_ANNOTATION_COPY_PAUSED),
+        .name = "",
+        .node = "",
+        .reason = "",
+        .message = "",
+        .ended_ms = e->worker.ended_ms};
     struct dc_obs_worker *w = &s->observed.worker;
     const json_t *pod = s->worker ? s->worker : s->export_pod, *export_pod = s->export_pod;
 

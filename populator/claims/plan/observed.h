@@ -14,6 +14,7 @@
 #include "plan/observed_cache.h"
 #include "plan/observed_source.h"
 #include "plan/observed_volume.h"
+#include "plan/observed_worker.h"
 #include "plan/route.h"
 
 /* The user's PVC. */
@@ -143,60 +144,6 @@ struct dc_obs_temporary_pvc {
     /* An older controller ran out of retries, so the error may have been temporary. */
     bool failure_is_temporary;
     bool snapshot_gone; /* The snapshot or PVC in dataSource is gone or terminating. */
-};
-
-enum dc_worker_state {
-    DC_WORKER_UNKNOWN, /* The pods were not observed, so one may be writing. */
-    DC_WORKER_NONE,
-    DC_WORKER_WAITS, /* The pod is not running yet. */
-    DC_WORKER_RUNS,  /* The pod is running, and has an address. */
-    DC_WORKER_ENDED, /* The pod has ended, and will not run again. */
-};
-
-/*
- * The PVC's worker pod. The fields that describe the pod are not valid in the state
- * DC_WORKER_NONE.
- */
-struct dc_obs_worker {
-    bool has_template; /* The PodTemplate for worker pods exists. */
-    /* The template sets fsGroup, so kubelet changes the group of files in writable volumes. */
-    bool sets_fs_group;
-    enum dc_worker_state state;
-    bool current;           /* The pod was created for the current temporary PVC. */
-    bool deleting, started; /* `started` means that the container has run. */
-    /* The pod has not started, and the PodTemplate has changed since its creation. */
-    bool outdated;
-    /* The copy needs two pods, and the one that serves the source is missing. */
-    bool lacks_source_pod;
-    /* The current or last pod was shared with other PVCs. The next one will not be. */
-    bool shared;
-    int64_t generation; /* The temporary PVC's generation when the pod was created. */
-    const char *name;
-    const char *node;             /* "" until the pod is scheduled. */
-    bool down;                    /* The pod's node is unreachable or not ready. */
-    const char *reason, *message; /* Why the pod is waiting or has ended, or "" if unknown. */
-    uint64_t overdue_ms;          /* When the grace period of a terminating pod ends. */
-    /*
-     * Whether the latest checkpoint has yet to be saved on the temporary PVC, and when one was
-     * last saved.
-     */
-    bool unsaved;
-    uint64_t saved_ms;
-    uint64_t ended_ms; /* When the last pod disappeared, or 0 if unknown. */
-};
-
-/* The other PVCs that share the worker pod, or could share it. See plan/shared_worker.h. */
-struct dc_obs_sharing {
-    /* How long to wait for more PVCs before the pod is created. */
-    uint64_t gather_ms;
-    /*
-     * How long to keep the pod for the PVCs that are still being populated, and their number.
-     */
-    uint64_t keep_ms;
-    unsigned busy_claims;
-    /* The shared pod makes no progress for this PVC, and is deleted in `split_ms`. */
-    bool is_stalled;
-    uint64_t split_ms;
 };
 
 /* The agents and their nodes. A node name is "" if no node qualifies. */

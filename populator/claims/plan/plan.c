@@ -86,6 +86,9 @@ static void report_rejection(const struct dc_observed *o, const char *error,
     plan_report(a, a->report.phase == DC_PHASE_NONE ? DC_PHASE_Pending : a->report.phase,
                 DC_EVENT_WARNING, reason, "%s", error);
     dc_plan_explain_quota(o, error, a);
+    /* Not our text: a quota has no reason of its own. Other workers may soon free it. */
+    if (a->kind == DC_ACT_DRY_RUN_WORKER && !strstr(error, "exceeded quota"))
+        a->report.preparation = DC_DRY_RUN_REJECTED;
 }
 
 struct dc_decision dc_plan_claim(const struct dc_observed *o,

@@ -38,6 +38,7 @@
     X(ATTACH, "create a VolumeAttachment for `node`")                                      \
     X(LOCK_SOURCE, "lock the source's PV, to have it attached for an agent")               \
     X(UNLOCK_SOURCE, "release the lock on the source's PV")                                \
+    X(DRY_RUN_WORKER, "send the worker pods of a paused copy and their PVs as a dry run")  \
     X(CREATE_WORKER, "create the worker pod, or both pods of a copy, with a certificate")  \
     X(RECORD_WRITER, "record the node of the worker pod, before that pod may write")       \
     X(START_FILL, "start the fill on `node` unless it is running, and watch it")           \
@@ -86,6 +87,14 @@ enum dc_phase {
  */
 enum dc_event_type { DC_EVENT_NONE, DC_EVENT_NORMAL, DC_EVENT_WARNING, DC_EVENT_TRANSIENT };
 
+/* The state that the Population's condition Prepared reports. See runtime/stop_names.h. */
+enum dc_preparation {
+    DC_PREPARATION_NONE,
+    DC_AWAITS_DRIVER,
+    DC_DRY_RUN_REJECTED,
+    DC_AWAITS_SOURCE
+};
+
 #define DC_REPORT_SIZE 640
 
 /*
@@ -104,6 +113,7 @@ struct dc_report {
      */
     const char *error;
     struct dc_cause cause;
+    enum dc_preparation preparation;
 };
 
 struct dc_action {

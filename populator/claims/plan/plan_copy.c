@@ -349,6 +349,15 @@ static bool discard_for_user(const struct dc_observed *o, struct dc_action *a)
     return plan_discard(o, a);
 }
 
+static bool dry_run_worker(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->worker.needs_dry_run || !dc_writer_is_pod(o->temporary_pvc.route.writer))
+        return false;
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
+                "checking that the worker pod can be created");
+    return plan_choose_action(a, DC_ACT_DRY_RUN_WORKER);
+}
+
 bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -360,6 +369,9 @@ bool plan_await_exact_source(const struct dc_observed *o, struct dc_action *a)
     if (plan_has_text(s->user) && o->copy_source.is_deferred && o->shared_snapshot.exists)
         return discard_for_user(o, a);
     if (plan_has_text(s->user)) {
+        if (dry_run_worker(o, a))
+            return true;
+        a->report.preparation = DC_AWAITS_SOURCE;
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "CloneSourceInUse",
                     "the volume is provisioned, and PVC %s in namespace %s is used by %s: "
                     "waiting until no pod uses it",

@@ -97,6 +97,9 @@ bool plan_acquire_provisioned(const struct dc_observed *o, struct dc_action *a)
     }
     const char *driver =
         plan_has_text(o->class.provisioner) ? o->class.provisioner : "the storage driver";
+    /* Not our text: a call that outlasts its timeout, and its retries, end with these codes. */
+    if (strstr(p->problem, "code = DeadlineExceeded") || strstr(p->problem, "code = Aborted"))
+        a->report.preparation = DC_AWAITS_DRIVER;
     /* Not our text: a driver with slow restores returns ABORTED while it is still copying. */
     if (plan_has_text(p->problem) &&
         !(o->driver_wait.slow && strstr(p->problem, "code = Aborted")))

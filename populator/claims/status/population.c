@@ -20,7 +20,9 @@
 #include "claims/status/failure_tracking.h"
 #include "decant/log.h"
 #include "observe/clone.h"
+#include "runtime/condition.h"
 #include "runtime/frame/health.h"
+#include "runtime/stop_names.h"
 #include "shared/agent_client/error_json.h"
 
 #define FIRST_MS 1000u
@@ -161,6 +163,18 @@ static json_t *make_failed_with(const struct dc_status_fields *f)
                      f->facts.secret_versions);
 }
 
+static bool add_prepared_condition(json_t *status, const struct dc_status_fields *f)
+{
+    static const char *const reasons[] = {[DC_AWAITS_DRIVER] = DC_PREPARED_AWAITS_DRIVER,
+                                          [DC_DRY_RUN_REJECTED] = DC_PREPARED_REJECTED,
+                                          [DC_AWAITS_SOURCE] = DC_PREPARED_AWAITS_SOURCE};
+    const enum dc_preparation state = f->report->preparation;
+
+    return state == DC_PREPARATION_NONE ||
+           dc_condition_put(status, DC_PREPARED, state == DC_AWAITS_SOURCE ? "True" : "False",
+                            reasons[state], "", f->since);
+}
+
 json_t *dc_status_make(const struct dc_status_fields *f)
 {
     const char *done = f->report->phase == DC_PHASE_Succeeded ? "True" : "False";
@@ -170,7 +184,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
         "type", "Populated", "status", done, "reason", f->report->reason, "message",
         f->report->message, "lastTransitionTime", f->since);
 
-    if (!status)
+    if (!status || !add_prepared_condition(status, f))
         return NULL;
     put_field(status, f, "progress", format_progress(f));
     /* The zeros that are written after the image do not count towards the total. */

@@ -413,6 +413,10 @@ static void at_lock_due(struct dc_observed *o)
     X(early_without_alias, provisioned_first, CREATE_SECOND_VOLUME, Provisioning, "Provisioning", \
       o->copy_source.exists = o->copy_source.ready = false) \
     X(early_used_again, provisioned_first, DELETE_COPY_SOURCE, Provisioning, "CloneSourceInUse", USED) \
+    X(paused_worker_gets_dry_run, provisioned_first, DRY_RUN_WORKER, Provisioning, "Provisioning", \
+      (USED, o->worker.needs_dry_run = true)) \
+    X(paused_agent_needs_no_dry_run, copied, REST, Provisioning, "CloneSourceInUse", \
+      (VERIFIED, USED, o->worker.needs_dry_run = true)) \
     X(early_alias_outdated, provisioned_first, DELETE_COPY_SOURCE, NONE, "", o->copy_source.is_outdated = true) \
     X(early_device, provisioned_first, CLONE_DEVICE, Provisioning, "CloningDevice", \
       o->copy_source.device = DC_DEVICE_CLONE_CREATE) \
@@ -762,10 +766,30 @@ static void use_of_source_is_recorded(void **state)
     assert_true(a.gives_up);
 }
 
+static void a_paused_copy_is_prepared_only_after_its_dry_run(void **state)
+{
+    struct dc_plan_memory m = {.stall = &(struct dc_stall){0},
+                               .cache_trouble = &(struct dc_cache_trouble){0},
+                               .rejected_action = DC_ACT_DRY_RUN_WORKER};
+    struct dc_observed observed, *o = &observed;
+
+    (void)state;
+    at_provisioned_first(o);
+    USED;
+    assert_int_equal(dc_plan_claim(o, &m).action.report.preparation, DC_AWAITS_SOURCE);
+    o->worker.needs_dry_run = true;
+    assert_int_equal(dc_plan_claim(o, &m).action.report.preparation, DC_PREPARATION_NONE);
+    m.rejection = "exceeded quota";
+    assert_int_equal(dc_plan_claim(o, &m).action.report.preparation, DC_PREPARATION_NONE);
+    m.rejection = "violates PodSecurity";
+    assert_int_equal(dc_plan_claim(o, &m).action.report.preparation, DC_DRY_RUN_REJECTED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(table), cmocka_unit_test(names_its_strategy),
+        cmocka_unit_test(a_paused_copy_is_prepared_only_after_its_dry_run),
         cmocka_unit_test(use_of_source_is_recorded), cmocka_unit_test(denied_is_denied)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

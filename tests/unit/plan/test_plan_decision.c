@@ -90,6 +90,22 @@ static void a_rejected_action_is_reported_and_retried(void **state)
     assert_string_equal(report->reason, "SourceChanged");
 }
 
+static void a_busy_driver_is_told_from_a_failing_one(void **state)
+{
+    const struct dc_report *report = &last.action.report;
+
+    (void)state;
+    EXPECT(pending, REST, o.temporary_pvc.problem = "code = Aborted");
+    assert_int_equal(report->preparation, DC_AWAITS_DRIVER);
+    EXPECT(pending, REST, o.temporary_pvc.problem = "code = DeadlineExceeded");
+    assert_int_equal(report->preparation, DC_AWAITS_DRIVER);
+    EXPECT(pending, REST, o.temporary_pvc.problem = "code = Internal");
+    assert_int_equal(report->preparation, DC_PREPARATION_NONE);
+    EXPECT(resolve, ADD_FINALIZER, o.claim.finalizer = false, REJECTED(ADD_FINALIZER),
+           m.rejection = "denied");
+    assert_int_equal(report->preparation, DC_PREPARATION_NONE);
+}
+
 #define DIRECT(...) dc_choose_direct_mode((struct dc_direct_mode_facts){__VA_ARGS__})
 
 static void direct_mode_needs_a_driver_and_a_node_that_allow_it(void **state)
@@ -126,6 +142,7 @@ int main(void)
         cmocka_unit_test(a_shared_pod_waits_for_others_until_it_stalls),
         cmocka_unit_test(quota_timers_and_the_cache_are_part_of_the_plan),
         cmocka_unit_test(a_rejected_action_is_reported_and_retried),
+        cmocka_unit_test(a_busy_driver_is_told_from_a_failing_one),
         cmocka_unit_test(direct_mode_needs_a_driver_and_a_node_that_allow_it),
         cmocka_unit_test(a_proxy_releases_only_its_own_unused_volume),
     };
