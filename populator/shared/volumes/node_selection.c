@@ -155,6 +155,31 @@ enum dc_node_availability dc_node_availability(const json_t *node, const json_t 
     return cordoned ? DC_NODE_CORDONED : DC_NODE_USABLE;
 }
 
+bool dc_node_is_tolerated(const json_t *node, const json_t *spec)
+{
+    const json_t *taints = dc_json_at(node, "spec.taints"), *taint;
+    size_t i;
+
+    json_array_foreach (taints, i, taint)
+        if (!dc_json_text_is(taint, "effect", "PreferNoSchedule") && !is_tolerated(taint, spec))
+            return false;
+    /* The node controller adds this taint a moment after the cordon. */
+    return !dc_json_bool(node, "spec.unschedulable") ||
+           dc_json_find(taints, "key", "node.kubernetes.io/unschedulable");
+}
+
+bool dc_selector_matches(const json_t *selector, const json_t *object)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (json_object_get(selector, "matchLabels"), key, value)
+        if (!json_equal(value, json_object_get(dc_json_at(object, "metadata.labels"), key)))
+            return false;
+    return selector && (json_array_size(json_object_get(selector, "matchExpressions")) == 0 ||
+                        term_matches(selector, object));
+}
+
 static bool any_term_matches(const json_t *terms, const json_t *node)
 {
     const json_t *term;

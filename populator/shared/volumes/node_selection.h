@@ -50,6 +50,11 @@ enum dc_node_availability {
 };
 enum dc_node_availability dc_node_availability(const json_t *node, const json_t *placement);
 
+/* Returns whether the tolerations in a pod's spec cover the node's taints and its cordon. */
+bool dc_node_is_tolerated(const json_t *node, const json_t *spec);
+/* Returns whether the object's labels match a LabelSelector. NULL matches nothing. */
+bool dc_selector_matches(const json_t *selector, const json_t *object);
+
 /*
  * Returns whether a taint dedicates its node to certain pods, unlike the temporary
  * node.kubernetes.io taints.

@@ -241,55 +241,69 @@ bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes
 
 /* --- PVCs that do not exist yet --- */
 
-static int check_remainder(const json_t *quota, struct resource r, const json_t *claims,
-                           struct dc_err *err)
+static uint64_t sum_usage(const json_t *quota, struct resource r, const json_t *claims)
 {
-    const char *hard = get_amount_text(quota, "spec.hard", r),
-               *used = get_amount_text(quota, "status.used", r);
-    uint64_t limit, taken, needed = 0;
-    char text[DC_SIZE_TEXT];
     const json_t *claim;
+    uint64_t sum = 0;
     size_t i;
 
     json_array_foreach (claims, i, claim)
         if (is_in_scope(quota, claim) &&
             (!r.class || dc_json_text_is(claim, "spec.storageClassName", r.class)))
-            needed += r.unit == CLAIMS ? 1 : get_request(claim);
-    if (!hard || !used || !dc_parse_quantity(hard, &limit) ||
-        !dc_parse_quantity(used, &taken) || needed <= limit - DC_MIN(limit, taken))
-        return 0;
-    (void)snprintf(text, sizeof text, "%u", (unsigned)needed);
-    return dc_fail(err, DC_PRECONDITION, 0,
-                   "exceeded quota %s: %s%s%s is at %s of %s, and the copies need %s more; "
-                   "raise the quota",
-                   dc_name(quota), unit_names[r.unit], r.class ? " of StorageClass " : "",
-                   r.class ? r.class : "", used, hard,
-                   r.unit == CLAIMS ? text : dc_size_text(needed, text));
+            sum += r.unit == CLAIMS ? 1 : get_request(claim);
+    return sum;
 }
 
-static int check_remainders(const json_t *quotas, const char *class, const json_t *claims,
-                            struct dc_err *err)
+static int check_remainder(const json_t *quota, struct resource r,
+                           const struct dc_claim_changes *changes, struct dc_err *err)
+{
+    const char *hard = get_amount_text(quota, "spec.hard", r),
+               *used = get_amount_text(quota, "status.used", r);
+    const uint64_t needed = sum_usage(quota, r, changes->created);
+    const uint64_t freed =
+        sum_usage(quota, r, changes->deleted[0]) + sum_usage(quota, r, changes->deleted[1]);
+    uint64_t limit, taken;
+    char text[DC_SIZE_TEXT];
+
+    if (!hard || !used || !dc_parse_quantity(hard, &limit) || !dc_parse_quantity(used, &taken))
+        return 0;
+    taken -= DC_MIN(taken, freed);
+    if (needed <= limit - DC_MIN(limit, taken))
+        return 0;
+    (void)snprintf(text, sizeof text, "%u", (unsigned)(taken + needed));
+    return dc_fail(
+        err, DC_PRECONDITION, 0,
+        "exceeded quota %s: %s%s%s is limited to %s, and would reach %s with the new PVCs; "
+        "raise the quota",
+        dc_name(quota), unit_names[r.unit], r.class ? " of StorageClass " : "",
+        r.class ? r.class : "", hard,
+        r.unit == CLAIMS ? text : dc_size_text(taken + needed, text));
+}
+
+static int check_remainders(const json_t *quotas, const char *class,
+                            const struct dc_claim_changes *changes, struct dc_err *err)
 {
     const json_t *quota;
     size_t i;
 
     json_array_foreach (quotas, i, quota)
-        if (check_remainder(quota, (struct resource){class, CLAIMS}, claims, err) != 0 ||
-            check_remainder(quota, (struct resource){class, BYTES}, claims, err) != 0)
+        if (check_remainder(quota, (struct resource){class, CLAIMS}, changes, err) != 0 ||
+            check_remainder(quota, (struct resource){class, BYTES}, changes, err) != 0)
             return -1;
     return 0;
 }
 
-int dc_check_quotas_for_copies(const json_t *quotas, const json_t *claims, struct dc_err *err)
+int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_changes *changes,
+                                struct dc_err *err)
 {
     const json_t *claim;
     size_t i;
 
-    json_array_foreach (claims, i, claim)
-        if (check_remainders(quotas, dc_json_str(claim, "spec.storageClassName"), claims,
+    json_array_foreach (changes->created, i, claim)
+        if (check_remainders(quotas, dc_json_str(claim, "spec.storageClassName"), changes,
                              err) != 0)
             return -1;
-    return check_remainders(quotas, NULL, claims, err);
+    return check_remainders(quotas, NULL, changes, err);
 }
 
 /* --- Front classes, which delegate provisioning to another StorageClass --- */

@@ -20,8 +20,14 @@ bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes
  */
 int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *err);
 
+/* Arrays of PVCs. Each may be NULL. */
+struct dc_claim_changes {
+    const json_t *created;
+    const json_t *deleted[2];
+};
 /*
- * Fails with DC_PRECONDITION if the PVCs in `claims` together exceed what is left of one of
- * the ResourceQuotas in `quotas`.
+ * Fails with DC_PRECONDITION if the created PVCs together exceed what is left of one of the
+ * ResourceQuotas in `quotas` after the deletions.
  */
-int dc_check_quotas_for_copies(const json_t *quotas, const json_t *claims, struct dc_err *err);
+int dc_check_quotas_for_changes(const json_t *quotas, const struct dc_claim_changes *changes,
+                                struct dc_err *err);
