@@ -116,6 +116,14 @@ static const json_t *list_kept_in_bucket(const json_t *snapshot, const json_t *e
 
 /* --- The snapshots of a schedule --- */
 
+static int64_t get_refusal_time(const json_t *snapshot)
+{
+    if (dc_json_at(snapshot, "status.copy.stopTime") ||
+        dc_json_at(snapshot, "status.schedule.request"))
+        return 0;
+    return dc_time_s(snapshot, "status.copy.endTime");
+}
+
 /*
  * Uses the later of startTime and creationTime, because the storage's clock may be behind ours.
  */
@@ -139,6 +147,7 @@ static struct dc_ws_member observe_member(const json_t *snapshot, bool in_use)
         .missing = dc_snapshot_missing_claim(snapshot),
         .volumes = dc_json_at(snapshot, "status.volumes"),
         .time_s = dc_json_str(snapshot, "status.creationTime") ? DC_MAX(cut_s, start_s) : 0,
+        .refused_s = get_refusal_time(snapshot),
         .deadline_s = start_s + dc_json_int(snapshot, "spec.deadlineSeconds")};
 }
 

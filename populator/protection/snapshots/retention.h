@@ -31,6 +31,8 @@ struct dc_ws_member {
     int64_t last_copy_ttl_s; /* The schedule's spec.lastCopyTTLSeconds, or 0. */
     int64_t time_s;     /* When the volume snapshots were taken, or 0 if some are not yet. */
     int64_t deadline_s; /* The deadline for taking the volume snapshots. */
+    /* When a snapshot with spec.copy that nobody requested failed before its stop, or 0. */
+    int64_t refused_s;
 };
 
 /* Returns the name of a PVC for which taken[i] is the last copy (borrowed), or NULL. */

@@ -17,6 +17,13 @@
  */
 #define UNREADY_MAX 3
 
+/*
+ * A run that fails before it stops its workload is repeated at this interval. Retries end soon,
+ * because the user has chosen the time of the downtime.
+ */
+#define RETRY_S        600
+#define RETRY_WINDOW_S 3600
+
 /* A summary of the schedule's snapshots. Pointers are NULL if no snapshot matches. */
 struct sum {
     /* The latest finished snapshot and the latest complete one. */
@@ -148,6 +155,15 @@ static void describe_undeleted(const struct dc_ws_scheduled *o, struct dc_ws_sch
                    o->undeleted, o->why_undeleted);
 }
 
+static int64_t find_retry_time(const struct dc_ws_scheduled *o, const struct sum *s)
+{
+    if (!s->ended || s->ended->refused_s < o->last_s || s->ended != &o->taken[o->n_taken - 1])
+        return DC_SCHEDULE_NEVER;
+    const int64_t retry_s = DC_MAX(s->ended->refused_s + RETRY_S, o->now_s);
+
+    return retry_s <= o->last_s + RETRY_WINDOW_S ? retry_s : DC_SCHEDULE_NEVER;
+}
+
 /* Starts a snapshot that is due or requested. One snapshot serves both purposes. */
 static void plan_time(const struct dc_ws_scheduled *o, const struct sum *s,
                       struct dc_ws_schedule_plan *p)
@@ -155,8 +171,10 @@ static void plan_time(const struct dc_ws_scheduled *o, const struct sum *s,
     const int64_t next_s = is_ever_due(o) && !o->suspended
                                ? dc_schedule_due(&o->schedule, o->last_s, o->now_s)
                                : DC_SCHEDULE_NEVER;
+    const int64_t retry_s = find_retry_time(o, s);
+    const int64_t start_s = next_s == DC_SCHEDULE_NEVER ? next_s : DC_MIN(next_s, retry_s);
 
-    p->wake_s = next_s > o->now_s && !o->requested ? next_s : s->busy_until_s;
+    p->wake_s = start_s > o->now_s && !o->requested ? start_s : s->busy_until_s;
     if (p->wake_s <= o->now_s && s->n_unready >= UNREADY_MAX)
         p->wake_s = DC_SCHEDULE_NEVER;
     if (p->wake_s > o->now_s)

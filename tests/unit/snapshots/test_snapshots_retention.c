@@ -202,6 +202,7 @@ static void describe_times(struct scene *s)
     dc_autofree struct dc_ws_member *taken = observe_schedule(s, &n);
 
     scene_add(s, true, "%d until %d", (int)taken->time_s, (int)taken->deadline_s);
+    scene_add(s, taken->refused_s != 0, "refused at %d", (int)taken->refused_s);
 }
 
 #define STARTED "s1.status.startTime=1970-01-01T00:00:10Z s1.spec.deadlineSeconds=30 "
@@ -216,6 +217,19 @@ static void a_snapshot_is_never_older_than_its_start(void **state)
 
     (void)state;
     scene_check(SCHEDULE STARTED, rows, DC_LEN(rows), describe_times);
+}
+
+static void only_a_scheduled_run_that_stopped_nothing_counts_as_refused(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "0 until 40 refused at 20"},
+        {"s1.status.copy.stopTime=1970-01-01T00:00:15Z", "0 until 40"},
+        {"s1.status.schedule.request=x", "0 until 40"},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE STARTED "s1.status.copy.endTime=1970-01-01T00:00:20Z ", rows,
+                DC_LEN(rows), describe_times);
 }
 
 #define STORED                                                                     \
@@ -282,6 +296,7 @@ int main(void)
         cmocka_unit_test(the_ttl_spares_held_read_and_last_snapshots),
         cmocka_unit_test(a_failed_allocation_deletes_nothing),
         cmocka_unit_test(a_snapshot_is_never_older_than_its_start),
+        cmocka_unit_test(only_a_scheduled_run_that_stopped_nothing_counts_as_refused),
         cmocka_unit_test(a_last_copy_is_released_by_its_backup_or_its_ttl),
     };
 

@@ -391,10 +391,45 @@ static void a_long_message_is_cut(void **state)
     }
 }
 
+static void a_refused_run_is_retried_for_an_hour(void **state)
+{
+    enum { NEXT_RUN = 24 * HOUR };
+    /* Times are seconds after the scheduled run. */
+    static const struct {
+        const char *name, *taken;
+        int64_t refused_s, now_s, start_s;
+    } rows[] = {
+        {"after ten minutes", "f1", 0, 60, 600},
+        {"when they have passed", "f1", 0, 600, 600},
+        {"at the end of the hour", "f1", 3000, 3001, HOUR},
+        {"not after it", "f1", 3001, 3001, NEXT_RUN},
+        {"not if the controller was down until then", "f1", 0, HOUR + 1, NEXT_RUN},
+        {"not for an earlier run", "f1", -1, 60, NEXT_RUN},
+        {"not once the retry exists", "f1 l2", 0, 700, NEXT_RUN},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_ws_member taken[TAKEN_MAX];
+        struct dc_ws_scheduled o = make_schedule("0 12 * * *", rows[i].taken, taken);
+
+        taken[0].refused_s = NOON + rows[i].refused_s;
+        o.now_s = NOON + rows[i].now_s;
+        const struct dc_ws_schedule_plan p = make_plan(&o);
+        const bool starts = p.action == DC_WS_SCHEDULE_TAKE;
+
+        if ((starts ? o.now_s : p.wake_s) != NOON + rows[i].start_s)
+            fail_msg("%s", rows[i].name);
+        o.suspended = true;
+        assert_int_not_equal(make_plan(&o).action, DC_WS_SCHEDULE_TAKE);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(when_and_which),
+        cmocka_unit_test(a_refused_run_is_retried_for_an_hour),
         cmocka_unit_test(what_keeps_it_from_working),
         cmocka_unit_test(when_one_is_overdue),
         cmocka_unit_test(the_last_copy_is_named),
