@@ -324,6 +324,7 @@ spec:
                     number: {type: integer, format: int64, minimum: 1, description: Sequence number. Later snapshots have higher numbers.}
                     request: {type: string, maxLength: 253, description: The backupRequest for which the snapshot was taken.}
                 stopped: {type: boolean, description: The snapshot has stopped workloads and has yet to start them.}
+                startWarning: {type: string, maxLength: 1024, description: Why the stopped pods may fail to start again.}
                 copy:
                   type: object
                   description: Progress of a snapshot with spec.copy.
@@ -351,6 +352,7 @@ spec:
                           uid: {type: string, maxLength: 64}
                           generation: {type: integer, format: int64}
                           replicas: {type: integer, format: int64}
+                          readyReplicas: {type: integer, format: int64}
                           runStrategy: {type: string, maxLength: 64}
                           whenScaled: {type: string, maxLength: 64}
                     nodes:
@@ -530,6 +532,8 @@ spec:
                     The Ready condition reports whether the snapshot can be restored. Scheduled reports whether a
                     schedule has a recent, complete snapshot. Reconciling is present while work is in progress, and
                     Stalled after a failure.
+                    WorkloadReady reports whether the pods that were Ready before a stop are Ready again. Queued is
+                    True while other volumes on the same node are copied first.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

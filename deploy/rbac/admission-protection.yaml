@@ -27,6 +27,7 @@ spec:
         !has(params.status) || !has(params.status.sourceUID) || params.status.sourceUID != object.metadata.uid ||
         params.status.phase != "InProgress" || has(params.status.creationTime) ||
         has(params.status.copy) && (has(params.metadata.deletionTimestamp) ||
+        params.status.conditions.exists(c, c.type == "Queued" && c.status == "True") ||
         request.userInfo.username == "system:serviceaccount:decant-system:decant-controller")
       messageExpression: >-
         "WorkloadSnapshot " + params.metadata.name + " is being taken, which needs the definition to stay as it is; try " +
@@ -141,47 +142,6 @@ spec:
   policyName: decant-snapshot-stops
   validationActions: [Deny]
 ---
-# No pod may write to a PVC while a snapshot copies it, even if the controller is down.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: decant-snapshot-fence
-  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot}
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [""]
-        apiVersions: [v1]
-        operations: [CREATE]
-        resources: [pods]
-  matchConditions:
-    - name: uses-a-pvc
-      expression: object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim))
-  validations:
-    - expression: >-
-        params.?status.?copy.?phase.orValue("") != "Copying" || params.status.phase != "InProgress" ||
-        has(params.metadata.deletionTimestamp) ||
-        !object.spec.volumes.exists(v, has(v.persistentVolumeClaim) &&
-        params.status.volumes.exists(s, s.claimName == v.persistentVolumeClaim.claimName))
-      messageExpression: >-
-        "WorkloadSnapshot " + params.metadata.name + " is copying a PVC of this pod. Wait for the snapshot, or delete it"
-      message: a WorkloadSnapshot is copying a PVC of this pod
-      reason: Forbidden
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: decant-snapshot-fence
-  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
-spec:
-  policyName: decant-snapshot-fence
-  paramRef:
-    selector: {}
-    parameterNotFoundAction: Allow
-  validationActions: [Deny]
----
 # Backups are read from a snapshot's copies, so nothing may change them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -210,48 +170,6 @@ metadata:
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-snapshot-copies
-  validationActions: [Deny]
----
-# Like decant-restore-keeps-claims, for a StatefulSet that a snapshot has stopped.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: decant-snapshot-keeps-claims
-  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot}
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [apps]
-        apiVersions: [v1]
-        operations: [UPDATE]
-        resources: [statefulsets]
-  matchConditions:
-    - name: when-scaled-becomes-delete
-      expression: >-
-        object.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") == "Delete" &&
-        oldObject.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") != "Delete"
-  validations:
-    - expression: >-
-        !params.?status.?stopped.orValue(false) ||
-        params.status.copy.?workloads.orValue([]).all(w, w.uid != object.metadata.uid || object.spec.replicas >= w.replicas)
-      messageExpression: >-
-        "WorkloadSnapshot " + params.metadata.name + " has stopped this StatefulSet, and whenScaled: Delete would delete " +
-        "its PVCs. Try again when the snapshot has ended"
-      message: a WorkloadSnapshot has stopped this StatefulSet. Try again when it has ended
-      reason: Forbidden
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: decant-snapshot-keeps-claims
-  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
-spec:
-  policyName: decant-snapshot-keeps-claims
-  paramRef:
-    selector: {}
-    parameterNotFoundAction: Allow
   validationActions: [Deny]
 ---
 # A restore replaces claims and changes the workload with Decant's permissions: whoever creates one has to have these as well.
@@ -289,6 +207,12 @@ spec:
         (variables.resource == "persistentvolumeclaims" ? "" : ", and to create and update " + variables.resource) +
         ", in this namespace"
       message: insufficient permissions to replace the target
+      reason: Forbidden
+    - expression: >-
+        variables.resource != "persistentvolumeclaims" || object.spec.targetReadinessPolicy != "StopTarget" ||
+        authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed() &&
+        authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed()
+      message: StopTarget stops the workloads that use the PVCs, which requires the permission to patch them in this namespace
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -335,93 +259,6 @@ metadata:
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-restores-grant
-  validationActions: [Deny]
----
-# A restore stops a StatefulSet with whenScaled: Retain. A GitOps tool that put Delete back while the pods end would have
-# Kubernetes delete their claims. Together with the replicas, Delete may come back. It is also allowed after a failed
-# swap, which leaves the StatefulSet without pods.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: decant-restore-keeps-claims
-  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadRestore}
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [apps]
-        apiVersions: [v1]
-        operations: [UPDATE]
-        resources: [statefulsets]
-  matchConditions:
-    - name: when-scaled-becomes-delete
-      expression: >-
-        object.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") == "Delete" &&
-        oldObject.spec.?persistentVolumeClaimRetentionPolicy.?whenScaled.orValue("") != "Delete"
-  validations:
-    - expression: >-
-        params.?status.?targetUID.orValue("") != object.metadata.uid ||
-        (params.status.phase != "InProgress" && params.status.?replacing.orValue(false)) ||
-        !params.status.stopped || object.spec.replicas >= params.status.replicas
-      messageExpression: >-
-        "WorkloadRestore " + params.metadata.name + " has stopped this StatefulSet, and whenScaled: Delete would delete " +
-        "its claims; try again when the restore has ended"
-      message: a WorkloadRestore has stopped this StatefulSet; try again when it has ended
-      reason: Forbidden
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: decant-restore-keeps-claims
-  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
-spec:
-  policyName: decant-restore-keeps-claims
-  # All WorkloadRestores in the namespace of the StatefulSet.
-  paramRef:
-    selector: {}
-    parameterNotFoundAction: Allow
-  validationActions: [Deny]
----
-# A move would lose whatever a pod writes after a volume is copied, and a PVC that somebody recreates would get an empty
-# volume. The API server denies both, also while Decant is down. Without the kind WorkloadRestore, nothing is denied (Ignore).
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: decant-move-fence
-  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadRestore}
-  matchConstraints:
-    resourceRules:
-      - apiGroups: [""]
-        apiVersions: [v1]
-        operations: [CREATE]
-        resources: [pods, persistentvolumeclaims]
-  validations:
-    - expression: >-
-        !params.?status.?fenced.orValue(false) || (request.resource.resource == "pods" ?
-        !object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim) &&
-        params.status.volumes.exists(m, v.persistentVolumeClaim.claimName in [m.claimName, m.copyName])) :
-        object.metadata.?labels[?"protection.decant.dev/restore-uid"].orValue("") == params.metadata.uid ||
-        !params.status.volumes.exists(m, m.claimName == object.metadata.name))
-      messageExpression: >-
-        "WorkloadRestore " + params.metadata.name + " is moving the PVC; try again when it has ended"
-      message: a WorkloadRestore is moving the PVC; try again when it has ended
-      reason: Forbidden
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: decant-move-fence
-  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
-spec:
-  policyName: decant-move-fence
-  # All WorkloadRestores in the namespace of the pod or PVC.
-  paramRef:
-    selector: {}
-    parameterNotFoundAction: Allow
   validationActions: [Deny]
 ---
 # An export makes the data of its source readable for everybody who has its token: whoever creates one has to be able to

@@ -182,7 +182,7 @@ rules:
   - apiGroups: [apps]
     resources: [statefulsets/scale, deployments/scale]
     verbs: [patch]
-  # A snapshot with spec.copy finds the workloads that use its PVCs.
+  # A snapshot with spec.copy, or a restore of PVCs, finds the workloads that use its PVCs.
   - apiGroups: [apps]
     resources: [statefulsets, deployments]
     verbs: [list]

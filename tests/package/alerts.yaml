@@ -202,3 +202,17 @@ tests:
       - expr: count(ALERTS{alertstate="firing", alertname="DecantWorkloadStopped"})
         eval_time: 50m
         exp_samples: [{labels: '{}', value: 1}]
+  - name: a failing pod alerts soon, and a slow start or a refused schedule after half an hour
+    interval: 1m
+    input_series:
+      - {series: 'decant_workload_not_ready{name="crashes", reason="CrashLoopBackOff"}', values: '1x20 stale'}
+      - {series: 'decant_workload_not_ready{name="slow", reason="PodsStarting"}', values: '1x40'}
+      - {series: 'decant_snapshot_schedule_last_failed{name="refused"}', values: '1x40'}
+      - {series: 'decant_snapshot_schedule_last_failed{name="retried"}', values: '1x20 0x20'}
+    promql_expr_test:
+      - expr: count by (name) (ALERTS{alertstate="firing", alertname=~"DecantWorkloadNotReady|DecantSnapshotFailed"})
+        eval_time: 10m
+        exp_samples: [{labels: '{name="crashes"}', value: 1}]
+      - expr: count by (name) (ALERTS{alertstate="firing", alertname=~"DecantWorkloadNotReady|DecantSnapshotFailed"})
+        eval_time: 35m
+        exp_samples: [{labels: '{name="slow"}', value: 1}, {labels: '{name="refused"}', value: 1}]

@@ -243,8 +243,8 @@ static void unseen_writer(const json_t *snapshot)
     sim_start_controller(NULL);
     expect_end(snapshot, "Ready");
     assert_string_equal(sim_content(get_part(snapshot, 0)),
-                        dc_ws_get_copy_phase(snapshot) < DC_WS_COPY_COPYING ? "second"
-                                                                            : "first");
+                        dc_ws_get_copy_phase(snapshot) < DC_WS_COPY_STOPPING ? "second"
+                                                                             : "first");
 }
 
 /* The admission policy is missing. */

@@ -146,6 +146,11 @@ static void await_end(const char *reason, const char *text)
     assert_null(strcasestr(dc_json_str(condition, "message"), "recreate"));
 }
 
+static void await_ready_workload(void)
+{
+    sim_await(dc_json_has_condition(sim_latest(world.move), "WorkloadReady"));
+}
+
 static void free_old_volumes(void)
 {
     sim_each (undo, DC_KUBE_WORKLOADSNAPSHOT, NS)
@@ -321,6 +326,7 @@ static void restore_a_snapshot_from_before_the_move(void)
     start(shrink.spec);
     await_end("Complete", "");
     await_pod();
+    await_ready_workload();
     start("snapshotName: before");
     sim_await(dc_json_at(get_status(), "warning"));
     assert_int_equal(world.stops, 1);
@@ -409,6 +415,7 @@ static void refuse_to_uninstall_during_a_move(void)
 {
     const json_t *undo = move_and_get_undo_snapshot();
 
+    await_ready_workload();
     start("move: {size: 3Gi}");
     sim_await(has_reached(copying));
     run_uninstall_hook();

@@ -443,6 +443,7 @@ static void delete_the_namespace_meanwhile(void)
     prepare(1, 1, "Retain");
 
     const json_t *old = claim_of("db", 0), *restore = create_restore("back", STOP);
+    sim_await(dc_json_bool(sim_latest(restore), "status.replacing"));
     sim_set_finalizer(old, SLOW, true);
     sim_await(says(restore, "InProgress", "Replacing",
                    "data-db-0: waiting for Kubernetes to delete the old PVC"));
@@ -637,6 +638,8 @@ static void keep_writes_after_the_undo(void)
     const json_t *restore = create_restore("back", STOP);
     sim_await(dc_json_bool(sim_latest(restore), "status.replacing"));
     sim_stop_controller();
+    /* A restore that an earlier release has begun keeps no pods away. */
+    sim_patch_status(restore, "{fenced: null}");
     sim_patch(get_set(), "{spec: {replicas: 1}}");
     write_all(1, "last");
     sim_start_controller(NULL);

@@ -24,6 +24,9 @@
 #include "runtime/progress_state.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/node_selection.h"
+#include "workloads/paused_copy.h"
+#include "workloads/readiness.h"
+#include "workloads/turns.h"
 
 /*
  * Workloads are not watched, so a waiting restore polls its target with exponential backoff.
@@ -40,6 +43,8 @@
 #define STOP_AGAIN_MS 60000
 /* How long a new restore waits for a RoleBinding that is applied together with it. */
 #define ROLE_WAIT_S 20
+/* How long a move waits for other pods and finalizers before it has stopped anything. */
+#define MOVE_WAIT_MS 1800000
 
 enum step { WOKEN, READ_NAMESPACE, READ_NAMED, READ_TARGET, ACTED };
 
@@ -53,7 +58,7 @@ struct state {
     enum dc_wr_action action; /* The action in progress. */
     size_t n_surplus;         /* The result of dc_wr_add_requests() for `action`. */
     uint64_t stopped_ms;      /* When the workload was last stopped. */
-    int64_t grace_s; /* The grace period of the present workload, not of the restored one. */
+    int64_t grace_s;          /* How long the pods may take to terminate. */
     /*
      * Hashes of the cached objects at the start of the last read, and of the workload that was
      * read.
@@ -154,6 +159,7 @@ static uint64_t hash_caches(struct dc_view *v, const json_t *restore)
         hash = hash_pods(hash_version(hash, each), v, ns, dc_name(each));
     json_array_foreach (dc_json_at(restore, "status.sourceNodes"), i, each)
         hash += dc_node_is_down(dc_view_get(v, DC_KUBE_NODE, NULL, json_string_value(each)));
+    hash += dc_turn_must_wait(v, restore);
     hash = hash_pods(hash, v, ns, DC_ANY_CLAIM);
     json_array_foreach (dc_json_at(restore, "status.volumes"), i, each)
         hash = hash_volume(hash, v, ns, each);
@@ -243,6 +249,8 @@ static void begin_restore(struct dc_view *v, const json_t *restore, const json_t
         .data_volumes = json_object_get(found, "dataVolumes"),
         .imports = json_object_get(found, "imports"),
         .exports = json_object_get(found, "exports"),
+        .stateful_sets = json_object_get(found, "statefulSets"),
+        .deployments = json_object_get(found, "deployments"),
         .volumes = json_object_get(found, "volumes"),
         .classes = dc_view_all(v, DC_KUBE_STORAGECLASS),
         .nodes = is_move ? dc_view_all(v, DC_KUBE_NODE) : NULL,
@@ -281,12 +289,15 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
     struct dc_wr_plan plan;
 
     dc_wr_observe(restore, found, &s->memory, &seen);
+    seen.view = v;
+    out->incomplete |= !dc_wr_check_swap(&seen);
     dc_wr_plan_next(&seen.observed, &plan);
-    s->grace_s = dc_json_int(seen.workload, "spec.template.spec.terminationGracePeriodSeconds");
+    s->grace_s = seen.observed.state.grace_s;
     if (s->memory.has_stuck_copy && strcmp(plan.reason, "Copying") == 0)
         plan.reason = "CopyStalled";
 
     dc_autojson json_t *status = dc_wr_build_status(&seen, &plan, v->now);
+    out->incomplete |= !dc_turn_set_queued(status, plan.queued, v->wall_ms);
     if (!dc_status_is_stored(restore, status)) {
         out->is_failing = s->memory.verdict == DC_WR_DENIED;
         set_status(v, restore, dc_steal(status), out);
@@ -297,7 +308,6 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
         begin_wait(v, &seen, &plan, s);
     } else {
         s->action = plan.action;
-        seen.view = v;
         s->n_surplus = dc_wr_add_requests(out, &seen, &plan);
         out->step = ACTED;
         out->tolerates_4xx = plan.action == DC_WR_DRY_RUN;
@@ -389,13 +399,14 @@ static bool has_lost_race(const struct dc_answer *reply)
 
 /*
  * Returns true if the response counts as success. A `surplus` dry-run request may exceed the
- * quota. A quota's 403 has no details.causes, unlike that of an admission policy.
+ * quota. workloads/stop_checks.c computes whether the real request will.
  */
 static bool is_accepted(const struct state *s, const struct dc_answer *reply, bool surplus)
 {
+    /* Not our text: the API server's quota plugin has no reason of its own. */
     if (reply->answer == DC_KUBE_DENIED)
-        return surplus && !dc_kube_status_is_rbac_denial(reply->body) &&
-               !dc_json_at(reply->body, "details.causes");
+        return surplus &&
+               strstr(dc_json_text_or_empty(reply->body, "message"), "exceeded quota");
     return reply->answer == DC_KUBE_DONE ||
            (reply->answer == DC_KUBE_EXISTS && s->action == DC_WR_DRY_RUN);
 }
@@ -499,13 +510,15 @@ static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct 
     size_t i;
 
     json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
-        const struct dc_activity a = dc_activity_of(dc_view_get(
-            v, DC_KUBE_POPULATION, dc_namespace(restore), dc_json_str(volume, "copyName")));
+        const json_t *population = dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(restore),
+                                               dc_json_str(volume, "copyName"));
+        const struct dc_activity a = dc_activity_of(population);
+        const int64_t limit_ms = dc_copy_get_failure_limit_ms(restore, population);
 
-        if (dc_state_at(&a, v->wall_ms, DC_STUCK_MS) == DC_STATE_STUCK)
+        if (dc_state_at(&a, v->wall_ms, limit_ms) == DC_STATE_STUCK)
             is_stuck = true;
         else if (a.failing_ms > 0)
-            dc_wake_in(out, (uint64_t)(a.failing_ms + DC_STUCK_MS - v->wall_ms));
+            dc_wake_in(out, (uint64_t)(a.failing_ms + limit_ms - v->wall_ms));
     }
     if (is_stuck != s->memory.has_stuck_copy)
         s->waits = false;
@@ -515,14 +528,12 @@ static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct 
 static void watch_stuck_pod(const struct dc_view *v, const json_t *restore, struct state *s,
                             struct dc_outcome *out)
 {
-    /* A StatefulSet stops its replicas one after the other. */
-    const uint64_t limit_ms =
-        DC_STUCK_MS +
-        (uint64_t)s->grace_s * (uint64_t)dc_json_int(restore, "status.replicas") * 1000;
+    const bool is_down = dc_json_bool(restore, "status.stopped") || dc_stop_is_held(restore);
     const bool is_stuck =
-        (dc_json_bool(restore, "status.stopped") || dc_json_bool(restore, "status.fenced")) &&
+        (is_down || dc_json_at(restore, "spec.move")) &&
         dc_json_find(dc_json_at(restore, "status.conditions"), "reason", "InUse") &&
-        dc_is_overdue(out, v, "pod", limit_ms);
+        dc_is_overdue(out, v, "pod",
+                      is_down ? DC_STUCK_MS + (uint64_t)s->grace_s * 1000 : MOVE_WAIT_MS);
 
     if (is_stuck != s->memory.has_stuck_pod)
         s->waits = false;
@@ -613,6 +624,7 @@ static const struct dc_reconciler *const reconcilers[] = {&restores,
                                                           &dc_wr_old_volume_reconciler,
                                                           &dc_wr_abandoned_volume_reconciler,
                                                           &dc_wr_backup_exclusion_reconciler,
+                                                          &dc_restore_readiness_reconciler,
                                                           &dc_restore_guard};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_WORKLOADSNAPSHOT},
@@ -628,6 +640,9 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_POPULATION},
     {.kind = DC_KUBE_DATAVOLUME},
     {.kind = DC_KUBE_SNAPSHOTCONTENT},
+    {.kind = DC_KUBE_SNAPSHOT},
+    {.kind = DC_KUBE_CSIDRIVER},
+    {.kind = DC_KUBE_RESOURCEQUOTA, .sync_optional = true},
 };
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADRESTORE, DC_KUBE_WORKLOADSNAPSHOT,
                                           DC_KUBE_CLONE};

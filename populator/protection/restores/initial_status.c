@@ -189,8 +189,8 @@ static const char *find_pod_using_pvc(const json_t *pods, const char *claim)
     return NULL;
 }
 
-static bool check_claim(const struct dc_wr_findings *f, const char *old, const char *new,
-                        struct dc_ws_refusal *r)
+static bool check_claim(const struct dc_wr_findings *f, bool has_users, const char *old,
+                        const char *new, struct dc_ws_refusal *r)
 {
     bool exists = dc_wr_find_by_name(f->claims, new) != NULL;
 
@@ -200,13 +200,16 @@ static bool check_claim(const struct dc_wr_findings *f, const char *old, const c
             "%s %s exists, and is not the one in the snapshot; delete it, or choose "
             "another name for the target",
             exists ? "PVC" : "DataVolume", new);
-    /* Without a target workload, the restore has no way to stop a pod that uses the PVC. */
-    const char *user = exists && !f->workload ? find_pod_using_pvc(f->pods, new) : NULL;
+    /* The restore has no workload to stop, so nothing would end a pod that uses the PVC. */
+    const char *user =
+        exists && !f->workload && !has_users ? find_pod_using_pvc(f->pods, new) : NULL;
 
     return !user ||
-           dc_wr_refuse(r, "TargetRuns",
-                        "pod %s uses the PVC %s; stop it, and create the restore again", user,
-                        new);
+           dc_wr_refuse(
+               r, "TargetRuns",
+               "pod %s uses the PVC %s; stop it, and try again. Decant stops StatefulSets and "
+               "Deployments with --stop, if it has the role decant-restores",
+               user, new);
 }
 
 static bool is_volume_selected(const struct names *n, const json_t *taken)
@@ -216,8 +219,8 @@ static bool is_volume_selected(const struct names *n, const json_t *taken)
             dc_json_strings_contain(n->chosen, dc_json_text_or_empty(taken, "claimName")));
 }
 
-static bool check_claims(const struct names *n, const struct dc_wr_findings *f,
-                         struct dc_ws_refusal *r)
+static bool check_claims(const json_t *status, const struct names *n,
+                         const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
     const json_t *workload = dc_json_at(f->snapshot, "status.workload"), *taken;
     char name[NAME_SIZE];
@@ -227,7 +230,8 @@ static bool check_claims(const struct names *n, const struct dc_wr_findings *f,
         const char *old = dc_json_text_or_empty(taken, "claimName");
 
         if (is_volume_selected(n, taken) &&
-            !check_claim(f, old, rename_claim(workload, n, old, name), r))
+            !check_claim(f, json_object_get(status, "workloads") != NULL, old,
+                         rename_claim(workload, n, old, name), r))
             return false;
     }
     return true;
@@ -484,23 +488,28 @@ static bool add_workload(json_t *status, const struct names *n, const struct dc_
 static json_t *build_status(const json_t *restore, const struct dc_wr_findings *f,
                             const char *now, struct dc_ws_refusal *r)
 {
-    dc_autojson json_t *status =
-        json_pack("{ss ss sb ss* ss*}", "phase", "InProgress", "startTime", now, "stopped",
-                  false, "targetUID", dc_json_str(f->workload, "metadata.uid"), "operation",
-                  find_operation(restore, f));
+    dc_autojson json_t *status = json_pack(
+        "{ss ss sb sb ss* ss*}", "phase", "InProgress", "startTime", now, "fenced", false,
+        "stopped", false, "targetUID", dc_json_str(f->workload, "metadata.uid"), "operation",
+        find_operation(restore, f));
     enum dc_kube_kind kind;
     struct names n;
 
     if (!status || !find_names(restore, f, &n, r) || !add_volumes(status, restore, &n, f, r) ||
+        !dc_stop_add_users(status, "StatefulSet", f->stateful_sets, f->claims) ||
+        !dc_stop_add_users(status, "Deployment", f->deployments, f->claims) ||
         !check_lock(restore, status, f, r))
         return NULL;
     if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
         return NULL;
     if (dc_json_at(restore, "spec.backup") && !dc_wr_add_backup_source(status, restore, f, r))
         return NULL;
-    if (!check_target(restore, &n, f, r) || !check_claims(&n, f, r) ||
-        !warn_of_lost_vm_state(status, &n) || !dc_wr_add_snapshot_loss(status, f) ||
-        (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, &n, f)))
+    if (!check_target(restore, &n, f, r) ||
+        (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, &n, f)) ||
+        (dc_json_at(restore, "spec.move") &&
+         !dc_wr_check_pods_of_move(status, restore, f, r)) ||
+        !check_claims(status, &n, f, r) || !warn_of_lost_vm_state(status, &n) ||
+        !dc_wr_add_snapshot_loss(status, f))
         return NULL;
     return dc_steal(status);
 }

@@ -8,7 +8,9 @@
 #include "base/text/text_list.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/volumes/node_selection.h"
+#include "workloads/placement.h"
 #include "workloads/run_state.h"
+#include "workloads/stop_checks.h"
 
 struct move {
     json_t *status, *volumes;
@@ -50,52 +52,35 @@ static bool chooses_node(const json_t *class)
 
 /* --- The old PVC --- */
 
-const char *dc_wr_find_lost_node(const json_t *status, const json_t *nodes)
+/* The items of a list lack their kind. */
+static bool add_listed(json_t *all, const char *kind, const json_t *items)
 {
-    const json_t *name;
+    const json_t *item;
     size_t i;
 
-    json_array_foreach (json_object_get(status, "sourceNodes"), i, name) {
-        const json_t *node = find_named(nodes, json_string_value(name));
-
-        if (!dc_node_is_gone(node) && dc_node_is_down(node))
-            return dc_name(node);
-    }
-    return NULL;
-}
-
-bool dc_wr_record_source_nodes(json_t *status, const json_t *pods)
-{
-    const json_t *pod, *volume;
-    size_t i, k;
-
-    json_array_foreach (pods, i, pod) {
-        const char *node = dc_json_str(pod, "spec.nodeName");
-
-        json_array_foreach (json_object_get(status, "volumes"), k, volume)
-            if (node && dc_ws_pod_holds_pvc(pod, get_claim_name(volume)) &&
-                !dc_json_strings_contain(json_object_get(status, "sourceNodes"), node) &&
-                !dc_json_append(status, "sourceNodes", json_string(node)))
-                return false;
-    }
+    json_array_foreach (items, i, item)
+        if (json_array_append_new(all, json_pack("{ss sO}", "kind", kind, "metadata",
+                                                 json_object_get(item, "metadata"))) != 0)
+            return false;
     return true;
 }
 
-/* Checks that stopping the target frees the PVC. */
-static bool check_pods(const struct move *m, const char *claim)
+bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
+                              const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
-    const json_t *pod;
-    size_t i;
+    dc_autojson json_t *begun = json_deep_copy(restore), *workloads = json_array();
+    const struct dc_stop stop = {
+        .operation = begun, .target = f->workload, .workloads = workloads, .pods = f->pods};
+    struct dc_stop_verdict verdict;
 
-    json_array_foreach (m->f->pods, i, pod)
-        if (dc_ws_pod_holds_pvc(pod, claim) &&
-            !dc_ws_pod_stops_with_workload(pod, m->f->workload))
-            return dc_wr_refuse(
-                m->refusal, "SourceInUse",
-                "pod %s uses PVC %s, and would not stop with the target; delete "
-                "the pod, or stop its workload",
-                dc_name(pod), claim);
-    return true;
+    if (!dc_json_put(begun, "status", json_pack("O", status)) ||
+        !add_listed(workloads, "StatefulSet", f->stateful_sets) ||
+        !add_listed(workloads, "Deployment", f->deployments))
+        return false;
+    dc_stop_check_pods(&stop, &(struct dc_swap){.old_claims = f->claims}, &verdict);
+    if (!verdict.reason)
+        return true;
+    return dc_wr_refuse(r, verdict.reason, "%s", verdict.message);
 }
 
 static bool check_old_claim(const struct move *m, const json_t *claim)
@@ -117,7 +102,7 @@ static bool check_old_claim(const struct move *m, const json_t *claim)
             m->refusal, "NodeNotReady",
             "no Ready node can read PVC %s; repair its node, or restore a backup",
             dc_name(claim));
-    return check_pods(m, dc_name(claim));
+    return true;
 }
 
 /* --- The new PVC --- */
@@ -222,11 +207,7 @@ static bool prepare_volume(const struct move *m, json_t *volume)
 /* Without a workload, the tolerations of future pods are unknown, so taints do not count. */
 static bool accepts_pods(const json_t *pod_spec, const json_t *node)
 {
-    return pod_spec ? dc_node_availability(node, pod_spec) == DC_NODE_USABLE &&
-                          dc_placement_allows(pod_spec, node) &&
-                          (!dc_json_str(pod_spec, "nodeName") ||
-                           dc_json_text_is(pod_spec, "nodeName", dc_name(node)))
-                    : !dc_node_is_down(node);
+    return pod_spec ? !dc_placement_check_node(pod_spec, NULL, node) : !dc_node_is_down(node);
 }
 
 bool dc_wr_can_reach_volume(const json_t *restore, const json_t *volume, const json_t *pv,
@@ -277,34 +258,6 @@ static bool share_pod(const struct move *m, const char *a, const char *b)
            dc_ends_with(b, ordinal);
 }
 
-/* Whether the pod template forbids two replicas on one node. */
-static bool spreads_replicas(const json_t *workload)
-{
-    const json_t *template = dc_json_at(workload, "spec.template"), *term;
-    size_t i;
-
-    json_array_foreach (dc_json_at(template, "spec.affinity.podAntiAffinity."
-                                             "requiredDuringSchedulingIgnoredDuringExecution"),
-                        i, term) {
-        const json_t *value,
-            *expression = json_array_get(dc_json_at(term, "labelSelector.matchExpressions"), 0);
-        const char *key,
-            *own = dc_json_label(template, dc_json_text_or_empty(expression, "key"));
-        bool selects_itself =
-            !expression ||
-            (own && dc_json_text_is(expression, "operator", "In") &&
-             dc_json_strings_contain(json_object_get(expression, "values"), own));
-
-        json_object_foreach (dc_json_at(term, "labelSelector.matchLabels"), key, value)
-            selects_itself &=
-                json_equal(value,
-                           json_object_get(dc_json_at(template, "metadata.labels"), key)) != 0;
-        if (selects_itself)
-            return true;
-    }
-    return false;
-}
-
 static bool has_pod_on(const struct move *m, const char *claim, const json_t *node)
 {
     const json_t *pod;
@@ -336,6 +289,19 @@ static unsigned count_neighbours(const struct move *m, const char *claim, const 
     return n;
 }
 
+static bool is_repelled_by_replica(const struct move *m, const char *claim, const json_t *node)
+{
+    const json_t *template = dc_json_at(m->f->workload, "spec.template"), *other;
+    size_t i;
+
+    json_array_foreach (m->f->nodes, i, other)
+        if (dc_placement_is_repelled(json_object_get(template, "spec"),
+                                     dc_namespace(m->restore), node, template, other) &&
+            count_neighbours(m, claim, other, false) > 0)
+            return true;
+    return false;
+}
+
 /* Returns why the pod of this volume cannot run on the node after the move, or NULL. */
 static const char *find_obstacle(const struct move *m, const json_t *volume, const json_t *node)
 {
@@ -356,8 +322,8 @@ static const char *find_obstacle(const struct move *m, const json_t *volume, con
             !dc_volume_fits_node(dc_wr_find_volume_of(m->f, other), node))
             return "it cannot reach the pod's other PVCs; move them too";
     }
-    if (spreads_replicas(m->f->workload) && count_neighbours(m, claim, node, false) > 0)
-        return "the pod's anti-affinity forbids two replicas on one node";
+    if (is_repelled_by_replica(m, claim, node))
+        return "the pod's anti-affinity keeps it away from another replica";
     return NULL;
 }
 
@@ -427,9 +393,9 @@ bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_w
     json_array_foreach (m.volumes, i, volume)
         if (!used || !prepare_volume(&m, volume) || (f->nodes && !choose_node(&m, volume)))
             return false;
-    if (!dc_wr_record_source_nodes(status, f->pods))
+    if (!dc_stop_add_nodes(status, f->pods))
         return false;
-    const char *lost = dc_wr_find_lost_node(status, f->nodes);
+    const char *lost = dc_stop_find_lost_node(status, f->nodes);
 
     if (!lost)
         return true;

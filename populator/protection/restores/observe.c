@@ -46,7 +46,7 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
         if (o->unrelated_pod[0] || !is_blocking_pod(pod, s, states))
             continue;
         o->blocking_pod = dc_name(pod);
-        if (!dc_ws_pod_stops_with_workload(pod, s->workload))
+        if (!dc_stop_find_owner(&s->stop, pod))
             o->unrelated_pod = o->blocking_pod;
     }
 }
@@ -102,14 +102,14 @@ static void observe_workload(struct dc_wr_observation *s)
     o->stopped = dc_wr_has_recorded_uids(s->restore)
                      ? dc_json_bool(s->restore, "status.stopped")
                      : o->has_finalizer;
-    if (strcmp(o->reason, DC_WR_VOLUME_LOST) != 0)
-        o->wanted = dc_json_int(s->restore, "status.replicas");
-    if (o->workload != DC_WR_DIFFERENT && o->workload != DC_WR_RESTORED)
-        return;
-    o->replicas = dc_workload_count_replicas(s->workload);
-    o->runs = dc_workload_is_running(s->workload);
-    o->deletes_claims.is = dc_json_text_is(s->workload, DC_WHEN_SCALED, "Delete");
-    o->deletes_claims.was = dc_json_text_is(s->restore, "status.whenScaled", "Delete");
+    s->stop = (struct dc_stop){
+        .operation = s->restore,
+        .target = o->workload == DC_WR_DIFFERENT || o->workload == DC_WR_RESTORED ? s->workload
+                                                                                  : NULL,
+        .workloads = json_object_get(s->found, "workloads"),
+        .pods = json_object_get(s->found, "pods"),
+        .stays_down = strcmp(o->reason, DC_WR_VOLUME_LOST) == 0};
+    o->state = dc_stop_observe(&s->stop);
 }
 
 /*
@@ -221,7 +221,8 @@ void dc_wr_observe(const json_t *restore, const json_t *found,
         .replacing = dc_json_bool(status, "replacing"),
         .is_move = dc_json_at(restore, "spec.move") != NULL,
         .fenced = dc_json_bool(status, "fenced"),
-        .lost_node = dc_wr_find_lost_node(status, json_object_get(found, "nodes")),
+        .can_fence = json_object_get(status, "fenced") != NULL,
+        .lost_node = dc_stop_find_lost_node(status, json_object_get(found, "nodes")),
         .not_preserved = dc_json_str(status, "notPreserved"),
         .conflict = {dc_name(rival), rival && dc_lock_has_precedence(rival, restore),
                      dc_json_str(found, "copyingSnapshot.metadata.name")},

@@ -17,6 +17,7 @@
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 #include "shared/volumes/clone_source_pvc.h"
+#include "workloads/paused_copy.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
 
@@ -139,49 +140,22 @@ static const char *check_backup(const json_t *restore, const json_t *pv)
     return "";
 }
 
-static bool is_paused(const json_t *copy)
-{
-    return dc_json_annotation(copy, DC_ANNOTATION_COPY_PAUSED) != NULL;
-}
-
-/* An exact Clone reports this only after its volume has passed the populator's checks. */
-static bool is_provisioned(const struct dc_wr_observation *s, const json_t *copy)
-{
-    return dc_json_text_is(find_populated_condition(find_population(s, copy)), "reason",
-                           "CloneSourceInUse");
-}
-
 /* Returns why the copy of a move must not replace the old PVC, or NULL. */
 static const char *check_move(const struct dc_wr_observation *s, const struct dc_wr_objects *x,
                               const json_t *pv)
 {
     if (!s->observed.is_move || !x->copy)
         return NULL;
-    if (!s->observed.fenced && !is_paused(x->copy))
+    if (!s->observed.fenced && !dc_copy_is_paused(x->copy))
         return "somebody has started its copy while pods could still write";
     if (is_bound(x->copy) && is_used_by_pod(s, dc_name(x->claim)))
         return "a pod has used it since it was copied";
-    if (!pv && is_provisioned(s, x->copy))
+    if (!pv && dc_copy_is_prepared(find_population(s, x->copy)))
         pv = x->pending_pv;
     if (!dc_wr_can_reach_volume(s->restore, x->volume, pv, json_object_get(s->found, "nodes")))
         return "the new volume was provisioned where its pod cannot use it; check the free "
                "capacity and the topology of the StorageClass";
     return NULL;
-}
-
-/*
- * A driver that needs many minutes for a volume, such as a file share, reports errors until it
- * is done. Waiting for it is harmless while the workload can run.
- */
-static bool can_await_slow_driver(const json_t *restore, const json_t *population)
-{
-    const char *message =
-        dc_json_text_or_empty(find_populated_condition(population), "message");
-
-    if (dc_json_bool(restore, "status.stopped") || dc_json_bool(restore, "status.fenced"))
-        return false;
-    /* Not our text: the provisioner records the gRPC status of the driver. */
-    return strstr(message, "code = DeadlineExceeded") || strstr(message, "code = Aborted");
 }
 
 /*
@@ -198,7 +172,7 @@ static bool waits_in_vain(const struct dc_wr_observation *s, const json_t *volum
         dc_json_text_is(population, "status.phase", "Provisioning") &&
         !dc_json_at(volume, "volumeSnapshotName");
 
-    if (awaits_empty_volume && can_await_slow_driver(s->restore, population))
+    if (dc_copy_awaits_driver(s->restore, population))
         return false;
     if ((s->observed.is_move || awaits_empty_volume) && s->observed.memory->has_stuck_copy &&
         dc_json_at(population, "status.failingSince"))
@@ -401,8 +375,9 @@ void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observati
                  .bound = is_bound(x->copy),
                  .lacks_source = !find_in_list(
                      s, dc_kube_resource(dc_wr_get_source_kind(s->restore))->plural, copy_name),
-                 .paused = is_paused(x->copy),
-                 .provisioned = is_provisioned(s, x->copy),
+                 .paused = dc_copy_is_paused(x->copy),
+                 .provisioned = dc_copy_is_prepared(find_population(s, x->copy)),
+                 .rejected = dc_copy_is_rejected(find_population(s, x->copy)),
                  .problem = find_problem(s, x, pv),
                  .wait = get_wait_message(s, x->copy)},
         .is_reused = dc_json_bool(volume, "reused"),

@@ -177,10 +177,10 @@ static bool report_volume_problem(const struct dc_wr_observed *o, const struct d
                                                (!v->copy.exists || v->copy.deleting));
 
     if (v->copy.problem[0] || deleted)
-        set_condition_message(p, "CopyFailed", "PVC %s cannot be %s: %s", v->name,
-                              o->is_move ? "moved" : "restored",
-                              v->copy.problem[0] ? v->copy.problem
-                                                 : "its new volume was deleted");
+        set_condition_message(
+            p, v->copy.rejected ? "Refused" : "CopyFailed", "PVC %s cannot be %s: %s", v->name,
+            o->is_move ? "moved" : "restored",
+            v->copy.problem[0] ? v->copy.problem : "its new volume was deleted");
     else if (v->claim.is == DC_WR_FOREIGN_CLAIM)
         set_condition_message(p, "ClaimExists",
                               "somebody else has created PVC %s since the restore began",
@@ -192,8 +192,17 @@ static bool report_volume_problem(const struct dc_wr_observed *o, const struct d
 
 static bool needs_stop(const struct dc_wr_observed *o)
 {
-    return o->may_stop && (o->replicas > 0 || (o->deletes_claims.was && o->deletes_claims.is &&
-                                               o->blocking_pod[0]));
+    return o->may_stop &&
+           (o->state.needs_stop || (o->state.deletes_claims_again && o->blocking_pod[0]));
+}
+
+/* From then on, the copies of a move are valid only for as long as the fence stays. */
+static bool has_resumed_copy(const struct dc_wr_observed *o)
+{
+    for (size_t i = 0; i < o->n_volumes; i++)
+        if (!o->volumes[i].copy.paused)
+            return o->fenced;
+    return false;
 }
 
 /* A move keeps pods from starting, so it fails where a restore would wait for a person. */
@@ -203,16 +212,13 @@ static bool report_move_problem(const struct dc_wr_observed *o, struct dc_wr_pla
         set_condition_message(p, "NodeNotReady",
                               "node %s is not Ready, and its pods may still be writing",
                               o->lost_node);
-    else if (o->unrelated_pod[0] && !o->stopped)
+    else if (o->unrelated_pod[0] && !o->stopped && has_resumed_copy(o))
         set_condition_message(p, "SourceInUse",
                               "pod %s uses a PVC, and would not stop with the target",
                               o->unrelated_pod);
-    else if (o->runs && !o->may_stop)
+    else if (o->state.runs && !o->may_stop)
         set_condition_message(p, "TargetRuns",
                               "the target was started, and the move may not stop it");
-    else if (o->memory->verdict == DC_WR_DENIED && o->memory->role == DC_WR_ROLE_UNKNOWN)
-        set_condition_message(p, "Refused", "the API server rejects a step of the move; %s",
-                              o->memory->refusal);
     else
         return false;
     return true;
@@ -236,6 +242,12 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
         set_condition_message(p, "Refused",
                               "the API server rejects an object of the restore; %s",
                               o->memory->refusal);
+    else if ((o->is_move || o->stopped) && o->memory->verdict == DC_WR_DENIED &&
+             o->memory->role == DC_WR_ROLE_UNKNOWN)
+        set_condition_message(p, "Refused", "the API server rejects a step; %s",
+                              o->memory->refusal);
+    else if (o->checks.result == DC_STOP_WAIT && o->memory->has_stuck_pod)
+        set_condition_message(p, "SourceInUse", "timed out: %s", o->checks.message);
     else if (needs_stop(o) && o->memory->stops >= DC_WR_STOPS_MAX)
         set_condition_message(
             p, "TargetRestarted",
@@ -251,6 +263,28 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
 }
 
 /* --- Stopping --- */
+
+static void fail_unchanged(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    p->phase = DC_WR_FAILED;
+    set_condition_message(p, NULL, "%s", o->is_move ? NOT_MOVED : AS_BEFORE);
+}
+
+/* Waits or fails as the checks require. Returns false if they have passed. */
+static bool plan_checks(const struct dc_wr_observed *o, struct dc_wr_plan *p)
+{
+    if (o->checks.result == DC_STOP_PROCEED)
+        return false;
+    if (o->checks.result == DC_STOP_REFUSE) {
+        set_condition_message(p, o->checks.reason, "%s", o->checks.message);
+        fail_unchanged(o, p);
+        return true;
+    }
+    p->polls = true;
+    p->queued = o->checks.result == DC_STOP_QUEUE;
+    set_condition_message(p, p->queued ? "Copying" : "InUse", "%s", o->checks.message);
+    return true;
+}
 
 static void wait_for_pod(const struct dc_wr_observed *o, const char *pod, struct dc_wr_plan *p)
 {
@@ -273,8 +307,12 @@ static void wait_for_pod(const struct dc_wr_observed *o, const char *pod, struct
 static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (needs_stop(o) && o->memory->stops < DC_WR_STOPS_MAX) {
-        p->action = DC_WR_STOP;
-        p->stopped = true;
+        /* The fence comes first, so that the checks see every pod that can start. */
+        p->fenced = o->can_fence;
+        if (p->fenced == o->fenced) {
+            p->action = DC_WR_STOP;
+            p->stopped = true;
+        }
         set_condition_message(p, "Stopping", "the workload is being stopped");
     } else if (needs_stop(o)) {
         p->polls = true;
@@ -285,13 +323,13 @@ static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
             "once a minute");
     } else if (o->blocking_pod[0]) {
         wait_for_pod(o, o->unrelated_pod[0] ? o->unrelated_pod : o->blocking_pod, p);
-    } else if (o->runs) {
+    } else if (o->state.runs) {
         p->polls = true;
         set_condition_message(
             p, "TargetRuns",
             "the target was started meanwhile; "
             "waiting for you to stop it%s",
-            o->deletes_claims.is
+            o->state.deletes_claims
                 ? ". Set its whenScaled to Retain first, or Kubernetes deletes its PVCs"
                 : "");
     } else {
@@ -355,12 +393,16 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
 {
     bool passed = o->memory->verdict == DC_WR_PASSED;
 
+    /* While a workload runs, it must be able to replace its pods. */
+    p->fenced &= o->stopped || o->is_move;
+    if (!o->stopped && plan_checks(o, p))
+        return;
     if (o->workload == DC_WR_DELETING) {
         wait_for_deletion(p);
     } else if (o->unrelated_pod[0] && !o->stopped) {
         wait_for_pod(o, o->unrelated_pod, p);
     } else if (((passed || o->stopped || !needs_stop(o)) && plan_stop(o, p)) ||
-               (!needs_stop(o) && plan_undo(o, p))) {
+               plan_checks(o, p) || (!needs_stop(o) && plan_undo(o, p))) {
         return;
     } else if (!passed) {
         p->action = DC_WR_DRY_RUN;
@@ -382,8 +424,7 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
 
 static bool needs_start(const struct dc_wr_observed *o)
 {
-    return o->stopped && (o->workload == DC_WR_DIFFERENT || o->workload == DC_WR_RESTORED) &&
-           (o->replicas < o->wanted || (o->deletes_claims.was && !o->deletes_claims.is));
+    return o->stopped && o->state.needs_start;
 }
 
 /*
@@ -471,12 +512,21 @@ static bool are_copies_provisioned(const struct dc_wr_observed *o)
     return true;
 }
 
+/* A move is refused as early as possible, but waits only once its volumes are provisioned. */
+static bool are_checks_due(const struct dc_wr_observed *o)
+{
+    return o->is_move && !has_resumed_copy(o) &&
+           (o->fenced || are_copies_provisioned(o) || o->checks.result == DC_STOP_REFUSE);
+}
+
 static void plan_copies(const struct dc_wr_observed *o, enum dc_wr_step step,
                         struct dc_wr_plan *p)
 {
     report_copying(o, p);
     p->polls = true;
-    if (!has_copies(o) && o->memory->verdict != DC_WR_PASSED) {
+    if (are_checks_due(o) && plan_checks(o, p)) {
+        p->fenced = false;
+    } else if (!has_copies(o) && o->memory->verdict != DC_WR_PASSED) {
         p->action = DC_WR_DRY_RUN;
     } else if (!is_waiting(step)) {
         p->action = DC_WR_STEP;
@@ -555,8 +605,7 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
                               "nothing was changed; try again when this is solved: %s",
                               o->memory->refusal);
     } else if (!o->replacing && report_permanent_problem(o, p)) {
-        p->phase = DC_WR_FAILED;
-        set_condition_message(p, NULL, "%s", o->is_move ? NOT_MOVED : AS_BEFORE);
+        fail_unchanged(o, p);
     } else if (!o->has_finalizer && !o->deleting) {
         p->action = DC_WR_ADD_FINALIZER;
     } else if (o->replacing) {

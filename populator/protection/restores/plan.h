@@ -3,7 +3,7 @@
  * restores/plan.h - a pure function that decides a WorkloadRestore's next action and status.
  *
  * 1. After a dry run, copy each volume's data into a temporary PVC (the "copy").
- * 2. After another dry run, stop the workload and write the undo snapshot.
+ * 2. After another dry run, stop the workloads (workloads/stop.h), and write the undo snapshot.
  * 3. After a last dry run, set status.replacing. Until then, cancelling changes nothing.
  * 4. For each volume: retain both PVs, delete the temporary PVC, reserve its PV, delete the
  *    old PVC, and create a PVC of the same name.
@@ -23,6 +23,7 @@
 #include <stdint.h>
 
 #include "snapshots/initial_status.h"
+#include "workloads/stop_checks.h"
 
 /*
  * If a workload is running again after this many stops, assume that another controller restarts
@@ -52,6 +53,7 @@ struct dc_wr_volume {
         bool lacks_source;   /* The Clone or Import does not exist. */
         bool paused;         /* Nothing is copied until the restore removes an annotation. */
         bool provisioned;    /* The copy has its volume, and waits only for its source. */
+        bool rejected;       /* The API server would reject its worker pod. */
         const char *problem; /* Why the temporary PVC cannot be populated. */
         const char *wait;    /* What the temporary PVC is waiting for. */
     } copy;
@@ -166,7 +168,7 @@ struct dc_wr_memory {
         DC_WR_ROLE_MISSING,
     } role;
     bool has_stuck_copy;
-    /* A pod has kept the workload down for much longer than its grace period. */
+    /* A pod or finalizer has kept the workload down, or a move waiting, for too long. */
     bool has_stuck_pod;
     /* The error from creating or deleting the undo snapshot, or "". */
     char undo_refusal[DC_WS_TEXT_SIZE];
@@ -182,10 +184,11 @@ struct dc_wr_observed {
     bool namespace_deleting;
     bool replacing;
     bool is_move;
-    /*
-     * An admission policy denies new pods that use the PVCs, and foreign PVCs of their names.
-     */
+    /* An admission policy holds the stop. For a move, it also reserves the PVCs' names. */
     bool fenced;
+    /* The status has that field, which an earlier release or an outdated CRD leaves out. */
+    bool can_fence;
+    struct dc_stop_verdict checks;
     /* A node that went down while its pods used the PVCs of a move, or NULL. */
     const char *lost_node;
     struct {
@@ -212,18 +215,9 @@ struct dc_wr_observed {
     const char *missing;
     /* The workload's PVCs that are not in the snapshot, as in "a, b". */
     const char *not_restored;
-    /* The workload's replica count at present, and before it was stopped. */
-    int64_t replicas, wanted;
-    bool runs;
+    struct dc_stop_state state;
     bool may_stop; /* targetReadinessPolicy allows stopping the workload. */
     bool stopped;  /* This restore stopped the workload and must restart it. */
-    struct {
-        /*
-         * Whether the StatefulSet has whenScaled: Delete, and whether it had before it was
-         * stopped.
-         */
-        bool is, was;
-    } deletes_claims;
     struct {
         enum dc_wr_undo phase;
         /*
@@ -266,7 +260,7 @@ struct dc_wr_plan {
     enum dc_wr_step step;
     bool polls; /* With DC_WR_NO_ACTION, poll the workload while waiting. */
     enum dc_wr_phase phase;
-    bool replacing, stopped, fenced;
+    bool replacing, stopped, fenced, queued;
     enum dc_wr_undo undo;
     const char *reason; /* The reason for the Complete condition. */
     char message[4 * DC_WS_TEXT_SIZE];

@@ -3,6 +3,8 @@
  * restores/read_objects.c - reads in two rounds: the namespace's objects, then the objects that
  * they reference.
  */
+#include <string.h>
+
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "restores/objects.h"
@@ -33,15 +35,24 @@ static const struct {
     {"imports", DC_KUBE_IMPORT, NULL},
     {"exports", DC_KUBE_VOLUMEEXPORT, NULL},
     {"dataVolumes", DC_KUBE_DATAVOLUME, NULL},
+    {"statefulSets", DC_KUBE_STATEFULSET, NULL},
+    {"deployments", DC_KUBE_DEPLOYMENT, NULL},
     {"namespace", DC_KUBE_NAMESPACE, "metadata.namespace"},
     {"snapshot", DC_KUBE_WORKLOADSNAPSHOT, "spec.snapshotName"},
     {"workload", DC_KUBE_PVC, "spec.target.name"},
 };
 
+static bool is_workload_list(size_t i)
+{
+    return reads[i].kind == DC_KUBE_STATEFULSET || reads[i].kind == DC_KUBE_DEPLOYMENT;
+}
+
 /* Returns true, and the kind to read, if the restore needs reads[i]. */
 static bool is_needed(const json_t *restore, size_t i, enum dc_kube_kind *ret)
 {
     *ret = reads[i].kind;
+    if (is_workload_list(i))
+        return dc_wr_stops_users(restore) && !dc_json_at(restore, "status.phase");
     if (*ret == DC_KUBE_CLONE || *ret == DC_KUBE_IMPORT)
         return *ret == dc_wr_get_source_kind(restore);
     if (*ret == DC_KUBE_VOLUMEEXPORT)
@@ -69,7 +80,8 @@ void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
 
 /*
  * Stores one response in `found`. Any error but 404 fails the whole read, except that a
- * Namespace we may not read is assumed not to be terminating.
+ * Namespace we may not read is assumed not to be terminating. Workloads that we may not list
+ * are not stopped, so their pods block the restore.
  */
 static int store_response(json_t *found, size_t i, const struct dc_answer *reply,
                           struct dc_err *err)
@@ -77,7 +89,8 @@ static int store_response(json_t *found, size_t i, const struct dc_answer *reply
     json_t *body = reads[i].name ? reply->body : json_object_get(reply->body, "items");
 
     if (reply->answer == DC_KUBE_NOT_FOUND ||
-        (reply->answer == DC_KUBE_DENIED && reads[i].kind == DC_KUBE_NAMESPACE))
+        (reply->answer == DC_KUBE_DENIED &&
+         (reads[i].kind == DC_KUBE_NAMESPACE || is_workload_list(i))))
         return 0;
     if (reply->answer != DC_KUBE_DONE) {
         *err = reply->err;
@@ -208,6 +221,10 @@ void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore
         return;
     }
     read_volumes(out, restore, found);
+    dc_stop_foreach_record (json_object_get(restore, "status"), record)
+        read_named(out, found, "workloads",
+                   (struct dc_kube_ref){dc_stop_get_kind(restore, record), ref.ns,
+                                        dc_json_str(record, "name"), NULL});
     for (size_t i = 0; i < DC_WS_MATCHERS; i++) {
         ref.name =
             dc_json_str(json_array_get(dc_json_at(restore, "status.revisions"), i), "name");
@@ -219,6 +236,14 @@ void dc_wr_read_referenced_objects(struct dc_outcome *out, const json_t *restore
     ref.kind = DC_KUBE_WORKLOADSNAPSHOT;
     ref.name = dc_json_str(restore, "status.undo.snapshotName");
     read_named(out, found, "undos", ref);
+}
+
+/* Workloads go into an array, because a StatefulSet and a Deployment can have the same name. */
+static bool store_object(json_t *found, const char *key, json_t *object)
+{
+    if (strcmp(key, "workloads") == 0)
+        return dc_json_append(found, key, json_incref(object));
+    return json_object_set(dc_json_object_at(found, key), dc_name(object), object) == 0;
 }
 
 /* A referenced object counts as missing only after a 404, not when access is denied. */
@@ -234,8 +259,7 @@ int dc_wr_store_referenced_responses(json_t *found, const struct dc_view *v, str
             kept = a->answer != DC_KUBE_NOT_FOUND ||
                    dc_json_append(found, "missing", json_incref(asked));
         } else if (a->answer == DC_KUBE_DONE) {
-            kept = json_object_set(dc_json_object_at(found, json_string_value(asked)),
-                                   dc_name(a->body), a->body) == 0;
+            kept = store_object(found, json_string_value(asked), a->body);
         } else if (a->answer != DC_KUBE_NOT_FOUND) {
             *err = a->err;
             return -1;

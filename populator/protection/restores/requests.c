@@ -4,10 +4,9 @@
 
 #include "restores/objects.h"
 #include "restores/old_volumes.h"
-#include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
-#include "shared/volumes/clone_source_pvc.h"
+#include "workloads/paused_copy.h"
 
 /* The most VM state PVCs to unlabel in one batch. A VM normally has one or two. */
 #define OTHER_STATES 16
@@ -54,12 +53,6 @@ static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objec
     return dc_wr_volume_policy_patch(x->pv, "Retain");
 }
 
-static void resume_copy(struct dc_outcome *out, const json_t *copy)
-{
-    dc_merge(out, DC_KUBE_PVC, copy,
-             json_pack("{s{s{sn}}}", "metadata", "annotations", DC_ANNOTATION_COPY_PAUSED));
-}
-
 /* Adds the requests for one volume's step, which must not be a waiting step. */
 static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
                      enum dc_wr_step step)
@@ -73,7 +66,7 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
             dc_create_claim(s->view, json_object_get(x->volume, "claim"),
                             dc_wr_build_temporary_pvc(s->restore, x->volume), out);
     } else if (step == DC_WR_RESUME_COPY) {
-        resume_copy(out, x->copy);
+        dc_copy_resume(x->copy, out);
     } else if (step == DC_WR_KEEP_FOR_UNDO) {
         dc_wr_keep_for_undo(out, x->old_pv, x->claim, dc_wr_get_undo_record(s));
     } else if (step == DC_WR_KEEP_FOR_SNAPSHOTS) {
@@ -200,23 +193,6 @@ static void add_undo_snapshot(struct dc_outcome *out, const struct dc_wr_observa
 
 /* --- The dry run --- */
 
-/* A volume without CSI is read through a second PV, which an administrator must allow. */
-static void dry_run_second_volume(struct dc_outcome *out, const struct dc_wr_observation *s,
-                                  const struct dc_wr_objects *x)
-{
-    const struct dc_second_volume_spec spec = {.origin = x->old_pv,
-                                               .volumes_ns = s->view->config->volumes_ns,
-                                               .claim = dc_uid(x->claim),
-                                               .label = DC_WR_LABEL_UID,
-                                               .value = dc_uid(s->restore)};
-    json_t *volume = NULL;
-
-    /* If duplicates are forbidden, the copy's Population explains why it cannot be made. */
-    if (!dc_volume_forbids_duplicates(s->view, x->old_pv) &&
-        dc_second_volume_make(s->view, &spec, &volume, &out->failure) == 0)
-        dc_create(out, DC_KUBE_PV, volume);
-}
-
 static void dry_run_volume(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
                            bool copied)
 {
@@ -224,9 +200,6 @@ static void dry_run_volume(struct dc_outcome *out, const struct dc_wr_observatio
 
     if (!v->is_reused)
         add_step(out, s, i, copied ? DC_WR_DELETE_COPY : DC_WR_COPY);
-    if (!copied && s->observed.is_move && s->objects[i].old_pv &&
-        !dc_json_at(s->objects[i].old_pv, "spec.csi"))
-        dry_run_second_volume(out, s, &s->objects[i]);
     if (v->claim.endangers_data)
         add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, s->objects[i].old_pv),
                     dc_wr_volume_policy_patch(s->objects[i].old_pv, "Retain"));
@@ -244,8 +217,8 @@ static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *
     add_definition(out, s);
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         dry_run_volume(out, s, i, copied);
-    if (s->observed.may_stop && s->observed.replicas > 0)
-        dc_workload_stop(out, make_target_ref(s).kind, s->workload);
+    if (s->observed.may_stop)
+        dc_stop_scale_down(&s->stop, out);
     if (s->observed.is_move && s->observed.undo.wanted && !s->undo)
         add_undo_snapshot(out, s);
     add_revisions(out, s, true);
@@ -266,10 +239,9 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
     if (plan->action == DC_WR_DRY_RUN)
         add_dry_run(out, s, plan->step == DC_WR_COMPLETE);
     else if (plan->action == DC_WR_STOP)
-        dc_workload_stop(out, make_target_ref(s).kind, s->workload);
+        dc_stop_scale_down(&s->stop, out);
     else if (plan->action == DC_WR_START)
-        dc_workload_start(out, make_target_ref(s).kind, s->workload,
-                          json_object_get(s->restore, "status"), s->observed.wanted);
+        dc_stop_scale_up(&s->stop, out);
     else if (plan->action == DC_WR_CREATE_WORKLOAD || plan->action == DC_WR_UPDATE_WORKLOAD)
         add_definition(out, s);
     else if (plan->action == DC_WR_CREATE_REVISIONS || plan->action == DC_WR_OWN_REVISIONS)

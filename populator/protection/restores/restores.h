@@ -23,6 +23,7 @@ extern const struct dc_controller dc_uninstall_controller;
  *   restores, claims, pods, populations, clones, imports, dataVolumes
  *                                  arrays of the objects in the namespace
  *   namespace, snapshot, workload  single objects
+ *   workloads                      an array of the workloads in status.workloads
  *   copyingSnapshot                a WorkloadSnapshot that holds the lock
  *   volumes, revisions, undos      PVs, ControllerRevisions and the undo snapshot, by name
  *   provisioned                    the PVs of unfinished copies, by the name of the copy
@@ -32,6 +33,7 @@ struct dc_wr_observation {
     struct dc_wr_observed observed;
     struct dc_view *view; /* Set by the caller before dc_wr_add_requests(). */
     const json_t *restore, *found, *workload;
+    struct dc_stop stop;
     /* The objects for each entry of status.volumes. Missing objects are NULL. */
     struct dc_wr_objects {
         const json_t *volume; /* The entry of status.volumes. */
@@ -77,6 +79,11 @@ bool dc_wr_lacks_data_volume(const struct dc_wr_observation *s, size_t i);
 const char *dc_wr_get_new_pv_name(const json_t *volume, const json_t *claims);
 /* Returns the object with this name in an array (borrowed), or NULL. */
 const json_t *dc_wr_find_by_name(const json_t *objects, const char *name);
+
+/* --- swap_checks.c --- */
+
+/* Sets s->observed.checks. It needs s->view. Returns false if out of memory. */
+bool dc_wr_check_swap(struct dc_wr_observation *s);
 
 /* --- undo.c: the snapshot of the old PVCs --- */
 

@@ -31,6 +31,12 @@ bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
            *ret != DC_KUBE_PVC;
 }
 
+bool dc_wr_stops_users(const json_t *restore)
+{
+    return dc_json_text_is(restore, "spec.target.kind", "PersistentVolumeClaim") &&
+           dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
+}
+
 static const json_t *find_named(const json_t *objects, const char *name)
 {
     return dc_json_find(objects, "metadata.name", name);

@@ -28,6 +28,8 @@ struct dc_wr_findings {
     const json_t *volumes;
     /* Arrays of all such objects. If one is NULL, the checks that need it are skipped. */
     const json_t *classes, *nodes, *csi_nodes;
+    /* All workloads in the namespace. They are read only if dc_wr_stops_users(). */
+    const json_t *stateful_sets, *deployments;
     bool lacks_fence_policy;
 };
 
@@ -42,6 +44,8 @@ bool dc_wr_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, 
     __attribute__((format(printf, 3, 4)));
 /* Returns true and sets *ret if the target is a workload rather than only PVCs. */
 bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret);
+/* Whether the target is PVCs, and the workloads that use them are to be stopped. */
+bool dc_wr_stops_users(const json_t *restore);
 /* Returns the PV of the PVC with this name, or NULL. */
 const json_t *dc_wr_find_volume_of(const struct dc_wr_findings *f, const char *claim);
 /* Returns a new array of the names of the PVCs that the target uses at present. */
@@ -95,10 +99,9 @@ bool dc_wr_has_moved_field(const json_t *claim, const char *field);
 /* Checks a move, and writes each volume's new size, access modes and node into the status. */
 bool dc_wr_prepare_move(json_t *status, const json_t *restore, const struct dc_wr_findings *f,
                         struct dc_ws_refusal *r);
+/* Refuses a move with a complete initial status if other pods need the user's attention. */
+bool dc_wr_check_pods_of_move(const json_t *status, const json_t *restore,
+                              const struct dc_wr_findings *f, struct dc_ws_refusal *r);
 /* Whether the target's pods can reach the new PV of `volume`, an entry of status.volumes. */
 bool dc_wr_can_reach_volume(const json_t *restore, const json_t *volume, const json_t *pv,
                             const json_t *nodes);
-/* Adds the nodes of the pods that use the PVCs to status.sourceNodes. */
-bool dc_wr_record_source_nodes(json_t *status, const json_t *pods);
-/* Returns a node in status.sourceNodes that is down, so its pods may still write, or NULL. */
-const char *dc_wr_find_lost_node(const json_t *status, const json_t *nodes);

@@ -7,19 +7,8 @@
 #include "restores/old_volumes.h"
 #include "runtime/condition.h"
 #include "runtime/storage/snapshot_trust.h"
-#include "workloads/run_state.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
-
-static json_t *make_conditions(const json_t *before, bool is, const char *reason,
-                               const char *message, const char *now)
-{
-    json_t *condition = dc_condition_make("Complete", is, reason, message, before, now);
-
-    /* Only CDI's kinds have this field. */
-    (void)json_object_del(condition, "lastHeartbeatTime");
-    return json_pack("[o]", condition);
-}
 
 /*
  * Records the new PV and its final reclaim policy. The new PV inherits Retain from the PV that
@@ -73,15 +62,15 @@ static bool is_from_exact_backup(const struct dc_wr_observation *s)
 static bool record_stop(json_t *status, const struct dc_wr_observation *s,
                         const struct dc_wr_plan *plan, const char *now)
 {
-    if (plan->action == DC_WR_STOP && !dc_workload_record_when_scaled(status, s->workload))
+    if (plan->action == DC_WR_STOP && !dc_stop_record_when_scaled(status, &s->stop))
         return false;
-    if (!dc_wr_has_recorded_uids(s->restore))
+    if (!dc_wr_has_recorded_uids(s->restore) || plan->stopped == s->observed.stopped)
         return true;
-    if (plan->stopped && !s->observed.stopped &&
-        !(dc_workload_record_run_state(status, s->workload) &&
-          dc_json_put(status, "stopTime", json_string(now))))
-        return false;
-    return dc_json_put(status, "stopped", json_boolean(plan->stopped));
+    if (!plan->stopped)
+        return dc_stop_end(status, now);
+    return dc_stop_begin(
+        status, &s->stop,
+        s->observed.checks.result == DC_STOP_PROCEED ? s->observed.checks.message : "", now);
 }
 
 static bool record_unrestored_pvcs(json_t *status, const struct dc_wr_observation *s)
@@ -110,7 +99,7 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
             return NULL;
     /* A pod may have gone to another node while the volumes were being provisioned. */
     if (s->observed.is_move && !plan->replacing &&
-        !dc_wr_record_source_nodes(status, json_object_get(s->found, "pods")))
+        !dc_stop_add_nodes(status, json_object_get(s->found, "pods")))
         return NULL;
     if (!record_stop(status, s, plan, now) || !record_unrestored_pvcs(status, s) ||
         !dc_wr_set_undo_status(status, s, plan, now) ||
@@ -120,9 +109,8 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
         (plan->replacing && !dc_json_put(status, "replacing", json_true())) ||
         (complete && !json_object_get(status, "restoreTime") &&
          !dc_json_put(status, "restoreTime", json_string(now))) ||
-        !dc_json_put(status, "conditions",
-                     make_conditions(json_object_get(before, "conditions"), complete,
-                                     plan->reason, plan->message, now)))
+        !dc_condition_put(status, "Complete", complete ? "True" : "False", plan->reason,
+                          plan->message, now))
         return NULL;
     return dc_steal(status);
 }
@@ -132,11 +120,9 @@ json_t *dc_wr_finish_initial_status(json_t *status, const struct dc_ws_refusal *
 {
     dc_autojson json_t *owned = status ? status : json_pack("{ss}", "phase", "Failed");
 
-    if (!dc_json_put(
-            owned, "conditions",
-            make_conditions(NULL, false, refusal->reason ? refusal->reason : "Copying",
-                            refusal->reason ? refusal->message : "the volumes are being copied",
-                            now)))
+    if (!dc_condition_put(
+            owned, "Complete", "False", refusal->reason ? refusal->reason : "Copying",
+            refusal->reason ? refusal->message : "the volumes are being copied", now))
         return NULL;
     return dc_steal(owned);
 }

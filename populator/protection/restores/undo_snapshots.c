@@ -15,6 +15,7 @@
 #include "runtime/storage/new_claim.h"
 #include "shared/volumes/new_pv_binding.h"
 #include "snapshots/expiry.h"
+#include "workloads/readiness.h"
 
 /* Who needs the old PVs. A later value takes precedence. */
 enum use { UNUSED, READ, SWAPPED };
@@ -136,18 +137,21 @@ static bool is_used_up(struct dc_view *v, const json_t *undo)
     return json_array_size(entries) > 0;
 }
 
+static const json_t *find_restore(struct dc_view *v, const json_t *undo)
+{
+    return dc_view_get(v, DC_KUBE_WORKLOADRESTORE, dc_namespace(undo),
+                       dc_json_str(undo, "spec.undo.restoreName"));
+}
+
 /*
  * A restore of etcd can hide that an undo has put the old PVs back into use. After a failed
  * swap, the workload may have no other volumes.
  */
 static bool is_pinned(struct dc_view *v, const json_t *undo)
 {
-    const json_t *restore = dc_view_get(v, DC_KUBE_WORKLOADRESTORE, dc_namespace(undo),
-                                        dc_json_str(undo, "spec.undo.restoreName"));
-
     return dc_json_bool(undo, "spec.hold") ||
            dc_json_annotation(undo, DC_ANNOTATION_ETCD_RESTORED) ||
-           dc_json_text_is(restore, "status.phase", "Failed");
+           dc_json_text_is(find_restore(v, undo), "status.phase", "Failed");
 }
 
 static void index_by_undo(const json_t *volume, struct dc_keys *ret)
@@ -195,7 +199,7 @@ static void reconcile_undo(struct dc_view *v, const json_t *undo, void *state,
     if (is_used_up(v, undo))
         dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, undo,
                              dc_user_order(undo, dc_uid(undo)));
-    else
+    else if (!dc_readiness_find_unmet(find_restore(v, undo)))
         dc_ws_delete_if_expired(v, undo, out);
 }
 

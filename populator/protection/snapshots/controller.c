@@ -9,6 +9,7 @@
 #include "shared/volumes/node_selection.h"
 #include "snapshots/copies/stop.h"
 #include "snapshots/lineage.h"
+#include "workloads/readiness.h"
 
 /* --- Metrics --- */
 
@@ -29,6 +30,15 @@ static const struct dc_metric restart_deadline = {
 /* Schedules beyond this number share one metric series. */
 #define SERIES_MAX 10000
 
+static const struct dc_metric not_ready = {
+    .name = "decant_workload_not_ready",
+    .help = "1 for each snapshot or restore whose workload is not Ready again yet, by the "
+            "reason of its condition WorkloadReady.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "kind", "name", "reason"},
+    .series_max = SERIES_MAX,
+};
+
 static const struct dc_metric gauges[DC_WS_GAUGES] = {
     [DC_WS_LAST_SUCCESS] = {.name = "decant_snapshot_schedule_last_success_timestamp_seconds",
                             .help =
@@ -47,6 +57,12 @@ static const struct dc_metric gauges[DC_WS_GAUGES] = {
                          .kind = DC_METRIC_GAUGE,
                          .labels = {"namespace", "name"},
                          .series_max = SERIES_MAX},
+    [DC_WS_LAST_FAILED] =
+        {.name = "decant_snapshot_schedule_last_failed",
+         .help = "1 if the latest snapshot of a schedule was refused or has failed, else 0.",
+         .kind = DC_METRIC_GAUGE,
+         .labels = {"namespace", "name"},
+         .series_max = SERIES_MAX},
 };
 
 static void index_if_schedule(const json_t *snapshot, struct dc_keys *ret)
@@ -56,6 +72,20 @@ static void index_if_schedule(const json_t *snapshot, struct dc_keys *ret)
 }
 
 static const struct dc_index schedules = {DC_KUBE_WORKLOADSNAPSHOT, index_if_schedule};
+
+static void measure_readiness(struct dc_view *v, struct dc_family *family,
+                              enum dc_kube_kind kind)
+{
+    const json_t *all = dc_readiness_list_unmet(v, kind), *each;
+    size_t i;
+
+    json_array_foreach (all, i, each)
+        dc_series_set(
+            dc_series_of(family, dc_namespace(each), dc_kube_resource(kind)->kind,
+                         dc_name(each),
+                         dc_json_text_or_empty(dc_readiness_find_unmet(each), "reason")),
+            1);
+}
 
 /*
  * Computes the gauges from each schedule's status, so that a standby controller reports the
@@ -74,13 +104,18 @@ static void measure_schedules(void *context)
         const int64_t values[DC_WS_GAUGES] = {
             [DC_WS_LAST_SUCCESS] = dc_time_s(schedule, "status.lastSuccessfulTime"),
             [DC_WS_DEADLINE] = dc_time_s(schedule, "status.overdueTime"),
-            [DC_WS_SUSPENDED] = dc_json_bool(schedule, "spec.suspend")};
+            [DC_WS_SUSPENDED] = dc_json_bool(schedule, "spec.suspend"),
+            [DC_WS_LAST_FAILED] = dc_json_find(dc_json_at(schedule, "status.conditions"),
+                                               "reason", "LastFailed") != NULL};
 
         for (size_t g = 0; g < DC_WS_GAUGES; g++)
             dc_series_set(dc_series_of(c->gauges[g], dc_namespace(schedule), dc_name(schedule)),
                           (uint64_t)DC_MAX(values[g], 0));
     }
     dc_series_set(dc_series_of(c->restart_deadline), (uint64_t)dc_ws_find_restart_deadline(&v));
+    dc_family_clear(c->not_ready);
+    measure_readiness(&v, c->not_ready, DC_KUBE_WORKLOADSNAPSHOT);
+    measure_readiness(&v, c->not_ready, DC_KUBE_WORKLOADRESTORE);
     dc_view_close(&v);
 }
 
@@ -106,6 +141,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
         .loop = rt->loop, .kube = rt->kube, .changed = on_hooks, .arg = c};
     if (dc_metrics_add(rt->metrics->all, &finished, &c->finished, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &restart_deadline, &c->restart_deadline, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &not_ready, &c->not_ready, err) != 0 ||
         dc_metrics_add_all(rt->metrics->all, gauges, DC_WS_GAUGES, c->gauges, err) != 0)
         return -1;
     (void)dc_series_of(c->finished, "succeeded"); /* Export both series with the value 0. */
@@ -142,7 +178,7 @@ static bool has_other_backups(const json_t *old, const json_t *now)
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT};
 static const struct dc_reconciler *const reconcilers[] = {
     &dc_ws_snapshot_reconciler, &dc_ws_schedule_reconciler, &dc_ws_vm_state_reconciler,
-    &dc_snapshot_guard, &dc_ws_stop_reconciler};
+    &dc_snapshot_guard,         &dc_ws_stop_reconciler,     &dc_snapshot_readiness_reconciler};
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_SNAPSHOT},
     {.kind = DC_KUBE_GROUPSNAPSHOT},

@@ -15,12 +15,12 @@ extern const struct dc_controller dc_snapshots_controller;
 
 /* --- Internal to this directory --- */
 
-enum { DC_WS_LAST_SUCCESS, DC_WS_DEADLINE, DC_WS_SUSPENDED, DC_WS_GAUGES };
+enum { DC_WS_LAST_SUCCESS, DC_WS_DEADLINE, DC_WS_SUSPENDED, DC_WS_LAST_FAILED, DC_WS_GAUGES };
 
 struct dc_ws_context {
     struct dc_work *work;
     struct dc_ws_runner runner;
-    struct dc_family *finished, *restart_deadline, *gauges[DC_WS_GAUGES];
+    struct dc_family *finished, *restart_deadline, *not_ready, *gauges[DC_WS_GAUGES];
 };
 
 /* A snapshot subscribes to this topic while it waits for another snapshot's hooks. */

@@ -18,6 +18,7 @@
 #include "snapshots/expiry.h"
 #include "snapshots/objects.h"
 #include "snapshots/storage_indications.h"
+#include "workloads/paused_copy.h"
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
 #define READY_TIMEOUT_S 86400
@@ -577,7 +578,7 @@ static void advance_copies(struct dc_view *v, const struct observation *s,
     out->step = DC_WS_CHANGING_VOLUMES;
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         if (action == DC_WS_RESUME && s->copies[i].is_paused)
-            dc_ws_resume_copy(s->copies[i].claim, out);
+            dc_copy_resume(s->copies[i].claim, out);
         else if (s->volumes[i].is_copy)
             change_copy(v, s, i, true, out);
 }

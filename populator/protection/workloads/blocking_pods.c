@@ -25,8 +25,8 @@ bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim)
 }
 
 /*
- * A ReplicaSet's name is the Deployment's name plus the template hash. Finished pods do not
- * count, because scaling down does not delete them.
+ * A ReplicaSet's name is the Deployment's name plus the template hash. Scaling down does not
+ * delete finished pods, so they count only if their deletion has begun.
  */
 static bool belongs_to_deployment(const json_t *pod, const json_t *deployment)
 {
@@ -35,8 +35,7 @@ static bool belongs_to_deployment(const json_t *pod, const json_t *deployment)
     const char *name = dc_json_text_or_empty(deployment, "metadata.name");
     char expected[NAME_SIZE];
 
-    if (!hash || dc_json_text_is(pod, "status.phase", "Failed") ||
-        dc_json_text_is(pod, "status.phase", "Succeeded"))
+    if (!hash || (dc_ws_pod_has_finished(pod) && !dc_json_is_deleting(pod)))
         return false;
     (void)snprintf(expected, sizeof expected, "%s-%s", name, hash);
     return dc_json_text_is(set, "name", expected);
@@ -60,4 +59,15 @@ bool dc_ws_pod_stops_with_workload(const json_t *pod, const json_t *workload)
         return belongs_to_deployment(pod, workload);
     return dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "uid",
                         dc_json_text_or_empty(workload, "metadata.uid")) != NULL;
+}
+
+bool dc_ws_pod_is_active(const json_t *pod)
+{
+    return !dc_ws_pod_has_finished(pod) && !dc_json_is_deleting(pod);
+}
+
+bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload)
+{
+    return dc_ws_pod_is_active(pod) && dc_ws_pod_stops_with_workload(pod, workload) &&
+           (!dc_workload_is_vm(workload) || dc_json_annotation(pod, DC_WS_ANNOTATION_DOMAIN));
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "workloads/stop.h"
 
 static bool is_restoring(const json_t *operation)
 {
@@ -36,12 +37,17 @@ static bool is_same_workload(const json_t *a, const json_t *b)
            is_same_text(a, b, "kind") && is_same_text(a, b, "name");
 }
 
+static const json_t *list_workloads(const json_t *status)
+{
+    return json_object_get(dc_stop_get_section(status), "workloads");
+}
+
 static bool locks_workload(const json_t *operation, const json_t *workload)
 {
     const json_t *each;
     size_t i;
 
-    json_array_foreach (dc_json_at(operation, "status.copy.workloads"), i, each)
+    json_array_foreach (list_workloads(json_object_get(operation, "status")), i, each)
         if (is_same_workload(workload, each))
             return true;
     return is_same_workload(workload, dc_json_at(operation, "spec.target"));
@@ -53,7 +59,7 @@ static bool has_same_workload(const json_t *operation, const json_t *status,
     const json_t *each;
     size_t i;
 
-    json_array_foreach (dc_json_at(status, "copy.workloads"), i, each)
+    json_array_foreach (list_workloads(status), i, each)
         if (locks_workload(other, each))
             return true;
     return locks_workload(other, dc_json_at(operation, "spec.target"));

@@ -2,6 +2,8 @@
 /* workloads/stopped.c - indexes the snapshots and restores whose status.stopped is true. */
 #include "workloads/stopped.h"
 
+#include "workloads/stop.h"
+
 static void index_if_stopped(const json_t *operation, struct dc_keys *ret)
 {
     if (dc_json_bool(operation, "status.stopped"))
@@ -17,20 +19,23 @@ const json_t *dc_list_stopping_operations(struct dc_view *v, enum dc_kube_kind k
                         "stopped");
 }
 
-bool dc_add_stop_records(struct dc_view *v, json_t *records)
+static bool add_records(const json_t *operations, json_t *records)
 {
-    const json_t *restores = dc_list_stopping_operations(v, DC_KUBE_WORKLOADRESTORE);
-    const json_t *snapshots = dc_list_stopping_operations(v, DC_KUBE_WORKLOADSNAPSHOT);
-    json_t *operation, *record;
-    size_t i, j;
+    const json_t *operation;
+    size_t i;
 
-    json_array_foreach (restores, i, operation)
-        if (json_object_set(records, dc_json_text_or_empty(operation, "status.targetUID"),
-                            json_object_get(operation, "status")) != 0)
-            return false;
-    json_array_foreach (snapshots, i, operation)
-        json_array_foreach (dc_json_at(operation, "status.copy.workloads"), j, record)
-            if (json_object_set(records, dc_json_text_or_empty(record, "uid"), record) != 0)
+    json_array_foreach (operations, i, operation)
+        dc_stop_foreach_record (json_object_get(operation, "status"), record)
+            if (json_object_set(records,
+                                dc_json_text_or_empty(
+                                    record, dc_stop_is_target(record) ? "targetUID" : "uid"),
+                                record) != 0)
                 return false;
     return true;
+}
+
+bool dc_add_stop_records(struct dc_view *v, json_t *records)
+{
+    return add_records(dc_list_stopping_operations(v, DC_KUBE_WORKLOADRESTORE), records) &&
+           add_records(dc_list_stopping_operations(v, DC_KUBE_WORKLOADSNAPSHOT), records);
 }

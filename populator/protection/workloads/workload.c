@@ -360,8 +360,7 @@ bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim)
     const json_t *volume;
     size_t i;
 
-    if (dc_json_text_is(pod, "status.phase", "Succeeded") ||
-        dc_json_text_is(pod, "status.phase", "Failed"))
+    if (dc_ws_pod_has_finished(pod))
         return false;
     json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume) {
         const char *name = get_pod_claim_name(volume, dc_name(pod), buffer);
@@ -372,13 +371,12 @@ bool dc_ws_pod_uses_pvc(const json_t *pod, const char *claim)
     return false;
 }
 
-#define ANNOTATION_DOMAIN "kubevirt.io/domain" /* The VM's name, on its launcher pod. */
-#define LABEL_APP         "kubevirt.io"
-#define HOTPLUG_PODS      "hotplug-disk" /* Pods that attach volumes to a running VM. */
+#define LABEL_APP    "kubevirt.io"
+#define HOTPLUG_PODS "hotplug-disk" /* Pods that attach volumes to a running VM. */
 
 static bool belongs_to_vm(const json_t *pod, const char *vm)
 {
-    const char *domain = dc_json_annotation(pod, ANNOTATION_DOMAIN);
+    const char *domain = dc_json_annotation(pod, DC_WS_ANNOTATION_DOMAIN);
     const char *app = dc_json_label(pod, LABEL_APP);
 
     return (domain && strcmp(domain, vm) == 0) || (app && strcmp(app, HOTPLUG_PODS) == 0);

@@ -15,6 +15,9 @@
 /* KubeVirt's label on the PVC with a VM's TPM and UEFI state. Its value is the VM's name. */
 #define DC_WS_LABEL_STATE_OF DC_LABEL_VM_STATE
 
+/* The annotation with a VM's name on its launcher pod. */
+#define DC_WS_ANNOTATION_DOMAIN "kubevirt.io/domain"
+
 /* Parses the kind in a WorkloadSnapshot's spec.source. Returns false if it is unsupported. */
 bool dc_ws_parse_source_kind(const json_t *source, enum dc_kube_kind *ret);
 #define DC_WS_SOURCE_SIZE 320
@@ -64,6 +67,16 @@ json_t *dc_ws_exclude_vm_pods(const json_t *pods, const json_t *vm);
 
 /* --- blocking_pods.c: pods that keep a PVC in use --- */
 
+static inline bool dc_ws_pod_has_finished(const json_t *pod)
+{
+    return dc_json_text_is(pod, "status.phase", "Succeeded") ||
+           dc_json_text_is(pod, "status.phase", "Failed");
+}
+
+/* Returns true unless the pod has finished or is terminating. */
+bool dc_ws_pod_is_active(const json_t *pod);
+/* Returns true for an active pod of the workload, other than a VM's hotplug pods. */
+bool dc_ws_pod_is_replica(const json_t *pod, const json_t *workload);
 /* Returns true if the pod uses the PVC or blocks its deletion. A finished pod blocks it too. */
 bool dc_ws_pod_holds_pvc(const json_t *pod, const char *claim);
 /* Returns true if stopping the workload removes the pod. `workload` may be NULL. */

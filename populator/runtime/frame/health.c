@@ -8,6 +8,7 @@
 #include "runtime/frame/health.h"
 
 #include "runtime/condition.h"
+#include "runtime/stop_names.h"
 
 #define GENERATION  "observedGeneration"
 #define RECONCILING "Reconciling"
@@ -25,6 +26,7 @@ struct rule {
     const char *const *reasons; /* Reasons of the condition to match, or NULL for any. */
     const char *phase;          /* Phase to match, or NULL for any. */
     bool if_failing;
+    bool if_false; /* Do not match the status Unknown. */
 };
 #define REASONS(...) .reasons = ((const char *const[]){__VA_ARGS__, NULL})
 /* Transient reasons that occur while agents are being upgraded or are overloaded. */
@@ -53,6 +55,7 @@ static const struct rule populations[] = {
 };
 
 static const struct rule snapshots[] = {
+    {FAILED, .unmet = DC_WORKLOAD_READY, .if_false = true},
     {CURRENT, .unmet = "Scheduled", REASONS("Suspended")},
     {FAILED, .unmet = "Scheduled"},
     {CURRENT, .unmet = "Ready", REASONS("Stored")},
@@ -62,6 +65,7 @@ static const struct rule snapshots[] = {
 };
 
 static const struct rule restores[] = {
+    {FAILED, .unmet = DC_WORKLOAD_READY, .if_false = true},
     {FAILED, .unmet = "Complete", .phase = "Failed"},
     {FAILED, .unmet = "Complete", REASONS("Copying"), .if_failing = true},
     {IN_PROGRESS, .unmet = "Complete",
@@ -164,6 +168,7 @@ static struct verdict apply_rules(const struct rule *r, const json_t *status, bo
         if (condition && !dc_json_text_is(condition, "status", "True") &&
             (!r->reasons || has_reason(condition, r->reasons)) &&
             (!r->phase || dc_json_text_is(status, "phase", r->phase)) &&
+            (!r->if_false || dc_json_text_is(condition, "status", "False")) &&
             (!r->if_failing || is_failing))
             return (struct verdict){r->health, dc_json_text_or_empty(condition, "reason"),
                                     dc_json_text_or_empty(condition, "message")};

@@ -419,7 +419,10 @@ static struct sim_reply serve_scale(const struct sim_request *r, const json_t *o
         return refuse_conflict(r, "the precondition on the UID failed");
     sim_put(wanted, "spec.replicas", json_integer(dc_json_int(scale, "spec.replicas")));
     copy_field(wanted, scale, VERSION);
-    whole.subresource = whole.user = NULL; /* no policy is about the scale */
+    const json_t *denial = sim_admit(r, as_scale(wanted), as_scale(old));
+    if (denial)
+        return refuse_by_policy(r, denial);
+    whole.subresource = whole.user = NULL; /* Policies see only the Scale object. */
     struct sim_reply reply = update_object(&whole, wanted, old, &dropped);
     return reply.status == 200 ? answer(200, as_scale(reply.body)) : reply;
 }

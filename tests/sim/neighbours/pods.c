@@ -24,6 +24,14 @@ static bool has_read_lock(void)
     return false;
 }
 
+static bool may_hold_stop(const char *ns)
+{
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, ns)
+        if (dc_json_bool(snapshot, "status.stopped"))
+            return true;
+    return sim_count(DC_KUBE_WORKLOADRESTORE, ns) > 0;
+}
+
 const json_t *sim_try_create(const json_t *object)
 {
     const struct sim_request request = {.user = "neighbour",
@@ -31,10 +39,9 @@ const json_t *sim_try_create(const json_t *object)
                                         .kind = sim_kind(object),
                                         .ns = sim_namespace(object)};
 
-    /* Only moves and read locks deny these objects, and evaluating policies is slow. */
+    /* Only stops and read locks deny these objects, and evaluating policies is slow. */
     if (dc_json_is_deleting(sim_get(DC_KUBE_NAMESPACE, NULL, request.ns)) ||
-        ((sim_count(DC_KUBE_WORKLOADRESTORE, request.ns) > 0 || has_read_lock()) &&
-         sim_admit(&request, object, NULL)))
+        ((may_hold_stop(request.ns) || has_read_lock()) && sim_admit(&request, object, NULL)))
         return NULL;
     return sim_create_json(object);
 }
@@ -303,7 +310,10 @@ static bool can_take(const json_t *node, const json_t *pod)
             !can_serve_claim(node,
                              sim_get(DC_KUBE_PVC, sim_namespace(pod), get_claim_name(pod, i))))
             return false;
-    return !dc_json_bool(node, "spec.unschedulable") && sim_matches(selector, node) &&
+    return (!dc_json_bool(node, "spec.unschedulable") ||
+            dc_json_find(dc_json_at(pod, "spec.tolerations"), "key",
+                         "node.kubernetes.io/unschedulable")) &&
+           sim_matches(selector, node) &&
            meets_terms(node, dc_json_at(pod, "spec.affinity.nodeAffinity."
                                              "requiredDuringSchedulingIgnoredDuringExecution"));
 }

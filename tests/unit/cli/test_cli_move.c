@@ -64,7 +64,10 @@ static void describe_quota(struct scene *s)
     dc_autojson json_t *quotas = scene_list(s, DC_KUBE_RESOURCEQUOTA);
     struct dc_err err = {0};
 
-    scene_add(s, dc_check_quotas_for_copies(quotas, claims, &err) != 0, "exceeded");
+    scene_add(s,
+              dc_check_quotas_for_changes(quotas, &(struct dc_claim_changes){.created = claims},
+                                          &err) != 0,
+              "exceeded");
 }
 
 #define QUOTA(resource, used, hard) \

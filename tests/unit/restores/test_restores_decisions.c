@@ -24,16 +24,19 @@ struct row {
  *   k  PV not retained c  copied           u  copy unbound     x  copy deleting  r  PV reserved
  *   o  old PVC going   a  new PVC unbound  d  done             l  new PV lost    f  foreign PVC
  *   F  foreign PVC, and no copy            X  pending copy deleting                  R  old PV reused
+ *   P  paused, and not provisioned         W  paused and provisioned                 E  worker rejected
  */
 static struct dc_wr_volume make_volume(char is, const char *name)
 {
     return (struct dc_wr_volume){
         .name = name,
-        .copy = {.exists = strchr("pwebkcuxXlf", is),
+        .copy = {.exists = strchr("pwebkcuxXlfPWE", is),
                  .deleting = strchr("xX", is),
                  .bound = strchr("bkcxlf", is),
-                 .problem = is == 'e' ? "broken" : "",
-                 .provisioned = is == 'w',
+                 .problem = strchr("eE", is) ? "broken" : "",
+                 .provisioned = strchr("wW", is),
+                 .paused = strchr("PW", is),
+                 .rejected = is == 'E',
                  .wait = strchr("wbu", is) ? "slow" : ""},
         .claim = {.is = strchr("ad", is)   ? DC_WR_NEW_CLAIM
                         : strchr("fF", is) ? DC_WR_FOREIGN_CLAIM
@@ -41,7 +44,7 @@ static struct dc_wr_volume make_volume(char is, const char *name)
                   .deleting = is == 'o',
                   .bound = is != 'a'},
         .is_reused = is == 'R',
-        .is_pv_recorded = !strchr("npwebFX", is),
+        .is_pv_recorded = !strchr("npwebFXPWE", is),
         .volume = {.exists = is != 'l',
                    .kept = is != 'k',
                    .reserved = strchr("road", is),
@@ -112,12 +115,19 @@ static struct dc_wr_observed make_facts(const char *facts)
         .warning = IS("warning") ? "warning" : NULL,
         .missing = TEXT("secret"),
         .not_restored = TEXT("extra"),
-        .replicas = IS("runs") || IS("scaled"),
-        .wanted = IS("ran"),
-        .runs = IS("runs"),
+        .state = {.needs_stop = IS("runs") || IS("scaled"),
+                  .runs = IS("runs"),
+                  .needs_start = IS("ran"),
+                  .deletes_claims = IS("scale-deletes"),
+                  .deletes_claims_again = IS("scale-deletes-again")},
+        .can_fence = IS("move") || IS("can-fence"),
+        .checks = {IS("refused")  ? DC_STOP_REFUSE
+                   : IS("waits")  ? DC_STOP_WAIT
+                   : IS("queued") ? DC_STOP_QUEUE
+                                  : DC_STOP_PROCEED,
+                   "Checked", "cause"},
         .may_stop = !IS("may-not-stop"),
         .stopped = IS("stopped"),
-        .deletes_claims = {IS("scale-deletes"), IS("scale-deleted")},
         .undo = {.phase = IS("taking")    ? DC_WR_UNDO_TAKING
                           : IS("skipped") ? DC_WR_UNDO_SKIPPED
                                           : DC_WR_UNDO_NONE,
@@ -175,11 +185,12 @@ static bool check_row(const struct row *row)
         .copy = {
             .exists = true, .bound = row->volumes[0] == 'n', .problem = "end", .wait = "end"}};
     dc_wr_plan_next(&o, &p);
-    (void)snprintf(got, sizeof got, "%s%s%s%s%s%s%s%s", p.reason,
+    (void)snprintf(got, sizeof got, "%s%s%s%s%s%s%s%s%s", p.reason,
                    p.phase == o.phase ? "" : phases[p.phase],
                    p.replacing == o.replacing ? "" : " REPLACES", actions[p.action],
                    p.stopped ? " stopped" : "", p.undo == o.undo.phase ? "" : undos[p.undo],
-                   p.polls ? " polls" : "", p.fenced ? " fenced" : "");
+                   p.polls ? " polls" : "", p.fenced ? " fenced" : "",
+                   p.queued ? " queued" : "");
     /* A ^ in the expected ending marks the start of the message. */
     dc_autofree char *message = dc_asprintf("^%s", p.message);
 
@@ -272,9 +283,8 @@ static void replacing_needs_a_dry_run_and_unused_pvcs(void **state)
         {"c", "passed runs pod unrelated", "InUse polls", "its workload" CANCEL},
         {"c", "stopped runs pod unrelated", "Stopping stop stopped", "stopped"},
         {"c", "passed pod scale-deletes", "InUse polls", "delete it" CANCEL},
-        {"c", "passed pod scale-deleted", "InUse polls", "restore"},
-        {"c", "passed pod scale-deletes scale-deleted", "Stopping stop stopped", "stopped"},
-        {"c", "passed scale-deletes scale-deleted", "Replacing REPLACES", "replaced"},
+        {"c", "passed pod scale-deletes-again", "Stopping stop stopped", "stopped"},
+        {"c", "passed scale-deletes-again", "Replacing REPLACES", "replaced"},
     };
 
     (void)state;
@@ -349,8 +359,6 @@ static void success_needs_every_volume_and_the_workload(void **state)
         {"d", "replacing different denied deleting error", "Refused FAILS", "error"},
         {"d", "replacing different invalid deleting error", "Refused FAILS", "error"},
         {"d", "replacing stopped ran", "Definition start stopped", "workload"},
-        {"d", "replacing stopped scale-deleted", "Definition start stopped", "workload"},
-        {"d", "replacing stopped scale-deleted scale-deletes", "Complete SUCCEEDS", "restored"},
         {"d", "replacing stopped unowned-revision", "Definition own-revisions", "workload"},
         {"d", "replacing unowned-state", "Definition own-state", "workload"},
         {"d", "succeeded", "Same release", "same"},
@@ -371,7 +379,7 @@ static void a_move_is_fenced_from_its_stop_until_the_swap_ends(void **state)
         {"ww", "move runs fenced", "Stopping stop stopped polls fenced", "stopped"},
         {"ww", "runs", "Copying polls", CANCEL},
         {"w", "move fenced stopped pod unrelated", "InUse stopped polls fenced", CANCEL},
-        {"w", "move pod unrelated", "SourceInUse FAILS", NOT_MOVED},
+        {"w", "move fenced pod unrelated", "SourceInUse FAILS fenced", NOT_MOVED},
         {"c", "move passed lost-node", "NodeNotReady FAILS", NOT_MOVED},
         {"w", "move stopped pod overdue", "SourceInUse FAILS stopped", NOT_MOVED},
         {"w", "move overdue may-not-stop", "Copying polls fenced", CANCEL},
@@ -382,6 +390,35 @@ static void a_move_is_fenced_from_its_stop_until_the_swap_ends(void **state)
         {"da", "move fenced replacing", "Replacing polls fenced", "events"},
         {"d", "move fenced replacing", "Complete SUCCEEDS", "moved"},
         {"p", "move fenced failed", "Same discard", "same"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void nothing_stops_or_is_replaced_until_the_checks_pass(void **state)
+{
+    static const struct row rows[] = {
+        {"c", "passed runs refused", "Checked FAILS", "^cause" UNCHANGED},
+        {"c", "passed runs waits", "InUse polls", "^cause"},
+        {"c", "passed runs can-fence", "Stopping fenced", "stopped"},
+        {"c", "passed runs can-fence fenced", "Stopping stop stopped fenced", "stopped"},
+        {"c", "passed runs can-fence fenced waits", "InUse polls", "^cause"},
+        {"c", "runs can-fence fenced", "Copying try", "replaced"},
+        {"c", "stopped runs waits", "Stopping stop stopped", "stopped"},
+        {"c", "passed stopped fenced waits", "InUse stopped polls fenced", "^cause"},
+        {"c", "stopped waits overdue", "SourceInUse FAILS stopped", "cause" UNCHANGED},
+        {"c", "stopped denied error", "Refused FAILS stopped", "error" UNCHANGED},
+        {"w", "runs refused", "Copying polls", CANCEL},
+        {"n", "move runs refused", "Checked FAILS polls", "^cause" NOT_MOVED},
+        {"E", "move runs", "Refused FAILS", "broken" NOT_MOVED},
+        {"P", "move runs queued", "Copying polls", "copied"},
+        {"W", "move runs queued", "Copying polls queued", "^cause"},
+        {"W", "move runs waits pod unrelated", "InUse polls", "^cause"},
+        {"P", "move runs fenced waits", "InUse polls", "^cause"},
+        {"W", "move runs fenced", "Copying step polls fenced", "copied"},
+        {"Wp", "move runs fenced waits", "Copying step polls fenced", "copied"},
+        {"c", "move fenced waits", "InUse polls fenced", "^cause"},
     };
 
     (void)state;
@@ -407,7 +444,6 @@ static void a_rollback_keeps_the_undo_snapshot_once_data_was_replaced(void **sta
         {"c", "failed taking exists", "Same drop", "same"},
         {"d", "failed taking exists replacing", "Same release", "same"},
         {"c", "failed stopped ran different", "Same start stopped", "same"},
-        {"c", "failed stopped ran foreign", "Same step", "same"},
         {"c", "failed stopped ran taking exists terminating", "Same step no-undo", "same"},
         {"p", "failed denied", "Same discard", "same"},
         {"p", "deleting", "Same discard", "same"},
@@ -430,6 +466,7 @@ int main(void)
         cmocka_unit_test(an_old_pvc_is_not_deleted_while_it_is_used),
         cmocka_unit_test(success_needs_every_volume_and_the_workload),
         cmocka_unit_test(a_move_is_fenced_from_its_stop_until_the_swap_ends),
+        cmocka_unit_test(nothing_stops_or_is_replaced_until_the_checks_pass),
         cmocka_unit_test(a_long_message_is_truncated),
         cmocka_unit_test(a_rollback_keeps_the_undo_snapshot_once_data_was_replaced),
     };

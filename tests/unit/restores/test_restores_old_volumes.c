@@ -202,6 +202,10 @@ static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **sta
     scene_check(ENDED "undo" DELETING, rows, DC_LEN(rows), reconcile_undo);
 }
 
+#define WORKLOAD_READY                                                             \
+    "undo.spec.undo.restoreName=r r.status.conditions=[{'type':'WorkloadReady'}] " \
+    "r.status.conditions.0.status="
+
 static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
 {
     static const struct scene_row rows[] = {
@@ -215,6 +219,8 @@ static void an_undo_snapshot_ends_when_its_pvs_are_gone(void **state)
         {"undo.status=null", "finished"},
         {"undo@" DC_ANNOTATION_ETCD_RESTORED "=x", ""},
         {"undo.spec.undo.restoreName=r r.status.phase=Failed", ""},
+        {WORKLOAD_READY "'False'", ""},
+        {WORKLOAD_READY "'True'", "finished"},
         {"old=null undo.spec.hold=true", ""},
         {"old=null undo.spec=null", ""},
         {"old=null " UNDOING, ""},

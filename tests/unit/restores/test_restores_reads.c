@@ -101,7 +101,11 @@ static const struct scene_case a_workload_stops_only_after_a_successful_dry_run[
     {"it is denied", "write.statefulsets=denied", DENIED},
     {"its kind is not installed", "write.statefulsets=missing errorBody.details={}",
      "error=UNAVAILABLE"},
-    {"a quota counts the old PVC too", CREATE_DENIED, "stopped=true"},
+    {"a quota counts the old PVC too", CREATE_DENIED "errorBody.message='exceeded quota'",
+     "stopped=true"},
+    {"a LimitRange rejects the new PVC", CREATE_DENIED, DENIED},
+    {"a quota rejects another request",
+     "write.statefulsets=denied errorBody.message='exceeded quota'", DENIED},
     {"a policy rejects the new PVC", CREATE_DENIED "errorBody.details.causes=[]", DENIED},
     {"a role for it is missing",
      CREATE_DENIED "errorBody.message='decant-controller needs the role'", DENIED},
@@ -162,6 +166,7 @@ static void list_reads(struct scene *s)
     s->lacked_memory |= err.kind == DC_NO_MEMORY;
     scene_add(s, rc != 0, "error=%s", dc_err_name(err.kind));
     scene_add(s, dc_json_at(found, "volumes.old"), "found=old");
+    scene_add(s, json_array_size(json_object_get(found, "workloads")) > 0, "found=db");
     json_array_foreach (json_object_get(found, "missing"), i, reference)
         scene_add(s, true, "missing=%s", dc_json_str(reference, "name"));
 }
@@ -171,6 +176,7 @@ static void list_reads(struct scene *s)
 #define REFERENCES                                                                             \
     NEW_RESTORE "snapshot.status.references=[{'kind':'Secret','name':'key'},{'kind':'Other','" \
                 "name':'x'},{'kind':'ServiceAccount','name':'account'}] "
+#define OF_PVCS    "r.spec.target={'kind':'PersistentVolumeClaim'} "
 #define NOT_COPIED VOLUME "volumeName=null copy=null "
 
 static const struct scene_case every_object_that_matters_is_read[] = {
@@ -179,6 +185,18 @@ static const struct scene_case every_object_that_matters_is_read[] = {
     {"a restore of a PVC from a backup",
      "round=1 r.spec={'backup':{},'target':{'kind':'PersistentVolumeClaim','name':'data'}}",
      ALWAYS "imports volumeexports datavolumes n found=old"},
+    {"a new restore of PVCs looks for their workloads", "round=1 " NEW_RESTORE OF_PVCS,
+     ALWAYS "clones datavolumes statefulsets deployments n snapshot"},
+    {"one with a target does not", "round=1 " NEW_RESTORE,
+     ALWAYS "clones datavolumes n snapshot db"},
+    {"it may lack the role for that", NEW_RESTORE OF_PVCS "read.deployments=denied", ""},
+    {"it does not look again", "round=1 " OF_PVCS,
+     ALWAYS "clones datavolumes n snapshot found=old"},
+    {"it reads those that it has recorded",
+     LOW_MEMORY NOT_COPIED OF_PVCS
+     "r.status.workload=null "
+     "r.status.workloads=[{'kind':'StatefulSet','name':'db','uid':'db'}]",
+     "db found=db"},
     {"the new and the old PV", LOW_MEMORY, "new old found=old"},
     {"a list fails", "read.pods=denied", DENIED},
     {"the PVs fail", "read.persistentvolumes=denied", "new old " DENIED},
@@ -215,11 +233,10 @@ static void describe_workload(struct scene *s)
 
     observe_restore(s, &seen);
     scene_add(s, true, "%s", states[o->workload]);
-    scene_add(s, o->runs || o->replicas > 0, "%s=%d", o->runs ? "runs" : "replicas",
-              (int)o->replicas);
-    scene_add(s, !o->stopped || o->wanted != 1, "no-restart");
-    scene_add(s, o->deletes_claims.is, "deletes-pvcs");
-    scene_add(s, o->deletes_claims.was, "deleted-pvcs");
+    scene_add(s, o->state.runs, "runs=%d", (int)dc_workload_count_replicas(seen.stop.target));
+    scene_add(s, !o->stopped || seen.stop.stays_down, "no-restart");
+    scene_add(s, o->state.deletes_claims, "deletes-pvcs");
+    scene_add(s, o->state.deletes_claims_again, "again");
     scene_add(s, o->blocking_pod[0], "waits-for=%s", o->blocking_pod);
     scene_add(s, o->warning, "warning");
     scene_add(s, o->unrelated_pod[0], "unrelated");
@@ -258,7 +275,8 @@ static const struct scene_case only_the_recorded_workload_is_stopped_and_started
     {"a volume is lost", "r.status.conditions=[{'type':'Complete','reason':'VolumeLost'}]",
      "different no-restart"},
     {"scaling would delete its PVCs", "db." DC_WHEN_SCALED "=Delete", "different deletes-pvcs"},
-    {"we have turned that off", "r.status.whenScaled=Delete", "different deleted-pvcs"},
+    {"we had turned that off", "r.status.whenScaled=Delete db." DC_WHEN_SCALED "=Delete",
+     "different deletes-pvcs again"},
     {"its pod uses the old PVC", OWN_POD, "different waits-for=pod"},
     {"an unrelated pod is reported first",
      POD "z={'kind':'Pod','metadata':{'ownerReferences':[{'uid':'db'}]},'spec':{'volumes':[{'"
@@ -273,18 +291,49 @@ static const struct scene_case only_the_recorded_workload_is_stopped_and_started
     {"a pod uses another PVC", STATE_PVC POD USES("logs"), "different"},
 };
 
+static void check_swap(struct scene *s)
+{
+    DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
+
+    observe_restore(s, &seen);
+    SCENE_CALL(s->lacked_memory = !dc_wr_check_swap(&seen) || s->view->incomplete);
+    scene_add(s, seen.observed.checks.reason, "%s", seen.observed.checks.reason);
+}
+
+#define QUOTA(used)                                                \
+    "q.kind=ResourceQuota q.spec.hard.persistentvolumeclaims='2' " \
+    "q.status.used.persistentvolumeclaims='" used "' "
+#define NOWHERE ".spec.nodeAffinity.required.nodeSelectorTerms=[] "
+#define PREPARED                                                                       \
+    "p.kind=Population p.metadata={'name':'copy','ownerReferences':[{'uid':'copy'}]} " \
+    "p.status.conditions=[{'type':'Prepared','reason':'WaitingForSource'}] "
+
+static const struct scene_case the_checks_see_what_the_swap_changes[] = {
+    {"the old and the temporary PVC free quota", LOW_MEMORY QUOTA("3"), ""},
+    {"an undo has no temporary PVC", LOW_MEMORY QUOTA("3") "copy=null", "Refused"},
+    {"a missing PVC frees nothing", QUOTA("3") "data=null", "Refused"},
+    {"a PVC that stays needs nothing", QUOTA("9") REBOUND, ""},
+    {"the new PV is unreachable", LOW_MEMORY "new" NOWHERE, "Unschedulable"},
+    {"so is the PV of a prepared copy", PREPARED "new=null pending" NOWHERE, "Unschedulable"},
+    {"that PV may still be replaced", "new=null pending" NOWHERE, ""},
+};
+
 /* --- The facts in the status --- */
 
 static void record_facts(struct scene *s)
 {
     static const char *const fields[] = {
-        "stopped",      "stopTime",          "replicas", "whenScaled",
-        "notPreserved", "sourceNodes",       "fenced",   "replacing",
-        "restoreTime",  "claimsNotRestored", NULL};
+        "stopped",      "stopTime",          "replicas",     "whenScaled",
+        "notPreserved", "sourceNodes",       "fenced",       "replacing",
+        "restoreTime",  "claimsNotRestored", "startWarning", NULL};
     DC_AUTO(dc_wr_observation_done) struct dc_wr_observation seen;
     struct dc_wr_plan plan;
 
     observe_restore(s, &seen);
+    if (json_object_get(s->objects, "checksPass"))
+        seen.observed.checks = (struct dc_stop_verdict){
+            .result = dc_json_bool(s->objects, "checksPass") ? DC_STOP_PROCEED : DC_STOP_WAIT,
+            .message = "text"};
     dc_wr_plan_next(&seen.observed, &plan);
     SCENE_CALL(s->out.status = dc_wr_build_status(&seen, &plan, "now"));
     s->lacked_memory = !s->out.status;
@@ -316,8 +365,16 @@ static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
      "notPreserved=null"},
     {"the replicas at the time of the stop", LOW_MEMORY RUNNING "db." DC_WHEN_SCALED "=Delete",
      "stopped=true stopTime=now replicas=2 whenScaled=Delete"},
+    {"the warning of the checks", RUNNING "checksPass=true",
+     "stopped=true stopTime=now replicas=2 startWarning=text"},
+    {"an obstacle is no warning", REPLACING RUNNING RESERVED "checksPass=false",
+     "stopped=true stopTime=now replicas=2"},
     {"nothing before the stop", WAITING RUNNING "db." DC_WHEN_SCALED "=Delete", ""},
     {"a second stop keeps the record", "db.spec.replicas=5", ""},
+    {"it adds a policy that has appeared",
+     LOW_MEMORY "db.spec.replicas=5 db." DC_WHEN_SCALED "=Delete", "whenScaled=Delete"},
+    {"an older release's restore ends", OLD_RELEASE REPLACED SAME_TEMPLATE "db.spec.replicas=1",
+     "restoreTime=now"},
     {"an older release's status keeps its form", OLD_RELEASE "db.spec.replicas=5", ""},
     {"a move follows a pod to its node", LOW_MEMORY MOVE OWN_POD, "sourceNodes=[node]"},
     {"it ignores pods on the new volume", MOVE OWN_POD REPLACED, "fenced=false"},
@@ -337,6 +394,8 @@ int main(void)
         SCENE_TABLE(every_object_that_matters_is_read, RESTORE "round=2 ", list_reads),
         SCENE_TABLE(only_the_recorded_workload_is_stopped_and_started, RESTORE,
                     describe_workload),
+        SCENE_TABLE(the_checks_see_what_the_swap_changes,
+                    RESTORE MOVE RUNNING OWN_POD "node.kind=Node ", check_swap),
         SCENE_TABLE(the_status_records_what_later_steps_rely_on, RESTORE, record_facts),
         SCENE_TABLE(nothing_is_replaced_on_unknown_facts, RESTORE, reconcile_restore),
         SCENE_TABLE(a_workload_stops_only_after_a_successful_dry_run, RESTORE RUNNING,

@@ -20,7 +20,8 @@
              "copy.spec.storageClassName=class "
 #define APART                                                                              \
     TEMPLATE "affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution=[{'" \
-             "labelSelector':{'matchLabels':{'app':'db'}}}] "
+             "labelSelector':{'matchLabels':{'app':'db'}},'topologyKey':'place'}] "        \
+             "a#place=a b#place=b "
 #define NEW                                                                                  \
     RESTORE "r.status=null db.apiVersion=apps/v1 a.kind=Node b.kind=Node "                   \
             "class.kind=StorageClass class.provisioner=d "                                   \
@@ -115,6 +116,8 @@ static bool summarise_start(const struct scene *s, char ret[TEXT_SIZE])
         summarise_volume(s, each, ret);
     json_array_foreach (json_object_get(status, "sourceNodes"), i, each)
         add_word(ret, "from=", json_string_value(each));
+    json_array_foreach (json_object_get(status, "workloads"), i, each)
+        add_word(ret, "stops=", dc_json_str(each, "name"));
     add_word(ret, "", dc_json_str(import, "backup.url"));
     add_word(ret, "", dc_json_str(import, "backup.name"));
     add_word(ret, "key=", dc_json_str(import, "decryption.secretRef"));
@@ -128,7 +131,8 @@ static void check_start_is_whole(struct scene *s)
 {
     char text[TEXT_SIZE];
 
-    if (summarise_start(s, text))
+    /* A lack of memory must not be blamed on a pod. */
+    if (summarise_start(s, text) || strcmp(text, "SourceInUse") == 0)
         assert_string_equal(text, summary);
 }
 
@@ -149,6 +153,11 @@ static void describe_start(struct scene *s)
                                 .nodes = is_hidden ? NULL : list(s, DC_KUBE_NODE),
                                 .csi_nodes = list(s, DC_KUBE_CSINODE),
                                 .lacks_fence_policy = dc_json_bool(s->objects, "unfenced")};
+    if (dc_wr_stops_users(scene_get(s, "r"))) {
+        findings.workload = NULL;
+        findings.stateful_sets = list(s, DC_KUBE_STATEFULSET);
+        findings.deployments = list(s, DC_KUBE_DEPLOYMENT);
+    }
     for (int64_t i = 0; i < dc_json_int(s->objects, "names"); i++)
         assert_true(
             dc_json_append(dc_json_at(s->objects, "r.spec"), "claimNames", json_string("x")));
@@ -219,6 +228,26 @@ static void a_move_is_checked_before_anything_stops(void **state)
     scene_check(NEW MOVE, rows, DC_LEN(rows), describe_start);
 }
 
+static void a_move_of_pvcs_stops_their_workloads(void **state)
+{
+    static const struct scene_row rows[] = {
+        {OWN_POD "oom=true", "data b 1Gi from=b stops=db"},
+        {OWN_POD "db.kind=Deployment pod#pod-template-hash=h oom=true "
+                 "pod.metadata.ownerReferences=[{'kind':'ReplicaSet','name':'db-h'}]",
+         "data b 1Gi from=b stops=db"},
+        {POD "oom=true", "SourceInUse"},
+        {TEMPLATE "volumes=[]", "data a 1Gi"},
+        {POD
+         "pod.spec.nodeName=a pod.metadata.ownerReferences=[{'kind':'Job','controller':true}]",
+         "data a 1Gi from=a stops=db"},
+        {OWN_POD "db=null r.spec.targetReadinessPolicy=null", "SourceInUse"},
+    };
+
+    (void)state;
+    scene_check(NEW MOVE "r.spec.target={'kind':'PersistentVolumeClaim','name':'data'} ", rows,
+                DC_LEN(rows), describe_start);
+}
+
 static void a_move_goes_where_the_pod_can_run(void **state)
 {
     static const struct scene_row rows[] = {
@@ -258,6 +287,7 @@ static void a_move_goes_where_the_pod_can_run(void **state)
         {REPLICAS "db.spec.volumeClaimTemplates.1.metadata.name=e copy.metadata.name=e-db-0",
          "d-db-0 a 1Gi e-db-0 a"},
         {REPLICAS APART "db.spec.template#app=db", "d-db-0 a 1Gi d-db-1 b"},
+        {REPLICAS APART "db.spec.template#app=db b#place=a", "Unschedulable"},
         {LOGS ON("new",
                  "b") "db.kind=VirtualMachine r.spec.target.kind=VirtualMachine " TEMPLATE
                       "volumes=[{'dataVolume':{'name':'data'}},{'dataVolume':{'name':'copy'}}]",
@@ -492,6 +522,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_move_is_checked_before_anything_stops),
+        cmocka_unit_test(a_move_of_pvcs_stops_their_workloads),
         cmocka_unit_test(a_move_goes_where_the_pod_can_run),
         cmocka_unit_test(a_backup_is_pinned_and_never_empty),
         cmocka_unit_test(an_undo_reuses_only_its_own_pvs),

@@ -16,10 +16,11 @@
 #define REUSED       VOLUME "reused=true "
 #define BACKUP \
     "r.spec.snapshotName=null r.spec.backup.name=b copy.spec.dataSourceRef.kind=Import "
-#define OF_PVC VOLUME "sourceClaimName=vs clone.spec.source.kind=PersistentVolumeClaim "
-#define REASON PENDING "p.status.conditions.0.reason="
-#define USED   "fails: a pod has used it since it was copied"
-#define PAUSED "copy@" DC_PREFIX "copy-paused=yes "
+#define OF_PVC   VOLUME "sourceClaimName=vs clone.spec.source.kind=PersistentVolumeClaim "
+#define REASON   PENDING "p.status.conditions.0.reason="
+#define PREPARED "p.status.conditions.1.type=Prepared p.status.conditions.1.reason="
+#define USED     "fails: a pod has used it since it was copied"
+#define PAUSED   "copy@" DC_PREFIX "copy-paused=yes "
 #define UNREACHABLE                                                                      \
     "fails: the new volume was provisioned where its pod cannot use it; check the free " \
     "capacity and the topology of the StorageClass"
@@ -65,7 +66,8 @@ static void only_the_recorded_pvc_counts_as_the_old_one(void **state)
         {UNDO LINKED, ""},
         {UNDO "r.spec.undo.policy=Never", ""},
         {POPULATION REASON "Provisioning", ""},
-        {POPULATION REASON "CloneSourceInUse", "+provisioned"},
+        {POPULATION REASON "CloneSourceInUse", ""},
+        {POPULATION PENDING PREPARED "WaitingForSource", "+provisioned"},
         {UNDO "old.spec.claimRef.uid=other", ""},
         {UNDO VOLUME "replacedUID=other", "-old +foreign"},
         {"copy.metadata=null", "-copy.exists"},
@@ -150,7 +152,7 @@ static void describe_problem(struct scene *s)
 
 #define STUCK       PENDING "memory.stuck=true p.status.failingSince=x "
 #define RUNNING     PAUSED "r.status.stopped=false r.status.fenced=false "
-#define CREATING    "p.status.phase=Provisioning p.status.conditions.0.message="
+#define CREATING    "p.status.phase=Provisioning " PREPARED
 #define NO_SNAPSHOT VOLUME "volumeSnapshotName=null clone=null "
 
 static void a_copy_must_come_from_the_snapshot(void **state)
@@ -190,21 +192,20 @@ static void a_copy_must_come_from_the_snapshot(void **state)
         {BACKUP PENDING NO_SNAPSHOT "p.status.phase=Provisioning", "why"},
         {STUCK "p.status.phase=Provisioning", "why"},
         {MOVE STUCK, "fails: why"},
-        {BACKUP STUCK NO_SNAPSHOT RUNNING CREATING "'code = Aborted'", "code = Abor"},
-        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = DeadlineExceeded'", "code = Dead"},
-        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = Internal'", "fails: code = Internal"},
-        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = Aborted' r.status.stopped=true",
-         "fails: code = Aborted"},
-        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = Aborted' r.status.fenced=true",
-         "fails: code = Aborted"},
-        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "'code = Aborted' p.status.phase=Filling",
-         "fails: code = Aborted"},
+        {BACKUP STUCK NO_SNAPSHOT RUNNING CREATING "DriverWorking", "why"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "DriverWorking", "why"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "DryRunRejected", "fails: why"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "DriverWorking r.status.stopped=true",
+         "fails: why"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING CREATING "DriverWorking r.status.fenced=true",
+         "fails: why"},
+        {MOVE STUCK NO_SNAPSHOT RUNNING "p.status.phase=Filling", "fails: why"},
         {MOVE PENDING "memory.stuck=true", "why"},
         {MOVE PENDING "p.status.failingSince=x", "why"},
         {MOVE REASON "CloneSourceInUse", "why"},
-        {MOVE REASON "CloneSourceInUse pending.spec.nodeAffinity={}", UNREACHABLE},
-        {MOVE "p.status.conditions.0.reason=CloneSourceInUse new.spec.nodeAffinity={}",
-         UNREACHABLE},
+        {MOVE PENDING PREPARED "WaitingForSource", "why"},
+        {MOVE PENDING PREPARED "WaitingForSource pending.spec.nodeAffinity={}", UNREACHABLE},
+        {MOVE PREPARED "WaitingForSource new.spec.nodeAffinity={}", UNREACHABLE},
         {MOVE REASON "VolumeNotNew pending.spec.nodeAffinity={}", "why"},
         {MOVE PENDING POD PAUSED "r.status.fenced=null", "why"},
         {MOVE PENDING "copy=null r.status.fenced=null", ""},

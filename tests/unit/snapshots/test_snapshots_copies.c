@@ -21,7 +21,11 @@
 #define PENDING                                                                                \
     "c.status=null p.kind=Population p.metadata={'name':'c','ownerReferences':[{'uid':'c'}]} " \
     "p.status.conditions=[{'type':'Populated','message':'full'}] "
-#define PAUSED    "s.status=null c@" DC_ANNOTATION_COPY_PAUSED "=yes "
+#define PAUSED "s.status=null c@" DC_ANNOTATION_COPY_PAUSED "=yes "
+#define PREPARED(reason) \
+    "p.status.conditions.1.type=Prepared p.status.conditions.1.reason=" reason " "
+#define FAILING   PENDING "p.status.failingSince=1970-01-01T00:00:10Z "
+#define STOPPED   "s.status.stopped=true "
 #define WAS_EMPTY " t.status.volumes.0.contentSum=" DC_EMPTY_TREE_SUM
 #define EARLIER \
     "t.kind=WorkloadSnapshot t.status.volumes=[{'claimUID':'data','contentSum':'1:01'}] "
@@ -85,7 +89,8 @@ static void only_our_exact_copy_counts(void **state)
         {PAUSED, "claim is_paused failure"},
         {PENDING "s.status=null c.spec.volumeName=null", "claim failure"},
         {PENDING PAUSED "c.spec.volumeName=null", "claim is_paused"},
-        {PENDING "p.status.conditions.0.reason=CloneSourceInUse", "claim is_provisioned"},
+        {PENDING "p.status.conditions.0.reason=CloneSourceInUse", "claim"},
+        {PENDING PREPARED("WaitingForSource"), "claim is_provisioned"},
         {"c.metadata=null", "failure"},
         {"c.spec.dataSourceRef.kind=Import", "failure"},
         {"c.spec.dataSourceRef.name=other", "failure"},
@@ -100,8 +105,14 @@ static void only_our_exact_copy_counts(void **state)
         {PENDING, "claim"},
         {PENDING "p.status.phase=Failed", "claim failure"},
         {PENDING "p.status.phase=Failed p.metadata.ownerReferences=null", "claim"},
-        {PENDING "p.status.failingSince=1970-01-01T00:00:10Z", "claim failure"},
-        {PENDING "p.status.failingSince=1970-01-01T00:00:11Z", "claim 1000"},
+        {FAILING, "claim 180000"},
+        {FAILING STOPPED, "claim failure"},
+        {FAILING PREPARED("DriverWorking"), "claim"},
+        {FAILING PREPARED("DriverWorking") STOPPED, "claim failure"},
+        {FAILING PREPARED("DriverWorking") "s.status.fenced=true", "claim 180000"},
+        {PENDING PREPARED("DryRunRejected") "p.status.failingSince=1970-01-01T00:01:51Z",
+         "claim 1000"},
+        {PENDING STOPPED "p.status.failingSince=1970-01-01T00:00:11Z", "claim 1000"},
         {SUM "=" DC_EMPTY_TREE_SUM, "claim is_complete"},
         {EARLIER SUM "=" DC_EMPTY_TREE_SUM, "claim is_complete has_become_empty"},
         {EARLIER SUM "=1:02", "claim is_complete"},

@@ -40,7 +40,7 @@
     "clone.kind=Clone clone.metadata.name=copy clone" OWNED_BY("s") \
     "clone.spec={'exact':true,'source':{'name':'data'}} " \
     "p.kind=Population p.metadata.name=copy p" OWNED_BY("copy") \
-    "p.status.conditions=[{'type':'Populated','reason':'CloneSourceInUse'}] "
+    "p.status.conditions=[{'type':'Prepared','reason':'WaitingForSource'}] "
 // clang-format on
 #define RIVAL "other.status={'stopped':true,'volumes':[{'claimName':'data'}]} other.kind="
 
@@ -80,6 +80,39 @@ static const struct scene_case nothing_stops_until_every_check_has_passed[] = {
      REFUSES("NodeNotReady")},
     {"a restore has stopped the workload", RIVAL "WorkloadRestore", "copy.phase=Waiting"},
     {"another snapshot has stopped it", RIVAL "WorkloadSnapshot", "copy.phase=Waiting"},
+};
+
+static void describe_queue(struct scene *s)
+{
+    static const char *const fields[] = {"copy.nodes", NULL};
+    const json_t *condition;
+    size_t i;
+
+    describe_step(s);
+    scene_add_status_changes(s, "s", fields);
+    json_array_foreach (json_object_get(s->out.status, "conditions"), i, condition)
+        scene_add(s, true, "%s=%s", dc_json_str(condition, "type"),
+                  dc_json_str(condition, "status"));
+}
+
+// clang-format off
+#define BUSY_NODE \
+    "t.kind=WorkloadSnapshot t.spec.source={} t.status={'phase':'InProgress','stopped':true," \
+    "'volumes':[{'copyName':'x'}],'copy':{'phase':'Copying','nodes':[{'name':'node'}]}} "
+// clang-format on
+#define QUEUED "s.status.conditions=[{'type':'Queued','status':'True'}] "
+
+static const struct scene_case a_snapshot_takes_its_turn_and_hands_over_to_readiness[] = {
+    {"the node is busy", LOW_MEMORY BUSY_NODE, "Queued=True"},
+    {"it is checked before it joins the queue", BUSY_NODE "read.pods=timeout", "retries"},
+    {"it reads nothing in the queue", BUSY_NODE QUEUED "read.pods=timeout", ""},
+    {"its turn has come", QUEUED, STOPS " Queued=False"},
+    {"a Job runs on another node",
+     LOW_MEMORY POD "s.status.copy.nodes=[] pod.metadata.ownerReferences=[{'kind':'Job'}]",
+     "copy.nodes=[{name:node}]"},
+    {"the workload has been started",
+     LOW_MEMORY STARTING "db.spec.replicas=2 s.status.copy.workloads.0.readyReplicas=2",
+     FINISHES " WorkloadReady=Unknown"},
 };
 
 static const struct scene_case a_copy_counts_only_if_no_pod_could_write[] = {
@@ -176,6 +209,7 @@ static const struct scene_case the_user_learns_of_the_downtime[] = {
     {"a refusal", "write.deployments=denied", "copy.endTime=" AT(30) " copy.message=denied"},
     {"waiting for a pod", STOPPING SCALED POD, "copy.message=waiting for pod pod to terminate"},
     {"copying", STOPPING SCALED, "copy.startTime=" AT(30) " copy.message=copying the volumes"},
+    {"still copying", COPYING, "copy.message=copying the volumes"},
     {"starting is denied", STARTING "write.deployments=denied",
      "retries copy.message=the workload cannot be started: denied"},
     {"an earlier failure keeps its message",
@@ -222,6 +256,8 @@ int main(void)
 {
     static const struct scene_table tables[] = {
         SCENE_TABLE(nothing_stops_until_every_check_has_passed, CHECKING, describe_step),
+        SCENE_TABLE(a_snapshot_takes_its_turn_and_hands_over_to_readiness,
+                    CHECKING PROVISIONED "s.status.copy.phase=Provisioning ", describe_queue),
         SCENE_TABLE(a_copy_counts_only_if_no_pod_could_write, CHECKING STOPPING, describe_step),
         SCENE_TABLE(only_a_deleted_workload_is_not_started_again, CHECKING STARTING,
                     describe_step),

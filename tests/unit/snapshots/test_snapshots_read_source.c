@@ -27,7 +27,7 @@
 #define POD(key) key ".kind=Pod " key ".spec.nodeName=node " key ".spec." USES_DATA
 #define STOPPED_BY_RESTORE \
     "db.spec.replicas=0 r.kind=WorkloadRestore " \
-    "r.status={'stopped':true,'targetUID':'db','replicas':3} "
+    "r.status={'stopped':true,'targetUID':'db','workload':{},'replicas':3} "
 // clang-format on
 
 static void read_source(struct dc_view *v, const json_t *snapshot, void *state,
@@ -233,6 +233,8 @@ static const struct scene_case every_pod_that_can_write_is_found[] = {
     {"another Deployment's pod", OF_DEPLOYMENT "db.metadata.name=web", IN_USE},
     {"a plain ReplicaSet's pod", OF_DEPLOYMENT "pod.metadata.labels=null", IN_USE},
     {"a Deployment's evicted pod", OF_DEPLOYMENT "pod.status.phase=Failed", "blocks-deletion"},
+    {"a Deployment's pod has just terminated",
+     OF_DEPLOYMENT "pod.status.phase=Succeeded pod" DELETING, "blocks-deletion stops"},
     {"a Deployment's finished pod", OF_DEPLOYMENT "pod.status.phase=Succeeded",
      "blocks-deletion"},
     {"a VM's pod", "db.kind=VirtualMachine pod@kubevirt.io/domain=db", IN_USE " stops"},

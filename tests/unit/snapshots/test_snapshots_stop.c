@@ -28,6 +28,10 @@
     "pod.kind=Pod pod.metadata.creationTimestamp=1970-01-01T00:00:25Z " \
     "pod.spec={'nodeName':'a','volumes':[{'persistentVolumeClaim':{'claimName':'data'}}]} "
 #define OWN_POD POD "pod.metadata.ownerReferences=[{'uid':'db'}] "
+#define JOB     POD "pod.metadata.ownerReferences=[{'kind':'Job'}] "
+#define QUEUED                                                                                 \
+    PROVISIONING "s.status.conditions=[{'type':'Queued','status':'True','lastTransitionTime':" \
+                 "'1970-01-01T00:01:40Z'}] "
 #define RIVAL                                                                              \
     "t.kind=WorkloadSnapshot t.metadata.creationTimestamp=later t.spec.source={} "         \
     "t.status={'phase':'InProgress','copy':{'phase':'Checking'},'volumes':[{'claimName':'" \
@@ -40,12 +44,12 @@ static void plan_stop(struct scene *s)
     static const char *const words[] = {
         "WorkloadRestore", "WorkloadSnapshot", "deadlineSeconds", "timeoutSeconds",
         "denied",          "terminate",        "cannot",          "copying",
-        "starting",        "provisioning"};
+        "starting",        "provisioning",     "finish"};
     dc_autojson json_t *workloads = scene_list(s, DC_KUBE_STATEFULSET),
                        *pods = scene_list(s, DC_KUBE_POD);
     const bool is_read = !dc_json_bool(s->objects, "unread"),
                is_restore = dc_json_text_is(s->objects, "t.kind", "WorkloadRestore");
-    const struct dc_ws_stop_facts f = {
+    struct dc_ws_stop_facts f = {
         .snapshot = scene_get(s, "s"),
         .now_s = dc_json_int(s->objects, "now"),
         .conflict = dc_lock_find_cached_conflict(s->view, scene_get(s, "s"),
@@ -55,15 +59,20 @@ static void plan_stop(struct scene *s)
         .rejection = dc_json_str(s->objects, "rejection"),
         .passed_dry_run = !dc_json_bool(s->objects, "untried"),
         .are_copies_provisioned = !dc_json_bool(s->objects, "pending"),
-        .workloads = is_read ? workloads : NULL,
-        .pods = is_read ? pods : NULL};
+        .verdict.result = dc_json_bool(s->objects, "busy") ? DC_STOP_QUEUE : DC_STOP_PROCEED,
+        .stop = {.operation = scene_get(s, "s"),
+                 .workloads = is_read ? workloads : NULL,
+                 .pods = is_read ? pods : NULL}};
     struct dc_ws_stop_plan plan;
 
+    if (scene_get(s, "pod"))
+        dc_stop_check_pods(&f.stop, NULL, &f.verdict);
     dc_ws_plan_stop(&f, &plan);
     scene_add(s, plan.phase != dc_ws_get_copy_phase(f.snapshot), "%s",
               dc_ws_copy_phase_name(plan.phase));
     scene_add(s, plan.action != DC_WS_STOP_WAIT, "%s", actions[plan.action]);
     scene_add(s, plan.failure, "%s", plan.failure);
+    SCENE_FLAG(s, plan, is_queued);
     assert_non_null(dc_ws_copy_phase_name(plan.phase));
     for (size_t i = 0; i < DC_LEN(words); i++)
         scene_add(s, strstr(plan.message, words[i]), "'%s'", words[i]);
@@ -93,7 +102,22 @@ static void nothing_stops_before_all_checks_pass(void **state)
         {"s.status.copy.phase=Waiting", "again"},
         {POD, "Finished InUse"},
         {OWN_POD, "Stopping"},
-        {POD "pod.metadata.deletionTimestamp=now", "Stopping"},
+        {POD "pod.metadata.deletionTimestamp=now", "Provisioning 'finish'"},
+        {JOB, "Provisioning 'finish'"},
+        {PROVISIONING "busy=true", "is_queued"},
+        {QUEUED, "Stopping"},
+        {QUEUED JOB, "'finish'"},
+        {QUEUED "busy=true pending=true", "'provisioning'"},
+        {QUEUED "unread=true", "read is_queued"},
+        {QUEUED "unread=true busy=true now=21759", "is_queued"},
+        {QUEUED "now=21760", "Finished DeadlineExceeded 'timeoutSeconds'"},
+        {QUEUED "s.status.conditions.0.status=False now=159", "Stopping"},
+        {QUEUED "s.status.conditions.0.status=False now=160",
+         "Finished DeadlineExceeded 'timeoutSeconds'"},
+        {QUEUED RIVAL "unread=true busy=true t.kind=WorkloadRestore t.spec={'target':{}}",
+         "Finished InUse 'WorkloadRestore'"},
+        {QUEUED RIVAL "busy=true t.kind=WorkloadRestore t.spec={'target':{}}",
+         "Finished InUse 'WorkloadRestore'"},
         {POD "pod.status.phase=Succeeded", "Stopping"},
         {RIVAL, "'WorkloadSnapshot'"},
         {RIVAL "now=70", "Finished DeadlineExceeded 'WorkloadSnapshot'"},
@@ -116,7 +140,11 @@ static void volumes_are_copied_only_while_nothing_can_write(void **state)
     static const struct scene_row rows[] = {
         {"", "stop"},
         {RIVAL, "stop"},
+        {JOB, "'finish'"},
+        {POD, "Starting InUse"},
+        {SCALED JOB, "'terminate'"},
         {SCALED, "Copying 'copying'"},
+        {SCALED JOB "pod.status.phase=Succeeded", "Copying 'copying'"},
         {SCALED OWN_POD, "'terminate'"},
         {SCALED "lost=a", "Starting NodeNotReady"},
         {"db.metadata.generation=3", "Starting TargetRestarted"},

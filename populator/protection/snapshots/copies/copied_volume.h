@@ -21,7 +21,7 @@ static inline bool dc_ws_is_copied(const json_t *volume)
 struct dc_ws_copy {
     /* The copy's PVC. An unrelated PVC of the same name is ignored. */
     const json_t *claim;
-    bool is_paused;      /* Nothing is copied until dc_ws_resume_copy(). */
+    bool is_paused;      /* Nothing is copied until dc_copy_resume(). */
     bool is_provisioned; /* The copy has its volume, and waits only for its source. */
     bool is_complete;
     const char *content_sum;
@@ -49,8 +49,6 @@ void dc_ws_check_copy_classes(struct dc_view *v, const json_t *snapshot, const j
 void dc_ws_create_clone(const json_t *snapshot, const json_t *volume, struct dc_outcome *out);
 void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *volume,
                        struct dc_outcome *out);
-/* Call only while no pod can use the source. */
-void dc_ws_resume_copy(const json_t *claim, struct dc_outcome *out);
 /* Updates `volume`, which belongs to `status`. Returns false if out of memory. */
 bool dc_ws_record_copy(const json_t *status, json_t *volume, const struct dc_ws_copy *copy);
 /* Describes a rejected request. For a missing permission, gives the command that grants it. */

@@ -99,13 +99,6 @@ void dc_ws_create_copy(struct dc_view *v, const json_t *snapshot, const json_t *
                     out);
 }
 
-void dc_ws_resume_copy(const json_t *claim, struct dc_outcome *out)
-{
-    dc_merge(out, DC_KUBE_PVC, claim,
-             json_pack("{s{ss s{sn}}}", "metadata", "uid", dc_uid(claim), "annotations",
-                       DC_ANNOTATION_COPY_PAUSED));
-}
-
 bool dc_ws_record_copy(const json_t *status, json_t *volume, const struct dc_ws_copy *copy)
 {
     if (!dc_json_put(volume, "readyToUse",

@@ -6,14 +6,11 @@
 
 #include "base/volume/empty_tree.h"
 #include "runtime/cache_names.h"
-#include "runtime/move_names.h"
 #include "runtime/progress_state.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/claim_data.h"
 #include "snapshots/expiry.h"
-
-/* The workload may be down, so a copy that keeps failing is given up after this time. */
-#define FAILING_MS 120000
+#include "workloads/paused_copy.h"
 
 /* A PVC that was created again from the same Clone would contain later data. */
 static bool is_own_claim(const json_t *snapshot, const json_t *volume, const json_t *claim)
@@ -32,23 +29,25 @@ static bool is_exact_clone(const json_t *clone, const json_t *volume)
                            dc_json_text_or_empty(volume, "claimName"));
 }
 
-static void observe_population(struct dc_view *v, struct dc_ws_copy *copy)
+static void observe_population(struct dc_view *v, const json_t *snapshot,
+                               struct dc_ws_copy *copy)
 {
     const json_t *population =
         dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(copy->claim), dc_name(copy->claim));
     const struct dc_activity activity = dc_activity_of(population);
+    const int64_t limit_ms = dc_copy_get_failure_limit_ms(snapshot, population);
     const json_t *condition =
         dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
 
-    if (!dc_is_owned_by(population, copy->claim))
+    if (!dc_is_owned_by(population, copy->claim) || dc_copy_awaits_driver(snapshot, population))
         return;
-    if (dc_json_text_is(condition, "reason", "CloneSourceInUse"))
+    if (dc_copy_is_prepared(population))
         copy->is_provisioned = true;
     else if (dc_json_text_is(population, "status.phase", "Failed") ||
-             dc_state_at(&activity, v->wall_ms, FAILING_MS) == DC_STATE_STUCK)
+             dc_state_at(&activity, v->wall_ms, limit_ms) == DC_STATE_STUCK)
         copy->failure = dc_json_text_or_empty(condition, "message");
     else if (activity.failing_ms != 0)
-        copy->wait_ms = (uint64_t)(activity.failing_ms + FAILING_MS - v->wall_ms);
+        copy->wait_ms = (uint64_t)(activity.failing_ms + limit_ms - v->wall_ms);
 }
 
 static bool is_sum_of_nothing(const char *sum)
@@ -75,7 +74,8 @@ static bool had_data(struct dc_view *v, const json_t *source)
 }
 
 /* Checks a copy that the status does not record as complete yet. */
-static void observe_new_copy(struct dc_view *v, const json_t *volume, struct dc_ws_copy *copy)
+static void observe_new_copy(struct dc_view *v, const json_t *snapshot, const json_t *volume,
+                             struct dc_ws_copy *copy)
 {
     const char *ns = dc_namespace(copy->claim);
     const json_t *source = dc_view_get(v, DC_KUBE_PVC, ns, dc_json_str(volume, "claimName"));
@@ -92,7 +92,7 @@ static void observe_new_copy(struct dc_view *v, const json_t *volume, struct dc_
     else if (data == DC_DATA_PRESENT)
         copy->is_complete = true;
     else
-        observe_population(v, copy);
+        observe_population(v, snapshot, copy);
     copy->content_sum = dc_json_annotation(pv, DC_ANNOTATION_CONTENT_SUM);
     copy->has_become_empty = is_sum_of_nothing(copy->content_sum) && had_data(v, source);
 }
@@ -107,14 +107,14 @@ struct dc_ws_copy dc_ws_observe_copy(struct dc_view *v, const json_t *snapshot,
         return copy;
     if (!is_own_claim(snapshot, volume, copy.claim))
         return (struct dc_ws_copy){.failure = "an unrelated PVC has the name of its copy"};
-    copy.is_paused = dc_json_annotation(copy.claim, DC_ANNOTATION_COPY_PAUSED) != NULL;
+    copy.is_paused = dc_copy_is_paused(copy.claim);
     if (!dc_json_str(snapshot, "status.copy.startTime") &&
         (!copy.is_paused || dc_json_str(copy.claim, "spec.volumeName")))
         copy.failure = "somebody has started its copy while pods could still write";
     else if (dc_json_str(volume, "copyUID"))
         copy.is_complete = dc_json_text_is(copy.claim, "status.phase", "Bound");
     else
-        observe_new_copy(v, volume, &copy);
+        observe_new_copy(v, snapshot, volume, &copy);
     return copy;
 }
 

@@ -11,12 +11,11 @@
 #include "base/num.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/schedule/schedule.h"
-#include "shared/volumes/node_selection.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop_plan.h"
 #include "workloads/lock.h"
-#include "workloads/run_state.h"
 #include "workloads/stopped.h"
+#include "workloads/turns.h"
 
 /* Workloads are not watched, so a waiting snapshot reads them at this interval. */
 #define POLL_MS 10000
@@ -28,14 +27,6 @@ struct memory {
     bool passed_dry_run;
     char rejection[DC_WS_TEXT_SIZE];
 };
-
-static enum dc_kube_kind get_kind(const json_t *record)
-{
-    enum dc_kube_kind kind = DC_KUBE_STATEFULSET;
-
-    (void)dc_ws_parse_source_kind(record, &kind);
-    return kind;
-}
 
 /* --- Facts --- */
 
@@ -60,35 +51,6 @@ static uint64_t hash_caches(struct dc_view *v, const json_t *snapshot)
     return hash;
 }
 
-static void read_objects(const json_t *snapshot, struct dc_outcome *out)
-{
-    const struct dc_kube_request pods = {
-        .verb = DC_KUBE_LIST, .ref = {DC_KUBE_POD, dc_namespace(snapshot), NULL, NULL}};
-    const json_t *record;
-    size_t i;
-
-    out->step = READING;
-    json_array_foreach (dc_json_at(snapshot, "status.copy.workloads"), i, record)
-        dc_read(out, get_kind(record), dc_namespace(snapshot),
-                dc_json_text_or_empty(record, "name"));
-    dc_add_request(out, &pods, NULL);
-}
-
-/* If only the list of pods has failed, the workloads can still be started. */
-static void take_objects(struct dc_view *v, struct dc_ws_stop_facts *f)
-{
-    const struct dc_answer *pods = &v->answers[v->n_answers - 1];
-    dc_autojson json_t *workloads = json_array();
-
-    for (const struct dc_answer *a = v->answers; a < pods; a++)
-        if (a->answer != DC_KUBE_NOT_FOUND &&
-            (a->answer != DC_KUBE_DONE || json_array_append(workloads, a->body) != 0))
-            return;
-    f->workloads = dc_view_hold(v, dc_steal(workloads));
-    if (pods->answer == DC_KUBE_DONE)
-        f->pods = json_object_get(pods->body, "items");
-}
-
 static void record_responses(const struct dc_view *v, const json_t *snapshot, struct memory *m)
 {
     m->passed_dry_run = v->step == CHECKING;
@@ -111,9 +73,12 @@ static void observe_caches(struct dc_view *v, struct dc_ws_stop_facts *f)
     f->conflict = dc_lock_find_cached_conflict(v, f->snapshot, DC_KUBE_WORKLOADRESTORE);
     if (!f->conflict)
         f->conflict = dc_lock_find_cached_conflict(v, f->snapshot, DC_KUBE_WORKLOADSNAPSHOT);
-    json_array_foreach (dc_json_at(f->snapshot, "status.copy.nodes"), i, each)
-        if (dc_node_is_down(dc_view_get(v, DC_KUBE_NODE, NULL, dc_json_str(each, "name"))))
-            f->lost_node = dc_json_str(each, "name");
+    f->lost_node =
+        dc_stop_find_lost_node(dc_stop_get_status(&f->stop), dc_view_all(v, DC_KUBE_NODE));
+    if (f->stop.pods)
+        dc_stop_check(v, &f->stop, NULL, &f->verdict);
+    else if (dc_turn_is_queued(f->snapshot) && dc_turn_must_wait(v, f->snapshot))
+        f->verdict.result = DC_STOP_QUEUE;
     f->are_copies_provisioned = true;
     if (dc_json_bool(f->snapshot, "status.stopped"))
         return;
@@ -124,22 +89,32 @@ static void observe_caches(struct dc_view *v, struct dc_ws_stop_facts *f)
 
 /* --- Applying the plan --- */
 
-static json_t *build_status(const struct dc_view *v, const json_t *snapshot,
+/* A pod may go to another node while the copies are being provisioned. */
+static bool record_stop(json_t *status, const struct dc_view *v,
+                        const struct dc_ws_stop_facts *f, const struct dc_ws_stop_plan *plan)
+{
+    if (dc_json_bool(status, "stopped"))
+        return plan->phase != DC_WS_COPY_FINISHED || dc_stop_end(status, v->now);
+    return dc_stop_add_nodes(status, f->stop.pods) &&
+           dc_turn_set_queued(status, plan->is_queued, v->wall_ms) &&
+           (plan->phase == DC_WS_COPY_STOPPING
+                ? dc_stop_begin(status, &f->stop, f->verdict.message, v->now)
+                : dc_json_put(status, "stopped", json_false()));
+}
+
+static json_t *build_status(const struct dc_view *v, const struct dc_ws_stop_facts *f,
                             const struct dc_ws_stop_plan *plan)
 {
-    dc_autojson json_t *status = json_deep_copy(json_object_get(snapshot, "status"));
+    dc_autojson json_t *status = json_deep_copy(json_object_get(f->snapshot, "status"));
     json_t *copy = json_object_get(status, "copy");
-    const char *time_field = plan->phase == DC_WS_COPY_STOPPING   ? "stopTime"
-                             : plan->phase == DC_WS_COPY_COPYING  ? "startTime"
+    const char *time_field = plan->phase == DC_WS_COPY_COPYING    ? "startTime"
                              : plan->phase == DC_WS_COPY_FINISHED ? "endTime"
                                                                   : NULL;
     /* The cause of a failure is kept. */
     const bool has_message = plan->message[0] && !json_object_get(copy, "failure");
 
     if (!dc_json_put(copy, "phase", json_string(dc_ws_copy_phase_name(plan->phase))) ||
-        !dc_json_put(status, "stopped",
-                     json_boolean(plan->phase >= DC_WS_COPY_STOPPING &&
-                                  plan->phase <= DC_WS_COPY_STARTING)) ||
+        !record_stop(status, v, f, plan) ||
         (time_field && !json_object_get(copy, time_field) &&
          !dc_json_put(copy, time_field, json_string(v->now))) ||
         (has_message && !dc_json_put(copy, "message", json_string(plan->message))) ||
@@ -164,31 +139,13 @@ static void add_phase_event(const struct dc_ws_stop_facts *f, enum dc_ws_copy_ph
                      (long long)(f->now_s - dc_time_s(f->snapshot, "status.copy.stopTime")));
 }
 
-static void scale_workloads(const struct dc_ws_stop_facts *f, bool starts,
-                            struct dc_outcome *out)
-{
-    const json_t *record;
-    size_t i;
-
-    out->step = WRITING;
-    json_array_foreach (dc_json_at(f->snapshot, "status.copy.workloads"), i, record) {
-        const json_t *workload = dc_ws_find_recorded_workload(f->workloads, record);
-
-        if (starts && dc_ws_needs_start(workload, record))
-            dc_workload_start(out, get_kind(record), workload, record,
-                              dc_json_int(record, "replicas"));
-        else if (!starts && dc_workload_is_running(workload))
-            dc_workload_stop(out, get_kind(record), workload);
-    }
-}
-
 static void send_dry_run(struct dc_view *v, const struct dc_ws_stop_facts *f, struct memory *m,
                          struct dc_outcome *out)
 {
     const json_t *volume;
     size_t i;
 
-    scale_workloads(f, false, out);
+    dc_stop_scale_down(&f->stop, out);
     json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, volume) {
         /* A snapshot that has begun again may already have its copies. */
         if (!dc_ws_is_copied(volume) ||
@@ -219,7 +176,8 @@ static void apply_action(struct dc_view *v, const struct dc_ws_stop_facts *f,
         break;
     case DC_WS_STOP_READ:
         m->read_hash = hash_caches(v, f->snapshot);
-        read_objects(f->snapshot, out);
+        out->step = READING;
+        dc_stop_read(f->snapshot, out);
         break;
     case DC_WS_STOP_BEGIN_AGAIN:
         m->passed_dry_run = false;
@@ -233,8 +191,12 @@ static void apply_action(struct dc_view *v, const struct dc_ws_stop_facts *f,
         send_dry_run(v, f, m, out);
         break;
     case DC_WS_STOP_WORKLOADS:
+        out->step = WRITING;
+        dc_stop_scale_down(&f->stop, out);
+        break;
     case DC_WS_START_WORKLOADS:
-        scale_workloads(f, action == DC_WS_START_WORKLOADS, out);
+        out->step = WRITING;
+        dc_stop_scale_up(&f->stop, out);
         break;
     case DC_WS_STOP_REMOVE_FINALIZER:
         out->finalizer = DC_FINALIZER_REMOVE;
@@ -245,12 +207,13 @@ static void apply_action(struct dc_view *v, const struct dc_ws_stop_facts *f,
 static void reconcile_stop(struct dc_view *v, const json_t *snapshot, void *state,
                            struct dc_outcome *out)
 {
-    struct dc_ws_stop_facts f = {.snapshot = snapshot, .now_s = v->wall_ms / 1000};
+    struct dc_ws_stop_facts f = {
+        .snapshot = snapshot, .now_s = v->wall_ms / 1000, .stop.operation = snapshot};
     struct memory *m = state;
     struct dc_ws_stop_plan plan;
 
     if (hash_caches(v, snapshot) == m->read_hash && v->step == READING)
-        take_objects(v, &f);
+        dc_stop_take_responses(v, &f.stop);
     if (v->step == CHECKING || v->step == WRITING)
         record_responses(v, snapshot, m);
     f.passed_dry_run = m->passed_dry_run;
@@ -260,7 +223,7 @@ static void reconcile_stop(struct dc_view *v, const json_t *snapshot, void *stat
 
     const bool advances = plan.phase != dc_ws_get_copy_phase(snapshot);
     if (advances || plan.message[0])
-        dc_set_status(out, build_status(v, snapshot, &plan));
+        dc_set_status(out, build_status(v, &f, &plan));
     if (advances)
         add_phase_event(&f, plan.phase, out);
     apply_action(v, &f, plan.action, m, out);

@@ -5,9 +5,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/num.h"
 #include "runtime/schedule/schedule.h"
 #include "workloads/lock.h"
-#include "workloads/run_state.h"
+#include "workloads/turns.h"
 
 static const char *const phases[] = {
     [DC_WS_COPY_NONE] = "",
@@ -49,64 +50,21 @@ static bool uses_snapshot_deadline(const json_t *snapshot)
            (is_earlier ? DC_WS_COPY_STOPPING : DC_WS_COPY_PROVISIONING);
 }
 
+/* The wait for a turn does not count. */
 int64_t dc_ws_get_stop_deadline(const json_t *snapshot)
 {
-    const char *since = dc_json_bool(snapshot, "status.stopped") ? "status.copy.stopTime"
-                                                                 : "metadata.creationTimestamp";
-    const char *limit =
-        uses_snapshot_deadline(snapshot) ? "spec.deadlineSeconds" : "spec.copy.timeoutSeconds";
+    const int64_t limit_s =
+        dc_json_int(snapshot, uses_snapshot_deadline(snapshot) ? "spec.deadlineSeconds"
+                                                               : "spec.copy.timeoutSeconds");
 
-    return dc_time_s(snapshot, since) + dc_json_int(snapshot, limit);
+    if (dc_json_bool(snapshot, "status.stopped"))
+        return dc_stop_get_time(snapshot) + limit_s;
+    return DC_MAX(dc_time_s(snapshot, "metadata.creationTimestamp"),
+                  dc_turn_get_time(snapshot)) +
+           limit_s + (dc_turn_is_queued(snapshot) ? DC_TURN_WAIT_MAX_S : 0);
 }
 
-/* --- Workloads and pods --- */
-
-const json_t *dc_ws_find_recorded_workload(const json_t *workloads, const json_t *record)
-{
-    const json_t *workload =
-        dc_json_find(workloads, "metadata.uid", dc_json_text_or_empty(record, "uid"));
-
-    return dc_json_is_deleting(workload) ? NULL : workload;
-}
-
-bool dc_ws_needs_start(const json_t *workload, const json_t *record)
-{
-    return workload &&
-           (dc_workload_count_replicas(workload) < dc_json_int(record, "replicas") ||
-            (dc_json_str(record, "whenScaled") &&
-             !dc_json_text_is(workload, DC_WHEN_SCALED, "Delete")));
-}
-
-static bool has_changed(const json_t *workload, const json_t *record)
-{
-    return dc_json_int(workload, "metadata.generation") != dc_json_int(record, "generation");
-}
-
-static bool is_running(const json_t *workload, const json_t *record)
-{
-    (void)record;
-    return dc_workload_is_running(workload);
-}
-
-/* Stopping changes the generation. A VM with the run strategy Manual can start without that. */
-static bool was_restarted(const json_t *workload, const json_t *record)
-{
-    return dc_workload_is_running(workload) &&
-           (has_changed(workload, record) || dc_json_int(record, "replicas") == 0);
-}
-
-/* Returns the name of the first recorded workload that matches, or NULL. */
-static const char *find_workload(const struct dc_ws_stop_facts *f,
-                                 bool (*matches)(const json_t *workload, const json_t *record))
-{
-    const json_t *record;
-    size_t i;
-
-    json_array_foreach (dc_json_at(f->snapshot, "status.copy.workloads"), i, record)
-        if (matches(dc_ws_find_recorded_workload(f->workloads, record), record))
-            return dc_json_text_or_empty(record, "name");
-    return NULL;
-}
+/* --- Pods --- */
 
 /* A finished pod counts only if it was created after the copying began. */
 static bool may_write(const json_t *pod, const json_t *snapshot)
@@ -125,25 +83,14 @@ static bool may_write(const json_t *pod, const json_t *snapshot)
     return false;
 }
 
-static bool will_stop(const json_t *pod, const json_t *workloads)
-{
-    const json_t *workload;
-    size_t i;
-
-    json_array_foreach (workloads, i, workload)
-        if (dc_ws_pod_stops_with_workload(pod, workload))
-            return true;
-    return dc_json_is_deleting(pod);
-}
-
 /* Returns the name of a pod that may write to the PVCs, or NULL. */
-static const char *find_writer(const struct dc_ws_stop_facts *f, bool only_unrelated)
+static const char *find_writer(const struct dc_ws_stop_facts *f)
 {
     const json_t *pod;
     size_t i;
 
-    json_array_foreach (f->pods, i, pod)
-        if (may_write(pod, f->snapshot) && !(only_unrelated && will_stop(pod, f->workloads)))
+    json_array_foreach (f->stop.pods, i, pod)
+        if (may_write(pod, f->snapshot))
             return dc_name(pod);
     return NULL;
 }
@@ -176,24 +123,38 @@ static void wait_for_lock(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
            dc_lock_get_kind(f->conflict), dc_name(f->conflict));
 }
 
+/* A restore may be urgent, so it does not wait for a snapshot that is itself waiting. */
+static void wait_before_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
+{
+    p->is_queued = f->verdict.result == DC_STOP_QUEUE;
+    if (dc_json_at(f->conflict, "spec.target"))
+        report(p, "InUse",
+               "WorkloadRestore %s needs the workload. Take the snapshot afterwards",
+               dc_name(f->conflict));
+    else
+        report(p, NULL, "%s", f->verdict.message);
+}
+
 static void plan_provisioning(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
-    p->phase = f->are_copies_provisioned ? DC_WS_COPY_STOPPING : DC_WS_COPY_PROVISIONING;
-    report(p, NULL, "%s",
-           f->are_copies_provisioned ? "stopping the workload" : "provisioning the copies");
+    p->phase = DC_WS_COPY_PROVISIONING;
+    p->is_queued = false;
+    if (!f->are_copies_provisioned) {
+        report(p, NULL, "provisioning the copies");
+    } else if (f->verdict.result != DC_STOP_PROCEED) {
+        wait_before_stop(f, p);
+    } else {
+        p->phase = DC_WS_COPY_STOPPING;
+        report(p, NULL, "stopping the workload");
+    }
 }
 
 static void plan_checks(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
-    const char *pod = find_writer(f, true);
-
-    if (p->phase == DC_WS_COPY_WAITING || find_workload(f, has_changed))
+    if (p->phase == DC_WS_COPY_WAITING || dc_stop_observe(&f->stop).has_changed)
         p->action = DC_WS_STOP_BEGIN_AGAIN;
-    else if (pod)
-        report(p, "InUse",
-               "pod %s uses the PVCs, and is not part of a workload that this snapshot stops. "
-               "Stop the pod first",
-               pod);
+    else if (f->verdict.result == DC_STOP_REFUSE)
+        report(p, f->verdict.reason, "%s", f->verdict.message);
     else if (!dc_kube_has_finalizer(f->snapshot, DC_WS_START_FINALIZER))
         p->action = DC_WS_STOP_ADD_FINALIZER;
     else if (!f->passed_dry_run && p->phase == DC_WS_COPY_CHECKING)
@@ -204,14 +165,18 @@ static void plan_checks(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan
 
 static void plan_stopped(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
-    const char *restarted = find_workload(f, was_restarted), *pod = find_writer(f, false);
+    const struct dc_stop_state state = dc_stop_observe(&f->stop);
+    const char *pod = find_writer(f);
 
-    if (restarted) {
+    if (state.restarted) {
         report(p, "TargetRestarted",
                "%s was started again before its volumes were copied. Pause the operator, "
                "autoscaler or GitOps tool that scales it",
-               restarted);
-    } else if (find_workload(f, is_running)) {
+               state.restarted);
+    } else if (state.needs_stop && f->verdict.result != DC_STOP_PROCEED) {
+        /* Another pod was created just before the stop was held. */
+        report(p, f->verdict.reason, "%s", f->verdict.message);
+    } else if (state.needs_stop) {
         p->action = DC_WS_STOP_WORKLOADS;
     } else if (pod && p->phase == DC_WS_COPY_STOPPING) {
         report(p, NULL, "waiting for pod %s to terminate", pod);
@@ -255,7 +220,9 @@ static void plan_progress(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
                "node %s is not Ready, so its pods may keep writing to the volumes. Repair the "
                "node first",
                f->lost_node);
-    else if (!f->pods)
+    else if (!f->stop.pods && f->verdict.result == DC_STOP_QUEUE)
+        wait_before_stop(f, p);
+    else if (!f->stop.pods)
         p->action = DC_WS_STOP_READ;
     else if (is_stopped)
         plan_stopped(f, p);
@@ -266,9 +233,9 @@ static void plan_progress(const struct dc_ws_stop_facts *f, struct dc_ws_stop_pl
 /* Starting has no deadline, and is retried until it succeeds. */
 static void plan_start(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *p)
 {
-    if (!f->workloads)
+    if (!f->stop.workloads)
         p->action = DC_WS_STOP_READ;
-    else if (find_workload(f, dc_ws_needs_start))
+    else if (dc_stop_observe(&f->stop).needs_start)
         p->action = DC_WS_START_WORKLOADS;
     else
         p->phase = DC_WS_COPY_FINISHED;
@@ -278,7 +245,8 @@ static void plan_start(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan 
 
 void dc_ws_plan_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *ret)
 {
-    *ret = (struct dc_ws_stop_plan){.phase = dc_ws_get_copy_phase(f->snapshot)};
+    *ret = (struct dc_ws_stop_plan){.phase = dc_ws_get_copy_phase(f->snapshot),
+                                    .is_queued = dc_turn_is_queued(f->snapshot)};
     if (ret->phase == DC_WS_COPY_NONE || ret->phase >= DC_WS_COPY_FINISHED)
         ret->action = DC_WS_STOP_REMOVE_FINALIZER;
     else if (ret->phase == DC_WS_COPY_STARTING)
@@ -288,6 +256,7 @@ void dc_ws_plan_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *r
         report(ret, "CopyFailed", "the snapshot failed or was deleted");
     else
         plan_progress(f, ret);
+    ret->is_queued &= !ret->failure;
     if (ret->failure)
         ret->phase =
             ret->phase >= DC_WS_COPY_STOPPING ? DC_WS_COPY_STARTING : DC_WS_COPY_FINISHED;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/copies/stop_plan.h - decides when a snapshot with spec.copy stops its workloads,
- * and when it starts them again. Pure functions.
+ * snapshots/copies/stop_plan.h - leads a snapshot with spec.copy through the steps of
+ * workloads/stop.h, and enforces its deadlines. Pure functions.
  *
  * Each phase is stored in status.copy before its requests are sent. Once status.stopped is set,
  * every path leads through Starting: success, failure, a deadline and deletion.
  */
 #pragma once
 #include "snapshots/initial_status.h"
+#include "workloads/stop_checks.h"
 
 /* Keeps a WorkloadSnapshot until its workloads have been started again. */
 #define DC_WS_START_FINALIZER DC_PROTECTION_GROUP "/start"
@@ -18,8 +19,8 @@ enum dc_ws_copy_phase {
     DC_WS_COPY_WAITING, /* Another operation holds the lock. */
     DC_WS_COPY_CHECKING,
     DC_WS_COPY_PROVISIONING, /* The copies get their volumes while the workloads run. */
-    DC_WS_COPY_STOPPING,
-    DC_WS_COPY_COPYING, /* An admission policy rejects new pods that use the PVCs. */
+    DC_WS_COPY_STOPPING, /* An admission policy holds the stop in this phase and the next. */
+    DC_WS_COPY_COPYING,
     DC_WS_COPY_STARTING,
     DC_WS_COPY_FINISHED,
     DC_WS_COPY_STORED, /* The snapshot is in a bucket, and its copies are deleted. */
@@ -39,8 +40,10 @@ struct dc_ws_stop_facts {
     const char *rejection;
     bool passed_dry_run;
     bool are_copies_provisioned;
-    /* Arrays that were read from the API server after `snapshot` was stored, or NULL. */
-    const json_t *workloads, *pods;
+    /* Its workloads and pods were read after `snapshot` was stored, or are NULL. */
+    struct dc_stop stop;
+    /* Without stop.pods, the result is DC_STOP_QUEUE if the snapshot has to stay queued. */
+    struct dc_stop_verdict verdict;
 };
 
 enum dc_ws_stop_action {
@@ -57,6 +60,7 @@ enum dc_ws_stop_action {
 struct dc_ws_stop_plan {
     enum dc_ws_stop_action action;
     enum dc_ws_copy_phase phase;
+    bool is_queued;
     const char *failure;           /* The reason for which the snapshot fails, or NULL. */
     char message[DC_WS_TEXT_SIZE]; /* "" leaves the message unchanged. */
 };
@@ -65,7 +69,3 @@ void dc_ws_plan_stop(const struct dc_ws_stop_facts *f, struct dc_ws_stop_plan *r
 
 /* Returns the Unix time at which the snapshot gives up its current phase. */
 int64_t dc_ws_get_stop_deadline(const json_t *snapshot);
-/* Returns the workload for an entry of status.copy.workloads, or NULL if it was deleted. */
-const json_t *dc_ws_find_recorded_workload(const json_t *workloads, const json_t *record);
-/* `workload` may be NULL. */
-bool dc_ws_needs_start(const json_t *workload, const json_t *record);

@@ -190,6 +190,26 @@ spec:
             runbook_url: deploy/docs/reference/alerts.md#decantworkloadstopped
             summary: 'Decant should have started a workload again {{ $value | humanizeDuration }} ago'
             description: Check that the controller runs, and find the snapshot or restore whose status.stopped is true.
+        - alert: DecantWorkloadNotReady
+          expr: >-
+            max by (namespace, kind, name) (decant_workload_not_ready{reason!="PodsStarting"}) or
+            max by (namespace, kind, name) (decant_workload_not_ready) and
+            max by (namespace, kind, name) (decant_workload_not_ready offset 30m)
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantworkloadnotready
+            summary: 'The workload that {{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} stopped is not Ready again'
+            description: kubectl decant status -n {{ $labels.namespace }} says why.
+        - alert: DecantSnapshotFailed
+          expr: >-
+            max by (namespace, name) (decant_snapshot_schedule_last_failed) == 1
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantsnapshotfailed
+            summary: 'The latest snapshot of {{ $labels.namespace }}/{{ $labels.name }} has failed'
+            description: kubectl decant status -n {{ $labels.namespace }} says why.
         - alert: DecantControllerBehind
           expr: max(decant_controller_queue_oldest_seconds) > 5
           for: 5m

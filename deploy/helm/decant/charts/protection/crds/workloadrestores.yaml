@@ -150,7 +150,8 @@ spec:
                   default: FailImmediate
                   description: >-
                     What to do if the target is running. FailImmediate: reject the restore. StopTarget: stop the
-                    target as late as possible, and start it again afterwards.
+                    target as late as possible, and start it again afterwards. If the target is PVCs, the
+                    StatefulSets and Deployments that use them are stopped.
                 storageClassName:
                   type: string
                   minLength: 1
@@ -202,7 +203,7 @@ spec:
                   type: string
                   enum: [Move, RestoreVolumes]
                   description: Set if only volumes are replaced, and not the target's definition. An undo inherits it.
-                fenced: {type: boolean, description: True while a move denies new pods that use its PVCs.}
+                fenced: {type: boolean, description: True while an admission policy denies new pods that use the PVCs and scaling up.}
                 sourceNodes:
                   type: array
                   items: {type: string, maxLength: 253}
@@ -241,6 +242,23 @@ spec:
                     changes the policy to Retain while the StatefulSet is stopped.
                 replicas: {type: integer, format: int64, minimum: 0, description: Number of replicas before the target was stopped.}
                 runStrategy: {type: string, maxLength: 64, description: Run strategy of the VM before it was stopped.}
+                readyReplicas: {type: integer, format: int64, minimum: 0, description: Number of Ready pods before the target was stopped.}
+                startWarning: {type: string, maxLength: 1024, description: Why the stopped pods may fail to start again.}
+                workloads:
+                  type: array
+                  maxItems: 2000
+                  description: If the target is PVCs, the workloads that use them, as they were before they were stopped.
+                  items:
+                    type: object
+                    required: [kind, name, uid, replicas]
+                    properties:
+                      kind: {type: string, maxLength: 64}
+                      name: {type: string, maxLength: 253}
+                      uid: {type: string, maxLength: 64}
+                      generation: {type: integer, format: int64}
+                      replicas: {type: integer, format: int64}
+                      readyReplicas: {type: integer, format: int64}
+                      whenScaled: {type: string, maxLength: 64}
                 volumes:
                   type: array
                   maxItems: 256
@@ -308,6 +326,8 @@ spec:
                   description: >-
                     The Complete condition reports whether the restore has finished, or what it is waiting for.
                     Reconciling is present while work is in progress, and Stalled after a failure.
+                    WorkloadReady reports whether the pods that were Ready before a stop are Ready again. Queued is
+                    True while other volumes on the same node are copied first.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

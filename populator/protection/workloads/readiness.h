@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * workloads/readiness.h - follows the workloads that an operation has started again, until as
+ * many pods are Ready as before the stop.
+ *
+ * It writes only the condition WorkloadReady, on which neither the operation's phase nor its
+ * lock depends. The condition is Unknown while pods start, however slowly. It is False from the
+ * time that a pod keeps failing until the workloads run. True is final.
+ */
+#pragma once
+#include "runtime/frame/reconciler.h"
+
+/* The controller must watch pods and both kinds of operations. */
+extern const struct dc_reconciler dc_snapshot_readiness_reconciler;
+extern const struct dc_reconciler dc_restore_readiness_reconciler;
+
+/* Returns the condition WorkloadReady if it is Unknown or False, and otherwise NULL. */
+const json_t *dc_readiness_find_unmet(const json_t *operation);
+/* Returns the operations of one kind, in all namespaces, that have such a condition. */
+const json_t *dc_readiness_list_unmet(struct dc_view *v, enum dc_kube_kind kind);

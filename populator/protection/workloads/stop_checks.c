@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: Apache-2.0
+/* workloads/stop_checks.c - one function for each check. The most severe result counts. */
+#include "workloads/stop_checks.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/text.h"
+#include "base/text/text_list.h"
+#include "runtime/names.h"
+#include "shared/volumes/node_selection.h"
+#include "shared/volumes/quota.h"
+#include "workloads/placement.h"
+#include "workloads/run_state.h"
+#include "workloads/turns.h"
+#include "workloads/workload.h"
+
+struct check {
+    struct dc_view *view;
+    const struct dc_stop *stop;
+    const struct dc_swap *swap;
+    struct dc_stop_verdict *verdict;
+};
+
+/* Of two equally severe results, the later counts. */
+__attribute__((format(printf, 4, 5))) static void report(const struct check *c,
+                                                         enum dc_stop_result result,
+                                                         const char *reason, const char *fmt,
+                                                         ...)
+{
+    va_list args;
+
+    if (result < c->verdict->result)
+        return;
+    c->verdict->result = result;
+    c->verdict->reason = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(c->verdict->message, sizeof c->verdict->message, fmt, args);
+    va_end(args);
+}
+
+/* True for a restore or undo, which may be the only way to repair a workload. */
+static bool replaces_data(const struct check *c)
+{
+    return c->swap && !dc_json_at(c->stop->operation, "spec.move");
+}
+
+/* --- Other pods --- */
+
+/* Returns the name of a PVC that the pod keeps from being copied or deleted, or NULL. */
+static const char *find_blocked_claim(const struct check *c, const json_t *pod)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(c->stop->operation, "status.volumes"), i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "claimName");
+
+        if (c->swap ? dc_ws_pod_holds_pvc(pod, name) &&
+                          dc_json_find(c->swap->old_claims, "metadata.name", name)
+                    : dc_ws_pod_uses_pvc(pod, name))
+            return name;
+    }
+    return NULL;
+}
+
+static void report_other_pod(const struct check *c, const json_t *pod, const char *claim)
+{
+    if (dc_json_is_deleting(pod) || dc_find_owner(pod, "Job"))
+        report(c, DC_STOP_WAIT, NULL, "waiting for pod %s, which uses PVC %s, to finish",
+               dc_name(pod), claim);
+    else if (replaces_data(c))
+        report(c, DC_STOP_WAIT, NULL,
+               "waiting for pod %s, which uses PVC %s, to terminate. It does not stop with the "
+               "target: delete it, or stop its workload",
+               dc_name(pod), claim);
+    else
+        report(
+            c, DC_STOP_REFUSE, c->swap ? "SourceInUse" : "InUse",
+            "pod %s uses PVC %s, and would not stop with the target. Stop it first or, to stop "
+            "all StatefulSets and Deployments that use the PVC, specify the PVC with --stop",
+            dc_name(pod), claim);
+}
+
+void dc_stop_check_pods(const struct dc_stop *stop, const struct dc_swap *swap,
+                        struct dc_stop_verdict *ret)
+{
+    const struct check c = {NULL, stop, swap, ret};
+    char finished[DC_STOP_TEXT_SIZE - 200] = "";
+    const json_t *pod;
+    size_t i;
+
+    *ret = (struct dc_stop_verdict){0};
+    json_array_foreach (stop->pods, i, pod) {
+        const char *claim = find_blocked_claim(&c, pod);
+        const size_t len = strlen(finished), room = sizeof finished - len;
+
+        if (!claim || dc_stop_find_owner(stop, pod))
+            continue;
+        if (!dc_ws_pod_has_finished(pod))
+            report_other_pod(&c, pod, claim);
+        /* A truncated name could be that of another pod. */
+        else if (snprintf(finished + len, room, " %s", dc_name(pod)) >= (int)room)
+            finished[len] = '\0';
+    }
+    if (finished[0])
+        report(&c, DC_STOP_WAIT, "SourceInUse",
+               "finished pods keep Kubernetes from deleting the old PVCs. Delete them with "
+               "`kubectl delete pod -n %s%s`",
+               dc_namespace(stop->operation), finished);
+}
+
+/* --- Deleting the old PVCs, and creating the new ones --- */
+
+static const char *find_foreign_finalizer(const json_t *claim)
+{
+    const json_t *finalizer;
+    size_t i;
+
+    json_array_foreach (dc_json_at(claim, "metadata.finalizers"), i, finalizer) {
+        const char *name = json_string_value(finalizer);
+
+        if (strcmp(name, DC_PROTECTION_FINALIZER) != 0 && !dc_starts_with(name, DC_PREFIX))
+            return name;
+    }
+    return NULL;
+}
+
+static const char *find_unfinished_snapshot(const struct check *c, const json_t *claim)
+{
+    const json_t *all = dc_view_in_namespace(c->view, DC_KUBE_SNAPSHOT, dc_namespace(claim));
+    const json_t *snapshot;
+    size_t i;
+
+    json_array_foreach (all, i, snapshot)
+        if (dc_json_text_is(snapshot, "spec.source.persistentVolumeClaimName",
+                            dc_name(claim)) &&
+            !dc_json_bool(snapshot, "status.readyToUse"))
+            return dc_name(snapshot);
+    return NULL;
+}
+
+/* A dry run of the deletion ignores finalizers. */
+static void check_finalizers(const struct check *c)
+{
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (c->swap->old_claims, i, claim) {
+        const char *finalizer = find_foreign_finalizer(claim);
+
+        if (!finalizer)
+            continue;
+        const char *snapshot = find_unfinished_snapshot(c, claim);
+
+        if (snapshot)
+            report(
+                c, DC_STOP_WAIT, NULL,
+                "waiting for VolumeSnapshot %s, which blocks the deletion of PVC %s until it "
+                "is ready. If it has failed, delete it",
+                snapshot, dc_name(claim));
+        else
+            report(c, DC_STOP_WAIT, NULL,
+                   "waiting for the finalizer %s, which could block the deletion of PVC %s. If "
+                   "it is permanent, remove it or stop the workload yourself",
+                   finalizer, dc_name(claim));
+    }
+}
+
+/* A dry run would charge the final PVCs on top of those that they replace. */
+static void check_quotas(const struct check *c)
+{
+    const json_t *quotas =
+        dc_view_in_namespace(c->view, DC_KUBE_RESOURCEQUOTA, dc_namespace(c->stop->operation));
+    const struct dc_claim_changes changes = {c->swap->new_claims,
+                                             {c->swap->old_claims, c->swap->copies}};
+    struct dc_err err = {0};
+
+    if (dc_check_quotas_for_changes(quotas, &changes, &err) != 0)
+        report(c, DC_STOP_REFUSE, "Refused", "%s", err.msg);
+}
+
+/* --- Starting again --- */
+
+static const json_t *find_present_volume(const struct check *c, const char *name)
+{
+    const json_t *claim =
+        dc_view_get(c->view, DC_KUBE_PVC, dc_namespace(c->stop->operation), name);
+
+    return dc_view_get(c->view, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
+}
+
+/* Returns the PVs with which the pods will start, by PVC name, or NULL if out of memory. */
+static json_t *map_next_volumes(const struct check *c)
+{
+    dc_autojson json_t *map = json_object();
+    const json_t *pod, *volume;
+    size_t i, k;
+
+    json_array_foreach (c->stop->pods, i, pod) {
+        json_array_foreach (dc_json_at(pod, "spec.volumes"), k, volume) {
+            const char *name = dc_ws_get_claim_name(volume);
+            const json_t *next = c->swap ? json_object_get(c->swap->volumes, name) : NULL;
+
+            if (name &&
+                !dc_json_put(map, name,
+                             json_pack("O?", next ? next : find_present_volume(c, name))))
+                return NULL;
+        }
+    }
+    return dc_steal(map);
+}
+
+/* See supportsFSGroup() in Kubernetes, pkg/volume/csi/csi_mounter.go. */
+static bool applies_fs_group(const struct check *c, const json_t *pv)
+{
+    const json_t *driver =
+        dc_view_get(c->view, DC_KUBE_CSIDRIVER, NULL, dc_json_str(pv, "spec.csi.driver"));
+    const json_t *modes = dc_json_at(pv, "spec.accessModes");
+
+    if (dc_json_text_is(pv, "spec.volumeMode", "Block") ||
+        dc_json_text_is(driver, "spec.fsGroupPolicy", "None"))
+        return false;
+    return dc_json_at(pv, "spec.local") ||
+           dc_json_text_is(driver, "spec.fsGroupPolicy", "File") ||
+           (dc_json_str(pv, "spec.csi.fsType") &&
+            (dc_json_strings_contain(modes, "ReadWriteOnce") ||
+             dc_json_strings_contain(modes, "ReadWriteOncePod")));
+}
+
+static void warn_of_fs_group(const struct check *c, const json_t *pod)
+{
+    const json_t *claim;
+    size_t i;
+
+    if (!c->swap || !dc_json_at(pod, "spec.securityContext.fsGroup"))
+        return;
+    json_array_foreach (c->swap->old_claims, i, claim)
+        if (dc_ws_pod_uses_pvc(pod, dc_name(claim)) &&
+            applies_fs_group(c, json_object_get(c->swap->volumes, dc_name(claim))) &&
+            !applies_fs_group(c, find_present_volume(c, dc_name(claim))))
+            report(
+                c, DC_STOP_PROCEED, NULL,
+                "the pod's fsGroup begins to apply to PVC %s, so the kubelet makes its files "
+                "group-writable. Some programs, such as PostgreSQL, then refuse to start",
+                dc_name(claim));
+}
+
+static void check_other_nodes(const struct check *c, const struct dc_placement *p,
+                              const json_t *pod)
+{
+    const json_t *node;
+    const char *obstacle = dc_placement_find_obstacle(p, pod, &node);
+    const char *unchecked = dc_placement_find_unchecked(pod);
+
+    if (!node)
+        report(c, DC_STOP_REFUSE, "Unschedulable",
+               "pod %s could not start again, because no node can reach all of its volumes",
+               dc_name(pod));
+    else if (obstacle)
+        report(c, DC_STOP_REFUSE, "Unschedulable",
+               "pod %s could not start again on any node that reaches its volumes: node %s %s",
+               dc_name(pod), dc_name(node), obstacle);
+    else if (unchecked)
+        report(c, DC_STOP_PROCEED, NULL,
+               "pod %s has to start on another node, and Decant does not check its %s",
+               dc_name(pod), unchecked);
+}
+
+static bool must_start_again(const struct check *c, const json_t *pod)
+{
+    const json_t *workload = dc_stop_find_owner(c->stop, pod);
+    const json_t *node =
+        dc_view_get(c->view, DC_KUBE_NODE, NULL, dc_json_str(pod, "spec.nodeName"));
+
+    if (!dc_ws_pod_is_replica(pod, workload) || dc_node_is_down(node))
+        return false;
+    return !replaces_data(c) ||
+           dc_stop_count_ready_pods(c->stop, workload) >= dc_workload_count_replicas(workload);
+}
+
+static void check_restart(const struct check *c)
+{
+    const struct dc_placement p = {c->stop, dc_view_all(c->view, DC_KUBE_NODE),
+                                   dc_view_hold(c->view, map_next_volumes(c))};
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (c->stop->pods, i, pod)
+        if (must_start_again(c, pod) && !dc_placement_can_stay(&p, pod))
+            check_other_nodes(c, &p, pod);
+    json_array_foreach (c->stop->pods, i, pod)
+        warn_of_fs_group(c, pod);
+}
+
+/* --- The list --- */
+
+/* An operation keeps its place in the queue while Jobs come and go. */
+static void check_turn(const struct check *c)
+{
+    if (!dc_turn_must_wait(c->view, c->stop->operation))
+        return;
+    if (c->verdict->result == DC_STOP_WAIT && dc_turn_is_queued(c->stop->operation))
+        c->verdict->result = DC_STOP_QUEUE;
+    report(c, DC_STOP_QUEUE, NULL,
+           "waiting for other copies on the same node, to keep the downtime short");
+}
+
+void dc_stop_check(struct dc_view *v, const struct dc_stop *stop, const struct dc_swap *swap,
+                   struct dc_stop_verdict *ret)
+{
+    const struct check c = {v, stop, swap, ret};
+    const bool has_stopped = dc_json_bool(stop->operation, "status.stopped");
+    const bool will_stop =
+        !has_stopped && dc_stop_observe(stop).runs &&
+        !dc_json_text_is(stop->operation, "spec.targetReadinessPolicy", "FailImmediate");
+
+    dc_stop_check_pods(stop, swap, ret);
+    if (swap)
+        check_quotas(&c);
+    if (swap && (will_stop || has_stopped))
+        check_finalizers(&c);
+    if (will_stop) {
+        check_restart(&c);
+        check_turn(&c);
+    }
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+/* workloads/stop_records.c - the workloads and nodes in the status of a snapshot or restore. */
+#include "workloads/stop.h"
+
+#include "base/text/text_list.h"
+#include "runtime/schedule/schedule.h"
+#include "shared/volumes/node_selection.h"
+#include "workloads/run_state.h"
+#include "workloads/workload.h"
+
+json_t *dc_stop_get_section(const json_t *status)
+{
+    json_t *copy = json_object_get(status, "copy");
+
+    return copy ? copy : (json_t *)(uintptr_t)status;
+}
+
+json_t *dc_stop_get_next_record(const json_t *status, const json_t *previous)
+{
+    json_t *section = dc_stop_get_section(status), *record;
+    const json_t *list = json_object_get(section, "workloads");
+    size_t i;
+
+    if (!previous)
+        return json_object_get(section, "workload") ? section : json_array_get(list, 0);
+    json_array_foreach (list, i, record)
+        if (record == previous)
+            break;
+    return json_array_get(list, i + 1);
+}
+
+const json_t *dc_stop_get_reference(const json_t *operation, const json_t *record)
+{
+    return dc_stop_is_target(record) ? dc_json_at(operation, "spec.target") : record;
+}
+
+enum dc_kube_kind dc_stop_get_kind(const json_t *operation, const json_t *record)
+{
+    enum dc_kube_kind kind = DC_KUBE_STATEFULSET;
+
+    (void)dc_ws_parse_source_kind(dc_stop_get_reference(operation, record), &kind);
+    return kind;
+}
+
+int64_t dc_stop_get_time(const json_t *operation)
+{
+    return dc_time_s(dc_stop_get_section(json_object_get(operation, "status")), "stopTime");
+}
+
+bool dc_stop_is_held(const json_t *operation)
+{
+    return dc_json_bool(operation, "status.fenced") ||
+           dc_json_text_is(operation, "status.copy.phase", "Stopping") ||
+           dc_json_text_is(operation, "status.copy.phase", "Copying");
+}
+
+/* --- Workloads --- */
+
+bool dc_stop_add_workload(json_t *status, const char *kind, const json_t *workload)
+{
+    dc_autojson json_t *record = json_pack(
+        "{ss ss ss sI si}", "kind", kind, "name", dc_name(workload), "uid", dc_uid(workload),
+        "generation", (json_int_t)dc_json_int(workload, "metadata.generation"), "replicas", 0);
+
+    if (dc_json_is_deleting(workload))
+        return true;
+    if (dc_workload_is_running(workload) && !(dc_workload_record_run_state(record, workload) &&
+                                              dc_workload_record_when_scaled(record, workload)))
+        return false;
+    return dc_json_append(dc_stop_get_section(status), "workloads", dc_steal(record));
+}
+
+static bool has_any_claim(const json_t *status, const json_t *names)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(status, "volumes"), i, volume)
+        if (dc_json_strings_contain(names, dc_json_text_or_empty(volume, "claimName")))
+            return true;
+    return false;
+}
+
+/*
+ * A running StatefulSet does not use the PVCs of replicas that were scaled away. A stopped one
+ * may come back with any of them.
+ */
+bool dc_stop_add_users(json_t *status, const char *kind, const json_t *workloads,
+                       const json_t *claims)
+{
+    dc_autojson json_t *source = json_pack("{ss}", "kind", kind);
+    const json_t *workload;
+    size_t i;
+
+    json_array_foreach (workloads, i, workload) {
+        DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
+
+        if (!source ||
+            !dc_ws_find_volumes(source, workload,
+                                dc_workload_is_running(workload) ? NULL : claims, &used) ||
+            (has_any_claim(status, used.claims) &&
+             !dc_stop_add_workload(status, kind, workload)))
+            return false;
+    }
+    return true;
+}
+
+/* --- Nodes --- */
+
+static bool add_node(json_t *status, const char *node)
+{
+    json_t *copy = json_object_get(status, "copy");
+
+    if (copy)
+        return dc_json_find(json_object_get(copy, "nodes"), "name", node) ||
+               dc_json_append(copy, "nodes", json_pack("{ss}", "name", node));
+    return dc_json_strings_contain(json_object_get(status, "sourceNodes"), node) ||
+           dc_json_append(status, "sourceNodes", json_string(node));
+}
+
+bool dc_stop_add_nodes(json_t *status, const json_t *pods)
+{
+    const json_t *pod, *volume;
+    size_t i, k;
+
+    json_array_foreach (pods, i, pod) {
+        const char *node = dc_json_str(pod, "spec.nodeName");
+
+        json_array_foreach (json_object_get(status, "volumes"), k, volume)
+            if (node && dc_ws_pod_uses_pvc(pod, dc_json_text_or_empty(volume, "claimName")) &&
+                !add_node(status, node))
+                return false;
+    }
+    return true;
+}
+
+const char *dc_stop_get_node(const json_t *status, size_t i)
+{
+    if (json_object_get(status, "copy"))
+        return dc_json_str(json_array_get(dc_json_at(status, "copy.nodes"), i), "name");
+    return json_string_value(json_array_get(json_object_get(status, "sourceNodes"), i));
+}
+
+const char *dc_stop_find_lost_node(const json_t *status, const json_t *nodes)
+{
+    const char *name;
+
+    for (size_t i = 0; (name = dc_stop_get_node(status, i)); i++) {
+        const json_t *node = dc_json_find(nodes, "metadata.name", name);
+
+        if (!dc_node_is_gone(node) && dc_node_is_down(node))
+            return name;
+    }
+    return NULL;
+}
