@@ -126,3 +126,14 @@ serve()
     # shellcheck disable=SC2034 # for who sources this
     url=http://127.0.0.1:$(<port)
 }
+
+# serve_cluster: points decant at canned_api_server with cluster.yaml. It logs writes in the file writes.
+serve_cluster()
+{
+    "$here/canned_api_server" cluster.yaml >api.port 2>writes &
+    servers+=($!)
+    wait_for api.port
+    export KUBECONFIG=$dir/kubeconfig
+    echo "{current-context: c, contexts: [{name: c, context: {cluster: c, user: c}}], users: [{name: c, user: {}}],
+        clusters: [{name: c, cluster: {server: 'http://127.0.0.1:$(<api.port)'}}]}" >kubeconfig
+}

@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "cli/common/backup_names.h"
+#include "cli/protect/operation.h"
 #include "cli/protect/schedule.h"
 #include "kube/object.h"
 #include "runtime/schedule/scheduled_snapshot.h"
@@ -133,6 +134,7 @@ struct request {
     char previous_request[DC_SCHEDULED_NAME_SIZE];
     /* Name of the new snapshot, or "" until it is known. */
     char snapshot[DC_SCHEDULED_NAME_SIZE];
+    bool has_printed_warning;
 };
 
 static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
@@ -233,6 +235,19 @@ static void describe_routine_wait(struct request *r, const json_t *schedule,
                                      : "waiting for the controller to start the snapshot");
 }
 
+/* Combines the result of a backup, which `text` describes, with the start of its workload. */
+static enum cli_progress follow_workload(const json_t *snapshot, enum cli_progress result,
+                                         struct dc_buf *text)
+{
+    const char *message;
+    const enum cli_progress progress = cli_get_restart_progress(snapshot, &message);
+
+    if (progress == CLI_DONE)
+        return result;
+    (void)dc_buf_addf(text, "; %s", message);
+    return progress;
+}
+
 static int read_progress(struct request *r, enum cli_progress *ret, struct dc_buf *text,
                          struct dc_err *err)
 {
@@ -263,9 +278,12 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     dc_err_clear(err);
     if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
         return -1;
+    cli_warn_once(&r->session, snapshot, "status.startWarning", &r->has_printed_warning);
     *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, text);
     if (*ret == CLI_WAITS)
         describe_routine_wait(r, schedule, snapshot, exports, text);
+    else
+        *ret = follow_workload(snapshot, *ret, text);
     return 0;
 }
 

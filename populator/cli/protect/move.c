@@ -86,7 +86,8 @@ static int check_quotas(struct cli_session *s, const json_t *status, struct dc_e
     json_array_foreach (json_object_get(status, "volumes"), i, volume)
         if (json_array_append(claims, json_object_get(volume, "claim")) != 0)
             return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
-    return dc_check_quotas_for_copies(quotas, claims, err);
+    return dc_check_quotas_for_changes(quotas, &(struct dc_claim_changes){.created = claims},
+                                       err);
 }
 
 /* Whether the command repeats a move that has finished. A PVC does not show its node. */
@@ -129,13 +130,18 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
     dc_autojson json_t *nodes = cli_try_list(s, DC_KUBE_NODE),
                        *csi_nodes = cli_try_list(s, DC_KUBE_CSINODE);
     dc_autojson json_t *volumes = read_volumes(s, move, workload, claims);
+    dc_autojson json_t *sets =
+        dc_wr_stops_users(move) ? cli_try_list(s, DC_KUBE_STATEFULSET) : NULL;
+    dc_autojson json_t *deployments = sets ? cli_try_list(s, DC_KUBE_DEPLOYMENT) : NULL;
     const struct dc_wr_findings f = {.workload = workload,
                                      .claims = claims,
                                      .pods = pods,
                                      .volumes = volumes,
                                      .classes = classes,
                                      .nodes = nodes,
-                                     .csi_nodes = csi_nodes};
+                                     .csi_nodes = csi_nodes,
+                                     .stateful_sets = sets,
+                                     .deployments = deployments};
     dc_autojson json_t *status = dc_wr_build_initial_status(move, &f, "", &refusal);
 
     if (!status)
@@ -157,7 +163,7 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
     }
     if (cli_operation_create(p, json_incref(move), ret_failed, err) != 0)
         return -1;
-    if (!*ret_failed)
+    if (!*ret_failed || p->has_succeeded)
         cli_print_move_edits(stderr, move, status, &f, s->kubectl_options);
     return 0;
 }

@@ -12,12 +12,32 @@
 #include "cli/common/text_output.h"
 #include "cli/common/wait.h"
 #include "kube/object.h"
+#include "workloads/readiness.h"
 #include "workloads/workload.h"
 
-static int print_object(const struct cli_operation *p, const json_t *object, struct dc_err *err)
+enum cli_progress cli_get_restart_progress(const json_t *operation, const char **ret_message)
 {
-    const json_t *condition =
-        dc_json_find(dc_json_at(object, "status.conditions"), "type", p->condition);
+    const json_t *condition = dc_readiness_find_unmet(operation);
+
+    *ret_message =
+        condition ? dc_json_text_or_empty(condition, "message") : "starting the workload";
+    if (dc_json_text_is(condition, "status", "False"))
+        return CLI_FAILED;
+    return condition || dc_json_bool(operation, "status.stopped") ? CLI_WAITS : CLI_DONE;
+}
+
+void cli_warn_once(const struct cli_session *s, const json_t *operation, const char *path,
+                   bool *printed)
+{
+    if (*printed || !dc_json_str(operation, path))
+        return;
+    cli_notify(s, "warning: %s", dc_json_str(operation, path));
+    *printed = true;
+}
+
+static int print_object(const struct cli_operation *p, const json_t *object,
+                        const json_t *condition, struct dc_err *err)
+{
     const char *kind = dc_json_text_or_empty(object, "kind");
     const char *message = dc_json_text_or_empty(condition, "message");
     dc_autojson json_t *all = NULL;
@@ -79,6 +99,37 @@ static void describe_restore(struct cli_session *s, const json_t *restore,
         cli_describe_step(state, dc_json_text_or_empty(condition, "message"));
 }
 
+/* Follows the workload of an operation that has ended with the condition `result`. */
+static enum cli_progress follow_workload(struct cli_operation *p, const json_t *object,
+                                         const json_t *result, struct dc_buf *state,
+                                         struct dc_err *err)
+{
+    const char *summary = dc_json_text_or_empty(result, "message"), *message;
+    const enum cli_progress progress = cli_get_restart_progress(object, &message);
+
+    p->has_succeeded = dc_json_text_is(result, "status", "True");
+    if (progress == CLI_WAITS) {
+        cli_set_interrupt_message(&p->session,
+                                  "%s has %s.\nTo see whether its workload has started:\n  "
+                                  "kubectl decant status %s\n",
+                                  p->name, p->has_succeeded ? "succeeded" : "failed",
+                                  p->session.kubectl_options);
+        if (p->has_succeeded)
+            cli_describe_step(state, message);
+        else
+            (void)dc_buf_addf(state, "%s after a failure: %s", message, summary);
+        return CLI_WAITS;
+    }
+    if (progress == CLI_FAILED) {
+        cli_notify(&p->session, "%s", summary);
+        result = dc_readiness_find_unmet(object);
+    } else if (p->has_succeeded) {
+        describe_undo(p, object);
+    }
+    return print_object(p, object, result, err) == 0 && p->has_succeeded ? progress
+                                                                         : CLI_FAILED;
+}
+
 static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_operation *p = arg;
@@ -97,15 +148,10 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     const bool failed = dc_json_text_is(object, "status.phase", "Failed");
     const json_t *condition = cli_get_condition(object, p->condition);
 
-    if (failed || dc_json_has_condition(object, p->condition)) {
-        if (!failed)
-            describe_undo(p, object);
-        return print_object(p, object, err) != 0 || failed ? CLI_FAILED : CLI_DONE;
-    }
-    if (dc_json_str(object, "status.warning") && !p->has_printed_warning) {
-        cli_notify(&p->session, "warning: %s", dc_json_str(object, "status.warning"));
-        p->has_printed_warning = true;
-    }
+    cli_warn_once(&p->session, object, "status.startWarning", &p->has_printed_start_warning);
+    if (failed || dc_json_has_condition(object, p->condition))
+        return follow_workload(p, object, condition, state, err);
+    cli_warn_once(&p->session, object, "status.warning", &p->has_printed_warning);
     if (p->kind == DC_KUBE_WORKLOADRESTORE && condition &&
         !dc_json_has_condition(object, "Stalled"))
         describe_restore(&p->session, object, condition, state);
@@ -183,7 +229,7 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
     if (answer != DC_KUBE_DONE)
         return -1;
     if (!p->settings->watch)
-        return print_object(p, object, err);
+        return print_object(p, object, cli_get_condition(object, p->condition), err);
     set_interrupt_message(p, p->name);
     cli_notify(&p->session, "%s %s created", dc_kube_resource(p->kind)->kind, p->name);
     *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;

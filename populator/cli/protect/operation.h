@@ -2,6 +2,7 @@
 /* cli/protect/operation.h - shared by decant snapshot, restore, undo and move. */
 #pragma once
 #include "cli/common/cluster_session.h"
+#include "cli/common/wait.h"
 
 /* The object that the command creates, and the type of the condition that signals success. */
 struct cli_operation {
@@ -10,8 +11,19 @@ struct cli_operation {
     enum dc_kube_kind kind;
     const char *condition;
     char name[254];
-    bool has_printed_warning;
+    bool has_printed_warning, has_printed_start_warning;
+    /* The operation itself has succeeded, even if its workload does not start. */
+    bool has_succeeded;
 };
+
+/*
+ * Whether the workloads that a snapshot or restore has stopped run again. Unless the result is
+ * CLI_DONE, *ret_message is set to a borrowed explanation.
+ */
+enum cli_progress cli_get_restart_progress(const json_t *operation, const char **ret_message);
+/* Print the text at `path` as a warning, unless it is absent or *printed is already set. */
+void cli_warn_once(const struct cli_session *s, const json_t *operation, const char *path,
+                   bool *printed);
 
 /* Create the object, taking ownership of `body`. With --watch, wait for the result. */
 int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed,
@@ -33,8 +45,8 @@ json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind);
 /* Add the values of --pvc to the WorkloadRestore's spec. Returns false if out of memory. */
 bool cli_select_claims(json_t *spec, const struct dc_opt_list *names);
 /*
- * If the spec targets PVCs that one workload uses, target that workload and select the PVCs, so
- * that the controller can stop it. Returns false if out of memory.
+ * If the spec targets PVCs that a single workload uses, target that workload and select the
+ * PVCs. Returns false if out of memory.
  */
 bool cli_target_workload(struct cli_session *s, json_t *spec);
 /*

@@ -44,17 +44,17 @@ bool cli_select_claims(json_t *spec, const struct dc_opt_list *names)
 
 /* --- The workload of some PVCs --- */
 
-static bool uses_all(const json_t *target, const json_t *workload, const json_t *claims,
-                     const json_t *names)
+static size_t count_used(const json_t *target, const json_t *workload, const json_t *claims,
+                         const json_t *names)
 {
     DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
-    bool uses = dc_ws_find_volumes(target, workload, claims, &used);
     const json_t *name;
-    size_t i;
+    size_t i, n = 0;
 
+    (void)dc_ws_find_volumes(target, workload, claims, &used); /* On failure, it stays empty. */
     json_array_foreach (names, i, name)
-        uses = uses && dc_json_strings_contain(used.claims, json_string_value(name));
-    return uses;
+        n += dc_json_strings_contain(used.claims, json_string_value(name));
+    return n;
 }
 
 bool cli_target_workload(struct cli_session *s, json_t *spec)
@@ -68,6 +68,7 @@ bool cli_target_workload(struct cli_session *s, json_t *spec)
     dc_autojson json_t *names =
         name ? json_pack("[s]", name) : json_incref(json_object_get(spec, "claimNames"));
     dc_autojson json_t *claims = cli_try_list(s, DC_KUBE_PVC), *users = json_array();
+    size_t n_used = 0;
 
     for (size_t k = 0; json_array_size(names) > 0 && k < DC_LEN(kinds); k++) {
         const struct dc_kube_resource *r = dc_kube_resource(kinds[k]);
@@ -79,12 +80,14 @@ bool cli_target_workload(struct cli_session *s, json_t *spec)
             dc_autojson json_t *target = json_pack("{ss ss ss}", "apiGroup", r->group, "kind",
                                                    r->kind, "name", dc_name(workload));
 
-            if (uses_all(target, workload, claims, names) &&
-                json_array_append(users, target) != 0)
+            const size_t n = count_used(target, workload, claims, names);
+
+            n_used += n;
+            if (n > 0 && json_array_append(users, target) != 0)
                 return false;
         }
     }
-    return json_array_size(users) != 1 ||
+    return json_array_size(users) != 1 || n_used != json_array_size(names) ||
            (json_object_set(spec, "claimNames", names) == 0 &&
             json_object_set(spec, "target", json_array_get(users, 0)) == 0);
 }

@@ -11,6 +11,7 @@
 #include "cli/common/wait.h"
 #include "kube/object.h"
 #include "runtime/schedule/schedule.h"
+#include "workloads/readiness.h"
 
 const enum dc_kube_kind cli_protection_kinds[] = {
     DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADRESTORE};
@@ -36,6 +37,9 @@ static const char *get_health(const json_t *object, const json_t **ret_condition
                                             {"Ready", "OK"},
                                             {"Complete", "OK"}};
 
+    *ret_condition = dc_readiness_find_unmet(object);
+    if (*ret_condition && !cli_get_condition(object, "Stalled"))
+        return "InProgress";
     for (size_t i = 0; i < DC_LEN(states); i++) {
         *ret_condition = cli_get_condition(object, states[i][0]);
         if (*ret_condition)
@@ -94,7 +98,7 @@ bool cli_add_protection_item(json_t *items, json_t *manual_schedules, enum dc_ku
         condition = overdue;
     }
     /* Hide finished scheduled snapshots, since their schedule has its own row. */
-    if (dc_json_label(object, DC_LABEL_SCHEDULE) &&
+    if (dc_json_label(object, DC_LABEL_SCHEDULE) && !dc_readiness_find_unmet(object) &&
         (dc_json_bool(object, "status.readyToUse") ||
          dc_json_text_is(object, "status.copy.phase", "Stored")))
         return true;
