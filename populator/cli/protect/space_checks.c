@@ -34,11 +34,11 @@ static void store_output(void *arg, int exit_code, const char *text, const struc
 }
 
 /*
- * Runs a program on the PVC's mount path, in the first container that can run it. Returns its
+ * Runs a command on the PVC's mount path, in the first container that can run it. Returns its
  * output, which the caller frees, or NULL.
  */
 static char *run_on_mount(struct cli_session *s, const json_t *pod, const char *claim,
-                          const char *program, const char *options)
+                          const char *const program[3])
 {
     const json_t *volume = dc_json_find(dc_json_at(pod, "spec.volumes"),
                                         "persistentVolumeClaim.claimName", claim),
@@ -48,7 +48,8 @@ static char *run_on_mount(struct cli_session *s, const json_t *pod, const char *
     json_array_foreach (dc_json_at(pod, "spec.containers"), i, container) {
         const json_t *mount = dc_json_find(json_object_get(container, "volumeMounts"), "name",
                                            dc_json_text_or_empty(volume, "name"));
-        const char *const command[] = {program, options, dc_json_str(mount, "mountPath"), NULL};
+        const char *const command[] = {program[0], program[1], program[2],
+                                       dc_json_str(mount, "mountPath"), NULL};
         const struct dc_kube_exec_spec spec = {s->ns, dc_name(pod),
                                                dc_json_str(container, "name"), command, 0};
         struct dc_kube_exec *exec = NULL;
@@ -73,38 +74,49 @@ static bool has_mounted(const json_t *pod, const char *claim)
     return dc_json_text_is(pod, "status.phase", "Running") && dc_ws_pod_uses_pvc(pod, claim);
 }
 
-/* Returns the bytes that the PVC's files take, or 0 if du cannot run. */
-static uint64_t measure_files(struct cli_session *s, const json_t *pod, const char *claim)
+/* How to measure a resource of a file system. Only the du of GNU can count inodes. */
+struct resource {
+    const char *du[3], *df[3];
+    uint64_t unit;
+};
+
+static const struct resource space = {{"du", "-sx", "-k"}, {"df", "-P", "-k"}, 1024};
+static const struct resource inodes = {{"du", "-sx", "--inodes"}, {"df", "-P", "-i"}, 1};
+
+/* Returns the bytes or inodes that the PVC's files take, or 0 if du cannot run. */
+static uint64_t measure_files(struct cli_session *s, const json_t *pod, const char *claim,
+                              const struct resource *r)
 {
-    dc_autofree char *text = run_on_mount(s, pod, claim, "du", "-skx");
+    dc_autofree char *text = run_on_mount(s, pod, claim, r->du);
     uint64_t most = 0;
 
     for (const char *line = text; line && line[0]; line = strchr(line + 1, '\n')) {
-        const uint64_t bytes = strtoull(line, NULL, 10) * 1024;
+        const uint64_t amount = strtoull(line, NULL, 10) * r->unit;
 
-        most = DC_MAX(most, bytes);
+        most = DC_MAX(most, amount);
     }
     return most;
 }
 
-/* In bytes. All are 0 if df cannot run. */
+/* In bytes or inodes. All are 0 if df cannot run. */
 struct disk {
     uint64_t total, used, available;
 };
 
 /* POSIX specifies a header, and then "FILESYSTEM TOTAL USED AVAILABLE PERCENT% PATH". */
-static struct disk measure_disk(struct cli_session *s, const json_t *pod, const char *claim)
+static struct disk measure_disk(struct cli_session *s, const json_t *pod, const char *claim,
+                                const struct resource *r)
 {
-    dc_autofree char *text = run_on_mount(s, pod, claim, "df", "-Pk");
+    dc_autofree char *text = run_on_mount(s, pod, claim, r->df);
     char *line = text ? strchr(text, '\n') : NULL;
     char *rest = line ? strchr(line, ' ') : NULL;
-    uint64_t kib[4] = {0};
+    uint64_t columns[4] = {0};
 
-    for (size_t i = 0; rest && i < DC_LEN(kib); i++)
-        kib[i] = strtoull(rest, &rest, 10);
+    for (size_t i = 0; rest && i < DC_LEN(columns); i++)
+        columns[i] = strtoull(rest, &rest, 10);
     if (!rest || rest[0] != '%')
         return (struct disk){0};
-    return (struct disk){kib[0] * 1024, kib[1] * 1024, kib[2] * 1024};
+    return (struct disk){columns[0] * r->unit, columns[1] * r->unit, columns[2] * r->unit};
 }
 
 /* --- Moves --- */
@@ -171,7 +183,7 @@ int cli_check_fit(struct cli_session *s, const json_t *volume, const struct dc_w
         if (bytes > 0 || !has_mounted(pod, name))
             continue;
         user = pod;
-        bytes = measure_files(s, pod, name);
+        bytes = measure_files(s, pod, name, &space);
     }
     if (user && bytes == 0 && size < dc_json_quantity(claim, "status.capacity.storage")) {
         bytes = ask_kubelet(s, user, claim);
@@ -191,6 +203,8 @@ int cli_check_fit(struct cli_session *s, const json_t *volume, const struct dc_w
 }
 
 /* --- Snapshots with --stop --- */
+
+#define CHOOSE_STORAGE ". Choose other storage for the copy with --storage-class"
 
 static bool lacks_csi_driver(const json_t *classes, const json_t *claim)
 {
@@ -213,26 +227,45 @@ static const json_t *find_running_user(const json_t *pods, const char *claim)
     return NULL;
 }
 
+/* Returns what a copy needs if that exceeds what is available, and otherwise 0. */
+static uint64_t measure_excess(struct cli_session *s, const json_t *pod, const json_t *claim,
+                               const struct resource *r, struct disk disk)
+{
+    /* du is slow, and any copy fits on a disk that is at most half full. */
+    const uint64_t needed =
+        disk.used > disk.available ? measure_files(s, pod, dc_name(claim), r) : 0;
+
+    return needed > disk.available ? needed : 0;
+}
+
 static int check_disk(struct cli_session *s, const json_t *pod, const json_t *claim,
                       struct dc_err *err)
 {
-    const struct disk disk = measure_disk(s, pod, dc_name(claim));
+    struct disk disk = measure_disk(s, pod, dc_name(claim), &space);
     const bool is_shared =
         disk.total > dc_json_quantity(claim, "status.capacity.storage") + DC_GIB;
     char needed[DC_SIZE_TEXT], available[DC_SIZE_TEXT];
 
-    /* du is slow, and any copy fits on a disk that is at most half full. */
-    if (!is_shared || disk.used <= disk.available)
+    if (!is_shared)
         return 0;
-    const uint64_t bytes = measure_files(s, pod, dc_name(claim));
+    const uint64_t bytes = measure_excess(s, pod, claim, &space, disk);
 
-    if (bytes <= disk.available)
-        return 0;
-    return dc_fail(err, DC_PRECONDITION, 0,
-                   "a copy of PVC %s needs %s, but its disk has only %s free. Choose other "
-                   "storage for the copy with --storage-class",
-                   dc_name(claim), dc_size_text(bytes, needed),
-                   dc_size_text(disk.available, available));
+    if (bytes > 0)
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "a copy of PVC %s needs %s, but its disk has only %s free" CHOOSE_STORAGE,
+            dc_name(claim), dc_size_text(bytes, needed),
+            dc_size_text(disk.available, available));
+    disk = measure_disk(s, pod, dc_name(claim), &inodes);
+    const uint64_t files = measure_excess(s, pod, claim, &inodes, disk);
+
+    if (files > 0)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "a copy of PVC %s needs %llu inodes, but its disk has only %llu "
+                       "free" CHOOSE_STORAGE,
+                       dc_name(claim), (unsigned long long)files,
+                       (unsigned long long)disk.available);
+    return 0;
 }
 
 int cli_check_room_for_copies(struct cli_session *s, const json_t *source, struct dc_err *err)
