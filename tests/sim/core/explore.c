@@ -728,6 +728,11 @@ int sim_main(const struct sim_scenario *scenarios, size_t n, int argc, char **ar
     return get_exit_code(tally, argc, argv);
 }
 
+unsigned long sim_get_sample_seed(void)
+{
+    return sample;
+}
+
 int sim_main_generated(struct sim_scenario scenario,
                        bool (*generate)(size_t number, char name[SIM_NAME_SIZE]), size_t n,
                        int argc, char **argv)

@@ -12,3 +12,5 @@
 int sim_main_generated(struct sim_scenario scenario,
                        bool (*generate)(size_t number, char name[SIM_NAME_SIZE]), size_t n,
                        int argc, char **argv);
+/* Returns the number in SIM_SAMPLE or tests/seed, for use in `generate`. */
+unsigned long sim_get_sample_seed(void);

@@ -1,0 +1,776 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/test_stops.c - every operation that stops a workload, with every kind of workload and
+ * every disturbance (I25). The scenarios are named OPERATION.WORKLOAD.DISTURBANCE.
+ *
+ * After each, the workload runs or the status says why not, and nothing was stopped for a failure
+ * that was knowable. The volumes are on node-1, from local-path. A move takes them to node-2.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "claims/controller.h"
+#include "restores/restores.h"
+#include "runtime/stop_names.h"
+#include "sim/core/generated.h"
+#include "sim/neighbours/agent.h"
+#include "sim/neighbours/neighbours.h"
+#include "snapshots/controller.h"
+
+#define NS        "app"
+#define CLAIM     "data-db-0"
+#define FINALIZER "example.org/hold"
+#define COPY      "copy: {consistency: Stop}"
+#define ON_NODE_1 "volume.kubernetes.io/selected-node: node-1"
+#define CLAIM_SPEC                                                                             \
+    "{storageClassName: local, accessModes: [ReadWriteOnce], resources: {requests: {storage: " \
+    "1Gi}}}"
+
+enum operation { SNAPSHOT = 1, SCHEDULE = 2, MOVE = 4, RESTORE = 8, UNDO = 16 };
+#define COPIES (SNAPSHOT | SCHEDULE | MOVE)
+#define SWAPS  (MOVE | RESTORE | UNDO)
+#define ALL    (COPIES | SWAPS)
+
+struct workload {
+    const char *name;
+    void (*create)(void);
+    /* The spec.source of a snapshot, and the fields that select the same PVCs in a restore. */
+    const char *source, *target;
+    int kind; /* The kind of the workload "db". */
+    unsigned pods;
+    bool has_cron_job;
+};
+
+static struct {
+    enum operation operation;
+    const struct workload *workload;
+    void (*disturb)(void);
+} scenario;
+
+static struct {
+    const json_t *object; /* The operation under test. */
+    const char *snapshot; /* What a restore or undo restores. */
+    unsigned stops;
+    bool runs_cron_job;
+    int rejected_kind;
+} world;
+
+/* --- Workloads --- */
+
+static const char *format_pod_spec(const char *claim)
+{
+    return sim_text("{containers: [{name: c, image: none}], volumes: [{name: d, "
+                    "persistentVolumeClaim: {claimName: %s}}]}",
+                    claim);
+}
+
+static void create_claim(const char *name)
+{
+    sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: " NS
+               ", name: %s, annotations: {" ON_NODE_1 "}}, spec: " CLAIM_SPEC "}",
+               name);
+}
+
+static void create_deployment(const char *name, const char *claim)
+{
+    sim_create("{kind: Deployment, metadata: {namespace: " NS
+               ", name: %s}, spec: {replicas: 1, "
+               "selector: {matchLabels: {app: %s}}, template: {metadata: {labels: {app: %s}}, "
+               "spec: %s}}}",
+               name, name, name, format_pod_spec(claim));
+}
+
+static void create_stateful_set(void)
+{
+    sim_create(
+        "{kind: StatefulSet, metadata: {namespace: " NS ", name: db}, spec: {replicas: 1, "
+        "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}, selector: {matchLabels: "
+        "{app: db}}, template: {metadata: {labels: {app: db}}, spec: {containers: [{name: c, "
+        "image: none}]}}, volumeClaimTemplates: [{metadata: {name: data}, spec: " CLAIM_SPEC
+        "}]}}");
+}
+
+static void create_two_deployments(void)
+{
+    create_claim(CLAIM);
+    create_deployment("db", CLAIM);
+    create_deployment("web", CLAIM);
+}
+
+/* The two workloads have the same name. */
+static void create_namespace(void)
+{
+    create_stateful_set();
+    create_claim("uploads");
+    create_deployment("db", "uploads");
+}
+
+static void create_vm(void)
+{
+    create_claim(CLAIM);
+    sim_create("{kind: VirtualMachine, metadata: {namespace: " NS
+               ", name: db}, spec: {runStrategy: "
+               "Always, template: {spec: {domain: {devices: {disks: [{name: d}]}}, volumes: "
+               "[{name: d, "
+               "persistentVolumeClaim: {claimName: " CLAIM "}}]}}}}");
+}
+
+#define BOTH(reference) reference, "target: " reference
+static const struct workload workloads[] = {
+    {"statefulset", create_stateful_set, BOTH("{kind: StatefulSet, name: db}"),
+     DC_KUBE_STATEFULSET, 1, false},
+    {"deployments", create_two_deployments,
+     BOTH("{kind: PersistentVolumeClaim, name: " CLAIM "}"), DC_KUBE_DEPLOYMENT, 2, false},
+    {"cronjob", create_two_deployments, BOTH("{kind: PersistentVolumeClaim, name: " CLAIM "}"),
+     DC_KUBE_DEPLOYMENT, 2, true},
+    {"namespace", create_namespace, "{kind: PersistentVolumeClaim, selector: {}}",
+     "target: {kind: PersistentVolumeClaim}, claimNames: [" CLAIM ", uploads]",
+     DC_KUBE_STATEFULSET, 2, false},
+    {"vm", create_vm, BOTH("{kind: VirtualMachine, name: db}"), DC_KUBE_VIRTUALMACHINE, 1,
+     false},
+};
+
+static const json_t *make_job_pod(const char *name)
+{
+    return sim_yaml("{kind: Pod, metadata: {namespace: " NS ", name: %s, ownerReferences: "
+                    "[{apiVersion: batch/v1, kind: Job, name: job, uid: job}]}, spec: %s}",
+                    name, format_pod_spec(CLAIM));
+}
+
+/* Returns NULL if the pod is denied. */
+static const json_t *start_job(const char *name)
+{
+    return sim_try_create(make_job_pod(name));
+}
+
+/* Its pod runs for 20 seconds of every minute. */
+static void run_cron_job(void *arg)
+{
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "cron");
+
+    if (pod)
+        sim_delete(pod);
+    else if (world.runs_cron_job)
+        start_job("cron");
+    if (world.runs_cron_job)
+        sim_after((pod ? 40 : 20) * SIM_SECOND, run_cron_job, arg);
+}
+
+static bool is_running_replica(const json_t *pod)
+{
+    return dc_json_text_is(pod, "status.phase", "Running") && !dc_json_is_deleting(pod) &&
+           dc_json_at(pod, "metadata.labels") && strcmp(sim_namespace(pod), NS) == 0;
+}
+
+static unsigned count_running(void)
+{
+    unsigned n = 0;
+
+    sim_each (pod, DC_KUBE_POD, NS)
+        n += is_running_replica(pod);
+    return n;
+}
+
+static void count_stops(const struct sim_change *change)
+{
+    world.stops += change->kind == DC_KUBE_POD && is_running_replica(change->before) &&
+                   !is_running_replica(change->after);
+}
+
+static const json_t *get_claim(void)
+{
+    return sim_get(DC_KUBE_PVC, NS, CLAIM);
+}
+
+/* --- Operations --- */
+
+static const json_t *get_object(void)
+{
+    return sim_latest(world.object);
+}
+
+static const json_t *find_condition(const char *type)
+{
+    return dc_json_find(dc_json_at(get_object(), "status.conditions"), "type", type);
+}
+
+static bool reports(const char *text)
+{
+    return strstr(
+        dc_json_text_or_empty(
+            find_condition(dc_json_at(world.object, "spec.source") ? "Ready" : "Complete"),
+            "message"),
+        text);
+}
+
+static const json_t *create_snapshot(const char *name, const char *source, const char *more)
+{
+    return sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
+                      ", name: %s}, spec: {source: %s, " COPY "%s}}",
+                      name, source, more);
+}
+
+static const json_t *find_scheduled_run(void)
+{
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        if (dc_json_at(snapshot, "status.schedule") &&
+            !dc_json_is_same_object(snapshot, world.object))
+            return snapshot;
+    return NULL;
+}
+
+static void start_operation(enum operation operation)
+{
+    if (operation == SNAPSHOT) {
+        world.object = create_snapshot("snapshot", scenario.workload->source, "");
+    } else if (operation == SCHEDULE) {
+        create_snapshot(
+            "yearly", scenario.workload->source,
+            sim_text(", schedule: '%u 0 5 1 *'", (unsigned)(sim_now() / SIM_MINUTE) + 1));
+        sim_await(find_scheduled_run());
+        world.object = find_scheduled_run();
+    } else {
+        world.object = sim_create(
+            "{kind: WorkloadRestore, metadata: {namespace: " NS ", name: r%d}, spec: {%s, "
+            "targetReadinessPolicy: StopTarget, %s}}",
+            operation, scenario.workload->target,
+            operation == MOVE ? "move: {nodeName: node-2}"
+                              : sim_text("snapshotName: %s", world.snapshot));
+    }
+}
+
+static void start(void)
+{
+    start_operation(scenario.operation);
+}
+
+static void await_phase(const char *phase)
+{
+    sim_await(dc_json_at(get_object(), "status.phase") &&
+              !dc_json_text_is(get_object(), "status.phase", "InProgress") &&
+              !dc_json_at(get_object(), "metadata.finalizers"));
+    sim_require(dc_json_text_is(get_object(), "status.phase", phase), "expected %s: %s", phase,
+                sim_dump(dc_json_at(get_object(), "status.conditions")));
+}
+
+static void await_readiness(void)
+{
+    await_phase("Succeeded");
+    sim_await(dc_json_has_condition(get_object(), DC_WORKLOAD_READY));
+    assert_true(count_running() >= scenario.workload->pods);
+}
+
+static void expect_success(void)
+{
+    await_readiness();
+    assert_int_equal(world.stops, scenario.workload->pods);
+    assert_string_equal(sim_content(get_claim()),
+                        scenario.operation & COPIES ? "present" : "earlier");
+}
+
+static void expect_refusal(const char *text)
+{
+    await_phase("Failed");
+    sim_require(reports(text), "no '%s' in %s", text,
+                sim_dump(dc_json_at(get_object(), "status.conditions")));
+    sim_require(world.stops == 0, "I25: the workload was stopped for a knowable failure");
+    assert_string_equal(sim_content(get_claim()), "present");
+}
+
+static void expect_wait(const char *text)
+{
+    sim_await(reports(text));
+    sim_run_for(2 * SIM_MINUTE);
+    sim_require(world.stops == 0, "I25: the workload is down while the operation waits");
+}
+
+static void await_stop(void)
+{
+    sim_await(world.stops > 0);
+}
+
+static void allow(const char *role, const char *subject)
+{
+    sim_create(
+        "{kind: RoleBinding, metadata: {namespace: " NS
+        ", name: %s}, roleRef: {kind: ClusterRole, name: decant-restores}, subjects: [%s]}",
+        role, subject);
+}
+
+static void prepare(void)
+{
+    world = (typeof(world)){.rejected_kind = -1, .snapshot = "snapshot"};
+    sim_allow_faults(false);
+    sim_create("{kind: ValidatingAdmissionPolicyBinding, metadata: {name: " DC_WR_FENCE_POLICY
+               "}}");
+    sim_create_file("deploy/worker/podtemplate.yaml");
+    sim_create("{kind: StorageClass, metadata: {name: local}, provisioner: " SIM_LOCAL_PATH
+               ", volumeBindingMode: WaitForFirstConsumer}");
+    allow("controller",
+          "{kind: ServiceAccount, namespace: decant-system, name: decant-controller}");
+    allow("operator", "{kind: User, name: operator}");
+    scenario.workload->create();
+    sim_await(count_running() == scenario.workload->pods);
+    sim_each (claim, DC_KUBE_PVC, NS)
+        sim_set_content(claim, "earlier");
+    if (scenario.operation & (RESTORE | UNDO)) {
+        start_operation(SNAPSHOT);
+        await_readiness();
+    }
+    if (scenario.operation == UNDO) {
+        start_operation(RESTORE);
+        await_readiness();
+        world.snapshot = dc_json_str(get_object(), "status.undo.snapshotName");
+    }
+    sim_set_content(get_claim(), "present");
+    world.stops = 0;
+    world.runs_cron_job = scenario.workload->has_cron_job;
+    run_cron_job(NULL);
+    sim_run_for(5 * SIM_SECOND);
+    sim_allow_faults(true);
+}
+
+/* --- Disturbances that are knowable before the stop --- */
+
+/* Waits, because a check can know only what has reached the controller's cache. */
+static void patch_node(const char *name, const char *spec)
+{
+    sim_patch(sim_get(DC_KUBE_NODE, NULL, name), "{spec: %s}", spec);
+    sim_run_for(10 * SIM_SECOND);
+}
+
+static void refuse_destination(const char *spec, const char *text)
+{
+    const char *node = scenario.operation == MOVE ? "node-2" : "node-1";
+
+    patch_node(node, spec);
+    start();
+    expect_refusal(text);
+    if (scenario.operation == SCHEDULE)
+        sim_await(strstr(sim_metrics(), "last_failed{namespace=\"app\",name=\"yearly\"} 1"));
+    patch_node(node, "{unschedulable: null, taints: null}");
+    if (scenario.operation != SCHEDULE)
+        return;
+    sim_within(11 * SIM_MINUTE, find_scheduled_run());
+    world.object = find_scheduled_run();
+    expect_success();
+}
+
+static void cordoned_destination(void)
+{
+    refuse_destination("{unschedulable: true}", "is cordoned");
+}
+
+static void tainted_destination(void)
+{
+    refuse_destination("{taints: [{key: retired, effect: NoSchedule}]}", "tolerat");
+}
+
+static void cordoned_source(void)
+{
+    patch_node("node-1", "{unschedulable: true}");
+    start();
+    expect_success();
+}
+
+static void broken_workload_on_tainted_node(void)
+{
+    sim_each (pod, DC_KUBE_POD, NS)
+        sim_patch_status(pod, "{conditions: [{type: Ready, status: 'False'}]}");
+    patch_node("node-1", "{taints: [{key: retired, effect: NoSchedule}]}");
+    start();
+    await_phase("Succeeded");
+    assert_string_equal(sim_content(get_claim()), "earlier");
+    patch_node("node-1", "{taints: null}");
+}
+
+static bool reject_kind(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->verb != DC_KUBE_CREATE || request->kind != world.rejected_kind)
+        return false;
+    *ret = sim_refusal(403, "Forbidden", "violates a limit");
+    return true;
+}
+
+static void refuse_kind(int kind)
+{
+    world.rejected_kind = kind;
+    start();
+    expect_refusal("violates a limit");
+}
+
+static void rejected_worker(void)
+{
+    refuse_kind(DC_KUBE_POD);
+}
+
+static void rejected_directory(void)
+{
+    refuse_kind(DC_KUBE_PV);
+}
+
+static void rejected_final_pvc(void)
+{
+    world.rejected_kind = DC_KUBE_PVC;
+    start();
+    expect_wait("violates a limit");
+    world.rejected_kind = -1;
+    expect_success();
+}
+
+static void exhausted_quota(void)
+{
+    sim_create("{kind: ResourceQuota, metadata: {namespace: " NS
+               ", name: q}, spec: {hard: {requests.storage: 9Gi}}, status: {used: "
+               "{requests.storage: 12Gi}}}");
+    sim_run_for(10 * SIM_SECOND);
+    start();
+    expect_refusal("exceeded quota q");
+}
+
+static void unrelated_pod(void)
+{
+    const json_t *pod =
+        sim_create("{kind: Pod, metadata: {namespace: " NS ", name: shell}, spec: %s}",
+                   format_pod_spec(CLAIM));
+
+    start();
+    if (scenario.operation & COPIES) {
+        expect_refusal("pod shell");
+        return;
+    }
+    expect_wait("pod shell");
+    sim_delete(pod);
+    expect_success();
+}
+
+/* --- Waits --- */
+
+static void running_jobs(void)
+{
+    const json_t *jobs[] = {start_job("job-1"), start_job("job-2")};
+
+    start();
+    expect_wait("to finish");
+    for (size_t i = 0; i < DC_LEN(jobs); i++)
+        sim_patch_status(jobs[i], "{phase: Succeeded}");
+    if (scenario.operation & SWAPS) {
+        expect_wait("kubectl delete pod -n app job-1 job-2");
+        sim_delete(jobs[0]);
+        sim_delete(jobs[1]);
+    }
+    expect_success();
+}
+
+static void endless_job(void)
+{
+    start_job("job");
+    start();
+    expect_refusal("timed out");
+}
+
+/* The API server admits the pod just before it learns of the hold. */
+static void job_at_the_last_moment(void)
+{
+    start();
+    sim_await(dc_stop_is_held(get_object()));
+    sim_stop_controller();
+    const json_t *pod = sim_create_json(make_job_pod("job"));
+
+    sim_start_controller(NULL);
+    expect_wait("to finish");
+    sim_delete(pod);
+    expect_success();
+}
+
+static void finalizer(void)
+{
+    sim_set_finalizer(get_claim(), FINALIZER, true);
+    start();
+    expect_wait(FINALIZER);
+    sim_set_finalizer(get_claim(), FINALIZER, false);
+    expect_success();
+}
+
+static void slow_driver(void)
+{
+    sim_pause(&sim_provisioner, true);
+    start();
+    sim_await(sim_count(DC_KUBE_PVC, "decant-volumes") > 0);
+    sim_run_for(SIM_MINUTE);
+    sim_each (claim, DC_KUBE_PVC, "decant-volumes")
+        sim_create(
+            "{kind: Event, metadata: {namespace: decant-volumes, name: %s}, type: Warning, "
+            "reason: "
+            "ProvisioningFailed, message: 'rpc error: code = DeadlineExceeded', "
+            "involvedObject: "
+            "{kind: PersistentVolumeClaim, namespace: decant-volumes, name: %s, uid: %s}}",
+            sim_name(claim), sim_name(claim), sim_uid(claim));
+    sim_run_for(8 * SIM_MINUTE);
+    assert_int_equal(world.stops, 0);
+    sim_pause(&sim_provisioner, false);
+    expect_success();
+}
+
+static unsigned count_held(void)
+{
+    unsigned n = scenario.operation == MOVE && dc_stop_is_held(get_object()) &&
+                 !dc_json_bool(get_object(), "status.replacing");
+
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        n += dc_stop_is_held(snapshot);
+    return n;
+}
+
+static bool are_copies_done(void)
+{
+    sim_require_if_calm(count_held() <= 1);
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        if (!dc_json_bool(snapshot, "status.readyToUse"))
+            return false;
+    return true;
+}
+
+static void other_backups_on_the_node(void)
+{
+    static const char *const names[] = {"a", "b", "c"};
+
+    for (size_t i = 0; i < DC_LEN(names); i++) {
+        create_claim(names[i]);
+        create_deployment(names[i], names[i]);
+    }
+    sim_await(count_running() == scenario.workload->pods + DC_LEN(names));
+    for (size_t i = 0; i < DC_LEN(names); i++)
+        create_snapshot(names[i], sim_text("{kind: Deployment, name: %s}", names[i]), "");
+    start();
+    sim_await(are_copies_done());
+    await_readiness();
+}
+
+/* --- While the stop is held --- */
+
+static bool try_to_start(const char *subresource)
+{
+    const bool is_vm = scenario.workload->kind == DC_KUBE_VIRTUALMACHINE;
+
+    return sim_send(
+               &(struct sim_request){.user = "operator",
+                                     .verb = DC_KUBE_MERGE_PATCH,
+                                     .kind = scenario.workload->kind,
+                                     .ns = NS,
+                                     .name = "db",
+                                     .subresource = is_vm ? NULL : subresource,
+                                     .body = sim_yaml(is_vm ? "{spec: {runStrategy: Always}}"
+                                                            : "{spec: {replicas: 1}}")})
+               .status == 200;
+}
+
+static void stop_controller_during_the_stop(void)
+{
+    start();
+    sim_await(count_running() == 0);
+    sim_stop_controller();
+}
+
+static void operator_and_job(void)
+{
+    stop_controller_during_the_stop();
+    assert_false(try_to_start(NULL));
+    assert_false(try_to_start("scale"));
+    assert_null(start_job("job"));
+    sim_start_controller(NULL);
+    expect_success();
+}
+
+static void cancellation_without_controller(void)
+{
+    stop_controller_during_the_stop();
+    sim_delete(world.object);
+    assert_true(try_to_start("scale"));
+    sim_await(count_running() > 0);
+    sim_set_content(get_claim(), "written");
+    sim_start_controller(NULL);
+    sim_await(!get_object());
+    assert_string_equal(sim_content(get_claim()), "written");
+}
+
+static void finalizer_during_the_stop(void)
+{
+    stop_controller_during_the_stop();
+    sim_set_finalizer(get_claim(), FINALIZER, true);
+    sim_start_controller(NULL);
+    await_phase("Failed");
+    assert_true(reports(FINALIZER));
+    assert_false(dc_json_is_deleting(get_claim()));
+    sim_set_finalizer(get_claim(), FINALIZER, false);
+}
+
+/* Removes what release 0.5.0 did not write. */
+static void upgrade_during_the_stop(void)
+{
+    stop_controller_during_the_stop();
+    json_t *status = sim_keep(json_deep_copy(json_object_get(get_object(), "status")));
+
+    dc_stop_foreach_record (status, record)
+        json_object_del(record, "readyReplicas");
+    if (scenario.operation & SWAPS)
+        json_object_set(status, "readyReplicas", json_null());
+    if (scenario.operation & (RESTORE | UNDO))
+        json_object_set(status, "fenced", json_null());
+    sim_patch_status(world.object, "%s", sim_dump(status));
+    world.runs_cron_job = false;
+    sim_start_controller(NULL);
+    await_phase("Succeeded");
+    assert_null(find_condition(DC_WORKLOAD_READY));
+}
+
+/* --- After the stop --- */
+
+static void keep_pods_from_starting(const char *status)
+{
+    start();
+    await_stop();
+    sim_await(!dc_stop_is_held(get_object()));
+    world.runs_cron_job = false;
+    sim_pause(&sim_kubelet, true);
+    await_phase("Succeeded");
+    sim_await(sim_count(DC_KUBE_POD, NS) == scenario.workload->pods);
+    sim_each (pod, DC_KUBE_POD, NS)
+        sim_patch_status(pod, "%s", status);
+}
+
+static void expect_failed_start(const char *reason)
+{
+    sim_within(3 * SIM_MINUTE,
+               dc_json_text_is(find_condition(DC_WORKLOAD_READY), "reason", reason));
+    assert_non_null(strstr(dc_json_str(find_condition("Stalled"), "message"),
+                           scenario.operation & SWAPS
+                               ? sim_text("kubectl decant undo %s", sim_name(world.object))
+                               : "unchanged"));
+    sim_await(strstr(sim_metrics(), sim_text("reason=\"%s\"} 1", reason)));
+    sim_shift_wall_clock(2 * SIM_DAY);
+    sim_run_for(11 * SIM_MINUTE);
+    if (scenario.operation & SWAPS)
+        assert_non_null(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS,
+                                dc_json_str(get_object(), "status.undo.snapshotName")));
+    sim_pause(&sim_kubelet, false);
+    expect_success();
+    assert_null(find_condition("Stalled"));
+}
+
+static void crash_loop(void)
+{
+    keep_pods_from_starting("{containerStatuses: [{name: c, restartCount: 4, state: {waiting: "
+                            "{reason: CrashLoopBackOff}}}]}");
+    expect_failed_start("CrashLoopBackOff");
+}
+
+static void full_node(void)
+{
+    keep_pods_from_starting("{conditions: [{type: PodScheduled, status: 'False', reason: "
+                            "Unschedulable, message: Insufficient memory}]}");
+    expect_failed_start("Unschedulable");
+}
+
+static void slow_start(void)
+{
+    keep_pods_from_starting("{phase: Pending}");
+    sim_run_for(20 * SIM_MINUTE);
+    assert_true(dc_json_text_is(find_condition(DC_WORKLOAD_READY), "status", "Unknown"));
+    assert_null(find_condition("Stalled"));
+    sim_pause(&sim_kubelet, false);
+    expect_success();
+}
+
+/* --- The combinations --- */
+
+#define DISTURBANCE(function, operations) \
+    {                                     \
+#function, function, operations   \
+    }
+static const struct {
+    const char *name;
+    void (*run)(void);
+    unsigned operations;
+} disturbances[] = {
+    DISTURBANCE(cordoned_destination, ALL),
+    DISTURBANCE(tainted_destination, ALL),
+    DISTURBANCE(cordoned_source, MOVE),
+    DISTURBANCE(broken_workload_on_tainted_node, RESTORE | UNDO),
+    DISTURBANCE(rejected_worker, COPIES),
+    DISTURBANCE(rejected_directory, COPIES),
+    DISTURBANCE(rejected_final_pvc, UNDO),
+    DISTURBANCE(exhausted_quota, SWAPS),
+    DISTURBANCE(unrelated_pod, ALL),
+    DISTURBANCE(running_jobs, ALL),
+    DISTURBANCE(endless_job, SNAPSHOT | MOVE),
+    DISTURBANCE(job_at_the_last_moment, ALL),
+    DISTURBANCE(finalizer, SWAPS),
+    DISTURBANCE(slow_driver, COPIES | RESTORE),
+    DISTURBANCE(other_backups_on_the_node, SNAPSHOT | MOVE),
+    DISTURBANCE(operator_and_job, ALL),
+    DISTURBANCE(cancellation_without_controller, ALL),
+    DISTURBANCE(finalizer_during_the_stop, SWAPS),
+    DISTURBANCE(upgrade_during_the_stop, ALL),
+    DISTURBANCE(crash_loop, ALL),
+    DISTURBANCE(full_node, ALL),
+    DISTURBANCE(slow_start, ALL),
+};
+static const char *const operations[] = {"snapshot", "schedule", "move", "restore", "undo"};
+
+static bool is_sample;
+
+static void run_combination(void)
+{
+    prepare();
+    scenario.disturb();
+    world.runs_cron_job = false;
+    sim_delete(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, "yearly"));
+    sim_await(count_running() >= scenario.workload->pods);
+    sim_each (set, DC_KUBE_STATEFULSET, NS)
+        sim_await(dc_json_text_is(
+            sim_latest(set), "spec.persistentVolumeClaimRetentionPolicy.whenScaled", "Delete"));
+}
+
+/* A sample gives each pair of operation and disturbance one workload, chosen by its seed. */
+static bool generate(size_t number, char name[SIM_NAME_SIZE])
+{
+    const size_t workload = number % DC_LEN(workloads), pair = number / DC_LEN(workloads);
+    const size_t operation = pair % DC_LEN(operations), disturbance = pair / DC_LEN(operations);
+
+    scenario =
+        (typeof(scenario)){1 << operation, &workloads[workload], disturbances[disturbance].run};
+    (void)snprintf(name, SIM_NAME_SIZE, "%s.%s.%s", operations[operation],
+                   workloads[workload].name, disturbances[disturbance].name);
+    if (is_sample &&
+        (operation + disturbance + sim_get_sample_seed()) % DC_LEN(workloads) != workload)
+        return false;
+    /* Decant does not move the disks of a running VM. */
+    return (disturbances[disturbance].operations & scenario.operation) &&
+           !(scenario.operation == MOVE && scenario.workload->kind == DC_KUBE_VIRTUALMACHINE);
+}
+
+int main(int argc, char **argv)
+{
+    static struct dc_claims_settings claims = {.token_s = 3600};
+    static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &claims},
+                                                             {&dc_restores_controller, NULL},
+                                                             {&dc_snapshots_controller, NULL},
+                                                             {0}};
+    static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_PODS, &sim_agent,
+                                                             &sim_virt_controller, NULL};
+    const struct sim_scenario base = {.controllers = controllers,
+                                      .neighbours = neighbours,
+                                      .run = run_combination,
+                                      .check = count_stops,
+                                      .serve = reject_kind,
+                                      .allows = SIM_FORBIDDEN,
+                                      .max_runs = 3,
+                                      .certificates = true};
+
+    is_sample = argc == 1 && !getenv("SIM_SEEDS") && !getenv("SIM_REPLAY");
+    return sim_main_generated(base, generate,
+                              DC_LEN(workloads) * DC_LEN(operations) * DC_LEN(disturbances),
+                              argc, argv);
+}
