@@ -75,14 +75,14 @@ def check_hostile(families):
     assert families["test_calls_total"].documentation == "Calls, with a \\ and a\nline feed."
 
 
-def is_of_schedule(name):
-    """The controller has these only while there is a schedule."""
-    return name.startswith(("decant_backup_", "decant_pvc_", "decant_snapshot_schedule_"))
+def is_per_object(name):
+    """The controller has these only while there is an object to report."""
+    return name.startswith(("decant_backup_", "decant_pvc_", "decant_snapshot_schedule_", "decant_workload_not_ready"))
 
 
 def program_of(name):
     """decant_node of decant_node_fills; None for what all programs have."""
-    if is_of_schedule(name) or name.startswith(("decant_snapshot_", "decant_workload_")):
+    if is_per_object(name) or name.startswith(("decant_snapshot_", "decant_workload_")):
         return "decant_controller_"
     found = re.match(r"decant_(controller|node|gateway)_", name)
     return found and found.group()
@@ -96,7 +96,7 @@ def check_table(families, manual, whole):
         rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines
                 if re.match(r"\| (decant|process)_", line)]
     rows = [row for row in rows if program_of(row[0]) in programs]
-    rows = [row for row in rows if row[0] in families or not is_of_schedule(row[0])]
+    rows = [row for row in rows if row[0] in families or not is_per_object(row[0])]
     told = {name: (kind, set(filter(None, labels.split(", ")))) for name, kind, labels, _ in rows}
     got = {name: (f.type, {label for s in f.samples for label in s.labels} - {"le"})
            for name, f in families.items()}
