@@ -240,6 +240,7 @@ static void a_move_of_pvcs_stops_their_workloads(void **state)
         {POD
          "pod.spec.nodeName=a pod.metadata.ownerReferences=[{'kind':'Job','controller':true}]",
          "data a 1Gi from=a stops=db"},
+        {"r.spec.targetReadinessPolicy=null", "data a 1Gi"},
         {OWN_POD "db=null r.spec.targetReadinessPolicy=null", "SourceInUse"},
     };
 

@@ -104,6 +104,8 @@ static void describe_queue(struct scene *s)
 
 static const struct scene_case a_snapshot_takes_its_turn_and_hands_over_to_readiness[] = {
     {"the node is busy", LOW_MEMORY BUSY_NODE, "Queued=True"},
+    {"its status is new", LOW_MEMORY BUSY_NODE "s.status.stopped=null",
+     "stopped=false Queued=True"},
     {"it is checked before it joins the queue", BUSY_NODE "read.pods=timeout", "retries"},
     {"it reads nothing in the queue", BUSY_NODE QUEUED "read.pods=timeout", ""},
     {"its turn has come", QUEUED, STOPS " Queued=False"},
