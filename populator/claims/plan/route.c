@@ -122,10 +122,11 @@ const char *plan_explain_no_scratch_volume(const struct dc_observed *o)
 const char *plan_explain_no_direct_read(const struct dc_observed *o)
 {
     if (!o->class.direct)
-        return "the driver of the PVC's StorageClass is not enabled for direct mode "
-               "(--direct-driver)";
+        return "the StorageClass of the copy does not use direct mode "
+               "(--direct-driver, fill-mode)";
     if (!o->origin.direct)
-        return "the source's driver is not enabled for direct mode (--direct-driver)";
+        return "the source's StorageClass does not use direct mode (--direct-driver, "
+               "fill-mode)";
     return o->origin.attaches && o->origin.lacks_read_fence
                ? "the admission policy decant-read-fence is missing"
                : NULL;
