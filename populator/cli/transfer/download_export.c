@@ -248,6 +248,10 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
         return CLI_FAILED;
     }
     const json_t *ready = cli_get_condition(export, "Ready");
+    if (dc_json_text_is(ready, "reason", "Unsupported")) {
+        (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));
+        return CLI_FAILED;
+    }
     if (!ready || dc_json_text_is(ready, "reason", "Starting"))
         cli_describe_step(state, ready ? dc_json_text_or_empty(ready, "message")
                                        : "waiting for the controller");
@@ -271,7 +275,8 @@ void cli_export_end(struct cli_export *e)
     if (e->created && e->session->interrupted)
         cli_set_interrupt_message(
             e->session,
-            "VolumeExport %s remains until it expires. Run the same command to "
+            "VolumeExport %s remains until it expires, and on some storage it keeps pods from "
+            "using the PVC. Run the same command to "
             "continue, or cancel with:\n  kubectl delete volumeexport %s %s\n",
             e->name, e->name, e->session->kubectl_options);
     else if (e->created)
