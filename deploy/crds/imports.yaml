@@ -441,7 +441,7 @@ spec:
                         - rule: >-
                             isURL(self.trim()) && url(self.trim()).getScheme() in ['http', 'https'] && url(self.trim()).getHostname() != ''
                           messageExpression: >-
-                            'url "' + self + '" cannot be used; expected http://HOST/PATH or https://HOST/PATH'
+                            'url "' + self + '" cannot be used; expected http://HOST/PATH or https://HOST/PATH, with %25 for a percent sign'
                           message: url cannot be used; expected http://HOST/PATH or https://HOST/PATH
                         - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                           message: >-
@@ -523,7 +523,7 @@ spec:
                         - rule: >-
                             isURL(self.trim()) && url(self.trim()).getScheme() in ['s3', 'http', 'https'] && url(self.trim()).getHostname() != ''
                           messageExpression: >-
-                            'url "' + self + '" cannot be used; expected s3://BUCKET/KEY or https://ENDPOINT/BUCKET/KEY'
+                            'url "' + self + '" cannot be used; expected s3://BUCKET/KEY or https://ENDPOINT/BUCKET/KEY, with %25 for a percent sign'
                           message: url cannot be used; expected s3://BUCKET/KEY or https://ENDPOINT/BUCKET/KEY
                         - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                           message: >-
@@ -577,7 +577,7 @@ spec:
                         - rule: >-
                             isURL(self.trim()) && url(self.trim()).getScheme() in ['gs', 'http', 'https'] && url(self.trim()).getHostname() != ''
                           messageExpression: >-
-                            'url "' + self + '" cannot be used; expected gs://BUCKET/OBJECT or https://HOST/BUCKET/OBJECT'
+                            'url "' + self + '" cannot be used; expected gs://BUCKET/OBJECT or https://HOST/BUCKET/OBJECT, with %25 for a percent sign'
                           message: url cannot be used; expected gs://BUCKET/OBJECT or https://HOST/BUCKET/OBJECT
                         - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                           message: >-
