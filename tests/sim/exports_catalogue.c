@@ -260,6 +260,13 @@ void notices_a_deleted_key(void)
                intact_is(&s, "NotRead", "Secret key") && get_status(&s, "readError"));
     give_key(first_key);
     sim_await(intact_is(&s, "Intact", "") && !get_status(&s, "readError"));
+
+    /* A backup that fails brings the hourly check forward. */
+    sim_delete(sim_get(DC_KUBE_SECRET, NS, "key"));
+    const char *name = take_scheduled(s.schedule, (struct snapshot){0});
+    sim_within(5 * SIM_MINUTE, get_status(&s, "readError"));
+    give_key(first_key);
+    sim_await(has_backup(s.export, name) && !get_status(&s, "readError"));
 }
 
 void notices_a_replaced_key(void)

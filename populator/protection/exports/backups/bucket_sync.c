@@ -44,7 +44,8 @@ void dc_ex_sync_done(struct dc_ex_sync *y)
  */
 static json_t *describe_sync_inputs(const struct dc_ex_syncing *s)
 {
-    return json_pack("{sb sI ss sI ss sO*}", "refused", s->is_refused, "generation",
+    return json_pack("{sb sb sI ss sI ss sO*}", "failing", s->cannot_store, "refused",
+                     s->is_refused, "generation",
                      (json_int_t)dc_json_int(s->export, "metadata.generation"), "zone", s->zone,
                      "drill", (json_int_t)dc_json_int(s->drill, "id"), "read",
                      dc_json_text_or_empty(s->drill, "running.backup"), "adopted",

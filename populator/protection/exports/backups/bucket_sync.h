@@ -50,6 +50,7 @@ struct dc_ex_syncing {
     const json_t *drill; /* The new status.drill. */
     const char *writing; /* The snapshot that is being stored, or "". */
     bool is_refused;     /* The prefix for that snapshot is already in use. */
+    bool cannot_store;   /* The cause may also make the existing backups unreadable. */
     bool owns_url;
     bool may_delete;
 };

@@ -151,6 +151,14 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
     o->message = dc_json_text_or_empty(ready, "message");
 }
 
+static bool lacks_bucket_or_secret(const json_t *child)
+{
+    const json_t *conditions = dc_json_at(child, "status.conditions");
+
+    return dc_json_find(conditions, "reason", "DestinationNotFound") ||
+           dc_json_find(conditions, "reason", "SecretNotFound");
+}
+
 static void observe_list(const json_t *export, const json_t *list, const json_t *newest,
                          const struct state *s, struct dc_ex_scheduled *o)
 {
@@ -568,6 +576,7 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
         .drill = drill.status,
         .writing = dc_json_find(list, "name", o.storing) ? "" : o.storing,
         .is_refused = o.child == DC_EX_CHILD_REFUSED,
+        .cannot_store = o.has_backup && (o.failure[0] || lacks_bucket_or_secret(child)),
         .owns_url = s->url != DC_EX_URL_UNKNOWN,
         .may_delete = dc_ex_may_delete_backups(&o, recovers)};
     o.awaits_sync =
