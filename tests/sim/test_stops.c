@@ -233,7 +233,7 @@ static void start_operation(enum operation operation)
     } else {
         world.object = sim_create(
             "{kind: WorkloadRestore, metadata: {namespace: " NS ", name: r%d}, spec: {%s, "
-            "targetReadinessPolicy: StopTarget, %s}}",
+            "targetReadinessPolicy: StopTarget, stopWorkloads: true, %s}}",
             operation, scenario.workload->target,
             operation == MOVE ? "move: {nodeName: node-2}"
                               : sim_text("snapshotName: %s", world.snapshot));

@@ -46,7 +46,8 @@ json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind);
 bool cli_select_claims(json_t *spec, const struct dc_opt_list *names);
 /*
  * If the spec targets PVCs that a single workload uses, target that workload and select the
- * PVCs. Returns false if out of memory.
+ * PVCs. Otherwise, --stop sets spec.stopWorkloads if any workload uses them. Returns false
+ * if out of memory.
  */
 bool cli_target_workload(struct cli_session *s, json_t *spec);
 /*

@@ -87,9 +87,10 @@ bool cli_target_workload(struct cli_session *s, json_t *spec)
                 return false;
         }
     }
-    return json_array_size(users) != 1 || n_used != json_array_size(names) ||
-           (json_object_set(spec, "claimNames", names) == 0 &&
-            json_object_set(spec, "target", json_array_get(users, 0)) == 0);
+    if (json_array_size(users) == 1 && n_used == json_array_size(names))
+        return json_object_set(spec, "claimNames", names) == 0 &&
+               json_object_set(spec, "target", json_array_get(users, 0)) == 0;
+    return n_used == 0 || !s->settings->stop || dc_json_put(spec, "stopWorkloads", json_true());
 }
 
 json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,

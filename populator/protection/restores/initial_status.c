@@ -208,7 +208,8 @@ static bool check_claim(const struct dc_wr_findings *f, bool has_users, const ch
            dc_wr_refuse(
                r, "TargetRuns",
                "pod %s uses the PVC %s; stop it, and try again. Decant stops StatefulSets and "
-               "Deployments with --stop, if it has the role decant-restores",
+               "Deployments with stopWorkloads (--stop), if it has the role "
+               "decant-restores",
                user, new);
 }
 

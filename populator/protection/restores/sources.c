@@ -34,7 +34,7 @@ bool dc_wr_get_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
 bool dc_wr_stops_users(const json_t *restore)
 {
     return dc_json_text_is(restore, "spec.target.kind", "PersistentVolumeClaim") &&
-           dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
+           dc_json_bool(restore, "spec.stopWorkloads");
 }
 
 static const json_t *find_named(const json_t *objects, const char *name)

@@ -176,7 +176,7 @@ static void list_reads(struct scene *s)
 #define REFERENCES                                                                             \
     NEW_RESTORE "snapshot.status.references=[{'kind':'Secret','name':'key'},{'kind':'Other','" \
                 "name':'x'},{'kind':'ServiceAccount','name':'account'}] "
-#define OF_PVCS    "r.spec.target={'kind':'PersistentVolumeClaim'} "
+#define OF_PVCS    "r.spec.target={'kind':'PersistentVolumeClaim'} r.spec.stopWorkloads=true "
 #define NOT_COPIED VOLUME "volumeName=null copy=null "
 
 static const struct scene_case every_object_that_matters_is_read[] = {
@@ -188,6 +188,12 @@ static const struct scene_case every_object_that_matters_is_read[] = {
     {"a new restore of PVCs looks for their workloads", "round=1 " NEW_RESTORE OF_PVCS,
      ALWAYS "clones datavolumes statefulsets deployments n snapshot"},
     {"one with a target does not", "round=1 " NEW_RESTORE,
+     ALWAYS "clones datavolumes n snapshot db"},
+    {"StopTarget alone does not stop them",
+     "round=1 " NEW_RESTORE OF_PVCS "r.spec.stopWorkloads=null",
+     ALWAYS "clones datavolumes n snapshot"},
+    {"a workload as the target is stopped alone",
+     "round=1 " NEW_RESTORE "r.spec.stopWorkloads=true",
      ALWAYS "clones datavolumes n snapshot db"},
     {"it may lack the role for that", NEW_RESTORE OF_PVCS "read.deployments=denied", ""},
     {"it does not look again", "round=1 " OF_PVCS,

@@ -240,13 +240,14 @@ static void a_move_of_pvcs_stops_their_workloads(void **state)
         {POD
          "pod.spec.nodeName=a pod.metadata.ownerReferences=[{'kind':'Job','controller':true}]",
          "data a 1Gi from=a stops=db"},
-        {"r.spec.targetReadinessPolicy=null", "data a 1Gi"},
-        {OWN_POD "db=null r.spec.targetReadinessPolicy=null", "SourceInUse"},
+        {"r.spec.stopWorkloads=null", "data a 1Gi"},
+        {OWN_POD "db=null r.spec.stopWorkloads=null", "SourceInUse"},
     };
 
     (void)state;
-    scene_check(NEW MOVE "r.spec.target={'kind':'PersistentVolumeClaim','name':'data'} ", rows,
-                DC_LEN(rows), describe_start);
+    scene_check(NEW MOVE "r.spec.target={'kind':'PersistentVolumeClaim','name':'data'} "
+                         "r.spec.stopWorkloads=true ",
+                rows, DC_LEN(rows), describe_start);
 }
 
 static void a_move_goes_where_the_pod_can_run(void **state)

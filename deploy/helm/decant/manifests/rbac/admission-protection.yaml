@@ -209,10 +209,10 @@ spec:
       message: insufficient permissions to replace the target
       reason: Forbidden
     - expression: >-
-        variables.resource != "persistentvolumeclaims" || object.spec.targetReadinessPolicy != "StopTarget" ||
+        !object.spec.?stopWorkloads.orValue(false) ||
         authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed() &&
         authorizer.group("apps").resource("deployments").namespace(request.namespace).check("patch").allowed()
-      message: StopTarget stops the workloads that use the PVCs, which requires the permission to patch them in this namespace
+      message: spec.stopWorkloads stops the workloads that use the PVCs, which requires the permission to patch them in this namespace
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -51,6 +51,8 @@ spec:
                   message: "missing PVCs: expected target.name or claimNames"
                 - rule: "!has(self.move) || self.undo.policy != 'Never'"
                   message: a move always keeps the old volumes; remove undo.policy
+                - rule: "!has(self.stopWorkloads) || !self.stopWorkloads || self.targetReadinessPolicy == 'StopTarget'"
+                  message: "stopWorkloads requires targetReadinessPolicy: StopTarget"
               properties:
                 target:
                   type: object
@@ -150,8 +152,12 @@ spec:
                   default: FailImmediate
                   description: >-
                     What to do if the target is running. FailImmediate: reject the restore. StopTarget: stop the
-                    target as late as possible, and start it again afterwards. If the target is PVCs, the
-                    StatefulSets and Deployments that use them are stopped.
+                    target as late as possible, and start it again afterwards.
+                stopWorkloads:
+                  type: boolean
+                  description: >-
+                    If the target is PVCs, stop the StatefulSets and Deployments that use them. Requires StopTarget,
+                    and the permission to patch both kinds in the namespace.
                 storageClassName:
                   type: string
                   minLength: 1
