@@ -133,9 +133,11 @@ static bool tolerate_node(json_t *spec, const json_t *node)
     return true;
 }
 
-/* Lets a worker read a volume from a node that is being retired. */
+/* Lets a worker read a volume from a node that is being retired. Imports wait instead. */
 static bool tolerate_cordon(json_t *spec)
 {
+    if (!dc_json_find(json_object_get(spec, "volumes"), "name", DC_WORKER_SOURCE_VOLUME))
+        return true;
     return dc_json_append(spec, "tolerations",
                           json_pack("{ss ss ss}", "key", "node.kubernetes.io/unschedulable",
                                     "operator", "Exists", "effect", "NoSchedule"));

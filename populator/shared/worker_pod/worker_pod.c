@@ -327,7 +327,7 @@ static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_s
                           json_sprintf("--%s=%s",
                                        spec->serves_source ? "volume" : "source-volume",
                                        device ? device : SOURCE_PATH)) &&
-           add_claim(pod, container, "decant-source", claim, device, SOURCE_PATH,
+           add_claim(pod, container, DC_WORKER_SOURCE_VOLUME, claim, device, SOURCE_PATH,
                      !device && !has_writable_source(spec));
 }
 

@@ -20,6 +20,9 @@
 #include "runtime/frame/view.h"
 #include "runtime/names.h"
 
+/* The name of the pod's volume that a clone or an export reads. */
+#define DC_WORKER_SOURCE_VOLUME "decant-source"
+
 /* The UID of QEMU in KubeVirt's images, which must own disk.img. */
 #define DC_WORKER_UID 107
 

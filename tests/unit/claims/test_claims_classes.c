@@ -229,9 +229,10 @@ static void test_quota_behind_front_class(void **state)
 static const json_t *create_worker(void)
 {
     dc_worker_create(view,
-                     json_pack("{s{ss s{}} s{s[{s{ss}}]}}", "metadata", "namespace", "hidden",
-                               "labels", "spec", "volumes", "persistentVolumeClaim",
-                               "claimName", "source"),
+                     json_pack("{s{ss s{}} s{s[{ss s{ss}}]}}", "metadata", "namespace",
+                               "hidden", "labels", "spec", "volumes", "name",
+                               DC_WORKER_SOURCE_VOLUME, "persistentVolumeClaim", "claimName",
+                               "source"),
                      &out);
     return json_object_get(out.requests[out.n_requests - 1].body, "spec");
 }
