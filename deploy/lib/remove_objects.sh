@@ -28,6 +28,9 @@ manifests()
             echo ---
             cat "$file"
         done
+        # Version 0.5.0 had these, and an upgrade with kubectl apply leaves them in place.
+        printf -- '---\napiVersion: admissionregistration.k8s.io/v1\n%b\n' \
+            'kind: ValidatingAdmissionPolicy'{,Binding}'\nmetadata:\n  name: decant-'{restore,snapshot}-keeps-claims
     } | sed "s/decant-system/$SYSTEM/g; s/decant-volumes/$VOLUMES/g" | awk -v kinds=" $kinds" '
         function flush() { if (index(kinds, " " kind " ")) printf "---\n%s", text; text = kind = "" }
         /^---$/ { flush(); next }
