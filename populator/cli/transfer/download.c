@@ -320,6 +320,8 @@ static int run_download(struct download *d, struct dc_err *err)
 
 static enum copy_exit get_exit_code(const struct download *d, const struct dc_err *err)
 {
+    if (d->export.refused)
+        return COPY_EXIT_WRONG;
     if (d->code != COPY_EXIT_OK)
         return d->code;
     return err->kind == DC_NO_SPACE || err->kind == DC_DEVICE ? COPY_EXIT_TARGET

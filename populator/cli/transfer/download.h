@@ -38,6 +38,7 @@ struct cli_export {
     char name[254];         /* Name of the VolumeExport. */
     struct cli_formats formats;
     bool created; /* This run created the VolumeExport, and should delete it. */
+    bool refused; /* The controller has reported that the volume cannot be exported. */
     /* Set once the export is ready. `ca` is NULL to use the system's CAs. */
     char *url, *token, *ca;
 };

@@ -249,6 +249,7 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
     }
     const json_t *ready = cli_get_condition(export, "Ready");
     if (dc_json_text_is(ready, "reason", "Unsupported")) {
+        e->refused = true;
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));
         return CLI_FAILED;
     }
