@@ -9,6 +9,7 @@
 
 #include "snapshots/controller.h"
 #include "snapshots/copies/stop.h"
+#include "workloads/stopped.h"
 
 #define USES_DATA "volumes=[{'persistentVolumeClaim':{'claimName':'data'}}] "
 #define WORKLOAD(key, kind)                                                 \
@@ -241,9 +242,23 @@ static const struct scene_case every_pod_that_can_write_is_found[] = {
     {"another VM's pod", "db.kind=VirtualMachine pod@kubevirt.io/domain=web", IN_USE},
 };
 
+static void count_stopping_operations(struct scene *s)
+{
+    scene_add(s, true, "snapshots=%zu restores=%zu",
+              json_array_size(dc_list_stopping_operations(s->view, DC_KUBE_WORKLOADSNAPSHOT)),
+              json_array_size(dc_list_stopping_operations(s->view, DC_KUBE_WORKLOADRESTORE)));
+}
+
+static const struct scene_case stopping_operations_are_listed_by_kind[] = {
+    {"a snapshot", "op.kind=WorkloadSnapshot", "snapshots=1 restores=0"},
+    {"a restore", "op.kind=WorkloadRestore", "snapshots=0 restores=1"},
+};
+
 int main(void)
 {
     static const struct scene_table tables[] = {
+        SCENE_TABLE(stopping_operations_are_listed_by_kind, "op.status.stopped=true ",
+                    count_stopping_operations),
         SCENE_TABLE(every_pod_that_can_write_is_found, RUNNING_POD, describe_pod),
         SCENE_TABLE(the_record_shows_how_to_start_each_workload, WORKLOAD("db", "Deployment"),
                     record_workloads),
