@@ -7,7 +7,6 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
-#include "chain/lineage.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
 
@@ -288,79 +287,6 @@ static const char *find_near_claim(const struct dc_wr_findings *f, const char *c
 
 /* --- Building the status --- */
 
-/* Replaces the value of `key` if the key exists. A NULL value removes the key. */
-static bool replace_existing_value(json_t *map, const char *key, const char *value)
-{
-    if (!json_object_get(map, key))
-        return true;
-    return value ? dc_json_put(map, key, json_string(value)) : json_object_del(map, key) == 0;
-}
-
-/*
- * Updates a renamed PVC's references to its DataVolume and to the VM whose state it stores. If
- * `vm` is NULL, the references are removed.
- */
-static bool rename_owners(json_t *claim, const char *name, const char *vm)
-{
-    dc_wr_strip_tracking_metadata(claim);
-    (void)json_object_del(json_object_get(claim, "spec"), "dataSourceRef"); /* May be absent. */
-    return replace_existing_value(dc_json_at(claim, "metadata.annotations"),
-                                  DC_ANNOTATION_CDI_POPULATED_FOR, vm ? name : NULL) &&
-           replace_existing_value(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF,
-                                  vm);
-}
-
-/*
- * When a PVC is replaced, keep its current dataSourceRef rather than the one in the snapshot,
- * so that it still matches the user's manifest.
- */
-static bool keep_source(json_t *spec, const json_t *replaced)
-{
-    json_t *source = dc_ws_declared_source(replaced);
-
-    if (replaced)
-        (void)json_object_del(spec, "dataSourceRef"); /* May be absent. */
-    return !source || json_object_set(spec, "dataSourceRef", source) == 0;
-}
-
-/* Keeps annotations added since the snapshot, such as helm.sh/resource-policy: keep. */
-static bool keep_annotations(json_t *claim, const json_t *replaced)
-{
-    dc_autojson json_t *present = replaced ? dc_ws_record_claim(replaced, NULL) : NULL;
-    json_t *annotations = dc_json_at(present, "metadata.annotations");
-
-    (void)json_object_del(annotations, DC_ANNOTATION_LINEAGE); /* May be absent. */
-    if (json_object_get(annotations, DC_WR_ANNOTATION_MOVED))
-        (void)json_object_del(dc_json_at(claim, "metadata.annotations"),
-                              DC_WR_ANNOTATION_MOVED);
-    return json_object_size(annotations) == 0 ||
-           json_object_update_missing(
-               dc_json_object_at(dc_json_object_at(claim, "metadata"), "annotations"),
-               annotations) == 0;
-}
-
-static json_t *make_claim(const json_t *restore, const struct names *n, const json_t *taken,
-                          const char *name, const json_t *replaced)
-{
-    const char *class = dc_json_str(restore, "spec.storageClassName");
-    dc_autojson json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
-    bool of_vm = dc_workload_is_vm(dc_json_at(restore, "spec.target"));
-
-    if (!keep_annotations(claim, replaced))
-        return NULL;
-    /* A copy starts its own history, and an Import records that of a backup on the PV. */
-    if (!dc_json_text_is(taken, "claimName", name) || dc_json_at(restore, "spec.backup"))
-        (void)json_object_del(dc_json_at(claim, "metadata.annotations"), DC_ANNOTATION_LINEAGE);
-    dc_wr_strip_controller_metadata(claim);
-    if (!dc_json_text_is(taken, "claimName", name) &&
-        !rename_owners(claim, name, of_vm ? n->to : NULL))
-        return NULL;
-    if (class &&
-        !dc_json_put(json_object_get(claim, "spec"), "storageClassName", json_string(class)))
-        return NULL;
-    return keep_source(json_object_get(claim, "spec"), replaced) ? dc_steal(claim) : NULL;
-}
-
 static json_t *make_volume(const json_t *restore, const struct names *n,
                            const struct dc_wr_findings *f, size_t index)
 {
@@ -370,11 +296,10 @@ static json_t *make_volume(const json_t *restore, const struct names *n,
 
     (void)rename_claim(dc_json_at(f->snapshot, "status.workload"), n, old, name);
     return json_pack(
-        "{ss so sO* sO* so ss* sI ss*}", "claimName", name, "copyName",
+        "{ss so sO* sO* ss* sI ss*}", "claimName", name, "copyName",
         json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
         "contentSum", json_object_get(taken, "contentSum"), "restoreSize",
-        json_object_get(taken, "restoreSize"), "claim",
-        make_claim(restore, n, taken, name, dc_wr_find_by_name(f->claims, name)), "replacedUID",
+        json_object_get(taken, "restoreSize"), "replacedUID",
         dc_json_str(dc_wr_find_by_name(f->claims, name), "metadata.uid"), "replica",
         (json_int_t)find_replica(f->snapshot, old), "nearClaim", find_near_claim(f, old));
 }
@@ -391,7 +316,7 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
         json_t *volume = make_volume(restore, n, f, i);
 
         if (!dc_json_append(status, "volumes", volume) ||
-            !dc_wr_keep_moved_spec(volume, restore, f) ||
+            !dc_wr_add_manifest(volume, restore, taken, f) ||
             !dc_wr_add_volume_source(volume, restore, taken, f, r))
             return false;
     }

@@ -222,30 +222,6 @@ bool dc_wr_add_volume_source(json_t *volume, const json_t *restore, const json_t
     return !snapshot || json_object_set(volume, "volumeSnapshotName", snapshot) == 0;
 }
 
-bool dc_wr_keep_moved_spec(json_t *volume, const json_t *restore,
-                           const struct dc_wr_findings *f)
-{
-    const json_t *present = find_named(f->claims, dc_json_text_or_empty(volume, "claimName"));
-    json_t *claim = json_object_get(volume, "claim");
-
-    if (!dc_json_annotation(present, DC_WR_ANNOTATION_MOVED) ||
-        !dc_json_at(restore, "spec.snapshotName") || dc_json_at(f->snapshot, "spec.undo") ||
-        !json_equal(dc_json_at(present, "spec.volumeMode"),
-                    dc_json_at(claim, "spec.volumeMode")))
-        return true;
-    dc_autojson json_t *manifest = dc_ws_record_claim(present, NULL);
-    const bool is_request_larger =
-        dc_json_quantity(claim, REQUEST) > dc_json_quantity(volume, "restoreSize");
-
-    return json_object_update_new(
-               volume, json_pack("{sO*}", "restoreSize",
-                                 is_request_larger ? dc_json_at(claim, REQUEST) : NULL)) == 0 &&
-           json_object_set(claim, "spec", json_object_get(manifest, "spec")) == 0 &&
-           json_object_update_new(json_object_get(claim, "spec"),
-                                  json_pack("{sO*}", "storageClassName",
-                                            dc_json_at(restore, "spec.storageClassName"))) == 0;
-}
-
 const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS] = {
     "spec.storageClassName", "spec.resources.requests.storage", "spec.accessModes"};
 

@@ -77,12 +77,6 @@ extern const char *const dc_wr_moved_fields[DC_WR_MOVED_FIELDS];
 /* Whether two PVCs are equal in all of these fields. */
 bool dc_wr_are_moved_fields_equal(const json_t *a, const json_t *b);
 /*
- * Gives `volume` the spec of the PVC that it replaces, if that PVC has been moved. The PV still
- * gets at least the size in the snapshot.
- */
-bool dc_wr_keep_moved_spec(json_t *volume, const json_t *restore,
-                           const struct dc_wr_findings *f);
-/*
  * Sets status.warning if a restore returns the moved PVC `old` to an earlier StorageClass or
  * size. `pv` is the new PV, or NULL.
  */
@@ -90,6 +84,15 @@ bool dc_wr_warn_of_reverted_move(json_t *status, const json_t *restore, const js
                                  const json_t *old, const json_t *pv);
 /* Sets status.notPreserved if the data has passed through a snapshot that may be inexact. */
 bool dc_wr_add_snapshot_loss(json_t *status, const struct dc_wr_findings *f);
+
+/* --- final_pvc.c: the PVC that gets the new volume --- */
+
+/*
+ * Sets "claim" in `volume`, an entry of status.volumes, from the snapshot's entry `taken` and
+ * the PVC that is replaced.
+ */
+bool dc_wr_add_manifest(json_t *volume, const json_t *restore, const json_t *taken,
+                        const struct dc_wr_findings *f);
 
 /* --- move.c: the destination of a move --- */
 
