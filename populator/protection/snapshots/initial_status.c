@@ -471,10 +471,22 @@ static bool add_indications(json_t *status, const json_t *pods)
 
 /* --- The complete status --- */
 
+/* Prefers a PVC, because other volumes such as a hostPath can never be snapshotted. */
+static const json_t *choose_excluded_volume(const json_t *status)
+{
+    const json_t *all = json_object_get(status, "excludedVolumes"), *excluded;
+    size_t i;
+
+    json_array_foreach (all, i, excluded)
+        if (dc_snapshot_excludes_claim(excluded))
+            return excluded;
+    return json_array_get(all, 0);
+}
+
 static bool check_volumes(const json_t *status, const char *source, size_t found,
                           struct dc_ws_refusal *r)
 {
-    const json_t *excluded = json_array_get(json_object_get(status, "excludedVolumes"), 0);
+    const json_t *excluded = choose_excluded_volume(status);
 
     if (found > DC_WS_VOLUMES)
         return set_refusal(

@@ -199,6 +199,24 @@ static void how_a_machine_is_frozen(void **state)
     }
 }
 
+static void a_refusal_names_a_pvc_before_other_volumes(void **state)
+{
+    dc_autojson json_t *claims = parse("[" CLAIM("a", "Bound") "]"), *snapshot = json_object();
+    const struct dc_ws_findings f = {.claims = claims};
+    DC_AUTO(dc_ws_volumes_done)
+    struct dc_ws_volumes found = {json_array(),
+                                  parse("[{\"name\":\"logs\",\"reason\":\"NotAClaim\"}]")};
+    struct dc_ws_refusal refusal;
+
+    (void)state;
+    assert_null(dc_ws_build_initial_status(snapshot, &found, &f, NOW, &refusal));
+    assert_non_null(strstr(refusal.message, "; logs: "));
+    assert_int_equal(json_array_append_new(found.claims, json_string("a")), 0);
+    assert_null(dc_ws_build_initial_status(snapshot, &found, &f, NOW, &refusal));
+    assert_non_null(strstr(refusal.message, "; a: "));
+    assert_non_null(strstr(refusal.message, "--stop"));
+}
+
 static void storage_limits_are_stated(void **state)
 {
     static const struct {
@@ -240,8 +258,11 @@ static void storage_limits_are_stated(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(storage_limits_are_stated), cmocka_unit_test(how_a_machine_is_frozen),
-        cmocka_unit_test(refusals_say_what_to_do),   cmocka_unit_test(too_many_are_refused),
+        cmocka_unit_test(a_refusal_names_a_pvc_before_other_volumes),
+        cmocka_unit_test(storage_limits_are_stated),
+        cmocka_unit_test(how_a_machine_is_frozen),
+        cmocka_unit_test(refusals_say_what_to_do),
+        cmocka_unit_test(too_many_are_refused),
         cmocka_unit_test(the_record_is_complete),
     };
 
