@@ -79,7 +79,7 @@ static json_t *describe_problem(const struct dc_backup *b)
         return json_string(
             "its storage did not preserve all file metadata, such as owners or ACLs");
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_LIVE_FILES))
-        return json_string("its files were copied one by one while in use");
+        return json_string("its storage copied the volumes while they were in use");
     if (!b->problem[0] && strstr(b->record.indications, DC_INDICATION_SEPARATE))
         return json_string(DC_SEPARATE_TEXT);
     if (!b->problem[0] && b->state != DC_BACKUP_NEEDS_KEY &&

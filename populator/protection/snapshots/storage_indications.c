@@ -54,8 +54,8 @@ static bool add_for_volume(json_t *status, const struct dc_ws_findings *f, const
     if (t.snapshots_atomic == DC_TRAIT_NO && !is_stopped && is_in_use(f->pods, claim) &&
         !add_once(
             status, DC_INDICATION_LIVE_FILES,
-            json_sprintf("PVC %s: the driver copies the files one by one, so anything that is "
-                         "written meanwhile may be inconsistent. " DC_WS_ADVISE_STOP,
+            json_sprintf("PVC %s: the driver copies the volume while it is in use, so anything "
+                         "that is written meanwhile may be inconsistent. " DC_WS_ADVISE_STOP,
                          claim)))
         return false;
     if (!dc_describe_snapshot_loss(&t, true, loss))
@@ -98,5 +98,5 @@ const char *dc_ws_describe_consistency(const json_t *status)
     return find_indication(status, DC_INDICATION_LIVE_FILES) ||
                    find_indication(status, DC_INDICATION_UNTESTED)
                ? "the files may have been captured at different moments"
-               : "each volume is crash-consistent";
+               : "each volume is at best crash-consistent";
 }

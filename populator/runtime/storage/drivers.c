@@ -194,6 +194,12 @@ static const struct dc_storage_traits drivers[] = {
     /* CreateVolume runs azcopy, without an option that preserves permissions. */
     {"file.csi.azure.com", .source = "azurefile-csi-driver: pkg/azurefile/controllerserver.go",
      .restores_slowly = true, .read_only_views = DC_TRAIT_NO, .profile = {.modes = "Xf"}},
+    /* A snapshot is a full copy of the disk, during which the driver does not pause writes. */
+    {"csi.proxmox.sinextra.dev", .source = "proxmox-csi-plugin: pkg/csi/controller.go",
+     .snapshots_restorable = DC_TRAIT_YES, .snapshots_atomic = DC_TRAIT_NO,
+     .exact_restores = DC_EXACT, .read_only_views = DC_TRAIT_NO,
+     .snapshots_outlive_volume = true,
+     .sources.outlive_volume = "proxmox-csi-plugin: docs/volumesnapshot.md"},
     /* The driver has neither snapshots nor clones. */
     {"csi.hetzner.cloud", .source = "hetznercloud/csi-driver: internal/driver",
      .isolates_volumes = true, .block_modes = DC_RWO, .filesystem_modes = DC_RWO,

@@ -92,7 +92,7 @@ static void add_volumes(struct dc_buf *page, const struct dc_storage_traits *t)
 static void add_snapshots(struct dc_buf *page, const struct dc_storage_traits *t)
 {
     add_fact(page, t->snapshots_atomic == DC_TRAIT_YES, "Crash-consistent");
-    add_fact(page, t->snapshots_atomic == DC_TRAIT_NO, "**Copies of live files**");
+    add_fact(page, t->snapshots_atomic == DC_TRAIT_NO, "**Copies of live data**");
     add_fact(page, t->snapshots_outlive_volume, "Survive their volume");
     add_fact(page, !t->snapshots_outlive_volume, "%s their volume",
              t->sources.outlive_volume ? "Need" : "May need");
@@ -127,7 +127,10 @@ static void add_settings(struct dc_buf *page, const struct dc_storage_traits *t,
     if (t->thin_parameter.name)
         add_fact(page, true, "Set `%s: \"%s\"`, or snapshots cannot be restored",
                  t->thin_parameter.name, t->thin_parameter.value);
-    add_fact(page, !has_snapshots || t->exact_restores == DC_LOSSY, "Back up with `--stop`");
+    add_fact(page,
+             !has_snapshots || t->exact_restores == DC_LOSSY ||
+                 t->snapshots_atomic == DC_TRAIT_NO,
+             "Back up with `--stop`");
     add_fact(page, has_snapshots && t->exact_restores == DC_EXACTNESS_UNKNOWN,
              "[Test and record](../tasks/storage-classes.md#test-a-storageclass)");
 }

@@ -224,6 +224,7 @@ static void storage_limits_are_stated(void **state)
     } rows[] = {
         {"ebs.csi.aws.com", NULL, "[" POD("db") "]", "crash-consistent", "preserve"},
         {"nfs.csi.k8s.io", NULL, "[" POD("db") "]", "LiveFiles", "crash-consistent"},
+        {"csi.proxmox.sinextra.dev", NULL, "[" POD("db") "]", "LiveFiles", "preserve"},
         {"nfs.csi.k8s.io", NULL, "[]", "does not preserve owners", "LiveFiles"},
         {"unlisted", NULL, "[" POD("db") "]", "UntestedStorage", "crash-consistent"},
         {"cephfs.csi.ceph.com", "/volumes/csi/a/b", "[]", "volumeSnapshotName", "preserve"},
