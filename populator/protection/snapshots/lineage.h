@@ -7,7 +7,7 @@
  *
  *   lineage.c     the PV's annotation, which Decant writes when it carries the data over or
  *                 sees KubeVirt hand over a VM's state
- *   succession.c  the traces that another controller's restore or migration has left
+ *   succession.c  the traces of another controller's restore, migration or recreation of a PV
  */
 #pragma once
 #include "chain/lineage.h"

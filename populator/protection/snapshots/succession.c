@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * snapshots/succession.c - continues a volume's history when another controller has replaced
- * its PVC and carried the data over.
+ * its PVC and carried the data over, or has recreated its PV.
  *
  * The predecessor is the volume that had the same role in an earlier snapshot. The role alone
  * is no evidence, because an empty volume can take it too. VM fields follow KubeVirt 1.9.
@@ -107,6 +107,23 @@ static bool is_restored_by_kubevirt(const struct successor *s)
     return vm && strcmp(vm, dc_name(s->found->workload)) == 0 && is_from_volume_snapshot(s);
 }
 
+/* --- Evidence of a recreated PV --- */
+
+/*
+ * Whether the PVC had the same storage in the earlier snapshot. The LINSTOR affinity controller
+ * recreates a bound PV to change its node affinity (pkg/operations/replace_pv.go). A later PVC
+ * does not count, because a file server can reuse a handle for an empty directory.
+ */
+static bool has_same_storage(const struct successor *s, const json_t *earlier,
+                             const json_t *item)
+{
+    const json_t *volume = json_object_get(s->found->volumes, dc_name(s->claim));
+    const json_t *own = get_volume_snapshot(s, dc_json_str(item, "volumeSnapshotName"));
+
+    return dc_json_compare_creation(s->claim, earlier) <= 0 &&
+           json_equal(get_source_handle(s, own), dc_json_at(volume, "spec.csi.volumeHandle"));
+}
+
 /* --- Evidence of a migration --- */
 
 static const json_t *find_migration(const json_t *state, const char *claim)
@@ -189,7 +206,7 @@ static const json_t *find_predecessor(const struct successor *s, const struct dc
         keep_later(&latest, earlier, item);
         if (dc_lineage_is_same(own, &l))
             keep_later(&same, earlier, item);
-        else if (is_restored_from(s, item))
+        else if (is_restored_from(s, item) || has_same_storage(s, earlier, item))
             keep_later(&source, earlier, item);
     }
     if (same.item || source.item)

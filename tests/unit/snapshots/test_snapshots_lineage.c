@@ -193,6 +193,23 @@ static void a_migrated_volume_continues_the_history_of_its_role(void **state)
     scene_check(REPLACED, rows, DC_LEN(rows), take_snapshot);
 }
 
+static void a_recreated_pv_continues_the_history_of_its_pvc(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "line=a alias=pv was=new"},
+        {"s.status.volumes.0.claim" LINEAGE "'line=z alias=a'", "line=z alias=pv was=new"},
+        {"new" CREATED(3), "line=a alias=pv was=new"},
+        {"new" CREATED(4), "line=pv"},
+        {"pv.spec.csi.volumeHandle=other", "line=pv"},
+        {"pv.spec.csi=null cof-s=null", "line=pv"},
+    };
+
+    (void)state;
+    scene_check(REPLACED CUT("of-s", "h") "pv.spec.csi.volumeHandle=h "
+                                          "s.status.volumes.0.claimName=new new" CREATED(1),
+                rows, DC_LEN(rows), take_snapshot);
+}
+
 /* Lists the PVCs of a new snapshot, or the reason why it is refused. */
 static void list_volumes(struct scene *s)
 {
@@ -252,6 +269,7 @@ int main(void)
         cmocka_unit_test(a_state_is_handed_over_only_if_both_pvcs_existed_together),
         cmocka_unit_test(a_restored_volume_continues_the_history_of_its_role),
         cmocka_unit_test(a_migrated_volume_continues_the_history_of_its_role),
+        cmocka_unit_test(a_recreated_pv_continues_the_history_of_its_pvc),
         cmocka_unit_test(a_replaced_pvc_that_is_terminating_stops_no_snapshot),
     };
 
