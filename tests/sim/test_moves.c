@@ -312,6 +312,24 @@ static void undo_after_a_year(void)
     finish();
 }
 
+/* The replaced PV has a history of its own, as it does after a restore from a backup. */
+static void record_an_undo_as_the_users_choice(void)
+{
+    prepare(0);
+    start(world.route->spec);
+    await_end("Complete", "");
+    await_ready_workload();
+    sim_patch(get_volume(),
+              "{metadata: {annotations: {protection.decant.dev/lineage: line=other}}}");
+    start(sim_text("snapshotName: %s", dc_json_str(get_status(), "undo.snapshotName")));
+    sim_await(dc_json_bool(get_status(), "replacing"));
+    world.last_write = sim_content(world.old);
+    await_end("Complete", "");
+    assert_string_equal(dc_json_annotation(get_volume(), "protection.decant.dev/lineage"),
+                        sim_text("line=%s replaced=other", sim_uid(world.old)));
+    finish();
+}
+
 static void restore_a_snapshot_from_before_the_move(void)
 {
     static const struct route shrink = {
@@ -558,6 +576,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 static const struct sim_scenario scenarios[] = {
     SCENARIO(move_with_one_stop, .max_runs = 30),
     SCENARIO(undo_after_a_year, .max_runs = 6),
+    SCENARIO(record_an_undo_as_the_users_choice, .max_runs = 1),
     SCENARIO(restore_a_snapshot_from_before_the_move, .max_runs = 3),
     SCENARIO(leave_a_static_volume, .max_runs = 1),
     SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 1),

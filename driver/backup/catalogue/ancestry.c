@@ -99,18 +99,20 @@ static bool is_candidate(const struct dc_backup *b, const struct dc_backup *last
 }
 
 /*
- * Returns whether a later backup continues b, or a restore chose another backup over it. b is
- * then not offered again, even if retention keeps it.
+ * Returns whether a later backup continues b, or the user chose other data over it in a restore
+ * or an undo. b is then not offered again, even if retention keeps it.
  */
 static bool is_superseded(const struct dc_catalogue *c, const struct dc_backup *b,
                           const struct dc_backup *last, const char *volume)
 {
+    const struct dc_lineage own = dc_backup_lineage(b, volume);
+
     for (const struct dc_backup *later = b + 1; later <= last; later++) {
         const struct dc_lineage l = dc_backup_lineage(later, volume);
 
         if (is_candidate(later, last, volume) &&
             (dc_backup_descends_from(c, later, b, volume) ||
-             dc_backup_is_up_to(c, b, l.latest)))
+             dc_backup_is_up_to(c, b, l.latest) || dc_lineage_has_replaced(&l, &own)))
             return true;
     }
     return false;

@@ -34,6 +34,7 @@ struct dc_lineage dc_lineage_parse(const char *text)
         take_value(word, "after=", l.after, sizeof l.after);
         take_value(word, "alias=", l.alias, sizeof l.alias);
         take_value(word, "was=", l.was, sizeof l.was);
+        take_value(word, "replaced=", l.replaced, sizeof l.replaced);
         l.began_empty |= dc_starts_with(word, DC_LINEAGE_EMPTY);
     }
     return l;
@@ -58,6 +59,7 @@ const char *dc_lineage_format(const struct dc_lineage *l, char ret[DC_LINEAGE_SI
     add_word(ret, "after=", l->after);
     add_word(ret, "alias=", l->alias);
     add_word(ret, "was=", l->was);
+    add_word(ret, "replaced=", l->replaced);
     return ret;
 }
 
@@ -107,6 +109,41 @@ bool dc_lineage_continues(const struct dc_lineage *later, const struct dc_lineag
 {
     return dc_lineage_is_same(later, earlier) ||
            dc_lineage_descends(later, earlier->line, backup);
+}
+
+static bool is_listed(const char *list, const char *id)
+{
+    for (const char *at = list; *at; at += strspn(at, ",")) {
+        const size_t len = strcspn(at, ",");
+
+        if (len > 0 && len == strlen(id) && dc_starts_with(at, id))
+            return true;
+        at += len;
+    }
+    return false;
+}
+
+void dc_lineage_replace(struct dc_lineage *l, const struct dc_lineage *present)
+{
+    char all[sizeof present->line + 2 * sizeof l->replaced], *rest = all;
+
+    (void)snprintf(all, sizeof all, "%s,%s,%s",
+                   dc_lineage_is_same(l, present) ? "" : present->line, present->replaced,
+                   l->replaced);
+    l->replaced[0] = '\0';
+    for (const char *id; (id = strsep(&rest, ","));) {
+        const size_t len = strlen(l->replaced), room = sizeof l->replaced - len;
+
+        if (id[0] && !has_identifier(l, id) && !is_listed(l->replaced, id) &&
+            strlen(id) + sizeof "," <= room)
+            (void)snprintf(l->replaced + len, room, "%s%s", len > 0 ? "," : "", id);
+    }
+}
+
+bool dc_lineage_has_replaced(const struct dc_lineage *later, const struct dc_lineage *earlier)
+{
+    return is_listed(later->replaced, earlier->line) ||
+           is_listed(later->replaced, earlier->alias);
 }
 
 const char *dc_lineage_first_name(const struct dc_lineage *l, const char *claim)

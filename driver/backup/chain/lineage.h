@@ -11,6 +11,8 @@
  *   alias=UID           if the data has moved to another PV, the `line` that this PV would
  *                       have had by itself; it identifies the same history
  *   was=NAME            if the data has moved to another PVC, the original PVC's name
+ *   replaced=UID,...    the histories that the user has replaced with this one, by a restore
+ *                       from a snapshot or an undo
  *
  * The lineage is copied from the PV to each snapshot, then to the backup's marker and
  * manifests, and finally to the restored PV. Unknown words are ignored.
@@ -21,13 +23,14 @@
 
 #define DC_ANNOTATION_LINEAGE "protection.decant.dev/lineage"
 #define DC_LINEAGE_EMPTY      "start=empty"
-#define DC_LINEAGE_SIZE       1450
+#define DC_LINEAGE_SIZE       1650
 
 /* A parsed lineage. Missing values are "". */
 struct dc_lineage {
     char line[64], alias[64];
     char from[254], latest[254], was[254];
-    char after[400]; /* Room for eight ancestors. Older ones are dropped. */
+    char after[400];    /* Room for eight ancestors. Older ones are dropped. */
+    char replaced[300]; /* Room for eight histories. Older ones are dropped. */
     bool began_empty;
 };
 
@@ -58,6 +61,14 @@ bool dc_lineage_is_same(const struct dc_lineage *a, const struct dc_lineage *b);
  */
 bool dc_lineage_continues(const struct dc_lineage *later, const struct dc_lineage *earlier,
                           const char *backup);
+
+/*
+ * Records that the volume with lineage l takes the place of the one with lineage `present`, and
+ * so of the histories that `present` has replaced.
+ */
+void dc_lineage_replace(struct dc_lineage *l, const struct dc_lineage *present);
+/* Returns whether the history `later` has replaced the history `earlier`. */
+bool dc_lineage_has_replaced(const struct dc_lineage *later, const struct dc_lineage *earlier);
 
 /*
  * Returns the name of the original PVC if the PVC `claim`, whose lineage is l, has replaced it.

@@ -9,6 +9,7 @@
 #include "base/text/text_list.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
+#include "snapshots/lineage.h"
 
 #define LET_IT_STOP "set targetReadinessPolicy: StopTarget (--stop), and try again"
 
@@ -314,9 +315,12 @@ static bool add_volumes(json_t *status, const json_t *restore, const struct name
         if (!is_volume_selected(n, taken))
             continue;
         json_t *volume = make_volume(restore, n, f, i);
+        const char *name = dc_json_text_or_empty(volume, "claimName");
 
         if (!dc_json_append(status, "volumes", volume) ||
             !dc_wr_add_manifest(volume, restore, taken, f) ||
+            !dc_ws_record_replacement(volume, dc_wr_find_by_name(f->claims, name),
+                                      dc_wr_find_volume_of(f, name)) ||
             !dc_wr_add_volume_source(volume, restore, taken, f, r))
             return false;
     }

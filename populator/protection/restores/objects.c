@@ -192,7 +192,7 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
 
     dc_kube_patch_test_identity(&p, pv, false);
     /* The new PV continues the history of its data. Users can edit the annotation of a PVC. */
-    if (lineage && !dc_json_bool(volume, "reused"))
+    if (lineage)
         dc_kube_patch_add(&p, json_string(lineage), "metadata", "annotations",
                           DC_ANNOTATION_LINEAGE);
     dc_kube_patch_test(&p, json_deep_copy(dc_json_at(pv, "spec.claimRef")), "spec", "claimRef");

@@ -72,6 +72,18 @@ json_t *dc_ws_inherit_lineage(struct dc_lineage inherited, const char *replaced,
     return format_lineage(&inherited);
 }
 
+bool dc_ws_record_replacement(json_t *item, const json_t *claim, const json_t *volume)
+{
+    const struct dc_lineage present = find_lineage(claim, volume);
+    struct dc_lineage l = dc_ws_parse_lineage(item);
+
+    if (!l.line[0])
+        return true;
+    dc_lineage_replace(&l, &present);
+    return dc_json_put(dc_json_at(item, "claim.metadata.annotations"), DC_ANNOTATION_LINEAGE,
+                       format_lineage(&l));
+}
+
 /* --- A VM's TPM and UEFI state --- */
 
 static const json_t *get_bound_volume(struct dc_view *v, const json_t *claim)

@@ -26,6 +26,11 @@ struct dc_lineage dc_ws_parse_lineage(const json_t *item);
  */
 json_t *dc_ws_inherit_lineage(struct dc_lineage inherited, const char *replaced,
                               const char *own_line);
+/*
+ * Records in an item of a restore's status.volumes that the user has chosen its data over that
+ * of the present PVC and PV, which may be NULL. Returns false if out of memory.
+ */
+bool dc_ws_record_replacement(json_t *item, const json_t *claim, const json_t *volume);
 
 /* Annotates the PV to which a live migration has moved a VM's TPM and UEFI state. */
 extern const struct dc_reconciler dc_ws_vm_state_reconciler;

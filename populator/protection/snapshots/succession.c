@@ -240,8 +240,10 @@ bool dc_ws_continue_histories(struct dc_view *v, const json_t *snapshot,
                                     find_reference(f->workload, name)};
         const struct dc_lineage own = dc_ws_parse_lineage(item);
         const json_t *before = find_predecessor(&s, &own, snapshots);
-        const struct dc_lineage inherited = dc_ws_parse_lineage(before);
+        struct dc_lineage inherited = dc_ws_parse_lineage(before);
 
+        if (own.replaced[0])
+            memcpy(inherited.replaced, own.replaced, sizeof own.replaced);
         if (inherited.line[0] && strcmp(inherited.line, own.line) != 0)
             is_stored &= dc_json_put(
                 dc_json_at(item, "claim.metadata.annotations"), DC_ANNOTATION_LINEAGE,

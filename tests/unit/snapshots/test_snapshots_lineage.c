@@ -46,6 +46,39 @@ static void the_annotation_of_a_pvc_needs_evidence_on_its_pv(void **state)
     scene_check(NEW, rows, DC_LEN(rows), read_lineage);
 }
 
+static void replace_volume(struct scene *s)
+{
+    json_t *item = json_object_get(s->objects, "item");
+
+    assert_true(dc_ws_record_replacement(item, scene_get(s, "new"), scene_get(s, "pv")));
+    const char *text =
+        dc_json_annotation(json_object_get(item, "claim"), DC_ANNOTATION_LINEAGE);
+
+    scene_add(s, true, "%s", text ? text : "none");
+}
+
+#define UID(n) "00000000-0000-0000-0000-00000000000" #n
+#define SEVEN  UID(1) "," UID(2) "," UID(3) "," UID(4) "," UID(5) "," UID(6) "," UID(7)
+
+static void a_restore_records_the_histories_that_it_replaces(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "line=a replaced=pv"},
+        {"pv=null new=null", "line=a"},
+        {"item.claim=null", "none"},
+        {"item.claim" LINEAGE "'line=a alias=pv'", "line=a alias=pv"},
+        {"pv" LINEAGE "'line=z alias=a'", "line=a"},
+        {"pv" LINEAGE "'line=a replaced=b'", "line=a replaced=b"},
+        {"pv" LINEAGE "'line=b replaced=a,c' item.claim" LINEAGE "'line=a replaced=b,d'",
+         "line=a replaced=b,c,d"},
+        {"pv" LINEAGE "'line=" UID(0) " replaced=" SEVEN "," UID(8) "'",
+         "line=a replaced=" UID(0) "," SEVEN},
+    };
+
+    (void)state;
+    scene_check(NEW "item.claim" LINEAGE "line=a ", rows, DC_LEN(rows), replace_volume);
+}
+
 #define OLD                                                                         \
     "old.kind=PersistentVolumeClaim old.spec.volumeName=a a.kind=PersistentVolume " \
     "a.spec.claimRef.uid=old old" CREATED(1)
@@ -118,8 +151,8 @@ static void take_snapshot(struct scene *s)
     dc_autojson json_t *claims = scene_list(s, DC_KUBE_PVC);
     dc_autojson json_t *volumes = json_pack("{sO}", "new", scene_get(s, "pv"));
     dc_autojson json_t *snapshot = json_pack("{s{ss}}", "metadata", "namespace", "n");
-    json_t *claim =
-        json_pack("{s{s{ss}}}", "metadata", "annotations", DC_ANNOTATION_LINEAGE, "line=pv");
+    json_t *claim = json_pack("{s{s{so}}}", "metadata", "annotations", DC_ANNOTATION_LINEAGE,
+                              dc_ws_get_lineage(scene_get(s, "new"), scene_get(s, "pv")));
     dc_autojson json_t *status =
         json_pack("{s[{ss so}]}", "volumes", "claimName", "new", "claim", claim);
     const struct dc_ws_findings f = {.workload = json_object_get(s->objects, "vm"),
@@ -140,6 +173,9 @@ static void a_restored_volume_continues_the_history_of_its_role(void **state)
         {"", "line=pv"},
         {RESTORED, CONTINUED},
         {RESTORED "v" CREATED(5), CONTINUED},
+        {RESTORED "s.status.volumes.0.claim" LINEAGE "'line=a replaced=b'",
+         CONTINUED " replaced=b"},
+        {RESTORED "pv" LINEAGE "replaced=b", CONTINUED " replaced=b"},
         {RESTORED "v" CREATED(6), "line=pv"},
         {RESTORED "cv.spec.source.volumeHandle=other", "line=pv"},
         {RESTORED "new.spec.dataSource.kind=PersistentVolumeClaim", "line=pv"},
@@ -266,6 +302,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_annotation_of_a_pvc_needs_evidence_on_its_pv),
+        cmocka_unit_test(a_restore_records_the_histories_that_it_replaces),
         cmocka_unit_test(a_state_is_handed_over_only_if_both_pvcs_existed_together),
         cmocka_unit_test(a_restored_volume_continues_the_history_of_its_role),
         cmocka_unit_test(a_migrated_volume_continues_the_history_of_its_role),
