@@ -68,6 +68,11 @@ void dc_volume_classify_no_space(int lock, uint64_t capacity, struct dc_err *err
 
     if (!dc_err_is_disk_full(err) || dc_err_is_temporary(err) || fstatvfs(lock, &fs) != 0)
         return;
+    if (fs.f_files > 0 && fs.f_favail == 0)
+        dc_err_append(err,
+                      "; the file system has used all of its %llu inodes, so use a larger "
+                      "volume or another file system",
+                      (unsigned long long)fs.f_files);
     const uint64_t size = (uint64_t)fs.f_blocks * fs.f_frsize;
     if (size >= capacity / 2 && size <= capacity + DC_GIB)
         err->sys = 0;

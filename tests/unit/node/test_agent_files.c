@@ -228,6 +228,7 @@ static void volume_runs_full(void **state)
         Decant__V1alpha1__FillStatus *status = call_list_one(&l.f, "fill-1");
         assert_int_equal(umount2(l.volume, MNT_DETACH), 0);
         assert_int_equal(status->error->retryable, rows[i].is_retried);
+        assert_true(rows[i].has_files || strstr(status->error->message, " inodes"));
         free_status(status);
         down(&l);
         if (h.hub)
