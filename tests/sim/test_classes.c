@@ -5,6 +5,7 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "claims/controller.h"
+#include "runtime/storage/new_claim.h"
 #include "runtime/storage/storage_class.h"
 #include "sim/claims_world.h"
 
@@ -410,6 +411,38 @@ static void bind_retained_volume_again(void)
     assert_string_equal(sim_content(sim_latest(claim)), URL);
 }
 
+static const json_t *find_proxy_of(const json_t *claim)
+{
+    sim_each (each, DC_KUBE_PVC, "app")
+        if (dc_annotation_equals(each, DC_ANNOTATION_FOR, dc_uid(hidden_claim_of(claim))))
+            return each;
+    return NULL;
+}
+
+static bool skips_recovery_queue(const json_t *claim)
+{
+    sim_await(find_proxy_of(claim));
+    return dc_annotation_equals(find_proxy_of(claim), DC_ANNOTATION_SKIP_RECOVERY, "true");
+}
+
+static void skip_recovery_queue_for_scratch_volumes(void)
+{
+    sim_allow_faults(false);
+    allow_worker_pods();
+    sim_create("{kind: CSIDriver, metadata: {name: csi.trident.netapp.io}, spec: {}}");
+    create_class("csi.trident.netapp.io", "", TENANT_KEY);
+    const json_t *import = create_import(DC_DRILL_PREFIX "a", URL);
+    const json_t *drill = create_claim_with(
+        sim_name(import), import,
+        sim_text("labels: {team: a, " DC_LABEL_DRILL_OF ": e}, ownerReferences: [{apiVersion: "
+                 "%s, kind: Import, name: %s, uid: '%s'}]",
+                 dc_json_str(import, "apiVersion"), sim_name(import), sim_uid(import)),
+        "storageClassName: own");
+
+    assert_true(skips_recovery_queue(drill));
+    assert_false(skips_recovery_queue(create_in("own", "data", import, "")));
+}
+
 static struct dc_claims_settings settings = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
 static const struct dc_controller_entry controllers[] = {{&dc_claims_controller, &settings},
@@ -426,6 +459,7 @@ static const char *const args[] = {"--copy-label=team", NULL};
 static const struct sim_scenario scenarios[] = {
     {SCENARIO(provision_in_namespace)},
     {SCENARIO(restore_in_namespace)},
+    {SCENARIO(skip_recovery_queue_for_scratch_volumes), .certificates = true},
     {SCENARIO(retain_directory_of_tenant)},
     {SCENARIO(replace_edited_tenant_claim)},
     {SCENARIO(retry_beside_undeletable_proxy), .serve = forbid_deletions},

@@ -58,11 +58,14 @@ static void use_cache_as_source(const struct dc_action_run *run,
  * through a proxy PVC.
  */
 static void create_claim(struct dc_action_run *run, json_t *claim,
-                         const struct dc_proxy_request *proxy)
+                         const struct dc_proxy_request *proxy, bool is_scratch)
 {
     if (proxy && !dc_request_proxy(claim, proxy))
         json_decref(dc_steal(claim));
-    dc_create_claim(run->view, run->s->claim, claim, run->out);
+    if (is_scratch)
+        dc_create_scratch_claim(run->view, run->s->claim, claim, run->out);
+    else
+        dc_create_claim(run->view, run->s->claim, claim, run->out);
 }
 
 static struct dc_proxy_request describe_proxy(const struct dc_action_run *run)
@@ -197,7 +200,8 @@ void dc_run_create_temporary_pvc(struct dc_action_run *run)
     if (dc_temporary_pvc_make(&spec, &temporary_pvc, &run->out->failure) != 0)
         return;
     dc_record_content_on_temporary_pvc(run, version, temporary_pvc);
-    create_claim(run, temporary_pvc, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
+    create_claim(run, temporary_pvc, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL,
+                 dc_is_scratch_claim(s->claim));
 }
 
 /*
@@ -338,7 +342,7 @@ void dc_run_create_copy_source(struct dc_action_run *run)
     json_t *claim = NULL;
 
     if (dc_copy_source_make(&spec, &claim, &run->out->failure) == 0)
-        create_claim(run, claim, has_keys || proxy.has_unique_name ? &proxy : NULL);
+        create_claim(run, claim, has_keys || proxy.has_unique_name ? &proxy : NULL, true);
 }
 
 /* Creates the second PV if `volume` is NULL, and otherwise its PVC. */

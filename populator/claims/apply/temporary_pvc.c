@@ -469,6 +469,11 @@ static bool belongs_to_drill(const json_t *claim)
            dc_json_label(claim, DC_LABEL_DRILL_OF) && dc_json_text_is(owner, "name", name);
 }
 
+bool dc_is_scratch_claim(const json_t *claim)
+{
+    return dc_belongs_to_export(claim) || belongs_to_drill(claim);
+}
+
 /*
  * Passes an unfinished expansion on to the user's PVC. A volume grows on the node when a pod
  * first mounts it, but only if the PVC's status.capacity is too small. kube-controller-manager
@@ -515,7 +520,7 @@ static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
         (void)dc_allow_deletion(patch, volume, permit);
         return;
     }
-    const bool is_scratch = dc_belongs_to_export(claim) || belongs_to_drill(claim);
+    const bool is_scratch = dc_is_scratch_claim(claim);
 
     if (is_scratch && !permit.may_delete &&
         (!permit.may_release || dc_volume_is_retained(volume))) {

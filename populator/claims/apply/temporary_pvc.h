@@ -176,3 +176,6 @@ int dc_attachment_make(const json_t *temporary_pvc, const json_t *volume, const 
                        json_t **ret, struct dc_err *err);
 /* Takes the next step to remove our VolumeAttachment without detaching the volume. */
 void dc_attachment_hand_over(const json_t *ours, struct dc_outcome *out);
+
+/* Whether an export or a drill has created the PVC, and deletes it after use. */
+bool dc_is_scratch_claim(const json_t *claim);

@@ -193,9 +193,10 @@ void dc_create_proxy_for(struct dc_view *view, const json_t *requester, const ch
     json_t *labels = json_pack("{ss ss ss}", LABEL_OWNER, owner_uid, DC_LABEL_TEMPORARY, "true",
                                DC_LABEL_NO_BACKUP, "true");
     json_t *annotations = json_pack(
-        "{ss ss* ss*}", DC_ANNOTATION_FOR, dc_uid(requester), DC_ANNOTATION_SELECTED_NODE,
+        "{ss ss* ss* ss*}", DC_ANNOTATION_FOR, dc_uid(requester), DC_ANNOTATION_SELECTED_NODE,
         dc_json_annotation(requester, DC_ANNOTATION_SELECTED_NODE), DC_ANNOTATION_PRIVATE,
-        may_share_storage(view, class) ? "false" : NULL);
+        may_share_storage(view, class) ? "false" : NULL, DC_ANNOTATION_SKIP_RECOVERY,
+        dc_json_annotation(requester, DC_ANNOTATION_SKIP_RECOVERY));
 
     out->incomplete |=
         !dc_annotate_for_new_volume(annotations, dc_json_str(class, "provisioner"));

@@ -118,6 +118,16 @@ void dc_create_claim(struct dc_view *view, const json_t *user, json_t *claim,
     dc_create(out, DC_KUBE_PVC, complete ? dc_steal(made) : NULL);
 }
 
+void dc_create_scratch_claim(struct dc_view *view, const json_t *user, json_t *claim,
+                             struct dc_outcome *out)
+{
+    if (dc_json_text_is(find_class(view, claim), "provisioner", "csi.trident.netapp.io") &&
+        !dc_json_put(dc_json_object_at(json_object_get(claim, "metadata"), "annotations"),
+                     DC_ANNOTATION_SKIP_RECOVERY, json_string("true")))
+        json_decref(dc_steal(claim));
+    dc_create_claim(view, user, claim, out);
+}
+
 json_t *dc_make_copy_selector(void)
 {
     return json_pack("{s{ss}}", "matchLabels", DC_LABEL_TEMPORARY, "none");

@@ -19,6 +19,16 @@
 void dc_create_claim(struct dc_view *view, const json_t *user, json_t *claim,
                      struct dc_outcome *out);
 
+/* With "true", Trident frees a deleted volume at once instead of keeping it for recovery. */
+#define DC_ANNOTATION_SKIP_RECOVERY "trident.netapp.io/skipRecoveryQueue"
+
+/*
+ * Like dc_create_claim(), for a volume that is deleted after it has been read, and never
+ * becomes a user's.
+ */
+void dc_create_scratch_claim(struct dc_view *view, const json_t *user, json_t *claim,
+                             struct dc_outcome *out);
+
 /*
  * A new spec.selector for a temporary copy, which matches no PV. Without it, Kubernetes could
  * bind the copy to somebody's Available PV, and deleting the copy would delete that PV (I20).

@@ -391,6 +391,6 @@ void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_
     else if (clone && !snapshot)
         dc_create(out, DC_KUBE_SNAPSHOT, make_snapshot(spec));
     else
-        dc_create_claim(spec->view, tenant ? tenant : spec->claim, make_claim(spec, snapshot),
-                        out);
+        dc_create_scratch_claim(spec->view, tenant ? tenant : spec->claim,
+                                make_claim(spec, snapshot), out);
 }
