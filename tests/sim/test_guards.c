@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* sim/test_guards.c - a node has a guard pod while an agent has a long fill there, and only then. */
 #include "claims/controller.h"
+#include "runtime/guard_names.h"
 #include "sim/claims_world.h"
 
 static const json_t *get_guard(void)
@@ -51,6 +52,29 @@ static void stay_evicted_during_drain(void)
     sim_within(15 * SIM_SECOND, !get_guard());
 }
 
+static const char *get_request_of_next_guard(const char *resources)
+{
+    const json_t *old = get_guard();
+
+    sim_patch(sim_next(DC_KUBE_PODTEMPLATE, NULL, NULL),
+              "{template: {metadata: {annotations: {" DC_ANNOTATION_GUARD_RESOURCES
+              ": '%s'}}}}",
+              resources);
+    sim_run_for(10 * SIM_SECOND);
+    sim_delete(old);
+    sim_within(15 * SIM_SECOND, !sim_latest(old) && get_guard());
+    return dc_json_str(json_array_get(dc_json_at(get_guard(), "spec.containers"), 0),
+                       "resources.requests.cpu");
+}
+
+static void use_configured_resources(void)
+{
+    sim_allow_faults(false);
+    begin_guarded_fill();
+    assert_string_equal(get_request_of_next_guard("{\"requests\": {\"cpu\": \"10m\"}}"), "10m");
+    assert_string_equal(get_request_of_next_guard("cpu=10m"), "0");
+}
+
 static void spare_short_fills_and_waits(void)
 {
     allow_worker_pods();
@@ -76,6 +100,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_PODS, 
 static const struct sim_scenario scenarios[] = {
     {SCENARIO(guard_long_fill)},
     {SCENARIO(stay_evicted_during_drain)},
+    {SCENARIO(use_configured_resources)},
     {SCENARIO(spare_short_fills_and_waits), .certificates = true},
 };
 

@@ -111,6 +111,7 @@ worker:
   nodeSelector: {} # Replaces the pods' nodeSelector.
   tolerations: [] # The pods' tolerations.
   affinity: {} # The pods' affinity.
+  guardResources: {} # Replaces the resources of guard pods, which keep autoscalers from removing busy nodes. By default they request none.
   nonRoot: false # Write Block volumes without root as well. The container runtime must give devices to the pod's user.
   drainsWait: false # Make a drain wait for the imports on its node, including those of the node agent; see deploy/optional/drains-wait.yaml.
 

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "decant/log.h"
+#include "runtime/guard_names.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/sidecars.h"
 #include "shared/worker_pod/worker_pod.h"
@@ -29,25 +31,42 @@ struct guards {
 
 /* --- The pod --- */
 
-static json_t *make_container(const json_t *worker)
+/* By default a guard requests nothing, so that it fits on a full node. */
+static json_t *make_resources(const json_t *template)
 {
-    /*  */
-    return json_pack("{ss ss* ss* s[ss] s{s{ss ss} s{ss ss}} s{sb sb s{s[s]}}}", "name",
-                     "guard", "image", dc_json_str(worker, "image"),            /*  */
+    const char *text = dc_json_annotation(json_object_get(template, "template"),
+                                          DC_ANNOTATION_GUARD_RESOURCES);
+    dc_autojson json_t *configured = text ? json_loads(text, 0, NULL) : NULL;
+
+    if (json_is_object(configured))
+        return dc_steal(configured);
+    if (text)
+        dc_log(DC_LOG_WARN, "control", "ignoring an annotation that is not a JSON object",
+               {"annotation", DC_ANNOTATION_GUARD_RESOURCES});
+    return json_pack("{s{ss ss} s{ss ss}}", "requests", "cpu", "0", "memory", "0", "limits",
+                     "cpu", "100m", "memory", "32Mi");
+}
+
+static json_t *make_container(const json_t *template)
+{
+    const json_t *worker = dc_find_worker_container(dc_json_at(template, "template.spec"));
+
+    return json_pack("{ss ss* ss* s[ss] so s{sb sb s{s[s]}}}", "name", "guard", /*  */
+                     "image", dc_json_str(worker, "image"),                     /*  */
                      "imagePullPolicy", dc_json_str(worker, "imagePullPolicy"), /*  */
                      "command", DC_WITNESS, "wait",                             /*  */
-                     "resources", "requests", "cpu", "0", "memory",
-                     "0",                                       /* Fits on a full node. */
-                     "limits", "cpu", "100m", "memory", "32Mi", /*  */
+                     "resources", make_resources(template),                     /*  */
                      "securityContext", "allowPrivilegeEscalation", 0, "readOnlyRootFilesystem",
                      1, "capabilities", "drop", "ALL");
 }
 
-static json_t *make_spec(const json_t *worker, const char *node)
+static json_t *make_spec(const json_t *template, const char *node)
 {
+    const json_t *worker = dc_json_at(template, "template.spec");
+
     return json_pack("{ss s[o] sO* ss* s[{ss}] sb sb si s{sb si s{ss}}}", "nodeName",
                      node,                                                            /*  */
-                     "containers", make_container(dc_find_worker_container(worker)),  /*  */
+                     "containers", make_container(template),                          /*  */
                      "imagePullSecrets", dc_json_at(worker, "imagePullSecrets"),      /*  */
                      "serviceAccountName", dc_json_str(worker, "serviceAccountName"), /*  */
                      "tolerations", "operator", "Exists", /* Tolerate every taint. */
@@ -79,7 +98,7 @@ static json_t *build_guard_pod(const json_t *template, const json_t *home, const
     (void)json_object_update_missing(json_object_get(metadata, "labels"),
                                      dc_json_at(template, "template.metadata.labels"));
     return json_pack("{ss ss sO so}", "apiVersion", "v1", "kind", "Pod", "metadata", metadata,
-                     "spec", make_spec(dc_json_at(template, "template.spec"), dc_name(node)));
+                     "spec", make_spec(template, dc_name(node)));
 }
 
 /* Builds a guard pod that is scheduled like a worker pod for this PV. */

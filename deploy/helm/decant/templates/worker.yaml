@@ -1,6 +1,10 @@
 {{- include "decant.check" . }}
 {{- if .Values.worker.enabled }}
-{{ include "decant.workload" (dict "root" . "file" "worker/podtemplate.yaml" "values" .Values.worker "proxies" true) }}
+{{- $values := deepCopy .Values.worker }}
+{{- with $values.guardResources }}
+{{- $_ := set $values "podAnnotations" (merge (dict "populator.cdi.kubevirt.io/guard-resources" (toJson .)) ($values.podAnnotations | default dict)) }}
+{{- end }}
+{{ include "decant.workload" (dict "root" . "file" "worker/podtemplate.yaml" "values" $values "proxies" true) }}
 {{- end }}
 {{- if .Values.worker.drainsWait }}
 {{- include "decant.objects" (dict "root" $ "file" "optional/drains-wait.yaml") }}
