@@ -358,6 +358,42 @@ static void restore_a_snapshot_from_before_the_move(void)
                         "node-2");
 }
 
+static const json_t *create_pool(const char *name)
+{
+    return sim_create("{kind: StorageClass, metadata: {name: %s}, provisioner: " SIM_DRIVER
+                      ", parameters: {pool: %s}}",
+                      name, name);
+}
+
+static void name_the_deleted_class_of_a_snapshot(void)
+{
+    static const struct route leave = {"retired", "Block", "storageClassName: fast, move: {}"};
+    const json_t *class = create_pool("retired");
+
+    create_pool("other");
+    prepare_route(&leave);
+    const char *taken = world.last_write;
+    const json_t *snapshot =
+        sim_create("{kind: WorkloadSnapshot, metadata: {namespace: " NS
+                   ", name: before}, spec: {source: {kind: StatefulSet, name: db}}}");
+    sim_await(dc_json_has_condition(sim_latest(snapshot), "Ready"));
+    start(leave.spec);
+    await_end("Complete", "");
+    await_ready_workload();
+    sim_delete(class);
+    start("snapshotName: before");
+    sim_within(70 * SIM_SECOND, dc_json_text_is(get_status(), "phase", "Failed"));
+    await_end("CopyFailed", "StorageClass retired, which does not exist");
+    assert_int_equal(world.stops, 1);
+
+    create_pool("retired");
+    start("snapshotName: before");
+    sim_within(45 * SIM_SECOND, dc_json_bool(get_status(), "replacing"));
+    world.last_write = taken;
+    await_end("Complete", "");
+    finish();
+}
+
 /* An administrator's hostPath PV is not covered by the admission rule for provisioned ones. */
 static void leave_a_static_volume(void)
 {
@@ -578,6 +614,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(undo_after_a_year, .max_runs = 6),
     SCENARIO(record_an_undo_as_the_users_choice, .max_runs = 1),
     SCENARIO(restore_a_snapshot_from_before_the_move, .max_runs = 3),
+    SCENARIO(name_the_deleted_class_of_a_snapshot, .max_runs = 1),
     SCENARIO(leave_a_static_volume, .max_runs = 1),
     SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 1),
     SCENARIO(survive_a_recreated_pvc, .max_runs = 1),

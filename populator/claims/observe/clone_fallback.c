@@ -85,22 +85,26 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
 
 /*
  * Some drivers restore a snapshot only into its own pool. If the source's StorageClass is
- * unknown or unusable, try each usable class in turn, and finally the first one again.
+ * unknown or unusable, try each usable class in turn, and finally the first one again. A
+ * restore knows the StorageClass that its snapshot is from, so that one comes first.
  */
 static void observe_class(struct dc_view *view, const struct dc_fallback_findings *f,
                           const json_t *source_claim, struct dc_observation *s)
 {
     struct dc_obs_copy_source *t = &s->observed.copy_source;
+    const char *recorded = dc_json_annotation(s->source, DC_ANNOTATION_SNAPSHOT_STORAGE_CLASS);
+    const bool exists = dc_view_get(view, DC_KUBE_STORAGECLASS, NULL, recorded) != NULL;
     const struct dc_scratch_source source = {
         .driver = s->observed.origin.driver,
         .volume =
             dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(source_claim, "spec.volumeName")),
-        .target_class = dc_text(s->observed.claim.class_name),
+        .target_class = exists ? recorded : dc_text(s->observed.claim.class_name),
         .is_snapshot = s->observed.origin.snapshot,
     };
     const json_t *classes = dc_scratch_classes(view, &source);
     const size_t n = json_array_size(classes);
 
+    t->missing_class = exists ? NULL : recorded;
     if (is_scratch_volume_pending(t))
         t->class = dc_json_text_or_empty(s->copy_source, "spec.storageClassName");
     else

@@ -225,6 +225,8 @@ struct dc_obs_copy_source {
     bool other_class;    /* Another StorageClass can be tried if the driver refuses this one. */
     const char *problem; /* The provisioner's latest error, or "". */
     enum dc_device_clone_step device; /* Set only until the copy can start. */
+    /* The StorageClass that the snapshot is from, if it is known and missing. May be NULL. */
+    const char *missing_class;
 };
 
 /*

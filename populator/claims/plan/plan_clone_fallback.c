@@ -152,8 +152,19 @@ bool plan_restore_refused(const struct dc_observed *o, struct dc_action *a)
     else if (can_copy(o, resized))
         fall_back(o, DC_REFUSED_RESTORE, what, "the source is copied", a);
     else
-        return report_stuck(o, what, a);
+        return plan_report_missing_class(o, a) || report_stuck(o, what, a);
     return plan_start_over(o, a);
+}
+
+bool plan_report_missing_class(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->copy_source.missing_class)
+        return false;
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
+                "the snapshot cannot be read without StorageClass %s, which does not exist. "
+                "Create it again with its earlier parameters",
+                o->copy_source.missing_class);
+    return true;
 }
 
 bool plan_copy_source_refused(const struct dc_observed *o, struct dc_action *a)
@@ -166,6 +177,8 @@ bool plan_copy_source_refused(const struct dc_observed *o, struct dc_action *a)
         fall_back(o, DC_REFUSED_SNAPSHOT, what, "the source itself is read", a);
         return plan_drop_copy_source(o, a);
     }
+    if (plan_report_missing_class(o, a))
+        return true;
     if (!o->copy_source.other_class)
         return report_stuck(o, what, a);
     fall_back(o, DC_REFUSED_NOTHING, what, "another of its StorageClasses is tried", a);

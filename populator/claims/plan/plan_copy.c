@@ -120,6 +120,8 @@ static bool require_scratch_class(const struct dc_observed *o, struct dc_action 
 {
     if (!o->origin.snapshot || plan_has_text(o->copy_source.class))
         return false;
+    if (plan_report_missing_class(o, a))
+        return plan_choose_action(a, DC_ACT_REST);
     plan_report(
         a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
         "%s %s has to be copied (%s), which requires restoring it to a temporary volume: "

@@ -241,6 +241,8 @@ static inline bool plan_must_expand(const struct dc_observed *o)
 bool plan_snapshot_refused(const struct dc_observed *o, struct dc_action *a);
 bool plan_restore_refused(const struct dc_observed *o, struct dc_action *a);
 bool plan_copy_source_refused(const struct dc_observed *o, struct dc_action *a);
+/* Reports a failure if the snapshot's own StorageClass is missing. Returns whether it is. */
+bool plan_report_missing_class(const struct dc_observed *o, struct dc_action *a);
 /*
  * Expands a volume that was restored at the snapshot's size. Returns false if no expansion is
  * pending.

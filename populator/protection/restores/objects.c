@@ -14,6 +14,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
+#include "shared/volumes/scratch_class.h"
 #include "workloads/lock.h"
 
 static const char *ns_of(const json_t *restore)
@@ -72,16 +73,23 @@ static json_t *make_source_spec(const json_t *restore, const json_t *volume)
                : NULL;
 }
 
-json_t *dc_wr_build_source(const json_t *restore, const json_t *volume)
+json_t *dc_wr_build_source(const json_t *restore, const json_t *volume, const json_t *snapshot)
 {
+    const char *name = dc_json_str(volume, "volumeSnapshotName");
+    const json_t *taken =
+        name ? dc_json_find(dc_json_at(snapshot, "status.volumes"), "volumeSnapshotName", name)
+             : NULL;
+    const char *class = dc_json_text_or_empty(taken, "claim.spec.storageClassName");
     const struct dc_kube_resource *r = dc_kube_resource(dc_wr_get_source_kind(restore));
 
-    return json_pack(
-        "{ss ss s{ss ss s{ss} so s{sO*}} so}", "apiVersion", r->api_version, "kind", r->kind,
-        "metadata", "name", dc_json_text_or_empty(volume, "copyName"), "namespace",
-        ns_of(restore), "labels", DC_WR_LABEL_UID, uid_of(restore), "ownerReferences",
-        dc_wr_build_owner_references(restore), "annotations", DC_ANNOTATION_CONTENT_SUM,
-        json_object_get(volume, "contentSum"), "spec", make_source_spec(restore, volume));
+    return json_pack("{ss ss s{ss ss s{ss} so s{ss* sO*}} so}", "apiVersion", r->api_version,
+                     "kind", r->kind, "metadata", "name",
+                     dc_json_text_or_empty(volume, "copyName"), "namespace", ns_of(restore),
+                     "labels", DC_WR_LABEL_UID, uid_of(restore), "ownerReferences",
+                     dc_wr_build_owner_references(restore), "annotations",
+                     DC_ANNOTATION_SNAPSHOT_STORAGE_CLASS, class[0] ? class : NULL,
+                     DC_ANNOTATION_CONTENT_SUM, json_object_get(volume, "contentSum"), "spec",
+                     make_source_spec(restore, volume));
 }
 
 /* Returns the PVC spec from the snapshot, enlarged to restoreSize if necessary. */

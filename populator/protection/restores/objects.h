@@ -32,7 +32,7 @@ enum dc_kube_kind dc_wr_get_source_kind(const json_t *restore);
 /* Builds the ownerReferences for objects that are deleted with the restore. */
 json_t *dc_wr_build_owner_references(const json_t *restore);
 /* Builds the Clone or Import of a temporary PVC. */
-json_t *dc_wr_build_source(const json_t *restore, const json_t *volume);
+json_t *dc_wr_build_source(const json_t *restore, const json_t *volume, const json_t *snapshot);
 /*
  * Builds the temporary PVC into which the snapshot is copied. The restore owns it, so
  * cancelling the restore deletes it.

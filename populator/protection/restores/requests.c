@@ -60,8 +60,9 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     const struct dc_wr_objects *x = &s->objects[i];
 
     if (step == DC_WR_COPY) {
-        add_create(out, s, dc_wr_get_source_kind(s->restore),
-                   dc_wr_build_source(s->restore, x->volume));
+        add_create(
+            out, s, dc_wr_get_source_kind(s->restore),
+            dc_wr_build_source(s->restore, x->volume, json_object_get(s->found, "snapshot")));
         if (!x->copy)
             dc_create_claim(s->view, json_object_get(x->volume, "claim"),
                             dc_wr_build_temporary_pvc(s->restore, x->volume), out);

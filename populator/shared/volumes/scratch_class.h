@@ -8,6 +8,10 @@
  */
 #pragma once
 #include "runtime/frame/view.h"
+#include "runtime/names.h"
+
+/* Annotation on a restore's Clone: the StorageClass of the volume that was snapshotted. */
+#define DC_ANNOTATION_SNAPSHOT_STORAGE_CLASS DC_PREFIX "snapshot-storage-class"
 
 struct dc_scratch_source {
     const char *driver;

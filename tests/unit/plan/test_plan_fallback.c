@@ -148,6 +148,12 @@ static void at_lingering(struct dc_observed *o)
     X(temporary_fails, temporary, REST, Provisioning, "Restoring", (FAILED(4), o->copy_source.other_class = true)) \
     X(temporary_next, temporary, DELETE_COPY_SOURCE, Provisioning, "CloneFallback", \
       (FAILED(5), o->copy_source.other_class = true)) \
+    X(temporary_class_deleted, temporary, REST, Failed, "CloneRefused", \
+      (FAILED(5), o->copy_source.other_class = true, o->copy_source.missing_class = "old")) \
+    X(temporary_last_class_deleted, temporary, REST, Failed, "CloneRefused", \
+      (o->copy_source.class = "", o->copy_source.missing_class = "old")) \
+    X(restore_class_deleted, restoring, REST, Failed, "CloneRefused", \
+      (FAILED(5), SAME_SIZE, OF_SNAP, o->origin.same_class = false, o->copy_source.class = "", o->copy_source.missing_class = "old")) \
     X(temporary_last, temporary, REST, Provisioning, "Restoring", FAILED(5)) \
     X(temporary_last_long, temporary, REST, Failed, "CloneRefused", (FAILED(5), AGO(600))) \
     X(temporary_unneeded, temporary, DELETE_COPY_SOURCE, NONE, "", \

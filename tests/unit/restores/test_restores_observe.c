@@ -91,7 +91,7 @@ static void the_objects_of_a_volume(void **state)
     const json_t *volume = json_array_get(dc_json_at(restore, "status.volumes"), 0);
     dc_autojson json_t *copy = dc_wr_build_temporary_pvc(restore, volume);
     dc_autojson json_t *claim = dc_wr_build_final_pvc(restore, volume);
-    dc_autojson json_t *clone = dc_wr_build_source(restore, volume);
+    dc_autojson json_t *clone = dc_wr_build_source(restore, volume, NULL);
 
     (void)state;
     /* A copy goes with the restore; a restored claim must not, or deleting the restore would delete the data. */
