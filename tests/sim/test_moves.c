@@ -275,6 +275,21 @@ static void move_with_one_stop(void)
     assert_non_null(strstr(dc_json_annotation(get_volume(), "protection.decant.dev/lineage"),
                            sim_uid(world.old)));
     assert_int_equal(world.stops, 1);
+    assert_null(dc_json_at(get_status(), "warning"));
+    finish();
+}
+
+static void warn_of_attributes_that_workers_cannot_see(void)
+{
+    prepare(1);
+    start(world.route->spec);
+    sim_await(dc_json_at(get_status(), "warning"));
+    assert_int_equal(world.stops, 0);
+    await_end("Complete", "trusted.*");
+    await_ready_workload();
+    start("move: {size: 1Gi}");
+    await_end("Complete", "");
+    assert_null(dc_json_at(get_status(), "warning"));
     finish();
 }
 
@@ -611,6 +626,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 
 static const struct sim_scenario scenarios[] = {
     SCENARIO(move_with_one_stop, .max_runs = 30),
+    SCENARIO(warn_of_attributes_that_workers_cannot_see, .max_runs = 1),
     SCENARIO(undo_after_a_year, .max_runs = 6),
     SCENARIO(record_an_undo_as_the_users_choice, .max_runs = 1),
     SCENARIO(restore_a_snapshot_from_before_the_move, .max_runs = 3),

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "restores/hidden_attributes.h"
 #include "restores/old_volumes.h"
 #include "runtime/condition.h"
 #include "runtime/storage/snapshot_trust.h"
@@ -95,6 +96,7 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
         if (!record_new_pv(json_array_get(json_object_get(status, "volumes"), i),
                            &s->objects[i], s->observed.replacing) ||
             !record_loss(status, &s->objects[i]) ||
+            !dc_wr_warn_of_hidden_attributes(status, s, &s->objects[i]) ||
             !record_warning(status, s->restore, &s->objects[i]))
             return NULL;
     /* A pod may have gone to another node while the volumes were being provisioned. */
