@@ -59,7 +59,7 @@ decant_room(cli
         populate/clone.c populate/import.c populate/populate.c populate/retry.c
         populate/verify_content.c
         protect/backup_now.c protect/hold.c protect/list_snapshots.c protect/schedule.c
-        protect/move.c protect/move_edits.c protect/space_checks.c
+        protect/move.c protect/move_edits.c protect/move_warnings.c protect/space_checks.c
         protect/operation.c protect/restore_spec.c
         protect/snapshot_and_restore.c
         status/kept_volumes.c status/list_caches.c status/list_images.c

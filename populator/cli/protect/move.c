@@ -8,6 +8,7 @@
 #include "base/time/clock.h"
 #include "cli/commands.h"
 #include "cli/protect/move_edits.h"
+#include "cli/protect/move_warnings.h"
 #include "cli/protect/operation.h"
 #include "cli/protect/space_checks.h"
 #include "kube/object.h"
@@ -161,6 +162,7 @@ static int run_move(struct cli_operation *p, json_t *move, bool *ret_failed, str
             s, dc_json_find(claims, "metadata.name", dc_json_str(volume, "claimName")),
             classes);
     }
+    cli_warn_about_move(s, status, &f);
     if (cli_operation_create(p, json_incref(move), ret_failed, err) != 0)
         return -1;
     if (!*ret_failed || p->has_succeeded)
