@@ -58,6 +58,7 @@ struct dc_kube_call {
     struct dc_http_req *req;    /* The HTTP request in flight, or NULL. */
     struct dc_loop_timer timer; /* Fires when the next retry is due. */
     struct dc_buf reply;
+    bool keeps_managed_fields;
     /* Parser for streamed list items. Without a reader, the items stay in `reply`. */
     struct dc_kube_items items;
     int status;
@@ -260,6 +261,8 @@ static int parse_reply(struct dc_kube_call *call, json_t **ret, struct dc_err *e
 {
     if (call->reply.len == 0)
         return 0;
+    if (call->keeps_managed_fields)
+        return dc_json_parse(call->reply.data, call->reply.len, ret, err);
     if (dc_kube_parse(call->reply.data, call->reply.len, ret, err) != 0)
         return -1;
     return dc_kube_items_finish(&call->items, *ret, err);
@@ -424,6 +427,7 @@ static int build_call(struct dc_kube_call *call, const struct dc_kube_request *r
         copy_text(r->ref.name, &call->name, err) != 0 ||
         copy_text(r->ref.subresource, &call->subresource, err) != 0)
         return -1;
+    call->keeps_managed_fields = dc_kube_keeps_managed_fields(r);
     call->summary = (struct dc_kube_request_summary){
         .verb = dc_kube_verb_name(r->verb),
         .ref = {r->ref.kind, call->ns, call->name, call->subresource},

@@ -74,3 +74,12 @@ int dc_kube_parse(const char *text, size_t len, json_t **ret, struct dc_err *err
         return dc_json_parse(text, len, ret, err);
     return dc_json_parse(brief, strip_managed_fields(text, len, brief), ret, err);
 }
+
+bool dc_kube_keeps_managed_fields(const struct dc_kube_request *request)
+{
+    const enum dc_kube_kind kind = request->ref.kind;
+
+    return request->verb == DC_KUBE_GET &&
+           (request->metadata_only || kind == DC_KUBE_STATEFULSET ||
+            kind == DC_KUBE_DEPLOYMENT || kind == DC_KUBE_VIRTUALMACHINE);
+}

@@ -28,6 +28,7 @@ struct got {
     enum dc_kube_answer answer;
     int status;
     char uid[32];
+    size_t n_managers;
     struct dc_err err;
 };
 
@@ -39,6 +40,7 @@ static void done(void *arg, const struct dc_kube_reply *reply)
     g->answer = reply->answer;
     g->status = reply->status;
     g->err = reply->err;
+    g->n_managers = json_array_size(dc_json_at(reply->body, "metadata.managedFields"));
     (void)snprintf(g->uid, sizeof g->uid, "%s",
                    dc_json_text_or_empty(reply->body, "metadata.uid"));
     assert_int_equal(reply->answer == DC_KUBE_DONE, reply->err.kind == DC_OK);
@@ -70,6 +72,29 @@ static void answers(void **state)
     assert_non_null(strstr(head, "User-Agent: test/"));
     assert_non_null(strstr(head, "Accept: application/json\r\n"));
     kube_end(&fx);
+}
+
+static void keeps_managed_fields_only_for_some_reads(void **state)
+{
+    static const struct t_reply script[] = {{BODY("{\"metadata\":{\"managedFields\":[{}]}}")}};
+    static const struct {
+        struct dc_kube_request request;
+        size_t n_managers;
+    } rows[] = {
+        {{.ref = {DC_KUBE_PVC, "n", "c", NULL}}, 0},
+        {{.ref = {DC_KUBE_PVC, "n", "c", NULL}, .metadata_only = true}, 1},
+        {{.ref = {DC_KUBE_STATEFULSET, "n", "c", NULL}}, 1},
+        {{.ref = {DC_KUBE_DEPLOYMENT, "n", "c", NULL}}, 1},
+        {{.ref = {DC_KUBE_VIRTUALMACHINE, "n", "c", NULL}}, 1},
+        {{.verb = DC_KUBE_LIST, .ref = {DC_KUBE_DEPLOYMENT, "n", NULL, NULL}}, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        kube_begin(&fx, script, DC_LEN(script));
+        assert_int_equal(ask(&rows[i].request).n_managers, rows[i].n_managers);
+        kube_end(&fx);
+    }
 }
 
 static void a_freeze_accepts_any_answer(void **state)
@@ -343,6 +368,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answers),
+        cmocka_unit_test(keeps_managed_fields_only_for_some_reads),
         cmocka_unit_test(a_freeze_accepts_any_answer),
         cmocka_unit_test(a_refusal_in_plain_text_is_quoted),
         cmocka_unit_test(tries_again_when_told_so),
