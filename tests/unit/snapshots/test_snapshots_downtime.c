@@ -160,6 +160,37 @@ static const struct scene_case only_a_deleted_workload_is_not_started_again[] = 
      "not-selected"},
 };
 
+static unsigned releases;
+
+static void reconcile_and_count(struct dc_view *v, const json_t *snapshot, void *state,
+                                struct dc_outcome *out)
+{
+    dc_ws_stop_reconciler.reconcile(v, snapshot, state, out);
+    releases += out->n_requests > 0 && out->requests[0].verb == DC_KUBE_JSON_PATCH;
+}
+
+static void count_releases(struct scene *s)
+{
+    struct dc_reconciler reconciler = dc_ws_stop_reconciler;
+
+    reconciler.reconcile = reconcile_and_count;
+    releases = 0;
+    scene_reconcile(s, &reconciler, "s");
+    scene_add(s, true, "%u", releases);
+    scene_add(s, s->out.status, "%s", dc_json_text_or_empty(s->out.status, "copy.phase"));
+}
+
+#define BY_DECANT \
+    "db.metadata.managedFields=[{'manager':'decant-controller','fieldsV1':{'f:spec':{}}}] "
+
+static const struct scene_case the_replicas_are_released_before_the_stop_ends[] = {
+    {"the workload runs again", STARTING "db.spec.replicas=2", "1"},
+    {"it is still stopped", STARTING, "0"},
+    {"a policy denies it", STARTING "db.spec.replicas=2 write.deployments=denied",
+     "3 Finished"},
+    {"it was never stopped", POD, "0 Finished"},
+};
+
 /* Also plays the reconciler that records the workloads again when the status was discarded. */
 static void reconcile_and_record_again(struct dc_view *v, const json_t *snapshot, void *state,
                                        struct dc_outcome *out)
@@ -263,6 +294,8 @@ int main(void)
         SCENE_TABLE(a_copy_counts_only_if_no_pod_could_write, CHECKING STOPPING, describe_step),
         SCENE_TABLE(only_a_deleted_workload_is_not_started_again, CHECKING STARTING,
                     describe_step),
+        SCENE_TABLE(the_replicas_are_released_before_the_stop_ends, CHECKING BY_DECANT,
+                    count_releases),
         SCENE_TABLE(a_changed_workload_needs_its_own_dry_run,
                     CHECKING "db.metadata.generation=2", begin_again),
         SCENE_TABLE(the_user_learns_of_the_downtime, CHECKING, describe_reports),

@@ -2,3 +2,4 @@
 decant_scene_test(workloads_checks decant_workloads)
 decant_scene_test(workloads_readiness decant_workloads)
 decant_scene_test(workloads_stop decant_workloads)
+decant_scene_test(workloads_fields decant_workloads)

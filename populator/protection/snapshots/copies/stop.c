@@ -13,6 +13,7 @@
 #include "runtime/schedule/schedule.h"
 #include "snapshots/copies/copied_volume.h"
 #include "snapshots/copies/stop_plan.h"
+#include "workloads/field_managers.h"
 #include "workloads/lock.h"
 #include "workloads/stopped.h"
 #include "workloads/turns.h"
@@ -25,6 +26,7 @@ enum { READING = 1, CHECKING, WRITING };
 struct memory {
     uint64_t read_hash; /* The result of hash_caches() when the last read began. */
     bool passed_dry_run;
+    unsigned releases; /* How often release_fields() has added requests. */
     char rejection[DC_WS_TEXT_SIZE];
 };
 
@@ -204,6 +206,18 @@ static void apply_action(struct dc_view *v, const struct dc_ws_stop_facts *f,
     }
 }
 
+/* Returns true if it has added requests, which must be sent before the stop ends. */
+static bool release_fields(const struct dc_ws_stop_facts *f, struct memory *m,
+                           struct dc_outcome *out)
+{
+    if (dc_json_bool(f->snapshot, "status.stopped") && m->releases < DC_FIELD_RELEASES_MAX)
+        dc_stop_release_fields(&f->stop, out);
+    if (out->n_requests == 0)
+        return false;
+    m->releases++;
+    return true;
+}
+
 static void reconcile_stop(struct dc_view *v, const json_t *snapshot, void *state,
                            struct dc_outcome *out)
 {
@@ -220,6 +234,8 @@ static void reconcile_stop(struct dc_view *v, const json_t *snapshot, void *stat
     f.rejection = m->rejection[0] ? m->rejection : NULL;
     observe_caches(v, &f);
     dc_ws_plan_stop(&f, &plan);
+    if (plan.phase == DC_WS_COPY_FINISHED && release_fields(&f, m, out))
+        return;
 
     const bool advances = plan.phase != dc_ws_get_copy_phase(snapshot);
     if (advances || plan.message[0])
