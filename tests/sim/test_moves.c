@@ -299,6 +299,24 @@ static void pass_a_year(void)
     sim_run_for(11 * SIM_MINUTE);
 }
 
+/* I26. An operator adopts the PVC while the new volume is being provisioned. */
+static void keep_a_new_owner(void)
+{
+    prepare(0);
+
+    const json_t *owner =
+        sim_create("{kind: ConfigMap, metadata: {namespace: " NS ", name: pg}}");
+    start(world.route->spec);
+    sim_await(dc_json_at(get_status(), "phase"));
+    sim_patch(get_claim(),
+              "{metadata: {ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: pg, "
+              "uid: '%s'}]}}",
+              dc_uid(owner));
+    await_end("Complete", "");
+    assert_non_null(dc_find_owner(get_claim(), "ConfigMap"));
+    finish();
+}
+
 static void undo_after_a_year(void)
 {
     prepare(2);
@@ -627,6 +645,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 static const struct sim_scenario scenarios[] = {
     SCENARIO(move_with_one_stop, .max_runs = 30),
     SCENARIO(warn_of_attributes_that_workers_cannot_see, .max_runs = 1),
+    SCENARIO(keep_a_new_owner, .max_runs = 8),
     SCENARIO(undo_after_a_year, .max_runs = 6),
     SCENARIO(record_an_undo_as_the_users_choice, .max_runs = 1),
     SCENARIO(restore_a_snapshot_from_before_the_move, .max_runs = 3),

@@ -24,6 +24,7 @@
 #include "runtime/progress_state.h"
 #include "runtime/schedule/schedule.h"
 #include "shared/volumes/node_selection.h"
+#include "workloads/field_managers.h"
 #include "workloads/paused_copy.h"
 #include "workloads/readiness.h"
 #include "workloads/turns.h"
@@ -58,6 +59,7 @@ struct state {
     enum dc_wr_action action; /* The action in progress. */
     size_t n_surplus;         /* The result of dc_wr_add_requests() for `action`. */
     uint64_t stopped_ms;      /* When the workload was last stopped. */
+    unsigned releases;        /* How often dc_wr_release_fields() has added requests. */
     int64_t grace_s;          /* How long the pods may take to terminate. */
     /*
      * Hashes of the cached objects at the start of the last read, and of the workload that was
@@ -292,6 +294,12 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
     seen.view = v;
     out->incomplete |= !dc_wr_check_swap(&seen);
     dc_wr_plan_next(&seen.observed, &plan);
+    if (s->releases < DC_FIELD_RELEASES_MAX)
+        dc_wr_release_fields(out, &seen, &plan);
+    if (out->n_requests > 0) {
+        s->releases++;
+        return;
+    }
     s->grace_s = seen.observed.state.grace_s;
     if (s->memory.has_stuck_copy && strcmp(plan.reason, "Copying") == 0)
         plan.reason = "CopyStalled";
@@ -332,12 +340,10 @@ static bool add_cached_objects(struct dc_view *v, const json_t *restore, json_t 
             return false;
     }
     return json_object_update_new(
-               found,
-               json_pack(
-                   "{sO sO* sO*}", "classes", dc_view_all(v, DC_KUBE_STORAGECLASS), "nodes",
-                   dc_json_at(restore, "spec.move") ? dc_view_all(v, DC_KUBE_NODE) : NULL,
-                   "copyingSnapshot",
-                   dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT))) == 0;
+               found, json_pack("{sO sO* sO*}", "classes", dc_view_all(v, DC_KUBE_STORAGECLASS),
+                                "nodes", dc_view_all(v, DC_KUBE_NODE), "copyingSnapshot",
+                                dc_lock_find_cached_conflict(v, restore,
+                                                             DC_KUBE_WORKLOADSNAPSHOT))) == 0;
 }
 
 /*

@@ -107,8 +107,10 @@ static bool check_old_claim(const struct move *m, const json_t *claim)
 
 /* --- The new PVC --- */
 
-static bool set_size(const struct move *m, json_t *spec, const json_t *old)
+/* A Block volume needs the old capacity, which the driver may have rounded up. */
+static bool set_size(const struct move *m, json_t *volume, const json_t *old)
 {
+    const json_t *spec = dc_json_at(volume, "claim.spec");
     const bool is_block = dc_json_text_is(spec, "volumeMode", "Block");
     json_t *requests = dc_json_at(spec, "resources.requests");
     json_t *capacity = dc_json_at(old, "status.capacity.storage");
@@ -124,27 +126,7 @@ static bool set_size(const struct move *m, json_t *spec, const json_t *old)
             m->refusal, "CannotMove",
             "PVC %s is a Block volume, which cannot shrink; request at least %s", dc_name(old),
             json_string_value(capacity));
-    return json_object_set(requests, "storage", capacity) == 0;
-}
-
-/* Operators find their PVCs by owner. StatefulSets and DataVolumes adopt theirs themselves. */
-static bool keep_owners(json_t *claim, const json_t *old)
-{
-    const json_t *owner;
-    size_t i;
-
-    json_array_foreach (dc_json_at(old, "metadata.ownerReferences"), i, owner) {
-        if (dc_json_text_is(owner, "kind", "StatefulSet") ||
-            dc_json_text_is(owner, "kind", "DataVolume"))
-            continue;
-        json_t *copy = json_deep_copy(owner);
-
-        /* Setting this field can require a permission for the owner. */
-        (void)json_object_del(copy, "blockOwnerDeletion");
-        if (!dc_json_append(json_object_get(claim, "metadata"), "ownerReferences", copy))
-            return false;
-    }
-    return true;
+    return json_object_set(volume, "restoreSize", capacity) == 0;
 }
 
 bool dc_wr_has_moved_field(const json_t *claim, const char *field)
@@ -197,7 +179,7 @@ static bool prepare_volume(const struct move *m, json_t *volume)
         (void)json_object_del(spec, "volumeAttributesClassName"); /* May be absent. */
         (void)json_object_del(spec, "selector");
     }
-    return set_size(m, spec, old) && keep_owners(json_object_get(volume, "claim"), old) &&
+    return set_size(m, volume, old) &&
            (!modes || json_object_set(spec, "accessModes", modes) == 0) &&
            record_moved_fields(json_object_get(volume, "claim"), old);
 }

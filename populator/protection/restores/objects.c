@@ -92,7 +92,7 @@ json_t *dc_wr_build_source(const json_t *restore, const json_t *volume, const js
                      make_source_spec(restore, volume));
 }
 
-/* Returns the PVC spec from the snapshot, enlarged to restoreSize if necessary. */
+/* Returns the spec of the final PVC, enlarged to restoreSize if necessary. */
 static json_t *make_claim_spec(const json_t *volume)
 {
     json_t *spec = json_deep_copy(dc_json_at(volume, "claim.spec"));
@@ -138,30 +138,7 @@ json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume)
                      dc_wr_build_owner_references(restore), "spec", spec);
 }
 
-/* --- The final PVC and its PV --- */
-
-json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume)
-{
-    /* A PVC that was shrunk must keep matching its manifest, so only its PV is larger. */
-    dc_autojson json_t *spec =
-        dc_json_annotation(json_object_get(volume, "claim"), DC_WR_ANNOTATION_MOVED)
-            ? json_deep_copy(dc_json_at(volume, "claim.spec"))
-            : make_claim_spec(volume);
-    dc_autojson json_t *labels = json_deep_copy(dc_json_at(volume, "claim.metadata.labels"));
-
-    if (!labels)
-        labels = json_object();
-    if (!dc_json_put(labels, DC_WR_LABEL_UID, json_string(uid_of(restore))) ||
-        !dc_json_put(spec, "volumeName",
-                     json_string(dc_json_text_or_empty(volume, "volumeName"))))
-        return NULL;
-    return json_pack("{ss ss s{ss ss sO sO* sO*} sO}", "apiVersion", "v1", "kind",
-                     "PersistentVolumeClaim", "metadata", "name",
-                     dc_json_text_or_empty(volume, "claimName"), "namespace", ns_of(restore),
-                     "labels", labels, "annotations",
-                     dc_json_at(volume, "claim.metadata.annotations"), "ownerReferences",
-                     dc_json_at(volume, "claim.metadata.ownerReferences"), "spec", spec);
-}
+/* --- The new PV --- */
 
 static json_t *take_patch(struct dc_kube_patch *p)
 {

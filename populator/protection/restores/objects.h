@@ -38,8 +38,6 @@ json_t *dc_wr_build_source(const json_t *restore, const json_t *volume, const js
  * cancelling the restore deletes it.
  */
 json_t *dc_wr_build_temporary_pvc(const json_t *restore, const json_t *volume);
-/* Builds the final PVC, which inherits ownerReferences only in a move. */
-json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume);
 
 /* These functions build JSON Patches for a PV. */
 json_t *dc_wr_volume_policy_patch(const json_t *pv, const char *policy);
@@ -56,6 +54,11 @@ json_t *dc_wr_build_pv_deletion_patch(const json_t *restore, const json_t *volum
 json_t *dc_wr_build_workload(const json_t *restore);
 /* Builds a JSON Patch that restores the workload's pod template from the snapshot. */
 json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload);
+
+/* --- final_pvc.c --- */
+
+/* Builds the PVC that gets the new PV. Returns NULL if out of memory. */
+json_t *dc_wr_build_final_pvc(const json_t *restore, const json_t *volume);
 
 /* --- strip_metadata.c: removing metadata that other controllers would act on --- */
 

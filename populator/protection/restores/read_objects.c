@@ -172,7 +172,15 @@ static void read_volume(struct dc_outcome *out, json_t *found, const char *name)
     read_named(out, found, "volumes", (struct dc_kube_ref){DC_KUBE_PV, NULL, name, NULL});
 }
 
-/* Reads the new PVs and, once they matter, the PVs that they replace. */
+static void read_claim_metadata(struct dc_outcome *out, json_t *found, const json_t *claim)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_GET, .ref = dc_ref_of(DC_KUBE_PVC, claim), .metadata_only = true};
+
+    read_object(out, found, &request, json_string("claimMetadata"));
+}
+
+/* Reads the new PVs and, once they matter, the old PVs and the PVCs' field managers. */
 static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *found)
 {
     const json_t *claims = json_object_get(found, "claims"), *volume;
@@ -186,6 +194,8 @@ static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *
         read_volume(out, found, name);
         if (name || dc_json_at(restore, "spec.move"))
             read_volume(out, found, dc_json_str(old, "spec.volumeName"));
+        if (name && old)
+            read_claim_metadata(out, found, old);
     }
 }
 

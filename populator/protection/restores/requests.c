@@ -85,7 +85,8 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     } else if (step == DC_WR_DELETE_COPY) {
         dc_destroy_unchanged(out, DC_KUBE_PVC, x->copy, cover_own_objects(s->restore));
     } else if (step == DC_WR_CREATE) {
-        dc_create_claim(s->view, NULL, dc_wr_build_final_pvc(s->restore, x->volume), out);
+        dc_create_claim(s->view, json_object_get(x->volume, "claim"),
+                        dc_wr_build_final_pvc(s->restore, x->volume), out);
     } else if (step != DC_WR_STEP_UNKNOWN) {
         add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, x->pv),
                     make_volume_patch(s->restore, x, step));

@@ -26,8 +26,9 @@ extern const struct dc_controller dc_uninstall_controller;
  *   workloads                      an array of the workloads in status.workloads
  *   copyingSnapshot                a WorkloadSnapshot that holds the lock
  *   volumes, revisions, undos      PVs, ControllerRevisions and the undo snapshot, by name
+ *   claimMetadata                  the metadata of PVCs with its managedFields, by name
  *   provisioned                    the PVs of unfinished copies, by the name of the copy
- *   classes, nodes                 arrays of all StorageClasses and, for a move, Nodes
+ *   classes, nodes                 arrays of all StorageClasses and Nodes
  */
 struct dc_wr_observation {
     struct dc_wr_observed observed;
@@ -79,6 +80,20 @@ bool dc_wr_lacks_data_volume(const struct dc_wr_observation *s, size_t i);
 const char *dc_wr_get_new_pv_name(const json_t *volume, const json_t *claims);
 /* Returns the object with this name in an array (borrowed), or NULL. */
 const json_t *dc_wr_find_by_name(const json_t *objects, const char *name);
+
+/* --- final_pvc.c --- */
+
+/*
+ * Updates the manifest in `volume`, a copy of entry i of status.volumes, from the old PVC and
+ * the new PV. Returns false if out of memory.
+ */
+bool dc_wr_update_manifest(json_t *volume, const struct dc_wr_observation *s, size_t i);
+/*
+ * If the plan ends the stop or completes the restore, adds the requests that release the fields
+ * of the workloads and new PVCs; see workloads/field_managers.h.
+ */
+void dc_wr_release_fields(struct dc_outcome *out, const struct dc_wr_observation *s,
+                          const struct dc_wr_plan *plan);
 
 /* --- swap_checks.c --- */
 

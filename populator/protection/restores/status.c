@@ -37,10 +37,11 @@ static bool record_loss(json_t *status, const struct dc_wr_objects *x)
 }
 
 /* The size in a backup is known only once the new PV has been provisioned. */
-static bool record_warning(json_t *status, const json_t *restore, const struct dc_wr_objects *x)
+static bool record_warning(json_t *status, const json_t *restore, const json_t *volume,
+                           const struct dc_wr_objects *x)
 {
     return dc_json_bool(status, "replacing") ||
-           dc_wr_warn_of_reverted_move(status, restore, x->volume, x->claim,
+           dc_wr_warn_of_reverted_move(status, restore, volume, x->claim,
                                        x->pv ? x->pv : x->pending_pv);
 }
 
@@ -92,13 +93,15 @@ json_t *dc_wr_build_status(const struct dc_wr_observation *s, const struct dc_wr
 
     if (is_from_exact_backup(s))
         (void)json_object_del(status, "notPreserved"); /* May be absent. */
-    for (size_t i = 0; i < s->observed.n_volumes; i++)
-        if (!record_new_pv(json_array_get(json_object_get(status, "volumes"), i),
-                           &s->objects[i], s->observed.replacing) ||
-            !record_loss(status, &s->objects[i]) ||
+    for (size_t i = 0; i < s->observed.n_volumes; i++) {
+        json_t *volume = json_array_get(json_object_get(status, "volumes"), i);
+
+        if (!record_new_pv(volume, &s->objects[i], s->observed.replacing) ||
+            !dc_wr_update_manifest(volume, s, i) || !record_loss(status, &s->objects[i]) ||
             !dc_wr_warn_of_hidden_attributes(status, s, &s->objects[i]) ||
-            !record_warning(status, s->restore, &s->objects[i]))
+            !record_warning(status, s->restore, volume, &s->objects[i]))
             return NULL;
+    }
     /* A pod may have gone to another node while the volumes were being provisioned. */
     if (s->observed.is_move && !plan->replacing &&
         !dc_stop_add_nodes(status, json_object_get(s->found, "pods")))

@@ -75,6 +75,7 @@ static inline void observe_restore(struct scene *s, struct dc_wr_observation *re
     assert_true(
         dc_json_put(found, "provisioned",
                     json_pack("{sO*}", "copy", json_object_get(s->objects, "pending"))));
+    assert_int_equal(json_object_set(found, "claimMetadata", s->objects), 0);
     (void)json_object_set(found, "namespace", scene_get(s, "ns"));
     memory = (struct dc_wr_memory){
         .verdict = dc_json_bool(s->objects, "memory.untried") ? DC_WR_UNTRIED : DC_WR_PASSED,

@@ -32,7 +32,7 @@
              VOLUME("a") "," VOLUME("b"), "")
 #define RUNS        "{\"spec\":{\"replicas\":2}}"
 #define STOPPED     "{\"spec\":{\"replicas\":0}}"
-#define CLAIM(name) "[{\"metadata\":{\"name\":\"" name "\"}}]"
+#define CLAIM(name) "[{\"metadata\":{\"name\":\"" name "\"},\"spec\":{}}]"
 #define POD                                                                   \
     "[{\"metadata\":{\"name\":\"p\"},\"spec\":{\"volumes\":[{\"name\":\"v\"," \
     "\"persistentVolumeClaim\":{\"claimName\":\"a\"}}]},\"status\":{\"phase\":\"Running\"}}]"

@@ -113,11 +113,17 @@ static const struct scene_case a_workload_stops_only_after_a_successful_dry_run[
     {"an unrelated pod uses the PVC", POD, "InUse"},
 };
 
+#define BY_DECANT \
+    "db.metadata.managedFields=[{'manager':'decant-controller','fieldsV1':{'f:spec':{}}}] "
+
 static const struct scene_case success_needs_a_running_workload[] = {
     {"it is stopped", "", "patch:db replicas=1"},
     {"it runs again", "db.spec.replicas=1", "phase=Succeeded stopped=false"},
+    {"Decant still manages its replicas", "db.spec.replicas=1 " BY_DECANT, "patch:db"},
     {"it times out", "read.statefulsets=timeout", "retries"},
     {"it is denied after a move", MOVE "read.statefulsets=denied", DENIED},
+    {"a policy keeps it so", "db.spec.replicas=1 write.statefulsets=denied " BY_DECANT,
+     "phase=Succeeded stopped=false"},
     {"its definition cannot be written",
      "db.spec.replicas=1 db.spec.template.changed=true write.statefulsets=timeout", "retries"},
     {"somebody else has just created it",
@@ -139,6 +145,7 @@ static void answer_reads(struct scene *s, bool shows_kinds)
 
         assert_int_equal(r->ref.ns != NULL, dc_kube_resource(r->ref.kind)->namespaced);
         assert_true(r->ref.kind != DC_KUBE_SECRET || r->metadata_only);
+        assert_true(r->ref.kind != DC_KUBE_PVC || r->verb == DC_KUBE_LIST || r->metadata_only);
         scene_add(s, shows_kinds, "%s",
                   r->ref.name ? r->ref.name : dc_kube_resource(r->ref.kind)->plural);
     }
@@ -203,9 +210,10 @@ static const struct scene_case every_object_that_matters_is_read[] = {
      "r.status.workload=null "
      "r.status.workloads=[{'kind':'StatefulSet','name':'db','uid':'db'}]",
      "db found=db"},
-    {"the new and the old PV", LOW_MEMORY, "new old found=old"},
+    {"the new and the old PV", LOW_MEMORY, "new old data found=old"},
+    {"there is no old PVC", "data=null", "new"},
     {"a list fails", "read.pods=denied", DENIED},
-    {"the PVs fail", "read.persistentvolumes=denied", "new old " DENIED},
+    {"the PVs fail", "read.persistentvolumes=denied", "new old data " DENIED},
     {"the old PV does not matter yet", NOT_COPIED, ""},
     {"it always matters to a move", MOVE NOT_COPIED, "old found=old"},
     {"the undo snapshot",
@@ -363,6 +371,8 @@ static const struct scene_case the_status_records_what_later_steps_rely_on[] = {
     {"there is none yet", NOT_COPIED, ""},
     {"it inherits Retain", LOW_MEMORY WAITING OLD_RETAINED, "new:Retain"},
     {"the policy is final during the replacement", REPLACING OLD_RETAINED, ""},
+    {"the PVC's owners",
+     LOW_MEMORY WAITING "data.metadata.ownerReferences=[{'kind':'Cluster'}]", "new:Delete"},
     {"a reused PV keeps its record", WAITING OLD_RETAINED LOSSY VOLUME "reused=true", ""},
     {"the copy has lost metadata", LOW_MEMORY WAITING LOSSY, "notPreserved=owners"},
     {"an assumed loss remains", WAITING "r.status.notPreserved=owners", ""},

@@ -75,14 +75,12 @@ static void summarise_volume(const struct scene *s, const json_t *volume, char r
                                          "restoreSize",
                                          "claim.spec.selector",
                                          "claim.spec.volumeAttributesClassName"};
-    const json_t *claim = json_object_get(volume, "claim"),
-                 *owner = json_array_get(dc_json_at(claim, "metadata.ownerReferences"), 0);
+    const json_t *claim = json_object_get(volume, "claim");
 
     for (size_t i = 0; i < DC_LEN(fields); i++)
         add_word(ret, "", dc_json_str(volume, fields[i]));
     add_word(ret, "",
              json_string_value(json_array_get(dc_json_at(claim, "spec.accessModes"), 0)));
-    add_word(ret, "", owner ? "owned" : NULL);
     add_word(ret, "", dc_json_annotation(claim, DC_PREFIX "content") ? "content" : NULL);
     add_word(ret, "accepts=", dc_json_annotation(claim, DC_ANNOTATION_ACCEPT_VOLUME));
     if (dc_json_bool(s->objects, "show.replica"))
@@ -91,7 +89,6 @@ static void summarise_volume(const struct scene *s, const json_t *volume, char r
         add_word(ret, "", dc_json_str(claim, "spec.storageClassName"));
     if (dc_json_bool(s->objects, "show.moved"))
         add_word(ret, "moved=", dc_json_annotation(claim, DC_WR_ANNOTATION_MOVED));
-    assert_null(dc_json_at(owner, "blockOwnerDeletion"));
     assert_true(dc_json_bool(volume, "reused") == (dc_json_at(volume, "volumeName") != NULL));
 }
 
@@ -186,9 +183,6 @@ static void a_move_is_checked_before_anything_stops(void **state)
         {"data.spec.selector=s data.spec.volumeAttributesClassName=gold", "data a 1Gi s gold"},
         {"data.spec.selector=s data.spec.volumeAttributesClassName=gold " OTHER_CLASS,
          "data 1Gi"},
-        {"data.metadata.ownerReferences=[{'kind':'DataVolume'}]", "data a 1Gi"},
-        {"data.metadata.ownerReferences=[{'blockOwnerDeletion':true}] oom=true",
-         "data a 1Gi owned"},
         {TEMPLATE "volumes=[] says='StatefulSet db must have'", "ClaimNotFound"},
         {"names=256 says='does not use'", "ClaimNotFound"},
         {"names=257 says='between'", "ClaimNotFound"},
@@ -205,13 +199,12 @@ static void a_move_is_checked_before_anything_stops(void **state)
         {"db.spec.replicas=1", "data a 1Gi"},
         {"db.kind=VirtualMachine r.spec.target.kind=VirtualMachine", "data a 1Gi"},
         {"r.spec.move.size='5Mi'", "data a 5Mi"},
-        {"data.spec.volumeMode=Block", "data a 2Gi"},
+        {"data.spec.volumeMode=Block oom=true", "data a 1Gi 2Gi"},
         {"data.spec.volumeMode=Block r.spec.move.size='1Gi'", "CannotMove"},
         {"r.spec.storageClassName=typo", "CannotMove"},
         {"data.status.phase=Pending", "CannotMove"},
         {"data.metadata.ownerReferences=[{'kind':'Pod'}]", "CannotMove"},
-        {"data.metadata.ownerReferences=[{'kind':'Cluster'}]", "data a 1Gi owned"},
-        {"data.metadata.ownerReferences=[{'kind':'StatefulSet'}]", "data a 1Gi"},
+        {"data.metadata.ownerReferences=[{'kind':'Cluster'}]", "data a 1Gi"},
         {"db=null", "TargetNotFound"},
         {"data=null", "ClaimNotFound"},
         {"data" DELETING, "ClaimNotFound"},
@@ -372,7 +365,7 @@ static void a_moved_pvc_keeps_its_spec(void **state)
 {
     static const struct scene_row rows[] = {
         {"oom=true", "vs 1Gi 3Gi class"},
-        {"data.metadata=null", "vs 3Gi earlier"},
+        {"data.metadata=null", "vs 1Gi 3Gi class"},
         {"data.spec.volumeMode=Block", "vs 3Gi earlier"},
         {"r.spec.target.name=other", "vs 3Gi earlier"},
         {"r.spec.storageClassName=o oom=true", "vs 1Gi 3Gi o"},

@@ -289,7 +289,7 @@ spec:
                       claim:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                        description: Labels, annotations and spec of the PVC.
+                        description: Metadata and spec of the new PVC, and the field managers of the PVC that it replaces.
                 warning: {type: string, maxLength: 512, description: "Describes state that the copy of a VM does not receive, or what the restore reverts of a move."}
                 claimsNotRestored:
                   type: array
