@@ -33,8 +33,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A WorkloadRestore restores a workload and its volumes from a WorkloadSnapshot in the same namespace,
-            restores its volumes from a backup, or moves them to other storage.
+            A WorkloadRestore restores a workload and its volumes from a WorkloadSnapshot in the same namespace
+            or from a backup, or moves the volumes to other storage.
             Deleting a completed WorkloadRestore does not delete any data.
           required: [spec]
           properties:
@@ -47,7 +47,7 @@ spec:
                   message: spec cannot be changed; create another WorkloadRestore
                 - rule: "has(self.snapshotName) ? !has(self.backup) && !has(self.move) : has(self.backup) != has(self.move)"
                   message: expected exactly one of snapshotName, backup and move
-                - rule: has(self.snapshotName) || has(self.target.name) || has(self.claimNames)
+                - rule: "!has(self.move) || has(self.target.name) || has(self.claimNames)"
                   message: "missing PVCs: expected target.name or claimNames"
                 - rule: "!has(self.move) || self.undo.policy != 'Never'"
                   message: a move always keeps the old volumes; remove undo.policy
@@ -88,7 +88,7 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 253
-                      description: "Name of the target. Default for PersistentVolumeClaim: all PVCs of the snapshot."
+                      description: "Name of the target. Default for PersistentVolumeClaim: all PVCs of the snapshot or backup."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
                           messageExpression: >-
@@ -107,8 +107,7 @@ spec:
                 backup:
                   type: object
                   description: >-
-                    Restores the target's existing PVCs from one backup in a bucket. The target's definition is not
-                    changed.
+                    Restores the PVCs in one backup from a bucket. A target that exists keeps its definition.
                   required: [name]
                   x-kubernetes-validations:
                     - rule: has(self.exportName) != has(self.importName)
@@ -145,7 +144,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                   items: {type: string, minLength: 1, maxLength: 253}
-                  description: "The PVCs to restore or move. With this field, a snapshot of PVCs can target the workload that uses them, which is then only stopped and started.  Default: all PVCs of the snapshot or the target."
+                  description: "The PVCs to restore or move. With this field, a snapshot of PVCs can target the workload that uses them, which is then only stopped and started. If the target is a PVC with a new name, list the PVC to copy. Default: all PVCs of the snapshot or backup, or of the target of a move."
                 targetReadinessPolicy:
                   type: string
                   enum: [FailImmediate, StopTarget]
@@ -162,7 +161,7 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  description: "StorageClass of the new PVCs. Default: the one recorded in the snapshot. A backup, a move and a PVC that has been moved use the present one."
+                  description: "StorageClass of the new PVCs. Default: the one recorded in the snapshot or backup. An existing PVC keeps its own if it has been moved or is restored from a backup."
                 undo:
                   type: object
                   default: {}
@@ -203,6 +202,7 @@ spec:
                   enum: [InProgress, Succeeded, Failed]
                   description: Current phase of the restore.
                 startTime: {type: string, format: date-time, description: When the restore started.}
+                dataTime: {type: string, format: date-time, description: When the restored data was captured. Not set for a move.}
                 stopTime: {type: string, format: date-time, description: When the restore stopped the target.}
                 restoreTime: {type: string, format: date-time, description: When the restore completed.}
                 operation:
@@ -274,6 +274,7 @@ spec:
                     required: [claimName, copyName]
                     properties:
                       claimName: {type: string, maxLength: 253, description: Name of the PVC.}
+                      originalName: {type: string, maxLength: 253, description: "Name of the PVC in the snapshot or backup, if it differs."}
                       copyName: {type: string, maxLength: 253, description: Name of the temporary PVC into which the data is copied first.}
                       volumeSnapshotName: {type: string, maxLength: 253, description: Name of the VolumeSnapshot that provides the data.}
                       sourceClaimName: {type: string, maxLength: 253, description: Name of the PVC that provides the data.}
@@ -294,7 +295,7 @@ spec:
                 claimsNotRestored:
                   type: array
                   maxItems: 256
-                  description: PVCs of the workload that are not in the snapshot and are left unchanged.
+                  description: PVCs of the workload that are not in the snapshot or backup, and are left unchanged.
                   items: {type: string, maxLength: 1024}
                 missing:
                   type: array

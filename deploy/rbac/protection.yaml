@@ -171,10 +171,10 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [clones]
     verbs: [create]
-  # An Import reads each volume of a backup.
+  # An Import reads each volume of a backup. delete: the one that has listed the volumes.
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [imports]
-    verbs: [create]
+    verbs: [create, delete]
   # The workload is stopped meanwhile, gets the definition that it had, and is started again.
   - apiGroups: [apps]
     resources: [statefulsets, deployments]

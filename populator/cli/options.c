@@ -113,8 +113,8 @@ OPTION(keep, keep, U64, "keep", "N", .min = 1, .max = INT32_MAX,
 OPTION(name, name, STRING, "name", "NAME",
        .help = "Name of the new object. Default: derived from the argument.");
 OPTION(to_workload, target, STRING, "to", "KIND/NAME",
-       .help = "Workload to restore. A new name creates a copy, which is not started. Default: "
-               "the source of the snapshot.");
+       .help = "Workload or PVC to restore. A new name creates a copy, which is not started. "
+               "Default: the source of the snapshot or backup.");
 OPTION(stop, stop, FLAG, "stop", NULL,
        .help = "If the workload is running, stop it as late as possible, and start it "
                "again afterwards. Default: fail.");
@@ -123,8 +123,7 @@ OPTION(undo, undo, CHOICE, "undo", "if-possible|required|never",
                "Default: if-possible.");
 OPTION(undo_timeout, undo_timeout_s, DURATION, "undo-timeout", "DURATION", .min = 1,
        .max = 86400, .help = "Has no effect, because a restore does not wait for a snapshot.");
-OPTION(claims, claims, LIST, "pvc", "PVC",
-       .help = "Replace only this PVC of the workload. Default: all of its PVCs.");
+OPTION(claims, claims, LIST, "pvc", "PVC", .help = "Select only this PVC. Default: all PVCs.");
 OPTION(new_class, storage_class, STRING, "storage-class", "CLASS",
        .help = "StorageClass of the new volumes. Default: unchanged.");
 OPTION(new_size, size, SIZE, "size", "SIZE", .min = 1,

@@ -122,6 +122,19 @@ static void create_live_claims(void)
                "decant-controller}]}");
 }
 
+/* `more` has further members of the spec. */
+static void restore_with(const char *backup, const char *more, const char *outcome)
+{
+    const json_t *restore = sim_create("{kind: WorkloadRestore, metadata: {namespace: " NS
+                                       ", generateName: r}, spec: {backup: {name: %s, %s}}",
+                                       backup, more);
+
+    sim_await(strstr(sim_dump(dc_json_at(sim_latest(restore), "status.conditions")), outcome));
+    sim_await(!sim_get(DC_KUBE_IMPORT, NS, sim_text("restore-%s", sim_uid(restore))));
+}
+
+#define ALL_PVCS "exportName: db}, target: {kind: PersistentVolumeClaim}"
+
 static void restore_backup(const char *name, const char *location, const char *outcome)
 {
     const json_t *restore =
@@ -149,6 +162,68 @@ void restores_a_backup_in_place(void)
     assert_int_equal(sim_copies("live-data"), 1);
 }
 
+static const char *store_one_backup(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *name = store_in(&s, (struct snapshot){0});
+
+    create_live_claims();
+    return name;
+}
+
+void recreates_a_lost_pvc_from_its_backup(void)
+{
+    const char *name = store_one_backup();
+
+    delete_and_await(sim_get(DC_KUBE_PVC, NS, "logs"));
+    sim_allow_faults(true);
+    restore_with(name, ALL_PVCS, "the workload is restored");
+    await_backup(sim_get(DC_KUBE_PVC, NS, "data"), name);
+    await_backup(sim_get(DC_KUBE_PVC, NS, "logs"), name);
+}
+
+void restores_a_backup_beside_its_pvc(void)
+{
+    const char *name = store_one_backup();
+
+    sim_allow_faults(true);
+    restore_with(name,
+                 "exportName: db}, claimNames: [logs], target: {kind: PersistentVolumeClaim, "
+                 "name: old-logs}",
+                 "the workload is restored");
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "old-logs")),
+                        content_of(NS, name, "logs"));
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), "live-data");
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "logs")), "live-logs");
+}
+
+void restores_the_selected_part_of_a_partial_backup(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+    const char *name = store_in(&s, (struct snapshot){.lacks_logs = true});
+
+    create_live_claims();
+    sim_allow_faults(true);
+    restore_with(name, ALL_PVCS, "lacks these PVCs: logs");
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), "live-data");
+    restore_with(name, ALL_PVCS ", claimNames: [data]", "the workload is restored");
+    await_backup(sim_get(DC_KUBE_PVC, NS, "data"), name);
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "logs")), "live-logs");
+}
+
+void gives_up_on_a_backup_that_it_cannot_read(void)
+{
+    const char *name = store_one_backup();
+
+    sim_allow_faults(true);
+    restore_with("db-20200101-000000", ALL_PVCS, "the bucket does not list it");
+    sim_bucket_is.denies = true;
+    restore_with(name, ALL_PVCS, "nothing was changed");
+    sim_bucket_is.denies = false;
+    sim_run_for(SIM_HOUR);
+    assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), "live-data");
+}
+
 /* The PVCs' present storage is exact, so only the backup itself can tell. */
 void keeps_the_undo_of_a_lossy_backup(void)
 {
@@ -174,10 +249,10 @@ void replaces_nothing_without_the_whole_backup(void)
     create_live_claims();
     create_import("ifNone: Empty", "");
     sim_allow_faults(false);
-    restore_backup(before, "importName: latest", "logs cannot be restored");
+    restore_backup(before, "importName: latest", "the backup has no PVC logs");
     store_in(&s, (struct snapshot){0});
     restore_backup(store_in(&s, (struct snapshot){.dropped_logs = true}), "importName: latest",
-                   "it is not in that backup");
+                   "the backup has no PVC logs");
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "data")), "live-data");
     assert_string_equal(sim_content(sim_get(DC_KUBE_PVC, NS, "logs")), "live-logs");
 }

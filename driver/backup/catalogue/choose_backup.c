@@ -294,13 +294,17 @@ const char *dc_catalogue_latest(const struct dc_catalogue *c,
     return "";
 }
 
-static int check_usable(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+/* A partial backup is used only if the user has chosen it, for a volume that it contains. */
+static int check_usable(struct dc_catalogue *c, const struct dc_backup_criteria *w,
+                        struct dc_backup *b, struct dc_err *err)
 {
     if (dc_catalogue_read(c, b, err) != 0)
         return -1;
-    return b->state == DC_BACKUP_COMPLETE && !dc_backup_describe_problem(c, b)[0]
-               ? 0
-               : refuse_backup(c, b, err);
+    const bool is_enough =
+        b->state == DC_BACKUP_COMPLETE ||
+        (b->state == DC_BACKUP_PARTIAL && strcmp(b->name, w->chosen) == 0 && has_volume(b, w));
+
+    return is_enough && !dc_backup_describe_problem(c, b)[0] ? 0 : refuse_backup(c, b, err);
 }
 
 static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *w,
@@ -330,7 +334,7 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_criteria *
         if ((!is_latest || dc_backup_describe_damage(b)[0]) &&
             !may_include_volume(b, w->volume))
             continue;
-        if (check_usable(c, b, err) != 0)
+        if (check_usable(c, w, b, err) != 0)
             return -1;
         *ret = has_volume(b, w) ? b : NULL;
         is_latest = false;
@@ -368,7 +372,7 @@ int dc_catalogue_choose_backup(struct dc_catalogue *c, const struct dc_backup_cr
         rest.up_to = b->name;
         b = NULL;
     }
-    if ((b ? check_usable(c, b, err) : find_latest(c, &rest, &b, err)) != 0 ||
+    if ((b ? check_usable(c, w, b, err) : find_latest(c, &rest, &b, err)) != 0 ||
         check_own_latest(c, w, b, err) != 0)
         return -1;
     for (size_t i = 0; b && i < w->siblings.n; i++) {

@@ -226,7 +226,7 @@ void dc_handle_agent_response(struct dc_action_run *run, const struct dc_agent_a
     struct dc_entry *e = run->entry;
 
     if (e->last.kind == DC_ACT_PROBE && e->probe.is_of_backup) {
-        dc_probe_store_backup(&e->probe, answer, run->view->now_ms);
+        dc_probe_store_backup(&e->probe, answer, e->import, run->view->now_ms);
         /* Read the Secrets again, in case the user corrects the credentials or the key. */
         if (e->probe.state != DC_PROBE_OK)
             dc_secrets_forget(&e->secrets);

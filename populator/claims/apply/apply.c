@@ -145,8 +145,9 @@ bool dc_handle_action_responses(struct dc_action_run *run)
         finish_action(run);
         if (answer)
             dc_handle_agent_response(run, answer);
-        has_probed =
-            answer && run->entry->last.kind == DC_ACT_PROBE && !run->entry->probe.is_of_backup;
+        /* A PVC's choice of a backup says nothing about its Import. */
+        has_probed = answer && run->entry->last.kind == DC_ACT_PROBE &&
+                     (run->entry->import || !run->entry->probe.is_of_backup);
     } else {
         run->step = step;
     }

@@ -55,7 +55,8 @@ struct dc_probe_findings {
     /* Further data by which the server identifies the file. It may differ between mirrors. */
     char *variant;
     json_t *labels; /* The labels that the source provides for the PVC, or NULL. */
-    json_t *backup; /* The chosen backup (see shared/source_spec/backup_source.h), or NULL. */
+    /* A PVC's chosen backup or an Import's listing (see backup_source.h), or NULL. */
+    json_t *backup;
     bool is_of_backup;
     bool retryable;
     struct dc_cause cause;

@@ -771,6 +771,7 @@ int dc_observe_import(struct dc_view *view, struct dc_entry *e, const char *afte
     ret->observed.source.refusal = ret->refusal;
     ret->observed.source.single_request =
         dc_source_is_single_request(json_object_get(import, "spec"));
+    ret->observed.source.backup.wanted = dc_json_at(import, "spec.backup") != NULL;
     ret->observed.has_node_restrictions = any.placement != NULL;
     ret->observed.agents.any_node = dc_choose_node(view, &any);
     /* Wait for agents that are restarting, because workers may be denied other addresses. */

@@ -74,7 +74,8 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
     /* Share only at first. A PVC that probes again needs the current state of the source. */
     if (claim->share_until_ms == 0)
         claim->share_until_ms = view->now_ms + SHARE_MS;
-    if (!i)
+    /* Each PVC chooses its own backup. */
+    if (!i || s->observed.source.backup.wanted)
         return false;
     if (s->observed.cache.is_cache_pvc && share_with_cache(c, i, claim, view->now_ms))
         return true;

@@ -235,7 +235,7 @@ void dc_probe_store_response(struct dc_probe_findings *p, const struct dc_agent_
 }
 
 void dc_probe_store_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
-                           uint64_t now_ms)
+                           bool is_listing, uint64_t now_ms)
 {
     const Decant__V1alpha1__FindBackupResponse *r = (const void *)answer->reply;
     const char *reason = r ? "NoUsableBackup" : "BucketUnreadable";
@@ -249,7 +249,8 @@ void dc_probe_store_backup(struct dc_probe_findings *p, const struct dc_agent_an
         err = answer->err;
     else if (r->obstacle[0])
         (void)dc_fail(&err, DC_PRECONDITION, 0, "%s", r->obstacle);
-    else if (dc_backup_parse_choice(r, &p->backup, &err) == 0)
+    else if ((is_listing ? dc_backup_parse_listing(r, &p->backup, &err)
+                         : dc_backup_parse_choice(r, &p->backup, &err)) == 0)
         p->state = DC_PROBE_OK;
     if (err.kind != DC_OK)
         record_probe_failure(p, reason, &err, true);
@@ -280,8 +281,9 @@ static bool is_final(const json_t *import)
 bool dc_import_needs_probe(const json_t *import)
 {
     return dc_json_text_is(import, "kind", "Import") && !dc_json_is_deleting(import) &&
-           !dc_import_has_trait(json_object_get(import, "spec"),
-                                DC_IMPORT_ZEROS | DC_IMPORT_SELECTS_BACKUP) &&
+           (dc_backup_is_listing(import) ||
+            !dc_import_has_trait(json_object_get(import, "spec"),
+                                 DC_IMPORT_ZEROS | DC_IMPORT_SELECTS_BACKUP)) &&
            !is_final(import);
 }
 
@@ -307,6 +309,8 @@ static void describe_probe(const struct dc_probe_findings *probe, char *ret, siz
 
     if (probe->state != DC_PROBE_OK)
         (void)snprintf(ret, size, "%s", dc_text(probe->message));
+    else if (probe->backup)
+        (void)snprintf(ret, size, "the contents of the backup are in status.backup");
     else if (probe->files > 0)
         (void)snprintf(ret, size, "%llu %s, %s; a PVC needs %lluMi (Filesystem)",
                        (unsigned long long)probe->files, probe->files == 1 ? "file" : "files",
@@ -393,10 +397,10 @@ static json_t *make_source_status(const struct dc_probe_findings *probe)
      * one.
      */
     const char *digest = probe->digest ? probe->digest : dc_text(probe->validator);
-    json_t *status =
-        json_pack("{ss* ss* ss*}", "format", probe->format[0] ? probe->format : NULL, "digest",
-                  ok && dc_oci_digest_valid(digest) ? digest : NULL, "validator",
-                  ok ? probe->validator : NULL);
+    json_t *status = json_pack("{sO* ss* ss* ss*}", "backup", probe->backup, "format",
+                               probe->format[0] ? probe->format : NULL, "digest",
+                               ok && dc_oci_digest_valid(digest) ? digest : NULL, "validator",
+                               ok ? probe->validator : NULL);
     char text[DC_SIZE_TEXT];
 
     if (ok && probe->version)

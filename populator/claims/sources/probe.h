@@ -46,7 +46,7 @@ void dc_probe_store_response(struct dc_probe_findings *p, const struct dc_agent_
  * key may be fixed.
  */
 void dc_probe_store_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
-                           uint64_t now_ms);
+                           bool is_listing, uint64_t now_ms);
 
 #define DC_PROBE_ETAG_SIZE 256
 /*

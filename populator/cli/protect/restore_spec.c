@@ -7,6 +7,7 @@
 #include "catalogue/catalogue.h"
 #include "cli/commands.h"
 #include "kube/object.h"
+#include "workloads/run_state.h"
 #include "workloads/workload.h"
 
 json_t *cli_try_list(struct cli_session *s, enum dc_kube_kind kind)
@@ -57,17 +58,23 @@ static size_t count_used(const json_t *target, const json_t *workload, const jso
     return n;
 }
 
-bool cli_target_workload(struct cli_session *s, json_t *spec)
+/* Returns a new reference to the names of the PVCs that the spec replaces, or NULL for all. */
+static json_t *list_target_claims(const json_t *spec)
+{
+    const char *name = dc_json_str(spec, "target.name");
+
+    return name ? json_pack("[s]", name) : json_incref(json_object_get(spec, "claimNames"));
+}
+
+/*
+ * Append a target to `users` for each workload that uses one of the PVCs. Returns how often the
+ * PVCs are used, or SIZE_MAX if out of memory.
+ */
+static size_t find_users(struct cli_session *s, const json_t *names, json_t *users)
 {
     static const enum dc_kube_kind kinds[] = {DC_KUBE_STATEFULSET, DC_KUBE_DEPLOYMENT,
                                               DC_KUBE_VIRTUALMACHINE};
-    const char *name = dc_json_str(spec, "target.name");
-
-    if (!dc_json_text_is(spec, "target.kind", dc_kube_resource(DC_KUBE_PVC)->kind))
-        return true;
-    dc_autojson json_t *names =
-        name ? json_pack("[s]", name) : json_incref(json_object_get(spec, "claimNames"));
-    dc_autojson json_t *claims = cli_try_list(s, DC_KUBE_PVC), *users = json_array();
+    dc_autojson json_t *claims = cli_try_list(s, DC_KUBE_PVC);
     size_t n_used = 0;
 
     for (size_t k = 0; json_array_size(names) > 0 && k < DC_LEN(kinds); k++) {
@@ -84,13 +91,39 @@ bool cli_target_workload(struct cli_session *s, json_t *spec)
 
             n_used += n;
             if (n > 0 && json_array_append(users, target) != 0)
-                return false;
+                return SIZE_MAX;
         }
     }
-    if (json_array_size(users) == 1 && n_used == json_array_size(names))
+    return n_used;
+}
+
+static bool targets_claims(const json_t *spec)
+{
+    return dc_json_text_is(spec, "target.kind", dc_kube_resource(DC_KUBE_PVC)->kind);
+}
+
+/* Like cli_target_workload(), but the PVCs stay the target unless `may_retarget` is true. */
+static bool choose_workloads(struct cli_session *s, json_t *spec, bool may_retarget)
+{
+    dc_autojson json_t *names = list_target_claims(spec), *users = json_array();
+    const json_t *chosen = json_object_get(spec, "claimNames");
+
+    /* With both --to and --pvc, the target is a copy. */
+    if (!targets_claims(spec) || (chosen && !json_equal(chosen, names)))
+        return true;
+    const size_t n_used = find_users(s, names, users);
+
+    if (n_used == SIZE_MAX)
+        return false;
+    if (may_retarget && json_array_size(users) == 1 && n_used == json_array_size(names))
         return json_object_set(spec, "claimNames", names) == 0 &&
                json_object_set(spec, "target", json_array_get(users, 0)) == 0;
     return n_used == 0 || !s->settings->stop || dc_json_put(spec, "stopWorkloads", json_true());
+}
+
+bool cli_target_workload(struct cli_session *s, json_t *spec)
+{
+    return choose_workloads(s, spec, true);
 }
 
 json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
@@ -104,15 +137,18 @@ json_t *cli_make_snapshot_restore_spec(struct cli_session *s, const char *name,
 
     if (!cli_select_claims(spec, &s->settings->claims))
         return NULL;
-    if (target || !s->settings->stop ||
-        !dc_json_text_is(spec, "target.kind", dc_kube_resource(DC_KUBE_PVC)->kind))
+    if (!s->settings->stop || !targets_claims(spec))
         return dc_steal(spec);
     json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume)
-        if (s->settings->claims.n == 0 &&
+        if (!target && s->settings->claims.n == 0 &&
             !dc_json_append(spec, "claimNames",
                             json_incref(json_object_get(volume, "claimName"))))
             return NULL;
-    return cli_target_workload(s, spec) ? dc_steal(spec) : NULL;
+    /* As the target, the snapshot's own workload would get its earlier definition back too. */
+    const bool has_definition = !dc_json_text_is(snapshot, "spec.source.kind", "Pod") &&
+                                dc_json_at(snapshot, "status.workload");
+
+    return choose_workloads(s, spec, !has_definition) ? dc_steal(spec) : NULL;
 }
 
 /* --- Backups --- */
@@ -149,13 +185,16 @@ static const json_t *find_import(const json_t *imports, const char *backup)
     return NULL;
 }
 
-/* Select the PVCs that a schedule's selector, list of names or pod covers at present. */
-static int select_source_claims(struct cli_session *s, const json_t *source, json_t *spec,
+/*
+ * Stop the users of a backup's PVCs, which only the controller will know. It cannot stop a VM
+ * that is not the target, so target a VM that uses all the PVCs that the schedule covers.
+ */
+static int stop_users_of_source(struct cli_session *s, const json_t *source, json_t *spec,
                                 struct dc_err *err)
 {
     dc_autobuf struct dc_buf selector = DC_BUF(DC_WS_SELECTOR_SIZE);
     DC_AUTO(dc_ws_volumes_done) struct dc_ws_volumes used = {0};
-    dc_autojson json_t *claims = NULL, *pod = NULL;
+    dc_autojson json_t *claims = NULL, *pod = NULL, *users = json_array();
 
     if (!dc_ws_selector_text(json_object_get(source, "selector"), &selector))
         return dc_fail(err, DC_NO_MEMORY, 0, "selector");
@@ -169,13 +208,17 @@ static int select_source_claims(struct cli_session *s, const json_t *source, jso
          cli_get_optional(s, DC_KUBE_POD, dc_json_text_or_empty(source, "name"), &pod, err) !=
              0))
         return -1;
-    if (!dc_ws_find_volumes(source, pod, claims, &used) ||
-        json_object_set(spec, "claimNames", used.claims) != 0)
-        return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
-    return json_array_size(used.claims) > 0
-               ? 0
-               : dc_fail(err, DC_NOT_FOUND, 0,
-                         "the schedule covers no PVC at present; specify them with --pvc");
+    const size_t n_used = dc_ws_find_volumes(source, pod, claims, &used)
+                              ? find_users(s, used.claims, users)
+                              : SIZE_MAX;
+    const bool is_vm = json_array_size(users) == 1 && n_used == json_array_size(used.claims) &&
+                       dc_workload_is_vm(json_array_get(users, 0));
+
+    if (n_used == SIZE_MAX ||
+        !(is_vm ? json_object_set(spec, "target", json_array_get(users, 0)) == 0
+                : dc_json_put(spec, "stopWorkloads", json_true())))
+        return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    return 0;
 }
 
 int cli_find_backup(struct cli_session *s, const char *name, const json_t *target, json_t **ret,
@@ -193,21 +236,19 @@ int cli_find_backup(struct cli_session *s, const char *name, const json_t *targe
             dc_json_str(origin, export ? "spec.source.name" : "spec.backup.schedule"),
             &schedule, err) != 0)
         return -1;
-    if (!target && !schedule)
-        return dc_fail(
-            err, DC_NOT_FOUND, 0,
-            "the schedule of backup %s does not exist; specify the workload with --to", name);
     dc_autojson json_t *spec =
         json_pack("{s{ss ss} so}", "backup", "name", name, export ? "exportName" : "importName",
                   dc_name(origin), "target",
-                  target ? json_deep_copy(target) : cli_restore_target(schedule));
+                  target     ? json_deep_copy(target)
+                  : schedule ? cli_restore_target(schedule)
+                             : json_pack("{ss}", "kind", dc_kube_resource(DC_KUBE_PVC)->kind));
 
-    if (s->settings->claims.n == 0 && !dc_json_str(spec, "target.name") &&
-        select_source_claims(s, dc_json_at(schedule, "spec.source"), spec, err) != 0)
-        return -1;
     if (!spec || !cli_select_claims(spec, &s->settings->claims) ||
         !cli_target_workload(s, spec))
         return dc_fail(err, DC_NO_MEMORY, 0, "WorkloadRestore");
+    if (s->settings->stop && s->settings->claims.n == 0 && !dc_json_str(spec, "target.name") &&
+        stop_users_of_source(s, dc_json_at(schedule, "spec.source"), spec, err) != 0)
+        return -1;
     *ret = dc_steal(spec);
     return 0;
 }

@@ -5,9 +5,11 @@
  */
 #include "recovery/volumes.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
@@ -90,17 +92,44 @@ int dc_recovery_find_volumes(const json_t *documents, json_t **ret, struct dc_er
 
 /* --- Parsing the manifests --- */
 
+static bool has_kind(const char *text, size_t len, const char *kind)
+{
+    char line[64];
+
+    (void)snprintf(line, sizeof line, "\nkind: %s\n", kind);
+    return memmem(text, len, line, strlen(line)) != NULL;
+}
+
+/* A workload that exceeds the parser's limits must not keep its volumes from being restored. */
+static int add_workload_document(json_t *documents, const char *text, size_t len,
+                                 struct dc_err *err)
+{
+    static const char *const kinds[] = {"StatefulSet", "Deployment", "VirtualMachine",
+                                        "ControllerRevision"};
+    dc_autojson json_t *parsed = NULL;
+    struct dc_err why = {0};
+    bool is_wanted = false;
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++)
+        is_wanted |= has_kind(text, len, kinds[i]);
+    if (!is_wanted ||
+        (dc_yaml_parse(text, len, &parsed, &why) != 0 && why.kind != DC_NO_MEMORY))
+        return 0;
+    return json_array_append(documents, parsed) == 0
+               ? 0
+               : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+}
+
 /*
- * Parses and appends a document if it is an Import or a PVC. Other kinds are skipped, because
- * they may be Secrets or exceed the parser's nesting limit.
+ * Parses and appends a document if it is an Import, a PVC or part of the workload. Other kinds
+ * are skipped, because they may be Secrets.
  */
 static int add_document(json_t *documents, const char *text, size_t len, struct dc_err *err)
 {
-    static const char import[] = "\nkind: Import\n", claim[] = "\nkind: " CLAIM "\n";
     dc_autojson json_t *parsed = NULL;
 
-    if (!memmem(text, len, import, strlen(import)) && !memmem(text, len, claim, strlen(claim)))
-        return 0;
+    if (!has_kind(text, len, "Import") && !has_kind(text, len, CLAIM))
+        return add_workload_document(documents, text, len, err);
     if (dc_yaml_parse_all(text, len, &parsed, err) != 0 || json_array_size(parsed) != 1)
         return err->kind == DC_NO_MEMORY ? -1 : fail_damaged(err, "are not valid YAML");
     json_t *document = json_array_get(parsed, 0);
@@ -112,7 +141,7 @@ static int add_document(json_t *documents, const char *text, size_t len, struct 
                : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
 }
 
-int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct dc_err *err)
+int dc_recovery_parse_manifests(const char *text, size_t len, json_t **ret, struct dc_err *err)
 {
     if (len == 0 || memchr(text, '\0', len))
         return fail_damaged(err, "are not text");
@@ -131,6 +160,16 @@ int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct 
         if (add_document(documents, document, (size_t)(text - document), err) != 0)
             return -1;
     }
+    *ret = dc_steal(documents);
+    return 0;
+}
+
+int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *documents = NULL;
+
+    if (dc_recovery_parse_manifests(text, len, &documents, err) != 0)
+        return -1;
     return dc_recovery_find_volumes(documents, ret, err);
 }
 

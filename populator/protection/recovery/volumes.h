@@ -33,7 +33,12 @@ json_t *dc_recovery_original(const json_t *document);
  * Fails with DC_CORRUPT. The error message never quotes the manifests.
  */
 int dc_recovery_find_volumes(const json_t *documents, json_t **ret, struct dc_err *err);
-/* Like dc_recovery_find_volumes(), but first validates and parses the manifests' YAML text. */
+/*
+ * Validates the manifests' YAML text, and sets *ret to a new array of its Imports, PVCs,
+ * workload and ControllerRevisions. Fails like dc_recovery_find_volumes().
+ */
+int dc_recovery_parse_manifests(const char *text, size_t len, json_t **ret, struct dc_err *err);
+/* Calls dc_recovery_parse_manifests(), and then dc_recovery_find_volumes(). */
 int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct dc_err *err);
 
 /*

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(restores CONVERSION
-    SOURCES hidden_attributes.c
-        backup_exclusion.c controller.c initial_status.c move.c objects.c observe.c
+    SOURCES backup_contents.c backup_exclusion.c backup_listing.c hidden_attributes.c
+        controller.c initial_status.c move.c objects.c observe.c
         observe_volume.c old_volumes.c plan.c read_objects.c requests.c sources.c status.c
         strip_metadata.c undo.c undo_snapshots.c uninstall.c vm.c vm_revisions.c vm_storage.c
         final_pvc.c swap_checks.c volume_steps.c

@@ -14,9 +14,11 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "kube/response_status.h"
+#include "restores/backup.h"
 #include "restores/objects.h"
 #include "restores/old_volumes.h"
 #include "restores/restores.h"
+#include "runtime/condition.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/health.h"
 #include "runtime/frame/restored_objects.h"
@@ -140,6 +142,16 @@ static uint64_t hash_pods(uint64_t hash, struct dc_view *v, const char *ns, cons
     return hash;
 }
 
+static const json_t *get_cached_listing(struct dc_view *v, const json_t *restore)
+{
+    char name[DC_WR_LISTING_NAME_SIZE];
+
+    return dc_json_at(restore, "status.phase")
+               ? NULL
+               : dc_view_get(v, DC_KUBE_IMPORT, dc_namespace(restore),
+                             dc_wr_format_listing_name(restore, name));
+}
+
 /* Hashes every cached object whose change could let a waiting restore continue. */
 static uint64_t hash_caches(struct dc_view *v, const json_t *restore)
 {
@@ -155,6 +167,7 @@ static uint64_t hash_caches(struct dc_view *v, const json_t *restore)
                                           dc_json_str(restore, "status.undo.snapshotName")));
     hash =
         hash_version(hash, dc_lock_find_cached_conflict(v, restore, DC_KUBE_WORKLOADSNAPSHOT));
+    hash = hash_version(hash, get_cached_listing(v, restore));
     json_array_foreach (restores, i, each)
         hash = hash_version(hash, each);
     json_array_foreach (claims, i, each)
@@ -231,14 +244,51 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
     dc_add_event(
         out, failed || strcmp(reason, "CopyStalled") == 0 ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
         event, "%s", dc_json_text_or_empty(is, "message"));
-    if (dc_wr_parse_phase(phase) != DC_WR_IN_PROGRESS)
+    if (failed || dc_wr_parse_phase(phase) == DC_WR_SUCCEEDED)
         out->status_counter = dc_series_of(c->finished, failed ? "failed" : "succeeded");
 }
 
 /* --- Acting on the objects that were read --- */
 
+/* Reports that a restore has not begun, because it does not know the backup's contents. */
+static void await_listing(const struct dc_view *v, const json_t *restore, const char *error,
+                          struct state *s, struct dc_outcome *out)
+{
+    dc_autojson json_t *status = json_deep_copy(json_object_get(restore, "status"));
+    char message[DC_WS_TEXT_SIZE];
+
+    (void)snprintf(message, sizeof message, "reading the list of volumes in backup %s%s%s",
+                   dc_json_str(restore, "spec.backup.name"), error ? "; retrying: " : "",
+                   error ? error : "");
+    if (!status)
+        status = json_object();
+    out->incomplete |=
+        !dc_condition_put(status, "Complete", "False", "Copying", message, v->now);
+    if (dc_status_is_stored(restore, status))
+        s->waits = true;
+    else
+        set_status(v, restore, dc_steal(status), out);
+}
+
+/* Creates the listing, or sets the refusal if the API server has rejected it for good. */
+static void create_listing(const json_t *restore, const struct dc_wr_findings *f,
+                           struct state *s, struct dc_ws_refusal *r, struct dc_outcome *out)
+{
+    const struct dc_wr_memory *m = &s->memory;
+
+    if (m->role == DC_WR_ROLE_MISSING) {
+        (void)dc_wr_refuse(r, "PermissionDenied", DC_WR_NOTHING_CHANGED "%s", m->refusal);
+    } else if (m->role == DC_WR_ROLE_UNKNOWN && m->verdict != DC_WR_UNTRIED) {
+        (void)dc_wr_refuse(r, "Refused", DC_WR_NOTHING_CHANGED "%s", m->refusal);
+    } else {
+        s->action = DC_WR_BEGIN;
+        out->step = ACTED;
+        dc_create(out, DC_KUBE_IMPORT, dc_wr_build_listing(restore, f));
+    }
+}
+
 static void begin_restore(struct dc_view *v, const json_t *restore, const json_t *found,
-                          struct dc_outcome *out)
+                          struct state *s, struct dc_outcome *out)
 {
     const bool is_move = dc_json_at(restore, "spec.move") != NULL;
     const struct dc_wr_findings f = {
@@ -260,12 +310,23 @@ static void begin_restore(struct dc_view *v, const json_t *restore, const json_t
         .lacks_fence_policy = !json_object_get(found, "fences"),
     };
     struct dc_ws_refusal refusal = {0};
-    json_t *status = dc_wr_build_initial_status(restore, &f, v->now, &refusal);
+    const enum dc_wr_listing listing =
+        dc_json_at(restore, "spec.backup")
+            ? dc_wr_check_listing(restore, &f, s->memory.has_stuck_copy, &refusal)
+            : DC_WR_LISTING_READY;
+    json_t *status = NULL;
 
-    set_status(v, restore,
-               status || refusal.reason ? dc_wr_finish_initial_status(status, &refusal, v->now)
-                                        : NULL,
-               out);
+    if (listing == DC_WR_LISTING_MISSING)
+        create_listing(restore, &f, s, &refusal, out);
+    else if (listing == DC_WR_LISTING_AWAITED)
+        await_listing(v, restore,
+                      dc_wr_get_listing_error(dc_wr_find_listing(restore, f.imports)), s, out);
+    else if (listing == DC_WR_LISTING_READY)
+        status = dc_wr_build_initial_status(restore, &f, v->now, &refusal);
+    if (status || refusal.reason)
+        set_status(v, restore, dc_wr_finish_initial_status(status, &refusal, v->now), out);
+    else if (listing == DC_WR_LISTING_READY || listing == DC_WR_LISTING_REFUSED)
+        out->incomplete = true;
 }
 
 static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *seen,
@@ -386,7 +447,7 @@ static bool handle_read_responses(struct dc_view *v, const json_t *restore, stru
         out->incomplete |= !add_cached_objects(v, restore, found);
         continue_restore(v, restore, found, s, out);
     } else {
-        begin_restore(v, restore, found, out);
+        begin_restore(v, restore, found, s, out);
     }
     return !s->waits;
 }
@@ -427,8 +488,11 @@ static void record_rejection(struct dc_view *v, struct dc_wr_memory *m,
         m->verdict = DC_WR_DENIED;
     if (reply->answer == DC_KUBE_DENIED && dc_kube_status_is_rbac_denial(reply->body)) {
         const json_t *restore = dc_view_by_uid(v, DC_KUBE_WORKLOADRESTORE, v->key);
+        const char *start = dc_json_at(restore, "status.startTime")
+                                ? "status.startTime"
+                                : "metadata.creationTimestamp";
 
-        m->role = v->wall_ms / 1000 < dc_time_s(restore, "status.startTime") + ROLE_WAIT_S
+        m->role = v->wall_ms / 1000 < dc_time_s(restore, start) + ROLE_WAIT_S
                       ? DC_WR_ROLE_AWAITED
                       : DC_WR_ROLE_MISSING;
         (void)snprintf(m->refusal, sizeof m->refusal,
@@ -507,11 +571,12 @@ static bool is_restore_active(const struct dc_runtime_config *config, const json
     return dc_wr_is_active(restore);
 }
 
-/* A restore is stuck for as long as one of its temporary PVCs is. */
+/* A restore is stuck for as long as its listing or one of its temporary PVCs is. */
 static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct state *s,
                                struct dc_outcome *out)
 {
-    bool is_stuck = false;
+    bool is_stuck = dc_wr_get_listing_error(get_cached_listing(v, restore)) &&
+                    dc_is_overdue(out, v, "backup", DC_STUCK_MS);
     const json_t *volume;
     size_t i;
 
@@ -626,6 +691,7 @@ static const struct dc_reconciler health = {
 
 static const struct dc_reconciler *const reconcilers[] = {&restores,
                                                           &health,
+                                                          &dc_wr_listing_reconciler,
                                                           &dc_wr_undo_snapshot_reconciler,
                                                           &dc_wr_old_volume_reconciler,
                                                           &dc_wr_abandoned_volume_reconciler,

@@ -7,6 +7,7 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
+#include "restores/backup.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
 #include "snapshots/lineage.h"
@@ -62,6 +63,11 @@ static const char *rename_claim(const json_t *workload, const struct names *n,
 
 /* --- Validation --- */
 
+static const char *get_source_word(const json_t *restore)
+{
+    return dc_json_at(restore, "spec.backup") ? "backup" : "snapshot";
+}
+
 static bool check_snapshot(const json_t *restore, const json_t *snapshot,
                            struct dc_ws_refusal *r)
 {
@@ -95,6 +101,21 @@ static bool only_stops_target(const json_t *restore, const struct dc_wr_findings
             dc_json_text_is(f->snapshot, "spec.source.kind", "Pod"));
 }
 
+/* Returns the PVC of the snapshot that the target PVC `name` is restored from, or NULL. */
+static const char *find_original(const json_t *snapshot, const json_t *chosen, const char *name)
+{
+    const json_t *volumes = dc_json_at(snapshot, "status.volumes");
+
+    if (json_array_size(chosen) == 1)
+        return json_string_value(json_array_get(chosen, 0));
+    if (dc_json_find(volumes, "claimName", name))
+        return !chosen || dc_json_strings_contain(chosen, name) ? name : NULL;
+    if (json_array_size(volumes) != 1 ||
+        dc_json_find(dc_json_at(snapshot, "status.excludedVolumes"), "name", name))
+        return NULL;
+    return dc_json_str(json_array_get(volumes, 0), "claimName");
+}
+
 static bool find_names(const json_t *restore, const struct dc_wr_findings *f, struct names *ret,
                        struct dc_ws_refusal *r)
 {
@@ -102,6 +123,7 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f, st
     const char *kind = dc_json_text_or_empty(restore, "spec.target.kind");
     const char *name = dc_json_str(restore, "spec.target.name");
     const char *taken = dc_json_text_or_empty(snapshot, "spec.source.kind");
+    const char *source = get_source_word(restore);
     enum dc_kube_kind ignored;
 
     *ret = (struct names){.from = dc_json_text_or_empty(snapshot, "spec.source.name"),
@@ -111,7 +133,7 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f, st
         const char *claim = json_string_value(json_array_get(ret->chosen, i));
 
         if (!dc_json_find(volumes, "claimName", claim))
-            return dc_wr_refuse(r, "ClaimNotInSnapshot", "the snapshot has no PVC %s", claim);
+            return dc_wr_refuse(r, "ClaimNotInSnapshot", "the %s has no PVC %s", source, claim);
     }
     if (only_stops_target(restore, f)) {
         ret->from = ret->to;
@@ -120,21 +142,19 @@ static bool find_names(const json_t *restore, const struct dc_wr_findings *f, st
     if (dc_wr_get_workload_kind(restore, &ignored))
         return strcmp(kind, taken) == 0 ||
                dc_wr_refuse(r, "WrongKind",
-                            "the snapshot is of a %s, and cannot be restored as a %s; expected "
+                            "the %s is of a %s, and cannot be restored as a %s; expected "
                             "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
-                            taken, kind, taken);
+                            source, taken, kind, taken);
     ret->from = ret->to = "";
     if (!name)
         return true;
     ret->claim = name;
-    ret->only = dc_json_find(volumes, "claimName", name) ? name : NULL;
-    if (!ret->only && json_array_size(volumes) == 1)
-        ret->only = dc_json_text_or_empty(json_array_get(volumes, 0), "claimName");
+    ret->only = find_original(snapshot, ret->chosen, name);
     return ret->only ||
            dc_wr_refuse(r, "ClaimNotInSnapshot",
-                        "the snapshot has no PVC %s; expected one of its PVCs, or no "
-                        "name for all of them",
-                        name);
+                        "cannot tell which PVC of the %s to restore as %s; select one with "
+                        "claimNames (--pvc)",
+                        source, name);
 }
 
 static bool check_lock(const json_t *restore, const json_t *status,
@@ -195,11 +215,11 @@ static bool check_claim(const struct dc_wr_findings *f, bool has_users, const ch
     bool exists = dc_wr_find_by_name(f->claims, new) != NULL;
 
     if ((exists || dc_wr_find_by_name(f->data_volumes, new)) && strcmp(old, new) != 0)
-        return dc_wr_refuse(
-            r, "ClaimExists",
-            "%s %s exists, and is not the one in the snapshot; delete it, or choose "
-            "another name for the target",
-            exists ? "PVC" : "DataVolume", new);
+        return dc_wr_refuse(r, "ClaimExists",
+                            "%s %s exists, and cannot be replaced with the data of PVC %s; "
+                            "delete it, or choose "
+                            "another name for the target",
+                            exists ? "PVC" : "DataVolume", new, old);
     /* The restore has no workload to stop, so nothing would end a pod that uses the PVC. */
     const char *user =
         exists && !f->workload && !has_users ? find_pod_using_pvc(f->pods, new) : NULL;
@@ -297,7 +317,8 @@ static json_t *make_volume(const json_t *restore, const struct names *n,
 
     (void)rename_claim(dc_json_at(f->snapshot, "status.workload"), n, old, name);
     return json_pack(
-        "{ss so sO* sO* ss* sI ss*}", "claimName", name, "copyName",
+        "{ss ss* so sO* sO* ss* sI ss*}", "claimName", name, "originalName",
+        strcmp(old, name) != 0 ? old : NULL, "copyName",
         json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
         "contentSum", json_object_get(taken, "contentSum"), "restoreSize",
         json_object_get(taken, "restoreSize"), "replacedUID",
@@ -418,10 +439,11 @@ static bool add_workload(json_t *status, const struct names *n, const struct dc_
 static json_t *build_status(const json_t *restore, const struct dc_wr_findings *f,
                             const char *now, struct dc_ws_refusal *r)
 {
-    dc_autojson json_t *status = json_pack(
-        "{ss ss sb sb ss* ss*}", "phase", "InProgress", "startTime", now, "fenced", false,
-        "stopped", false, "targetUID", dc_json_str(f->workload, "metadata.uid"), "operation",
-        find_operation(restore, f));
+    dc_autojson json_t *status =
+        json_pack("{ss ss ss* sb sb ss* ss*}", "phase", "InProgress", "startTime", now,
+                  "dataTime", dc_json_str(f->snapshot, "status.creationTime"), "fenced", false,
+                  "stopped", false, "targetUID", dc_json_str(f->workload, "metadata.uid"),
+                  "operation", find_operation(restore, f));
     enum dc_kube_kind kind;
     struct names n;
 
@@ -432,7 +454,8 @@ static json_t *build_status(const json_t *restore, const struct dc_wr_findings *
         return NULL;
     if (dc_json_at(restore, "spec.move") && !dc_wr_prepare_move(status, restore, f, r))
         return NULL;
-    if (dc_json_at(restore, "spec.backup") && !dc_wr_add_backup_source(status, restore, f, r))
+    if (dc_json_at(restore, "spec.backup") &&
+        !dc_json_put(status, "import", dc_wr_build_backup_spec(restore, f, r)))
         return NULL;
     if (!check_target(restore, &n, f, r) ||
         (dc_wr_get_workload_kind(restore, &kind) && !add_workload(status, &n, f)) ||
@@ -452,9 +475,11 @@ json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_fin
         return check_snapshot(restore, f->snapshot, refusal)
                    ? build_status(restore, f, now, refusal)
                    : NULL;
-    dc_autojson json_t *present = dc_wr_describe_target(restore, f, refusal);
-    struct dc_wr_findings with_present = *f;
+    dc_autojson json_t *described = dc_json_at(restore, "spec.move")
+                                        ? dc_wr_describe_target(restore, f, refusal)
+                                        : dc_wr_describe_backup(restore, f, refusal);
+    struct dc_wr_findings with_source = *f;
 
-    with_present.snapshot = present;
-    return present ? build_status(restore, &with_present, now, refusal) : NULL;
+    with_source.snapshot = described;
+    return described ? build_status(restore, &with_source, now, refusal) : NULL;
 }

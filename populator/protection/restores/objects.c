@@ -65,10 +65,11 @@ static json_t *make_source_spec(const json_t *restore, const json_t *volume)
         return json_pack("{s{ss ss}}", "source", "kind", "VolumeSnapshot", "name",
                          dc_json_text_or_empty(volume, "volumeSnapshotName"));
     dc_autojson json_t *spec = json_deep_copy(dc_json_at(restore, "status.import"));
+    json_t *original = json_object_get(volume, "originalName");
 
     /* By default, an Import would look for the name of the temporary PVC in the backup. */
     return json_object_set(json_object_get(spec, "backup"), "volume",
-                           json_object_get(volume, "claimName")) == 0
+                           original ? original : json_object_get(volume, "claimName")) == 0
                ? dc_steal(spec)
                : NULL;
 }

@@ -166,6 +166,13 @@ static void list_missing_objects(struct dc_wr_observation *s)
     s->observed.missing = s->missing;
 }
 
+/* Moves, their undos and restores of selected volumes leave the other PVCs out on purpose. */
+static bool restores_whole_workload(const json_t *restore)
+{
+    return !dc_json_at(restore, "status.operation") ||
+           (dc_json_at(restore, "spec.backup") && !dc_json_at(restore, "spec.claimNames"));
+}
+
 static void list_unrestored_pvcs(struct dc_wr_observation *s)
 {
     const json_t *workload =
@@ -175,7 +182,7 @@ static void list_unrestored_pvcs(struct dc_wr_observation *s)
     size_t i;
 
     s->observed.not_restored = s->not_restored_text;
-    if (!workload || dc_json_at(s->restore, "status.operation") ||
+    if (!workload || !restores_whole_workload(s->restore) ||
         !dc_ws_find_volumes(dc_json_at(s->restore, "spec.target"), workload,
                             json_object_get(s->found, "claims"), &used))
         return;

@@ -601,8 +601,7 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     if (!o->replacing && o->memory->role == DC_WR_ROLE_MISSING) {
         /* Otherwise a RoleBinding could roll the workload back days later. */
         p->phase = DC_WR_FAILED;
-        set_condition_message(p, "PermissionDenied",
-                              "nothing was changed; try again when this is solved: %s",
+        set_condition_message(p, "PermissionDenied", DC_WR_NOTHING_CHANGED "%s",
                               o->memory->refusal);
     } else if (!o->replacing && report_permanent_problem(o, p)) {
         fail_unchanged(o, p);

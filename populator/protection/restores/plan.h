@@ -34,6 +34,8 @@
 /* The only failure reason that leaves the workload stopped. */
 #define DC_WR_VOLUME_LOST "VolumeLost"
 
+#define DC_WR_NOTHING_CHANGED "nothing was changed; try again when this is solved: "
+
 enum dc_wr_phase { DC_WR_NEW, DC_WR_IN_PROGRESS, DC_WR_SUCCEEDED, DC_WR_FAILED };
 
 enum dc_wr_claim {

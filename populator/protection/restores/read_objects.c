@@ -7,6 +7,7 @@
 
 #include "base/num.h"
 #include "base/text/text_list.h"
+#include "restores/backup.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
 #include "workloads/workload.h"
@@ -202,11 +203,13 @@ static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *
 static void read_for_new_restore(struct dc_outcome *out, const json_t *restore, json_t *found)
 {
     const json_t *claims = json_object_get(found, "claims"), *each;
-    const json_t *taken = dc_json_at(found, "snapshot.status.volumes");
+    const json_t *listing = dc_wr_find_listing(restore, json_object_get(found, "imports"));
+    const json_t *taken = listing ? dc_json_at(listing, "status.backup.volumes")
+                                  : dc_json_at(found, "snapshot.status.volumes");
     dc_autojson json_t *used =
-        dc_json_at(restore, "spec.snapshotName")
-            ? NULL
-            : dc_wr_list_target_claims(restore, json_object_get(found, "workload"), claims);
+        dc_json_at(restore, "spec.move")
+            ? dc_wr_list_target_claims(restore, json_object_get(found, "workload"), claims)
+            : NULL;
     size_t i;
 
     read_references(out, restore, found);

@@ -79,22 +79,17 @@ json_t *dc_wr_record_claim_with_content(const json_t *claim, const json_t *volum
     return dc_steal(manifest);
 }
 
-static bool add_present_claim(json_t *status, const json_t *restore, const char *name,
-                              const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+static bool add_present_claim(json_t *status, const char *name, const struct dc_wr_findings *f,
+                              struct dc_ws_refusal *r)
 {
     const json_t *claim = find_named(f->claims, name), *volume = dc_wr_find_volume_of(f, name);
 
     if (!claim || dc_json_is_deleting(claim))
-        return dc_wr_refuse(r, "ClaimNotFound", "PVC %s %s%s", name,
-                            claim ? "is being deleted" : "does not exist",
-                            dc_json_at(restore, "spec.backup")
-                                ? "; recreate it with kubectl decant backups recover"
-                                : "");
+        return dc_wr_refuse(r, "ClaimNotFound", "PVC %s %s", name,
+                            claim ? "is being deleted" : "does not exist");
     return dc_json_append(status, "volumes",
                           json_pack("{ss so}", "claimName", name, "claim",
-                                    dc_json_at(restore, "spec.move")
-                                        ? dc_wr_record_claim_with_content(claim, volume)
-                                        : dc_ws_record_claim(claim, volume)));
+                                    dc_wr_record_claim_with_content(claim, volume)));
 }
 
 json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings *f,
@@ -111,10 +106,7 @@ json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings
 
     (void)dc_ws_source_text(target, text);
     if (dc_wr_get_workload_kind(restore, &kind) && !f->workload)
-        (void)dc_wr_refuse(r, "TargetNotFound", "%s does not exist in this namespace%s", text,
-                           dc_json_at(restore, "spec.backup")
-                               ? "; recreate it with kubectl decant backups recover"
-                               : "");
+        (void)dc_wr_refuse(r, "TargetNotFound", "%s does not exist in this namespace", text);
     else if (json_array_size(names) == 0 || json_array_size(names) > DC_WS_VOLUMES)
         (void)dc_wr_refuse(r, "ClaimNotFound", "%s must have between 1 and %d PVCs", text,
                            DC_WS_VOLUMES);
@@ -122,48 +114,13 @@ json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings
         if (!r->reason && !dc_json_strings_contain(used, json_string_value(name)))
             (void)dc_wr_refuse(r, "ClaimNotFound", "%s does not use PVC %s", text,
                                json_string_value(name));
-        if (r->reason || !add_present_claim(status, restore, json_string_value(name), f, r))
+        if (r->reason || !add_present_claim(status, json_string_value(name), f, r))
             return NULL;
     }
     if (r->reason ||
         (f->workload && !dc_json_put(status, "workload", dc_ws_record_workload(f->workload))))
         return NULL;
     return json_pack("{s{sO} sO}", "spec", "source", target, "status", status);
-}
-
-/* --- Backups --- */
-
-/*
- * Only the location and the credentials are taken over. An Import's ifNone: Empty would replace
- * the user's data with an empty volume.
- */
-bool dc_wr_add_backup_source(json_t *status, const json_t *restore,
-                             const struct dc_wr_findings *f, struct dc_ws_refusal *r)
-{
-    const char *export = dc_json_str(restore, "spec.backup.exportName");
-    const char *name =
-        export ? export : dc_json_text_or_empty(restore, "spec.backup.importName");
-    const json_t *spec =
-        json_object_get(find_named(export ? f->exports : f->imports, name), "spec");
-    const json_t *bucket = dc_json_at(spec, export ? "destination.s3" : "backup");
-    const char *key =
-        dc_json_str(spec, export ? "destination.encryption.secretRef" : "decryption.secretRef");
-
-    if (!bucket)
-        return dc_wr_refuse(r, "BackupNotFound", "%s %s %s", export ? "VolumeExport" : "Import",
-                            name,
-                            spec ? "does not reference the backups of a schedule"
-                                 : "does not exist in this namespace");
-    json_t *import = json_pack(
-        "{s{sO sO* sO* sO* sO sO sb}}", "backup", "url", json_object_get(bucket, "url"),
-        "secretRef", json_object_get(bucket, "secretRef"), "serviceAccountName",
-        json_object_get(bucket, "serviceAccountName"), "certConfigMap",
-        json_object_get(bucket, "certConfigMap"), "schedule",
-        dc_json_at(spec, export ? "source.name" : "backup.schedule"), "name",
-        dc_json_at(restore, "spec.backup.name"), "allowMixed", true);
-
-    return dc_json_put(status, "import", import) &&
-           (!key || dc_json_put(import, "decryption", json_pack("{ss}", "secretRef", key)));
 }
 
 /* --- Snapshots --- */

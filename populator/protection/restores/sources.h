@@ -37,7 +37,7 @@ struct dc_wr_findings {
 json_t *dc_wr_build_initial_status(const json_t *restore, const struct dc_wr_findings *f,
                                    const char *now, struct dc_ws_refusal *refusal);
 
-/* --- sources.c: backups, live PVCs and undo snapshots --- */
+/* --- sources.c: live PVCs, snapshots and undo snapshots --- */
 
 /* Sets the refusal, and returns false. */
 bool dc_wr_refuse(struct dc_ws_refusal *r, const char *reason, const char *fmt, ...)
@@ -57,15 +57,9 @@ json_t *dc_wr_list_target_claims(const json_t *restore, const json_t *workload,
  * data.
  */
 json_t *dc_wr_record_claim_with_content(const json_t *claim, const json_t *volume);
-/*
- * Describes the present workload and PVCs in the form of a WorkloadSnapshot. A move and a
- * restore from a backup take their manifests from it.
- */
+/* Describes the workload and PVCs of a move in the form of a WorkloadSnapshot. */
 json_t *dc_wr_describe_target(const json_t *restore, const struct dc_wr_findings *f,
                               struct dc_ws_refusal *r);
-/* Sets status.import to the spec of an Import that reads the restore's backup. */
-bool dc_wr_add_backup_source(json_t *status, const json_t *restore,
-                             const struct dc_wr_findings *f, struct dc_ws_refusal *r);
 /*
  * Records where `volume`, an entry of status.volumes, gets the data of the snapshot's `taken`.
  */

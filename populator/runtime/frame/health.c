@@ -181,7 +181,7 @@ static struct verdict evaluate_health(enum dc_kube_kind kind, const json_t *obje
 {
     /*
      * The cache controller may write an Import's status before the source is probed. Blank and
-     * backup sources are never probed.
+     * backup sources are not probed, except for a restore.
      */
     if (kind == DC_KUBE_IMPORT && dc_json_int(find_condition(status, "Probed"), GENERATION) !=
                                       dc_json_int(object, "metadata.generation"))

@@ -11,6 +11,7 @@
 #include "base/text/text_list.h"
 #include "chain/manifests_header.h"
 #include "kube/object.h"
+#include "recovery/contents.h"
 #include "recovery/volumes.h"
 #include "runtime/frame/caches.h"
 #include "runtime/frame/view.h"
@@ -206,6 +207,13 @@ static void add_own_exports(const json_t *exports, Decant__V1alpha1__FindBackupR
     }
 }
 
+bool dc_backup_is_listing(const json_t *import)
+{
+    return dc_json_at(import, "spec.backup.name") &&
+           !dc_json_at(import, "spec.backup.volume") &&
+           dc_find_owner(import, "WorkloadRestore");
+}
+
 void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t *spec,
                             struct dc_backup_request *request)
 {
@@ -213,6 +221,10 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
     const char *ns = dc_namespace(claim);
 
     decant__v1alpha1__find_backup_request__init(ret);
+    if (!claim) {
+        ret->name = to_protobuf_string(dc_json_str(spec, "backup.name"));
+        return;
+    }
     ret->schedule = to_protobuf_string(dc_json_str(spec, "backup.schedule"));
     ret->volume = to_protobuf_string(get_volume(claim, spec));
     ret->chosen = to_protobuf_string(dc_json_str(spec, "backup.name"));
@@ -246,6 +258,12 @@ int dc_backup_parse_choice(const Decant__V1alpha1__FindBackupResponse *found, js
     *ret = json_pack("{ss ss ss sO*}", "name", found->name, "latest", found->latest,
                      "compression", found->compression, "volume", volume);
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+}
+
+int dc_backup_parse_listing(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
+                            struct dc_err *err)
+{
+    return dc_recovery_list_contents(found->manifests, ret, err);
 }
 
 const char *dc_backup_name(const json_t *choice)

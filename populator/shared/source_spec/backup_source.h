@@ -39,8 +39,14 @@ struct dc_backup_request {
 };
 
 /*
- * Builds the FindBackup request for a PVC, except for its `mark` field. The request points to
- * strings that the view owns.
+ * Whether a WorkloadRestore has created this Import to learn what its backup contains. No other
+ * Import of a backup is probed without a PVC.
+ */
+bool dc_backup_is_listing(const json_t *import);
+
+/*
+ * Builds the FindBackup request for a PVC, except for its `mark` field. For a listing, `claim`
+ * is NULL. The request points to strings that the view owns.
  */
 void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t *spec,
                             struct dc_backup_request *request);
@@ -51,6 +57,9 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
  */
 int dc_backup_parse_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
                            struct dc_err *err);
+/* Like dc_backup_parse_choice(), but sets *ret to the value of a listing's status.backup. */
+int dc_backup_parse_listing(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
+                            struct dc_err *err);
 /* Returns the name of the chosen backup, or "" if the schedule has never stored one. */
 const char *dc_backup_name(const json_t *choice);
 bool dc_backup_is_block(const json_t *choice);

@@ -227,6 +227,11 @@ static const struct scene_case every_object_that_matters_is_read[] = {
     {"a new restore reads the snapshot's PVs",
      NEW_RESTORE "snapshot.status.volumes=[{'claimName':'data','volumeName':'kept'}]",
      "old kept found=old"},
+    {"a new restore reads the PVs of its backup's PVCs",
+     NEW_RESTORE
+     "r.spec.snapshotName=null r.spec.backup={} i.kind=Import i.metadata.name=restore-r "
+     "i.status.backup.volumes=[{'claimName':'data'}]",
+     "old found=old"},
     {"a new move reads the workload's PVs", MOVE NEW_RESTORE,
      "old " DC_WR_FENCE_POLICY " found=old"},
     {"references are missing", LOW_MEMORY REFERENCES,

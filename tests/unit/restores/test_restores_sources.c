@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* test_restores_sources.c - how moves, restores from a backup and undos begin. */
+/* test_restores_sources.c - how moves, restores from a snapshot and undos begin. */
 #include <string.h>
 
 #include "restore_scene.h"
@@ -98,7 +98,7 @@ static bool summarise_start(const struct scene *s, char ret[TEXT_SIZE])
     struct dc_ws_refusal refusal = {0};
     dc_autojson json_t *status =
         dc_wr_build_initial_status(scene_get(s, "r"), &findings, "now", &refusal);
-    const json_t *each, *import = json_object_get(status, "import");
+    const json_t *each;
     size_t i;
 
     ret[0] = '\0';
@@ -115,12 +115,7 @@ static bool summarise_start(const struct scene *s, char ret[TEXT_SIZE])
         add_word(ret, "from=", json_string_value(each));
     json_array_foreach (json_object_get(status, "workloads"), i, each)
         add_word(ret, "stops=", dc_json_str(each, "name"));
-    add_word(ret, "", dc_json_str(import, "backup.url"));
-    add_word(ret, "", dc_json_str(import, "backup.name"));
-    add_word(ret, "key=", dc_json_str(import, "decryption.secretRef"));
     add_word(ret, "", dc_json_at(status, "notPreserved") ? "inexact" : NULL);
-    assert_null(dc_json_at(import, "backup.ifNone"));
-    assert_true(!import || dc_json_bool(import, "backup.allowMixed"));
     return true;
 }
 
@@ -143,8 +138,6 @@ static void describe_start(struct scene *s)
                                 .workload = scene_get(s, "db"),
                                 .claims = list(s, DC_KUBE_PVC),
                                 .pods = list(s, DC_KUBE_POD),
-                                .imports = list(s, DC_KUBE_IMPORT),
-                                .exports = list(s, DC_KUBE_VOLUMEEXPORT),
                                 .volumes = s->objects,
                                 .classes = is_hidden ? NULL : list(s, DC_KUBE_STORAGECLASS),
                                 .nodes = is_hidden ? NULL : list(s, DC_KUBE_NODE),
@@ -300,32 +293,6 @@ static void a_move_goes_where_the_pod_can_run(void **state)
 
     (void)state;
     scene_check(NEW MOVE, rows, DC_LEN(rows), describe_start);
-}
-
-static void a_backup_is_pinned_and_never_empty(void **state)
-{
-    static const struct scene_row rows[] = {
-        {"data@" DC_PREFIX "content=v1", "1Gi u b"},
-        {MOVED "=x data.spec.volumeMode=Block r.spec.snapshotName=null", "1Gi u b"},
-        {"old.spec.csi.driver=cephfs.csi.ceph.com", "1Gi u b"},
-        {"db=null says=recover", "TargetNotFound"},
-        {"data=null says=recover", "ClaimNotFound"},
-        {"r.spec.backup={'importName':'i'} says='Import i'", "BackupNotFound"},
-        {"e.spec.destination.encryption.secretRef=k oom=true", "1Gi u b key=k"},
-        {"e=null", "BackupNotFound"},
-        {"e.spec.destination=null", "BackupNotFound"},
-        {"r.spec.backup={'name':'b','importName':'i'} i.kind=Import "
-         "i.spec.decryption.secretRef=k "
-         "i.spec.backup={'url':'v','schedule':'s','name':'a','ifNone':'Empty'}",
-         "1Gi v b key=k"},
-        {"old.spec.csi.driver=nfs.csi.k8s.io", "1Gi u b inexact"},
-        {"old.spec.csi.driver=d old.spec.volumeMode=Block", "1Gi u b"},
-    };
-
-    (void)state;
-    scene_check(NEW "r.spec.backup={'name':'b','exportName':'e'} e.kind=VolumeExport "
-                    "e.spec={'source':{'name':'s'},'destination':{'s3':{'url':'u'}}} ",
-                rows, DC_LEN(rows), describe_start);
 }
 
 static void an_undo_reuses_only_its_own_pvs(void **state)
@@ -519,7 +486,6 @@ int main(void)
         cmocka_unit_test(a_move_is_checked_before_anything_stops),
         cmocka_unit_test(a_move_of_pvcs_stops_their_workloads),
         cmocka_unit_test(a_move_goes_where_the_pod_can_run),
-        cmocka_unit_test(a_backup_is_pinned_and_never_empty),
         cmocka_unit_test(an_undo_reuses_only_its_own_pvs),
         cmocka_unit_test(a_moved_pvc_keeps_its_spec),
         cmocka_unit_test(a_restore_reports_what_it_reverts_of_a_move),

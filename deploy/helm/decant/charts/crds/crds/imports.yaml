@@ -804,6 +804,27 @@ spec:
                   type: integer
                   format: int64
                   description: The generation of the object that this status describes.
+                backup:
+                  type: object
+                  description: For internal use. The contents of a backup, in an Import that a WorkloadRestore has created.
+                  properties:
+                    volumes:
+                      type: array
+                      maxItems: 256
+                      description: The PVCs in the backup.
+                      items:
+                        type: object
+                        required: [claimName, claim]
+                        properties:
+                          claimName: {type: string, maxLength: 253, description: Name of the PVC.}
+                          claim: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Labels, annotations and spec of the PVC."}
+                    missingVolumes: {type: string, description: The PVCs that a partial backup lacks.}
+                    workload: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Manifest of the workload.}
+                    revisions:
+                      type: array
+                      maxItems: 2
+                      description: The ControllerRevisions for the instance type and preference of a VM.
+                      items: {type: object, x-kubernetes-preserve-unknown-fields: true}
                 format:
                   type: string
                   maxLength: 32

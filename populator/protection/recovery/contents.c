@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+/* recovery/contents.c - turns a backup's portable manifests back into the original objects. */
+#include "recovery/contents.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/text.h"
+#include "chain/manifests_header.h"
+#include "kube/object.h"
+#include "kube/resource.h"
+#include "recovery/volumes.h"
+
+#define CLASS "storageClassName"
+
+/* Decant's own annotations describe the backup, and must not instruct a controller. */
+static void remove_own_annotations(json_t *object)
+{
+    json_t *annotations = dc_json_at(object, "metadata.annotations"), *value;
+    const char *key;
+    void *next;
+
+    json_object_foreach_safe (annotations, next, key, value)
+        if (dc_starts_with(key, DC_KUBE_GROUP "/") ||
+            dc_starts_with(key, DC_PROTECTION_GROUP "/"))
+            (void)json_object_del(annotations, key);
+}
+
+static json_t *describe_volume(json_t *claim)
+{
+    dc_autojson json_t *original = dc_recovery_original(claim);
+    const char *request = dc_json_str(original, "storage");
+
+    remove_own_annotations(claim);
+    return json_pack(
+        "{ss s{s{sO* sO*} s{sO* sO* sO* sO* s{s{ss}}}}}", "claimName", dc_name(claim), "claim",
+        "metadata", "labels", dc_json_at(claim, "metadata.labels"), "annotations",
+        dc_json_at(claim, "metadata.annotations"), "spec", "accessModes",
+        dc_json_at(claim, "spec.accessModes"), "volumeMode",
+        dc_json_at(claim, "spec.volumeMode"), CLASS, json_object_get(original, CLASS),
+        "dataSourceRef", json_object_get(original, "dataSourceRef"), "resources", "requests",
+        "storage", request ? request : dc_json_str(claim, "spec.resources.requests.storage"));
+}
+
+static bool restore_template_classes(json_t *workload)
+{
+    dc_autojson json_t *original = dc_recovery_original(workload);
+    json_t *template;
+    size_t i;
+
+    json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, template) {
+        json_t *class = json_object_get(original, dc_name(template));
+
+        if (class && json_object_set(json_object_get(template, "spec"), CLASS, class) != 0)
+            return false;
+    }
+    return true;
+}
+
+/* Adds the ControllerRevision of a VM's instance type or preference, if there is one. */
+static bool add_revision(json_t *contents, const json_t *documents, const json_t *vm,
+                         const char *matcher)
+{
+    const char *name =
+        dc_json_str(json_object_get(json_object_get(vm, "spec"), matcher), "revisionName");
+    const json_t *revision = name ? dc_json_find(documents, "metadata.name", name) : NULL;
+
+    return !dc_json_at(revision, "data") ||
+           dc_json_append(contents, "revisions",
+                          json_pack("{ss ss sO* sO}", "of", matcher, "name", name, "labels",
+                                    dc_json_at(revision, "metadata.labels"), "data",
+                                    dc_json_at(revision, "data")));
+}
+
+static bool add_workload(json_t *contents, const json_t *documents)
+{
+    static const char *const kinds[] = {"VirtualMachine", "StatefulSet", "Deployment"};
+    json_t *workload = NULL;
+
+    for (size_t i = 0; !workload && i < DC_LEN(kinds); i++)
+        workload = dc_json_find(documents, "kind", kinds[i]);
+    if (!dc_json_str(workload, "apiVersion") || !dc_json_str(workload, "metadata.name") ||
+        !json_is_object(json_object_get(workload, "spec")))
+        return true;
+    if (!restore_template_classes(workload))
+        return false;
+    remove_own_annotations(workload);
+    return json_object_set(contents, "workload", workload) == 0 &&
+           add_revision(contents, documents, workload, "instancetype") &&
+           add_revision(contents, documents, workload, "preference");
+}
+
+static bool add_missing_volumes(json_t *contents, const char *manifests)
+{
+    if (!dc_starts_with(manifests, DC_MANIFESTS_PARTIAL))
+        return true;
+    const char *names = manifests + strlen(DC_MANIFESTS_PARTIAL);
+
+    return dc_json_put(contents, "missingVolumes", json_stringn(names, strcspn(names, "\n")));
+}
+
+int dc_recovery_list_contents(const char *manifests, json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *documents = NULL, *volumes = NULL, *contents = json_object();
+    const json_t *volume;
+    size_t i;
+
+    if (dc_recovery_parse_manifests(manifests, strlen(manifests), &documents, err) != 0 ||
+        dc_recovery_find_volumes(documents, &volumes, err) != 0)
+        return -1;
+    json_array_foreach (volumes, i, volume)
+        if (!dc_json_append(contents, "volumes",
+                            describe_volume(json_object_get(volume, "claim"))))
+            return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    if (!add_workload(contents, documents) || !add_missing_volumes(contents, manifests))
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    *ret = dc_steal(contents);
+    return 0;
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/backup_contents.c - describes a backup like a WorkloadSnapshot, so that one code
+ * path restores both.
+ *
+ * The backup decides which volumes there are. A PVC or workload that still exists keeps its
+ * present definition, and the backup's manifest serves only to create a missing one.
+ */
+#include "restores/backup.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/text_list.h"
+#include "base/time/clock.h"
+#include "base/time/retention.h"
+#include "restores/restores.h"
+
+/* A partial backup is restored only if the user has selected PVCs that it contains. */
+static bool check_complete(const json_t *restore, const json_t *contents,
+                           struct dc_ws_refusal *r)
+{
+    const json_t *volumes = json_object_get(contents, "volumes"), *volume;
+    size_t i;
+
+    if (!dc_json_str(contents, "missingVolumes") || dc_json_at(restore, "spec.claimNames") ||
+        (dc_json_text_is(restore, "spec.target.kind", "PersistentVolumeClaim") &&
+         dc_json_find(volumes, "claimName",
+                      dc_json_text_or_empty(restore, "spec.target.name"))))
+        return true;
+    (void)dc_wr_refuse(r, "ClaimNotInSnapshot",
+                       "backup %s is partial, and lacks these PVCs: %.200s. To restore the "
+                       "others, list them in claimNames, or add:",
+                       dc_json_str(restore, "spec.backup.name"),
+                       dc_json_str(contents, "missingVolumes"));
+    json_array_foreach (volumes, i, volume) {
+        const size_t len = strlen(r->message);
+
+        (void)snprintf(r->message + len, sizeof r->message - len, " --pvc %s",
+                       dc_json_text_or_empty(volume, "claimName"));
+    }
+    return false;
+}
+
+static bool is_backup_of_target(const json_t *restore, const json_t *contents)
+{
+    return json_equal(dc_json_at(contents, "workload.kind"),
+                      dc_json_at(restore, "spec.target.kind")) &&
+           json_equal(dc_json_at(contents, "workload.metadata.name"),
+                      dc_json_at(restore, "spec.target.name"));
+}
+
+/* Returns a new array of the names of the PVCs that the target uses, or would use again. */
+static json_t *list_used_claims(const json_t *restore, const json_t *workload,
+                                const json_t *contents)
+{
+    dc_autojson json_t *claims = json_array();
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (json_object_get(contents, "volumes"), i, volume)
+        if (json_array_append_new(claims,
+                                  json_pack("{s{sO sO*}}", "metadata", "name",
+                                            json_object_get(volume, "claimName"), "labels",
+                                            dc_json_at(volume, "claim.metadata.labels"))) != 0)
+            return NULL;
+    return dc_wr_list_target_claims(restore, workload, claims);
+}
+
+static json_t *describe_volume(const json_t *volume, const struct dc_wr_findings *f)
+{
+    const char *name = dc_json_text_or_empty(volume, "claimName");
+    const json_t *present = dc_wr_find_by_name(f->claims, name);
+
+    return json_pack("{ss so}", "claimName", name, "claim",
+                     dc_ws_record_claim(present ? present : json_object_get(volume, "claim"),
+                                        dc_wr_find_volume_of(f, name)));
+}
+
+/*
+ * A target that is not the backup's own workload, such as one Deployment of a namespace,
+ * selects the PVCs that it uses.
+ */
+static bool add_volumes(json_t *status, const json_t *restore, const json_t *contents,
+                        const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    const bool target_selects = f->workload && !dc_json_at(restore, "spec.claimNames") &&
+                                !is_backup_of_target(restore, contents);
+    dc_autojson json_t *used =
+        target_selects ? list_used_claims(restore, f->workload, contents) : NULL;
+    char target[DC_WS_SOURCE_SIZE];
+    const json_t *volume;
+    size_t i;
+
+    if (target_selects && !used)
+        return false;
+    json_array_foreach (json_object_get(contents, "volumes"), i, volume)
+        if ((!used || dc_json_strings_contain(used, dc_json_str(volume, "claimName"))) &&
+            !dc_json_append(status, "volumes", describe_volume(volume, f)))
+            return false;
+    if (json_object_get(status, "volumes"))
+        return true;
+    return dc_wr_refuse(r, "TargetExists",
+                        "%s exists, and backup %s contains none of its PVCs; to create a copy, "
+                        "choose an unused name",
+                        dc_ws_source_text(dc_json_at(restore, "spec.target"), target),
+                        dc_json_str(restore, "spec.backup.name"));
+}
+
+/* Only the VolumeExport knows when the snapshot began. The name has the due time. */
+static bool add_capture_time(json_t *status, const json_t *restore,
+                             const struct dc_wr_findings *f)
+{
+    const char *name = dc_json_text_or_empty(restore, "spec.backup.name");
+    const json_t *export = dc_wr_find_by_name(
+        f->exports, dc_json_text_or_empty(restore, "spec.backup.exportName"));
+    const char *time = dc_json_str(
+        dc_json_find(dc_json_at(export, "status.snapshots"), "name", name), "captureTime");
+    const int64_t due_s = dc_retention_parse_name_time(name);
+    char due[DC_RFC3339_SIZE];
+
+    dc_clock_rfc3339(due_s * 1000, false, due);
+    return (!time && due_s == 0) ||
+           dc_json_put(status, "creationTime", json_string(time ? time : due));
+}
+
+json_t *dc_wr_describe_backup(const json_t *restore, const struct dc_wr_findings *f,
+                              struct dc_ws_refusal *r)
+{
+    const json_t *contents =
+        dc_json_at(dc_wr_find_listing(restore, f->imports), "status.backup");
+    const json_t *workload = f->workload ? f->workload : json_object_get(contents, "workload");
+    dc_autojson json_t *status =
+        json_pack("{sO*}", "revisions", json_object_get(contents, "revisions"));
+    char target[DC_WS_SOURCE_SIZE];
+    enum dc_kube_kind kind;
+
+    if (!workload && dc_wr_get_workload_kind(restore, &kind)) {
+        (void)dc_wr_refuse(r, "TargetNotFound",
+                           "%s does not exist in this namespace, and backup %s contains only "
+                           "PVCs; restore them with target.kind PersistentVolumeClaim (without "
+                           "--to)",
+                           dc_ws_source_text(dc_json_at(restore, "spec.target"), target),
+                           dc_json_str(restore, "spec.backup.name"));
+        return NULL;
+    }
+    if (!check_complete(restore, contents, r) ||
+        !add_volumes(status, restore, contents, f, r) ||
+        !add_capture_time(status, restore, f) ||
+        (workload && !dc_json_put(status, "workload", dc_ws_record_workload(workload))))
+        return NULL;
+    return json_pack("{s{ss} s{s{ss* ss*}} sO}", "metadata", "uid", dc_uid(restore), "spec",
+                     "source", "kind", dc_json_str(workload, "kind"), "name",
+                     dc_json_str(workload, "metadata.name"), "status", status);
+}
