@@ -399,8 +399,8 @@ static void refuse_another_selector(void)
     await_volumes(1);
 }
 
-/* Who starts the workload meanwhile is noticed, though it is not watched. */
-static void wait_for_the_target(void)
+/* A restore that waited would replace the data whenever the workload is next scaled to zero. */
+static void fail_if_the_target_is_started(void)
 {
     prepare(1, 1, "Retain");
     sim_patch(get_set(), "{spec: {replicas: 0}}");
@@ -412,11 +412,10 @@ static void wait_for_the_target(void)
     sim_await(says(restore, "InProgress", "Copying", ""));
     sim_patch(get_set(), "{spec: {replicas: 1}}");
     sim_pause(&sim_provisioner, false);
-    sim_await(says(restore, "InProgress", "TargetRuns", "waiting for you to stop it"));
-    sim_run_for(5 * SIM_MINUTE);
+    sim_await(says(restore, "Failed", "TargetRuns", "--stop"));
     sim_patch(get_set(), "{spec: {replicas: 0}}");
-    sim_within(3 * SIM_MINUTE, has_ended(restore));
-    assert_true(says(restore, "Succeeded", "Complete", ""));
+    sim_run_for(5 * SIM_MINUTE);
+    assert_true(holds(claim_of("db", 0), "later-0"));
     sim_pause(&sim_workloads, false);
 }
 
@@ -790,7 +789,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(restore_under_another_name, .max_runs = 3),
     SCENARIO(name_what_is_in_the_way, .max_runs = 3, .allows = SIM_FORBIDDEN),
     SCENARIO(refuse_another_selector, .max_runs = 3, .allows = SIM_INVALID),
-    SCENARIO(wait_for_the_target, .max_runs = 3),
+    SCENARIO(fail_if_the_target_is_started, .max_runs = 3),
     SCENARIO(go_on_when_the_namespace_grows, .max_runs = 1),
     SCENARIO(delete_the_namespace_meanwhile, .max_runs = 6, .allows = SIM_FORBIDDEN),
     SCENARIO(spare_a_claim_made_meanwhile, .max_runs = 3),

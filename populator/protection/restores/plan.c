@@ -216,9 +216,6 @@ static bool report_move_problem(const struct dc_wr_observed *o, struct dc_wr_pla
         set_condition_message(p, "SourceInUse",
                               "pod %s uses a PVC, and would not stop with the target",
                               o->unrelated_pod);
-    else if (o->state.runs && !o->may_stop)
-        set_condition_message(p, "TargetRuns",
-                              "the target was started, and the move may not stop it");
     else
         return false;
     return true;
@@ -253,6 +250,10 @@ static bool report_permanent_problem(const struct dc_wr_observed *o, struct dc_w
             p, "TargetRestarted",
             "the target was started again each time that it was stopped; pause the operator, "
             "autoscaler or GitOps tool that does so");
+    else if (o->state.runs && !o->may_stop)
+        set_condition_message(p, "TargetRuns",
+                              "the target was started, and Decant may stop it only with "
+                              "targetReadinessPolicy: StopTarget (--stop)");
     else if (o->blocking_pod[0] && o->memory->has_stuck_pod)
         set_condition_message(p, "SourceInUse",
                               "pod %s uses a PVC, and has not gone away; delete it",

@@ -46,6 +46,11 @@ static bool replaces_data(const struct check *c)
     return c->swap && !dc_json_at(c->stop->operation, "spec.move");
 }
 
+static bool may_stop(const struct dc_stop *stop)
+{
+    return !dc_json_text_is(stop->operation, "spec.targetReadinessPolicy", "FailImmediate");
+}
+
 /* --- Other pods --- */
 
 /* Returns the name of a PVC that the pod keeps from being copied or deleted, or NULL. */
@@ -70,7 +75,7 @@ static void report_other_pod(const struct check *c, const json_t *pod, const cha
     if (dc_json_is_deleting(pod) || dc_find_owner(pod, "Job"))
         report(c, DC_STOP_WAIT, NULL, "waiting for pod %s, which uses PVC %s, to finish",
                dc_name(pod), claim);
-    else if (replaces_data(c))
+    else if (replaces_data(c) && may_stop(c->stop))
         report(c, DC_STOP_WAIT, NULL,
                "waiting for pod %s, which uses PVC %s, to terminate. It does not stop with the "
                "target: delete it, or stop its workload",
@@ -312,9 +317,7 @@ void dc_stop_check(struct dc_view *v, const struct dc_stop *stop, const struct d
 {
     const struct check c = {v, stop, swap, ret};
     const bool has_stopped = dc_json_bool(stop->operation, "status.stopped");
-    const bool will_stop =
-        !has_stopped && dc_stop_observe(stop).runs &&
-        !dc_json_text_is(stop->operation, "spec.targetReadinessPolicy", "FailImmediate");
+    const bool will_stop = !has_stopped && dc_stop_observe(stop).runs && may_stop(stop);
 
     dc_stop_check_pods(stop, swap, ret);
     if (swap)

@@ -364,7 +364,7 @@ static void namespace_deleted_anywhere(void **state)
     }
 }
 
-/* Where the policy does not allow to stop it, whoever started it again has to. */
+/* The user has stopped the workload, and its pod has not terminated yet. */
 static void waits_for_pods(void **state)
 {
     struct dc_wr_volume volumes[VOLUMES];
@@ -382,7 +382,7 @@ static void waits_for_pods(void **state)
                                        .kept = true,
                                        .noted = true};
     observe(&w, volumes, &o);
-    o.may_stop = false;
+    o.may_stop = o.state.runs = false;
     dc_wr_plan_next(&o, &p);
     assert_int_equal(p.action, DC_WR_NO_ACTION);
     assert_true(p.polls);
