@@ -250,6 +250,8 @@ void reports_metrics(void)
     assert_string_equal(get_metric("deadline", "shop"),
                         get_seconds(export, "status.backupDeadline"));
     assert_string_equal(get_metric("last_success", "test"), "0");
+    assert_in_range(strtoll(get_metric("last_capture", "shop"), NULL, 10), 1,
+                    strtoll(get_metric("last_success", "shop"), NULL, 10) - 1);
 
     sim_patch_status(schedule,
                      "{conditions: [{type: Scheduled, status: 'False', reason: Failing, "

@@ -14,6 +14,7 @@
 #include "base/time/clock.h"
 #include "cli/common/cluster_session.h"
 #include "cli/common/text_output.h"
+#include "shared/volumes/backup_coverage.h"
 
 #define NOTE_MAX (1u << 20)
 
@@ -36,6 +37,15 @@ static int64_t find_age(const json_t *object, const char *path, int64_t now_ms)
     return dc_clock_parse(dc_json_text_or_empty(object, path), &ms)
                ? DC_MAX(now_ms - ms, 0) / 1000
                : -1;
+}
+
+/* Return the age of the data in an export's last complete backup, or -1 if there is none. */
+static int64_t find_data_age(const json_t *export, int64_t now_ms)
+{
+    const int64_t time_s =
+        dc_get_last_capture_time(export, dc_json_at(export, "status.snapshots"));
+
+    return time_s > 0 ? DC_MAX(now_ms / 1000 - time_s, 0) : -1;
 }
 
 static json_t *make_age(int64_t age_s)
@@ -151,9 +161,10 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
         if (is_backup_of(export, s) &&
             json_array_append_new(
                 backups,
-                json_pack("{ss so sb ss so* so* ss*}", "name",
+                json_pack("{ss so so sb ss so* so* ss*}", "name",
                           dc_json_text_or_empty(export, "metadata.name"), "age_seconds",
-                          make_age(find_age(export, "status.lastBackupTime", now_ms)), "ready",
+                          make_age(find_age(export, "status.lastBackupTime", now_ms)),
+                          "data_age_seconds", make_age(find_data_age(export, now_ms)), "ready",
                           dc_json_text_is(ready, "status", "True"), "message",
                           dc_json_text_or_empty(ready, "message"), "drill",
                           describe_drills(export, now_ms), "held", list_held_backups(export),
@@ -167,10 +178,10 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
  * Append the age of a backup or test restore, and its message unless the boolean field named by
  * `good` is true.
  */
-static void write_age(const json_t *item, const char *good, const char *never,
-                      struct dc_buf *ret)
+static void write_age(const json_t *item, const char *field, const char *good,
+                      const char *never, struct dc_buf *ret)
 {
-    const json_t *age_s = json_object_get(item, "age_seconds");
+    const json_t *age_s = json_object_get(item, field);
     char age[CLI_AGE_TEXT];
 
     if (json_is_integer(age_s))
@@ -188,7 +199,7 @@ static void write_backup(const json_t *backup, struct dc_buf *ret)
 
     (void)dc_buf_addf(
         ret, "; last backup by VolumeExport %s: ", dc_json_text_or_empty(backup, "name"));
-    write_age(backup, "ready", "none", ret);
+    write_age(backup, "data_age_seconds", "ready", "none", ret);
     if (dc_json_str(backup, "problem"))
         (void)dc_buf_addf(ret, " (%s)", dc_json_str(backup, "problem"));
     json_array_foreach (json_object_get(backup, "held"), i, held)
@@ -197,7 +208,7 @@ static void write_backup(const json_t *backup, struct dc_buf *ret)
     if (!drill)
         return;
     (void)dc_buf_adds(ret, ", last restored: ");
-    write_age(drill, "proven", "never", ret);
+    write_age(drill, "age_seconds", "proven", "never", ret);
 }
 
 static json_t *describe_schedule(const json_t *exports, const struct snapshot *s,

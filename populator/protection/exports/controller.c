@@ -15,6 +15,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/restored_objects.h"
 #include "runtime/process/runtime.h"
+#include "shared/volumes/backup_coverage.h"
 #include "shared/volumes/node_selection.h"
 
 /* --- Pods that use an exported PVC --- */
@@ -87,6 +88,14 @@ static const struct dc_metric schedules = {
 static const struct dc_metric last_backups = {
     .name = "decant_backup_last_success_timestamp_seconds",
     .help = "When a VolumeExport of a schedule last stored a complete backup; 0: never.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "name"},
+    .series_max = SCHEDULES_MAX,
+};
+
+static const struct dc_metric last_captures = {
+    .name = "decant_backup_last_capture_timestamp_seconds",
+    .help = "When the data of a VolumeExport's last complete backup was captured; 0: never.",
     .kind = DC_METRIC_GAUGE,
     .labels = {"namespace", "name"},
     .series_max = SCHEDULES_MAX,
@@ -193,10 +202,13 @@ static void measure_drills(const struct dc_ex_context *c, const json_t *export)
 
 static void measure_backups(const struct dc_ex_context *c, const json_t *export)
 {
+    const json_t *list = dc_json_at(export, "status.snapshots");
     const char *ns = dc_namespace(export), *name = dc_name(export);
 
     dc_series_set(dc_series_of(c->last_backups, ns, name),
-                  (uint64_t)dc_ex_last_backup(export, dc_json_at(export, "status.snapshots")));
+                  (uint64_t)dc_ex_last_backup(export, list));
+    dc_series_set(dc_series_of(c->last_captures, ns, name),
+                  (uint64_t)dc_get_last_capture_time(export, list));
     dc_series_set(dc_series_of(c->deadlines, ns, name), (uint64_t)dc_ex_known_deadline(export));
     dc_series_set(dc_series_of(c->damaged, ns, name),
                   count_backups_with_problem(export, DC_EX_HARM_DAMAGE));
@@ -217,6 +229,7 @@ static void measure_schedules(void *context)
 
     dc_measure_coverage(&c->coverage, c->work);
     dc_family_clear(c->last_backups);
+    dc_family_clear(c->last_captures);
     dc_family_clear(c->deadlines);
     dc_family_clear(c->last_restores);
     dc_family_clear(c->drill_deadlines);
@@ -257,6 +270,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     if (dc_metrics_add(rt->metrics->all, &schedules, &c->schedules, err) != 0 ||
         dc_coverage_metrics_init(&c->coverage, rt->metrics->all, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_backups, &c->last_backups, err) != 0 ||
+        dc_metrics_add(rt->metrics->all, &last_captures, &c->last_captures, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &last_restores, &c->last_restores, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &drill_deadlines, &c->drill_deadlines, err) != 0 ||
         dc_metrics_add(rt->metrics->all, &damaged, &c->damaged, err) != 0 ||

@@ -29,7 +29,7 @@ struct dc_ex_context {
     struct dc_token_exchanges credentials;
     /* Metrics. */
     struct dc_coverage_metrics coverage;
-    struct dc_family *schedules, *last_backups, *deadlines;
+    struct dc_family *schedules, *last_backups, *last_captures, *deadlines;
     struct dc_family *last_restores, *drill_deadlines, *damaged, *lost, *unreadable;
     struct dc_family *ambiguous, *last_copy_bytes;
 };

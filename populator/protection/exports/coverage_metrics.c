@@ -16,6 +16,14 @@ static const struct dc_metric backups = {
     .series_max = CLAIMS_MAX,
 };
 
+static const struct dc_metric captures = {
+    .name = "decant_pvc_last_capture_timestamp_seconds",
+    .help = "When the data of the last usable backup of a PVC was captured.",
+    .kind = DC_METRIC_GAUGE,
+    .labels = {"namespace", "persistentvolumeclaim", "state"},
+    .series_max = CLAIMS_MAX,
+};
+
 static const struct dc_metric drills = {
     .name = "decant_pvc_last_drill_timestamp_seconds",
     .help = "When a drill of the schedule that backs up a PVC last succeeded.",
@@ -35,7 +43,8 @@ struct measurement {
 int dc_coverage_metrics_init(struct dc_coverage_metrics *m, struct dc_metrics *all,
                              struct dc_err *err)
 {
-    if (dc_metrics_add(all, &backups, &m->backups, err) != 0)
+    if (dc_metrics_add(all, &backups, &m->backups, err) != 0 ||
+        dc_metrics_add(all, &captures, &m->captures, err) != 0)
         return -1;
     return dc_metrics_add(all, &drills, &m->drills, err);
 }
@@ -62,6 +71,9 @@ static void measure_claim(void *arg, const json_t *claim)
     if (!dc_claim_needs_backup(claim))
         return;
     dc_series_set(dc_series_of(m->metrics->backups, ns, name, state), (uint64_t)c.backup_s);
+    if (c.capture_s > 0)
+        dc_series_set(dc_series_of(m->metrics->captures, ns, name, state),
+                      (uint64_t)c.capture_s);
     if (c.drill_s > 0)
         dc_series_set(dc_series_of(m->metrics->drills, ns, name, state), (uint64_t)c.drill_s);
 }
@@ -76,6 +88,7 @@ void dc_measure_coverage(struct dc_coverage_metrics *m, struct dc_work *work)
     if (dc_work_is_active(work) && v.now_ms < m->valid_until_ms)
         return;
     dc_family_clear(m->backups);
+    dc_family_clear(m->captures);
     dc_family_clear(m->drills);
     m->valid_until_ms = v.now_ms;
     if (!dc_work_is_active(work))

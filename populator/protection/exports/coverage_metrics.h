@@ -5,7 +5,7 @@
 #include "runtime/process/metrics.h"
 
 struct dc_coverage_metrics {
-    struct dc_family *backups, *drills;
+    struct dc_family *backups, *captures, *drills;
     uint64_t valid_until_ms;
 };
 

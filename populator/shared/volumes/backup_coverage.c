@@ -32,6 +32,26 @@ static int64_t get_scheduled_capture_time(const json_t *entry)
     return dc_time_s(entry, dc_json_str(entry, "startTime") ? "startTime" : "completionTime");
 }
 
+const json_t *dc_find_last_complete_backup(const json_t *list)
+{
+    const json_t *entry, *last = NULL;
+    size_t i;
+
+    json_array_foreach (list, i, entry)
+        if (json_array_size(json_object_get(entry, "missingVolumes")) == 0)
+            last = entry;
+    return last;
+}
+
+/* A clock that was ahead when the snapshot began must not postpone the next deadline. */
+int64_t dc_get_last_capture_time(const json_t *export, const json_t *list)
+{
+    const json_t *last = dc_find_last_complete_backup(list);
+
+    return last ? DC_MIN(get_scheduled_capture_time(last), dc_time_s(last, "completionTime"))
+                : dc_time_s(export, "status.lastBackupTime");
+}
+
 static bool index_scheduled_backup(json_t *index, const json_t *export, const json_t *entry,
                                    bool is_active)
 {

@@ -32,6 +32,14 @@ struct dc_coverage {
     bool has_earlier_backups; /* An earlier PVC with the same name was backed up. */
 };
 
+/* Returns the last entry of an export's status.snapshots that is not partial, or NULL. */
+const json_t *dc_find_last_complete_backup(const json_t *list);
+/*
+ * Returns when the data of a schedule's last complete backup was captured, or 0 if there is
+ * none. `list` is the export's status.snapshots, or its next value.
+ */
+int64_t dc_get_last_capture_time(const json_t *export, const json_t *list);
+
 /*
  * Adds a VolumeExport's backups to `index`, a JSON object. `source` is its WorkloadSnapshot, or
  * NULL. Returns false if out of memory.

@@ -142,11 +142,33 @@ static void working_copies_are_left_out(void **state)
     }
 }
 
+static void describe_last_capture(struct scene *s)
+{
+    const json_t *export = scene_get(s, "e");
+
+    scene_add(s, true, "%d",
+              (int)dc_get_last_capture_time(export, dc_json_at(export, "status.snapshots")));
+}
+
+static void a_schedule_is_as_old_as_its_last_complete_data(void **state)
+{
+    static const struct scene_row rows[] = {
+        {LAST "captureTime" AT(25), "25"},
+        {LAST "captureTime" AT(45), "30"},
+        {LAST "missingVolumes=['logs'] " FIRST "captureTime" AT(15), "15"},
+        {"e.status.snapshots=[] e.status.lastBackupTime" AT(28), "28"},
+    };
+
+    (void)state;
+    scene_check(BASE, rows, DC_LEN(rows), describe_last_capture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(states),
         cmocka_unit_test(only_a_readable_backup_of_this_volume_protects_it),
+        cmocka_unit_test(a_schedule_is_as_old_as_its_last_complete_data),
         cmocka_unit_test(failed_allocation_is_reported),
         cmocka_unit_test(working_copies_are_left_out),
     };

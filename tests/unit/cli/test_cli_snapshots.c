@@ -124,6 +124,13 @@ static void a_schedule_and_its_backups(void **state)
     cli_snapshots_table(&(struct cli_text){0}, all, exports, NOW_MS, &page);
     assert_non_null(
         strstr(page.data, "near: 4 days ago, last restored: 5 days ago (one is damaged); "));
+
+    assert_true(dc_json_append(near, "snapshots",
+                               json_pack("{ss ss}", "captureTime", "2025-12-26T00:00:00Z",
+                                         "completionTime", "2025-12-28T00:00:00Z")));
+    dc_buf_reset(&page);
+    cli_snapshots_table(&(struct cli_text){0}, all, exports, NOW_MS, &page);
+    assert_non_null(strstr(page.data, "near: 6 days ago, "));
 }
 
 static void as_json(void **state)

@@ -150,6 +150,10 @@ static void a_partial_backup_is_no_success(void **state)
 
     (void)state;
     assert_int_equal(dc_ex_last_backup(export, list), DAY);
+    /* The complete backup has left the list. */
+    set(export, "status", "lastBackupTime", "'1970-01-03T00:00:00Z'");
+    assert_int_equal(json_array_remove(list, 0), 0);
+    assert_int_equal(dc_ex_last_backup(export, list), 2 * DAY);
 }
 
 static void a_partial_backup_says_so(void **state)

@@ -188,6 +188,8 @@ static void the_deadline_allows_for_the_slowest_recent_backup(void **state)
         {TIME(0, start, 08) TIME(1, start, 19), "34"},
         {TIME(0, start, 08) TIME(1, start, 19) "e.spec.fullEvery=1", "32"},
         {TIME(0, start, 01), "42"},
+        /* The data is from the day before its upload ended. */
+        {TIME(1, capture, 19) "e.status.snapshots.1.completionTime=1970-01-02T20:00:00Z", "30"},
         /* Without a complete backup in the list, the last recorded one counts. */
         {"e.status.snapshots=[] e.status.lastBackupTime=1970-01-02T10:00:00Z", "54"},
     };

@@ -13,6 +13,7 @@
 #include "exports/controller.h"
 #include "exports/export/object_lock.h"
 #include "runtime/schedule/schedule.h"
+#include "shared/volumes/backup_coverage.h"
 
 #define NAME_SIZE 254
 
@@ -31,11 +32,6 @@
 static const json_t *last_of(const json_t *list)
 {
     return json_array_get(list, json_array_size(list) - 1);
-}
-
-static bool is_complete(const json_t *entry)
-{
-    return json_array_size(json_object_get(entry, "missingVolumes")) == 0;
 }
 
 bool dc_ex_is_scheduled(const json_t *export)
@@ -360,15 +356,16 @@ bool dc_ex_add_stored_backup(const json_t *export, const json_t *child, json_t *
 
 int64_t dc_ex_last_backup(const json_t *export, const json_t *list)
 {
-    for (size_t i = json_array_size(list); i-- > 0;)
-        if (is_complete(json_array_get(list, i)))
-            return dc_time_s(json_array_get(list, i), "completionTime");
-    return dc_time_s(export, "status.lastBackupTime");
+    const json_t *last = dc_find_last_complete_backup(list);
+
+    return last ? dc_time_s(last, "completionTime")
+                : dc_time_s(export, "status.lastBackupTime");
 }
 
+/* An upload that has taken days must not make old data look fresh. */
 static int64_t waiting_since(const json_t *export, const json_t *list)
 {
-    const int64_t last_s = dc_ex_last_backup(export, list);
+    const int64_t last_s = dc_get_last_capture_time(export, list);
 
     return last_s > 0 ? last_s : dc_time_s(export, "metadata.creationTimestamp");
 }
