@@ -60,7 +60,7 @@ decant_room(cli
         populate/verify_content.c
         protect/backup_now.c protect/hold.c protect/list_snapshots.c protect/schedule.c
         protect/move.c protect/move_edits.c protect/move_warnings.c protect/space_checks.c
-        protect/operation.c protect/restore_spec.c
+        protect/operation.c protect/restore_changes.c protect/restore_spec.c
         protect/snapshot_and_restore.c
         status/kept_volumes.c status/list_caches.c status/list_images.c
         status/protection_watch.c status/status.c status/status_protection.c

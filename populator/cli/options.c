@@ -78,7 +78,8 @@ OPTION(follow, watch, FLAG, "watch", NULL, .letter = 'w',
        .help = "Keep showing changes. JSON covers only PVCs, with one object per line. If you "
                "specify a PVC, exit when it is populated or has failed.");
 OPTION(watch, watch, FLAG, "watch", NULL, .letter = 'w',
-       .help = "Wait until the operation is complete or has failed.");
+       .help = "Wait until the operation is complete or has failed. Default: wait only for the "
+               "controller's first checks.");
 
 OPTION(timeout, timeout_s, DURATION, "timeout", "DURATION", .max = YEAR_S,
        .help = "Stop waiting after this time, such as 90s or 1h30m, and exit with 8. The "

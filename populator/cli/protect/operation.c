@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "cli/common/manifests.h"
 #include "cli/common/preflight.h"
 #include "cli/common/text_output.h"
@@ -14,6 +15,14 @@
 #include "kube/object.h"
 #include "workloads/readiness.h"
 #include "workloads/workload.h"
+
+/*
+ * Without --watch, how long to wait for the controller to begin an operation, and then for the
+ * checks that follow at once.
+ */
+#define BEGIN_WAIT_MS 10000
+#define CHECK_WAIT_MS 1000
+#define POLL_MS       100
 
 enum cli_progress cli_get_restart_progress(const json_t *operation, const char **ret_message)
 {
@@ -130,6 +139,16 @@ static enum cli_progress follow_workload(struct cli_operation *p, const json_t *
                                                                          : CLI_FAILED;
 }
 
+static void announce_changes(struct cli_operation *p, const json_t *object)
+{
+    if (!p->has_printed_changes && dc_json_at(object, "status.dataTime") &&
+        !dc_json_text_is(object, "status.phase", "Failed")) {
+        cli_print_restore_changes(&p->session, object);
+        p->has_printed_changes = true;
+    }
+    cli_warn_once(&p->session, object, "status.startWarning", &p->has_printed_start_warning);
+}
+
 static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_operation *p = arg;
@@ -148,7 +167,7 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     const bool failed = dc_json_text_is(object, "status.phase", "Failed");
     const json_t *condition = cli_get_condition(object, p->condition);
 
-    cli_warn_once(&p->session, object, "status.startWarning", &p->has_printed_start_warning);
+    announce_changes(p, object);
     if (failed || dc_json_has_condition(object, p->condition))
         return follow_workload(p, object, condition, state, err);
     cli_warn_once(&p->session, object, "status.warning", &p->has_printed_warning);
@@ -158,6 +177,53 @@ static enum cli_progress check_object(void *arg, struct dc_buf *state, struct dc
     else
         cli_describe_condition(condition, state);
     return CLI_WAITS;
+}
+
+/*
+ * Returns the operation as it is after the controller's first checks, or when the time for them
+ * has passed. Returns NULL if it cannot be read.
+ */
+static json_t *await_checks(struct cli_operation *p)
+{
+    uint64_t until_ms = dc_clock_ns() / 1000000 + BEGIN_WAIT_MS;
+    struct dc_err ignored = {0}; /* The operation has been created, whatever happens here. */
+
+    for (;;) {
+        dc_autojson json_t *object = NULL;
+
+        if (cli_get(&p->session, p->kind, p->name, &object, &ignored) != DC_KUBE_DONE)
+            return NULL;
+        const uint64_t now_ms = dc_clock_ns() / 1000000;
+
+        announce_changes(p, object);
+        if (dc_json_at(object, "status.phase"))
+            until_ms = DC_MIN(until_ms, now_ms + CHECK_WAIT_MS);
+        if (now_ms >= until_ms || dc_json_text_is(object, "status.phase", "Failed") ||
+            dc_json_has_condition(object, p->condition) ||
+            cli_pause(&p->session, POLL_MS, &ignored) != 0)
+            return dc_steal(object);
+    }
+}
+
+/* Reports on an operation that the user does not wait for. Returns true if it has failed. */
+static bool report_start(struct cli_operation *p)
+{
+    dc_autojson json_t *object = await_checks(p);
+    const struct dc_kube_resource *r = dc_kube_resource(p->kind);
+
+    if (dc_json_text_is(object, "status.phase", "Failed")) {
+        cli_notify(&p->session, "%s %s has failed: %s", r->kind, p->name,
+                   dc_json_text_or_empty(cli_get_condition(object, p->condition), "message"));
+        return true;
+    }
+    if (object && !cli_get_condition(object, p->condition))
+        cli_warn_if_no_controller(&p->session);
+    if (!dc_json_has_condition(object, p->condition))
+        cli_notify(&p->session,
+                   "it has not finished yet. To wait for it, run: kubectl wait %s/%s "
+                   "--for=condition=%s --timeout=1h %s",
+                   r->plural, p->name, p->condition, p->session.kubectl_options);
+    return false;
 }
 
 static void set_interrupt_message(struct cli_operation *p, const char *name)
@@ -228,8 +294,12 @@ int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed
             dc_kube_resource(p->kind)->plural, p->name, p->session.kubectl_options);
     if (answer != DC_KUBE_DONE)
         return -1;
-    if (!p->settings->watch)
-        return print_object(p, object, cli_get_condition(object, p->condition), err);
+    if (!p->settings->watch) {
+        if (print_object(p, object, cli_get_condition(object, p->condition), err) != 0)
+            return -1;
+        *ret_failed = report_start(p);
+        return 0;
+    }
     set_interrupt_message(p, p->name);
     cli_notify(&p->session, "%s %s created", dc_kube_resource(p->kind)->kind, p->name);
     *ret_failed = cli_wait(&p->session, check_object, p, 0, err) == CLI_FAILED;
@@ -262,7 +332,7 @@ int cli_require_restore_role(struct cli_session *s, const json_t *target, struct
     return cli_require_role(s, role, "patch", DC_KUBE_STATEFULSET, err);
 }
 
-/* Without --watch, the user would not see that the controller rejects the restore. */
+/* With --dry-run, the user would not see that the controller rejects the restore. */
 static void warn_if_running(struct cli_session *s, const json_t *target)
 {
     const char *name = dc_json_str(target, "name");
@@ -281,7 +351,7 @@ int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_e
     const char *class = p->settings->storage_class;
     struct cli_session *s = &p->session;
 
-    if (!p->settings->stop && !p->settings->watch)
+    if (!p->settings->stop && p->settings->dry_run)
         warn_if_running(s, target);
     if (p->settings->dry_run)
         return 0;

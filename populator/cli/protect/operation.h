@@ -11,7 +11,7 @@ struct cli_operation {
     enum dc_kube_kind kind;
     const char *condition;
     char name[254];
-    bool has_printed_warning, has_printed_start_warning;
+    bool has_printed_changes, has_printed_warning, has_printed_start_warning;
     /* The operation itself has succeeded, even if its workload does not start. */
     bool has_succeeded;
 };
@@ -25,7 +25,10 @@ enum cli_progress cli_get_restart_progress(const json_t *operation, const char *
 void cli_warn_once(const struct cli_session *s, const json_t *operation, const char *path,
                    bool *printed);
 
-/* Create the object, taking ownership of `body`. With --watch, wait for the result. */
+/*
+ * Create the object, taking ownership of `body`. With --watch, wait for the result, and
+ * otherwise only for the controller's first checks.
+ */
 int cli_operation_create(struct cli_operation *p, json_t *body, bool *ret_failed,
                          struct dc_err *err);
 enum copy_exit cli_operation_end(struct cli_operation *p, bool failed,
@@ -37,6 +40,11 @@ int cli_require_restore_role(struct cli_session *s, const json_t *target, struct
  * --watch only warn, because a script may create them next.
  */
 int cli_check_restore(struct cli_operation *p, const json_t *target, struct dc_err *err);
+
+/* --- restore_changes.c --- */
+
+/* Print what a restore that has begun replaces and creates, and how old its data is. */
+void cli_print_restore_changes(const struct cli_session *s, const json_t *restore);
 
 /* --- restore_spec.c --- */
 

@@ -140,7 +140,7 @@ static json_t *find_source(struct cli_operation *p, const char *name, bool is_ba
                       name, s->ns, s->kubectl_options);
         return NULL;
     }
-    if (dc_json_str(snapshot, "spec.schedule") && !p->settings->watch)
+    if (dc_json_str(snapshot, "spec.schedule") && p->settings->dry_run)
         cli_notify(s,
                    "%s is a schedule, so this restore will fail. Choose one of its snapshots "
                    "from: kubectl decant snapshots %s",
