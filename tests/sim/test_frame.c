@@ -18,6 +18,8 @@ typedef void decide_fn(struct dc_view *v, const json_t *object, struct dc_outcom
 static struct {
     decide_fn *decide;
     unsigned reconciles, refusals, cleared;
+    /* How many objects keep a list for their second round of reads, and the peak of that. */
+    unsigned lists_held, most_lists_held;
     bool saw_trouble, overdue, lacks_role;
 } world;
 
@@ -445,6 +447,59 @@ static void write_once_if_the_generation_is_pruned(void)
     sim_require_if_calm(sim_requests(DC_KUBE_JSON_PATCH, DC_KUBE_DATASOURCE) == 1);
 }
 
+/* --- Lists --- */
+
+enum { LISTING = 1, READING };
+
+/* A source with the label "greedy" never stops listing. */
+static void list_and_read(struct dc_view *v, const json_t *object, struct dc_outcome *out)
+{
+    const struct dc_kube_request list = {.verb = DC_KUBE_LIST,
+                                         .ref = {DC_KUBE_POD, NS, NULL, NULL}};
+
+    if (!object || dc_json_at(object, "status.conditions"))
+        return;
+    if (v->step == READING) {
+        world.lists_held--;
+        say(v, object, "Read", out);
+    } else if (v->step == LISTING && !dc_json_label(object, "greedy")) {
+        world.lists_held++;
+        world.most_lists_held = DC_MAX(world.most_lists_held, world.lists_held);
+        out->step = READING;
+        dc_read(out, DC_KUBE_PVC, NS, "disk");
+    } else {
+        out->step = LISTING;
+        dc_add_request(out, &list, NULL);
+    }
+}
+
+static void hold_few_lists_at_once(void)
+{
+    const json_t *sources_made[60] = {begin_with(list_and_read)};
+
+    for (size_t i = 1; i < DC_LEN(sources_made); i++)
+        sources_made[i] = create_source(sim_text("s%zu", i));
+    for (size_t i = 0; i < DC_LEN(sources_made); i++)
+        sim_await(says(sources_made[i], "Read"));
+    sim_require_if_calm(world.most_lists_held == 2);
+}
+
+static void let_no_lister_starve_another(void)
+{
+    const json_t *first = begin_with(list_and_read), *greedy[2];
+
+    sim_await(says(first, "Read"));
+    for (size_t i = 0; i < DC_LEN(greedy); i++)
+        greedy[i] = sim_patch(create_source(sim_text("g%zu", i)),
+                              "{metadata: {labels: {greedy: 'yes'}}}");
+    sim_run_for(10);
+    const json_t *late = create_source("late");
+
+    sim_await(says(late, "Read"));
+    for (size_t i = 0; i < DC_LEN(greedy); i++)
+        sim_delete(greedy[i]);
+}
+
 static const struct dc_controller_entry controllers[] = {{&controller, NULL}, {0}};
 static const struct sim_neighbour *const neighbours[] = {&sim_binder, NULL};
 
@@ -464,6 +519,8 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(see_own_writes, .max_runs = 1),
     SCENARIO(find_what_a_crash_has_left, .max_runs = 0),
     SCENARIO(find_many_leftovers, .max_runs = 1),
+    SCENARIO(hold_few_lists_at_once, .max_runs = 4),
+    SCENARIO(let_no_lister_starve_another, .max_runs = 1),
     SCENARIO(back_off, .serve = refuse_claims, .max_runs = 1),
     SCENARIO(end_jobs_that_hang, .max_runs = 1),
     SCENARIO(notice_a_wait_that_is_overdue, .max_runs = 1),

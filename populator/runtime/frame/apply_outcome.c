@@ -164,6 +164,8 @@ static void end_turn(struct dc_turn *t)
     const bool rests = !t->answers && !t->stopped;
 
     t->stage = ENDED;
+    if (t->failure.kind != DC_OK || !t->answers)
+        dc_list_slot_release(e);
     if (t->changed)
         e->paced_ms = DC_MAX(e->paced_ms, dc_clock_ms()) + PACE_MS;
     if (t->failure.kind != DC_OK) {
@@ -429,16 +431,11 @@ static void send_events(const struct dc_turn *t)
                    dc_json_text_or_empty(event, "message"));
 }
 
-static bool send_requests(struct dc_turn *t)
+static bool start_requests(struct dc_turn *t)
 {
     const size_t n = t->out.n_requests;
     struct dc_err err = {0};
 
-    send_events(t);
-    if (t->out.failure.kind != DC_OK)
-        fail_turn(t, &t->out.failure);
-    if (t->stopped || (n == 0 && !t->out.job))
-        return false;
     t->calls = calloc(n + 1, sizeof *t->calls);
     t->answers = t->calls ? calloc(n + 1, sizeof *t->answers) : NULL;
     if (!t->answers) {
@@ -454,6 +451,19 @@ static bool send_requests(struct dc_turn *t)
     if (t->out.job)
         start_job(t);
     return t->waiting > 0;
+}
+
+static bool send_requests(struct dc_turn *t)
+{
+    send_events(t);
+    if (t->out.failure.kind != DC_OK)
+        fail_turn(t, &t->out.failure);
+    if (t->stopped || (t->out.n_requests == 0 && !t->out.job))
+        return false;
+    /* A workload is down while its operation waits. */
+    return !dc_list_slot_acquire(t->entry, &t->out,
+                                 dc_json_bool(t->object, "status.stopped")) ||
+           start_requests(t);
 }
 
 static bool begin_stage(struct dc_turn *t)
@@ -480,6 +490,8 @@ void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outc
     struct dc_turn *t = calloc(1, sizeof *t);
     struct dc_err err = {0};
 
+    if (!t || !dc_outcome_only_reads(out))
+        dc_list_slot_release(e);
     if (!t) {
         dc_outcome_done(out);
         e->busy = e->again = false;
@@ -494,6 +506,14 @@ void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outc
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "outcome of a reconcile");
         fail_turn(t, &err);
     }
+    run_stages(t);
+}
+
+void dc_turn_resume(struct dc_turn *t)
+{
+    if (start_requests(t))
+        return;
+    t->stage++;
     run_stages(t);
 }
 

@@ -95,6 +95,7 @@ static void free_entry(struct dc_entry_head *e)
     struct dc_entries *all = e->entries;
 
     dc_turn_free(e->turn);
+    dc_list_slot_release(e);
     e->busy = true; /* Keep the clear() callback from requeueing this entry. */
     dc_due_remove(&all->queue, &e->due);
     dc_map_remove(&all->by_key, &e->by_key);
@@ -419,6 +420,8 @@ static void before_sleep(struct dc_loop_hook *hook)
         w->timer_ms = due_ms;
         dc_loop_timer_arm(w->runtime->loop, &w->timer, due_ms - DC_MIN(due_ms, dc_clock_ms()));
     }
+    while ((e = dc_list_slot_assign_next(w)))
+        dc_turn_resume(e->turn);
 }
 
 /* The timer only wakes the event loop. before_sleep() does the work. */
@@ -481,6 +484,7 @@ int dc_work_start(struct dc_runtime *rt, const struct dc_controller *c, const vo
         return dc_fail(err, DC_NO_MEMORY, 0, "controller %s", c->name);
     w->controller = c;
     w->runtime = rt;
+    TAILQ_INIT(&w->list_queue);
     w->needed = w->kinds = kinds_of(c);
     for (size_t i = 0; i < c->n_watches; i++)
         if (c->watches[i].sync_optional)

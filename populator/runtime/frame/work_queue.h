@@ -6,6 +6,8 @@
  * outcome and requeues the entry.
  */
 #pragma once
+#include <sys/queue.h>
+
 #include "base/text/buf.h"
 #include "net/loop.h"
 #include "runtime/containers/due_queue.h"
@@ -43,7 +45,11 @@ struct dc_entry_head {
     /* Virtual clock of the write rate limiter; see PACE_MS in apply_outcome.c. */
     uint64_t paced_ms;
     uint64_t events_hash; /* Hash of the Events that were last sent. */
+    TAILQ_ENTRY(dc_entry_head) list_link;
     uint32_t n_reads;
+    /* How many rounds of reads the entry has sent with its list slot, or 0 without one. */
+    uint8_t list_rounds;
+    bool awaits_list_slot;
     uint16_t failures, conflicts; /* Consecutive failures, and consecutive conflicts. */
     bool busy;                    /* A reconcile or its outcome is in progress. */
     bool again;     /* The entry was woken while busy, and needs another reconcile. */
@@ -62,6 +68,9 @@ struct dc_work {
     struct dc_loop_hook hook;
     struct dc_loop_timer timer;
     uint64_t timer_ms;
+    /* The entries that wait for a list slot, and the number of those that have one. */
+    TAILQ_HEAD(, dc_entry_head) list_queue;
+    unsigned listers;
     unsigned calls;          /* Number of API requests in flight. */
     _Atomic unsigned synced; /* Number of synced caches. May be read from any thread. */
     bool begun;              /* Reconciling has started, so changes create queue entries. */
@@ -79,6 +88,21 @@ void dc_work_stop(struct dc_work *work);
 /* Append a line if the controller's caches are not synced. May be called from any thread. */
 void dc_work_report_unready(const struct dc_work *work, struct dc_buf *ret);
 
+/* --- list_slots.c --- */
+
+/* Whether the outcome has requests, all of which are reads, and no job. */
+bool dc_outcome_only_reads(const struct dc_outcome *out);
+/*
+ * Returns true if the outcome's requests may be sent. Otherwise the entry is queued, at the
+ * front if `is_urgent`.
+ */
+bool dc_list_slot_acquire(struct dc_entry_head *e, const struct dc_outcome *out,
+                          bool is_urgent);
+/* Frees the entry's slot, or removes the entry from the queue. */
+void dc_list_slot_release(struct dc_entry_head *e);
+/* Gives a free slot to the first queued entry and returns that, or returns NULL. */
+struct dc_entry_head *dc_list_slot_assign_next(struct dc_work *w);
+
 /* --- apply_outcome.c --- */
 
 const char *dc_entry_key(const struct dc_entry_head *e);
@@ -90,6 +114,8 @@ void dc_entry_wake(struct dc_entry_head *e);
  * entry.
  */
 void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outcome *out);
+/* Send the requests of a turn that has waited for a list slot. */
+void dc_turn_resume(struct dc_turn *turn);
 /* Pass the responses and job of a finished turn to the view. `turn` may be NULL. */
 void dc_turn_get_results(const struct dc_turn *turn, struct dc_view *view);
 /* Cancel and fail the turn's job, because it has timed out. */
