@@ -442,17 +442,19 @@ static void leave_a_static_volume(void)
     assert_true(dc_volume_is_retained(sim_latest(world.old)));
 }
 
-/* Flux with force: true deletes a PVC whose immutable fields differ from its manifest. */
-static void survive_a_recreated_pvc(void)
+/* The new PV shows its own reclaim policy, so an administrator's change takes effect. */
+static void respect_a_later_retain(void)
 {
     prepare(0);
     start(world.route->spec);
     await_end("Complete", "");
     await_pod();
+    assert_false(dc_volume_is_retained(get_volume()));
+    sim_patch(get_volume(), "{spec: {persistentVolumeReclaimPolicy: Retain}}");
+    free_old_volumes();
     sim_delete(get_set());
     sim_delete(get_claim());
     sim_settle();
-    free_old_volumes();
     assert_int_equal(sim_copies(world.last_write), 1);
 }
 
@@ -652,7 +654,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(name_the_deleted_class_of_a_snapshot, .max_runs = 1),
     SCENARIO(leave_a_static_volume, .max_runs = 1),
     SCENARIO(restart_if_a_pod_does_not_end, .max_runs = 1),
-    SCENARIO(survive_a_recreated_pvc, .max_runs = 1),
+    SCENARIO(respect_a_later_retain, .max_runs = 1),
     SCENARIO(uninstall_and_reinstall, .max_runs = 1),
     SCENARIO(refuse_to_uninstall_during_a_move, .max_runs = 1, .allows = SIM_EXIT),
     SCENARIO(fail_if_a_pod_gets_past_the_fence, .max_runs = 1),

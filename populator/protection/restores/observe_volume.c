@@ -330,13 +330,9 @@ static void observe_pv(const struct dc_wr_observation *s, struct dc_wr_objects *
     ret->volume.kept = dc_json_text_is(x->pv, POLICY, "Retain");
     ret->volume.reserved =
         named && !(taken && dc_json_text_is(x->pv, "status.phase", "Released"));
-    if (dc_json_text_is(s->restore, "status.operation", DC_WR_MOVE))
-        x->guard = dc_wr_get_undo_record(s);
     ret->volume.settled =
-        x->guard ? dc_annotation_equals(x->pv, DC_WR_ANNOTATION_UNDO, dc_uid(x->guard))
-                 : !dc_json_annotation(x->pv, DC_WR_ANNOTATION_UNDO) &&
-                       dc_json_text_is(x->pv, POLICY,
-                                       dc_json_text_or_empty(x->volume, "reclaimPolicy"));
+        !dc_json_annotation(x->pv, DC_WR_ANNOTATION_UNDO) &&
+        dc_json_text_is(x->pv, POLICY, dc_json_text_or_empty(x->volume, "reclaimPolicy"));
     x->permit = judge_new_volume(s, x, named && taken);
     ret->volume.disposable = x->permit.may_delete;
     ret->volume.may_be_used = !x->permit.may_release;

@@ -64,7 +64,7 @@ const char *dc_wr_get_own_policy(const json_t *volume)
 {
     const char *saved = dc_json_annotation(volume, DC_ANNOTATION_RECLAIM_POLICY);
 
-    return saved && (is_replaced(volume) || dc_json_annotation(volume, DC_WR_ANNOTATION_UNDO))
+    return saved && is_replaced(volume)
                ? saved
                : dc_json_text_or_empty(volume, "spec.persistentVolumeReclaimPolicy");
 }
@@ -134,27 +134,17 @@ void dc_wr_keep_for_snapshots(struct dc_outcome *out, const json_t *volume, cons
                  dc_name(volume), dc_name(claim));
 }
 
-/*
- * A GitOps tool may recreate a moved PVC because it differs from its manifest. The new PV then
- * survives, and is reported as kept.
- */
-void dc_wr_settle_new_volume(struct dc_outcome *out, const json_t *volume, const char *policy,
-                             const json_t *undo)
+void dc_wr_set_final_policy(struct dc_outcome *out, const json_t *volume, const char *policy)
 {
+    static const char *const annotations[] = {DC_WR_ANNOTATION_REPLACED, DC_WR_ANNOTATION_UNDO,
+                                              DC_ANNOTATION_RECLAIM_POLICY, DC_ANNOTATION_KEPT,
+                                              DC_ANNOTATION_KEPT_FOR};
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
-    char owner[DC_CLAIM_TEXT_SIZE];
-    const char *const annotations[][2] = {
-        {DC_WR_ANNOTATION_REPLACED, NULL},
-        {DC_WR_ANNOTATION_UNDO, dc_uid(undo)},
-        {DC_ANNOTATION_RECLAIM_POLICY, policy},
-        {DC_ANNOTATION_KEPT, dc_kept_reasons[DC_KEPT_MAYBE_USED].name},
-        {DC_ANNOTATION_KEPT_FOR, describe_claim(volume, owner)},
-    };
 
     dc_kube_patch_test_identity(&patch, volume, true);
     for (size_t i = 0; i < DC_LEN(annotations); i++)
-        annotate(&patch, volume, annotations[i][0], undo ? annotations[i][1] : NULL);
-    dc_set_original_policy(&patch, undo ? "Retain" : policy);
+        annotate(&patch, volume, annotations[i], NULL);
+    dc_set_original_policy(&patch, policy);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 
@@ -162,7 +152,7 @@ void dc_wr_settle_new_volume(struct dc_outcome *out, const json_t *volume, const
 
 static void restore_policy(const json_t *volume, struct dc_outcome *out)
 {
-    dc_wr_settle_new_volume(out, volume, dc_wr_get_own_policy(volume), NULL);
+    dc_wr_set_final_policy(out, volume, dc_wr_get_own_policy(volume));
 }
 
 /* A PV that Decant has populated was provisioned under the name of a temporary PVC. */
@@ -191,15 +181,13 @@ static bool shares_storage(struct dc_view *v, const json_t *volume)
 /* Returns true, and the reason, if the PV must outlive its undo snapshot. */
 static bool must_stay(struct dc_view *v, const json_t *volume, enum dc_kept_reason *ret)
 {
+    /*
+     * An administrator has changed the PV, or it is the new PV of a move by release 0.5.0. That
+     * release set Retain, and an administrator may rely on it.
+     */
     *ret = DC_KEPT_MAYBE_USED;
-    if (!is_replaced(volume)) {
-        const json_t *claim =
-            dc_view_by_uid(v, DC_KUBE_PVC, dc_json_text_or_empty(volume, "spec.claimRef.uid"));
-
-        /* Only the new PV of a move gets its policy back, and only while it has its PVC. */
-        return dc_json_annotation(volume, DC_WR_ANNOTATION_REPLACED) || !claim ||
-               dc_json_is_deleting(claim);
-    }
+    if (!is_replaced(volume))
+        return true;
     if (strcmp(dc_wr_get_own_policy(volume), "Retain") == 0)
         return false;
     *ret = DC_KEPT_SHARED;

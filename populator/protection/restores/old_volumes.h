@@ -35,13 +35,9 @@ void dc_wr_keep_for_undo(struct dc_outcome *out, const json_t *volume, const jso
                          const json_t *undo);
 void dc_wr_keep_for_snapshots(struct dc_outcome *out, const json_t *volume,
                               const json_t *claim);
-/*
- * Gives a new PV its final reclaim policy. If `undo` is not NULL, the policy takes effect only
- * when that undo snapshot is deleted.
- */
-void dc_wr_settle_new_volume(struct dc_outcome *out, const json_t *volume, const char *policy,
-                             const json_t *undo);
-/* Unlinks an old or new PV from an undo snapshot that is being deleted. */
+/* Sets a PV's reclaim policy, and removes the annotations that record it as kept. */
+void dc_wr_set_final_policy(struct dc_outcome *out, const json_t *volume, const char *policy);
+/* Unlinks a PV from an undo snapshot that is being deleted. */
 void dc_wr_free_volume(struct dc_view *v, const json_t *volume, struct dc_outcome *out);
 
 /* Frees a PV that was kept for its snapshots, once the last one is gone. */

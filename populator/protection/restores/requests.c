@@ -73,8 +73,7 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
     } else if (step == DC_WR_KEEP_FOR_SNAPSHOTS) {
         dc_wr_keep_for_snapshots(out, x->old_pv, x->claim);
     } else if (step == DC_WR_RESET_POLICY) {
-        dc_wr_settle_new_volume(out, x->pv, dc_json_text_or_empty(x->volume, "reclaimPolicy"),
-                                x->guard);
+        dc_wr_set_final_policy(out, x->pv, dc_json_text_or_empty(x->volume, "reclaimPolicy"));
     } else if (step == DC_WR_KEEP_NEW_PV && !x->permit.may_release) {
         dc_keep_volume(out, x->pv, x->permit.keep_reason, "");
     } else if (step == DC_WR_ANNOTATE_DATA_VOLUME) {

@@ -42,9 +42,7 @@ struct dc_wr_observation {
         const json_t *pv;         /* The new PV, once it is populated. */
         const json_t *pending_pv; /* The new PV, while it is being populated. */
         const json_t *old_pv;     /* The PV of the PVC that is replaced. */
-        /* The undo snapshot until whose deletion the new PV stays retained, or NULL. */
-        const json_t *guard;
-        struct dc_permit permit; /* What the restore may do with the new PV. */
+        struct dc_permit permit;  /* What the restore may do with the new PV. */
     } objects[DC_WS_VOLUMES];
     struct dc_wr_volume volumes[DC_WS_VOLUMES];
     const json_t *undo; /* This restore's undo snapshot, or NULL. */

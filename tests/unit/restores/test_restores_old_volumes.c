@@ -46,7 +46,7 @@ static void deleting_a_pv_can_destroy_snapshots_and_data(void **state)
         {KEPT, "data Delete"},
         {KEPT "old.spec.claimRef.uid=other", "data Retain"},
         {LINKED, "Delete"},
-        {LINKED "old.spec.claimRef.uid=other", "data Delete"},
+        {LINKED "old.spec.claimRef.uid=other", "data Retain"},
         {LINKED "old@" DC_PREFIX "reclaim-policy=null", "Retain"},
     };
 
@@ -80,9 +80,7 @@ static void a_kept_pv_is_retained_and_records_why(void **state)
         {UNDO "old.metadata=null",
          PATCH "annotations= kept-because=MaybeUsed kept-for=n/data replaced-claim-uid=data "
                "reclaim-policy=Delete " POLICY "Retain OldVolumeKept warns"},
-        {MOVE UNDO_READY REBOUND,
-         "patch:new ?uid ?uid ?resourceVersion undo-snapshot-uid=undo reclaim-policy=Delete "
-         "kept-because=MaybeUsed kept-for=n/data " POLICY "Retain"},
+        {MOVE UNDO_READY REBOUND, "patch:new ?uid ?uid ?resourceVersion " POLICY "Delete"},
     };
 
     (void)state;
@@ -189,9 +187,7 @@ static void deleting_an_undo_snapshot_frees_only_what_it_has_replaced(void **sta
         {CSI, STAYS("HasSnapshots")},
         {INDEPENDENT "class.parameters.subDir=all", STAYS("SharedStorage")},
         {"old.spec.claimRef.uid=copy", STAYS("MaybeUsed")},
-        {NEW_PV, PATCH UNLINKS "Delete"},
-        {NEW_PV "data=null", STAYS("MaybeUsed")},
-        {NEW_PV "data" DELETING, STAYS("MaybeUsed")},
+        {NEW_PV, STAYS("MaybeUsed")},
         {"old@" DC_WR_ANNOTATION_UNDO "=other", "release"},
         {"r.status.phase=InProgress", ""},
         {UNDOING, ""},
